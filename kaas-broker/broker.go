@@ -20,8 +20,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/listeners"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/sharesession"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/throttle"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/deadletter"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/mirror/fetcher"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/offsetecho"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/sharepartition"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/snapshotpart"
@@ -80,10 +82,13 @@ type Broker struct {
 	fetcher     *fetcher.Fetcher
 	producerIDs *producerids.Allocator
 	snapshots   *snapshotpart.Participant
+	appender    lateAppender
+	offsetEcho  *offsetecho.Echo // nil without the offsets topic
 
 	// Share groups.
 	sharePartitions *sharepartition.Manager
 	shareSessions   *sharesession.Cache
+	deadLetters     *deadletter.Writer
 
 	// Instruments.
 	levels         *loglevel.Levels

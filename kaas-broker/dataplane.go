@@ -10,6 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/producerids"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/offsetecho"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
@@ -75,6 +76,10 @@ func (b *Broker) coordinatorOptions() coordinator.Options {
 		// has just taken over, or make its own offsets look old to other brokers.
 		Clock: clock.New(func() time.Time { return volume.Earlier(b.options.now()) }),
 		Stamp: func() time.Time { return volume.Later(b.options.now()) },
+	}
+	if c.OffsetsTopic {
+		b.offsetEcho = offsetecho.New(offsetecho.Options{Catalog: b.catalog, Appender: b.cluster.Records(), Now: b.options.now})
+		o.Echo = b.offsetEcho
 	}
 	b.cluster.ConfigureCoordinator(&o)
 	o.Delivery = b.counters.CountMarkers(o.Delivery)

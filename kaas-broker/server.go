@@ -19,9 +19,10 @@ func (b *Broker) openServer(context.Context) (err error) {
 	}
 	b.openShares()
 	handlers := api.New(b.handlerDeps())
+	b.appender.handlers.Store(handlers)
 	b.apis = b.servedAPIs(handlers.Table())
 	c := protocol.Config{
-		APIs: b.apis, CurrentFeatures: handlers.Features, APIVersionsV4: true,
+		APIs: b.apis, CurrentFeatures: handlers.Features, Identity: &protocol.Identity{ClusterID: handlers.Broker.ClusterID, NodeID: handlers.Broker.NodeID},
 		Limits: listeners.Limits(b.config.Network), Quotas: b.throttle, AuthenticationFailed: b.authenticationFailed,
 		Logger: b.log, MeterProvider: b.options.MeterProvider, TracerProvider: b.options.TracerProvider, ErrorName: observe.ErrorName,
 	}

@@ -33,7 +33,7 @@ func (f *faulty) expectShareGroupsOffered(want bool) {
 		return api.ApiKey == kmsg.ShareGroupHeartbeat.Int16()
 	})
 	finalized := slices.ContainsFunc(response.FinalizedFeatures, func(feature kmsg.ApiVersionsResponseFinalizedFeature) bool {
-		return feature.Name == "share.version" && feature.MaxVersionLevel == 1
+		return feature.Name == "share.version" && feature.MaxVersionLevel == 2
 	})
 	if offered != want || finalized != want {
 		f.t.Errorf("share groups are offered: %t, and finalized: %t; want %t", offered, finalized, want)

@@ -242,6 +242,7 @@ func (b *builder) groups() Groups {
 		OffsetRetention:       time.Duration(b.integer("offsets.retention.minutes")) * time.Minute,
 		OffsetCheckInterval:   b.milliseconds("offsets.retention.check.interval.ms"),
 		OffsetCommitTimeout:   b.milliseconds("offsets.commit.timeout.ms"),
+		OffsetsTopic:          b.values.value(keyOffsetsTopic).Bool(),
 		MaxOffsetMetadata:     b.integer("offset.metadata.max.bytes"),
 		Consumer:              b.consumerGroups(),
 		Share:                 b.shareGroups(),

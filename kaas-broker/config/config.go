@@ -162,6 +162,8 @@ type Groups struct {
 	OffsetCheckInterval time.Duration
 	// OffsetCommitTimeout is how long a commit or a heartbeat waits for the volume; 0 or less: no limit.
 	OffsetCommitTimeout time.Duration
+	// OffsetsTopic keeps a copy of the committed offsets in the topic __consumer_offsets.
+	OffsetsTopic bool
 	// MaxOffsetMetadata is how many letters of metadata an offset may have; 0 or less: none.
 	MaxOffsetMetadata int
 	// Consumer is about groups that use the consumer group protocol (KIP-848). Of the fields above,

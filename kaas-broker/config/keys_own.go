@@ -12,6 +12,12 @@ const (
 	keyAllowUnruled = "allow.everyone.if.no.acl.found"
 )
 
+// Names of the keys for dead-letter topics, which Kafka does not document.
+const (
+	keyLetterPrefix   = "errors.deadletterqueue.topic.name.prefix"
+	keyLetterCreation = "errors.deadletterqueue.auto.create.topics.enable"
+)
+
 // Names of the keys that Kafka does not have.
 const (
 	keyDataDir         = "kaas.data.dir"
@@ -45,6 +51,7 @@ const (
 	keyCommitInterval  = "kaas.commit.interval.ms"
 	keyTailCacheBytes  = "kaas.tail.cache.bytes"
 	keySoftDelete      = "kaas.topic.soft.delete.ms"
+	keyOffsetsTopic    = "kaas.offsets.topic.enable"
 	keyValidation      = "kaas.record.validation"
 	keyMirrorNetworks  = "kaas.mirror.allowed.networks"
 	keyMemoryBytes     = "kaas.memory.max.bytes"
@@ -133,6 +140,12 @@ var ownKeys = append([]Key{
 		"Longest time that a record of a tiered topic waits for the start of its upload. -1 means no limit."),
 	served(keyRemoteDeleteDelay, configdef.TypeLong, "0", static, configdef.AtLeast(0),
 		"How long the objects of deleted records and topics stay in the remote store, so that a backup can still use them. Erasure takes that long. 0 also deletes the objects that an earlier delay has kept. Set it on all brokers."),
+	served(keyLetterPrefix, configdef.TypeString, "dlq.", dynamic, nil,
+		"Prefix that the name of a dead-letter topic must have. Empty allows any name. For a team's share groups, the team's prefix replaces it."),
+	served(keyLetterCreation, configdef.TypeBoolean, "false", dynamic, nil,
+		"Creates a share group's missing dead-letter topic when the first record is written to it."),
+	served(keyOffsetsTopic, configdef.TypeBoolean, "false", static, nil,
+		"Keeps a copy of all committed offsets in the topic __consumer_offsets, for tools that read it. Set it on all brokers."),
 	served(keySoftDelete, configdef.TypeLong, "0", static, configdef.AtLeast(0),
 		"How long kaas topics restore can bring back a topic that a client has deleted. 0 deletes its records at once. Set it on all brokers."),
 	served(keyValidation, configdef.TypeString, "auto", dynamic, configdef.OneOf("auto", "all"),
@@ -159,7 +172,6 @@ var foreignKeys = []string{
 	"log.initial.task.delay.ms", "producer.id.expiration.check.interval.ms", "server.max.startup.time.ms",
 	"unclean.leader.election.interval.ms", "unstable.api.versions.enable", "unstable.feature.versions.enable", "unstable.metadata.versions.enable",
 	"internal.metadata.log.segment.bytes", "internal.metadata.max.batch.size.in.bytes", "internal.metadata.delete.delay.millis",
-	"errors.deadletterqueue.auto.create.topics.enable", "errors.deadletterqueue.topic.name.prefix",
 	"port", "host.name", "advertised.host.name", "advertised.port",
 }
 

@@ -17,6 +17,10 @@ type ShareGroups struct {
 	MaxSize int
 	// MaxSessions is the maximum number of share sessions on a broker.
 	MaxSessions int
+	// DeadLetterPrefix begins the names of dead-letter topics (KIP-1191). It may be empty.
+	DeadLetterPrefix string
+	// CreateDeadLetterTopics creates a missing dead-letter topic.
+	CreateDeadLetterTopics bool
 }
 
 // BoundedCount is a number that each group may set for itself, from Min to Max.
@@ -44,6 +48,9 @@ func (v Values) ShareGroups() ShareGroups {
 		MaxLocks:          count(maxLocksKeys),
 		MaxSize:           number("group.share.max.size"),
 		MaxSessions:       number("group.share.max.share.sessions"),
+
+		DeadLetterPrefix:       v.value(keyLetterPrefix).Text(),
+		CreateDeadLetterTopics: v.value(keyLetterCreation).Bool(),
 	}
 }
 

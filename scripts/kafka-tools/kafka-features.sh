@@ -23,7 +23,7 @@ does ask describe
 says 'Feature: kaas.format.level\s+SupportedMinVersion: 1\s+SupportedMaxVersion: 4\s+FinalizedVersionLevel: 4'
 # Features whose lowest version is 0 are listed from ApiVersions v4 on.
 ((major < 4)) || says 'Feature: group.version\s.*FinalizedVersionLevel: 1' 'Feature: transaction.version\s.*FinalizedVersionLevel: 2' \
-  'Feature: share.version\s.*FinalizedVersionLevel: 1'
+  'Feature: share.version\s.*FinalizedVersionLevel: 2'
 does ask downgrade --feature kaas.format.level=1
 says 'kaas.format.level was downgraded to 1'
 does ask describe

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 )
 
@@ -65,14 +66,14 @@ func writeGroups(p *page, groups []admin.Group) {
 			p.failed(fmt.Sprintf("%s: %s-%d", g.Name, one.Topic, one.Partition), one.Error)
 		}
 		p.paragraph()
-		p.table("", [][]any{
+		p.table("", append([][]any{
 			{"Group:", g.Name},
 			{"State:", g.State},
 			{"Coordinator:", g.Coordinator},
 			{"Members:", len(g.Members)},
 			{"Lag:", g.Lag},
 			{"Group type:", g.Type},
-		})
+		}, deadLetterRows(g.DeadLetters)...))
 		p.paragraph()
 		if g.IsShare() {
 			writeShareGroup(p, g)
@@ -87,6 +88,20 @@ func writeGroups(p *page, groups []admin.Group) {
 		if g.Epoch != nil {
 			writeConsumerMembers(p, g)
 		}
+	}
+}
+
+func deadLetterRows(letters *adminapi.DeadLetters) [][]any {
+	if letters == nil {
+		return nil
+	}
+	topic := letters.Topic
+	if letters.Hidden {
+		topic = "(not authorized)"
+	}
+	return [][]any{
+		{"Dead-letter topic:", topic},
+		{"Dead letters:", fmt.Sprintf("%d written, %d waiting, %d dropped", letters.Written, letters.Waiting, letters.Dropped)},
 	}
 }
 

@@ -33,6 +33,8 @@ type Options struct {
 	Follower   *catalog.Follower
 	Advertised *listeners.Advertised
 	Journals   *journals.Store
+	// Appender writes to the partitions that this broker leads.
+	Appender peer.Appender
 	// Listen and Dial are for the connections between brokers. nil: TCP.
 	Listen listeners.ListenFunc
 	Dial   func(ctx context.Context, network, address string) (net.Conn, error)
@@ -93,6 +95,10 @@ type Requests interface {
 	Snapshots() control.Snapshots
 	// Shares reaches the coordinators of share groups, and the leaders of their partitions.
 	Shares() delivery.Shares
+	// Records reaches the leaders of partitions with this broker's own records.
+	Records() delivery.Records
+	// Refresh returns when the catalog has all that the active controller had decided before the call.
+	Refresh(context.Context) error
 	// SetDrained makes this broker a standby until it restarts, or ends that.
 	SetDrained(bool) error
 }

@@ -38,7 +38,9 @@ type Group struct {
 	Lag        int64          `json:"lag"`
 	Members    []GroupMember  `json:"members"`
 	Partitions []PartitionLag `json:"partitions"`
-	Error      string         `json:"error,omitempty"`
+	// DeadLetters is nil unless a share group of kaas has a dead-letter topic, or has had one.
+	DeadLetters *adminapi.DeadLetters `json:"deadLetters,omitempty"`
+	Error       string                `json:"error,omitempty"`
 }
 
 // Member identifies a member of a Group.
@@ -148,7 +150,8 @@ func (c *Client) describeGroup(ctx context.Context, g *Group, topic string) erro
 	if share := described.share; share != nil {
 		g.Type, g.Epoch, g.AssignmentEpoch = typeShare, &share.GroupEpoch, &share.AssignmentEpoch
 		c.addShareLag(ctx, g, share, topic)
-		return nil
+		g.DeadLetters, err = c.deadLetters(ctx, g.Name)
+		return err
 	}
 	c.addLag(ctx, g, described.DescribedGroup, committed, topic)
 	return nil

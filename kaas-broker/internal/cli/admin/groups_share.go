@@ -10,6 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 )
 
 // shareGroup is a share group (KIP-932) with the start offset and lag of its partitions.
@@ -40,6 +42,22 @@ func (c *Client) shareGroup(ctx context.Context, name string) (*shareGroup, erro
 	}
 	offsets, err := c.adm.DescribeShareGroupOffsets(ctx, name)
 	return &shareGroup{g, offsets[name].Offsets}, cmp.Or(shardError(err), offsets[name].Err)
+}
+
+// deadLetters returns nil if the coordinator reports none, as Apache Kafka and older releases do.
+func (c *Client) deadLetters(ctx context.Context, name string) (letters *adminapi.DeadLetters, _ error) {
+	request := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
+	request.Groups = []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: name, Topics: []kmsg.DescribeShareGroupOffsetsRequestGroupTopic{}}}
+	adminapi.Put(&request.Groups[0].UnknownTags, adminapi.DeadLetters{})
+	response, err := request.RequestWith(ctx, c.raw)
+	if err != nil || len(response.Groups) == 0 {
+		return nil, cmp.Or(err, errNoAnswer)
+	}
+	described, found, err := adminapi.Get[adminapi.DeadLetters](&response.Groups[0].UnknownTags)
+	if found {
+		letters = &described
+	}
+	return letters, cmp.Or(kerr.ErrorForCode(response.Groups[0].ErrorCode), err)
 }
 
 // IsShareGroup reports whether a group is a share group, and whether it exists at all.

@@ -113,6 +113,9 @@ func unusable(topic string, create bool, err error) *obstacle {
 	switch {
 	case errors.Is(err, kerr.UnknownTopicOrPartition) && catalog.IsInternal(topic):
 		found.text = fmt.Sprintf("there is no topic %s: the name is reserved for an internal topic of Apache Kafka", topic)
+		if topic == catalog.OffsetsTopic {
+			found.text += "; kaas writes it only with kaas.offsets.topic.enable=true"
+		}
 		found.lasts = create // a consumer waits, because Kafka creates the topic on first use
 	case errors.Is(err, kerr.UnknownTopicOrPartition) && create:
 		found.text = fmt.Sprintf("there is no topic %s, and writing to it does not make it (auto.create.topics.enable=false): make it first, for example with kaas apply", topic)

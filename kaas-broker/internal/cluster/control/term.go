@@ -148,6 +148,7 @@ func (t *Term) Run(ctx context.Context) error {
 	if t.usage != nil {
 		work.Go(func() { t.usage.Run(ctx) })
 	}
+	work.Go(func() { t.keepOffsetsTopic(ctx) })
 	if t.Elected != nil {
 		work.Go(func() { t.Elected(ctx, t) })
 	}

@@ -56,6 +56,7 @@ func (g *Manager) Check(ctx context.Context, name string, askSource bool) ([]adm
 	c.checkTopics()
 	c.checkSelectedTopics()
 	c.checkGroupStates()
+	c.checkOffsetsTopic()
 	if c.remote != nil {
 		c.checkSource(ctx)
 	}

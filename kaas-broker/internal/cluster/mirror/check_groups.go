@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/mirror/source"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 )
 
 func (c *checker) checkGroupStates() {
@@ -23,6 +24,13 @@ func (c *checker) checkGroupStates() {
 			c.warn(adminapi.GroupsLocal, "groups have members or commits here, which the source's offsets do not replace",
 				"if that was a rehearsal, delete them here with kaas groups delete", g.Name)
 		}
+	}
+}
+
+func (c *checker) checkOffsetsTopic() {
+	if _, has := c.listing.topics[catalog.OffsetsTopic]; has && c.setting("kaas.offsets.topic.enable") != "true" {
+		c.warn(adminapi.BrokerSetting, "the source has the topic "+catalog.OffsetsTopic+", which tools such as Burrow read, and this cluster does not",
+			"if you use such a tool, set kaas.offsets.topic.enable=true on these brokers")
 	}
 }
 

@@ -25,6 +25,7 @@ var clientSettings = []string{
 	"transaction.max.timeout.ms", "transactional.id.expiration.ms", "producer.id.expiration.ms",
 	"group.min.session.timeout.ms", "group.max.session.timeout.ms", "group.max.size", "group.consumer.session.timeout.ms",
 	"group.share.delivery.count.limit", "group.share.record.lock.duration.ms", "group.share.max.size",
+	"errors.deadletterqueue.auto.create.topics.enable", "errors.deadletterqueue.topic.name.prefix",
 	"connections.max.idle.ms", "connections.max.reauth.ms", "ssl.principal.mapping.rules",
 }
 

@@ -63,6 +63,7 @@ func (s *session) copyOffsets(ctx context.Context) error {
 	groups := s.importOffsets(ctx, snap, snap.number, s.following(), led)
 	s.noteGroups(listedFor, groups)
 	s.record(func(o *observations) { o.noteImport(snap, groups, note) })
+	s.copyDeadLetterSettings(ctx, groups)
 	return nil
 }
 

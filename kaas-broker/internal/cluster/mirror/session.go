@@ -53,6 +53,8 @@ type session struct {
 	quiet  map[uuid.UUID]quietPeriod // only the promotions task uses it
 	// copiedAt is the time of the last listing that was copied. It is used within commit.
 	copiedAt time.Time
+	// lettersReadAt is when each share group's settings were read. Only the offsets task uses it.
+	lettersReadAt map[string]time.Time
 }
 
 func (s *session) isCurrent() bool { return !s.deleted.Load() && scopeOf(s.definition()) == s.scope }

@@ -11,13 +11,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
-// Group settings share policy.MaxSize with users and ACLs, and need no ACL on the cluster. These
-// limits keep them from filling it.
-const (
-	maxConfiguredGroups  = 10_000
-	maxConfiguredGroupID = 512 // bytes
-)
-
 // alterGroup changes a group's settings in a policy. It runs inside the controller's policy change,
 // so a lowering of the format level either sees the settings or has already made this refuse them.
 func (h *Handlers) alterGroup(next *policy.Policy, a *alteration) (changed bool, err error) {
@@ -55,9 +48,9 @@ func (h *Handlers) admitGroupSettings(next *policy.Policy, id string) error {
 		return refuse(kerr.InvalidConfig, "group settings need %s", topicconfig.LevelAdvice(level))
 	case !utf8.ValidString(id): // JSON would store another id
 		return refuse(kerr.InvalidRequest, "the group id is not valid UTF-8")
-	case len(id) > maxConfiguredGroupID:
-		return refuse(kerr.PolicyViolation, "a group with settings has an id of at most %d bytes, this one has %d", maxConfiguredGroupID, len(id))
-	case next.Groups[id] == nil && len(next.Groups) >= maxConfiguredGroups:
+	case len(id) > groupconfig.MaxIDBytes:
+		return refuse(kerr.PolicyViolation, "a group with settings has an id of at most %d bytes, this one has %d", groupconfig.MaxIDBytes, len(id))
+	case next.Groups[id] == nil && len(next.Groups) >= groupconfig.MaxGroups:
 		return refuse(kerr.PolicyViolation, "%d groups have settings already: delete those of an unused group first", len(next.Groups))
 	}
 	return nil

@@ -20,7 +20,7 @@ const (
 const (
 	groupVersion       = "group.version"       // 1: the consumer group protocol (KIP-848)
 	transactionVersion = "transaction.version" // 2: the second transaction protocol (KIP-890)
-	shareVersion       = "share.version"       // 1: share groups (KIP-932)
+	shareVersion       = "share.version"       // 2: share groups (KIP-932) with dead-letter topics (KIP-1191)
 )
 
 // Format is the cluster's format level; *formatlevel.Broker has it.
@@ -47,7 +47,7 @@ func (h *Handlers) Features() (features []protocol.Feature, epoch int64) {
 // kafkaFeatures are Kafka's features at a format level, metadata.version first.
 func kafkaFeatures(level clusterdir.Level) []protocol.Feature {
 	metadata := protocol.Feature{Name: metadataVersion, Lowest: lowestMetadataVersion, Highest: presentMetadataVersion, Level: presentMetadataVersion}
-	features := []protocol.Feature{{Name: groupVersion, Highest: 1}, {Name: transactionVersion, Highest: 2}, {Name: shareVersion, Highest: 1}}
+	features := []protocol.Feature{{Name: groupVersion, Highest: 1}, {Name: transactionVersion, Highest: 2}, {Name: shareVersion, Highest: 2}}
 	for i, f := range features {
 		if level >= enablingLevel(f.Name) {
 			features[i].Level = f.Highest

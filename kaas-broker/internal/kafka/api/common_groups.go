@@ -102,9 +102,9 @@ const offsetsWithTopicIDs = 10
 // offsetTopic returns the name of a topic in a request for offsets. The error is UNKNOWN_TOPIC_ID
 // or TOPIC_AUTHORIZATION_FAILED.
 func (h *Handlers) offsetTopic(
-	conn *protocol.Conn, snapshot *catalog.Snapshot, operation auth.Operation, version int16, name string, id uuid.UUID,
+	conn *protocol.Conn, snapshot *catalog.Snapshot, operation auth.Operation, byID bool, name string, id uuid.UUID,
 ) (string, error) {
-	if version >= offsetsWithTopicIDs {
+	if byID {
 		topic, known := snapshot.ByID(id)
 		if !known {
 			return "", kerr.UnknownTopicID

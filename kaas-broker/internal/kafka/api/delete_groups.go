@@ -1,6 +1,6 @@
 package api
 
-// DeleteGroups, key 42, v0-v2 (KIP-229).
+// DeleteGroups, key 42, v0-v3 (KIP-229; error messages from v3).
 //
 // Durably deletes a group without members and all its offsets, including those of open
 // transactions, or the delivery state of a share group.
@@ -10,10 +10,12 @@ package api
 
 import (
 	"context"
+	"errors"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
@@ -29,6 +31,9 @@ func (h *Handlers) deleteGroups(ctx context.Context, r *protocol.Request, reques
 		row := &response.Groups[i]
 		row.Default()
 		row.Group, row.ErrorCode = ids[i], codeOf(err)
+		if err != nil && !errors.Is(err, coordinator.ErrGroupNotFound) && !errors.Is(err, coordinator.ErrNonEmptyGroup) {
+			row.ErrorMessage = groupMessage(err)
+		}
 	})
 	return response, ctx.Err()
 }

@@ -23,8 +23,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/worktime"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/groupconfig"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -48,26 +50,46 @@ func (h *Handlers) describeShareGroupOffsets(
 	response.Groups = make([]kmsg.DescribeShareGroupOffsetsResponseGroup, len(request.Groups))
 	inParallel(len(request.Groups), func(i int) {
 		wanted, row := &request.Groups[i], &response.Groups[i]
-		topics, err := h.shareOffsetsOf(ctx, r.Conn, budget, wanted.GroupID, wanted.Topics)
+		topics, stored, err := h.shareOffsetsOf(ctx, r.Conn, budget, wanted.GroupID, wanted.Topics)
 		if row.GroupID, row.Topics = wanted.GroupID, topics; err != nil {
 			row.ErrorCode, row.ErrorMessage = codeOf(err), groupMessage(err)
+		} else if adminapi.Has(&wanted.UnknownTags) {
+			h.addDeadLetters(r.Conn, row, stored)
 		}
 	})
 	return response, ctx.Err()
 }
 
+// addDeadLetters counts the partitions that the client may describe.
+func (h *Handlers) addDeadLetters(conn *protocol.Conn, row *kmsg.DescribeShareGroupOffsetsResponseGroup, stored []coordinator.ShareOffset) {
+	letters := adminapi.DeadLetters{Topic: h.Policies.Current().Groups[row.GroupID][groupconfig.DeadLetterTopic]}
+	if letters.Topic != "" && !h.seesTopic(conn, letters.Topic) {
+		letters = adminapi.DeadLetters{Hidden: true}
+	}
+	for _, o := range stored {
+		if h.seesTopic(conn, o.Topic) {
+			letters.Written += o.State.DeadLetters.Written
+			letters.Waiting += o.State.Waiting().Count()
+			letters.Dropped += o.State.DeadLetters.Dropped
+		}
+	}
+	if letters != (adminapi.DeadLetters{}) {
+		adminapi.Put(&row.UnknownTags, letters)
+	}
+}
+
 func (h *Handlers) shareOffsetsOf(
 	ctx context.Context, conn *protocol.Conn, budget *responseBudget, id string, wanted []shareOffsetsQuery,
-) ([]shareOffsetsTopic, error) {
+) ([]shareOffsetsTopic, []coordinator.ShareOffset, error) {
 	if err := h.mayGroup(conn, auth.Describe, id); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if err := budget.left(); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	stored, err := h.Groups.ShareOffsets(ctx, id)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if wanted == nil {
 		wanted = h.describableShareTopics(conn, stored)
@@ -77,13 +99,13 @@ func (h *Handlers) shareOffsetsOf(
 		size += len(topic.Topic) + rowBytes*(1+len(topic.Partitions))
 	}
 	if err := budget.take(ctx, size); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	rows, topics := h.shareOffsetRows(ctx, stored), make([]shareOffsetsTopic, len(wanted))
 	for i := range wanted {
 		topics[i] = h.selectShareOffsets(conn, &wanted[i], rows)
 	}
-	return topics, nil
+	return topics, stored, nil
 }
 
 func (h *Handlers) describableShareTopics(conn *protocol.Conn, stored []coordinator.ShareOffset) (topics []shareOffsetsQuery) {

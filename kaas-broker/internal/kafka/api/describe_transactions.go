@@ -5,8 +5,7 @@ package api
 // Lists only the partitions that the client is authorized to describe.
 //
 // Deviations:
-//   - The groups of a transaction do not appear as partitions of __consumer_offsets, which does not
-//     exist.
+//   - The groups of a transaction do not appear as partitions of __consumer_offsets.
 //   - Partitions are sorted.
 //   - Transactions that do not fit into a response of 64 MiB get INVALID_REQUEST.
 

@@ -7,8 +7,7 @@ package api
 // about to take it over. A coordinator partition that is loading has a leader.
 //
 // Deviations:
-//   - The first call creates no __consumer_offsets or __transaction_state topic: these do not
-//     exist.
+//   - The first call creates no __consumer_offsets or __transaction_state topic.
 //   - The key type of share coordinators, which only Kafka's brokers use, gets INVALID_REQUEST in v6
 //     too. A share group's state is kept by its group coordinator.
 

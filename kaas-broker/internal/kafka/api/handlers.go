@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"os"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -178,6 +179,8 @@ type Handlers struct {
 	earlyBatches earlyBatches
 	failovers    failoverNotices
 	senders      senders
+
+	offsetsTopicHint sync.Once
 }
 
 // New returns the handlers.

@@ -185,6 +185,11 @@ func (c *metadataCall) topicByID(id uuid.UUID) kmsg.MetadataResponseTopic {
 }
 
 func (c *metadataCall) topicByName(ctx context.Context, client requestDeadline, name string) kmsg.MetadataResponseTopic {
+	if name == catalog.OffsetsTopic && !c.Config.Groups.OffsetsTopic {
+		c.offsetsTopicHint.Do(func() {
+			c.Logger.Warn().Str("topic", name).Msg("a client has asked for the topic of committed offsets, which is written only with kaas.offsets.topic.enable=true")
+		})
+	}
 	topic, err := c.topicFor(c.conn, c.Catalog.Snapshot(), auth.Describe, name)
 	if errors.Is(err, kerr.UnknownTopicOrPartition) {
 		topic, err = c.missingTopic(ctx, c.conn, client, name, c.request.AllowAutoTopicCreation)

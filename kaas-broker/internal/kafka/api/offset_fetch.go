@@ -150,7 +150,7 @@ func (h *Handlers) someOffsets(
 	snapshot, names := h.Catalog.Snapshot(), make([]string, len(wanted.Topics))
 	errs := make([]error, len(wanted.Topics))
 	topics := rowsOf(wanted, func(t int) error {
-		names[t], errs[t] = h.offsetTopic(conn, snapshot, auth.Describe, request.Version, wanted.Topics[t].Topic, wanted.Topics[t].TopicID)
+		names[t], errs[t] = h.offsetTopic(conn, snapshot, auth.Describe, request.Version >= offsetsWithTopicIDs, wanted.Topics[t].Topic, wanted.Topics[t].TopicID)
 		return errs[t]
 	})
 	partitions := []offset.Partition{} // never nil, which would mean all

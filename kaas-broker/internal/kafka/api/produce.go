@@ -42,6 +42,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
@@ -242,11 +243,16 @@ func (c *produceCall) appendOne(ctx context.Context, pending *pendingAppend) (st
 	if pending.verification != nil {
 		options.Verified = *pending.verification
 	}
+	return c.handlers.appendValid(pending, valid, options)
+}
+
+// appendValid begins the append of a batch, and counts it as traffic.
+func (h *Handlers) appendValid(pending *pendingAppend, valid batch.Batch, options storage.AppendOptions) (storage.Ticket, error) {
 	records, size := int64(valid.Count()), int64(len(valid)) // before the log may have the bytes used again
 	ticket, err := pending.partition.Append(valid, options)
 	if err == nil && !ticket.Result().Duplicate {
-		c.handlers.Traffic.Of(pending.topic.Name).Append(records, size)
-		c.handlers.Traffic.Load.Add(pending.topic.ID, pending.sent.Partition, size)
+		h.Traffic.Of(pending.topic.Name).Append(records, size)
+		h.Traffic.Load.Add(pending.topic.ID, pending.sent.Partition, size)
 	}
 	return ticket, err
 }

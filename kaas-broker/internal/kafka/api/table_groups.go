@@ -20,7 +20,7 @@ func (h *Handlers) groupRoutes() Table {
 		{Key: kmsg.SyncGroup, Start: inTurn(h.syncGroup)},
 		{Key: kmsg.DescribeGroups, MaxVersion: upTo(6), Start: inTurn(h.describeGroups)},
 		{Key: kmsg.ListGroups, MaxVersion: upTo(5), Start: inTurn(h.listGroups)},
-		{Key: kmsg.DeleteGroups, Grace: changeGrace, Start: inTurn(h.deleteGroups)},
+		{Key: kmsg.DeleteGroups, MaxVersion: upTo(3), Grace: changeGrace, Start: inTurn(h.deleteGroups)},
 		{Key: kmsg.OffsetDelete, Grace: changeGrace, Start: inTurn(h.offsetDelete)},
 		{Key: kmsg.ConsumerGroupHeartbeat, MaxVersion: h.withConsumerProtocol(1), Start: inTurn(h.consumerGroupHeartbeat)},
 		{Key: kmsg.ConsumerGroupDescribe, MaxVersion: h.withConsumerProtocol(1), Start: inTurn(h.consumerGroupDescribe)},

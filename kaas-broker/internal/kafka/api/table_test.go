@@ -43,7 +43,7 @@ func TestOlderControllersDecodeForwardedRequests(t *testing.T) {
 	}
 }
 
-// codec.Latest is checked against the versions of Apache Kafka 4.3.1.
+// codec.Latest is checked against the versions of Apache Kafka 4.4.0.
 func TestHighestLevelOffersTheLatestVersions(t *testing.T) {
 	table := tableAt(clusterdir.MaxLevel())
 	for _, spec := range codec.Latest().Specs() {

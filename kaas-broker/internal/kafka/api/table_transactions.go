@@ -14,7 +14,7 @@ func (h *Handlers) transactionRoutes() Table {
 		{Key: kmsg.AddOffsetsToTxn, Start: inTurn(h.addOffsetsToTxn), MaxVersion: upTo(4)},
 		{Key: kmsg.EndTxn, Start: inTurn(h.endTxn), MaxVersion: h.fromLevel(clusterdir.CoordinatorLevel, 4, 5)},
 		{Key: kmsg.WriteTxnMarkers, Start: inTurn(h.writeTxnMarkers), MaxVersion: upTo(2)},
-		{Key: kmsg.TxnOffsetCommit, Start: inTurn(h.txnOffsetCommit), MaxVersion: h.fromLevel(clusterdir.CoordinatorLevel, 4, 5)},
+		{Key: kmsg.TxnOffsetCommit, Start: inTurn(h.txnOffsetCommit), MaxVersion: h.fromLevel(clusterdir.CoordinatorLevel, 4, 6)},
 		{Key: kmsg.DescribeProducers, Start: inTurn(h.describeProducers)},
 		{Key: kmsg.DescribeTransactions, Start: inTurn(h.describeTransactions)},
 		{Key: kmsg.ListTransactions, Start: inTurn(h.listTransactions), MaxVersion: upTo(2)},

@@ -1,7 +1,8 @@
 package api
 
-// TxnOffsetCommit, key 28, v0-v5 (KIP-447: the consumer's membership is checked from v3; KIP-890:
-// TRANSACTION_ABORTABLE from v4; v5 adds the group, and is offered from format level 3).
+// TxnOffsetCommit, key 28, v0-v6 (KIP-447: the consumer's membership is checked from v3; KIP-890:
+// TRANSACTION_ABORTABLE from v4; v5 adds the group; KIP-1319: topic ids, GROUP_ID_NOT_FOUND and
+// STALE_MEMBER_EPOCH from v6). v5 and v6 are offered from format level 3.
 //
 // The offsets take effect when the transaction commits. A producer's first offsets are accepted
 // only if the transaction coordinator confirms that the transaction is open and includes the group,
@@ -25,6 +26,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
@@ -35,6 +37,7 @@ import (
 const (
 	stageKnowsLoading   = 2
 	stageWithMembership = 3
+	stageByID           = 6
 )
 
 func (h *Handlers) txnOffsetCommit(ctx context.Context, r *protocol.Request, request *kmsg.TxnOffsetCommitRequest) (kmsg.Response, error) {
@@ -52,6 +55,7 @@ func (h *Handlers) txnOffsetCommit(ctx context.Context, r *protocol.Request, req
 		Producer:        coordinator.Producer{ID: request.ProducerID, Epoch: request.ProducerEpoch},
 		Identity:        stagingMember(request),
 		Offsets:         offsets,
+		ExactErrors:     request.Version >= stageByID,
 	})
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
@@ -94,11 +98,15 @@ func (h *Handlers) stageable(
 	snapshot := h.Catalog.Snapshot()
 	response.Topics = make([]kmsg.TxnOffsetCommitResponseTopic, len(request.Topics))
 	for t, wanted := range request.Topics {
-		topic, err := h.topicFor(conn, snapshot, auth.Read, wanted.Topic)
+		var topic *catalog.Topic
+		name, err := h.offsetTopic(conn, snapshot, auth.Read, request.Version >= stageByID, wanted.Topic, wanted.TopicID)
+		if err == nil {
+			topic, err = findTopic(snapshot, name)
+		}
 		if refused != nil {
 			err = refused
 		}
-		response.Topics[t].Topic = wanted.Topic
+		response.Topics[t].Topic, response.Topics[t].TopicID = wanted.Topic, wanted.TopicID
 		response.Topics[t].Partitions = make([]kmsg.TxnOffsetCommitResponseTopicPartition, len(wanted.Partitions))
 		for i, p := range wanted.Partitions {
 			row := &response.Topics[t].Partitions[i]

@@ -172,6 +172,8 @@ func judgeFeature(update featureUpdate, present []protocol.Feature, validateOnly
 		return invalid("This cluster does not support it.")
 	case level == feature.Level:
 		return nil
+	case feature.Name == shareVersion && update.UpgradeType == upgrade && level == 1 && feature.Level > level:
+		return nil // scripts for earlier releases enable share groups this way
 	case feature.Name != metadataVersion:
 		return invalid(followsFormatLevel(feature))
 	case update.UpgradeType == upgrade:

@@ -10,7 +10,7 @@ package api
 //
 // Deviations:
 //   - A mirror topic gets POLICY_VIOLATION until it is promoted.
-//   - There is no __consumer_offsets topic, where Kafka keeps the offsets of transactions.
+//   - The offsets of transactions are not in __consumer_offsets, so no marker there ends them.
 //   - A repeated partition gets a result each time.
 
 import (

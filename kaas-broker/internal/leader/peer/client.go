@@ -2,6 +2,7 @@ package peer
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"slices"
 	"sync"
@@ -11,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	peerv1 "github.com/kaas-rs/kaas/kaas-broker/internal/base/proto/kaas/peer/v1"
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 )
 
@@ -94,6 +96,14 @@ func (r remote) WriteMarkers(ctx context.Context, m coordinator.Marker, to []coo
 		return slices.Repeat([]error{err}, len(to))
 	}
 	return errs
+}
+
+func (r remote) Append(ctx context.Context, to Key, records batch.Batch) error {
+	_, err := r.service.Append(ctx, &peerv1.AppendRequest{TopicId: idText(to.Topic), Partition: to.Partition, Batch: records})
+	if connect.CodeOf(err) == connect.CodeUnimplemented {
+		return fmt.Errorf("the leader at %s runs an older release, which cannot take these records", r.address)
+	}
+	return r.explain(ctx, err)
 }
 
 func (r remote) MarkOffsets(ctx context.Context, number int, m coordinator.Marker) error {

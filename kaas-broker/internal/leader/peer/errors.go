@@ -20,6 +20,8 @@ var (
 	ErrNotHere = errors.New("not led by this broker")
 	// ErrOtherEpoch refuses the release of a leadership of another epoch.
 	ErrOtherEpoch = errors.New("led at another epoch")
+	// ErrInvalidRecords means that a topic's settings do not allow a batch, for example its size.
+	ErrInvalidRecords = errors.New("the topic refuses the records")
 	// ErrUnreachable means that the peer was not reached, so that nothing was begun there. After
 	// any other error that no peer has answered with, that is not known.
 	ErrUnreachable = errors.New("peer cannot be reached")
@@ -57,6 +59,7 @@ var reasons = [...]struct {
 	{peerv1.Reason_REASON_INVALID_TXN_STATE, coordinator.ErrInvalidTransactionState},
 	{peerv1.Reason_REASON_INVALID_PRODUCER_ID_MAPPING, coordinator.ErrInvalidProducerIDMapping},
 	{peerv1.Reason_REASON_CONCURRENT_TRANSACTIONS, coordinator.ErrConcurrentTransactions},
+	{peerv1.Reason_REASON_INVALID_RECORD, ErrInvalidRecords},
 	{peerv1.Reason_REASON_PRODUCER_FENCED, coordinator.ErrProducerFenced},
 	{peerv1.Reason_REASON_SHARE_NO_STATE, share.ErrNoState},
 	{peerv1.Reason_REASON_SHARE_NOT_SUBSCRIBED, share.ErrNotSubscribed},

@@ -18,6 +18,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 )
@@ -41,6 +42,10 @@ func (b *broker) note(ctx context.Context, asked ...any) error {
 
 func (b *broker) Release(ctx context.Context, key peer.Key, epoch int32) error {
 	return b.note(ctx, "release", key, epoch)
+}
+
+func (b *broker) Append(ctx context.Context, to peer.Key, records batch.Batch) error {
+	return b.note(ctx, "append", to, records)
 }
 
 func (b *broker) WriteMarkers(ctx context.Context, m coordinator.Marker, to []coordinator.TransactionPartition) []error {

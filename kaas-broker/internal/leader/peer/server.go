@@ -58,6 +58,17 @@ func (s server) WriteMarkers(
 	return &peerv1.WriteMarkersResponse{Results: resultsTo(errs)}, nil
 }
 
+func (s server) Append(ctx context.Context, r *peerv1.AppendRequest) (*peerv1.AppendResponse, error) {
+	id, err := idFrom(r.GetTopicId())
+	if err != nil {
+		return nil, malformed(err)
+	}
+	if err := s.service.Append(ctx, Key{Topic: id, Partition: r.GetPartition()}, r.GetBatch()); err != nil {
+		return nil, refusal(err)
+	}
+	return &peerv1.AppendResponse{}, nil
+}
+
 func (s server) MarkOffsets(
 	ctx context.Context, r *peerv1.MarkOffsetsRequest,
 ) (*peerv1.MarkOffsetsResponse, error) {

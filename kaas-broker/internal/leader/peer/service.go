@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 )
@@ -23,6 +24,7 @@ type Service interface {
 	// WriteMarkers ends a transaction in partitions that are led here, with one error for each: as
 	// coordinator.Delivery.
 	WriteMarkers(ctx context.Context, m coordinator.Marker, to []coordinator.TransactionPartition) []error
+	Appender
 	// PeersV2 are for the coordinator's slots. A *coordinator.Coordinator has these methods.
 	coordinator.PeersV2
 	// Forward executes a client's request on the controller, or on the broker that it names, and
@@ -31,6 +33,14 @@ type Service interface {
 	// Reach connects back to the calling broker at its peer address. problem is why that failed, or
 	// empty if it succeeded. After an error the result is unknown.
 	Reach(ctx context.Context, node int32, address string) (problem string, err error)
+}
+
+// Appender writes the records that brokers produce themselves.
+type Appender interface {
+	// Append returns nil when a batch is durable in a partition. A repeat writes it again, and the
+	// caller must not reuse its memory. Every error but ErrInvalidRecords is worth a retry, including
+	// that of v0.0.6, which lacks the method.
+	Append(ctx context.Context, to Key, records batch.Batch) error
 }
 
 // Key names a partition, or the slot of the coordinator with that number where Topic is uuid.Nil.

@@ -172,6 +172,7 @@ const rangeFields = 3
 
 func shareProgressTo(p share.Progress) *peerv1.ShareProgress {
 	m := &peerv1.ShareProgress{End: p.End, Unfinished: make([]int64, 0, rangeFields*len(p.Unfinished))}
+	m.LettersWritten, m.LettersDropped = p.DeadLetters.Written, p.DeadLetters.Dropped
 	for _, r := range p.Unfinished {
 		m.Unfinished = append(m.Unfinished, r.First, r.Last, int64(r.Deliveries))
 	}
@@ -179,7 +180,7 @@ func shareProgressTo(p share.Progress) *peerv1.ShareProgress {
 }
 
 func shareProgressFrom(m *peerv1.ShareProgress) (share.Progress, error) {
-	p := share.Progress{End: m.GetEnd()}
+	p := share.Progress{End: m.GetEnd(), DeadLetters: share.DeadLetters{Written: m.GetLettersWritten(), Dropped: m.GetLettersDropped()}}
 	for r := range slices.Chunk(m.GetUnfinished(), rangeFields) {
 		if len(r) < rangeFields || r[2] < 0 || r[2] > math.MaxInt16 {
 			return p, fmt.Errorf("%w: range %v", errMalformed, r)

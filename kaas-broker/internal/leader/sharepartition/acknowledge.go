@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/deadletter"
 )
 
 // Why acknowledgements fail. Each stands for one Kafka error code.
@@ -53,9 +55,10 @@ func Validate(batches []Batch, renews bool) error {
 
 func (b Batch) renews() bool { return slices.Contains(b.Types, Renew) }
 
-// acknowledge applies all of the batches or none. Finished records are ignored, because clients
-// repeat acknowledgements that have timed out. renewed has the member, and the expiry of a renewal.
-func (r *ranges) acknowledge(batches []Batch, renewed lock, deliveryLimit int) (t tally, err error) {
+// acknowledge applies all of the batches or none. Finished and waiting records are ignored, because
+// clients repeat acknowledgements that have timed out. renewed has the member, and the expiry of a
+// renewal.
+func (r *ranges) acknowledge(batches []Batch, renewed lock, by rules) (t tally, err error) {
 	if last := batches[len(batches)-1].Last; last >= r.end {
 		if err = ErrInvalidBatch; r.unfinished == 0 { // as in Kafka
 			err = ErrRecordState
@@ -66,7 +69,7 @@ func (r *ranges) acknowledge(batches []Batch, renewed lock, deliveryLimit int) (
 		for len(batches) > 0 && batches[0].Last < s.First {
 			batches = batches[1:]
 		}
-		if err != nil || len(batches) == 0 || !s.clip(batches[0].First, batches[0].Last) {
+		if err != nil || len(batches) == 0 || s.waiting() || !s.clip(batches[0].First, batches[0].Last) {
 			return true
 		}
 		if s.member != renewed.member {
@@ -81,8 +84,9 @@ func (r *ranges) acknowledge(batches []Batch, renewed lock, deliveryLimit int) (
 			t.records[accepted] += length(s.Range)
 		case Reject:
 			t.records[rejected] += length(s.Range)
+			return s.giveUp(deadletter.Rejected, by)
 		case Release:
-			return s.release(released, deliveryLimit, &t)
+			return s.release(released, by, &t)
 		case Renew:
 			s.lock = renewed
 			return true
@@ -114,7 +118,7 @@ func (m *Manager) Acknowledge(of Source, member string, batches []Batch) (Ticket
 	defer p.mu.Unlock()
 	p.used = time.Now()
 	// Unless the partition is loaded, its ranges are empty and refuse every offset.
-	t, err := p.ranges.acknowledge(batches, lock{member, p.used.Add(settings.LockDuration)}, settings.DeliveryLimit)
+	t, err := p.ranges.acknowledge(batches, lock{member, p.used.Add(settings.LockDuration)}, rulesOf(settings))
 	if err != nil {
 		return Ticket{}, err
 	}

@@ -6,6 +6,9 @@
 // once, and is confirmed when a later write of the whole state is durable. Nothing is rolled back:
 // if the coordinator refuses the state epoch, the copy is dropped and the next fetch loads another.
 //
+// With a dead-letter topic, a record that the group gives up on stays unfinished until its letter is
+// durable. The letter is written after that state is, so a lost acknowledgement causes no letter.
+//
 // The types ranges and selection have the delivery rules, without I/O or a clock.
 //
 // Locks are taken in the order Partition.reading, Partition.mu, Manager.mu. Only the first is held

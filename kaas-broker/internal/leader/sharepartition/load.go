@@ -101,6 +101,8 @@ func (p *Partition) install(state share.State, sent Mark) {
 		return
 	}
 	p.phase, p.epoch, p.ranges = loaded, state.Epoch, newRanges(state.Cut(end))
+	p.letters, p.due = state.DeadLetters, state.Waiting().Unfinished
+	p.queueLettersLocked()
 	p.changedLocked(tally{})
 	if mustStore {
 		p.storeLocked() // before any fetch, or the next leader could cut at a higher offset

@@ -35,7 +35,8 @@ type Store interface {
 
 // Options are what a Manager works with. All but Logger are required.
 type Options struct {
-	Store Store
+	Store       Store
+	DeadLetters DeadLetters
 	// Settings returns a group's current settings. It must not block.
 	Settings func(group string) groupconfig.Share
 	// Now is the wall clock, for an offset reset by duration.
@@ -75,8 +76,8 @@ type Manager struct {
 
 // group is guarded by Manager.mu.
 type group struct {
-	partitions    map[share.Partition]*Partition
-	loads, writes queue
+	partitions             map[share.Partition]*Partition
+	loads, writes, letters queue
 }
 
 // New returns a Manager. Run must be called if it is used.
@@ -170,7 +171,10 @@ func (m *Manager) findOrAdd(of Source) *Partition {
 		m.failLog.Warn().Func(of.describe).Int("limit", MaxLoaded).Msg("share-partition is not served: too many are in use on this broker")
 		return nil
 	case g == nil:
-		g = &group{partitions: map[share.Partition]*Partition{}, loads: queue{send: m.load}, writes: queue{send: m.write}}
+		g = &group{
+			partitions: map[share.Partition]*Partition{},
+			loads:      queue{send: m.load}, writes: queue{send: m.write}, letters: queue{send: m.writeLetters},
+		}
 		m.groups[of.Group] = g
 	}
 	p := &Partition{

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 )
 
 type phase int
@@ -37,6 +39,10 @@ type Partition struct {
 	watchers map[chan<- struct{}]struct{}
 	full     bool // a fetch has found no capacity for new records
 	awaited  bool // a fetch waits for confirmed to rise
+
+	letters share.DeadLetters
+	due     []share.Range // the waiting records of the last durable state
+	sending bool          // queued for their letters, or writing them
 
 	epoch            int64
 	sequence, stored int64         // of the last change, and of the last durable one
@@ -135,7 +141,7 @@ func (p *Partition) unlock(match func(lock) bool, why outcome) {
 	if p.ranges.unfinished == 0 || p.source.Log.Err() != nil {
 		return
 	}
-	t := p.ranges.unlock(match, why, p.manager.options.Settings(p.source.Group).DeliveryLimit)
+	t := p.ranges.unlock(match, why, rulesOf(p.manager.options.Settings(p.source.Group)))
 	p.changedLocked(t)
 	if t.records[why]+t.records[dropped] > 0 {
 		p.storeLocked()
@@ -152,7 +158,7 @@ func (p *Partition) sweep() {
 	_, locked := p.ranges.nextExpiry()
 	idle := len(p.watchers) == 0 && time.Since(p.used) >= idleTimeout
 	ended, durable := p.source.Log.Err() != nil, p.stored == p.sequence
-	if ended && (durable || idle) || idle && durable && !locked {
+	if ended && (durable || idle) || idle && durable && !locked && !p.sending {
 		p.unloadLocked()
 	} else {
 		p.queueWriteLocked()

@@ -10,8 +10,9 @@ import (
 // callTimeout bounds a call to the coordinator, so that a retry finds the successor of a frozen one.
 const callTimeout = 5 * time.Second
 
-// queue has the partitions of one group that wait for a load or for a write, oldest first. One call
-// is in flight at a time, so everything that arrives meanwhile shares the next call and its sync.
+// queue has the partitions of one group that wait for a load, a write or their dead letters, oldest
+// first. One call is in flight at a time, so all that arrives meanwhile shares the next call and its
+// sync.
 type queue struct {
 	// send makes one call for as many partitions as fit. It returns false to ask for a backoff.
 	send    func(ctx context.Context, q *queue) bool

@@ -3,6 +3,8 @@ package sharepartition
 import (
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/deadletter"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/groupconfig"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 )
 
@@ -18,7 +20,18 @@ func (l lock) held() bool { return l.member != "" }
 type span struct {
 	share.Range
 	lock
+	cause deadletter.Cause // not zero: the records await their dead letters, and have no lock
 }
+
+func (s *span) waiting() bool { return s.cause != 0 }
+
+// rules are the settings of a group that decide how a delivery ends.
+type rules struct {
+	deliveryLimit int
+	deadLetters   bool
+}
+
+func rulesOf(s groupconfig.Share) rules { return rules{s.DeliveryLimit, s.DeadLetters.Topic != ""} }
 
 func length(r share.Range) int64 { return r.Last - r.First + 1 }
 
@@ -43,7 +56,11 @@ type ranges struct {
 func newRanges(p share.Progress) ranges {
 	r := ranges{end: p.End}
 	for _, unfinished := range p.Unfinished {
-		r.add(span{Range: unfinished})
+		s := span{Range: unfinished}
+		if s.Deliveries == share.AwaitsDeadLetter {
+			s.cause = deadletter.Unknown
+		}
+		r.add(s)
 	}
 	return r
 }
@@ -55,6 +72,8 @@ func (r *ranges) progress() share.Progress {
 	for _, s := range r.spans {
 		if s.held() {
 			s.Deliveries--
+		} else if s.waiting() {
+			s.Deliveries = share.AwaitsDeadLetter
 		}
 		p.Unfinished = appendRange(p.Unfinished, s.Range)
 	}
@@ -63,7 +82,7 @@ func (r *ranges) progress() share.Progress {
 
 func (r *ranges) add(s span) {
 	r.unfinished += length(s.Range)
-	if n := len(r.spans); n > 0 && continues(r.spans[n-1].Range, s.Range) && r.spans[n-1].lock == s.lock {
+	if n := len(r.spans); n > 0 && continues(r.spans[n-1].Range, s.Range) && r.spans[n-1].lock == s.lock && r.spans[n-1].cause == s.cause {
 		r.spans[n-1].Last = s.Last
 	} else {
 		r.spans = append(r.spans, s)
@@ -97,21 +116,30 @@ func (s *span) clip(first, last int64) bool {
 }
 
 // unlock ends the locks that match, and counts their records under why.
-func (r *ranges) unlock(match func(lock) bool, why outcome, deliveryLimit int) (t tally) {
+func (r *ranges) unlock(match func(lock) bool, why outcome, by rules) (t tally) {
 	*r = r.rewrite(func(s *span) bool {
-		return !s.held() || !match(s.lock) || s.release(why, deliveryLimit, &t)
+		return !s.held() || !match(s.lock) || s.release(why, by, &t)
 	})
 	return t
 }
 
-// release makes the records available, or returns false if they have had their last attempt.
-func (s *span) release(why outcome, deliveryLimit int, t *tally) (keep bool) {
-	if int(s.Deliveries) >= deliveryLimit {
-		why, t.dropped = dropped, appendRange(t.dropped, s.Range)
+// release makes the records available, unless they have had their last attempt.
+func (s *span) release(why outcome, by rules, t *tally) (keep bool) {
+	if int(s.Deliveries) < by.deliveryLimit {
+		t.records[why] += length(s.Range)
+		s.lock = lock{}
+		return true
 	}
-	t.records[why] += length(s.Range)
-	s.lock = lock{}
-	return why != dropped
+	if t.records[dropped] += length(s.Range); !by.deadLetters {
+		t.dropped = appendRange(t.dropped, s.Range)
+	}
+	return s.giveUp(deadletter.DeliveryLimit, by)
+}
+
+// giveUp ends the deliveries of the records, and keeps them if they get dead letters.
+func (s *span) giveUp(cause deadletter.Cause, by rules) (keep bool) {
+	s.lock, s.cause = lock{}, cause
+	return by.deadLetters
 }
 
 // nextExpiry returns when the first lock expires, and false if there is none.

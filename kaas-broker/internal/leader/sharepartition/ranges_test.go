@@ -7,12 +7,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/deadletter"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 )
 
 type modelRecord struct {
 	deliveries int16
 	lock
+	cause deadletter.Cause
 }
 
 type modelBatch struct {
@@ -25,6 +27,7 @@ type model struct {
 	end     int64
 	records map[int64]modelRecord
 	limit   int
+	letters bool
 }
 
 // fetch returns the acquired offsets with their delivery counts.
@@ -34,7 +37,7 @@ func (m *model) fetch(log []modelBatch, logStart int64, l limits, holder lock) m
 	for offset := int64(0); offset <= log[len(log)-1].last; offset++ {
 		record, unfinished := m.records[offset]
 		fresh := offset >= m.end
-		if !fresh && (!unfinished || record.held()) {
+		if !fresh && (!unfinished || record.held() || record.cause != 0) {
 			continue
 		}
 		b := log[slices.IndexFunc(log, func(b modelBatch) bool { return b.last >= offset })]
@@ -54,7 +57,7 @@ func (m *model) fetch(log []modelBatch, logStart int64, l limits, holder lock) m
 		if records <= 0 || fresh && capacity <= 0 || alone && (l.accompanied || len(acquired) > 0) {
 			break
 		}
-		m.records[offset], acquired[offset] = modelRecord{record.deliveries + 1, holder}, record.deliveries+1
+		m.records[offset], acquired[offset] = modelRecord{record.deliveries + 1, holder, 0}, record.deliveries+1
 		l.records, completing = l.records-1, b.last
 		if fresh {
 			l.capacity, m.end, tookFresh = l.capacity-1, offset+1, b.last
@@ -70,6 +73,12 @@ func (m *model) release(offset int64) {
 	if deliveries := m.records[offset].deliveries; int(deliveries) < m.limit {
 		m.records[offset] = modelRecord{deliveries: deliveries}
 	} else {
+		m.giveUp(offset, deadletter.DeliveryLimit)
+	}
+}
+
+func (m *model) giveUp(offset int64, cause deadletter.Cause) {
+	if m.records[offset] = (modelRecord{deliveries: m.records[offset].deliveries, cause: cause}); !m.letters {
 		delete(m.records, offset)
 	}
 }
@@ -79,7 +88,7 @@ func (m *model) acknowledge(batches []Batch, renewed lock) bool {
 	for _, b := range batches {
 		for offset := b.First; offset <= b.Last; offset++ {
 			record, unfinished := m.records[offset]
-			if offset >= m.end || unfinished && record.member != renewed.member {
+			if unfinished = unfinished && record.cause == 0; offset >= m.end || unfinished && record.member != renewed.member {
 				return false
 			}
 			if unfinished {
@@ -92,7 +101,9 @@ func (m *model) acknowledge(batches []Batch, renewed lock) bool {
 		case Release:
 			m.release(offset)
 		case Renew:
-			m.records[offset] = modelRecord{m.records[offset].deliveries, renewed}
+			m.records[offset] = modelRecord{m.records[offset].deliveries, renewed, 0}
+		case Reject:
+			m.giveUp(offset, deadletter.Rejected)
 		default:
 			delete(m.records, offset)
 		}
@@ -107,6 +118,8 @@ func (m *model) reload(cut int64) {
 			delete(m.records, offset)
 		} else if record.held() {
 			m.records[offset] = modelRecord{deliveries: record.deliveries - 1}
+		} else if record.cause != 0 {
+			m.records[offset] = modelRecord{deliveries: share.AwaitsDeadLetter, cause: deadletter.Unknown}
 		}
 	}
 }
@@ -131,11 +144,12 @@ func FuzzRanges(f *testing.F) {
 			first := next + max(0, draw(12)-8)
 			log = append(log, modelBatch{first, first + draw(9), draw(6) < 5})
 		}
-		m := model{records: map[int64]modelRecord{}, limit: int(2 + draw(4))}
+		m := model{records: map[int64]modelRecord{}, limit: int(2 + draw(4)), letters: draw(2) == 1}
+		var due []share.Range
 		r, logStart := ranges{}, int64(0)
 		for step := int64(0); len(script) > 0; step++ {
 			holder := lock{string(rune('a' + draw(2))), time.Unix(step+8, 0)}
-			switch kind := draw(16); {
+			switch kind := draw(18); {
 			case kind < 6:
 				l := limits{records: 1 + draw(10), capacity: 20 - r.unfinished, overshoot: 3 * draw(2), deliveryLimit: m.limit, accompanied: draw(5) == 4}
 				chosen := r.selection(l)
@@ -170,17 +184,25 @@ func FuzzRanges(f *testing.F) {
 					}
 					batches, next = append(batches, b), b.Last+1
 				}
-				if _, err := r.acknowledge(batches, holder, m.limit); (err == nil) != m.acknowledge(batches, holder) {
+				if _, err := r.acknowledge(batches, holder, rules{m.limit, m.letters}); (err == nil) != m.acknowledge(batches, holder) {
 					t.Fatalf("step %d: acknowledge %v: %v", step, batches, err)
 				}
 			case kind < 14:
 				match := func(l lock) bool { return l.expires.Unix() <= step || kind == 13 && l.member == holder.member }
-				r.unlock(match, expired, m.limit)
+				r.unlock(match, expired, rules{m.limit, m.letters})
 				for offset, record := range m.records {
 					if record.held() && match(record.lock) {
 						m.release(offset)
 					}
 				}
+			case kind == 16:
+				due = r.progress().Waiting().Unfinished
+			case kind == 17:
+				next := r.progress().Start() + draw(20)
+				r.finishWaiting(due, next)
+				maps.DeleteFunc(m.records, func(offset int64, record modelRecord) bool {
+					return record.cause != 0 && offset < next && slices.ContainsFunc(due, func(d share.Range) bool { return d.First <= offset && offset <= d.Last })
+				})
 			case kind == 14:
 				logStart = min(logStart+draw(8), 100)
 			default:
@@ -195,7 +217,7 @@ func FuzzRanges(f *testing.F) {
 			got := map[int64]modelRecord{}
 			for _, s := range r.spans {
 				for offset := s.First; offset <= s.Last; offset++ {
-					got[offset] = modelRecord{s.Deliveries, s.lock}
+					got[offset] = modelRecord{s.Deliveries, s.lock, s.cause}
 				}
 			}
 			if r.end != m.end || r.unfinished != int64(len(got)) || !maps.Equal(got, m.records) {

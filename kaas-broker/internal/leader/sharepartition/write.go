@@ -43,7 +43,7 @@ func (m *Manager) write(ctx context.Context, q *queue) bool {
 		if err == nil {
 			err = results[i]
 		}
-		succeeded = p.endWrite(writes[i].Sequence, err) || succeeded
+		succeeded = p.endWrite(&writes[i], err) || succeeded
 	}
 	return succeeded
 }
@@ -55,18 +55,22 @@ func (p *Partition) beginWrite() (w share.Write, needed bool) {
 	w = share.Write{Partition: p.source.Partition, Epoch: p.epoch}
 	if p.sequence > p.stored {
 		w.Sequence, w.Progress = p.sequence, p.ranges.progress()
+		w.Progress.DeadLetters = p.letters
 	}
 	return w, p.phase == loaded
 }
 
 // endWrite returns false if the write must be retried.
-func (p *Partition) endWrite(sequence int64, err error) bool {
+func (p *Partition) endWrite(w *share.Write, err error) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
 	case p.phase != loaded:
 	case err == nil:
-		p.stored = max(p.stored, sequence)
+		if w.Sequence > p.stored {
+			p.stored, p.due = w.Sequence, w.Progress.Waiting().Unfinished
+			p.queueLettersLocked()
+		}
 		p.confirmLocked(p.sent)
 	case errors.Is(err, share.ErrFenced), p.manager.ctx.Err() != nil:
 		p.unloadLocked()

@@ -50,6 +50,9 @@ func nameByte(c byte) bool {
 // Fold maps names that Kafka's metric names cannot tell apart to one text: dots become underscores.
 func Fold(name string) string { return strings.ReplaceAll(name, ".", "_") }
 
+// OffsetsTopic has a copy of the committed offsets, if kaas.offsets.topic.enable is set.
+const OffsetsTopic = "__consumer_offsets"
+
 // IsInternal says whether Kafka treats a topic of this name as its own (Topic.isInternal).
 // Such a topic is never created automatically.
 func IsInternal(name string) bool { return IsReadOnly(name) || name == "__share_group_state" }
@@ -57,5 +60,5 @@ func IsInternal(name string) bool { return IsReadOnly(name) || name == "__share_
 // IsReadOnly says whether an existing topic of this name is internal, and so closed to producers.
 // Earlier releases served __share_group_state as an ordinary topic, which must stay usable.
 func IsReadOnly(name string) bool {
-	return name == "__consumer_offsets" || name == "__transaction_state"
+	return name == OffsetsTopic || name == "__transaction_state"
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
@@ -75,6 +76,9 @@ func (s *Store) checkClone(draft *assignment.Draft, n NewClone) error {
 	err := s.checksOf(draft).newTopic(NewTopic{Name: n.Name, Partitions: int32(len(n.Volumes)), Config: n.config()})
 	switch {
 	case err != nil:
+	case n.Source.Name == catalog.OffsetsTopic || n.Name == catalog.OffsetsTopic:
+		err = fmt.Errorf("%w: %s is only a copy of the committed offsets, and can be neither the source nor the name of a clone",
+			catalog.ErrInvalidName, catalog.OffsetsTopic)
 	case n.Source.Mirror.Follows():
 		err = fmt.Errorf("%w: topic %s follows the mirror %s; clone it after its promotion", ErrMirrored, n.Source.Name, n.Source.Mirror.Name)
 	case deletedSince(draft, n.Request)[n.Name]:

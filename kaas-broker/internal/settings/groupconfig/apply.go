@@ -9,6 +9,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 )
 
+// Group settings share policy.MaxSize with users and ACLs, and need no ACL on the cluster. These
+// limits keep them from filling it.
+const (
+	MaxGroups  = 10_000
+	MaxIDBytes = 512
+)
+
 // Apply returns a group's own settings after all changes, in canonical form, or an error and none
 // of the changes. Deleting an unknown key is no error. Settings that the changes do not name are
 // not checked against the broker's bounds again: Resolver.Of clamps them.

@@ -22,9 +22,12 @@ const (
 	keyRenewEnable            = "share.renew.acknowledge.enable"
 	keyShareSessionTimeout    = "share.session.timeout.ms"
 
-	noDeadLetters = "kaas has no dead-letter queue, and drops a record at its delivery limit"
-	noOffload     = "No effect: kaas has no background threads for assignments."
-	noStreams     = "No effect: kaas does not have the Streams group protocol."
+	// DeadLetterTopic and DeadLetterCopy are the keys of a share group's dead-letter topic (KIP-1191).
+	DeadLetterTopic = "errors.deadletterqueue.topic.name"
+	DeadLetterCopy  = "errors.deadletterqueue.copy.record.enable"
+
+	noOffload = "No effect: kaas has no background threads for assignments."
+	noStreams = "No effect: kaas does not have the Streams group protocol."
 )
 
 // Key is one group key.
@@ -45,7 +48,7 @@ var keys = []Key{
 	bounded("share.assignment.interval.ms", 0, "No effect: each change of a share group is assigned at once."),
 	standalone(keyOffsetReset, configdef.TypeString, "latest", offsetReset,
 		"Where a share group starts in a partition for which it has no start offset."),
-	bounded(keyDeliveryLimit, 2, "Delivery attempts after which the share group drops a record."),
+	bounded(keyDeliveryLimit, 2, "Delivery attempts after which the share group gives up on a record."),
 	bounded(keyShareHeartbeatInterval, 1,
 		"Heartbeat interval that the coordinator gives to the share group's members. It must be less than the session timeout."),
 	standalone(keyIsolationLevel, configdef.TypeString, "read_uncommitted", configdef.OneOf("read_committed", "read_uncommitted"),
@@ -64,9 +67,9 @@ var keys = []Key{
 // newerKeys came with Kafka 4.4. They are described only where they are set.
 var newerKeys = []Key{
 	standalone("consumer.assignor.offload.enable", configdef.TypeBoolean, "true", nil, noOffload),
-	standalone("errors.deadletterqueue.copy.record.enable", configdef.TypeBoolean, "false", nil, "No effect: "+noDeadLetters+"."),
-	standalone("errors.deadletterqueue.topic.name", configdef.TypeString, "", configdef.Only("", noDeadLetters),
-		"Only the empty name is valid: "+noDeadLetters+"."),
+	standalone(DeadLetterCopy, configdef.TypeBoolean, "false", nil, "Whether a dead letter has the key and value of its record, and not only headers."),
+	standalone(DeadLetterTopic, configdef.TypeString, "", notInternal,
+		"Topic that gets a dead letter for each record that the share group rejects or delivers too often. Empty means none."),
 	standalone("share.assignor.offload.enable", configdef.TypeBoolean, "true", nil, noOffload),
 	standalone("streams.acceptable.recovery.lag", configdef.TypeLong, "10000", configdef.AtLeast(0), noStreams),
 	standalone("streams.assignor.name", configdef.TypeString, "", nil, noStreams),
@@ -127,4 +130,11 @@ func offsetReset(_ string, v configdef.Value) (string, string) {
 		return "", ""
 	}
 	return text, "Value must be earliest, latest or by_duration:PnDTnHnMn.nS"
+}
+
+func notInternal(_ string, v configdef.Value) (string, string) {
+	if strings.HasPrefix(v.Text(), "__") {
+		return v.Text(), "The name of a dead-letter topic must not start with '__'"
+	}
+	return "", ""
 }

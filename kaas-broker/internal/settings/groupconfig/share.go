@@ -14,6 +14,16 @@ type Share struct {
 	DeliveryLimit, MaxLocks                         int
 	ReadCommitted, RenewEnabled                     bool
 	OffsetReset                                     OffsetReset
+	DeadLetters                                     DeadLetters
+}
+
+// DeadLetters says what becomes of the records that a share group gives up on (KIP-1191).
+type DeadLetters struct {
+	Topic       string // empty: they are dropped
+	CopyRecords bool
+	// Prefix and Create are the broker's settings for that topic.
+	Prefix string
+	Create bool
 }
 
 // Share is Of for a share group.
@@ -29,6 +39,10 @@ func (r *Resolver) Share(group string) Share {
 		ReadCommitted:     own[keyIsolationLevel] == "read_committed",
 		RenewEnabled:      own[keyRenewEnable] != "false",
 		OffsetReset:       OffsetReset(own[keyOffsetReset]),
+		DeadLetters: DeadLetters{
+			Topic: own[DeadLetterTopic], CopyRecords: own[DeadLetterCopy] == "true",
+			Prefix: d.shares.DeadLetterPrefix, Create: d.shares.CreateDeadLetterTopics,
+		},
 	}
 }
 

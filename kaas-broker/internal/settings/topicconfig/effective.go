@@ -42,6 +42,7 @@ type Effective struct {
 	TimestampAfterMaxMs  int64 // math.MaxInt64 is no bound
 	ValidateAll          bool  // every compressed batch is decompressed and checked
 	DownConversion       bool
+	DeadLetters          bool                 // share groups may write their dead letters to it
 	Remote               storage.RemoteConfig // without its Description
 	// ProducerExpiry is the broker's producer.id.expiration.ms.
 	ProducerExpiry time.Duration
@@ -156,6 +157,7 @@ func (r resolver) effective() Effective {
 		TimestampAfterMaxMs:  r.timestampBound("message.timestamp.after.max.ms"),
 		ValidateAll:          r.value(RecordValidation).Text() == ValidateAll,
 		DownConversion:       r.value("message.downconversion.enable").Bool(),
+		DeadLetters:          r.value(DeadLetters).Bool(),
 		Remote:               r.remote(),
 		ProducerExpiry:       r.producerExpiry(),
 		VerifyTransactions:   r.verifyTransactions(),

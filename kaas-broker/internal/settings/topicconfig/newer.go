@@ -17,6 +17,9 @@ const (
 	internalSegmentBytes = "internal.segment.bytes"
 )
 
+// DeadLetters is the key that opens a topic to the dead letters of share groups (KIP-1191).
+const DeadLetters = "errors.deadletterqueue.group.enable"
+
 // newerKeys are the keys that Kafka has added between 3.7 and 4.4.0.
 var newerKeys = []Key{
 	likeBrokers(gzipLevel,
@@ -33,8 +36,8 @@ var newerKeys = []Key{
 		"Stops the uploads of a tiered topic. Its remote records stay readable until retention deletes them."),
 	key(deleteOnDisable, configdef.TypeBoolean, "false", "", nil,
 		"Allows remote.storage.enable to change to false, which deletes all records that are only in the remote store."),
-	key("errors.deadletterqueue.group.enable", configdef.TypeBoolean, "false", "", nil,
-		"No effect: share groups have no dead-letter queue in kaas."),
+	key(DeadLetters, configdef.TypeBoolean, "false", "", nil,
+		"Allows share groups to use the topic as their dead-letter topic. The brokers write to it without ACLs."),
 	likeBrokers("max.decompressed.message.bytes",
 		"Only the default, which means no limit, is valid: kaas stores most batches without decompressing them."),
 	key("remote.copy.lag.bytes", configdef.TypeLong, "-1", "log.remote.copy.lag.bytes", configdef.AtLeast(-1),

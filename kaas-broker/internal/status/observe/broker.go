@@ -11,7 +11,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/throttle"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/deadletter"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/offsetecho"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
@@ -43,6 +45,8 @@ type Broker struct {
 	Server         *protocol.Server
 	Problems       *problems.Board
 	Waits          *RequestWaits
+	DeadLetters    *deadletter.Writer
+	OffsetEcho     *offsetecho.Echo // nil without the offsets topic
 
 	grace   gracePeriods
 	sampled atomic.Pointer[findings] // see Sample

@@ -32,6 +32,8 @@ type Counters struct {
 	// ShareRecords is for sharepartition.Options, and ShareSessions for sharesession.New.
 	ShareRecords  metric.Int64Counter
 	ShareSessions metric.Int64UpDownCounter
+	// DeadLetters is for deadletter.Options.
+	DeadLetters metric.Int64Counter
 
 	markers, failures metric.Int64Counter
 	commits, aborts   metric.MeasurementOption
@@ -41,7 +43,7 @@ type Counters struct {
 func NewCounters(provider metric.MeterProvider) (*Counters, error) {
 	meter := meterOf(provider)
 	m := &Counters{commits: outcome("commit"), aborts: outcome("abort")}
-	var errs [7]error
+	var errs [8]error
 	m.Verifications, errs[0] = meter.Int64Counter("kaas.transactions.verifications", metric.WithUnit("{partition}"),
 		metric.WithDescription("Partitions verified with the coordinator before the first records of a transaction, by result."))
 	m.markers, errs[1] = meter.Int64Counter("kaas.transactions.markers", metric.WithUnit("{marker}"),
@@ -56,6 +58,8 @@ func NewCounters(provider metric.MeterProvider) (*Counters, error) {
 		metric.WithDescription("Deliveries to share groups, by outcome: accepted, released, rejected, expired, or dropped at the delivery limit."))
 	m.ShareSessions, errs[6] = meter.Int64UpDownCounter("kaas.share.sessions", metric.WithUnit("{session}"),
 		metric.WithDescription("Open share sessions. The limit is group.share.max.share.sessions."))
+	m.DeadLetters, errs[7] = meter.Int64Counter("kaas.share.dead.letters", metric.WithUnit("{record}"),
+		metric.WithDescription("Records for dead-letter topics, by outcome: written, or dropped because the topic could not take them."))
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, fmt.Errorf("metrics: %w", err)
 	}

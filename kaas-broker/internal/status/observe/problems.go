@@ -33,6 +33,8 @@ func (b *Broker) FindProblems() []declare.Problem {
 		b.tieringProblems(),
 		b.backupProblems(),
 		b.teamProblems(),
+		new(findings(b.DeadLetters.Problems())).abridged(),
+		b.OffsetEcho.Problems(),
 		mirrorProblems(b.Cluster.Mirrors().Statuses()),
 	)
 	if sampled := b.sampled.Load(); sampled != nil {

@@ -8,8 +8,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/health"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/groupconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 )
 
 // Bounds on one broker's part.
@@ -91,6 +94,7 @@ func (b Broker) Part() *Part {
 		p.Groups = append(p.Groups, Group{
 			Name: displayName(g.ID), State: g.State.String(), Members: g.Members, Offsets: offsets,
 			Type: g.Type.String(), Consumers: append(consumersOf(g.Consumer), classicConsumersOf(&g, b.topicExists)...),
+			DeadLetters: b.deadLettersOf(&g),
 		})
 	}
 	if p.Controller {
@@ -100,6 +104,13 @@ func (b Broker) Part() *Part {
 		p.Backups = backupsOf(known)
 	}
 	return p
+}
+
+func (b Broker) deadLettersOf(g *coordinator.GroupSummary) DeadLetters {
+	if g.Type != group.Share {
+		return DeadLetters{}
+	}
+	return DeadLetters{displayName(b.Cluster.Policies().Current().Groups[g.ID][groupconfig.DeadLetterTopic]), g.DeadLetters.Written, g.DeadLetters.Dropped}
 }
 
 func (b Broker) volumes(report *health.Report) []Volume {

@@ -54,6 +54,8 @@ type groupRow struct {
 	Partitions  int    `json:"partitions"`
 	Lag         int64  `json:"lag"`
 	Partial     bool   `json:"partial"` // the lag of some partitions is unknown
+
+	DeadLetters DeadLetters `json:"dead_letters,omitzero"`
 }
 
 type offsetRow struct {
@@ -143,7 +145,7 @@ func (s *snapshot) topicRow(name string, histories []History) topicRow {
 }
 
 func (s *snapshot) groupRow(g Group, coordinator int32) groupRow {
-	row := groupRow{Name: g.Name, Type: cmp.Or(g.Type, "classic"), State: g.State, Members: g.Members, Coordinator: coordinator}
+	row := groupRow{Name: g.Name, Type: cmp.Or(g.Type, "classic"), State: g.State, Members: g.Members, Coordinator: coordinator, DeadLetters: g.DeadLetters}
 	for _, o := range s.offsetRows(g.Offsets) {
 		row.Partitions++
 		row.Lag += o.Lag

@@ -129,6 +129,15 @@ type Group struct {
 	Type string `json:"type,omitempty"`
 	// Consumers are the members, if they fit into the part. v0.0.5 omits those of a classic group.
 	Consumers []Consumer `json:"consumers,omitempty"`
+	// DeadLetters is set for a share group that has a dead-letter topic, or has had one.
+	DeadLetters DeadLetters `json:"dead_letters,omitzero"`
+}
+
+// DeadLetters counts the records that were meant for a share group's dead-letter topic.
+type DeadLetters struct {
+	Topic   string `json:"topic"`
+	Written int64  `json:"written"`
+	Dropped int64  `json:"dropped"`
 }
 
 // Consumer is a member of a group of any type.

@@ -86,10 +86,23 @@ class View {
   }
 }
 
+/** @param {Group} group */
+function deadLetterFacts({ dead_letters: letters }) {
+  if (!letters) return [];
+  const topic = letters.topic ? `dead-letter topic ${letters.topic}` : "no dead-letter topic";
+  return [topic, `${counted(letters.written, "dead letter")} written`, `${counted(letters.dropped, "record")} dropped`];
+}
+
 /** @param {Topic | Group} of */
 function facts(of) {
   return "members" in of
-    ? [`${of.type} group`, of.state, counted(of.members, "member"), `coordinated by broker ${of.coordinator}`]
+    ? [
+        `${of.type} group`,
+        of.state,
+        counted(of.members, "member"),
+        `coordinated by broker ${of.coordinator}`,
+        ...deadLetterFacts(of),
+      ]
     : [counted(of.partitions, "partition"), `${of.partial ? "≥ " : ""}${bytes(of.bytes)}`];
 }
 

@@ -107,6 +107,7 @@ export interface Group {
   partitions: number;
   lag: number;
   partial: boolean;
+  dead_letters?: { topic: string; written: number; dropped: number };
 }
 
 export interface Member {

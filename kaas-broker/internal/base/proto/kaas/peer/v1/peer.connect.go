@@ -39,6 +39,8 @@ const (
 	// PeerServiceWriteMarkersProcedure is the fully-qualified name of the PeerService's WriteMarkers
 	// RPC.
 	PeerServiceWriteMarkersProcedure = "/kaas.peer.v1.PeerService/WriteMarkers"
+	// PeerServiceAppendProcedure is the fully-qualified name of the PeerService's Append RPC.
+	PeerServiceAppendProcedure = "/kaas.peer.v1.PeerService/Append"
 	// PeerServiceMarkOffsetsProcedure is the fully-qualified name of the PeerService's MarkOffsets RPC.
 	PeerServiceMarkOffsetsProcedure = "/kaas.peer.v1.PeerService/MarkOffsets"
 	// PeerServiceVerifyTransactionProcedure is the fully-qualified name of the PeerService's
@@ -64,6 +66,9 @@ type PeerServiceClient interface {
 	// WriteMarkers ends a transaction in partitions. A marker that is there already is not written
 	// again; a late one is ignored.
 	WriteMarkers(context.Context, *WriteMarkersRequest) (*WriteMarkersResponse, error)
+	// Append writes a record batch of the asking broker, and answers when it is durable. A repeat
+	// writes it again.
+	Append(context.Context, *AppendRequest) (*AppendResponse, error)
 	// MarkOffsets ends a transaction in the groups of a slot; repeated or late, as WriteMarkers.
 	MarkOffsets(context.Context, *MarkOffsetsRequest) (*MarkOffsetsResponse, error)
 	// VerifyTransaction asks what is part of a producer's open transaction. It changes nothing.
@@ -102,6 +107,12 @@ func NewPeerServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			httpClient,
 			baseURL+PeerServiceWriteMarkersProcedure,
 			connect.WithSchema(peerServiceMethods.ByName("WriteMarkers")),
+			connect.WithClientOptions(opts...),
+		),
+		append: connect.NewClient[AppendRequest, AppendResponse](
+			httpClient,
+			baseURL+PeerServiceAppendProcedure,
+			connect.WithSchema(peerServiceMethods.ByName("Append")),
 			connect.WithClientOptions(opts...),
 		),
 		markOffsets: connect.NewClient[MarkOffsetsRequest, MarkOffsetsResponse](
@@ -147,6 +158,7 @@ func NewPeerServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 type peerServiceClient struct {
 	release           *connect.Client[ReleaseRequest, ReleaseResponse]
 	writeMarkers      *connect.Client[WriteMarkersRequest, WriteMarkersResponse]
+	append            *connect.Client[AppendRequest, AppendResponse]
 	markOffsets       *connect.Client[MarkOffsetsRequest, MarkOffsetsResponse]
 	verifyTransaction *connect.Client[VerifyTransactionRequest, VerifyTransactionResponse]
 	addToTransaction  *connect.Client[AddToTransactionRequest, AddToTransactionResponse]
@@ -167,6 +179,15 @@ func (c *peerServiceClient) Release(ctx context.Context, req *ReleaseRequest) (*
 // WriteMarkers calls kaas.peer.v1.PeerService.WriteMarkers.
 func (c *peerServiceClient) WriteMarkers(ctx context.Context, req *WriteMarkersRequest) (*WriteMarkersResponse, error) {
 	response, err := c.writeMarkers.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
+// Append calls kaas.peer.v1.PeerService.Append.
+func (c *peerServiceClient) Append(ctx context.Context, req *AppendRequest) (*AppendResponse, error) {
+	response, err := c.append.CallUnary(ctx, connect.NewRequest(req))
 	if response != nil {
 		return response.Msg, err
 	}
@@ -236,6 +257,9 @@ type PeerServiceHandler interface {
 	// WriteMarkers ends a transaction in partitions. A marker that is there already is not written
 	// again; a late one is ignored.
 	WriteMarkers(context.Context, *WriteMarkersRequest) (*WriteMarkersResponse, error)
+	// Append writes a record batch of the asking broker, and answers when it is durable. A repeat
+	// writes it again.
+	Append(context.Context, *AppendRequest) (*AppendResponse, error)
 	// MarkOffsets ends a transaction in the groups of a slot; repeated or late, as WriteMarkers.
 	MarkOffsets(context.Context, *MarkOffsetsRequest) (*MarkOffsetsResponse, error)
 	// VerifyTransaction asks what is part of a producer's open transaction. It changes nothing.
@@ -270,6 +294,12 @@ func NewPeerServiceHandler(svc PeerServiceHandler, opts ...connect.HandlerOption
 		PeerServiceWriteMarkersProcedure,
 		svc.WriteMarkers,
 		connect.WithSchema(peerServiceMethods.ByName("WriteMarkers")),
+		connect.WithHandlerOptions(opts...),
+	)
+	peerServiceAppendHandler := connect.NewUnaryHandlerSimple(
+		PeerServiceAppendProcedure,
+		svc.Append,
+		connect.WithSchema(peerServiceMethods.ByName("Append")),
 		connect.WithHandlerOptions(opts...),
 	)
 	peerServiceMarkOffsetsHandler := connect.NewUnaryHandlerSimple(
@@ -314,6 +344,8 @@ func NewPeerServiceHandler(svc PeerServiceHandler, opts ...connect.HandlerOption
 			peerServiceReleaseHandler.ServeHTTP(w, r)
 		case PeerServiceWriteMarkersProcedure:
 			peerServiceWriteMarkersHandler.ServeHTTP(w, r)
+		case PeerServiceAppendProcedure:
+			peerServiceAppendHandler.ServeHTTP(w, r)
 		case PeerServiceMarkOffsetsProcedure:
 			peerServiceMarkOffsetsHandler.ServeHTTP(w, r)
 		case PeerServiceVerifyTransactionProcedure:
@@ -341,6 +373,10 @@ func (UnimplementedPeerServiceHandler) Release(context.Context, *ReleaseRequest)
 
 func (UnimplementedPeerServiceHandler) WriteMarkers(context.Context, *WriteMarkersRequest) (*WriteMarkersResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("kaas.peer.v1.PeerService.WriteMarkers is not implemented"))
+}
+
+func (UnimplementedPeerServiceHandler) Append(context.Context, *AppendRequest) (*AppendResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("kaas.peer.v1.PeerService.Append is not implemented"))
 }
 
 func (UnimplementedPeerServiceHandler) MarkOffsets(context.Context, *MarkOffsetsRequest) (*MarkOffsetsResponse, error) {

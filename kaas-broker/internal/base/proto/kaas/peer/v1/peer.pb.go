@@ -39,6 +39,7 @@ const (
 	Reason_REASON_INVALID_TXN_STATE            Reason = 48
 	Reason_REASON_INVALID_PRODUCER_ID_MAPPING  Reason = 49
 	Reason_REASON_CONCURRENT_TRANSACTIONS      Reason = 51
+	Reason_REASON_INVALID_RECORD               Reason = 87
 	Reason_REASON_PRODUCER_FENCED              Reason = 90
 	// The errors of package share.
 	Reason_REASON_SHARE_NO_STATE       Reason = 1001
@@ -62,6 +63,7 @@ var (
 		48:   "REASON_INVALID_TXN_STATE",
 		49:   "REASON_INVALID_PRODUCER_ID_MAPPING",
 		51:   "REASON_CONCURRENT_TRANSACTIONS",
+		87:   "REASON_INVALID_RECORD",
 		90:   "REASON_PRODUCER_FENCED",
 		1001: "REASON_SHARE_NO_STATE",
 		1002: "REASON_SHARE_NOT_SUBSCRIBED",
@@ -81,6 +83,7 @@ var (
 		"REASON_INVALID_TXN_STATE":            48,
 		"REASON_INVALID_PRODUCER_ID_MAPPING":  49,
 		"REASON_CONCURRENT_TRANSACTIONS":      51,
+		"REASON_INVALID_RECORD":               87,
 		"REASON_PRODUCER_FENCED":              90,
 		"REASON_SHARE_NO_STATE":               1001,
 		"REASON_SHARE_NOT_SUBSCRIBED":         1002,
@@ -614,6 +617,102 @@ func (x *Result) GetFailure() *Failure {
 	return nil
 }
 
+type AppendRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TopicId       string                 `protobuf:"bytes,1,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
+	Partition     int32                  `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
+	Batch         []byte                 `protobuf:"bytes,3,opt,name=batch,proto3" json:"batch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AppendRequest) Reset() {
+	*x = AppendRequest{}
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AppendRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AppendRequest) ProtoMessage() {}
+
+func (x *AppendRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AppendRequest.ProtoReflect.Descriptor instead.
+func (*AppendRequest) Descriptor() ([]byte, []int) {
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *AppendRequest) GetTopicId() string {
+	if x != nil {
+		return x.TopicId
+	}
+	return ""
+}
+
+func (x *AppendRequest) GetPartition() int32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *AppendRequest) GetBatch() []byte {
+	if x != nil {
+		return x.Batch
+	}
+	return nil
+}
+
+type AppendResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AppendResponse) Reset() {
+	*x = AppendResponse{}
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AppendResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AppendResponse) ProtoMessage() {}
+
+func (x *AppendResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AppendResponse.ProtoReflect.Descriptor instead.
+func (*AppendResponse) Descriptor() ([]byte, []int) {
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{10}
+}
+
 type MarkOffsetsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Slot          int32                  `protobuf:"varint,1,opt,name=slot,proto3" json:"slot,omitempty"`
@@ -624,7 +723,7 @@ type MarkOffsetsRequest struct {
 
 func (x *MarkOffsetsRequest) Reset() {
 	*x = MarkOffsetsRequest{}
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[9]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -636,7 +735,7 @@ func (x *MarkOffsetsRequest) String() string {
 func (*MarkOffsetsRequest) ProtoMessage() {}
 
 func (x *MarkOffsetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[9]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -649,7 +748,7 @@ func (x *MarkOffsetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkOffsetsRequest.ProtoReflect.Descriptor instead.
 func (*MarkOffsetsRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{9}
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *MarkOffsetsRequest) GetSlot() int32 {
@@ -674,7 +773,7 @@ type MarkOffsetsResponse struct {
 
 func (x *MarkOffsetsResponse) Reset() {
 	*x = MarkOffsetsResponse{}
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -686,7 +785,7 @@ func (x *MarkOffsetsResponse) String() string {
 func (*MarkOffsetsResponse) ProtoMessage() {}
 
 func (x *MarkOffsetsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[10]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -699,7 +798,7 @@ func (x *MarkOffsetsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkOffsetsResponse.ProtoReflect.Descriptor instead.
 func (*MarkOffsetsResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{10}
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{12}
 }
 
 type VerifyTransactionRequest struct {
@@ -714,7 +813,7 @@ type VerifyTransactionRequest struct {
 
 func (x *VerifyTransactionRequest) Reset() {
 	*x = VerifyTransactionRequest{}
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -726,7 +825,7 @@ func (x *VerifyTransactionRequest) String() string {
 func (*VerifyTransactionRequest) ProtoMessage() {}
 
 func (x *VerifyTransactionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[11]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -739,7 +838,7 @@ func (x *VerifyTransactionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyTransactionRequest.ProtoReflect.Descriptor instead.
 func (*VerifyTransactionRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{11}
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *VerifyTransactionRequest) GetTransactionalId() string {
@@ -779,7 +878,7 @@ type VerifyTransactionResponse struct {
 
 func (x *VerifyTransactionResponse) Reset() {
 	*x = VerifyTransactionResponse{}
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -791,7 +890,7 @@ func (x *VerifyTransactionResponse) String() string {
 func (*VerifyTransactionResponse) ProtoMessage() {}
 
 func (x *VerifyTransactionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[12]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -804,7 +903,7 @@ func (x *VerifyTransactionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyTransactionResponse.ProtoReflect.Descriptor instead.
 func (*VerifyTransactionResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{12}
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *VerifyTransactionResponse) GetResults() []*Result {
@@ -826,7 +925,7 @@ type AddToTransactionRequest struct {
 
 func (x *AddToTransactionRequest) Reset() {
 	*x = AddToTransactionRequest{}
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -838,7 +937,7 @@ func (x *AddToTransactionRequest) String() string {
 func (*AddToTransactionRequest) ProtoMessage() {}
 
 func (x *AddToTransactionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -851,7 +950,7 @@ func (x *AddToTransactionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddToTransactionRequest.ProtoReflect.Descriptor instead.
 func (*AddToTransactionRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{13}
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AddToTransactionRequest) GetTransactionalId() string {
@@ -891,7 +990,7 @@ type AddToTransactionResponse struct {
 
 func (x *AddToTransactionResponse) Reset() {
 	*x = AddToTransactionResponse{}
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -903,7 +1002,7 @@ func (x *AddToTransactionResponse) String() string {
 func (*AddToTransactionResponse) ProtoMessage() {}
 
 func (x *AddToTransactionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -916,7 +1015,7 @@ func (x *AddToTransactionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddToTransactionResponse.ProtoReflect.Descriptor instead.
 func (*AddToTransactionResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{14}
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AddToTransactionResponse) GetOpenAt() int64 {
@@ -937,7 +1036,7 @@ type ForgetTopicRequest struct {
 
 func (x *ForgetTopicRequest) Reset() {
 	*x = ForgetTopicRequest{}
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -949,7 +1048,7 @@ func (x *ForgetTopicRequest) String() string {
 func (*ForgetTopicRequest) ProtoMessage() {}
 
 func (x *ForgetTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -962,7 +1061,7 @@ func (x *ForgetTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetTopicRequest.ProtoReflect.Descriptor instead.
 func (*ForgetTopicRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{15}
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ForgetTopicRequest) GetSlots() []int32 {
@@ -994,7 +1093,7 @@ type ForgetTopicResponse struct {
 
 func (x *ForgetTopicResponse) Reset() {
 	*x = ForgetTopicResponse{}
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1006,7 +1105,7 @@ func (x *ForgetTopicResponse) String() string {
 func (*ForgetTopicResponse) ProtoMessage() {}
 
 func (x *ForgetTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1019,7 +1118,7 @@ func (x *ForgetTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetTopicResponse.ProtoReflect.Descriptor instead.
 func (*ForgetTopicResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{16}
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{18}
 }
 
 type ForwardRequest struct {
@@ -1047,7 +1146,7 @@ type ForwardRequest struct {
 
 func (x *ForwardRequest) Reset() {
 	*x = ForwardRequest{}
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1059,7 +1158,7 @@ func (x *ForwardRequest) String() string {
 func (*ForwardRequest) ProtoMessage() {}
 
 func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1072,7 +1171,7 @@ func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardRequest.ProtoReflect.Descriptor instead.
 func (*ForwardRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{17}
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ForwardRequest) GetApiKey() int32 {
@@ -1182,7 +1281,7 @@ type ForwardResponse struct {
 
 func (x *ForwardResponse) Reset() {
 	*x = ForwardResponse{}
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1194,7 +1293,7 @@ func (x *ForwardResponse) String() string {
 func (*ForwardResponse) ProtoMessage() {}
 
 func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1207,7 +1306,7 @@ func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardResponse.ProtoReflect.Descriptor instead.
 func (*ForwardResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{18}
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ForwardResponse) GetBody() []byte {
@@ -1227,7 +1326,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1239,7 +1338,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[19]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1252,7 +1351,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{19}
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ReachRequest) GetNode() int32 {
@@ -1278,7 +1377,7 @@ type ReachResponse struct {
 
 func (x *ReachResponse) Reset() {
 	*x = ReachResponse{}
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1290,7 +1389,7 @@ func (x *ReachResponse) String() string {
 func (*ReachResponse) ProtoMessage() {}
 
 func (x *ReachResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[20]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1303,7 +1402,7 @@ func (x *ReachResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachResponse.ProtoReflect.Descriptor instead.
 func (*ReachResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{20}
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ReachResponse) GetProblem() string {
@@ -1350,7 +1449,12 @@ const file_kaas_peer_v1_peer_proto_rawDesc = "" +
 	"\x14WriteMarkersResponse\x12.\n" +
 	"\aresults\x18\x01 \x03(\v2\x14.kaas.peer.v1.ResultR\aresults\"9\n" +
 	"\x06Result\x12/\n" +
-	"\afailure\x18\x01 \x01(\v2\x15.kaas.peer.v1.FailureR\afailure\"V\n" +
+	"\afailure\x18\x01 \x01(\v2\x15.kaas.peer.v1.FailureR\afailure\"^\n" +
+	"\rAppendRequest\x12\x19\n" +
+	"\btopic_id\x18\x01 \x01(\tR\atopicId\x12\x1c\n" +
+	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x14\n" +
+	"\x05batch\x18\x03 \x01(\fR\x05batch\"\x10\n" +
+	"\x0eAppendResponse\"V\n" +
 	"\x12MarkOffsetsRequest\x12\x12\n" +
 	"\x04slot\x18\x01 \x01(\x05R\x04slot\x12,\n" +
 	"\x06marker\x18\x02 \x01(\v2\x14.kaas.peer.v1.MarkerR\x06marker\"\x15\n" +
@@ -1404,7 +1508,7 @@ const file_kaas_peer_v1_peer_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\")\n" +
 	"\rReachResponse\x12\x18\n" +
-	"\aproblem\x18\x01 \x01(\tR\aproblem*\x96\x04\n" +
+	"\aproblem\x18\x01 \x01(\tR\aproblem*\xb1\x04\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fREASON_NOT_HERE\x10\x01\x12\x16\n" +
@@ -1417,15 +1521,17 @@ const file_kaas_peer_v1_peer_proto_rawDesc = "" +
 	"\x1dREASON_INVALID_PRODUCER_EPOCH\x10/\x12\x1c\n" +
 	"\x18REASON_INVALID_TXN_STATE\x100\x12&\n" +
 	"\"REASON_INVALID_PRODUCER_ID_MAPPING\x101\x12\"\n" +
-	"\x1eREASON_CONCURRENT_TRANSACTIONS\x103\x12\x1a\n" +
+	"\x1eREASON_CONCURRENT_TRANSACTIONS\x103\x12\x19\n" +
+	"\x15REASON_INVALID_RECORD\x10W\x12\x1a\n" +
 	"\x16REASON_PRODUCER_FENCED\x10Z\x12\x1a\n" +
 	"\x15REASON_SHARE_NO_STATE\x10\xe9\a\x12 \n" +
 	"\x1bREASON_SHARE_NOT_SUBSCRIBED\x10\xea\a\x12\x18\n" +
 	"\x13REASON_SHARE_FENCED\x10\xeb\a\x12\x1f\n" +
-	"\x1aREASON_SHARE_INVALID_STATE\x10\xec\a2\xa7\x05\n" +
+	"\x1aREASON_SHARE_INVALID_STATE\x10\xec\a2\xec\x05\n" +
 	"\vPeerService\x12F\n" +
 	"\aRelease\x12\x1c.kaas.peer.v1.ReleaseRequest\x1a\x1d.kaas.peer.v1.ReleaseResponse\x12U\n" +
-	"\fWriteMarkers\x12!.kaas.peer.v1.WriteMarkersRequest\x1a\".kaas.peer.v1.WriteMarkersResponse\x12R\n" +
+	"\fWriteMarkers\x12!.kaas.peer.v1.WriteMarkersRequest\x1a\".kaas.peer.v1.WriteMarkersResponse\x12C\n" +
+	"\x06Append\x12\x1b.kaas.peer.v1.AppendRequest\x1a\x1c.kaas.peer.v1.AppendResponse\x12R\n" +
 	"\vMarkOffsets\x12 .kaas.peer.v1.MarkOffsetsRequest\x1a!.kaas.peer.v1.MarkOffsetsResponse\x12d\n" +
 	"\x11VerifyTransaction\x12&.kaas.peer.v1.VerifyTransactionRequest\x1a'.kaas.peer.v1.VerifyTransactionResponse\x12a\n" +
 	"\x10AddToTransaction\x12%.kaas.peer.v1.AddToTransactionRequest\x1a&.kaas.peer.v1.AddToTransactionResponse\x12R\n" +
@@ -1446,7 +1552,7 @@ func file_kaas_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_kaas_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_kaas_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_kaas_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_kaas_peer_v1_peer_proto_goTypes = []any{
 	(Reason)(0),                       // 0: kaas.peer.v1.Reason
 	(*Failure)(nil),                   // 1: kaas.peer.v1.Failure
@@ -1458,19 +1564,21 @@ var file_kaas_peer_v1_peer_proto_goTypes = []any{
 	(*WriteMarkersRequest)(nil),       // 7: kaas.peer.v1.WriteMarkersRequest
 	(*WriteMarkersResponse)(nil),      // 8: kaas.peer.v1.WriteMarkersResponse
 	(*Result)(nil),                    // 9: kaas.peer.v1.Result
-	(*MarkOffsetsRequest)(nil),        // 10: kaas.peer.v1.MarkOffsetsRequest
-	(*MarkOffsetsResponse)(nil),       // 11: kaas.peer.v1.MarkOffsetsResponse
-	(*VerifyTransactionRequest)(nil),  // 12: kaas.peer.v1.VerifyTransactionRequest
-	(*VerifyTransactionResponse)(nil), // 13: kaas.peer.v1.VerifyTransactionResponse
-	(*AddToTransactionRequest)(nil),   // 14: kaas.peer.v1.AddToTransactionRequest
-	(*AddToTransactionResponse)(nil),  // 15: kaas.peer.v1.AddToTransactionResponse
-	(*ForgetTopicRequest)(nil),        // 16: kaas.peer.v1.ForgetTopicRequest
-	(*ForgetTopicResponse)(nil),       // 17: kaas.peer.v1.ForgetTopicResponse
-	(*ForwardRequest)(nil),            // 18: kaas.peer.v1.ForwardRequest
-	(*ForwardResponse)(nil),           // 19: kaas.peer.v1.ForwardResponse
-	(*ReachRequest)(nil),              // 20: kaas.peer.v1.ReachRequest
-	(*ReachResponse)(nil),             // 21: kaas.peer.v1.ReachResponse
-	(*durationpb.Duration)(nil),       // 22: google.protobuf.Duration
+	(*AppendRequest)(nil),             // 10: kaas.peer.v1.AppendRequest
+	(*AppendResponse)(nil),            // 11: kaas.peer.v1.AppendResponse
+	(*MarkOffsetsRequest)(nil),        // 12: kaas.peer.v1.MarkOffsetsRequest
+	(*MarkOffsetsResponse)(nil),       // 13: kaas.peer.v1.MarkOffsetsResponse
+	(*VerifyTransactionRequest)(nil),  // 14: kaas.peer.v1.VerifyTransactionRequest
+	(*VerifyTransactionResponse)(nil), // 15: kaas.peer.v1.VerifyTransactionResponse
+	(*AddToTransactionRequest)(nil),   // 16: kaas.peer.v1.AddToTransactionRequest
+	(*AddToTransactionResponse)(nil),  // 17: kaas.peer.v1.AddToTransactionResponse
+	(*ForgetTopicRequest)(nil),        // 18: kaas.peer.v1.ForgetTopicRequest
+	(*ForgetTopicResponse)(nil),       // 19: kaas.peer.v1.ForgetTopicResponse
+	(*ForwardRequest)(nil),            // 20: kaas.peer.v1.ForwardRequest
+	(*ForwardResponse)(nil),           // 21: kaas.peer.v1.ForwardResponse
+	(*ReachRequest)(nil),              // 22: kaas.peer.v1.ReachRequest
+	(*ReachResponse)(nil),             // 23: kaas.peer.v1.ReachResponse
+	(*durationpb.Duration)(nil),       // 24: google.protobuf.Duration
 }
 var file_kaas_peer_v1_peer_proto_depIdxs = []int32{
 	0,  // 0: kaas.peer.v1.Failure.reasons:type_name -> kaas.peer.v1.Reason
@@ -1485,25 +1593,27 @@ var file_kaas_peer_v1_peer_proto_depIdxs = []int32{
 	9,  // 9: kaas.peer.v1.VerifyTransactionResponse.results:type_name -> kaas.peer.v1.Result
 	5,  // 10: kaas.peer.v1.AddToTransactionRequest.producer:type_name -> kaas.peer.v1.Producer
 	4,  // 11: kaas.peer.v1.AddToTransactionRequest.partitions:type_name -> kaas.peer.v1.Partition
-	22, // 12: kaas.peer.v1.ForwardRequest.timeout:type_name -> google.protobuf.Duration
+	24, // 12: kaas.peer.v1.ForwardRequest.timeout:type_name -> google.protobuf.Duration
 	2,  // 13: kaas.peer.v1.PeerService.Release:input_type -> kaas.peer.v1.ReleaseRequest
 	7,  // 14: kaas.peer.v1.PeerService.WriteMarkers:input_type -> kaas.peer.v1.WriteMarkersRequest
-	10, // 15: kaas.peer.v1.PeerService.MarkOffsets:input_type -> kaas.peer.v1.MarkOffsetsRequest
-	12, // 16: kaas.peer.v1.PeerService.VerifyTransaction:input_type -> kaas.peer.v1.VerifyTransactionRequest
-	14, // 17: kaas.peer.v1.PeerService.AddToTransaction:input_type -> kaas.peer.v1.AddToTransactionRequest
-	16, // 18: kaas.peer.v1.PeerService.ForgetTopic:input_type -> kaas.peer.v1.ForgetTopicRequest
-	18, // 19: kaas.peer.v1.PeerService.Forward:input_type -> kaas.peer.v1.ForwardRequest
-	20, // 20: kaas.peer.v1.PeerService.Reach:input_type -> kaas.peer.v1.ReachRequest
-	3,  // 21: kaas.peer.v1.PeerService.Release:output_type -> kaas.peer.v1.ReleaseResponse
-	8,  // 22: kaas.peer.v1.PeerService.WriteMarkers:output_type -> kaas.peer.v1.WriteMarkersResponse
-	11, // 23: kaas.peer.v1.PeerService.MarkOffsets:output_type -> kaas.peer.v1.MarkOffsetsResponse
-	13, // 24: kaas.peer.v1.PeerService.VerifyTransaction:output_type -> kaas.peer.v1.VerifyTransactionResponse
-	15, // 25: kaas.peer.v1.PeerService.AddToTransaction:output_type -> kaas.peer.v1.AddToTransactionResponse
-	17, // 26: kaas.peer.v1.PeerService.ForgetTopic:output_type -> kaas.peer.v1.ForgetTopicResponse
-	19, // 27: kaas.peer.v1.PeerService.Forward:output_type -> kaas.peer.v1.ForwardResponse
-	21, // 28: kaas.peer.v1.PeerService.Reach:output_type -> kaas.peer.v1.ReachResponse
-	21, // [21:29] is the sub-list for method output_type
-	13, // [13:21] is the sub-list for method input_type
+	10, // 15: kaas.peer.v1.PeerService.Append:input_type -> kaas.peer.v1.AppendRequest
+	12, // 16: kaas.peer.v1.PeerService.MarkOffsets:input_type -> kaas.peer.v1.MarkOffsetsRequest
+	14, // 17: kaas.peer.v1.PeerService.VerifyTransaction:input_type -> kaas.peer.v1.VerifyTransactionRequest
+	16, // 18: kaas.peer.v1.PeerService.AddToTransaction:input_type -> kaas.peer.v1.AddToTransactionRequest
+	18, // 19: kaas.peer.v1.PeerService.ForgetTopic:input_type -> kaas.peer.v1.ForgetTopicRequest
+	20, // 20: kaas.peer.v1.PeerService.Forward:input_type -> kaas.peer.v1.ForwardRequest
+	22, // 21: kaas.peer.v1.PeerService.Reach:input_type -> kaas.peer.v1.ReachRequest
+	3,  // 22: kaas.peer.v1.PeerService.Release:output_type -> kaas.peer.v1.ReleaseResponse
+	8,  // 23: kaas.peer.v1.PeerService.WriteMarkers:output_type -> kaas.peer.v1.WriteMarkersResponse
+	11, // 24: kaas.peer.v1.PeerService.Append:output_type -> kaas.peer.v1.AppendResponse
+	13, // 25: kaas.peer.v1.PeerService.MarkOffsets:output_type -> kaas.peer.v1.MarkOffsetsResponse
+	15, // 26: kaas.peer.v1.PeerService.VerifyTransaction:output_type -> kaas.peer.v1.VerifyTransactionResponse
+	17, // 27: kaas.peer.v1.PeerService.AddToTransaction:output_type -> kaas.peer.v1.AddToTransactionResponse
+	19, // 28: kaas.peer.v1.PeerService.ForgetTopic:output_type -> kaas.peer.v1.ForgetTopicResponse
+	21, // 29: kaas.peer.v1.PeerService.Forward:output_type -> kaas.peer.v1.ForwardResponse
+	23, // 30: kaas.peer.v1.PeerService.Reach:output_type -> kaas.peer.v1.ReachResponse
+	22, // [22:31] is the sub-list for method output_type
+	13, // [13:22] is the sub-list for method input_type
 	13, // [13:13] is the sub-list for extension type_name
 	13, // [13:13] is the sub-list for extension extendee
 	0,  // [0:13] is the sub-list for field type_name
@@ -1521,7 +1631,7 @@ func file_kaas_peer_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_kaas_peer_v1_peer_proto_rawDesc), len(file_kaas_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   21,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

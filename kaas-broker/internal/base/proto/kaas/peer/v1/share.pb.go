@@ -24,11 +24,13 @@ const (
 
 // ShareProgress is share.Progress.
 type ShareProgress struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	End           int64                  `protobuf:"varint,1,opt,name=end,proto3" json:"end,omitempty"`
-	Unfinished    []int64                `protobuf:"varint,2,rep,packed,name=unfinished,proto3" json:"unfinished,omitempty"` // first offset, last offset and delivery count of each range
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	End            int64                  `protobuf:"varint,1,opt,name=end,proto3" json:"end,omitempty"`
+	Unfinished     []int64                `protobuf:"varint,2,rep,packed,name=unfinished,proto3" json:"unfinished,omitempty"` // first offset, last offset and delivery count of each range
+	LettersWritten int64                  `protobuf:"varint,3,opt,name=letters_written,json=lettersWritten,proto3" json:"letters_written,omitempty"`
+	LettersDropped int64                  `protobuf:"varint,4,opt,name=letters_dropped,json=lettersDropped,proto3" json:"letters_dropped,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ShareProgress) Reset() {
@@ -73,6 +75,20 @@ func (x *ShareProgress) GetUnfinished() []int64 {
 		return x.Unfinished
 	}
 	return nil
+}
+
+func (x *ShareProgress) GetLettersWritten() int64 {
+	if x != nil {
+		return x.LettersWritten
+	}
+	return 0
+}
+
+func (x *ShareProgress) GetLettersDropped() int64 {
+	if x != nil {
+		return x.LettersDropped
+	}
+	return 0
 }
 
 type LoadSharesRequest struct {
@@ -631,12 +647,14 @@ var File_kaas_peer_v1_share_proto protoreflect.FileDescriptor
 
 const file_kaas_peer_v1_share_proto_rawDesc = "" +
 	"\n" +
-	"\x18kaas/peer/v1/share.proto\x12\fkaas.peer.v1\x1a\x17kaas/peer/v1/peer.proto\"A\n" +
+	"\x18kaas/peer/v1/share.proto\x12\fkaas.peer.v1\x1a\x17kaas/peer/v1/peer.proto\"\x93\x01\n" +
 	"\rShareProgress\x12\x10\n" +
 	"\x03end\x18\x01 \x01(\x03R\x03end\x12\x1e\n" +
 	"\n" +
 	"unfinished\x18\x02 \x03(\x03R\n" +
-	"unfinished\"X\n" +
+	"unfinished\x12'\n" +
+	"\x0fletters_written\x18\x03 \x01(\x03R\x0elettersWritten\x12'\n" +
+	"\x0fletters_dropped\x18\x04 \x01(\x03R\x0elettersDropped\"X\n" +
 	"\x11LoadSharesRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12-\n" +
 	"\x05loads\x18\x02 \x03(\v2\x17.kaas.peer.v1.ShareLoadR\x05loads\"{\n" +
