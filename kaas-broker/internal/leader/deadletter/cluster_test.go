@@ -272,6 +272,10 @@ func TestTeamsKeepTheirLetters(t *testing.T) {
 			q.expectCounts(c.written, 0, 1-c.written)
 		}
 		q.expectLetters("bank.letters")
+		problems, _ := q.Process(1).Broker().ClusterProblems(q.T.Context())
+		if len(problems) != 4 || slices.ContainsFunc(problems, func(p declare.Problem) bool { return p.Topic == "bank.letters" }) {
+			t.Errorf("want four drops, and none as a problem of the other team's topic: %+v", problems)
+		}
 
 		unread.Store(true)
 		q.group = "bank.a"

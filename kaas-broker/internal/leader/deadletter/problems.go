@@ -1,6 +1,7 @@
 package deadletter
 
 import (
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -71,7 +72,11 @@ func (w *Writer) Problems() (all []declare.Problem) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	add := func(kind declare.ProblemKind, format, group string, of trouble) {
-		all = append(all, declare.Problem{Kind: kind, Topic: of.topic, Message: fmt.Sprintf(format, group, of.topic, of.reason)})
+		p := declare.Problem{Kind: kind, Topic: of.topic, Message: fmt.Sprintf(format, group, of.topic, of.reason)}
+		if errors.Is(of.reason, errTeam) {
+			p.Topic = "" // or a group could put a condition on another team's KafkaTopic
+		}
+		all = append(all, p)
 	}
 	for group, drop := range t.drops {
 		if time.Since(drop.last) >= dropListedFor {
