@@ -11,7 +11,7 @@ import (
 // ForcedSites are the sites in Produce, Fetch and ListOffsets where Kafka's contract forces the
 // broker to decode records. It is for Options.Decodes of a test that uses all features.
 func ForcedSites() []string {
-	return []string{"compact-keys", "max-timestamp", "timestamp-bounds", "up-convert", "down-convert", "recompress", "timestamp-lookup"}
+	return []string{"compact-keys", "max-timestamp", "timestamp-bounds", "up-convert", "down-convert", "recompress", "timestamp-lookup", "dead-letter"}
 }
 
 // checkOpacity fails a test if its broker has decoded or re-encoded records at a site where the

@@ -27,6 +27,7 @@ type Script struct {
 const (
 	kafka37 = "3.7.2"
 	kafka43 = "4.3.1"
+	kafka44 = "4.4.0"
 )
 
 // scripts lists all conversations.
@@ -34,7 +35,7 @@ func scripts() []Script {
 	return slices.Concat(
 		topicScripts(), coordinatorScripts(), administratorScripts(),
 		versionScripts(), consumerScripts(), transactionV2Scripts(), configScripts(), featureScripts(),
-		shareScripts(),
+		shareScripts(), kafka44Scripts(),
 	)
 }
 

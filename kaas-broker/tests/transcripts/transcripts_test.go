@@ -41,7 +41,7 @@ func TestKaas(t *testing.T) {
 		mode harness.Mode
 	}{{"in memory", harness.Dev}, {"with a data directory", harness.Single}} {
 		t.Run(mode.name, func(t *testing.T) {
-			for _, version := range []string{kafka37, kafka43} {
+			for _, version := range []string{kafka37, kafka43, kafka44} {
 				eachScript(t, version, mode.mode, func(t *testing.T, script Script, broker *harness.Broker) { replay(t, script, broker, deviations) })
 			}
 		})
@@ -147,7 +147,7 @@ func TestRecord(t *testing.T) {
 	if !harness.Apache() {
 		t.Skip("records the answers of Apache Kafka: run `make oracle`")
 	}
-	for _, version := range []string{kafka37, kafka43} {
+	for _, version := range []string{kafka37, kafka43, kafka44} {
 		t.Run(version, func(t *testing.T) {
 			t.Setenv("KAFKA_VERSION", version)
 			eachScript(t, version, harness.Single, record)
