@@ -193,6 +193,20 @@ spec:
                       rule: 'type(self) == int ? self >= 0 : self.matches(''^ *([+]?[0-9]+|-0+)
                         *$'') || self.matches(''^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd])
                         ?)+ *$'')'
+                  errors.deadletterqueue.group.enable:
+                    description: |-
+                      Allows share groups to use the topic as their dead-letter topic. The brokers
+                      write to it without ACLs.
+                    enum:
+                    - true
+                    - false
+                    - "true"
+                    - "false"
+                    - "True"
+                    - "False"
+                    - "TRUE"
+                    - "FALSE"
+                    x-kubernetes-preserve-unknown-fields: true
                   file.delete.delay.ms:
                     anyOf:
                     - type: integer

@@ -117,6 +117,12 @@ type TopicConfig struct {
 	CompressionType string `json:"compression.type,omitempty"`
 	// How long a tombstone stays readable in a compacted topic.
 	DeleteRetentionMs duration `json:"delete.retention.ms,omitempty"`
+	// Allows share groups to use the topic as their dead-letter topic. The brokers
+	// write to it without ACLs.
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Enum={true,false,"true","false","True","False","TRUE","FALSE"}
+	ErrorsDeadletterqueueGroupEnable any `json:"errors.deadletterqueue.group.enable,omitempty"`
 	// No effect: kaas deletes an expired file when its last reader is done.
 	FileDeleteDelayMs duration `json:"file.delete.delay.ms,omitempty"`
 	// Number of records that may wait for an fsync. With 1, the default in kaas,

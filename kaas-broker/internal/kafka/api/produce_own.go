@@ -22,7 +22,8 @@ func (h *Handlers) Append(ctx context.Context, to peer.Key, records batch.Batch)
 		return peer.ErrNotHere
 	}
 	pending := pendingAppend{sent: &kmsg.ProduceRequestTopicPartition{Partition: to.Partition, Records: records}, topic: topic}
-	if pending.found(h.partition(topic, to.Partition)); pending.err != nil {
+	partition, err := h.partition(topic, to.Partition)
+	if pending.found(partition, err, h.Limits); pending.err != nil {
 		return pending.err
 	}
 	valid, err := h.decodes.validate(ctx, records, topic.Effective.Rules(math.MaxInt16, h.Now()), h.DecodeCounters)
