@@ -169,12 +169,18 @@ groups:
           summary: 'A broker does not accept new connections'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasconnectionswaiting
       - alert: KaasProblem
-        expr: max by (job, namespace, kind) (kaas_problems{kind=~"Other|BrokerUnreachable|RequestsSlow|CompactionFailing|MoveFailing|CleanupPaused|FileRemoved|ConnectionsRefused|ListenerPending|FieldsLost|MirrorEpochsLow|SettingsDiffer|TeamsOvercommitted"}) > 0
+        expr: max by (job, namespace, kind) (kaas_problems{kind=~"Other|BrokerUnreachable|RequestsSlow|CompactionFailing|MoveFailing|CleanupPaused|FileRemoved|ConnectionsRefused|ListenerPending|FieldsLost|MirrorEpochsLow|DeadLettersWaiting|OffsetsTopicBehind|SettingsDiffer|TeamsOvercommitted"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: 'kaas status lists a problem of the kind {{ $labels.kind }}'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasproblem
+      - alert: KaasDeadLettersDropped
+        expr: max by (job, namespace) (kaas_problems{kind="DeadLettersDropped"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'A share group drops records that its dead-letter topic cannot take. kaas status says why'
+          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasdeadlettersdropped
       - alert: KaasServerErrors
         # A team at its limit gets the same error as a faulty volume causes, and has its own alert.
         expr: |-

@@ -183,8 +183,12 @@
     - name: kaas.share.records
       attributes: [outcome]
       advice: >-
-        `expired`: workers need longer than `share.record.lock.duration.ms`. `dropped`: the broker logs
-        the offsets.
+        `expired`: workers need longer than `share.record.lock.duration.ms`. `dropped`: the records have
+        reached the delivery limit. Without a dead-letter topic, the broker logs their offsets.
+    - name: kaas.share.dead.letters
+      attributes: [outcome]
+      advice: >-
+        `dropped`: `kaas status` says which setting keeps the letters from their topic.
     - name: kaas.share.sessions
     - name: kaas.group.offset
       attributes: [group, topic, partition]
