@@ -85,7 +85,7 @@ func mistakes() map[string]mistake {
 			response := r.ResponseKind().(*kmsg.TxnOffsetCommitResponse)
 			for _, asked := range r.(*kmsg.TxnOffsetCommitRequest).Topics {
 				topic := kmsg.NewTxnOffsetCommitResponseTopic()
-				topic.Topic = asked.Topic
+				topic.Topic, topic.TopicID = asked.Topic, asked.TopicID
 				for _, p := range asked.Partitions {
 					row := kmsg.NewTxnOffsetCommitResponseTopicPartition()
 					row.Partition = p.Partition

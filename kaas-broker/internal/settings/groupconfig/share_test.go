@@ -14,16 +14,18 @@ func TestShareSettingsOverrideTheBrokersWithinBounds(t *testing.T) {
 		"share.session.timeout.ms": "50000", "share.heartbeat.interval.ms": "6000", "share.record.lock.duration.ms": "1000",
 		"share.delivery.count.limit": "25", "share.partition.max.record.locks": "300", "share.isolation.level": "read_committed",
 		"share.renew.acknowledge.enable": "false", "share.auto.offset.reset": "earliest",
+		groupconfig.DeadLetterTopic: "dlq.own", groupconfig.DeadLetterCopy: "true",
 	}}}
 	r := groupconfig.NewResolver(config.Values{}, 3, func() *policy.Policy { return current })
 	for group, want := range map[string]groupconfig.Share{
 		"own": {
 			SessionTimeout: 50 * time.Second, HeartbeatInterval: 6 * time.Second, LockDuration: 15 * time.Second,
 			DeliveryLimit: 10, MaxLocks: 300, ReadCommitted: true, OffsetReset: "earliest",
+			DeadLetters: groupconfig.DeadLetters{Topic: "dlq.own", CopyRecords: true, Prefix: "dlq."},
 		},
 		"other": {
 			SessionTimeout: 45 * time.Second, HeartbeatInterval: 5 * time.Second, LockDuration: 30 * time.Second,
-			DeliveryLimit: 5, MaxLocks: 2000, RenewEnabled: true,
+			DeliveryLimit: 5, MaxLocks: 2000, RenewEnabled: true, DeadLetters: groupconfig.DeadLetters{Prefix: "dlq."},
 		},
 	} {
 		if got := r.Share(group); got != want {
