@@ -105,6 +105,7 @@ func (w *world) stored() map[string]string {
 			}
 		})
 	}
+	delete(found, w.here.offsetsTopicID)
 	return found
 }
 
@@ -121,7 +122,7 @@ func (w *world) listing() map[string]bool {
 	paths := map[string]bool{}
 	for _, volume := range w.here.volumes {
 		walk(w.here.Volume(volume).Direct, ".", anyDepth, func(name string, _ vfs.Entry) {
-			if name = volume + "/" + growing.ReplaceAllString(name, "$1"); !lasting.MatchString(name) {
+			if name = volume + "/" + growing.ReplaceAllString(name, "$1"); !lasting.MatchString(name) && !isOfOffsetsTopic(name) {
 				paths[digits.ReplaceAllString(name, "N")] = true
 			}
 		})

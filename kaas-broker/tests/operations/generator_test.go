@@ -60,6 +60,7 @@ func (g *generator) header() string {
 		{"", g.pick("", "", " cluster-dir")},
 		{"soft-deletion", " soft-deletion=" + g.pick("3s", "20s", "60s")},
 		{"groups", g.pick("", " offsets-retention=1m")},
+		{"groups", []string{"", " offsets-topic"}[g.seed%2]},
 		{"acls", " authorizer"},
 		{"moves", " volumes"},
 		{"tiering", " remote" + g.pick("", " remote-delay=2d", " remote-delay=2d")},

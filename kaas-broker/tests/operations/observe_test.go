@@ -32,14 +32,16 @@ func (s *site) observe(more ...func(*observer) error) (*model.View, error) {
 	}}
 	o.impatient = true
 	defer func() { o.impatient = false }()
-	parts := []func(*observer) error{(*observer).topics, (*observer).settings, (*observer).volumes, (*observer).lists, (*observer).records, (*observer).positions}
+	parts := []func(*observer) error{(*observer).topics, (*observer).settings, (*observer).volumes, (*observer).lists, (*observer).records, (*observer).positions, (*observer).offsetsTopic}
 	for _, part := range append(parts, more...) {
 		if err := part(o); err != nil {
 			return nil, err
 		}
 	}
 	for _, p := range s.Problems() {
-		o.view.Problems[p.Kind] = p.Message
+		if p.Kind != "CleanupPaused" || !isOfOffsetsTopic(p.Message) { // a repair pauses it like any topic
+			o.view.Problems[p.Kind] = p.Message
+		}
 	}
 	return &o.view, nil
 }

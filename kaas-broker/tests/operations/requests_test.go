@@ -28,7 +28,7 @@ var requests = map[string]func(*request) (output string, _ error){
 	"produce": (*request).produce, "send": (*request).send, "stage": (*request).stage, "end": (*request).end,
 	"commit": (*request).commit, "join": (*request).join, "leave": (*request).leave, "acknowledge": (*request).acknowledge,
 	"delete-offsets": (*request).deleteOffsets, "reassign": (*request).reassign, "replace-config": (*request).replaceConfig,
-	"inspect": (*request).inspect, "create": (*request).create,
+	"inspect": (*request).inspect, "create": (*request).create, "reject": (*request).reject,
 }
 
 func (r *request) admin() *client { return r.site.client(model.Admin) }
@@ -124,11 +124,13 @@ func (r *request) leave() (string, error) {
 	return "", tell(r.client, r.toGroup(), &kmsg.LeaveGroupRequest{Version: 2, Group: group, MemberID: described.Groups[0].Members[0].MemberID})
 }
 
-// acknowledge accepts records until it has as many as the line says, or none come.
-func (r *request) acknowledge() (output string, _ error) {
+func (r *request) acknowledge() (string, error) { return r.decide(int32(r.Number(3)), kgo.AckAccept) }
+
+// decide acknowledges records until it has that many, or none come.
+func (r *request) decide(count int32, decision kgo.AckStatus) (output string, _ error) {
 	id, partition, member := r.ids[r.Args[1]], int32(r.Number(2)), uuid.NewString()
 	leader := r.admin().leader(r.Args[1], partition)
-	for left, empty := int32(r.Number(3)), 0; left > 0 && empty < 3; member = uuid.NewString() {
+	for left, empty := count, 0; left > 0 && empty < 3; member = uuid.NewString() {
 		fetched, err := ask[*kmsg.ShareFetchResponse](r.client, leader, &kmsg.ShareFetchRequest{
 			Version: 2, GroupID: &r.Args[0], MemberID: &member, MaxWaitMillis: 500, MinBytes: 1, MaxBytes: 1 << 20, MaxRecords: left, ShareAcquireMode: 1,
 			Topics: []kmsg.ShareFetchRequestTopic{{TopicID: id, Partitions: []kmsg.ShareFetchRequestTopicPartition{{Partition: partition}}}},
@@ -145,7 +147,7 @@ func (r *request) acknowledge() (output string, _ error) {
 			}
 			for _, acquired := range row.AcquiredRecords {
 				accepted.AcknowledgementBatches = append(accepted.AcknowledgementBatches, kmsg.ShareAcknowledgeRequestTopicPartitionAcknowledgementBatch{
-					FirstOffset: acquired.FirstOffset, LastOffset: acquired.LastOffset, AcknowledgeTypes: []int8{int8(kgo.AckAccept)},
+					FirstOffset: acquired.FirstOffset, LastOffset: acquired.LastOffset, AcknowledgeTypes: []int8{int8(decision)},
 				})
 				for _, record := range records {
 					if record.Offset >= acquired.FirstOffset && record.Offset <= acquired.LastOffset {

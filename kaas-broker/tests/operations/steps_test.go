@@ -74,7 +74,7 @@ func backUp(feature string) step {
 	return step{feature, 1, "kaas backups create --share", once, func(g *generator) string { return "admin: kaas backups create" + g.maybe(2, " --share=50%") }}
 }
 
-var steps = slices.Concat(topicSteps, clientSteps, copySteps, mirrorSteps, accessSteps, clusterSteps)
+var steps = slices.Concat(topicSteps, clientSteps, deadLetterSteps, copySteps, mirrorSteps, accessSteps, clusterSteps)
 
 var topicSteps = []step{
 	{"", 4, "kaas topics create --partitions --replication-factor --config --if-not-exists --dry-run", repeatable, func(g *generator) string {
@@ -318,7 +318,7 @@ func allFeatures() []string {
 func featuresOf(l model.Line) (features []string) {
 	verbs := map[string]string{
 		"kaas topics delete-records": "trim", "kaas topics restore": "soft-deletion", "send": "transactions", "end": "transactions", "commit": "groups",
-		"acknowledge": "share-groups", "kaas topics clone": "clones", "kaas snapshots restore": "restores", "kaas mirror promote": "mirror",
+		"acknowledge": "share-groups", "reject": "share-groups", "kaas topics clone": "clones", "kaas snapshots restore": "restores", "kaas mirror promote": "mirror",
 		"kaas acls create": "acls", "days": "days", "stop": "days", "kaas volumes move": "moves", "reassign": "brokers", "kaas brokers drain": "brokers",
 		"kaas format-level set": "level", "kaas repair-volumes": "repairs", "kaas repair-partition": "repairs",
 	}

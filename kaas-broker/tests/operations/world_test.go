@@ -31,7 +31,7 @@ var commonSettings = []string{
 	"transaction.abort.timed.out.transaction.cleanup.interval.ms=5000", "transaction.max.timeout.ms=2000000000",
 	"group.max.session.timeout.ms=2000000000", "kaas.mirror.allowed.networks=10.0.0.0/8",
 	"group.consumer.max.session.timeout.ms=2000000000", "group.consumer.session.timeout.ms=2000000000",
-	"group.share.max.session.timeout.ms=2000000000", "group.share.session.timeout.ms=2000000000",
+	"group.share.max.session.timeout.ms=2000000000", "group.share.session.timeout.ms=2000000000", "errors.deadletterqueue.topic.name.prefix=",
 }
 
 var securitySettings = []string{
@@ -76,6 +76,9 @@ type site struct {
 	clients   map[string]*client // by user
 	producers map[string]*producer
 	ids       map[string][16]byte // of the topics at the last observation
+
+	echoes, softDeletes bool // it has the offsets topic, and soft deletion
+	offsetsTopicID      string
 }
 
 // newWorld reads the first line of a script, such as: cluster: seed=1 brokers=3 soft-deletion=3s
@@ -100,7 +103,9 @@ func newWorld(t *testing.T, header string) *world {
 		o.Volumes = []string{"bulk", "fast"}
 		setup.Volumes = append(setup.Volumes, o.Volumes...)
 	}
+	o.Settings = append(o.Settings, "kaas.offsets.topic.enable="+cmp.Or(options["offsets-topic"], "false"))
 	w.here = newSite(t, o)
+	w.here.echoes, w.here.softDeletes = options["offsets-topic"] != "", setup.SoftDeletion > 0
 	w.here.remote = setup.Remote
 	w.machine = w.here.Machine()
 	w.machine["/backup"] = vfs.NewMem(0)

@@ -170,6 +170,7 @@ func (c *checker) checkProblems() {
 	expected := map[string]bool{
 		"CleanupPaused":           slices.ContainsFunc(c.stored(), func(t *Topic) bool { return t.is(cleanupPaused) }),
 		"TransactionHanging":      c.hasOldTransaction(c.Here) || c.hasOldTransaction(c.Model.Source),
+		"DeadLettersDropped":      c.droppedLetters,
 		"BackupFailed":            c.backedUp,
 		"MirrorStopped":           c.isBlocked(),
 		"MirrorBehind":            paused,

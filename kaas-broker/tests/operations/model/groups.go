@@ -13,6 +13,7 @@ var groupRules = map[string]rule{
 	"join":                      (*step).join,
 	"leave":                     (*step).leave,
 	"acknowledge":               (*step).acknowledge,
+	"reject":                    (*step).reject,
 	"delete-offsets":            (*step).deleteOffsets,
 	"kaas groups reset-offsets": (*step).resetOffsets,
 	"kaas groups delete":        (*step).deleteGroup,

@@ -31,6 +31,7 @@ type Model struct {
 	// The cluster does not own the repository after a restore or a repair, until it adopts it.
 	backedUp, disowned bool
 	everTiered         bool
+	droppedLetters     bool
 }
 
 // Cluster is all that a snapshot copies, and the snapshots themselves.
