@@ -31,6 +31,8 @@ type workQueue struct {
 	random   *rand.Rand
 	unsynced bool
 	faults   int
+	// alsoStrike returns a further node for each round of faults. It may be nil.
+	alsoStrike func() int
 }
 
 func playShareGroup(t *testing.T, seed uint64) {
@@ -118,7 +120,11 @@ func (q *workQueue) enqueue(ctx context.Context) {
 // makes them retry, and hides from a thawed leader that it was replaced.
 func (q *workQueue) strikes(within time.Duration) (schedule Schedule) {
 	leader, coordinator := q.targets()
-	for _, node := range []int{leader, coordinator} {
+	nodes := []int{leader, coordinator}
+	if q.alsoStrike != nil {
+		nodes = append(nodes, q.alsoStrike())
+	}
+	for _, node := range nodes {
 		schedule = append(schedule, Trouble{
 			Kind: []Kind{Kill, PowerOff, Freeze, Replace}[q.random.IntN(4)], Node: node,
 			Begin: randomDuration(q.random, 0, within), For: randomDuration(q.random, 0, 12*time.Second),
@@ -190,11 +196,13 @@ func (q *workQueue) checkNoLag(ctx context.Context, client *kgo.Client) error {
 	return nil
 }
 
-func (q *workQueue) startAtEarliest() {
+func (q *workQueue) startAtEarliest() { q.configure("share.auto.offset.reset", "earliest") }
+
+func (q *workQueue) configure(key, value string) {
 	q.repeat("configure the group", func(ctx context.Context, client *kgo.Client) error {
 		response, err := (&kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
 			ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: shareGroup,
-			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "share.auto.offset.reset", Value: new("earliest")}},
+			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: key, Value: &value}},
 		}}}).RequestWith(ctx, client)
 		if err != nil {
 			return err

@@ -44,12 +44,13 @@ type shareLedger struct {
 	mu         sync.Mutex
 	locked     map[job]delivery
 	processed  map[job]bool // a worker has sent an acceptance or rejection
+	accepted   map[job]bool // a worker has sent an acceptance
 	confirmed  map[job]confirmation
 	deliveries int
 }
 
 func newShareLedger(r *run) *shareLedger {
-	return &shareLedger{run: r, locked: map[job]delivery{}, processed: map[job]bool{}, confirmed: map[job]confirmation{}}
+	return &shareLedger{run: r, locked: map[job]delivery{}, processed: map[job]bool{}, accepted: map[job]bool{}, confirmed: map[job]confirmation{}}
 }
 
 func (l *shareLedger) deliver(d delivery) {
@@ -78,6 +79,12 @@ func (l *shareLedger) unlock(d delivery, processed bool) {
 	if processed {
 		l.processed[d.job] = true
 	}
+}
+
+func (l *shareLedger) accept(d delivery) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.accepted[d.job] = true
 }
 
 func (l *shareLedger) confirm(d delivery) {

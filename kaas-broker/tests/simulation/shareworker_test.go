@@ -87,6 +87,9 @@ func (w *shareWorker) decide(held []delivery) (acks []acknowledgement, finished 
 		} else {
 			finished = append(finished, d)
 		}
+		if status == kgo.AckAccept {
+			w.ledger.accept(d)
+		}
 		w.ledger.unlock(d, status != kgo.AckRelease)
 		acks = append(acks, acknowledgement{FirstOffset: d.offset, LastOffset: d.offset, AcknowledgeTypes: []int8{int8(status)}})
 	}
