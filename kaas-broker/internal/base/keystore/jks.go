@@ -2,6 +2,7 @@ package keystore
 
 import (
 	"bytes"
+	"crypto/fips140"
 	"crypto/sha1"
 	"crypto/x509"
 	"errors"
@@ -73,6 +74,9 @@ func (s Settings) jksTrusted(data []byte) (trusted []*x509.Certificate, err erro
 // password. The library cannot skip it, so the store then gets the checksum of the empty password.
 func openJKS(data []byte, secret auth.Secret, setting string) (jks.KeyStore, error) {
 	store := jks.New(jks.WithOrderedAliases(), jks.WithCaseExactAliases())
+	if fips140.Enforced() { // the library would report the refused SHA-1 like a wrong password
+		return store, errors.New("JKS cannot be read with GODEBUG=fips140=only; convert it to PEM")
+	}
 	end, ok := jksEntriesEnd(data)
 	if !ok {
 		return store, errors.New("the JKS file is truncated or damaged")
