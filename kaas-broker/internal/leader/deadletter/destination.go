@@ -15,24 +15,24 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// refusal is why records are dropped. It lasts until someone changes a setting or a topic.
-type refusal string
+// refusalError is why records are dropped. It lasts until someone changes a setting or a topic.
+type refusalError string
 
-func (r refusal) Error() string { return string(r) }
+func (r refusalError) Error() string { return string(r) }
 
 const (
-	errUnset    refusal = groupconfig.DeadLetterTopic + " was removed while the records waited"
-	errOwnTopic refusal = "the records are from that topic itself, and their letters would be delivered again without end"
-	errTeam     refusal = "the group and the topic must belong to the same team, or both to none"
-	errMissing  refusal = "the topic does not exist; create it with " + topicconfig.DeadLetters + "=true"
-	errDisabled refusal = "the topic lacks " + topicconfig.DeadLetters + "=true"
-	errMirror   refusal = "the topic is a read-only mirror; promote it"
-	errNoKey    refusal = "the topic is compacted, and the letters have no key"
+	errUnset    refusalError = groupconfig.DeadLetterTopic + " was removed while the records waited"
+	errOwnTopic refusalError = "the records are from that topic itself, and their letters would be delivered again without end"
+	errTeam     refusalError = "the group and the topic must belong to the same team, or both to none"
+	errMissing  refusalError = "the topic does not exist; create it with " + topicconfig.DeadLetters + "=true"
+	errDisabled refusalError = "the topic lacks " + topicconfig.DeadLetters + "=true"
+	errMirror   refusalError = "the topic is a read-only mirror; promote it"
+	errNoKey    refusalError = "the topic is compacted, and the letters have no key"
 )
 
 var errTeamsUnknown = errors.New("this broker has not read the teams yet")
 
-// destination returns the topic for the letters. An error is a refusal, or worth a retry.
+// destination returns the topic for the letters. An error is a refusalError, or worth a retry.
 func (w *Writer) destination(ctx context.Context, r *Request) (*catalog.Topic, error) {
 	if err := w.checkName(r); err != nil {
 		return nil, err
@@ -58,7 +58,7 @@ func (w *Writer) checkName(r *Request) error {
 	case name == "":
 		return errUnset
 	case err != nil:
-		return refusal(err.Error())
+		return refusalError(err.Error())
 	case name == r.Source.Topic:
 		return errOwnTopic
 	}
@@ -73,7 +73,7 @@ func (w *Writer) checkName(r *Request) error {
 		}
 	}
 	if !strings.HasPrefix(name, r.Settings.Prefix) {
-		return refusal(fmt.Sprintf("its name must begin with %q (errors.deadletterqueue.topic.name.prefix)", r.Settings.Prefix))
+		return refusalError(fmt.Sprintf("its name must begin with %q (errors.deadletterqueue.topic.name.prefix)", r.Settings.Prefix))
 	}
 	return nil
 }
@@ -107,7 +107,7 @@ func (w *Writer) create(ctx context.Context, r *Request) (*catalog.Topic, error)
 		kerr.PolicyViolation, kerr.InvalidConfig, kerr.InvalidPartitions, kerr.InvalidTopicException,
 	} {
 		if errors.Is(err, lasting) {
-			return nil, refusal(err.Error())
+			return nil, refusalError(err.Error())
 		}
 	}
 	return nil, err

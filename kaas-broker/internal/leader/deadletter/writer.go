@@ -89,7 +89,7 @@ func New(o Options) *Writer {
 func (w *Writer) Write(ctx context.Context, r Request) Result {
 	a := &attempt{Writer: w, request: r, pending: cursor{ranges: r.Ranges, next: r.Ranges[0].First}}
 	topic, err := w.destination(ctx, &r)
-	if refused, is := errors.AsType[refusal](err); is {
+	if refused, is := errors.AsType[refusalError](err); is {
 		for err = nil; a.pending.more(); {
 			a.drop(a.pending.pop().offset, refused)
 		}
