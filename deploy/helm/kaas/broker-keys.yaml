@@ -58,6 +58,8 @@ keys:
   - delete.topic.enable
   - early.start.listeners
   - eligible.leader.replicas.enable
+  - errors.deadletterqueue.auto.create.topics.enable
+  - errors.deadletterqueue.topic.name.prefix
   - fetch.max.bytes
   - fetch.purgatory.purge.interval.requests
   - follower.fetch.last.tiered.offset.enable
@@ -138,6 +140,7 @@ keys:
   - kaas.log.level
   - kaas.memory.max.bytes
   - kaas.mirror.allowed.networks
+  - kaas.offsets.topic.enable
   - kaas.open.files.per.partition
   - kaas.peer.listener
   - kaas.record.validation
@@ -443,8 +446,6 @@ keys:
 ignored:
   - advertised.host.name
   - advertised.port
-  - errors.deadletterqueue.auto.create.topics.enable
-  - errors.deadletterqueue.topic.name.prefix
   - host.name
   - internal.metadata.delete.delay.millis
   - internal.metadata.log.segment.bytes
