@@ -36,6 +36,7 @@ ARGS ?=
 DIR  ?= cluster
 PORT ?= 9092
 # The name of the image that `make image` builds, the chart's unless set, and the local cluster that gets it: kind or minikube.
+# A name without a tag gets one for this build.
 IMAGE ?=
 LOAD ?=
 # How long each fuzz target runs in `make fuzz`.

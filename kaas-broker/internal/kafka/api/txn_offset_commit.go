@@ -2,8 +2,9 @@ package api
 
 // TxnOffsetCommit, key 28, v0-v6 (KIP-447: the consumer's membership is checked from v3; KIP-890:
 // TRANSACTION_ABORTABLE from v4; v5 adds the group; KIP-1319: topic ids, GROUP_ID_NOT_FOUND and
-// STALE_MEMBER_EPOCH from v6). v5 and v6 are offered from format level 3.
+// STALE_MEMBER_EPOCH from v6).
 //
+// v5 and v6 are offered from format level 3.
 // The offsets take effect when the transaction commits. A producer's first offsets are accepted
 // only if the transaction coordinator confirms that the transaction is open and includes the group,
 // or in v5 once it has durably added the group. The response is sent once the offsets are durably
