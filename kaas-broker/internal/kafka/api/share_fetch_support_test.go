@@ -117,8 +117,9 @@ func (q *queueBench) reset(start int64) {
 // stored checks the end offset and the unfinished ranges of partition 0.
 func (q *queueBench) stored(want string) {
 	q.t.Helper()
-	var got string
-	if q.store.with(func() { got = fmt.Sprint(q.store.states[0].Progress) }); got != want {
+	var progress share.Progress
+	q.store.with(func() { progress = q.store.states[0].Progress })
+	if got := fmt.Sprintf("{%d %v}", progress.End, progress.Unfinished); got != want {
 		q.t.Errorf("stored %s, want %s", got, want)
 	}
 }
