@@ -166,7 +166,7 @@ func (f *faulty) expectProtocols(finalized bool, nodes ...*node) (epoch int64) {
 		want = "1 2"
 	}
 	for _, n := range nodes {
-		answer, err := f.ask(n, &kmsg.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1"})
+		answer, err := f.ask(n, &kmsg.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1", NodeID: -1})
 		succeed(f.t, err)
 		response, levels := answer.(*kmsg.ApiVersionsResponse), map[string]int16{}
 		for _, feature := range response.FinalizedFeatures {

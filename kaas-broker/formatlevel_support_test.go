@@ -86,7 +86,7 @@ func (f *faulty) expectError(err error, code *kerr.Error, text string) {
 func (f *faulty) expectShown(level int16, nodes ...*node) {
 	f.t.Helper()
 	for _, n := range nodes {
-		answer, err := f.ask(n, &kmsg.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1"})
+		answer, err := f.ask(n, &kmsg.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1", NodeID: -1})
 		succeed(f.t, err)
 		features := answer.(*kmsg.ApiVersionsResponse).FinalizedFeatures
 		if !slices.ContainsFunc(features, func(feature kmsg.ApiVersionsResponseFinalizedFeature) bool {

@@ -26,7 +26,7 @@ func (f *faulty) shareHeartbeat(epoch int32) {
 
 func (f *faulty) expectShareGroupsOffered(want bool) {
 	f.t.Helper()
-	answer, err := f.ask(f.nodes[0], &kmsg.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1"})
+	answer, err := f.ask(f.nodes[0], &kmsg.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1", NodeID: -1})
 	succeed(f.t, err)
 	response := answer.(*kmsg.ApiVersionsResponse)
 	offered := slices.ContainsFunc(response.ApiKeys, func(api kmsg.ApiVersionsResponseApiKey) bool {

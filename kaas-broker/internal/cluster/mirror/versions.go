@@ -33,7 +33,7 @@ var requirements = []requirement{
 
 // checkVersions names each request version that the source lacks.
 func (r *remote) checkVersions(ctx context.Context) error {
-	response, err := ask[*kmsg.ApiVersionsResponse](ctx, r, &kmsg.ApiVersionsRequest{ClientSoftwareName: "kaas", ClientSoftwareVersion: "1"})
+	response, err := ask[*kmsg.ApiVersionsResponse](ctx, r, &kmsg.ApiVersionsRequest{ClientSoftwareName: "kaas", ClientSoftwareVersion: "1", NodeID: -1})
 	if err != nil {
 		return err
 	}
