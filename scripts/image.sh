@@ -97,6 +97,6 @@ if [[ -n $LOAD ]]; then
   "$engine" save -o "$archive/kaas.tar" "${names[@]}"
   load "$archive/kaas.tar"
 fi
-echo "To install or upgrade the chart with this image:"
+echo "To install or upgrade the chart with this image, with --namespace if the release has another one:"
 [[ -n $LOAD || -z ${IMAGE:-} ]] || echo "  $engine push ${names[0]}"
 echo "  helm upgrade --install kaas deploy/helm/kaas --reset-then-reuse-values --set-string image.repository=$repository,image.tag=$tag,image.digest="
