@@ -78,6 +78,7 @@ func TestEcho(t *testing.T) {
 		r.set(1, true)
 		must(t, p.Delete(t.Context(), "billing"))
 		commit(5)
+		time.Sleep(2 * time.Second) // a round may have read the offset between the two
 		r.set(1, false)
 		expect("after the group was deleted and created again", "group 0", "offset 5")
 		r.set(2, false)

@@ -178,7 +178,7 @@ func TestCommitEpochs(t *testing.T) {
 		"older epoch, revoked":            {"x", 2, 2, false, consumer.ErrStaleEpoch},
 		"older epoch, granted later":      {"y", 2, 2, false, consumer.ErrStaleEpoch},
 		"newer epoch":                     {"x", 4, 0, false, consumer.ErrStaleEpoch},
-		"stale in a transaction":          {"x", 2, 2, true, group.ErrIllegalGeneration},
+		"stale in a transaction":          {"x", 2, 2, true, consumer.ErrStaleEpoch},
 		"unknown member":                  {"z", 3, 0, false, group.ErrUnknownMember},
 		"administrator":                   {"", -1, 0, false, group.ErrUnknownMember},
 		"transaction without a member id": {"", -1, 0, true, nil},
