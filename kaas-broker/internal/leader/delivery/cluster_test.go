@@ -25,9 +25,10 @@ import (
 type member struct {
 	delivery.Local
 	*coordinator.Coordinator
-	filesystem vfs.FS
-	engine     *storage.Engine
-	slots      map[int]bool
+	peer.Appender // not called
+	filesystem    vfs.FS
+	engine        *storage.Engine
+	slots         map[int]bool
 }
 
 func (m *member) Release(context.Context, peer.Key, int32) error { return errors.ErrUnsupported }
