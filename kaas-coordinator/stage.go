@@ -109,7 +109,7 @@ func (c *Coordinator) admitGroup(ctx context.Context, id string, r StageRequest)
 // stage appends what can be taken. The caller holds the lock.
 func (c *Coordinator) stage(led *leadership, id string, r StageRequest, now time.Time) (committed, error) {
 	if refusal := led.checkCommitter(id, CommitRequest{Identity: r.Identity, RequireGroup: true}); refusal != nil && r.ExactErrors {
-		return committed{refusal: refusal, rests: led.Barrier()}, nil //nolint:nilerr // a refusal is settled first
+		return committed{refusal: refusal, rests: led.Barrier()}, nil
 	}
 	answer, accepted := c.judge(led, id, r.Identity, true, r.Offsets)
 	if !r.ExactErrors && errors.Is(answer.refusal, consumer.ErrStaleEpoch) {

@@ -44,7 +44,7 @@ func TestShortKeysInFIPSMode(t *testing.T) {
 			first, _, _ := mechanism.Start(auth.Client{}).Step(t.Context(), []byte("n,,n="+c.user+",r=nonce"))
 			salt, _ := base64.StdEncoding.DecodeString(strings.Split(string(first), ",")[1][len("s="):])
 			fips140.WithoutEnforcement(func() {
-				asking.GetStoredCredentials(client.KeyFactors{Salt: string(salt), Iters: scram.DefaultIterations})
+				_, _ = asking.GetStoredCredentialsWithError(client.KeyFactors{Salt: string(salt), Iters: scram.DefaultIterations})
 			})
 			if _, err := converse(t, asking.NewConversation(), mechanism.Start(auth.Client{})); !errors.Is(err, c.want) {
 				t.Errorf("%s, user %s, password %s: %v", name, c.user, c.password, err)

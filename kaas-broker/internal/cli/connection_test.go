@@ -13,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
@@ -144,7 +145,10 @@ func TestFailoverLastsWhileAnyBrokerListsTheStoppedOne(t *testing.T) {
 	lists[0].Store(new(all[:2]))
 	lists[1].Store(&all)
 	allRun := func() bool {
-		client, err := kgo.NewClient(kgo.SeedBrokers(fmt.Sprint("127.0.0.1:", all[0].Port)))
+		// ApiVersions 5 would reveal that these are two single brokers.
+		versions := kversion.Stable()
+		versions.SetMaxKeyVersion(kmsg.ApiVersions.Int16(), 4)
+		client, err := kgo.NewClient(kgo.SeedBrokers(fmt.Sprint("127.0.0.1:", all[0].Port)), kgo.MaxVersions(versions))
 		succeed(t, err)
 		defer client.Close()
 		return route.AllRun(t.Context(), client)

@@ -105,7 +105,10 @@ func (t *Talk) Letters(name, topic string, partition int32) {
 	exchange := t.exchange("the letters of "+name, request.Key(), request.Version)
 	exchange.Lines = []Line{{}}
 	for b, rest, err := batch.Next(set); err == nil; b, rest, err = batch.Next(rest) {
-		for record := range b.Records(nil, batch.SiteTool, 0) {
+		for record, err := range b.Records(nil, batch.SiteTool, 0) {
+			if err != nil {
+				t.test.Fatalf("the letters of %s: %v", name, err)
+			}
 			var headers []string
 			for _, header := range record.Headers {
 				headers = append(headers, header.Key+":"+strconv.Quote(string(header.Value)))

@@ -73,7 +73,7 @@ func (v *view) readFrom(from int64, yield func(*Run, error) bool) error {
 	case from >= bounds.End:
 		return nil
 	case from < bounds.LocalStart:
-		return fmt.Errorf("offset %d is only in the remote store, and the first local offset is %d: %w", from, bounds.LocalStart, errNotLocal{})
+		return fmt.Errorf("offset %d is only in the remote store, and the first local offset is %d: %w", from, bounds.LocalStart, notLocalError{})
 	}
 	if err := v.findSegments(); err != nil {
 		return err
@@ -90,11 +90,11 @@ func (v *view) readFrom(from int64, yield func(*Run, error) bool) error {
 	return nil
 }
 
-// errNotLocal matches ErrRemote, whose text would speak of a failure.
-type errNotLocal struct{}
+// notLocalError matches ErrRemote, whose text would speak of a failure.
+type notLocalError struct{}
 
-func (errNotLocal) Error() string        { return "read earlier records through the log's leader" }
-func (errNotLocal) Is(target error) bool { return target == logdir.ErrRemote }
+func (notLocalError) Error() string        { return "read earlier records through the log's leader" }
+func (notLocalError) Is(target error) bool { return target == logdir.ErrRemote }
 
 func (v *view) readSegment(s *segment.Segment, from, end int64, yield func(*Run, error) bool) error {
 	file, err := logdir.OpenDirect(v.dir, s.Log.Name.String())

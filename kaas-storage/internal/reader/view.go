@@ -103,7 +103,8 @@ func (v *view) hasTail() (bool, error) {
 	if err := v.relist(); err != nil {
 		return false, err
 	}
-	return v.names.Moved != nil || v.names.Written > m.Epoch || len(v.names.Bases(m.Epoch, later, math.MaxInt64)) > 0, nil
+	moved, newer := v.names.Moved != nil, v.names.Bases(m.Epoch, later, math.MaxInt64)
+	return moved || v.names.Written > m.Epoch || len(newer) > 0, nil //nolint:nilerr // Moved is a state of the log
 }
 
 // hasBatchAt tells a batch from the zeros that a leader writes ahead.

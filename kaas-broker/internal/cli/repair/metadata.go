@@ -132,7 +132,8 @@ func (r *repair) openLedger(ctx context.Context, s *stores.Stores, o assignment.
 	o.Replacement = r.before.assignment.Edit(func(draft *assignment.Draft) {
 		for _, t := range topics {
 			draft.Put(t.row)
-			if r.restore != nil && t.row.State == assignment.Kept && len(t.dirs) == 0 {
+			before, listed := r.before.assignment.Topic(t.row.ID)
+			if r.restore != nil && listed && before.State == assignment.Kept && len(t.dirs) == 0 {
 				draft.Remove(t.row.ID) // it has expired since the snapshot, and would come back empty
 			}
 		}

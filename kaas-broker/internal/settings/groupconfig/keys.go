@@ -22,9 +22,10 @@ const (
 	keyRenewEnable            = "share.renew.acknowledge.enable"
 	keyShareSessionTimeout    = "share.session.timeout.ms"
 
-	// DeadLetterTopic and DeadLetterCopy are the keys of a share group's dead-letter topic (KIP-1191).
+	// DeadLetterTopic names a share group's dead-letter topic (KIP-1191).
 	DeadLetterTopic = "errors.deadletterqueue.topic.name"
-	DeadLetterCopy  = "errors.deadletterqueue.copy.record.enable"
+	// DeadLetterCopy gives each letter the key and the value of its record.
+	DeadLetterCopy = "errors.deadletterqueue.copy.record.enable"
 
 	noOffload = "No effect: kaas has no background threads for assignments."
 	noStreams = "No effect: kaas does not have the Streams group protocol."
