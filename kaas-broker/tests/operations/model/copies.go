@@ -123,8 +123,13 @@ func (s *step) restoreCluster() error {
 	}
 	for _, t := range restored.Topics {
 		t.Config[cleanupPaused] = "true"
-		for _, r := range s.lostRemotely(snapshot, t) {
+		lost, live := s.lostRemotely(snapshot, t), s.withSerial(t.Serial)
+		for _, r := range lost {
 			r.optional = true
+		}
+		// Objects whose deletion has only begun look like a loss, and the restore then requires a step.
+		if len(lost) > 0 && live != nil && !live.is(tiered) && live.is(deleteOnDisable) {
+			return errUndefined
 		}
 		s.touch(t)
 	}
