@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -52,6 +54,23 @@ func TestConfigFileIsWrittenWhenItsVolumeIsBack(t *testing.T) {
 		stored, err := topicdir.ReadConfig(p.open["bulk"], topicdir.Topic{Name: "t", ID: topic.ID})
 		if stored["retention.ms"] != "1000" {
 			t.Errorf("a minute later, the volume has the settings %v: %v", stored, err)
+		}
+	})
+}
+
+func TestConfigFileIsWrittenWhenItsVolumeHasOpened(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := startPooled(t)
+		topic, err := p.create("t", 1, map[string]string{"kaas.volumes": "bulk"})
+		must(t, err)
+		pool := volumes.New(volumes.Options{Members: members[:2], Default: p.open["default"]})
+		p.process = start(t, p.files["default"], func(o *metastore.Options) { o.Volumes = pool })
+		defer p.run(t)()
+		time.Sleep(time.Second)
+		pool.Replace("bulk", p.open["bulk"], nil)
+		time.Sleep(time.Second)
+		if _, err := topicdir.ReadConfig(p.open["bulk"], topicdir.Topic{Name: "t", ID: topic.ID}); err != nil {
+			t.Error(err)
 		}
 	})
 }

@@ -52,6 +52,10 @@ func (s *Store) Run(ctx context.Context) error {
 	defer cancel()
 	resuming.Go(func() { s.resumeInterrupted(ctx) })
 	resuming.Go(func() { s.runPurges(ctx) })
+	resuming.Go(func() { // the first pass skips the volumes that are still opening
+		s.options.Volumes.AwaitOpening(ctx)
+		s.notify()
+	})
 	if s.options.Requests != nil {
 		resuming.Go(func() { s.followRequests(ctx) })
 	}
