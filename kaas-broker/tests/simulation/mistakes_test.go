@@ -36,11 +36,11 @@ func TestControllerMistakesAreFound(t *testing.T) {
 	bubble.Finds(t, 2, map[string]bubble.Change{
 		"no check of the claim behind a change of topics": {
 			File: "../../internal/cluster/control/term.go",
-			Old:  "		Check:   t.Stores.Claim.Check,\n",
+			Old:  "		Check:   t.brokers.CheckClaim,\n",
 		},
 		"no check of the claim behind a change of users": {
 			File: "../../internal/cluster/control/term.go",
-			Old:  "Policy, Check: t.Stores.Claim.Check,",
+			Old:  "Policy, Check: t.brokers.CheckClaim,",
 			New:  "Policy,",
 		},
 	}, playInterruptedChanges)

@@ -74,6 +74,9 @@ func (f *fixture) continueLevel3(c *client) {
 func (c *client) features(observation) (found lines) {
 	request := &kmsg.ApiVersionsRequest{ClientSoftwareName: "fixture", ClientSoftwareVersion: "1", NodeID: -1}
 	for _, feature := range ask[*kmsg.ApiVersionsResponse](c.kafka4(), request).FinalizedFeatures {
+		if feature.Name == "share.version" { // the data decides only whether there are share groups
+			feature.MaxVersionLevel = min(feature.MaxVersionLevel, 1)
+		}
 		if feature.Name != "metadata.version" { // it follows the software, not the data
 			found.addf("%s=%d", feature.Name, feature.MaxVersionLevel)
 		}
