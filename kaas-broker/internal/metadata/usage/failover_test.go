@@ -34,6 +34,7 @@ func TestNewControllerFreesATeamOnlyWithAllSizes(t *testing.T) {
 		s.fill("shop.deleted", 500*kib)
 		s.do("topics delete shop.deleted")
 		s.fill("shop.live", 400*kib)
+		time.Sleep(heartbeats) // without that size, the limit would purge the soft-deleted topic
 		s.setLimit("shop", 300*kib)
 		s.expectFull("shop.orders", true)
 		var unreadable []testcluster.Fault
