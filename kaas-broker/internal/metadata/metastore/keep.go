@@ -199,6 +199,7 @@ func (s *Store) expireSoftDeleted(ctx context.Context, a *assignment.Assignment,
 	}
 	s.countdowns.Store(&countdowns)
 	// A team's own topics go first: that may be enough for a full volume too.
+	next = min(next, s.observeLimits(a, now))
 	early, why := s.firstOverLimit(a, now), "a team is at its limit"
 	if early == nil {
 		early, why = s.firstToGo(ctx, a), "a volume is full"

@@ -7,6 +7,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
+// limitDelay is how long a changed byte limit purges nothing. Sizes arrive with heartbeats, so at
+// first the live topics may seem to fit a limit that they exceed.
+const limitDelay = 3 * time.Second
+
 // Usage is what the store needs of the byte limits of prefixes.
 type Usage interface {
 	// Size is what a live or soft-deleted topic counts. complete is false if a part is unknown.
@@ -18,13 +22,40 @@ type Usage interface {
 // ApplyLimits has Run purge the soft-deleted topics that exceed a limit now. It does not block.
 func (s *Store) ApplyLimits() { s.notify() }
 
+// seenLimit is the byte limit of a prefix, and the time from which it may purge topics.
+type seenLimit struct {
+	maxBytes int64
+	from     time.Time
+}
+
+// observeLimits notes the byte limits that have changed, and returns the time until the next one
+// may purge topics.
+func (s *Store) observeLimits(a *assignment.Assignment, now time.Time) time.Duration {
+	next, seen := clearedAge, map[string]seenLimit{}
+	for _, t := range a.Topics() {
+		limit := s.limitOf(t.Name)
+		if limit.MaxBytes <= 0 {
+			continue
+		}
+		known := s.byteLimits[limit.Prefix]
+		if known.maxBytes != limit.MaxBytes {
+			known = seenLimit{limit.MaxBytes, now.Add(limitDelay)}
+		}
+		if seen[limit.Prefix] = known; known.from.After(now) {
+			next = min(next, known.from.Sub(now))
+		}
+	}
+	s.byteLimits = seen
+	return next
+}
+
 // holdings are the live and soft-deleted topics of one prefix.
 type holdings struct {
 	limit declare.TopicLimit
 
 	livePartitions, deletedPartitions int
 	bytes, purgeableBytes             int64
-	partial                           bool              // some sizes are unknown
+	partial                           bool              // some sizes are unknown, or older than the limit
 	first                             *assignment.Topic // the purgeable topic with the least time left
 }
 
@@ -36,7 +67,8 @@ func (s *Store) firstOverLimit(a *assignment.Assignment, now time.Time) *assignm
 			if h.mustPurge() {
 				break
 			}
-			h = holdings{limit: limit}
+			seen := s.byteLimits[limit.Prefix]
+			h = holdings{limit: limit, partial: seen.maxBytes != limit.MaxBytes || seen.from.After(now)}
 		}
 		if h.limit.Prefix != "" {
 			s.addHolding(&h, t, now)

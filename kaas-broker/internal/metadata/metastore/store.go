@@ -98,6 +98,8 @@ type Store struct {
 	// countdowns are those of the soft-deleted topics; only Run replaces the map.
 	countdowns atomic.Pointer[map[uuid.UUID]countdown]
 	began      time.Time
+	// byteLimits are the last seen limits, by prefix; only Run uses it.
+	byteLimits map[string]seenLimit
 	// floored are the deleted topics whose epochs are below the floor.
 	floored sync.Map
 	// guessed are the unreadable volumes whose epochs are below the floor.

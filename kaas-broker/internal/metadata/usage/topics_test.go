@@ -44,6 +44,24 @@ func TestTeamLosesItsOldestSoftDeletedTopics(t *testing.T) {
 	})
 }
 
+// The controller learns of a write only with the next heartbeat, so each round has another phase.
+func TestLoweredLimitWaitsForCurrentSizes(t *testing.T) {
+	play(t, three, func(s *site) {
+		s.fill("shop.old", 300*kib)
+		s.do("topics delete shop.old", "topics create shop.live -p 3")
+		for round := range 10 {
+			s.setLimit("shop", 2*mib)
+			time.Sleep(heartbeats + 100*time.Millisecond)
+			for partition := range int32(3) {
+				s.must(s.write("shop.live", partition, 20*kib))
+			}
+			s.setLimit("shop", int64(round*60+50)*kib)
+			time.Sleep(heartbeats)
+		}
+		s.expectDeleted("shop.old")
+	})
+}
+
 func TestDeletionFreesAFullTeam(t *testing.T) {
 	inBothModes(t, func(s *site) {
 		s.overfill()
