@@ -150,6 +150,9 @@ func (o *Office) judge(b *broker) (assignment.BrokerState, string) {
 	case b.said.Stalled && o.desk.dirHeartbeats.liveness(b.ID) == still:
 		return assignment.Fenced, "one of its file calls hangs"
 	case b.said.Draining && !o.sharesLostMount(b, o.desk.looked):
+		if b.said.Evidence != nil && b.said.Evidence.MountLost {
+			return assignment.Draining, "it has lost a mount"
+		}
 		return assignment.Draining, "it is shutting down"
 	default:
 		return assignment.Alive, "it has joined"

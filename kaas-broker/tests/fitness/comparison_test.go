@@ -16,6 +16,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // assigned changes with each move, but not when a broker takes its own partition over again.
@@ -113,6 +114,27 @@ func TestErrorsOfTheFileServerMoveNothing(t *testing.T) {
 				if b.Standby != "" || b.Failures > 0 || after.Epoch != before.Epoch {
 					c.t.Fatalf("%d elections; %+v", after.Epoch-before.Epoch, b)
 				}
+			}
+		})
+	}
+}
+
+func TestSharedFaultIsReportedAsTheVolumes(t *testing.T) {
+	for name, fault := range map[string]func(*testcluster.Process) testcluster.Fault{
+		"is slow": func(p *testcluster.Process) testcluster.Fault { return p.Mount("bulk").Delay(500 * time.Millisecond) },
+		"fail":    func(p *testcluster.Process) testcluster.Fault { return p.Mount(testcluster.Data).Fail(syscall.EROFS) },
+	} {
+		o := testcluster.Options{Seed: 4, Brokers: 3, SeparateClusterDir: true, Volumes: []string{"bulk"}}
+		play(t, name, false, o, func(c cluster) {
+			for _, p := range c.Processes() {
+				c.Cycle(fault(p), 60*second, 50*second)
+			}
+			time.Sleep(40 * second)
+			listed := slices.DeleteFunc(admin.New(c.client, 10*second).Problems(c.t.Context()), func(p declare.Problem) bool {
+				return p.Kind != declare.CommitsSlow && p.Kind != declare.WritesFailing
+			})
+			if len(listed) != 1 || !strings.Contains(listed[0].Message, "all 3 brokers") || !strings.Contains(listed[0].Message, name) {
+				c.t.Fatalf("want one problem of the volume, got %+v", listed)
 			}
 		})
 	}

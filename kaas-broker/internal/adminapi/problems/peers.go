@@ -29,11 +29,12 @@ func (b *Board) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 // is false if one of them did not answer. client is not used in a cluster of one.
 func (b *Board) Gather(ctx context.Context, client *http.Client, brokers []assignment.Broker) (all []declare.Problem, complete bool) {
 	complete = true
+	lists := [][]declare.Problem{b.List()}
 	for _, a := range peerjson.GetAll[[]declare.Problem](ctx, client, b.node, brokers, Path) {
-		all = append(all, a.Value...)
+		lists = append(lists, a.Value)
 		if a.Err != nil && !errors.Is(a.Err, peerjson.ErrNotServed) { // an older release reports none
 			complete = false
 		}
 	}
-	return Merge(b.List(), all), complete
+	return OfCluster(lists...), complete
 }

@@ -29,7 +29,7 @@ func (c *Client) reportedProblems(ctx context.Context, brokers []int32) (all []d
 		requests.Go(func() { lists[i], errs[i] = c.problemsOf(ctx, id) })
 	}
 	requests.Wait()
-	return problems.Merge(lists...), errs
+	return problems.OfCluster(lists...), errs
 }
 
 // problemsOf returns none for Apache Kafka and for releases that know neither key.
