@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
 )
 
 // Builder builds one v2 batch. Make it with [NewBuilder], set what differs from the defaults, add
@@ -57,6 +58,9 @@ func (b *Builder) Reset() {
 		b.records = buffer
 	}
 }
+
+// Grow makes room for n more bytes of uncompressed records, so that adding them allocates nothing.
+func (b *Builder) Grow(n int) { b.records = slices.Grow(b.records, max(n, 0)) }
 
 // Add adds a record with a timestamp in milliseconds at the next offset. Key and value are null
 // when nil. Nothing is kept of the arguments.

@@ -32,6 +32,20 @@ func TestBuilderOffsets(t *testing.T) {
 }
 
 // Compaction keeps a batch without records as the last word of its producer.
+func TestBuilderGrow(t *testing.T) {
+	builder, value := batch.NewBuilder(), make([]byte, 1000)
+	builder.Grow(-1)
+	builder.Grow(1 << 20)
+	fill := func() {
+		for range 400 {
+			builder.Add(10, nil, value)
+		}
+	}
+	if allocations := testing.AllocsPerRun(1, fill); allocations > 0 {
+		t.Errorf("Add has allocated %v times after Grow", allocations)
+	}
+}
+
 func TestBuilderWithoutRecords(t *testing.T) {
 	builder := batch.NewBuilder()
 	builder.ProducerID, builder.ProducerEpoch, builder.BaseSequence = 1, 0, 0

@@ -24,6 +24,7 @@ import (
 const (
 	benchRecordBytes = 1000
 	backlogRecords   = 300_000
+	backlogs         = 3    // Kafka's compiler still competes with the first
 	followRate       = 2000 // records per second
 	followSeconds    = 5
 )
@@ -56,8 +57,8 @@ kafka.producer.batch.size=131072
 kafka.producer.buffer.memory=134217728`
 
 // BenchmarkPush copies backlogs from kaas to one Kafka broker, with kaas mirror push and with
-// MirrorMaker 2. Each copier is warmed up, and frozen while its backlog is written. Run it with
-// -benchtime 1x.
+// MirrorMaker 2. Each copier is warmed up, and frozen while a backlog is written. The rate is the
+// median. Run it with -benchtime 1x.
 func BenchmarkPush(b *testing.B) {
 	harness.NeedKaas(b)
 	tools := harness.ShellTools(b, harness.Java43)
@@ -149,15 +150,22 @@ func (c *benchCopy) measure(command *exec.Cmd) {
 	defer copier.End(syscall.SIGKILL)
 	c.awaitCopy()
 
-	c.must(copier.Signal(syscall.SIGSTOP))
-	c.produce(backlogRecords)
-	c.must(c.kaas.Flush(c.Context()))
-	began, before := time.Now(), c.cpuSeconds(copier.PID())
-	c.must(copier.Signal(syscall.SIGCONT))
-	c.awaitCopy()
 	const megabytes = backlogRecords * benchRecordBytes / 1e6
-	c.ReportMetric(megabytes/time.Since(began).Seconds(), "MB/s")
-	c.ReportMetric((c.cpuSeconds(copier.PID())-before)/megabytes*1000, "CPU-s/GB")
+	var rates []float64
+	before := c.cpuSeconds(copier.PID())
+	for range backlogs {
+		c.must(copier.Signal(syscall.SIGSTOP))
+		c.produce(backlogRecords)
+		c.must(c.kaas.Flush(c.Context()))
+		began := time.Now()
+		c.must(copier.Signal(syscall.SIGCONT))
+		c.awaitCopy()
+		rates = append(rates, megabytes/time.Since(began).Seconds())
+	}
+	c.Logf("MB/s: %.0f", rates)
+	slices.Sort(rates)
+	c.ReportMetric(rates[backlogs/2], "MB/s")
+	c.ReportMetric((c.cpuSeconds(copier.PID())-before)/(backlogs*megabytes)*1000, "CPU-s/GB")
 
 	lags := c.follow()
 	c.ReportMetric(float64(lags[len(lags)/2].Milliseconds()), "lag-p50-ms")

@@ -36,6 +36,7 @@ type encoder struct {
 func (e *encoder) encode(c *chunk) ([]outgoing, error) {
 	limit := e.maxBytes - e.maxBytes/expansion - 2*batch.HeaderSize
 	e.builder = batch.NewBuilder()
+	e.builder.Grow(min(c.bytes, e.maxBytes))
 	for r, err := range c.records {
 		if err != nil {
 			return nil, err
