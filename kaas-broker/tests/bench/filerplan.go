@@ -23,6 +23,7 @@ const (
 	workFailover     = "failover"
 	workLocal        = "local"
 	workJava         = "java"
+	workJavaTuned    = "java-tuned"
 	workTail         = "tail"
 	workSaturate     = "saturate"
 )
@@ -61,7 +62,8 @@ func stages() []stage {
 		}},
 		{clusterSize, cloud, []workload{{workFailover, "one of three brokers killed, 1,000 partitions with a few records each", runFailover, true}}},
 		{1, append(cloud, "-write", "16ms"), []workload{
-			{workJava, "one broker, kafka-producer-perf-test with its defaults, 1 partition, writes of 16 ms", runPerfTest, false},
+			{workJava, "one broker, kafka-producer-perf-test with its defaults, 1 partition, writes of 16 ms", perfTest(nil).run, false},
+			{workJavaTuned, "the same with " + tunedBatchSize, perfTest{"--command-property", tunedBatchSize}.run, false},
 		}},
 		{1, nil, []workload{{workTail, "one broker in the folder of -dir, 100 partitions, 2,000 records/s", steady{partitions: 100, rate: 2000}.run, false}}},
 		{1, nil, []workload{{workLocal, "local disk, one broker, 1,000 partitions, 10,000 records/s", steady{partitions: thousand, rate: 10000}.run, false}}},

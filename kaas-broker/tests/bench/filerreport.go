@@ -114,7 +114,7 @@ func comparedFigures(workload string) []titledFigure {
 		return []titledFigure{{"floor, ms", floor}, {"records/s", recordsPerSecond}, {"share of the limit", shareOfLimit}, calls}
 	case workClusterProduce, workClusterProduce + tlsSuffix, workClusterConsume, workClusterConsume + tlsSuffix:
 		return []titledFigure{{"MB/s", recordMegabytes}, {"brokers' CPU, s per GB", cpuPerGigabyte}, {"bytes stored per byte", storedPerByte}}
-	case workSaturate:
+	case workSaturate, workJavaTuned:
 		return []titledFigure{{"records/s", recordsPerSecond}, calls}
 	}
 	return []titledFigure{

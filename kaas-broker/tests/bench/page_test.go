@@ -303,6 +303,7 @@ func fileServerTable(t *testing.T, file string) string {
 		{"16 partitions, 16 ms writes, MB/s", "saturate", func(m *measurement) float64 { return float64(m.RecordBytes) / 1e6 / m.Seconds }, higher},
 		{"Java producer, 1 partition, records/s", "java", recordsPerSecond, higher},
 		{"the same, share of its limit", "java", shareOfLimit, neither},
+		{"with `batch.size=262144`, records/s", "java-tuned", recordsPerSecond, higher},
 		{"create 1,000 partitions, s", "create", seconds, lower},
 		{"failover of 334 partitions, s", "failover", seconds, lower},
 	} {

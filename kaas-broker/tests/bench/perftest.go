@@ -17,11 +17,14 @@ const (
 	// perfTestInFlight is how many such records the Java producer has in flight by default: five
 	// batches of 16 KiB.
 	perfTestInFlight = 5 * 16
+	tunedBatchSize   = "batch.size=262144"
 )
 
-// runPerfTest runs kafka-producer-perf-test with its defaults. The consumer counts the records,
-// because the tool's own rate includes the start of its JVM.
-func runPerfTest(ctx context.Context, b *testbed, m *measurement) error {
+// perfTest is further arguments of kafka-producer-perf-test.
+type perfTest []string
+
+// run has the consumer count the records, because the tool's own rate includes the start of its JVM.
+func (p perfTest) run(ctx context.Context, b *testbed, m *measurement) error {
 	home, err := kafkaHome(ctx, b.flags.root)
 	if err != nil {
 		return err
@@ -39,9 +42,11 @@ func runPerfTest(ctx context.Context, b *testbed, m *measurement) error {
 	before := t.consumed.Load()
 	go func() {
 		defer close(ended)
-		output, err := exec.CommandContext(running, filepath.Join(home, "bin", "kafka-producer-perf-test.sh"),
+		arguments := append([]string{
 			"--bootstrap-server", b.cluster.brokers[0].address, "--topic", t.topic, "--throughput", "-1",
-			"--num-records", "1000000000", "--record-size", strconv.Itoa(perfTestRecordSize)).CombinedOutput()
+			"--num-records", "1000000000", "--record-size", strconv.Itoa(perfTestRecordSize),
+		}, p...)
+		output, err := exec.CommandContext(running, filepath.Join(home, "bin", "kafka-producer-perf-test.sh"), arguments...).CombinedOutput()
 		stop(fmt.Errorf("kafka-producer-perf-test ended: %w: %s", err, output))
 	}()
 	for deadline := time.Now().Add(drainTimeout); t.consumed.Load() == before && running.Err() == nil; {

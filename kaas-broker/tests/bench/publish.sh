@@ -23,7 +23,7 @@ for part; do
   backlog) measure bench 3 -backlog ;;
   compressed) measure bench 3 "-contestants kaas,kafka-cache -works compressed" ;;
   failover) measure bench-filer 1 "-contestants kaas,kafka-cache -works crash,crash-create,crash-idle,crash-frozen" ;;
-  filer) measure bench-filer 3 "-contestants $servers -works one,many,create,idle,sparse,busy,failover,java,saturate" ;;
+  filer) measure bench-filer 3 "-contestants $servers -works one,many,create,idle,sparse,busy,failover,java,java-tuned,saturate" ;;
   glusterfs) measure bench-gluster 3 "-duration 10s -works '$works'" ;;
   glusterfs-tail) measure bench-gluster 3 "-quick=false -filer -contestants $servers -works tail" ;;
   kafka4) measure bench 3 "-contestants kaas,kafka-cache -works protocol" ;;
