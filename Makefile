@@ -83,7 +83,7 @@ FULL  ?=
 THIRD ?=
 OLD_UNIT = $(and $(filter test test-stress precommit,$(MAKECMDGOALS)),$(filter unit,$(SUITE)))
 OLD_TIER = $(or $(if $(KAAS_SOAK)$(KAAS_HOSTILE)$(KAAS_MUTATE),soak),$(if $(KAAS_LONG),$(if $(OLD_UNIT),nightly,soak)),$\
-	$(if $(FULL),$(if $(OLD_UNIT),change,nightly)),$(THIRD:%=change/%))
+	$(if $(FULL),$(if $(OLD_UNIT),change,nightly)),$(THIRD:%=change))
 
 # Tests and checks compile faster without cgo and debug information. .ci/run has set both already.
 ifeq ($(findstring -dwarf=false,$(GOFLAGS)),)
@@ -356,7 +356,7 @@ check-generated: ## Checks that no generated file is stale
 .PHONY: check-tier print-tier
 check-tier:
 	@[[ '$(TIER)' =~ ^(quick|change(/[012])?|nightly|soak)?$$ ]] || \
-		{ echo 'TIER is "$(TIER)": want quick, change, change/0, change/1, change/2, nightly or soak' >&2; exit 2; }
+		{ echo 'TIER is "$(TIER)": want quick, change, nightly or soak' >&2; exit 2; }
 
 print-tier: check-tier
 	@echo '$(TIER)'

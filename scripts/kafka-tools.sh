@@ -6,7 +6,6 @@
 # BOOTSTRAP         HOST:PORT of an existing cluster to use instead. See kafka-tools/existing-cluster.sh for what is done there
 # COMMAND_CONFIG    a file of client properties for TLS and SASL at BOOTSTRAP
 # KAAS_TEST_BROKER  "apache" starts an Apache Kafka instead, which is right when we disagree: a script that fails there is wrong. rigs/kafka starts it
-# TIER              change/0, change/1 or change/2 runs every third tool, unless tools are named
 # UPDATE            1 writes the baseline anew
 # JOBS              how many tools run beside each other (default: one more than there are processors)
 set -euo pipefail
@@ -28,10 +27,8 @@ unset KAAS_BOOTSTRAP_SERVER KAAS_COMMAND_CONFIG
 
 tools=("$@")
 if ((${#tools[@]} == 0)); then
-  number=0
   for script in "$scripts"/*.sh; do
     [[ -x $script ]] || continue
-    [[ ${TIER:-} != change/[012] ]] || ((number++ % 3 == ${TIER#*/})) || continue
     tools+=("$(basename "$script" .sh)")
   done
 fi

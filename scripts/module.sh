@@ -3,7 +3,7 @@
 #   vet build test race tidy format lint cross fuzz
 # PACKAGES  at the root of the repository, the packages of the workspace for test, race, lint and cross
 # TIER      which tests run: quick (the default, but change for race), change, nightly or soak
-#           change/0, change/1 and change/2 restrict race and fuzz to about a third, and cross to one system
+#           change restricts race, fuzz and cross to a fixed set; see each of them below
 # FUZZTIME  how long each fuzz target runs: a count (20000x, the default) or a duration (30s)
 # TOOLS     the folder with golangci-lint and gofumpt (default .cache/bin at the root of the repository)
 set -euo pipefail
@@ -17,9 +17,9 @@ if [[ -e go.work ]]; then export GOWORK=$PWD/go.work; else export GOWORK=off; fi
 }
 # The compiler, the linker and the tests are faster with a larger heap.
 export GOGC=${GOGC:-400}
-turn='' whole='' timeout=20m
+sample='' whole='' timeout=20m
 case ${TIER:-} in
-  change/[012]) turn=${TIER#*/} ;;
+  change | change/[012]) sample=1 ;;
   nightly | soak) whole=1 timeout=3h ;;
 esac
 
@@ -33,9 +33,6 @@ list_packages() {
 
 # path_of PACKAGE prints its folder from the root of the repository, such as /kaas-codec/batch.
 path_of() { echo "${PWD#"$root"}${1#.}"; }
-
-# sampled PACKAGE: whether it is in the third that this run checks.
-sampled() { [[ -z $turn ]] || (($(path_of "$1" | cksum | cut -d' ' -f1) % 3 == turn)); }
 
 # has_unit_tests PACKAGE: the others need real clients, Helm or Kubernetes.
 has_unit_tests() {
@@ -73,13 +70,14 @@ test() {
 }
 
 # Races need few schedules, and the race detector makes each ten times as slow. It also multiplies
-# the size of the heap. The length of a test's name decides its turn.
+# the size of the heap. A change runs the tests whose names say that things happen at the same time.
 race() {
   local package tested=() names=.
-  [[ -z $turn ]] || names="^(...)*.{$turn}\$"
+  [[ -z $sample ]] || names='Concurren|Race|Racing|Parallel|While|During|Beside|AtOnce|Shutdown'
   for package in "$@"; do
     # A comment, not a call in each test, so that such a package is not even linked.
     if [[ -z $whole ]] && grep -qsx '//testtier:nightly-with-race' "$package"/*_test.go; then continue; fi
+    grep -qsE "^func (Test|Fuzz|Example)[[:alnum:]_]*($names)" "$package"/*_test.go || continue
     if has_unit_tests "$package"; then tested+=("$package"); fi
   done
   ((${#tested[@]} > 0)) || return 0
@@ -105,10 +103,10 @@ format() {
 }
 
 # Tests for another system cannot run here, but they must compile there. vet checks their types.
-# Windows is the rarer sample, because the install suite builds its programs in each run.
+# A change leaves Windows out, because the install suite builds its programs in each run.
 cross() {
-  local system systems='darwin windows' turns=(darwin darwin windows)
-  [[ -z $turn ]] || systems=${turns[turn]}
+  local system systems='darwin windows'
+  [[ -z $sample ]] || systems=darwin
   list_packages
   for system in $systems; do
     # vet refuses a package that has no files for the system.
@@ -122,8 +120,8 @@ fuzz() {
   local package target
   list_packages
   for package in "${packages[@]}"; do
-    # Whole packages, because compiling one for the fuzzer takes longer than its sample of inputs.
-    sampled "$package" || continue
+    # A change fuzzes the parsers that an unauthenticated client reaches.
+    [[ -z $sample || $(path_of "$package") =~ ^/kaas-(codec|protocol|auth/scram)$ ]] || continue
     while read -r target; do
       go test -vet off -run '^$' -fuzz "^$target\$" -fuzztime "${FUZZTIME:-20000x}" -fuzzminimizetime 100x -parallel 2 "$package"
     done < <(sed -n 's/^func \(Fuzz[[:alnum:]_]*\)(.*/\1/p' "$package"/*.go)

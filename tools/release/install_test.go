@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 )
@@ -49,10 +48,10 @@ func TestInstallWithoutTags(t *testing.T) {
 		contains(t, s.run(t, "./kaas-log verify data"), "greetings")
 	})
 	r := open(t, clone)
-	turn, sampled := strings.CutPrefix(os.Getenv("TIER"), "change/")
-	for i, dir := range strings.Fields(clone.run(t, "scripts/modules.sh libraries")) {
-		// The broker's example is in each sample: it shows that brokertest works in another module.
-		if !sampled || turn == strconv.Itoa(i%3) || dir == "kaas-broker" {
+	sampled := strings.HasPrefix(os.Getenv("TIER"), "change")
+	for _, dir := range strings.Fields(clone.run(t, "scripts/modules.sh libraries")) {
+		// The broker's example is in the sample: it shows that brokertest works in another module.
+		if !sampled || dir == "kaas-storage" || dir == "kaas-broker" {
 			t.Run(dir, func(t *testing.T) { runReadme(t, r, dir, "main", env) })
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -37,6 +38,7 @@ type tab struct {
 // openTab starts a browser that can reach only 127.0.0.1. An error in the page fails the test.
 func openTab(t *testing.T) *tab {
 	t.Helper()
+	testtier.Nightly(t)
 	program := harness.Find(t, "chromium")
 	home, err := os.MkdirTemp("", "chromium") //nolint:usetesting // t.TempDir fails while a dying child process writes
 	must(t, err)

@@ -31,12 +31,13 @@ type client struct {
 
 var compressions = []string{"none", "gzip", "snappy", "lz4", "zstd"}
 
-// all lists the clients. It is a function so that a test without a suite skips only that client.
+// all lists the clients: for a change, only Java, librdkafka and franz-go.
 func all() []client {
-	return []client{
-		franzClient(), kcatClient(), saramaClient(), kafkaGoClient(), confluentClient(), kafkaPythonClient(), kafkaJSClient(),
-		consoleClient("3.7.2"), consoleClient("4.3.1"),
+	clients := []client{franzClient(), kcatClient(), confluentClient(), consoleClient(java43)}
+	if testtier.Long() {
+		clients = append(clients, saramaClient(), kafkaGoClient(), kafkaPythonClient(), kafkaJSClient(), consoleClient(java37))
 	}
+	return clients
 }
 
 // numbered makes records that name their writer and their place.
@@ -126,8 +127,8 @@ func TestCompressionAcrossClients(t *testing.T) {
 	broker := harness.Start(t, harness.Options{})
 	for _, compression := range compressions {
 		t.Run(compression, func(t *testing.T) {
-			if turn, ok := map[string]int{"none": 0, "snappy": 0, "lz4": 1, "zstd": 2}[compression]; ok {
-				testtier.Turn(t, turn)
+			if compression != "gzip" && compression != "zstd" {
+				testtier.Nightly(t)
 			}
 			topic := uniqueName(t)
 			createTopic(t, broker.Bootstrap(), topic, 1)
@@ -137,9 +138,6 @@ func TestCompressionAcrossClients(t *testing.T) {
 					continue
 				}
 				t.Run("write "+writer.name, func(t *testing.T) {
-					if writer.name == "java-"+java37 {
-						testtier.Nightly(t)
-					}
 					records := numbered(writer.name, 50)
 					writer.produce(t, broker.Bootstrap(), topic, compression, records)
 					want = append(want, records...)
@@ -150,9 +148,6 @@ func TestCompressionAcrossClients(t *testing.T) {
 					continue
 				}
 				t.Run("read "+reader.name, func(t *testing.T) {
-					if reader.name == "java-"+java37 {
-						testtier.Nightly(t)
-					}
 					compare(t, reader.consume(t, broker.Bootstrap(), topic, len(want)), want)
 				})
 			}

@@ -95,7 +95,6 @@ func (c *javaCrew) settle(members ...string) {
 
 // With range each member gets neighbors; when one leaves, the others share everything.
 func TestJavaRangeAssignor(t *testing.T) {
-	testtier.Turn(t, 0)
 	t.Parallel()
 	members, _ := javaGroup(t, "range")
 	for _, name := range []string{"a", "b", "c"} {
@@ -121,7 +120,7 @@ func TestJavaRangeAssignor(t *testing.T) {
 // What stays with a member when another one comes and goes: with sticky it is the most of it, with
 // cooperative-sticky it is not even revoked.
 func TestJavaStickyAssignors(t *testing.T) {
-	testtier.Turn(t, 0)
+	testtier.Nightly(t)
 	t.Parallel()
 	for _, assignor := range []string{"sticky", "cooperative-sticky"} {
 		t.Run(assignor, func(t *testing.T) {
@@ -160,7 +159,7 @@ func TestJavaStickyAssignors(t *testing.T) {
 // servers (KIP-899, what 4.0 does by default), and then asks for a rebalance because the topics
 // have changed: of that client this test takes the recovery of before.
 func TestJavaStaticMembersRestart(t *testing.T) {
-	testtier.Turn(t, 1)
+	testtier.Nightly(t)
 	t.Parallel()
 	for _, version := range []string{java37, java43} {
 		t.Run(version, func(t *testing.T) {
@@ -218,7 +217,7 @@ func restartStaticMembers(t *testing.T, version string) {
 
 // A second member with the same instance id takes the place of the first, which is fenced and ends.
 func TestJavaStaticMemberIsFenced(t *testing.T) {
-	testtier.Turn(t, 1)
+	testtier.Nightly(t)
 	members, _ := javaGroup(t, "range", "session.timeout.ms=20000")
 	members.start("old", "group.instance.id=one")
 	members.settle("old")
@@ -237,7 +236,7 @@ func TestJavaStaticMemberIsFenced(t *testing.T) {
 // A member that takes too long over its records is out of the group; its commit is refused, and
 // what it has read is read again.
 func TestJavaMemberThatStalls(t *testing.T) {
-	testtier.Turn(t, 2)
+	testtier.Nightly(t)
 	t.Parallel()
 	members, broker := javaGroup(t, "range")
 	limits := []string{"max.poll.interval.ms=1500", "session.timeout.ms=" + strconv.FormatInt(churnSession.Milliseconds(), 10)}
@@ -268,7 +267,7 @@ func TestJavaMemberThatStalls(t *testing.T) {
 // A member is frozen with records in its hands until another one has taken its place and read on.
 // Its commit comes late, from a member that the group does not know any more.
 func TestJavaMemberThatIsFrozen(t *testing.T) {
-	testtier.Turn(t, 2)
+	testtier.Nightly(t)
 	t.Parallel()
 	frozen, broker := javaGroup(t, "range")
 	session := "session.timeout.ms=" + strconv.FormatInt(churnSession.Milliseconds(), 10)

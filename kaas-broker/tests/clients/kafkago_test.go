@@ -7,6 +7,7 @@ import (
 
 	kafka "github.com/segmentio/kafka-go"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -54,6 +55,7 @@ func kafkaGoConsume(t *testing.T, address, topic string, count int) []record {
 
 //testtier:race
 func TestKafkaGoAdministersTopics(t *testing.T) {
+	testtier.Nightly(t)
 	broker := harness.Start(t, harness.Options{})
 	topic := uniqueName(t)
 	client := &kafka.Client{Addr: kafka.TCP(broker.Bootstrap()), Timeout: 20 * time.Second, Transport: &kafka.Transport{}}

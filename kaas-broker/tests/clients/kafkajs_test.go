@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -26,6 +27,7 @@ func kafkaJSScript() script {
 func kafkaJSClient() client { return kafkaJSScript().client() }
 
 func TestKafkaJSIdempotentProducer(t *testing.T) {
+	testtier.Nightly(t)
 	broker := harness.Start(t, harness.Options{})
 	topic := uniqueName(t)
 	createTopic(t, broker.Bootstrap(), topic, 1)
@@ -37,6 +39,7 @@ func TestKafkaJSIdempotentProducer(t *testing.T) {
 // kafkajs takes a batch's maximum timestamp only from the messages that have one, and gives the
 // others the present time. Retention and time lookups go by that maximum.
 func TestKafkaJSOldAndFreshRecordInOneBatch(t *testing.T) {
+	testtier.Nightly(t)
 	broker := harness.Start(t, harness.Options{Decodes: []string{"timestamp-lookup"}})
 	for _, compression := range kafkaJSScript().writes {
 		t.Run(compression, func(t *testing.T) {
@@ -58,6 +61,7 @@ func TestKafkaJSOldAndFreshRecordInOneBatch(t *testing.T) {
 }
 
 func TestKafkaJSAdmin(t *testing.T) {
+	testtier.Nightly(t)
 	broker := harness.Start(t, harness.Options{})
 	command := kafkaJSScript().command(t)
 	command.Arguments = append(command.Arguments, "admin", "bootstrap="+broker.Bootstrap(), "topic="+uniqueName(t))

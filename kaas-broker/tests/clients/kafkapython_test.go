@@ -3,6 +3,7 @@ package clients
 import (
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -17,6 +18,7 @@ func kafkaPythonClient() client { return kafkaPythonScript().client() }
 
 // Kafka-python chooses its request versions by the configured broker version.
 func TestKafkaPythonPinnedToOldVersions(t *testing.T) {
+	testtier.Nightly(t)
 	broker := harness.Start(t, harness.Options{Decodes: []string{"up-convert", "down-convert"}})
 	for _, version := range []string{"0.10.1", "0.11", "1.0", "2.0"} {
 		t.Run(version, func(t *testing.T) {

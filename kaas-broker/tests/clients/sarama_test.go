@@ -6,6 +6,7 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -87,6 +88,7 @@ func saramaConsume(t *testing.T, address, topic string, count int, config *saram
 
 // Sarama sends the versions that its configuration implies, whatever the broker offers.
 func TestSaramaPinnedToOldVersions(t *testing.T) {
+	testtier.Nightly(t)
 	broker := harness.Start(t, harness.Options{Decodes: []string{"up-convert", "down-convert"}})
 	for _, version := range []sarama.KafkaVersion{
 		sarama.V0_10_0_0, sarama.V0_10_2_0, sarama.V0_11_0_0, sarama.V1_0_0_0, sarama.V2_0_0_0, sarama.V2_8_0_0, sarama.V3_6_0_0,
@@ -111,6 +113,7 @@ func TestSaramaPinnedToOldVersions(t *testing.T) {
 
 //testtier:race
 func TestSaramaReadsNewRecordsWithOldVersions(t *testing.T) {
+	testtier.Nightly(t)
 	broker := harness.Start(t, harness.Options{Decodes: []string{"down-convert"}})
 	topic := uniqueName(t)
 	createTopic(t, broker.Bootstrap(), topic, 1)
@@ -125,6 +128,7 @@ func TestSaramaReadsNewRecordsWithOldVersions(t *testing.T) {
 
 //testtier:race
 func TestSaramaIdempotentProducer(t *testing.T) {
+	testtier.Nightly(t)
 	broker := harness.Start(t, harness.Options{})
 	topic := uniqueName(t)
 	createTopic(t, broker.Bootstrap(), topic, 1)
@@ -138,6 +142,7 @@ func TestSaramaIdempotentProducer(t *testing.T) {
 
 //testtier:race
 func TestSaramaAdmin(t *testing.T) {
+	testtier.Nightly(t)
 	broker := harness.Start(t, harness.Options{})
 	topic := uniqueName(t)
 	admin, err := sarama.NewClusterAdmin([]string{broker.Bootstrap()}, saramaConfig(sarama.V2_8_0_0))

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -83,6 +84,7 @@ func allow(t *testing.T, address string, rules ...rule) {
 
 // The OpenTelemetry Collector measures topics, groups, lag and settings.
 func TestCollector(t *testing.T) {
+	testtier.Nightly(t)
 	program := harness.Suite(t, "collector")
 	broker := startWatched(t)
 	enabled := map[string]any{"enabled": true}
@@ -186,6 +188,7 @@ func points(t *testing.T, line string) []string {
 
 // The program that comes with kafka-python shows all that an administrator looks at.
 func TestKafkaPythonShowsTheCluster(t *testing.T) {
+	testtier.Nightly(t)
 	libraries := harness.Suite(t, "python/admin")
 	broker := startWatched(t)
 	for arguments, shown := range map[string][]string{
@@ -227,6 +230,7 @@ func TestKafkaPythonShowsTheCluster(t *testing.T) {
 
 // Kaskade, a user interface for terminals, shows topics, settings, groups and lag.
 func TestKaskade(t *testing.T) {
+	testtier.Nightly(t)
 	command := python("kaskade_admin.py")(t)
 	broker := startWatched(t)
 	command.Arguments = append(command.Arguments,

@@ -19,7 +19,7 @@ import (
 // later compaction meets bombs of any size. It begins with those that can be read, whose keys it
 // replaces, and goes on over those that are above its limit.
 func TestCompactedBombs(t *testing.T) {
-	testtier.Turn(t, 0)
+	testtier.Nightly(t)
 	const size, rounds = bombBytes, 3
 	for _, codec := range []batch.Compression{batch.Gzip, batch.Zstd} {
 		t.Run(codec.String(), func(t *testing.T) {

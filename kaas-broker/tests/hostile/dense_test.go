@@ -18,7 +18,7 @@ const denseBound = 2000 * mib
 // Requests of many tiny elements, which become many times larger when they are decoded and
 // answered.
 func TestDenseRequests(t *testing.T) {
-	testtier.Turn(t, 2)
+	testtier.Nightly(t)
 	broker := start(t, harness.Options{Mode: harness.Dev})
 	watch(t, broker, denseBound)
 	runBeside(t, broker.Bootstrap())

@@ -35,7 +35,7 @@ const pipelinedBound = 48 * mib * 5 / 4 * 3 / 2
 //
 //testtier:race
 func TestProducersThatNeverPause(t *testing.T) {
-	testtier.Turn(t, 0)
+	testtier.Nightly(t)
 	broker := start(t, harness.Options{Mode: harness.Single})
 	createTopic(t, broker.Bootstrap(), "flooded", 1)
 	made := bomb(t, 0, 1000_000, 1)

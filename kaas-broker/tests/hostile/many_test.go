@@ -68,7 +68,7 @@ func crowd(address string, size int) error {
 const connectionBound = 30 << 10
 
 func TestThousandsOfConnections(t *testing.T) {
-	testtier.Turn(t, 1)
+	testtier.Nightly(t)
 	const size = 10_000
 	broker := start(t, harness.Options{Mode: harness.Dev})
 	w := watch(t, broker, size*2*connectionBound+100*mib)

@@ -67,7 +67,7 @@ func listOffsetsRequest(topic string, timestamp int64) *kmsg.ListOffsetsRequest 
 // The headers of bombs promise records that are not there. Clients ask for them and leave at once,
 // which must neither decompress the whole log nor go on beside the next ones.
 func TestPromisedTimestamps(t *testing.T) {
-	testtier.Turn(t, 1)
+	testtier.Nightly(t)
 	broker := start(t, harness.Options{Decodes: []string{"timestamp-lookup"}})
 	createTopic(t, broker.Bootstrap(), "bombed", 1)
 	made := bomb(t, batch.Gzip, bombBytes, 1)
@@ -123,7 +123,6 @@ func TestCommitsOfALongGroup(t *testing.T) {
 
 // One question stands for megabytes of answer, and is asked again and again in one request.
 func TestAskedAgainAndAgain(t *testing.T) {
-	testtier.Turn(t, 0)
 	broker := start(t, harness.Options{Overrides: map[string]string{"group.initial.rebalance.delay.ms": "0"}})
 	createTopic(t, broker.Bootstrap(), "committed", 100)
 	fillGroups(t, broker.Bootstrap())
@@ -205,7 +204,7 @@ func fillGroups(t *testing.T, address string) {
 // A producer id for each batch: what the broker remembers of them, and what it writes and reads for
 // them, is bounded.
 func TestMadeUpProducerIDs(t *testing.T) {
-	testtier.Turn(t, 1)
+	testtier.Nightly(t)
 	broker := start(t, harness.Options{})
 	createTopic(t, broker.Bootstrap(), "ids", 1, "flush.messages", "1000000")
 	watch(t, broker, 600*mib)

@@ -93,7 +93,7 @@ func produceAndConsume(t *testing.T, address, topic string, produce, consume []k
 // Metadata, configuration and deletion of thousands of topics in one request, most of which do not
 // exist.
 func TestThousandsOfNamesInOneRequest(t *testing.T) {
-	testtier.Turn(t, 0)
+	testtier.Nightly(t)
 	broker := start(t, harness.Options{Mode: harness.Dev})
 	watch(t, broker, 500*mib)
 	runBeside(t, broker.Bootstrap())
@@ -149,7 +149,7 @@ func TestThousandsOfNamesInOneRequest(t *testing.T) {
 
 // A topic of 10,000 partitions is made, described, read and deleted.
 func TestTenThousandPartitions(t *testing.T) {
-	testtier.Turn(t, 2)
+	testtier.Nightly(t)
 	broker := start(t, harness.Options{Mode: harness.Dev})
 	watch(t, broker, 500*mib)
 	runBeside(t, broker.Bootstrap())

@@ -91,7 +91,7 @@ func TestOneByteNowAndThen(t *testing.T) {
 //
 //testtier:race
 func TestClientsThatNeverRead(t *testing.T) {
-	testtier.Turn(t, 2)
+	testtier.Nightly(t)
 	broker := start(t, harness.Options{Mode: harness.Dev, Overrides: map[string]string{"kaas.memory.max.bytes": "200000000"}})
 	createTopic(t, broker.Bootstrap(), "much", 1)
 	createTopic(t, broker.Bootstrap(), "wide", 2000)

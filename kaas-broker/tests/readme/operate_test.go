@@ -10,25 +10,24 @@ import (
 )
 
 func TestSingleBrokerPage(t *testing.T) {
-	testtier.Turn(t, 2)
+	testtier.Nightly(t)
 	installed(t, "docs/operate/single-broker.md").followPage(t, harness.Root(t))
 }
 
 func TestClusterPage(t *testing.T) {
-	testtier.Turn(t, 0)
 	harness.Find(t, "curl")
 	installed(t, "docs/operate/cluster.md").followPage(t, harness.Root(t))
 }
 
 func TestVolumesPage(t *testing.T) {
-	testtier.Turn(t, 2)
+	testtier.Nightly(t)
 	harness.Find(t, "curl")
 	installed(t, "docs/operate/volumes.md").followPage(t, harness.Root(t))
 }
 
 // The script of `make cluster` serves the status pages on the ports that cluster.md names.
 func TestClusterScriptServesStatusPages(t *testing.T) {
-	testtier.Turn(t, 1)
+	testtier.Nightly(t)
 	harness.Find(t, "curl")
 	person := installed(t, "docs/operate/cluster.md")
 	if err := os.Symlink(filepath.Join(harness.Root(t), "scripts"), filepath.Join(person.dir, "scripts")); err != nil {

@@ -92,7 +92,7 @@ func TestTutorialPage(t *testing.T) {
 }
 
 func TestAuthenticationPage(t *testing.T) {
-	testtier.Turn(t, 1)
+	testtier.Nightly(t)
 	harness.Find(t, "openssl")
 	installed(t, "docs/security/authentication.md").followPage(t, harness.Root(t))
 }

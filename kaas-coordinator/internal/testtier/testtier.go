@@ -4,7 +4,7 @@
 // selects a tier, and each tier includes the earlier ones:
 //
 //	quick    the default: tests that name no tier, with few seeds
-//	change   what CI runs for each change; change/0, change/1 and change/2 are its three turns
+//	change   what CI runs for each change
 //	nightly  what CI runs each night
 //	soak     what takes minutes or hours, and runs only on request
 //
@@ -19,8 +19,6 @@ import (
 	"os"
 	"runtime/debug"
 	"slices"
-	"strconv"
-	"strings"
 	"testing"
 )
 
@@ -63,15 +61,6 @@ func NightlyWithRace(t testing.TB) {
 	}
 }
 
-// Turn skips a test that CI runs only for every third change. The turn is 0, 1 or 2.
-func Turn(t testing.TB, turn int) {
-	t.Helper()
-	own := "change/" + strconv.Itoa(turn)
-	if tier := os.Getenv("TIER"); selected() == change && strings.Contains(tier, "/") && tier != own {
-		t.Skip("needs TIER=" + own)
-	}
-}
-
 // Short reports whether a test should take its smallest sample: in the quick tier, and with -short,
 // which the race suite passes.
 func Short() bool { return selected() == quick || testing.Short() }
@@ -101,14 +90,14 @@ func selected() int {
 			return change
 		}
 	case "quick":
-	case "change", "change/0", "change/1", "change/2":
+	case "change", "change/0", "change/1", "change/2": // the last three are aliases
 		return change
 	case "nightly":
 		return nightly
 	case "soak":
 		return soak
 	default:
-		log.Fatalf("TIER is %q: want quick, change, change/0, change/1, change/2, nightly or soak", tier)
+		log.Fatalf("TIER is %q: want quick, change, nightly or soak", tier)
 	}
 	return quick
 }

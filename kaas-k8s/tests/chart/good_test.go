@@ -13,8 +13,6 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/pod-security-admission/api"
 	"k8s.io/pod-security-admission/policy"
-
-	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 func TestGoodValues(t *testing.T) {
@@ -30,7 +28,6 @@ func TestGoodValues(t *testing.T) {
 // Argo CD renders the chart repeatedly, and takes each difference for a change.
 func TestRenderingIsRepeatable(t *testing.T) {
 	eachSampledFile(t, "good", func(t *testing.T, file string) {
-		testtier.Turn(t, len(file)%3)
 		if again, _, _ := template(t, file); again != rendered(t, file) {
 			t.Error("two renderings of the same values differ")
 		}

@@ -100,7 +100,7 @@ func sizes(size string) string {
 }
 
 func (c cluster) keepsEnlargedClaims(t *testing.T) {
-	testtier.Turn(t, 0)
+	testtier.Nightly(t)
 	r := c.installAllVolumes(t, "enlarged", true)
 	r.bind()
 	for claim := range claimsOfAllVolumes {

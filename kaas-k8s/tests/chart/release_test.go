@@ -103,7 +103,6 @@ func (c cluster) acceptsGoodValues(t *testing.T) {
 }
 
 func (c cluster) keepsClaim(t *testing.T) {
-	testtier.Turn(t, 1)
 	const namespace = "kept"
 	c.namespace(t, namespace)
 	claim := func() string {
@@ -121,7 +120,7 @@ func (c cluster) keepsClaim(t *testing.T) {
 }
 
 func (c cluster) refusesOtherClaim(t *testing.T) {
-	testtier.Turn(t, 2)
+	testtier.Nightly(t)
 	const namespace = "other-claim"
 	c.namespace(t, namespace)
 	c.mustInstall(t, "kaas", namespace)
@@ -133,7 +132,7 @@ func (c cluster) refusesOtherClaim(t *testing.T) {
 }
 
 func (c cluster) refusesNeighbor(t *testing.T) {
-	testtier.Turn(t, 2)
+	testtier.Nightly(t)
 	const namespace = "one"
 	c.namespace(t, namespace)
 	c.mustInstall(t, "kaas", namespace)
@@ -143,7 +142,7 @@ func (c cluster) refusesNeighbor(t *testing.T) {
 
 // YAML reads such a name as a number unless it is quoted.
 func (c cluster) acceptsNumberAsNamespace(t *testing.T) {
-	testtier.Turn(t, 2)
+	testtier.Nightly(t)
 	c.namespace(t, "2024")
 	c.mustInstall(t, "kaas", "2024")
 }

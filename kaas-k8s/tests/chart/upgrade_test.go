@@ -25,7 +25,6 @@ func releasedChart(t *testing.T, commit string) string {
 }
 
 func (c cluster) refusesClaimChange(t *testing.T) {
-	testtier.Turn(t, 0)
 	volumes := []string{"storage.controlPlane.enabled=true", "storage.pool[0].name=bulk", "storage.pool[0].size=1Gi"}
 	installed := slices.Concat(volumes, []string{"storage.existingClaim=saved"})
 	with := func(values ...string) []string { return slices.Concat(installed, values) }
@@ -56,7 +55,7 @@ func (c cluster) refusesClaimChange(t *testing.T) {
 
 // docs/operate/restore.md creates the claims with kubectl, which then owns their fields.
 func (c cluster) upgradesRestoredClaims(t *testing.T) {
-	testtier.Turn(t, 1)
+	testtier.Nightly(t)
 	const namespace = "restored"
 	c.namespace(t, namespace)
 	c.mustInstall(t, "kaas", namespace)

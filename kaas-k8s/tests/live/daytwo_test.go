@@ -24,7 +24,7 @@ const syncOptions = `{.metadata.annotations.argocd\.argoproj\.io/sync-options}`
 // TestDayTwo runs one broker with the default values for topics and users, stops it, and starts it
 // with the strict values and without one of its volumes.
 func TestDayTwo(t *testing.T) {
-	testtier.Turn(t, 2)
+	testtier.Nightly(t)
 	needRig(t, "connects to the addresses of pods")
 	inParallel(t)
 	n := newNamespace(t, "day-two")

@@ -20,7 +20,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 const listenerValues = `
@@ -36,7 +35,6 @@ listeners:
 // TestListeners has a listener of each type that needs no proxy. Its clients know only the status of
 // the KafkaCluster.
 func TestListeners(t *testing.T) {
-	testtier.Turn(t, 0)
 	needRig(t, "connects to nodes and Services")
 	inParallelAtOnce(t)
 	n := newNamespace(t, "listeners")

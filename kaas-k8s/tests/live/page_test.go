@@ -33,7 +33,7 @@ var (
 func TestPage(t *testing.T) { followPages(t, tour...) }
 
 func TestPageOnUsers(t *testing.T) {
-	testtier.Turn(t, 1)
+	testtier.Nightly(t)
 	followPages(t, "users.md")
 }
 

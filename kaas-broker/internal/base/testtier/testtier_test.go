@@ -30,20 +30,19 @@ func TestSelection(t *testing.T) {
 		call func(testing.TB)
 	}{
 		{"change", testtier.Change},
-		{"turn", func(t testing.TB) { testtier.Turn(t, 1) }},
 		{"nightly", testtier.Nightly},
 		{"soak", testtier.Soak},
 	}
 	for _, c := range []struct{ tier, run, short, want string }{
-		{"", "", "false", "turn short"},
-		{"", "TestOne", "false", "change turn nightly"},
-		{"quick", "TestOne", "false", "turn short"},
-		{"change", "", "false", "change turn"},
+		{"", "", "false", "short"},
+		{"", "TestOne", "false", "change nightly"},
+		{"quick", "TestOne", "false", "short"},
+		{"change", "", "false", "change"},
 		{"change/0", "TestOne", "true", "change short"},
-		{"change/1", "", "false", "change turn"},
-		{"nightly", "", "false", "change turn nightly long"},
-		{"nightly", "", "true", "change turn nightly short"},
-		{"soak", "", "false", "change turn nightly soak long"},
+		{"change/1", "", "false", "change"},
+		{"nightly", "", "false", "change nightly long"},
+		{"nightly", "", "true", "change nightly short"},
+		{"soak", "", "false", "change nightly soak long"},
 	} {
 		t.Run(c.tier+" "+c.run+" "+c.short, func(t *testing.T) {
 			t.Setenv("TIER", c.tier)
