@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
@@ -40,7 +42,7 @@ type operation func(context.Context, *kgo.Client) error
 func startService(t *testing.T, bootstrap string) *service {
 	t.Helper()
 	s := &service{t: t, bootstrap: strings.Split(bootstrap, ","), began: map[string]time.Time{}}
-	_, err := kadm.NewClient(connect(t, bootstrap).kafka).CreateTopic(t.Context(), serviceWidth, 1, nil, serviceTopic)
+	topic, err := kadm.NewClient(connect(t, bootstrap).kafka).CreateTopic(t.Context(), serviceWidth, 1, nil, serviceTopic)
 	must(t, err)
 	var working, starting sync.WaitGroup
 	t.Cleanup(working.Wait)
@@ -53,10 +55,7 @@ func startService(t *testing.T, bootstrap string) *service {
 		name := fmt.Sprint("writer-", i)
 		start(name, transact, kgo.TransactionalID(name))
 		group := fmt.Sprint("group-", i)
-		start(group, func(ctx context.Context, client *kgo.Client) error {
-			offsets := kadm.Offsets{serviceTopic: {0: {Topic: serviceTopic, At: 1, LeaderEpoch: -1}}}
-			return kadm.NewClient(client).CommitAllOffsets(ctx, group, offsets)
-		})
+		start(group, commit(group, topic.ID))
 	}
 	starting.Wait()
 	return s
@@ -83,6 +82,22 @@ func (s *service) produce() operation {
 			}
 		}
 		return results.FirstErr()
+	}
+}
+
+// commit asks only the coordinator, as a consumer does. kadm would first ask the next broker in turn
+// for Metadata, and so wait for the sick one although that leads nothing.
+func commit(group string, topic kadm.TopicID) operation {
+	return func(ctx context.Context, client *kgo.Client) error {
+		request := kmsg.NewPtrOffsetCommitRequest()
+		request.Group, request.Topics = group, []kmsg.OffsetCommitRequestTopic{{
+			Topic: serviceTopic, TopicID: topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: 1, LeaderEpoch: -1}},
+		}}
+		response, err := request.RequestWith(ctx, client)
+		if err != nil {
+			return err
+		}
+		return kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
 	}
 }
 
