@@ -22,8 +22,8 @@ var (
 	ErrStorageFull = logdir.ErrStorageFull
 	// ErrOffsetOutOfRange: the offset is below the log start or above the log end.
 	ErrOffsetOutOfRange = logdir.ErrOffsetOutOfRange
-	// ErrRewritten: the log no longer has the last record that a Reader has returned, but another
-	// leader's at its offset. Only a repair or a restore does that. Open a new Reader to start over.
+	// ErrRewritten: a repair or a restore has replaced the last record that a Reader has returned, or
+	// the log was removed and created again. Open a new Reader to start over.
 	ErrRewritten = logdir.ErrRewritten
 	// ErrNotCached: the records are being loaded, from the remote store or for Loads. Read again when
 	// Partition.Watch signals.
@@ -85,7 +85,7 @@ type CorruptionError = logdir.CorruptionError
 
 // withRemedy tells the user of a Log or a Reader what to do about damage. A broker has its own advice.
 func withRemedy(err error) error {
-	if _, damaged := errors.AsType[*CorruptionError](err); !damaged {
+	if !logdir.NeedsRepair(err) {
 		return err
 	}
 	return fmt.Errorf("%w; restore a backup, or discard the damaged records with storage.WithRepair "+

@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"fmt"
 	"iter"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
@@ -72,7 +71,7 @@ func Inspect(dir vfs.Dir) (*Inspection, error) {
 		i.MovedTo = names.Moved.Volume
 	}
 	if len(names.Manifests) == 0 {
-		return i, fmt.Errorf("%s: %w", dir.Path(), ErrNoManifest)
+		return i, names.NoManifest(dir)
 	}
 	if i.log.Manifest, err = manifest.Read(dir, names.Manifests[len(names.Manifests)-1]); err != nil {
 		return i, err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"sync/atomic"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -18,6 +19,8 @@ type Log struct {
 	partition  *Partition
 	tripwires  *batch.Tripwires
 	filesystem vfs.FS
+	retains    bool         // it starts retention passes itself; see WithRetention
+	appended   atomic.Int64 // bytes since it last started one
 }
 
 // Record is what a Log stores.
@@ -61,6 +64,7 @@ func (l *Log) Append(ctx context.Context, records ...Record) (first int64, err e
 	if err != nil {
 		return 0, err
 	}
+	defer l.noteAppend(len(b))
 	return ticket.Result().BaseOffset, ticket.WaitDurable(ctx)
 }
 
@@ -139,6 +143,7 @@ func (l *Log) Partition() *Partition { return l.partition }
 // Close makes everything durable and closes the log, so that the next open needs no recovery. ctx
 // limits the wait. After an error the log is closed too, and acknowledged records are safe.
 func (l *Log) Close(ctx context.Context) error {
+	l.applyRetention(ctx)
 	err := l.partition.Handover(ctx)
 	if l.engine != nil {
 		err = errors.Join(err, l.engine.Close())

@@ -1,6 +1,9 @@
 package storage
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 const (
 	// retentionSegments is how many segments WithRetention divides a limit into.
@@ -13,9 +16,11 @@ const (
 // WithRetention deletes the oldest records once they are older than age, or while the log is larger
 // than bytes. A limit of 0 or less means none. It replaces the retention of WithConfig, in any order.
 //
-// Retention runs every Options.RetentionInterval, five minutes by default, and deletes whole
-// segments. So this option also shortens them to an eighth of each limit, unless WithConfig has
-// changed SegmentBytes or SegmentAge.
+// Retention deletes whole segments. So this option also shortens them to an eighth of each limit,
+// unless WithConfig has changed SegmentBytes or SegmentAge.
+//
+// It runs when the log is opened and closed, after each segment's worth of appends, and every
+// Options.RetentionInterval, five minutes by default. If that is negative, it never runs.
 func WithRetention(age time.Duration, bytes int64) LogOption {
 	return func(l *logOptions) { l.retain = func(c Config) Config { return c.withRetention(age, bytes) } }
 }
@@ -36,18 +41,48 @@ func (c Config) withRetention(age time.Duration, bytes int64) Config {
 	return c
 }
 
-// checkLiteral leaves a changed DefaultConfig alone: a broker's compacted topics have an unused
-// retention.ms, as in Kafka.
-func (p *Partition) checkLiteral(c Config) {
-	if !c.complete {
-		p.warnOfUnusedRetention(c.withDefaults())
+// applyRetention serves programs that end before the engine's first retention pass. Without
+// WithRetention it does nothing, because such programs have always kept their records.
+func (l *Log) applyRetention(ctx context.Context) {
+	if l.retains {
+		l.partition.remover.retainAndWait(ctx)
 	}
 }
 
-// warnOfUnusedRetention does not set Delete: a program that has kept its records so far would lose them.
-func (p *Partition) warnOfUnusedRetention(c Config) {
-	if !c.Delete && (c.RetentionAge >= 0 || c.RetentionBytes >= 0) {
+// noteAppend keeps a fast writer from outgrowing the size limit between the engine's passes.
+func (l *Log) noteAppend(bytes int) {
+	p, c := l.partition, l.partition.config.Load()
+	if !l.retains || c.RetentionBytes < 0 || l.appended.Add(int64(bytes)) < c.SegmentBytes {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.err == nil && !p.handover && p.remover.startRetentionLocked() {
+		l.appended.Store(0)
+	}
+}
+
+// checkLiteral leaves a changed DefaultConfig alone: a broker's topics have Kafka's combinations of
+// settings, such as an unused retention.ms when they are compacted.
+func (p *Partition) checkLiteral(c Config) {
+	if !c.complete {
+		p.warnOfIneffectiveRetention(c.withDefaults())
+	}
+}
+
+// warnOfIneffectiveRetention changes nothing: a program that has kept its records would lose them.
+func (p *Partition) warnOfIneffectiveRetention(c Config) {
+	const wholeSegments = "retention deletes only whole segments, so the log can far exceed "
+	switch {
+	case c.RetentionAge < 0 && c.RetentionBytes < 0:
+	case !c.Delete:
 		p.logger().Warn().Msg("Config.RetentionAge and Config.RetentionBytes delete nothing without Config.Delete: " +
 			"set it, or use storage.WithRetention")
+	case c.RetentionBytes >= 0 && c.SegmentBytes/2 > max(c.RetentionBytes, minRetentionSegment):
+		p.logger().Warn().Int64("retention_bytes", c.RetentionBytes).Int64("segment_bytes", c.SegmentBytes).
+			Msg(wholeSegments + "Config.RetentionBytes: lower Config.SegmentBytes, or let storage.WithRetention choose it")
+	case c.RetentionAge >= 0 && c.SegmentAge/2 > max(c.RetentionAge, minRetentionSegmentAge):
+		p.logger().Warn().Stringer("retention_age", c.RetentionAge).Stringer("segment_age", c.SegmentAge).
+			Msg(wholeSegments + "Config.RetentionAge: lower Config.SegmentAge, or let storage.WithRetention choose it")
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -70,8 +71,8 @@ func WithRepair() LogOption { return func(l *logOptions) { l.take.Repair = true 
 //
 // Records stay until Trim or WithRetention removes them. To only read a log, use OpenReader.
 //
-// path is relative to the root of filesystem, such as "orders" or "shop/orders". For an absolute
-// path, pass its parent directory to vfs.OS.
+// path is relative to the directory that was given to vfs.OS, such as "orders" or "shop/orders". For
+// an absolute path, pass its parent directory to vfs.OS.
 //
 // Errors: *CorruptionError and ErrNoManifest for a damaged log (see WithRepair), ErrFutureVersion,
 // ErrFenced if another process opens it at the same time, vfs.ErrName, *StorageError.
@@ -89,7 +90,7 @@ func OpenLog(ctx context.Context, filesystem vfs.FS, path string, opts ...LogOpt
 	if err != nil {
 		return nil, err
 	}
-	log, err := engine.openLog(ctx, filesystem, path, o.take)
+	log, err := engine.openLog(ctx, filesystem, path, o)
 	if err != nil {
 		return nil, errors.Join(err, engine.Close())
 	}
@@ -112,12 +113,12 @@ func (e *Engine) OpenLog(ctx context.Context, v *Volume, path string, opts ...Lo
 	}
 	o.take.Volume, o.take.Path = v, path
 	if o.journal {
-		return e.openJournaledLog(ctx, v, path, o.take)
+		return e.openJournaledLog(ctx, v, path, o)
 	}
-	return e.openLog(ctx, v.FS(), path, o.take)
+	return e.openLog(ctx, v.FS(), path, o)
 }
 
-func (e *Engine) openJournaledLog(ctx context.Context, v *Volume, path string, o TakeOptions) (*Log, error) {
+func (e *Engine) openJournaledLog(ctx context.Context, v *Volume, path string, o logOptions) (*Log, error) {
 	if err := e.blocking(ctx, v.core, func() error { return v.AllowJournals(true) }); err != nil {
 		return nil, fmt.Errorf("open log %s: %w", path, err)
 	}
@@ -133,7 +134,8 @@ func (e *Engine) openJournaledLog(ctx context.Context, v *Volume, path string, o
 	return log, nil
 }
 
-func (e *Engine) openLog(ctx context.Context, filesystem vfs.FS, path string, o TakeOptions) (*Log, error) {
+func (e *Engine) openLog(ctx context.Context, filesystem vfs.FS, path string, options logOptions) (*Log, error) {
+	o := options.take
 	if err := context.Cause(ctx); err != nil {
 		return nil, fmt.Errorf("open log %s: %w", path, err)
 	}
@@ -152,9 +154,12 @@ func (e *Engine) openLog(ctx context.Context, filesystem vfs.FS, path string, o 
 		return nil, fmt.Errorf("open log %s: %w", path, withRemedy(err))
 	}
 	if o.Config.complete { // Take has looked at a literal
-		partition.warnOfUnusedRetention(o.Config)
+		partition.warnOfIneffectiveRetention(o.Config)
 	}
-	return &Log{partition: partition, tripwires: e.options.Tripwires, filesystem: filesystem}, nil
+	log := &Log{partition: partition, tripwires: e.options.Tripwires, filesystem: filesystem}
+	log.retains = options.retain != nil && e.options.RetentionInterval > 0
+	log.applyRetention(ctx)
+	return log, nil
 }
 
 func prepareLog(filesystem vfs.FS, path string, repair bool) (vfs.Dir, error) {
@@ -166,7 +171,7 @@ func prepareLog(filesystem vfs.FS, path string, repair bool) (vfs.Dir, error) {
 	if err != nil {
 		return nil, &StorageError{Op: "open directory", Path: path, Err: err}
 	}
-	if err := InitPartition(dir, 0); err != nil && !(repair && errors.Is(err, ErrNoManifest)) {
+	if err := manifest.Init(dir, &manifest.Manifest{LogID: rand.Text()}); err != nil && !(repair && errors.Is(err, ErrNoManifest)) {
 		return nil, errors.Join(err, dir.Close())
 	}
 	return dir, nil

@@ -22,7 +22,7 @@ func TestInvalidPathStatesTheRule(t *testing.T) {
 			"Snapshot":        log.Snapshot(t.Context(), path),
 			"clusterdir.Open": second(clusterdir.Open(t.Context(), disk, clusterdir.Options{Path: path})),
 		} {
-			if !errors.Is(err, vfs.ErrName) || !strings.Contains(err.Error(), "relative to the root") {
+			if !errors.Is(err, vfs.ErrName) || !strings.Contains(err.Error(), "relative to the directory given to vfs.OS") {
 				t.Errorf("%s of %s: %v", name, path, err)
 			}
 		}

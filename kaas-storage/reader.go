@@ -47,8 +47,8 @@ type ReaderBounds struct {
 // is as for OpenLog. Open a real file system with vfs.OSOptions.ReadOnly: otherwise a read on FUSE
 // can change a file's modification time. For a broker's partitions, see topicdir.OpenReader.
 //
-// Errors: fs.ErrNotExist, ErrNoManifest for a directory that is no log, vfs.ErrName, ErrDeleted,
-// ErrFutureVersion, *CorruptionError, or that of a file call.
+// Errors: fs.ErrNotExist, ErrNoManifest for a directory that is no log or has lost its manifest,
+// vfs.ErrName, ErrDeleted, ErrFutureVersion, *CorruptionError, or that of a file call.
 func OpenReader(filesystem vfs.FS, path string) (*Reader, error) {
 	if filesystem == nil {
 		return nil, fmt.Errorf("read log %s: the file system is nil; pass one from vfs.OSWith or vfs.NewMem", path)

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,9 +20,9 @@ type remover struct {
 	p *Partition
 
 	// Guarded by Partition.mu.
-	retaining bool     // a retention pass is running
-	discarded []string // files to be unlinked
-	removing  bool     // removeDiscarded is running
+	retaining chan struct{} // closed at the end of the running retention pass; nil without one
+	discarded []string      // files to be unlinked
+	removing  chan struct{} // the same for removeDiscarded
 }
 
 // DeleteRecords moves the log start to offset, or to the high watermark for -1 (KIP-107). The new
@@ -44,10 +45,34 @@ func (p *Partition) DeleteRecords(ctx context.Context, offset int64) (int64, err
 	return p.remover.moveLogStart(ctx, offset)
 }
 
-func (r *remover) startRetentionLocked() {
-	if !r.retaining {
-		r.retaining = true
-		r.p.work.Go(r.retain)
+// startRetentionLocked reports false if a pass is already running.
+func (r *remover) startRetentionLocked() bool {
+	if r.retaining != nil {
+		return false
+	}
+	r.retaining = make(chan struct{})
+	r.p.work.Go(r.retain)
+	return true
+}
+
+// retainAndWait makes a new pass, and waits until its files are unlinked. The pass logs its errors.
+func (r *remover) retainAndWait(ctx context.Context) {
+	for started := false; ctx.Err() == nil; {
+		r.p.mu.Lock()
+		if !started && r.p.err == nil && !r.p.handover {
+			started = r.startRetentionLocked()
+		}
+		running := cmp.Or(r.retaining, r.removing)
+		r.p.mu.Unlock()
+		if running == nil {
+			return
+		}
+		select {
+		case <-running:
+		case <-ctx.Done():
+		case <-r.p.ended:
+			return
+		}
 	}
 }
 
@@ -66,7 +91,8 @@ func (r *remover) retain() {
 	}
 	r.p.mu.Lock()
 	defer r.p.mu.Unlock()
-	r.retaining = false
+	close(r.retaining)
+	r.retaining = nil
 }
 
 // bytesBelow is the size of the segments that end at or below offset.
@@ -213,8 +239,8 @@ func (r *remover) discard(s *segment.Segment, released func()) {
 			r.p.mu.Lock()
 			defer r.p.mu.Unlock()
 			r.discarded = append(r.discarded, name)
-			if r.p.err == nil && !r.removing {
-				r.removing = true
+			if r.p.err == nil && r.removing == nil {
+				r.removing = make(chan struct{})
 				r.p.work.Go(r.removeDiscarded)
 			}
 		})
@@ -229,7 +255,10 @@ func (r *remover) removeDiscarded() {
 		r.p.mu.Lock()
 		names := r.discarded
 		r.discarded = nil
-		r.removing = len(names) > 0
+		if len(names) == 0 {
+			close(r.removing)
+			r.removing = nil
+		}
 		r.p.mu.Unlock()
 		if len(names) == 0 {
 			return

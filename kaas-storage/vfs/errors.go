@@ -14,8 +14,8 @@ import (
 var (
 	// ErrName is a name that is not a single path element, or a path that does not consist of such
 	// names. Its text states the rule.
-	ErrName = errors.New(`not a valid file name: a path is relative to the root of its file system, as in "shop/orders", ` +
-		`and none of its names may be empty, "." or "..", or contain a slash, a backslash or NUL`)
+	ErrName = errors.New(`not a valid file name: use a path like "orders" or "shop/orders", relative to the directory given to vfs.OS, ` +
+		`without "./", "..", backslashes, NUL, or a leading, trailing or double slash`)
 	// ErrUnlinked is a held directory that has been removed.
 	ErrUnlinked = errors.New("held directory has been removed")
 	// ErrMountLost is a mount that was evicted, withdrawn or has lost its client process. It

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -54,4 +55,38 @@ func TestDumpShowsUncommittedBatchesOnlyWithAll(t *testing.T) {
 	check(nil, os.WriteFile(segment, data, 0o600))
 	expect(exitBad, "2", `DAMAGED .*00000001.log at byte \d+: .*wrong checksum.*repair-partition`)
 	expect(exitOK, "012345", "CHECKSUM IS WRONG", "--all")
+}
+
+func TestDumpExplainsLostFiles(t *testing.T) {
+	const remedy = `(?s).*Restore a backup.*repair-partition.*storage.WithRepair`
+	for name, c := range map[string]struct {
+		removed, dumped string
+		code            int
+		says            string
+	}{
+		"first segment":  {"*0.00000001.log", "p", exitBad, "DAMAGED .*segment with offset 0 is missing" + remedy},
+		"middle segment": {"*1.00000001.log", "p", exitBad, "DAMAGED .*01.00000001.log: the segment with offset 1 is missing" + remedy},
+		"last segment":   {"*2.00000001.log", "p", exitBad, "DAMAGED .*segment with offset 2 is missing" + remedy},
+		"manifest":       {"manifest.*", "p", exitBad, "DAMAGED .*manifest.* is missing" + remedy},
+		"no partition":   {"nothing", ".", exitFailed, "is not a log"},
+	} {
+		root := t.TempDir()
+		log, err := storage.OpenLog(t.Context(), openDisk(t, root), "p", storage.WithConfig(storage.Config{SegmentBytes: 14}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for range 3 {
+			_, appending := log.Append(t.Context(), storage.Record{})
+			err = errors.Join(err, appending)
+		}
+		err = errors.Join(err, log.Close(t.Context()))
+		files, _ := filepath.Glob(filepath.Join(root, "p", c.removed))
+		for _, file := range files {
+			err = errors.Join(err, os.Remove(file))
+		}
+		exit, out, problems := call("dump", filepath.Join(root, c.dumped))
+		if err != nil || exit != c.code || !regexp.MustCompile(c.says).MatchString(out+problems) {
+			t.Errorf("%s: %v, exit %d:\n%s%s", name, err, exit, out, problems)
+		}
+	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/printable"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -91,10 +92,14 @@ func dump(ctx context.Context, args []string, s streams) error {
 	return d.reportDamage(d.committed(ctx, path, disk, dir))
 }
 
+const remedy = `"kaas-log verify" checks the whole log. Restore a backup, or discard the damaged records:
+  in a broker's partition   with "kaas repair-partition TOPIC PARTITION"
+  in a program's own log    by opening it with storage.WithRepair`
+
 func (d *dumper) reportDamage(err error) error {
-	if _, damaged := errors.AsType[*storage.CorruptionError](err); damaged {
+	if logdir.NeedsRepair(err) {
 		fmt.Fprintln(d.out, "DAMAGED ", printable.Text(err.Error()))
-		fmt.Fprintln(d.out, `"kaas-log verify" lists all damage, and "kaas repair-partition" repairs it.`)
+		fmt.Fprintln(d.out, remedy)
 		return errBad
 	}
 	return err

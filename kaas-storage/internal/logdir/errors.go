@@ -14,7 +14,7 @@ var (
 	ErrFenced             = errors.New("fenced by a higher epoch")
 	ErrStorageFull        = errors.New("storage is full")
 	ErrOffsetOutOfRange   = errors.New("offset out of range")
-	ErrRewritten          = errors.New("a repair or a restore has replaced records that were read")
+	ErrRewritten          = errors.New("records of the log have been replaced")
 	ErrRemote             = errors.New("remote storage failed")
 	ErrOutOfOrderSequence = errors.New("out of order sequence number")
 	ErrProducerEpoch      = errors.New("producer epoch is too old")
@@ -27,6 +27,15 @@ var (
 	ErrNotFencing         = errors.New("this file system cannot fence")
 	ErrRemovalUnnoticed   = fmt.Errorf("%w: a removed claim still passes its check", ErrNotFencing)
 )
+
+// ErrLostManifest is ErrNoManifest for a directory that has had a leader, which is damage.
+var ErrLostManifest = fmt.Errorf("%w: the file is missing, although the log has had a writer", ErrNoManifest)
+
+// NeedsRepair reports whether err is damage of a log.
+func NeedsRepair(err error) bool {
+	_, corrupt := errors.AsType[*CorruptionError](err)
+	return corrupt || errors.Is(err, ErrLostManifest)
+}
 
 // StorageError is a failed file operation. It ends the leadership of the affected partition.
 type StorageError struct {

@@ -117,6 +117,19 @@ func (n *Listing) CheckTakeable(dir vfs.Dir) error {
 	return nil
 }
 
+// NoManifest explains a listing without a manifest to someone who has named the directory.
+func (n *Listing) NoManifest(dir vfs.Dir) error {
+	if len(n.Segments) > 0 {
+		return fmt.Errorf("%s: %w", dir.Path(), ErrLostManifest)
+	}
+	return fmt.Errorf("%s is not a log: %w and no segments", dir.Path(), ErrNoManifest)
+}
+
+// MissingSegment returns the *CorruptionError for a log file that is gone.
+func MissingSegment(dir vfs.Dir, name SegmentName) error {
+	return &CorruptionError{Dir: dir.Path(), File: name.String(), Offset: -1, Cause: fmt.Sprintf("the segment with offset %d is missing", name.Base)}
+}
+
 // CheckPresent reports that no leader will lead in this directory again: the partition is being
 // deleted, or has moved.
 func (n *Listing) CheckPresent(dir vfs.Dir) error {

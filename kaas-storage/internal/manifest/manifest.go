@@ -80,6 +80,9 @@ type Manifest struct {
 	// Damaged is the known damage by ascending end. Earlier releases ignore it, and drop it with their
 	// first manifest. Manifests share it, so it is replaced and never changed.
 	Damaged []Damage `json:"damaged,omitempty"`
+	// LogID tells a log that OpenLog has created from an earlier one at its path. A broker's partitions
+	// have their topic's id in the path instead. Earlier releases ignore and drop it.
+	LogID string `json:"logId,omitempty"`
 }
 
 // JournalReference names a journal, and the path by which its entries name this partition.
@@ -277,7 +280,7 @@ func Init(dir vfs.Dir, first *Manifest) error {
 	case len(names.Manifests) > 0:
 		return nil
 	case names.Highest > logdir.NoEpoch:
-		return fmt.Errorf("prepare %s, which has been led: %w", dir.Path(), logdir.ErrNoManifest)
+		return fmt.Errorf("%s: %w", dir.Path(), logdir.ErrLostManifest)
 	}
 	return first.WriteFirst(dir)
 }
@@ -322,6 +325,7 @@ func Successor(old *Manifest, epoch logdir.Epoch) *Manifest {
 		Mirror:          old.Mirror,
 		Remote:          old.Remote,
 		Damaged:         old.inheritedDamage(),
+		LogID:           old.LogID,
 	}
 	if last, found := old.LastSegment(); found && old.RecoveryPoint > old.FirstLocal() {
 		m.Chain = append(m.Chain, ChainEntry{Epoch: old.Epoch, First: old.OwnFirst, End: old.RecoveryPoint, LastSegment: last, IndexState: old.Recovery})

@@ -143,7 +143,7 @@ func (m *Manifest) missingSegment(dir vfs.Dir, offset int64) error {
 			name.Epoch = entry.Epoch
 		}
 	}
-	return &logdir.CorruptionError{Dir: dir.Path(), File: name.String(), Offset: -1, Cause: "no file holds this offset of the log"}
+	return logdir.MissingSegment(dir, name)
 }
 
 // chainSegments finds an epoch's segments by name, between the bounds of its chain entry. Segments

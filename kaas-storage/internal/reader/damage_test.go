@@ -82,23 +82,61 @@ func TestLostBytesAndFilesAreLocated(t *testing.T) {
 		change   func([]byte) []byte
 		named    int64
 		position int64
+		says     string
 	}{
-		"cut in a header":     {3, cut(batchBytes + 20), 3, batchBytes},
-		"cut in the records":  {3, cut(2*batchBytes - 2), 3, batchBytes},
-		"cut between batches": {3, cut(batchBytes), 3, batchBytes},
-		"emptied":             {3, cut(0), 3, 0},
-		"zeroed":              {3, func(data []byte) []byte { clear(data[batchBytes:]); return data }, 3, batchBytes},
-		"last one cut":        {6, cut(batchBytes), 6, batchBytes},
-		"first one removed":   {0, remove, 0, -1},
-		"middle one removed":  {3, remove, 0, 3 * batchBytes}, // nothing says that the first ended there
-		"last one removed":    {6, remove, 6, -1},
+		"cut in a header":     {3, cut(batchBytes + 20), 3, batchBytes, "truncated"},
+		"cut in the records":  {3, cut(2*batchBytes - 2), 3, batchBytes, "truncated"},
+		"cut between batches": {3, cut(batchBytes), 3, batchBytes, "offsets 4 to 5 are missing: this file is truncated"},
+		"emptied":             {3, cut(0), 3, 0, "offsets 3 to 5 are missing: this file is empty"},
+		"zeroed":              {3, func(data []byte) []byte { clear(data[batchBytes:]); return data }, 3, batchBytes, "header is damaged"},
+		"last one cut":        {6, cut(batchBytes), 6, batchBytes, "truncated: it has 70 of 210 bytes"},
+		"first one removed":   {0, remove, 0, -1, "segment with offset 0 is missing"},
+		// Without its indexes, nothing says that the first one ended there.
+		"middle one removed": {3, remove, 0, 3 * batchBytes, "the segment " + fileAt(3, "log") + " is missing"},
+		"last one removed":   {6, remove, 6, -1, "is missing"},
 	} {
 		disk := threeSegments(t)
 		edit(t, disk, fileAt(c.base, "log"), c.change)
+		if name == "middle one removed" {
+			_, err := offsets(t, open(t, disk, "p").Read(t.Context(), 0))
+			wantDamage(t, "with its index left", err, fileAt(3, "log"), -1)
+			edit(t, disk, fileAt(3, "timeindex"), remove)
+		}
 		bothReaders(t, disk, 0, func(reader string, records iter.Seq2[storage.Record, error]) {
 			_, err := offsets(t, records)
 			wantDamage(t, reader+", "+name, err, fileAt(c.named, "log"), c.position)
+			if !strings.Contains(fmt.Sprint(err), c.says) {
+				t.Errorf("%s, %s: %v; want %q", reader, name, err, c.says)
+			}
 		})
+	}
+}
+
+func TestLostManifestIsDamage(t *testing.T) {
+	for _, olderIsLeft := range []bool{false, true} {
+		disk := threeSegments(t)
+		dir, err := disk.OpenDir("p")
+		must(t, err)
+		defer dir.Close()
+		dir.Remove("manifest.00000000") // unless the writer has
+		if must(t, dir.Remove("manifest.00000001")); olderIsLeft {
+			must(t, storage.InitEmptyPartition(dir, 0))
+		}
+		_, reading := storage.OpenReader(disk, "p")
+		_, writing := storage.OpenLog(t.Context(), disk, "p")
+		for _, err := range []error{reading, writing} {
+			if text := fmt.Sprint(err); !strings.Contains(text, "is missing") || !strings.Contains(text, "WithRepair") ||
+				errors.Is(err, storage.ErrNoManifest) == olderIsLeft {
+				t.Errorf("with an older manifest: %t: %v", olderIsLeft, err)
+			}
+		}
+		if _, err := storage.OpenReader(disk, "."); !strings.Contains(fmt.Sprint(err), "is not a log") || strings.Contains(err.Error(), "WithRepair") {
+			t.Errorf("the log's parent: %v", err)
+		}
+		newWriter(t, disk, storage.WithRepair()).close()
+		if got, err := offsets(t, open(t, disk, "p").Read(t.Context(), 0)); len(got) != 9 || err != nil {
+			t.Errorf("after the repair: %v, %v", got, err)
+		}
 	}
 }
 

@@ -19,6 +19,8 @@ type Reader struct {
 
 	mu   sync.Mutex
 	last mark
+	// logID is that of the first manifest with records. It points to "" if that had none.
+	logID *string
 }
 
 // mark is the last batch that was read: its last offset, and the leader epoch that its manifest gave it.
@@ -115,18 +117,25 @@ func (r *Reader) note(m *manifest.Manifest, offset int64) {
 	r.last = mark{offset, m.LeaderEpochs.At(offset)}
 }
 
-// checkHistory compares the last batch that was read with a manifest. Above its recovery point, a
-// manifest may lack the batch's epoch, but it cannot have a later one.
+// checkHistory compares the log's id and the last batch that was read with a manifest. Above its
+// recovery point, a manifest may lack the batch's epoch, but it cannot have a later one.
 func (r *Reader) checkHistory(m *manifest.Manifest) error {
 	r.mu.Lock()
-	last := r.last
+	if r.logID == nil && m.RecoveryPoint > 0 {
+		r.logID = new(m.LogID)
+	}
+	last, id := r.last, r.logID
 	r.mu.Unlock()
+	// A log can lose its id, to an earlier release or with its manifest, but only a new log gets one.
+	if id != nil && m.LogID != "" && m.LogID != *id {
+		return fmt.Errorf("%w: another log has taken its place", logdir.ErrRewritten)
+	}
 	epoch := m.LeaderEpochs.At(last.offset)
 	if epoch == logdir.NoEpoch || last.epoch == logdir.NoEpoch {
 		return nil
 	}
 	if epoch > last.epoch || epoch < last.epoch && last.offset < m.RecoveryPoint {
-		return fmt.Errorf("%w: offset %d had leader epoch %d, and now has %d", logdir.ErrRewritten, last.offset, last.epoch, epoch)
+		return fmt.Errorf("%w by a repair or a restore: offset %d had leader epoch %d, and now has %d", logdir.ErrRewritten, last.offset, last.epoch, epoch)
 	}
 	return nil
 }

@@ -236,3 +236,36 @@ func TestRestoreIsNoticed(t *testing.T) {
 	}
 	expect(t, early, 2, "[2 3 4]", storage.ReaderBounds{End: 5})
 }
+
+func TestNewLogOfTheSameNameIsNoticed(t *testing.T) {
+	for _, script := range []string{"", ".", ". . . . ."} {
+		disk := vfs.NewMem(0)
+		newWriter(t, disk).close()
+		unused := open(t, disk, "p")
+		newWriter(t, disk).play(". .").close()
+		r, measured := open(t, disk, "p"), open(t, disk, "p")
+		expect(t, r, 0, "[0 1]", storage.ReaderBounds{End: 2})
+		newWriter(t, disk, storage.WithRepair()).play(".").close()
+		expect(t, r, 2, "[2]", storage.ReaderBounds{End: 3})
+
+		root, err := disk.OpenDir(".")
+		must(t, err)
+		must(t, errors.Join(root.Rename("p", "removed"), root.Close()))
+		if _, err := r.Bounds(); !errors.Is(err, fs.ErrNotExist) {
+			t.Errorf("without the log: %v", err)
+		}
+		for range 2 { // the new log gets the leader epochs of the old one
+			newWriter(t, disk).close()
+		}
+		newWriter(t, disk).play(script).close()
+		for _, r := range []*storage.Reader{r, measured} {
+			got, err := offsets(t, r.Read(t.Context(), 3))
+			if _, again := r.Bounds(); got != nil || !errors.Is(err, storage.ErrRewritten) || !errors.Is(again, storage.ErrRewritten) {
+				t.Errorf("with the records %q: read %v, %v; then %v", script, got, err, again)
+			}
+		}
+		if _, err := unused.Bounds(); err != nil {
+			t.Errorf("a reader that has seen only an empty log: %v", err)
+		}
+	}
+}

@@ -83,11 +83,27 @@ func (v *view) readFrom(from int64, yield func(*Run, error) bool) error {
 			break
 		}
 		if err := v.readSegment(s, max(from, s.Base), bounds.End, yield); err != nil {
-			return err
+			return v.blameMissing(s, err)
 		}
 		s.Close()
 	}
 	return nil
+}
+
+// blameMissing corrects the error of a segment that seems to end early, if an index shows that another
+// one followed it.
+func (v *view) blameMissing(s *segment.Segment, err error) error {
+	damage, is := errors.AsType[*logdir.CorruptionError](err)
+	if !is || damage.File != s.Log.Name.String() || damage.Offset != s.Size || s.Size == 0 || s.Compacted() {
+		return err
+	}
+	for _, name := range v.names.Segments {
+		if name.Epoch == s.Epoch && name.Generation == 0 && name.Base > s.Base && name.Base < s.End.Load() {
+			name.Suffix = logdir.LogSuffix
+			return logdir.MissingSegment(v.dir, name)
+		}
+	}
+	return err
 }
 
 // notLocalError matches ErrRemote, whose text would speak of a failure.
@@ -128,7 +144,7 @@ func (v *view) readSegment(s *segment.Segment, from, end int64, yield func(*Run,
 		}
 	}
 	if c.next < c.end && !s.Compacted() {
-		return s.Corrupt(c.position, fmt.Sprintf("the file ends, and no other has the offsets %d to %d", c.next, c.end-1))
+		return s.EndsEarly(c.position, c.next, c.end)
 	}
 	return nil
 }
@@ -179,7 +195,7 @@ func (c *cursor) read() (run *Run, transactional bool, err error) {
 	case n < len(data):
 		return nil, false, s.ReadFailed(c.position, logdir.OrUnexpectedEOF(readErr))
 	case c.size == 0 || c.position+c.size > s.Size:
-		return nil, false, s.Corrupt(c.position, "the batch reaches beyond the end of the file")
+		return nil, false, s.Corrupt(c.position, segment.BrokenBatch)
 	}
 	return c.read() // with the size of the first batch
 }

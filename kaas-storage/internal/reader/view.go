@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/recovery"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -38,9 +39,9 @@ func (v *view) load(filesystem vfs.FS, path string) error {
 	case v.names.HighestClaim() == logdir.ClaimDeleted:
 		return fmt.Errorf("%s: %w", dir.Path(), logdir.ErrDeleted)
 	case v.manifest == nil:
-		return fmt.Errorf("%s: %w", dir.Path(), logdir.ErrNoManifest)
+		return v.names.NoManifest(dir)
 	}
-	return nil
+	return recovery.MissedManifest(dir, v.names, v.manifest.Epoch)
 }
 
 // relist replaces the first listing, which can lack files that the manifest counts.

@@ -182,7 +182,7 @@ func (r *repairPlan) readManifest() error {
 		}
 	}
 	if m != nil {
-		if err = missedManifest(r.dir, names, m.Epoch); errors.As(err, new(*logdir.CorruptionError)) {
+		if err = MissedManifest(r.dir, names, m.Epoch); errors.As(err, new(*logdir.CorruptionError)) {
 			m, err = nil, nil
 		}
 	}

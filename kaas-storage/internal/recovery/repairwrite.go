@@ -36,7 +36,7 @@ func (t *Takeover) repair(ctx context.Context, dir vfs.Dir, o Options) error {
 	}
 	t.space.volume = o.Volume // for removeCopy
 	m := &manifest.Manifest{Epoch: t.Claim.Epoch, LogStart: r.old.LogStart, Remote: r.old.Remote, Modified: r.old.Modified, Aborted: segment.AbortedSums{}}
-	m.OwnFirst = min(m.FirstLocal(), r.sources[0].base)
+	m.OwnFirst, m.LogID = min(m.FirstLocal(), r.sources[0].base), r.old.LogID
 	for _, source := range r.sources {
 		s := r.segmentOf(source)
 		if source.end <= source.base {

@@ -67,10 +67,10 @@ func journalDamage(name string, damage *journal.Invalid) error {
 	}
 }
 
-// missedManifest finds a manifest that is lost while an older one has not been removed yet. Only a
+// MissedManifest finds a manifest that is lost while an older one has not been removed yet. Only a
 // leader with a manifest appends records, so no record can have a later epoch than the highest one.
 // Without the files of a failed takeover it makes no file call.
-func missedManifest(dir vfs.Dir, names *logdir.Listing, highest logdir.Epoch) error {
+func MissedManifest(dir vfs.Dir, names *logdir.Listing, highest logdir.Epoch) error {
 	for _, name := range names.Segments {
 		if name.Epoch <= highest || name.Suffix != logdir.LogSuffix {
 			continue

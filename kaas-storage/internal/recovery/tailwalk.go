@@ -83,7 +83,7 @@ func (w *tailWalk) segment() error {
 	}
 	defer file.Close()
 	if size < durable {
-		return w.corrupt(size, "file is shorter than what was durable")
+		return w.corrupt(size, fmt.Sprintf("the file is truncated: it has %d of %d bytes", size, durable))
 	}
 	reader := segment.BatchReader{File: file, Position: min(w.position, size), Size: size, Epoch: w.old.Epoch}
 	for {

@@ -140,7 +140,7 @@ func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 	if err != nil {
 		return err
 	}
-	if err := missedManifest(dir, names, old.Epoch); err != nil {
+	if err := MissedManifest(dir, names, old.Epoch); err != nil {
 		return err
 	}
 	var journaled journal.Records

@@ -65,7 +65,7 @@ func (l *View) VerifySegment(index int, report func(Finding)) error {
 
 // walkTail reads what a takeover would copy.
 func (l *View) walkTail() (err error) {
-	if err := missedManifest(l.Dir, l.Names, l.Manifest.Epoch); err != nil {
+	if err := MissedManifest(l.Dir, l.Names, l.Manifest.Epoch); err != nil {
 		return err
 	}
 	var journaled journal.Records

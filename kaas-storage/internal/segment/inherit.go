@@ -21,7 +21,7 @@ func (s *Segment) Inherit(dir vfs.Dir, lastBase int64, last IndexState, end int6
 		return &logdir.StorageError{Op: "measure segment", Path: dir.Path(), Err: err}
 	}
 	if s.Base == lastBase && stat.Size < counts.ValidBytes {
-		return &logdir.CorruptionError{Dir: dir.Path(), File: s.Log.Name.String(), Offset: stat.Size, Cause: "file is shorter than what was durable"}
+		return s.Corrupt(stat.Size, fmt.Sprintf("the file is truncated: it has %d of %d bytes", stat.Size, counts.ValidBytes))
 	}
 	s.Size = min(counts.ValidBytes, stat.Size)
 	s.Log.counted = s.Size

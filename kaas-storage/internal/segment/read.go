@@ -31,7 +31,7 @@ func (s *Segment) Locate(file vfs.File, offset int64) (position, size int64, err
 		case errors.Is(err, io.EOF) && s.Compacted():
 			return 0, 0, io.EOF
 		case errors.Is(err, io.EOF):
-			return 0, 0, s.Corrupt(position, fmt.Sprintf("no batch holds offset %d", offset))
+			return 0, 0, s.EndsEarly(position, next, end)
 		case err != nil:
 			return 0, 0, s.ReadFailed(position, err)
 		case header.BaseOffset() < next:
@@ -232,18 +232,31 @@ func (s *Segment) misplaced(position int64, b batch.Batch, next int64) error {
 	return s.Corrupt(position, fmt.Sprintf("the batch has the offsets %d to %d, but the log continues at offset %d", b.BaseOffset(), b.LastOffset(), next))
 }
 
+// EndsEarly is Corrupt for a file that ends at position without the offsets from next to below end.
+// Segments are found by name, so nothing says whether those were in this file or in another.
+func (s *Segment) EndsEarly(position, next, end int64) error {
+	cause := "this file is empty"
+	if position > 0 {
+		cause = fmt.Sprintf("this file is truncated, or the segment %s is missing", logdir.SegmentName{Base: next, Epoch: s.Epoch, Suffix: logdir.LogSuffix})
+	}
+	return s.Corrupt(position, fmt.Sprintf("the offsets %d to %d are missing: %s", next, end-1, cause))
+}
+
 // WrongChecksum is Corrupt for a batch that fails its checksum.
 func (s *Segment) WrongChecksum(position int64, b batch.Batch) error {
 	return s.Corrupt(position, fmt.Sprintf("the batch at offset %d has a wrong checksum", b.BaseOffset()))
 }
 
+// BrokenBatch is the cause of damage for a batch whose header is invalid, or does not fit the file.
+const BrokenBatch = "a batch is truncated, or its header is damaged"
+
 // ReadFailed describes an error of reading the batch at position.
 func (s *Segment) ReadFailed(position int64, err error) error {
 	switch {
 	case errors.Is(err, batch.ErrMalformed), errors.Is(err, batch.ErrMagic):
-		return s.Corrupt(position, "impossible batch header below the watermark")
+		return s.Corrupt(position, BrokenBatch)
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return s.Corrupt(position, "the file ends below the watermark")
+		return s.Corrupt(position, "the file is truncated")
 	}
 	return s.WrapError(OpReadLog, err)
 }

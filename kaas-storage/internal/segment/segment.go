@@ -144,7 +144,7 @@ func (s *Segment) Corrupt(position int64, cause string) error {
 // WrapError describes a failed operation on the segment. A malformed batch counts as damage.
 func (s *Segment) WrapError(op string, err error) error {
 	if errors.Is(err, batch.ErrMalformed) || errors.Is(err, batch.ErrMagic) {
-		return s.Corrupt(-1, "impossible batch header below the watermark")
+		return s.Corrupt(-1, BrokenBatch)
 	}
 	return &logdir.StorageError{Op: op, Path: s.Path(), Err: err}
 }
