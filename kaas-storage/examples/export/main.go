@@ -5,6 +5,9 @@
 //
 // A cluster with several volumes needs one directory for each. Keys and values that are not UTF-8
 // become {"base64": "..."}. Timestamps are in milliseconds since 1970.
+//
+// If a partition is missing, it exports the others and fails. Only the cluster directory, __cluster,
+// says how many there are. If it cannot read that, it warns that the last ones may be missing.
 package main
 
 import (
@@ -15,6 +18,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"slices"
 	"unicode/utf8"
@@ -49,13 +53,21 @@ func run(ctx context.Context, name, id string, dirs []string, out, warnings io.W
 	if err != nil {
 		return err
 	}
+	if count := countPartitions(volumes, topic); count > 0 {
+		topic.Partitions = max(topic.Partitions, count)
+	} else {
+		fmt.Fprintf(warnings, "found partitions up to %d; later partitions may be missing, because no readable __cluster lists the topic\n", topic.Partitions-1)
+	}
+	var missing error
 	buffered := bufio.NewWriter(out)
 	lines := json.NewEncoder(buffered)
 	lines.SetEscapeHTML(false)
 	for partition := int32(0); partition < topic.Partitions && err == nil; partition++ {
-		err = export(ctx, volumes, topic, partition, lines, warnings)
+		if err = export(ctx, volumes, topic, partition, lines, warnings); errors.Is(err, fs.ErrNotExist) {
+			missing, err = errors.Join(missing, fmt.Errorf("partition %d is missing; name the directory of each volume: %w", partition, err)), nil
+		}
 	}
-	return errors.Join(err, buffered.Flush())
+	return errors.Join(missing, err, buffered.Flush())
 }
 
 func findTopic(volumes []vfs.FS, name, id string) (topicdir.Topic, error) {

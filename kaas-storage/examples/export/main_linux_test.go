@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"io"
+	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -83,5 +84,40 @@ func TestExport(t *testing.T) {
 	t.Run("read-only mount", func(t *testing.T) { exports(t, readOnlyMount(t, dir)) })
 	if err := run(t.Context(), "odrers", "", []string{dir}, io.Discard, io.Discard); err == nil || !strings.Contains(err.Error(), "not found") {
 		t.Errorf("a misspelled topic: %v", err)
+	}
+}
+
+func TestMissingPartitionsAreReported(t *testing.T) {
+	const unknown = "later partitions may be missing"
+	list := func(partitions string) string {
+		return `{"topics":[{"id":"` + uuid.UUID{2}.String() + `","partitions":[{}]},{"id":"` + uuid.UUID{1}.String() + `","partitions":[` + partitions + `]}]}`
+	}
+	for name, c := range map[string]struct {
+		assignment, removed string
+		lines               int
+		err, warning        string
+	}{
+		"complete":             {assignment: list("{},{}"), lines: 2},
+		"the last":             {assignment: list("{},{}"), removed: "1", lines: 1, err: "partition 1 is missing"},
+		"the first":            {assignment: list("{},{}"), removed: "0", lines: 1, err: "partition 0 is missing"},
+		"an older assignment":  {assignment: list("{}"), lines: 2},
+		"no cluster directory": {removed: "1", lines: 1, warning: unknown},
+		"a damaged assignment": {assignment: "{", lines: 2, warning: unknown},
+	} {
+		dir := snapshot(t)
+		if c.assignment != "" {
+			must(t, os.Mkdir(filepath.Join(dir, "__cluster"), 0o700))
+			must(t, os.WriteFile(filepath.Join(dir, "__cluster/assignment.00000009.json"), []byte(list("{},{},{}")), 0o600))
+			must(t, os.WriteFile(filepath.Join(dir, "__cluster/assignment.0000000a.json"), []byte(c.assignment), 0o600))
+		}
+		if c.removed != "" {
+			must(t, os.RemoveAll(filepath.Join(dir, "orders", uuid.UUID{1}.String(), c.removed)))
+		}
+		var out, warnings strings.Builder
+		err := run(t.Context(), "orders", "", []string{dir}, &out, &warnings)
+		if strings.Count(out.String(), "\n") != c.lines || (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) ||
+			strings.Contains(warnings.String(), unknown) != (c.warning != "") {
+			t.Errorf("%s: %v, after\n%s%s", name, err, &out, &warnings)
+		}
 	}
 }
