@@ -24,7 +24,8 @@ type ReadOptions struct {
 	// Section.Aborted.
 	Committed bool
 	// Pinned is the sum of Section.Pinned over the sections that the caller holds for the same
-	// response. Once they would exceed a quarter of the remote cache, Read returns ErrNotCached.
+	// response. If it is not 0, Read returns ErrNotCached where the sections of all callers would
+	// exceed a quarter of the remote cache.
 	Pinned int64
 	// Loads, if it is set, keeps Read from waiting for a file server.
 	Loads *Loads

@@ -106,7 +106,7 @@ func (s *Section) Release() {
 	switch {
 	case s.released.Swap(true):
 	case s.remote != nil:
-		s.remote.release()
+		s.remote.release(s.partition.engine.remote)
 	default:
 		s.segment.Log.Release()
 		if s.loaded {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -73,6 +74,7 @@ type remoteTier struct {
 	// hashing has a token for each upload that computes checksums. They get half of the cores, or
 	// requests would queue behind all copiers. No token is held during I/O.
 	hashing chan struct{}
+	pinned  atomic.Int64 // the sum of Section.Pinned over the sections that are not released
 
 	mu     sync.Mutex
 	share  int64       // of one copier

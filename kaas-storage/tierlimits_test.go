@@ -2,6 +2,7 @@ package storage_test
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -112,5 +113,52 @@ func TestReadAheadKeeps16GetsInFlight(t *testing.T) {
 		}
 		time.Sleep(70 * time.Millisecond)
 		f.is("16 64", gets.Load(), blocks.Load())
+	})
+}
+
+func TestStalledConsumersLeaveTheCacheToOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const blocks, cached, stalled = 120, 64, 8
+		f := newTiered(t)
+		block := sourceBatch(0, 0, func(b *batch.Builder) { b.Add(1, nil, make([]byte, 16<<10)) })
+		f.cacheBytes = cached * int64(len(block))
+		must(t, f.Handover(t.Context()))
+		f.restart()
+		f.take()
+		for range blocks {
+			f.add(block)
+			f.tier()
+		}
+		// fetch returns a response of up to 14 blocks, and fails the test if it has to wait for memory.
+		fetch := func(first int64) (response []*storage.Section) {
+			o, count := storage.ReadOptions{AtLeastOneBatch: true}, int64(block.Count())
+			for i := first; i < first+14; i++ {
+				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+				loaded, err := f.ReadWait(ctx, i*count, o)
+				cancel()
+				must(t, err)
+				loaded.Release()
+				section, err := f.Read(i*count, o)
+				if errors.Is(err, storage.ErrNotCached) {
+					break
+				}
+				must(t, err)
+				t.Cleanup(section.Release)
+				response, o.Pinned = append(response, section), o.Pinned+section.Pinned()
+			}
+			time.Sleep(11 * time.Second) // the cache protects what it has read ahead for 10 s
+			return response
+		}
+		var held []*storage.Section
+		for consumer := range int64(stalled) {
+			response := fetch(14 * consumer)
+			if held = append(held, response...); len(response) == 0 {
+				t.Fatalf("consumer %d gets no records", consumer)
+			}
+		}
+		for _, section := range held {
+			section.Release()
+		}
+		f.is("14", len(fetch(0)))
 	})
 }

@@ -62,7 +62,10 @@ func (r *remoteReader) read(offset int64, o ReadOptions) (section *Section, next
 		}
 		return nil, 0, err
 	}
-	data, pinnable := blockOf(first).from(offset), r.p.engine.remote.options.CacheBytes/4-o.Pinned
+	// All responses share one limit, or a few stalled consumers would pin the whole cache. Only the first
+	// block of a response is exempt, so that every consumer makes progress.
+	shared := r.p.engine.remote
+	data, pinnable := blockOf(first).from(offset), shared.options.CacheBytes/4-max(o.Pinned, shared.pinned.Load())
 	switch {
 	case len(data) == 0:
 		first.Release(false)
@@ -84,6 +87,7 @@ func (r *remoteReader) read(offset int64, o ReadOptions) (section *Section, next
 		}
 		r.p.loader.streams.ReadRemote(first.First, s.end(), s.pinned, r.fillWindow)
 	}
+	shared.pinned.Add(s.pinned)
 	more := !s.whole || s.end() < o.limit(r.p.Offsets())
 	return &Section{partition: r.p, from: offset, remote: s, offset: int64(len(blockOf(first).data) - len(data)), size: size, more: more}, 0, nil
 }
@@ -126,7 +130,8 @@ func (r *remoteSection) copyTo(p []byte, position int64) {
 	}
 }
 
-func (r *remoteSection) release() {
+func (r *remoteSection) release(shared *remoteTier) {
+	shared.pinned.Add(-r.pinned)
 	for _, e := range r.blocks {
 		e.Release(r.whole)
 	}
