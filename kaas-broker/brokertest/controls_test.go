@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 func TestInterceptFuncChoosesByTopic(t *testing.T) {
@@ -144,4 +145,34 @@ func TestCompact(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestPanicInAHookFailsTheTest(t *testing.T) {
+	for name, install := range map[string]func(*brokertest.Broker){
+		"InterceptFunc": func(b *brokertest.Broker) {
+			b.InterceptFunc(func(kmsg.Request) brokertest.Action { panic("a mistake") })
+		},
+		"HookFiles": func(b *brokertest.Broker) { b.HookFiles(func(vfs.Op) error { panic("a mistake") }) },
+	} {
+		recorder := &errorRecorder{TB: t, messages: make(chan string, 100)}
+		broker := brokertest.Start(recorder)
+		broker.CreateTopic("orders", 1, nil)
+		install(broker)
+		produce(t, newClient(t, broker), "orders", "accepted")
+		if len(recorder.messages) != 1 {
+			t.Fatalf("%s: the test got %d errors", name, len(recorder.messages))
+		}
+		if message := <-recorder.messages; !strings.Contains(message, name+" panicked: a mistake") || !strings.Contains(message, "controls_test.go") {
+			t.Errorf("the test failed with %s", message)
+		}
+	}
+}
+
+type errorRecorder struct {
+	testing.TB
+	messages chan string
+}
+
+func (r *errorRecorder) Errorf(format string, values ...any) {
+	r.messages <- fmt.Sprintf(format, values...)
 }

@@ -34,6 +34,7 @@ func (f *fileHooks) call(op vfs.Op) error {
 // HookFiles calls hook before and after each file operation of the broker from now on. If the hook
 // returns an error before an operation, the operation fails with it and has no effect; see
 // [vfs.Hook]. It replaces an earlier hook, and nil removes it. The hook must not call the broker.
+// If it panics, the test fails.
 //
 // Records are written with [vfs.OpWriteVec], small files with [vfs.OpWriteAt], and both are made
 // durable with [vfs.OpSync]. This hook fails every sync:
@@ -47,7 +48,13 @@ func (f *fileHooks) call(op vfs.Op) error {
 //
 // [FullDisk] is a hook for the most common failure.
 func (b *Broker) HookFiles(hook vfs.Hook) {
-	b.files.set(hook)
+	guard := b.guardHook("HookFiles")
+	b.files.set(func(op vfs.Op) (err error) {
+		if hook != nil {
+			guard(func() { err = hook(op) })
+		}
+		return err
+	})
 	b.untilTestEnds(func() { b.files.set(nil) })
 }
 

@@ -116,9 +116,11 @@ func (b *Broker) Intercept(key int16, n int, action Action) *Interception {
 //
 // Produce, Fetch and offset requests have their topics' names also in versions that send only ids.
 // choose is called concurrently for different connections, and must not change or keep the request.
+// If it panics, the test fails, and choose is not called again.
 func (b *Broker) InterceptFunc(choose func(kmsg.Request) Action) *Interception {
+	guard := b.guardHook("InterceptFunc")
 	return b.intercept(-1, func(ctx context.Context, request kmsg.Request) (action Action) {
-		b.withTopicNames(ctx, request, func() { action = choose(request) })
+		b.withTopicNames(ctx, request, func() { guard(func() { action = choose(request) }) })
 		return action
 	})
 }

@@ -1,0 +1,23 @@
+package brokertest
+
+import (
+	"runtime/debug"
+	"sync/atomic"
+)
+
+// guardHook returns a function through which the broker calls a test's hook. A panic there fails the
+// test: the broker would recover from it, and only close a connection. The hook is then switched off,
+// so that the test's clients finish.
+func (b *Broker) guardHook(method string) func(call func()) {
+	var panicked atomic.Bool
+	return func(call func()) {
+		defer func() {
+			if value := recover(); value != nil && !panicked.Swap(true) {
+				b.t.Errorf("the function given to %s panicked: %v\n%s", method, value, debug.Stack())
+			}
+		}()
+		if !panicked.Load() {
+			call()
+		}
+	}
+}
