@@ -287,6 +287,39 @@ func TestTeamsKeepTheirLetters(t *testing.T) {
 	})
 }
 
+func TestRecordsWaitForATeamAtItsLimit(t *testing.T) {
+	for _, brokers := range []int{1, 2} {
+		var maxBytes atomic.Int64
+		maxBytes.Store(1000)
+		o := testcluster.Options{Brokers: brokers, Adjust: func(_ *testcluster.Process, o *broker.Options) {
+			o.TopicLimit = func(name string) declare.TopicLimit {
+				if !strings.HasPrefix(name, "shop.") {
+					return declare.TopicLimit{}
+				}
+				return declare.TopicLimit{Prefix: "shop.", Team: "shop", MaxPartitions: 10, MaxBytes: maxBytes.Load()}
+			}
+		}}
+		play(t, o, func(q queue) {
+			q.group = "shop.workers"
+			q.Kaas("topics create shop.letters" + enabled)
+			q.useTopic("shop.letters")
+			if brokers > 1 {
+				q.Lead("jobs", 0, 3-q.Leader("shop.letters", 0))
+			}
+			q.reject(strings.Repeat("x", 2000)) // its letter fills the team
+			q.expectCounts(1, 0, 0)
+			time.Sleep(30 * time.Second)
+			q.reject("a", "b")
+			time.Sleep(2 * time.Minute)
+			q.expectCounts(1, 2, 0)
+			q.Expect("status", "cannot write to its dead-letter topic")
+			maxBytes.Store(1 << 30)
+			q.expectCounts(3, 0, 0)
+			q.expectLetters("shop.letters", "0 a "+rejected, "0 b "+rejected, "0 xxxxxxxxxx "+rejected)
+		})
+	}
+}
+
 func TestMirrorKeepsTheSettings(t *testing.T) {
 	play(t, testcluster.Options{Brokers: 1, Settings: []string{"kaas.offsets.topic.enable=true"}}, func(source queue) {
 		source.Kaas("topics create dlq.jobs" + enabled)
