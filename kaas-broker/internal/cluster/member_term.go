@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -160,6 +161,8 @@ func (b *clusterBrokers) Mirrors() mirror.Brokers {
 		Local: mirrorService{o}, Remote: b.self.peers.mirrorAt,
 	}
 }
+
+func (b *clusterBrokers) PeerClient() *http.Client { return b.self.PeerClient() }
 
 func (b *clusterBrokers) ConfigureFormat(t *formatlevel.Term) {
 	t.Peers = b.self.peers.http.Load

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"net/http"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/control"
@@ -92,6 +93,8 @@ func (b soleBroker) CheckClaim() error { return b.options.Stores.Claim.Check() }
 func (soleBroker) Prepare(context.Context, *assignment.Ledger) error { return nil }
 
 func (soleBroker) Open(*assignment.Ledger, *policy.Ledger, func([]office.Led)) {}
+
+func (soleBroker) PeerClient() *http.Client { return nil }
 
 func (soleBroker) ConfigureStore(*metastore.Options) {}
 

@@ -2,6 +2,7 @@ package control
 
 import (
 	"context"
+	"net/http"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/mirror"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
@@ -37,6 +38,8 @@ type Brokers interface {
 	// Propagated waits some seconds for all brokers to apply a version of the assignment, and the
 	// policy that it names. The error wraps office.ErrUnconfirmed.
 	Propagated(context.Context, assignment.Version) error
+	// PeerClient reaches the other brokers. It is nil for a single broker, and until the keys are read.
+	PeerClient() *http.Client
 	// Remove forgets a dead broker. The error says why that is refused.
 	Remove(node int32) error
 }

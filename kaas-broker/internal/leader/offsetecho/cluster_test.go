@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -17,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster/clustertest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -180,6 +182,36 @@ func TestSwitchingOffDeletesTheTopic(t *testing.T) {
 		s.Kaas("topics create " + topic)
 		if restart(); !exists() {
 			t.Error("a client's topic was deleted")
+		}
+	})
+}
+
+func TestTopicStaysWhileBrokersDisagree(t *testing.T) {
+	var changed sync.Map // *config.Config by node
+	o := testcluster.Options{Brokers: 2, Settings: []string{on}, Adjust: func(p *testcluster.Process, o *broker.Options) {
+		if c, found := changed.Load(p.Node); found {
+			o.Config = c.(*config.Config)
+		}
+	}}
+	play(t, o, func(s site) {
+		restart := func(node int, setting bool) {
+			p := s.Process(node)
+			c, err := config.Load(config.Input{Args: append(s.Flags(node, p.IP), "--override", fmt.Sprint("kaas.offsets.topic.enable=", setting))})
+			s.Must(err)
+			changed.Store(node, c)
+			s.Must(p.Stop())
+			time.Sleep(time.Minute)
+			s.Revive()
+			time.Sleep(90 * time.Second)
+		}
+		exists := func() bool { return strings.Contains(s.Kaas("topics list --internal"), topic) }
+		first := s.Controller()
+		restart(3-first, false)
+		if restart(first, true); s.Controller() == first || !exists() {
+			t.Fatalf("broker %d is the active controller, and the topic exists: %t", s.Controller(), exists())
+		}
+		if restart(first, false); exists() {
+			t.Error("the topic outlives its setting")
 		}
 	})
 }

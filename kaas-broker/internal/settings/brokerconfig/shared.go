@@ -11,6 +11,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 )
 
+// SharedPath is where a broker serves the result of Shared on its peer port.
+const SharedPath = "/kaas.status.v1/settings"
+
 // SharedValue is one broker's value of a setting that must be the same on all brokers. Brokers of
 // different releases exchange it as JSON, so the form of Effective must not change.
 type SharedValue struct {

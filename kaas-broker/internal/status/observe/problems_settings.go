@@ -21,7 +21,7 @@ import (
 
 const (
 	// SettingsPath is where ServeSettings answers on the peer port.
-	SettingsPath = "/kaas.status.v1/settings"
+	SettingsPath = brokerconfig.SharedPath
 	// settingsGrace is longer than a dynamic change takes to reach all brokers.
 	settingsGrace = time.Second
 )
