@@ -56,6 +56,7 @@ var readers = []mutation{
 	readerRule("offsets are not verified", "TestEachDamagedByteIsLocated", "../segment/read.go", "case base < next, base > next && !s.Compacted(), ", "case ").in(reader),
 	readerRule("remote records are skipped", "TestRemoteRecordsAreAnError", "run.go", "case from < bounds.LocalStart:", "case false:").in(reader),
 	readerRule("a restore goes unnoticed", "TestRestoreIsNoticed", "reader.go", "if epoch > last.epoch || ", "if ").in(reader),
+	readerRule("a new log goes unnoticed", "TestNewLogOfTheSameNameIsNoticed", "reader.go", "m.LogID != *id {", "false {").in(reader),
 	readerRule("the copy of a failed move is read", "TestReaderFollowsMoves", "../../topicdir/copies.go", "if highest > c.Of {", "if highest >= c.Of {").in(topicdir),
 	readerRule("the source of a move is read", "TestReaderFollowsMoves", "../../topicdir/reader.go", "c.Of > newest.Of && ", "current == nil && ").in(topicdir),
 }
