@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -30,6 +31,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/access"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/status/checkup"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/statuspage"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -98,6 +100,7 @@ type Broker struct {
 	observed       *observe.Broker
 	gauges         *observe.Gauges
 	readiness      *observe.Readiness
+	checkups       atomic.Pointer[checkup.Collector]
 
 	fenced    chan error // of capacity 1
 	closeOnce sync.Once

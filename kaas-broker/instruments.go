@@ -25,6 +25,7 @@ func (b *Broker) openInstruments(context.Context) (err error) {
 		DeadLetters: b.deadLetters, OffsetEcho: b.offsetEcho,
 	}
 	b.observed.Problems.Open(b.observed.FindProblems)
+	b.checkups.Store(b.newCheckup())
 	b.readiness = observe.NewReadiness(b.observed, b.apis)
 	b.gauges, err = observe.RegisterGauges(b.options.MeterProvider, b.observed)
 	return err

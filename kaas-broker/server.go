@@ -98,6 +98,7 @@ func (b *Broker) handlerDeps() api.Deps {
 		DecodeCounters: b.decodeCounters,
 		Levels:         b.levels,
 		Problems:       b.observed.Problems,
+		Checkup:        b.checkup,
 		Logger:         b.log,
 	}
 }

@@ -14,7 +14,7 @@ const tag = 0x6b61
 type Field interface {
 	RepairRequest | RepairResponse | []TieredPartition | DrainRequest | DrainResponse | []BrokerRole |
 		SnapshotChange | Outcome | SnapshotQuery | SnapshotList | CloneTopic | CloneState | Coverage |
-		Losses | CheckDeletion | DeadLetters
+		Losses | CheckDeletion | DeadLetters | CheckupQuery | Checkup
 }
 
 // Put adds the field to a message.

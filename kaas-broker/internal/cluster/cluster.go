@@ -135,6 +135,8 @@ type State interface {
 	Moves(assignment.Key) []office.Move
 	// FencingReason is empty unless this broker is the active controller that has fenced the node.
 	FencingReason(node int32) string
+	// Heartbeats is the recent history of each broker. Only the active controller of a cluster has it.
+	Heartbeats() []office.BrokerHistory
 	// PolicyAge is how long ago this broker last knew that its ACLs and users were current.
 	PolicyAge() time.Duration
 	// Session describes the session with the active controller, if brokers have one.

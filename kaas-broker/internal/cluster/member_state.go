@@ -117,6 +117,17 @@ func (m *membership) FencingReason(node int32) string {
 	return ""
 }
 
+func (m *membership) Heartbeats() (all []office.BrokerHistory) {
+	if o := m.office.current.Load(); o != nil {
+		for _, b := range o.Brokers() {
+			if history, known := o.History(b.ID); known {
+				all = append(all, history)
+			}
+		}
+	}
+	return all
+}
+
 func (m *membership) PeerClient() *http.Client { return m.peers.http.Load() }
 
 func (m *membership) PolicyAge() time.Duration {

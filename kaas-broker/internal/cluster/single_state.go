@@ -63,6 +63,8 @@ func (*singleState) Moves(assignment.Key) []office.Move { return nil }
 
 func (*singleState) FencingReason(int32) string { return "" }
 
+func (*singleState) Heartbeats() []office.BrokerHistory { return nil }
+
 func (*singleState) PeerClient() *http.Client { return nil }
 
 func (*singleState) PolicyAge() time.Duration { return 0 }

@@ -115,6 +115,14 @@ func (m *mounts) same(a, b mountedVolume) bool {
 // FileSystems lists the file systems for /healthz, including refused ones.
 func (s *Stores) FileSystems() []health.FileSystem { return s.fileSystems.mounts.report() }
 
+// MountOf describes the mount of an entry of FileSystems. Its options may hold credentials.
+func (s *Stores) MountOf(f health.FileSystem) vfs.Description {
+	m := &s.fileSystems.mounts
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.seen[mountedVolume{f.Volume, f.Path}]
+}
+
 func (m *mounts) report() []health.FileSystem {
 	m.mu.Lock()
 	defer m.mu.Unlock()

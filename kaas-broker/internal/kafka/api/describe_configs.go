@@ -51,6 +51,9 @@ func (h *Handlers) describeConfigs(ctx context.Context, r *protocol.Request, req
 	if err := countAnswer(ctx, r, h.sizeOfConfigs(request)); err != nil {
 		return nil, err
 	}
+	if err := h.answerCheckup(ctx, r, &request.UnknownTags, &response.UnknownTags); err != nil {
+		return nil, err
+	}
 	view := configView{h.Catalog.Snapshot(), h.values()}
 	seen, repeats := map[configResource]bool{}, 0
 	for _, wanted := range request.Resources {

@@ -20,6 +20,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/traffic"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/audit"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/fetchsession"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/producerstats"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/sharesession"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/sharepartition"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
@@ -141,6 +142,8 @@ type Deps struct {
 	Limits *usage.Limits
 	// Problems are described to `kaas status`; nil: there are none.
 	Problems *problems.Board
+	// Checkup serves `kaas doctor`. Without it, those requests are ignored.
+	Checkup func(context.Context, adminapi.CheckupQuery) adminapi.Checkup
 	// Levels are those of this process's loggers; nil: no logger follows them.
 	Levels *loglevel.Levels
 	// DecodeCounters counts where records are decoded; nil counts nothing.
@@ -179,6 +182,7 @@ type Handlers struct {
 	earlyBatches earlyBatches
 	failovers    failoverNotices
 	senders      senders
+	producers    producerstats.Table
 
 	offsetsTopicHint sync.Once
 }

@@ -40,6 +40,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/producerstats"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -71,6 +72,8 @@ type produceCall struct {
 	request  *kmsg.ProduceRequest
 	appends  []pendingAppend // one for each row of the answer
 	deadline time.Time
+	sender   *sender // nil until a batch is validated
+	stats    producerstats.Request
 
 	transactional bool // a batch claims to belong to a transaction
 	held          bool // an append may still read the request's bytes
@@ -97,6 +100,7 @@ type pendingAppend struct {
 
 func (h *Handlers) produce(ctx context.Context, r *protocol.Request, request *kmsg.ProduceRequest) protocol.FinishFunc {
 	call := &produceCall{handlers: h, conn: r.Conn, request: request}
+	call.stats.Received, call.stats.Bytes = r.Received, r.Size
 	call.response.Default()
 	call.response.SetVersion(request.Version)
 	timeout := time.Duration(request.TimeoutMillis) * time.Millisecond
@@ -235,6 +239,7 @@ func (c *produceCall) appendAll(ctx context.Context) {
 
 // appendOne validates one batch and begins its append.
 func (c *produceCall) appendOne(ctx context.Context, pending *pendingAppend) (storage.Ticket, error) {
+	c.noteBatch(pending)
 	valid, err := c.validate(ctx, pending)
 	if err != nil {
 		return storage.Ticket{}, err

@@ -21,6 +21,7 @@ func (c *produceCall) finish(ctx context.Context) (protocol.Reply, error) {
 		}
 	}
 	c.conclude(ctx)
+	c.measure()
 	reply := protocol.Reply{Recycle: !c.held}
 	if c.held {
 		reply.Settle = c.written

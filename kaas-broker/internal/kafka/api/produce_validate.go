@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/producerstats"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
@@ -13,7 +14,10 @@ import (
 // first compressed batch are checked, and those of every batch after a refusal or a correction.
 // batch.Validate checks further ones for their timestamps, or for the topic's settings.
 func (c *produceCall) validate(ctx context.Context, pending *pendingAppend) (batch.Batch, error) {
-	sender, records := c.handlers.senders.of(c.conn), pending.sent.Records
+	if c.sender == nil {
+		c.sender = c.handlers.senders.of(c.conn)
+	}
+	sender, records := c.sender, pending.sent.Records
 	rules := pending.topic.Effective.Rules(c.request.Version, c.handlers.Now())
 	rules.AlwaysDecompress = rules.AlwaysDecompress || !sender.sampled || sender.faulty
 	var header [batch.HeaderSize]byte
@@ -36,10 +40,13 @@ func corrected(sent, valid batch.Batch) bool {
 	return valid.MaxTimestamp() != sent.MaxTimestamp() || valid.Compression() == sent.Compression() && valid.CRC() != sent.CRC()
 }
 
-// sender is what validation has found in a connection's batches. Only its reader uses it.
+// sender is what validation has found in a connection's batches. Only its reader uses it,
+// except for meter.
 type sender struct {
 	sampled bool // the records of a compressed batch were checked
 	faulty  bool // a batch was refused or corrected
+
+	meter producerstats.Meter // only the connection's writer uses it
 }
 
 type senders struct {

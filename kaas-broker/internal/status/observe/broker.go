@@ -48,6 +48,9 @@ type Broker struct {
 	DeadLetters    *deadletter.Writer
 	OffsetEcho     *offsetecho.Echo // nil without the offsets topic
 
+	// Scraped is when the gauges were last read, by a scrape or for a push.
+	Scraped atomic.Pointer[time.Time]
+
 	grace   gracePeriods
 	sampled atomic.Pointer[findings] // see Sample
 

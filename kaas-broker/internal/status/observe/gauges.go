@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/metric"
@@ -165,6 +166,7 @@ func attributes(pairs ...attribute.KeyValue) metric.ObserveOption {
 }
 
 func (g *Gauges) observe(_ context.Context, o metric.Observer) error {
+	g.broker.Scraped.Store(new(time.Now()))
 	health := g.broker.partitionHealth()
 	g.observeCounts(o, g.partitions, health.Counts)
 	g.observeCounts(o, g.slots, health.Slots)
