@@ -19,6 +19,7 @@ Usage: kaas [flags]
        kaas produce --topic NAME [VALUE...]    write records
        kaas consume --topic NAME               print records
        kaas status                             show brokers, controller, volumes and problems
+       kaas doctor                             check a cluster for production, or write a bug report
        kaas brokers                            list, drain, undrain and unregister brokers
        kaas topics                             list, describe, create, alter, delete and restore topics; delete records
        kaas groups                             list consumer groups, show their lag, reset offsets, delete them

@@ -12,8 +12,8 @@ import (
 // for one window.
 const (
 	window = 2 * time.Second
-	// It has about five requests in flight, the most that an idempotent producer may have.
-	minInFlight, maxInFlight = 3.5, 5.5
+	// On average it has most of the five requests in flight that an idempotent producer may have.
+	minInFlight, maxInFlight = 3, 5.5
 	// Most requests wait at least slowSync, and had waited for as long in the producer.
 	slowSync       = 5 * time.Millisecond
 	minQueuedShare = 0.7
