@@ -404,7 +404,8 @@ generate-testtier: ## Copies the package testtier into the modules with slow tes
 	scripts/generate-testtier.sh
 
 .PHONY: generate-tables
-generate-tables: ## Writes the benchmark tables of the README and of docs/performance.md
+generate-tables: ## Writes the benchmark tables of the README and of docs/performance.md, and the checklist
+	cd kaas-broker && KAAS_RECORD=1 GOWORK=off go test -vet off -count 1 -run TestChecklistPage ./internal/cli/doctor
 	cd kaas-broker/tests && KAAS_RECORD=1 GOWORK=off go test -vet off -count 1 -run TestPerformancePage ./bench
 
 .PHONY: reference
