@@ -26,6 +26,8 @@ broker:
     kaas.topic.soft.delete.ms: 1d
     # With remoteStorage, deleted objects must stay a week longer than the oldest backup of backup.keep.
     kaas.remote.delete.delay.ms: 37d
+    # No malformed batch is stored. This costs CPU time for compressed batches.
+    kaas.record.validation: all
   resources:
     requests: {cpu: 500m, memory: 2Gi}
     limits: {memory: 2Gi}
@@ -53,3 +55,9 @@ observability:
     enabled: true
   alerts:
     enabled: true
+
+# `helm test` runs `kaas doctor`, which passes after the first backup.
+test:
+  doctor:
+    enabled: true
+    accept: []

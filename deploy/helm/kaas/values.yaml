@@ -592,6 +592,12 @@ test:
   speed: false
   # `helm test` prints the report of each shared volume as JSON.
   json: false
+  doctor:
+    # `helm test` also runs `kaas doctor`, and fails on a finding. With ACLs, the user of the Secret RELEASE-test-login
+    # needs DescribeConfigs on the cluster.
+    enabled: false
+    # Names of the checks that may fail, such as quotas.
+    accept: []
   # Additional labels of the pods of `helm test`.
   podLabels: {}
   # Additional annotations of the pods of `helm test`.

@@ -5,6 +5,7 @@
 {{- if $listener.login -}}
 {{- $flags = list "--bootstrap-server" (include "kaas.bootstrapServer" .) "--command-config" (printf "/%s/client.properties" $secret) -}}
 {{- end -}}
+{{- $doctor := dig "test" "doctor" dict .Values.AsMap -}}
 # `helm test` writes a record and reads one back. The topic kaas-helm-test stays. Where clients have to log in, it does
 # as client.properties in the Secret RELEASE-test-login says, and without that Secret its log names the missing file.
 apiVersion: v1
@@ -50,7 +51,10 @@ spec:
         - {name: login, mountPath: /{{ $secret }}, readOnly: true}
         {{- end }}
       {{- end }}
+  {{- /* `helm test --logs` needs a pod with one container, so all but the last are init containers. */}}
+  {{- if not $doctor.enabled }}
   containers:
+  {{- end }}
     - name: consume
       image: {{ include "kaas.image" . }}
       imagePullPolicy: {{ .Values.image.pullPolicy }}
@@ -62,6 +66,21 @@ spec:
       {{- if or $listener.login $listener.secret }}
       volumeMounts: *mounts
       {{- end }}
+  {{- if $doctor.enabled }}
+  {{- range $doctor.accept }}{{ $flags = append $flags (printf "--accept=%s" .) }}{{ end }}
+  containers:
+    - name: doctor
+      image: {{ include "kaas.image" . }}
+      imagePullPolicy: {{ .Values.image.pullPolicy }}
+      args: {{ prepend $flags "doctor" | toJson }}
+      securityContext:
+        {{- toYaml .Values.broker.containerSecurityContext | nindent 8 }}
+      resources:
+        {{- include "kaas.testResources" . | nindent 8 }}
+      {{- if or $listener.login $listener.secret }}
+      volumeMounts: *mounts
+      {{- end }}
+  {{- end }}
   {{- if or $listener.login $listener.secret }}
   volumes:
     {{- if $listener.secret }}
