@@ -302,7 +302,7 @@ func queries(topic, group, transaction string) []string {
 		"kaas groups list", "kaas groups describe " + group, "kaas transactions list --open", "kaas transactions describe " + transaction,
 		"kaas snapshots list --sizes", "kaas acls list", "kaas users list", "kaas quotas list", "kaas brokers list", "kaas volumes list",
 		"kaas format-level describe", "kaas mirror list", "kaas mirror describe " + mirrorName, "kaas mirror check " + mirrorName,
-		"kaas mirror copy-acls --source-config=source",
+		"kaas mirror copy-acls --source-config=source", "kaas doctor --accept=" + acceptedFindings(), "kaas doctor --report=-",
 	}
 }
 

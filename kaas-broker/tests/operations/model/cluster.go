@@ -25,6 +25,7 @@ var clusterRules = map[string]rule{
 	"kaas format-level set":      (*step).setLevel,
 	"kaas format-level describe": func(s *step) error { s.prints(fmt.Sprint("Format level: ", s.Level)); return nil },
 	"kaas status":                func(s *step) error { s.mayFailIf(s.Mirror != nil || s.hasOldTransaction(s.Cluster)); return nil },
+	"kaas doctor":                changesNothing,
 	"kaas repair-partition":      func(s *step) error { _, _, err := s.partition(s.Args[0], s.Number(1)); return err },
 	"kaas repair-volumes":        offline((*step).repairVolumes),
 	"kaas rotate-keys":           offline(changesNothing),
