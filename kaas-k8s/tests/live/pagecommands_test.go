@@ -41,7 +41,7 @@ func TestCommandsOfPagesAreFound(t *testing.T) {
 		{"backup", scheduledBackup, 18, []string{
 			"restic init", "schedule:", "kubectl delete", "kubectl create namespace", "restic dump", "backup.restore", "kubectl rollout status", ".data.adopt",
 		}},
-		{"production", production, 9, []string{"restic init", "values-production.yaml", "helm install", "kind: KafkaUser", "helm test"}},
+		{"production", production, 11, []string{"restic init", "values-production.yaml", "helm install", "kind: KafkaUser", "first-backup", "helm test"}},
 		{"volume snapshots", csiBackup, 9, []string{
 			"deploy/backup.sh", "kubectl create -f", "storage.repair=true", "helm upgrade",
 		}},

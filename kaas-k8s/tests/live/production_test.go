@@ -20,7 +20,15 @@ func TestProductionValues(t *testing.T) {
 	n.installStandInCRD("monitoring.coreos.com", "PrometheusRule", "Namespaced", "v1", "")
 	page := n.openResticPage()
 	page.commands = commandsOfPages(t, checkout(t), production...)[1:] // the namespace exists
+	for i, c := range page.commands {
+		if strings.HasPrefix(c.text, "helm install") { // the rig has one machine, any file system, and no Prometheus
+			page.commands[i].text += " --set 'test.doctor.accept={brokers,file-system,metrics,cpu-limit}'"
+		}
+	}
 	page.followThrough("helm test")
+	if log := n.kubectl("logs", "kaas-test"); !strings.Contains(log, "0 failed, 0 not checked") {
+		t.Errorf("kaas doctor has printed:\n%s", log)
+	}
 
 	if ready := n.pods(); len(ready) != 3 {
 		t.Errorf("the brokers %q are ready", ready)
@@ -49,7 +57,9 @@ func TestProductionValues(t *testing.T) {
 	admin("topics restore shop")
 	n.ready("shop")
 
-	n.kubectl("create", "job", "first-backup", "--from", "cronjob/kaas-backup")
+	if archive := admin("doctor --report -"); !strings.Contains(archive, "\x1f\x8b") {
+		t.Errorf("the report is no gzip file: %.100q", archive)
+	}
 	n.awaitBackupAfter("")
 	n.eventually("the cluster has no problems", func() bool { return strings.Contains(admin("status"), "No problems.") })
 }
