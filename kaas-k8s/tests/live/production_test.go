@@ -21,14 +21,16 @@ func TestProductionValues(t *testing.T) {
 	page := n.openResticPage()
 	page.commands = commandsOfPages(t, checkout(t), production...)[1:] // the namespace exists
 	for i, c := range page.commands {
-		if strings.HasPrefix(c.text, "helm install") { // the rig has one machine, any file system, and no Prometheus
-			page.commands[i].text += " --set 'test.doctor.accept={brokers,file-system,metrics,cpu-limit}'"
+		if strings.HasPrefix(c.text, "helm install") { // the rig has one machine, any disk, and no Prometheus
+			page.commands[i].text += " --set 'test.doctor.accept={brokers,file-system,space,metrics}'"
 		}
 	}
+	t.Cleanup(func() {
+		if log, _ := n.tryKubectl("logs", "kaas-test"); t.Failed() || !strings.Contains(log, "0 failed, 0 not checked") {
+			t.Errorf("kaas doctor has printed:\n%s", log)
+		}
+	})
 	page.followThrough("helm test")
-	if log := n.kubectl("logs", "kaas-test"); !strings.Contains(log, "0 failed, 0 not checked") {
-		t.Errorf("kaas doctor has printed:\n%s", log)
-	}
 
 	if ready := n.pods(); len(ready) != 3 {
 		t.Errorf("the brokers %q are ready", ready)
