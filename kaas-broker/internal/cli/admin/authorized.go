@@ -23,7 +23,7 @@ func deniesDelete(operations int32) bool {
 // needsAlter names the missing ACL of a refused change to the cluster.
 func needsAlter(err error) error {
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
-		return withMessage(err, "the ACLs do not allow Alter on the cluster")
+		return WithMessage(err, "the ACLs do not allow Alter on the cluster")
 	}
 	return err
 }
@@ -55,7 +55,7 @@ func (c *Client) mayDeleteTopic(ctx context.Context, name string) error {
 		case !found:
 			return c.aclsAllowDeleteTopic(ctx, name)
 		case outcome.ErrorCode == kerr.TopicAuthorizationFailed.Code:
-			return withMessage(kerr.TopicAuthorizationFailed, "the ACLs do not allow Delete on the topic")
+			return WithMessage(kerr.TopicAuthorizationFailed, "the ACLs do not allow Delete on the topic")
 		default:
 			return cmp.Or(err, outcome.Err())
 		}
@@ -67,16 +67,16 @@ func (c *Client) aclsAllowDeleteTopic(ctx context.Context, name string) error {
 	request.Topics, request.IncludeTopicAuthorizedOperations = []kmsg.MetadataRequestTopic{{Topic: &name}}, true
 	response, err := request.RequestWith(ctx, c.raw)
 	if err != nil || len(response.Topics) != 1 {
-		return cmp.Or(err, errNoAnswer)
+		return cmp.Or(err, ErrNoAnswer)
 	}
 	if t := response.Topics[0]; t.ErrorCode == 0 && deniesDelete(t.AuthorizedOperations) {
-		return withMessage(kerr.TopicAuthorizationFailed, "the ACLs do not allow Delete on the topic (a dry run cannot see Delete on the cluster)")
+		return WithMessage(kerr.TopicAuthorizationFailed, "the ACLs do not allow Delete on the topic (a dry run cannot see Delete on the cluster)")
 	}
 	return nil
 }
 
 func (c *Client) mayDeleteGroup(ctx context.Context, described *description) error {
-	denied := withMessage(kerr.GroupAuthorizationFailed, "the ACLs do not allow Delete on the group")
+	denied := WithMessage(kerr.GroupAuthorizationFailed, "the ACLs do not allow Delete on the group")
 	check := func(operations []kmsg.ACLOperation) error {
 		if len(operations) > 0 && !slices.Contains(operations, kmsg.ACLOperationDelete) {
 			return denied
@@ -93,7 +93,7 @@ func (c *Client) mayDeleteGroup(ctx context.Context, described *description) err
 	request.Groups, request.IncludeAuthorizedOperations = []string{described.Group}, true
 	response, err := request.RequestWith(ctx, c.raw)
 	if err != nil || len(response.Groups) != 1 {
-		return cmp.Or(err, errNoAnswer)
+		return cmp.Or(err, ErrNoAnswer)
 	}
 	if g := response.Groups[0]; g.ErrorCode == 0 && deniesDelete(g.AuthorizedOperations) {
 		return denied

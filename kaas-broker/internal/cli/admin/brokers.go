@@ -61,7 +61,7 @@ func (c *Client) Unregister(ctx context.Context, id int32, dryRun bool) Outcome 
 	case slices.Contains(live, id):
 		err = errors.New("it is not fenced; stop it, and wait until kaas brokers shows it as fenced")
 	case dryRun && !slices.Contains(fenced, id):
-		err = withMessage(kerr.BrokerIDNotRegistered, "kaas brokers does not list it")
+		err = WithMessage(kerr.BrokerIDNotRegistered, "kaas brokers does not list it")
 	case dryRun:
 		err = MayAlterCluster(ctx, c.raw)
 	default:

@@ -89,8 +89,8 @@ func errorText(err error) string {
 	return err.Error()
 }
 
-// withMessage replaces the generic description of a Kafka error with the broker's own message.
-func withMessage(err error, message string) error {
+// WithMessage replaces the generic description of a Kafka error with the broker's own message.
+func WithMessage(err error, message string) error {
 	var code *kerr.Error
 	if message == "" || !errors.As(err, &code) {
 		return err
@@ -112,10 +112,11 @@ func errorOf(code int16, message *string) error {
 	if message == nil {
 		return kerr.ErrorForCode(code)
 	}
-	return withMessage(kerr.ErrorForCode(code), *message)
+	return WithMessage(kerr.ErrorForCode(code), *message)
 }
 
-var errNoAnswer = errors.New("the broker's response does not mention it")
+// ErrNoAnswer is the error of a topic, partition or group that a response leaves out.
+var ErrNoAnswer = errors.New("the broker's response does not mention it")
 
 // unique sorts names and drops repeats, which Kafka refuses.
 func unique(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }

@@ -17,7 +17,7 @@ import (
 	backoff "github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-var errNoClones = withMessage(kerr.UnsupportedVersion, "the active controller cannot clone topics: it is Apache Kafka or an earlier release of kaas")
+var errNoClones = WithMessage(kerr.UnsupportedVersion, "the active controller cannot clone topics: it is Apache Kafka or an earlier release of kaas")
 
 // CloneTopic returns when the clone is complete: first its outcome, and then one for each group. It
 // starts again if the active controller changes. The client's timeout bounds each request, and progress

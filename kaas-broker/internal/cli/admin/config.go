@@ -183,7 +183,7 @@ func (c *Client) settings(ctx context.Context, r Resource, keys ...string) ([]Se
 	request.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: r.kind, ResourceName: r.name, ConfigNames: keys}}
 	response, err := request.RequestWith(ctx, c.requestor(ctx, r))
 	if err != nil || len(response.Resources) != 1 {
-		return nil, cmp.Or(err, errNoAnswer)
+		return nil, cmp.Or(err, ErrNoAnswer)
 	}
 	resource := response.Resources[0]
 	if err := errorOf(resource.ErrorCode, resource.ErrorMessage); err != nil {
@@ -301,7 +301,7 @@ func (c *Client) alterConfig(ctx context.Context, r Resource, edit ConfigEdit, v
 	request.ValidateOnly, request.Resources = validateOnly, append(request.Resources, resource)
 	response, err := request.RequestWith(ctx, c.requestor(ctx, r))
 	if err != nil || len(response.Resources) != 1 {
-		return cmp.Or(err, errNoAnswer)
+		return cmp.Or(err, ErrNoAnswer)
 	}
 	return errorOf(response.Resources[0].ErrorCode, response.Resources[0].ErrorMessage)
 }

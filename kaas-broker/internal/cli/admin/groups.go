@@ -229,7 +229,7 @@ func (c *Client) group(ctx context.Context, name string) (described description,
 			described.State, described.Err = stateDead, nil
 		}
 		if described.Err != nil {
-			return withMessage(described.Err, described.ErrMessage)
+			return WithMessage(described.Err, described.ErrMessage)
 		}
 		if described.State == stateDead { // DescribeGroups knows only classic groups
 			if described.consumer, err = c.consumerGroup(ctx, name); err != nil {
@@ -275,7 +275,7 @@ func (c *Client) consumerGroup(ctx context.Context, name string) (*kadm.Describe
 	}
 	switch g, found := groups[name]; {
 	case !found:
-		return nil, errNoAnswer
+		return nil, ErrNoAnswer
 	case errors.Is(g.Err, kerr.GroupIDNotFound), errors.Is(g.Err, kerr.UnsupportedVersion):
 		return nil, nil
 	default:
@@ -297,7 +297,7 @@ func (c *Client) checkKnownType(ctx context.Context, name string) error {
 func (c *Client) noSuchGroup(ctx context.Context, name string) error {
 	existing, _ := c.GroupNames(ctx) // the error is complete without a suggestion
 	existing = slices.DeleteFunc(existing, func(other string) bool { return other == name })
-	return withMessage(kerr.GroupIDNotFound, "no such group"+didYouMean(name, existing))
+	return WithMessage(kerr.GroupIDNotFound, "no such group"+didYouMean(name, existing))
 }
 
 // checkInactive refuses a group with members, as its coordinator would.
@@ -305,7 +305,7 @@ func checkInactive(g *description) error {
 	if g.State == stateEmpty || g.State == stateDead {
 		return nil
 	}
-	return withMessage(kerr.NonEmptyGroup, fmt.Sprintf("the group is %s (members: %d); stop its consumers first", g.State, len(g.members(""))))
+	return WithMessage(kerr.NonEmptyGroup, fmt.Sprintf("the group is %s (members: %d); stop its consumers first", g.State, len(g.members(""))))
 }
 
 // DeleteGroups deletes inactive groups with their committed offsets.

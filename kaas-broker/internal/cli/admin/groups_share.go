@@ -34,7 +34,7 @@ func (c *Client) shareGroup(ctx context.Context, name string) (*shareGroup, erro
 	g, found := groups[name]
 	switch {
 	case err != nil || !found:
-		return nil, cmp.Or(shardError(err), errNoAnswer)
+		return nil, cmp.Or(shardError(err), ErrNoAnswer)
 	case errors.Is(g.Err, kerr.GroupIDNotFound), errors.Is(g.Err, kerr.UnsupportedVersion):
 		return nil, nil
 	case g.Err != nil:
@@ -51,7 +51,7 @@ func (c *Client) deadLetters(ctx context.Context, name string) (letters *adminap
 	adminapi.Put(&request.Groups[0].UnknownTags, adminapi.DeadLetters{})
 	response, err := request.RequestWith(ctx, c.raw)
 	if err != nil || len(response.Groups) == 0 {
-		return nil, cmp.Or(err, errNoAnswer)
+		return nil, cmp.Or(err, ErrNoAnswer)
 	}
 	described, found, err := adminapi.Get[adminapi.DeadLetters](&response.Groups[0].UnknownTags)
 	if found {

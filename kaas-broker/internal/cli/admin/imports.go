@@ -96,7 +96,7 @@ func (c *Client) ExistingTopic(ctx context.Context, name string) (*Topic, error)
 	defer cancel()
 	found, err := c.lookUp(ctx, []string{name})
 	if err != nil || len(found) != 1 {
-		return nil, cmp.Or(err, errNoAnswer)
+		return nil, cmp.Or(err, ErrNoAnswer)
 	}
 	if found[0].err == nil {
 		c.addOffsets(ctx, &found[0].Topic)

@@ -162,7 +162,7 @@ func (c *Client) askEachBroker(ctx context.Context, r adminapi.RepairRequest) (a
 		}()
 	}
 	var failure error
-	elsewhere := withMessage(kerr.NotLeaderForPartition, "no broker that answers has the partition; see kaas status")
+	elsewhere := WithMessage(kerr.NotLeaderForPartition, "no broker that answers has the partition; see kaas status")
 	for range brokers {
 		switch a := <-answers; {
 		case a.err == nil:

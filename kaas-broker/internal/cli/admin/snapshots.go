@@ -155,7 +155,7 @@ func (c *Client) requestSnapshotChange(ctx context.Context, broker kmsg.Requesto
 	case err != nil:
 		return err
 	case response.ErrorCode == kerr.ClusterAuthorizationFailed.Code:
-		return withMessage(kerr.ClusterAuthorizationFailed, "creating or deleting a snapshot needs an ACL for Alter on the cluster")
+		return WithMessage(kerr.ClusterAuthorizationFailed, "creating or deleting a snapshot needs an ACL for Alter on the cluster")
 	case response.ErrorCode != 0:
 		return errorOf(response.ErrorCode, response.ErrorMessage)
 	}
@@ -179,7 +179,7 @@ func listSnapshots(ctx context.Context, broker kmsg.Requestor, query adminapi.Sn
 	list, found, err := adminapi.Get[adminapi.SnapshotList](&response.UnknownTags)
 	switch refused := kerr.ErrorForCode(response.ErrorCode); {
 	case errors.Is(refused, kerr.ClusterAuthorizationFailed):
-		return list, withMessage(refused, "snapshots need an ACL on the cluster: Describe to list them, and Alter to change them")
+		return list, WithMessage(refused, "snapshots need an ACL on the cluster: Describe to list them, and Alter to change them")
 	case errors.Is(refused, kerr.RequestTimedOut):
 		return list, refused
 	case !found:

@@ -186,7 +186,7 @@ func describeQuorum(ctx context.Context, broker kmsg.Requestor) (quorum kmsg.Des
 		return quorum, err
 	}
 	if response.ErrorCode != 0 || len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
-		return quorum, cmp.Or(kerr.ErrorForCode(response.ErrorCode), errNoAnswer)
+		return quorum, cmp.Or(kerr.ErrorForCode(response.ErrorCode), ErrNoAnswer)
 	}
 	quorum = response.Topics[0].Partitions[0]
 	return quorum, kerr.ErrorForCode(quorum.ErrorCode)

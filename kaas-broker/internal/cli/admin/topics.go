@@ -140,7 +140,7 @@ func (c *Client) suggestTopics(ctx context.Context, topics []lookedUp) {
 		if existing == nil {
 			existing, _ = c.TopicNames(ctx) // the error is complete without a suggestion
 		}
-		t.err = withMessage(t.err, "no such topic"+didYouMean(t.Name, existing))
+		t.err = WithMessage(t.err, "no such topic"+didYouMean(t.Name, existing))
 	}
 }
 
@@ -197,7 +197,7 @@ func offsetOf(offsets kadm.ListedOffsets, listErr error, topic string, partition
 	case !found && listErr == nil && len(offsets[topic]) > 0:
 		return -1, kerr.UnknownTopicOrPartition
 	case !found:
-		return -1, cmp.Or(listErr, errNoAnswer)
+		return -1, cmp.Or(listErr, ErrNoAnswer)
 	case listed.Err != nil:
 		return -1, listed.Err
 	}

@@ -40,7 +40,7 @@ func (c *Client) CreateTopics(ctx context.Context, names []string, spec NewTopic
 	for i, name := range names {
 		o := Outcome{Name: name, Action: Created}
 		response, err := responses.On(name, nil)
-		err = cmp.Or(err, withMessage(response.Err, response.ErrMessage))
+		err = cmp.Or(err, WithMessage(response.Err, response.ErrMessage))
 		if spec.IfNotExists && errors.Is(err, kerr.TopicAlreadyExists) {
 			o.Action, err = Unchanged, nil
 		} else {
@@ -122,7 +122,7 @@ func (c *Client) setPartitions(ctx context.Context, topic string, total int, val
 		return err
 	}
 	response, err := responses.On(topic, nil)
-	return cmp.Or(err, withMessage(response.Err, response.ErrMessage))
+	return cmp.Or(err, WithMessage(response.Err, response.ErrMessage))
 }
 
 // DeleteTopics deletes topics with their records. A dry run checks each deletion, counts the
@@ -178,9 +178,9 @@ func (c *Client) deleteTopics(ctx context.Context, topics []lookedUp) error {
 		t := &topics[i]
 		response, answered := responses[t.Name]
 		if !answered {
-			t.err = errNoAnswer
+			t.err = ErrNoAnswer
 		} else if response.Err == nil || !errors.Is(t.err, response.Err) { // else keep the suggestion
-			t.err = withMessage(response.Err, response.ErrMessage)
+			t.err = WithMessage(response.Err, response.ErrMessage)
 		}
 	}
 	return nil

@@ -40,7 +40,7 @@ func (c *Client) DeleteRecords(ctx context.Context, topic string, partitions []i
 		case p.Error != "":
 			err = errors.New(p.Error)
 		case start > p.EndOffset:
-			err = withMessage(kerr.OffsetOutOfRange, fmt.Sprint("the partition ends at offset ", p.EndOffset))
+			err = WithMessage(kerr.OffsetOutOfRange, fmt.Sprint("the partition ends at offset ", p.EndOffset))
 		case dryRun: // Kafka cannot validate a deletion, but checks one before offset 0 like any other
 			err = c.deleteBefore(ctx, topic, p.Partition, 0)
 		default:
@@ -56,7 +56,7 @@ func (c *Client) DeleteRecords(ctx context.Context, topic string, partitions []i
 func (c *Client) topicWith(ctx context.Context, name string, partitions []int32) (Topic, error) {
 	found, err := c.lookUp(ctx, []string{name})
 	if err != nil || len(found) != 1 {
-		return Topic{}, cmp.Or(err, errNoAnswer)
+		return Topic{}, cmp.Or(err, ErrNoAnswer)
 	}
 	t := found[0]
 	if t.err != nil {
@@ -83,10 +83,10 @@ func (c *Client) deleteBefore(ctx context.Context, topic string, partition int32
 		return cmp.Or(err, response.Err)
 	})
 	if errors.Is(err, kerr.TopicAuthorizationFailed) {
-		return withMessage(err, "the ACLs do not allow Delete on the topic")
+		return WithMessage(err, "the ACLs do not allow Delete on the topic")
 	}
 	if errors.Is(err, kerr.PolicyViolation) {
-		return withMessage(err, c.whyUndeletable(ctx, topic))
+		return WithMessage(err, c.whyUndeletable(ctx, topic))
 	}
 	return err
 }

@@ -56,7 +56,7 @@ func leaderless(reported []declare.Problem, topic string, partition int32) error
 			return errors.New(strings.TrimSuffix(p.Message, "."))
 		}
 	}
-	return withMessage(kerr.LeaderNotAvailable,
+	return WithMessage(kerr.LeaderNotAvailable,
 		fmt.Sprintf("partition %d of topic %s has no leader; if that lasts, kaas status says why", partition, topic))
 }
 

@@ -9,6 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/semaphore"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 )
 
 const (
@@ -47,7 +49,7 @@ func (c *claim) describe(ctx context.Context) (*kmsg.DescribeTransactionsRespons
 	case err != nil:
 		return nil, c.explain(err)
 	case len(response.TransactionStates) != 1:
-		return nil, c.explain(errNoAnswer)
+		return nil, c.explain(admin.ErrNoAnswer)
 	case response.TransactionStates[0].ErrorCode == kerr.TransactionalIDNotFound.Code:
 		return nil, nil
 	}

@@ -26,29 +26,10 @@ func isTransient(err error) bool {
 	return !isCode || code.Retriable || errors.As(err, new(retryError))
 }
 
-var errNoAnswer = errors.New("the broker's response does not mention it")
-
 const (
 	adviceNewOffsets = "accept new offsets for the topic with --new-offsets"
 	adviceFreshCopy  = "for a fresh copy, delete the topic on the target yourself, and repeat the command"
 )
-
-// withMessage replaces the generic description of a Kafka error with the broker's message.
-func withMessage(err error, message string) error {
-	if code, is := errors.AsType[*kerr.Error](err); is && message != "" {
-		return &brokerError{code, message}
-	}
-	return err
-}
-
-type brokerError struct {
-	code    *kerr.Error
-	message string
-}
-
-func (e *brokerError) Error() string { return e.code.Message + ": " + e.message }
-
-func (e *brokerError) Unwrap() error { return e.code }
 
 func isDenied(err error) bool {
 	return errors.Is(err, kerr.TopicAuthorizationFailed) || errors.Is(err, kerr.GroupAuthorizationFailed) ||

@@ -106,7 +106,7 @@ func (c *cluster) groupOffsets(ctx context.Context, groups []*group) kadm.FetchO
 		if g.share {
 			f = c.shareOffsets(ctx, g.name)
 		} else if !found {
-			f.Err = errNoAnswer
+			f.Err = admin.ErrNoAnswer
 		}
 		if f.Err = cmp.Or(f.Err, f.Fetched.Error()); errors.Is(f.Err, kerr.GroupIDNotFound) {
 			f.Err = nil

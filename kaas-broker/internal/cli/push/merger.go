@@ -5,6 +5,8 @@ import (
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 )
 
 // merger sends one kind of request. While a broker has one in flight, the calls of other partitions
@@ -33,7 +35,7 @@ func (m *merger[Q, A]) do(ctx context.Context, l log, query Q) (answer A, _ erro
 	if err != nil {
 		return answer, err
 	}
-	c := &call[Q, A]{log: l, query: query, err: errNoAnswer, done: make(chan struct{})}
+	c := &call[Q, A]{log: l, query: query, err: admin.ErrNoAnswer, done: make(chan struct{})}
 	m.mu.Lock()
 	queue, served := m.queues[leader]
 	if m.queues == nil {

@@ -10,6 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 )
 
 const aclReadWrite = "Read and Write on the topic"
@@ -50,7 +52,7 @@ func (p *Push) compare(ctx context.Context, plans []*plan) error {
 	for _, plan := range plans {
 		name := plan.topic.name
 		if plan.err = cmp.Or(plan.err, sourceSettings[name].err); plan.err == nil && targets[name] == nil {
-			plan.err = p.target.explain(errNoAnswer, "")
+			plan.err = p.target.explain(admin.ErrNoAnswer, "")
 		} else if plan.err == nil {
 			plan.err = p.compareTopic(ctx, plan, targets[name], sourceSettings[name], targetSettings[name])
 		}
@@ -109,7 +111,7 @@ func (p *Push) change(ctx context.Context, plan *plan, settings map[string]strin
 	if len(changes) > 0 {
 		responses, err := alter(ctx, changes, name)
 		for _, r := range responses {
-			err = cmp.Or(err, withMessage(r.Err, r.ErrMessage))
+			err = cmp.Or(err, admin.WithMessage(r.Err, r.ErrMessage))
 		}
 		if err != nil {
 			return p.target.explain(unwrapShards(err), "AlterConfigs on the topic, to set "+changes[0].Name)
@@ -120,7 +122,7 @@ func (p *Push) change(ctx context.Context, plan *plan, settings map[string]strin
 	}
 	responses, err := grow(ctx, plan.count, name)
 	if r := responses[name]; !errors.Is(r.Err, kerr.InvalidPartitions) { // they exist by now
-		err = cmp.Or(err, withMessage(r.Err, r.ErrMessage))
+		err = cmp.Or(err, admin.WithMessage(r.Err, r.ErrMessage))
 	}
 	return p.target.explain(err, "Alter on the topic, to add partitions")
 }
@@ -144,10 +146,10 @@ func (p *Push) create(ctx context.Context, plan *plan, settings map[string]strin
 	request.Topics, request.ValidateOnly, request.TimeoutMillis = append(request.Topics, t), validateOnly, requestTimeoutMillis
 	response, err := request.RequestWith(ctx, p.target.raw)
 	if err != nil || len(response.Topics) != 1 {
-		return nil, p.target.explain(cmp.Or(err, errNoAnswer), "")
+		return nil, p.target.explain(cmp.Or(err, admin.ErrNoAnswer), "")
 	}
 	result := response.Topics[0]
-	switch err := withMessage(kerr.ErrorForCode(cmp.Or(result.ErrorCode, result.ConfigErrorCode)), text(result.ErrorMessage)); {
+	switch err := admin.WithMessage(kerr.ErrorForCode(cmp.Or(result.ErrorCode, result.ConfigErrorCode)), text(result.ErrorMessage)); {
 	case errors.Is(err, kerr.TopicAlreadyExists) && validateOnly:
 		return nil, retryError{err}
 	case err != nil && !errors.Is(err, kerr.TopicAlreadyExists): // an earlier attempt may have created it

@@ -7,6 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 )
 
 // view says how much of a log a request for offsets sees.
@@ -120,7 +122,7 @@ func sendProduce(ctx context.Context, broker *kgo.Broker, topics [][]*call[[]byt
 	index := indexCalls(topics)
 	for _, t := range response.Topics {
 		for _, p := range t.Partitions {
-			index.set(topicRef{t.Topic, t.TopicID}, p.Partition, p.BaseOffset, withMessage(kerr.ErrorForCode(p.ErrorCode), text(p.ErrorMessage)))
+			index.set(topicRef{t.Topic, t.TopicID}, p.Partition, p.BaseOffset, admin.WithMessage(kerr.ErrorForCode(p.ErrorCode), text(p.ErrorMessage)))
 		}
 	}
 	return nil
@@ -155,7 +157,7 @@ func sendMarkers(ctx context.Context, broker *kgo.Broker, topics [][]*call[marke
 	answer, err := broker.Request(ctx, patientMarkers{request})
 	response, is := answer.(*kmsg.WriteTxnMarkersResponse)
 	if err != nil || !is {
-		return cmp.Or(err, errNoAnswer)
+		return cmp.Or(err, admin.ErrNoAnswer)
 	}
 	index := indexCalls(topics)
 	for _, m := range response.Markers {

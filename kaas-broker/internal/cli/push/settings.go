@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 )
@@ -52,7 +53,7 @@ func (c *cluster) describeSettings(ctx context.Context, topics []string) (map[st
 	all, request := map[string]settings{}, kmsg.NewPtrDescribeConfigsRequest()
 	for _, name := range topics {
 		request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name})
-		all[name] = settings{err: c.explain(errNoAnswer, "")}
+		all[name] = settings{err: c.explain(admin.ErrNoAnswer, "")}
 	}
 	if len(topics) == 0 {
 		return all, nil
