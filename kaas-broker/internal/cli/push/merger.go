@@ -1,6 +1,7 @@
 package push
 
 import (
+	"cmp"
 	"context"
 	"sync"
 
@@ -12,8 +13,8 @@ import (
 // merger sends one kind of request. While a broker has one in flight, the calls of other partitions
 // wait, and then travel together.
 type merger[Q, A any] struct {
-	// send sets the answer or the error of each call. The calls of a topic are adjacent.
-	send func(ctx context.Context, broker *kgo.Broker, topics [][]*call[Q, A]) error
+	// send sets the answer or the error of each call.
+	send func(context.Context, *kgo.Broker, bundle[Q, A]) error
 	// weigh may be nil. It returns a call's share of the largest request.
 	weigh func(Q) float64
 
@@ -58,50 +59,46 @@ func (m *merger[Q, A]) do(ctx context.Context, l log, query Q) (answer A, _ erro
 }
 
 func (m *merger[Q, A]) serve(c *cluster, broker int32) {
-	for topics := m.take(broker); len(topics) > 0; topics = m.take(broker) {
-		err := m.send(c.ctx, c.raw.Broker(int(broker)), topics)
-		for _, calls := range topics {
-			for _, call := range calls {
-				if err != nil {
-					call.err = err
-				}
-				close(call.done)
-			}
+	for b := m.take(broker); len(b.calls) > 0; b = m.take(broker) {
+		err := m.send(c.ctx, c.raw.Broker(int(broker)), b)
+		for _, call := range b.calls {
+			call.err = cmp.Or(err, call.err)
+			close(call.done)
 		}
 	}
 }
 
 // take removes the calls of the next request from a queue. A request names a partition only once.
-func (m *merger[Q, A]) take(broker int32) (topics [][]*call[Q, A]) {
+func (m *merger[Q, A]) take(broker int32) bundle[Q, A] {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var (
 		later  []*call[Q, A]
 		weight float64
 	)
-	taken, places := map[log]bool{}, map[topicRef]int{}
+	b := bundle[Q, A]{index: map[answerKey]*call[Q, A]{}}
 	for _, c := range m.queues[broker] {
-		if taken[c.log] || weight >= 1 {
+		byName, byID := answerKey{topicRef{name: c.log.name}, c.log.partition}, answerKey{topicRef{id: c.log.id}, c.log.partition}
+		if b.index[byName] != nil || weight >= 1 {
 			later = append(later, c)
 			continue
 		}
-		if taken[c.log] = true; m.weigh != nil {
+		if m.weigh != nil {
 			weight += m.weigh(c.query)
 		}
-		if place, known := places[c.log.topicRef]; known {
-			topics[place] = append(topics[place], c)
-		} else {
-			places[c.log.topicRef], topics = len(topics), append(topics, []*call[Q, A]{c})
-		}
+		b.calls, b.index[byName], b.index[byID] = append(b.calls, c), c, c
 	}
-	if m.queues[broker] = later; len(topics) == 0 {
+	if m.queues[broker] = later; len(b.calls) == 0 {
 		delete(m.queues, broker)
 	}
-	return topics
+	return b
 }
 
-// answers finds the calls of a request for the entries of its response.
-type answers[Q, A any] map[answerKey]*call[Q, A]
+// bundle has the calls of one request.
+type bundle[Q, A any] struct {
+	calls []*call[Q, A]
+	index map[answerKey]*call[Q, A]
+}
 
 // answerKey has either the name or the id of a topic, as a response has.
 type answerKey struct {
@@ -109,22 +106,29 @@ type answerKey struct {
 	partition int32
 }
 
-func indexCalls[Q, A any](topics [][]*call[Q, A]) answers[Q, A] {
-	index := answers[Q, A]{}
-	for _, calls := range topics {
-		for _, c := range calls {
-			index[answerKey{topicRef{name: c.log.name}, c.log.partition}] = c
-			index[answerKey{topicRef{id: c.log.id}, c.log.partition}] = c
+// requestTopics makes a request's list of topics, with an entry for the partition of each call.
+func requestTopics[Q, A, T, P any](b bundle[Q, A], topic func(topicRef, []P) T, partition func(int32, Q) P) (topics []T) {
+	var order []topicRef
+	partitions := map[topicRef][]P{}
+	for _, c := range b.calls {
+		ref := c.log.topicRef
+		if partitions[ref] == nil {
+			order = append(order, ref)
 		}
+		partitions[ref] = append(partitions[ref], partition(c.log.partition, c.query))
 	}
-	return index
+	for _, ref := range order {
+		topics = append(topics, topic(ref, partitions[ref]))
+	}
+	return topics
 }
 
-func (a answers[Q, A]) set(topic topicRef, partition int32, answer A, err error) {
+// set gives an entry of the response to its call.
+func (b bundle[Q, A]) set(topic topicRef, partition int32, answer A, err error) {
 	if topic.name != "" {
 		topic.id = [16]byte{}
 	}
-	if c := a[answerKey{topic, partition}]; c != nil {
+	if c := b.index[answerKey{topic, partition}]; c != nil {
 		c.answer, c.err = answer, err
 	}
 }

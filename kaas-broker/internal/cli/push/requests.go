@@ -42,7 +42,7 @@ const (
 	producerEpoch = 0
 )
 
-func (v view) sendListOffsets(ctx context.Context, broker *kgo.Broker, topics [][]*call[int64, int64]) error {
+func (v view) sendListOffsets(ctx context.Context, broker *kgo.Broker, b bundle[int64, int64]) error {
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.TimeoutMillis = requestTimeoutMillis
 	switch v {
@@ -52,23 +52,18 @@ func (v view) sendListOffsets(ctx context.Context, broker *kgo.Broker, topics []
 		request.ReplicaID = debuggingConsumer
 	default:
 	}
-	for _, calls := range topics {
-		t := kmsg.ListOffsetsRequestTopic{Topic: calls[0].log.name}
-		for _, c := range calls {
-			p := kmsg.NewListOffsetsRequestTopicPartition()
-			p.Partition, p.Timestamp = c.log.partition, c.query
-			t.Partitions = append(t.Partitions, p)
-		}
-		request.Topics = append(request.Topics, t)
-	}
+	request.Topics = requestTopics(b, func(t topicRef, partitions []kmsg.ListOffsetsRequestTopicPartition) kmsg.ListOffsetsRequestTopic {
+		return kmsg.ListOffsetsRequestTopic{Topic: t.name, Partitions: partitions}
+	}, func(partition int32, timestamp int64) kmsg.ListOffsetsRequestTopicPartition {
+		return kmsg.ListOffsetsRequestTopicPartition{Partition: partition, CurrentLeaderEpoch: -1, Timestamp: timestamp}
+	})
 	response, err := request.RequestWith(ctx, broker)
 	if err != nil {
 		return err
 	}
-	index := indexCalls(topics)
 	for _, t := range response.Topics {
 		for _, p := range t.Partitions {
-			index.set(topicRef{name: t.Topic}, p.Partition, p.Offset, kerr.ErrorForCode(p.ErrorCode))
+			b.set(topicRef{name: t.Topic}, p.Partition, p.Offset, kerr.ErrorForCode(p.ErrorCode))
 		}
 	}
 	return nil
@@ -79,50 +74,45 @@ type fetchQuery struct {
 	bytes  int32
 }
 
-func sendFetch(ctx context.Context, broker *kgo.Broker, topics [][]*call[fetchQuery, *kmsg.FetchResponseTopicPartition]) error {
+func sendFetch(ctx context.Context, broker *kgo.Broker, b bundle[fetchQuery, *kmsg.FetchResponseTopicPartition]) error {
 	request := kmsg.NewPtrFetchRequest()
 	request.IsolationLevel, request.MinBytes, request.MaxWaitMillis, request.MaxBytes = readCommitted, 1, fetchWaitMillis, 0
-	for _, calls := range topics {
-		t := kmsg.FetchRequestTopic{Topic: calls[0].log.name, TopicID: calls[0].log.id}
-		for _, c := range calls {
-			p := kmsg.NewFetchRequestTopicPartition()
-			p.Partition, p.FetchOffset, p.PartitionMaxBytes = c.log.partition, c.query.offset, c.query.bytes
-			t.Partitions, request.MaxBytes = append(t.Partitions, p), min(request.MaxBytes+c.query.bytes, 2*copyBudget)
-		}
-		request.Topics = append(request.Topics, t)
-	}
+	request.Topics = requestTopics(b, func(t topicRef, partitions []kmsg.FetchRequestTopicPartition) kmsg.FetchRequestTopic {
+		return kmsg.FetchRequestTopic{Topic: t.name, TopicID: t.id, Partitions: partitions}
+	}, func(partition int32, q fetchQuery) kmsg.FetchRequestTopicPartition {
+		p := kmsg.NewFetchRequestTopicPartition()
+		p.Partition, p.FetchOffset, p.PartitionMaxBytes = partition, q.offset, q.bytes
+		request.MaxBytes = min(request.MaxBytes+q.bytes, 2*copyBudget)
+		return p
+	})
 	response, err := request.RequestWith(ctx, broker)
 	if err != nil {
 		return err
 	}
-	index := indexCalls(topics)
 	for _, t := range response.Topics {
 		for _, p := range t.Partitions {
-			index.set(topicRef{t.Topic, t.TopicID}, p.Partition, &p, kerr.ErrorForCode(p.ErrorCode))
+			b.set(topicRef{t.Topic, t.TopicID}, p.Partition, &p, kerr.ErrorForCode(p.ErrorCode))
 		}
 	}
 	return kerr.ErrorForCode(response.ErrorCode)
 }
 
 // sendProduce answers each batch with its base offset.
-func sendProduce(ctx context.Context, broker *kgo.Broker, topics [][]*call[[]byte, int64]) error {
+func sendProduce(ctx context.Context, broker *kgo.Broker, b bundle[[]byte, int64]) error {
 	request := kmsg.NewPtrProduceRequest()
 	request.Acks, request.TimeoutMillis = -1, requestTimeoutMillis
-	for _, calls := range topics {
-		t := kmsg.ProduceRequestTopic{Topic: calls[0].log.name, TopicID: calls[0].log.id}
-		for _, c := range calls {
-			t.Partitions = append(t.Partitions, kmsg.ProduceRequestTopicPartition{Partition: c.log.partition, Records: c.query})
-		}
-		request.Topics = append(request.Topics, t)
-	}
+	request.Topics = requestTopics(b, func(t topicRef, partitions []kmsg.ProduceRequestTopicPartition) kmsg.ProduceRequestTopic {
+		return kmsg.ProduceRequestTopic{Topic: t.name, TopicID: t.id, Partitions: partitions}
+	}, func(partition int32, batch []byte) kmsg.ProduceRequestTopicPartition {
+		return kmsg.ProduceRequestTopicPartition{Partition: partition, Records: batch}
+	})
 	response, err := request.RequestWith(ctx, broker)
 	if err != nil {
 		return err
 	}
-	index := indexCalls(topics)
 	for _, t := range response.Topics {
 		for _, p := range t.Partitions {
-			index.set(topicRef{t.Topic, t.TopicID}, p.Partition, p.BaseOffset, admin.WithMessage(kerr.ErrorForCode(p.ErrorCode), text(p.ErrorMessage)))
+			b.set(topicRef{t.Topic, t.TopicID}, p.Partition, p.BaseOffset, admin.WithMessage(kerr.ErrorForCode(p.ErrorCode), text(p.ErrorMessage)))
 		}
 	}
 	return nil
@@ -144,27 +134,24 @@ func (patientMarkers) SetTimeout(int32) {}
 
 // sendMarkers writes abort markers. Kafka has one error code for all markers of a partition, so a
 // success proves nothing: only the log end does.
-func sendMarkers(ctx context.Context, broker *kgo.Broker, topics [][]*call[markerQuery, struct{}]) error {
+func sendMarkers(ctx context.Context, broker *kgo.Broker, b bundle[markerQuery, struct{}]) error {
 	request := kmsg.NewPtrWriteTxnMarkersRequest()
-	for _, calls := range topics {
-		for _, c := range calls {
-			for range c.query.count {
-				request.Markers = append(request.Markers, c.query.marker(c.log.name, c.log.partition))
-			}
-			c.err = nil
+	for _, c := range b.calls {
+		for range c.query.count {
+			request.Markers = append(request.Markers, c.query.marker(c.log.name, c.log.partition))
 		}
+		c.err = nil
 	}
 	answer, err := broker.Request(ctx, patientMarkers{request})
 	response, is := answer.(*kmsg.WriteTxnMarkersResponse)
 	if err != nil || !is {
 		return cmp.Or(err, admin.ErrNoAnswer)
 	}
-	index := indexCalls(topics)
 	for _, m := range response.Markers {
 		for _, t := range m.Topics {
 			for _, p := range t.Partitions {
 				if p.ErrorCode != 0 {
-					index.set(topicRef{name: t.Topic}, p.Partition, struct{}{}, kerr.ErrorForCode(p.ErrorCode))
+					b.set(topicRef{name: t.Topic}, p.Partition, struct{}{}, kerr.ErrorForCode(p.ErrorCode))
 				}
 			}
 		}
@@ -183,20 +170,16 @@ func (q markerQuery) marker(topic string, partition int32) kmsg.WriteTxnMarkersR
 const unknownSequence = -1
 
 // sendDescribeProducers answers each producer id with its next sequence.
-func sendDescribeProducers(ctx context.Context, broker *kgo.Broker, topics [][]*call[int64, int32]) error {
+func sendDescribeProducers(ctx context.Context, broker *kgo.Broker, b bundle[int64, int32]) error {
 	request := kmsg.NewPtrDescribeProducersRequest()
-	for _, calls := range topics {
-		t := kmsg.DescribeProducersRequestTopic{Topic: calls[0].log.name}
-		for _, c := range calls {
-			t.Partitions = append(t.Partitions, c.log.partition)
-		}
-		request.Topics = append(request.Topics, t)
-	}
+	request.Topics = requestTopics(b, func(t topicRef, partitions []int32) kmsg.DescribeProducersRequestTopic {
+		return kmsg.DescribeProducersRequestTopic{Topic: t.name, Partitions: partitions}
+	}, func(partition int32, _ int64) int32 { return partition })
 	response, err := request.RequestWith(ctx, broker)
 	if err != nil {
 		return err
 	}
-	index, producerID := indexCalls(topics), topics[0][0].query
+	producerID := b.calls[0].query
 	for _, t := range response.Topics {
 		for _, p := range t.Partitions {
 			next := int32(unknownSequence)
@@ -205,7 +188,7 @@ func sendDescribeProducers(ctx context.Context, broker *kgo.Broker, topics [][]*
 					next = addSequence(producer.LastSequence, 1)
 				}
 			}
-			index.set(topicRef{name: t.Topic}, p.Partition, next, kerr.ErrorForCode(p.ErrorCode))
+			b.set(topicRef{name: t.Topic}, p.Partition, next, kerr.ErrorForCode(p.ErrorCode))
 		}
 	}
 	return nil

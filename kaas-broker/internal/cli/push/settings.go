@@ -55,9 +55,6 @@ func (c *cluster) describeSettings(ctx context.Context, topics []string) (map[st
 		request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name})
 		all[name] = settings{err: c.explain(admin.ErrNoAnswer, "")}
 	}
-	if len(topics) == 0 {
-		return all, nil
-	}
 	response, err := request.RequestWith(ctx, c.raw)
 	if err != nil {
 		return nil, c.explain(err, "")
