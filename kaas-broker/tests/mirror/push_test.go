@@ -106,6 +106,21 @@ func TestPushToKafka4(t *testing.T) {
 	w.check(named)
 }
 
+// A push to itself would repeat the records that arrive meanwhile, and report a complete copy.
+func TestPushToAnotherListener(t *testing.T) {
+	testtier.Change(t)
+	t.Parallel()
+	options, other := sourceOptions(), harness.FreeAddress(t)
+	options.Listeners = []string{"OTHER://" + other}
+	options.Overrides["listener.security.protocol.map"] = "PLAINTEXT:PLAINTEXT,OTHER:PLAINTEXT"
+	kaas, _ := startKaas(t, options)
+	w := &wayBack{t: t, kaas: kaas, history: newHistory(t), properties: mirrorcli.Properties(t, "bootstrap.servers="+other)}
+	w.history.create(kaas, plainTopic)
+	if result := w.push().Try(t); result.Status != 1 || !strings.Contains(result.Errors, "name the same cluster") {
+		t.Errorf("exit code %d:\n%s%s", result.Status, result.Output, result.Errors)
+	}
+}
+
 // startKafkaCluster runs three brokers. The first is also the controller, so it must stay.
 func startKafkaCluster(t *testing.T, version string) (_ *site, brokers []*harness.Broker) {
 	harness.NeedKaas(t)

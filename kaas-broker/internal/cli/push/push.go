@@ -132,20 +132,18 @@ func (p *Push) check(ctx context.Context) (plans []*plan, _ error) {
 }
 
 func (p *Push) checkClusters(ctx context.Context) error {
-	source, err := p.source.describe(ctx, absentTopic)
+	source, err := p.source.describe(ctx)
 	if err != nil {
 		return err
 	}
-	target, err := p.target.describe(ctx, absentTopic)
+	target, err := p.target.describe(ctx)
 	switch {
 	case err != nil:
 		return err
 	case len(target.Brokers) == 0:
 		return errors.New("the target lists no broker")
-	case text(source.ClusterID) == text(target.ClusterID) && slices.ContainsFunc(source.Brokers, func(b kmsg.MetadataResponseBroker) bool {
-		return b.Host == target.Brokers[0].Host && b.Port == target.Brokers[0].Port
-	}):
-		return refusef("--bootstrap-server and --target-config name the same cluster")
+	case isSameCluster(source, target):
+		return refusef("--bootstrap-server and --target-config name the same cluster, or a cluster and its restored copy")
 	}
 	for _, key := range []kmsg.Key{kmsg.DescribeProducers, kmsg.DescribeTransactions} {
 		if offered, err := p.target.offers(ctx, key); err != nil {
@@ -163,6 +161,16 @@ func (p *Push) checkClusters(ctx context.Context) error {
 		}
 	}
 	return err
+}
+
+// isSameCluster also compares topic ids, because two clusters can be given one cluster id.
+// Addresses prove nothing, because each listener has its own.
+func isSameCluster(a, b *kmsg.MetadataResponse) bool {
+	ids := map[[16]byte]bool{}
+	for _, t := range a.Topics {
+		ids[t.TopicID] = true
+	}
+	return text(a.ClusterID) == text(b.ClusterID) && slices.ContainsFunc(b.Topics, func(t kmsg.MetadataResponseTopic) bool { return ids[t.TopicID] })
 }
 
 // supervise starts the partitions, and returns when the copy is complete.
