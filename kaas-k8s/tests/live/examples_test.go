@@ -1,6 +1,7 @@
 package live
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"sigs.k8s.io/yaml"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
@@ -48,7 +50,18 @@ func TestExamples(t *testing.T) {
 	n.kubectl("apply", "-f", filepath.Join(examples, "mirror-push.yaml"))
 	n.kubectl("wait", "--for=condition=Complete", "job/mirror-push", "--timeout", waitTimeout.String())
 	t.Log(n.kubectl("logs", "job/mirror-push"))
-	kafka.expect("lines", "hello")
+
+	// The line was written in a transaction, so a marker follows it, and expect would wait for that.
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
+	defer cancel()
+	client := kafka.client(kgo.ConsumeTopics("lines"))
+	defer client.Close()
+	if records := client.PollFetches(ctx).Records(); len(records) != 1 || string(records[0].Value) != "hello" {
+		t.Fatalf("the target has %d records, want only hello", len(records))
+	}
+	if end := kafka.ends(ctx, client, "lines")[0]; end != 2 {
+		t.Errorf("the target ends at offset %d, want 2", end)
+	}
 }
 
 // kafkaConnect has the fields of Strimzi's resource that the example sets.
