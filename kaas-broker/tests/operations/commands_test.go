@@ -157,6 +157,8 @@ func (w *world) execute(ctx context.Context, l model.Line, dryRun bool) (o outco
 		w.copySnapshot(l.Args[0], l.Args[0])
 	case "authenticate":
 		return w.run(ctx, s, l.Args[0]+" "+l.Args[1], "", "topics", "list")
+	case "kaas mirror push":
+		return w.push(ctx, l, dryRun)
 	case "kaas brokers unregister":
 		_ = s.Process(l.Number(0)).Stop() // the cluster reports an error
 		defer w.start()

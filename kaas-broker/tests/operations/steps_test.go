@@ -74,7 +74,7 @@ func backUp(feature string) step {
 	return step{feature, 1, "kaas backups create --share", once, func(g *generator) string { return "admin: kaas backups create" + g.maybe(2, " --share=50%") }}
 }
 
-var steps = slices.Concat(topicSteps, clientSteps, deadLetterSteps, copySteps, mirrorSteps, accessSteps, clusterSteps)
+var steps = slices.Concat(topicSteps, clientSteps, deadLetterSteps, copySteps, mirrorSteps, pushSteps, accessSteps, clusterSteps)
 
 var topicSteps = []step{
 	{"", 4, "kaas topics create --partitions --replication-factor --config --if-not-exists --dry-run", repeatable, func(g *generator) string {

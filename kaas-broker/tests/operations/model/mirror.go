@@ -32,6 +32,7 @@ var mirrorRules = map[string]rule{
 	"kaas mirror delete":    onMirror((*step).deleteMirror),
 	"kaas mirror describe":  onMirror(changesNothing),
 	"kaas mirror check":     onMirror(func(s *step) error { s.mayFailIf(true); return nil }), // its exit code is a finding
+	"kaas mirror push":      (*step).push,
 	"kaas mirror list":      changesNothing,
 	"kaas mirror copy-acls": changesNothing, // the source has none
 }
@@ -161,4 +162,15 @@ func (s *step) deleteMirror() error {
 		t.mirrored = t.follows
 	}
 	return nil
+}
+
+// push changes only its target, which the test compares with the cluster.
+func (s *step) push() error {
+	for _, t := range s.Topics {
+		s.mayFailIf(t.orphaned)
+	}
+	return cmp.Or(
+		undefinedIf(len(s.Topics) == 0 || len(s.Transactions) > 0), // it waits for open transactions
+		refuseIf(len(s.following()) > 0, "topics still follow the mirror"),
+	)
 }
