@@ -13,8 +13,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/units"
 )
 
 // Position is where a group's offsets are reset to. Exactly one pointer is set.
@@ -23,13 +21,14 @@ type Position struct {
 	shift  *int64
 	time   *time.Time
 	bound  bool // offset stands for earliest or latest
-	// asTime is what offset would mean as a Unix time; zero if that is implausible.
+	// asTime is what offset would mean as a time; zero if that is implausible.
 	asTime time.Time
 }
 
-// ParsePosition reads earliest, latest, an offset, +N or -N from the committed offset, a time in
-// RFC 3339, a date in UTC, or a duration before now.
+// ParsePosition reads earliest, latest, an offset, +N or -N from the committed offset, or a time as
+// ParseTime does. A number is always an offset.
 func ParsePosition(text string, now time.Time) (Position, error) {
+	text = strings.TrimSpace(text) // ParseTime would take a padded offset for a time
 	signed := strings.HasPrefix(text, "+") || strings.HasPrefix(text, "-")
 	if number, err := strconv.ParseInt(text, 10, 64); err == nil && signed {
 		return Position{shift: &number}, nil
@@ -38,6 +37,8 @@ func ParsePosition(text string, now time.Time) (Position, error) {
 	}
 	if at, err := ParseTime(text, now); err == nil {
 		return Position{time: &at}, nil
+	} else if !errors.Is(err, ErrNoTime) {
+		return Position{}, err
 	}
 	switch text {
 	case "earliest":
@@ -46,42 +47,6 @@ func ParsePosition(text string, now time.Time) (Position, error) {
 		return Position{offset: new(int64(math.MaxInt64)), bound: true}, nil
 	}
 	return Position{}, errors.New("want earliest, latest, an offset, +N, -N, a time such as 2030-01-31 or 2030-01-31T12:00:00Z, or an age such as 90m or 1d")
-}
-
-// ParseTime reads a time in RFC 3339, a date in UTC, milliseconds since 1970, or a duration before now.
-func ParseTime(text string, now time.Time) (time.Time, error) {
-	for _, layout := range []string{time.RFC3339, time.DateOnly} {
-		if at, err := time.Parse(layout, text); err == nil {
-			return at, nil
-		}
-	}
-	if millis, err := strconv.ParseUint(text, 10, 63); err == nil {
-		at := time.UnixMilli(int64(millis))
-		if meant := unixTime(int64(millis), now); !meant.IsZero() && !meant.Equal(at) {
-			return time.Time{}, fmt.Errorf("this looks like seconds, but a number means milliseconds since 1970: write %s", meant.Format(time.RFC3339))
-		}
-		if millis > 0 && at.UTC().Year() == 1970 {
-			return time.Time{}, errors.New("an age needs a unit, such as 15m or 7d: a number means milliseconds since 1970")
-		}
-		return at, nil
-	}
-	if ago, err := units.Duration(text); err == nil {
-		return now.Add(-ago), nil
-	}
-	return time.Time{}, errors.New("want an age such as 15m or 7d, a time such as 2030-01-31 or 2030-01-31T12:00:00Z, or milliseconds since 1970")
-}
-
-// unixTime reads seconds or milliseconds between 2020 and a year from now.
-func unixTime(number int64, now time.Time) time.Time {
-	first, last := time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC), now.AddDate(1, 0, 0)
-	switch {
-	case number >= first.Unix() && number <= last.Unix():
-		return time.Unix(number, 0).UTC()
-	case number >= first.UnixMilli() && number <= last.UnixMilli():
-		return time.UnixMilli(number).UTC()
-	default:
-		return time.Time{}
-	}
 }
 
 // Selection maps topics to some of their partitions, or to nil for all.

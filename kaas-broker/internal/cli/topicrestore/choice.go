@@ -18,7 +18,8 @@ const latest = "latest"
 // idPattern needs the 8 digits that restic prints, so that an age such as 1d is no ID.
 var idPattern = regexp.MustCompile(`^[0-9a-f]{8,64}$`)
 
-// Choice selects one of restic's backups.
+// Choice selects one of restic's backups. Digits such as 20300131 set both id and before, and mean
+// the time unless a backup has that ID.
 type Choice struct {
 	host   string
 	id     string    // or a prefix of it
@@ -28,28 +29,29 @@ type Choice struct {
 // ParseChoice reads "latest", an ID, or a time as admin.ParseTime does. host may be empty if the
 // repository has the backups of only one.
 func ParseChoice(text, host string, now time.Time) (Choice, error) {
-	const digitsOfMillis = 13
-	isMillis := len(text) == digitsOfMillis && strings.Trim(text, "0123456789") == ""
-	switch {
-	case text == latest:
+	if text == latest {
 		return Choice{host: host}, nil
-	case idPattern.MatchString(text) && !isMillis:
-		return Choice{host: host, id: text}, nil
 	}
 	at, err := admin.ParseTime(text, now)
-	if err != nil {
+	const lastYear = 2300 // of 13 digits as milliseconds
+	switch isID := idPattern.MatchString(text); {
+	case isID && err == nil && strings.Trim(text, "0123456789") == "" && at.Year() < lastYear:
+		return Choice{host: host, id: text, before: at}, nil
+	case isID:
+		return Choice{host: host, id: text}, nil
+	case errors.Is(err, admin.ErrNoTime):
 		return Choice{}, errors.New("want latest, an ID as restic snapshots prints it, a time such as 2030-01-31T12:00:00Z, or an age such as 2d")
 	}
-	return Choice{host: host, before: at}, nil
+	return Choice{host: host, before: at}, err
 }
 
 // arguments make restic choose the same backup. They are nil if it cannot.
 func (c Choice) arguments() []string {
 	switch {
-	case c.id != "":
-		return []string{c.id}
 	case !c.before.IsZero():
 		return nil
+	case c.id != "":
+		return []string{c.id}
 	case c.host != "":
 		return []string{latest, "--host=" + c.host}
 	}
@@ -65,8 +67,9 @@ func (c Choice) find(ctx context.Context, client restic.Client) (restic.Backup, 
 	if c.host != "" {
 		ofHost = " of the host " + c.host
 	}
-	if c.id != "" {
-		all = slices.DeleteFunc(all, func(b restic.Backup) bool { return !strings.HasPrefix(b.ID, c.id) })
+	hasID := func(b restic.Backup) bool { return c.id != "" && strings.HasPrefix(b.ID, c.id) }
+	if c.id != "" && c.before.IsZero() || slices.ContainsFunc(all, hasID) {
+		all = slices.DeleteFunc(all, func(b restic.Backup) bool { return !hasID(b) })
 		if len(all) != 1 {
 			return restic.Backup{}, fmt.Errorf("%d backups%s have the ID %s; restic snapshots lists them", len(all), ofHost, c.id)
 		}
