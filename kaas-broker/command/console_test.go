@@ -189,7 +189,7 @@ func TestConsoleUsage(t *testing.T) {
 		"start of a share group":    {[]string{"consume", "--topic", "a", "--share-group", "b", "--from-beginning"}, "kaas groups reset-offsets"},
 		"partition of a group":      {[]string{"consume", "--topic", "a", "--partition", "0", "--group", "b"}, "exclude each other"},
 		"partition below 0":         {[]string{"consume", "--topic", "a", "--partition", "-1"}, "counted from 0"},
-		"format":                    {[]string{"consume", "--topic", "a", "--format", "xml"}, "want text or json"},
+		"format":                    {[]string{"consume", "--topic", "a", "--format", "xml"}, "want text, json or raw"},
 		"properties of the objects": {[]string{"consume", "--topic", "a", "--format", "json", "--property", "print.key=true"}, "prints everything"},
 		"negative bound":            {[]string{"consume", "--topic", "a", "--max-messages", "-1"}, "negative"},
 	} {

@@ -9,6 +9,7 @@ import (
 	"os/signal"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -33,7 +34,7 @@ func consumeCommand(p *Process) *cobra.Command {
 		},
 	}
 	f.add(cmd.Flags(), p)
-	completeOutput(cmd)
+	completeFlag(cmd, "output", words(formatText, formatJSON, formatRaw))
 	completeFlag(cmd, "isolation-level", words(readCommitted, readUncommitted))
 	completeFlag(cmd, "topic", completeConsole(&f.Cluster, (*admin.Client).TopicNames))
 	completeFlag(cmd, "group", completeConsole(&f.Cluster, (*admin.Client).GroupNames))
@@ -45,6 +46,9 @@ func (f *consumeFlags) run(p *Process, flags *pflag.FlagSet) error {
 	stderr := printable.Lines(p.Stderr)
 	if isTerminal(p.Stderr) && f.fromNowOn() {
 		fmt.Fprintln(stderr, "Shows records that come from now on; --from-beginning shows earlier ones, too. Ctrl-C ends.")
+	}
+	if f.Since.After(time.Now()) {
+		f.Notice("warning: --since means " + f.Since.UTC().Format(time.RFC3339) + ", which is in the future")
 	}
 	f.Print = func(records []*kgo.Record) error { return f.print(p.Stdout, records) }
 	ctx, stop := p.interruptible()

@@ -22,6 +22,7 @@ const (
 	keyIsolation    = "isolation.level"
 	readCommitted   = "read_committed"
 	readUncommitted = "read_uncommitted"
+	formatRaw       = "raw"
 )
 
 // consumeFlags are the flags of `kaas consume`.
@@ -42,21 +43,21 @@ type consumeFlags struct {
 func (f *consumeFlags) add(flags *pflag.FlagSet, p *Process) {
 	flags.StringVarP(&f.Topic, "topic", "t", "", "read topic `NAME`")
 	f.ClientConfig = addCluster(flags, p, &f.Servers)
-	flags.BoolVar(&f.fromBeginning, "from-beginning", false, "begin with the first record that there is, instead of the next one to come")
+	flags.BoolVar(&f.fromBeginning, "from-beginning", false, "begin with the first record, instead of the next new one")
 	flags.Int64Var(&f.Last, "last", 0, "begin with the last `N` records of each partition")
-	flags.StringVar(&f.since, "since", "", "begin at `TIME`: an age such as 15m or 7d, a date in UTC, a time in RFC 3339, or milliseconds since 1970")
+	flags.StringVar(&f.since, "since", "", "begin at `TIME`: an age such as 15m, 2030-01-31 [12:00] [+01:00] (default: UTC), or milliseconds since 1970")
 	flags.BoolVarP(&f.UntilEnd, "until-end", "e", false, "end where the partitions end now; begins with the first record unless a flag says otherwise")
 	flags.StringVar(&f.isolation, "isolation-level", "", "read at `LEVEL`: read_committed leaves out aborted records (default: isolation.level of --command-config, or read_uncommitted)")
 	flags.IntVarP(&f.MaxMessages, "max-messages", "n", 0, "end after `N` records of all partitions together; 0 is no limit")
 	flags.Int64Var(&f.idleMillis, "timeout-ms", 0, "end when no record has come for `N` milliseconds")
 	flags.IntVar(&f.minMessages, "min-messages", 0, "end with exit code 1 if fewer than `N` records have come, for tests")
-	flags.StringVarP(&f.Group, "group", "g", "", "share the partitions with the other consumers of group `NAME`, and go on where it has ended")
-	flags.StringVar(&f.ShareGroup, "share-group", "", "divide the records with the other members of share group `NAME`, and accept those that are printed")
+	flags.StringVarP(&f.Group, "group", "g", "", "join group `NAME`, and continue at its committed offsets")
+	flags.StringVar(&f.ShareGroup, "share-group", "", "join share group `NAME`, and accept the printed records")
 	flags.Int32VarP(&f.Partition, "partition", "p", console.AllPartitions, "read only partition `N`")
 	flags.StringVar(&f.offset, "offset", "", "begin the partition at `OFFSET`: a number, earliest or latest")
-	flags.StringVarP(&f.format, "output", "o", formatText, "print `FORMAT`: text, or json for an object in each line with all that is known")
+	flags.StringVarP(&f.format, "output", "o", formatText, "print `FORMAT`: text, json (an object in each line), or raw (only the bytes of the values)")
 	flags.StringVar(&f.format, "format", formatText, "the same as --output `FORMAT`")
-	flags.StringArrayVar(&f.properties, "property", nil, "print more as text, as `KEY=VALUE` says: print.key=true, key.separator=TEXT (default: a tab), print.timestamp, print.partition, print.offset, print.headers; may be repeated")
+	flags.StringArrayVar(&f.properties, "property", nil, "set `KEY=VALUE` for text: print.key=true, key.separator=TEXT (default: a tab), print.timestamp, print.partition, print.offset, print.headers; may be repeated")
 	flags.DurationVar(&f.Timeout, "timeout", defaultTimeout, "give up when the cluster does not answer for `TIME`")
 	flags.Lookup("partition").DefValue = "0" // which is not shown
 }
@@ -147,10 +148,19 @@ func (f *consumeFlags) printer() error {
 		}
 		return nil
 	}
-	if err := checkOutput(f.format); err != nil && strings.Contains(f.format, "%") {
-		return fmt.Errorf("%w; --property adds fields to the text", err)
-	} else if err != nil { // in kcat and rpk, -o is the offset
-		return fmt.Errorf("%w; --from-beginning, --last, --since or --offset choose the start", err)
+	if f.format == formatRaw {
+		f.print = console.PrintRaw
+		if len(f.properties) > 0 {
+			return errors.New("--property has no effect with -o raw, which prints only values")
+		}
+		return nil
+	}
+	if f.format != formatText {
+		advice := "--from-beginning, --last, --since or --offset choose the start" // in kcat and rpk, -o is the offset
+		if strings.Contains(f.format, "%") {
+			advice = "--property adds fields to the text"
+		}
+		return fmt.Errorf("--output %s: want text, json or raw; %s", f.format, advice)
 	}
 	var text console.Text
 	switches := map[string]*bool{
@@ -173,41 +183,29 @@ func (f *consumeFlags) printer() error {
 
 const consumeHelp = `kaas consume prints the records of a topic, on any Kafka.
 
---last counts records in each partition, and --max-messages in all together. A group continues at its committed offsets:
---from-beginning, --last and --since apply only to partitions without one, and --until-end to those of this member.
-With read_committed, a partition ends before its first open transaction.
+In a group, --from-beginning, --last and --since apply only to partitions without a committed offset, and --until-end
+to those of this member. With read_committed, a partition ends before its first open transaction.
+In JSON, bytes that are not UTF-8 are in keyBase64 and valueBase64.
 
-In JSON, keys and values that are not UTF-8 are in keyBase64 and valueBase64, and timestamps are milliseconds since 1970.
-The number of records goes to standard error.
+Exit codes: 0 ended by a limit, a signal or a closed pipe; 1 the topic, the connection or a record has failed, or fewer
+records than --min-messages have come; 2 wrong usage.`
 
-Exit codes: 0 ended by --until-end, --max-messages, --timeout-ms, a signal or a closed pipe; 1 something is wrong with
-the topic or the connection, a record is unreadable, or fewer records than --min-messages have come; 2 wrong usage.`
-
-const consumeExamples = `Print what comes from now on, until Ctrl-C:
+const consumeExamples = `Print new records until Ctrl-C, or all records, or recent ones:
   kaas consume --topic greetings
-
-Print all that there is, and end:
   kaas consume --topic greetings --until-end
-
-The last five records of each partition, or those of the last quarter of an hour:
   kaas consume --topic greetings --last 5 --until-end
   kaas consume --topic greetings --since 15m --until-end
 
-With their keys, or with everything that is known of them:
+Print keys, or all fields:
   kaas consume --topic people --from-beginning --property print.key=true
   kaas consume --topic people --from-beginning -o json
 
-Ten records of a partition, from offset 42 on:
-  kaas consume --topic greetings --partition 0 --offset 42 --max-messages 10
+Save one value, byte for byte:
+  kaas consume --topic orders --partition 0 --offset 42 --max-messages 1 -o raw > order.avro
 
-As a member of a group, which goes on where it has ended:
+Read in a consumer group, or in a share group:
   kaas consume --topic greetings --group readers --from-beginning
-
-As a worker of a queue, where each record goes to one member:
   kaas consume --topic jobs --share-group workers
 
-In a pod of Kubernetes, where the image has no shell:
-  kubectl exec kaas-0 -- /kaas consume --topic greetings --until-end
-
-In a test, which fails unless a record comes within ten seconds:
+Fail unless a record comes within ten seconds:
   kaas consume --topic greetings --from-beginning --max-messages 1 --min-messages 1 --timeout-ms 10000`

@@ -71,6 +71,7 @@ func TestConsumeRanges(t *testing.T) {
 		{"-e --since 1d12h", "d e x y"},
 		{"-e --since 1999-01-01", "b c d e x y"},
 		{"-e --since " + now.Add(-12*time.Hour).Format(time.RFC3339), "e y"},
+		{"-e --since " + now.Add(-12*time.Hour).UTC().Format("20060102150405"), "e y"},
 		{fmt.Sprint("-e --since ", now.UnixMilli()), "e y"},
 		{fmt.Sprint("-e --since ", now.UnixMilli()+1), ""},
 		{"-e -p 0 --offset 0", "b c d e"},
@@ -92,6 +93,7 @@ func TestConsumeRanges(t *testing.T) {
 		sh.Expect("consume -t t -p 0 --offset 1 "+end, 0, "!beginning at")
 		sh.Expect("consume -t t -p 0 --offset 5 "+end, 0, "!beginning at")
 	}
+	sh.Expect(fmt.Sprint("consume -t t -e --since ", now.UnixMicro()), 0, "which is in the future", "0 records read")
 	sh.Expect("groups describe tail", 0, "Lag: 0")
 	sh.Expect("consume -t t -e -g tail --last 1", 0, "continues at its committed offsets", "0 records read")
 }
@@ -196,6 +198,16 @@ func TestWrongUsageOfRecords(t *testing.T) {
 		"consume --isolation-level committed":                      "want read_committed or",
 		"consume --share-group g -e":                               "--share-group excludes",
 		"consume --share-group g --isolation-level read_committed": "share.isolation.level",
+		"consume --since 01/02/2030":                               "write the year first",
+		"consume -o raw --property print.key=true":                 "prints only values",
+		"produce --file - a":                                       "repeat --file",
+		"produce --file - --file -":                                "standard input is one record",
+		"produce --file missing":                                   "--file: stat missing",
+		"produce --file .":                                         "is a directory",
+		"produce --file - --property parse.key=true":               "name the key with --key",
+		"produce --file - -k a --tombstone":                        "takes no value",
+		"produce --partitioner random":                             "want java",
+		"produce --partitioner sarama -p 1":                        "exclude each other",
 		"produce -p -1":                                            "counted from 0",
 		"produce -k a --property parse.key=true":                   "exclude each other",
 		"produce -k a --tombstone value":                           "takes no value",

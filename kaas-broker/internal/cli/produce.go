@@ -31,6 +31,7 @@ func produceCommand(p *Process) *cobra.Command {
 	}
 	f.add(cmd.Flags(), p)
 	completeOutput(cmd)
+	completeFlag(cmd, "partitioner", words("java", "librdkafka", "sarama"))
 	completeFlag(cmd, "topic", completeConsole(&f.Cluster, (*admin.Client).TopicNames))
 	return cmd
 }
@@ -48,7 +49,7 @@ func (p *Process) warnOfIgnored(ctx context.Context, flags *pflag.FlagSet, c *co
 	}
 	keys, err := c.ClientConfig.Ignored(ctx)
 	keys = slices.DeleteFunc(keys, func(key string) bool { return slices.Contains(used, key) })
-	instead := map[string]string{"bootstrap.servers": "bootstrap-server", "group.id": "group", "auto.offset.reset": "from-beginning"}
+	instead := map[string]string{"bootstrap.servers": "bootstrap-server", "group.id": "group", "auto.offset.reset": "from-beginning", "partitioner": "partitioner"}
 	for i, key := range keys {
 		if flags.Lookup(instead[key]) != nil {
 			keys[i] += " (use --" + instead[key] + ")"
@@ -62,14 +63,18 @@ func (p *Process) warnOfIgnored(ctx context.Context, flags *pflag.FlagSet, c *co
 
 func (f *produceFlags) run(p *Process, flags *pflag.FlagSet, values []string) error {
 	stderr := printable.Lines(p.Stderr)
-	typed := false
-	if len(values) == 0 && f.Key != nil && f.Tombstones {
-		values = []string{""}
+	fromStdin := false
+	switch {
+	case len(f.files) > 0:
+		f.Input = console.Files(f.files, p.Stdin)
+	case len(values) > 0:
+		f.Input = console.Texts(values)
+	case f.Key != nil && f.Tombstones:
+		f.Input = console.Texts([]string{""})
+	default:
+		f.Input, fromStdin = f.WithoutBlankEnd(console.Lines(p.Stdin)), true
 	}
-	f.Lines = console.Texts(values)
-	if len(values) == 0 {
-		f.Lines, typed = console.Lines(p.Stdin), isTerminal(p.Stdin)
-	}
+	typed := fromStdin && isTerminal(p.Stdin)
 	if typed {
 		fmt.Fprintln(stderr, "Each line becomes a record. Ctrl-D ends.")
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,18 +19,20 @@ import (
 type produceFlags struct {
 	console.Production
 
-	headers, properties []string
-	key, output         string
+	headers, properties, files []string
+	key, partitioner, output   string
 }
 
 func (f *produceFlags) add(flags *pflag.FlagSet, p *Process) {
-	flags.StringVarP(&f.Topic, "topic", "t", "", "write to topic `NAME`, which is made if there is none")
+	flags.StringVarP(&f.Topic, "topic", "t", "", "write to topic `NAME`, which is created if it is missing")
 	f.ClientConfig = addCluster(flags, p, &f.Servers)
-	flags.StringArrayVar(&f.properties, "property", nil, "read lines as `KEY=VALUE` says: parse.key=true, key.separator=TEXT (default: a tab); may be repeated")
+	flags.StringArrayVar(&f.files, "file", nil, "write `FILE`, or - for standard input, unchanged as one record; may be repeated")
+	flags.StringArrayVar(&f.properties, "property", nil, "set `KEY=VALUE`: parse.key=true, key.separator=TEXT (default: a tab); may be repeated")
 	flags.StringVarP(&f.key, "key", "k", "", "give each record the key `KEY`")
-	flags.Int32VarP(&f.Partition, "partition", "p", console.AllPartitions, "write to partition `N`, whatever the key is; above 0, the topic must exist")
+	flags.Int32VarP(&f.Partition, "partition", "p", console.AllPartitions, "write to partition `N`; above 0, the topic must exist")
 	flags.Lookup("partition").DefValue = "0" // which is not shown
-	flags.BoolVar(&f.Tombstones, "tombstone", false, "write a null value for --key, or else for each argument or line as a key")
+	flags.StringVar(&f.partitioner, "partitioner", "java", "hash keys as `CLIENT` does: java (also franz-go), librdkafka or sarama")
+	flags.BoolVar(&f.Tombstones, "tombstone", false, "write a null value for --key, or else for each argument, line or file as a key")
 	flags.BoolVarP(&f.EmptyAsNull, "empty-as-null", "Z", false, "write each empty value as null, which is a tombstone")
 	flags.StringArrayVarP(&f.headers, "header", "H", nil, "add the header `KEY=VALUE` to each record; may be repeated")
 	addOutput(flags, &f.output)
@@ -43,6 +46,13 @@ func (f *produceFlags) check(flags *pflag.FlagSet, values []string) error {
 	}
 	if flags.Changed("key") {
 		f.Key = []byte(f.key)
+	}
+	if flags.Changed("partitioner") && flags.Changed("partition") {
+		return errors.New("--partition and --partitioner exclude each other")
+	}
+	var err error
+	if f.Partitioner, err = console.ParsePartitioner(f.partitioner); err != nil {
+		return fmt.Errorf("--partitioner %s: %w", f.partitioner, err)
 	}
 	for _, text := range f.headers {
 		key, value, is := strings.Cut(text, "=")
@@ -61,12 +71,32 @@ func (f *produceFlags) check(flags *pflag.FlagSet, values []string) error {
 		return err
 	case f.Key != nil && keys:
 		return errors.New("--key and --property parse.key=true exclude each other")
-	case f.Key != nil && f.Tombstones && strings.Join(values, "") != "":
+	case f.Key != nil && f.Tombstones && (strings.Join(values, "") != "" || len(f.files) > 0):
 		return errors.New("--key with --tombstone takes no value")
+	case len(f.files) > 0 && keys:
+		return errors.New("--file is not split by --property parse.key=true: name the key with --key")
+	case len(f.files) > 0 && len(values) > 0:
+		return fmt.Errorf("unexpected argument %q: repeat --file for each file", values[0])
 	case keys:
 		f.KeySeparator = properties.separator()
 	case properties["key.separator"] != "":
 		return errors.New("--property key.separator has no effect without --property parse.key=true")
+	}
+	return checkFiles(f.files)
+}
+
+// checkFiles finds a mistyped name before any record is written.
+func checkFiles(paths []string) error {
+	for i, path := range paths {
+		if path == "-" {
+			if slices.Index(paths, path) < i {
+				return errors.New("--file - is repeated, but standard input is one record")
+			}
+		} else if info, err := os.Stat(path); err != nil {
+			return fmt.Errorf("--file: %w", err)
+		} else if info.IsDir() {
+			return fmt.Errorf("--file %s: this is a directory", path)
+		}
 	}
 	return nil
 }
@@ -121,32 +151,23 @@ func (p lineProperties) separator() string {
 	return p["key.separator"]
 }
 
-const produceHelp = `kaas produce writes records to a topic, on any Kafka.
+const produceHelp = `kaas produce writes each argument, file or line of standard input as a record, on any Kafka.
 
-Each record is written once, and counts when all replicas have it (acks=all). Their number goes to standard error.
-An empty argument or line is an empty value, not a tombstone. --key with --tombstone does not read standard input.
-Lines may end with LF, CRLF or CR. UTF-16 and UTF-32 are converted to UTF-8; other bytes are written unchanged.
+Each record is written once, with acks=all. An empty argument, file or line is an empty value, not a tombstone.
+Lines end with LF, CRLF or CR, lose their byte order mark, and are converted from UTF-16 and UTF-32.
+A tombstone deletes a key only in its own partition, so name the --partitioner of the client that wrote the key.
 
 Exit codes: 0 all records are written; 1 some are not, and the message says how many are; 2 wrong usage.`
 
-const produceExamples = `Write two records, one for each argument:
+const produceExamples = `Write arguments, lines, or one binary message:
   kaas produce --topic greetings hello world
-
-Write each line of a file, or of what is typed until Ctrl-D:
   kaas produce --topic greetings < lines.txt
-  kaas produce --topic greetings
+  kaas produce --topic orders --key 17 --file order.avro
 
-Records with the same key stay in order:
-  kaas produce --topic people --key ada countess mathematician
+Write keys, and delete them from a compacted topic:
   kaas produce --topic people --property parse.key=true --property key.separator=: ada:countess
-
-Delete one key, or several, from a compacted topic:
   kaas produce --topic people --key ada --tombstone
-  kaas produce --topic people --tombstone < keys.txt
+  kaas produce --topic people --tombstone --partitioner librdkafka < keys.txt
 
-In a pod of Kubernetes, where the image has no shell:
-  kubectl exec kaas-0 -- /kaas produce --topic greetings hello
-  kubectl exec -i kaas-0 -- /kaas produce --topic greetings < lines.txt
-
-Read them again:
-  kaas consume --topic greetings --from-beginning`
+In a Kubernetes pod:
+  kubectl exec -i kaas-0 -- /kaas produce --topic greetings < lines.txt`

@@ -24,6 +24,11 @@ func TestProduceKeysAndTombstones(t *testing.T) {
 		{"-k b --tombstone", "unread\n", "1", "b:null\n"},
 		{"--tombstone a b", "", "2", "a:null\nb:null\n"},
 		{"--tombstone", "c\r\nd\r\n", "2", "c:null\nd:null\n"},
+		{"--tombstone", "c\nd\n\n \r\n", "2", "c:null\nd:null\n"},
+		{"--tombstone", " \nd", "2", " :null\nd:null\n"},
+		{"--tombstone --file -", "c\nd", "1", "c\nd:null\n"},
+		{"-k a -Z --file -", "", "1", "a:null\n"},
+		{parsed, "a:one\n\n", "1", "a:one\n"},
 		{parsed + "--tombstone e: f", "", "2", "e:null\nf:null\n"},
 		{parsed + "-Z", "a:one\nb:\n", "2", "a:one\nb:null\n"},
 		{parsed, "b:\n", "1", "b:\n"},
@@ -35,6 +40,8 @@ func TestProduceKeysAndTombstones(t *testing.T) {
 	sh.Expect("produce -t t -p 2 -k a --tombstone -H h=1 -H h=", 0)
 	expectPrinted(t, sh.Expect(read+"1 --property print.headers=true", 0), "h:1,h::a:null\n")
 	sh.Expect("produce -t t --tombstone a '' b", 1, "line 2 is empty", "1 record written")
+	sh.Stdin = "a\n\nb\n"
+	sh.Expect("produce -t t --tombstone", 1, "line 2 is empty", "1 record written")
 	sh.Expect("produce -t t --tombstone a:one "+parsed, 1, "line 1 has a value", "0 records written")
 	sh.Expect("produce -t t -p 3 a", 1, "topic t has no partition 3", "!waiting", "!gave up")
 	sh.Expect("produce -t new -p 2 a", 1, "there is no topic new", "kaas topics create", "!gave up")

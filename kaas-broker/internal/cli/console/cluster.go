@@ -31,6 +31,9 @@ type connection struct {
 	cluster   Cluster
 	topic     string
 	partition int32 // the only one that is used, or AllPartitions
+	// fetcher takes responses of any size. The other client keeps the limit by which it recognizes
+	// a TLS listener. It is nil unless the connection is a consumer's scout.
+	fetcher *kgo.Client
 	// needsTopic ends the wait for a missing topic early.
 	needsTopic bool
 	// metadata is from the last look that has succeeded, with only the partitions that are used.
@@ -40,10 +43,10 @@ type connection struct {
 func (c *connection) leader(partition int32) *kgo.Broker {
 	for _, p := range c.metadata.Partitions {
 		if p.Partition == partition {
-			return c.Broker(int(p.Leader))
+			return c.fetcher.Broker(int(p.Leader))
 		}
 	}
-	return c.SeedBrokers()[0] // it answers that the partition is gone
+	return c.fetcher.SeedBrokers()[0] // it answers that the partition is gone
 }
 
 func (c *connection) admin() *admin.Client { return admin.New(c.Client, answerTime) }

@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -57,9 +59,32 @@ type Consumption struct {
 	Print func(records []*kgo.Record) error
 }
 
-// Consume prints records until one of the bounds is reached or ctx ends, and returns how many.
-func Consume(ctx context.Context, c *Consumption) (count int, err error) {
+// Consume prints records until one of the bounds is reached or ctx ends, and returns how many. If
+// the topic is deleted and created again, it continues with the new one, except with UntilEnd.
+func Consume(ctx context.Context, consumption *Consumption) (count int, err error) {
+	c := *consumption
+	var noticing sync.Mutex // the client's goroutines warn too
+	c.Notice = func(text string) {
+		noticing.Lock()
+		defer noticing.Unlock()
+		consumption.Notice(text)
+	}
 	c.chooseServer(ctx)
+	for {
+		read, err := c.consume(ctx)
+		if count += read; !errors.Is(err, errRecreated) || c.UntilEnd {
+			return count, err
+		}
+		c.Notice(fmt.Sprintf("warning: %v; continuing with the new topic", err))
+		c.Start, c.Last, c.Since = kgo.NewOffset().AtStart(), 0, time.Time{}
+		if c.MaxMessages > 0 {
+			c.MaxMessages -= read
+		}
+	}
+}
+
+// consume reads the topic that has the name now.
+func (c *Consumption) consume(ctx context.Context) (count int, err error) {
 	scout, err := c.connect(ctx, c.Topic, c.Partition)
 	if err != nil {
 		return 0, err
@@ -72,8 +97,14 @@ func Consume(ctx context.Context, c *Consumption) (count int, err error) {
 	if err := c.checkGroupType(ctx, scout); err != nil {
 		return 0, err
 	}
-	c.warnOfOffset(ctx, scout)
-	r := reader{consumption: c, scout: scout, unavailable: map[int32]bool{}}
+	fetcher, err := c.connect(ctx, c.Topic, c.Partition, kgo.BrokerMaxReadBytes(maxFrameBytes))
+	if err != nil {
+		return 0, err
+	}
+	defer fetcher.Close()
+	scout.fetcher = fetcher.Client
+	r := reader{consumption: c, scout: scout, id: scout.metadata.TopicID, unavailable: map[int32]bool{}}
+	r.deleted = &deletions{ctx: ctx, consumption: c, client: kadm.NewClient(scout.Client), reported: map[int32]int64{c.Partition: c.warnOfOffset(ctx, scout)}}
 	var spans map[int32]span
 	if c.Last > 0 || !c.Since.IsZero() || c.UntilEnd {
 		if spans, err = c.spans(ctx, scout); err != nil {
@@ -82,20 +113,28 @@ func Consume(ctx context.Context, c *Consumption) (count int, err error) {
 	}
 	if c.UntilEnd {
 		r.ends = newEnds(spans, c.Group == "")
+		r.deleted.ends = r.ends
 	}
+	return r.read(ctx, spans)
+}
+
+// read connects the reader, and runs it.
+func (r *reader) read(ctx context.Context, spans map[int32]span) (count int, err error) {
+	c, scout := r.consumption, r.scout
 	joining, joined := context.WithCancel(ctx)
 	defer joined()
 	options := c.options(spans)
 	var leave func(context.Context, *kgo.Client)
 	switch {
 	case c.Group != "":
-		group := &member{consumption: c, scout: scout, spans: spans, ends: r.ends, ready: joined}
+		group := &member{consumption: c, scout: scout, topicID: r.id, spans: spans, ends: r.ends, ready: joined}
 		options, leave = append(options, group.options()...), group.leave
 	case c.ShareGroup != "":
 		group := &shareMember{consumption: c, ready: joined}
 		options, leave = group.options(), group.leave
 	}
 	options = append(options, inspectFetches(scout.Client, r.guard.inspect)...)
+	options = append(options, kgo.BrokerMaxReadBytes(maxFrameBytes), kgo.WithLogger(r.deleted))
 	if r.connection, err = c.connect(ctx, c.Topic, c.Partition, options...); err != nil {
 		return 0, err
 	}
@@ -170,6 +209,8 @@ type reader struct {
 
 	consumption *Consumption
 	scout       *connection
+	id          [16]byte // of the topic
+	deleted     *deletions
 	guard       recordGuard
 	ends        *ends     // nil without UntilEnd
 	scanned     time.Time // when skipGaps last looked
@@ -213,13 +254,15 @@ func (r *reader) run(ctx context.Context) (count int, err error) {
 		case c.Idle > 0 && time.Since(last) >= c.Idle:
 			return r.count, nil
 		case c.UntilEnd:
-			if err := r.skipGaps(ctx); err != nil {
-				return r.count, unlessInterrupted(err)
-			}
-		default: // the client retries silently when the topic or its brokers are gone
-			if err := r.scout.await(ctx, false); err != nil {
-				return r.count, unlessInterrupted(err)
-			}
+			err = r.skipGaps(ctx)
+		default:
+			err = r.awaitTopic(ctx)
+		}
+		if differ(r.id, r.scout.metadata.TopicID) {
+			return r.count, fmt.Errorf("topic %s %w", c.Topic, errRecreated)
+		}
+		if err != nil {
+			return r.count, unlessInterrupted(err)
 		}
 	}
 	return r.count, nil
@@ -236,6 +279,7 @@ func (r *reader) skipGaps(ctx context.Context) error {
 		if found, err := r.consumption.scan(ctx, r.scout, partition, rest, 1); err != nil || len(found) > 0 {
 			return err
 		}
+		r.deleted.check(partition, rest.start)
 		r.ends.advance(partition, rest.end)
 	}
 	return nil

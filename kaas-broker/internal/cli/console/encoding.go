@@ -13,7 +13,7 @@ import (
 
 const byteOrderMark = "\ufeff"
 
-var errEncoding = errors.New("it begins as UTF-16 or UTF-32 text, but is not valid; save it as UTF-8")
+var errEncoding = errors.New("it begins as UTF-16 or UTF-32 text, but is not valid; save text as UTF-8, and send binary data with --file")
 
 // asUTF8 converts UTF-16 and UTF-32 to UTF-8, with their byte order mark. Other input stays as it is,
 // because the value of a record may be any bytes.

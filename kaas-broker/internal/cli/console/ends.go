@@ -44,6 +44,9 @@ func (e *ends) assign(starts map[int32]kgo.Offset) {
 
 // revoke removes partitions at the start of a rebalance.
 func (e *ends) revoke(partitions []int32) {
+	if e == nil {
+		return
+	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.assigned = false

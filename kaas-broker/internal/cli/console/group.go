@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"sync"
+	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -15,11 +16,14 @@ import (
 type member struct {
 	consumption *Consumption
 	scout       *connection
+	topicID     [16]byte
 	spans       map[int32]span // nil unless Last, Since or UntilEnd is set
 	ends        *ends
 	// ready is called once the member knows its partitions and where to begin them.
 	ready  func()
 	warned sync.Once
+	// recreated keeps the offsets of a deleted topic from being committed for its successor.
+	recreated atomic.Bool
 
 	mu          sync.Mutex
 	client      *kgo.Client
@@ -27,22 +31,21 @@ type member struct {
 }
 
 func (m *member) options() []kgo.Opt {
-	options := []kgo.Opt{
+	return []kgo.Opt{
 		kgo.ConsumerGroup(m.consumption.Group), kgo.AutoCommitMarks(),
 		// A group needs an assignor that all members have. These are the defaults of the other clients.
 		kgo.Balancers(kgo.RangeBalancer(), kgo.RoundRobinBalancer(), kgo.CooperativeStickyBalancer(), kgo.StickyBalancer()),
 		kgo.OnPartitionsAssigned(m.assigned), kgo.AdjustFetchOffsetsFn(m.begin),
+		kgo.OnPartitionsRevoked(m.revoked), kgo.OnPartitionsLost(m.lost),
 	}
-	if m.ends == nil {
-		return options
-	}
-	return append(options, kgo.OnPartitionsRevoked(m.revoked), kgo.OnPartitionsLost(m.lost))
 }
 
 // revoked commits, as the callback that it replaces does.
 func (m *member) revoked(ctx context.Context, client *kgo.Client, partitions map[string][]int32) {
 	m.lost(ctx, client, partitions)
-	_ = client.CommitMarkedOffsets(ctx) // otherwise the next owner repeats some records
+	if !m.recreated.Load() {
+		_ = client.CommitMarkedOffsets(ctx) // otherwise the next owner repeats some records
+	}
 }
 
 func (m *member) lost(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
@@ -93,7 +96,8 @@ func (m *member) begin(ctx context.Context, offsets map[string]map[int32]kgo.Off
 	for partition, start := range starts {
 		offsets[c.Topic][partition] = kgo.NewOffset().At(start.Offset)
 	}
-	if len(starts) > 0 {
+	// A new topic of this name must not inherit the old one's start offsets.
+	if len(starts) > 0 && !m.scout.isRecreated(ctx, m.topicID) {
 		m.commit(ctx, starts)
 	}
 	m.ends.assign(offsets[c.Topic])
@@ -123,6 +127,11 @@ func (m *member) commit(ctx context.Context, starts map[int32]kgo.EpochOffset) {
 func (m *member) leave(ctx context.Context, client *kgo.Client) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTime)
 	defer cancel()
+	if differ(m.topicID, m.scout.metadata.TopicID) {
+		m.recreated.Store(true)
+		_ = client.LeaveGroupContext(ctx)
+		return
+	}
 	err := client.CommitMarkedOffsets(ctx)
 	m.mu.Lock()
 	err = cmp.Or(err, m.uncommitted)

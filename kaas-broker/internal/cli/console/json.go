@@ -26,6 +26,7 @@ type message struct {
 
 type header struct {
 	Key         string `json:"key"`
+	KeyBase64   []byte `json:"keyBase64,omitempty"` // beside Key, in which invalid bytes are replaced
 	Value       any    `json:"value,omitzero"`
 	ValueBase64 []byte `json:"valueBase64,omitempty"`
 }
@@ -41,6 +42,7 @@ func PrintJSON(out io.Writer, records []*kgo.Record) error {
 		m.Value, m.ValueBase64 = textOrBytes(r.Value)
 		for _, h := range r.Headers {
 			shown := header{Key: h.Key}
+			_, shown.KeyBase64 = textOrBytes([]byte(h.Key))
 			shown.Value, shown.ValueBase64 = textOrBytes(h.Value)
 			m.Headers = append(m.Headers, shown)
 		}

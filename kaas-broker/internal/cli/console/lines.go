@@ -7,87 +7,105 @@ import (
 	"fmt"
 	"io"
 	"iter"
-
-	"github.com/twmb/franz-go/pkg/kgo"
+	"unicode/utf8"
 )
-
-// maxLineBytes is the default of max.request.size in Java's producer.
-const maxLineBytes = 1 << 20
 
 // dosEndOfFile is Ctrl-Z, which the copy command of Windows appends.
 const dosEndOfFile = "\x1a"
 
-// Lines are the lines of a text, without their ends and without byte order marks. As for Kafka's
-// console producer, a line ends with LF, CR or both. An error is the last element.
-func Lines(text io.Reader) iter.Seq2[[]byte, error] {
-	return func(yield func([]byte, error) bool) {
-		reader := bufio.NewReader(asUTF8(bufio.NewReaderSize(text, 64<<10)))
-		var end byte
-		for number := 1; ; number++ {
-			var line []byte
-			var err error
-			line, end, err = readLine(reader, number, end == '\r')
-			if err != nil && !errors.Is(err, io.EOF) {
-				yield(nil, err)
-				return
+const fileAdvice = "--file - sends standard input unchanged, as one record"
+
+// Lines yields the lines of a text, without their ends and without byte order marks. As for Kafka's
+// console producer, a line ends with LF, CR or both. It warns if the input may not be text.
+func Lines(text io.Reader) Input {
+	return func(limit int, warn func(string)) iter.Seq2[[]byte, error] {
+		return func(yield func([]byte, error) bool) {
+			converted := asUTF8(bufio.NewReaderSize(text, 64<<10))
+			if wide, is := converted.(*wideReader); is {
+				warn(fmt.Sprintf("the input is converted from UTF-%d to UTF-8; %s", 8*wide.width, fileAdvice))
 			}
-			// Concatenated files each have a byte order mark.
-			line = bytes.TrimPrefix(line, []byte(byteOrderMark))
-			if err != nil && (len(line) == 0 || string(line) == dosEndOfFile) {
-				return
-			}
-			if !yield(line, nil) || err != nil {
-				return
+			r := lineReader{in: bufio.NewReader(converted), limit: limit}
+			for warned := false; ; {
+				line, err := r.next()
+				last := errors.Is(err, io.EOF)
+				if err != nil && !last {
+					yield(nil, err)
+					return
+				}
+				// Concatenated files each have a byte order mark.
+				line = bytes.TrimPrefix(line, []byte(byteOrderMark))
+				empty := last && (len(line) == 0 || string(line) == dosEndOfFile)
+				if empty {
+					line = nil
+				}
+				if !warned {
+					if doubt := r.doubt(line, last && !empty); doubt != "" {
+						warned = true
+						warn(doubt + "; binary data is cut at each CR and LF, but " + fileAdvice)
+					}
+				}
+				if empty || !yield(line, nil) || last {
+					return
+				}
 			}
 		}
 	}
 }
 
-// readLine does not look beyond a CR, which would hold the line back until the next one arrives.
-func readLine(reader *bufio.Reader, number int, afterCR bool) (line []byte, end byte, err error) {
-	line = []byte{} // an empty line is an empty value, not a null
-	for ; len(line) <= maxLineBytes; afterCR = false {
-		switch char, err := reader.ReadByte(); {
+// lineReader splits a text into lines, and remembers how they have ended.
+type lineReader struct {
+	in    *bufio.Reader
+	limit int
+
+	number        int // of the current line, from 1
+	afterCR       bool
+	loneCR, hasLF bool
+	beginsEmpty   bool
+}
+
+// next does not look beyond a CR, which would hold the line back until the next one arrives.
+func (r *lineReader) next() ([]byte, error) {
+	r.number++
+	line := []byte{} // an empty line is an empty value, not a null
+	for len(line) <= r.limit {
+		char, err := r.in.ReadByte()
+		completesCR := r.afterCR && char == '\n'
+		r.loneCR, r.hasLF = r.loneCR || r.afterCR && !completesCR, r.hasLF || char == '\n'
+		switch r.afterCR = char == '\r'; {
 		case err != nil:
-			return line, 0, err
-		case char == '\n' && afterCR:
+			return line, err
+		case completesCR:
 		case char == '\n' || char == '\r':
-			return line, char, nil
+			r.beginsEmpty = r.beginsEmpty || r.number == 1 && len(line) == 0
+			return line, nil
 		default:
 			line = append(line, char)
 		}
 	}
-	return nil, 0, fmt.Errorf("line %d is longer than the limit of %d MiB", number, maxLineBytes>>20)
+	return nil, tooLarge(fmt.Sprint("line ", r.number), r.limit)
 }
 
-// Texts yields each text as one line.
-func Texts(texts []string) iter.Seq2[[]byte, error] {
-	return func(yield func([]byte, error) bool) {
-		for _, text := range texts {
-			if !yield([]byte(text), nil) {
-				return
-			}
+// doubt says why the input does not look like lines of text, or returns "".
+func (r *lineReader) doubt(line []byte, unterminated bool) string {
+	switch {
+	case hasControlByte(line):
+		return fmt.Sprintf("line %d is not text", r.number)
+	case !utf8.Valid(line):
+		return fmt.Sprintf("line %d is not UTF-8 (iconv converts other encodings)", r.number)
+	case r.loneCR && r.hasLF:
+		return "the input has a CR without an LF"
+	case r.beginsEmpty && unterminated: // a message with only strings may have no other control byte
+		return "the input begins with a line end and ends without one, as Protobuf and Avro messages do"
+	}
+	return ""
+}
+
+// hasControlByte allows tabs, and the escape sequences of colored logs.
+func hasControlByte(line []byte) bool {
+	for i, char := range line {
+		if char < ' ' && char != '\t' && !bytes.HasPrefix(line[i:], []byte("\x1b[")) {
+			return true
 		}
 	}
-}
-
-// record makes a record of line number n, counted from 1.
-func (p *Production) record(n int, line []byte) (*kgo.Record, error) {
-	key, value, separated := p.Key, line, true
-	if p.KeySeparator != "" {
-		key, value, separated = bytes.Cut(line, []byte(p.KeySeparator))
-	} else if p.Tombstones && key == nil {
-		key, value = line, nil
-	}
-	switch {
-	case p.Tombstones && p.Key == nil && len(line) == 0:
-		return nil, fmt.Errorf("line %d is empty, but a tombstone needs a key", n)
-	case p.Tombstones && len(value) > 0:
-		return nil, fmt.Errorf("line %d has a value, but a tombstone has none: %.200q; --empty-as-null writes both kinds", n, line)
-	case !p.Tombstones && !separated:
-		return nil, fmt.Errorf("line %d has no %q between key and value: %.200q", n, p.KeySeparator, line)
-	case len(value) == 0 && (p.Tombstones || p.EmptyAsNull):
-		value = nil
-	}
-	return &kgo.Record{Key: key, Value: value, Headers: p.Headers, Partition: max(p.Partition, 0)}, nil
+	return false
 }

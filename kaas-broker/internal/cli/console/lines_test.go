@@ -10,7 +10,7 @@ import (
 
 func join(input io.Reader) string {
 	var all []string
-	for line, err := range console.Lines(input) {
+	for line, err := range console.Lines(input)(1<<20, func(string) {}) {
 		if err != nil {
 			line = []byte(err.Error())
 		}
@@ -41,7 +41,7 @@ func TestLines(t *testing.T) {
 		"\x00\x00\x00a\x00\x00\x00b":                                  "\x00\x00\x00a\x00\x00\x00b", // two numbers
 		"\x00\x00\xfe\xff\x00\x00\x00a":                               "a",
 		"\xfe\xff\x00a\x00\n\x00b":                                    "a|b",
-		"\xff\xfea\x00\n\x00b":                                        "a|it begins as UTF-16 or UTF-32 text, but is not valid; save it as UTF-8",
+		"\xff\xfea\x00\n\x00b":                                        "a|it begins as UTF-16 or UTF-32 text, but is not valid; save text as UTF-8, and send binary data with --file",
 	} {
 		if got := join(strings.NewReader(input)); got != want {
 			t.Errorf("%q: got %q, want %q", input, got, want)
@@ -57,7 +57,39 @@ func (endless) Read(p []byte) (int, error) {
 }
 
 func TestEndlessLine(t *testing.T) {
-	if got := join(io.MultiReader(strings.NewReader("a\n"), endless{})); got != "a|line 2 is longer than the limit of 1 MiB" {
+	if got := join(io.MultiReader(strings.NewReader("a\n"), endless{})); got != "a|line 2 has more than 1048576 bytes (MESSAGE_TOO_LARGE)" {
 		t.Errorf("got %.100q", got)
+	}
+}
+
+func TestLinesWarnOfInputThatIsNotText(t *testing.T) {
+	for name, tc := range map[string]struct{ input, want string }{
+		"LF":                   {"a\tb\n\nç", ""},
+		"CRLF":                 {"\ufeff\r\na\r\n\x1a", ""},
+		"CR":                   {"a\rb\r", ""},
+		"colored log":          {"\x1b[31merror\x1b[0m\n", ""},
+		"Protobuf":             {"\x08\x01\x12\x03ada", "line 1 is not text"},
+		"Protobuf with text":   {"\n$550e8400-e29b-41d4-a716-446655440000", "begins with a line end"},
+		"Protobuf with an ESC": {"a\n\x1babcdefghijklmnopqrstuvwxyz!", "line 2 is not text"},
+		"Avro string":          {"\x0ahello", "begins with a line end"},
+		"schema id":            {"\x00\x00\x00\x00\x01\x06ada", "line 1 is not text"},
+		"NUL in a later line":  {"a\nb\x00\nc\x00\n", "line 2 is not text"},
+		"gzip":                 {"\x1f\x8b\x08\x00", "line 1 is not text"},
+		"Latin-1":              {"caf\xe9\n", "line 1 is not UTF-8"},
+		"CR within a line":     {"a\rb\n", "a CR without an LF"},
+		"CR at the end":        {"a\nb\r", "a CR without an LF"},
+		"16-bit numbers":       {"a\x00b\x00", "converted from UTF-16"},
+		"UTF-32":               {"\x00\x00\xfe\xff\x00\x00\x00a", "converted from UTF-32"},
+	} {
+		var warnings []string
+		for _, err := range console.Lines(strings.NewReader(tc.input))(100, func(text string) { warnings = append(warnings, text) }) {
+			if err != nil {
+				t.Errorf("%s: %v", name, err)
+			}
+		}
+		named := len(warnings) == 1 && strings.Contains(warnings[0], tc.want) && strings.Contains(warnings[0], "--file")
+		if tc.want == "" && len(warnings) > 0 || tc.want != "" && !named {
+			t.Errorf("%s: got %q, want %q", name, warnings, tc.want)
+		}
 	}
 }

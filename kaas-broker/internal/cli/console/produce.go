@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"sync"
 	"sync/atomic"
-	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -24,10 +22,11 @@ type Production struct {
 	Cluster
 
 	Topic string
-	// Partition gets all records. With AllPartitions the key chooses, as in Java's producer.
-	Partition int32
-	// Lines are the records. An error ends the production.
-	Lines iter.Seq2[[]byte, error]
+	// Partition gets all records. With AllPartitions, Partitioner chooses.
+	Partition   int32
+	Partitioner kgo.Partitioner
+	// Input has the records. An error ends the production.
+	Input Input
 	// KeySeparator is what stands in each line between key and value. Empty: records have Key.
 	KeySeparator string
 	// Key is that of each record; nil: none.
@@ -51,7 +50,8 @@ func Produce(ctx context.Context, p *Production) (acknowledged int, err error) {
 	var s sender
 	options := []kgo.Opt{
 		kgo.DefaultProduceTopic(p.Topic), kgo.ProducerBatchCompression(kgo.NoCompression()),
-		kgo.ProducerBatchMaxBytes(maxBatchBytes), kgo.MaxBufferedRecords(maxBatchBytes / recordOverhead), kgo.WithLogger(&s.retries),
+		kgo.ProducerBatchMaxBytes(maxFrameBytes), kgo.BrokerMaxWriteBytes(maxFrameBytes), // the topic decides
+		kgo.MaxBufferedRecords(maxWindowBytes / recordOverhead), kgo.WithLogger(&s.retries), kgo.RecordPartitioner(p.Partitioner),
 	}
 	if p.Partition != AllPartitions {
 		options = append(options, kgo.RecordPartitioner(kgo.ManualPartitioner()))
@@ -64,6 +64,9 @@ func Produce(ctx context.Context, p *Production) (acknowledged int, err error) {
 	s.connection = c
 	err = s.run(ctx, p)
 	if errors.Is(err, errSilent) {
+		if s.largest > defaultRequestBytes-safeBatchBytes { // a broker closes the connection
+			err = fmt.Errorf("%w: a record has %d bytes, which may exceed their socket.request.max.bytes", err, s.largest)
+		}
 		err = c.explain(ctx, err)
 	} else if errors.Is(err, kerr.PolicyViolation) {
 		err = c.explainPolicy(ctx, p.Topic, err)
@@ -113,6 +116,7 @@ type sender struct {
 	*connection
 
 	acknowledged atomic.Int64
+	largest      int // of the records, in bytes
 	retries      retryLog
 	noticing     sync.Mutex
 }
@@ -143,31 +147,32 @@ func (s *sender) run(ctx context.Context, p *Production) error {
 
 // sendAll hands all lines to the client, until one of the contexts ends.
 func (s *sender) sendAll(ctx, sending context.Context, fail context.CancelCauseFunc, p *Production) error {
-	number, lines, warned := 0, read(sending, p.Lines), false
-	window := newWindow(ctx, s.admin(), p.Topic)
+	number, window := 0, newWindow(ctx, s.admin(), p.Topic)
+	input := startReading(sending, p.Input, window.maxInput)
 	for {
 		select {
 		case <-ctx.Done():
 			return ErrInterrupted
 		case <-sending.Done():
 			return nil
-		case l, more := <-lines:
+		case l, more := <-input.pieces:
 			if !more {
 				return nil
 			}
+			input.release(l)
 			if l.err != nil {
 				return fmt.Errorf("read the input: %w", l.err)
+			}
+			if l.warning != "" {
+				s.notice("warning: " + l.warning)
+				continue
 			}
 			number++
 			record, err := p.record(number, l.text)
 			if err != nil {
 				return err
 			}
-			if !warned && !utf8.Valid(l.text) {
-				warned = true
-				s.notice(fmt.Sprintf("warning: line %d is not UTF-8, and is written unchanged; "+
-					"convert text in another encoding first, as with iconv -f WINDOWS-1252 -t UTF-8", number))
-			}
+			s.largest = max(s.largest, len(l.text))
 			if window.add(record) && (s.Flush(sending) != nil || sending.Err() != nil) {
 				return nil //nolint:nilerr // run returns the cause
 			}
@@ -181,32 +186,13 @@ func (s *sender) answered(number int, fail context.CancelCauseFunc) func(*kgo.Re
 		if errors.Is(err, kerr.InvalidRecord) && record.Key == nil { // the client drops the broker's message
 			err = fmt.Errorf("%w (it has no key, which a compacted topic requires: add --key)", err)
 		}
+		if errors.Is(err, kerr.MessageTooLarge) {
+			err = fmt.Errorf("%w (key and value have %d bytes: raise the topic's max.message.bytes)", err, len(record.Key)+len(record.Value))
+		}
 		if err != nil {
 			fail(fmt.Errorf("record %d: %w", number, err))
 			return
 		}
 		s.acknowledged.Add(1)
 	}
-}
-
-type line struct {
-	text []byte
-	err  error
-}
-
-// read hands lines over until ctx ends. Its goroutine is not awaited, because a read from a
-// terminal cannot be interrupted: it may go on until the process ends.
-func read(ctx context.Context, lines iter.Seq2[[]byte, error]) <-chan line {
-	out := make(chan line, 64)
-	go func() {
-		defer close(out)
-		for text, err := range lines {
-			select {
-			case out <- line{text, err}:
-			case <-ctx.Done():
-				return
-			}
-		}
-	}()
-	return out
 }

@@ -63,11 +63,11 @@ func (c *Consumption) spans(ctx context.Context, scout *connection) (map[int32]s
 }
 
 // warnOfOffset says so if the consumer will not begin at the offset that was asked for. It leaves
-// errors to the consumer, which explains them.
-func (c *Consumption) warnOfOffset(ctx context.Context, scout *connection) {
+// errors to the consumer, which explains them. It returns the start offset if it has warned of that.
+func (c *Consumption) warnOfOffset(ctx context.Context, scout *connection) int64 {
 	offset := c.Start.EpochOffset().Offset
 	if offset < 0 {
-		return
+		return 0
 	}
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
@@ -79,12 +79,15 @@ func (c *Consumption) warnOfOffset(ctx context.Context, scout *connection) {
 	const warning = "warning: offset %d is %s of partition %d; beginning at %d"
 	if start, known := bound((*kadm.Client).ListStartOffsets); known && offset < start {
 		c.Notice(fmt.Sprintf(warning, offset, "before the start", c.Partition, start))
-	} else if end, known := bound((*kadm.Client).ListEndOffsets); known && offset > end {
+		return start
+	}
+	if end, known := bound((*kadm.Client).ListEndOffsets); known && offset > end {
 		if stable, known := bound(c.endLister()); known {
 			end = stable
 		}
 		c.Notice(fmt.Sprintf(warning, offset, "past the end", c.Partition, end))
 	}
+	return 0
 }
 
 // offsets lists an offset of each partition that is read. The other partitions may fail.
@@ -123,8 +126,13 @@ func (c *Consumption) startOfLast(ctx context.Context, scout *connection, partit
 // scan returns the offsets of the records that a consumer gets from a span, and stops early when it
 // has enough. Damage counts as a record, so that the consumer meets and reports it.
 func (c *Consumption) scan(ctx context.Context, scout *connection, partition int32, s span, enough int64) (found []int64, err error) {
+	id := scout.metadata.TopicID
 	for err == nil && s.start < s.end && int64(len(found)) < enough {
 		err = scout.persist(ctx, func(ctx context.Context) error {
+			if differ(id, scout.metadata.TopicID) {
+				s.start = s.end // the reader reports it
+				return nil
+			}
 			fetched, next, err := c.fetch(ctx, scout, partition, s.start)
 			for _, record := range fetched {
 				if record.Offset < s.end {

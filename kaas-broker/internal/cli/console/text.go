@@ -52,6 +52,16 @@ func (t *Text) line(text *bytes.Buffer, r *kgo.Record) {
 	text.WriteByte('\n')
 }
 
+// PrintRaw writes the bytes of each value, and nothing between them.
+func PrintRaw(out io.Writer, records []*kgo.Record) error {
+	var values bytes.Buffer
+	for _, r := range records {
+		values.Write(r.Value)
+	}
+	_, err := out.Write(values.Bytes())
+	return err
+}
+
 func writeHeaders(text *bytes.Buffer, headers []kgo.RecordHeader) {
 	if len(headers) == 0 {
 		text.WriteString("NO_HEADERS")

@@ -10,8 +10,12 @@ import (
 )
 
 const (
-	// maxBatchBytes leaves the client's own limit above the longest line, so that the topic decides.
-	maxBatchBytes = 2 * maxLineBytes
+	// maxWindowBytes bounds the records in flight, except for a single larger one.
+	maxWindowBytes = 2 << 20
+	// maxFrameBytes is the most that the client allows for a request or a response.
+	maxFrameBytes = 1 << 30
+	// defaultRequestBytes is the default of the brokers' socket.request.max.bytes.
+	defaultRequestBytes = 100 << 20
 	// safeBatchBytes is the default of batch.size in Java's producer, which every usable topic accepts.
 	safeBatchBytes = 16 << 10
 	// Upper bounds of the encoding around keys and values.
@@ -20,7 +24,12 @@ const (
 
 // window keeps the unacknowledged records within the largest batch that the topic accepts. The client
 // does not split a batch that is refused, and its own limit would also refuse single large records.
-type window struct{ limit, used int }
+type window struct {
+	limit, used int
+	// maxInput only bounds the memory for an endless input. The broker refuses a record that is too
+	// large, because the topic's limit may change.
+	maxInput int
+}
 
 // newWindow assumes a small limit if this user may not describe the topic's configuration.
 func newWindow(ctx context.Context, client *admin.Client, topic string) *window {
@@ -28,15 +37,18 @@ func newWindow(ctx context.Context, client *admin.Client, topic string) *window 
 	defer cancel()
 	config, err := client.DescribeConfig(ctx, admin.TopicResource(topic), []string{"max.message.bytes", "segment.bytes"})
 	if err != nil {
-		return &window{limit: safeBatchBytes}
+		return &window{limit: safeBatchBytes, maxInput: defaultRequestBytes}
 	}
-	w := &window{limit: maxBatchBytes}
+	w := &window{limit: maxWindowBytes, maxInput: defaultRequestBytes}
 	for _, setting := range config.Settings {
 		if setting.Value == nil {
 			continue
 		}
 		if limit, err := strconv.Atoi(*setting.Value); err == nil {
 			w.limit = min(w.limit, limit)
+			if setting.Key == "max.message.bytes" {
+				w.maxInput = min(max(w.maxInput, limit), maxFrameBytes)
+			}
 		}
 	}
 	return w

@@ -1,0 +1,60 @@
+package console
+
+import (
+	"bytes"
+	"fmt"
+	"iter"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// record makes a record of line number n, counted from 1.
+func (p *Production) record(n int, line []byte) (*kgo.Record, error) {
+	key, value, separated := p.Key, line, true
+	if p.KeySeparator != "" {
+		key, value, separated = bytes.Cut(line, []byte(p.KeySeparator))
+	} else if p.Tombstones && key == nil {
+		key, value = line, nil
+	}
+	switch {
+	case p.Tombstones && p.Key == nil && len(line) == 0:
+		return nil, fmt.Errorf("line %d is empty, but a tombstone needs a key", n)
+	case p.Tombstones && len(value) > 0:
+		return nil, fmt.Errorf("line %d has a value, but a tombstone has none: %.200q; --empty-as-null writes both kinds", n, line)
+	case !p.Tombstones && !separated:
+		return nil, fmt.Errorf("line %d has no %q between key and value: %.200q", n, p.KeySeparator, line)
+	case len(value) == 0 && (p.Tombstones || p.EmptyAsNull):
+		value = nil
+	}
+	return &kgo.Record{Key: key, Value: value, Headers: p.Headers, Partition: max(p.Partition, 0)}, nil
+}
+
+// WithoutBlankEnd drops the blank lines at the end of an input whose lines must have a key. Editors
+// and shells leave them there.
+func (p *Production) WithoutBlankEnd(lines Input) Input {
+	separator := []byte(p.KeySeparator)
+	if len(separator) == 0 && (!p.Tombstones || p.Key != nil) {
+		return lines
+	}
+	return func(limit int, warn func(string)) iter.Seq2[[]byte, error] {
+		return func(yield func([]byte, error) bool) {
+			const maxHeld = 1000 // for an endless input
+			var held [][]byte
+			for line, err := range lines(limit, warn) {
+				blank := len(bytes.TrimSpace(line)) == 0 && (len(separator) == 0 || !bytes.Contains(line, separator))
+				if err == nil && blank && len(held) < maxHeld {
+					held = append(held, line)
+					continue
+				}
+				for _, earlier := range held {
+					if !yield(earlier, nil) {
+						return
+					}
+				}
+				if held = nil; !yield(line, err) {
+					return
+				}
+			}
+		}
+	}
+}
