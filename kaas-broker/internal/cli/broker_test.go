@@ -13,6 +13,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
@@ -77,7 +78,7 @@ func TestRestore(t *testing.T) {
 	sh.Expect("topics create orders -c retention.ms=60000000", 0)
 	sh.Expect("produce -t orders first", 0)
 	sh.Expect("topics restore orders", 1, "not among the soft-deleted topics")
-	first := softDelete(t, term, "orders").String()
+	first := admin.FormatTopicID(softDelete(t, term, "orders"))
 	sh.Expect("topics list --deleted", 0, "orders "+first+" 1 ")
 	sh.Await("__complete topics restore ''", 0, "orders :4")
 	sh.Expect("topics clone orders", 2, "name two topics")
@@ -89,13 +90,17 @@ func TestRestore(t *testing.T) {
 	sh.Expect("produce -t orders second", 0)
 	sh.Expect("topics restore orders --dry-run", 1, "TOPIC_ALREADY_EXISTS")
 	sh.Expect("topics restore orders", 1, "TOPIC_ALREADY_EXISTS")
-	second := softDelete(t, term, "orders").String()
-	sh.Expect("topics restore orders", 1, "choose one with --id", first, second)
+	second := softDelete(t, term, "orders")
+	sh.Expect("topics restore orders", 1, "choose one with --id", first, admin.FormatTopicID(second))
 	sh.Expect("topics restore orders --id "+first, 0, "orders: restored")
 	sh.Expect("topics restore orders --id "+first, 1, "TOPIC_ALREADY_EXISTS")
 	sh.Expect("consume -t orders --from-beginning --max-messages 1", 0, "first")
 	sh.Expect("config -t orders", 0, "retention.ms topic 60000000", "!kaas.restore")
-	sh.Expect("topics list --deleted -o json", 0, second, "!"+first)
+	sh.Expect("topics list --deleted -o json", 0, `"id": "`+second.String())
+	sh.Expect("topics describe orders", 0, "Id: "+first)
+	sh.Expect("topics list --deleted", 0, "!"+first)
+	sh.Expect("topics delete orders", 0)
+	sh.Expect("topics restore orders --id "+second.String(), 0, "orders: restored")
 }
 
 func TestCredentialsFromTheEnvironment(t *testing.T) {

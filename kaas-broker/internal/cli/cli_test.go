@@ -51,7 +51,7 @@ func TestGroupsAtFormatLevel1(t *testing.T) {
 	sh.Expect("topics create orders", 0)
 	sh.Expect("groups describe billing", 1, "no such group")
 	sh.Expect("groups reset-offsets billing -t orders --to 0", 0, "billing: created")
-	sh.Await("groups list", 0, "billing Empty - 0 classic")
+	sh.Await("groups list", 0, "billing Empty classic 0 0")
 	sh.Expect("groups describe billing", 0, "Group type: classic")
 	sh.Expect("groups delete billing", 0, "billing: deleted")
 }

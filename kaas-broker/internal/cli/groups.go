@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,10 +22,10 @@ func groupsCommand(p *Process) *cobra.Command {
 	}
 	c := newConnection(cmd, p)
 	defaultVerb(cmd, &cobra.Command{
-		Use: "list", Aliases: []string{"ls"}, Short: "List groups (the default)", Args: noArguments, ValidArgsFunction: cobra.NoFileCompletions,
+		Use: "list", Aliases: []string{"ls"}, Short: "List groups and their lag (the default)", Args: noArguments, ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return run(cmd, c, "groups", writeGroupList, func(ctx context.Context, client *admin.Client) ([]admin.GroupSummary, error) {
-				return client.ListGroups(ctx)
+			return run(cmd, c, "groups", writeGroupList, func(ctx context.Context, client *admin.Client) ([]admin.ListedGroup, error) {
+				return client.ListGroupsWithLag(ctx)
 			})
 		},
 	})
@@ -32,12 +33,16 @@ func groupsCommand(p *Process) *cobra.Command {
 	return cmd
 }
 
-func writeGroupList(p *page, groups []admin.GroupSummary) {
+func writeGroupList(p *page, groups []admin.ListedGroup) {
 	var rows [][]any
 	for _, g := range groups {
-		rows = append(rows, []any{g.Name, g.State, g.ProtocolType, g.Coordinator, g.Type})
+		kind := g.Type
+		if !slices.Contains([]string{"", "consumer", g.Type}, g.ProtocolType) { // such as Connect's workers
+			kind += "/" + g.ProtocolType
+		}
+		rows = append(rows, []any{g.Name, g.State, kind, g.Coordinator, g.Lag})
 	}
-	p.table("GROUP STATE TYPE COORDINATOR GROUP-TYPE", rows)
+	p.table("GROUP STATE TYPE COORDINATOR LAG", rows)
 }
 
 func describeGroups(c *connection) *cobra.Command {
@@ -148,10 +153,9 @@ func resetOffsets(c *connection) *cobra.Command {
 		Short: "Commit new offsets for a group without members",
 		Long: `kaas groups reset-offsets commits new offsets for a group whose consumers have stopped.
 
-POSITION is earliest, latest, an offset, +N or -N from the committed offset, a time such as 2030-01-31T12:00:00Z,
-a date such as 2030-01-31 (midnight UTC), or an age such as 90m or 1d. An offset outside of a partition becomes the
-partition's start or end, with a warning; one above the end that looks like a Unix time is refused. With --topic, a
-group that does not exist is created: a consumer group, or with --share a share group.
+POSITION is earliest, latest, an offset, +N or -N from the committed offset, an age such as 90m, or a time such as
+2030-01-31 [12:00] [+01:00] (default: UTC). An offset outside of a partition becomes its start or end, with a warning,
+but is refused if it looks like a time. With --topic, a missing group is created.
 
 A share group counts from its start offset, and gets every record from the new one on, also those it has accepted.`,
 		Example: `Read everything again, or skip one record of one partition:

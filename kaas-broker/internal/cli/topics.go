@@ -79,7 +79,7 @@ func writeDeletedTopics(p *page, topics []adminapi.DeletedTopic) {
 		if t.Paused {
 			left = "paused"
 		}
-		rows = append(rows, []any{t.Name, t.ID, t.Partitions, left})
+		rows = append(rows, []any{t.Name, admin.FormatTopicID(t.ID), t.Partitions, left})
 	}
 	p.table("TOPIC ID PARTITIONS TIME-LEFT", rows)
 }

@@ -29,7 +29,9 @@ func expectSameAsCommandLine(t *testing.T, b *tab, bootstrap, group string) {
 		t.Fatalf("no size of the volume in\n%s", status)
 	}
 	expectRow(b, "#topics", 0, map[string]string{"SIZE": size[1]}, "Size")
-	expectRow(b, "#groups", 0, table(t, kaas("groups"), "GROUP")[0], "State", "Group type")
+	listed := table(t, kaas("groups"), "GROUP")[0]
+	listed["GROUP-TYPE"] = listed["TYPE"]
+	expectRow(b, "#groups", 0, listed, "State", "Group type", "Lag")
 
 	b.click("#topics .link")
 	for i, partition := range table(t, kaas("topics", "describe", "orders"), "PARTITION") {

@@ -102,7 +102,7 @@ func onlyDeleted(deleted []adminapi.DeletedTopic, name string) (id uuid.UUID, er
 	var names, ids []string
 	for _, t := range deleted {
 		if names = append(names, t.Name); t.Name == name {
-			id, ids = t.ID, append(ids, t.ID.String())
+			id, ids = t.ID, append(ids, FormatTopicID(t.ID))
 		}
 	}
 	switch len(ids) {

@@ -23,7 +23,7 @@ func RunConsumerGroup(t *testing.T, address string) {
 
 	ada, bob := &consumer{t: t, client: client, id: "ada"}, &consumer{t: t, client: client, id: "bob"}
 	ada.await(2)
-	sh.Await("groups list", 0, "fares Stable consumer 0 consumer")
+	sh.Await("groups list", 0, "fares Stable consumer 0 3")
 	sh.Expect("groups describe fares", 0, "State: Stable", "Members: 1", "Lag: 3", "Group type: consumer", "Assignor: range",
 		"rides 0 1 3 2 kgo", "rides 1 - 1 1 kgo", "ada - kgo consumer 2 3 rides:0-1 rides:0-1")
 	sh.Expect("groups reset-offsets fares --to latest", 1, "the group is Stable (members: 1)")

@@ -67,7 +67,8 @@ func groups(sh *Shell) {
 	sh.Expect("topics create invoices", 0)
 	sh.Expect("produce -t other -t invoices a b c d e", 0, "warning: --topic is repeated", "written to invoices")
 	sh.Expect("consume -t invoices -g billing --from-beginning --max-messages 2", 0, "a b")
-	sh.Await("groups", 0, "billing Empty", "classic")
+	sh.Await("groups", 0, "billing Empty classic")
+	sh.Expect("groups list -o json", 0, `"protocolType": "consumer"`, `"type": "classic", "lag": 3`)
 	sh.Expect("groups describe billing", 0, "Lag: 3", "invoices 0 2 5 3")
 	sh.Expect("groups describe biling", 1, "did you mean billing?")
 	sh.Expect("groups reset-offsets billing --to earliest --dry-run", 0, "would be altered", "invoices-0: 2 -> 0")
@@ -84,7 +85,7 @@ func groups(sh *Shell) {
 	sh.Expect("groups reset-offsets billing --to 6 --dry-run", 0, "1 -> 5", "warning: invoices-0: offset 6 is above the end")
 	sh.Expect("groups reset-offsets billing --to -2 --dry-run -o json", 0, `"warnings"`, "warning: invoices-0: offset -1 is below the start")
 	sh.Expect("groups reset-offsets billing --to latest --dry-run", 0, "!warning")
-	for _, stamp := range []string{"1767225600000", "1767225600"} {
+	for _, stamp := range []string{"1767225600000", "1767225600", "1767225600000000", "20260101000000", "20260101"} {
 		sh.Expect("groups reset-offsets billing --to "+stamp, 1, "--to 2026-01-01T00:00:00Z", "nothing was changed")
 	}
 	sh.Expect("groups reset-offsets billing --to 999999999999999 --dry-run", 0, "1 -> 5", "warning")

@@ -1,0 +1,119 @@
+package admin
+
+import (
+	"context"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+)
+
+// ListedGroup is a group in a list, with the lag that DescribeGroups would sum up.
+type ListedGroup struct {
+	GroupSummary
+
+	// Lag is -1 if the lag of a partition is unknown.
+	Lag int64 `json:"lag"`
+}
+
+// ListGroupsWithLag is ListGroups with each group's lag. It asks for all groups at once, and a
+// failure only leaves their lag unknown.
+func (c *Client) ListGroupsWithLag(ctx context.Context) ([]ListedGroup, error) {
+	groups, err := c.ListGroups(ctx)
+	ctx, cancel := context.WithTimeout(ctx, min(c.sideTimeout(), leaderTimeout))
+	defer cancel()
+	var shared []string
+	for _, g := range groups {
+		if g.IsShare() {
+			shared = append(shared, g.Name)
+		}
+	}
+	lags := c.consumerLags(ctx, c.positions(ctx, groups))
+	if len(shared) > 0 {
+		described, _ := c.adm.DescribeShareGroupOffsets(ctx, shared...)
+		for name, g := range described {
+			if g.Err == nil {
+				lags[name] = 0
+				g.Offsets.Each(func(o kadm.ShareOffset) { lags[name] = plusLag(lags[name], max(o.Lag, 0), o.Err == nil) })
+			}
+		}
+	}
+	listed := make([]ListedGroup, len(groups))
+	for i, g := range groups {
+		lag, known := lags[g.Name]
+		listed[i] = ListedGroup{g, plusLag(0, lag, known)}
+	}
+	return listed, err
+}
+
+func plusLag(sum, lag int64, known bool) int64 {
+	if sum < 0 || !known {
+		return -1
+	}
+	return sum + lag
+}
+
+// positions returns the committed offsets of consumer groups, with -1 for an assigned partition that
+// has none. It leaves out the groups that cannot be read.
+func (c *Client) positions(ctx context.Context, groups []GroupSummary) map[string]kadm.OffsetResponses {
+	var names []string
+	active := map[string][]string{} // by type
+	for _, g := range groups {
+		if g.IsShare() {
+			continue
+		}
+		if names = append(names, g.Name); g.State != stateEmpty {
+			active[g.Type] = append(active[g.Type], g.Name)
+		}
+	}
+	assigned := map[string]kadm.TopicsSet{}
+	// Without names, kadm would describe all groups.
+	if names := active[typeClassic]; len(names) > 0 {
+		described, _ := c.adm.DescribeGroups(ctx, names...)
+		for name, g := range described {
+			assigned[name] = g.AssignedPartitions()
+		}
+	}
+	if names := active[typeConsumer]; len(names) > 0 {
+		described, _ := c.adm.DescribeConsumerGroups(ctx, names...)
+		for name, g := range described {
+			assigned[name] = g.AssignedPartitions()
+		}
+	}
+	positions := map[string]kadm.OffsetResponses{}
+	for name, g := range c.adm.FetchManyOffsets(ctx, names...) {
+		if g.Err != nil {
+			continue
+		}
+		assigned[name].Each(func(topic string, partition int32) {
+			if _, found := g.Fetched.Lookup(topic, partition); !found {
+				g.Fetched.Add(kadm.OffsetResponse{Offset: kadm.Offset{Topic: topic, Partition: partition, At: -1}})
+			}
+		})
+		positions[name] = g.Fetched
+	}
+	return positions
+}
+
+func (c *Client) consumerLags(ctx context.Context, positions map[string]kadm.OffsetResponses) map[string]int64 {
+	var topics []string
+	for _, committed := range positions {
+		topics = append(topics, committed.Partitions().Topics()...)
+	}
+	var starts, ends kadm.ListedOffsets
+	if topics = unique(topics); len(topics) > 0 {
+		// One topic that is deleted, or hidden from the client, would fail the lists of all.
+		existing, _ := c.TopicNames(ctx)
+		if topics = slices.DeleteFunc(topics, func(t string) bool { _, found := slices.BinarySearch(existing, t); return !found }); len(topics) > 0 {
+			starts, _ = c.adm.ListStartOffsets(ctx, topics...)
+			ends, _ = c.adm.ListEndOffsets(ctx, topics...)
+		}
+	}
+	lags := map[string]int64{}
+	for name, committed := range positions {
+		lags[name] = 0
+		for _, p := range kadm.CalculateGroupLagWithStartOffsets(kadm.DescribedGroup{State: stateEmpty}, committed, starts, ends).Sorted() {
+			lags[name] = plusLag(lags[name], max(p.Lag, 0), p.Err == nil)
+		}
+	}
+	return lags
+}
