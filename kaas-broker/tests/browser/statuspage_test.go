@@ -71,7 +71,8 @@ func TestStatusPageOfACluster(t *testing.T) {
 	b.await(`document.querySelectorAll("main img, dialog img, .link b, h2 b").length`, `^0$`)
 	b.click("#details-table .link")
 	b.see("#details-groups tbody", `^`+regexp.QuoteMeta(markup)+` classic Empty 0 42$`)
-	b.see("#details-settings tbody", `^retention.ms 3600000 broker cleanup.policy delete default `)
+	b.see("#details-settings tbody", `^retention.ms 3600000 1 hour broker cleanup.policy delete default `)
+	b.see("#details-summary", `^6 partitions · .* records/s · .*B/s in · .*B/s out$`)
 	b.click("#details form button")
 	for _, path := range []string{"overview", "topics", "groups", "partitions?topic=orders"} {
 		if _, body := get(t, url+"status/"+path); strings.Contains(body, secret) {
@@ -87,6 +88,7 @@ func TestStatusPageOfACluster(t *testing.T) {
 	t.Cleanup(classic.Close)
 	b.click("#groups .link")
 	b.see("#details-members tbody", regexp.QuoteMeta(markup)+` Stable – 6 orders:0-5 42$`)
+	b.see("#details-table tbody", `^orders-0 .* · `+regexp.QuoteMeta(markup)+` 3 10 7 `)
 	b.click("#details form button")
 	classic.Close()
 

@@ -60,7 +60,7 @@ func compareOffsetRows(a, b offsetRow) int {
 }
 
 var offsetColumns = columns[offsetRow]{
-	text:     func(r offsetRow) string { return fmt.Sprint(r.Topic, "-", r.Partition) },
+	text:     func(r offsetRow) string { return fmt.Sprint(r.Topic, "-", r.Partition, " ", r.Member, " ", r.Client) },
 	tiebreak: compareOffsetRows,
 	orders: map[string]func(a, b offsetRow) int{
 		"partition": compareOffsetRows,

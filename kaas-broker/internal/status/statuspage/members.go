@@ -75,13 +75,32 @@ type memberRow struct {
 	Partial     bool   `json:"partial"` // the lag of some partitions is unknown
 }
 
+type topicPartition struct {
+	topic     string
+	partition int32
+}
+
+// assignedOffsetRows lists a group's offsets, each with the member that reads the partition.
+func (s *snapshot) assignedOffsetRows(g Group) []offsetRow {
+	rows, byPartition := s.offsetRows(g.Offsets), map[topicPartition]*offsetRow{}
+	for i, row := range rows {
+		byPartition[topicPartition{row.Topic, row.Partition}] = &rows[i]
+	}
+	for _, c := range slices.Backward(g.Consumers) {
+		for topic, partitions := range c.Assignment {
+			for _, partition := range partitions {
+				if row := byPartition[topicPartition{topic, partition}]; row != nil {
+					row.Members, row.Member, row.Client = row.Members+1, c.ID, c.Client
+				}
+			}
+		}
+	}
+	return rows
+}
+
 // memberRows divides a group's lag among its members. As for the group, a partition
 // without a committed offset does not count. A shared partition counts for each of its members.
 func (s *snapshot) memberRows(g Group) []memberRow {
-	type topicPartition struct {
-		topic     string
-		partition int32
-	}
 	rows, owners := make([]memberRow, len(g.Consumers)), map[topicPartition][]*memberRow{}
 	for i, c := range g.Consumers {
 		rows[i] = memberRow{

@@ -93,6 +93,8 @@ func TestMembersOfAConsumerGroup(t *testing.T) {
 			{ID: "a", Client: "web", Epoch: 4, Reconciling: true, Partitions: 3, Assignment: "orders:0-1;unreported:0", Lag: 10, Partial: true},
 			{ID: "c", Client: "web", Epoch: 5},
 		})
+		equal(t, "worst lag", get[tablePage[offsetRow]](t, b, "offsets?group=billing&sort=-lag&limit=1").Rows,
+			[]offsetRow{{Topic: "orders", Partition: 2, Committed: 70, Reported: true, End: 100, Lag: 30, Members: 1, Member: "b", Client: "web"}})
 	})
 }
 
@@ -105,5 +107,6 @@ func TestMembersOfAShareGroupHaveTheLagOfACommonPartition(t *testing.T) {
 		equal(t, "members", get[tablePage[memberRow]](t, c.brokers[0], "members?group=billing").Rows, []memberRow{
 			{ID: "a", Partitions: 1, Assignment: "orders:2", Lag: 30}, {ID: "b", Partitions: 1, Assignment: "orders:2", Lag: 30},
 		})
+		equal(t, "readers", get[tablePage[offsetRow]](t, c.brokers[0], "offsets?group=billing&sort=-lag").Rows[0].Members, 2)
 	})
 }

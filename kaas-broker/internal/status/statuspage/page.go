@@ -138,7 +138,7 @@ var queries = map[string]query{
 		return newTable(memberColumns, s.memberRows(s.group(q))).query(q)
 	},
 	"offsets": func(s *snapshot, q url.Values) (any, error) {
-		return newTable(offsetColumns, s.offsetRows(s.group(q).Offsets)).query(q)
+		return newTable(offsetColumns, s.assignedOffsetRows(s.group(q))).query(q)
 	},
 }
 

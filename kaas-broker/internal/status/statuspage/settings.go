@@ -1,7 +1,11 @@
 package statuspage
 
 import (
+	"fmt"
+	"math"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
@@ -15,6 +19,8 @@ type settingRow struct {
 	Value  *string `json:"value"` // shortened if it is long; nil: none, or sensitive
 	Source string  `json:"source"`
 	Doc    string  `json:"doc"`
+	// Readable is a duration or a size with its unit, and empty for other settings.
+	Readable string `json:"readable,omitempty"`
 }
 
 var settingColumns = columns[settingRow]{
@@ -42,7 +48,7 @@ func (s *snapshot) settingRows(topic string) []settingRow {
 func settingRowOf(entry configdef.Entry) settingRow {
 	row := settingRow{Name: entry.Name, Source: "default", Doc: entry.Doc}
 	if entry.Value != nil && !entry.Sensitive {
-		row.Value = new(displayName(*entry.Value))
+		row.Value, row.Readable = new(displayName(*entry.Value)), readable(entry.Name, *entry.Value)
 	}
 	// Like Kafka, Describe calls a value a default if it comes from a broker key in hours or minutes.
 	if key, _ := topicconfig.Lookup(entry.Name); entry.Source == configdef.SourceDynamicTopic {
@@ -51,4 +57,37 @@ func settingRowOf(entry configdef.Entry) settingRow {
 		row.Source = "broker"
 	}
 	return row
+}
+
+// readable writes a number in the largest unit that fits, such as "7 days" or "1.5 GiB".
+func readable(name, value string) string {
+	type unit struct {
+		size float64
+		name string
+	}
+	var units []unit
+	if strings.HasSuffix(name, ".ms") {
+		units = []unit{{24 * 3600e3, "days"}, {3600e3, "hours"}, {60e3, "minutes"}, {1e3, "seconds"}}
+	} else if strings.HasSuffix(name, ".bytes") {
+		units = []unit{{1 << 40, "TiB"}, {1 << 30, "GiB"}, {1 << 20, "MiB"}, {1 << 10, "KiB"}}
+	}
+	number, _ := strconv.ParseInt(value, 10, 64)
+	if units != nil && number == math.MaxInt64 || number == -1 && strings.Contains(name, "retention.") {
+		return "no limit"
+	}
+	for _, u := range units {
+		exact := float64(number) / u.size
+		if exact < 1 {
+			continue
+		}
+		rounded, about := math.Round(10*exact)/10, ""
+		if rounded != exact {
+			about = "about "
+		}
+		if rounded == 1 {
+			u.name = strings.TrimSuffix(u.name, "s")
+		}
+		return fmt.Sprintf("%s%s %s", about, strconv.FormatFloat(rounded, 'f', -1, 64), u.name)
+	}
+	return ""
 }

@@ -33,3 +33,14 @@ func TestSettingsOfATopicNameTheirSource(t *testing.T) {
 func TestSensitiveValueIsNotShown(t *testing.T) {
 	equal(t, "value", settingRowOf(configdef.Entry{Name: "password", Value: new("secret"), Sensitive: true}).Value, nil)
 }
+
+func TestReadableSettings(t *testing.T) {
+	for setting, want := range map[string]string{
+		"retention.ms=604800000": "7 days", "segment.ms=3600000": "1 hour", "segment.ms=129600000": "1.5 days", "segment.jitter.ms=0": "",
+		"segment.bytes=1073741824": "1 GiB", "max.message.bytes=1048588": "about 1 MiB", "retention.bytes=-1": "no limit",
+		"flush.ms=9223372036854775807": "no limit", "local.retention.ms=-2": "", "flush.messages=5000": "", "cleanup.policy=delete": "",
+	} {
+		name, value, _ := strings.Cut(setting, "=")
+		equal(t, setting, settingRowOf(configdef.Entry{Name: name, Value: &value}).Readable, want)
+	}
+}

@@ -65,6 +65,10 @@ type offsetRow struct {
 	Reported  bool   `json:"reported"` // false: the fields below are unknown
 	End       int64  `json:"end"`
 	Lag       int64  `json:"lag"`
+	// Members counts the members that the partition is assigned to. The others describe the first.
+	Members int    `json:"members,omitempty"`
+	Member  string `json:"member,omitempty"`
+	Client  string `json:"client,omitempty"`
 }
 
 func newSnapshot(c *cluster) *snapshot {

@@ -231,7 +231,7 @@ export const partitionColumns = [
 /** @type {Column<Setting>[]} */
 export const settingColumns = [
   { title: "Setting", sort: "name", style: "text", cell: (s) => html("span", { title: s.doc }, s.name) },
-  { title: "Value", style: "text", cell: (s) => s.value ?? UNKNOWN },
+  { title: "Value", style: "text", cell: (s) => [s.value ?? UNKNOWN, s.readable ? detail(s.readable) : ""] },
   {
     title: "Source",
     sort: "source",
@@ -258,9 +258,20 @@ export const memberColumns = [
   { title: "Lag", sort: "lag", style: "number", cell: (m) => atLeast(m.partial, count(m.lag)) },
 ];
 
+/** @param {Offset} o */
+function reader({ members = 0, member = "", client = "" }) {
+  if (members === 0) return "";
+  return members > 1 ? detail(counted(members, "member")) : detail(member, client);
+}
+
 /** @type {Column<Offset>[]} */
 export const offsetColumns = [
-  { title: "Partition", sort: "partition", style: "text", cell: (o) => [link("topic", o.topic), `-${o.partition}`] },
+  {
+    title: "Partition",
+    sort: "partition",
+    style: "text",
+    cell: (o) => [link("topic", o.topic), `-${o.partition}`, reader(o)],
+  },
   { title: "Committed", sort: "committed", style: "number", cell: (o) => count(o.committed) },
   { title: "End", sort: "end", style: "number optional", cell: (o) => (o.reported ? count(o.end) : UNKNOWN) },
   { title: "Lag", sort: "lag", style: "number", cell: (o) => (o.reported ? count(o.lag) : UNKNOWN) },

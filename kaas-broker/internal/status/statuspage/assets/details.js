@@ -1,9 +1,10 @@
 // The views of one topic or group. The URL's fragment, #topic=NAME or #group=NAME, is the only state
 // that says which view is open, so links, reloads and the browser's history all work alike.
 
+import { latest } from "./charts.js";
 import { memberColumns, offsetColumns, partitionColumns, readerColumns, settingColumns } from "./columns.js";
 import { byId, html, update } from "./dom.js";
-import { bytes, counted } from "./format.js";
+import { byteRate, bytes, counted, decimal } from "./format.js";
 import { load, PagedTable } from "./table.js";
 
 /** @import { Column, Group, Topic } from "./types.js" */
@@ -103,7 +104,13 @@ function facts(of) {
         `coordinated by broker ${of.coordinator}`,
         ...deadLetterFacts(of),
       ]
-    : [counted(of.partitions, "partition"), `${of.partial ? "≥ " : ""}${bytes(of.bytes)}`];
+    : [
+        counted(of.partitions, "partition"),
+        `${of.partial ? "≥ " : ""}${bytes(of.bytes)}`,
+        `${decimal(of.records)} records/s`,
+        `${byteRate(latest(of.bytes_in))} in`,
+        `${byteRate(of.bytes_out)} out`,
+      ];
 }
 
 /**

@@ -94,6 +94,7 @@ export interface Partition extends Remote {
 export interface Setting {
   name: string;
   value: string | null;
+  readable?: string;
   source: string;
   doc: string;
 }
@@ -129,6 +130,9 @@ export interface Offset {
   reported: boolean;
   end: number;
   lag: number;
+  members?: number;
+  member?: string;
+  client?: string;
 }
 
 export interface Snapshot {
