@@ -72,7 +72,7 @@ func (f *produceFlags) run(p *Process, flags *pflag.FlagSet, values []string) er
 	case f.Key != nil && f.Tombstones:
 		f.Input = console.Texts([]string{""})
 	default:
-		f.Input, fromStdin = f.WithoutBlankEnd(console.Lines(p.Stdin)), true
+		f.Input, fromStdin = f.KeyLines(console.Lines(p.Stdin)), true
 	}
 	typed := fromStdin && isTerminal(p.Stdin)
 	if typed {

@@ -40,8 +40,8 @@ func TestProduceKeysAndTombstones(t *testing.T) {
 	sh.Expect("produce -t t -p 2 -k a --tombstone -H h=1 -H h=", 0)
 	expectPrinted(t, sh.Expect(read+"1 --property print.headers=true", 0), "h:1,h::a:null\n")
 	sh.Expect("produce -t t --tombstone a '' b", 1, "line 2 is empty", "1 record written")
-	sh.Stdin = "a\n\nb\n"
-	sh.Expect("produce -t t --tombstone", 1, "line 2 is empty", "1 record written")
+	sh.Stdin = "a \n\nb\n"
+	sh.Expect("produce -t t --tombstone", 1, `the key "a " begins or ends with white space`, "line 2 is empty", "1 record written")
 	sh.Expect("produce -t t --tombstone a:one "+parsed, 1, "line 1 has a value", "0 records written")
 	sh.Expect("produce -t t -p 3 a", 1, "topic t has no partition 3", "!waiting", "!gave up")
 	sh.Expect("produce -t new -p 2 a", 1, "there is no topic new", "kaas topics create", "!gave up")

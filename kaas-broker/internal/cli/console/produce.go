@@ -187,7 +187,7 @@ func (s *sender) answered(number int, fail context.CancelCauseFunc) func(*kgo.Re
 			err = fmt.Errorf("%w (it has no key, which a compacted topic requires: add --key)", err)
 		}
 		if errors.Is(err, kerr.MessageTooLarge) {
-			err = fmt.Errorf("%w (key and value have %d bytes: raise the topic's max.message.bytes)", err, len(record.Key)+len(record.Value))
+			err = fmt.Errorf("%w; raise the topic's max.message.bytes", err)
 		}
 		if err != nil {
 			fail(fmt.Errorf("record %d: %w", number, err))

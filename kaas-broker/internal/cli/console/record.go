@@ -29,9 +29,9 @@ func (p *Production) record(n int, line []byte) (*kgo.Record, error) {
 	return &kgo.Record{Key: key, Value: value, Headers: p.Headers, Partition: max(p.Partition, 0)}, nil
 }
 
-// WithoutBlankEnd drops the blank lines at the end of an input whose lines must have a key. Editors
-// and shells leave them there.
-func (p *Production) WithoutBlankEnd(lines Input) Input {
+// KeyLines drops the blank lines at the end of an input whose lines must have a key: editors and
+// shells leave them there. It warns once of a tombstone that stray white space would make useless.
+func (p *Production) KeyLines(lines Input) Input {
 	separator := []byte(p.KeySeparator)
 	if len(separator) == 0 && (!p.Tombstones || p.Key != nil) {
 		return lines
@@ -40,11 +40,16 @@ func (p *Production) WithoutBlankEnd(lines Input) Input {
 		return func(yield func([]byte, error) bool) {
 			const maxHeld = 1000 // for an endless input
 			var held [][]byte
+			checksSpace := len(separator) == 0
 			for line, err := range lines(limit, warn) {
 				blank := len(bytes.TrimSpace(line)) == 0 && (len(separator) == 0 || !bytes.Contains(line, separator))
 				if err == nil && blank && len(held) < maxHeld {
 					held = append(held, line)
 					continue
+				}
+				if checksSpace && len(bytes.TrimSpace(line)) < len(line) {
+					checksSpace = false
+					warn(fmt.Sprintf("the key %.200q begins or ends with white space, which is kept", line))
 				}
 				for _, earlier := range held {
 					if !yield(earlier, nil) {
