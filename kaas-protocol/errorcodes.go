@@ -56,6 +56,27 @@ func (e *errorCodes) count(response reflect.Value, found map[int16]int64) map[in
 	return found
 }
 
+// isRoutine reports whether a code is a step of an exchange that succeeds. Clients try their newest
+// version first, join without a member id, find a group's type by describing it as each type, and
+// ask whether there are ACLs or credentials.
+func isRoutine(key kmsg.Key, code int16) bool {
+	const unsupportedVersion, securityDisabled, groupIDNotFound, memberIDRequired, resourceNotFound = 35, 54, 69, 79, 91
+	switch key {
+	case kmsg.ApiVersions:
+		return code == unsupportedVersion
+	case kmsg.JoinGroup:
+		return code == memberIDRequired
+	case kmsg.DescribeGroups, kmsg.ConsumerGroupDescribe, kmsg.ShareGroupDescribe:
+		return code == groupIDNotFound
+	case kmsg.DescribeACLs:
+		return code == securityDisabled
+	case kmsg.DescribeUserSCRAMCredentials:
+		return code == resourceNotFound
+	default:
+		return false
+	}
+}
+
 // responseKind is the struct of an API's responses; nil when the API is not known.
 func responseKind(key int16) reflect.Type {
 	response := kmsg.ResponseForKey(key)

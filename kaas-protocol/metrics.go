@@ -161,7 +161,9 @@ func (a *apiMeter) countErrors(ctx context.Context, response kmsg.Response) {
 		return
 	}
 	for code, count := range a.codes.count(message.Elem(), nil) {
-		a.meters.codes.Add(ctx, count, metric.WithAttributes(a.name, attribute.String("error", a.meters.errorName(code))))
+		if !isRoutine(kmsg.Key(response.Key()), code) {
+			a.meters.codes.Add(ctx, count, metric.WithAttributes(a.name, attribute.String("error", a.meters.errorName(code))))
+		}
 	}
 }
 

@@ -121,8 +121,8 @@
       attributes: [api, error]
       advice: >-
         `UNKNOWN_SERVER_ERROR`, `KAFKA_STORAGE_ERROR`: see the log. Brief bursts of
-        `NOT_LEADER_OR_FOLLOWER`, `REBALANCE_IN_PROGRESS` and `MEMBER_ID_REQUIRED` are normal, and
-        so is `UNSUPPORTED_VERSION` for ApiVersions.
+        `NOT_LEADER_OR_FOLLOWER` and `REBALANCE_IN_PROGRESS` are normal. Routine codes, as in the
+        negotiation of a version, are not counted.
     - name: kaas.network.received
       attributes: [api]
       advice: >-
