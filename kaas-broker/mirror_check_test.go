@@ -115,6 +115,18 @@ func TestMirrorCheck(t *testing.T) {
 	}
 }
 
+func TestMirrorCheckIsSilentAboutEpochsAfterAFailback(t *testing.T) {
+	playMirrored(t, 1, func(m *mirrored) {
+		m.create()
+		succeed(m.t, m.source.stores.Cluster.RaiseEpochFloor(storage.MaxMirroredEpoch/100))
+		m.createThere("aged", nil)
+		m.awaitTopic("aged", adminapi.StateMirroring, "")
+		if got := m.findings(adminapi.LeaderEpochs); strings.Contains(got, "turns") {
+			m.t.Errorf("findings: %s", got)
+		}
+	})
+}
+
 func TestMirrorCheckSeesChangesBeforeTheMirrorDoes(t *testing.T) {
 	testtier.Change(t)
 	playMirrored(t, 1, func(m *mirrored) {

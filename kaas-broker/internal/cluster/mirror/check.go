@@ -10,7 +10,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 )
 
 // checker collects the findings of one check.
@@ -119,7 +118,7 @@ func (c *checker) checkStatus() {
 		c.warn(adminapi.NotChecked, "the mirror has not read all topics and groups yet", "repeat the check")
 	}
 	c.findings = append(c.findings, adminapi.WarningFindings(&c.described)...)
-	if highest := c.listing.highestEpoch(); highest >= metastore.SourceEpochMargin { // the source has had a mirror
+	if highest := c.listing.highestEpoch(); highest >= warningEpoch {
 		c.warn(adminapi.LeaderEpochs, epochsLeft(highest), "if both mirrors stay, "+epochAdvice)
 	}
 }
