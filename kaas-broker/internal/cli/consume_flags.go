@@ -207,5 +207,8 @@ Read in a consumer group, or in a share group:
   kaas consume --topic greetings --group readers --from-beginning
   kaas consume --topic jobs --share-group workers
 
+In a Kubernetes pod:
+  kubectl exec kaas-0 -- /kaas consume --topic greetings --until-end
+
 Fail unless a record comes within ten seconds:
   kaas consume --topic greetings --from-beginning --max-messages 1 --min-messages 1 --timeout-ms 10000`
