@@ -57,6 +57,7 @@ func (m *Model) Predict(l Line) Prediction {
 		return Prediction{Refusal: err}
 	}
 	s.follow()
+	s.Here.displaceOffsets()
 	s.prediction.After = s.Model
 	return s.prediction
 }

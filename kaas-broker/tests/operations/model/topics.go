@@ -3,6 +3,7 @@ package model
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -131,6 +132,18 @@ func (m *Model) remove(c *Cluster, t *Topic, keep time.Duration) {
 // Namesakes returns the soft-deleted topics of a name. A script names their ids as @0, @1 and so on.
 func (c *Cluster) Namesakes(name string) []*Topic {
 	return slices.DeleteFunc(slices.Clone(c.Deleted), func(t *Topic) bool { return t.Name != name })
+}
+
+// displaceOffsets applies that a consumer group has one offset for each topic name and partition.
+func (c *Cluster) displaceOffsets() {
+	for _, deleted := range c.Deleted {
+		live := c.Topics[deleted.Name]
+		for i := 0; live != nil && i < min(len(live.Partitions), len(deleted.Partitions)); i++ {
+			maps.DeleteFunc(deleted.Partitions[i].positions, func(group string, _ *position) bool {
+				return live.Partitions[i].positions[group] != nil && !c.Groups[group].Share
+			})
+		}
+	}
 }
 
 func (c *Cluster) purge(t *Topic) {
