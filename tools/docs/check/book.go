@@ -9,11 +9,13 @@ const (
 	summary = "docs/SUMMARY.md"
 	// generatedMark begins each page that `make reference` writes.
 	generatedMark = "<!-- Generated"
+	// movedMark is in a page that only forwards readers, because a release links to it.
+	movedMark = "<!-- moved -->"
 	// introductions become part of generated pages, and are checked there.
 	introductions = "tools/docs/reference/pages/"
 )
 
-// checkSummary requires every page of the book in the table of contents.
+// checkSummary requires every page of the book in the table of contents, unless it has moved.
 func (c *checker) checkSummary() {
 	contents := c.pages[summary]
 	if contents == nil {
@@ -26,7 +28,7 @@ func (c *checker) checkSummary() {
 		listed[file] = true
 	}
 	for name := range c.pages {
-		if strings.HasPrefix(name, "docs/") && !listed[name] {
+		if strings.HasPrefix(name, "docs/") && !listed[name] && !strings.Contains(c.files[name], movedMark) {
 			c.reportf(place{name, 1}, "the page is not in %s", summary)
 		}
 	}

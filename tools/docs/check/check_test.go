@@ -19,12 +19,13 @@ var repository = map[string]string{
 		"### kaas users\n[Common flags](#common-flags): ~--output~.\n#### kaas users add\n| ~--dry-run~ | |\n" +
 		"### kaas config\n| ~-t, --topic TOPIC~ | |\n#### kaas config set\n",
 	settingsPage: generatedMark + " -->\n## Broker settings\n| ~num.partitions~ | |\n| ~kaas.data.dir~ | ~KAAS_DATA_DIR~ |\n" +
-		"## Topic settings\n| ~retention.ms~ | |\n## Ignored\n- ~zookeeper.*~\n",
+		"## Topic settings\n| ~retention.ms~ | |\n## Ignored\n- ~zookeeper~, ~zookeeper.*~\n",
 	inventory.ChartSchema: `{"additionalProperties": false, "properties": {
 		"broker": {"additionalProperties": false, "properties": {"replicaCount": {}, "replicas": true, "config": {}}},
 		"other": {"$ref": "#/properties/broker"},
 		"listeners": {"items": {"additionalProperties": false, "properties": {"port": {}}}}}}`,
 	"docs/page.md":        "# Page\n",
+	"docs/moved.md":       "# Moved\n\n" + movedMark + "\n",
 	"kaas-storage/log.go": "package storage\n",
 }
 

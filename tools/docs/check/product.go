@@ -37,7 +37,7 @@ type command struct {
 var (
 	commandHeading = regexp.MustCompile(`^#+ (kaas[a-z -]*)$`)
 	flagRow        = regexp.MustCompile("^\\| `(?:(-\\w), )?(--[\\w.-]+)( [^`]+)?`")
-	keyRow         = regexp.MustCompile("^(?:\\||-) `([a-z][a-z0-9.*]+)`")
+	keyRow         = regexp.MustCompile("^(?:\\||-) (`[a-z][a-z0-9.*]+`(?:, `[^`]+`)*)")
 	ownName        = regexp.MustCompile(`\bkaas(?:\.[a-z0-9_]+)+|\bKAAS_[A-Z0-9_]+`)
 	makeTarget     = regexp.MustCompile(`(?m)^([a-z][a-z-]*):`)
 	makeVariable   = regexp.MustCompile(`(?m)^([A-Z_]+) *[?:]?=`)
@@ -56,7 +56,9 @@ func readProduct(tree fs.FS, files map[string]string) (product, error) {
 			}
 		}
 		if match := keyRow.FindStringSubmatch(line); match != nil {
-			keys[match[1]] = true
+			for key := range strings.SplitSeq(match[1], ", ") {
+				keys[strings.Trim(key, "`")] = true
+			}
 		}
 	}
 	for name, text := range files {

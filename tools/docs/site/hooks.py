@@ -65,8 +65,8 @@ def on_files(files: Files, config: MkDocsConfig) -> None:
 
 def on_page_markdown(markdown: str, page: Page, **_: object) -> None:
     LINKS.page = page.file.src_uri
-    if page.file.src_uri == "SUMMARY.md":
-        # It has every page's title, so it would match most searches.
+    if page.file.src_uri == "SUMMARY.md" or "<!-- moved -->" in markdown:
+        # These repeat the titles of other pages, so they would match the same searches.
         page.meta["search"] = {"exclude": True}
 
 

@@ -5,7 +5,7 @@ site_dir: ../../../.cache/site
 site_url: !ENV [SITE_URL, null]
 strict: true
 validation:
-  omitted_files: ignore # make check-docs knows which pages an index covers
+  omitted_files: ignore # make check-docs knows which pages have moved
   absolute_links: warn
   unrecognized_links: warn
   anchors: warn
