@@ -47,12 +47,13 @@ func (a api) versions() string {
 
 func writeAPIs(p *page, apis []api) {
 	heads := readHeads(p)
-	var served, others [][]string
+	var served [][]string
+	var others []string
 	for _, a := range apis {
 		h, described := heads[a.Key]
 		switch {
 		case !a.Served:
-			others = append(others, []string{strconv.Itoa(a.Key), a.Name})
+			others = append(others, fmt.Sprintf("%s (%d)", a.Name, a.Key))
 			continue
 		case !described:
 			p.failf(`API %s has no description: its handler needs a comment "%s, key %d, %s."`, a.Name, a.Name, a.Key, a.versions())
@@ -61,28 +62,28 @@ func writeAPIs(p *page, apis []api) {
 		case h.deviations == "":
 			p.failf(`%s lacks "Deviations:" with a list or "none."`, h.file)
 		}
-		deviations := map[bool]string{true: "none", false: "yes"}[h.deviations == "none."]
-		served = append(served, []string{strconv.Itoa(a.Key), "[" + h.name + "](#" + strings.ToLower(h.name) + ")", a.versions(), deviations})
+		versions := a.versions()
+		if h.kips != "" {
+			versions += " (" + prose(h.kips) + ")"
+		}
+		served = append(served, []string{strconv.Itoa(a.Key), "[" + h.name + "](#" + strings.ToLower(h.name) + ")", versions})
 	}
 	p.paragraph("## Supported APIs")
-	p.table(served, "Key", "API", "Versions", "Deviations")
+	p.table(served, "Key", "API", "Versions")
 	p.paragraph("## Unsupported APIs")
 	p.paragraph(p.read("tools/docs/reference/pages/apis-unsupported.md"))
-	p.table(others, "Key", "API")
+	p.paragraph("With their keys, they are " + strings.Join(others, ", ") + ".")
 	p.paragraph("## Behavior and deviations")
 	for _, a := range apis {
 		if a.Served {
-			writeHead(p, a.Key, heads[a.Key])
+			writeHead(p, heads[a.Key])
 		}
 	}
 }
 
-func writeHead(p *page, key int, h head) {
+func writeHead(p *page, h head) {
 	p.paragraph("### " + h.name)
-	if h.kips != "" {
-		h.versions += " (" + prose(h.kips) + ")"
-	}
-	p.paragraph(fmt.Sprintf("Key %d, %s. [Source](../../%s).", key, h.versions, h.file))
+	p.paragraph("[Source](../../" + h.file + ")")
 	p.paragraphs(h.behavior)
 	if h.deviations == "none." {
 		p.paragraph("No deviations.")

@@ -81,7 +81,7 @@ func writeCommands(p *page, kaas, logTool command) {
 	for _, f := range common {
 		rows = append(rows, f.row(p, kaas.Name))
 	}
-	p.table(rows, "Flag", "Meaning", "Default")
+	p.table(rows, "Flag", "Meaning")
 	for _, program := range []command{kaas, logTool, describeOperator(p)} {
 		writeCommand(p, program, common...)
 	}
@@ -124,13 +124,9 @@ func writeCommand(p *page, c command, common ...commandFlag) {
 			short = prose(summary)
 		}
 		p.paragraph(short)
-		if depth > 0 && len(c.Commands) > 0 {
-			c.Arguments = "COMMAND"
+		if c.Arguments != "" && len(c.Commands) == 0 {
+			p.paragraph("Usage: " + code(c.Name+" "+c.Arguments))
 		}
-		p.paragraph("Usage: " + code(strings.TrimSpace(c.Name+" "+c.Arguments)+" [flags]"))
-	}
-	if depth > 1 {
-		p.paragraph("It also takes the flags of " + command{Name: c.Name[:strings.LastIndex(c.Name, " ")]}.link() + ".")
 	}
 	var rows [][]string
 	var shared []string
@@ -144,7 +140,7 @@ func writeCommand(p *page, c command, common ...commandFlag) {
 	if len(shared) > 0 {
 		p.paragraph("[Common flags](#common-flags): " + codes(shared, ", ") + ".")
 	}
-	p.table(rows, "Flag", "Meaning", "Default")
+	p.table(rows, "Flag", "Meaning")
 	if c.Example != "" {
 		p.block("text", c.Example)
 	}
@@ -160,8 +156,9 @@ func (f commandFlag) row(p *page, command string) []string {
 	if f.Shorthand != "" {
 		name = "-" + f.Shorthand + ", " + name
 	}
-	if slices.Contains([]string{"false", "[]", "0", "0s"}, f.Default) {
-		f.Default = ""
+	meaning := p.describe("flag --"+f.Name+" of "+command, f.Usage)
+	if !slices.Contains([]string{"", "false", "[]", "0", "0s"}, f.Default) {
+		meaning += " (default: " + code(f.Default) + ")"
 	}
-	return []string{code(name), p.describe("flag --"+f.Name+" of "+command, f.Usage), code(f.Default)}
+	return []string{code(name), meaning}
 }

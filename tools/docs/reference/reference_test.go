@@ -139,3 +139,10 @@ func TestCommonFlagsAreDescribedOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestIgnoredKeysAreGrouped(t *testing.T) {
+	got := strings.Join(byFirstWord([]string{"b.x", "a.y", "b.*", "a.x", "a.y", "bc.x"}), "\n")
+	if want := "`a.x`, `a.y`\n`b.*`\n`bc.x`"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

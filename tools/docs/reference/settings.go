@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -43,16 +44,19 @@ func writeSettings(p *page, f facts) {
 			continue
 		}
 		names := slices.Concat([]string{s.Name}, s.Variables, strings.Fields(s.Flag))
-		dynamic := map[bool]string{true: "yes", false: "no"}[s.Dynamic]
+		meaning := p.describe("setting "+s.Name, s.Doc)
+		if s.Dynamic {
+			meaning += " **Dynamic.**"
+		}
 		at := 0
 		for !subjects[at].keys.MatchString(s.Name) {
 			at++
 		}
-		rows[at] = append(rows[at], []string{codes(names, "<br>"), p.describe("setting "+s.Name, s.Doc), s.fallback(), s.values(), dynamic})
+		rows[at] = append(rows[at], []string{codes(names, "<br>"), meaning, s.fallback(), s.values()})
 	}
 	for at, subject := range slices.Backward(subjects) {
 		p.paragraph("### " + subject.title)
-		p.table(rows[at], "Key, variable, flag", "Meaning", "Default", "Values", "Dynamic")
+		p.table(rows[at], "Key, variable, flag", "Meaning", "Default", "Values")
 	}
 	writeTopicSettings(p, f)
 	writeGroupSettings(p, f)
@@ -97,12 +101,26 @@ func writeIgnoredSettings(p *page, f facts) {
 	p.paragraph("## Ignored Kafka settings")
 	p.paragraph("These are accepted, so that a configuration written for Kafka starts. They have no effect, and the broker logs a warning. " +
 		"A name that ends in `*` covers all keys with that prefix.")
-	slices.Sort(ignored)
-	ignored = slices.Compact(ignored)
-	for i, name := range ignored {
-		ignored[i] = code(name)
+	p.list(byFirstWord(ignored))
+}
+
+// byFirstWord returns a line for the keys of each first word, without those that a wildcard covers.
+func byFirstWord(keys []string) (lines []string) {
+	groups := map[string][]string{}
+	for _, key := range slices.Compact(slices.Sorted(slices.Values(keys))) {
+		covers := func(other string) bool {
+			prefix, wildcard := strings.CutSuffix(other, "*")
+			return wildcard && other != key && strings.HasPrefix(key, prefix)
+		}
+		if !slices.ContainsFunc(keys, covers) {
+			word, _, _ := strings.Cut(key, ".")
+			groups[word] = append(groups[word], key)
+		}
 	}
-	p.list(ignored)
+	for _, word := range slices.Sorted(maps.Keys(groups)) {
+		lines = append(lines, codes(groups[word], ", "))
+	}
+	return lines
 }
 
 func (s setting) fallback() string {
