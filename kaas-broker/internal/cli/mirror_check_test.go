@@ -50,6 +50,19 @@ func TestMirrorCheckNamesRecordValidation(t *testing.T) {
 	sh.Await("mirror check old", 0, "!kaas.record.validation", "!could not be checked")
 }
 
+func TestMirrorCreateDoesNotWarnOfSettingsThatItCopies(t *testing.T) {
+	testtier.Change(t)
+	t.Parallel()
+	source := brokertest.Start(t)
+	old, sh := clitest.NewShell(t, source.Addr()), clitest.NewShell(t, brokertest.Start(t).Addr())
+	old.Expect("topics create orders dlq.orders", 0)
+	old.Expect("produce -t orders one two", 0)
+	old.Await("groups reset-offsets workers --share -t orders --to 1", 0)
+	old.Expect("config set --group workers errors.deadletterqueue.topic.name=dlq.orders share.auto.offset.reset=earliest", 0)
+	sh.Expect("mirror create old"+sourceConfig(t, source.Addr()), 0, "share.auto.offset.reset=earliest is not copied", "!dlq.orders is not copied")
+	sh.Expect("config --group workers", 0, "dlq.orders")
+}
+
 func TestMirrorResyncAll(t *testing.T) {
 	testtier.Change(t)
 	t.Parallel()

@@ -35,7 +35,9 @@ func (s *session) copyOffsets(ctx context.Context) error {
 	led := s.measure(ctx)
 	late := s.latePartitions(ctx, snap, led)
 	if len(late) > 0 {
-		s.noteGroups(listedFor, s.importOffsets(ctx, snap, offset.Snapshot{}, s.following(), led))
+		groups := s.importOffsets(ctx, snap, offset.Snapshot{}, s.following(), led)
+		s.copyDeadLetterSettings(ctx, groups) // before the mirror counts as synced, and is checked
+		s.noteGroups(listedFor, groups)
 	}
 	for refreshed := snap.at; len(late) > 0 && time.Since(snap.at) < dataTimeout; {
 		if time.Since(refreshed) >= offsetsInterval {
@@ -61,9 +63,9 @@ func (s *session) copyOffsets(ctx context.Context) error {
 		note = "imported without waiting for " + some(late)
 	}
 	groups := s.importOffsets(ctx, snap, snap.number, s.following(), led)
+	s.copyDeadLetterSettings(ctx, groups)
 	s.noteGroups(listedFor, groups)
 	s.record(func(o *observations) { o.noteImport(snap, groups, note) })
-	s.copyDeadLetterSettings(ctx, groups)
 	return nil
 }
 
