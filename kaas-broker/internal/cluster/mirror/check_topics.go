@@ -58,7 +58,7 @@ func (c *checker) checkRecords(t *adminapi.MirrorTopic) {
 	}
 	if t.RecordsLeftBehind > 0 {
 		c.fail(adminapi.RecordsLeftBehind, "the source has records that promoted topics lack",
-			"move any producer that still writes there, and copy the records if you need them", t.Name)
+			"move any producer that still writes there, and copy the records if you need them, unless kaas mirror push wrote them", t.Name)
 	}
 }
 

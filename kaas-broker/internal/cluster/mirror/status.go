@@ -180,7 +180,8 @@ func (v *view) topic(row *assignment.Topic) adminapi.MirrorTopic {
 
 // leftBehind counts the records of a promoted topic that only the source has.
 func (v *view) leftBehind(row *assignment.Topic, sum totals) (count int64, note string) {
-	const found = "records left behind on the source: %s%d; move any producer that still writes there, and copy them if you need them"
+	const found = "records left behind on the source: %s%d; move any producer that still writes there, " +
+		"and copy them if you need them, unless kaas mirror push wrote them"
 	switch exact := v.readsSource() && v.listing.matches(row) && sum.complete && !sum.outdated; {
 	case sum.leftBehind > 0 && exact:
 		return sum.leftBehind, fmt.Sprintf(found, "", sum.leftBehind)
