@@ -28,7 +28,8 @@ func isTransient(err error) bool {
 
 const (
 	adviceNewOffsets = "accept new offsets for the topic with --new-offsets"
-	adviceFreshCopy  = "for a fresh copy, delete the topic on the target yourself, and repeat the command"
+	adviceFreshCopy  = "for a fresh copy, delete the topic on the target yourself, and repeat the command; " +
+		"the deletion destroys all records that only the target has, so save those first"
 )
 
 func isDenied(err error) bool {

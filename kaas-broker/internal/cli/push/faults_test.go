@@ -173,7 +173,7 @@ func TestAnotherProducerOnTheTargetStopsThePartition(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		w.kaas.write("orders", "b")
 		w.kaas.write("other", "c")
-		expect(w.t, <-result, 1, "orders-0 has stopped: the logs have diverged")
+		expect(w.t, <-result, 1, "orders-0 has stopped: the logs have diverged", "orders 1 1 0 - stopped", "other 1 1 0 0 same", "at least 0 left")
 		w.kafka.wantLog("orders", "0:a 1:forgotten")
 		w.wantSame("other")
 	})

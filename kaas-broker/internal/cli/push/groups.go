@@ -14,8 +14,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 )
+
+// aclCommit is what a group needs on the target. It implies Describe.
+const aclCommit = "Read on the group"
 
 var errActiveGroup = errors.New("it has members on the target, so its offsets cannot be set: stop them, or leave the group out with --groups")
 
@@ -55,7 +59,10 @@ func (p *Push) readGroups(ctx context.Context) error {
 			g.share, g.active, all = l.IsShare(), isActive(l), append(all, g)
 		}
 	}
-	fetched := p.source.groupOffsets(ctx, all)
+	if len(all) == 0 && !isPattern(p.Groups, adminapi.DefaultGroups) && !isPattern(p.Groups, "") {
+		p.warnf("--groups matches no group: check the pattern, and that the user on kaas has Describe on the groups")
+	}
+	fetched := p.source.groupOffsets(ctx, all, "Describe on the group")
 	groups := map[string]*group{}
 	for _, g := range all {
 		f := fetched[g.name]
@@ -93,7 +100,7 @@ func (p *Push) adoptOffsets(g *group, fetched kadm.OffsetResponses) (changed boo
 }
 
 // groupOffsets has an entry for each group.
-func (c *cluster) groupOffsets(ctx context.Context, groups []*group) kadm.FetchOffsetsResponses {
+func (c *cluster) groupOffsets(ctx context.Context, groups []*group, acl string) kadm.FetchOffsetsResponses {
 	var consumers []string
 	for _, g := range groups {
 		if !g.share {
@@ -111,7 +118,7 @@ func (c *cluster) groupOffsets(ctx context.Context, groups []*group) kadm.FetchO
 		if f.Err = cmp.Or(f.Err, f.Fetched.Error()); errors.Is(f.Err, kerr.GroupIDNotFound) {
 			f.Err = nil
 		}
-		f.Err = c.explain(f.Err, "Describe on the group")
+		f.Err = c.explain(f.Err, acl)
 		all[g.name] = f
 	}
 	return all
@@ -142,22 +149,22 @@ func (p *Push) copyableGroups() (groups []*group) {
 func (p *Push) checkGroups(ctx context.Context) error {
 	listed, err := admin.New(p.target.raw, p.Timeout).ListGroups(ctx)
 	if err != nil {
-		return p.target.explain(err, "Describe on the groups")
+		return p.target.explain(err, "Read on the groups")
 	}
 	groups, there := p.copyableGroups(), map[string]admin.GroupSummary{}
 	for _, l := range listed {
 		there[l.Name] = l
 	}
-	fetched := p.target.groupOffsets(ctx, groups)
+	fetched := p.target.groupOffsets(ctx, groups, aclCommit)
 	for _, g := range groups {
-		behind := map[*partition]bool{}
+		behind := false
 		for part, o := range g.offsets {
 			if present, found := fetched[g.name].Fetched.Lookup(part.topic.name, part.source.partition); !found || present.At < o.source {
-				behind[part] = true
+				behind = true
 			}
 		}
 		switch l, exists := there[g.name]; {
-		case fetched[g.name].Err != nil || len(behind) == 0:
+		case fetched[g.name].Err != nil || !behind:
 			g.err = fetched[g.name].Err
 		case exists && l.IsShare() != g.share:
 			g.err = refusef("it is a share group in only one cluster: delete it on the target, or leave it out with --groups")
@@ -169,9 +176,9 @@ func (p *Push) checkGroups(ctx context.Context) error {
 		if isTransient(g.err) {
 			return fmt.Errorf("group %s: %w", g.name, g.err)
 		}
-		if p.DryRun {
-			g.written = behind
-		}
+	}
+	if p.DryRun {
+		return p.copyGroups(ctx)
 	}
 	return nil
 }
@@ -184,13 +191,14 @@ func (p *Push) mayCommit(ctx context.Context, group string) error {
 	if err == nil && response.ErrorCode == kerr.GroupAuthorizationFailed.Code {
 		err = kerr.GroupAuthorizationFailed
 	}
-	return p.target.explain(err, "Read on the group")
+	return p.target.explain(err, aclCommit)
 }
 
-// copyGroups raises the offsets on the target. The error is the first transient one.
+// copyGroups raises the offsets on the target, except in a dry run. The error is the first
+// transient one.
 func (p *Push) copyGroups(ctx context.Context) (transient error) {
 	groups := p.copyableGroups()
-	fetched := p.target.groupOffsets(ctx, groups)
+	fetched := p.target.groupOffsets(ctx, groups, aclCommit)
 	for _, g := range groups {
 		if g.err = fetched[g.name].Err; g.err == nil {
 			g.err = p.copyGroup(ctx, g, fetched[g.name].Fetched)
@@ -208,7 +216,8 @@ func (p *Push) copyGroup(ctx context.Context, g *group, present kadm.OffsetRespo
 	var translations errgroup.Group
 	translations.SetLimit(maxSearches)
 	for part, o := range g.offsets {
-		if !o.final {
+		// A dry run translates only to compare, and the target may lack the other partitions.
+		if _, found := present.Lookup(part.topic.name, part.source.partition); !o.final && (found || !p.DryRun) {
 			translations.Go(func() error { return part.translate(ctx, o) })
 		}
 	}
@@ -227,11 +236,10 @@ func (p *Push) copyGroup(ctx context.Context, g *group, present kadm.OffsetRespo
 			o.ahead = old.At
 		}
 	}
-	if len(parts) == 0 {
-		return nil
-	}
-	if err := p.commit(ctx, g, commits); err != nil {
-		return err
+	if len(parts) > 0 && !p.DryRun {
+		if err := p.commit(ctx, g, commits); err != nil {
+			return err
+		}
 	}
 	for _, part := range parts {
 		g.written[part] = true
@@ -252,5 +260,5 @@ func (p *Push) commit(ctx context.Context, g *group, offsets kadm.Offsets) (err 
 	if errors.Is(err, kerr.UnknownMemberID) || errors.Is(err, kerr.NonEmptyGroup) || errors.Is(err, kerr.RebalanceInProgress) {
 		return refusalError{errActiveGroup}
 	}
-	return p.target.explain(err, "Read on the group")
+	return p.target.explain(err, aclCommit)
 }

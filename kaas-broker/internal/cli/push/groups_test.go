@@ -120,3 +120,44 @@ func TestATargetWithoutShareGroups(t *testing.T) {
 		w.push("", 0, "share group workers is not copied")
 	})
 }
+
+func TestADryRunNamesTheOffsetsThatItCannotKeep(t *testing.T) {
+	// kaas has 0:old 1:a 2:b 7:c, and ends at 11.
+	for flags, moved := range map[string]string{"": "moved 1 1", "--new-offsets orders": "group moved keeps its offset 4"} {
+		t.Run(flags, func(t *testing.T) {
+			play(t, setup{}, func(w *world) {
+				w.both("topics create orders")
+				w.write("orders", "old")
+				w.kaas.transact("orders")
+				w.push(flags, 0)
+				w.kaas.write("orders", "d")
+				w.kaas.do("topics create fresh")
+				w.kaas.write("fresh", "a", "b")
+				w.kaas.trim("fresh", 1)
+				w.kaas.commit("behind", "fresh", 0)
+				w.kaas.commit("rewound", "orders", 1)
+				w.kafka.commit("rewound", "orders", 3)
+				w.kaas.commit("moved", "orders", 7)
+				w.kafka.commit("moved", "orders", 4)
+				texts := []string{"group rewound keeps its offset 3 of orders-0 on the target, and would continue at 1", "rewound 1 0", "behind 1 1", moved}
+				before := w.kafka.state()
+				if w.push(flags+" --dry-run", 0, texts...); w.kafka.state() != before {
+					w.t.Fatal("the dry run has changed the target")
+				}
+				w.push(flags, 0, texts...)
+			})
+		})
+	}
+}
+
+func TestAPatternThatMatchesNoGroup(t *testing.T) {
+	play(t, setup{}, func(w *world) {
+		const warning = "--groups matches no group"
+		w.kaas.do("topics create orders")
+		w.push("--dry-run", 0, "!"+warning)
+		w.kaas.commit("billing", "orders", 0)
+		w.push("--dry-run --groups billing", 0, "!"+warning)
+		w.push("--dry-run --groups=", 0, "!"+warning)
+		w.push("--dry-run --groups biling", 0, warning)
+	})
+}

@@ -159,7 +159,7 @@ func TestDivergedLogsAreRefused(t *testing.T) {
 				w.kaas.write("innocent", "a")
 				w.kaas.write("orders", "a", "b")
 				diverge(w)
-				w.refused("", "orders: partition 0: the logs have diverged", "fresh copy", "nothing was written")
+				w.refused("", "orders: partition 0: the logs have diverged", "fresh copy", "destroys all records that only the target has", "nothing was written")
 				w.refused("--new-offsets .*", "diverged")
 				w.push("--exclude-topics orders", 0, "copied 1 record")
 			})
@@ -233,7 +233,7 @@ func TestCompactionHasRemovedTheTargetsLastRecord(t *testing.T) {
 				w.kafka.wantLog("table", want)
 
 				w.kafka.write("table", "forgotten")
-				w.refused(flags, "diverged")
+				w.refused(flags, "diverged", "possibly many before it")
 			})
 		})
 	}
@@ -256,7 +256,7 @@ func TestALostTombstoneNeedsAFreshCopy(t *testing.T) {
 				if first := w.kaas.read("table")[1]; string(first.Key) == "deleted" {
 					w.t.Fatal("kaas still has the tombstone")
 				}
-				w.refused("", "delete.retention.ms", "fresh copy")
+				w.refused("", "delete.retention.ms", "fresh copy", "destroys all records")
 				w.kafka.do("topics delete table")
 				w.kafka.client.PurgeTopicsFromClient("table")
 				w.push("", 0)

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 )
 
 // Report says what a command has done. In a dry run, it says what it would do.
@@ -27,7 +29,7 @@ type TopicReport struct {
 	Settings        map[string]string `json:"settings"`
 	Records         int64             `json:"records"`
 	Markers         int64             `json:"markers"`
-	// Left counts the offsets that are still to be copied.
+	// Left counts the offsets that are still to be copied. It is -1 if a part of the topic has stopped.
 	Left int64 `json:"left"`
 	// NewOffsets means that offsets differ between the clusters.
 	NewOffsets bool   `json:"newOffsets"`
@@ -69,7 +71,7 @@ func (p *Push) report() *Report {
 
 func (t *topic) report() TopicReport {
 	r := TopicReport{
-		Name: t.name, Partitions: len(t.partitions), Created: t.created, AddedPartitions: t.added, Settings: t.settings, Error: errorText(t.err),
+		Name: t.name, Partitions: t.count, Created: t.created, AddedPartitions: t.added, Settings: t.settings, Error: errorText(t.err),
 	}
 	stopped := 0
 	for _, part := range t.partitions {
@@ -78,6 +80,9 @@ func (t *topic) report() TopicReport {
 		if s.stopped && s.err != nil && !t.gone {
 			r.Error, stopped = cmp.Or(r.Error, fmt.Sprintf("partition %d: %v", part.source.partition, s.err)), stopped+1
 		}
+	}
+	if r.Error != "" || t.gone {
+		r.Left = adminapi.Unknown
 	}
 	if stopped > 1 {
 		r.Error += fmt.Sprintf(" (%d partitions have errors)", stopped)
@@ -111,16 +116,20 @@ func (p *Push) Progress() string {
 	if !p.copying {
 		return "checking both clusters"
 	}
+	const atLeast = "at least " // what is left of a stopped partition is unknown
 	var records, left int64
-	obstacle := errorText(p.roundErr)
+	obstacle, bound := errorText(p.roundErr), ""
 	for _, t := range p.sortedTopics() {
 		if t.gone {
 			continue
 		} else if t.err != nil {
-			obstacle = cmp.Or(obstacle, t.name+": "+t.err.Error())
+			obstacle, bound = cmp.Or(obstacle, t.name+": "+t.err.Error()), atLeast
 		}
 		for _, part := range t.partitions {
 			s := part.progress()
+			if s.stopped || t.err != nil {
+				s.left, bound = 0, atLeast
+			}
 			if records, left = records+s.records, left+s.left; obstacle == "" && s.err != nil {
 				obstacle = fmt.Sprintf("%s: %v", part, s.err)
 			} else if obstacle == "" && s.openTransaction {
@@ -128,7 +137,7 @@ func (p *Push) Progress() string {
 			}
 		}
 	}
-	line := fmt.Sprintf("records: %d copied, %d left", records, left)
+	line := fmt.Sprintf("records: %d copied, %s%d left", records, bound, left)
 	switch {
 	case obstacle != "":
 		return line + "; " + obstacle

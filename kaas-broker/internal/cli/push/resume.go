@@ -128,7 +128,7 @@ func (p *partition) after(ctx context.Context, last *record, source, target span
 		if deleted, err := p.predates(ctx, last, source, target); err != nil || deleted {
 			return last.offset + 1, 0, err
 		}
-		return 0, 0, refusef("the logs have diverged: kaas does not have the record at offset %d of the target; "+
+		return 0, 0, refusef("the logs have diverged: kaas lacks the target's last record, at offset %d, and possibly many before it; "+
 			"leave the topic out with --exclude-topics, or, %s", last.offset, adviceFreshCopy)
 	}
 	if next, err = firstMissing(ctx, source, target); err != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"regexp"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -24,6 +25,7 @@ type topic struct {
 	limits atomic.Pointer[limits]
 
 	// The goroutine of Run changes what follows, under Push.mu.
+	count      int // of its partitions on kaas, also if a check has stopped it
 	partitions []*partition
 	cancels    []context.CancelFunc
 	created    bool
@@ -46,7 +48,7 @@ func (p *Push) listTopics(ctx context.Context) (selected []*kmsg.MetadataRespons
 		case t.IsInternal, catalog.IsInternal(name), !p.Topics.MatchString(name):
 		case !p.ExcludeTopics.MatchString(name):
 			selected = append(selected, t)
-		case p.ExcludeTopics.String() == defaultExclusion():
+		case isPattern(p.ExcludeTopics, adminapi.DefaultExcludeTopics):
 			p.warnf("%s is not copied, because it begins with __; --exclude-topics '' includes it", name)
 		}
 	}
@@ -54,9 +56,9 @@ func (p *Push) listTopics(ctx context.Context) (selected []*kmsg.MetadataRespons
 	return selected, nil
 }
 
-func defaultExclusion() string {
-	pattern, _ := adminapi.CompilePattern(adminapi.DefaultExcludeTopics)
-	return pattern.String()
+func isPattern(compiled *regexp.Regexp, valid string) bool {
+	pattern, _ := adminapi.CompilePattern(valid)
+	return compiled.String() == pattern.String()
 }
 
 // survey compares the topics of both clusters, and checks their new partitions. It changes neither
@@ -111,6 +113,7 @@ func (p *Push) topicFor(listed *kmsg.MetadataResponseTopic) *topic {
 		p.topics[ref.name] = &topic{topicRef: ref, policy: offsetPolicy{p.NewOffsets.MatchString(ref.name), p.mayMark}, settings: map[string]string{}}
 		p.changedAt = time.Now()
 	}
+	p.topics[ref.name].count = len(listed.Partitions)
 	return p.topics[ref.name]
 }
 

@@ -35,6 +35,7 @@ func TestLogAppendTime(t *testing.T) {
 		w.both("topics create stamped -c message.timestamp.type=LogAppendTime -c message.timestamp.before.max.ms=1000")
 		w.kaas.send(&kgo.Record{Topic: "stamped", Value: []byte("a"), Timestamp: time.Unix(1, 0)})
 		w.refused("", "the target would replace its timestamps", "message.timestamp.type=CreateTime")
+		w.push("--dry-run", 1, "stamped 1 0 0 - stopped")
 		w.kafka.do("config set -t stamped message.timestamp.type=CreateTime")
 		w.push("--timeout 5s", 1, "refuses a timestamp", "message.timestamp.before.max.ms")
 		w.kafka.do("config unset -t stamped message.timestamp.before.max.ms")
@@ -58,6 +59,15 @@ func TestAfterAMigration(t *testing.T) {
 		w.push("", 0, "copied 1 record and the offsets of 1 group")
 		w.wantSame("orders")
 		w.kafka.wantCommitted("billing", "orders", 11)
+
+		// The mirror cannot tell pushed records from those of a forgotten producer.
+		time.Sleep(time.Minute)
+		w.kaas.expect("mirror check old", 1, "unless kaas mirror push wrote them")
+		w.kaas.expect("mirror describe old", 0, "unless kaas mirror push wrote them")
+		w.kaas.do("mirror delete old")
+		w.kaas.write("orders", "newer")
+		w.push("", 0, "copied 1 record")
+		w.kaas.expect("status", 0, "!left records behind")
 	})
 }
 
@@ -161,7 +171,7 @@ func TestACLs(t *testing.T) {
 			{"shop.fresh: the user on the target needs Create", w.kafka, "create~topic~shop.*"},
 			{"needs AlterConfigs on the topic, to set retention.ms", w.kafka, "alter-configs~topic~shop.*"},
 			{"needs Alter on the topic, to add partitions", w.kafka, "alter~topic~shop.*"},
-			{"group shop.billing: the user on the target needs Describe on the group", w.kafka, "describe~group~shop.*"},
+			{"group shop.billing: the user on the target needs Read on the group", w.kafka, "describe~group~shop.*"},
 			{"group shop.billing: the user on the target needs Read on the group", w.kafka, "read~group~shop.*"},
 			{"offset 3 has no record, and the target refuses the marker", w.kafka, "alter~cluster"},
 			{"Write on the transactional id shop.push", w.kafka, "write~transactional-id~shop.*"},
