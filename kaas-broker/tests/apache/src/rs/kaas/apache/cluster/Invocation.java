@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.opentest4j.TestAbortedException;
 
 /**
@@ -12,14 +13,26 @@ import org.opentest4j.TestAbortedException;
  */
 public final class Invocation {
     private static final Set<Object> CLUSTERS_OF_METHOD = new HashSet<>();
+
+    /** These tests look for __consumer_offsets. Others count topics before Kafka has created it. */
+    private static final Pattern NEED_OFFSETS_TOPIC = Pattern.compile(
+        "#testOffsetsMessageFormatter|GetOffsetShellTest#testTopicPartitionsArg(WithInternalIncluded)?$|#testIsInternal|#testListTopicsWithOptionListInternal"
+            + "|ConsumerListTopics|#testPatternSubscriptionMatchingInternalTopic|#testListConfigResources$");
+
+    private static volatile boolean offsetsTopic;
     private static volatile Path logDirectory;
     private static volatile boolean clusterVariant;
     private static volatile String skipped;
 
     private Invocation() {}
 
-    public static void logTo(Path directory) {
-        logDirectory = directory;
+    public static void beginJob(String name, Path logs) {
+        offsetsTopic = NEED_OFFSETS_TOPIC.matcher(name).find();
+        logDirectory = logs;
+    }
+
+    static boolean needsOffsetsTopic() {
+        return offsetsTopic;
     }
 
     static Path logDirectory() {

@@ -70,6 +70,9 @@ public final class Settings {
         if (hasAuthorizer()) {
             values.merge("super.users", "User:" + ADAPTER, (others, own) -> others + ";" + own);
         }
+        if (Invocation.needsOffsetsTopic()) {
+            values.put("kaas.offsets.topic.enable", "true");
+        }
         values.put("log.dirs", cluster.directory().resolve("data").toString());
         values.put("listeners", eachListener(name -> "://localhost:" + brokerPort(name)));
         values.put("advertised.listeners", eachListener(name -> "://localhost:" + port(name)));

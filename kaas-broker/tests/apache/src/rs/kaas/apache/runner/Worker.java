@@ -45,7 +45,7 @@ public final class Worker {
             Files.write(output, new byte[0]);
             System.setOut(log);
             System.setErr(log);
-            Invocation.logTo(directory);
+            Invocation.beginJob(job.name(), directory);
             run(job, result -> results.println(result.line()));
             Files.write(directory.resolve("test.log"), Files.readAllBytes(output), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
             results.println(Thread.activeCount() < THREAD_LIMIT ? READY : EXHAUSTED);
