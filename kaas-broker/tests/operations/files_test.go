@@ -141,7 +141,9 @@ func (w *world) namesOnVolumes() []string {
 	for _, volume := range w.here.volumes {
 		walk(w.here.Volume(volume).Direct, ".", 2, func(_ string, entry vfs.Entry) { names[entry.Name] = true })
 	}
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(names)), func(name string) bool { return !legalName.MatchString(name) })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(names)), func(name string) bool {
+		return !legalName.MatchString(name) || isOfOffsetsTopic(name) // that is a topic, which the model does not know
+	})
 }
 
 // checkEmpty allows for a purge of the remote store that has begun too early, and backs off.
