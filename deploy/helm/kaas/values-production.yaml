@@ -5,6 +5,7 @@ storage:
   # FILL IN: a StorageClass that can do ReadWriteMany, on redundant storage. Give it reclaimPolicy: Retain
   # and allowVolumeExpansion: true.
   className: ""
+  # FILL IN: docs/operate/sizing.md has a formula and examples.
   size: 100Gi
   # A full data volume cannot stop the active controller.
   controlPlane:

@@ -137,6 +137,9 @@ type Diagnostics struct {
 	Heartbeats json.RawMessage `json:"heartbeats,omitempty"`
 	// Single means that there is no cluster, and so no heartbeats.
 	Single bool `json:"single,omitzero"`
+	// ListenerSettings are those with the prefix listener.name., which DescribeConfigs omits. A
+	// secret's value is nil.
+	ListenerSettings map[string]*string `json:"listenerSettings,omitempty"`
 	// Missing says what the broker has left out.
 	Missing []string `json:"missing,omitempty"`
 }

@@ -99,7 +99,7 @@ func TestReportHoldsNoSecret(t *testing.T) {
 		"delegation.token.secret.key=" + secret + "-token-key",
 		"sasl.kerberos.kinit.cmd=kinit -w " + secret + "-ignored",
 		"sasl.oauthbearer.jwks.endpoint.url=https://ada:" + secret + "@127.0.0.1:1/" + secret + "?sig=" + secret,
-		"log.retention.hours=77",
+		"log.retention.hours=77", "listener.name.sasl_plaintext.connections.max.reauth.ms=7654321",
 	} {
 		args = append(args, "--override", setting)
 	}
@@ -123,6 +123,7 @@ func TestReportHoldsNoSecret(t *testing.T) {
 		"versions.txt": "v7.7.7", "status.json": "cannot open", "doctor.json": "cannot open", "broker-0/health.json": "cannot open",
 		"broker-0/settings.json": `"77"`, "broker-0/metrics.txt": "kaas_up", "broker-0/heartbeats.json": "alive",
 		"broker-0/mounts.json": "default", "broker-0/goroutines.txt": "(*Broker).Run", "broker-0/checkup.json": "orders",
+		"broker-0/listener-settings.json": "7654321",
 	} {
 		if !strings.Contains(files[name], want) {
 			t.Errorf("%s lacks %q:\n%s", name, want, files[name])

@@ -40,7 +40,7 @@ type BrokerSurvey struct {
 var (
 	errNoCheckup = errors.New("it runs Apache Kafka, or a release of kaas before v0.1.0")
 	errNoACL     = errors.New("this user needs DescribeConfigs on the cluster")
-	errFenced    = errors.New("it is fenced; if it still runs, add its address to --bootstrap-server")
+	errFenced    = errors.New("it is fenced, and is not among the bootstrap servers that answer")
 	errSilent    = errors.New("it has not answered in time")
 )
 

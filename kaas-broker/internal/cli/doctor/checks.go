@@ -40,9 +40,10 @@ func storageChecks() []check {
 		run:    space,
 	}, {
 		name: "cluster-volume", goal: "The cluster directory has its own volume.", page: "operate/cluster.md#move-the-cluster-directory",
-		risk:   "A full data volume can stop the active controller.",
-		remedy: "Move it with kaas move-cluster-dir, and set --cluster-dir. In the chart, set storage.controlPlane.enabled at the first install.",
-		run:    when(func(b *adminapi.Checkup) bool { return !b.OwnClusterVolume }, "the cluster directory shares a volume with topics"),
+		risk: "A full data volume can stop the active controller.",
+		remedy: "Move it to another file system with kaas move-cluster-dir, and set --cluster-dir. " +
+			"In the chart, set storage.controlPlane.enabled at the first install.",
+		run: when(func(b *adminapi.Checkup) bool { return !b.OwnClusterVolume }, "the cluster directory shares a volume with topics"),
 	}}
 }
 
@@ -55,12 +56,12 @@ func topicChecks() []check {
 	}, {
 		name: "auto-create", goal: "A misspelled name creates no topic.", page: "reference/settings.md#broker-settings",
 		risk:   "A producer with a misspelled topic writes records that nobody reads.",
-		remedy: "Set auto.create.topics.enable=false. In the chart, set broker.autoCreateTopics.enabled=false.",
+		remedy: "Set auto.create.topics.enable=false, and restart the brokers. In the chart, set broker.autoCreateTopics.enabled=false.",
 		run:    when(func(b *adminapi.Checkup) bool { return b.AutoCreate }, "auto.create.topics.enable is true"),
 	}, {
 		name: "soft-delete", goal: "Deleted topics can be restored.", page: "operate/command-line.md#delete-and-restore",
 		risk:   "A topic that a client deletes by mistake is gone at once.",
-		remedy: "Set kaas.topic.soft.delete.ms, for example to 1d.",
+		remedy: "Set kaas.topic.soft.delete.ms, for example to 1d, and restart the brokers.",
 		run:    when(func(b *adminapi.Checkup) bool { return b.SoftDelete == 0 }, "kaas.topic.soft.delete.ms is 0"),
 	}, {
 		name: "record-validation", goal: "Every batch is checked.", page: "operate/configuration.md#record-validation",

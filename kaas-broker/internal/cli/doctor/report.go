@@ -77,6 +77,9 @@ func (r *Report) addBroker(b admin.BrokerSurvey, missing *notes) {
 		missing.addf(b.ID, "the health, metrics and goroutines: this user needs Alter on the cluster")
 		return
 	}
+	if len(d.ListenerSettings) > 0 {
+		r.addJSON(dir+"listener-settings.json", d.ListenerSettings)
+	}
 	r.addJSON(dir+"health.json", d.Health)
 	r.add(dir+"goroutines.txt", d.Goroutines)
 	if d.Metrics != "" {

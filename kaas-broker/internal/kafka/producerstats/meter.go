@@ -14,6 +14,8 @@ const (
 	window = 2 * time.Second
 	// On average it has most of the five requests in flight that an idempotent producer may have.
 	minInFlight, maxInFlight = 3, 5.5
+	// Or it always has one, as librdkafka does with idempotence. Smaller batches may be single records.
+	minSerial, minSerialBytes = 0.8, 8 << 10
 	// Most requests wait at least slowSync, and had waited for as long in the producer.
 	slowSync       = 5 * time.Millisecond
 	minQueuedShare = 0.7
@@ -92,7 +94,8 @@ func (m *Meter) limited(r *Request) (adminapi.Producer, bool) {
 	p := r.observation(adminapi.SmallBatches)
 	p.BatchBytes, p.Wait = int(mean), m.waited/time.Duration(m.requests)
 	p.BatchSize = min(max(4<<bits.Len(uint(mean)), minAdvice), maxAdvice, r.Largest.MaxBytes)
-	return p, inFlight >= minInFlight && inFlight <= maxInFlight && float64(m.queued) >= minQueuedShare*count &&
+	busy := inFlight >= minInFlight || inFlight >= minSerial && mean >= minSerialBytes
+	return p, busy && inFlight <= maxInFlight && float64(m.queued) >= minQueuedShare*count &&
 		deviation <= maxDeviation*mean && m.requestBytes/m.requests <= maxRequestBytes && p.BatchSize >= 3*p.BatchBytes
 }
 

@@ -15,7 +15,7 @@ import (
 const maxText = 16 << 20
 
 func (c *Collector) diagnostics(ctx context.Context) *adminapi.Diagnostics {
-	d := &adminapi.Diagnostics{Single: c.Config.Mode != config.ModeCluster}
+	d := &adminapi.Diagnostics{Single: c.Config.Mode != config.ModeCluster, ListenerSettings: c.listenerSettings()}
 	d.Health, _ = json.Marshal(c.Report()) // strings, numbers and times always encode
 	if history := c.Cluster.Heartbeats(); history != nil {
 		d.Heartbeats, _ = json.Marshal(history)
@@ -43,6 +43,29 @@ func (c *Collector) diagnostics(ctx context.Context) *adminapi.Diagnostics {
 		d.Missing = append(d.Missing, "the metrics, because the broker has returned none")
 	}
 	return d
+}
+
+func (c *Collector) listenerSettings() map[string]*string {
+	var scopes []string
+	for _, l := range c.Config.Listeners {
+		if scopes = append(scopes, l.Name); l.SASL != nil {
+			for _, mechanism := range l.SASL.Mechanisms {
+				scopes = append(scopes, l.Name+"."+mechanism)
+			}
+		}
+	}
+	settings, values := map[string]*string{}, c.Values()
+	for _, key := range config.Keys() {
+		for _, scope := range scopes {
+			name := "listener.name." + strings.ToLower(scope) + "." + key.Name
+			if value, set := values.Lookup(name); set && key.Served && !key.Sensitive() {
+				settings[name] = new(value.Text())
+			} else if set {
+				settings[name] = nil
+			}
+		}
+	}
+	return settings
 }
 
 // scrape returns the text of /metrics, which is empty after a failure.
