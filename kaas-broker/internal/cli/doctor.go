@@ -45,7 +45,7 @@ With --report: 0 the archive was written; 1 it was not, or no broker has contrib
 		}
 		var result doctor.Result
 		err := run(cmd, c, "", writeChecks, func(ctx context.Context, client *admin.Client) (doctor.Result, error) {
-			survey, err := client.Survey(ctx, adminapi.CheckupQuery{})
+			survey, err := client.Survey(ctx, c.cluster.Servers, adminapi.CheckupQuery{})
 			result = doctor.Examine(&survey, *accepted)
 			return result, err
 		})

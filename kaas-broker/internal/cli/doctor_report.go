@@ -31,7 +31,7 @@ func writeBugReport(cmd *cobra.Command, c *connection, file string, accepted []s
 	ctx, stop := p.interruptible()
 	defer stop()
 	survey, failure := within(ctx, c, func(ctx context.Context, client *admin.Client) (admin.Survey, error) {
-		return client.Survey(ctx, adminapi.CheckupQuery{Diagnostics: true})
+		return client.Survey(ctx, c.cluster.Servers, adminapi.CheckupQuery{Diagnostics: true})
 	})
 	if ctx.Err() != nil {
 		return errors.New("interrupted; no report was written")

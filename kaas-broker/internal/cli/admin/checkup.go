@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
 )
 
 // Survey is what the brokers have told `kaas doctor`.
@@ -48,8 +49,8 @@ var (
 const fencedTimeout = 4 * time.Second
 
 // Survey asks all brokers at once, so that a frozen one costs one timeout. It fails only if no broker
-// returns metadata.
-func (c *Client) Survey(ctx context.Context, query adminapi.CheckupQuery) (s Survey, err error) {
+// returns metadata. Afterwards the client has all of the bootstrap servers as its seeds.
+func (c *Client) Survey(ctx context.Context, bootstrap []string, query adminapi.CheckupQuery) (s Survey, err error) {
 	ids, err := c.liveBrokers(ctx)
 	if err != nil {
 		return s, err
@@ -75,7 +76,9 @@ func (c *Client) Survey(ctx context.Context, query adminapi.CheckupQuery) (s Sur
 			s.Brokers = append(s.Brokers, BrokerSurvey{ID: b.ID, Err: errFenced})
 		}
 	}
-	if len(s.Brokers) > len(ids) {
+	// The client has only the bootstrap server that answered first.
+	bootstrap, _ = clientconfig.Addresses(bootstrap) // connecting has checked them
+	if len(s.Brokers) > len(ids) && c.raw.UpdateSeedBrokers(bootstrap...) == nil {
 		c.askFenced(ctx, s.Brokers[len(ids):], query)
 	}
 	slices.SortFunc(s.Brokers, func(a, b BrokerSurvey) int { return cmp.Compare(a.ID, b.ID) })
