@@ -85,7 +85,7 @@ func limited(b *testing.B) harness.Options {
 	if match == nil {
 		b.Skip("needs the memory controller of cgroup v1")
 	}
-	cgroup, err := os.MkdirTemp(filepath.Join("/sys/fs/cgroup/memory", string(match[1])), "kaas-sizing-")
+	cgroup, err := os.MkdirTemp(filepath.Join("/sys/fs/cgroup/memory", string(match[1])), "kaas-sizing-") //nolint:usetesting // it is a cgroup
 	if err != nil {
 		b.Skipf("needs root: %v", err)
 	}
