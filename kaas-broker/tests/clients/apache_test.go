@@ -25,6 +25,7 @@ func (s tools) run(t *testing.T, name string, arguments ...string) string {
 
 // The shell tools of the Apache Kafka whose behavior kaas follows, and of the newest one.
 func TestApacheShellTools(t *testing.T) {
+	testtier.Nightly(t)
 	broker := harness.Start(t, harness.Options{})
 	for _, version := range []string{"3.7.2", "4.3.1"} {
 		t.Run(version, func(t *testing.T) {

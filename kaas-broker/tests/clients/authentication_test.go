@@ -20,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -142,6 +143,7 @@ func TestClientsAuthenticate(t *testing.T) {
 
 // Kafka's own producer reauthenticates on its connections while it writes (KIP-368).
 func TestJavaProducerReauthenticates(t *testing.T) {
+	testtier.Nightly(t)
 	broker := startGuarded(t, map[string]string{"connections.max.reauth.ms": "2000"})
 	topic := uniqueName(t)
 	createTopic(t, broker.Bootstrap(), topic, 1)

@@ -7,11 +7,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
 // The default fetch.max.bytes ends inside the batch of the 59th partition.
 func TestJavaReadsABacklogAboveItsFetchLimit(t *testing.T) {
+	testtier.Nightly(t)
 	broker := harness.Start(t, harness.Options{Overrides: map[string]string{"num.partitions": "64"}})
 	producer, err := kgo.NewClient(kgo.SeedBrokers(broker.Bootstrap()), kgo.AllowAutoTopicCreation(),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()))

@@ -160,6 +160,7 @@ func readByAll(t *testing.T, l *rawLog) {
 // A word count keeps its counts in topics that are compacted under its hands. When its own state is
 // gone, the counts come from there, as they were.
 func TestStreamsRestoresFromCompactedTopics(t *testing.T) {
+	testtier.Nightly(t)
 	t.Parallel()
 	settings := maps.Clone(inTransactions)
 	maps.Copy(settings, eager)

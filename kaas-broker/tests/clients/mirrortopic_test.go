@@ -14,6 +14,7 @@ import (
 	kafka "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -21,6 +22,7 @@ import (
 
 // Every client reads from a mirror topic with gaps what the source has, and cannot write to it.
 func TestMirrorTopicForEachClient(t *testing.T) {
+	testtier.Nightly(t)
 	t.Parallel()
 	harness.NeedKaas(t)
 	source := harness.Start(t, harness.Options{Overrides: eager, Decodes: compacting})

@@ -235,6 +235,7 @@ func TestConsumerProtocolStaticMembers(t *testing.T) {
 // A rolling deployment takes a classic group to the consumer protocol and back. The coordinator is
 // killed while the group has members of both.
 func TestConsumerProtocolMigration(t *testing.T) {
+	testtier.Nightly(t)
 	testtier.NightlyWithRace(t)
 	t.Parallel()
 	g := newMixedGroup(t, "orders")

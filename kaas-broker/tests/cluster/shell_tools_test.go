@@ -52,6 +52,7 @@ var placement = regexp.MustCompile(`"(coordinator|leader|leaderEpoch)": *\d+|"(r
 // With BOOTSTRAP, the tools leave a cluster as they found it. The short form runs the scripts that
 // have cluster-wide steps to skip.
 func TestShellToolsOnAnExistingCluster(t *testing.T) {
+	testtier.Nightly(t)
 	if testtier.Race() {
 		t.Skip("spends its time in the JVM")
 	}

@@ -30,6 +30,7 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 			continue
 		}
 		t.Run(release.String(), func(t *testing.T) {
+			release.NightlyUnlessLast(t)
 			released, current := release.Binary(t), harness.Binary(t)
 			c := harness.StartCluster(t, 3, harness.Options{Binary: released, Overrides: map[string]string{
 				"group.initial.rebalance.delay.ms": "0", "log.segment.bytes": "1000000",

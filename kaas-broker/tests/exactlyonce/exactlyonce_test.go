@@ -45,7 +45,7 @@ func seeds() uint64 {
 	case testing.Short():
 		return 5
 	}
-	return 30
+	return 10
 }
 
 // runInBubble runs this test with the build tag that it needs.

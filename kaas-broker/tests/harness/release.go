@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
 // Release is the full hash of a commit in releases.txt.
@@ -32,6 +34,14 @@ func (r Release) HasLevel4() bool { return r.HasLevel3() && r != LastWithoutLeve
 // HasSnapshots reports whether the release has snapshots and clones, as all since v0.0.6 do.
 func (r Release) HasSnapshots() bool {
 	return r.HasLevel4() && r != "7ef385cbf5bbe45439239934dd87487e942c71df" && r != "eedccd71b38d7942a43ac630e98d4ecc0c485025"
+}
+
+// NightlyUnlessLast leaves a slow test of an earlier release to the nightly tier.
+func (r Release) NightlyUnlessLast(t testing.TB) {
+	t.Helper()
+	if releases := Releases(t); r != releases[len(releases)-1] {
+		testtier.Nightly(t)
+	}
 }
 
 // Releases lists the released commits, oldest first.

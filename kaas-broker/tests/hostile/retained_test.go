@@ -99,6 +99,7 @@ func TestPromisedTimestamps(t *testing.T) {
 
 // The longest group id goes with each offset into the log.
 func TestCommitsOfALongGroup(t *testing.T) {
+	testtier.Nightly(t)
 	broker := start(t, harness.Options{})
 	createTopic(t, broker.Bootstrap(), "committed", 1)
 	watch(t, broker, 400*mib)

@@ -28,6 +28,7 @@ func TestReleaseOpensADirectoryAtLevel4(t *testing.T) {
 			continue
 		}
 		t.Run(release.String(), func(t *testing.T) {
+			release.NightlyUnlessLast(t)
 			f, released := &fixture{Release: release}, release.Binary(t)
 			cluster, source := f.fill(t, harness.Binary(t), t.TempDir())
 			source.Resume(t)
