@@ -63,6 +63,8 @@ func stages() []stage {
 		{clusterSize, cloud, []workload{{workFailover, "one of three brokers killed, 1,000 partitions with a few records each", runFailover, true}}},
 		{1, append(cloud, "-write", "16ms"), []workload{
 			{workJava, "one broker, kafka-producer-perf-test with its defaults, 1 partition, writes of 16 ms", perfTest(nil).run, false},
+		}},
+		{1, append(cloud, "-write", "16ms"), []workload{
 			{workJavaTuned, "the same with " + tunedBatchSize, perfTest{"--command-property", tunedBatchSize}.run, false},
 		}},
 		{1, nil, []workload{{workTail, "one broker in the folder of -dir, 100 partitions, 2,000 records/s", steady{partitions: 100, rate: 2000}.run, false}}},

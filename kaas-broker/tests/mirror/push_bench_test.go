@@ -29,8 +29,10 @@ const (
 	followSeconds    = 5
 )
 
-// mirrorMakerSettings have larger batches than the default, which would hold MirrorMaker back, and
-// a session that outlasts a pause.
+// largeBatches tune MirrorMaker, whose default batches hold it back.
+const largeBatches = "\nkafka.producer.batch.size=131072\nkafka.producer.buffer.memory=134217728"
+
+// mirrorMakerSettings have a session that outlasts a pause.
 const mirrorMakerSettings = `clusters=kaas,kafka
 kaas.bootstrap.servers=%s
 kafka.bootstrap.servers=%s
@@ -52,9 +54,7 @@ config.storage.replication.factor=1
 offset.storage.replication.factor=1
 status.storage.replication.factor=1
 plugin.discovery=service_load
-session.timeout.ms=120000
-kafka.producer.batch.size=131072
-kafka.producer.buffer.memory=134217728`
+session.timeout.ms=120000`
 
 // BenchmarkPush copies backlogs from kaas to one Kafka broker, with kaas mirror push and with
 // MirrorMaker 2. Each copier is warmed up, and frozen while a backlog is written. The rate is the
@@ -72,12 +72,15 @@ func BenchmarkPush(b *testing.B) {
 			c.measure(exec.Command(harness.Binary(b), "mirror", "push", "--follow", "-b", kaas, "--topics", c.topic,
 				"--target-config", mirrorcli.Properties(b, "bootstrap.servers="+kafka)))
 		})
-		b.Run(fmt.Sprintf("partitions=%d/MirrorMaker", partitions), func(b *testing.B) {
-			c := newBenchCopy(b, kaas, kafka, fmt.Sprint("maker", partitions), partitions)
-			command := exec.Command(filepath.Join(tools, "connect-mirror-maker.sh"), mirrorcli.Properties(b, fmt.Sprintf(mirrorMakerSettings, kaas, kafka, c.topic)))
-			command.Env = append(os.Environ(), "KAFKA_HEAP=1g")
-			c.measure(command)
-		})
+		for _, maker := range []struct{ name, settings string }{{"MirrorMaker", ""}, {"tuned", largeBatches}} {
+			b.Run(fmt.Sprintf("partitions=%d/%s", partitions, maker.name), func(b *testing.B) {
+				c := newBenchCopy(b, kaas, kafka, fmt.Sprint(maker.name, partitions), partitions)
+				settings := mirrorcli.Properties(b, fmt.Sprintf(mirrorMakerSettings, kaas, kafka, c.topic)+maker.settings)
+				command := exec.Command(filepath.Join(tools, "connect-mirror-maker.sh"), settings)
+				command.Env = append(os.Environ(), "KAFKA_HEAP=1g")
+				c.measure(command)
+			})
+		}
 	}
 }
 
