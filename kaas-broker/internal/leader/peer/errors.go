@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 
 	"connectrpc.com/connect"
 
@@ -143,8 +144,17 @@ func callError(ctx context.Context, address string, err error) error {
 			}
 		}
 	}
-	if dialing := (*net.OpError)(nil); errors.As(err, &dialing) && dialing.Op == "dial" {
+	if neverSent(err) {
 		return fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
 	return fmt.Errorf("peer %s: %w", address, err)
+}
+
+// neverSent reports whether a call has failed before any of its request was written.
+func neverSent(err error) bool {
+	if dialing, is := errors.AsType[*net.OpError](err); is && dialing.Op == "dial" {
+		return true
+	}
+	// net/http does not export its error for a connection that ends before the first request.
+	return !connect.IsWireError(err) && strings.HasSuffix(err.Error(), "http2: client conn could not be established")
 }

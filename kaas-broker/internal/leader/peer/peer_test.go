@@ -8,10 +8,12 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httptrace"
 	"net/netip"
 	"reflect"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/uuid"
@@ -215,6 +217,26 @@ func TestUnreachable(t *testing.T) {
 	if err == nil || errors.Is(err, peer.ErrUnreachable) {
 		t.Errorf("the connection ended without an answer: %v", err)
 	}
+}
+
+func TestConnectionThatEndsBeforeItsFirstRequestIsUnreachable(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ours, theirs := net.Pipe()
+		go func() { _, _ = io.Copy(io.Discard, theirs) }()
+		transport := &http.Transport{
+			Protocols:   new(http.Protocols),
+			DialContext: func(context.Context, string, string) (net.Conn, error) { return ours, nil },
+		}
+		transport.Protocols.SetUnencryptedHTTP2(true)
+		ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) {
+			_ = theirs.Close()
+			synctest.Wait()
+		}})
+		_, err := at(&http.Client{Transport: transport}, "peer:1").Forward(ctx, peer.Request{})
+		if !errors.Is(err, peer.ErrUnreachable) {
+			t.Errorf("got %v, want ErrUnreachable", err)
+		}
+	})
 }
 
 func TestEndOfTheWait(t *testing.T) {
