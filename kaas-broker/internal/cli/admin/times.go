@@ -55,6 +55,9 @@ func parseMillis(millis int64, now time.Time) (time.Time, error) {
 	if meant := unixTime(millis, now); meant.After(at) {
 		return time.Time{}, fmt.Errorf("this looks like seconds, but a number means milliseconds since 1970: write %s", meant.Format(time.RFC3339))
 	}
+	if hour, err := time.Parse("2006010215", strconv.FormatInt(millis, 10)); err == nil {
+		return time.Time{}, fmt.Errorf("a number means milliseconds since 1970: for that hour, write %s", hour.Format("2006-01-02T15"))
+	}
 	if millis > 0 && at.UTC().Year() == 1970 {
 		return time.Time{}, errors.New("an age needs a unit, such as 15m or 7d: a number means milliseconds since 1970")
 	}

@@ -38,7 +38,8 @@ func TestParseTime(t *testing.T) {
 		"unknown or ambiguous": {"2026-12-31 02:00 CST", "2026-12-31 02:00 CET", "2026-12-31 02:00 +2500", "2026-12-31 02:00 Local", "2026-12-31 02.30"},
 		"skip or repeat":       {"2026-03-29 02:30 Europe/Berlin", "2026-10-25 02:30 Europe/Berlin"},
 		"looks like seconds":   {"1798682400"},
-		"needs a unit":         {"15", "261231", "2026123102"},
+		"needs a unit":         {"15", "261231"},
+		"write 2026-12-31T02":  {"2026123102"},
 		"want an age":          {"", "-1h", "02:00", "2026-12", "+0100"},
 	} {
 		for _, text := range texts {
