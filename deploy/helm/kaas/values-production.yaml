@@ -10,6 +10,7 @@ storage:
   # A full data volume cannot stop the active controller.
   controlPlane:
     enabled: true
+    size: 2Gi
 
 backup:
   # FILL IN: the Secret that names your restic repository, with RESTIC_REPOSITORY, RESTIC_PASSWORD and the
