@@ -9,15 +9,22 @@ import (
 	"golang.org/x/mod/modfile"
 )
 
+const lastRelease = "grep -v '^#' releases.txt | tail -1 | cut -d' ' -f1"
+
+func nightly(t *testing.T, why string) {
+	t.Helper()
+	if tier := os.Getenv("TIER"); tier != "nightly" && tier != "soak" {
+		t.Skip(why + ": set TIER=nightly")
+	}
+}
+
 // A user's `go get` raises one library and what that requires, and leaves the other modules at an
 // earlier release.
 func TestLastReleaseWithEachNewLibrary(t *testing.T) {
-	if tier := os.Getenv("TIER"); tier != "nightly" && tier != "soak" {
-		t.Skip("builds a broker for each library: set TIER=nightly")
-	}
+	nightly(t, "builds a broker for each library")
 	clone := cloneHead(t)
 	env := user(t, clone)
-	release := clone.run(t, "grep -v '^#' releases.txt | tail -1 | cut -d' ' -f1")
+	release := clone.run(t, lastRelease)
 	released := shell{dir: t.TempDir(), env: env}
 	released.run(t, "go mod init example.com/use && go get "+pathPrefix+product+"@"+release)
 	for library := range strings.FieldsSeq(clone.run(t, "scripts/modules.sh libraries")) {
@@ -89,14 +96,12 @@ func main() {
 
 // A program's own log has fields that a broker's partitions lack, so the upgrade tests miss them.
 func TestLogSurvivesARollbackOfTheLibrary(t *testing.T) {
-	if tier := os.Getenv("TIER"); tier != "nightly" && tier != "soak" {
-		t.Skip("builds the library twice: set TIER=nightly")
-	}
+	nightly(t, "builds the library twice")
 	clone := cloneHead(t)
 	s := shell{dir: t.TempDir(), env: user(t, clone)}
 	s.write(t, "main.go", appender)
 	s.run(t, "go mod init example.com/use")
-	release := clone.run(t, "grep -v '^#' releases.txt | tail -1 | cut -d' ' -f1")
+	release := clone.run(t, lastRelease)
 	s.run(t, "go get "+pathPrefix+"kaas-storage@"+release+" && go build -mod=mod -o old .")
 	s.run(t, "go get "+pathPrefix+"kaas-storage@main && go build -mod=mod -o new .")
 	if got := s.run(t, "./new && grep -rq logId orders && ./old && ./new"); got != "1\n2\n3" {
