@@ -255,6 +255,7 @@ type process struct {
 	hung    chan struct{} // the same for file calls
 	claims  chan struct{} // the making of a claim waits until this is closed
 	full    bool
+	stale   bool // its mount is dead whenever it checks its claim
 	slow    time.Duration
 	heard   time.Time // when the controller's last heartbeat arrived
 	serving bool
@@ -324,6 +325,8 @@ func (p *process) hook(op vfs.Op) error {
 	switch {
 	case p.killed:
 		return errKilled
+	case p.stale && strings.Contains(op.Name, "leader."):
+		return vfs.ErrMountLost
 	case full && !op.After && (op.Kind == vfs.OpMkdir || op.Kind == vfs.OpCreate || op.Kind == vfs.OpWriteAt):
 		return syscall.ENOSPC
 	}

@@ -374,3 +374,17 @@ func TestRetriesDoNotPileUpDuringAStall(t *testing.T) {
 		c.expect(51*time.Second, 1)
 	})
 }
+
+// A fault that comes and goes can meet every check of the claim, and miss the heartbeats.
+func TestControllerStaysWhileItsHeartbeatsSucceed(t *testing.T) {
+	play(t, 3, fast, func(c *cluster) {
+		terms := c.termCount()
+		c.each(func(p *process) {
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			p.stale = true
+		})
+		time.Sleep(20 * time.Second)
+		c.expect(0, terms)
+	})
+}

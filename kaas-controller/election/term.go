@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
@@ -55,10 +56,12 @@ func (e *Election) hold(ctx context.Context, term Term) error {
 	own := &heartbeater{calls: e.calls.newLane(), dir: e.heartbeats, heartbeat: e.self}
 	own.heartbeat.controller, own.heartbeat.epoch = true, term.Epoch
 	var work sync.WaitGroup
+	var mount lastSuccess
+	mount.note()
 	renewed := make(chan struct{})
-	work.Go(func() { e.show(serving, own, renewed) })
+	work.Go(func() { e.show(serving, own, renewed, &mount) })
 	work.Go(func() { end(e.awaitIsolation(serving, renewed)) })
-	work.Go(func() { e.guard(serving, end) })
+	work.Go(func() { e.guard(serving, end, &mount) })
 	err := e.options.Serve(serving, term)
 	end(errors.Join(errGivenUp, err))
 	work.Wait()
@@ -76,11 +79,12 @@ func (e *Election) setOffice(epoch *storage.Epoch) {
 }
 
 // show renews the controller's heartbeat twice a second, and sends to renewed after each success.
-func (e *Election) show(ctx context.Context, own *heartbeater, renewed chan<- struct{}) {
+func (e *Election) show(ctx context.Context, own *heartbeater, renewed chan<- struct{}, mount *lastSuccess) {
 	for {
 		began := time.Now()
 		err := own.beat(ctx, e.options.Address)
 		if err == nil {
+			mount.note()
 			select {
 			case renewed <- struct{}{}:
 			case <-ctx.Done():
@@ -94,19 +98,25 @@ func (e *Election) show(ctx context.Context, own *heartbeater, renewed chan<- st
 	}
 }
 
+// lastSuccess is when the controller's mount last worked. Heartbeats count too, because a fault that
+// comes and goes on all mounts can meet every check of the claim.
+type lastSuccess struct{ at atomic.Pointer[time.Time] }
+
+func (s *lastSuccess) note() { s.at.Store(new(time.Now())) }
+
 // guard ends the term when another broker has become the active controller, or only this broker's
 // mount is dead. As in awaitIsolation, a fault of all mounts leaves no successor.
-func (e *Election) guard(ctx context.Context, end context.CancelCauseFunc) {
+func (e *Election) guard(ctx context.Context, end context.CancelCauseFunc, mount *lastSuccess) {
 	checks, peer := e.calls.newLane(), e.options.PeerHeartbeat
-	for checked := time.Now(); retry.Sleep(ctx, claimCheckInterval) == nil; {
+	for retry.Sleep(ctx, claimCheckInterval) == nil {
 		err := checks.run(ctx, silence, e.options.Dir.CheckClaim)
 		switch {
 		case err == nil:
-			checked = time.Now()
+			mount.note()
 		case errors.Is(err, clusterdir.ErrFenced), errors.Is(err, clusterdir.ErrNotClaimed):
 			end(fmt.Errorf("another broker has become the active controller: %w", err))
 			return
-		case errors.Is(err, vfs.ErrMountLost) && (peer == nil || peer().IsZero() || peer().After(checked.Add(stallSkew))):
+		case errors.Is(err, vfs.ErrMountLost) && (peer == nil || peer().IsZero() || peer().After(mount.at.Load().Add(stallSkew))):
 			end(err)
 			return
 		case ctx.Err() == nil:
