@@ -149,6 +149,17 @@ func TestFailingBrokerLosesAllPartitionsAtOnce(t *testing.T) {
 	})
 }
 
+func TestLostMountIsTheReasonOfADrain(t *testing.T) {
+	playFleet(t, "aaa", func(t *testing.T, f *fleet) {
+		f.create(1, 12, "")
+		f.nodes[0].Draining, f.nodes[0].Evidence = true, &office.Evidence{MountLost: true}
+		f.expectAfter(10*time.Second, 0, 6, 6)
+		if b := f.office.Brokers()[0]; b.State != assignment.Draining || b.Reason != "it has lost a mount" {
+			t.Errorf("got %+v", b)
+		}
+	})
+}
+
 func TestRollingRestartKeepsPartitionsInTheirRacks(t *testing.T) {
 	testtier.Change(t)
 	const racks = "abcabc"
