@@ -14,13 +14,14 @@ const (
 	paceWindow = 2 * lookInterval
 )
 
-// pace watches how fast a client takes one answer. A nil pace is not in a hurry.
+// pace watches how fast a client takes one answer. Only the time in writes counts, because the
+// client is not to blame for encoding or file reads. A nil pace is not in a hurry.
 type pace struct {
 	budget *budget // of which the request holds bytes
 
-	mutex sync.Mutex // TLS also writes what reading asks for
-	since time.Time
-	taken int // bytes since then
+	mutex  sync.Mutex // TLS also writes what reading asks for
+	waited time.Duration
+	taken  int // bytes in that time
 }
 
 // newPace is nil for an answer that holds no more than every request may.
@@ -28,16 +29,15 @@ func newPace(budget *budget, held int64) *pace {
 	if held <= smallRequest {
 		return nil
 	}
-	return &pace{budget: budget, since: time.Now()}
+	return &pace{budget: budget}
 }
 
-// add takes note of bytes that the client has taken.
-func (p *pace) add(bytes int) {
-	if p != nil {
-		p.mutex.Lock()
-		defer p.mutex.Unlock()
-		p.taken += bytes
-	}
+// add records a write.
+func (p *pace) add(bytes int, took time.Duration) {
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	p.taken += bytes
+	p.waited += took
 }
 
 // fastEnough is false when others wait, and the client has been too slow.
@@ -47,11 +47,10 @@ func (p *pace) fastEnough() bool {
 	}
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
-	window := time.Since(p.since)
-	if window < paceWindow {
+	if p.waited < paceWindow {
 		return true
 	}
-	slow := float64(p.taken) < sendFloor*window.Seconds()
-	p.since, p.taken = time.Now(), 0
+	slow := float64(p.taken) < sendFloor*p.waited.Seconds()
+	p.waited, p.taken = 0, 0
 	return !slow || !p.budget.pressed(lookInterval)
 }

@@ -49,7 +49,9 @@ func (s *socket) Write(p []byte) (int, error) {
 		}
 		n, err := s.Conn.Write(p[written:])
 		written += n
-		pace.add(n)
+		if pace != nil {
+			pace.add(n, time.Since(now))
+		}
 		if err == nil || !errors.Is(err, os.ErrDeadlineExceeded) {
 			return written, err
 		}
