@@ -42,6 +42,7 @@ const (
 var (
 	errUnfit        = errors.New("this broker is not fit to be the active controller")
 	errPlatformLost = errors.New("it cannot reach the platform's API server")
+	errDrained      = errors.New("it is drained")
 	errSuspect      = errors.New("it is a standby, because it is slow or keeps failing")
 )
 
@@ -117,6 +118,10 @@ func (h *handover) check(ctx context.Context) fitness.Fitness {
 	if h.isSuspect() {
 		fit.Demote(fitness.Impaired, errSuspect)
 	}
+	// Admin clients go to the active controller, and may be unable to reach a drained broker.
+	if h.standby() == assignment.Drained {
+		fit.Demote(fitness.Degraded, errDrained)
+	}
 	ctx, cancel := context.WithTimeout(ctx, platformTimeout)
 	defer cancel()
 	if fit.Rank < fitness.Impaired && h.options.CheckPlatform != nil && h.options.CheckPlatform(ctx) != nil {
@@ -127,9 +132,16 @@ func (h *handover) check(ctx context.Context) fitness.Fitness {
 
 // isSuspect reports whether the active controller has made this process a standby for a fault.
 func (h *handover) isSuspect() bool {
-	self, _ := h.Assignment().Broker(h.options.Config.BrokerID)
 	faults := []assignment.Standby{assignment.Slow, assignment.WriteErrors, assignment.Unstable, assignment.Unreachable}
-	return self.Incarnation == h.incarnation && slices.Contains(faults, self.Standby)
+	return slices.Contains(faults, h.standby())
+}
+
+// standby is the reason for which this process is a standby, if it is one.
+func (h *handover) standby() assignment.Standby {
+	if self, _ := h.Assignment().Broker(h.options.Config.BrokerID); self.Incarnation == h.incarnation {
+		return self.Standby
+	}
+	return ""
 }
 
 // lastInLine is election.Options.LastInLine. A standby does not rely on its last check: that may

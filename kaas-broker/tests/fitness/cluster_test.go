@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/health"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
@@ -167,6 +168,29 @@ func TestControllerWithADeadMountIsReplaced(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A drain is the remedy for a broker that clients cannot reach, and admin clients go to the active
+// controller.
+func TestDrainedControllerHandsOver(t *testing.T) {
+	play(t, "", false, testcluster.Options{Seed: 2, Brokers: 2}, func(c cluster) {
+		drain := func(node int) {
+			// The second drain fails to move partitions, but takes effect.
+			admin.New(c.client, 10*second).SetDrained(c.t.Context(), int32(node), true, false)
+			time.Sleep(25 * second)
+		}
+		first := c.Controller()
+		drain(first)
+		if got := c.Controller(); got != 3-first {
+			c.t.Fatalf("the controller is %d after the drain of %d", got, first)
+		}
+		c.expectListed("")
+		before, _ := c.Assignment()
+		drain(3 - first)
+		if after, _ := c.Assignment(); after.Epoch != before.Epoch || after.Brokers[2-first].Standby != assignment.Drained {
+			c.t.Errorf("%d elections among drained brokers: %+v", after.Epoch-before.Epoch, after.Brokers)
+		}
+	})
 }
 
 func TestFaultOfAllBrokersMovesNothing(t *testing.T) {
