@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
@@ -40,6 +42,7 @@ func TestMirrorPushOfStreams(t *testing.T) {
 			w.write(200) // it stops in the middle of these
 			w.stop()
 			w.write(100)
+			awaitEmptyGroup(t, kafka.Bootstrap(), w.topic)
 			t.Log(pushCommand(t, kaas.Bootstrap(), kafka.Bootstrap()).Run(t))
 			kaas.Kill(t)
 
@@ -50,6 +53,18 @@ func TestMirrorPushOfStreams(t *testing.T) {
 			w.stop()
 		})
 	}
+}
+
+// awaitEmptyGroup waits for the session timeout of a stopped Kafka Streams application, which does
+// not leave its group.
+func awaitEmptyGroup(t *testing.T, address, group string) {
+	t.Helper()
+	client, request := newFranz(t, address), kmsg.NewPtrDescribeGroupsRequest()
+	request.Groups = []string{group}
+	testwait.Until(t, 2*time.Minute, "the group is empty", func() bool {
+		response, err := request.RequestWith(t.Context(), client)
+		return err == nil && response.Groups[0].State == "Empty"
+	})
 }
 
 // startPatiently allows for a machine that also runs Apache Kafka.
