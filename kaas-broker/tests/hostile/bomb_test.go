@@ -108,15 +108,16 @@ func TestCompressionBombs(t *testing.T) {
 // once.
 const bombBound = 1536 * mib
 
-// A bomb is stored as it came, since the broker does not decompress it. Old clients need it
-// converted, a question for a time looks into it.
+// A bomb that follows a valid batch is stored unread. The broker must decompress it to convert it
+// for an old client, and to look up a time.
 func TestStoredCompressionBombs(t *testing.T) {
 	testtier.Nightly(t)
 	clients := pick(12, 100)
 	broker := start(t, harness.Options{Mode: harness.Dev, Decodes: []string{"down-convert", "timestamp-lookup"}})
 	createTopic(t, broker.Bootstrap(), "bombed", 1, "max.message.bytes", "10000000")
+	connection := dialTrusted(t, broker)
 	for _, made := range [][]byte{bomb(t, batch.Gzip, 1000*mib, 1), bomb(t, batch.Gzip, bombBytes-40*mib, 1), bomb(t, batch.Gzip, bombBytes-40*mib, 1_000_000)} {
-		store(t, dial(t, broker.Bootstrap()), "bombed", made)
+		store(t, connection, "bombed", recent(made))
 	}
 	for name, request := range map[string]func() kmsg.Request{
 		"converted down":   func() kmsg.Request { return fetchRequest(2, "bombed", 0) },

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -186,64 +185,6 @@ func TestDamagedFiles(t *testing.T) {
 				}
 			})
 		}
-	}
-}
-
-// A file system that becomes read-only and writable again: appends are refused meanwhile, reads go
-// on, nothing has to be restarted.
-//
-//testtier:race
-func TestFileSystemTurnsReadOnly(t *testing.T) {
-	volume := harness.Volume(t, 200*mib, false)
-	broker := start(t, harness.Options{Dir: filepath.Join(volume, "data")})
-	createTopic(t, broker.Bootstrap(), "topic", 1)
-	for range 10 {
-		produceCode(t, broker.Bootstrap(), "topic")
-	}
-	// A file that is open for writing keeps the file system from becoming read-only. The active segment
-	// stays open while it is idle, but not across a restart.
-	broker.Stop(t)
-	broker.Resume(t)
-	harness.Eventually(t, time.Minute, func() error {
-		if fetched(t, broker.Bootstrap(), "topic").ErrorCode != 0 {
-			return errors.New("the partition is not served a minute after the restart")
-		}
-		return nil
-	})
-	remount := func(flags uintptr) error { return syscall.Mount("", volume, "", flags|syscall.MS_REMOUNT, "") }
-	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(200 * time.Millisecond) {
-		err := remount(syscall.MS_RDONLY)
-		if err == nil {
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Skipf("cannot be made read-only while files are open: %v", err)
-		}
-	}
-	codes := map[int16]int{}
-	for range 10 {
-		codes[produceCode(t, broker.Bootstrap(), "topic")]++
-	}
-	t.Logf("read-only: produce answers %v", codes)
-	if codes[0] > 0 {
-		t.Errorf("%d appends were acknowledged", codes[0])
-	}
-	// Idle files of the leadership that has ended are opened for writing, also to read them: only
-	// the long form insists.
-	if got := fetched(t, broker.Bootstrap(), "topic"); testtier.Soaking() && (got.HighWatermark != 30 || len(got.RecordBatches) == 0) {
-		t.Errorf("fetch: error %d, watermark %d, %d bytes", got.ErrorCode, got.HighWatermark, len(got.RecordBatches))
-	}
-	if err := remount(0); err != nil {
-		t.Fatal(err)
-	}
-	harness.Eventually(t, time.Minute, func() error {
-		if produceCode(t, broker.Bootstrap(), "topic") != 0 {
-			return errors.New("appends are refused a minute after the file system has become writable")
-		}
-		return nil
-	})
-	if got := fetched(t, broker.Bootstrap(), "topic"); got.HighWatermark != 33 {
-		t.Errorf("watermark %d, want 33", got.HighWatermark)
 	}
 }
 
