@@ -45,6 +45,8 @@ func TestDashboard(t *testing.T) {
 	n.awaitReason("kafkamirror/old", "Mirroring")
 	n.ready("promoted")
 	n.kubectl("patch", "kafkamirror/old", "--type=merge", "-p", "spec: {promote: {topics: [promoted]}}")
+	// The later writes to the source would hold up the promotion.
+	n.kubectl("wait", "kafkamirror/old", "--for=condition=Promoted", "--timeout", waitTimeout.String())
 	n.apply(orders + resource("KafkaTopic", "cold", "", "{partitions: 1, config: {remote.storage.enable: true, local.retention.ms: 1}}"))
 	n.ready("orders")
 	n.ready("cold")
