@@ -126,7 +126,7 @@ func TestShareGroupSkipsGaps(t *testing.T) {
 	source := harness.Start(t, harness.Options{Overrides: eager, Decodes: compacting})
 	l := logWithGaps(t, source)
 	want := l.visible()
-	shareEach(t, source.Bootstrap(), l.topic, nil, want)
+	// The copy is read first, because a mirror also copies the start offsets of share groups.
 	t.Run("mirrored", func(t *testing.T) {
 		testtier.Soak(t)
 		target := harness.Start(t, harness.Options{Decodes: compacting}).Bootstrap()
@@ -134,6 +134,7 @@ func TestShareGroupSkipsGaps(t *testing.T) {
 		franzCommitted(t, target, l.topic, len(want))
 		shareEach(t, target, l.topic, nil, want)
 	})
+	shareEach(t, source.Bootstrap(), l.topic, nil, want)
 }
 
 func TestShareGroupReadsRemoteStorage(t *testing.T) {

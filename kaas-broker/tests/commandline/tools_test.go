@@ -163,7 +163,7 @@ func TestConsumeLikeKafka(t *testing.T) {
 	both := func(name, flags, want string) comparison {
 		return comparison{
 			name: name, want: want, kaas: "consume -t NAME " + strings.ReplaceAll(flags, "IDLE", "--timeout-ms 200"),
-			kafka: "--topic NAME " + strings.NewReplacer("--property", "--formatter-property", "IDLE", "--timeout-ms 10000").Replace(flags),
+			kafka: "--topic NAME " + strings.NewReplacer("--property", "--formatter-property", "IDLE", "--timeout-ms 30000").Replace(flags),
 		}
 	}
 	deleted := both("offset below the start", "--partition 0 --offset 0 --max-messages 1 IDLE", "v\nno offset")

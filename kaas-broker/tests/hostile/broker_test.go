@@ -5,19 +5,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
 const mib = 1 << 20
 
 // pick is the short test's number, or the long one's.
-func pick(short, long int) int {
-	if testtier.Soaking() {
-		return long
-	}
-	return short
-}
+func pick(short, long int) int { return harness.Rounds(short, long) }
 
 // seed is what random choices begin from.
 func seed(t *testing.T) uint64 {
