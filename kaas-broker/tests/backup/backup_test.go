@@ -239,6 +239,7 @@ func TestASecondBackupReadsLittle(t *testing.T) {
 const lastWithoutSnapshots harness.Release = "eedccd71b38d7942a43ac630e98d4ecc0c485025"
 
 func TestAnEarlierReleaseBesideSnapshots(t *testing.T) {
+	testtier.Nightly(t)
 	t.Parallel()
 	harness.NeedKaas(t)
 	old, broker := lastWithoutSnapshots.Binary(t), harness.Start(t, harness.Options{})
@@ -280,6 +281,7 @@ func TestAnEarlierReleaseBesideSnapshots(t *testing.T) {
 }
 
 func TestSnapshotIsRefusedDuringAnUpgrade(t *testing.T) {
+	testtier.Nightly(t)
 	t.Parallel()
 	c := harness.StartCluster(t, 2, harness.Options{Binary: lastWithoutSnapshots.Binary(t)})
 	left := len(c.Brokers)

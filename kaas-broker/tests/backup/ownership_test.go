@@ -165,7 +165,7 @@ func ownership(t *testing.T, repository string) {
 }
 
 func TestDisturbedRunsInADirectory(t *testing.T) {
-	testtier.Change(t)
+	testtier.Nightly(t)
 	t.Parallel()
 	disturbedRuns(t, t.TempDir())
 }
@@ -206,7 +206,7 @@ func disturbedRuns(t *testing.T, repository string) {
 }
 
 func TestABackupWarnsOfRemoteRecords(t *testing.T) {
-	testtier.Change(t)
+	testtier.Nightly(t)
 	t.Parallel()
 	c := newConsole(t, t.TempDir())
 	for delay, want := range map[string]string{"0": "deleted without a delay", "1": "is older than the 1ms", "86400000": "\"removed\": 0\n"} {

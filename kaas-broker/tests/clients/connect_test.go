@@ -177,6 +177,7 @@ func firstAppearances(lines []string) []string {
 // killed and the broker is killed. The worker knows only from its topics what it has to do and
 // where it was: no line is lost, and a restart without a kill repeats none.
 func TestConnectCopiesAFile(t *testing.T) {
+	testtier.Nightly(t)
 	t.Parallel()
 	connectCopies(t, harness.Start(t, harness.Options{Overrides: inChurn, Decodes: []string{"compact-keys"}}))
 }

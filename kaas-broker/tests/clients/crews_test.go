@@ -46,6 +46,7 @@ func TestGroupsUnderChurn(t *testing.T) {
 
 // The same on a cluster, whose controller is killed.
 func TestGroupsOfAClusterUnderChurn(t *testing.T) {
+	testtier.Nightly(t)
 	t.Parallel()
 	groupsUnderChurn(t, harness.StartCluster(t, 3, harness.Options{Overrides: inChurn}))
 }

@@ -24,6 +24,7 @@ type exactlyOnce interface {
 // is killed, with and without them. Their output is what a recomputation from the input gives,
 // nothing twice, nothing left out.
 func TestStreamsExactlyOnce(t *testing.T) {
+	testtier.Nightly(t)
 	t.Parallel()
 	streamsExactlyOnce(t, harness.Start(t, harness.Options{Overrides: inTransactions, Decodes: []string{"compact-keys"}}))
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -21,6 +22,7 @@ const (
 // On a full disk Produce answers 56 and everything else goes on, over a restart too. Writing
 // resumes when there is space again.
 func TestFullDisk(t *testing.T) {
+	testtier.Nightly(t)
 	t.Parallel()
 	harness.NeedKaas(t)
 	volume := harness.Volume(t, volumeSize, false)

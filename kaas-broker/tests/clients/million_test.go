@@ -11,6 +11,7 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -19,6 +20,7 @@ const million = 1_000_000
 // A million small records over four partitions. Writer and readers keep a checksum for each
 // partition over all keys, values and offsets.
 func TestMillionRecords(t *testing.T) {
+	testtier.Nightly(t)
 	broker := harness.Start(t, harness.Options{})
 	topic := uniqueName(t)
 	createTopic(t, broker.Bootstrap(), topic, 4)

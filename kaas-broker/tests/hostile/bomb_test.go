@@ -76,6 +76,7 @@ func together(t *testing.T, clients int, run func(number int) error) {
 // Batches of a few kilobytes that become 120 MiB, from many clients at once, wherever records have
 // to be decompressed.
 func TestCompressionBombs(t *testing.T) {
+	testtier.Nightly(t)
 	clients := pick(12, 100)
 	for _, tested := range []struct {
 		name     string

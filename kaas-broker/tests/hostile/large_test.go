@@ -13,6 +13,7 @@ import (
 // Many clients send the largest request that is allowed at the same time: all but one wait, with
 // little of it.
 func TestManyOfTheLargestRequests(t *testing.T) {
+	testtier.Nightly(t)
 	metadata := kmsg.NewPtrMetadataRequest()
 	metadata.Version = 8
 	for len(metadata.Topics) < 16*mib/103 {

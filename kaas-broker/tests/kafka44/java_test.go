@@ -21,7 +21,7 @@ func TestJavaShareConsumerCausesLetters(t *testing.T) {
 }
 
 func TestKafkasFormatterDecodesTheOffsetsTopic(t *testing.T) {
-	testtier.Change(t)
+	testtier.Nightly(t)
 	harness.NeedKaas(t)
 	s := connect(t, harness.Start(t, harness.Options{Overrides: map[string]string{"kaas.offsets.topic.enable": "true"}, Decodes: []string{"compact-keys"}}).Bootstrap())
 	s.create("output", 1, nil)

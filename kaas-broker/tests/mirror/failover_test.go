@@ -20,6 +20,7 @@ import (
 // A Java application copies a topic in transactions when its cluster is lost. On the target it may
 // repeat work since the last imported offsets, but it skips and reorders nothing.
 func TestMirrorFailoverOfAnExactlyOncePipeline(t *testing.T) {
+	testtier.Nightly(t)
 	t.Parallel()
 	source, sourceBroker := startKaas(t, sourceOptions())
 	target, _ := startKaas(t, targetOptions())

@@ -5,10 +5,12 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
 func TestLostVolumePage(t *testing.T) {
+	testtier.Nightly(t)
 	t.Parallel()
 	harness.NeedKaas(t)
 	address, store := harness.FreeAddress(t), t.TempDir()

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/stalls"
@@ -22,7 +23,10 @@ var longTroubles = []Kind{
 	Kill, Freeze, CutPeers, CutPeer, CutClients, CutAll,
 }
 
-func TestStallsAreListed(t *testing.T) { bubble.Play(t, uint64(len(longTroubles)), playLongTrouble) }
+func TestStallsAreListed(t *testing.T) {
+	testtier.Nightly(t)
+	bubble.Play(t, uint64(len(longTroubles)), playLongTrouble)
+}
 
 func playLongTrouble(t *testing.T, seed uint64) {
 	const brokers = 3

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/s3rig"
 	"github.com/kaas-rs/kaas/kaas-s3"
@@ -48,6 +49,7 @@ func openStore(t *testing.T, prefix string) remote.Store {
 }
 
 func TestStoreConformance(t *testing.T) {
+	testtier.Nightly(t)
 	t.Parallel()
 	remotetest.Run(t, func(t *testing.T) remote.Store { return openStore(t, rand.Text()) })
 }

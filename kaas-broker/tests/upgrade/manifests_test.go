@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -22,6 +23,7 @@ func TestSingleBrokerOfTheFirstReleaseBecomesACluster(t *testing.T) {
 
 // The first release would apply its outdated manifests, and delete records by their retention.
 func TestFirstReleaseRefusesAnImportedDirectory(t *testing.T) {
+	testtier.Nightly(t)
 	harness.NeedKaas(t)
 	binary := harness.FirstRelease.Binary(t)
 	f, dir := restore(t, harness.FirstRelease)
