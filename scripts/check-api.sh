@@ -12,4 +12,5 @@ tools=$PWD/.cache/api/bin
 if (($# == 0)); then
   (cd tools/api && go test ./...)
 fi
-exec "$tools/api" -apidiff "$tools/apidiff" "$@"
+# A release's API never changes and takes minutes to export, so all clones share it.
+exec "$tools/api" -apidiff "$tools/apidiff" -cache "${XDG_CACHE_HOME:-$HOME/.cache}/kaas-api" "$@"

@@ -4,6 +4,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -28,6 +29,7 @@ func main() {
 	g := guard{out: os.Stdout}
 	flag.StringVar(&g.root, "root", ".", "root of the repository")
 	flag.StringVar(&g.apidiff, "apidiff", "apidiff", "path of apidiff")
+	flag.StringVar(&g.cache, "cache", "", "absolute path for the export data of releases (default .cache/api)")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	problems, err := g.run(ctx, flag.Arg(0))
@@ -54,7 +56,7 @@ func (g guard) run(ctx context.Context, command string) (problems []string, err 
 	if err != nil {
 		return nil, err
 	}
-	g.cache = filepath.Join(g.root, ".cache", "api")
+	g.cache = cmp.Or(g.cache, filepath.Join(g.root, ".cache", "api"))
 	if g.scratch, err = os.MkdirTemp("", "check-api"); err != nil {
 		return nil, err
 	}
