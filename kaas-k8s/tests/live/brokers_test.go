@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // TestThreeBrokers kills, evicts and upgrades the brokers of one volume while an application
@@ -43,6 +45,9 @@ func TestThreeBrokers(t *testing.T) {
 	n.allReady(3)
 	n.nothingIsForbidden() // before the logs go with their pods
 
+	if testtier.Long() {
+		awaitOthers() // beside them, the wide topic starves these brokers and the other tests' pods
+	}
 	endWatch := n.watchBootstrapEndpoints()
 	n.createWideTopic()
 	n.evictWithinBudget(l)
