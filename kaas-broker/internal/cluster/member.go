@@ -71,10 +71,15 @@ func (m *Member) Route(table api.Table) api.Table {
 // Tasks implements Lifecycle.
 func (m *Member) Tasks() map[string]func(context.Context) error {
 	return map[string]func(context.Context) error{
-		"cluster":             m.tasks.awaitFailure,
+		"cluster":             m.awaitStop,
 		"storage trials":      infallible(m.runTrials),
 		"controller handover": infallible(m.handover.run),
 	}
+}
+
+func (m *Member) awaitStop(ctx context.Context) error {
+	defer m.stopping.Store(true)
+	return m.tasks.awaitFailure(ctx)
 }
 
 func (m *Member) runTrials(ctx context.Context) {

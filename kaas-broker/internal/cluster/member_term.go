@@ -109,7 +109,8 @@ func (b *clusterBrokers) CheckClaim() error {
 		peerWrote := b.self.office.peerHeartbeat()
 		err := b.self.options.Stores.Claim.Check()
 		if err == nil || errors.Is(err, clusterdir.ErrFenced) || errors.Is(err, clusterdir.ErrNotClaimed) ||
-			peerWrote.IsZero() || peerWrote.After(began.Add(evidence.Round)) || b.self.reporter.draining.Load() {
+			peerWrote.IsZero() || peerWrote.After(began.Add(evidence.Round)) ||
+			b.self.reporter.draining.Load() || b.self.stopping.Load() {
 			return err
 		}
 		select {

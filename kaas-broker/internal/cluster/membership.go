@@ -28,6 +28,7 @@ type membership struct {
 	incarnation int64
 	listener    net.Listener // for peers
 	address     string       // of listener, as the peers reach it
+	stopping    atomic.Bool  // the broker's tasks are ending, with or without a drain
 
 	election   *election.Election
 	hint       *controllerHint

@@ -103,21 +103,22 @@ func (p *Process) Stop() error {
 
 // Kill ends the process as SIGKILL does.
 func (p *Process) Kill() {
-	p.disconnect()
+	p.Disconnect()
 	p.cancel()
 }
 
 // PowerOff kills the process, and loses some of what it has written and not synced.
 func (p *Process) PowerOff() {
-	p.disconnect()
+	p.Disconnect()
 	for _, m := range p.mounts {
 		m.client.PowerOff(p.cluster.survives)
 	}
 	p.cancel()
 }
 
-// disconnect ends every effect of the process on the network and the volumes.
-func (p *Process) disconnect() {
+// Disconnect ends every effect of the process on the network and the volumes. Its broker then stops
+// because its listeners have failed.
+func (p *Process) Disconnect() {
 	p.host.Kill() // first: no client may see the failures of its last calls
 	p.mu.Lock()
 	p.killed = true

@@ -102,19 +102,22 @@ func TestChangesDuringErrorsOfTheFileServerCauseNoElection(t *testing.T) {
 func TestControllerStopsWhileAChangeWaitsForTheFileServer(t *testing.T) {
 	// A creation writes twice, and its second write ignores the end of the request.
 	for _, after := range []time.Duration{10 * time.Millisecond, 20 * time.Millisecond, 40 * time.Millisecond} {
-		play(t, after.String(), false, testcluster.Options{Seed: 9, Brokers: 3}, func(c cluster) {
-			controller := c.Process(c.Controller())
-			ctx, cancel := context.WithTimeout(c.t.Context(), second)
-			defer cancel()
-			go func() { _, _ = kadm.NewClient(c.client).CreateTopic(ctx, 20, -1, nil, "payments") }()
-			time.Sleep(after)
-			// Its file calls now fail, and it hears of no other broker. The end of the test waits
-			// for its shutdown, and would time out.
-			controller.Kill()
-			time.Sleep(30 * second)
-			if c.Controller() == controller.Node {
-				c.t.Error("no other broker has become the active controller")
-			}
-		})
+		// A broker that has failed stops without a drain.
+		for name, stop := range map[string]func(*testcluster.Process){"asked": (*testcluster.Process).Kill, "failed": (*testcluster.Process).Disconnect} {
+			play(t, fmt.Sprint(name, " after ", after), false, testcluster.Options{Seed: 9, Brokers: 3}, func(c cluster) {
+				controller := c.Process(c.Controller())
+				ctx, cancel := context.WithTimeout(c.t.Context(), second)
+				defer cancel()
+				go func() { _, _ = kadm.NewClient(c.client).CreateTopic(ctx, 20, -1, nil, "payments") }()
+				time.Sleep(after)
+				// Its file calls now fail, and it hears of no other broker. The end of the test waits
+				// for its shutdown, and would time out.
+				stop(controller)
+				time.Sleep(30 * second)
+				if c.Controller() == controller.Node {
+					c.t.Error("no other broker has become the active controller")
+				}
+			})
+		}
 	}
 }
