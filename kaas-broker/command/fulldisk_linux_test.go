@@ -1,6 +1,7 @@
 package command
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"golang.org/x/sys/unix"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
@@ -27,8 +29,7 @@ func smallVolume(t *testing.T) string {
 var reserve = []string{"--override", "kaas.storage.reserve.bytes=4194304"}
 
 // fill takes all space that is left, as a neighbor on the volume would, and returns how to give it
-// back. It takes all at once: the broker gives its reserve up when it sees that the volume fills,
-// and needs it itself.
+// back.
 func fill(t *testing.T, dir string) (giveBack func()) {
 	t.Helper()
 	path := filepath.Join(dir, "neighbor")
@@ -37,11 +38,10 @@ func fill(t *testing.T, dir string) (giveBack func()) {
 		t.Fatal(err)
 	}
 	defer file.Close()
-	var usage syscall.Statfs_t
-	if err := syscall.Statfs(dir, &usage); err != nil {
-		t.Fatal(err)
+	for block := make([]byte, 1<<20); err == nil; {
+		_, err = file.Write(block)
 	}
-	if err := syscall.Fallocate(int(file.Fd()), 0, 0, int64(usage.Bavail)*usage.Bsize); err != nil {
+	if !errors.Is(err, syscall.ENOSPC) {
 		t.Fatal(err)
 	}
 	return func() {
@@ -49,6 +49,17 @@ func fill(t *testing.T, dir string) (giveBack func()) {
 			t.Error(err)
 		}
 	}
+}
+
+// fill freezes the broker meanwhile, or the neighbor would also take the reserve that it releases.
+func (p *process) fill(t *testing.T, dir string) (giveBack func()) {
+	t.Helper()
+	p.signal(t, syscall.SIGSTOP)
+	defer p.signal(t, syscall.SIGCONT)
+	if err := unix.Waitid(unix.P_PID, p.PID(), nil, unix.WSTOPPED, nil); err != nil {
+		t.Fatal(err)
+	}
+	return fill(t, dir)
 }
 
 // refusedAsFull waits until Produce answers KAFKA_STORAGE_ERROR.
@@ -74,7 +85,7 @@ func TestFullDisk(t *testing.T) {
 			p := start(t, arguments...)
 			client := newClient(t, p.address, byName())
 			produce(t, client, "orders", numbers(0, 100)...)
-			giveBack := fill(t, dir)
+			giveBack := p.fill(t, dir)
 			refusedAsFull(t, client, "orders")
 			testwait.Until(t, waitTimeout, "healthz tells", func() bool { _, body := p.get(t, "/healthz"); return strings.Contains(body, `"storage_full": true`) })
 			written := contents(t, p.address, "orders")
@@ -110,7 +121,7 @@ func TestClusterDirectoryBesideAFullDisk(t *testing.T) {
 	client := newClient(t, p.address, byName())
 	produce(t, client, "orders", numbers(0, 10)...)
 	before := newProducerID(t, client)
-	fill(t, dir)
+	p.fill(t, dir)
 	refusedAsFull(t, client, "orders")
 	p.kill(t)
 	p = start(t, arguments...)
@@ -145,7 +156,7 @@ func TestCoordinatorOnAVolumeOfItsOwn(t *testing.T) {
 		p := start(t, append([]string{"--data-dir", dir, "--cluster-dir", cluster}, reserve...)...)
 		client := newClient(t, p.address, byName())
 		produce(t, client, "orders", "a")
-		fill(t, dir)
+		p.fill(t, dir)
 		refusedAsFull(t, client, "orders")
 		if code := commitOffset(t, client, "orders"); code != 0 {
 			t.Errorf("commit: %v", kerr.ErrorForCode(code))
@@ -161,11 +172,11 @@ func TestCoordinatorOnAVolumeOfItsOwn(t *testing.T) {
 		if code := commitOffset(t, client, "orders"); code != 0 {
 			t.Errorf("commit: %v", kerr.ErrorForCode(code))
 		}
-		giveBack := fill(t, cluster)
+		giveBack := p.fill(t, cluster)
 		testwait.Until(t, waitTimeout, "healthz tells", func() bool { _, body := p.get(t, "/healthz"); return strings.Contains(body, `"storage_full": true`) })
 		testwait.Until(t, waitTimeout, "commits use the reserve", func() bool { return commitOffset(t, client, "orders") == 0 })
 		_ = os.Remove(filepath.Join(cluster, ".kaas-reserve")) // unless the broker has
-		fill(t, filepath.Join(cluster, "__coordinator"))
+		p.fill(t, filepath.Join(cluster, "__coordinator"))
 		testwait.Until(t, waitTimeout, "commits are refused", func() bool { return commitOffset(t, client, "orders") == kerr.CoordinatorNotAvailable.Code })
 		produce(t, client, "orders", "b")
 		giveBack()
