@@ -96,6 +96,8 @@ make_cgroups() {
 	for d in /sys/fs/cgroup/*/; do
 		[ ! -e "$d/cgroup.procs" ] || mkdir -p "$d$node_cgroup"
 	done
+	# With autogroups, each daemon of the rig would have the CPU weight of all pods together.
+	echo 4096 >"/sys/fs/cgroup/cpu/$CGROUP/cpu.shares"
 	for f in cpuset.cpus cpuset.mems; do
 		cat /sys/fs/cgroup/cpuset/$f >"/sys/fs/cgroup/cpuset/$node_cgroup/$f"
 	done

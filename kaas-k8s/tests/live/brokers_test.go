@@ -15,7 +15,9 @@ func TestThreeBrokers(t *testing.T) {
 	needRig(t, "kills the processes of pods")
 	awaitOthers := inParallelLast(t)
 	n := newNamespace(t, "three")
-	n.install(sharedStorage(), "broker.replicaCount=3", "broker.minReadySeconds=1")
+	// With smallRequests, busy pods of other tests starve these brokers until none is ready.
+	const values = "broker.replicaCount=3,broker.minReadySeconds=1,broker.resources.requests.cpu=120m"
+	n.install(sharedStorage(), values)
 	n.apply(orders)
 	n.ready("orders")
 	l := n.startLoad(t, "orders")
@@ -39,7 +41,7 @@ func TestThreeBrokers(t *testing.T) {
 		return n.kubectl("get", "lease/kaas-controller", "-o", "jsonpath={.spec.holderIdentity}")
 	}
 	killed := epoch()
-	n.kill(controller)
+	n.kill(n.controller()) // it may have changed since the first kill
 	l.goesOn()
 	n.eventually("the Lease names another controller, or a later one", func() bool { return epoch() != killed })
 	n.allReady(3)
@@ -53,7 +55,7 @@ func TestThreeBrokers(t *testing.T) {
 	n.evictWithinBudget(l)
 
 	t.Log("upgrading")
-	n.install(sharedStorage(), "broker.replicaCount=3", "broker.minReadySeconds=1", "broker.podAnnotations.upgraded=yes")
+	n.install(sharedStorage(), values, "broker.podAnnotations.upgraded=yes")
 	n.allReady(3)
 	l.goesOn()
 	endWatch()
