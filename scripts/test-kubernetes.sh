@@ -141,7 +141,19 @@ start_rig() {
   load "$(awk '/^  repository:/ { print $2; exit }' deploy/helm/kaas/values.yaml):$(awk '/^appVersion:/ { print $2 }' deploy/helm/kaas/Chart.yaml)" "$made"
 }
 
-run_on_rig() { scripts/timed.sh "$1" "$rig/in.sh" "$made/live.test" -test.v -test.timeout "$timeout" "${@:2}"; }
+# failed_tests LOG prints the messages of the tests that failed. In the log, all are interleaved.
+failed_tests() {
+  awk '/^=== / { split($3, path, "/"); test = path[1] }
+    /^ +[a-z_]+_test\.go:[0-9]+: / { messages[test] = messages[test] substr($0, 1, 300) "\n" }
+    /^--- FAIL: / { printf "%s\n%s", $0, messages[$3] }' "$1"
+}
+
+run_on_rig() {
+  scripts/timed.sh "$1" "$rig/in.sh" "$made/live.test" -test.v -test.timeout "$timeout" "${@:2}" |
+    tee "$made/live.log" && return
+  failed_tests "$made/live.log" | tail -n 40 | tee -a "${CI_FAILURES:-/dev/null}"
+  return 1
+}
 
 test_on_rig() {
   local manifests status=0
