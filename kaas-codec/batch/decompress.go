@@ -85,7 +85,8 @@ func decompressZstd(dst, src []byte, limit int) ([]byte, error) {
 }
 
 // readLimited reads all of r. A new buffer starts at four times the compressed size, a common
-// ratio, and doubles, so that a bomb costs no more than twice the bytes that it has produced.
+// ratio, and doubles. It skips sizes above half the limit, so all buffers together take at most
+// twice the limit.
 func readLimited(r io.Reader, dst []byte, compressed, limit int) ([]byte, error) {
 	out := dst[:0]
 	if size := min(max(4*compressed, minBuffer), limit) + 1; cap(out) < size {
@@ -104,7 +105,11 @@ func readLimited(r io.Reader, dst []byte, compressed, limit int) ([]byte, error)
 			return nil, err
 		}
 		if len(out) == cap(out) {
-			grown := make([]byte, len(out), min(2*cap(out), limit+1))
+			size := 2 * cap(out)
+			if size > limit/2 {
+				size = limit + 1
+			}
+			grown := make([]byte, len(out), size)
 			copy(grown, out)
 			out = grown
 		}

@@ -191,6 +191,22 @@ func TestBombsStopAtTheLimit(t *testing.T) {
 	}
 }
 
+// Doubling can end just below the limit, and must not then need another buffer of that size.
+func TestBombCostsAtMostTwiceTheLimit(t *testing.T) {
+	testtier.Change(t)
+	bomb := bombs(t)["gzip"]
+	for limit := 8 << 20; limit < 16<<20; limit += 1 << 20 {
+		spent := allocatedBytes(func() {
+			if _, err := firstError(bomb, batch.Limit(limit)); !errors.Is(err, batch.ErrDecompressedSize) {
+				t.Errorf("got %v", err)
+			}
+		})
+		if int(spent) > 2*limit+1<<20 {
+			t.Errorf("allocated %d bytes under a limit of %d", spent, limit)
+		}
+	}
+}
+
 func TestLimitIsExact(t *testing.T) {
 	for _, codec := range codecs[1:] {
 		t.Run(codec.String(), func(t *testing.T) {
