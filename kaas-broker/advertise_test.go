@@ -9,7 +9,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
@@ -92,12 +95,13 @@ func TestRestartAtAnotherAddress(t *testing.T) {
 	})
 }
 
+func withOutsideListener(f *faulty) {
+	f.adjust = func(_ int, o *Options) { o.OutsideListeners = map[string]func() string{"plaintext": nil} }
+}
+
 func TestBrokerLeadsOnlyWithItsOutsideAddress(t *testing.T) {
 	testtier.Change(t)
-	outside := func(f *faulty) {
-		f.adjust = func(_ int, o *Options) { o.OutsideListeners = map[string]func() string{"plaintext": nil} }
-	}
-	playFaulty(t, 2, outside, func(f *faulty) {
+	playFaulty(t, 2, withOutsideListener, func(f *faulty) {
 		expectLeaders := func(want ...int32) {
 			f.t.Helper()
 			time.Sleep(time.Minute)
@@ -117,5 +121,42 @@ func TestBrokerLeadsOnlyWithItsOutsideAddress(t *testing.T) {
 		f.expectProblemWith("it has no outside address yet")
 		f.nodes[1].Advertise(map[string]Address{"plaintext": {Host: "outside-1", Port: 443}})
 		expectLeaders(0, 1)
+	})
+}
+
+// A Java client treats a certificate without the broker's name as a fatal authentication error.
+func TestMetadataOmitsAStandbyWithoutItsOutsideAddress(t *testing.T) {
+	testtier.Change(t)
+	playFaulty(t, 2, withOutsideListener, func(f *faulty) {
+		expectListed := func(want ...int32) {
+			f.t.Helper()
+			time.Sleep(time.Minute)
+			for _, n := range f.nodes {
+				metadata := f.request(n, &kmsg.MetadataRequest{Version: 12}).(*kmsg.MetadataResponse)
+				var listed []int32
+				for _, b := range metadata.Brokers {
+					listed = append(listed, b.NodeID)
+				}
+				if !slices.Equal(listed, want) || !slices.Contains(want, metadata.ControllerID) {
+					f.t.Errorf("broker %d lists %v with the controller %d, want %v", n.config.BrokerID, listed, metadata.ControllerID, want)
+				}
+			}
+		}
+		expectListed(0, 1) // both lead, because no other broker can
+		controller, others := f.roles()
+		host, port := others[0].advertised.Lookup("plaintext")
+		others[0].Advertise(map[string]Address{"plaintext": {Host: host, Port: uint16(port)}})
+		expectListed(others[0].config.BrokerID)
+
+		client := f.client(others[0])
+		defer client.Close()
+		status, err := admin.New(client, time.Minute).Status(f.t.Context())
+		want := fmt.Sprintf("broker %d lacks an outside address", controller.config.BrokerID)
+		if err != nil || len(status.Brokers) != 2 || len(status.Problems) != 1 || !strings.HasPrefix(status.Problems[0], want) {
+			f.t.Errorf("the status is %+v, %v", status, err)
+		}
+
+		controller.Advertise(map[string]Address{"plaintext": {Host: "outside", Port: 443}})
+		expectListed(0, 1)
 	})
 }

@@ -32,6 +32,7 @@ type Options struct {
 
 	Follower   *catalog.Follower
 	Advertised *listeners.Advertised
+	Outside    *listeners.Outside
 	Journals   *journals.Store
 	// Appender writes to the partitions that this broker leads.
 	Appender peer.Appender
@@ -46,9 +47,6 @@ type Options struct {
 	Unstored func(bool)
 	// CheckPlatform is broker.Options.CheckPlatform. May be nil.
 	CheckPlatform func(context.Context) error
-	// AddressPending makes the broker a standby while clients cannot reach one of its listeners. Each
-	// report calls it, so it must not block. May be nil.
-	AddressPending func() bool
 	// Load returns the latest measurement of this broker's load, or nil.
 	Load func() *office.Load
 	// StatusService returns the handler that gives other brokers this one's part of the status page.

@@ -77,7 +77,7 @@ func (m *membership) connect() {
 		Node: node, Session: m.session, Read: m.readMetadata, Release: m.peers.release, Apply: o.Follower.Apply, Logger: o.Logger,
 	})
 	m.view = clusterview.New(clusterview.Options{
-		Node: node, Advertised: o.Advertised.Lookup, Assignment: m.placement.Current,
+		Node: node, Advertised: o.Advertised.Lookup, Outside: o.Outside.Has, Assignment: m.placement.Current,
 		Own: func(topic uuid.UUID, partition int32) (int32, bool) {
 			return o.DataPlane.Own(assignment.Key{Topic: topic, Partition: partition})
 		},

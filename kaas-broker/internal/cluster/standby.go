@@ -17,7 +17,7 @@ func (r *reporter) standby() assignment.Standby {
 		return assignment.Drained
 	case network != "":
 		return network
-	case o.AddressPending != nil && o.AddressPending():
+	case o.Outside.Pending():
 		return assignment.NoAddress
 	case len(racks) > 0 && !slices.Contains(racks, o.Config.Rack):
 		return assignment.OutsideRacks

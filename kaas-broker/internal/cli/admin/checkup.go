@@ -41,7 +41,6 @@ type BrokerSurvey struct {
 var (
 	errNoCheckup = errors.New("it runs Apache Kafka, or a release of kaas before v0.1.0")
 	errNoACL     = errors.New("this user needs DescribeConfigs on the cluster")
-	errFenced    = errors.New("it is fenced, and is not among the bootstrap servers that answer")
 	errSilent    = errors.New("it has not answered in time")
 )
 
@@ -73,7 +72,8 @@ func (c *Client) Survey(ctx context.Context, bootstrap []string, query adminapi.
 	requests.Wait()
 	for _, b := range s.Status.Brokers {
 		if !slices.Contains(ids, b.ID) {
-			s.Brokers = append(s.Brokers, BrokerSurvey{ID: b.ID, Err: errFenced})
+			absent := fmt.Errorf("it is %s, and is not among the bootstrap servers that answer", b.State)
+			s.Brokers = append(s.Brokers, BrokerSurvey{ID: b.ID, Err: absent})
 		}
 	}
 	// The client has only the bootstrap server that answered first.

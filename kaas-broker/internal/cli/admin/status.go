@@ -19,6 +19,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
@@ -144,6 +145,10 @@ func (s *Status) addBrokers(unreachable []error, fenced []BrokerStatus, roles []
 	for _, role := range roles {
 		if b := s.broker(role.Broker); b != nil {
 			b.Standby = role.Standby
+		} else if role.Standby == string(assignment.NoAddress) { // Metadata omits it
+			s.Brokers = append(s.Brokers, BrokerStatus{ID: role.Broker, State: brokerUnreachable, Standby: role.Standby})
+			s.problemf("broker %d lacks an outside address or its certificate; "+
+				"kaas status on an internal listener says which", role.Broker)
 		}
 	}
 	for i, err := range unreachable {

@@ -19,6 +19,8 @@ type Options struct {
 	// Advertised is where clients of a listener reach this broker. After a restart the assignment
 	// has the addresses of the previous process for a moment.
 	Advertised func(listener string) (host string, port int32)
+	// Outside reports whether a listener gets its addresses from the platform.
+	Outside func(listener string) bool
 	// Assignment is the newest assignment that this broker knows, and never nil.
 	Assignment func() *assignment.Assignment
 	// Own is the epoch of this broker's newest leadership of a partition, -1 if it had none, and
@@ -118,6 +120,9 @@ func (v *View) membersOf(a *assignment.Assignment) *members {
 		if b.ID == v.options.Node {
 			m.brokers[i].Advertised = v.options.Advertised
 		}
+		if b.State != assignment.Fenced && b.Standby == assignment.NoAddress && !hasPartitions(a, b.ID) {
+			m.brokers[i].Advertised = v.insideOnly(m.brokers[i].Advertised)
+		}
 		if b.State != assignment.Fenced {
 			m.living = append(m.living, b.ID)
 		}
@@ -126,7 +131,29 @@ func (v *View) membersOf(a *assignment.Assignment) *members {
 	return m
 }
 
-func advertised(listeners []assignment.Endpoint) func(name string) (host string, port int32) {
+// addressLookup is the type of api.Broker.Advertised.
+type addressLookup = func(listener string) (host string, port int32)
+
+// insideOnly hides a broker from the clients of outside listeners. They dial any listed broker, and
+// Java's do not retry after a certificate that lacks its name.
+func (v *View) insideOnly(lookup addressLookup) addressLookup {
+	return func(listener string) (string, int32) {
+		if v.options.Outside(listener) {
+			return "", -1
+		}
+		return lookup(listener)
+	}
+}
+
+// hasPartitions reports whether a broker leads a partition or a slot, or is about to.
+func hasPartitions(a *assignment.Assignment, node int32) bool {
+	has := func(p assignment.Partition) bool { return p.Leader == node || p.Assigned == node }
+	return slices.ContainsFunc(a.Slots, has) || slices.ContainsFunc(a.Topics(), func(t *assignment.Topic) bool {
+		return t.HoldsName() && slices.ContainsFunc(t.Partitions, has)
+	})
+}
+
+func advertised(listeners []assignment.Endpoint) addressLookup {
 	return func(name string) (string, int32) {
 		for i := range listeners {
 			if listeners[i].Name == name {

@@ -152,6 +152,37 @@ func TestBrokersFollowTheAssignment(t *testing.T) {
 	}
 }
 
+func TestStandbyWithoutAddress(t *testing.T) {
+	elsewhere := row(other, other, 1)
+	for name, test := range map[string]struct {
+		standby         assignment.Standby
+		partition, slot assignment.Partition
+		want            int32
+	}{
+		"leads nothing":      {assignment.NoAddress, elsewhere, elsewhere, -1},
+		"still leads":        {assignment.NoAddress, row(other, next, 1), elsewhere, 13},
+		"is about to lead":   {assignment.NoAddress, row(next, none, 1), elsewhere, 13},
+		"is a coordinator":   {assignment.NoAddress, elsewhere, row(next, next, 1), 13},
+		"has another reason": {assignment.Drained, elsewhere, elsewhere, 13},
+	} {
+		t.Run(name, func(t *testing.T) {
+			all := brokers()
+			all[2].Standby = test.standby
+			topic := &assignment.Topic{Name: "t", ID: uuid.New(), State: assignment.Live, Partitions: []assignment.Partition{test.partition}}
+			a := assignment.With(assignment.Assignment{Brokers: all, Slots: []assignment.Partition{test.slot}}, []*assignment.Topic{topic})
+			standby := clusterview.New(clusterview.Options{
+				Node:       self,
+				Outside:    func(listener string) bool { return listener == "OUT" },
+				Assignment: func() *assignment.Assignment { return a },
+			}).Brokers()[2]
+			_, in := standby.Advertised("IN")
+			if _, out := standby.Advertised("OUT"); in != 3 || out != test.want {
+				t.Errorf("its ports are %d and %d, want 3 and %d", in, out, test.want)
+			}
+		})
+	}
+}
+
 // BenchmarkLeader asks about 10,000 partitions, a third of which this broker leads.
 func BenchmarkLeader(b *testing.B) {
 	var topics []*assignment.Topic

@@ -60,6 +60,16 @@ func (o *Outside) SetAddresses(addresses map[string]declare.Address) {
 	o.addresses.Store(&byName)
 }
 
+// Has reports whether a listener is an outside one. It is safe for concurrent use.
+func (o *Outside) Has(listener string) bool {
+	for i := range o.listeners { // a copy of the element would race with check
+		if strings.EqualFold(o.listeners[i].Name, listener) {
+			return true
+		}
+	}
+	return false
+}
+
 // Pending reports whether any of the listeners is unreachable. It is safe for concurrent use.
 func (o *Outside) Pending() bool { return o.pending.Load() }
 
