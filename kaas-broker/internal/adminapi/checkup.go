@@ -26,7 +26,7 @@ type Checkup struct {
 	InMemory    bool    `json:"inMemory"`
 	AllowUnsafe bool    `json:"allowUnsafe"`
 	Mounts      []Mount `json:"mounts"`
-	// OwnClusterVolume means that the cluster directory shares its mount with no topics.
+	// OwnClusterVolume means that the cluster directory shares its free space with no topics.
 	OwnClusterVolume bool `json:"ownClusterVolume"`
 	// ExposedFiles are keys and password verifiers that every user of the volume may read.
 	ExposedFiles []string `json:"exposedFiles"`
@@ -38,7 +38,7 @@ type Checkup struct {
 	AllowUnruled bool       `json:"allowUnruled"`
 	// AnonymousSuperUser means that super.users has User:ANONYMOUS.
 	AnonymousSuperUser bool   `json:"anonymousSuperUser"`
-	Quotas             int    `json:"quotas"`
+	Quotas             int    `json:"quotas"`   // with a producer_byte_rate
 	LogLevel           string `json:"logLevel"` // at the start
 
 	AutoCreate  bool          `json:"autoCreate"`

@@ -59,6 +59,24 @@ func TestDoctorOnASingleBroker(t *testing.T) {
 	}
 }
 
+func TestDoctorWantsAQuotaThatLimitsProducers(t *testing.T) {
+	t.Parallel()
+	b, _ := serve(t, nil, config.Input{})
+	sh := clitest.NewShell(t, b.Addr("PLAINTEXT").String())
+	sh.Expect("produce -t logs hello", 0)
+	client, err := kgo.NewClient(kgo.SeedBrokers(sh.Address), kgo.ClientID("second"))
+	succeed(t, err)
+	defer client.Close()
+	succeed(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: "logs"}).FirstErr())
+	sh.Await("doctor", 1, "Finding: quotas")
+
+	sh.Expect("quotas set --ip 127.0.0.9 connection_creation_rate=100", 0)
+	sh.Expect("quotas set --user ada request_percentage=50", 0)
+	sh.Expect("doctor", 1, "Finding: quotas", "!Finding: cluster-volume") // it has no volume
+	sh.Expect("quotas set --user ada producer_byte_rate=1000000", 0)
+	sh.Expect("doctor", 1, "!Finding: quotas")
+}
+
 func TestDoctorNeedsACLs(t *testing.T) {
 	t.Parallel()
 	b, _ := serve(t, nil, config.Input{Args: []string{
@@ -79,7 +97,7 @@ func TestDoctorNeedsACLs(t *testing.T) {
 	report(1, "needs DescribeConfigs", "no broker has contributed")
 	admin.Expect("acls create ada --allow 'describe-configs cluster'", 0)
 	ada.Await("doctor", 1, "topics that this user may not describe", "0 not checked", "ANONYMOUS is a super user", "!payroll")
-	if files := fmt.Sprint(report(0, "needs Alter on the cluster")); strings.Contains(files, "payroll") || strings.Contains(files, "goroutines.txt") {
+	if files := fmt.Sprint(report(0, "needs Alter on the cluster", "!no active controller")); strings.Contains(files, "payroll") || strings.Contains(files, "goroutines.txt") {
 		t.Errorf("the report shows too much: %s", files)
 	}
 	admin.Expect("acls create ada --allow 'alter cluster'", 0)

@@ -26,7 +26,7 @@ func storageChecks() []check {
 	return []check{{
 		name: "file-system", goal: "The file systems and mount options are supported.", page: "operate/file-systems.md#platforms",
 		risk:   "Acknowledged records can be lost, or a failover can take minutes.",
-		remedy: "Put --data-dir on a supported file system, with the mount options that it needs.",
+		remedy: "Put the data and cluster directories on a supported file system, with the mount options that it needs.",
 		run:    eachBroker(fileSystems),
 	}, {
 		name: "unsafe-storage", goal: "No broker allows unsafe storage.", page: "operate/file-systems.md#platforms",
@@ -43,7 +43,7 @@ func storageChecks() []check {
 		risk: "A full data volume can stop the active controller.",
 		remedy: "Move it to another file system with kaas move-cluster-dir, and set --cluster-dir. " +
 			"In the chart, set storage.controlPlane.enabled at the first install.",
-		run: when(func(b *adminapi.Checkup) bool { return !b.OwnClusterVolume }, "the cluster directory shares a volume with topics"),
+		run: when(func(b *adminapi.Checkup) bool { return !b.OwnClusterVolume && !b.InMemory }, "the cluster directory shares its free space with topics"),
 	}}
 }
 
@@ -72,20 +72,21 @@ func topicChecks() []check {
 }
 
 func producerChecks() []check {
+	const lasts = " The finding ends 15 minutes later."
 	return []check{{
 		name: "acks", goal: "Producers wait for the sync.", page: "concepts/guarantees.md#clients-and-settings",
 		risk:   "A crash or a failover can lose records that these producers count as written.",
-		remedy: "Set acks=all in these producers.",
+		remedy: "Set acks=all in these producers." + lasts,
 		run:    producers(adminapi.WeakAcks, func(adminapi.Producer) string { return "acks is 0 or 1" }),
 	}, {
 		name: "idempotence", goal: "Retries cause no duplicates.", page: "concepts/guarantees.md#clients-and-settings",
 		risk:   "A retry, as during a failover, can duplicate or reorder records.",
-		remedy: "Set enable.idempotence=true in these producers.",
+		remedy: "Set enable.idempotence=true in these producers." + lasts,
 		run:    producers(adminapi.NotIdempotent, func(adminapi.Producer) string { return "it is not idempotent" }),
 	}, {
 		name: "batch-size", goal: "Small batches slow no producer.", page: "operate/production.md#slow-producers",
 		risk:   "A producer has only five batches in flight for a partition, so their size and the time of a sync limit its throughput.",
-		remedy: "Raise batch.size in these producers. Their buffer.memory should hold a batch for each partition that they write to.",
+		remedy: "Raise batch.size in these producers. Their buffer.memory should hold a batch for each partition that they write to." + lasts,
 		run:    producers(adminapi.SmallBatches, batchAdvice),
 	}, {
 		name: "quotas", goal: "Quotas exist if several clients write.", page: "security/quotas.md",

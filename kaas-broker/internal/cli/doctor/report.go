@@ -38,12 +38,12 @@ func NewReport(version string, s *admin.Survey, failure error, result Result) *R
 		r.addJSON("doctor.json", result)
 	}
 	versions := fmt.Sprintf("command: %s %s %s/%s\n", version, runtime.Version(), runtime.GOOS, runtime.GOARCH)
-	heartbeats := false
+	heartbeats := false // they are there, or addBroker says why not
 	for _, b := range s.Brokers {
 		r.addBroker(b, &missing)
 		if c := b.Checkup; c != nil {
 			versions += fmt.Sprintf("broker %d: kaas %s %s %s\n", b.ID, c.Version, c.Machine.Go, c.Machine.Platform)
-			heartbeats = heartbeats || c.Diagnostics != nil && (c.Diagnostics.Single || c.Diagnostics.Heartbeats != nil)
+			heartbeats = heartbeats || c.Diagnostics == nil || c.Diagnostics.Single || c.Diagnostics.Heartbeats != nil
 		}
 	}
 	if !heartbeats {
@@ -74,7 +74,7 @@ func (r *Report) addBroker(b admin.BrokerSurvey, missing *notes) {
 	r.addJSON(dir+"checkup.json", facts)
 	r.addJSON(dir+"mounts.json", facts.Mounts)
 	if d == nil {
-		missing.addf(b.ID, "the health, metrics and goroutines: this user needs Alter on the cluster")
+		missing.addf(b.ID, "the health, heartbeats, metrics and goroutines: this user needs Alter on the cluster")
 		return
 	}
 	if len(d.ListenerSettings) > 0 {

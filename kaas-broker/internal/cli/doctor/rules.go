@@ -116,7 +116,7 @@ func quotas(s *admin.Survey, f *findings) {
 		most = max(most, writers, len(clients))
 	}
 	if most > 1 {
-		f.found.addf(wholeCluster, "at least %d client ids write, and there is no quota", most)
+		f.found.addf(wholeCluster, "at least %d client ids write, and no quota has a producer_byte_rate", most)
 	}
 }
 
@@ -165,7 +165,7 @@ func acls(b *adminapi.Checkup, report reportf) {
 func keyFiles(s *admin.Survey, f *findings) {
 	for _, b := range answered(s, f) {
 		if b.Checkup.FilesError != "" {
-			f.unknown.addf(b.ID, "it cannot list the cluster directory: %s", b.Checkup.FilesError)
+			f.unknown.addf(b.ID, "it cannot inspect its directories: %s", b.Checkup.FilesError)
 		}
 		for _, name := range b.Checkup.ExposedFiles {
 			f.found.addf(b.ID, "every user may read %s in the cluster directory", name)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
@@ -52,7 +53,7 @@ func (c *Collector) Collect(ctx context.Context, query adminapi.CheckupQuery) ad
 		InMemory: c.Config.Mode == config.ModeDev, AllowUnsafe: c.Config.Storage.AllowUnsafe,
 		Listeners:  c.listeners(),
 		Authorizer: acls.Enabled, AllowUnruled: acls.AllowUnruled, AnonymousSuperUser: slices.Contains(acls.SuperUsers, "User:ANONYMOUS"),
-		Quotas: len(c.Policy().Quotas), LogLevel: c.Config.Log.Level,
+		Quotas: c.producerQuotas(), LogLevel: c.Config.Log.Level,
 		AutoCreate: c.Config.Topics.AutoCreate, SoftDelete: c.Config.Topics.SoftDelete,
 		Unsynced:    c.topicsWith(func(e *topicconfig.Effective) bool { return e.FlushMessages > 1 }),
 		Unvalidated: c.topicsWith(func(e *topicconfig.Effective) bool { return !e.ValidateAll }),
@@ -73,6 +74,15 @@ func (c *Collector) Collect(ctx context.Context, query adminapi.CheckupQuery) ad
 		r.Diagnostics = c.diagnostics(ctx)
 	}
 	return r
+}
+
+func (c *Collector) producerQuotas() (count int) {
+	for _, quota := range c.Policy().Quotas {
+		if _, has := quota.Limits[auth.ProduceByteRate]; has {
+			count++
+		}
+	}
+	return count
 }
 
 func (c *Collector) listeners() (all []adminapi.Listener) {

@@ -33,6 +33,9 @@ func (c *Collector) addStorage(ctx context.Context, r *adminapi.Checkup) {
 	defer cancel()
 	var exposed []string
 	err := vfs.BoundedCall{Slots: c.listing}.Run(ctx, func() (err error) {
+		for _, v := range c.Config.AllVolumes() {
+			separate = separate && !shareSpace(c.Config.ClusterDir, v.Path)
+		}
 		exposed, err = exposedFiles(c.Config.ClusterDir)
 		return err
 	})
@@ -40,7 +43,7 @@ func (c *Collector) addStorage(ctx context.Context, r *adminapi.Checkup) {
 		r.FilesError = err.Error()
 		return
 	}
-	r.ExposedFiles = exposed
+	r.OwnClusterVolume, r.ExposedFiles = separate, exposed
 }
 
 // exposedFiles lists the peer keys and password verifiers whose modes let everyone read them.

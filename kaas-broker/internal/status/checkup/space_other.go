@@ -1,0 +1,6 @@
+//go:build !linux
+
+package checkup
+
+// shareSpace is not needed here, because the durable modes need Linux.
+func shareSpace(_, _ string) bool { return false }
