@@ -24,7 +24,7 @@ type produceFlags struct {
 }
 
 func (f *produceFlags) add(flags *pflag.FlagSet, p *Process) {
-	flags.StringVarP(&f.Topic, "topic", "t", "", "write to topic `NAME`, which is created if it is missing")
+	flags.StringVarP(&f.Topic, "topic", "t", "", "write to topic `NAME`, which brokers create if auto.create.topics.enable is true")
 	f.ClientConfig = addCluster(flags, p, &f.Servers)
 	flags.StringArrayVar(&f.files, "file", nil, "write `FILE`, or - for standard input, unchanged as one record; may be repeated")
 	flags.StringArrayVar(&f.properties, "property", nil, "set `KEY=VALUE`: parse.key=true, key.separator=TEXT (default: a tab); may be repeated")

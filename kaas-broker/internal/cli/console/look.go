@@ -118,7 +118,7 @@ func unusable(topic string, create bool, err error) *obstacle {
 		}
 		found.lasts = create // a consumer waits, because Kafka creates the topic on first use
 	case errors.Is(err, kerr.UnknownTopicOrPartition) && create:
-		found.text = fmt.Sprintf("there is no topic %s, and writing to it does not make it (auto.create.topics.enable=false): make it first, for example with kaas apply", topic)
+		found.text = fmt.Sprintf("there is no topic %s, and writing to it does not make it (auto.create.topics.enable=false): make it first, with kaas topics create", topic)
 	case errors.Is(err, kerr.UnknownTopicOrPartition):
 		found.text = fmt.Sprintf("there is no topic %s: writing makes it, for example kaas produce --topic %s hello", topic, topic)
 	case errors.Is(err, kerr.InvalidTopicException):

@@ -14,7 +14,8 @@ import (
 )
 
 // ErrNoUsers means that a directory lacks what brokers write there when they start.
-var ErrNoUsers = errors.New("has no file users.*.json: it is no data directory of kaas, or no broker has run there yet")
+var ErrNoUsers = errors.New("has no file users.*.json: it is no data directory of kaas, or no broker has run there yet; " +
+	"if the brokers have a --cluster-dir, give that directory as --data-dir")
 
 // Credentials returns the SASL mechanisms that authenticate a client as the administrator of the
 // cluster with this data or cluster directory. It only reads. Errors wrap ErrNoUsers.
