@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 func TestGroupsContinueWithTheirNextRecord(t *testing.T) {
@@ -46,6 +47,18 @@ func TestTheTargetHasLostAGroupsNextRecord(t *testing.T) {
 		w.kaas.commit("billing", "orders", 4)
 		w.push("--new-offsets orders", 0)
 		w.kafka.wantCommitted("billing", "orders", 7)
+	})
+}
+
+func TestAnOffsetBelowTheLogStartWaitsForTheMarkers(t *testing.T) {
+	play(t, setup{}, func(w *world) {
+		w.kaas.do("topics create orders")
+		w.kaas.write("orders", "a", "b", "c", "d", "e")
+		w.kaas.commit("billing", "orders", 3)
+		w.kaas.trim("orders", 4)
+		w.kafka.intercept(kmsg.WriteTxnMarkers, slowly)
+		w.push("", 0)
+		w.kafka.wantCommitted("billing", "orders", 3)
 	})
 }
 

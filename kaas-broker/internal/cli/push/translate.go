@@ -14,7 +14,8 @@ func (p *partition) translate(ctx context.Context, o *groupOffset) (err error) {
 		o.final = offset == o.source && (p.topic.policy.mayMove || o.target == offset)
 	default:
 		o.target, err = p.searchOffset(ctx, offset, at.position)
-		o.final = err == nil
+		// Below the log start of kaas, the target may still lack the markers up to this offset.
+		o.final = err == nil && (offset <= at.end || at.moved || p.topic.policy.mayMove)
 	}
 	return err
 }
