@@ -63,7 +63,8 @@ func (c *Client) CreateSnapshot(ctx context.Context, name string, o adminapi.Cre
 			err = errors.New("the active controller keeps changing; see kaas status")
 		default:
 			starts++
-			err = controller.ask(ctx, func(ctx context.Context, broker kmsg.Requestor) error {
+			// An interrupted caller deletes the snapshot, which must not overtake this request.
+			err = controller.ask(context.WithoutCancel(ctx), func(ctx context.Context, broker kmsg.Requestor) error {
 				return c.requestSnapshotChange(ctx, broker, adminapi.SnapshotChange{Name: name, Create: &o})
 			})
 			if errors.Is(err, kerr.ReassignmentInProgress) { // another client was faster

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"net"
 	"strings"
 	"sync"
 	"testing"
@@ -32,6 +33,7 @@ type site struct {
 	t       *testing.T
 	machine testcluster.Machine
 	store   remote.Store // may be nil
+	dial    func(ctx context.Context, network, address string) (net.Conn, error)
 	faults  sync.WaitGroup
 }
 
@@ -47,7 +49,7 @@ func start(t *testing.T, o testcluster.Options, store remote.Store) *site {
 		o.Adjust = func(_ *testcluster.Process, o *broker.Options) { o.OpenRemoteStore = s.openStore }
 	}
 	s.Cluster = testcluster.Start(t, o)
-	s.machine = s.Machine()
+	s.machine, s.dial = s.Machine(), s.Client(1)
 	t.Cleanup(s.End)
 	t.Cleanup(s.faults.Wait)
 	time.Sleep(15 * time.Second)
@@ -70,7 +72,7 @@ func (s *site) run(ctx context.Context, line string) clitest.Result {
 		Environ: []string{"KAAS_BOOTSTRAP_SERVER=" + strings.Join(s.Bootstrap(), ",")},
 		Stdin:   strings.NewReader(""), Stdout: &stdout, Stderr: &stderr,
 		ActAsBroker: func(*config.Config) (zerolog.Logger, error) { return zerolog.Nop(), nil },
-		Context:     ctx, Dial: s.Client(1), OpenFS: s.machine.OpenFS, OpenRemoteStore: s.openStore,
+		Context:     ctx, Dial: s.dial, OpenFS: s.machine.OpenFS, OpenRemoteStore: s.openStore,
 	})
 	return clitest.Result{Code: code, Stdout: stdout.String(), Stderr: stderr.String()}
 }
