@@ -32,6 +32,7 @@ func (w *world) push(ctx context.Context, l model.Line, dryRun bool) outcome {
 
 	args, _ := w.command(l, dryRun)
 	args[slices.Index(args, "--target-config=new")] = "--target-config=" + file
+	args = append(args, "--exclude-topics=") // the default leaves out names that begin with __
 	before := w.view(w.here)
 	o := w.run(ctx, w.here, l.Actor, "", args...)
 	switch copied := w.view(target); {
