@@ -114,7 +114,7 @@ func TestGroupMistakesAreFound(t *testing.T) {
 
 // A broker that takes a partition asks, once it holds a claim, whether it still may.
 func TestUnassignedTakeoverIsFound(t *testing.T) {
-	bubble.Finds(t, 20, map[string]bubble.Change{"a new leader does not check its assignment": {
+	bubble.Finds(t, 2, map[string]bubble.Change{"a new leader does not check its assignment": {
 		File: "../../internal/leader/ownership/takeovers.go",
 		Old:  "return m.checkAssigned(e.key, at, t.home)",
 		New:  "return nil",
