@@ -168,8 +168,10 @@ func TestManyUsers(t *testing.T) {
 		t.Error(err)
 	}
 
+	// The KafkaCluster is left out, because its status counts the ready brokers.
 	versions := func() string {
-		return n.kubectl("get", "kafkausers,secrets,kafkaclusters", "-o", "jsonpath={.items[*].metadata.resourceVersion}")
+		const each = `jsonpath={range .items[*]}{.kind}/{.metadata.name} {.metadata.resourceVersion}{"\n"}{end}`
+		return n.kubectl("get", "kafkausers,secrets", "-o", each)
 	}
 	before := versions()
 	n.kubectl("delete", "pods", "-l", "app.kubernetes.io/component=operator")
@@ -177,7 +179,13 @@ func TestManyUsers(t *testing.T) {
 	n.awaitReason("kafkatopic/user-998", "NoController")
 	n.kubectl("scale", "statefulset/kaas", "--replicas=1")
 	n.ready("user-998")
-	if versions() != before {
-		t.Error("a new operator or a new controller has written objects that were right")
+	after := versions()
+	for object := range strings.Lines(before) {
+		if !strings.Contains(after, object) {
+			t.Fatalf("a new operator or a new controller has written an object that was right: %s", object)
+		}
+	}
+	if after != before {
+		t.Error("a new operator or a new controller has created objects")
 	}
 }
