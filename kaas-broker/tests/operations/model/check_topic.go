@@ -23,7 +23,8 @@ func (c *checker) checkTopic(t *Topic, seen *TopicView) {
 		}
 		t.Config["retention.ms"], t.Config["retention.bytes"] = "-1", "-1"
 	}
-	if t.adopted && seen.Config[tiered] == "true" { // a later segment has the later count
+	// A later segment has the later count.
+	if t.adopted && (seen.Config[tiered] == "true" || len(seen.Partitions) <= t.uploadedPartitions) {
 		c.grow(t, len(seen.Partitions))
 	}
 	if t.adopted && t.follows && seen.Config[tiered] == "true" { // the mirror has reset the retention

@@ -127,6 +127,9 @@ func (s *step) restoreCluster() error {
 		for _, r := range lost {
 			r.optional = true
 		}
+		if live != nil && live.is(tiered) {
+			t.uploadedPartitions = len(live.Partitions)
+		}
 		// Objects whose deletion has only begun look like a loss, and the restore then requires a step.
 		if len(lost) > 0 && live != nil && !live.is(tiered) && live.is(deleteOnDisable) {
 			return errUndefined

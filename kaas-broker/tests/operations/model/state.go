@@ -69,6 +69,8 @@ type Topic struct {
 	deletion *deletion
 	// adopted means that an adoption of the remote store may just have protected its objects.
 	adopted bool
+	// uploadedPartitions is the highest partition count that those objects may have.
+	uploadedPartitions int
 	// mayPause means that a repair may just have paused its cleanup.
 	mayPause bool
 }
