@@ -244,6 +244,9 @@ func (r *request) inspect() (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if err := tell(r.client, r.anyBroker, &kmsg.ListConfigResourcesRequest{Version: 1}); err != nil {
+		return "", err
+	}
 	open := 0
 	for _, p := range producers.Topics[0].Partitions[0].ActiveProducers {
 		if p.CurrentTxnStartOffset >= 0 {
