@@ -126,7 +126,7 @@ func TestConsoleSaysWhatToDo(t *testing.T) {
 		"no broker to read from":        {nowhere, []string{"consume", "--topic", "a"}, []string{"no Kafka broker answers at " + nowhere}},
 		"advertised address":            {unreachable, []string{"produce", "--topic", "a", "x"}, []string{"does not answer at " + nowhere, "--advertised-listeners"}},
 		"unknown topic":                 {plain, []string{"consume", "--topic", "a"}, []string{"there is no topic a", "kaas produce --topic a hello"}},
-		"topics are not made":           {noTopics, []string{"produce", "--topic", "a", "x"}, []string{"there is no topic a", "auto.create.topics.enable=false", "kaas apply"}},
+		"topics are not made":           {noTopics, []string{"produce", "--topic", "a", "x"}, []string{"there is no topic a", "auto.create.topics.enable=false", "kaas topics create"}},
 		"no such partition":             {brokerWithTopic.Addr(), []string{"consume", "--topic", "orders", "--partition", "2"}, []string{"no partition 2", "2 are counted from 0"}},
 		"a name that no topic can have": {plain, []string{"produce", "--topic", "a b", "x"}, []string{`"a b" cannot be a topic's name`}},
 	} {
