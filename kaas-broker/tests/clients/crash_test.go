@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
@@ -31,7 +32,11 @@ func TestRecordsOutliveKills(t *testing.T) {
 
 	seed := harness.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
-	for kill := range harness.Rounds(50, 500) {
+	kills := 20
+	if testtier.Long() {
+		kills = harness.Rounds(50, 500)
+	}
+	for kill := range kills {
 		load.settle(20)
 		time.Sleep(time.Duration(random.IntN(150)) * time.Millisecond)
 		broker.Kill(t)

@@ -5,12 +5,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/restic"
 )
 
 // restic and the restore use a mount that no broker uses.
 func TestBackupFromAnotherMount(t *testing.T) {
+	testtier.Nightly(t)
 	for _, name := range chosen(t, "gluster", "moosefs", "ceph") {
 		t.Run(name, func(t *testing.T) {
 			repository, paths := restic.Init(t, t.TempDir()), startFileSystem(t, name, 3).newDirectory(3)

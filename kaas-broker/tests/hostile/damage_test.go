@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
@@ -70,12 +71,16 @@ type damagedFrame struct {
 	bytes []byte
 }
 
-// eachDamaged makes every truncation, and mutations, of requests of every key and version.
+// eachDamaged makes every truncation, and mutations, of requests of every key and version. Below
+// the nightly tier, it takes only the oldest and the newest version.
 func eachDamaged(t *testing.T, address string, from uint64, yield func(damagedFrame)) {
 	t.Helper()
 	kafka := golden(t)
 	for _, row := range advertised(t, address) {
 		for version := row.MinVersion; version <= row.MaxVersion; version++ {
+			if !testtier.Long() && version != row.MinVersion && version != row.MaxVersion {
+				continue
+			}
 			random := rand.New(rand.NewPCG(from, uint64(row.ApiKey)<<16|uint64(version)))
 			name := fmt.Sprintf("key %d version %d", row.ApiKey, version)
 			valid := kafka[[2]int16{row.ApiKey, version}]

@@ -13,6 +13,7 @@ import (
 // TestScheduledBackup follows the manual for two brokers with three volumes. Between
 // the backup and the restore, the schedule takes a second backup and the namespace is deleted.
 func TestScheduledBackup(t *testing.T) {
+	testtier.Nightly(t)
 	needRig(t, "keeps restic's repository in a folder of the node")
 	if os.Getenv("KAAS_LIVE_RESTIC") == "" {
 		t.Skip("the rig has no image of restic")
