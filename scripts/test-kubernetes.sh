@@ -100,13 +100,13 @@ load_previous() {
 # module_dir MODULE [FOLDER] prints the folder of the version that tools/crds or FOLDER pins.
 module_dir() { (cd "${2:-tools/crds}" && go mod download "$1" && go list -m -f '{{.Dir}}' "$1"); }
 
-# These tests need only an API server, which they start themselves.
+# These tests start their own API server and brokers, whose timeouts rule out a low priority.
 test_manifests() {
-  scripts/promtool.sh .cache/bin
+  scripts/promtool.sh .cache/bin || return
   PATH=$home/bin:$PWD/.cache/bin:$PATH GOWORK=off KAAS_REQUIRE_KUBERNETES=1 scripts/timed.sh "manifests and values" \
-    nice -n 19 go test -C kaas-k8s/tests -count 1 -timeout 20m ./schema ./chart
+    go test -C kaas-k8s/tests -count 1 -timeout 20m ./schema ./chart || return
   PATH=$helm3:$home/bin:$PWD/.cache/bin:$PATH GOWORK=off KAAS_REQUIRE_KUBERNETES=1 scripts/timed.sh "chart with Helm 3" \
-    nice -n 19 go test -C kaas-k8s/tests -count 1 -timeout 20m ./chart
+    go test -C kaas-k8s/tests -count 1 -timeout 20m ./chart
 }
 
 test_on_kind() {
@@ -156,16 +156,12 @@ run_on_rig() {
 }
 
 test_on_rig() {
-  local manifests status=0
+  local status=0
   install_addons
   start_rig
   [[ ${TIER:-} != soak ]] || load_previous
-  # These use the processor time that the live tests leave while they wait.
-  test_manifests >"$made/manifests.log" 2>&1 &
-  manifests=$!
+  test_manifests || status=$?
   run_on_rig "kaas on Kubernetes" -test.parallel 32 "$@" || status=$?
-  wait "$manifests" || status=$?
-  cat "$made/manifests.log"
   return "$status"
 }
 
