@@ -158,9 +158,10 @@ suite-race: dependencies ## The unit tests with the race detector, which needs a
 	@scripts/dependencies.sh gcc=build-essential
 	scripts/each-module.sh $(if $(WHOLE),units,portable) race
 
-# These tests often wait for timeouts, so more packages run than there are cores.
+# These tests often wait for timeouts, so more packages run than there are cores. upgrade waits
+# longest, and starts first.
 suite-clients: client-suites build ## Real Kafka clients against bin/kaas
-	cd kaas-broker/tests && KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) clients go test -count 1 -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout $(if $(WHOLE),4h,30m) $(CLIENTS) ./...
+	cd kaas-broker/tests && KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) clients go test -count 1 -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout $(if $(WHOLE),4h,30m) $(CLIENTS) ./upgrade ./...
 
 suite-apache: $(APACHE)/tests.txt build ## Apache Kafka's integration tests against bin/kaas; TESTS=sample or TESTS=CLASS selects
 	@scripts/dependencies.sh ip=iproute2 unshare=util-linux mount=mount hostname=hostname

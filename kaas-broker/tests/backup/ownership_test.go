@@ -107,7 +107,7 @@ const (
 )
 
 func TestOwnershipInADirectory(t *testing.T) {
-	testtier.Change(t)
+	testtier.Nightly(t)
 	t.Parallel()
 	ownership(t, t.TempDir())
 }

@@ -2,6 +2,7 @@ package clients
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -31,14 +32,18 @@ type client struct {
 
 var compressions = []string{"none", "gzip", "snappy", "lz4", "zstd"}
 
-// all lists the clients: for a change, only Java, librdkafka and franz-go.
+// all lists the clients of this tier.
 func all() []client {
-	clients := []client{franzClient(), kcatClient(), confluentClient(), consoleClient(java43)}
-	if testtier.Long() {
-		clients = append(clients, saramaClient(), kafkaGoClient(), kafkaPythonClient(), kafkaJSClient(), consoleClient(java37))
-	}
-	return clients
+	return slices.DeleteFunc([]client{
+		franzClient(), kcatClient(), confluentClient(), consoleClient(java43),
+		saramaClient(), kafkaGoClient(), kafkaPythonClient(), kafkaJSClient(), consoleClient(java37),
+	}, func(c client) bool { return omitted(c.name) })
 }
+
+var nightlyClients = regexp.MustCompile(`^(sarama|kafka-go|kafka-python|kafkajs|java.3\.7)`)
+
+// omitted reports whether this tier leaves a client out of the tests that try each client.
+func omitted(name string) bool { return !testtier.Long() && nightlyClients.MatchString(name) }
 
 // numbered makes records that name their writer and their place.
 func numbered(writer string, count int) []record {

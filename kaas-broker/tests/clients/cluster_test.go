@@ -101,6 +101,9 @@ func TestClientsOutliveBrokersOfACluster(t *testing.T) {
 	defer feeders.Wait()
 	defer fed.Store(true)
 	for _, p := range pairs(t) {
+		if omitted(p.name) {
+			continue
+		}
 		topic := uniqueName(t) + "-" + p.name
 		createTopic(t, c.Bootstrap(), topic, 1)
 		s := &stream{pair: p, churn: &churn{t: t, broker: c, topic: topic, group: topic, witness: newWitness(t, 1)}}

@@ -129,6 +129,9 @@ func TestCommittedRecordsForEachClient(t *testing.T) {
 		}
 	}
 	for _, reader := range committedReaders() {
+		if omitted(reader.name) {
+			continue
+		}
 		t.Run(reader.name, func(t *testing.T) { compare(t, reader.read(t, broker.Bootstrap(), topic, len(want)), want) })
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -93,7 +94,11 @@ func (*processes) heal() {}
 //
 //testtier:race
 func TestExactlyOnceOutlivesKills(t *testing.T) {
-	playProcesses(t, 10, func(t *testing.T, seed uint64) world { return newProcesses(t, seed) })
+	seeds := 4
+	if testtier.Long() {
+		seeds = 10
+	}
+	playProcesses(t, seeds, func(t *testing.T, seed uint64) world { return newProcesses(t, seed) })
 }
 
 // playProcesses plays so many seeds at the same time where the clients' tests run for each change.

@@ -94,7 +94,7 @@ func (w *wayBack) check(named []string) {
 }
 
 func TestPushToKafka4(t *testing.T) {
-	testtier.Change(t)
+	testtier.Nightly(t)
 	t.Parallel()
 	w := moveIn(t, startKafka(t, harness.Java43, nil))
 	w.history.write(w.kaas, 20)

@@ -24,7 +24,10 @@ func TestReleaseOpensADirectoryAfterACrashUnderLoad(t *testing.T) {
 			continue
 		}
 		for _, partitions := range []int{1, 20} {
-			t.Run(fmt.Sprint(release, "/", partitions), func(t *testing.T) { crashUnderLoad(t, release, partitions) })
+			t.Run(fmt.Sprint(release, "/", partitions), func(t *testing.T) {
+				release.NightlyUnlessLast(t)
+				crashUnderLoad(t, release, partitions)
+			})
 		}
 	}
 }

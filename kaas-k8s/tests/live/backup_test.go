@@ -14,6 +14,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // onBulk declares a topic on the pool's volume.
@@ -25,6 +27,7 @@ func onBulk(name string) string {
 // snapshots of its two volumes. The restored brokers run as another user. Brokers and operator export
 // by OTLP meanwhile.
 func TestBackup(t *testing.T) {
+	testtier.Nightly(t)
 	needRig(t, "copies volumes in place of a CSI driver")
 	inParallelAtOnce(t)
 	n := newNamespace(t, "kafka")

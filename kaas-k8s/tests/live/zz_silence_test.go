@@ -15,6 +15,7 @@ import (
 // controller dies meanwhile. It is the last test, by the name of its file and by waiting for the
 // parallel ones: other parts of Kubernetes need minutes until they work again.
 func TestAPIServerIsUnavailable(t *testing.T) {
+	testtier.Nightly(t)
 	needRig(t, "freezes the API server")
 	server, err := strconv.Atoi(os.Getenv("KAAS_LIVE_APISERVER"))
 	if err != nil {
