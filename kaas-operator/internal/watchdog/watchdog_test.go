@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -31,11 +32,18 @@ func TestTopicsAreMarkedOnceWhenTheLeaseStandsStill(t *testing.T) {
 		}
 		w := watchdog.Watchdog{Reader: api.Client, Reporter: condition.Reporter{Client: api.Client, Events: api}, Namespace: "kafka"}
 		var stale atomic.Bool
-		w.Stale = stale.Store
+		var mu sync.Mutex // orders the test's reads of api before the watchdog's next check
+		w.Stale = func(is bool) {
+			mu.Lock()
+			defer mu.Unlock()
+			stale.Store(is)
+		}
 		go w.Start(ctx)
 		writesAfter := func(delay time.Duration) int {
 			time.Sleep(delay)
 			synctest.Wait()
+			mu.Lock()
+			defer mu.Unlock()
 			return api.Writes
 		}
 		for range 10 {

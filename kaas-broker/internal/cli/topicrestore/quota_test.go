@@ -118,6 +118,8 @@ func TestChargedLinksNeverStopProducers(t *testing.T) {
 				s.expect("topics restore orders=copy"+fromNightly, 1, "the restore needs", refusal)
 				s.do("topics clone orders copy --snapshot nightly", "produce -t orders more")
 				s.expectStored(testcluster.Data, "nightly")
+				q.mu.Lock()
+				defer q.mu.Unlock()
 				if q.lowest < megabyte {
 					s.t.Errorf("the free space has fallen to %d bytes", q.lowest)
 				}
