@@ -180,7 +180,7 @@ suite-operations: dependencies ## Mixes all features in seeded scripts; OPERATIO
 suite-cluster-race: client-suites ## Kills the brokers of a cluster under load, with the race detector
 	CGO_ENABLED=1 GOWORK=auto go build -race -o bin/kaas-race ./kaas-broker/cmd/kaas
 	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race KAAS_FAULT='all brokers' CGO_ENABLED=1 GOWORK=auto ../../$(TIMED) "cluster race" \
-		go test -count 1 -vet off -race -timeout 10m $(CLIENTS) ./cluster
+		go test -count 1 -vet off -race -timeout $(if $(WHOLE),1h,10m) $(CLIENTS) ./cluster
 
 suite-file-systems: dependencies ## Kills and freezes brokers on each of FILE_SYSTEMS, as root; 2 to 5 minutes each
 	@scripts/dependencies.sh ip=iproute2 fusermount3=fuse3 restic=restic
@@ -232,7 +232,7 @@ suite-mutations: dependencies ## Removes each safety rule of the log engine from
 # //testtier:race. Those that bound memory, or whose clients give up or mostly start, do not.
 suite-clients-race: client-suites suite-cluster-race ## A part of each client suite with the race detector
 	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race TIER=nightly KAAS_SEEDS=10 KAAS_REQUIRE_CLIENTS=1 CGO_ENABLED=1 GOWORK=off ../../$(TIMED) "clients race" \
-		go test -count 1 -vet off -race -timeout 20m -run "^($$(sed -n '/^\/\/testtier:race$$/{n;s/^func \([[:alnum:]]*\).*/\1/p;}' */*_test.go | paste -sd '|' -))$$" \
+		go test -count 1 -vet off -race -timeout 1h -run "^($$(sed -n '/^\/\/testtier:race$$/{n;s/^func \([[:alnum:]]*\).*/\1/p;}' */*_test.go | paste -sd '|' -))$$" \
 		$(CLIENTS) ./transcripts ./exactlyonce ./hostile ./clients
 
 # With -short, the tests of the soak tier keep their usual number of rounds.

@@ -20,8 +20,8 @@ import (
 // One member of each library, and a transactional Java application in a second group, work through
 // failures of brokers and of members.
 func TestConsumerProtocolOutlivesBrokers(t *testing.T) {
-	if !testtier.Race() { // the cluster-race suite runs it for each change
-		testtier.Nightly(t)
+	if !testtier.Race() { // the cluster-race suite runs it in every tier
+		testtier.Change(t)
 	}
 	t.Parallel()
 	g := newMixedGroup(t, "orders")

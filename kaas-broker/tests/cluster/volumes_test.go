@@ -113,8 +113,8 @@ func (m *mover) look(ctx context.Context, topic string) {
 
 // TestMovesUnderLoad is a run in which every partition goes from volume to volume all the time.
 func TestMovesUnderLoad(t *testing.T) {
-	if !testtier.Race() { // the cluster-race suite runs it for each change
-		testtier.Nightly(t)
+	if !testtier.Race() { // the cluster-race suite runs it in every tier
+		testtier.Change(t)
 	}
 	random := seeded(t)
 	dir := t.TempDir()
