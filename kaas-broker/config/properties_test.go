@@ -65,6 +65,7 @@ func FuzzParseProperties(f *testing.F) {
 	for _, seed := range []string{"", "a=1", "#x\na:\\u0041\\\n  b", "\\", "a\\", "a=\\ud83d\\ude00", "\xff=\xfe", "  =  :  ", "a\\ b=c\\\\"} {
 		f.Add(seed)
 	}
+	f.Add(strings.Repeat(".", 1024)) // the longest key, which escapes make twice as long
 	f.Fuzz(func(t *testing.T, text string) {
 		properties, err := config.ParseProperties(text)
 		if err != nil && !errors.Is(err, config.ErrProperties) {

@@ -94,15 +94,15 @@ func trimBlank(line string) string { return strings.TrimLeft(line, " \t\f") }
 
 func parseEntry(line string) (key, value string, err error) {
 	end := keyEnd(line)
-	if end > maxKeyBytes {
-		return "", "", fmt.Errorf("%w: the key is longer than %d bytes", ErrSyntax, maxKeyBytes)
-	}
 	value = trimBlank(line[end:])
 	if value != "" && (value[0] == '=' || value[0] == ':') {
 		value = trimBlank(value[1:])
 	}
 	if key, err = unescape(line[:end]); err != nil {
 		return "", "", err
+	}
+	if len(key) > maxKeyBytes {
+		return "", "", fmt.Errorf("%w: the key is longer than %d bytes", ErrSyntax, maxKeyBytes)
 	}
 	value, err = unescape(value)
 	return key, value, err
