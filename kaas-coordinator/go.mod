@@ -4,8 +4,8 @@ go 1.26.0
 
 require (
 	github.com/google/uuid v1.6.0
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261231202016-5cec4959f3f0
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261231202016-5cec4959f3f0
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270101004428-5ffcddade628
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270101004428-5ffcddade628
 	github.com/rs/zerolog v1.35.1
 )
 

@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261231202016-5cec4959f3f0
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261231202016-5cec4959f3f0
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270101004428-5ffcddade628
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270101004428-5ffcddade628
 )
 
 require (
