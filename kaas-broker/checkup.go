@@ -12,7 +12,7 @@ import (
 // newCheckup connects `kaas doctor` to the parts of the opened broker.
 func (b *Broker) newCheckup() *checkup.Collector {
 	return checkup.New(checkup.Options{
-		Broker: b.observed, Values: b.settings.Values, Policy: b.policies.Current, Endpoints: b.advertised.Endpoints,
+		Broker: b.observed, Values: b.settings.Values, Endpoints: b.advertised.Endpoints,
 		Metrics: b.options.MetricsHandler, Now: b.options.now,
 		Files: func() (limit, needed int64) { return b.options.OpenFiles, int64(b.FileNeeds().Ample) },
 	})

@@ -30,7 +30,7 @@ type Checkup struct {
 	OwnClusterVolume bool `json:"ownClusterVolume"`
 	// ExposedFiles are keys and password verifiers that every user of the volume may read.
 	ExposedFiles []string `json:"exposedFiles"`
-	// FilesError says why ExposedFiles is unknown.
+	// FilesError says why ExposedFiles is unknown. OwnClusterVolume may then be wrongly true.
 	FilesError string `json:"filesError,omitempty"`
 
 	Listeners    []Listener `json:"listeners"`
@@ -38,7 +38,6 @@ type Checkup struct {
 	AllowUnruled bool       `json:"allowUnruled"`
 	// AnonymousSuperUser means that super.users has User:ANONYMOUS.
 	AnonymousSuperUser bool   `json:"anonymousSuperUser"`
-	Quotas             int    `json:"quotas"`   // with a producer_byte_rate
 	LogLevel           string `json:"logLevel"` // at the start
 
 	AutoCreate  bool          `json:"autoCreate"`
@@ -109,14 +108,17 @@ type ProducerTrait string
 // The traits.
 const (
 	Writes        ProducerTrait = "writes"
+	NoQuota       ProducerTrait = "no-quota"  // no producer_byte_rate applies at the time of the query
 	WeakAcks      ProducerTrait = "weak-acks" // acks is 0 or 1
 	NotIdempotent ProducerTrait = "not-idempotent"
 	SmallBatches  ProducerTrait = "small-batches" // full batches wait for the syncs of earlier ones
 )
 
-// Producer is the latest observation of a trait for one client id.
+// Producer is the latest observation of a trait for one principal and client id.
 type Producer struct {
 	Trait ProducerTrait `json:"trait"`
+	// Principal is not sent, because DescribeConfigs does not entitle a client to the names of users.
+	Principal string `json:"-"`
 	// ClientID and Topic are empty if the client may not describe the topic.
 	ClientID string    `json:"clientId"`
 	Topic    string    `json:"topic"`

@@ -74,6 +74,24 @@ func TestDoctorWantsAQuotaThatLimitsProducers(t *testing.T) {
 	sh.Expect("quotas set --user ada request_percentage=50", 0)
 	sh.Expect("doctor", 1, "Finding: quotas", "!Finding: cluster-volume") // it has no volume
 	sh.Expect("quotas set --user ada producer_byte_rate=1000000", 0)
+	sh.Expect("doctor", 1, `client id "second", topic logs: no producer_byte_rate`)
+	sh.Expect("quotas set --client-id second producer_byte_rate=1000000", 0)
+	sh.Expect("doctor", 1, "Finding: quotas", `!"second"`)
+	sh.Expect("quotas set --default user producer_byte_rate=1000000", 0)
+	sh.Expect("doctor", 1, "!Finding: quotas")
+}
+
+func TestDoctorTellsUsersWithOneClientIDApart(t *testing.T) {
+	t.Parallel()
+	b, _ := serve(t, nil, config.Input{})
+	sh, ada := clitest.NewShell(t, b.Addr("PLAINTEXT").String()), clitest.NewShell(t, b.Addr("SASL_PLAINTEXT").String())
+	ada.Environ = append(ada.Environ, "KAAS_CLIENT_USERNAME=ada", "KAAS_CLIENT_PASSWORD=long-enough-password")
+	sh.Expect("users add ada --password-file '"+write(t, "long-enough-password")+"'", 0)
+	sh.Expect("quotas set --user ada producer_byte_rate=1000000", 0)
+	sh.Expect("produce -t logs hello", 0)
+	ada.Await("produce -t orders hello", 0)
+	sh.Await("doctor", 1, "topic logs: no producer_byte_rate", "!topic orders")
+	sh.Expect("quotas set --user ANONYMOUS producer_byte_rate=1000000", 0)
 	sh.Expect("doctor", 1, "!Finding: quotas")
 }
 
@@ -267,7 +285,7 @@ func TestDoctorNamesASlowProducer(t *testing.T) {
 			}
 			s.Must(client.Flush(s.T.Context()))
 		}
-		output, _ := s.Try("doctor")
+		output, _ := s.Try("doctor --accept quotas")
 		if !strings.Contains(output, `client id "busy", topic orders: full batches of 1`) || !strings.Contains(output, "batch.size=262144") ||
 			strings.Contains(output, "trickle") {
 			t.Error(output)

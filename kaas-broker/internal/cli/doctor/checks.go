@@ -43,7 +43,7 @@ func storageChecks() []check {
 		risk: "A full data volume can stop the active controller.",
 		remedy: "Move it to another file system with kaas move-cluster-dir, and set --cluster-dir. " +
 			"In the chart, set storage.controlPlane.enabled at the first install.",
-		run: when(func(b *adminapi.Checkup) bool { return !b.OwnClusterVolume && !b.InMemory }, "the cluster directory shares its free space with topics"),
+		run: clusterVolume,
 	}}
 }
 
@@ -89,9 +89,9 @@ func producerChecks() []check {
 		remedy: "Raise batch.size in these producers. Their buffer.memory should hold a batch for each partition that they write to." + lasts,
 		run:    producers(adminapi.SmallBatches, batchAdvice),
 	}, {
-		name: "quotas", goal: "Quotas exist if several clients write.", page: "security/quotas.md",
+		name: "quotas", goal: "If several clients write, each has a quota.", page: "security/quotas.md",
 		risk:   "One client can use up the storage's throughput, and slow all others.",
-		remedy: "Set a default producer_byte_rate and consumer_byte_rate with kaas quotas set.",
+		remedy: "Set a default producer_byte_rate and consumer_byte_rate with kaas quotas set --default user.",
 		run:    quotas,
 	}}
 }

@@ -62,8 +62,12 @@ func TestEachCheckFindsOnlyItsFault(t *testing.T) {
 		{"acks", `"a\nb"`, producer(adminapi.WeakAcks)},
 		{"idempotence", "topic t", producer(adminapi.NotIdempotent)},
 		{"batch-size", "batch.size=262144", producer(adminapi.SmallBatches)},
-		{"quotas", "2 client ids", producer(adminapi.Writes)},
-		{"", "", func(b *checkup) { producer(adminapi.Writes)(b); b.Quotas = 1 }},
+		{"quotas", "no producer_byte_rate", func(b *checkup) {
+			producer(adminapi.Writes)(b)
+			b.Producers = append(b.Producers, adminapi.Producer{Trait: adminapi.NoQuota})
+		}},
+		{"", "", producer(adminapi.Writes)},
+		{"", "", producer(adminapi.NoQuota)}, // only one client writes
 		{"encryption", "APPS", func(b *checkup) { b.Listeners[0].Encrypts = false }},
 		{"authentication", "APPS", func(b *checkup) { b.Listeners[0].Authenticates = false }},
 		{"acls", "no authorizer", func(b *checkup) { b.Authorizer = false }},
@@ -120,6 +124,16 @@ func TestNoCheckPassesForABrokerThatHasNotAnswered(t *testing.T) {
 			if result.OK || r.State != Unchecked || len(r.Unknown) == 0 {
 				t.Errorf("got %+v", r)
 			}
+		}
+	}
+}
+
+func TestChecksOfDirectoriesDoNotPassWhileAVolumeHangs(t *testing.T) {
+	s := readyCluster()
+	s.Brokers[0].Checkup.FilesError = "timeout"
+	for _, r := range Examine(s, nil).Checks {
+		if want := r.Name == "cluster-volume" || r.Name == "key-files"; (r.State == Unchecked) != want {
+			t.Errorf("got %+v", r)
 		}
 	}
 }

@@ -105,9 +105,9 @@ func batchAdvice(p adminapi.Producer) string {
 func quotas(s *admin.Survey, f *findings) {
 	clients, most := map[string]bool{}, 0
 	for _, b := range answered(s, f) {
-		writers := 0 // hidden client ids can only be counted for each broker
+		writers := 0 // principals and hidden client ids can only be counted for each broker
 		for _, p := range b.Checkup.Producers {
-			if p.Trait == adminapi.Writes && b.Checkup.Quotas == 0 {
+			if p.Trait == adminapi.Writes {
 				if writers++; p.Topic != "" {
 					clients[p.ClientID] = true
 				}
@@ -116,7 +116,7 @@ func quotas(s *admin.Survey, f *findings) {
 		most = max(most, writers, len(clients))
 	}
 	if most > 1 {
-		f.found.addf(wholeCluster, "at least %d client ids write, and no quota has a producer_byte_rate", most)
+		producers(adminapi.NoQuota, func(adminapi.Producer) string { return "no producer_byte_rate applies" })(s, f)
 	}
 }
 
@@ -162,11 +162,27 @@ func acls(b *adminapi.Checkup, report reportf) {
 	}
 }
 
-func keyFiles(s *admin.Survey, f *findings) {
-	for _, b := range answered(s, f) {
+// inspected is answered for the rules whose facts are incomplete while a volume hangs.
+func inspected(s *admin.Survey, f *findings) []admin.BrokerSurvey {
+	all := answered(s, f)
+	for _, b := range all {
 		if b.Checkup.FilesError != "" {
 			f.unknown.addf(b.ID, "it cannot inspect its directories: %s", b.Checkup.FilesError)
 		}
+	}
+	return all
+}
+
+func clusterVolume(s *admin.Survey, f *findings) {
+	for _, b := range inspected(s, f) {
+		if !b.Checkup.OwnClusterVolume && !b.Checkup.InMemory {
+			f.found.addf(b.ID, "the cluster directory shares its free space with topics")
+		}
+	}
+}
+
+func keyFiles(s *admin.Survey, f *findings) {
+	for _, b := range inspected(s, f) {
 		for _, name := range b.Checkup.ExposedFiles {
 			f.found.addf(b.ID, "every user may read %s in the cluster directory", name)
 		}

@@ -144,6 +144,8 @@ type Deps struct {
 	Problems *problems.Board
 	// Checkup serves `kaas doctor`. Without it, those requests are ignored.
 	Checkup func(context.Context, adminapi.CheckupQuery) adminapi.Checkup
+	// HasQuota reports whether a producer_byte_rate applies to a client. Checkup requires it.
+	HasQuota func(principal, clientID string) bool
 	// Levels are those of this process's loggers; nil: no logger follows them.
 	Levels *loglevel.Levels
 	// DecodeCounters counts where records are decoded; nil counts nothing.

@@ -31,6 +31,12 @@ func (h *Handlers) answerCheckup(ctx context.Context, r *protocol.Request, reque
 	}
 	c := h.Checkup(ctx, query)
 	c.Producers = h.producers.List()
+	for _, p := range c.Producers {
+		if p.Trait == adminapi.Writes && !h.HasQuota(p.Principal, p.ClientID) {
+			p.Trait = adminapi.NoQuota
+			c.Producers = append(c.Producers, p)
+		}
+	}
 	for i := range c.Producers {
 		if p := &c.Producers[i]; !h.seesTopic(r.Conn, p.Topic) {
 			p.ClientID, p.Topic = "", ""
@@ -73,6 +79,7 @@ func (c *produceCall) measure() {
 	if c.failed || c.sender == nil {
 		return
 	}
-	c.stats.ClientID, c.stats.AcksAll, c.stats.Answered = c.conn.ClientID(), c.request.Acks == acksAll, time.Now()
+	c.stats.Principal, c.stats.ClientID = c.conn.Principal(), c.conn.ClientID()
+	c.stats.AcksAll, c.stats.Answered = c.request.Acks == acksAll, time.Now()
 	c.sender.meter.Add(&c.handlers.producers, &c.stats)
 }

@@ -30,10 +30,10 @@ const minAdvice, maxAdvice = 256 << 10, 512 << 10
 
 // Request is a Produce request that has succeeded.
 type Request struct {
-	ClientID           string
-	Received, Answered time.Time
-	Bytes              int
-	AcksAll            bool
+	Principal, ClientID string
+	Received, Answered  time.Time
+	Bytes               int
+	AcksAll             bool
 	// Largest is its largest batch.
 	Largest Batch
 }
@@ -100,5 +100,5 @@ func (m *Meter) limited(r *Request) (adminapi.Producer, bool) {
 }
 
 func (r *Request) observation(trait adminapi.ProducerTrait) adminapi.Producer {
-	return adminapi.Producer{Trait: trait, ClientID: r.ClientID, Topic: r.Largest.Topic, Seen: r.Answered}
+	return adminapi.Producer{Trait: trait, Principal: r.Principal, ClientID: r.ClientID, Topic: r.Largest.Topic, Seen: r.Answered}
 }

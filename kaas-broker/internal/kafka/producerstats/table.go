@@ -18,16 +18,19 @@ import (
 const (
 	// retention is how long an observation is listed.
 	retention = 15 * time.Minute
-	// maxClients bounds the client ids of each trait. The one that was seen longest ago is dropped.
+	// maxClients bounds the clients of each trait. The one that was seen longest ago is dropped.
 	maxClients  = 128
 	maxClientID = 200 // bytes
 )
 
-// Table has the latest observation for each trait and client id. The zero value is ready to use, and
+// client includes the principal, because many applications keep their library's default client id.
+type client struct{ principal, id string }
+
+// Table has the latest observation for each trait and client. The zero value is ready to use, and
 // it is safe for concurrent use.
 type Table struct {
 	mu      sync.Mutex
-	byTrait map[adminapi.ProducerTrait]map[string]adminapi.Producer
+	byTrait map[adminapi.ProducerTrait]map[client]adminapi.Producer
 }
 
 func (t *Table) add(p adminapi.Producer) {
@@ -37,14 +40,14 @@ func (t *Table) add(p adminapi.Producer) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.byTrait == nil {
-		t.byTrait = map[adminapi.ProducerTrait]map[string]adminapi.Producer{}
+		t.byTrait = map[adminapi.ProducerTrait]map[client]adminapi.Producer{}
 	}
 	clients := t.byTrait[p.Trait]
 	if clients == nil {
-		clients = map[string]adminapi.Producer{}
+		clients = map[client]adminapi.Producer{}
 		t.byTrait[p.Trait] = clients
 	}
-	if clients[p.ClientID] = p; len(clients) <= maxClients {
+	if clients[client{p.Principal, p.ClientID}] = p; len(clients) <= maxClients {
 		return
 	}
 	oldest := p
@@ -53,7 +56,7 @@ func (t *Table) add(p adminapi.Producer) {
 			oldest = other
 		}
 	}
-	delete(clients, oldest.ClientID)
+	delete(clients, client{oldest.Principal, oldest.ClientID})
 }
 
 // List returns the recent observations, ordered by trait and client id.
@@ -65,7 +68,7 @@ func (t *Table) List() (all []adminapi.Producer) {
 	t.mu.Unlock()
 	all = slices.DeleteFunc(all, func(p adminapi.Producer) bool { return time.Since(p.Seen) > retention })
 	slices.SortFunc(all, func(a, b adminapi.Producer) int {
-		return cmp.Or(cmp.Compare(a.Trait, b.Trait), cmp.Compare(a.ClientID, b.ClientID))
+		return cmp.Or(cmp.Compare(a.Trait, b.Trait), cmp.Compare(a.ClientID, b.ClientID), cmp.Compare(a.Principal, b.Principal))
 	})
 	return all
 }

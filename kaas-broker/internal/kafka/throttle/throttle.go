@@ -71,6 +71,12 @@ func (t *Throttle) Allowance(r *protocol.Request) (bytes int, wait time.Duration
 	return int(window), 0
 }
 
+// LimitsProducer reports whether a producer_byte_rate applies to a client.
+func (t *Throttle) LimitsProducer(principal, clientID string) bool {
+	_, limited := t.meters.Window(quota.Produce, client(&auth.Subject{Principal: principal}, &clientID))
+	return limited
+}
+
 // Connect implements protocol.Quotas.
 func (t *Throttle) Connect(address netip.Addr) bool { return t.meters.Connect(address) }
 

@@ -11,13 +11,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
 // Options are the parts of an opened broker. Only Metrics may be nil.
@@ -25,7 +23,6 @@ type Options struct {
 	*observe.Broker
 
 	Values    func() config.Values
-	Policy    func() *policy.Policy
 	Endpoints func() []assignment.Endpoint
 	Metrics   http.Handler
 	Now       func() time.Time
@@ -53,7 +50,7 @@ func (c *Collector) Collect(ctx context.Context, query adminapi.CheckupQuery) ad
 		InMemory: c.Config.Mode == config.ModeDev, AllowUnsafe: c.Config.Storage.AllowUnsafe,
 		Listeners:  c.listeners(),
 		Authorizer: acls.Enabled, AllowUnruled: acls.AllowUnruled, AnonymousSuperUser: slices.Contains(acls.SuperUsers, "User:ANONYMOUS"),
-		Quotas: c.producerQuotas(), LogLevel: c.Config.Log.Level,
+		LogLevel:   c.Config.Log.Level,
 		AutoCreate: c.Config.Topics.AutoCreate, SoftDelete: c.Config.Topics.SoftDelete,
 		Unsynced:    c.topicsWith(func(e *topicconfig.Effective) bool { return e.FlushMessages > 1 }),
 		Unvalidated: c.topicsWith(func(e *topicconfig.Effective) bool { return !e.ValidateAll }),
@@ -74,15 +71,6 @@ func (c *Collector) Collect(ctx context.Context, query adminapi.CheckupQuery) ad
 		r.Diagnostics = c.diagnostics(ctx)
 	}
 	return r
-}
-
-func (c *Collector) producerQuotas() (count int) {
-	for _, quota := range c.Policy().Quotas {
-		if _, has := quota.Limits[auth.ProduceByteRate]; has {
-			count++
-		}
-	}
-	return count
 }
 
 func (c *Collector) listeners() (all []adminapi.Listener) {
