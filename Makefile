@@ -74,6 +74,8 @@ TOOL_VERSIONS  := $(or $(KAFKA_VERSION),$(KAFKA_VERSIONS))
 FILE_SYSTEMS ?= gluster juicefs moosefs ceph seaweedfs passthrough
 
 export FUZZTIME TOOLS MODULES TIER BASE
+# Maven runs for seconds, so the JVM's optimizing compiler only costs time.
+export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 
 # Not empty in the tiers that run a suite whole, instead of a sample.
 WHOLE = $(filter nightly soak,$(TIER))
@@ -161,7 +163,8 @@ suite-race: dependencies ## The unit tests with the race detector, which needs a
 # These tests often wait for timeouts, so more packages run than there are cores. upgrade waits
 # longest, and starts first.
 suite-clients: client-suites build ## Real Kafka clients against bin/kaas
-	cd kaas-broker/tests && KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) clients go test -count 1 -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout $(if $(WHOLE),4h,30m) $(CLIENTS) ./upgrade ./...
+	cd kaas-broker/tests && KAAS_BIN=$${KAAS_BIN:-$(ROOT)/bin/kaas} KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) clients \
+		go test -count 1 -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout $(if $(WHOLE),4h,30m) $(CLIENTS) ./upgrade ./...
 
 suite-apache: $(APACHE)/tests.txt build ## Apache Kafka's integration tests against bin/kaas; TESTS=sample or TESTS=CLASS selects
 	@scripts/dependencies.sh ip=iproute2 unshare=util-linux mount=mount hostname=hostname
@@ -464,20 +467,17 @@ dependencies: ## Installs what the unit tests need, or names it
 	@scripts/go-version.sh
 
 .PHONY: client-suites
-client-suites: $(VENV)/.complete $(NODE)/.complete $(JAVA)/.complete $(WATCH) ## Installs the clients that the clients suite runs
+client-suites: python-clients $(NODE)/.complete $(JAVA)/.complete $(WATCH) ## Installs the clients that the clients suite runs
 	@scripts/dependencies.sh go=golang git=git kcat=kcat restic=restic curl=curl jq=jq ss=iproute2 setpriv=util-linux chromium=chromium java=default-jre-headless mvn=maven
 
 .PHONY: kafka-jars
 kafka-jars: $(TOOL_VERSIONS:%=$(KAFKAS)/%/.complete) ## Installs the tools that `make kafka-tools` runs
 
 # kafka-python is there twice: the old one as a client, the new one for its program.
-$(VENV)/.complete: $(PYTHON)/requirements.txt $(PYTHON)/admin.txt
-	@scripts/dependencies.sh python3=python3
-	@python3 -c 'import ensurepip' 2>/dev/null || scripts/dependencies.sh no-such-command=python3-venv
-	rm -rf $(VENV) && python3 -m venv $(ROOT)/$(VENV)
-	$(VENV)/bin/pip install -q --disable-pip-version-check --no-compile -r $<
-	$(VENV)/bin/pip install -q --disable-pip-version-check --no-compile --target $(ROOT)/$(VENV)/admin -r $(PYTHON)/admin.txt
-	touch $@
+.PHONY: python-clients
+python-clients:
+	@scripts/venv.sh $(VENV) <$(PYTHON)/requirements.txt
+	@scripts/venv.sh $(VENV)-admin <$(PYTHON)/admin.txt
 
 $(NODE)/.complete: $(SCRIPTS)/package.json
 	@scripts/dependencies.sh node=nodejs npm=npm

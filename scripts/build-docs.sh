@@ -5,20 +5,16 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 mermaid=11.17.2
 mermaid_sha256=6ad2f42c3fc26bbf9e45cbb6d11898972573ea52b33a5f4ff51952899f950ffd
-requirements=tools/docs/site/requirements.txt
 cache=.cache/docs
 
-versions=$(cat "$requirements" && echo "$mermaid")
-if [[ $(cat "$cache/.complete" 2>/dev/null) != "$versions" ]]; then
-  scripts/dependencies.sh python3=python3 npm=npm
-  python3 -c 'import ensurepip' 2>/dev/null || scripts/dependencies.sh no-such-command=python3-venv
-  python3 -m venv --clear "$cache/python"
-  "$cache/python/bin/pip" install -q --disable-pip-version-check --no-compile -r "$requirements"
+scripts/venv.sh "$cache/python" <tools/docs/site/requirements.txt
+if [[ $(cat "$cache/.complete" 2>/dev/null) != "$mermaid" ]]; then
+  scripts/dependencies.sh npm=npm
   # The package has a bundle, so its dependencies are not needed.
   archive=$cache/$(npm pack --silent --pack-destination "$cache" "mermaid@$mermaid")
   shasum --algorithm 256 --check --quiet <<<"$mermaid_sha256  $archive"
   tar -xzOf "$archive" package/dist/mermaid.min.js >"$cache/mermaid.min.js"
-  echo "$versions" >"$cache/.complete"
+  echo "$mermaid" >"$cache/.complete"
 fi
 # MkDocs is pinned to 1.x, so the warning about version 2 does not apply.
 export DISABLE_MKDOCS_2_WARNING=true

@@ -7,13 +7,8 @@ cd "$(dirname "$0")/.."
 linters=(ruff==0.17.5 mypy==2.4.1 mkdocs==1.6.1 types-Markdown==3.11.4.20261217)
 venv=.cache/python-linters
 
-scripts/dependencies.sh git=git shellcheck=shellcheck python3=python3
-if [[ $(cat "$venv/.complete" 2>/dev/null) != "${linters[*]}" ]]; then
-  python3 -c 'import ensurepip' 2>/dev/null || scripts/dependencies.sh no-such-command=python3-venv
-  python3 -m venv --clear "$venv"
-  "$venv/bin/pip" install -q --disable-pip-version-check --no-compile "${linters[@]}"
-  echo "${linters[*]}" >"$venv/.complete"
-fi
+scripts/dependencies.sh git=git shellcheck=shellcheck
+printf '%s\n' "${linters[@]}" | scripts/venv.sh "$venv"
 
 # Some scripts have no suffix, and sourced ones have no #! line.
 shell=() python=()

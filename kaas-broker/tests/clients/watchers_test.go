@@ -189,7 +189,7 @@ func points(t *testing.T, line string) []string {
 // The program that comes with kafka-python shows all that an administrator looks at.
 func TestKafkaPythonShowsTheCluster(t *testing.T) {
 	testtier.Nightly(t)
-	libraries := harness.Suite(t, "python/admin")
+	interpreter := harness.Suite(t, "python-admin/bin/python")
 	broker := startWatched(t)
 	for arguments, shown := range map[string][]string{
 		"cluster describe":                         {strings.TrimPrefix(broker.address, "127.0.0.1:")},
@@ -207,7 +207,7 @@ func TestKafkaPythonShowsTheCluster(t *testing.T) {
 	} {
 		t.Run(arguments, func(t *testing.T) {
 			command := harness.Command{
-				Program: harness.Suite(t, "python/bin/python"), Env: []string{"PYTHONPATH=" + libraries},
+				Program: interpreter,
 				Arguments: append([]string{
 					"-m", "kafka.admin", "-b", broker.address, "-S", "SASL_SSL", "-M", scramSHA512, "-U", user, "-P", password,
 					"-C", "ssl_cafile=" + broker.trusted, "-l", "WARNING", "--format", "json",

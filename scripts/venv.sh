@@ -1,0 +1,29 @@
+#!/usr/bin/env bash
+# venv.sh LINK <REQUIREMENTS: makes LINK point to a Python environment with these requirements.
+# All clones share the environments in ~/.cache/kaas-python, because pip is slow even with its cache.
+set -euo pipefail
+link=${1:?usage: venv.sh LINK <REQUIREMENTS}
+requirements=$(cat)
+dependencies=$(dirname "$0")/dependencies.sh
+"$dependencies" python3=python3
+key=$(python3 -c 'import hashlib, sys
+print(hashlib.sha256((sys.base_prefix + sys.version + sys.argv[1]).encode()).hexdigest()[:16])' "$requirements")
+shared=${XDG_CACHE_HOME:-$HOME/.cache}/kaas-python/$key
+
+if [[ ! -x $shared/bin/python ]]; then
+  python3 -c 'import ensurepip' 2>/dev/null || "$dependencies" no-such-command=python3-venv
+  mkdir -p "${shared%/*}"
+  # An environment cannot be renamed, so a link publishes it once it is complete.
+  new=$(mktemp -d "$shared.XXXXXX")
+  trap 'rm -rf "$new"' EXIT
+  python3 -m venv "$new"
+  echo "$requirements" >"$new/requirements.txt"
+  "$new/bin/pip" install -q --disable-pip-version-check --no-compile -r "$new/requirements.txt"
+  trap - EXIT
+  ln -sfn "$new" "$shared"
+fi
+if [[ $(readlink "$link") != "$shared" ]]; then
+  mkdir -p "$(dirname "$link")"
+  rm -rf "$link"
+  ln -s "$shared" "$link"
+fi
