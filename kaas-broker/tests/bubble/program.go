@@ -22,15 +22,35 @@ const seedTimeout = 5 * time.Minute
 // which must begin with Inside.
 type Program struct{ path string }
 
-// Build builds the package in the working directory, with some mistakes.
+// Build builds the package in the working directory, with some mistakes. Without any, all tests
+// share one build, because linking takes longer than most of their seeds.
 func Build(t *testing.T, mistakes ...Change) Program {
 	t.Helper()
-	path, err := build(t, mistakes...)
+	var path string
+	var err error
+	if len(mistakes) == 0 {
+		path, err = sharedBuild()
+	} else {
+		path, err = build(t.Context(), t.TempDir(), mistakes...)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	return Program{path}
 }
+
+// sharedBuild puts the program beside the test binary, whose directory go test removes.
+var sharedBuild = sync.OnceValues(func() (string, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return "", err
+	}
+	dir := self + ".bubble"
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return "", err
+	}
+	return build(context.Background(), dir)
+})
 
 // Result is that of one process.
 type Result struct {

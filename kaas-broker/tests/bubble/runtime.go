@@ -2,6 +2,7 @@ package bubble
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -9,7 +10,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
-	"testing"
 )
 
 // Change replaces a piece of a source file, which must be in it once.
@@ -26,11 +26,10 @@ var ofRuntime = []Change{
 }
 
 // build builds the tests of the package in the working directory over the changed runtime, with
-// further changes.
-func build(t *testing.T, further ...Change) (program string, err error) {
-	dir := t.TempDir()
+// further changes, into dir.
+func build(ctx context.Context, dir string, further ...Change) (program string, err error) {
 	program = filepath.Join(dir, "seed.test")
-	output, err := exec.CommandContext(t.Context(), "go", "env", "GOROOT").Output()
+	output, err := exec.CommandContext(ctx, "go", "env", "GOROOT").Output()
 	if err != nil {
 		return "", fmt.Errorf("go env GOROOT: %w", err)
 	}
@@ -64,7 +63,7 @@ func build(t *testing.T, further ...Change) (program string, err error) {
 	if err := write(overlay, text); err != nil {
 		return "", err
 	}
-	command := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet", "off", "-tags", "synctests", "-overlay", overlay, "-o", program, ".")
+	command := exec.CommandContext(ctx, "go", "test", "-c", "-vet", "off", "-tags", "synctests", "-overlay", overlay, "-o", program, ".")
 	command.Env = append(os.Environ(), "GOWORK=off")
 	if output, err := command.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("go test -c: %w\n%s", err, output)
