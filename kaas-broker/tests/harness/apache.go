@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/launch"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
 // apache is an Apache Kafka with one node, run by the scripts in rigs/kafka.
@@ -24,6 +25,10 @@ func newApache(t testing.TB, address string, options Options) *apache {
 		t.Skip("gives flags of kaas, which Apache Kafka does not have")
 	}
 	env := []string{"KAFKA_HEAP=512m"}
+	// The optimizing compiler doubles the CPU time of a short test. A benchmark needs it.
+	if _, isTest := t.(*testing.T); isTest && !testtier.Soaking() {
+		env = append(env, "KAFKA_JVM_OPTS=-XX:TieredStopAtLevel=1 "+os.Getenv("KAFKA_JVM_OPTS"))
+	}
 	if options.KafkaVersion != "" {
 		env = append(env, "KAFKA_VERSION="+options.KafkaVersion)
 	}
