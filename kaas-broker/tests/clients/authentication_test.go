@@ -132,10 +132,8 @@ func setPassword(t *testing.T, address string, sensitive *secrets) {
 func TestClientsAuthenticate(t *testing.T) {
 	broker := startGuarded(t, map[string]string{"sasl.enabled.mechanisms": "SCRAM-SHA-512,SCRAM-SHA-256,PLAIN,OAUTHBEARER"})
 	for name, roundTrip := range broker.roundTrips() {
-		if omitted(name) {
-			continue
-		}
 		t.Run(name, func(t *testing.T) {
+			tierOfClient(t, name)
 			t.Parallel()
 			topic, records := uniqueName(t), numbered("ada", 100)
 			createTopic(t, broker.Bootstrap(), topic, 1)

@@ -32,18 +32,23 @@ type client struct {
 
 var compressions = []string{"none", "gzip", "snappy", "lz4", "zstd"}
 
-// all lists the clients of this tier.
+// all lists the clients.
 func all() []client {
-	return slices.DeleteFunc([]client{
+	return []client{
 		franzClient(), kcatClient(), confluentClient(), consoleClient(java43),
 		saramaClient(), kafkaGoClient(), kafkaPythonClient(), kafkaJSClient(), consoleClient(java37),
-	}, func(c client) bool { return omitted(c.name) })
+	}
 }
 
 var nightlyClients = regexp.MustCompile(`^(sarama|kafka-go|kafka-python|kafkajs|java.3\.7)`)
 
-// omitted reports whether this tier leaves a client out of the tests that try each client.
-func omitted(name string) bool { return !testtier.Long() && nightlyClients.MatchString(name) }
+// tierOfClient leaves the subtest of a less common client to the nightly tier.
+func tierOfClient(t *testing.T, name string) {
+	t.Helper()
+	if nightlyClients.MatchString(name) {
+		testtier.Nightly(t)
+	}
+}
 
 // numbered makes records that name their writer and their place.
 func numbered(writer string, count int) []record {
@@ -116,6 +121,7 @@ func TestRoundTrip(t *testing.T) {
 	broker := harness.Start(t, harness.Options{})
 	for _, tested := range all() {
 		t.Run(tested.name, func(t *testing.T) {
+			tierOfClient(t, tested.name)
 			topic := uniqueName(t)
 			createTopic(t, broker.Bootstrap(), topic, 1)
 			records := numbered(tested.name, 300)
@@ -143,6 +149,7 @@ func TestCompressionAcrossClients(t *testing.T) {
 					continue
 				}
 				t.Run("write "+writer.name, func(t *testing.T) {
+					tierOfClient(t, writer.name)
 					records := numbered(writer.name, 50)
 					writer.produce(t, broker.Bootstrap(), topic, compression, records)
 					want = append(want, records...)
@@ -153,6 +160,7 @@ func TestCompressionAcrossClients(t *testing.T) {
 					continue
 				}
 				t.Run("read "+reader.name, func(t *testing.T) {
+					tierOfClient(t, reader.name)
 					compare(t, reader.consume(t, broker.Bootstrap(), topic, len(want)), want)
 				})
 			}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -101,7 +102,7 @@ func TestClientsOutliveBrokersOfACluster(t *testing.T) {
 	defer feeders.Wait()
 	defer fed.Store(true)
 	for _, p := range pairs(t) {
-		if omitted(p.name) {
+		if !testtier.Long() && nightlyClients.MatchString(p.name) {
 			continue
 		}
 		topic := uniqueName(t) + "-" + p.name

@@ -130,10 +130,8 @@ func TestGroupReadsOnWhereItCommitted(t *testing.T) {
 	t.Parallel()
 	broker := harness.Start(t, harness.Options{Overrides: atOnce, Decodes: []string{"coordinator"}})
 	for _, tested := range groupClients() {
-		if omitted(tested.name) {
-			continue
-		}
 		t.Run(tested.name, func(t *testing.T) {
+			tierOfClient(t, tested.name)
 			topic, group := uniqueName(t), uniqueName(t)
 			createTopic(t, broker.Bootstrap(), topic, 1)
 			records := numbered("franz", 40)

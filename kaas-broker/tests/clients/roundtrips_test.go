@@ -33,11 +33,10 @@ func (g guarded) roundTrips() map[string]roundTrip {
 		"java 3.7 " + scramSHA512:              g.java(java37, scramSHA512),
 		"java 3.7 " + plainText:                g.java(java37, plainText),
 		"java 3.7 " + oauthBearer:              g.java(java37, oauthBearer),
-		"java 4.3 " + scramSHA256:              g.java(java43, scramSHA256),
-		"java 4.3 " + oauthBearer:              g.java(java43, oauthBearer),
 		"sarama with tokens of their own form": g.sarama(plainText, sarama.SASLHandshakeV0),
 	}
 	for _, mechanism := range []string{scramSHA256, scramSHA512, plainText, oauthBearer} {
+		trips["java 4.3 "+mechanism] = g.java(java43, mechanism)
 		trips["franz-go "+mechanism] = g.franz(mechanism)
 		trips["sarama "+mechanism] = g.sarama(mechanism, sarama.SASLHandshakeV1)
 		trips["confluent-kafka "+mechanism] = g.confluent(mechanism)

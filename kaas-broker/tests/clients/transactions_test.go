@@ -129,10 +129,10 @@ func TestCommittedRecordsForEachClient(t *testing.T) {
 		}
 	}
 	for _, reader := range committedReaders() {
-		if omitted(reader.name) {
-			continue
-		}
-		t.Run(reader.name, func(t *testing.T) { compare(t, reader.read(t, broker.Bootstrap(), topic, len(want)), want) })
+		t.Run(reader.name, func(t *testing.T) {
+			tierOfClient(t, reader.name)
+			compare(t, reader.read(t, broker.Bootstrap(), topic, len(want)), want)
+		})
 	}
 }
 
