@@ -117,12 +117,11 @@ const (
 // Producer is the latest observation of a trait for one principal and client id.
 type Producer struct {
 	Trait ProducerTrait `json:"trait"`
-	// Principal is not sent, because DescribeConfigs does not entitle a client to the names of users.
-	Principal string `json:"-"`
-	// ClientID and Topic are empty if the client may not describe the topic.
-	ClientID string    `json:"clientId"`
-	Topic    string    `json:"topic"`
-	Seen     time.Time `json:"seen"`
+	// Principal, ClientID and Topic are empty if the client may not describe the topic.
+	Principal string    `json:"principal,omitempty"`
+	ClientID  string    `json:"clientId"`
+	Topic     string    `json:"topic"`
+	Seen      time.Time `json:"seen"`
 	// With SmallBatches, these are the means of a batch's size and of its wait, and the batch.size
 	// that would help.
 	BatchBytes int           `json:"batchBytes,omitzero"`

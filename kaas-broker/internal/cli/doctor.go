@@ -77,8 +77,11 @@ func writeChecks(p *page, result doctor.Result) {
 	for _, c := range result.Checks {
 		byState[c.State] = append(byState[c.State], c.Name)
 		for _, reason := range c.Unknown {
-			if byReason[reason] = append(byReason[reason], c.Name); len(byReason[reason]) == 1 {
+			if !slices.Contains(reasons, reason) {
 				reasons = append(reasons, reason)
+			}
+			if c.State == doctor.Unchecked {
+				byReason[reason] = append(byReason[reason], c.Name)
 			}
 		}
 		if c.State != doctor.Failed {
@@ -96,7 +99,9 @@ func writeChecks(p *page, result doctor.Result) {
 	for _, reason := range reasons {
 		p.paragraph()
 		p.linef("Not checked: %s", reason)
-		p.linef("  %s", strings.Join(byReason[reason], ", "))
+		if names := byReason[reason]; len(names) > 0 {
+			p.linef("  %s", strings.Join(names, ", "))
+		}
 	}
 	p.paragraph()
 	if accepted := byState[doctor.Accepted]; len(accepted) > 0 {

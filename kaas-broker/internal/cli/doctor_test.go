@@ -77,7 +77,9 @@ func TestDoctorWantsAQuotaThatLimitsProducers(t *testing.T) {
 	sh.Expect("doctor", 1, `client id "second", topic logs: no producer_byte_rate`)
 	sh.Expect("quotas set --client-id second producer_byte_rate=1000000", 0)
 	sh.Expect("doctor", 1, "Finding: quotas", `!"second"`)
-	sh.Expect("quotas set --default user producer_byte_rate=1000000", 0)
+	const remedy = "quotas set --default user producer_byte_rate=50MB consumer_byte_rate=100MB"
+	sh.Expect("doctor", 1, remedy)
+	sh.Expect(remedy, 0)
 	sh.Expect("doctor", 1, "!Finding: quotas")
 }
 
@@ -91,6 +93,7 @@ func TestDoctorTellsUsersWithOneClientIDApart(t *testing.T) {
 	sh.Expect("produce -t logs hello", 0)
 	ada.Await("produce -t orders hello", 0)
 	sh.Await("doctor", 1, "topic logs: no producer_byte_rate", "!topic orders")
+	sh.Expect("doctor", 1, `applies to "User:ANONYMOUS"`, "!User:ada")
 	sh.Expect("quotas set --user ANONYMOUS producer_byte_rate=1000000", 0)
 	sh.Expect("doctor", 1, "!Finding: quotas")
 }
@@ -112,10 +115,12 @@ func TestDoctorNeedsACLs(t *testing.T) {
 	}
 
 	ada.Await("doctor", 1, "Not checked: broker 0: this user needs DescribeConfigs on the cluster", "Checks: 0 passed")
+	ada.Expect("doctor --accept clocks", 1, "Accepted: clocks", "!, clocks")
 	report(1, "needs DescribeConfigs", "no broker has contributed")
 	admin.Expect("acls create ada --allow 'describe-configs cluster'", 0)
 	ada.Await("doctor", 1, "topics that this user may not describe", "0 not checked", "ANONYMOUS is a super user", "!payroll")
-	if files := fmt.Sprint(report(0, "needs Alter on the cluster", "!no active controller")); strings.Contains(files, "payroll") || strings.Contains(files, "goroutines.txt") {
+	if files := fmt.Sprint(report(0, "needs Alter on the cluster", "!no active controller")); strings.Contains(files, "payroll") ||
+		strings.Contains(files, `"principal"`) || strings.Contains(files, "goroutines.txt") {
 		t.Errorf("the report shows too much: %s", files)
 	}
 	admin.Expect("acls create ada --allow 'alter cluster'", 0)

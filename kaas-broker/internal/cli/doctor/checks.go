@@ -91,7 +91,7 @@ func producerChecks() []check {
 	}, {
 		name: "quotas", goal: "If several clients write, each has a quota.", page: "security/quotas.md",
 		risk:   "One client can use up the storage's throughput, and slow all others.",
-		remedy: "Set a default producer_byte_rate and consumer_byte_rate with kaas quotas set --default user.",
+		remedy: "Set a default above your clients' usual rates, such as: kaas quotas set --default user producer_byte_rate=50MB consumer_byte_rate=100MB",
 		run:    quotas,
 	}}
 }

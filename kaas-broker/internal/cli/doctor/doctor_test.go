@@ -66,6 +66,10 @@ func TestEachCheckFindsOnlyItsFault(t *testing.T) {
 			producer(adminapi.Writes)(b)
 			b.Producers = append(b.Producers, adminapi.Producer{Trait: adminapi.NoQuota})
 		}},
+		{"quotas", `applies to "User:ada"`, func(b *checkup) { // another user has this client id on broker 1
+			b.Producers[0].Principal = "User:ada"
+			b.Producers = append(b.Producers, adminapi.Producer{Trait: adminapi.NoQuota, Principal: "User:ada"})
+		}},
 		{"", "", producer(adminapi.Writes)},
 		{"", "", producer(adminapi.NoQuota)}, // only one client writes
 		{"encryption", "APPS", func(b *checkup) { b.Listeners[0].Encrypts = false }},

@@ -103,21 +103,28 @@ func batchAdvice(p adminapi.Producer) string {
 }
 
 func quotas(s *admin.Survey, f *findings) {
-	clients, most := map[string]bool{}, 0
+	clients, most := map[[2]string]bool{}, 0
 	for _, b := range answered(s, f) {
-		writers := 0 // principals and hidden client ids can only be counted for each broker
+		writers := 0 // hidden clients can only be counted for each broker
 		for _, p := range b.Checkup.Producers {
 			if p.Trait == adminapi.Writes {
 				if writers++; p.Topic != "" {
-					clients[p.ClientID] = true
+					clients[[2]string{p.Principal, p.ClientID}] = true
 				}
 			}
 		}
 		most = max(most, writers, len(clients))
 	}
 	if most > 1 {
-		producers(adminapi.NoQuota, func(adminapi.Producer) string { return "no producer_byte_rate applies" })(s, f)
+		producers(adminapi.NoQuota, missingQuota)(s, f)
 	}
+}
+
+func missingQuota(p adminapi.Producer) string {
+	if p.Principal == "" {
+		return "no producer_byte_rate applies"
+	}
+	return fmt.Sprintf("no producer_byte_rate applies to %q", p.Principal)
 }
 
 // encryption allows plaintext on loopback beside the listeners for clients, as for kubectl port-forward.

@@ -39,7 +39,7 @@ func (h *Handlers) answerCheckup(ctx context.Context, r *protocol.Request, reque
 	}
 	for i := range c.Producers {
 		if p := &c.Producers[i]; !h.seesTopic(r.Conn, p.Topic) {
-			p.ClientID, p.Topic = "", ""
+			p.Principal, p.ClientID, p.Topic = "", "", ""
 		}
 	}
 	for _, topics := range [][]string{c.Unsynced.Topics, c.Unvalidated.Topics} {
