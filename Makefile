@@ -475,7 +475,7 @@ kafka-jars: $(TOOL_VERSIONS:%=$(KAFKAS)/%/.complete) ## Installs the tools that 
 
 # kafka-python is there twice: the old one as a client, the new one for its program.
 .PHONY: python-clients
-python-clients:
+python-clients: ## The part of client-suites for Python
 	@scripts/venv.sh $(VENV) <$(PYTHON)/requirements.txt
 	@scripts/venv.sh $(VENV)-admin <$(PYTHON)/admin.txt
 
