@@ -25,7 +25,7 @@ func newApache(t testing.TB, address string, options Options) *apache {
 		t.Skip("gives flags of kaas, which Apache Kafka does not have")
 	}
 	env := []string{"KAFKA_HEAP=512m"}
-	// The optimizing compiler doubles the CPU time of a short test. A benchmark needs it.
+	// The optimizing compiler only costs CPU time in a short test. A benchmark needs it.
 	if _, isTest := t.(*testing.T); isTest && !testtier.Soaking() {
 		env = append(env, "KAFKA_JVM_OPTS=-XX:TieredStopAtLevel=1 "+os.Getenv("KAFKA_JVM_OPTS"))
 	}
