@@ -17,7 +17,7 @@ const arrivalsEvery = time.Second
 // to. The home with the highest copy number is the newest, even if its leader has failed. A lower
 // number comes from a replaced leader that has not noticed yet.
 func (o *Office) arrivals(a *assignment.Assignment, now time.Time) []Led {
-	if now.Before(o.desk.arrivalsAt) {
+	if now.Before(o.loop.arrivalsAt) {
 		return nil
 	}
 	newest := map[Key]Led{}
@@ -28,9 +28,9 @@ func (o *Office) arrivals(a *assignment.Assignment, now time.Time) []Led {
 			}
 		}
 	}
-	o.desk.arrivalsAt = time.Time{}
+	o.loop.arrivalsAt = time.Time{}
 	if len(newest) > 0 {
-		o.desk.arrivalsAt = now.Add(arrivalsEvery) // recording them may fail
+		o.loop.arrivalsAt = now.Add(arrivalsEvery) // recording them may fail
 	}
 	return slices.SortedFunc(maps.Values(newest), compareLed)
 }

@@ -112,7 +112,7 @@ func (o *Office) lookAtBrokers(now time.Time) {
 		silent := now.Sub(b.heard) >= silence
 		o.changed = o.changed || silent != b.silent
 		b.silent, b.cut = silent, false
-		if o.desk.dirHeartbeats.of[b.ID].Reached == o.reached() {
+		if o.loop.dirHeartbeats.of[b.ID].Reached == o.reached() {
 			b.alikeAt = now
 		}
 		o.noteFence(b)
@@ -122,10 +122,10 @@ func (o *Office) lookAtBrokers(now time.Time) {
 		}
 		o.options.Logger.Info().Int32("broker", b.ID).Int64("incarnation", b.Incarnation).
 			Str("from", string(b.State)).Str("to", string(state)).Str("reason", why).Msg("a broker's state changes")
-		b.recordChange(state, why, o.desk.dirHeartbeats.of[b.ID], now)
+		b.recordChange(state, why, o.loop.dirHeartbeats.of[b.ID], now)
 		o.suspect(b, now)
 		if !b.leftOut() {
-			o.desk.brokersChanged(now, state == assignment.Alive)
+			o.loop.brokersChanged(now, state == assignment.Alive)
 		}
 		o.countFailure(b, state, now)
 		b.State, b.why = state, why
@@ -147,9 +147,9 @@ func (o *Office) judge(b *broker) (assignment.BrokerState, string) {
 		return b.State, b.why
 	case b.State == assignment.Fenced && len(b.said.Led) > 0 && !b.knowsOfFence():
 		return b.State, b.why
-	case b.said.Stalled && o.desk.dirHeartbeats.liveness(b.ID) == still:
+	case b.said.Stalled && o.loop.dirHeartbeats.liveness(b.ID) == still:
 		return assignment.Fenced, "one of its file calls hangs"
-	case b.said.Draining && !o.sharesLostMount(b, o.desk.looked):
+	case b.said.Draining && !o.sharesLostMount(b, o.loop.looked):
 		if b.said.Evidence != nil && b.said.Evidence.MountLost {
 			return assignment.Draining, "it has lost a mount"
 		}
@@ -179,16 +179,16 @@ func (b *broker) knowsOfFence() bool {
 // this controller, such as the previous controller, must have removed its directory heartbeat.
 func (o *Office) finishedShutdown(b *broker) bool {
 	if b.session == nil && !b.reported {
-		return b.State == assignment.Draining && o.desk.dirHeartbeats.liveness(b.ID) == gone
+		return b.State == assignment.Draining && o.loop.dirHeartbeats.liveness(b.ID) == gone
 	}
-	return b.left && b.said.Draining && !o.sharesLostMount(b, o.desk.looked)
+	return b.left && b.said.Draining && !o.sharesLostMount(b, o.loop.looked)
 }
 
 // judgeSilent decides about a broker that has stopped reporting on its session. Its directory
 // heartbeat shows whether it is alive: a controller whose network fails would otherwise take every
 // partition.
 func (o *Office) judgeSilent(b *broker) (assignment.BrokerState, string) {
-	dirHeartbeat, liveness := o.desk.dirHeartbeats.of[b.ID], o.desk.dirHeartbeats.liveness(b.ID)
+	dirHeartbeat, liveness := o.loop.dirHeartbeats.of[b.ID], o.loop.dirHeartbeats.liveness(b.ID)
 	switch {
 	case b.State == assignment.Fenced:
 		return b.State, b.why
@@ -217,7 +217,7 @@ func (o *Office) reached() bool {
 // reachDiffers reports whether clients reach only one of a broker and the controller. The two
 // values arrive by different paths, so a difference counts only when it has outlasted the delay of
 // a heartbeat.
-func (o *Office) reachDiffers(b *broker) bool { return o.desk.looked.Sub(b.alikeAt) >= beatTime }
+func (o *Office) reachDiffers(b *broker) bool { return o.loop.looked.Sub(b.alikeAt) >= beatTime }
 
 // cutOff reports whether this controller should resign. If two brokers cannot reach each other, the
 // other would be no better as controller, unless clients reach only that one.

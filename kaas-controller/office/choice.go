@@ -35,17 +35,17 @@ func (o *Office) Assign(ctx context.Context, leaders map[Key]int32) error {
 
 // takeChoices returns what administrators have chosen. Of two choices the later one counts.
 func (o *Office) takeChoices() map[Key]int32 {
-	o.desk.followed = append(o.desk.followed, o.choices...)
+	o.loop.followed = append(o.loop.followed, o.choices...)
 	o.choices = nil
 	chosen := map[Key]int32{}
-	for _, c := range o.desk.followed {
+	for _, c := range o.loop.followed {
 		maps.Copy(chosen, c.leaders)
 	}
 	return chosen
 }
 
 // answer wakes the callers of Assign whose choices are now in the assignment.
-func (d *desk) answer() {
+func (d *loopState) answer() {
 	for _, c := range d.followed {
 		close(c.published)
 	}

@@ -14,7 +14,7 @@ func (o *Office) cluster(all []table, now time.Time) balancer.Cluster {
 	c := o.describeBrokers()
 	c.Separate = 1
 	chosen, eligible, leaving := o.takeChoices(), map[string][]int32{}, 0
-	owners, partitions := make([]int32, 0, o.desk.partitions), make([]balancer.Partition, 0, o.desk.partitions)
+	owners, partitions := make([]int32, 0, o.loop.partitions), make([]balancer.Partition, 0, o.loop.partitions)
 	for _, t := range all {
 		for p := range t.next {
 			row := &t.next[p]
@@ -31,15 +31,15 @@ func (o *Office) cluster(all []table, now time.Time) balancer.Cluster {
 				leaving++
 			}
 			if row.Leader == row.Assigned {
-				delete(o.desk.moving, t.key(p))
+				delete(o.loop.moving, t.key(p))
 			}
 			owners, partitions = append(owners, row.Assigned), append(partitions, part)
 		}
 		first := len(owners) - len(t.next)
 		c.Topics, c.Partitions = append(c.Topics, owners[first:]), append(c.Partitions, partitions[first:])
 	}
-	c.Drain, c.Even = o.desk.limits(now, leaving)
-	if o.desk.overloaded && len(o.desk.moving) == 0 {
+	c.Drain, c.Even = o.loop.limits(now, leaving)
+	if o.loop.overloaded && len(o.loop.moving) == 0 {
 		o.addLoads(&c, all, now)
 	}
 	return c
@@ -84,7 +84,7 @@ func (o *Office) addLoads(c *balancer.Cluster, all []table, now time.Time) {
 		}
 	}
 	for i, t := range all {
-		for p, weight := range o.desk.weights[t.topic] {
+		for p, weight := range o.loop.weights[t.topic] {
 			row, part := t.next[p], &c.Partitions[i][p]
 			if weight.shed.IsZero() && part.CountsFor != nil {
 				weight.shed = row.Moved.Time // under an earlier controller

@@ -116,12 +116,12 @@ func (o *Office) presumedPeaks(now time.Time) map[subject]peak {
 	return lowest
 }
 
-// witnesses returns the input of findSuspects.
-func (o *Office) witnesses(ids []int32) (all []witness) {
+// evidenceOf returns the input of findSuspects.
+func (o *Office) evidenceOf(ids []int32) (all []brokerEvidence) {
 	estimated := slices.ContainsFunc(ids, func(id int32) bool { return o.brokers[id].said.Evidence == nil })
 	for _, id := range ids {
 		b := o.brokers[id]
-		w := witness{
+		w := brokerEvidence{
 			id: id, controller: id == o.options.Node, standby: b.backoff.reason != "", idle: b.said.Standby != "",
 			losses: map[string]loss{}, peaks: map[string]time.Duration{},
 		}

@@ -51,10 +51,10 @@ func (o *Office) remember(key Key, before assignment.Partition, m Move) {
 
 // forgetMoves drops the history of partitions that are gone.
 func (o *Office) forgetMoves(all []table) {
-	if len(o.history) <= o.desk.partitions {
+	if len(o.history) <= o.loop.partitions {
 		return
 	}
-	kept := make(map[Key][]Move, o.desk.partitions)
+	kept := make(map[Key][]Move, o.loop.partitions)
 	for _, t := range all {
 		for p := range t.next {
 			if moves, found := o.history[t.key(p)]; found {

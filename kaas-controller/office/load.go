@@ -77,18 +77,18 @@ func (b *broker) loadBeforeFailure(k Key) int64 {
 
 // sampleLoads updates the averages once per LoadInterval, and reports whether a broker should shed.
 func (o *Office) sampleLoads(a *assignment.Assignment, now time.Time) bool {
-	if o.options.MinLoad <= 0 || now.Sub(o.desk.sampled) < LoadInterval {
+	if o.options.MinLoad <= 0 || now.Sub(o.loop.sampled) < LoadInterval {
 		return false
 	}
-	o.desk.sampled = now
+	o.loop.sampled = now
 	reported, complete := o.collectLoads()
-	weights := make(map[uuid.UUID][]partitionWeight, len(o.desk.weights)) // without deleted topics
+	weights := make(map[uuid.UUID][]partitionWeight, len(o.loop.weights)) // without deleted topics
 	for _, t := range a.Topics() {
 		if !t.HoldsName() {
 			continue
 		}
 		ofTopic := make([]partitionWeight, len(t.Partitions))
-		copy(ofTopic, o.desk.weights[t.ID])
+		copy(ofTopic, o.loop.weights[t.ID])
 		for p, row := range t.Partitions {
 			ofTopic[p].add(float64(reported[Key{Topic: t.ID, Partition: int32(p)}]))
 			if b := o.brokers[row.Assigned]; b != nil {
@@ -97,8 +97,8 @@ func (o *Office) sampleLoads(a *assignment.Assignment, now time.Time) bool {
 		}
 		weights[t.ID] = ofTopic
 	}
-	o.desk.weights = weights
-	return o.findOverloaded(now) && complete && now.Sub(o.desk.stableSince) >= shedCalm
+	o.loop.weights = weights
+	return o.findOverloaded(now) && complete && now.Sub(o.loop.stableSince) >= shedCalm
 }
 
 // collectLoads returns the listed partitions, and starts each broker's total with its other ones.

@@ -25,7 +25,7 @@ type Office struct {
 	ended   chan struct{} // closed when Run has ended
 	checks  checks
 	work    sync.WaitGroup // the goroutines that Run has started
-	desk    desk           // only Run uses it
+	loop    loopState      // only Run uses it
 
 	mu      sync.Mutex
 	brokers map[int32]*broker
@@ -54,7 +54,7 @@ func New(o Options) *Office {
 	office := &Office{
 		options: o, began: now,
 		wake: make(chan struct{}, 1), ended: make(chan struct{}), checks: checks{asked: make(chan struct{}, 1)},
-		desk:    desk{looked: now, evenAt: now.Add(calm), stableSince: now, sampled: now, moving: map[Key]time.Time{}},
+		loop:    loopState{looked: now, evenAt: now.Add(calm), stableSince: now, sampled: now, moving: map[Key]time.Time{}},
 		brokers: map[int32]*broker{}, history: map[Key][]Move{}, changed: true,
 		progress: make(chan struct{}),
 	}
@@ -99,20 +99,20 @@ func (o *Office) Run(ctx context.Context) error {
 			return err
 		case <-tick.C:
 		case <-o.wake:
-			time.Sleep(o.desk.batchDelay())
+			time.Sleep(o.loop.batchDelay())
 		}
 	}
 }
 
 // decide looks at the brokers, and at the partitions if anything has changed.
 func (o *Office) decide(ctx context.Context, now time.Time) error {
-	o.desk.dirHeartbeats = indexDirHeartbeats(o.options.Signs(), now)
+	o.loop.dirHeartbeats = indexDirHeartbeats(o.options.Signs(), now)
 	o.mu.Lock()
 	o.dial(ctx)
-	if now.Sub(o.desk.looked) > stallThreshold {
+	if now.Sub(o.loop.looked) > stallThreshold {
 		o.listenAnew(now)
 	}
-	o.desk.looked = now
+	o.loop.looked = now
 	o.lookAtBrokers(now)
 	o.updateStandbys(now)
 	if o.cutOff(now) {
@@ -120,8 +120,8 @@ func (o *Office) decide(ctx context.Context, now time.Time) error {
 		return ErrCutOff
 	}
 	present := o.options.Ledger.Current()
-	o.desk.overloaded = o.sampleLoads(present, now)
-	if !o.changed && present == o.desk.seen && !o.desk.due(now) {
+	o.loop.overloaded = o.sampleLoads(present, now)
+	if !o.changed && present == o.loop.seen && !o.loop.due(now) {
 		o.mu.Unlock()
 		return nil
 	}
@@ -134,8 +134,8 @@ func (o *Office) decide(ctx context.Context, now time.Time) error {
 	if len(arrived) > 0 {
 		o.options.Arrived(arrived)
 	}
-	o.desk.answer()
-	o.desk.seen = present // so that concurrent changes trigger another plan
+	o.loop.answer()
+	o.loop.seen = present // so that concurrent changes trigger another plan
 	return nil
 }
 

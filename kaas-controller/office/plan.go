@@ -37,14 +37,14 @@ func tables(a *assignment.Assignment) []table {
 // plan decides the actual and the assigned leader of each partition.
 func (o *Office) plan(a *assignment.Assignment, now time.Time) change {
 	all := tables(a)
-	o.desk.partitions = 0
+	o.loop.partitions = 0
 	for _, t := range all {
-		o.desk.partitions += len(t.next)
+		o.loop.partitions += len(t.next)
 	}
 	o.findLeaders(all)
 	if o.start(now) {
 		o.assign(all, now)
-		o.desk.schedule(now)
+		o.loop.schedule(now)
 	}
 	o.forgetMoves(all)
 	return o.difference(a, all)
@@ -55,7 +55,7 @@ func (o *Office) plan(a *assignment.Assignment, now time.Time) change {
 // noticed yet.
 func (o *Office) findLeaders(all []table) {
 	type leader struct{ node, epoch int32 }
-	leaders := make(map[Key]leader, o.desk.partitions)
+	leaders := make(map[Key]leader, o.loop.partitions)
 	for _, id := range slices.Sorted(maps.Keys(o.brokers)) {
 		b := o.brokers[id]
 		if !b.leads() || !b.reported {
@@ -96,15 +96,15 @@ func (o *Office) assign(all []table, now time.Time) {
 		}
 		switch m.Reason {
 		case balancer.Overloaded, balancer.Returned:
-			o.desk.weights[t.topic][m.Partition].shed = now
+			o.loop.weights[t.topic][m.Partition].shed = now
 			if *origin != m.To {
 				row.Moved.CountsFor = origin
 			}
 			continue
 		case balancer.Evened:
-			o.desk.evenAt = now.Add(evenEvery)
+			o.loop.evenAt = now.Add(evenEvery)
 		case balancer.DrainedInRack:
-			o.desk.evenAt = now.Add(restartTime)
+			o.loop.evenAt = now.Add(restartTime)
 		default:
 		}
 		if from := o.brokers[m.From]; from != nil && m.From != m.To { // an unknown share of its unlisted load has moved
@@ -123,7 +123,7 @@ func countsFor(row assignment.Partition) *int32 {
 
 func (o *Office) recordMove(t table, p int, reason string, now time.Time) {
 	from := t.now[p].Assigned
-	o.desk.moving[t.key(p)] = now
+	o.loop.moving[t.key(p)] = now
 	o.remember(t.key(p), t.now[p], Move{Time: now, From: from, To: t.next[p].Assigned, Reason: reason})
 	if from != assignment.NoBroker {
 		t.next[p].Moved = &assignment.Move{Time: now, From: from, Reason: reason}

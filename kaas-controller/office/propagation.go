@@ -78,7 +78,7 @@ func (o *Office) unconfirmed(version assignment.Version) []broker {
 func (o *Office) suspect(b *broker, now time.Time) {
 	b.suspectUntil = now.Add(suspectFor)
 	// It has shut down if it closed its session while draining, or has removed its heartbeat.
-	if !b.silent && o.finishedShutdown(b) || b.silent && o.desk.dirHeartbeats.liveness(b.ID) == gone {
+	if !b.silent && o.finishedShutdown(b) || b.silent && o.loop.dirHeartbeats.liveness(b.ID) == gone {
 		b.suspectUntil = time.Time{}
 	}
 }

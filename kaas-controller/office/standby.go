@@ -79,7 +79,7 @@ func (o *Office) eligible(volume string) (ids []int32) {
 // updateStandbys decides which brokers are standbys. One that is not available keeps its reason.
 func (o *Office) updateStandbys(now time.Time) {
 	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(o.brokers)), func(id int32) bool { return !o.brokers[id].available() })
-	suspects := findSuspects(o.witnesses(ids))
+	suspects := findSuspects(o.evidenceOf(ids))
 	for _, id := range ids {
 		b := o.brokers[id]
 		rank, count, erratic := b.rank(), b.backoff.count, b.erratic
@@ -94,7 +94,7 @@ func (o *Office) updateStandbys(now time.Time) {
 				Msg("a broker's standby reason changes")
 			b.Standby, o.changed = standby, true
 			if b.backoff.reason == "" {
-				o.desk.brokersChanged(now, standby == "")
+				o.loop.brokersChanged(now, standby == "")
 			}
 		}
 		o.changed = o.changed || rank != b.rank() || count != b.backoff.count || erratic != b.erratic

@@ -12,8 +12,8 @@ import (
 // clearly is the factor by which a broker must lose less time to be the better one.
 const clearly = 4
 
-// witness is the evidence of one available broker.
-type witness struct {
+// brokerEvidence is the evidence of one available broker.
+type brokerEvidence struct {
 	id         int32
 	controller bool
 	standby    bool // for its faults
@@ -33,9 +33,9 @@ type loss struct {
 
 // findSuspects returns the brokers that should be standbys, with the reasons. It is the only place
 // that compares brokers, and is pure. At least one broker is never a suspect.
-func findSuspects(all []witness) map[int32]assignment.Standby {
+func findSuspects(all []brokerEvidence) map[int32]assignment.Standby {
 	suspects := map[int32]assignment.Standby{}
-	var rest []witness
+	var rest []brokerEvidence
 	for _, w := range all {
 		if reason := w.worseThanAny(all); reason != "" {
 			suspects[w.id] = reason
@@ -54,7 +54,7 @@ func findSuspects(all []witness) map[int32]assignment.Standby {
 
 // weigh doubles the loss of a standby, so that a loss near a threshold does not move partitions back and
 // forth.
-func (w witness) weigh(lost time.Duration) time.Duration {
+func (w brokerEvidence) weigh(lost time.Duration) time.Duration {
 	if w.standby {
 		return 2 * lost
 	}
@@ -62,11 +62,11 @@ func (w witness) weigh(lost time.Duration) time.Duration {
 }
 
 // worseThanAny returns the reason of the highest loss that another broker clearly does not have.
-func (w witness) worseThanAny(all []witness) assignment.Standby {
+func (w brokerEvidence) worseThanAny(all []brokerEvidence) assignment.Standby {
 	var worst loss
 	for _, subject := range slices.Sorted(maps.Keys(w.losses)) {
 		own := w.losses[subject]
-		better := func(other witness) bool {
+		better := func(other brokerEvidence) bool {
 			peak, measured := other.peaks[subject]
 			if own.reason != assignment.WriteErrors { // a broker without load may be faster for that reason alone
 				measured = measured && !other.idle && other.losses[subject].reason != ""
@@ -81,8 +81,8 @@ func (w witness) worseThanAny(all []witness) assignment.Standby {
 }
 
 // endsOfBadLinks chooses few brokers without which all links work.
-func endsOfBadLinks(all []witness) (ends []int32) {
-	bad := func(w witness) (count int) {
+func endsOfBadLinks(all []brokerEvidence) (ends []int32) {
+	bad := func(w brokerEvidence) (count int) {
 		for _, other := range all {
 			if other.id != w.id && badLink(w, other) {
 				count++
@@ -90,30 +90,30 @@ func endsOfBadLinks(all []witness) (ends []int32) {
 		}
 		return count
 	}
-	if len(all) > 2 && !slices.ContainsFunc(all, func(w witness) bool { return bad(w) < len(all)-1 }) {
+	if len(all) > 2 && !slices.ContainsFunc(all, func(w brokerEvidence) bool { return bad(w) < len(all)-1 }) {
 		return nil // the network fails for all
 	}
 	for {
-		all = slices.DeleteFunc(slices.Clone(all), func(w witness) bool { return bad(w) == 0 })
+		all = slices.DeleteFunc(slices.Clone(all), func(w brokerEvidence) bool { return bad(w) == 0 })
 		if len(all) == 0 {
 			return ends
 		}
-		end := slices.MaxFunc(all, func(a, b witness) int {
+		end := slices.MaxFunc(all, func(a, b brokerEvidence) int {
 			return cmp.Or(cmp.Compare(bad(a), bad(b)), compareBool(a.standby || a.idle, b.standby || b.idle),
 				compareBool(b.controller, a.controller), cmp.Compare(a.id, b.id))
 		})
-		ends, all = append(ends, end.id), slices.DeleteFunc(all, func(w witness) bool { return w.id == end.id })
+		ends, all = append(ends, end.id), slices.DeleteFunc(all, func(w brokerEvidence) bool { return w.id == end.id })
 	}
 }
 
 // badLink excuses a link if the waits of one of its ends explain the loss: a frozen broker answers no
 // probe.
-func badLink(a, b witness) bool {
+func badLink(a, b brokerEvidence) bool {
 	lost := max(a.links[b.id], b.links[a.id])
 	return max(a.weigh(lost), b.weigh(lost)) >= tolerated && lost > 2*max(a.waited(), b.waited())
 }
 
-func (w witness) waited() (longest time.Duration) {
+func (w brokerEvidence) waited() (longest time.Duration) {
 	for _, l := range w.losses {
 		if l.reason != assignment.WriteErrors {
 			longest = max(longest, l.time)

@@ -8,17 +8,17 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-type trait func(*witness)
+type trait func(*brokerEvidence)
 
 func loses(subject string, seconds int, reason assignment.Standby) trait {
 	lost := time.Duration(seconds) * time.Second
-	return func(w *witness) {
+	return func(w *brokerEvidence) {
 		w.losses[subject], w.peaks[subject] = loss{time: lost, reason: reason}, lost
 	}
 }
 
 func cutFrom(ids ...int32) trait {
-	return func(w *witness) {
+	return func(w *brokerEvidence) {
 		for _, id := range ids {
 			w.links[id] = time.Minute
 		}
@@ -31,9 +31,9 @@ func TestFindSuspects(t *testing.T) {
 		waits   = func(seconds int) trait { return loses("data", seconds, slow) }
 		fails   = loses("data", 90, failing)
 		pauses  = loses("", 60, frozen)
-		standby = func(w *witness) { w.standby = true }
-		idle    = func(w *witness) { w.idle = true }
-		wasBad  = func(w *witness) { w.peaks["data"] = time.Minute }
+		standby = func(w *brokerEvidence) { w.standby = true }
+		idle    = func(w *brokerEvidence) { w.idle = true }
+		wasBad  = func(w *brokerEvidence) { w.peaks["data"] = time.Minute }
 	)
 	type brokers = [][]trait // broker 0 is the controller
 	type want = map[int32]assignment.Standby
@@ -69,9 +69,9 @@ func TestFindSuspects(t *testing.T) {
 		"a link to a suspect":           {brokers{{}, {fails}, {cutFrom(1)}}, want{1: failing}},
 		"a link to an absent broker":    {brokers{{cutFrom(7)}, {cutFrom(7)}}, nil},
 	} {
-		var all []witness
+		var all []brokerEvidence
 		for id, traits := range tc.brokers {
-			w := witness{
+			w := brokerEvidence{
 				id: int32(id), controller: id == 0, losses: map[string]loss{}, peaks: map[string]time.Duration{}, links: map[int32]time.Duration{},
 			}
 			for _, apply := range append([]trait{waits(0), loses("", 0, frozen)}, traits...) {

@@ -44,14 +44,14 @@ func (r remote) topic(ctx context.Context, id uuid.UUID) (*assignment.Topic, boo
 
 // here calls the controller in this process.
 type here struct {
-	desk  *desk
-	hello office.Hello
+	active *activeState
+	hello  office.Hello
 }
 
 func (h here) confirm(ctx context.Context) (assignment.Version, error) {
-	return h.desk.office.Confirm(ctx, h.hello.Node, h.hello.Incarnation)
+	return h.active.office.Confirm(ctx, h.hello.Node, h.hello.Incarnation)
 }
 
 func (h here) topic(ctx context.Context, id uuid.UUID) (*assignment.Topic, bool, error) {
-	return h.desk.topic(ctx, id, h.hello.Node, h.hello.Incarnation)
+	return h.active.topic(ctx, id, h.hello.Node, h.hello.Incarnation)
 }

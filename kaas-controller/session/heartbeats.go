@@ -23,7 +23,7 @@ type heartbeatSource interface {
 
 var _ heartbeatSource = (*office.Office)(nil)
 
-func (d *desk) heartbeats() (heartbeatSource, bool) {
+func (d *activeState) heartbeats() (heartbeatSource, bool) {
 	if d == nil {
 		return nil, false
 	}

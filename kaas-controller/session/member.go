@@ -36,7 +36,7 @@ func (s service) Session(ctx context.Context, stream *stream) error {
 	var clock echo
 	clock.set(first)
 	hello := decodeHello(first.GetHello())
-	d, err := s.deskFor(ctx, hello.Node)
+	d, err := s.activeFor(ctx, hello.Node)
 	if err != nil {
 		return err
 	}

@@ -50,12 +50,12 @@ type ServerOptions struct {
 type Server struct {
 	options ServerOptions
 
-	mu   sync.Mutex
-	desk *desk // nil while this broker is not the controller
+	mu     sync.Mutex
+	active *activeState // nil while this broker is not the controller
 }
 
-// desk is the state that the server needs while this broker is the active controller.
-type desk struct {
+// activeState is the state that the server needs while this broker is the active controller.
+type activeState struct {
 	office  Office
 	current func() *assignment.Assignment
 	policy  func() *policy.Policy // the newest
@@ -79,15 +79,15 @@ func NewServer(o ServerOptions) *Server {
 // newest policy, which is sent before the assignment that names it. Call closed when the term has
 // ended, which also ends its sessions.
 func (s *Server) Open(o Office, current func() *assignment.Assignment, decided func() *policy.Policy) (closed func()) {
-	opened := &desk{office: o, current: current, policy: decided}
+	opened := &activeState{office: o, current: current, policy: decided}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.desk = opened
+	s.active = opened
 	return func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.desk == opened {
-			s.desk = nil
+		if s.active == opened {
+			s.active = nil
 		}
 	}
 }
@@ -132,12 +132,12 @@ func (c caller) mustBe(node int32) error {
 // service keeps the RPC methods out of the exported methods of Server.
 type service struct{ *Server }
 
-// present returns the desk of the controller, or ErrEnded with the address of the active one.
-func (s *Server) present() (*desk, error) {
+// present returns the active controller's state, or ErrEnded with the address of the active one.
+func (s *Server) present() (*activeState, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.desk != nil {
-		return s.desk, nil
+	if s.active != nil {
+		return s.active, nil
 	}
 	if c, known := s.options.Controller(); known && c.Address != "" {
 		return nil, encodeError(fmt.Errorf("%w; ask node %d at %s", office.ErrEnded, c.Node, c.Address))
@@ -147,7 +147,7 @@ func (s *Server) present() (*desk, error) {
 
 // Confirm implements the service.
 func (s service) Confirm(ctx context.Context, r *controllerv1.ConfirmRequest) (*controllerv1.ConfirmResponse, error) {
-	d, err := s.deskFor(ctx, r.GetNode())
+	d, err := s.activeFor(ctx, r.GetNode())
 	if err != nil {
 		return nil, err
 	}
@@ -164,7 +164,7 @@ func (s service) GetTopic(ctx context.Context, r *controllerv1.GetTopicRequest) 
 	if err != nil {
 		return nil, connect.NewError(connect.CodeInvalidArgument, err)
 	}
-	d, err := s.deskFor(ctx, r.GetNode())
+	d, err := s.activeFor(ctx, r.GetNode())
 	if err != nil {
 		return nil, err
 	}
@@ -176,7 +176,7 @@ func (s service) GetTopic(ctx context.Context, r *controllerv1.GetTopicRequest) 
 }
 
 // topic looks up a topic, and then checks the claim, which proves that the result was current.
-func (d *desk) topic(ctx context.Context, id uuid.UUID, node int32, incarnation int64) (*assignment.Topic, bool, error) {
+func (d *activeState) topic(ctx context.Context, id uuid.UUID, node int32, incarnation int64) (*assignment.Topic, bool, error) {
 	t, found := d.current().Topic(id)
 	if _, err := d.office.Confirm(ctx, node, incarnation); err != nil {
 		return nil, false, err
@@ -184,8 +184,8 @@ func (d *desk) topic(ctx context.Context, id uuid.UUID, node int32, incarnation 
 	return t, found, nil
 }
 
-// deskFor returns the desk of the controller to a broker that proves its node id.
-func (s service) deskFor(ctx context.Context, node int32) (*desk, error) {
+// activeFor returns the active controller's state to a broker that proves its node id.
+func (s service) activeFor(ctx context.Context, node int32) (*activeState, error) {
 	if err := callerOf(ctx).mustBe(node); err != nil {
 		return nil, err
 	}

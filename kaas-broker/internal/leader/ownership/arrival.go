@@ -47,14 +47,14 @@ func (m *Manager) unrecorded() []office.Led {
 	var led []office.Led
 	for k, e := range m.entries {
 		if e.isUnrecorded() {
-			led = append(led, office.Led{Key: k, Epoch: int32(e.partition.Epoch()), Home: e.term.home})
+			led = append(led, office.Led{Key: k, Epoch: int32(e.partition.Epoch()), Home: e.leadership.home})
 		}
 	}
 	return led
 }
 
 // isUnrecorded reports whether the partition is led where the catalog does not have it yet.
-func (e *entry) isUnrecorded() bool { return e.led() && e.term.home.Copy > e.place.home().Copy }
+func (e *entry) isUnrecorded() bool { return e.led() && e.leadership.home.Copy > e.place.home().Copy }
 
 // wake sends to a channel with a buffer of one, unless it has been woken already.
 func wake(ch chan<- struct{}) {

@@ -19,30 +19,30 @@ type entry struct {
 	label string         // never changes
 	since time.Time      // when it was assigned to this broker; never changes
 
-	place     place
-	home      assignment.Home    // where to look for it: the latest reported home, see later
-	followed  bool               // another directory redirected to home, after its leader was asked to leave
-	partition *storage.Partition // the newest that was opened; its leadership may have ended
-	term      *term              // of partition
-	doubted   *storage.Partition // whose claim is being checked because of the plan
-	failure   error              // why the last attempt, or the last leadership, ended
-	attempts  int                // failures in a row
-	load      int64              // see Plan.Load; 0 once a takeover has begun
-	retry     *time.Timer
-	taking    *taking // the takeover under way, nil if there is none
-	wanted    bool    // it is assigned to this broker
-	inherited bool    // another broker served it until this one asked for it
-	repairing bool    // a call of Repair is under way
-	gone      bool
-	changed   chan struct{} // closed and replaced at each change
-	state     queueState
-	move      move
-	restored  *restoration // the last one, or nil
+	place      place
+	home       assignment.Home    // where to look for it: the latest reported home, see later
+	followed   bool               // another directory redirected to home, after its leader was asked to leave
+	partition  *storage.Partition // the newest that was opened; its leadership may have ended
+	leadership *leadership        // of partition
+	doubted    *storage.Partition // whose claim is being checked because of the plan
+	failure    error              // why the last attempt, or the last leadership, ended
+	attempts   int                // failures in a row
+	load       int64              // see Plan.Load; 0 once a takeover has begun
+	retry      *time.Timer
+	taking     *taking // the takeover under way, nil if there is none
+	wanted     bool    // it is assigned to this broker
+	inherited  bool    // another broker served it until this one asked for it
+	repairing  bool    // a call of Repair is under way
+	gone       bool
+	changed    chan struct{} // closed and replaced at each change
+	state      queueState
+	move       move
+	restored   *restoration // the last one, or nil
 }
 
-// term identifies one leadership before its partition is open, because the leadership may end
+// leadership identifies one period of leading before its partition is open, because it may end
 // before the manager has the partition.
-type term struct {
+type leadership struct {
 	home  assignment.Home // the partition's directory during this leadership
 	moved bool            // an attempt to move it has begun, see attempt
 	swept bool            // the directories that it had before are being removed

@@ -13,7 +13,7 @@ import (
 // not if the claim was only removed, as by a cleanup of the volume: a new leader leaves a higher
 // epoch in the directory. Nor does a fence on one of the other volumes stop the broker. A process
 // that takes over the cluster directory is noticed in any case.
-func (m *Manager) yields(at place, t *term) bool {
+func (m *Manager) yields(at place, t *leadership) bool {
 	if m.options.Fenced == nil || t.home.Volume != "" && t.home.Volume != assignment.DefaultVolume {
 		return false
 	}

@@ -124,7 +124,7 @@ func (m *Manager) reportFailureLocked(e *entry) {
 	switch {
 	case m.options.Failed == nil:
 	case e.partition != nil:
-		m.options.Failed(e.key, e.term.home.Volume, e.failure)
+		m.options.Failed(e.key, e.leadership.home.Volume, e.failure)
 	case e.inherited:
 		m.options.Failed(e.key, e.home.Volume, e.failure)
 	}

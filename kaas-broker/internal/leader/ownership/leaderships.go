@@ -22,7 +22,7 @@ func (m *Manager) Leaderships() []Leadership {
 		if !e.led() {
 			continue
 		}
-		l := Leadership{Key: k, Home: e.term.home, Partition: e.partition}
+		l := Leadership{Key: k, Home: e.leadership.home, Partition: e.partition}
 		if at, is := e.place.(topicPlace); is {
 			l.Topic = at.topic.Name
 		}

@@ -41,13 +41,13 @@ type move struct {
 // the new directory: what a hung file system does late of an earlier attempt must not find its
 // directory in use.
 type attempt struct {
-	entry     *entry
-	place     topicPlace
-	partition *storage.Partition
-	to        string
-	term      *term // of partition
-	cancel    context.CancelFunc
-	done      chan struct{} // closed when the partition is not touched any more
+	entry      *entry
+	place      topicPlace
+	partition  *storage.Partition
+	to         string
+	leadership *leadership // of partition
+	cancel     context.CancelFunc
+	done       chan struct{} // closed when the partition is not touched any more
 
 	copied, total atomic.Int64
 }
@@ -116,7 +116,7 @@ func (m *Manager) steerMoveLocked(e *entry) {
 
 // mayMove reports whether the partition can leave now. One that has arrived waits until the catalog
 // knows: a new leader would otherwise be redirected twice.
-func (e *entry) mayMove() bool { return e.led() && e.wanted && e.place.home() == e.term.home }
+func (e *entry) mayMove() bool { return e.led() && e.wanted && e.place.home() == e.leadership.home }
 
 // line is where partitions wait to be moved to one volume.
 type line struct {
@@ -157,7 +157,7 @@ func (m *Manager) moveWaiting(l *line) {
 		if _, offline := m.options.Volumes.Volume(a.to); err != nil && offline != nil {
 			err = offline // which has ended the attempt, see followVolumes
 		}
-		begun := a.term.moved // read here, since another attempt may follow at once
+		begun := a.leadership.moved // read here, since another attempt may follow at once
 		m.tried(ctx, a, err)
 		a.cancel()
 		close(a.done)
@@ -181,7 +181,7 @@ func (m *Manager) nextMoveLocked(l *line) (*attempt, context.Context) {
 		}
 		ctx, cancel := context.WithCancel(m.ctx)
 		e.move.attempt = &attempt{
-			entry: e, place: at, partition: e.partition, to: l.to, term: e.term, cancel: cancel, done: make(chan struct{}),
+			entry: e, place: at, partition: e.partition, to: l.to, leadership: e.leadership, cancel: cancel, done: make(chan struct{}),
 		}
 		return e.move.attempt, ctx
 	}
@@ -198,11 +198,11 @@ func (m *Manager) try(ctx context.Context, a *attempt) error {
 	if usage := volume.Usage(); volume.Full() || usage.Total > 0 && usage.Free < size {
 		return fmt.Errorf("the partition has %s, and volume %s has %s free: %w", display.Bytes(size), a.to, display.Bytes(usage.Free), storage.ErrStorageFull)
 	}
-	if a.term.moved {
+	if a.leadership.moved {
 		// An error leaves it abandoned, which is as good for the next leadership.
 		return errors.Join(errRenewed, a.partition.Handover(ctx))
 	}
-	a.term.moved = true
+	a.leadership.moved = true
 	m.clearTarget(ctx, volume, a)
 	dir, err := m.makeCopy(ctx, volume, a)
 	if err != nil {
@@ -243,7 +243,7 @@ func (m *Manager) tried(ctx context.Context, a *attempt, err error) {
 	if e.gone || m.closed {
 		return
 	}
-	log := m.options.Logger.With().Str("partition", e.label).Str("from", a.term.home.Volume).Str("to", a.to).Logger()
+	log := m.options.Logger.With().Str("partition", e.label).Str("from", a.leadership.home.Volume).Str("to", a.to).Logger()
 	switch {
 	case err == nil:
 		e.home = later(e.home, assignment.Home{Volume: a.to, Copy: int32(a.partition.Epoch())})

@@ -206,7 +206,7 @@ func (m *Manager) Led() []office.Led {
 		}
 		one := office.Led{Key: k, Epoch: int32(e.partition.Epoch())}
 		if !k.IsSlot() {
-			one.Home = e.term.home
+			one.Home = e.leadership.home
 		}
 		led = append(led, one)
 	}

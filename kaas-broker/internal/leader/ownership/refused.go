@@ -22,7 +22,7 @@ func (m *Manager) abandonRefusedLocked(e *entry) (abandoned bool) {
 	if !e.led() {
 		return false
 	}
-	err := m.refusal(e.key, e.term.home)
+	err := m.refusal(e.key, e.leadership.home)
 	if err == nil {
 		return false
 	}

@@ -70,8 +70,8 @@ func (m *Manager) sweep(ctx context.Context) {
 
 // noteOrphansLocked has the old directories of a partition removed, once for each home.
 func (m *Manager) noteOrphansLocked(e *entry) {
-	if e.led() && e.term.home.Copy > 0 && !e.term.swept && e.place.home() == e.term.home {
-		e.term.swept = true
+	if e.led() && e.leadership.home.Copy > 0 && !e.leadership.swept && e.place.home() == e.leadership.home {
+		e.leadership.swept = true
 		m.orphaned[e.key.Topic] = struct{}{}
 		wake(m.orphansFound)
 	}
@@ -116,8 +116,8 @@ func (m *Manager) settledOf(topic *catalog.Topic) map[int32]settled {
 	all := make(map[int32]settled)
 	for index := range topic.Partitions {
 		e := m.entries[assignment.Key{Topic: topic.ID, Partition: index}]
-		if e != nil && e.led() && e.place.home() == e.term.home {
-			all[index] = settled{e.term.home, e.partition.Epoch()}
+		if e != nil && e.led() && e.place.home() == e.leadership.home {
+			all[index] = settled{e.leadership.home, e.partition.Epoch()}
 		}
 	}
 	return all
@@ -141,7 +141,7 @@ func (m *Manager) sweepTopic(ctx context.Context, topic *catalog.Topic) error {
 // clearTarget removes what earlier moves to a volume have left of a partition, so that it does not
 // take the place that this one needs.
 func (m *Manager) clearTarget(ctx context.Context, volume *storage.Volume, a *attempt) {
-	partitions := map[int32]settled{a.place.index: {a.term.home, a.partition.Epoch()}}
+	partitions := map[int32]settled{a.place.index: {a.leadership.home, a.partition.Epoch()}}
 	if err := removeDead(ctx, volume, a.to, a.place.directories(), partitions); err != nil {
 		m.options.Logger.Debug().Ctx(ctx).Err(err).Str("partition", a.entry.label).Msg("what earlier moves have left could not be removed yet")
 	}
@@ -158,7 +158,7 @@ func (m *Manager) discardCopy(a *attempt) {
 	}
 	volume, err := m.options.Volumes.Volume(a.to)
 	if err == nil {
-		partitions := map[int32]settled{a.place.index: {a.term.home, a.partition.Epoch() + 1}}
+		partitions := map[int32]settled{a.place.index: {a.leadership.home, a.partition.Epoch() + 1}}
 		err = removeDead(m.ctx, volume, a.to, a.place.directories(), partitions)
 	}
 	if err != nil {

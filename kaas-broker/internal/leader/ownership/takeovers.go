@@ -76,7 +76,7 @@ func (m *Manager) takeUnlocking(q *queue, e *entry) {
 func (m *Manager) beginTakeoverLocked(e *entry, cancel context.CancelFunc, repair *storage.Repair) func(context.Context) (*storage.Partition, error) {
 	done := make(chan struct{})
 	e.taking = &taking{cancel: cancel, done: done}
-	at, asked, t := e.place, e.followed, &term{home: e.home}
+	at, asked, t := e.place, e.followed, &leadership{home: e.home}
 	return func(ctx context.Context) (*storage.Partition, error) {
 		defer close(done)
 		ctx, span := m.options.Tracer.Start(ctx, "takeover", trace.WithAttributes(attribute.String("kafka.partition", e.label)))
@@ -103,7 +103,7 @@ func endSpan(span trace.Span, p *storage.Partition, err error) {
 
 // take opens a partition in its last known home. asked means that its leader was already asked to
 // hand it over.
-func (m *Manager) take(ctx context.Context, e *entry, at place, t *term, asked bool, repair *storage.Repair) (*storage.Partition, error) {
+func (m *Manager) take(ctx context.Context, e *entry, at place, t *leadership, asked bool, repair *storage.Repair) (*storage.Partition, error) {
 	if err := m.refusal(e.key, t.home); err != nil {
 		return nil, err // before Vacate: the present leader may have a sound mount
 	}
@@ -192,7 +192,7 @@ func openDir(ctx context.Context, open func() (vfs.Dir, error)) (vfs.Dir, error)
 
 // taken records the outcome of one takeover. The old leadership's partition is closed only now:
 // until here it answered reads.
-func (m *Manager) taken(ctx context.Context, e *entry, t *term, p *storage.Partition, err error) {
+func (m *Manager) taken(ctx context.Context, e *entry, t *leadership, p *storage.Partition, err error) {
 	m.mu.Lock()
 	e.taking = nil
 	switch {
@@ -223,10 +223,10 @@ func (m *Manager) discard(p *storage.Partition) {
 	}
 }
 
-func (m *Manager) openedLocked(ctx context.Context, e *entry, t *term, p *storage.Partition) {
+func (m *Manager) openedLocked(ctx context.Context, e *entry, t *leadership, p *storage.Partition) {
 	t.epoch.Store(int32(p.Epoch()))
 	old := e.partition
-	e.partition, e.term, e.failure, e.attempts, e.followed = p, t, nil, 0, false
+	e.partition, e.leadership, e.failure, e.attempts, e.followed = p, t, nil, 0, false
 	configureLocked(e, e.place) // which may have changed meanwhile
 	if old != nil {
 		old.Abandon()
@@ -281,7 +281,7 @@ func (m *Manager) retryLocked(e *entry, delay time.Duration) {
 }
 
 // ended is called by the engine when a leadership ends.
-func (m *Manager) ended(e *entry, at place, t *term, err error) {
+func (m *Manager) ended(e *entry, at place, t *leadership, err error) {
 	if errors.Is(err, storage.ErrFenced) && m.yields(at, t) {
 		t.yielded.Store(true)
 		m.options.Fenced(e.label, err)
@@ -291,9 +291,9 @@ func (m *Manager) ended(e *entry, at place, t *term, err error) {
 	if errors.Is(err, storage.ErrSegmentRestored) {
 		e.restored = &restoration{time.Now(), err}
 	}
-	// openedLocked handles a term that is not recorded yet, and a known end has been handled
+	// openedLocked handles a leadership that is not recorded yet, and a known end has been handled
 	// already. Acting twice would take over a partition that is led again by then.
-	if e.gone || m.closed || e.term != t || e.failure != nil {
+	if e.gone || m.closed || e.leadership != t || e.failure != nil {
 		return
 	}
 	e.failure = err
@@ -313,7 +313,7 @@ func (m *Manager) resumeLocked(e *entry) {
 		m.evictLocked(e)
 	case !fenced:
 		m.enqueueLocked(e, true)
-	case !e.term.yielded.Load():
+	case !e.leadership.yielded.Load():
 		m.retryLocked(e, firstRetry)
 	}
 }

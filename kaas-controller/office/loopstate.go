@@ -23,8 +23,8 @@ const (
 	batchDelayPerPartition = 2500 * time.Nanosecond
 )
 
-// desk is the state that Run keeps between iterations.
-type desk struct {
+// loopState is the state that Run keeps between iterations.
+type loopState struct {
 	looked        time.Time              // when the brokers were last checked
 	dirHeartbeats dirHeartbeats          // as they were then
 	seen          *assignment.Assignment // the assignment of the last plan
@@ -47,19 +47,19 @@ type desk struct {
 
 // batchDelay is how long reports are collected for one plan. A plan takes time in proportion to the
 // partitions, and so do the moves for a new broker. A fixed delay would make their product quadratic.
-func (d *desk) batchDelay() time.Duration {
+func (d *loopState) batchDelay() time.Duration {
 	return min(max(minBatchDelay, time.Duration(d.partitions)*batchDelayPerPartition), lookEvery)
 }
 
 // brokersChanged postpones optional moves. Only a broker that has joined ends restartTime early.
-func (d *desk) brokersChanged(now time.Time, joined bool) {
+func (d *loopState) brokersChanged(now time.Time, joined bool) {
 	d.stableSince = now
 	if at := now.Add(calm); joined || at.After(d.evenAt) {
 		d.evenAt = at
 	}
 }
 
-func (d *desk) due(now time.Time) bool {
+func (d *loopState) due(now time.Time) bool {
 	passed := func(at time.Time) bool { return !at.IsZero() && !now.Before(at) }
 	return !d.started || d.overloaded || passed(d.again) || passed(d.arrivalsAt)
 }
@@ -67,7 +67,7 @@ func (d *desk) due(now time.Time) bool {
 // limits returns how many partitions may move off leaving brokers, given how many those still have,
 // and how many may move for rebalancing. Concurrent moves share CPU and disk, and a partition has
 // no leader during its move, so small steps keep each outage short.
-func (d *desk) limits(now time.Time, leaving int) (drain, even int) {
+func (d *loopState) limits(now time.Time, leaving int) (drain, even int) {
 	for key, since := range d.moving {
 		if now.Sub(since) >= moveTime {
 			delete(d.moving, key)
@@ -80,7 +80,7 @@ func (d *desk) limits(now time.Time, leaving int) (drain, even int) {
 }
 
 // schedule says when limits will allow more.
-func (d *desk) schedule(now time.Time) {
+func (d *loopState) schedule(now time.Time) {
 	switch {
 	case len(d.moving) > 0:
 		d.again = now.Add(evenEvery)
@@ -95,15 +95,15 @@ func (d *desk) schedule(now time.Time) {
 // brokers that were alive, and accepts what they lead. Otherwise it would move partitions away from
 // brokers that are about to join.
 func (o *Office) start(now time.Time) bool {
-	if !o.desk.started {
-		o.desk.started = now.Sub(o.began) >= silence || !o.awaited()
+	if !o.loop.started {
+		o.loop.started = now.Sub(o.began) >= silence || !o.awaited()
 	}
-	return o.desk.started
+	return o.loop.started
 }
 
 func (o *Office) awaited() bool {
 	for _, b := range o.brokers {
-		if !b.reported && b.gone == "" && (b.leads() || o.desk.dirHeartbeats.liveness(b.ID) == beating) {
+		if !b.reported && b.gone == "" && (b.leads() || o.loop.dirHeartbeats.liveness(b.ID) == beating) {
 			return true
 		}
 	}

@@ -17,9 +17,9 @@ import (
 	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/proto/kaas/controller/v1"
 )
 
-// newest returns the assignment for answers to operators, and the desk if this broker is the
+// newest returns the assignment for answers to operators, and the active state if this broker is the
 // controller.
-func (s *Server) newest() (*assignment.Assignment, *desk) {
+func (s *Server) newest() (*assignment.Assignment, *activeState) {
 	if d, err := s.present(); err == nil {
 		return d.current(), d
 	}
