@@ -94,11 +94,16 @@ linters:
           list-mode: lax
           deny: *later-broker-layer
           allow: [*base, *settings, *adminapi, *disk, *metadata, *leader, *kafka, *cluster, &status github.com/kaas-rs/kaas/kaas-broker/internal/status]
+        broker-offline:
+          files: ["**/kaas-broker/internal/offline/**", "!$test"]
+          list-mode: lax
+          deny: *later-broker-layer
+          allow: [*base, *settings, *adminapi, *disk, *metadata, &offline github.com/kaas-rs/kaas/kaas-broker/internal/offline]
         broker-cli:
           files: ["**/kaas-broker/internal/cli/**", "!$test"]
           list-mode: lax
           deny: *later-broker-layer
-          allow: [*base, *settings, *adminapi, *disk, *metadata, &cli github.com/kaas-rs/kaas/kaas-broker/internal/cli]
+          allow: [*base, *settings, *adminapi, *disk, *metadata, *offline, &cli github.com/kaas-rs/kaas/kaas-broker/internal/cli]
         # The same for the layers of kaas-storage: see kaas-storage/DESIGN.md. Go itself keeps them
         # from importing the root, which imports them all.
         storage-logdir:

@@ -220,7 +220,7 @@ suite-stress: dependencies ## Repeats the tests of `make test` beside busy loops
 # Without the tests on a real disk, no delay can fail this. `make soak` runs those at length.
 suite-schedules: dependencies ## Every schedule, power cut and failure of the log engine and the coordinator
 	cd kaas-storage && TIER=nightly GOWORK=off ../$(TIMED) "schedules of the log engine" \
-		go test -count 1 -timeout 80m -skip 'TwoProcesses|Conforms|Descriptors' . ./internal/interleaving/...
+		go test -count 1 -timeout 80m -skip 'TwoProcesses|Conforms|Descriptors' ./internal/enginetest ./internal/interleaving/...
 	cd kaas-coordinator && TIER=nightly GOWORK=off ../$(TIMED) "schedules of the coordinator" \
 		go test -count 1 -run 'CrashAtEveryCall|UnderChaos' .
 
@@ -278,7 +278,7 @@ nfs: dependencies ## Crashes, freezes and disconnects brokers and their NFS serv
 .PHONY: soak
 soak: client-suites build ## Repeats the failure tests many times; takes a night
 	cd kaas-storage && TIER=soak KAAS_SEEDS=$(SEEDS) KAAS_RUNS=$(SEEDS) GOWORK=off ../$(TIMED) "owners interleaved" \
-		go test -count 1 -timeout 90m . ./internal/interleaving ./internal/interleaving/journaled
+		go test -count 1 -timeout 90m ./internal/enginetest ./internal/interleaving ./internal/interleaving/journaled
 	cd kaas-broker/cmd/kaas && CGO_ENABLED=1 GOWORK=auto go build -race -o ../../../bin/kaas-race .
 	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race TIER=soak KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "kills and frozen brokers" \
 		go test -count 1 -p 1 -timeout 90m -run 'Outlive|Frozen|Churn|ExactlyOnce' -v ./clients ./exactlyonce

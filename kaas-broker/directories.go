@@ -3,8 +3,8 @@ package broker
 import (
 	"context"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/repair"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
 )
 
 // MoveClusterDir moves the cluster directory of stopped brokers, as clusterdir.Move describes. It

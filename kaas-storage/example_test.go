@@ -2,6 +2,7 @@ package storage_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -156,4 +157,41 @@ func ExampleEngine() {
 	fmt.Println("durable:", last.WaitDurable(ctx) == nil, "watermark:", partition.Offsets().HighWatermark)
 	// Output:
 	// durable: true watermark: 3
+}
+
+// Several logs on one engine, whose small appends share the syncs of a journal.
+func ExampleEngine_OpenLog() {
+	run := func(ctx context.Context, disk vfs.FS) (err error) {
+		volume, err := storage.OpenVolume(disk, storage.VolumeOptions{})
+		if err != nil {
+			return err
+		}
+		engine, err := storage.NewEngine(storage.Options{})
+		if err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, engine.Close()) }()
+
+		config := storage.DefaultLogConfig()
+		config.SegmentBytes = 64 << 20
+		for _, name := range []string{"orders", "payments"} {
+			log, err := engine.OpenLog(ctx, volume, name, storage.WithConfig(config), storage.WithJournal())
+			if err != nil {
+				return err
+			}
+			defer log.Close(ctx)
+			offset, err := log.Append(ctx, storage.Record{Value: []byte("first")})
+			if err != nil {
+				return err
+			}
+			fmt.Println(name, offset)
+		}
+		return nil
+	}
+	if err := run(context.Background(), vfs.NewMem(64<<20)); err != nil {
+		fmt.Println(err)
+	}
+	// Output:
+	// orders 0
+	// payments 0
 }

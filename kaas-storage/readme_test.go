@@ -70,21 +70,58 @@ func TestReadmeListsAClosedLog(t *testing.T) {
 		t.Errorf("without a log: %v", err)
 	}
 	log, err := storage.OpenLog(t.Context(), disk, "orders")
-	must(t, err)
+	if err != nil {
+		t.Fatal(err)
+	}
 	_, err = log.Append(t.Context(), storage.Record{Value: []byte("two apples")})
-	must(t, errors.Join(err, log.Close(t.Context()), list(t.Context(), disk)))
+	if err := errors.Join(err, log.Close(t.Context()), list(t.Context(), disk)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func ExampleLog_Snapshot() {
+	ctx, disk := context.Background(), vfs.NewMem(64<<20)
+	log, err := storage.OpenLog(ctx, disk, "orders")
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	defer log.Close(ctx)
+	if _, err := log.Append(ctx, storage.Record{Value: []byte("two apples")}); err != nil {
+		fmt.Println(err)
+		return
+	}
+	fmt.Println(backUp(ctx, disk, log))
+	// Output:
+	// the snapshot has the offsets from 0 to 1
+	// <nil>
+}
+
+// backUp is in README.md.
+func backUp(ctx context.Context, disk vfs.FS, log *storage.Log) error {
+	if err := log.Snapshot(ctx, "snapshots/monday"); err != nil {
+		return err
+	}
+	monday, err := storage.OpenLog(ctx, disk, "snapshots/monday") // or copy the directory elsewhere
+	if err != nil {
+		return err
+	}
+	start, end := monday.Bounds()
+	fmt.Printf("the snapshot has the offsets from %d to %d\n", start, end)
+	return monday.Close(ctx)
 }
 
 func TestReadmeHasTheCodeThatRuns(t *testing.T) {
-	readme, err := os.ReadFile("README.md")
-	must(t, err)
-	for function, file := range map[string]string{"func sell(": "readme_test.go", "func list(": "readme_test.go", "func backUp(": "logsnapshot_test.go"} {
-		source, err := os.ReadFile(file)
-		must(t, err)
+	readme, readmeErr := os.ReadFile("README.md")
+	source, err := os.ReadFile("readme_test.go")
+	if err := errors.Join(readmeErr, err); err != nil {
+		t.Fatal(err)
+	}
+	for _, function := range []string{"func sell(", "func list(", "func backUp("} {
 		_, code, _ := strings.Cut(string(readme), function)
 		code, _, found := strings.Cut(code, "```")
 		if !found || !strings.Contains(string(source), code) {
-			t.Errorf("%s does not have this code of README.md:\n%s", file, code)
+			t.Errorf("readme_test.go does not have this code of README.md:\n%s", code)
 		}
 	}
 }

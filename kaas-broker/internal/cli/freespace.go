@@ -12,9 +12,9 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/freespace"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/freespace"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )

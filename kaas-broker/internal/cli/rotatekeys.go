@@ -9,8 +9,8 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/repair"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
 )
 
 const rotateKeysHelp = `Replaces the keys in the cluster directory, so that its copies and backups give no access any more.

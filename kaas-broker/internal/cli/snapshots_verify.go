@@ -16,8 +16,8 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/units"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/restore"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )

@@ -13,9 +13,9 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/topicrestore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remotestore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/restore"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 )
 

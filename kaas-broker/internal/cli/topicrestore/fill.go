@@ -15,8 +15,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/filemodes"
-	verification "github.com/kaas-rs/kaas/kaas-broker/internal/cli/restore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
+	verification "github.com/kaas-rs/kaas/kaas-broker/internal/offline/restore"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )

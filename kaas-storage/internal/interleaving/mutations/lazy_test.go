@@ -1,7 +1,7 @@
 package mutations
 
 func lazyRule(name, test, file, old, replacement string) mutation {
-	return one("lazy takeovers: "+name, test, file, old, replacement).in(engine)
+	return one("lazy takeovers: "+name, test, file, old, replacement).in(enginetest)
 }
 
 var lazyTakeovers = []mutation{

@@ -1,6 +1,9 @@
 package mutations
 
-const interleaving = engine + "internal/interleaving"
+const (
+	interleaving = engine + "internal/interleaving"
+	enginetest   = engine + "internal/enginetest"
+)
 
 var mirrors = []mutation{
 	one("mirror: a gap gets no filler", "TestMirror/gaps",
@@ -24,7 +27,7 @@ var mirrors = []mutation{
 	one("mirror: a promotion is not in the manifest", "TestMirror/promotion",
 		engine+"mirroring.go", "next.Mirror.Phase = manifest.PhasePromoted", "").in(interleaving),
 	one("mirror: a batch overtakes one that waits for the promotion", "TestPromotionKeepsAProducerInOrder",
-		engine+"producers.go", "p.skipsLocked(b)", "b.Transactional() && p.skipsLocked(b)").in(engine),
+		engine+"producers.go", "p.skipsLocked(b)", "b.Transactional() && p.skipsLocked(b)").in(enginetest),
 	one("mirror: tombstones are missed", "TestMirrorThatMayMissTombstones",
-		engine+"mirrorappend.go", "config.Compact && (", "false && (").in(engine),
+		engine+"mirrorappend.go", "config.Compact && (", "false && (").in(enginetest),
 }

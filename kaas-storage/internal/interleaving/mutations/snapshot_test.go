@@ -16,6 +16,6 @@ var snapshots = []mutation{
 	snapshotRule("the links are not synced", "TestSnapshotSchedules", "snapshotlink.go", "l.dir.Sync()", "error(nil)"),
 	snapshotRule("copies are not synced", "TestSnapshotSchedules", "snapshotlink.go", "err = file.Sync()", "err = nil"),
 	snapshotRule("later aborts count", "TestSnapshotHasTheStateOfItsInstant", "snapshotlink.go", "maps.Copy(m.Aborted, n.aborted)",
-		"maps.Copy(m.Aborted, segment.AbortedSums{}.Add(l.segments, n.end))").in(engine),
-	snapshotRule("a takeover truncates a link", "TestTakeoverTruncatesNoLink", "snapshotlink.go", "RecoveryPoint < note.end", "RecoveryPoint < 0").in(engine),
+		"maps.Copy(m.Aborted, segment.AbortedSums{}.Add(l.segments, n.end))").in(enginetest),
+	snapshotRule("a takeover truncates a link", "TestTakeoverTruncatesNoLink", "snapshotlink.go", "RecoveryPoint < note.end", "RecoveryPoint < 0").in(enginetest),
 }

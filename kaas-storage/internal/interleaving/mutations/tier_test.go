@@ -1,7 +1,7 @@
 package mutations
 
 func tierRule(name, test, file, old, replacement string) mutation {
-	return one("tiering: "+name, "TestTiered/"+test, engine+file, old, replacement).in(engine)
+	return one("tiering: "+name, "TestTiered/"+test, engine+file, old, replacement).in(enginetest)
 }
 
 var tiering = []mutation{
@@ -11,26 +11,26 @@ var tiering = []mutation{
 	one("tiering: an abandoned key is used again", "TestTiering/retries", engine+"tierupload.go", "up.pending, up.run = nil, 0", "up.pending = nil").in(interleaving),
 	one("tiering: the sweep ignores the pending key", "TestTiering/retries", engine+"tiersweep.go", "pending.key == k", "false").in(interleaving),
 	tierRule("the sweep ignores the manifest", "reads", "tiersweep.go", "w.p.checkpointer.manifest.Holds(k)", "false"),
-	{name: "tiering: the sweep judges before it lists", test: "TestSweepKeepsAnUploadBetweenItsPages", dir: engine, edits: []edit{
+	{name: "tiering: the sweep judges before it lists", test: "TestSweepKeepsAnUploadBetweenItsPages", dir: enginetest, edits: []edit{
 		{engine + "tiersweep.go", "type sweep struct {", "type sweep struct {\nearlier manifest.TierView"},
 		{engine + "tiersweep.go", "&sweep{", "&sweep{earlier: v, "},
 		{engine + "tiersweep.go", "w.p.checkpointer.manifest.Holds(k)", "s.earlier.Holds(k)"},
 	}},
 	// The check for restored volumes also spares an unknown epoch, so both must go.
-	{name: "tiering: the sweep deletes higher epochs", test: "TestDeposedLeaderKeepsObjectsOfItsSuccessor", dir: engine, edits: []edit{
+	{name: "tiering: the sweep deletes higher epochs", test: "TestDeposedLeaderKeepsObjectsOfItsSuccessor", dir: enginetest, edits: []edit{
 		{engine + "tiersweep.go", "k.Epoch > w.p.claim.Epoch || ", ""},
 		{engine + "tiersweep.go", "k.End > max(end,", "end >= 0 && k.End > max(end,"},
 	}},
 	one("tiering: files go before the claim check", "TestDeposedLeaderKeepsFilesOfItsSuccessor", engine+"tier.go", "m.SetTiers(v)",
-		"m.SetTiers(v); for _, s := range t.p.remover.detachBelow(v.FirstLocal()) { t.p.dir.Remove(s.Log.Name.String()) }").in(engine),
-	one("tiering: a copy expires segments", "TestOnlyTheOwnerExpiresRemoteSegments", engine+"tierretention.go", "Following() && t.ownsStore()", "Following()").in(engine),
+		"m.SetTiers(v); for _, s := range t.p.remover.detachBelow(v.FirstLocal()) { t.p.dir.Remove(s.Log.Name.String()) }").in(enginetest),
+	one("tiering: a copy expires segments", "TestOnlyTheOwnerExpiresRemoteSegments", engine+"tierretention.go", "Following() && t.ownsStore()", "Following()").in(enginetest),
 	tierRule("files go without a listing", "missing", "tierretention.go", "(ctx, v, listed, start)", "(ctx, v, start, start)"),
-	one("tiering: an upload to another store counts", "TestStoreIsVerified", engine+"tierupload.go", "up.tier.verifyStore(ctx)", "nil").in(engine),
-	one("tiering: files go by the listing of another store", "TestStoreIsVerified", engine+"tierretention.go", "err := t.verifyStore(ctx)", "err := error(nil)").in(engine),
-	one("tiering: objects of another store are deleted", "TestStoreIsVerified", engine+"tiersweep.go", "err = w.tier.verifyStore(ctx)", "err = nil").in(engine),
+	one("tiering: an upload to another store counts", "TestStoreIsVerified", engine+"tierupload.go", "up.tier.verifyStore(ctx)", "nil").in(enginetest),
+	one("tiering: files go by the listing of another store", "TestStoreIsVerified", engine+"tierretention.go", "err := t.verifyStore(ctx)", "err := error(nil)").in(enginetest),
+	one("tiering: objects of another store are deleted", "TestStoreIsVerified", engine+"tiersweep.go", "err = w.tier.verifyStore(ctx)", "err = nil").in(enginetest),
 	one("tiering: a missing segment expires with the next", "TestRetentionKeepsAnUnexpiredMissingObject", engine+"tierretention.go",
-		"next.Position, newest)", "next.Position, min(newest, next.Timestamp))").in(engine),
-	one("tiering: a lookup forgets earlier evictions", "TestLocalLookupNeedsNoStore", engine+"internal/manifest/tiers.go", "v.MaxTimestampBelow(v.RemoteEnd())", "0").in(engine),
+		"next.Position, newest)", "next.Position, min(newest, next.Timestamp))").in(enginetest),
+	one("tiering: a lookup forgets earlier evictions", "TestLocalLookupNeedsNoStore", engine+"internal/manifest/tiers.go", "v.MaxTimestampBelow(v.RemoteEnd())", "0").in(enginetest),
 	tierRule("files expire before older segments", "retention", "remover.go", " || r.p.tier.current().NeedsStore()", ""),
 	tierRule("records of a later snapshot are deleted", "restore", "tiersweep.go", "k.End > max(end, w.p.checkpointer.manifest.LogStart)", "end < -1"),
 	tierRule("one setting drops the runs", "disabling", "tier.go", " && c.DeleteOnDisable", ""),

@@ -1,0 +1,111 @@
+package repair_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Partition 0 follows and has an open transaction, partition 1 may be promoted, and 2 is missing.
+func TestRepairOfAMirrorTopic(t *testing.T) {
+	for name, c := range map[string]struct {
+		row, want assignment.MirrorState // empty: the assignment lacks the topic, and later the mirror
+		promoted  bool
+		report    string
+	}{
+		"all follow":              {row: assignment.Following, want: assignment.Following, report: "starts EMPTY"},
+		"a partition is promoted": {row: assignment.Promoting, promoted: true, want: assignment.Promoted, report: "no longer follows the mirror old"},
+		"the row is promoted":     {row: assignment.Promoted, want: assignment.Promoted, report: "may lack the source's last records"},
+		"there is no row":         {report: "may lack the source's last records"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			const floor = 1 << 20
+			topic := topicdir.Topic{Name: "orders", ID: uuid.UUID{1}, Partitions: 3}
+			volume, err := storage.OpenVolume(vfs.NewMem(0), storage.VolumeOptions{ClusterID: "cluster", ID: assignment.DefaultVolume})
+			must(t, err)
+			engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1, CompactionInterval: -1})
+			must(t, err)
+			defer engine.Close()
+			lead := func(index int, do func(*storage.Partition)) {
+				dir, err := topicdir.OpenPartition(volume, topic, int32(index))
+				must(t, err)
+				p, err := engine.Take(t.Context(), dir, storage.TakeOptions{Volume: volume, Config: storage.DefaultConfig()})
+				must(t, err)
+				do(p)
+				must(t, p.Handover(t.Context()))
+			}
+			must(t, topicdir.CreateAll(t.Context(), volume, []topicdir.Growth{{Topic: topic, New: []int32{0, 1}, Following: true}}, floor)[0])
+			lead(0, func(p *storage.Partition) {
+				ticket, _, err := p.AppendMirrored(openTransaction(t))
+				must(t, err)
+				must(t, ticket.WaitDurable(t.Context()))
+			})
+			if c.promoted {
+				lead(1, func(p *storage.Partition) { must(t, p.Promote(t.Context())) })
+			}
+			ledger := ledgerWith(t, topic, c.row)
+
+			var report strings.Builder
+			must(t, repair.Run(t.Context(), repair.Options{
+				Ledger: ledger, Volumes: map[string]*storage.Volume{assignment.DefaultVolume: volume}, Engine: engine, Floor: floor,
+				Config: func(map[string]string) (storage.Config, error) { return storage.DefaultConfig(), nil },
+				Report: func(line string) { report.WriteString(line + "\n") },
+			}))
+			row, _ := ledger.Current().Named("orders")
+			if row.Mirror.State != c.want || !strings.Contains(report.String(), c.report) {
+				t.Errorf("the topic is %q after:\n%s", row.Mirror.State, &report)
+			}
+			for index := range row.Partitions {
+				lead(index, func(p *storage.Partition) {
+					offsets, follows := p.Offsets(), row.Mirror.Follows()
+					if open := offsets.LastStable < offsets.LogEnd; p.Following() != follows || open != (follows && index == 0) {
+						t.Errorf("partition %d: following: %t, %+v", index, p.Following(), offsets)
+					}
+				})
+			}
+		})
+	}
+}
+
+func ledgerWith(t *testing.T, topic topicdir.Topic, state assignment.MirrorState) *assignment.Ledger {
+	t.Helper()
+	dir, err := vfs.NewMem(0).OpenDir(".")
+	must(t, err)
+	ledger, err := assignment.Open(dir, assignment.Options{Epoch: 1})
+	must(t, err)
+	t.Cleanup(ledger.Close)
+	if state != "" {
+		ledger.Tell(func(d *assignment.Draft) {
+			d.Put(&assignment.Topic{
+				Name: topic.Name, ID: topic.ID, State: assignment.Live, Partitions: make([]assignment.Partition, topic.Partitions),
+				Mirror: assignment.Mirror{Name: "old", State: state},
+			})
+		})
+	}
+	return ledger
+}
+
+func openTransaction(t *testing.T) []byte {
+	t.Helper()
+	b := batch.NewBuilder()
+	b.Transactional, b.ProducerID, b.ProducerEpoch, b.BaseSequence = true, 5, 0, 0
+	b.Add(1, nil, []byte("open"))
+	built, err := b.Build()
+	must(t, err)
+	return built
+}

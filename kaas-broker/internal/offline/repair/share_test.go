@@ -1,0 +1,100 @@
+package repair_test
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-coordinator/share"
+	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
+	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
+	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// The log has three records, and the coordinator knows later offsets and leader epochs.
+func TestRepairOfShareGroups(t *testing.T) {
+	const loadedBy = 1 << 20
+	engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1, CompactionInterval: -1})
+	must(t, err)
+	defer engine.Close()
+	topic := topicdir.Topic{Name: "jobs", ID: uuid.UUID{1}, Partitions: 1}
+	create := func() *storage.Volume {
+		volume, err := storage.OpenVolume(vfs.NewMem(0), storage.VolumeOptions{ClusterID: "cluster", ID: assignment.DefaultVolume})
+		must(t, err)
+		must(t, topicdir.CreateAll(t.Context(), volume, []topicdir.Growth{{Topic: topic, New: []int32{0}}}, 0)[0])
+		return volume
+	}
+	take := func(volume *storage.Volume) *storage.Partition {
+		dir, err := topicdir.OpenPartition(volume, topic, 0)
+		must(t, err)
+		p, err := engine.Take(t.Context(), dir, storage.TakeOptions{Volume: volume, Config: storage.DefaultConfig()})
+		must(t, err)
+		return p
+	}
+	data, coordinator := create(), take(create())
+	log := take(data)
+	storagetest.Append(t, log, storagetest.Records(t, "job", 3, 1))
+	must(t, log.Handover(t.Context()))
+
+	record := func(group string, id uuid.UUID, state share.State) slot.Record {
+		return slot.Record{Key: slot.Key{Kind: slot.KindSharePartition, ID: group, Topic: topic.Name, Name: id.String()}, Value: state.AppendJSON(nil)}
+	}
+	reset := func(start int64) share.State { return share.Reset(nil, start, 0) }
+	busy := func(end int64) share.State {
+		unfinished := []share.Range{{First: 1, Last: end - 1, Deliveries: 2}}
+		return share.State{Progress: share.Progress{End: end, Unfinished: unfinished}, LoadedBy: loadedBy, WrittenBy: loadedBy}
+	}
+	deleted := record("deleted", topic.ID, reset(9))
+	appendToSlot(t, coordinator, record("busy", topic.ID, busy(9)), record("reset", topic.ID, reset(9)), record("behind", topic.ID, reset(2)),
+		record("other topic", uuid.UUID{2}, reset(9)), deleted, slot.Record{Key: deleted.Key})
+
+	var report []string
+	must(t, repair.Run(t.Context(), repair.Options{
+		Ledger: ledgerWith(t, topic, ""), Volumes: map[string]*storage.Volume{assignment.DefaultVolume: data},
+		Engine: engine, Slots: []*storage.Partition{coordinator},
+		Config: func(map[string]string) (storage.Config, error) { return storage.DefaultConfig(), nil },
+		Report: func(line string) { report = append(report, line) },
+	}))
+	if epoch := take(data).Epoch(); epoch <= loadedBy {
+		t.Errorf("leader epoch %d is not above that of the last load", epoch)
+	}
+	want := map[string]share.State{"busy": busy(3), "reset": reset(3), "behind": reset(2), "other topic": reset(9)}
+	if got := shareStates(t, coordinator); !reflect.DeepEqual(got, want) {
+		t.Errorf("stored %+v, want %+v", got, want)
+	}
+	if !slices.Contains(report, "share group reset: offset of jobs-0 moved back from 9 to the log end, 3") {
+		t.Errorf("reported %q", report)
+	}
+}
+
+func appendToSlot(t *testing.T, p *storage.Partition, records ...slot.Record) {
+	t.Helper()
+	s, err := slot.Open(t.Context(), p, func(slot.Record, int64) error { return nil }, slot.Options{})
+	must(t, err)
+	defer s.Close()
+	s.Lock()
+	pending, err := s.Append(records...)
+	s.Unlock()
+	must(t, err)
+	must(t, pending.Wait(t.Context()))
+}
+
+func shareStates(t *testing.T, p *storage.Partition) map[string]share.State {
+	t.Helper()
+	byGroup := map[string]share.State{}
+	s, err := slot.Open(t.Context(), p, func(r slot.Record, _ int64) (err error) {
+		if delete(byGroup, r.Key.ID); r.Value != nil {
+			byGroup[r.Key.ID], err = share.Decode(r.Key.Kind, r.Value)
+		}
+		return err
+	}, slot.Options{})
+	must(t, err)
+	s.Close()
+	return byGroup
+}

@@ -1,5 +1,0 @@
-//go:build !linux
-
-package storage_test
-
-func diskFileSystems() []benchmarked { return nil }

@@ -1,0 +1,23 @@
+package enginetest_test
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+func TestTakeOfAMovedPartitionIsErrMoving(t *testing.T) {
+	memory := vfs.NewMem(64 << 20)
+	b := newBench(t, memory, storage.Options{RetentionInterval: -1})
+	other, err := openOther(memory)
+	must(t, err)
+	p := b.take()
+	must(t, move(memory, p, storage.MoveOptions{Volume: other}))
+	p.Abandon()
+	_, err = b.engine.Take(t.Context(), b.dir(), storage.TakeOptions{Label: "p", Config: b.config})
+	if !errors.Is(err, storage.ErrMoving) {
+		t.Errorf("got %v, want ErrMoving", err)
+	}
+}

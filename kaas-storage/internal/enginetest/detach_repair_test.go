@@ -1,0 +1,67 @@
+package enginetest_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// The producer has written sequences 0 to 2 to the original, and begins again in the clone.
+func TestRepairOfACloneRevivesNoProducer(t *testing.T) {
+	for name, c := range map[string]struct {
+		own         int32 // batches in the clone before the damage
+		damage      func(b *bench, manifest string)
+		knowsItsOwn bool
+	}{
+		"missing manifest":             {0, (*bench).remove, false},
+		"missing manifest, own batch":  {1, (*bench).remove, false},
+		"damaged manifest":             {0, func(b *bench, manifest string) { b.flip(manifest, 20) }, false},
+		"damaged manifest, own batch":  {1, func(b *bench, manifest string) { b.flip(manifest, 20) }, true},
+		"damaged segment":              {0, func(b *bench, _ string) { b.flip(b.logs()[0], 65) }, false},
+		"damaged segment, own batches": {2, func(b *bench, _ string) { b.flip(b.logs()[0], 65) }, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t, vfs.NewMem(16<<20), storage.Options{RetentionInterval: -1})
+			isAppended := func(p *storage.Partition, sequence int32) bool {
+				t.Helper()
+				end := p.Offsets().LogEnd
+				ticket, err := p.Append(sequenced(t, 7, 0, sequence, 1), storage.AppendOptions{})
+				must(t, err)
+				must(t, ticket.WaitDurable(t.Context()))
+				return ticket.Result().BaseOffset == end
+			}
+			lead := func(batches int32) {
+				p := b.take()
+				for sequence := range batches {
+					isAppended(p, sequence)
+				}
+				must(t, p.Handover(t.Context()))
+			}
+			lead(3)
+			clone := b.take()
+			must(t, clone.Detach(t.Context()))
+			must(t, clone.Handover(t.Context()))
+			lead(c.own)
+
+			var manifest string
+			for _, name := range b.names() {
+				if strings.HasPrefix(name, "manifest.") {
+					manifest = max(manifest, name)
+				}
+			}
+			c.damage(b, manifest)
+			p, err := b.engine.Take(t.Context(), b.dir(), storage.TakeOptions{Config: b.config, Repair: true})
+			must(t, err)
+			if c.knowsItsOwn && isAppended(p, c.own-1) {
+				t.Error("the retry of the last batch is stored again")
+			}
+			for sequence := c.own; sequence < 4; sequence++ {
+				if !isAppended(p, sequence) {
+					t.Errorf("sequence %d is acknowledged and dropped", sequence)
+				}
+			}
+		})
+	}
+}

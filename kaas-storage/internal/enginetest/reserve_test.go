@@ -1,0 +1,47 @@
+package enginetest_test
+
+import (
+	"errors"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// Brokers that start together replace each other's unfinished reserve files.
+func TestReserveIsRemovedWhileItIsWritten(t *testing.T) {
+	for _, kind := range []vfs.OpKind{vfs.OpWriteAt, vfs.OpSync} {
+		for failure, opens := range map[error]bool{syscall.ESTALE: true, syscall.EBADF: true, syscall.ENOENT: true, syscall.EIO: false} {
+			onReserve := func(op vfs.Op) bool { return op.Kind == kind && op.Name == ".kaas-reserve" }
+			disk := vfs.NewFault(vfs.NewMem(64<<20), vfs.FailNth(1, onReserve, failure))
+			_, err := storage.OpenVolume(disk, storage.VolumeOptions{ClusterID: "c", ID: "v", Reserve: 1 << 20})
+			if opens && err != nil || !opens && !errors.Is(err, failure) {
+				t.Errorf("%v fails with %v: OpenVolume returned %v", kind, failure, err)
+			}
+		}
+	}
+}
+
+// A volume that is full must say what it waits for, and a small one must be able to get there.
+func TestEmptiedVolumeTakesAppendsAgain(t *testing.T) {
+	for _, size := range []int64{32 << 20, 100 << 20} {
+		disk := vfs.NewMem(size)
+		v, err := storage.OpenVolume(disk, storage.VolumeOptions{Reserve: storage.DefaultReserve})
+		must(t, err)
+		root, err := disk.OpenDir(".")
+		must(t, err)
+		must(t, vfs.WriteFileAtomic(root, "first", make([]byte, v.Usage().Free-(10<<20))))
+		must(t, vfs.WriteFileAtomic(root, "second", make([]byte, 5<<20)))
+		must(t, v.Refresh())
+		must(t, root.Remove("second"))
+		must(t, v.Refresh())
+		if err := v.FullError(); err == nil || !strings.Contains(err.Error(), "takes writes again from") {
+			t.Errorf("%d bytes, of which 10 MiB are free: %v", size, err)
+		}
+		must(t, root.Remove("first"))
+		must(t, v.Refresh())
+		must(t, v.FullError())
+	}
+}

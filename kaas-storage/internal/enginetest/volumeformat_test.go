@@ -1,0 +1,49 @@
+package enginetest_test
+
+import (
+	"io"
+	"testing"
+	"testing/synctest"
+
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
+)
+
+// Brokers of a new cluster start together, and the first one raises the identity file's version.
+func TestVolumeOpensWhileItsStampIsReplaced(t *testing.T) {
+	server, o := fileserver.New(fileserver.Policy{}), storage.VolumeOptions{ClusterID: "c", ID: "v"}
+	first, err := storage.OpenVolume(server.Client("a").Process("a"), o)
+	must(t, err)
+	replaced := false
+	_, err = storage.OpenVolume(vfs.NewFault(server.Client("b").Process("b"), func(op vfs.Op) error {
+		if op.Kind == vfs.OpOpen && op.After && op.Name == ".kaas-volume.json" && !replaced {
+			replaced = true
+			must(t, first.AllowJournals(true))
+		}
+		return nil
+	}), o)
+	if err != nil || !replaced {
+		t.Errorf("replaced: %v; OpenVolume: %v", replaced, err)
+	}
+}
+
+func TestStampThatReadsAsEmptyIsReadAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		mem, o := vfs.NewMem(1<<20), storage.VolumeOptions{ClusterID: "c", ID: "v"}
+		_, err := storage.OpenVolume(mem, o)
+		must(t, err)
+		reads := 0
+		must(t, storage.CheckStamp(vfs.NewFault(mem, func(op vfs.Op) error {
+			if op.Kind == vfs.OpReadAt && !op.After {
+				if reads++; reads <= 2 {
+					return io.EOF
+				}
+			}
+			return nil
+		}), o))
+		if reads != 3 {
+			t.Errorf("the stamp was read %d times, want 3", reads)
+		}
+	})
+}
