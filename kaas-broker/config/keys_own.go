@@ -29,6 +29,7 @@ const (
 	keyPeerListener    = "kaas.peer.listener"
 	keyLeaderRacks     = "kaas.leader.racks"
 	keyMinLoad         = "kaas.balance.min.bytes.per.second"
+	keyFaultHistory    = "kaas.fault.history.action"
 	keyHealthAddr      = "kaas.health.addr"
 	keyStatusPage      = "kaas.status.page.enable"
 	keyDebugProfiles   = "kaas.debug.pprof"
@@ -88,6 +89,8 @@ var ownKeys = append([]Key{
 		"Racks whose brokers lead partitions, separated by commas. A broker of another rack is a standby, and leads only if no other broker can. The default is all racks."),
 	served(keyMinLoad, configdef.TypeLong, "5242880", static, configdef.AtLeast(-1),
 		"Load above which a broker gives partitions to less loaded brokers: bytes produced and fetched, plus 64 KiB for each append and fetch. -1 balances by partition count only."),
+	served(keyFaultHistory, configdef.TypeString, "standby", dynamic, configdef.OneOf("standby", "report"),
+		"What the active controller does about a broker that is slow, has a broken link, or has paused or failed repeatedly. With standby, it moves the broker's partitions. With report, the problem is only listed. Brokers that are dead or cannot write fail over with both values."),
 	served(keyHealthAddr, configdef.TypeString, "127.0.0.1:8080", static, nil,
 		"Address of /healthz, /readyz, /metrics and the status page, as HOST:PORT or PORT. The value off disables them."),
 	served(keyStatusPage, configdef.TypeBoolean, "true", static, nil,

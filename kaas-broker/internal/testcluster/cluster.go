@@ -113,8 +113,16 @@ func (c *Cluster) Revive() {
 	}
 }
 
+// AddBroker starts a broker with the next node id. Nothing else may list the processes meanwhile.
+func (c *Cluster) AddBroker() {
+	c.mu.Lock()
+	c.current = append(c.current, nil)
+	c.mu.Unlock()
+	c.StartBroker(c.Size())
+}
+
 // Size is the number of nodes.
-func (c *Cluster) Size() int { return c.options.Brokers }
+func (c *Cluster) Size() int { return len(c.Processes()) }
 
 // Process returns the latest process of a node.
 func (c *Cluster) Process(node int) *Process {

@@ -33,6 +33,7 @@ var sharedKeys = []string{
 	"kaas.log.dirs", "kaas.remote.copy.max.age.ms", "kaas.replicas.same.rack", "kaas.storage.allow.unsafe",
 	"kaas.storage.group.access", "kaas.topic.soft.delete.ms", "kaas.advertised.cluster.id", "kaas.remote.delete.delay.ms",
 	"kaas.offsets.topic.enable", "errors.deadletterqueue.auto.create.topics.enable", "errors.deadletterqueue.topic.name.prefix",
+	"kaas.fault.history.action",
 }
 
 // privateKeys must agree too. Their values are not shown, because /healthz has no authentication.
