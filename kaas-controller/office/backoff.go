@@ -50,15 +50,16 @@ func (b *backoff) fenced(lostPartitions bool) {
 }
 
 // observe takes the present fault of an available broker, if any. The wait starts when the fault ends.
-// It includes the delay before any rebalancing (calm), and the first wait is only that.
-func (b *backoff) observe(fault assignment.Standby, now time.Time) {
+// It includes the delay before any rebalancing (calm), and the first wait is only that. It ends at
+// once if the broker is needed.
+func (b *backoff) observe(fault assignment.Standby, needed bool, now time.Time) {
 	switch waiting := b.reason != ""; {
 	case fault != "":
 		if !waiting {
 			b.count++
 		}
 		b.reason, b.since = fault, now
-	case waiting && now.Sub(b.since) >= retry.Delay(calm, maxBackoff, b.count)-calm:
+	case waiting && (needed || now.Sub(b.since) >= retry.Delay(calm, maxBackoff, b.count)-calm):
 		b.reason, b.since = "", now
 	case !waiting && now.Sub(b.since) >= maxBackoff/2:
 		b.count = 0

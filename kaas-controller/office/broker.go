@@ -32,13 +32,14 @@ type broker struct {
 
 	suspectUntil time.Time // while it is fenced, it may still serve clients until then
 
-	losses     map[subject]loss // of its last report
+	joined     time.Time             // when its process first joined this controller
+	writes     map[string]writeState // by volume
+	losses     map[subject]loss      // of its last report
 	peaks      map[subject]peak
 	worseSince time.Time          // since when findSuspects names it; else zero
 	fault      assignment.Standby // the reason of findSuspects, once that is confirmed
 	backoff    backoff
-	failedAt   time.Time // when it last reported write errors
-	erratic    bool      // that was recently: it is one of balancer.Cluster.Suspects
+	erratic    bool // it has had write errors recently, and is one of balancer.Cluster.Suspects
 	load       brokerLoad
 
 	heartbeats []Heartbeat   // the most recent ones, for operators; no decision uses them
@@ -149,7 +150,7 @@ func (o *Office) judge(b *broker) (assignment.BrokerState, string) {
 		return b.State, b.why
 	case b.said.Stalled && o.loop.dirHeartbeats.liveness(b.ID) == still:
 		return assignment.Fenced, "one of its file calls hangs"
-	case b.said.Draining && !o.sharesLostMount(b, o.loop.looked):
+	case b.leaving(o.loop.looked):
 		if b.said.Evidence != nil && b.said.Evidence.MountLost {
 			return assignment.Draining, "it has lost a mount"
 		}
@@ -181,7 +182,7 @@ func (o *Office) finishedShutdown(b *broker) bool {
 	if b.session == nil && !b.reported {
 		return b.State == assignment.Draining && o.loop.dirHeartbeats.liveness(b.ID) == gone
 	}
-	return b.left && b.said.Draining && !o.sharesLostMount(b, o.loop.looked)
+	return b.left && b.leaving(o.loop.looked)
 }
 
 // judgeSilent decides about a broker that has stopped reporting on its session. Its directory

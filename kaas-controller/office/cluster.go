@@ -56,7 +56,7 @@ func (o *Office) describeBrokers() balancer.Cluster {
 		case !b.leads() || slices.Contains(c.Brokers, id):
 		case b.State == assignment.Alive && !b.available():
 			c.Away = append(c.Away, id)
-		case b.rank() == rankFailing: // its partitions are offline, so all move at once
+		case b.rank() >= rankFailing: // its partitions are offline, so all move at once
 		case b.rank() >= rankRecovered || b.rank() == rankUnstable: // it will not be back soon, and its rack may share the cause
 			delete(c.Racks, id)
 			fallthrough
@@ -71,7 +71,7 @@ func (o *Office) describeBrokers() balancer.Cluster {
 func (o *Office) keepsPinned(id int32, volume string, eligible []int32, c balancer.Cluster) bool {
 	b := o.brokers[id]
 	fit := slices.Contains(c.Brokers, id) || slices.Contains(c.Leaving, id) && b.available() && b.rank() < rankDrained
-	return slices.Contains(c.Away, id) || fit && (b.uses(volume) || len(eligible) == 0)
+	return slices.Contains(c.Away, id) || fit && (b.uses(volume) && !b.writes[volume].blocked || len(eligible) == 0)
 }
 
 // addLoads lets overloaded brokers shed. It must follow sampleLoads for the same assignment.

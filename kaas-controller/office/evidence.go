@@ -1,6 +1,7 @@
 package office
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -11,6 +12,8 @@ const (
 	// EvidenceWindow is the time of which a broker reports how much it has lost to waits and errors.
 	// The longest outage is left out once it is over, so that a single one counts only while it lasts.
 	EvidenceWindow = 5 * time.Minute
+	// EvidenceStep is the resolution of Evidence.Recent.
+	EvidenceStep = 10 * time.Second
 	// ProbeInterval is how often a broker must test each volume for Report.Probes.
 	ProbeInterval = 5 * time.Second
 
@@ -33,10 +36,11 @@ type Probe struct {
 	// Failing is set while writes fail, except for lack of space.
 	Failing bool
 	// Streak is for how long writes have been failing, or else succeeding; 0 if that is unknown.
+	// It must grow with each further error.
 	Streak time.Duration
 }
 
-// Evidence is how much of EvidenceWindow a broker has lost, apart from its volumes.
+// Evidence is how much of EvidenceWindow a broker has lost, and when.
 type Evidence struct {
 	// Paused is the time by which its own timer was late.
 	Paused time.Duration
@@ -44,6 +48,12 @@ type Evidence struct {
 	Links map[int32]time.Duration
 	// MountLost means that Report.Draining is set only because a mount has stopped working.
 	MountLost bool
+	// Observed is for how long the broker has been measuring; 0 if that is unknown.
+	Observed time.Duration
+	// Recent has the losses of each volume, also an offline one, and under "" those of the timer.
+	// Element i covers the last i+1 times EvidenceStep, and the last element the whole window. They
+	// include the longest outage.
+	Recent map[string][]time.Duration
 }
 
 func (r *Report) failing() bool {
@@ -63,7 +73,7 @@ type subject struct {
 func (r *Report) losses() map[subject]loss {
 	all := map[subject]loss{}
 	if r.Evidence != nil {
-		all[subject{}] = loss{time: r.Evidence.Paused, reason: assignment.Unstable}
+		all[subject{}] = loss{time: r.Evidence.Paused, recent: r.Evidence.Recent[""], reason: assignment.Unstable}
 	}
 	for _, p := range r.Probes {
 		estimate := loss{time: latencyWeight * p.Latency, reason: assignment.Slow}
@@ -73,7 +83,7 @@ func (r *Report) losses() map[subject]loss {
 			estimate.reason = ""
 		}
 		if r.Evidence != nil && (estimate.reason != "" || p.Streak > 0) {
-			all[subject{p.Volume, false}] = loss{time: p.Lost, reason: estimate.reason}
+			all[subject{p.Volume, false}] = loss{time: p.Lost, recent: r.Evidence.Recent[p.Volume], reason: estimate.reason}
 		}
 		estimate.unsure = !p.Failing && p.Streak == 0
 		all[subject{p.Volume, true}] = estimate
@@ -81,76 +91,54 @@ func (r *Report) losses() map[subject]loss {
 	return all
 }
 
-// peak is a recent loss.
+// peak is what the controller remembers of a loss between reports.
 type peak struct {
-	time  time.Duration
+	time  time.Duration // the highest recent value
 	until time.Time
+	// The loss was negligible for the whole window before cleanAt, as far as this controller knows,
+	// and was last significant at lossyAt.
+	cleanAt, lossyAt time.Time
 }
 
 func (b *broker) recordLosses(r *Report, now time.Time) {
 	b.losses = r.losses()
-	if b.peaks == nil {
-		b.peaks = map[subject]peak{}
-	}
 	for s, l := range b.losses {
-		if p := b.peaks[s]; now.After(p.until) || l.time >= p.time {
-			b.peaks[s] = peak{l.time, now.Add(peakTime)}
+		p := b.peaks[s]
+		if now.After(p.until) || l.time >= p.time {
+			p.time, p.until = l.time, now.Add(peakTime)
 		}
-	}
-	if r.failing() {
-		b.failedAt = now
+		if l.time >= tolerated/2 {
+			p.lossyAt = now
+		} else if now.Sub(p.lossyAt) >= EvidenceWindow {
+			p.cleanAt = now
+		}
+		l.fallen, l.age = p.time-l.time, min(now.Sub(p.cleanAt), EvidenceWindow)
+		b.peaks[s], b.losses[s] = p, l
 	}
 }
 
-// presumedPeaks are those of a new process, whose window is still empty: the lowest that any broker
-// has. Otherwise a restart during a recurring fault of the file server would attract all partitions.
-func (o *Office) presumedPeaks(now time.Time) map[subject]peak {
-	lowest := map[subject]peak{}
-	for _, b := range o.brokers {
-		for s, l := range b.losses {
-			if p, found := lowest[s]; !found || l.time < p.time {
-				lowest[s] = peak{l.time, now.Add(EvidenceWindow)}
-			}
-		}
-	}
-	return lowest
-}
-
-// evidenceOf returns the input of findSuspects.
-func (o *Office) evidenceOf(ids []int32) (all []brokerEvidence) {
+// evidenceOf returns the input of findSuspects. A broker that cannot write is better than no other,
+// whatever its past.
+func (o *Office) evidenceOf(ids []int32, now time.Time) (all []brokerEvidence) {
 	estimated := slices.ContainsFunc(ids, func(id int32) bool { return o.brokers[id].said.Evidence == nil })
 	for _, id := range ids {
 		b := o.brokers[id]
+		if b.blocked() {
+			continue
+		}
 		w := brokerEvidence{
-			id: id, controller: id == o.options.Node, standby: b.backoff.reason != "", idle: b.said.Standby != "",
-			losses: map[string]loss{}, peaks: map[string]time.Duration{},
+			id: id, controller: id == o.options.Node, standby: b.backoff.reason != "" || b.fault != "", idle: b.said.Standby != "",
+			incarnation: b.Incarnation, observed: now.Sub(b.joined), losses: map[string]loss{},
 		}
 		for s, l := range b.losses {
 			if s.volume == "" || s.estimated == estimated {
-				w.losses[s.volume], w.peaks[s.volume] = l, b.peaks[s].time
+				w.losses[s.volume] = l
 			}
 		}
-		if b.said.Evidence != nil {
-			w.links = b.said.Evidence.Links
+		if e := b.said.Evidence; e != nil {
+			w.links, w.observed = e.Links, cmp.Or(e.Observed, w.observed)
 		}
 		all = append(all, w)
 	}
 	return all
-}
-
-// sharesLostMount reports whether a broker asks to leave for errors that all other brokers have too.
-// Otherwise the first one to recover would get all partitions.
-func (o *Office) sharesLostMount(b *broker, now time.Time) bool {
-	if b.said.Evidence == nil || !b.said.Evidence.MountLost || b.State != assignment.Alive || now.Sub(b.failedAt) >= peakTime {
-		return false
-	}
-	others := 0
-	for _, other := range o.brokers {
-		if other != b && other.leads() {
-			if others++; other.reported && now.Sub(other.failedAt) >= peakTime {
-				return false
-			}
-		}
-	}
-	return others > 0
 }

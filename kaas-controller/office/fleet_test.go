@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -32,6 +33,8 @@ type fleet struct {
 	// A broker takes over at most this many partitions in each step.
 	step      time.Duration
 	takeovers int
+
+	reportOnly atomic.Bool
 
 	applied *assignment.Assignment
 	waiting []office.Key // assigned, and not taken over yet
@@ -75,7 +78,7 @@ func (f *fleet) failOver() {
 	f.stop()
 	ctx, cancel := context.WithCancel(f.t.Context())
 	next := office.New(office.Options{
-		Node: -1, Ledger: f.ledger, MinLoad: f.minLoad,
+		Node: -1, Ledger: f.ledger, MinLoad: f.minLoad, ReportOnly: f.reportOnly.Load,
 		Signs: func() []office.Sign { return nil }, Refuses: func(context.Context, string) bool { return true },
 	})
 	var running sync.WaitGroup

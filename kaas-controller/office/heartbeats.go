@@ -47,6 +47,8 @@ type BrokerStatus struct {
 	// Slow is set while it waits for a volume far longer than another broker. It may stay a standby
 	// for longer.
 	Slow bool
+	// CannotWrite is set while it cannot write to a volume that another broker can write to.
+	CannotWrite bool
 }
 
 // BrokerHistory is what the active controller remembers of a broker, oldest first.
@@ -83,7 +85,11 @@ func (o *Office) History(node int32) (BrokerHistory, bool) {
 }
 
 func (b *broker) status() BrokerStatus {
-	return BrokerStatus{Broker: b.Broker, Reason: b.reason(), Last: b.lastHeartbeat(), Slow: b.fault == assignment.Slow}
+	s := BrokerStatus{Broker: b.Broker, Reason: b.reason(), Last: b.lastHeartbeat(), Slow: b.fault == assignment.Slow}
+	for _, w := range b.writes {
+		s.CannotWrite = s.CannotWrite || w.blocked
+	}
+	return s
 }
 
 // reason explains the present state. b.why explains only the last change, which does not say why a

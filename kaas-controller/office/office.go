@@ -113,6 +113,7 @@ func (o *Office) decide(ctx context.Context, now time.Time) error {
 		o.listenAnew(now)
 	}
 	o.loop.looked = now
+	o.compareWrites(now)
 	o.lookAtBrokers(now)
 	o.updateStandbys(now)
 	if o.cutOff(now) {

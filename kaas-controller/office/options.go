@@ -43,7 +43,11 @@ type Options struct {
 	// MinLoad is the load above which a broker may shed partitions; see Load. With 0 or less,
 	// partitions never move for load.
 	MinLoad int64
-	Logger  zerolog.Logger
+	// ReportOnly is asked before each decision, and must not block. While it returns true, slowness,
+	// broken links and repeated failures make no broker a standby. Brokers that are dead or cannot
+	// write still lose their partitions. nil: false.
+	ReportOnly func() bool
+	Logger     zerolog.Logger
 }
 
 // Ledger stores the assignment. *assignment.Ledger implements it for a cluster directory. When the

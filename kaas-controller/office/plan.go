@@ -143,7 +143,7 @@ func (o *Office) reason(m balancer.Move, volume string) string {
 		return "it had no leader"
 	case b.State != assignment.Alive:
 		return fmt.Sprintf("broker %d is %s: %s", m.From, b.State, b.why)
-	case !b.uses(volume):
+	case !b.uses(volume), b.writes[volume].blocked && !b.blocked():
 		return fmt.Sprintf("broker %d cannot use volume %s", m.From, volume)
 	case b.rank() > o.brokers[m.To].rank():
 		return fmt.Sprintf("broker %d is a standby: %s", m.From, b.Standby)

@@ -35,10 +35,12 @@ func (o *Office) Join(h Hello) (Member, error) {
 	}
 	if h.Incarnation > b.Incarnation {
 		b.end(ErrReplaced)
-		b.peaks = o.presumedPeaks(time.Now())
 		b.reported, b.said, b.losses, b.Standby, b.fault, b.worseSince = false, Report{}, nil, "", "", time.Time{}
 	} else {
 		b.end(ErrRejoined)
+	}
+	if !b.reported {
+		b.joined, b.peaks, b.writes = time.Now(), map[subject]peak{}, map[string]writeState{}
 	}
 	b.Incarnation, b.Rack, b.Listeners, b.Peer = h.Incarnation, h.Rack, slices.Clone(h.Listeners), h.Peer
 	s := &session{office: o, broker: b, ended: make(chan struct{})}
@@ -64,6 +66,7 @@ func (s *session) Report(r Report) {
 	b.heard = time.Now()
 	b.recordHeartbeat(r, b.heard)
 	b.recordLosses(&r, b.heard)
+	b.recordWrites(&r, b.heard)
 	if wrote := b.heard.Add(-r.HeartbeatAge); b.ID != s.office.options.Node && wrote.After(s.office.peerWrote) {
 		s.office.peerWrote = wrote
 	}

@@ -1,6 +1,7 @@
 package office
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -23,9 +24,14 @@ const (
 	rankRecovered // from a fault of its storage, but still in its backoff
 	rankSlow
 	rankFailing
+	rankBlocked // it cannot write now
+	rankBlockedOnVolume
 )
 
 func (b *broker) rank() rank {
+	if b.blocked() {
+		return rankBlocked
+	}
 	switch b.Standby {
 	case "":
 		return rankOrdinary
@@ -54,21 +60,26 @@ func (b *broker) available() bool {
 	return b.State == assignment.Alive && b.inSession() && b.reported && !b.silent
 }
 
-// uses reports whether a broker can lead partitions on a volume. A mount of one broker may fail, or
-// not be configured yet.
+// uses reports whether a broker has a volume. One that is offline is left to compareWrites, unless
+// the broker is too old to probe its volumes.
 func (b *broker) uses(volume string) bool {
-	return volume == assignment.DefaultVolume || slices.Contains(b.said.Volumes, volume)
+	_, known := b.writes[volume]
+	return b.said.online(volume) || known && len(b.said.Probes) > 0
 }
 
 // eligible returns the brokers that should lead the partitions of a volume, in order.
 func (o *Office) eligible(volume string) (ids []int32) {
-	best := rankFailing
+	best := rankBlockedOnVolume
 	for id, b := range o.brokers {
-		if !b.available() || !b.uses(volume) || b.rank() > best {
+		rank := b.rank()
+		if b.writes[volume].blocked {
+			rank = rankBlockedOnVolume
+		}
+		if !b.available() || !b.uses(volume) || rank > best {
 			continue
 		}
-		if b.rank() < best {
-			ids, best = nil, b.rank()
+		if rank < best {
+			ids, best = nil, rank
 		}
 		ids = append(ids, id)
 	}
@@ -79,16 +90,20 @@ func (o *Office) eligible(volume string) (ids []int32) {
 // updateStandbys decides which brokers are standbys. One that is not available keeps its reason.
 func (o *Office) updateStandbys(now time.Time) {
 	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(o.brokers)), func(id int32) bool { return !o.brokers[id].available() })
-	suspects := findSuspects(o.evidenceOf(ids))
+	suspects, needed := findSuspects(o.evidenceOf(ids, now)), o.needsStandbys()
+	reportOnly := o.options.ReportOnly != nil && o.options.ReportOnly()
 	for _, id := range ids {
 		b := o.brokers[id]
 		rank, count, erratic := b.rank(), b.backoff.count, b.erratic
 		// A controller that could not write may have made itself a standby without storing that.
 		known := b.backoff.reason != "" || suspects[id] == assignment.WriteErrors && now.Sub(o.began) < confirmTime
-		if b.confirm(suspects[id], known, now); b.fault != "" || o.start(now) { // a new controller awaits all evidence
-			b.backoff.observe(b.fault, now)
+		switch b.confirm(suspects[id], known, now); {
+		case reportOnly && !b.blocked():
+			b.backoff = backoff{}
+		case b.fault != "" || o.start(now): // a new controller awaits all evidence
+			b.backoff.observe(b.fault, needed, now)
 		}
-		b.erratic = now.Sub(b.failedAt) < peakTime
+		b.erratic = b.hasNewOutage(now) || b.said.failing() && !reportOnly
 		if standby := b.standby(); standby != b.Standby {
 			o.options.Logger.Info().Int32("broker", id).Str("from", string(b.Standby)).Str("to", string(standby)).
 				Msg("a broker's standby reason changes")
@@ -101,6 +116,18 @@ func (o *Office) updateStandbys(now time.Time) {
 	}
 }
 
+// needsStandbys reports whether some broker has a fault now, and only standbys can replace it. A
+// backoff would then keep recovered brokers behind the faulty one.
+func (o *Office) needsStandbys() (needed bool) {
+	for _, b := range o.brokers {
+		if b.State == assignment.Alive && b.rank() <= rankOutsideRacks {
+			return false
+		}
+		needed = needed || b.leads() && (b.fault != "" || b.blocked())
+	}
+	return needed
+}
+
 // confirm sets the broker's fault from the result of findSuspects. A known suspect needs no confirmTime.
 func (b *broker) confirm(reason assignment.Standby, known bool, now time.Time) {
 	if reason == "" {
@@ -109,6 +136,10 @@ func (b *broker) confirm(reason assignment.Standby, known bool, now time.Time) {
 		b.worseSince = now
 	}
 	switch {
+	case b.blocked() && b.said.failing():
+		b.fault = assignment.WriteErrors
+	case b.blocked():
+		b.fault = cmp.Or(b.fault, assignment.Slow)
 	case reason != "" && (known || now.Sub(b.worseSince) >= confirmTime):
 		b.fault = reason
 	case isFault(b.said.Standby): // older releases judge their network themselves
@@ -121,6 +152,9 @@ func (b *broker) confirm(reason assignment.Standby, known bool, now time.Time) {
 // standby returns the graver of the backoff's reason and the broker's own.
 func (b *broker) standby() assignment.Standby {
 	own, reason := b.said.Standby, b.backoff.reason
+	if isFault(own) { // it counts through the backoff
+		return reason
+	}
 	if reason == "" || reason == assignment.Unstable && own != "" && own != assignment.OutsideRacks ||
 		reason == assignment.Unreachable && own == assignment.Drained {
 		return own

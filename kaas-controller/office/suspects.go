@@ -9,8 +9,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// clearly is the factor by which a broker must lose less time to be the better one.
-const clearly = 4
+const (
+	// clearly is the factor by which a broker must lose less time to be the better one.
+	clearly = 4
+	// minSpan is the shortest time over which brokers are compared.
+	minSpan = 3 * EvidenceStep
+)
 
 // brokerEvidence is the evidence of one available broker.
 type brokerEvidence struct {
@@ -19,8 +23,10 @@ type brokerEvidence struct {
 	standby    bool // for its faults
 	idle       bool // a standby at its own request
 
-	losses map[string]loss          // by volume; "" is its timer
-	peaks  map[string]time.Duration // the highest recent values of losses
+	incarnation int64         // a broker with a higher one has started later
+	observed    time.Duration // it has been measuring for at least this long
+
+	losses map[string]loss // by volume; "" is its timer
 	links  map[int32]time.Duration
 }
 
@@ -29,22 +35,42 @@ type loss struct {
 	time   time.Duration
 	reason assignment.Standby // empty if the broker only knows that its writes succeed
 	unsure bool               // the true loss may be far higher
+	fallen time.Duration      // from its highest value within peakTime
+
+	recent []time.Duration // as in Evidence.Recent; older releases report none
+	age    time.Duration   // since the controller saw it begin, for those releases
 }
 
-// findSuspects returns the brokers that should be standbys, with the reasons. It is the only place
-// that compares brokers, and is pure. At least one broker is never a suspect.
-func findSuspects(all []brokerEvidence) map[int32]assignment.Standby {
-	suspects := map[int32]assignment.Standby{}
-	var rest []brokerEvidence
-	for _, w := range all {
-		if reason := w.worseThanAny(all); reason != "" {
-			suspects[w.id] = reason
-		} else {
-			rest = append(rest, w)
-		}
+// within returns the most that may have been lost in the last span.
+func (l loss) within(span time.Duration) time.Duration {
+	if len(l.recent) == 0 {
+		return l.time
 	}
-	if len(rest) == 0 { // each has a fault of its own, so none is better
-		return nil
+	return l.recent[min(int(span/EvidenceStep), len(l.recent))-1]
+}
+
+// findSuspects returns the brokers that should be standbys for their history, with the reasons. It
+// is pure. At least one broker is never a suspect.
+//
+// The most recent time is compared first. A suspect takes no part in the comparison of longer spans,
+// so its good past does not count against brokers that have recovered.
+func findSuspects(all []brokerEvidence) map[int32]assignment.Standby {
+	suspects, rest := map[int32]assignment.Standby{}, slices.Clone(all)
+	// This shortcut matters, because the function runs after every report.
+	lossy := slices.DeleteFunc(slices.Clone(all), brokerEvidence.tolerable)
+	for span := minSpan; span <= EvidenceWindow && len(lossy) > 0; span += EvidenceStep {
+		found := map[int32]assignment.Standby{}
+		for _, w := range lossy {
+			if reason := w.worseThanAny(rest, span); reason != "" {
+				found[w.id] = reason
+			}
+		}
+		if len(found) == len(rest) { // each has a fault of its own, so none is better
+			return suspects
+		}
+		maps.Copy(suspects, found)
+		isFound := func(w brokerEvidence) bool { return found[w.id] != "" }
+		rest, lossy = slices.DeleteFunc(rest, isFound), slices.DeleteFunc(lossy, isFound)
 	}
 	for _, id := range endsOfBadLinks(rest) {
 		suspects[id] = assignment.Unreachable
@@ -61,37 +87,62 @@ func (w brokerEvidence) weigh(lost time.Duration) time.Duration {
 	return lost
 }
 
-// worseThanAny returns the reason of the highest loss that another broker clearly does not have.
-func (w brokerEvidence) worseThanAny(all []brokerEvidence) assignment.Standby {
-	var worst loss
-	for _, subject := range slices.Sorted(maps.Keys(w.losses)) {
-		own := w.losses[subject]
-		better := func(other brokerEvidence) bool {
-			peak, measured := other.peaks[subject]
-			if own.reason != assignment.WriteErrors { // a broker without load may be faster for that reason alone
-				measured = measured && !other.idle && other.losses[subject].reason != ""
-			}
-			return measured && !other.losses[subject].unsure && other.id != w.id && clearly*peak < w.weigh(own.time)
+func (w brokerEvidence) tolerable() bool {
+	for _, l := range w.losses {
+		if w.weigh(l.time) >= tolerated {
+			return false
 		}
-		if own.time > worst.time && w.weigh(own.time) >= tolerated && slices.ContainsFunc(all, better) {
+	}
+	return true
+}
+
+// worseThanAny returns the reason of the highest loss in the last span that another broker clearly
+// does not have.
+func (w brokerEvidence) worseThanAny(all []brokerEvidence, span time.Duration) assignment.Standby {
+	var worst loss
+	for subject, own := range w.losses {
+		own.time = min(own.time, own.within(span))
+		better := func(other brokerEvidence) bool {
+			theirs, measured := other.losses[subject]
+			lost := theirs.within(span+EvidenceStep) + theirs.fallen // the reports differ in age
+			if own.reason != assignment.WriteErrors {
+				// A broker without load may be faster for that reason alone. A lack of CPU looks
+				// like a slow volume on one broker, and like pauses on another.
+				measured = measured && !other.idle && theirs.reason != ""
+				lost = max(lost, other.losses[""].within(span+EvidenceStep))
+			}
+			return measured && !theirs.unsure && other.id != w.id && other.hasObserved(w, own, span) && clearly*lost < w.weigh(own.time)
+		}
+		higher := cmp.Or(cmp.Compare(own.time, worst.time), cmp.Compare(own.reason, worst.reason)) > 0
+		if higher && w.weigh(own.time) >= tolerated && slices.ContainsFunc(all, better) {
 			worst = own
 		}
 	}
 	return worst.reason
 }
 
+// hasObserved reports whether this broker was measuring when a suspect had its loss of the last span.
+func (w brokerEvidence) hasObserved(suspect brokerEvidence, l loss, span time.Duration) bool {
+	switch {
+	case len(l.recent) == 0: // a standby's loss may be older than this controller
+		return span >= l.age && (w.observed >= l.age || w.incarnation <= suspect.incarnation || suspect.standby)
+	case suspect.standby: // rounded up, or its oldest loss would drop out and return with each step
+		return w.observed > span-EvidenceStep
+	default:
+		return w.observed >= min(span, suspect.observed-confirmTime)
+	}
+}
+
 // endsOfBadLinks chooses few brokers without which all links work.
 func endsOfBadLinks(all []brokerEvidence) (ends []int32) {
+	shared := sharedLinkLoss(all)
 	bad := func(w brokerEvidence) (count int) {
 		for _, other := range all {
-			if other.id != w.id && badLink(w, other) {
+			if other.id != w.id && badLink(w, other, shared) {
 				count++
 			}
 		}
 		return count
-	}
-	if len(all) > 2 && !slices.ContainsFunc(all, func(w brokerEvidence) bool { return bad(w) < len(all)-1 }) {
-		return nil // the network fails for all
 	}
 	for {
 		all = slices.DeleteFunc(slices.Clone(all), func(w brokerEvidence) bool { return bad(w) == 0 })
@@ -106,14 +157,29 @@ func endsOfBadLinks(all []brokerEvidence) (ends []int32) {
 	}
 }
 
-// badLink excuses a link if the waits of one of its ends explain the loss: a frozen broker answers no
-// probe.
-func badLink(a, b brokerEvidence) bool {
-	lost := max(a.links[b.id], b.links[a.id])
-	return max(a.weigh(lost), b.weigh(lost)) >= tolerated && lost > 2*max(a.waited(), b.waited())
+// sharedLinkLoss is what even the best link has lost. The link of two brokers has none to compare with.
+func sharedLinkLoss(all []brokerEvidence) time.Duration {
+	if len(all) <= 2 {
+		return 0
+	}
+	least := EvidenceWindow
+	for i, a := range all {
+		for _, b := range all[:i] {
+			least = min(least, max(a.links[b.id], b.links[a.id]))
+		}
+	}
+	return least
 }
 
-func (w brokerEvidence) waited() (longest time.Duration) {
+// badLink excuses a link if the waits of one of its ends explain the loss: a frozen broker answers no
+// probe.
+func badLink(a, b brokerEvidence, shared time.Duration) bool {
+	lost := max(a.links[b.id], b.links[a.id])
+	return max(a.weigh(lost), b.weigh(lost)) >= max(tolerated, clearly*shared) && lost > 2*max(a.waited(), b.waited())
+}
+
+func (w brokerEvidence) waited() time.Duration {
+	longest := w.losses[""].within(EvidenceWindow) // frequent pauses count as a single outage
 	for _, l := range w.losses {
 		if l.reason != assignment.WriteErrors {
 			longest = max(longest, l.time)

@@ -11,9 +11,13 @@ import (
 type trait func(*brokerEvidence)
 
 func loses(subject string, seconds int, reason assignment.Standby) trait {
+	return lostBefore(0, subject, seconds, reason)
+}
+
+func lostBefore(ago time.Duration, subject string, seconds int, reason assignment.Standby) trait {
 	lost := time.Duration(seconds) * time.Second
 	return func(w *brokerEvidence) {
-		w.losses[subject], w.peaks[subject] = loss{time: lost, reason: reason}, lost
+		w.losses[subject] = loss{time: lost, reason: reason, recent: append(make([]time.Duration, ago/EvidenceStep), lost)}
 	}
 }
 
@@ -33,7 +37,14 @@ func TestFindSuspects(t *testing.T) {
 		pauses  = loses("", 60, frozen)
 		standby = func(w *brokerEvidence) { w.standby = true }
 		idle    = func(w *brokerEvidence) { w.idle = true }
-		wasBad  = func(w *brokerEvidence) { w.peaks["data"] = time.Minute }
+		wasBad  = func(w *brokerEvidence) { w.losses["data"] = loss{reason: slow, fallen: time.Minute} }
+		paused  = lostBefore(2*time.Minute, "", 60, frozen)
+		young   = func(w *brokerEvidence) { w.observed, w.incarnation = time.Minute, 1 }
+		// Its pauses were so frequent that they count as one outage, which is over.
+		starved = func(w *brokerEvidence) { w.losses[""] = loss{reason: frozen, recent: []time.Duration{time.Minute}} }
+		older   = func(age time.Duration) trait {
+			return func(w *brokerEvidence) { w.losses[""] = loss{time: time.Minute, reason: frozen, age: age} }
+		}
 	)
 	type brokers = [][]trait // broker 0 is the controller
 	type want = map[int32]assignment.Standby
@@ -59,6 +70,16 @@ func TestFindSuspects(t *testing.T) {
 		"a common fault hides no other": {brokers{{fails, pauses}, {fails}}, want{0: frozen}},
 		"two freeze":                    {brokers{{cutFrom(1, 2)}, {pauses, cutFrom(0)}, {pauses, cutFrom(0)}}, want{1: frozen, 2: frozen}},
 		"both freeze":                   {brokers{{pauses, cutFrom(1)}, {pauses, cutFrom(0)}}, nil},
+		"the present outranks the past": {brokers{{paused, standby}, {paused, standby}, {fails}}, want{2: failing}},
+		"a short pause is more recent":  {brokers{{paused, standby}, {loses("", 6, frozen)}}, want{1: frozen}},
+		"before the others started":     {brokers{{paused}, {young}, {young}}, nil},
+		"since the other started":       {brokers{{pauses}, {young}}, want{0: frozen}},
+		"a new broker pauses":           {brokers{{paused}, {young, pauses}}, want{1: frozen}},
+		"an older release, before":      {brokers{{older(2 * time.Minute)}, {young}}, nil},
+		"an older release, since":       {brokers{{older(time.Minute)}, {young}}, want{0: frozen}},
+		"no CPU, seen as pauses":        {brokers{{pauses}, {starved}}, nil},
+		"no CPU, seen as a slow volume": {brokers{{waits(60)}, {starved}}, nil},
+		"no CPU, seen as a bad link":    {brokers{{starved, cutFrom(1)}, {starved}}, nil},
 		"one link":                      {brokers{{}, {cutFrom(2)}, {}}, want{2: cut}},
 		"the controller is spared":      {brokers{{}, {cutFrom(0)}}, want{1: cut}},
 		"a standby is chosen again":     {brokers{{}, {standby}, {cutFrom(1)}}, want{1: cut}},
@@ -72,7 +93,7 @@ func TestFindSuspects(t *testing.T) {
 		var all []brokerEvidence
 		for id, traits := range tc.brokers {
 			w := brokerEvidence{
-				id: int32(id), controller: id == 0, losses: map[string]loss{}, peaks: map[string]time.Duration{}, links: map[int32]time.Duration{},
+				id: int32(id), controller: id == 0, losses: map[string]loss{}, observed: time.Hour, links: map[int32]time.Duration{},
 			}
 			for _, apply := range append([]trait{waits(0), loses("", 0, frozen)}, traits...) {
 				apply(&w)

@@ -31,6 +31,10 @@ func encodeEvidence(e *office.Evidence) *controllerv1.Evidence {
 	for node, lost := range e.Links {
 		m.LinksMs[node] = lost.Milliseconds()
 	}
+	m.ObservedMs, m.Recent = e.Observed.Milliseconds(), map[string]*controllerv1.RecentLosses{}
+	for volume, lost := range e.Recent {
+		m.Recent[volume] = &controllerv1.RecentLosses{LostMs: mapAll(lost, time.Duration.Milliseconds)}
+	}
 	return m
 }
 
@@ -42,8 +46,14 @@ func decodeEvidence(m *controllerv1.Evidence) *office.Evidence {
 	for node, lost := range m.GetLinksMs() {
 		e.Links[node] = time.Duration(lost) * time.Millisecond
 	}
+	e.Observed, e.Recent = fromMillis(m.GetObservedMs()), map[string][]time.Duration{}
+	for volume, lost := range m.GetRecent() {
+		e.Recent[volume] = mapAll(lost.GetLostMs(), fromMillis)
+	}
 	return e
 }
+
+func fromMillis(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }
 
 func encodeLoad(l *office.Load) *controllerv1.Load {
 	return &controllerv1.Load{Total: l.Total, Heaviest: mapAll(l.Heaviest, func(p office.PartitionLoad) *controllerv1.PartitionLoad {

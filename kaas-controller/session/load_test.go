@@ -42,8 +42,11 @@ func TestReportsWithLoadTakeUnder500BytesASecond(t *testing.T) {
 		for round := range int64(10) {
 			want := office.Report{
 				Standby: assignment.Drained, Load: &office.Load{Total: 1<<30 + round},
-				Probes:   []office.Probe{{Volume: assignment.DefaultVolume, Latency: time.Millisecond, Failing: true, Streak: time.Hour, Lost: time.Minute}},
-				Evidence: &office.Evidence{Paused: time.Second, Links: map[int32]time.Duration{2: time.Minute}, MountLost: true},
+				Probes: []office.Probe{{Volume: assignment.DefaultVolume, Latency: time.Millisecond, Failing: true, Streak: time.Hour, Lost: time.Minute}},
+				Evidence: &office.Evidence{
+					Paused: time.Second, Links: map[int32]time.Duration{2: time.Minute}, MountLost: true,
+					Observed: time.Hour, Recent: map[string][]time.Duration{"": {0}, "bulk": {time.Second, time.Minute}},
+				},
 			}
 			for i := range byte(128) {
 				want.Load.Heaviest = append(want.Load.Heaviest, office.PartitionLoad{Key: office.Key{Topic: uuid.UUID{1, i}, Partition: 999}, Weight: 8 << 20})

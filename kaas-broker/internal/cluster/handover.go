@@ -34,6 +34,8 @@ const (
 	// platformStreak is how many checks in a row must agree. Brokers notice the start and the end of
 	// a common outage up to two checks apart.
 	platformStreak = 3
+	// minTerm lets a controller finish comparing the brokers' writes, which each election restarts.
+	minTerm = 10 * time.Second
 	// The backoff between resignations bounds them if the candidate never wins the election.
 	initialHandoverBackoff = time.Minute
 	maxHandoverBackoff     = 30 * time.Minute
@@ -78,6 +80,7 @@ func (h *handover) run(ctx context.Context) {
 		case slices.Max(ranks) == fitness.Fit, h.InSession() && h.Assignment().Controller != h.options.Config.BrokerID:
 			backoff.Reset()
 			notBefore = time.Time{}
+		case h.unconfirmed(fit.Cause):
 		// The controller has compared the brokers before it made one a standby.
 		case (outranked >= platformStreak || outranked > 0 && errors.Is(fit.Cause, errSuspect)) && time.Now().After(notBefore):
 			select {
@@ -92,6 +95,19 @@ func (h *handover) run(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// unconfirmed reports whether this broker is the active controller, and its comparison of the brokers
+// does not support a resignation yet. Ranks alone cannot show whether all brokers share the fault of
+// a volume, because each one samples its rank at other times.
+func (h *handover) unconfirmed(cause error) bool {
+	active := h.office.current.Load()
+	if active == nil {
+		return false
+	}
+	self, _ := active.History(h.options.Config.BrokerID)
+	ofVolume := !slices.Contains([]error{errSuspect, errDrained, errPlatformLost}, cause)
+	return time.Since(self.Since) < minTerm || ofVolume && self.State == assignment.Alive && !self.CannotWrite
 }
 
 // awaitResignation returns an errUnfit when the term should end, or nil when ctx ends.

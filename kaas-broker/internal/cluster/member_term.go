@@ -95,10 +95,15 @@ func (b *clusterBrokers) Open(assignments *assignment.Ledger, policies *policy.L
 		Node: o.Config.BrokerID, Ledger: assignments, Check: b.CheckClaim, Signs: b.heartbeats, Dead: dead,
 		Settled: b.elected.Settled, Refuses: b.self.peers.refusalProbe(), Arrived: arrived,
 		Sizes:   b.self.controller.ReportSizes,
-		MinLoad: o.Config.Balance.MinLoad, Logger: o.Logger,
+		MinLoad: o.Config.Balance.MinLoad, ReportOnly: b.reportOnly, Logger: o.Logger,
 	})
 	b.closeSessions = b.self.sessions.Open(b.office, assignments.Current, policies.Current)
 	b.self.office.current.Store(b.office)
+}
+
+func (b *clusterBrokers) reportOnly() bool {
+	action, _ := b.self.options.Settings.Values().Lookup("kaas.fault.history.action")
+	return action.Text() == "report"
 }
 
 // CheckClaim repeats an inconclusive check while no other broker can write to the cluster directory

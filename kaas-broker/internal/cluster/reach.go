@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/fitness"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peerlink"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
@@ -101,10 +102,13 @@ func (m *membership) Neighbors(ctx context.Context) (Neighborhood, bool) {
 
 // reached tells the controller, through the cluster directory, whether this broker is of use to
 // clients. Without a session it can report no evidence. It cannot reach the controller's broker
-// either, so it is of no use to transactions and share groups, and asks to be fenced.
+// either, so it is of no use to transactions and share groups, and asks to be fenced. It does the
+// same while it cannot write to a volume.
 func (m *membership) reached() bool {
 	heard, _ := m.session.Heard()
-	return m.clients.recent() && (!m.clients.needPeers() || time.Since(heard) < sessionGrace)
+	unwritable := func(v fitness.Volume) bool { return v.Unwritable }
+	return m.clients.recent() && (time.Since(heard) < sessionGrace ||
+		!m.clients.needPeers() && !slices.ContainsFunc(m.options.Stores.Volumes.States(), unwritable))
 }
 
 // standbyForOlderController is the reason that a controller of v0.0.6 or earlier expects a broker to

@@ -4,6 +4,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/fitness"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
@@ -21,8 +23,16 @@ func (r *reporter) report() office.Report {
 	if plane, err := o.DataPlane.Get(); err == nil {
 		r.pacer.wait(plane.Partitions.TakingOver)
 	}
-	fit, leaving := o.Stores.Volumes.Fitness(), r.draining.Load() || m.hint.inUse()
-	losses := &office.Evidence{Paused: m.pauses.Read().Lost, Links: map[int32]time.Duration{}, MountLost: fit.Fault != nil && !leaving}
+	states := o.Stores.Volumes.States()
+	fit, leaving := fitness.Judge(states), r.draining.Load() || m.hint.inUse()
+	losses := &office.Evidence{
+		Paused: m.pauses.Read().Lost, Links: map[int32]time.Duration{}, MountLost: fit.Fault != nil && !leaving,
+		Observed: min(o.Stores.Volumes.Observed(), time.Since(m.started)),
+		Recent:   map[string][]time.Duration{"": evidence.Recent(0, &m.pauses)},
+	}
+	for _, v := range states {
+		losses.Recent[v.Name] = v.Recent
+	}
 	for _, link := range m.peers.links.Losses() {
 		losses.Links[link.Node] = link.Lost
 	}

@@ -90,7 +90,10 @@ func newCluster(t Verdict, o testcluster.Options) *Cluster {
 	if o.Seed%2 == 0 {
 		o.Settings = append([]string{"kaas.commit.interval.ms=1"}, o.Settings...)
 	}
-	o.Volumes, o.Settings, o.Adjust = volumes[1:], slices.Concat(commonSettings, o.Settings), c.watch
+	if o.Volumes == nil {
+		o.Volumes = volumes[1:]
+	}
+	o.Settings, o.Adjust = slices.Concat(commonSettings, o.Settings), c.watch
 	// A broker that cannot hand its partitions over, because a volume is full or read-only or its
 	// server has crashed, reports the error and exits.
 	o.Tolerated = []error{syscall.EIO, syscall.ESTALE, syscall.ENOSPC, syscall.EDQUOT, syscall.EROFS}

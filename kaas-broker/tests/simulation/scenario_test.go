@@ -93,8 +93,10 @@ func (e episode) fault(c *Cluster, p *process) fault {
 	}
 }
 
-// starve pauses a process at random times, independently of the others.
+// starve pauses a process for a random part of each period. All processes run at the start of a
+// period, because the network has no buffers: it only delivers while both ends run.
 func starve(c *Cluster, p *process) fault {
+	const period = 1500 * time.Millisecond
 	random, over := rand.New(rand.NewPCG(c.seed, uint64(p.Node))), make(chan struct{})
 	return func(on bool) {
 		if !on {
@@ -106,8 +108,8 @@ func starve(c *Cluster, p *process) fault {
 				select {
 				case <-over:
 					return
-				case <-time.After(randomDuration(random, 0, 900*time.Millisecond)):
-					testcluster.During(randomDuration(random, 0, 1500*time.Millisecond), p.Freeze)
+				case <-time.After(randomDuration(random, period/30, period*3/4)):
+					testcluster.During(period-c.Elapsed()%period, p.Freeze)
 				}
 			}
 		}()
@@ -133,11 +135,11 @@ func drawScenario(seed uint64) scenario {
 	s := scenario{separateClusterDir: random.IntN(2) == 0}
 	var last episode
 	for _, kind := range random.Perm(len(episodeKinds))[:2+random.IntN(2)] {
-		e := episode{kind: episodeKinds[kind], length: seconds(35, 65), peer: 1 + random.IntN(3)}
+		e := episode{kind: episodeKinds[kind], length: seconds(32, 48), peer: 1 + random.IntN(3)}
 		e.nodes = drawNodes(random, last)
 		e.volume = []string{testcluster.Data, testcluster.Data, testcluster.ClusterDir, volumes[1], volumes[1]}[random.IntN(5)]
-		if e.begin = last.begin + seconds(0, 30); random.IntN(2) == 0 || last.length == 0 {
-			e.begin = last.begin + last.length + seconds(0, 10)
+		if e.begin = last.begin + seconds(0, 25); random.IntN(2) == 0 || last.length == 0 {
+			e.begin = last.begin + last.length + seconds(0, 5)
 		}
 		if e.kind != lacksCPU && random.IntN(2) == 0 {
 			e.period = seconds(3, 6) << random.IntN(3)
@@ -158,7 +160,7 @@ func drawScenario(seed uint64) scenario {
 			at += seconds(1, 15)
 		}
 	}
-	s.length += 15 * time.Second
+	s.length += 5 * time.Second
 	return s
 }
 

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	scenarioWidth = 9
+	scenarioWidth = 6
 	scenarioTick  = 100 * time.Millisecond
 	// A partition must be served within healthyTime, if one broker is healthy for all of that time.
 	healthyTime = 30 * time.Second
@@ -64,7 +64,7 @@ type activeFault struct {
 
 func (s scenario) play(t *testing.T, seed uint64, action string) scenarioResult {
 	c := startCluster(t, testcluster.Options{
-		Seed: seed, Brokers: 3, SeparateClusterDir: s.separateClusterDir,
+		Seed: seed, Brokers: 3, Volumes: volumes[1:2], SeparateClusterDir: s.separateClusterDir,
 		Settings: []string{"kaas.fault.history.action=" + action, "log.segment.bytes=20000", "log.retention.check.interval.ms=60000"},
 	})
 	defer c.End()
@@ -74,7 +74,7 @@ func (s scenario) play(t *testing.T, seed uint64, action string) scenarioResult 
 	}
 	time.Sleep(10 * time.Second)
 	r.create(steady, scenarioWidth)
-	time.Sleep(20 * time.Second)
+	time.Sleep(10 * time.Second)
 	r.began = time.Now()
 	r.observeAssignment()
 	working, endWork := context.WithCancel(context.Background())

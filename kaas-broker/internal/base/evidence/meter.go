@@ -77,10 +77,7 @@ func (m *Meter) Read() (r Reading) {
 	m.expireLocked(now)
 	var sum, longest, longestOver time.Duration
 	for _, o := range m.outages {
-		lost := o.lost
-		if inside, length := office.EvidenceWindow-now.Sub(o.ended), o.ended.Sub(o.began); inside < length {
-			lost = time.Duration(float64(lost) * float64(inside) / float64(length))
-		}
+		lost := o.within(office.EvidenceWindow, now)
 		r.Second = max(r.Second, min(longest, lost))
 		if sum, longest = sum+lost, max(longest, lost); !now.Before(o.over) {
 			longestOver = max(longestOver, lost)
@@ -89,6 +86,30 @@ func (m *Meter) Read() (r Reading) {
 	}
 	r.Lost, r.Recurring = sum-longestOver, sum-longest
 	return r
+}
+
+// within assumes that the loss is spread evenly over the outage.
+func (o outage) within(span time.Duration, now time.Time) time.Duration {
+	inside, length := max(0, span-now.Sub(o.ended)), o.ended.Sub(o.began)
+	if inside >= length {
+		return o.lost
+	}
+	return time.Duration(float64(o.lost) * float64(inside) / float64(length))
+}
+
+// Recent adds the losses of some meters to a steady one, in the form of office.Evidence.Recent.
+func Recent(steady time.Duration, meters ...*Meter) []time.Duration {
+	now, sums := time.Now(), slices.Repeat([]time.Duration{steady}, int(office.EvidenceWindow/office.EvidenceStep))
+	for _, m := range meters {
+		m.mu.Lock()
+		for _, o := range m.outages {
+			for i := range sums {
+				sums[i] += o.within(time.Duration(i+1)*office.EvidenceStep, now)
+			}
+		}
+		m.mu.Unlock()
+	}
+	return sums[:slices.Index(sums, sums[len(sums)-1])+1]
 }
 
 // Acute reports whether the loss is a problem, and has grown in the last 50 seconds. Two outages of

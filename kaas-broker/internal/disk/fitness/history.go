@@ -161,7 +161,8 @@ func (h *History) Describe(name string, role Role, offline error) Volume {
 		waits.Lost = waits.Recurring // a long hang takes only this volume offline
 	}
 	v := Volume{Name: name, Role: role, Recurs: max(waits.Recurring, errs.Recurring) >= evidence.Tolerated}
-	v.Probe = h.probeLocked(name, waits, errs)
+	v.Probe, v.Recent = h.probeLocked(name, waits, errs), evidence.Recent(steadyLoss(latency), &h.waits, &h.errors)
+	v.Unwritable = offline != nil || h.streak.failing() || h.hangsLocked()
 	switch {
 	case offline != nil || h.deadLocked():
 		if v.State, v.Cause = Dead, cmp.Or(offline, h.deadBy); role == Other && !v.Recurs {
@@ -185,11 +186,14 @@ func (h *History) hangsLocked() bool {
 	return h.waited > max(office.ProbeInterval, 4*h.writes.median())
 }
 
+// steadyLoss is that of a slow volume, which loses the time of a write in each probe interval.
+func steadyLoss(latency time.Duration) time.Duration {
+	return time.Duration(float64(latency) * office.EvidenceWindow.Seconds() / office.ProbeInterval.Seconds())
+}
+
 func (h *History) probeLocked(name string, waits, errs evidence.Reading) office.Probe {
-	// A steadily slow volume loses the median time of a write in each probe interval.
 	latency := h.writes.median()
-	steady := time.Duration(float64(latency) * office.EvidenceWindow.Seconds() / office.ProbeInterval.Seconds())
-	p := office.Probe{Volume: name, Lost: min(waits.Lost+errs.Lost+steady, office.EvidenceWindow)}
+	p := office.Probe{Volume: name, Lost: min(waits.Lost+errs.Lost+steadyLoss(latency), office.EvidenceWindow)}
 	if h.hangsLocked() {
 		p.Latency = h.waited
 	}

@@ -6,6 +6,7 @@ package fitness
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
@@ -80,6 +81,10 @@ type Volume struct {
 	Recurs bool
 	// Probe is empty if the active controller should not compare the volume.
 	Probe office.Probe
+	// Recent is its entry in office.Evidence.Recent.
+	Recent []time.Duration
+	// Unwritable is set while writes fail or hang. State also reflects the last five minutes.
+	Unwritable bool
 }
 
 // Fitness is what a broker may do.
@@ -108,7 +113,7 @@ func Judge(volumes []Volume) Fitness {
 			f.Probes = append(f.Probes, v.Probe)
 		}
 		f.Demote(r.rank, v.Cause)
-		f.Successor = f.Successor && r.successor
+		f.Successor = f.Successor && r.successor && (v.Role == Other || !v.Unwritable)
 	}
 	slices.Sort(f.Volumes)
 	return f

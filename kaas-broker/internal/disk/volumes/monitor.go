@@ -34,6 +34,7 @@ type monitor struct {
 	synced    time.Duration // the time that they took
 	warnedAt  time.Time     // when a warning was logged last
 	warned    bool          // since the volume was open
+	failed    bool          // a check has failed since the last successful write
 }
 
 // Run opens and monitors the volumes, each by itself, until ctx ends. They stay open until Close.
@@ -73,6 +74,10 @@ func (m *monitor) run(ctx context.Context) {
 			}
 			m.history.Checked(c)
 			m.logDead()
+			if m.failed && c.Latency > 0 {
+				m.pool.noteRecovery()
+			}
+			m.failed = c.Mount != nil || c.Write != nil || m.failed && c.Latency == 0
 		}
 		last = now
 	}

@@ -27,6 +27,8 @@ type Pool struct {
 	monitors []*monitor
 	started  atomic.Pointer[time.Time] // of Run; nil before
 
+	recoveries atomic.Int64
+
 	mu       sync.Mutex
 	states   map[string]state
 	refused  map[string]error // see Refuse
@@ -121,6 +123,16 @@ func (p *Pool) Replace(name string, v *storage.Volume, offline error) {
 	if before.volume == v && (before.offline == nil) == (offline == nil) && isUnopened(before.offline) == isUnopened(offline) {
 		return
 	}
+	p.notifyLocked()
+}
+
+// Recoveries counts how often a volume has accepted a write after errors. Each wakes the watchers.
+func (p *Pool) Recoveries() int64 { return p.recoveries.Load() }
+
+func (p *Pool) noteRecovery() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.recoveries.Add(1)
 	p.notifyLocked()
 }
 

@@ -1,6 +1,8 @@
 package volumes
 
 import (
+	"time"
+
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/fitness"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
@@ -8,6 +10,14 @@ import (
 
 // Fitness says what this broker may do. It makes no file call.
 func (p *Pool) Fitness() fitness.Fitness { return fitness.Judge(p.States()) }
+
+// Observed is for how long the volumes have been monitored.
+func (p *Pool) Observed() time.Duration {
+	if started := p.started.Load(); started != nil {
+		return time.Since(*started)
+	}
+	return 0
+}
 
 // States describes each volume, and a cluster directory that has its own mount or is refused. A volume
 // that is being opened is healthy, so that a broker that starts keeps its partitions there.

@@ -114,6 +114,7 @@ type Manager struct {
 	queues       map[string]*queue           // of takeovers, by volume
 	lines        map[string]*line            // of moves, by target
 	usable       map[string]*storage.Volume  // when the pool was looked at last, by name
+	recoveries   int64                       // of the volumes, as last seen
 	orphaned     map[uuid.UUID]struct{}      // topics that have left directories behind, see sweep
 	moved        chan struct{}               // wakes tellArrivals
 	orphansFound chan struct{}               // wakes sweep

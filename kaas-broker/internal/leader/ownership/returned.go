@@ -22,6 +22,10 @@ func (m *Manager) followVolumes() {
 	defer m.mu.Unlock()
 	before := m.usable
 	m.usable = usable
+	// The backoff of a failed takeover can outlast the write errors that caused it by 30 s.
+	recoveries := m.options.Volumes.Recoveries()
+	recovered := recoveries != m.recoveries
+	m.recoveries = recoveries
 	for name := range usable {
 		if before[name] == nil {
 			time.AfterFunc(sweepReturned, m.suspectAll)
@@ -36,7 +40,8 @@ func (m *Manager) followVolumes() {
 		if m.abandonRefusedLocked(e) {
 			continue
 		}
-		if returned(e.home.Volume, e.failure) && !errors.Is(e.failure, storage.ErrFenced) {
+		writable := recovered && e.failure != nil && damageOf(e.failure) == nil
+		if (writable || returned(e.home.Volume, e.failure)) && !errors.Is(e.failure, storage.ErrFenced) {
 			m.enqueueLocked(e, false)
 		}
 		switch {

@@ -131,6 +131,14 @@ func (l *Links) follow(peers []Peer) {
 			l.links = append(l.links, &link{Peer: p})
 		} else if l.links[i].Peer != p {
 			l.links[i] = &link{Peer: p}
+		} else {
+			continue
+		}
+		// The controller compares the links, and the new one has not seen their past outages.
+		for _, k := range l.links {
+			if !k.down() {
+				k.meter = evidence.Meter{}
+			}
 		}
 	}
 }

@@ -32,7 +32,11 @@ func (b *Broker) mountProblems() (f findings) {
 		}
 	}
 	for _, id := range b.Cluster.SlowBrokers() {
-		f.addf(declare.BrokerSlow, "broker %d waits for its storage far longer than another broker: it is a standby until it has recovered", id)
+		effect := ""
+		if slow, _ := b.Cluster.Assignment().Broker(id); slow.Standby != "" {
+			effect = ": it is a standby until it has recovered"
+		}
+		f.addf(declare.BrokerSlow, "broker %d waits for its storage far longer than another broker%s", id, effect)
 	}
 	return f
 }

@@ -633,10 +633,12 @@ func (x *Report) GetSizes() []*PartitionSize {
 
 // Evidence is how much of the last five minutes a broker has lost, apart from its volumes.
 type Evidence struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	PausedMs      int64                  `protobuf:"varint,1,opt,name=paused_ms,json=pausedMs,proto3" json:"paused_ms,omitempty"`                                                                         // by its own timer
-	LinksMs       map[int32]int64        `protobuf:"bytes,2,rep,name=links_ms,json=linksMs,proto3" json:"links_ms,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // by its connections to these brokers
-	MountLost     bool                   `protobuf:"varint,3,opt,name=mount_lost,json=mountLost,proto3" json:"mount_lost,omitempty"`                                                                      // it is draining only because a mount has stopped working
+	state         protoimpl.MessageState   `protogen:"open.v1"`
+	PausedMs      int64                    `protobuf:"varint,1,opt,name=paused_ms,json=pausedMs,proto3" json:"paused_ms,omitempty"`                                                                         // by its own timer
+	LinksMs       map[int32]int64          `protobuf:"bytes,2,rep,name=links_ms,json=linksMs,proto3" json:"links_ms,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // by its connections to these brokers
+	MountLost     bool                     `protobuf:"varint,3,opt,name=mount_lost,json=mountLost,proto3" json:"mount_lost,omitempty"`                                                                      // it is draining only because a mount has stopped working
+	ObservedMs    int64                    `protobuf:"varint,4,opt,name=observed_ms,json=observedMs,proto3" json:"observed_ms,omitempty"`                                                                   // for how long it has been measuring
+	Recent        map[string]*RecentLosses `protobuf:"bytes,5,rep,name=recent,proto3" json:"recent,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`                    // by volume; the empty name is its timer
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -692,6 +694,65 @@ func (x *Evidence) GetMountLost() bool {
 	return false
 }
 
+func (x *Evidence) GetObservedMs() int64 {
+	if x != nil {
+		return x.ObservedMs
+	}
+	return 0
+}
+
+func (x *Evidence) GetRecent() map[string]*RecentLosses {
+	if x != nil {
+		return x.Recent
+	}
+	return nil
+}
+
+// RecentLosses has the time lost in the last 10 seconds, the last 20 seconds, and so on.
+type RecentLosses struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	LostMs        []int64                `protobuf:"varint,1,rep,packed,name=lost_ms,json=lostMs,proto3" json:"lost_ms,omitempty"` // the last element covers all five minutes
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecentLosses) Reset() {
+	*x = RecentLosses{}
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecentLosses) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecentLosses) ProtoMessage() {}
+
+func (x *RecentLosses) ProtoReflect() protoreflect.Message {
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecentLosses.ProtoReflect.Descriptor instead.
+func (*RecentLosses) Descriptor() ([]byte, []int) {
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *RecentLosses) GetLostMs() []int64 {
+	if x != nil {
+		return x.LostMs
+	}
+	return nil
+}
+
 // Probe describes a broker's writes to one volume.
 type Probe struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -706,7 +767,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[8]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -718,7 +779,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[8]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -731,7 +792,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{8}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Probe) GetVolume() string {
@@ -780,7 +841,7 @@ type Load struct {
 
 func (x *Load) Reset() {
 	*x = Load{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[9]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -792,7 +853,7 @@ func (x *Load) String() string {
 func (*Load) ProtoMessage() {}
 
 func (x *Load) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[9]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -805,7 +866,7 @@ func (x *Load) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Load.ProtoReflect.Descriptor instead.
 func (*Load) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{9}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Load) GetTotal() int64 {
@@ -833,7 +894,7 @@ type PartitionLoad struct {
 
 func (x *PartitionLoad) Reset() {
 	*x = PartitionLoad{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[10]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -845,7 +906,7 @@ func (x *PartitionLoad) String() string {
 func (*PartitionLoad) ProtoMessage() {}
 
 func (x *PartitionLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[10]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -858,7 +919,7 @@ func (x *PartitionLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionLoad.ProtoReflect.Descriptor instead.
 func (*PartitionLoad) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{10}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PartitionLoad) GetTopic() []byte {
@@ -895,7 +956,7 @@ type Led struct {
 
 func (x *Led) Reset() {
 	*x = Led{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[11]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -907,7 +968,7 @@ func (x *Led) String() string {
 func (*Led) ProtoMessage() {}
 
 func (x *Led) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[11]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -920,7 +981,7 @@ func (x *Led) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Led.ProtoReflect.Descriptor instead.
 func (*Led) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{11}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Led) GetTopic() []byte {
@@ -963,7 +1024,7 @@ type Home struct {
 
 func (x *Home) Reset() {
 	*x = Home{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[12]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -975,7 +1036,7 @@ func (x *Home) String() string {
 func (*Home) ProtoMessage() {}
 
 func (x *Home) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[12]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -988,7 +1049,7 @@ func (x *Home) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Home.ProtoReflect.Descriptor instead.
 func (*Home) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{12}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Home) GetPartition() int32 {
@@ -1023,7 +1084,7 @@ type Version struct {
 
 func (x *Version) Reset() {
 	*x = Version{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[13]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1035,7 +1096,7 @@ func (x *Version) String() string {
 func (*Version) ProtoMessage() {}
 
 func (x *Version) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[13]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1048,7 +1109,7 @@ func (x *Version) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Version.ProtoReflect.Descriptor instead.
 func (*Version) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{13}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Version) GetEpoch() int32 {
@@ -1080,7 +1141,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[14]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1092,7 +1153,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[14]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1105,7 +1166,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{14}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Assignment) GetVersion() *Version {
@@ -1166,7 +1227,7 @@ type Change struct {
 
 func (x *Change) Reset() {
 	*x = Change{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[15]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1178,7 +1239,7 @@ func (x *Change) String() string {
 func (*Change) ProtoMessage() {}
 
 func (x *Change) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[15]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1191,7 +1252,7 @@ func (x *Change) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Change.ProtoReflect.Descriptor instead.
 func (*Change) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{15}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Change) GetVersion() *Version {
@@ -1252,7 +1313,7 @@ type Brokers struct {
 
 func (x *Brokers) Reset() {
 	*x = Brokers{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[16]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1264,7 +1325,7 @@ func (x *Brokers) String() string {
 func (*Brokers) ProtoMessage() {}
 
 func (x *Brokers) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[16]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1277,7 +1338,7 @@ func (x *Brokers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Brokers.ProtoReflect.Descriptor instead.
 func (*Brokers) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{16}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Brokers) GetBrokers() []*Broker {
@@ -1296,7 +1357,7 @@ type Slots struct {
 
 func (x *Slots) Reset() {
 	*x = Slots{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[17]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1308,7 +1369,7 @@ func (x *Slots) String() string {
 func (*Slots) ProtoMessage() {}
 
 func (x *Slots) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[17]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1321,7 +1382,7 @@ func (x *Slots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Slots.ProtoReflect.Descriptor instead.
 func (*Slots) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{17}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Slots) GetSlots() []*Partition {
@@ -1351,7 +1412,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[18]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1363,7 +1424,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[18]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1376,7 +1437,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{18}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Broker) GetId() int32 {
@@ -1474,7 +1535,7 @@ type Endpoint struct {
 
 func (x *Endpoint) Reset() {
 	*x = Endpoint{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[19]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1486,7 +1547,7 @@ func (x *Endpoint) String() string {
 func (*Endpoint) ProtoMessage() {}
 
 func (x *Endpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[19]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1499,7 +1560,7 @@ func (x *Endpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Endpoint.ProtoReflect.Descriptor instead.
 func (*Endpoint) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{19}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Endpoint) GetName() string {
@@ -1541,7 +1602,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[20]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1553,7 +1614,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[20]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1566,7 +1627,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{20}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Topic) GetName() string {
@@ -1651,7 +1712,7 @@ type Mirror struct {
 
 func (x *Mirror) Reset() {
 	*x = Mirror{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[21]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1663,7 +1724,7 @@ func (x *Mirror) String() string {
 func (*Mirror) ProtoMessage() {}
 
 func (x *Mirror) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[21]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1676,7 +1737,7 @@ func (x *Mirror) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mirror.ProtoReflect.Descriptor instead.
 func (*Mirror) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{21}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Mirror) GetName() string {
@@ -1709,7 +1770,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[22]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1721,7 +1782,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[22]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1734,7 +1795,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{22}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Replicas) GetNodes() []int32 {
@@ -1759,7 +1820,7 @@ type Partition struct {
 
 func (x *Partition) Reset() {
 	*x = Partition{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[23]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1771,7 +1832,7 @@ func (x *Partition) String() string {
 func (*Partition) ProtoMessage() {}
 
 func (x *Partition) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[23]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1784,7 +1845,7 @@ func (x *Partition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partition.ProtoReflect.Descriptor instead.
 func (*Partition) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{23}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Partition) GetVolume() string {
@@ -1846,7 +1907,7 @@ type ConfirmRequest struct {
 
 func (x *ConfirmRequest) Reset() {
 	*x = ConfirmRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[24]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1858,7 +1919,7 @@ func (x *ConfirmRequest) String() string {
 func (*ConfirmRequest) ProtoMessage() {}
 
 func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[24]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1871,7 +1932,7 @@ func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{24}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ConfirmRequest) GetNode() int32 {
@@ -1897,7 +1958,7 @@ type ConfirmResponse struct {
 
 func (x *ConfirmResponse) Reset() {
 	*x = ConfirmResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[25]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1909,7 +1970,7 @@ func (x *ConfirmResponse) String() string {
 func (*ConfirmResponse) ProtoMessage() {}
 
 func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[25]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1922,7 +1983,7 @@ func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{25}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ConfirmResponse) GetVersion() *Version {
@@ -1943,7 +2004,7 @@ type GetTopicRequest struct {
 
 func (x *GetTopicRequest) Reset() {
 	*x = GetTopicRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[26]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1955,7 +2016,7 @@ func (x *GetTopicRequest) String() string {
 func (*GetTopicRequest) ProtoMessage() {}
 
 func (x *GetTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[26]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1968,7 +2029,7 @@ func (x *GetTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopicRequest.ProtoReflect.Descriptor instead.
 func (*GetTopicRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{26}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *GetTopicRequest) GetNode() int32 {
@@ -2001,7 +2062,7 @@ type GetTopicResponse struct {
 
 func (x *GetTopicResponse) Reset() {
 	*x = GetTopicResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[27]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2013,7 +2074,7 @@ func (x *GetTopicResponse) String() string {
 func (*GetTopicResponse) ProtoMessage() {}
 
 func (x *GetTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[27]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2026,7 +2087,7 @@ func (x *GetTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopicResponse.ProtoReflect.Descriptor instead.
 func (*GetTopicResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{27}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *GetTopicResponse) GetTopic() *Topic {
@@ -2044,7 +2105,7 @@ type DescribeClusterRequest struct {
 
 func (x *DescribeClusterRequest) Reset() {
 	*x = DescribeClusterRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[28]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2056,7 +2117,7 @@ func (x *DescribeClusterRequest) String() string {
 func (*DescribeClusterRequest) ProtoMessage() {}
 
 func (x *DescribeClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[28]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2069,7 +2130,7 @@ func (x *DescribeClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeClusterRequest.ProtoReflect.Descriptor instead.
 func (*DescribeClusterRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{28}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{29}
 }
 
 type DescribeClusterResponse struct {
@@ -2089,7 +2150,7 @@ type DescribeClusterResponse struct {
 
 func (x *DescribeClusterResponse) Reset() {
 	*x = DescribeClusterResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[29]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2101,7 +2162,7 @@ func (x *DescribeClusterResponse) String() string {
 func (*DescribeClusterResponse) ProtoMessage() {}
 
 func (x *DescribeClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[29]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2114,7 +2175,7 @@ func (x *DescribeClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeClusterResponse.ProtoReflect.Descriptor instead.
 func (*DescribeClusterResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{29}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *DescribeClusterResponse) GetClusterId() string {
@@ -2189,7 +2250,7 @@ type ListBrokersRequest struct {
 
 func (x *ListBrokersRequest) Reset() {
 	*x = ListBrokersRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[30]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2201,7 +2262,7 @@ func (x *ListBrokersRequest) String() string {
 func (*ListBrokersRequest) ProtoMessage() {}
 
 func (x *ListBrokersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[30]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2214,7 +2275,7 @@ func (x *ListBrokersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBrokersRequest.ProtoReflect.Descriptor instead.
 func (*ListBrokersRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{30}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ListBrokersRequest) GetForwarded() bool {
@@ -2234,7 +2295,7 @@ type ListBrokersResponse struct {
 
 func (x *ListBrokersResponse) Reset() {
 	*x = ListBrokersResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[31]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2246,7 +2307,7 @@ func (x *ListBrokersResponse) String() string {
 func (*ListBrokersResponse) ProtoMessage() {}
 
 func (x *ListBrokersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[31]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2259,7 +2320,7 @@ func (x *ListBrokersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBrokersResponse.ProtoReflect.Descriptor instead.
 func (*ListBrokersResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{31}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ListBrokersResponse) GetBrokers() []*Broker {
@@ -2284,7 +2345,7 @@ type GetAssignmentRequest struct {
 
 func (x *GetAssignmentRequest) Reset() {
 	*x = GetAssignmentRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[32]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2296,7 +2357,7 @@ func (x *GetAssignmentRequest) String() string {
 func (*GetAssignmentRequest) ProtoMessage() {}
 
 func (x *GetAssignmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[32]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2309,7 +2370,7 @@ func (x *GetAssignmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAssignmentRequest.ProtoReflect.Descriptor instead.
 func (*GetAssignmentRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{32}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{33}
 }
 
 type GetAssignmentResponse struct {
@@ -2321,7 +2382,7 @@ type GetAssignmentResponse struct {
 
 func (x *GetAssignmentResponse) Reset() {
 	*x = GetAssignmentResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[33]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2333,7 +2394,7 @@ func (x *GetAssignmentResponse) String() string {
 func (*GetAssignmentResponse) ProtoMessage() {}
 
 func (x *GetAssignmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[33]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2346,7 +2407,7 @@ func (x *GetAssignmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAssignmentResponse.ProtoReflect.Descriptor instead.
 func (*GetAssignmentResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{33}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetAssignmentResponse) GetAssignment() *Assignment {
@@ -2368,7 +2429,7 @@ type GetPartitionRequest struct {
 
 func (x *GetPartitionRequest) Reset() {
 	*x = GetPartitionRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[34]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2380,7 +2441,7 @@ func (x *GetPartitionRequest) String() string {
 func (*GetPartitionRequest) ProtoMessage() {}
 
 func (x *GetPartitionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[34]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2393,7 +2454,7 @@ func (x *GetPartitionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPartitionRequest.ProtoReflect.Descriptor instead.
 func (*GetPartitionRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{34}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *GetPartitionRequest) GetTopic() string {
@@ -2428,7 +2489,7 @@ type GetPartitionResponse struct {
 
 func (x *GetPartitionResponse) Reset() {
 	*x = GetPartitionResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[35]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2440,7 +2501,7 @@ func (x *GetPartitionResponse) String() string {
 func (*GetPartitionResponse) ProtoMessage() {}
 
 func (x *GetPartitionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[35]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2453,7 +2514,7 @@ func (x *GetPartitionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPartitionResponse.ProtoReflect.Descriptor instead.
 func (*GetPartitionResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{35}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *GetPartitionResponse) GetPartition() *Partition {
@@ -2490,7 +2551,7 @@ type Move struct {
 
 func (x *Move) Reset() {
 	*x = Move{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[36]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2502,7 +2563,7 @@ func (x *Move) String() string {
 func (*Move) ProtoMessage() {}
 
 func (x *Move) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[36]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2515,7 +2576,7 @@ func (x *Move) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Move.ProtoReflect.Descriptor instead.
 func (*Move) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{36}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Move) GetTime() *timestamppb.Timestamp {
@@ -2599,15 +2660,23 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"\x06probes\x18\v \x03(\v2\x19.kaas.controller.v1.ProbeR\x06probes\x12,\n" +
 	"\x04load\x18\f \x01(\v2\x18.kaas.controller.v1.LoadR\x04load\x128\n" +
 	"\bevidence\x18\r \x01(\v2\x1c.kaas.controller.v1.EvidenceR\bevidence\x127\n" +
-	"\x05sizes\x18\x14 \x03(\v2!.kaas.controller.v1.PartitionSizeR\x05sizes\"\xc8\x01\n" +
+	"\x05sizes\x18\x14 \x03(\v2!.kaas.controller.v1.PartitionSizeR\x05sizes\"\x88\x03\n" +
 	"\bEvidence\x12\x1b\n" +
 	"\tpaused_ms\x18\x01 \x01(\x03R\bpausedMs\x12D\n" +
 	"\blinks_ms\x18\x02 \x03(\v2).kaas.controller.v1.Evidence.LinksMsEntryR\alinksMs\x12\x1d\n" +
 	"\n" +
-	"mount_lost\x18\x03 \x01(\bR\tmountLost\x1a:\n" +
+	"mount_lost\x18\x03 \x01(\bR\tmountLost\x12\x1f\n" +
+	"\vobserved_ms\x18\x04 \x01(\x03R\n" +
+	"observedMs\x12@\n" +
+	"\x06recent\x18\x05 \x03(\v2(.kaas.controller.v1.Evidence.RecentEntryR\x06recent\x1a:\n" +
 	"\fLinksMsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x05R\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x8e\x01\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a[\n" +
+	"\vRecentEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x126\n" +
+	"\x05value\x18\x02 \x01(\v2 .kaas.controller.v1.RecentLossesR\x05value:\x028\x01\"'\n" +
+	"\fRecentLosses\x12\x17\n" +
+	"\alost_ms\x18\x01 \x03(\x03R\x06lostMs\"\x8e\x01\n" +
 	"\x05Probe\x12\x16\n" +
 	"\x06volume\x18\x01 \x01(\tR\x06volume\x12\x1d\n" +
 	"\n" +
@@ -2788,7 +2857,7 @@ func file_kaas_controller_v1_controller_proto_rawDescGZIP() []byte {
 	return file_kaas_controller_v1_controller_proto_rawDescData
 }
 
-var file_kaas_controller_v1_controller_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_kaas_controller_v1_controller_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_kaas_controller_v1_controller_proto_goTypes = []any{
 	(*SessionRequest)(nil),          // 0: kaas.controller.v1.SessionRequest
 	(*SessionResponse)(nil),         // 1: kaas.controller.v1.SessionResponse
@@ -2798,109 +2867,113 @@ var file_kaas_controller_v1_controller_proto_goTypes = []any{
 	(*Hello)(nil),                   // 5: kaas.controller.v1.Hello
 	(*Report)(nil),                  // 6: kaas.controller.v1.Report
 	(*Evidence)(nil),                // 7: kaas.controller.v1.Evidence
-	(*Probe)(nil),                   // 8: kaas.controller.v1.Probe
-	(*Load)(nil),                    // 9: kaas.controller.v1.Load
-	(*PartitionLoad)(nil),           // 10: kaas.controller.v1.PartitionLoad
-	(*Led)(nil),                     // 11: kaas.controller.v1.Led
-	(*Home)(nil),                    // 12: kaas.controller.v1.Home
-	(*Version)(nil),                 // 13: kaas.controller.v1.Version
-	(*Assignment)(nil),              // 14: kaas.controller.v1.Assignment
-	(*Change)(nil),                  // 15: kaas.controller.v1.Change
-	(*Brokers)(nil),                 // 16: kaas.controller.v1.Brokers
-	(*Slots)(nil),                   // 17: kaas.controller.v1.Slots
-	(*Broker)(nil),                  // 18: kaas.controller.v1.Broker
-	(*Endpoint)(nil),                // 19: kaas.controller.v1.Endpoint
-	(*Topic)(nil),                   // 20: kaas.controller.v1.Topic
-	(*Mirror)(nil),                  // 21: kaas.controller.v1.Mirror
-	(*Replicas)(nil),                // 22: kaas.controller.v1.Replicas
-	(*Partition)(nil),               // 23: kaas.controller.v1.Partition
-	(*ConfirmRequest)(nil),          // 24: kaas.controller.v1.ConfirmRequest
-	(*ConfirmResponse)(nil),         // 25: kaas.controller.v1.ConfirmResponse
-	(*GetTopicRequest)(nil),         // 26: kaas.controller.v1.GetTopicRequest
-	(*GetTopicResponse)(nil),        // 27: kaas.controller.v1.GetTopicResponse
-	(*DescribeClusterRequest)(nil),  // 28: kaas.controller.v1.DescribeClusterRequest
-	(*DescribeClusterResponse)(nil), // 29: kaas.controller.v1.DescribeClusterResponse
-	(*ListBrokersRequest)(nil),      // 30: kaas.controller.v1.ListBrokersRequest
-	(*ListBrokersResponse)(nil),     // 31: kaas.controller.v1.ListBrokersResponse
-	(*GetAssignmentRequest)(nil),    // 32: kaas.controller.v1.GetAssignmentRequest
-	(*GetAssignmentResponse)(nil),   // 33: kaas.controller.v1.GetAssignmentResponse
-	(*GetPartitionRequest)(nil),     // 34: kaas.controller.v1.GetPartitionRequest
-	(*GetPartitionResponse)(nil),    // 35: kaas.controller.v1.GetPartitionResponse
-	(*Move)(nil),                    // 36: kaas.controller.v1.Move
-	nil,                             // 37: kaas.controller.v1.Evidence.LinksMsEntry
-	nil,                             // 38: kaas.controller.v1.Topic.ConfigEntry
-	nil,                             // 39: kaas.controller.v1.Topic.ReplicasEntry
-	(*timestamppb.Timestamp)(nil),   // 40: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),     // 41: google.protobuf.Duration
+	(*RecentLosses)(nil),            // 8: kaas.controller.v1.RecentLosses
+	(*Probe)(nil),                   // 9: kaas.controller.v1.Probe
+	(*Load)(nil),                    // 10: kaas.controller.v1.Load
+	(*PartitionLoad)(nil),           // 11: kaas.controller.v1.PartitionLoad
+	(*Led)(nil),                     // 12: kaas.controller.v1.Led
+	(*Home)(nil),                    // 13: kaas.controller.v1.Home
+	(*Version)(nil),                 // 14: kaas.controller.v1.Version
+	(*Assignment)(nil),              // 15: kaas.controller.v1.Assignment
+	(*Change)(nil),                  // 16: kaas.controller.v1.Change
+	(*Brokers)(nil),                 // 17: kaas.controller.v1.Brokers
+	(*Slots)(nil),                   // 18: kaas.controller.v1.Slots
+	(*Broker)(nil),                  // 19: kaas.controller.v1.Broker
+	(*Endpoint)(nil),                // 20: kaas.controller.v1.Endpoint
+	(*Topic)(nil),                   // 21: kaas.controller.v1.Topic
+	(*Mirror)(nil),                  // 22: kaas.controller.v1.Mirror
+	(*Replicas)(nil),                // 23: kaas.controller.v1.Replicas
+	(*Partition)(nil),               // 24: kaas.controller.v1.Partition
+	(*ConfirmRequest)(nil),          // 25: kaas.controller.v1.ConfirmRequest
+	(*ConfirmResponse)(nil),         // 26: kaas.controller.v1.ConfirmResponse
+	(*GetTopicRequest)(nil),         // 27: kaas.controller.v1.GetTopicRequest
+	(*GetTopicResponse)(nil),        // 28: kaas.controller.v1.GetTopicResponse
+	(*DescribeClusterRequest)(nil),  // 29: kaas.controller.v1.DescribeClusterRequest
+	(*DescribeClusterResponse)(nil), // 30: kaas.controller.v1.DescribeClusterResponse
+	(*ListBrokersRequest)(nil),      // 31: kaas.controller.v1.ListBrokersRequest
+	(*ListBrokersResponse)(nil),     // 32: kaas.controller.v1.ListBrokersResponse
+	(*GetAssignmentRequest)(nil),    // 33: kaas.controller.v1.GetAssignmentRequest
+	(*GetAssignmentResponse)(nil),   // 34: kaas.controller.v1.GetAssignmentResponse
+	(*GetPartitionRequest)(nil),     // 35: kaas.controller.v1.GetPartitionRequest
+	(*GetPartitionResponse)(nil),    // 36: kaas.controller.v1.GetPartitionResponse
+	(*Move)(nil),                    // 37: kaas.controller.v1.Move
+	nil,                             // 38: kaas.controller.v1.Evidence.LinksMsEntry
+	nil,                             // 39: kaas.controller.v1.Evidence.RecentEntry
+	nil,                             // 40: kaas.controller.v1.Topic.ConfigEntry
+	nil,                             // 41: kaas.controller.v1.Topic.ReplicasEntry
+	(*timestamppb.Timestamp)(nil),   // 42: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),     // 43: google.protobuf.Duration
 }
 var file_kaas_controller_v1_controller_proto_depIdxs = []int32{
 	5,  // 0: kaas.controller.v1.SessionRequest.hello:type_name -> kaas.controller.v1.Hello
 	6,  // 1: kaas.controller.v1.SessionRequest.report:type_name -> kaas.controller.v1.Report
-	14, // 2: kaas.controller.v1.SessionResponse.assignment:type_name -> kaas.controller.v1.Assignment
-	15, // 3: kaas.controller.v1.SessionResponse.change:type_name -> kaas.controller.v1.Change
+	15, // 2: kaas.controller.v1.SessionResponse.assignment:type_name -> kaas.controller.v1.Assignment
+	16, // 3: kaas.controller.v1.SessionResponse.change:type_name -> kaas.controller.v1.Change
 	2,  // 4: kaas.controller.v1.SessionResponse.usage:type_name -> kaas.controller.v1.Usage
 	3,  // 5: kaas.controller.v1.Usage.prefixes:type_name -> kaas.controller.v1.PrefixUsage
-	19, // 6: kaas.controller.v1.Hello.listeners:type_name -> kaas.controller.v1.Endpoint
-	13, // 7: kaas.controller.v1.Report.applied:type_name -> kaas.controller.v1.Version
-	11, // 8: kaas.controller.v1.Report.led:type_name -> kaas.controller.v1.Led
-	11, // 9: kaas.controller.v1.Report.lost:type_name -> kaas.controller.v1.Led
-	8,  // 10: kaas.controller.v1.Report.probes:type_name -> kaas.controller.v1.Probe
-	9,  // 11: kaas.controller.v1.Report.load:type_name -> kaas.controller.v1.Load
+	20, // 6: kaas.controller.v1.Hello.listeners:type_name -> kaas.controller.v1.Endpoint
+	14, // 7: kaas.controller.v1.Report.applied:type_name -> kaas.controller.v1.Version
+	12, // 8: kaas.controller.v1.Report.led:type_name -> kaas.controller.v1.Led
+	12, // 9: kaas.controller.v1.Report.lost:type_name -> kaas.controller.v1.Led
+	9,  // 10: kaas.controller.v1.Report.probes:type_name -> kaas.controller.v1.Probe
+	10, // 11: kaas.controller.v1.Report.load:type_name -> kaas.controller.v1.Load
 	7,  // 12: kaas.controller.v1.Report.evidence:type_name -> kaas.controller.v1.Evidence
 	4,  // 13: kaas.controller.v1.Report.sizes:type_name -> kaas.controller.v1.PartitionSize
-	37, // 14: kaas.controller.v1.Evidence.links_ms:type_name -> kaas.controller.v1.Evidence.LinksMsEntry
-	10, // 15: kaas.controller.v1.Load.heaviest:type_name -> kaas.controller.v1.PartitionLoad
-	12, // 16: kaas.controller.v1.Led.homes:type_name -> kaas.controller.v1.Home
-	13, // 17: kaas.controller.v1.Assignment.version:type_name -> kaas.controller.v1.Version
-	18, // 18: kaas.controller.v1.Assignment.brokers:type_name -> kaas.controller.v1.Broker
-	23, // 19: kaas.controller.v1.Assignment.slots:type_name -> kaas.controller.v1.Partition
-	20, // 20: kaas.controller.v1.Assignment.topics:type_name -> kaas.controller.v1.Topic
-	13, // 21: kaas.controller.v1.Assignment.policy:type_name -> kaas.controller.v1.Version
-	13, // 22: kaas.controller.v1.Change.version:type_name -> kaas.controller.v1.Version
-	16, // 23: kaas.controller.v1.Change.brokers:type_name -> kaas.controller.v1.Brokers
-	17, // 24: kaas.controller.v1.Change.slots:type_name -> kaas.controller.v1.Slots
-	20, // 25: kaas.controller.v1.Change.topics:type_name -> kaas.controller.v1.Topic
-	13, // 26: kaas.controller.v1.Change.policy:type_name -> kaas.controller.v1.Version
-	18, // 27: kaas.controller.v1.Brokers.brokers:type_name -> kaas.controller.v1.Broker
-	23, // 28: kaas.controller.v1.Slots.slots:type_name -> kaas.controller.v1.Partition
-	19, // 29: kaas.controller.v1.Broker.listeners:type_name -> kaas.controller.v1.Endpoint
-	40, // 30: kaas.controller.v1.Broker.last_heartbeat:type_name -> google.protobuf.Timestamp
-	41, // 31: kaas.controller.v1.Broker.heartbeat_age:type_name -> google.protobuf.Duration
-	41, // 32: kaas.controller.v1.Broker.round_trip:type_name -> google.protobuf.Duration
-	13, // 33: kaas.controller.v1.Broker.applied:type_name -> kaas.controller.v1.Version
-	38, // 34: kaas.controller.v1.Topic.config:type_name -> kaas.controller.v1.Topic.ConfigEntry
-	23, // 35: kaas.controller.v1.Topic.partitions:type_name -> kaas.controller.v1.Partition
-	40, // 36: kaas.controller.v1.Topic.cleared:type_name -> google.protobuf.Timestamp
-	39, // 37: kaas.controller.v1.Topic.replicas:type_name -> kaas.controller.v1.Topic.ReplicasEntry
-	21, // 38: kaas.controller.v1.Topic.mirror:type_name -> kaas.controller.v1.Mirror
-	13, // 39: kaas.controller.v1.ConfirmResponse.version:type_name -> kaas.controller.v1.Version
-	20, // 40: kaas.controller.v1.GetTopicResponse.topic:type_name -> kaas.controller.v1.Topic
-	13, // 41: kaas.controller.v1.DescribeClusterResponse.version:type_name -> kaas.controller.v1.Version
-	18, // 42: kaas.controller.v1.ListBrokersResponse.brokers:type_name -> kaas.controller.v1.Broker
-	14, // 43: kaas.controller.v1.GetAssignmentResponse.assignment:type_name -> kaas.controller.v1.Assignment
-	23, // 44: kaas.controller.v1.GetPartitionResponse.partition:type_name -> kaas.controller.v1.Partition
-	36, // 45: kaas.controller.v1.GetPartitionResponse.moves:type_name -> kaas.controller.v1.Move
-	40, // 46: kaas.controller.v1.Move.time:type_name -> google.protobuf.Timestamp
-	22, // 47: kaas.controller.v1.Topic.ReplicasEntry.value:type_name -> kaas.controller.v1.Replicas
-	0,  // 48: kaas.controller.v1.ControllerService.Session:input_type -> kaas.controller.v1.SessionRequest
-	24, // 49: kaas.controller.v1.ControllerService.Confirm:input_type -> kaas.controller.v1.ConfirmRequest
-	26, // 50: kaas.controller.v1.ControllerService.GetTopic:input_type -> kaas.controller.v1.GetTopicRequest
-	28, // 51: kaas.controller.v1.ControllerService.DescribeCluster:input_type -> kaas.controller.v1.DescribeClusterRequest
-	30, // 52: kaas.controller.v1.ControllerService.ListBrokers:input_type -> kaas.controller.v1.ListBrokersRequest
-	32, // 53: kaas.controller.v1.ControllerService.GetAssignment:input_type -> kaas.controller.v1.GetAssignmentRequest
-	34, // 54: kaas.controller.v1.ControllerService.GetPartition:input_type -> kaas.controller.v1.GetPartitionRequest
-	1,  // 55: kaas.controller.v1.ControllerService.Session:output_type -> kaas.controller.v1.SessionResponse
-	25, // 56: kaas.controller.v1.ControllerService.Confirm:output_type -> kaas.controller.v1.ConfirmResponse
-	27, // 57: kaas.controller.v1.ControllerService.GetTopic:output_type -> kaas.controller.v1.GetTopicResponse
-	29, // 58: kaas.controller.v1.ControllerService.DescribeCluster:output_type -> kaas.controller.v1.DescribeClusterResponse
-	31, // 59: kaas.controller.v1.ControllerService.ListBrokers:output_type -> kaas.controller.v1.ListBrokersResponse
-	33, // 60: kaas.controller.v1.ControllerService.GetAssignment:output_type -> kaas.controller.v1.GetAssignmentResponse
-	35, // 61: kaas.controller.v1.ControllerService.GetPartition:output_type -> kaas.controller.v1.GetPartitionResponse
-	55, // [55:62] is the sub-list for method output_type
-	48, // [48:55] is the sub-list for method input_type
-	48, // [48:48] is the sub-list for extension type_name
-	48, // [48:48] is the sub-list for extension extendee
-	0,  // [0:48] is the sub-list for field type_name
+	38, // 14: kaas.controller.v1.Evidence.links_ms:type_name -> kaas.controller.v1.Evidence.LinksMsEntry
+	39, // 15: kaas.controller.v1.Evidence.recent:type_name -> kaas.controller.v1.Evidence.RecentEntry
+	11, // 16: kaas.controller.v1.Load.heaviest:type_name -> kaas.controller.v1.PartitionLoad
+	13, // 17: kaas.controller.v1.Led.homes:type_name -> kaas.controller.v1.Home
+	14, // 18: kaas.controller.v1.Assignment.version:type_name -> kaas.controller.v1.Version
+	19, // 19: kaas.controller.v1.Assignment.brokers:type_name -> kaas.controller.v1.Broker
+	24, // 20: kaas.controller.v1.Assignment.slots:type_name -> kaas.controller.v1.Partition
+	21, // 21: kaas.controller.v1.Assignment.topics:type_name -> kaas.controller.v1.Topic
+	14, // 22: kaas.controller.v1.Assignment.policy:type_name -> kaas.controller.v1.Version
+	14, // 23: kaas.controller.v1.Change.version:type_name -> kaas.controller.v1.Version
+	17, // 24: kaas.controller.v1.Change.brokers:type_name -> kaas.controller.v1.Brokers
+	18, // 25: kaas.controller.v1.Change.slots:type_name -> kaas.controller.v1.Slots
+	21, // 26: kaas.controller.v1.Change.topics:type_name -> kaas.controller.v1.Topic
+	14, // 27: kaas.controller.v1.Change.policy:type_name -> kaas.controller.v1.Version
+	19, // 28: kaas.controller.v1.Brokers.brokers:type_name -> kaas.controller.v1.Broker
+	24, // 29: kaas.controller.v1.Slots.slots:type_name -> kaas.controller.v1.Partition
+	20, // 30: kaas.controller.v1.Broker.listeners:type_name -> kaas.controller.v1.Endpoint
+	42, // 31: kaas.controller.v1.Broker.last_heartbeat:type_name -> google.protobuf.Timestamp
+	43, // 32: kaas.controller.v1.Broker.heartbeat_age:type_name -> google.protobuf.Duration
+	43, // 33: kaas.controller.v1.Broker.round_trip:type_name -> google.protobuf.Duration
+	14, // 34: kaas.controller.v1.Broker.applied:type_name -> kaas.controller.v1.Version
+	40, // 35: kaas.controller.v1.Topic.config:type_name -> kaas.controller.v1.Topic.ConfigEntry
+	24, // 36: kaas.controller.v1.Topic.partitions:type_name -> kaas.controller.v1.Partition
+	42, // 37: kaas.controller.v1.Topic.cleared:type_name -> google.protobuf.Timestamp
+	41, // 38: kaas.controller.v1.Topic.replicas:type_name -> kaas.controller.v1.Topic.ReplicasEntry
+	22, // 39: kaas.controller.v1.Topic.mirror:type_name -> kaas.controller.v1.Mirror
+	14, // 40: kaas.controller.v1.ConfirmResponse.version:type_name -> kaas.controller.v1.Version
+	21, // 41: kaas.controller.v1.GetTopicResponse.topic:type_name -> kaas.controller.v1.Topic
+	14, // 42: kaas.controller.v1.DescribeClusterResponse.version:type_name -> kaas.controller.v1.Version
+	19, // 43: kaas.controller.v1.ListBrokersResponse.brokers:type_name -> kaas.controller.v1.Broker
+	15, // 44: kaas.controller.v1.GetAssignmentResponse.assignment:type_name -> kaas.controller.v1.Assignment
+	24, // 45: kaas.controller.v1.GetPartitionResponse.partition:type_name -> kaas.controller.v1.Partition
+	37, // 46: kaas.controller.v1.GetPartitionResponse.moves:type_name -> kaas.controller.v1.Move
+	42, // 47: kaas.controller.v1.Move.time:type_name -> google.protobuf.Timestamp
+	8,  // 48: kaas.controller.v1.Evidence.RecentEntry.value:type_name -> kaas.controller.v1.RecentLosses
+	23, // 49: kaas.controller.v1.Topic.ReplicasEntry.value:type_name -> kaas.controller.v1.Replicas
+	0,  // 50: kaas.controller.v1.ControllerService.Session:input_type -> kaas.controller.v1.SessionRequest
+	25, // 51: kaas.controller.v1.ControllerService.Confirm:input_type -> kaas.controller.v1.ConfirmRequest
+	27, // 52: kaas.controller.v1.ControllerService.GetTopic:input_type -> kaas.controller.v1.GetTopicRequest
+	29, // 53: kaas.controller.v1.ControllerService.DescribeCluster:input_type -> kaas.controller.v1.DescribeClusterRequest
+	31, // 54: kaas.controller.v1.ControllerService.ListBrokers:input_type -> kaas.controller.v1.ListBrokersRequest
+	33, // 55: kaas.controller.v1.ControllerService.GetAssignment:input_type -> kaas.controller.v1.GetAssignmentRequest
+	35, // 56: kaas.controller.v1.ControllerService.GetPartition:input_type -> kaas.controller.v1.GetPartitionRequest
+	1,  // 57: kaas.controller.v1.ControllerService.Session:output_type -> kaas.controller.v1.SessionResponse
+	26, // 58: kaas.controller.v1.ControllerService.Confirm:output_type -> kaas.controller.v1.ConfirmResponse
+	28, // 59: kaas.controller.v1.ControllerService.GetTopic:output_type -> kaas.controller.v1.GetTopicResponse
+	30, // 60: kaas.controller.v1.ControllerService.DescribeCluster:output_type -> kaas.controller.v1.DescribeClusterResponse
+	32, // 61: kaas.controller.v1.ControllerService.ListBrokers:output_type -> kaas.controller.v1.ListBrokersResponse
+	34, // 62: kaas.controller.v1.ControllerService.GetAssignment:output_type -> kaas.controller.v1.GetAssignmentResponse
+	36, // 63: kaas.controller.v1.ControllerService.GetPartition:output_type -> kaas.controller.v1.GetPartitionResponse
+	57, // [57:64] is the sub-list for method output_type
+	50, // [50:57] is the sub-list for method input_type
+	50, // [50:50] is the sub-list for extension type_name
+	50, // [50:50] is the sub-list for extension extendee
+	0,  // [0:50] is the sub-list for field type_name
 }
 
 func init() { file_kaas_controller_v1_controller_proto_init() }
@@ -2917,15 +2990,15 @@ func file_kaas_controller_v1_controller_proto_init() {
 		(*SessionResponse_Change)(nil),
 		(*SessionResponse_Policy)(nil),
 	}
-	file_kaas_controller_v1_controller_proto_msgTypes[18].OneofWrappers = []any{}
-	file_kaas_controller_v1_controller_proto_msgTypes[23].OneofWrappers = []any{}
+	file_kaas_controller_v1_controller_proto_msgTypes[19].OneofWrappers = []any{}
+	file_kaas_controller_v1_controller_proto_msgTypes[24].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_kaas_controller_v1_controller_proto_rawDesc), len(file_kaas_controller_v1_controller_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   40,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

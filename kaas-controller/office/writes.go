@@ -1,0 +1,134 @@
+package office
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+)
+
+const (
+	// clusterVolume is the Probe.Volume of a cluster directory that has its own mount.
+	clusterVolume = "cluster"
+	// writeTimeout is how long a broker's writes must fail while another's succeed. A fault of all
+	// brokers shows in each one's reports within that time.
+	writeTimeout = ProbeInterval + time.Second
+	// outageGap is the time without a failure that ends an outage. A soft mount reports a hang only
+	// ProbeInterval after its last error.
+	outageGap = ProbeInterval + 2*time.Second
+)
+
+// writeState says whether a broker can write to a volume now. It ignores earlier outages, and uses
+// only fields that older releases report too.
+type writeState struct {
+	failedSince, failedAt time.Time // the first and the last report of its latest outage
+	healthySince          time.Time // when its successes begin to count against other brokers
+	wasOnline             bool      // in any report to this controller
+	blocked               bool      // another broker has written during this outage
+}
+
+func (w writeState) failing(now time.Time) bool { return now.Sub(w.failedAt) < outageGap }
+
+// recordWrites must run before r replaces the broker's last report.
+func (b *broker) recordWrites(r *Report, now time.Time) {
+	unmeasured := func(p Probe) bool { return p.Latency == 0 && p.Streak == 0 }
+	for volume, failed := range b.writeFailures(r) {
+		w, known := b.writes[volume]
+		if !known {
+			w.healthySince = now
+		}
+		// Brokers do not see the end of a common fault at the same moment, and a new one needs
+		// time to notice a hang.
+		if failed || !known && slices.ContainsFunc(r.Probes, unmeasured) {
+			w.healthySince = now.Add(ProbeInterval)
+		}
+		if failed {
+			if !w.failing(now) {
+				w.failedSince = now
+			}
+			w.failedAt = now
+		}
+		w.wasOnline = w.wasOnline || r.online(volume)
+		b.writes[volume] = w
+	}
+}
+
+// writeFailures says for each volume whether it is offline, hangs, or has new errors. The cluster
+// directory counts as the default volume, because all partitions need both.
+func (b *broker) writeFailures(r *Report) map[string]bool {
+	failed := map[string]bool{assignment.DefaultVolume: false}
+	volumes := slices.AppendSeq(slices.Clone(r.Volumes), maps.Keys(b.writes))
+	if r.Evidence != nil {
+		volumes = slices.AppendSeq(volumes, maps.Keys(r.Evidence.Recent))
+	}
+	for _, volume := range volumes {
+		if volume != "" && volume != clusterVolume {
+			failed[volume] = !r.online(volume)
+		}
+	}
+	for _, p := range r.Probes {
+		// Failing stays set for minutes after recurring errors, but then Streak no longer grows.
+		old := slices.ContainsFunc(b.said.Probes, func(last Probe) bool {
+			return last.Volume == p.Volume && last.Failing && last.Streak >= p.Streak
+		})
+		hangs := p.Latency >= ProbeInterval && (p.Failing || p.Streak == 0)
+		if p.Volume == clusterVolume {
+			p.Volume = assignment.DefaultVolume
+		}
+		failed[p.Volume] = failed[p.Volume] || p.Failing && !old || hangs
+	}
+	return failed
+}
+
+func (r *Report) online(volume string) bool {
+	return volume == assignment.DefaultVolume || slices.Contains(r.Volumes, volume)
+}
+
+// compareWrites blocks a broker on each volume that it cannot write to while another broker can.
+func (o *Office) compareWrites(now time.Time) {
+	for id, b := range o.brokers {
+		for volume, w := range b.writes {
+			if blocked := w.failing(now) && (w.blocked || o.writesDuring(w, volume)); blocked != w.blocked {
+				o.options.Logger.Info().Int32("broker", id).Str("volume", volume).Bool("writable", !blocked).
+					Msg("a broker's access to a volume changes")
+				w.blocked, o.changed = blocked, true
+				b.writes[volume] = w
+			}
+		}
+	}
+}
+
+// writesDuring reports whether some broker has been healthy for writeTimeout of an outage.
+func (o *Office) writesDuring(outage writeState, volume string) bool {
+	for _, other := range o.brokers {
+		if w, known := other.writes[volume]; known && other.available() {
+			both := min(outage.failedAt.Sub(outage.failedSince), outage.failedAt.Sub(w.healthySince),
+				other.heard.Sub(outage.failedSince), other.heard.Sub(w.healthySince))
+			if both >= writeTimeout || !outage.wasOnline && w.failedAt.IsZero() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// blocked reports whether a broker should lead nothing, because it cannot write and another one can.
+func (b *broker) blocked() bool { return b.writes[assignment.DefaultVolume].blocked }
+
+// hasNewOutage is false for a long outage, or one unmounted volume would stop all balancing.
+func (b *broker) hasNewOutage(now time.Time) bool {
+	for _, w := range b.writes {
+		if now.Sub(w.failedAt) < peakTime && now.Sub(w.failedSince) < 2*peakTime {
+			return true
+		}
+	}
+	return false
+}
+
+// leaving reports whether a broker's request for a drain is granted. A lost mount is compared like
+// any other write error.
+func (b *broker) leaving(now time.Time) bool {
+	undecided := b.State == assignment.Alive && b.writes[assignment.DefaultVolume].failing(now) && !b.blocked()
+	return b.said.Draining && !(undecided && b.said.Evidence != nil && b.said.Evidence.MountLost)
+}
