@@ -1,7 +1,6 @@
 package office
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -136,10 +135,10 @@ func (b *broker) confirm(reason assignment.Standby, known bool, now time.Time) {
 		b.worseSince = now
 	}
 	switch {
-	case b.blocked() && b.said.failing():
+	case b.blocked() && b.writes[assignment.DefaultVolume].errors:
 		b.fault = assignment.WriteErrors
 	case b.blocked():
-		b.fault = cmp.Or(b.fault, assignment.Slow)
+		b.fault = assignment.Slow
 	case reason != "" && (known || now.Sub(b.worseSince) >= confirmTime):
 		b.fault = reason
 	case isFault(b.said.Standby): // older releases judge their network themselves

@@ -24,6 +24,7 @@ const (
 type writeState struct {
 	failedSince, failedAt time.Time // the first and the last report of its latest outage
 	healthySince          time.Time // when its successes begin to count against other brokers
+	errors                bool      // its last failure was an error, and no hang
 	wasOnline             bool      // in any report to this controller
 	blocked               bool      // another broker has written during this outage
 }
@@ -47,7 +48,7 @@ func (b *broker) recordWrites(r *Report, now time.Time) {
 			if !w.failing(now) {
 				w.failedSince = now
 			}
-			w.failedAt = now
+			w.failedAt, w.errors = now, r.failing()
 		}
 		w.wasOnline = w.wasOnline || r.online(volume)
 		b.writes[volume] = w

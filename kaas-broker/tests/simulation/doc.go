@@ -101,6 +101,13 @@
 //   - The partitions change their leaders at most 10 times each, on average.
 //   - When a client waits over 5 s twice in three minutes, a problem is listed.
 //
+// TestSeveralFaults draws two or three different faults, in sequence or overlapping, while brokers
+// join, restart and are drained. It plays each seed with both values of kaas.fault.history.action.
+//
+//   - No producer waits for 30 s in which some broker is healthy.
+//   - For each fault, standbys cost the average partition at most 10 s and two moves more than only
+//     reporting does.
+//
 // TestBusyBrokersListNothing has no fault, but bursts of requests and brokers without enough CPU time.
 //
 // TestFormatLevelChanges lowers the format level below 3 and raises it again, with the changing

@@ -32,8 +32,21 @@ func TestSeveralFaults(t *testing.T) {
 		if judging.moves > reporting.moves+len(s.episodes)*extraMoves*scenarioWidth {
 			t.Error("judging has moved too many partitions")
 		}
-		if judging.blamed && !slices.ContainsFunc(s.episodes, func(e episode) bool { return !e.shared() }) {
-			t.Error("a broker was a standby, although all brokers had the same faults")
+	})
+}
+
+// TestSeveralSharedFaults gives the drawn faults of mounts to all brokers.
+func TestSeveralSharedFaults(t *testing.T) {
+	testtier.Nightly(t)
+	bubble.Play(t, 30, func(t *testing.T, seed uint64) {
+		s := drawScenario(seed)
+		s.episodes = slices.DeleteFunc(s.episodes, func(e episode) bool { return !slices.Contains(mountKinds, e.kind) })
+		for i := range s.episodes {
+			s.episodes[i].nodes = everyBroker
+		}
+		t.Logf("separate cluster directory: %t\n%v\n%v", s.separateClusterDir, s.episodes, s.operations)
+		if r := s.play(t, seed, "standby"); r.blamed || r.moves > 0 && len(s.operations) == 0 {
+			t.Error("faults of all brokers have changed their roles")
 		}
 	})
 }
@@ -52,14 +65,27 @@ func TestPastPausesDoNotDelayAFailover(t *testing.T) {
 	})
 }
 
-func TestNewBrokersAfterSharedPausesMakeNoStandby(t *testing.T) {
-	bubble.Play(t, 1, func(t *testing.T, seed uint64) {
+// The seeds take turns: pauses or a failing network, and then new brokers or a rolling restart.
+func TestNewBrokersAfterASharedFaultMakeNoStandby(t *testing.T) {
+	bubble.Play(t, 4, func(t *testing.T, seed uint64) {
 		const second = time.Second
-		r := scenario{
+		s := scenario{
 			length:     75 * second,
 			episodes:   []episode{{kind: pauses, nodes: everyBroker, length: 28 * second, on: 3 * second, period: 7 * second}},
 			operations: []plannedOperation{{30 * second, "join", 4}, {33 * second, "join", 5}},
-		}.play(t, seed, "standby")
+		}
+		if seed%2 == 0 {
+			s.operations = []plannedOperation{{30 * second, "restart", 3}, {35 * second, "restart", 2}}
+		}
+		if (seed-1)%4 >= 2 {
+			s.episodes = nil
+			for _, peer := range everyBroker {
+				s.episodes = append(s.episodes, episode{
+					kind: linkDown, nodes: everyBroker, peer: peer, length: 30 * second, on: 1900 * time.Millisecond, period: 3 * second,
+				})
+			}
+		}
+		r := s.play(t, seed, "standby")
 		if r.blamed {
 			t.Error("a broker was a standby")
 		}

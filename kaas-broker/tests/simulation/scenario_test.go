@@ -65,11 +65,6 @@ func (e episode) affects(node int) bool {
 	return slices.Contains(e.nodes, node) || e.kind == linkDown && e.peer == node
 }
 
-// shared reports whether the fault gives no reason to prefer any broker.
-func (e episode) shared() bool {
-	return slices.Equal(e.nodes, everyBroker) && e.kind != crashes && e.kind != linkDown
-}
-
 func (e episode) fault(c *Cluster, p *process) fault {
 	switch e.kind {
 	case pauses:
