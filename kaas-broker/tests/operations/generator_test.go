@@ -17,6 +17,7 @@ const (
 	featuresPerScript = 7
 	mirrorName        = "old"
 	brokerSetting     = "max.connections"
+	faultSetting      = "kaas.fault.history.action"
 )
 
 var (

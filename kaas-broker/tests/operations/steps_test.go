@@ -263,7 +263,8 @@ var clusterSteps = []step{
 		return "admin: " + g.pick(slices.DeleteFunc(g.queries(), func(query string) bool { return strings.Contains(query, "mirror") && !g.features["mirror"] })...)
 	}},
 	{"", 1, "kaas config set --dry-run", repeatable, func(g *generator) string {
-		return line("admin: kaas config set %s=%d", brokerSetting, 2_000_000+g.IntN(2))
+		i := g.IntN(2)
+		return line("admin: kaas config set %s=%d %s=%s", brokerSetting, 2_000_000+i, faultSetting, []string{"standby", "report"}[i])
 	}},
 	{"days", 2, "days", once, func(g *generator) string { return "env: days " + g.pick("1", "1", "3", "8") }},
 	{"days", 1, "stop", once, func(g *generator) string { return "env: stop " + g.pick("2h", "8d") }},
