@@ -43,7 +43,7 @@ type Options struct {
 	// MinLoad is the load above which a broker may shed partitions; see Load. With 0 or less,
 	// partitions never move for load.
 	MinLoad int64
-	// ReportOnly is asked before each decision, and must not block. While it returns true, slowness,
+	// ReportOnly is asked before each decision, and must not block. While it is true, slowness,
 	// broken links and repeated failures make no broker a standby. Brokers that are dead or cannot
 	// write still lose their partitions. nil: false.
 	ReportOnly func() bool

@@ -52,7 +52,7 @@ func (l loss) within(span time.Duration) time.Duration {
 // findSuspects returns the brokers that should be standbys for their history, with the reasons. It
 // is pure. At least one broker is never a suspect.
 //
-// The most recent time is compared first. A suspect takes no part in the comparison of longer spans,
+// The most recent time is compared first. A suspect is left out of all longer spans,
 // so its good past does not count against brokers that have recovered.
 func findSuspects(all []brokerEvidence) map[int32]assignment.Standby {
 	suspects, rest := map[int32]assignment.Standby{}, slices.Clone(all)
@@ -121,7 +121,7 @@ func (w brokerEvidence) worseThanAny(all []brokerEvidence, span time.Duration) a
 	return worst.reason
 }
 
-// hasObserved reports whether this broker was measuring when a suspect had its loss of the last span.
+// hasObserved reports whether this broker was measuring during a suspect's loss in the span.
 func (w brokerEvidence) hasObserved(suspect brokerEvidence, l loss, span time.Duration) bool {
 	switch {
 	case len(l.recent) == 0: // a standby's loss may be older than this controller
@@ -157,7 +157,7 @@ func endsOfBadLinks(all []brokerEvidence) (ends []int32) {
 	}
 }
 
-// sharedLinkLoss is what even the best link has lost. The link of two brokers has none to compare with.
+// sharedLinkLoss is what even the best link has lost. A single link has none to compare with.
 func sharedLinkLoss(all []brokerEvidence) time.Duration {
 	if len(all) <= 2 {
 		return 0

@@ -22,6 +22,7 @@ const (
 // writeState says whether a broker can write to a volume now. It ignores earlier outages, and uses
 // only fields that older releases report too.
 type writeState struct {
+	reportedAt            time.Time
 	failedSince, failedAt time.Time // the first and the last report of its latest outage
 	healthySince          time.Time // when its successes begin to count against other brokers
 	errors                bool      // its last failure was an error, and no hang
@@ -36,8 +37,8 @@ func (b *broker) recordWrites(r *Report, now time.Time) {
 	unmeasured := func(p Probe) bool { return p.Latency == 0 && p.Streak == 0 }
 	for volume, failed := range b.writeFailures(r) {
 		w, known := b.writes[volume]
-		if !known {
-			w.healthySince = now
+		if now.Sub(w.reportedAt) >= silence && now.After(w.healthySince) {
+			w.healthySince = now // it may have had failures that it could not report
 		}
 		// Brokers do not see the end of a common fault at the same moment, and a new one needs
 		// time to notice a hang.
@@ -50,7 +51,7 @@ func (b *broker) recordWrites(r *Report, now time.Time) {
 			}
 			w.failedAt, w.errors = now, r.failing()
 		}
-		w.wasOnline = w.wasOnline || r.online(volume)
+		w.reportedAt, w.wasOnline = now, w.wasOnline || r.online(volume)
 		b.writes[volume] = w
 	}
 }
@@ -105,7 +106,7 @@ func (o *Office) writesDuring(outage writeState, volume string) bool {
 	for _, other := range o.brokers {
 		if w, known := other.writes[volume]; known && other.available() {
 			both := min(outage.failedAt.Sub(outage.failedSince), outage.failedAt.Sub(w.healthySince),
-				other.heard.Sub(outage.failedSince), other.heard.Sub(w.healthySince))
+				w.reportedAt.Sub(outage.failedSince), w.reportedAt.Sub(w.healthySince))
 			if both >= writeTimeout || !outage.wasOnline && w.failedAt.IsZero() {
 				return true
 			}
@@ -114,7 +115,7 @@ func (o *Office) writesDuring(outage writeState, volume string) bool {
 	return false
 }
 
-// blocked reports whether a broker should lead nothing, because it cannot write and another one can.
+// blocked reports whether a broker should lead nothing, because only others can write.
 func (b *broker) blocked() bool { return b.writes[assignment.DefaultVolume].blocked }
 
 // hasNewOutage is false for a long outage, or one unmounted volume would stop all balancing.

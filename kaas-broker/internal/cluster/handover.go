@@ -75,7 +75,7 @@ func (h *handover) run(ctx context.Context) {
 		if outranked++; fit.Rank == fitness.Fit || !h.hasCandidate(ctx, fit.Rank) {
 			outranked = 0
 		}
-		h.outranked.Store(outranked > 0)
+		h.outranked.Store(outranked > 0 || fit.Unwritable && h.hasCandidate(ctx, fitness.Unable))
 		switch {
 		case slices.Max(ranks) == fitness.Fit, h.InSession() && h.Assignment().Controller != h.options.Config.BrokerID:
 			backoff.Reset()
@@ -97,9 +97,9 @@ func (h *handover) run(ctx context.Context) {
 	}
 }
 
-// unconfirmed reports whether this broker is the active controller, and its comparison of the brokers
-// does not support a resignation yet. Ranks alone cannot show whether all brokers share the fault of
-// a volume, because each one samples its rank at other times.
+// unconfirmed reports whether this broker is the active controller, and its comparison of the
+// brokers does not support a resignation yet. Ranks cannot show whether all brokers share the fault
+// of a volume, because each one samples its rank at other times.
 func (h *handover) unconfirmed(cause error) bool {
 	active := h.office.current.Load()
 	if active == nil {
@@ -162,7 +162,9 @@ func (h *handover) standby() assignment.Standby {
 
 // lastInLine is election.Options.LastInLine. A standby does not rely on its last check: that may
 // precede the verdict, and its fault may hide the better brokers from it.
-func (h *handover) lastInLine() bool { return h.outranked.Load() || h.isSuspect() }
+func (h *handover) lastInLine() bool {
+	return h.outranked.Load() || h.isSuspect() || h.options.Stores.Volumes.Fitness().Unwritable
+}
 
 // hasCandidate asks the other live brokers whether one of them has a lower rank.
 func (h *handover) hasCandidate(ctx context.Context, own fitness.Rank) bool {

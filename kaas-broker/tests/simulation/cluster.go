@@ -96,7 +96,7 @@ func newCluster(t Verdict, o testcluster.Options) *Cluster {
 	o.Settings, o.Adjust = slices.Concat(commonSettings, o.Settings), c.watch
 	// A broker that cannot hand its partitions over, because a volume is full or read-only or its
 	// server has crashed, reports the error and exits.
-	o.Tolerated = []error{syscall.EIO, syscall.ESTALE, syscall.ENOSPC, syscall.EDQUOT, syscall.EROFS}
+	o.Tolerated = append(o.Tolerated, syscall.EIO, syscall.ESTALE, syscall.ENOSPC, syscall.EDQUOT, syscall.EROFS)
 	c.Cluster = testcluster.New(t, o)
 	return c
 }

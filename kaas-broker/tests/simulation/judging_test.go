@@ -65,6 +65,16 @@ func TestPastPausesDoNotDelayAFailover(t *testing.T) {
 	})
 }
 
+// The two brokers that come first in an election can still rename files, and so claim the role.
+func TestBrokersThatCannotWriteLetAnotherBeElected(t *testing.T) {
+	bubble.Play(t, 3, func(t *testing.T, seed uint64) {
+		scenario{length: 45 * time.Second, episodes: []episode{
+			{kind: mountWrites, nodes: []int{1, 2}, volume: testcluster.Data, length: 40 * time.Second},
+			{kind: pauses, nodes: []int{1 + int(seed%3)}, length: 5 * time.Second},
+		}}.play(t, seed, "report")
+	})
+}
+
 // The seeds take turns: pauses or a failing network, and then new brokers or a rolling restart.
 func TestNewBrokersAfterASharedFaultMakeNoStandby(t *testing.T) {
 	bubble.Play(t, 4, func(t *testing.T, seed uint64) {

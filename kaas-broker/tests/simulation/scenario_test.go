@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
+	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
 // scenario is a list of faults and operations for a cluster that starts with three brokers.
@@ -16,6 +17,19 @@ type scenario struct {
 	episodes           []episode
 	operations         []plannedOperation
 	length             time.Duration
+}
+
+// shutdownErrors are those that a broker rightly exits with, if it is stopped while its calls hang.
+func (s scenario) shutdownErrors() []error {
+	for _, o := range s.operations {
+		stalls := func(e episode) bool {
+			return (e.kind == pauses || e.kind == mountHangs) && e.affects(o.node) && o.at < e.begin+e.length
+		}
+		if o.verb == "restart" && slices.ContainsFunc(s.episodes, stalls) {
+			return []error{storage.ErrStalled}
+		}
+	}
+	return nil
 }
 
 type episodeKind string

@@ -64,7 +64,7 @@ type activeFault struct {
 
 func (s scenario) play(t *testing.T, seed uint64, action string) scenarioResult {
 	c := startCluster(t, testcluster.Options{
-		Seed: seed, Brokers: 3, Volumes: volumes[1:2], SeparateClusterDir: s.separateClusterDir,
+		Seed: seed, Brokers: 3, Volumes: volumes[1:2], SeparateClusterDir: s.separateClusterDir, Tolerated: s.shutdownErrors(),
 		Settings: []string{"kaas.fault.history.action=" + action, "log.segment.bytes=20000", "log.retention.check.interval.ms=60000"},
 	})
 	defer c.End()
@@ -202,9 +202,9 @@ func (r *scenarioRun) hasWaiting() bool {
 // short timeouts keep the client's own delays small beside those of the cluster.
 func (r *scenarioRun) produceTo(working context.Context, partition int32) {
 	client := r.client(firstProducer, kgo.MetadataMaxAge(time.Minute), kgo.MetadataMinAge(time.Second), kgo.ProducerLinger(0),
-		kgo.ProduceRequestTimeout(3*time.Second), kgo.RequestTimeoutOverhead(2*time.Second), kgo.DisableClientMetrics(),
+		kgo.ProduceRequestTimeout(4*time.Second), kgo.RequestTimeoutOverhead(time.Second), kgo.DisableClientMetrics(),
 		kgo.RetryBackoffFn(func(int) time.Duration { return time.Second / 2 }),
-		kgo.Dialer(withDialTimeout(r.cluster.Client(firstProducer), 2*time.Second)))
+		kgo.Dialer(withDialTimeout(r.cluster.Client(firstProducer), time.Second/2)))
 	defer client.Close()
 	name := fmt.Sprint("the producer of partition ", partition)
 	for stamp := (ledger.Stamp{Producer: firstProducer}); working.Err() == nil; stamp.Number++ {

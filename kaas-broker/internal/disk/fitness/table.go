@@ -97,6 +97,9 @@ type Fitness struct {
 	Rank      Rank
 	Cause     error // of the Rank; nil while it is Fit
 	Successor bool
+	// Unwritable is that of the data or cluster directory. The broker might still win elections,
+	// and its failing terms would keep a healthy broker from becoming the active controller.
+	Unwritable bool
 }
 
 // Judge takes the strictest rule of any volume for each decision.
@@ -113,7 +116,8 @@ func Judge(volumes []Volume) Fitness {
 			f.Probes = append(f.Probes, v.Probe)
 		}
 		f.Demote(r.rank, v.Cause)
-		f.Successor = f.Successor && r.successor && (v.Role == Other || !v.Unwritable)
+		f.Unwritable = f.Unwritable || v.Role != Other && v.Unwritable
+		f.Successor = f.Successor && r.successor && !f.Unwritable
 	}
 	slices.Sort(f.Volumes)
 	return f
@@ -129,5 +133,5 @@ func (f *Fitness) Demote(rank Rank, cause error) {
 // Stands reports whether the broker may claim a vacant controller role. outranked means that another
 // broker has a lower rank.
 func (f Fitness) Stands(outranked bool) bool {
-	return f.Rank < Unable || f.Rank == Unable && !outranked
+	return f.Rank < Unable && !f.Unwritable || f.Rank <= Unable && !outranked
 }
