@@ -42,6 +42,7 @@ func (m *Manager) followVolumes() {
 		}
 		writable := recovered && e.failure != nil && damageOf(e.failure) == nil
 		if (writable || returned(e.home.Volume, e.failure)) && !errors.Is(e.failure, storage.ErrFenced) {
+			e.attempts = min(e.attempts, 1) // the next failure has another cause
 			m.enqueueLocked(e, false)
 		}
 		switch {
