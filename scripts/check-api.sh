@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # check-api.sh [go|names|update]: fails when something that a released commit offered is gone.
 #   go      compares the Go API of each library with each commit in releases.txt
-#   names   compares flags, settings, variables, routes, metrics, chart values and CRD fields with api/
+#   names   compares flags, settings, variables, routes, metrics, output, chart values and CRDs with api/
 #   update  records new names in api/, and prints them with the new Go names; it never accepts a removal
 # Without an argument it tests the checker, and then runs go and names.
 set -euo pipefail

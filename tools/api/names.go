@@ -11,19 +11,28 @@ type names map[string]bool
 
 func (n names) add(words ...string) { n[strings.Join(words, " ")] = true }
 
-// offers reports whether the set has the name. "field=value" is one value of an enumeration, which
-// a field that has no enumeration any more still accepts.
+// offers reports whether the set has the name, or something that serves the same users.
 func (n names) offers(name string) bool {
 	field, _, isValue := strings.Cut(name, "=")
-	if n[name] || !isValue {
-		return n[name]
+	switch {
+	case n[name]:
+		return true
+	case strings.HasPrefix(name, "table "): // columns may be appended
+		return n.hasPrefix(name + " ")
+	case strings.HasPrefix(name, "json "):
+		return n[strings.TrimSuffix(name, optional)]
+	default: // a field that has no enumeration any more still accepts each value
+		return isValue && n[field] && !n.hasPrefix(field+"=")
 	}
-	for other := range n {
-		if strings.HasPrefix(other, field+"=") {
-			return false
+}
+
+func (n names) hasPrefix(prefix string) bool {
+	for name := range n {
+		if strings.HasPrefix(name, prefix) {
+			return true
 		}
 	}
-	return n[field]
+	return false
 }
 
 // collect derives all names from the files of a tree, which is the working tree or a release.
@@ -34,6 +43,7 @@ func (g guard) collect(ctx context.Context, tree string) (names, error) {
 		err,
 		g.probeBroker(ctx, tree, literals, found),
 		g.readHelp(ctx, tree, found),
+		readOutputs(ctx, tree, found),
 		readChart(tree, found),
 		readCRDs(tree, found),
 	)
