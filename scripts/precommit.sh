@@ -23,7 +23,7 @@ fi
 
 # A generator runs when its usual inputs have changed. The stage static checks the results of all.
 if touches '\.proto$|^scripts/generate-protos'; then make generate-protos; fi
-if touches '^kaas-k8s/api/|^tools/controller-gen/|^scripts/generate-crds'; then make generate-crds; fi
+if touches '^kaas-k8s/api/|/settings/topicconfig/|^tools/controller-gen/|^scripts/generate-crds'; then make generate-crds; fi
 if touches '^docs/benchmarks/|^kaas-broker/tests/bench/'; then make generate-tables; fi
 if touches '/testtier/'; then make generate-testtier; fi
 if touches '^kaas-broker/config/'; then make generate-chart; fi

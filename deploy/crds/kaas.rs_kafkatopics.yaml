@@ -97,9 +97,9 @@ spec:
                 maxProperties: 64
                 properties:
                   cleanup.policy:
-                    description: |-
-                      Retention policy: delete removes old segments by age and size, compact keeps
-                      the last record of each key. Both can be combined.
+                    description: 'Retention policy: delete removes old segments by
+                      age and size, compact keeps the last record of each key. Both
+                      can be combined.'
                     maxLength: 64
                     type: string
                     x-kubernetes-validations:
@@ -118,10 +118,10 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      Level at which the broker compresses with gzip: from 1 (fastest) to 9
-                      (smallest), or -1 for the library's default. A batch that is stored as the
-                      producer sent it keeps the producer's level.
+                    description: 'Level at which the broker compresses with gzip:
+                      from 1 (fastest) to 9 (smallest), or -1 for the library''s default.
+                      A batch that is stored as the producer sent it keeps the producer''s
+                      level.'
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -131,19 +131,18 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      Level at which the broker compresses with lz4, from 1 to 17. As in Kafka, 9
-                      selects the fast compressor and any other level the high-compression one.
-                      Levels 1 to 8 and 10 give the same result.
+                    description: Level at which the broker compresses with lz4, from
+                      1 to 17. As in Kafka, 9 selects the fast compressor and any
+                      other level the high-compression one. Levels 1 to 8 and 10 give
+                      the same result.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
                     - message: write a whole number without a unit
                       rule: type(self) == int || self.matches('^ *[+-]?[0-9]+ *$')
                   compression.type:
-                    description: |-
-                      Codec in which records are stored. The value producer keeps the producer's
-                      codec.
+                    description: Codec in which records are stored. The value producer
+                      keeps the producer's codec.
                     enum:
                     - uncompressed
                     - zstd
@@ -156,11 +155,10 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      Level at which the broker compresses with zstd, from -131072 to 22. kaas has
-                      four speeds: below 3 (fastest), 3 to 5, 6 to 9, and from 10 (slowest). 0
-                      means 3. High levels compress less than in Kafka, and not every batch gets
-                      smaller.
+                    description: 'Level at which the broker compresses with zstd,
+                      from -131072 to 22. kaas has four speeds: below 3 (fastest),
+                      3 to 5, 6 to 9, and from 10 (slowest). 0 means 3. High levels
+                      compress less than in Kafka, and not every batch gets smaller.'
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -194,9 +192,8 @@ spec:
                         *$'') || self.matches(''^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd])
                         ?)+ *$'')'
                   errors.deadletterqueue.group.enable:
-                    description: |-
-                      Allows share groups to use the topic as their dead-letter topic. The brokers
-                      write to it without ACLs.
+                    description: Allows share groups to use the topic as their dead-letter
+                      topic. The brokers write to it without ACLs.
                     enum:
                     - true
                     - false
@@ -225,10 +222,9 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      Number of records that may wait for an fsync. With 1, the default in kaas,
-                      acks=all is acknowledged only after the fsync. With more, acknowledged
-                      records can be lost.
+                    description: Number of records that may wait for an fsync. With
+                      1, the default in kaas, acks=all is acknowledged only after
+                      the fsync. With more, acknowledged records can be lost.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -239,9 +235,8 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      Longest time that written records wait for an fsync if flush.messages is
-                      above 1. kaas waits one second at most.
+                    description: Longest time that written records wait for an fsync
+                      if flush.messages is above 1. kaas waits one second at most.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -279,10 +274,10 @@ spec:
                         *$'') || self.matches(''^ *([0-9]+[.]?[0-9]*|[.][0-9]+) ?(?i:b|[kmgt](b|ib?))
                         *$'')'
                   kaas.record.validation:
-                    description: |-
-                      Which compressed batches are decompressed to check their records: auto for
-                      those that are most likely to be wrong, or all, as in Kafka, which costs CPU.
-                      Uncompressed records are always checked.
+                    description: 'Which compressed batches are decompressed to check
+                      their records: auto for those that are most likely to be wrong,
+                      or all, as in Kafka, which costs CPU. Uncompressed records are
+                      always checked.'
                     enum:
                     - auto
                     - all
@@ -295,9 +290,8 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      Size of a tiered partition on the volume above which its oldest uploaded
-                      segments are deleted there. -2 means retention.bytes.
+                    description: Size of a tiered partition on the volume above which
+                      its oldest uploaded segments are deleted there. -2 means retention.bytes.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -310,9 +304,8 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      How long the uploaded records of a tiered topic also stay on the volume. -2
-                      means retention.ms.
+                    description: How long the uploaded records of a tiered topic also
+                      stay on the volume. -2 means retention.ms.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -350,9 +343,9 @@ spec:
                         *$'') || self.matches(''^ *([0-9]+[.]?[0-9]*|[.][0-9]+) ?(?i:b|[kmgt](b|ib?))
                         *$'')'
                   message.downconversion.enable:
-                    description: |-
-                      Whether records are converted for consumers that know only old record
-                      formats. If not, these consumers get an error.
+                    description: Whether records are converted for consumers that
+                      know only old record formats. If not, these consumers get an
+                      error.
                     enum:
                     - true
                     - false
@@ -371,9 +364,8 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      How far a record's timestamp may be ahead of the broker's clock before the
-                      record is refused.
+                    description: How far a record's timestamp may be ahead of the
+                      broker's clock before the record is refused.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -386,9 +378,8 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      How far a record's timestamp may be behind the broker's clock before the
-                      record is refused.
+                    description: How far a record's timestamp may be behind the broker's
+                      clock before the record is refused.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -401,9 +392,8 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      Older form of the before and after limits on timestamps. It replaces
-                      whichever of them is at its default.
+                    description: Older form of the before and after limits on timestamps.
+                      It replaces whichever of them is at its default.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -413,17 +403,15 @@ spec:
                         *$'') || self.matches(''^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd])
                         ?)+ *$'')'
                   message.timestamp.type:
-                    description: |-
-                      Source of record timestamps: the producer (CreateTime) or the broker
-                      (LogAppendTime).
+                    description: 'Source of record timestamps: the producer (CreateTime)
+                      or the broker (LogAppendTime).'
                     enum:
                     - CreateTime
                     - LogAppendTime
                     type: string
                   min.cleanable.dirty.ratio:
-                    description: |-
-                      Share of a log that must be uncompacted before it is compacted again. A
-                      lower value saves space and costs I/O.
+                    description: Share of a log that must be uncompacted before it
+                      is compacted again. A lower value saves space and costs I/O.
                     x-kubernetes-preserve-unknown-fields: true
                   min.compaction.lag.ms:
                     anyOf:
@@ -443,10 +431,10 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      No effect on durability, and never a reason to refuse a write: kaas stores
-                      one copy, on the shared volume. Metadata lists at least this many brokers as
-                      replicas, if the cluster has them.
+                    description: 'No effect on durability, and never a reason to refuse
+                      a write: kaas stores one copy, on the shared volume. Metadata
+                      lists at least this many brokers as replicas, if the cluster
+                      has them.'
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -479,9 +467,8 @@ spec:
                     - "FALSE"
                     x-kubernetes-preserve-unknown-fields: true
                   remote.log.copy.disable:
-                    description: |-
-                      Stops the uploads of a tiered topic. Its remote records stay readable until
-                      retention deletes them.
+                    description: Stops the uploads of a tiered topic. Its remote records
+                      stay readable until retention deletes them.
                     enum:
                     - true
                     - false
@@ -493,9 +480,8 @@ spec:
                     - "FALSE"
                     x-kubernetes-preserve-unknown-fields: true
                   remote.log.delete.on.disable:
-                    description: |-
-                      Allows remote.storage.enable to change to false, which deletes all records
-                      that are only in the remote store.
+                    description: Allows remote.storage.enable to change to false,
+                      which deletes all records that are only in the remote store.
                     enum:
                     - true
                     - false
@@ -507,9 +493,9 @@ spec:
                     - "FALSE"
                     x-kubernetes-preserve-unknown-fields: true
                   remote.storage.enable:
-                    description: |-
-                      Copies records to the remote store (tiered storage). It needs
-                      kaas.remote.storage.url and format level 4, and excludes compaction.
+                    description: Copies records to the remote store (tiered storage).
+                      It needs kaas.remote.storage.url and format level 4, and excludes
+                      compaction.
                     enum:
                     - true
                     - false
@@ -524,9 +510,8 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      Size of a partition above which its oldest segments are deleted. -1 means no
-                      limit.
+                    description: Size of a partition above which its oldest segments
+                      are deleted. -1 means no limit.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -580,9 +565,8 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      Size at which a segment is rolled. Retention and compaction work on closed
-                      segments.
+                    description: Size at which a segment is rolled. Retention and
+                      compaction work on closed segments.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
