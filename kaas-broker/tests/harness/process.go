@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/launch"
 )
 
 // Process is a program that runs beside a test until the test ends it.
@@ -45,8 +47,13 @@ func Launch(t testing.TB, c Command, hear func(line string)) *Process {
 	if err := p.command.Start(); err != nil {
 		t.Fatalf("start %s: %v", c, err)
 	}
+	release, err := launch.KillAtExit(p.command.Process.Pid)
+	if err != nil {
+		t.Fatal(err, p.command.Process.Kill())
+	}
 	go func() {
 		defer close(p.left)
+		defer release()
 		scanner := bufio.NewScanner(lines)
 		scanner.Buffer(nil, 32<<20)
 		for scanner.Scan() {

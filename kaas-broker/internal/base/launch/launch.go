@@ -67,11 +67,18 @@ func (a Apache) Start() (*Process, error) {
 	}
 	command := exec.Command(a.Script, append([]string{a.Dir, port}, a.Settings...)...) //nolint:noctx // Process.End ends the broker
 	command.Env = append(os.Environ(), a.Env...)
-	p, err := Start(command, filepath.Join(a.Dir, "start.log"))
-	if err == nil {
-		p.pidFile = filepath.Join(a.Dir, "pid")
+	pidFile := filepath.Join(a.Dir, "pid")
+	release, err := atExit(`kill -KILL "$(cat "$0")"`, pidFile)
+	if err != nil {
+		return nil, err
 	}
-	return p, err
+	p, err := Start(command, filepath.Join(a.Dir, "start.log"))
+	if err != nil {
+		release()
+		return nil, err
+	}
+	p.pidFile, p.release = pidFile, release
+	return p, nil
 }
 
 // ControllerOffset is the distance from an Apache Kafka broker's port to its controller's.

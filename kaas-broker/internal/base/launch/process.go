@@ -20,6 +20,7 @@ type Process struct {
 	exited  chan struct{} // closed when the command has exited
 	log     string
 	pidFile string // set if the command is a script that leaves the broker in the background
+	release func() // ends the watchdog of such a broker
 }
 
 // Start runs a command that appends its output to the file log. A pipe would stay open for as long
@@ -37,10 +38,15 @@ func Start(command *exec.Cmd, log string) (*Process, error) {
 	if err := command.Start(); err != nil {
 		return nil, err
 	}
+	release, err := KillAtExit(command.Process.Pid)
+	if err != nil {
+		return nil, errors.Join(err, command.Process.Kill(), command.Wait())
+	}
 	p := &Process{command: command, exited: make(chan struct{}), log: log}
 	go func() {
 		defer close(p.exited)
 		_ = command.Wait()
+		release()
 	}()
 	return p, nil
 }
@@ -126,6 +132,7 @@ func (p *Process) End(signal syscall.Signal) (status int, err error) {
 	}
 	if p.pidFile != "" {
 		_ = os.Remove(p.pidFile) // the script would take a zombie for a running broker
+		p.release()
 	}
 	return status, nil
 }
