@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -29,15 +30,14 @@ func (o *heldOutput) Write(p []byte) (int, error) {
 // consumeAround reads topic t. It runs change when the first records are printed, and lets no later
 // fetch succeed until then.
 func consumeAround(t *testing.T, b *brokertest.Broker, sh *clitest.Shell, flags string, change func()) clitest.Result {
-	var mu sync.Mutex
-	fetches := 0
+	var advanced atomic.Bool // a client may discard a response, and repeat its first fetch
 	held := b.InterceptFunc(func(request kmsg.Request) (none brokertest.Action) {
-		mu.Lock()
-		defer mu.Unlock()
-		if request.Key() == kmsg.Fetch.Int16() {
-			if fetches++; fetches > 1 {
-				return brokertest.Fail(kerr.NotLeaderForPartition.Code)
-			}
+		fetch, is := request.(*kmsg.FetchRequest)
+		if is && len(fetch.Topics) > 0 && fetch.Topics[0].Partitions[0].FetchOffset > 0 {
+			advanced.Store(true)
+		}
+		if is && advanced.Load() {
+			return brokertest.Fail(kerr.NotLeaderForPartition.Code)
 		}
 		return none
 	})
@@ -77,7 +77,7 @@ func TestConsumeWarnsOfDeletedRecords(t *testing.T) {
 		"recreated in a group":    {"--from-beginning -n 4 -g g", recreate, 0, "a x y z", recreated},
 		"recreated under --since": {"--since 1h -n 4 -g g", recreate, 0, "a x y z", recreated},
 		"recreated before an end": {"-e", recreate, 1, "a", recreated},
-		"deleted":                 {"--from-beginning --timeout 1s", recreate[:1], 1, "a", "warning: topic t was deleted"},
+		"deleted":                 {"--from-beginning", recreate[:1], 1, "a", "warning: topic t was deleted"},
 		"deleted before the end":  {"-e", recreate[:1], 1, "a", "there is no topic t"},
 	} {
 		t.Run(name, func(t *testing.T) {
