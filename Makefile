@@ -87,11 +87,14 @@ OLD_UNIT = $(and $(filter test test-stress precommit,$(MAKECMDGOALS)),$(filter u
 OLD_TIER = $(or $(if $(KAAS_SOAK)$(KAAS_HOSTILE)$(KAAS_MUTATE),soak),$(if $(KAAS_LONG),$(if $(OLD_UNIT),nightly,soak)),$\
 	$(if $(FULL),$(if $(OLD_UNIT),change,nightly)),$(THIRD:%=change))
 
-# Tests and checks compile faster without cgo and debug information. .ci/run has set both already.
-ifeq ($(findstring -dwarf=false,$(GOFLAGS)),)
-suite-unit suite-race precommit: export GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) -gcflags=all=-dwarf=false
-suite-unit suite-race precommit: export CGO_ENABLED := 0
-endif
+# All targets compile with one set of flags and in the workspace, so Go compiles each package once.
+# The linters include vet. With -trimpath, clones in other directories share the build cache.
+OWN_GOFLAGS := -trimpath -vet=off -gcflags=all=-dwarf=false
+export GOFLAGS := $(OWN_GOFLAGS) $(filter-out $(OWN_GOFLAGS),$(shell go env GOFLAGS 2>/dev/null))
+export CGO_ENABLED := 0
+# The compiler is faster with a larger heap.
+GO := GOGC=400 GOWORK=auto go
+PROGRAMS := ./kaas-broker/cmd/kaas ./kaas-storage/cmd/kaas-log
 
 ##@ Every day
 
@@ -105,8 +108,12 @@ test: check-tier suite-$(SUITE) ## Runs the quick unit tests; TIER=change adds s
 .PHONY: build
 build: ## Builds bin/kaas and bin/kaas-log
 	@scripts/go-version.sh
-	cd kaas-broker/cmd/kaas && GOWORK=auto go build -o ../../../bin/kaas .
-	cd kaas-storage/cmd/kaas-log && GOWORK=auto go build -o ../../../bin/kaas-log .
+	$(GO) build -ldflags=-w -o bin/ $(PROGRAMS)
+
+.PHONY: install
+install: ## Installs kaas and kaas-log into GOBIN, by default ~/go/bin
+	@scripts/go-version.sh
+	$(GO) install -ldflags=-w $(PROGRAMS)
 
 .PHONY: run
 run: build ## Starts kaas on 127.0.0.1:9092, in memory; ARGS adds flags
@@ -153,8 +160,8 @@ SUITES := $(shell sed -n 's/^suite-\([a-z-]*\):.* \#\# .*/\1/p' Makefile)
 
 suite-unit: dependencies ## The unit tests; MODULES=kaas-storage selects
 	scripts/each-module.sh $(if $(filter-out quick,$(TIER))$(MODULES),units,core) test
-	$(if $(filter kaas-broker,$(or $(MODULES),kaas-broker)),GOWORK=auto go test -vet off -run 'NothingIsLeftOut|Shrink' ./kaas-broker/tests/operations)
-	$(if $(filter-out quick,$(TIER))$(MODULES),,@echo "TIER=change also tests these modules, which take long to compile:" $$(scripts/modules.sh large))
+	$(if $(filter kaas-broker,$(or $(MODULES),kaas-broker)),$(GO) test -run 'NothingIsLeftOut|Shrink' ./kaas-broker/tests/operations)
+	$(if $(filter-out quick,$(TIER))$(MODULES),,@echo "TIER=change also tests whole brokers, the command line, and these modules:" $$(scripts/modules.sh large))
 
 suite-race: dependencies ## The unit tests with the race detector, which needs a C compiler
 	@scripts/dependencies.sh gcc=build-essential
@@ -163,7 +170,7 @@ suite-race: dependencies ## The unit tests with the race detector, which needs a
 # These tests often wait for timeouts, so more packages run than there are cores. upgrade waits
 # longest, and starts first.
 suite-clients: client-suites build ## Real Kafka clients against bin/kaas
-	cd kaas-broker/tests && KAAS_BIN=$${KAAS_BIN:-$(ROOT)/bin/kaas} KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) clients \
+	cd kaas-broker/tests && KAAS_BIN=$${KAAS_BIN:-$(ROOT)/bin/kaas} KAAS_REQUIRE_CLIENTS=1 GOWORK=auto ../../$(TIMED) clients \
 		go test -count 1 -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout $(if $(WHOLE),4h,30m) $(CLIENTS) ./upgrade ./...
 
 suite-apache: $(APACHE)/tests.txt build ## Apache Kafka's integration tests against bin/kaas; TESTS=sample or TESTS=CLASS selects
@@ -172,28 +179,27 @@ suite-apache: $(APACHE)/tests.txt build ## Apache Kafka's integration tests agai
 		$(ADAPTER) $(ROOT)/$(APACHE) $(ROOT)/bin/kaas $(WORKERS) '$(value TESTS)'
 
 suite-simulation: dependencies ## Simulates clusters with injected faults for 3 minutes; KAAS_SEED=17 repeats one seed
-	cd kaas-broker/tests && TIER=nightly KAAS_SEEDS=$(SIMULATION) GOWORK=off ../../$(TIMED) "simulated clusters" \
+	cd kaas-broker/tests && TIER=nightly KAAS_SEEDS=$(SIMULATION) GOWORK=auto ../../$(TIMED) "simulated clusters" \
 		go test -count 1 -p 1 -timeout 24h -run 'TestCluster$$|TestExactlyOnceOverBrokers$$' -v ./simulation ./exactlyonce
 
 suite-operations: dependencies ## Mixes all features in seeded scripts; OPERATIONS=20m plays more, and KAAS_FIRST_SEED others
-	cd kaas-broker/tests && TIER=nightly KAAS_SEEDS=$(OPERATIONS) GOWORK=off ../../$(TIMED) "scripts of operations" \
+	cd kaas-broker/tests && TIER=nightly KAAS_SEEDS=$(OPERATIONS) GOWORK=auto ../../$(TIMED) "scripts of operations" \
 		go test -count 1 -timeout 24h -run 'TestOperations$$' ./operations
 
-# In the workspace, this reuses what the race suite has compiled.
 suite-cluster-race: client-suites ## Kills the brokers of a cluster under load, with the race detector
-	CGO_ENABLED=1 GOWORK=auto go build -race -o bin/kaas-race ./kaas-broker/cmd/kaas
+	CGO_ENABLED=1 $(GO) build -race -o bin/kaas-race ./kaas-broker/cmd/kaas
 	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race KAAS_FAULT='all brokers' CGO_ENABLED=1 GOWORK=auto ../../$(TIMED) "cluster race" \
-		go test -count 1 -vet off -race -timeout $(if $(WHOLE),1h,10m) $(CLIENTS) ./cluster
+		go test -count 1 -race -timeout $(if $(WHOLE),1h,10m) $(CLIENTS) ./cluster
 
 suite-file-systems: dependencies ## Kills and freezes brokers on each of FILE_SYSTEMS, as root; 2 to 5 minutes each
 	@scripts/dependencies.sh ip=iproute2 fusermount3=fuse3 restic=restic
-	cd kaas-broker/tests && KAAS_FILE_SYSTEMS='$(FILE_SYSTEMS)' GOWORK=off ../../$(TIMED) "shared file systems" \
+	cd kaas-broker/tests && KAAS_FILE_SYSTEMS='$(FILE_SYSTEMS)' GOWORK=auto ../../$(TIMED) "shared file systems" \
 		go test -count 1 -timeout 2h -skip OnNFS -v $(CLIENTS) ./filesystems
 
 # Go does not notice that a chart outside of the tests' module has changed: -count 1 runs them all the same.
 suite-chart: ## Renders the Helm chart with valid and invalid values, and tests its alerts; needs Helm 3 or 4
 	@scripts/promtool.sh $(CACHE)/bin
-	cd kaas-k8s/tests && TIER=nightly PATH="$(TOOLS):$$PATH" GOWORK=off ../../$(TIMED) "Helm chart" go test -count 1 ./chart
+	cd kaas-k8s/tests && TIER=nightly PATH="$(TOOLS):$$PATH" GOWORK=auto ../../$(TIMED) "Helm chart" go test -count 1 ./chart
 
 suite-kubernetes: $(KAFKA)/.complete $(if $(WHOLE),$(JAVA)/.complete) ## Installs the chart on Kubernetes and injects failures; KUBECONFIG selects your own cluster
 	@KAFKA_HOME=$(ROOT)/$(KAFKA) scripts/test-kubernetes.sh
@@ -204,7 +210,7 @@ suite-kubernetes-nodes: ## Cuts off, powers off and drains nodes of rigs/k8s-rig
 suite-kubernetes-upgrade: ## Upgrades the last release on rigs/k8s-rig and rolls it back, under load
 	@scripts/test-kubernetes.sh upgrade
 
-suite-install: dependencies ## Tests go install, go get and make release on a temporary clone of HEAD
+suite-install: dependencies ## Follows docs/start/install.md, and makes a release, on a temporary clone of HEAD
 	cd tools/release && KAAS_DIST=$(ROOT)/$(CACHE)/dist KAAS_SAMPLE_RELEASE=$(if $(WHOLE),,1) GOWORK=off \
 		../../$(TIMED) "install and release" go test -count 1 -timeout 80m ./...
 
@@ -219,38 +225,38 @@ suite-stress: dependencies ## Repeats the tests of `make test` beside busy loops
 
 # Without the tests on a real disk, no delay can fail this. `make soak` runs those at length.
 suite-schedules: dependencies ## Every schedule, power cut and failure of the log engine and the coordinator
-	cd kaas-storage && TIER=nightly GOWORK=off ../$(TIMED) "schedules of the log engine" \
+	cd kaas-storage && TIER=nightly GOWORK=auto ../$(TIMED) "schedules of the log engine" \
 		go test -count 1 -timeout 80m -skip 'TwoProcesses|Conforms|Descriptors' ./internal/enginetest ./internal/interleaving/...
-	cd kaas-coordinator && TIER=nightly GOWORK=off ../$(TIMED) "schedules of the coordinator" \
+	cd kaas-coordinator && TIER=nightly GOWORK=auto ../$(TIMED) "schedules of the coordinator" \
 		go test -count 1 -run 'CrashAtEveryCall|UnderChaos' .
 
 suite-damage: build ## Every cell of the matrices of damaged files and full volumes; some need root
-	cd kaas-broker/tests && TIER=nightly GOWORK=off ../../$(TIMED) "damaged and full volumes" \
+	cd kaas-broker/tests && TIER=nightly GOWORK=auto ../../$(TIMED) "damaged and full volumes" \
 		go test -count 1 -p 1 -timeout 60m $(CLIENTS) ./damage ./fullvolume
 
 suite-mutations: dependencies ## Removes each safety rule of the log engine from the source, and requires a test to fail
-	cd kaas-storage && TIER=soak GOWORK=off go test -count 1 -timeout 60m -v ./internal/interleaving/mutations
+	cd kaas-storage && TIER=soak GOWORK=auto go test -count 1 -timeout 60m -v ./internal/interleaving/mutations
 
 # The race detector makes a broker ten times as slow and large, so a test opts in with the comment
 # //testtier:race. Those that bound memory, or whose clients give up or mostly start, do not.
 suite-clients-race: client-suites suite-cluster-race ## A part of each client suite with the race detector
-	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race TIER=nightly KAAS_SEEDS=10 KAAS_REQUIRE_CLIENTS=1 CGO_ENABLED=1 GOWORK=off ../../$(TIMED) "clients race" \
-		go test -count 1 -vet off -race -timeout 1h -run "^($$(sed -n '/^\/\/testtier:race$$/{n;s/^func \([[:alnum:]]*\).*/\1/p;}' */*_test.go | paste -sd '|' -))$$" \
+	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race TIER=nightly KAAS_SEEDS=10 KAAS_REQUIRE_CLIENTS=1 CGO_ENABLED=1 GOWORK=auto ../../$(TIMED) "clients race" \
+		go test -count 1 -race -timeout 1h -run "^($$(sed -n '/^\/\/testtier:race$$/{n;s/^func \([[:alnum:]]*\).*/\1/p;}' */*_test.go | paste -sd '|' -))$$" \
 		$(CLIENTS) ./transcripts ./exactlyonce ./hostile ./clients
 
 # With -short, the tests of the soak tier keep their usual number of rounds.
 suite-clients-long: client-suites build ## The long tests of mirrors, tiered storage, Streams, Connect and groups
-	cd kaas-broker/tests && TIER=soak KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "long runs of clients" \
+	cd kaas-broker/tests && TIER=soak KAAS_REQUIRE_CLIENTS=1 GOWORK=auto ../../$(TIMED) "long runs of clients" \
 		go test -count 1 -short -timeout 90m -p 1 -parallel 4 -v $(CLIENTS) ./clients ./cluster ./commandline ./mirror ./tiering
 
 suite-recipes: build ## The pages of docs/migrate with Apache Kafka, MirrorMaker, Connect and a schema registry
 	@scripts/dependencies.sh javac=default-jdk-headless mvn=maven curl=curl python3=python3
 	@python3 -c 'import ensurepip' 2>/dev/null || scripts/dependencies.sh no-such-command=python3-venv
-	cd kaas-broker/tests && TIER=soak KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) recipes \
+	cd kaas-broker/tests && TIER=soak KAAS_REQUIRE_CLIENTS=1 GOWORK=auto ../../$(TIMED) recipes \
 		go test -count 1 -timeout 40m -run TestRecipe -v $(CLIENTS) ./readme
 
 suite-hostile: build ## Sends malformed and excessive requests to bin/kaas; 15 minutes
-	cd kaas-broker/tests && TIER=soak GOWORK=off ../../$(TIMED) hostile go test -count 1 -timeout 60m $(CLIENTS) ./hostile
+	cd kaas-broker/tests && TIER=soak GOWORK=auto ../../$(TIMED) hostile go test -count 1 -timeout 60m $(CLIENTS) ./hostile
 
 suite-%:
 	@echo 'SUITE is "$*": want one of $(SUITES)' >&2; exit 2
@@ -277,23 +283,23 @@ nfs: dependencies ## Crashes, freezes and disconnects brokers and their NFS serv
 
 .PHONY: soak
 soak: client-suites build ## Repeats the failure tests many times; takes a night
-	cd kaas-storage && TIER=soak KAAS_SEEDS=$(SEEDS) KAAS_RUNS=$(SEEDS) GOWORK=off ../$(TIMED) "owners interleaved" \
+	cd kaas-storage && TIER=soak KAAS_SEEDS=$(SEEDS) KAAS_RUNS=$(SEEDS) GOWORK=auto ../$(TIMED) "owners interleaved" \
 		go test -count 1 -timeout 90m ./internal/enginetest ./internal/interleaving ./internal/interleaving/journaled
-	cd kaas-broker/cmd/kaas && CGO_ENABLED=1 GOWORK=auto go build -race -o ../../../bin/kaas-race .
-	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race TIER=soak KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "kills and frozen brokers" \
+	CGO_ENABLED=1 $(GO) build -race -o bin/kaas-race ./kaas-broker/cmd/kaas
+	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race TIER=soak KAAS_REQUIRE_CLIENTS=1 GOWORK=auto ../../$(TIMED) "kills and frozen brokers" \
 		go test -count 1 -p 1 -timeout 90m -run 'Outlive|Frozen|Churn|ExactlyOnce' -v ./clients ./exactlyonce
-	cd kaas-broker/tests && TIER=nightly KAAS_SEED=$${KAAS_SEED:-$$RANDOM} KAAS_CLUSTER_TIME=$(CLUSTER_TIME) KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "cluster whose brokers are killed" \
+	cd kaas-broker/tests && TIER=nightly KAAS_SEED=$${KAAS_SEED:-$$RANDOM} KAAS_CLUSTER_TIME=$(CLUSTER_TIME) KAAS_REQUIRE_CLIENTS=1 GOWORK=auto ../../$(TIMED) "cluster whose brokers are killed" \
 		go test -count 1 -timeout 0 -skip ConsumerProtocol -v ./cluster
-	cd kaas-broker/tests && TIER=soak KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "consumer protocol through failures" \
+	cd kaas-broker/tests && TIER=soak KAAS_REQUIRE_CLIENTS=1 GOWORK=auto ../../$(TIMED) "consumer protocol through failures" \
 		go test -count 1 -timeout 90m -run ConsumerProtocol -v ./cluster
-	cd kaas-broker/tests && TIER=soak GOWORK=off ../../$(TIMED) "mirror through failures" \
+	cd kaas-broker/tests && TIER=soak GOWORK=auto ../../$(TIMED) "mirror through failures" \
 		go test -count 1 -timeout 30m -run Outlives -v ./mirror
-	cd kaas-broker/tests && TIER=soak KAAS_CLUSTER_TIME=$(CLUSTER_TIME) GOWORK=off ../../$(TIMED) "tiered storage, also with a mirror and share groups" \
+	cd kaas-broker/tests && TIER=soak KAAS_CLUSTER_TIME=$(CLUSTER_TIME) GOWORK=auto ../../$(TIMED) "tiered storage, also with a mirror and share groups" \
 		go test -count 1 -timeout 0 -parallel 8 -v ./tiering
 	$(MAKE) suite-hostile suite-damage suite-mutations
-	cd kaas-broker/tests && TIER=soak GOWORK=off ../../$(TIMED) "mistakes in simulated clusters" \
+	cd kaas-broker/tests && TIER=soak GOWORK=auto ../../$(TIMED) "mistakes in simulated clusters" \
 		go test -count 1 -p 1 -timeout 3h -run 'Found$$' -v ./simulation ./exactlyonce ./operations
-	cd kaas-broker/tests && TIER=nightly KAAS_SEEDS=$(FEATURE_SEEDS) GOWORK=off ../../$(TIMED) "simulated share groups, mirrors and snapshots" \
+	cd kaas-broker/tests && TIER=nightly KAAS_SEEDS=$(FEATURE_SEEDS) GOWORK=auto ../../$(TIMED) "simulated share groups, mirrors and snapshots" \
 		go test -count 1 -timeout 24h -run '^Test(ShareGroup|Mirror|Snapshots)$$' -v ./simulation
 	$(MAKE) suite-simulation SIMULATION=$(SIMULATED)
 
@@ -302,7 +308,7 @@ soak: client-suites build ## Repeats the failure tests many times; takes a night
 .PHONY: bench
 bench: build ## Compares kaas with Apache Kafka and writes .cache/bench; about 50 minutes, then bench-filer
 	@scripts/dependencies.sh java=default-jre-headless mvn=maven
-	cd kaas-broker/tests && GOWORK=off go build -o ../../bin/bench ./bench
+	cd kaas-broker/tests && GOWORK=auto go build -o ../../bin/bench ./bench
 	cd rigs/filer && GOWORK=off go build -o ../../bin/filer .
 	bin/bench $(BENCH)
 	$(if $(filter-out -quick,$(BENCH)),,for feature in -mirror -tiering -share -backlog; do bin/bench $$feature $(BENCH) || exit; done)
@@ -312,18 +318,18 @@ bench: build ## Compares kaas with Apache Kafka and writes .cache/bench; about 5
 bench-filer: build ## Measures latency and file calls on a simulated file server, as root; about 20 minutes
 	@scripts/dependencies.sh java=default-jre-headless mvn=maven
 	cd rigs/filer && GOWORK=off go build -o ../../bin/filer .
-	cd kaas-broker/tests && GOWORK=off go build -o ../../bin/bench ./bench
+	cd kaas-broker/tests && GOWORK=auto go build -o ../../bin/bench ./bench
 	bin/bench -filer $(BENCH)
 
 .PHONY: bench-gluster
 bench-gluster: build ## Runs the short workloads of bench on GlusterFS, as root
 	@scripts/dependencies.sh java=default-jre-headless mvn=maven
-	cd kaas-broker/tests && GOWORK=off go build -o ../../bin/bench ./bench
+	cd kaas-broker/tests && GOWORK=auto go build -o ../../bin/bench ./bench
 	scripts/bench-gluster.sh $(BENCH)
 
 .PHONY: bench-cluster
 bench-cluster: build client-suites ## Measures restarts, failover and throughput of three brokers of kaas and of Apache Kafka
-	cd kaas-broker/tests && GOWORK=off go build -o ../../bin/bench ./bench
+	cd kaas-broker/tests && GOWORK=auto go build -o ../../bin/bench ./bench
 	bin/bench -cluster $(BENCH)
 
 ##@ Single checks
@@ -343,8 +349,12 @@ lint-support: tools ## The part of lint for tools, rigs, scripts and the status 
 	scripts/lint-web.sh
 
 .PHONY: check-modules
-check-modules: ## Builds and tidies each module without the workspace
-	scripts/each-module.sh all build tidy
+check-modules: ## Builds and tidies each module without the workspace; TIER=change builds only MODULES
+	scripts/each-module.sh all $(if $(and $(filter change%,$(TIER)),$(if $(MODULES),,all)),,build) tidy
+
+.PHONY: check-release
+check-release: ## Tests the release tool, without compiling a release
+	cd tools/release && GOWORK=off go test -count 1 -short ./...
 
 .PHONY: check-embedding
 check-embedding: ## Checks that brokertest and the plain kaas do not depend on Kubernetes
@@ -401,7 +411,7 @@ generate-crds: ## Writes the CRDs and deep copies for the types in kaas-k8s/api
 
 .PHONY: generate-chart
 generate-chart: ## Writes the Helm chart's list of broker settings
-	cd kaas-broker && GOWORK=off go test -vet off ./config -run TestChartKnowsEveryKey -update-chart
+	cd kaas-broker && GOWORK=auto go test ./config -run TestChartKnowsEveryKey -update-chart
 
 .PHONY: generate-testtier
 generate-testtier: ## Copies the package testtier into the modules with slow tests
@@ -409,8 +419,8 @@ generate-testtier: ## Copies the package testtier into the modules with slow tes
 
 .PHONY: generate-tables
 generate-tables: ## Writes the benchmark tables of the README and of docs/performance.md, and the checklist
-	cd kaas-broker && KAAS_RECORD=1 GOWORK=off go test -vet off -count 1 -run TestChecklistPage ./internal/cli/doctor
-	cd kaas-broker/tests && KAAS_RECORD=1 GOWORK=off go test -vet off -count 1 -run TestPerformancePage ./bench
+	cd kaas-broker && KAAS_RECORD=1 GOWORK=auto go test -count 1 -run TestChecklistPage ./internal/cli/doctor
+	cd kaas-broker/tests && KAAS_RECORD=1 GOWORK=auto go test -count 1 -run TestPerformancePage ./bench
 
 .PHONY: reference
 reference: ## Writes the generated pages of docs/reference
@@ -423,9 +433,9 @@ update-api: ## Records new flags, settings, metrics and other names in api/, and
 .PHONY: oracle
 oracle: $(JAVA)/.complete ## Records Apache Kafka's responses, which the tests compare with those of kaas
 	@scripts/dependencies.sh go=golang java=default-jre-headless mvn=maven
-	cd kaas-broker/tests && KAAS_TEST_BROKER=apache GOWORK=off go test -count 1 -run TestRecord -v ./transcripts
-	cd kaas-broker/tests && KAAS_TEST_BROKER=apache KAAS_RECORD=1 GOWORK=off go test -count 1 -run 'TestConsumerGroupsTool|TestTransactionsTool|TestConfigsTool' -v ./clients
-	cd kaas-broker && KAAS_TEST_BROKER=apache GOWORK=off go test -count 1 -run TestRecordingsAreKafkas ./internal/settings/topicconfig
+	cd kaas-broker/tests && KAAS_TEST_BROKER=apache GOWORK=auto go test -count 1 -run TestRecord -v ./transcripts
+	cd kaas-broker/tests && KAAS_TEST_BROKER=apache KAAS_RECORD=1 GOWORK=auto go test -count 1 -run 'TestConsumerGroupsTool|TestTransactionsTool|TestConfigsTool' -v ./clients
+	cd kaas-broker && KAAS_TEST_BROKER=apache GOWORK=auto go test -count 1 -run TestRecordingsAreKafkas ./internal/settings/topicconfig
 
 .PHONY: golden
 golden: ## Writes the golden messages of kaas-codec with Apache Kafka's classes
@@ -448,7 +458,7 @@ release: $(RELEASE) ## Checks versions and changelogs, fills dist/ and creates t
 
 .PHONY: fixtures
 fixtures: ## Records a data directory for each release that has none
-	cd kaas-broker/tests && KAAS_RECORD=1 GOWORK=off go test -count 1 -timeout 30m -run TestRecord -v ./upgrade
+	cd kaas-broker/tests && KAAS_RECORD=1 GOWORK=auto go test -count 1 -timeout 30m -run TestRecord -v ./upgrade
 
 $(RELEASE): $(wildcard tools/release/*)
 	@scripts/go-version.sh
@@ -469,6 +479,10 @@ dependencies: ## Installs what the unit tests need, or names it
 .PHONY: client-suites
 client-suites: python-clients $(NODE)/.complete $(JAVA)/.complete $(WATCH) ## Installs the clients that the clients suite runs
 	@scripts/dependencies.sh go=golang git=git kcat=kcat restic=restic curl=curl jq=jq ss=iproute2 setpriv=util-linux chromium=chromium java=default-jre-headless mvn=maven
+
+.PHONY: kubernetes-rig
+kubernetes-rig: ## Installs the programs that the kubernetes suite runs
+	@scripts/test-kubernetes.sh build
 
 .PHONY: kafka-jars
 kafka-jars: $(TOOL_VERSIONS:%=$(KAFKAS)/%/.complete) ## Installs the tools that `make kafka-tools` runs

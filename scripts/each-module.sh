@@ -2,6 +2,7 @@
 # each-module.sh SET STEP...: runs the steps of module.sh for each module of a set of modules.sh,
 # all of them even after a failure.
 # MODULES  restricts the set to these folders
+# GOWORK   off checks each module alone, without the workspace
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 2
 scripts=$PWD/scripts set=$1
@@ -17,11 +18,21 @@ for module in $(scripts/modules.sh "$set"); do
 done
 ((${#modules[@]} > 0)) || exit 0
 
+# of_tier copies a list of packages. The quick tier omits those with the comment //testtier:change,
+# because a test that skips itself must still be compiled and linked.
+of_tier() {
+  local package
+  while read -r package; do
+    [[ ${TIER:-quick} == quick ]] && grep -qsx '//testtier:change' "$package"/*_test.go || echo "$package"
+  done
+}
+
 failed=()
 for step in "$@"; do
   # One run in the workspace compiles and analyzes shared dependencies once, not for each module.
-  if ((${#modules[@]} > 1)) && [[ $step =~ ^(test|race|lint|cross)$ ]]; then
+  if [[ ${GOWORK:-} != off && $step =~ ^(test|race|lint|cross)$ ]]; then
     packages=$(scripts/packages.sh of "${modules[@]}") || exit 2
+    [[ $step != test ]] || packages=$(of_tier <<<"$packages")
     PACKAGES=$packages scripts/timed.sh "$step ${#modules[@]} modules" scripts/module.sh "$step" || failed+=("$step")
     continue
   fi

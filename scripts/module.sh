@@ -3,7 +3,7 @@
 #   vet build test race tidy format lint cross fuzz
 # PACKAGES  at the root of the repository, the packages of the workspace for test, race, lint and cross
 # TIER      which tests run: quick (the default, but change for race), change, nightly or soak
-#           change restricts race, fuzz and cross to a fixed set; see each of them below
+#           change restricts race and fuzz to a fixed set; see each of them below
 # FUZZTIME  how long each fuzz target runs: a count (20000x, the default) or a duration (30s)
 # TOOLS     the folder with golangci-lint and gofumpt (default .cache/bin at the root of the repository)
 set -euo pipefail
@@ -103,12 +103,10 @@ format() {
 }
 
 # Tests for another system cannot run here, but they must compile there. vet checks their types.
-# A change leaves Windows out, because the install suite builds its programs in each run.
 cross() {
-  local system systems='darwin windows'
-  [[ -z $sample ]] || systems=darwin
+  local system
   list_packages
-  for system in $systems; do
+  for system in darwin windows; do
     # vet refuses a package that has no files for the system.
     GOOS=$system go list -e -f '{{if or .GoFiles .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' "${packages[@]}" |
       CGO_ENABLED=0 GOOS=$system xargs go vet

@@ -15,6 +15,6 @@ export KAAS_NFS_ACDIRMIN=${KAAS_NFS_ACDIRMIN:-30} KAAS_NFS_ACDIRMAX=${KAAS_NFS_A
 trap '"$KAAS_NFS_RIG/rig" down; rm -rf "$KAAS_NFS_RUN"' EXIT
 "$KAAS_NFS_RIG/up.sh" "${KAAS_NFS_CLIENTS:-3}"
 (cd kaas-storage/cmd/kaas-log && GOWORK=auto ../../../scripts/timed.sh "substrate on NFS" go test -count 1 -timeout 20m -run OnNFS -v "$@" .)
-(cd kaas-broker/tests && GOWORK=off ../../scripts/timed.sh "cluster on NFS" go test -count 1 -timeout 2h -run OnNFS -v "$@" ./cluster)
-(cd kaas-broker/tests && GOWORK=off ../../scripts/timed.sh "takeovers on NFS" go test -count 1 -timeout 1h -run OnNFS -v "$@" ./filesystems)
-(cd kaas-broker/tests && GOWORK=off ../../scripts/timed.sh "full NFS export" go test -count 1 -timeout 20m -run OnNFS -v "$@" ./fullvolume)
+(cd kaas-broker/tests && GOWORK=auto ../../scripts/timed.sh "cluster on NFS" go test -count 1 -timeout 2h -run OnNFS -v "$@" ./cluster)
+(cd kaas-broker/tests && GOWORK=auto ../../scripts/timed.sh "takeovers on NFS" go test -count 1 -timeout 1h -run OnNFS -v "$@" ./filesystems)
+(cd kaas-broker/tests && GOWORK=auto ../../scripts/timed.sh "full NFS export" go test -count 1 -timeout 20m -run OnNFS -v "$@" ./fullvolume)

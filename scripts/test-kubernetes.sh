@@ -18,7 +18,7 @@ home=${KAAS_RIG_HOME:-$HOME/.cache/kaas-rig}
 made=$PWD/.cache/kubernetes
 export KAAS_LIVE_CHART=${KAAS_LIVE_CHART:-$PWD/deploy/helm/kaas}
 # The image needs static programs. The tests do without cgo too, so they share compiled libraries.
-export CGO_ENABLED=0
+export CGO_ENABLED=0 GOWORK=auto
 # Helm, kubectl and Kubernetes itself spend a quarter of their processor time on garbage collection.
 export GOGC=${GOGC:-400}
 timeout=60m
@@ -43,7 +43,7 @@ install_rig() {
 
 compile_tests() {
   mkdir -p "$made"
-  GOWORK=off go test -C kaas-k8s/tests -c -o "$made/live.test" ./live
+  go test -C kaas-k8s/tests -c -o "$made/live.test" ./live
 }
 
 # build SOURCE FOLDER compiles the programs of an image. An earlier version may have no operator,
@@ -52,7 +52,7 @@ build() {
   if [[ -e $1/kaas-k8s/cmd/kaas/main.go ]]; then
     go build -C "$1/kaas-k8s" -ldflags '-s -w' -o "$2/" ./cmd/kaas
   else
-    GOWORK=auto go build -C "$1/kaas-broker/cmd/kaas" -tags kubernetes -ldflags '-s -w' -o "$2/" .
+    go build -C "$1" -tags kubernetes -ldflags '-s -w' -o "$2/" ./kaas-broker/cmd/kaas
   fi
   [[ ! -d $1/kaas-operator ]] || go build -C "$1/kaas-operator" -ldflags '-s -w' -o "$2/" ./cmd/kaas-operator
 }
@@ -98,20 +98,20 @@ load_previous() {
 }
 
 # module_dir MODULE [FOLDER] prints the folder of the version that tools/crds or FOLDER pins.
-module_dir() { (cd "${2:-tools/crds}" && go mod download "$1" && go list -m -f '{{.Dir}}' "$1"); }
+module_dir() { (cd "${2:-tools/crds}" && export GOWORK=off && go mod download "$1" && go list -m -f '{{.Dir}}' "$1"); }
 
 # These tests start their own API server and brokers, whose timeouts rule out a low priority.
 test_manifests() {
   scripts/promtool.sh .cache/bin || return
-  PATH=$home/bin:$PWD/.cache/bin:$PATH GOWORK=off KAAS_REQUIRE_KUBERNETES=1 scripts/timed.sh "manifests and values" \
+  PATH=$home/bin:$PWD/.cache/bin:$PATH KAAS_REQUIRE_KUBERNETES=1 scripts/timed.sh "manifests and values" \
     go test -C kaas-k8s/tests -count 1 -timeout 20m ./schema ./chart || return
-  PATH=$helm3:$home/bin:$PWD/.cache/bin:$PATH GOWORK=off KAAS_REQUIRE_KUBERNETES=1 scripts/timed.sh "chart with Helm 3" \
+  PATH=$helm3:$home/bin:$PWD/.cache/bin:$PATH KAAS_REQUIRE_KUBERNETES=1 scripts/timed.sh "chart with Helm 3" \
     go test -C kaas-k8s/tests -count 1 -timeout 20m ./chart
 }
 
 test_on_kind() {
   local kind=$PWD/scripts/kind.sh
-  export GOWORK=off PATH=$home/bin:$PATH
+  export PATH=$home/bin:$PATH
   install_rig chart
   test_manifests
   KUBECONFIG=$("$kind" up)
@@ -122,7 +122,6 @@ test_on_kind() {
 }
 
 start_rig() {
-  export GOWORK=off
   install_rig all
   compile_tests
   build . "$made"

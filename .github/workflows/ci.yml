@@ -40,7 +40,6 @@ jobs:
           - stages: apache
           - stages: cluster
           - stages: kubernetes
-          - stages: install packaged
           - stages: image
     uses: ./.github/workflows/stages.yml
     with:

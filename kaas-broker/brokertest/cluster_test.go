@@ -16,10 +16,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 func TestClusterStarts(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	cluster := brokertest.StartCluster(t, 3)
 	for i, broker := range cluster.Brokers() {
@@ -115,6 +117,7 @@ func (w *writer) verify(servers bootstrapper) {
 }
 
 func TestAcknowledgedRecordsSurvive(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	for name, fault := range map[string]func(*testing.T, *brokertest.Cluster){
 		"kill of a leader": func(t *testing.T, c *brokertest.Cluster) {

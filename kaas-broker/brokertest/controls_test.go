@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -44,6 +45,7 @@ func TestInterceptFuncChoosesByTopic(t *testing.T) {
 }
 
 func TestMoveLeader(t *testing.T) {
+	testtier.Change(t)
 	cluster := brokertest.StartCluster(t, 3)
 	cluster.CreateTopic("orders", 2, nil)
 	client := newClient(t, cluster, kgo.RecordPartitioner(kgo.ManualPartitioner()))
@@ -70,6 +72,7 @@ func TestMoveLeader(t *testing.T) {
 }
 
 func TestWaitForGroup(t *testing.T) {
+	testtier.Change(t)
 	cluster := brokertest.StartCluster(t, 2, brokertest.Config("group.consumer.heartbeat.interval.ms", "100"),
 		brokertest.Config("group.consumer.min.heartbeat.interval.ms", "100"))
 	cluster.CreateTopic("orders", 2, nil)
@@ -117,6 +120,7 @@ func listedState(t *testing.T, client *kgo.Client, group string) string {
 }
 
 func TestCompact(t *testing.T) {
+	testtier.Change(t)
 	for name, broker := range map[string]*brokertest.Broker{"broker": brokertest.Start(t), "cluster": brokertest.StartCluster(t, 2).Broker(2)} {
 		broker.CreateTopic("prices", 3, map[string]string{"cleanup.policy": "compact", "delete.retention.ms": "0"})
 		client := newClient(t, broker, kgo.RecordPartitioner(kgo.ManualPartitioner()))

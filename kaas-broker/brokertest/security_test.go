@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
 func as(user string) kgo.Opt {
@@ -57,6 +58,7 @@ func TestAuthentication(t *testing.T) {
 }
 
 func TestACLsHoldOnEveryBrokerAtOnce(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	cluster := brokertest.StartCluster(t, 3, brokertest.Authorization(), brokertest.Config("super.users", "User:root"))
 	cluster.CreateTopic("orders", 1, nil)

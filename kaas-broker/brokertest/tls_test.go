@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
 func TestTLS(t *testing.T) {
@@ -35,6 +36,7 @@ func TestTLS(t *testing.T) {
 }
 
 func TestClusterWithTLSAndACLs(t *testing.T) {
+	testtier.Change(t)
 	cluster := brokertest.StartCluster(t, 2, brokertest.TLS(), brokertest.Authorization())
 	cluster.CreateTopic("orders", 1, nil)
 	cluster.CreateUser("ada", "secret")

@@ -13,16 +13,23 @@ import (
 	"strings"
 )
 
-// Run runs a program in dir and returns its standard output. The go command sees the module in dir
-// as its users do, without the repository's workspace.
-func Run(ctx context.Context, dir, program string, args ...string) (string, error) {
-	workspace := filepath.Join(dir, "go.work") // an installable program has its own
-	if _, err := os.Stat(workspace); err != nil {
-		workspace = "off"
+// workspaceOf returns the go.work at the root of the tree whose product has dir, or "off". In that
+// workspace the go command reuses what `make build` has compiled.
+func workspaceOf(dir string) string {
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		workspace := filepath.Join(filepath.Dir(dir), "go.work")
+		if _, err := os.Stat(workspace); err == nil && strings.HasPrefix(filepath.Base(dir), "kaas-") {
+			return workspace
+		}
 	}
+	return "off"
+}
+
+// Run runs a program in dir and returns its standard output.
+func Run(ctx context.Context, dir, program string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Dir = dir
-	cmd.Env = append(cmd.Environ(), "GOWORK="+workspace)
+	cmd.Env = append(cmd.Environ(), "GOWORK="+workspaceOf(dir))
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()

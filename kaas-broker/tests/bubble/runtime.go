@@ -64,7 +64,6 @@ func build(ctx context.Context, dir string, further ...Change) (program string, 
 		return "", err
 	}
 	command := exec.CommandContext(ctx, "go", "test", "-c", "-vet", "off", "-tags", "synctests", "-overlay", overlay, "-o", program, ".")
-	command.Env = append(os.Environ(), "GOWORK=off")
 	if output, err := command.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("go test -c: %w\n%s", err, output)
 	}

@@ -62,7 +62,6 @@ func runInBubble(t *testing.T) {
 		arguments = append(arguments, "-race")
 	}
 	command := exec.CommandContext(t.Context(), "go", append(arguments, ".")...)
-	command.Env = append(os.Environ(), "GOWORK=off")
 	if output, err := command.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, bytes.TrimSpace(output))
 	}

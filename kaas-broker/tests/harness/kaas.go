@@ -54,9 +54,9 @@ var build = func() func(root string) (string, error) {
 	return func(root string) (string, error) {
 		once.Do(func() {
 			binary = filepath.Join(root, "bin", "kaas")
-			command := exec.Command("go", "build", "-o", binary, ".")
-			command.Dir = filepath.Join(root, programDir)
-			command.Env = append(os.Environ(), "GOWORK=auto") // the program's own go.work
+			command := exec.Command("go", "build", "-ldflags=-w", "-o", binary, "./"+programDir)
+			command.Dir = root
+			command.Env = append(os.Environ(), "GOWORK=auto")
 			text, failure := command.CombinedOutput()
 			if failure != nil {
 				err = fmt.Errorf("build kaas: %w\n%s", failure, text)

@@ -156,8 +156,8 @@ func staticBinary(t testing.TB) string {
 		return binary
 	}
 	binary := filepath.Join(t.TempDir(), "kaas")
-	build := exec.Command("go", "build", "-o", binary, ".") //nolint:noctx // the go command ends by itself
-	build.Dir = filepath.Join(Root(t), programDir)
+	build := exec.Command("go", "build", "-o", binary, "./"+programDir) //nolint:noctx // the go command ends by itself
+	build.Dir = Root(t)
 	build.Env = append(os.Environ(), "GOWORK=auto", "CGO_ENABLED=0")
 	if text, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build kaas: %v\n%s", err, text)

@@ -92,7 +92,7 @@ func TestMutationsAreFound(t *testing.T) {
 			pattern := "^" + strings.ReplaceAll(m.test, "/", "$/^") + "$"
 			command := exec.CommandContext(t.Context(), "go", "test", "-count", "1", "-vet", "off", "-timeout", "5m",
 				"-overlay", writeOverlay(t, m), "-run", pattern, ".")
-			command.Dir, command.Env = m.testDir(), append(os.Environ(), "GOWORK=off", "TIER=change")
+			command.Dir, command.Env = m.testDir(), append(os.Environ(), "TIER=change")
 			output, _ := command.CombinedOutput()
 			// A build error, a timeout or a panic does not count.
 			failure := regexp.MustCompile(`--- FAIL: ` + regexp.QuoteMeta(m.test) + ` \(.*\n(?: *--- FAIL.*\n)*(.*)`).FindSubmatch(output)

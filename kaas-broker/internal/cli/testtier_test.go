@@ -1,0 +1,5 @@
+package cli_test
+
+// These tests run whole brokers, so `make test` builds them only from TIER=change on.
+//
+//testtier:change
