@@ -1,4 +1,4 @@
-# The image for Kubernetes: docker build -t ghcr.io/kaas-rs/kaas:0.1.0 .
+# The image for Kubernetes: docker build -t REGISTRY/kaas:0.1.0 .
 # For several platforms at once: docker buildx build --platform linux/amd64,linux/arm64 …
 #
 # BINARY=built takes the programs from bin/linux-ARCH instead of compiling them. Without BuildKit, it

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # build-docs.sh: builds the book into .cache/site. It installs MkDocs and Mermaid if they are missing.
-# SITE_URL  where the site will be published, for its sitemap and its page for errors
+# REPOSITORY_URL  where links to source files lead; without it they are plain text
+# SITE_URL        where the site will be published, for its sitemap and its page for errors
 set -euo pipefail
 cd "$(dirname "$0")/.."
 mermaid=11.17.2

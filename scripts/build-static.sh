@@ -4,11 +4,13 @@
 #   image    kaas with the tag kubernetes, kaas-operator, kaas-log and the writable directories (default)
 #   archive  kaas and kaas-log
 # VERSION, COMMIT  what kaas --version prints
+# MANUAL_URL       the default of KAAS_MANUAL_URL
 set -euo pipefail
 cd "$(dirname "$0")/.."
 out=$1
 stamp=github.com/kaas-rs/kaas/kaas-broker/command
 flags="-s -w -X $stamp.stampedVersion=${VERSION:-} -X $stamp.stampedCommit=${COMMIT:-}"
+flags+=" -X ${stamp%/*}/internal/base/manual.stampedURL=${MANUAL_URL:-}"
 
 # build MODULE PACKAGE [TAG]
 build() {

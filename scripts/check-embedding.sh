@@ -30,10 +30,6 @@ trap 'rm -rf "$outside"' EXIT
 cd "$outside"
 go mod init example.com/outside 2>/dev/null
 cp "$root/kaas-broker/go.sum" .
-while read -r module; do
-  path=github.com/kaas-rs/kaas/$module
-  go mod edit -replace "$path=$root/$module"
-done < <("$root/scripts/modules.sh" libraries)
 cat >orders_test.go <<'END'
 package outside
 
@@ -45,7 +41,7 @@ import (
 
 func TestOrders(t *testing.T) { brokertest.Start(t) }
 END
-go mod tidy 2>tidy.log || {
+"$root/scripts/use-checkout.sh" &>tidy.log || {
   cat tidy.log >&2
   exit 1
 }

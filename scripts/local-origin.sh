@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # local-origin.sh DIR: prints, as NAME=VALUE lines, an environment in which the go command gets kaas
-# from this clone instead of from GitHub. HEAD is the branch main there. DIR is an empty directory.
+# from this clone, for `make pin`. HEAD is the branch main there. DIR is an empty directory.
 set -euo pipefail
 dir=$(cd "$1" && pwd)
 cd "$(dirname "$0")/.."

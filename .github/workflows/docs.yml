@@ -17,7 +17,8 @@ jobs:
           check-latest: true
           cache-dependency-path: "**/go.sum"
       - run: make check-docs
-      - run: SITE_URL="https://$GITHUB_REPOSITORY_OWNER.github.io/${GITHUB_REPOSITORY#*/}/" make docs
+      - run: scripts/addresses.sh >>"$GITHUB_ENV"
+      - run: make docs
       - uses: actions/upload-pages-artifact@v4
         with:
           path: .cache/site

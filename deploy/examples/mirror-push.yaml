@@ -30,6 +30,7 @@ spec:
       containers:
         - name: push
           image: ghcr.io/kaas-rs/kaas:0.1.0
+          imagePullPolicy: Never # remove it for an image of your registry
           args:
             - mirror
             - push

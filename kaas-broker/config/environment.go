@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/manual"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/properties"
 )
 
@@ -123,6 +124,10 @@ func (e *environment) other(name, value string, keyOf map[string]string) {
 		e.add(setting{keyAuthorizer, StandardAuthorizer, Origin{Layer: LayerEnvironment, Name: name}})
 	case name == "KAAS_AUTHORIZATION_TYPE":
 		e.reject(name, fmt.Errorf("%w: %s; the only type is simple", ErrNotServed, value))
+	case name == manual.Variable:
+		if err := manual.Check(value); err != nil {
+			e.reject(name, err)
+		}
 	case slices.Contains(silentVariables, name) || clientVariable.MatchString(name):
 	case !strings.HasPrefix(name, variablePrefix) || serviceVariable.MatchString(name):
 	case slices.Contains(idleVariables, name):
@@ -141,7 +146,7 @@ func (e *environment) other(name, value string, keyOf map[string]string) {
 			e.reject(name, fmt.Errorf("%w%s; %s", configdef.ErrUnknownKey, hint, securityAdvice))
 			return
 		}
-		e.warn(name, "is no variable of kaas and is ignored"+hint)
+		e.warn(name, "is not a kaas variable and is ignored"+hint)
 	}
 }
 

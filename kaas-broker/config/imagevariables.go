@@ -103,7 +103,7 @@ func (v *kafkaVariables) read(name string, given setting) {
 		v.reject(name, fmt.Errorf("%w; %s", unknown(given.key), securityAdvice))
 		return
 	default:
-		v.warn(name, "is no setting of a broker and is ignored")
+		v.warn(name, "is not a broker setting and is ignored")
 		return
 	}
 	v.followed = append(v.followed, name)
@@ -171,7 +171,7 @@ func (v *kafkaVariables) warnIgnored(s *settings) {
 	}
 	for _, problem := range v.problems {
 		if name := problem.Origin.Name; !slices.Contains(v.followed, name) {
-			s.warn(problem.Origin, name, "is no variable of kaas and is ignored")
+			s.warn(problem.Origin, name, "is not a kaas variable and is ignored")
 		}
 	}
 }

@@ -290,7 +290,7 @@ func TestWarnings(t *testing.T) {
 			},
 		},
 		{"repeated key", nil, "broker.rack=a\n\nbroker.rack=b", []string{"server.properties:3: broker.rack replaces the value of line 1"}},
-		{"misspelled variable", []string{"KAAS_DATADIR=/d"}, "", []string{"variable KAAS_DATADIR: KAAS_DATADIR is no variable of kaas and is ignored (did you mean KAAS_DATA_DIR?)"}},
+		{"misspelled variable", []string{"KAAS_DATADIR=/d"}, "", []string{"variable KAAS_DATADIR: KAAS_DATADIR is not a kaas variable and is ignored (did you mean KAAS_DATA_DIR?)"}},
 		{"variables of later parts", []string{"KAAS_NAMESPACE=a"}, "", []string{"KAAS_NAMESPACE"}},
 		{"what Kubernetes adds is not mentioned", []string{
 			"KAAS_SERVICE_HOST=1.2.3.4", "KAAS_SERVICE_PORT=9092", "KAAS_PORT=tcp://1.2.3.4:9092",

@@ -221,7 +221,7 @@ func (c ProblemClass) Condition() string {
 	return string(c.Kind)
 }
 
-// Runbook is the URL of the section that says what to do.
+// Runbook is the section that says what to do, as a URL relative to the root of a checkout.
 func (c ProblemClass) Runbook() string {
-	return "https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#" + strings.ToLower(c.Alert)
+	return "docs/runbook.md#" + strings.ToLower(c.Alert)
 }

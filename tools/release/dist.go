@@ -24,11 +24,11 @@ type platform struct{ os, arch string }
 
 func (p platform) env() []string { return []string{"GOOS=" + p.os, "GOARCH=" + p.arch} }
 
-// archivePlatforms are the targets of a release. Each takes minutes to compile, so the test of each
-// change sets KAAS_SAMPLE_RELEASE to get one of each archive format.
+// archivePlatforms are the targets of a release. Each takes minutes to compile, so below the
+// nightly tier the test sets KAAS_SAMPLE_RELEASE to get only one.
 func archivePlatforms() []platform {
 	if os.Getenv("KAAS_SAMPLE_RELEASE") == "1" {
-		return []platform{{"linux", runtime.GOARCH}, {"windows", "amd64"}}
+		return []platform{{"linux", runtime.GOARCH}}
 	}
 	return []platform{{"linux", "amd64"}, {"linux", "arm64"}, {"darwin", "amd64"}, {"darwin", "arm64"}, {"windows", "amd64"}}
 }
@@ -40,13 +40,18 @@ func imagePlatforms() []platform {
 // dist builds the files of one release.
 type dist struct {
 	*repository
-	scratch string
+	published addresses
+	scratch   string
 	// programs are the paths of all compiled programs, for the SBOM.
 	programs []string
 }
 
 // buildDist replaces dist/.
 func buildDist(ctx context.Context, r *repository, out io.Writer) error {
+	published, err := readAddresses(ctx, r.root)
+	if err != nil {
+		return err
+	}
 	scratch, err := os.MkdirTemp("", "kaas-release-")
 	if err != nil {
 		return err
@@ -58,7 +63,7 @@ func buildDist(ctx context.Context, r *repository, out io.Writer) error {
 	if err := os.Mkdir(r.path("dist"), 0o777); err != nil {
 		return err
 	}
-	d := &dist{repository: r, scratch: scratch}
+	d := &dist{repository: r, published: published, scratch: scratch}
 	var sums bytes.Buffer
 	for _, a := range d.artifacts() {
 		fmt.Fprintln(out, "dist/"+a.name)
@@ -109,7 +114,7 @@ func (d *dist) artifacts() []artifact {
 // compile runs scripts/build-static.sh, which the Dockerfile uses too, and returns what it made.
 func (d *dist) compile(ctx context.Context, set string, p platform) ([]entry, error) {
 	dir := filepath.Join(d.scratch, set+"-"+p.os+"-"+p.arch)
-	env := append(p.env(), "VERSION="+d.versions[product], "COMMIT="+d.commit)
+	env := append(p.env(), "VERSION="+d.versions[product], "COMMIT="+d.commit, "MANUAL_URL="+d.published.manual)
 	if _, err := execute(ctx, d.root, env, "scripts/build-static.sh", dir, set); err != nil {
 		return nil, err
 	}
@@ -138,7 +143,15 @@ func (d *dist) writeChart(ctx context.Context, w io.Writer) error {
 	}
 	var files []entry
 	for name := range strings.SplitSeq(names, "\n") {
-		files = append(files, entry{name: path.Join(path.Base(chartDir), name), source: d.path(chartDir, name), mode: 0o644})
+		text, err := os.ReadFile(d.path(chartDir, name))
+		if err != nil {
+			return err
+		}
+		edited := filepath.Join(d.scratch, fmt.Sprint("chart-", len(files)))
+		if err := os.WriteFile(edited, []byte(d.published.inChart(name, string(text))), 0o600); err != nil {
+			return err
+		}
+		files = append(files, entry{name: path.Join(path.Base(chartDir), name), source: edited, mode: 0o644})
 	}
 	return writeTarGz(w, files, d.time)
 }

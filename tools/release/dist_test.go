@@ -19,11 +19,16 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/validate"
 )
 
+const publishedManual = "https://example.com/acme/kaas/blob/main/docs"
+
 // TestReleaseOfACleanClone copies dist/ to KAAS_DIST, if that is set, for
 // scripts/test-packaged-chart.sh.
 func TestReleaseOfACleanClone(t *testing.T) {
 	clone := cloneHead(t)
+	publishFrom(t, "REPOSITORY_URL=https://example.com/acme/kaas REGISTRY=localhost/acme")
 	clone.run(t, "make release")
+	contains(t, clone.run(t, "tar -xzOf dist/kaas-*.tgz kaas/values.yaml"), "repository: localhost/acme/kaas", publishedManual)
+	contains(t, clone.run(t, "tar -xOf dist/*_image.oci.tar index.json"), "localhost/acme/kaas:")
 	r := open(t, clone) // fails if the release has left changes
 	name := r.path("dist", "kaas_"+r.productVersion())
 	if got := len(strings.Fields(clone.run(t, "git tag --points-at HEAD"))); got != len(r.versions) {
@@ -38,7 +43,7 @@ func TestReleaseOfACleanClone(t *testing.T) {
 		for _, dir := range r.modules() {
 			shell{dir: t.TempDir(), env: env}.run(t, "go mod init example.com/use && go get "+pathPrefix+dir+"@"+r.versions[dir])
 		}
-		runReadme(t, r, "kaas-storage", r.versions["kaas-storage"], env)
+		runReadme(t, clone, "kaas-storage", "go get "+pathPrefix+"kaas-storage@"+r.versions["kaas-storage"]+" && go mod tidy", env)
 		s := shell{dir: t.TempDir(), env: env}
 		contains(t, s.run(t, "go run "+pathPrefix+product+"@"+r.versions[product]+" --version"), "kaas "+r.versions[product])
 	})
@@ -76,6 +81,7 @@ func checkArchives(t *testing.T, r *repository, name string) {
 		}
 		if p == (platform{runtime.GOOS, runtime.GOARCH}) {
 			contains(t, s.run(t, "./kaas --version"), r.versions[product], r.commit)
+			s.run(t, "grep -qF "+publishedManual+" kaas")
 			servesRecords(t, s.dir)
 		}
 	}

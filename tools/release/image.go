@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"io"
 	"path/filepath"
@@ -48,7 +49,7 @@ func (d *dist) writeImage(ctx context.Context, w io.Writer) error {
 	err = dir.AppendIndex(index, layout.WithAnnotations(map[string]string{
 		"org.opencontainers.image.ref.name": d.productVersion(),
 		// containerd and Docker import the image under this name, which is the chart's default.
-		"io.containerd.image.name": values.Image.Repository + ":" + d.productVersion(),
+		"io.containerd.image.name": cmp.Or(d.published.image, values.Image.Repository) + ":" + d.productVersion(),
 	}))
 	if err != nil {
 		return err
@@ -72,7 +73,7 @@ func (d *dist) image(ctx context.Context, p platform) (v1.Image, error) {
 			User: strconv.Itoa(imageUser), Entrypoint: []string{"/kaas"}, Env: []string{"PATH=/"},
 			ExposedPorts: map[string]struct{}{"9092/tcp": {}},
 			Labels: map[string]string{
-				"org.opencontainers.image.source":   "https://" + strings.TrimSuffix(pathPrefix, "/"),
+				"org.opencontainers.image.source":   d.published.repository,
 				"org.opencontainers.image.licenses": "Apache-2.0",
 				"org.opencontainers.image.version":  d.productVersion(),
 				"org.opencontainers.image.revision": d.commit,

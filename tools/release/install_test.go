@@ -25,64 +25,85 @@ func cloneHead(t *testing.T) shell {
 	return s
 }
 
-// user returns the environment of a user for whom a clone is the published repository.
-func user(t *testing.T, clone shell) []string {
-	env, err := localOrigin(t.Context(), clone.dir, t.TempDir())
-	must(t, err)
-	return append(env, "GOWORK=off")
+// installSteps returns the commands below a heading of the page on installing, for a clone.
+func installSteps(t *testing.T, clone shell, heading string) string {
+	block := regexp.MustCompile("(?s)# " + heading + "\n.*?```sh\n(.*?)```").FindStringSubmatch(clone.read(t, "docs/start/install.md"))
+	if block == nil {
+		t.Fatalf("the page has no commands under %q", heading)
+	}
+	return strings.NewReplacer("CHECKOUT", clone.dir, "URL", "file://"+clone.dir).Replace(block[1])
 }
 
-func TestInstallWithoutTags(t *testing.T) {
+// ownModuleCache keeps a test's commits and tags out of the user's module cache, from which it copies
+// other modules.
+func ownModuleCache(t *testing.T) []string {
+	settings := strings.Split(shell{}.run(t, "go env GOMODCACHE GOPROXY GOFLAGS GOOS"), "\n")
+	return []string{"GOMODCACHE=" + t.TempDir(), "GOPROXY=file://" + settings[0] + "/cache/download," + settings[1], "GOFLAGS=-modcacherw " + settings[2]}
+}
+
+// user returns the environment of a user who has set the page's variables for the URL of a clone.
+func user(t *testing.T, clone shell) []string {
+	exports, _, _ := strings.Cut(installSteps(t, clone, "From a git URL"), "go get")
+	return append(ownModuleCache(t), strings.Split(clone.run(t, exports+"env | grep -E '^(GIT_CONFIG_|GOPRIVATE=)'"), "\n")...)
+}
+
+func TestInstallPage(t *testing.T) {
 	clone := cloneHead(t)
-	env := user(t, clone)
-	t.Run("programs", func(t *testing.T) {
-		s := shell{dir: t.TempDir(), env: env}
-		for _, program := range []string{product, "kaas-storage/cmd/kaas-log"} {
-			s.run(t, "GOBIN=$PWD go install "+pathPrefix+program+"@main")
-		}
-		pinned := clone.run(t, "awk '$1 == \""+pathPrefix+"kaas-broker\" { print $2 }' "+product+"/go.mod")
-		if got := s.run(t, "./kaas --version"); !strings.HasSuffix(got, "-dev+"+pinned[len(pinned)-12:]) {
-			t.Errorf("--version prints %q, and the broker is %q", got, pinned)
-		}
+	t.Run("Programs", func(t *testing.T) {
+		s := shell{dir: t.TempDir()}
+		shell{dir: clone.dir, env: []string{"GOBIN=" + s.dir}}.run(t, installSteps(t, clone, "Programs"))
 		servesRecords(t, s.dir)
 		contains(t, s.run(t, "./kaas-log verify data"), "greetings")
 	})
-	r := open(t, clone)
-	sampled := strings.HasPrefix(os.Getenv("TIER"), "change")
-	for _, dir := range strings.Fields(clone.run(t, "scripts/modules.sh libraries")) {
-		// The broker's example is in the sample: it shows that brokertest works in another module.
-		if !sampled || dir == "kaas-storage" || dir == "kaas-broker" {
-			t.Run(dir, func(t *testing.T) { runReadme(t, r, dir, "main", env) })
+	libraries := strings.Fields(clone.run(t, "scripts/modules.sh libraries && echo kaas-operator"))
+	if strings.HasPrefix(os.Getenv("TIER"), "change") {
+		libraries = []string{"kaas-storage", "kaas-broker"}
+	}
+	env := ownModuleCache(t)
+	for _, way := range []string{"From a checkout", "From a git URL"} {
+		for _, dir := range libraries {
+			t.Run(way+"/"+dir, func(t *testing.T) {
+				runReadme(t, clone, dir, strings.ReplaceAll(installSteps(t, clone, way), "kaas-storage", dir), env)
+			})
 		}
 	}
-	// Its README has no example: it is a program first.
-	t.Run("kaas-operator", func(t *testing.T) {
-		s := shell{dir: t.TempDir(), env: env}
-		s.write(t, "use.go", fmt.Sprintf("package use\nimport _ %q\n", pathPrefix+"kaas-operator"))
-		s.run(t, "go mod init example.com/use && go get "+pathPrefix+"kaas-operator@main && go mod tidy && go build")
-	})
 }
 
-// runReadme follows the README of a library in a new module: its `go get` line with the given
-// version, then its first Go block. A text block after a program is the expected output.
-func runReadme(t *testing.T, r *repository, dir, version string, env []string) {
-	readme := shell{dir: r.root}.read(t, dir+"/README.md")
-	contains(t, readme, "go get "+pathPrefix+dir+"@main\n")
-	blocks := regexp.MustCompile("(?s)```go\n(.*?)```\n(?:\n```text\n(.*?)\n```)?").FindStringSubmatch(readme)
-	if blocks == nil {
-		t.Fatal("the README has no example")
+func TestGoInstallWithoutTags(t *testing.T) {
+	nightly(t, "compiles the programs at their pins")
+	clone := cloneHead(t)
+	s := shell{dir: t.TempDir(), env: user(t, clone)}
+	for _, program := range []string{product, "kaas-storage/cmd/kaas-log"} {
+		s.run(t, "GOBIN=$PWD go install "+pathPrefix+program+"@main")
 	}
-	code, want := blocks[1], blocks[2]
+	pinned := clone.run(t, "awk '$1 == \""+pathPrefix+"kaas-broker\" { print $2 }' "+product+"/go.mod")
+	if got := s.run(t, "./kaas --version"); !strings.HasSuffix(got, "-dev+"+pinned[len(pinned)-12:]) {
+		t.Errorf("--version prints %q, and the broker is %q", got, pinned)
+	}
+	servesRecords(t, s.dir)
+}
+
+// runReadme saves the first Go block of a library's README in a new module, takes the steps that add
+// the library, and runs it. A text block after a program is the expected output.
+func runReadme(t *testing.T, clone shell, dir, steps string, env []string) {
 	s := shell{dir: t.TempDir(), env: env}
-	s.run(t, "go mod init example.com/use && go get "+pathPrefix+dir+"@"+version)
-	if !strings.HasPrefix(code, "package main") {
-		s.write(t, "use_test.go", code)
-		contains(t, s.run(t, "go mod tidy && go test -v"), "--- PASS")
-		return
-	}
-	s.write(t, "main.go", code)
-	if got := s.run(t, "go mod tidy && go run ."); got != want || want == "" {
-		t.Errorf("the example printed\n%s\nand the README says\n%s", got, want)
+	s.run(t, "go mod init example.com/use")
+	blocks := regexp.MustCompile("(?s)```go\n(.*?)```\n(?:\n```text\n(.*?)\n```)?").FindStringSubmatch(clone.read(t, dir+"/README.md"))
+	switch {
+	case dir == "kaas-operator": // its README has no example: it is a program first
+		s.write(t, "use.go", fmt.Sprintf("package use\nimport _ %q\n", pathPrefix+dir))
+		s.run(t, steps+"\ngo build")
+	case blocks == nil:
+		t.Fatal("the README has no example")
+	case !strings.HasPrefix(blocks[1], "package main"):
+		s.write(t, "use_test.go", blocks[1])
+		contains(t, s.run(t, steps+"\ngo test -v"), "--- PASS")
+	default:
+		s.write(t, "main.go", blocks[1])
+		s.run(t, steps)
+		if got, want := s.run(t, "go run ."), blocks[2]; got != want || want == "" {
+			t.Errorf("the example printed\n%s\nand the README says\n%s", got, want)
+		}
 	}
 }
 

@@ -6,9 +6,6 @@ version: 0.1.0
 appVersion: 0.1.0
 # The suffix lets versions such as 1.31.2-gke.100 match. 1.27 is the first with unhealthyPodEvictionPolicy.
 kubeVersion: ">=1.27.0-0"
-home: https://github.com/kaas-rs/kaas
-sources:
-  - https://github.com/kaas-rs/kaas
 keywords: [kafka, broker, streaming]
 annotations:
   artifacthub.io/category: streaming-messaging

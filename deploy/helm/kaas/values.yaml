@@ -6,16 +6,20 @@ enabled: true
 
 # The container image of the brokers and the operator.
 image:
-  # Registry and name of the image.
+  # Registry and name of the image. In a checkout, the default is the name that `make image` gives it.
   repository: ghcr.io/kaas-rs/kaas
   # Tag of the image. Empty: the chart's appVersion.
   tag: ""
   # Digest of the image, as sha256:…, instead of the tag.
   digest: ""
-  # IfNotPresent, Always or Never.
-  pullPolicy: IfNotPresent
+  # IfNotPresent, Always or Never. Empty: IfNotPresent, but Never for a checkout's default repository,
+  # whose name in the registry belongs to the Rust kaas.
+  pullPolicy: ""
 # Secrets for a private registry, as [{name: my-registry}].
 imagePullSecrets: []
+# The web address of the manual's folder docs, for the links in alerts, the dashboard, the status page
+# and the doctor. Empty: they give paths in a checkout.
+manualURL: ""
 
 # The shared volume that holds all records. Its claim survives an uninstall, and the next install
 # with the same name uses it again.

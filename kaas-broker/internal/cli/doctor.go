@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/manual"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/doctor"
 )
@@ -112,5 +113,5 @@ func writeChecks(p *page, result doctor.Result) {
 	if len(byState[doctor.Failed]) > 0 {
 		p.linef("To accept a finding, add --accept NAME.")
 	}
-	p.linef("Check by hand what brokers cannot see: %s", doctor.Checklist)
+	p.linef("Check by hand what brokers cannot see: %s", manual.Link(doctor.Checklist))
 }

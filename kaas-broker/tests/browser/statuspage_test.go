@@ -130,7 +130,7 @@ func TestStatusPageOfACluster(t *testing.T) {
 	})
 	others[1].Kill(t)
 	b.see("#problems", `Error Broker \d is fenced: (it closed|its heartbeats have|it was the controller)`)
-	b.await(`[...document.querySelectorAll("#problems a")].map((a) => a.href)`, `/docs/runbook\.md#kaasbrokergone`)
+	b.see("#problems", `docs/runbook\.md#kaasbrokergone`)
 	b.see("#moves tbody", `broker \d is fenced: `)
 	b.see("#volumes tbody td:nth-child(3)", `[1-9]`) // calls a second
 	b.see("#charts", `^Records in [\d.]*[1-9][\d.]*/s .* Mean sync latency [\d.,]+ .?s`)

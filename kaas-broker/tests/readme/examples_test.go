@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -60,8 +61,12 @@ func TestGoExamplesOfReadme(t *testing.T) {
 	if err := os.WriteFile(file, fmt.Appendf(nil, examplesFile, promised[1], code), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	// The file is compiled with this module's dependencies, and runs in its own folder.
-	output := harness.Command{Program: "go", Arguments: []string{"test", "-v", file}, Timeout: 15 * time.Minute}.Run(t)
+	command := harness.Command{Program: "go", Arguments: []string{"test", "-v", file}, Timeout: 15 * time.Minute}
+	if testtier.Long() { // outside of the workspace, the broker is compiled once more
+		const script = `go mod init example.com/shop && "$0"/scripts/use-checkout.sh && go test -v`
+		command.Program, command.Arguments, command.Dir = "sh", []string{"-c", script, harness.Root(t)}, filepath.Dir(file)
+	}
+	output := command.Run(t)
 	for _, name := range []string{"Example", "TestOrders"} {
 		if !strings.Contains(output, "--- PASS: "+name) {
 			t.Errorf("%s has not passed:\n%s", name, output)

@@ -9,12 +9,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/launch"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
@@ -44,24 +44,7 @@ func TestStepsOfATranscript(t *testing.T) {
 func TestReadme(t *testing.T) {
 	harness.Find(t, "curl")
 	harness.Find(t, "jq")
-	programs := t.TempDir()
-	script := filepath.Join(pinnedClone(t), "scripts", "local-origin.sh")
-	origin := harness.Command{Program: script, Arguments: []string{t.TempDir()}}.Run(t)
-	env := strings.Split(strings.TrimSpace(origin), "\n")
-	read(t, "README.md", append(env, "GOBIN="+programs, "PATH="+programs+":"+os.Getenv("PATH"))...)
-}
-
-// pinnedClone is a clone after `make pin`, so that `go install` builds the code of HEAD.
-func pinnedClone(t *testing.T) string {
-	t.Helper()
-	clone := t.TempDir()
-	harness.Command{Program: "git", Arguments: []string{"clone", "-q", "file://" + harness.Root(t), clone}}.Run(t)
-	env := []string{"GIT_CONFIG_GLOBAL=" + os.DevNull}
-	for _, role := range []string{"AUTHOR", "COMMITTER"} {
-		env = append(env, "GIT_"+role+"_NAME=test", "GIT_"+role+"_EMAIL=test@example.com")
-	}
-	harness.Command{Program: "sh", Arguments: []string{"-c", "make check-pins || make pin"}, Dir: clone, Env: env, Timeout: 15 * time.Minute}.Run(t)
-	return clone
+	read(t, "README.md")
 }
 
 // The tutorial runs in an empty folder, with only kaas and a few standard programs on the path.
@@ -98,22 +81,12 @@ func TestAuthenticationPage(t *testing.T) {
 }
 
 // read follows a page on a clean clone.
-func read(t *testing.T, page string, env ...string) {
+func read(t *testing.T, page string) {
 	t.Helper()
 	needPorts(t, page)
-	// Each page gets a new clone at the same path, so Go's build cache compiles kaas once.
-	parent := filepath.Join(os.TempDir(), "kaas-readme-"+strconv.Itoa(os.Getpid()))
-	if err := os.Mkdir(parent, 0o700); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := os.RemoveAll(parent); err != nil {
-			t.Error(err)
-		}
-	})
-	clone := filepath.Join(parent, "kaas")
+	clone := t.TempDir()
 	harness.Command{Program: "git", Arguments: []string{"clone", "-q", "file://" + harness.Root(t), clone}}.Run(t)
-	person := &newcomer{page: page, dir: clone, env: append(plainEnvironment(), env...)}
+	person := &newcomer{page: page, dir: clone, env: plainEnvironment()}
 	person.followPage(t, clone)
 }
 
@@ -166,7 +139,7 @@ func (n *newcomer) follow(t *testing.T, s step) {
 		return // kaas-k8s/tests/live runs these
 	}
 	switch {
-	case strings.HasPrefix(s.command, "make run"), s.command == "kaas", strings.HasPrefix(s.command, "kaas --data-dir "):
+	case strings.HasPrefix(s.command, "make run"), s.command == "kaas", strings.HasPrefix(strings.TrimPrefix(s.command, "bin/"), "kaas --data-dir "):
 		n.stopBroker(t)
 		n.startBroker(t, s.command, alone)
 		return
@@ -189,9 +162,6 @@ func (n *newcomer) follow(t *testing.T, s step) {
 		s.command += "; while kill -0 " + pid + " 2>/dev/null; do sleep 0.02; done"
 	}
 	command := harness.Command{Program: "bash", Arguments: []string{"-c", s.command}, Dir: n.dir, Env: n.env}
-	if strings.HasPrefix(s.command, "go install ") {
-		command.Timeout = 15 * time.Minute // a new pin compiles every module
-	}
 	if strings.Contains(s.command, "curl ") {
 		// A cluster needs some seconds until its answer is that of the page.
 		for deadline := time.Now().Add(30 * time.Second); !s.matches(command.Try(t).Output) && time.Now().Before(deadline); {
@@ -220,10 +190,15 @@ func (n *newcomer) startBroker(t *testing.T, command string, addresses []string)
 	if err := n.broker.Start(); err != nil {
 		t.Fatal(err)
 	}
+	release, err := launch.KillAtExit(-n.broker.Process.Pid)
+	if err != nil {
+		t.Fatal(err, syscall.Kill(-n.broker.Process.Pid, syscall.SIGKILL))
+	}
 	n.left = make(chan struct{})
 	go func(broker *exec.Cmd, left chan struct{}) {
 		defer close(left)
 		_ = broker.Wait()
+		release()
 	}(n.broker, n.left)
 	for deadline := time.Now().Add(5 * time.Minute); len(listening(addresses)) < len(addresses); time.Sleep(50 * time.Millisecond) {
 		if n.hasLeft() || time.Now().After(deadline) {

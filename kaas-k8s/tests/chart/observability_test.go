@@ -73,7 +73,7 @@ func TestRunbook(t *testing.T) {
 			if !sections[rule.Alert] {
 				t.Errorf("docs/runbook.md has no section %s", rule.Alert)
 			}
-			if link := rule.Annotations["runbook_url"]; !strings.HasSuffix(link, "/docs/runbook.md#"+strings.ToLower(rule.Alert)) {
+			if link := rule.Annotations["runbook_url"]; link != "docs/runbook.md#"+strings.ToLower(rule.Alert) {
 				t.Errorf("%s leads to %s", rule.Alert, link)
 			}
 			delete(sections, rule.Alert)

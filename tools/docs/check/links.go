@@ -8,10 +8,8 @@ import (
 )
 
 var (
-	// ownURL matches the start of a link to a file of this repository on GitHub.
-	ownURL = regexp.MustCompile(`^https://github\.com/kaas-rs/kaas/(?:blob|tree)/main/`)
-	// mention matches a page that code, a chart or an alert names, as a path or as a URL.
-	mention = regexp.MustCompile(`(?:^|[^\w/.-]|\.\./|/kaas/blob/main/)(docs/[\w/-]+(?:\.[\w-]+)*\.md(?:#[\w-]+)?)`)
+	// mention matches a page that code, a chart or an alert names.
+	mention = regexp.MustCompile(`(?:^|[^\w/.-]|\.\./)(docs/[\w/-]+(?:\.[\w-]+)*\.md(?:#[\w-]+)?)`)
 	// citedPath matches inline code that may be a path, with an optional line number.
 	citedPath = regexp.MustCompile(`^([\w.*-]+(?:/[\w.*-]+)*)/?(?::\d+(?:-\d+)?)?$`)
 	// notAFile matches the end of a tag (kaas-storage/v0.1.0) or of a Go name (kaas-storage/vfs.FS).
@@ -28,11 +26,7 @@ func (c *checker) checkLinks(p *page) {
 
 // resolve returns the file and anchor of a link, and whether it leads into this repository.
 func (c *checker) resolve(link snippet) (file, anchor string, local bool) {
-	base, target := path.Dir(link.file), link.text
-	if prefix := ownURL.FindString(target); prefix != "" {
-		base, target = ".", target[len(prefix):]
-	}
-	u, err := url.Parse(target)
+	u, err := url.Parse(link.text)
 	switch {
 	case err != nil:
 		c.reportf(link.place, "invalid link %s", link.text)
@@ -45,7 +39,7 @@ func (c *checker) resolve(link snippet) (file, anchor string, local bool) {
 	case u.Path == "":
 		return link.file, u.Fragment, true
 	}
-	return path.Join(base, u.Path), u.Fragment, true
+	return path.Join(path.Dir(link.file), u.Path), u.Fragment, true
 }
 
 func (c *checker) checkTarget(at place, file, anchor string) {

@@ -1,5 +1,6 @@
 """MkDocs hooks that let the pages in docs work both on GitHub and as a site."""
 
+import os
 import posixpath
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -13,14 +14,14 @@ from mkdocs.structure.files import File, Files
 from mkdocs.structure.pages import Page
 from mkdocs.utils import get_relative_url
 
-REPOSITORY = "https://github.com/kaas-rs/kaas"
+REPOSITORY = os.environ.get("REPOSITORY_URL", "")
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 MERMAID = "assets/mermaid.min.js"
 
 
 class SourceLinks(Treeprocessor):
-    """Points links that leave docs at the repository on GitHub."""
+    """Points links that leave docs at the publishing repository, if there is one."""
 
     page = ""
 
@@ -35,6 +36,9 @@ class SourceLinks(Treeprocessor):
             if not (ROOT / path).exists():
                 continue  # MkDocs reports it
             if path.startswith("docs/") and (ROOT / path).is_file():
+                continue
+            if not REPOSITORY:
+                link.tag, link.attrib = "span", {"title": path}
                 continue
             kind = "tree" if (ROOT / path).is_dir() else "blob"
             link.set(
@@ -53,6 +57,10 @@ class SourceLinksExtension(Extension):
 
 def on_config(config: MkDocsConfig) -> None:
     config.markdown_extensions.append(SourceLinksExtension())  # type: ignore[arg-type]
+    if REPOSITORY:
+        # Not repo_url, with which each page would call GitHub's API.
+        source = {"icon": "material/git", "link": REPOSITORY, "name": "Source code"}
+        config.extra["social"] = [source]
 
 
 def on_files(files: Files, config: MkDocsConfig) -> None:

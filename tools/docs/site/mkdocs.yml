@@ -11,12 +11,6 @@ validation:
   anchors: warn
 hooks: [hooks.py]
 extra_css: [assets/book.css]
-extra:
-  # Not repo_url, with which each page would call GitHub's API.
-  social:
-    - icon: fontawesome/brands/github
-      link: https://github.com/kaas-rs/kaas
-      name: Source code
 theme:
   name: material
   font: false

@@ -27,7 +27,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'No kaas broker is measured'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasnotmeasured
+          runbook_url: docs/runbook.md#kaasnotmeasured
       - alert: KaasNoController
         expr: |-
           max by (job, namespace) (kaas_problems{kind="NoController"}) > 0
@@ -36,14 +36,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The cluster has no controller, or a broker cannot reach it'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasnocontroller
+          runbook_url: docs/runbook.md#kaasnocontroller
       - alert: KaasPartitionsWithoutLeader
         expr: max by (job, namespace) (kaas_cluster_partitions_leaderless or kaas_problems{kind=~"PartitionsOffline|PartitionFailed"}) > 0
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: 'Partitions without a leader: {{ $value }}'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaaspartitionswithoutleader
+          runbook_url: docs/runbook.md#kaaspartitionswithoutleader
       - alert: KaasCoordinatorSlotsNotServed
         expr: |-
           max by (job, namespace) (
@@ -53,67 +53,67 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Coordinator partitions that are not served: {{ $value }}'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaascoordinatorslotsnotserved
+          runbook_url: docs/runbook.md#kaascoordinatorslotsnotserved
       - alert: KaasBrokerGone
         expr: max by (job, namespace) (kaas_cluster_brokers{state="fenced"} or kaas_problems{kind="BrokerFenced"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: 'Brokers that are gone: {{ $value }}'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasbrokergone
+          runbook_url: docs/runbook.md#kaasbrokergone
       - alert: KaasACLsStale
         expr: kaas_acls_age_seconds > 30
         labels: {severity: critical}
         annotations:
           summary: 'A broker has not refreshed its ACLs and users for {{ $value | humanizeDuration }}'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasaclsstale
+          runbook_url: docs/runbook.md#kaasaclsstale
       - alert: KaasRevocationPending
         expr: max by (job, namespace) (kaas_revocations_pending) > 0
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: 'Revoked access may still be in force. kaas status says why'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasrevocationpending
+          runbook_url: docs/runbook.md#kaasrevocationpending
       - alert: KaasStorageStalled
         expr: kaas_storage_stalled > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: 'The file system of a broker does not answer'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasstoragestalled
+          runbook_url: docs/runbook.md#kaasstoragestalled
       - alert: KaasPartitionDamaged
         expr: sum by (job, namespace) (kaas_partitions_damaged) > 0
         labels: {severity: critical}
         annotations:
           summary: 'Partitions with damaged data: {{ $value }}. kaas status names them'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaaspartitiondamaged
+          runbook_url: docs/runbook.md#kaaspartitiondamaged
       - alert: KaasVolumeFull
         expr: max by (job, namespace, volume) (kaas_log_dir_full) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: 'Volume {{ $labels.volume }} is full: nothing can be written'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasvolumefull
+          runbook_url: docs/runbook.md#kaasvolumefull
       - alert: KaasVolumeAway
         expr: max by (job, namespace, volume) (kaas_log_dir_away) > 0
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: 'Volume {{ $labels.volume }} cannot be used by a broker: its partitions are not served there'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasvolumeaway
+          runbook_url: docs/runbook.md#kaasvolumeaway
       - alert: KaasVolumeUnsafe
         expr: max by (job, namespace, volume) (kaas_log_dir_unsafe) > 0
         labels: {severity: critical}
         annotations:
           summary: 'Volume {{ $labels.volume }} failed a storage trial: it could lose acknowledged records'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasvolumeunsafe
+          runbook_url: docs/runbook.md#kaasvolumeunsafe
       - alert: KaasVolumeAlmostFull
         expr: min by (job, namespace, volume) (kaas_log_dir_usable_bytes / kaas_log_dir_total_bytes) < 0.1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: 'Volume {{ $labels.volume }} has {{ $value | humanizePercentage }} left'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasvolumealmostfull
+          runbook_url: docs/runbook.md#kaasvolumealmostfull
       - alert: KaasTeamFull
         # Retention frees a team that writes steadily for a moment, again and again.
         expr: max by (job, namespace, prefix) (max_over_time(kaas_team_used_bytes[5m]) / kaas_team_limit_bytes) >= 1
@@ -121,7 +121,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The team with the prefix {{ $labels.prefix }} has reached its limit, and cannot write'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasteamfull
+          runbook_url: docs/runbook.md#kaasteamfull
       - alert: KaasTeamAlmostFull
         expr: |-
           max by (job, namespace, prefix) (kaas_team_used_bytes / kaas_team_limit_bytes) >= 0.8
@@ -130,28 +130,28 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The team with the prefix {{ $labels.prefix }} uses {{ $value | humanizePercentage }} of its limit'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasteamalmostfull
+          runbook_url: docs/runbook.md#kaasteamalmostfull
       - alert: KaasWritesFailing
         expr: max by (job, namespace) (kaas_problems{kind="WritesFailing"}) > 0
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: 'A broker cannot write to a volume'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaaswritesfailing
+          runbook_url: docs/runbook.md#kaaswritesfailing
       - alert: KaasBrokerSlow
         expr: max by (job, namespace) (kaas_problems{kind="BrokerSlow"}) > 0
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: 'A broker writes much more slowly than the others'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasbrokerslow
+          runbook_url: docs/runbook.md#kaasbrokerslow
       - alert: KaasCommitsSlow
         expr: histogram_quantile(0.99, sum by (job, namespace, le) (rate(kaas_storage_commit_duration_seconds_bucket[5m]))) > 1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: 'One of a hundred commits takes {{ $value | humanizeDuration }} or longer'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaascommitsslow
+          runbook_url: docs/runbook.md#kaascommitsslow
       - alert: KaasCertificateExpiring
         expr: >-
           (min by (job, namespace, listener) (kaas_certificate_expiry_seconds) - time()) / 86400 < 7
@@ -160,27 +160,27 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The certificate or the client CA of listener {{ $labels.listener }} expires soon, or has expired'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaascertificateexpiring
+          runbook_url: docs/runbook.md#kaascertificateexpiring
       - alert: KaasConnectionsWaiting
         expr: max by (job, namespace) (kaas_problems{kind="ConnectionsWaiting"}) > 0
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: 'A broker does not accept new connections'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasconnectionswaiting
+          runbook_url: docs/runbook.md#kaasconnectionswaiting
       - alert: KaasProblem
         expr: max by (job, namespace, kind) (kaas_problems{kind=~"Other|BrokerUnreachable|RequestsSlow|CompactionFailing|MoveFailing|CleanupPaused|FileRemoved|ConnectionsRefused|ListenerPending|FieldsLost|MirrorEpochsLow|DeadLettersWaiting|OffsetsTopicBehind|SettingsDiffer|TeamsOvercommitted"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: 'kaas status lists a problem of the kind {{ $labels.kind }}'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasproblem
+          runbook_url: docs/runbook.md#kaasproblem
       - alert: KaasDeadLettersDropped
         expr: max by (job, namespace) (kaas_problems{kind="DeadLettersDropped"}) > 0
         labels: {severity: warning}
         annotations:
           summary: 'A share group drops records that its dead-letter topic cannot take. kaas status says why'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasdeadlettersdropped
+          runbook_url: docs/runbook.md#kaasdeadlettersdropped
       - alert: KaasServerErrors
         # A team at its limit gets the same error as a faulty volume causes, and has its own alert.
         expr: |-
@@ -195,7 +195,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Clients get {{ $labels.error }} for {{ $labels.api }}'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasservererrors
+          runbook_url: docs/runbook.md#kaasservererrors
       - alert: KaasPanic
         # The series begins with the first one, which increase does not see.
         expr: |-
@@ -206,7 +206,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'A request for {{ $labels.api }} made kaas fail'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaaspanic
+          runbook_url: docs/runbook.md#kaaspanic
       - alert: KaasGroupStuck
         expr: |-
           (
@@ -218,42 +218,42 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Group {{ $labels.group }} has not read from {{ $labels.topic }}, partition {{ $labels.partition }}, for half an hour'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasgroupstuck
+          runbook_url: docs/runbook.md#kaasgroupstuck
       - alert: KaasTransactionHangs
         expr: kaas_transactions_oldest_age_seconds > 3600
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'A transaction is open for {{ $value | humanizeDuration }}'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaastransactionhangs
+          runbook_url: docs/runbook.md#kaastransactionhangs
       - alert: KaasRecordsRewritten
         expr: sum by (job, namespace, site) (rate(kaas_codec_batches_reencoded_total{site=~"up-convert|down-convert|recompress"}[10m])) > 0
         for: 1h
         labels: {severity: info}
         annotations:
           summary: 'Brokers re-encode records: {{ $labels.site }}'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasrecordsrewritten
+          runbook_url: docs/runbook.md#kaasrecordsrewritten
       - alert: KaasMirrorTopicsStopped
         expr: max by (job, namespace, mirror, state) (kaas_mirror_topics{state=~"failed|blocked"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'Mirror {{ $labels.mirror }} has {{ $labels.state }} topics: {{ $value }}'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasmirrortopicsstopped
+          runbook_url: docs/runbook.md#kaasmirrortopicsstopped
       - alert: KaasMirrorStalled
         expr: max by (job, namespace) (kaas_problems{kind="MirrorStalled"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'A mirror cannot read its source or store its records. kaas status names it'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasmirrorstalled
+          runbook_url: docs/runbook.md#kaasmirrorstalled
       - alert: KaasMirrorRecordsMissed
         expr: max by (job, namespace) (kaas_problems{kind="MirrorRecordsMissed"}) > 0
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: 'A source has deleted records before its mirror copied them'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasmirrorrecordsmissed
+          runbook_url: docs/runbook.md#kaasmirrorrecordsmissed
       - alert: KaasMirrorBehind
         # A paused mirror counts too: deleting a KafkaMirror by mistake pauses it.
         expr: max by (job, namespace, mirror) (kaas_mirror_lag_seconds) > 300
@@ -261,7 +261,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'Mirror {{ $labels.mirror }} is {{ $value | humanizeDuration }} behind its source'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasmirrorbehind
+          runbook_url: docs/runbook.md#kaasmirrorbehind
       - alert: KaasMirrorOffsetsStale
         expr: |-
           max by (job, namespace, mirror) (
@@ -272,14 +272,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The group offsets of mirror {{ $labels.mirror }} are {{ $value | humanizeDuration }} old'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasmirroroffsetsstale
+          runbook_url: docs/runbook.md#kaasmirroroffsetsstale
       - alert: KaasMirrorRecordsLeftBehind
         expr: max by (job, namespace, mirror, topic) (kaas_mirror_records_left_behind) > 0
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: 'The source has records that the promoted topic {{ $labels.topic }} lacks: {{ $value }}'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasmirrorrecordsleftbehind
+          runbook_url: docs/runbook.md#kaasmirrorrecordsleftbehind
       - alert: KaasTieringStopped
         # A broker that has just started waits up to two minutes.
         expr: |-
@@ -289,7 +289,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} neither uploads to the remote store nor applies local retention'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaastieringstopped
+          runbook_url: docs/runbook.md#kaastieringstopped
       - alert: KaasTieringBehind
         # Up to 128 MiB of each partition waits for the next upload.
         expr: |-
@@ -299,7 +299,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The partitions of {{ $labels.topic }} have {{ $value | humanize1024 }}B to upload on average'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaastieringbehind
+          runbook_url: docs/runbook.md#kaastieringbehind
       - alert: KaasRemoteRequestsFailing
         # Object stores fail a few requests in normal operation. A damaged object is never normal.
         expr: |-
@@ -312,13 +312,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ if $labels.operation }}{{ $value | humanizePercentage }} of the {{ $labels.operation }}{{ else }}Some{{ end }} requests to the remote store fail'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasremoterequestsfailing
+          runbook_url: docs/runbook.md#kaasremoterequestsfailing
       - alert: KaasBackupFailed
         expr: max by (job, namespace) (kaas_problems{kind="BackupFailed"}) > 0
         labels: {severity: warning}
         annotations:
           summary: 'The last backup has failed, or was refused. kaas status says why'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasbackupfailed
+          runbook_url: docs/runbook.md#kaasbackupfailed
       - alert: KaasBackupOld
         # 26 hours allow for a daily backup. The metric is absent before the first backup.
         expr: time() - max by (job, namespace) (kaas_backup_last_timestamp_seconds) > 93600
@@ -326,7 +326,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The cluster has no recent backup'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasbackupold
+          runbook_url: docs/runbook.md#kaasbackupold
       # Every operator built on controller-runtime has these metrics. The Lease's name tells ours.
       - alert: KaasOperatorDown
         # The operator is optional, so only one that was seen within a day is missed.
@@ -337,7 +337,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'No replica of the kaas operator leads'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasoperatordown
+          runbook_url: docs/runbook.md#kaasoperatordown
       - alert: KaasOperatorFailing
         # Retries back off to 17 minutes apart. One error leaves the window before the alert fires.
         expr: |-
@@ -349,4 +349,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The kaas operator keeps failing to reconcile: {{ $labels.controller }}'
-          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasoperatorfailing
+          runbook_url: docs/runbook.md#kaasoperatorfailing

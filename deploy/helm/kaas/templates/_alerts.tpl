@@ -35,7 +35,7 @@ name a job after the release. Any other scrape is known only by its pods.
 {{/* rules is rules/kaas.yaml for this release alone, with the changes of observability.alerts. */}}
 {{- define "kaas.rules" -}}
 {{- $values := .Values.observability.alerts -}}
-{{- $file := .Files.Get "rules/kaas.yaml" | fromYaml -}}
+{{- $file := .Files.Get "rules/kaas.yaml" | replace "runbook_url: docs/" (print "runbook_url: " (include "kaas.manual" .)) | fromYaml -}}
 {{- $release := printf "%s/%s" .Release.Namespace (include "kaas.fullname" .) -}}
 {{- $selectors := set (include "kaas.seriesSelectors" . | fromYaml) "recorded" (printf "kaas_release=%q" $release) -}}
 {{- range $group := $file.groups -}}
@@ -69,6 +69,9 @@ name a job after the release. Any other scrape is known only by its pods.
 {{- $release := printf "%s/%s" .Release.Namespace (include "kaas.fullname" .) -}}
 {{- $matchers := (include "kaas.seriesSelectors" . | fromYaml).brokers | toJson | trimPrefix `"` | trimSuffix `"` -}}
 {{- $dashboard := .Files.Get "dashboards/kaas.json" | replace `job=~\"$job\", namespace=~\"$namespace\"` $matchers | mustFromJson -}}
+{{- range $dashboard.links }}{{ $_ := set . "url" (print (include "kaas.manual" $) (trimPrefix "docs/" .url)) }}{{ end -}}
+{{- /* Grafana would look for a path on its own server. */ -}}
+{{- if not .Values.manualURL }}{{ $_ := set $dashboard "links" list }}{{ end -}}
 {{- $variables := list -}}
 {{- range $dashboard.templating.list }}{{ if not (has .name (list "namespace" "job")) }}{{ $variables = append $variables . }}{{ end }}{{ end -}}
 {{- $_ := set $dashboard.templating "list" $variables -}}

@@ -49,7 +49,7 @@ spec:
   initContainers:
     - name: programs
       image: {{ include "kaas.image" $root }}
-      imagePullPolicy: {{ $values.image.pullPolicy }}
+      imagePullPolicy: {{ include "kaas.pullPolicy" $values.image }}
       command: [/kaas-operator, copy-programs, /tmp/programs]
       terminationMessagePolicy: FallbackToLogsOnError
       securityContext: {{ toJson $values.broker.containerSecurityContext }}

@@ -42,6 +42,10 @@
 - name: KAAS_OPERATOR
   value: "true"
 {{- end }}
+{{- with .Values.manualURL }}
+- name: KAAS_MANUAL_URL
+  value: {{ quote . }}
+{{- end }}
 - name: KAAS_DATA_DIR
   value: {{ .Values.storage.mountPath }}
 {{- if .Values.storage.controlPlane.enabled }}

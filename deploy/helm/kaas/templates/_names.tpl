@@ -28,6 +28,16 @@
 {{- end -}}
 {{- end -}}
 
+{{/* pullPolicy takes an image's values. A pull of the name that `make image` uses would get the Rust kaas. */}}
+{{- define "kaas.pullPolicy" -}}
+{{- default (ternary "Never" "IfNotPresent" (eq .repository "ghcr.io/kaas-rs/kaas")) .pullPolicy -}}
+{{- end -}}
+
+{{/* manual precedes the name of a page of the manual. */}}
+{{- define "kaas.manual" -}}
+{{- default "docs" .Values.manualURL | trimSuffix "/" }}/
+{{- end -}}
+
 {{/* What tells the brokers' pods from all others. It never changes during a release's life: a StatefulSet's selector cannot. */}}
 {{- define "kaas.selectorLabels" -}}
 app.kubernetes.io/name: {{ default .Chart.Name .Values.nameOverride | quote }}

@@ -78,7 +78,7 @@ spec:
       containers:
         - name: kaas
           image: {{ include "kaas.image" . }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          imagePullPolicy: {{ include "kaas.pullPolicy" .Values.image }}
           # `kubectl describe pod` tells why a broker cannot start.
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:

@@ -35,7 +35,7 @@ spec:
       containers:
         - name: move
           image: {{ include "kaas.image" . }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          imagePullPolicy: {{ include "kaas.pullPolicy" .Values.image }}
           args: {{ concat (list "move-cluster-dir" "--wait") $paths | toJson }}
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:

@@ -36,7 +36,7 @@ spec:
       containers:
         - name: kaas-operator
           image: {{ include "kaas.operatorImage" . }}
-          imagePullPolicy: {{ default .Values.image.pullPolicy $operator.image.pullPolicy }}
+          imagePullPolicy: {{ include "kaas.pullPolicy" (merge (deepCopy $operator.image) .Values.image) }}
           command: [/kaas-operator]
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:

@@ -89,7 +89,7 @@ spec:
       containers:
         - name: {{ $name }}
           image: {{ include "kaas.image" . }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          imagePullPolicy: {{ include "kaas.pullPolicy" .Values.image }}
           args: {{ toJson $args }}
           {{- with and $bucket .Values.broker.extraEnv }}
           env:

@@ -1,6 +1,9 @@
 package health
 
-import "github.com/kaas-rs/kaas/kaas-controller/declare"
+import (
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/manual"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
+)
 
 // The field comments in this file are published in docs/reference/health.md.
 
@@ -105,7 +108,7 @@ type Problem struct {
 func (r *Report) SetProblems(all []declare.Problem) {
 	r.Status, r.ProblemList = "ok", make([]Problem, len(all))
 	for i, p := range all {
-		r.ProblemList[i] = Problem{string(p.Kind), string(p.Severity()), p.Message, p.Kind.Class().Runbook()}
+		r.ProblemList[i] = Problem{string(p.Kind), string(p.Severity()), p.Message, manual.Link(p.Kind.Class().Runbook())}
 		if p.Kind == declare.MountDead { // a restart cures no other kind
 			r.Status = StatusFailed
 		} else if p.Severity() != declare.SeverityWarning && r.Status != StatusFailed {

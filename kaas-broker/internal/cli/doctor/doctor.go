@@ -8,13 +8,12 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/manual"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 )
 
-const manual = "https://github.com/kaas-rs/kaas/blob/main/docs/"
-
 // Checklist is the page with the rows that brokers cannot see.
-const Checklist = manual + "operate/production.md#what-you-check"
+const Checklist = "docs/operate/production.md#what-you-check"
 
 // maxDetails bounds the lines of one finding.
 const maxDetails = 20
@@ -63,7 +62,7 @@ func Examine(s *admin.Survey, accepted []string) Result {
 	for _, c := range checks() {
 		var f findings
 		c.run(s, &f)
-		r := CheckResult{Name: c.name, State: Passed, Details: f.found.lines(), Unknown: f.unknown.lines(), Page: manual + c.page}
+		r := CheckResult{Name: c.name, State: Passed, Details: f.found.lines(), Unknown: f.unknown.lines(), Page: manual.Link("docs/" + c.page)}
 		if len(r.Details) > 0 {
 			r.State, r.Risk, r.Remedy = Failed, c.risk, c.remedy
 		} else if len(r.Unknown) > 0 {

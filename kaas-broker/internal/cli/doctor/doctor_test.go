@@ -148,7 +148,7 @@ func TestRedact(t *testing.T) {
 		"the store has no ownership token: why":    "",
 		"PLAINTEXT://[::1]:9092,SASL_SSL://h:9093": "",
 		"file:///mnt/remote":                       "",
-		manual + "runbook.md#kaasbackupold":        "",
+		"docs/runbook.md#kaasbackupold":            "",
 
 		"s3://bucket/prefix?endpoint=http://h&k=S":    "s3://bucket/prefix?(hidden)",
 		"open rest:https://ada:S@h:8000/S failed":     "open rest:https://(hidden)@h:8000/(hidden) failed",

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/manual"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 )
 
@@ -53,7 +54,7 @@ func redactQuoted(document string) string {
 }
 
 func redact(text string) string {
-	if strings.HasPrefix(text, manual) && !strings.ContainsAny(text, " ?") {
+	if page, is := strings.CutPrefix(text, manual.Link("docs/")); is && !strings.ContainsAny(page, " ?:=") {
 		return text
 	}
 	return secretTail.ReplaceAllString(anyURL.ReplaceAllStringFunc(text, redactURL), "${1}"+admin.Hidden)

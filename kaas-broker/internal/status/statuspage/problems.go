@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/manual"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
@@ -35,7 +36,7 @@ func rowOf(class declare.ProblemClass, text string) problemRow {
 	if firstWord.MatchString(text) && !strings.HasPrefix(text, "kaas ") {
 		text = strings.ToUpper(text[:1]) + text[1:]
 	}
-	return problemRow{Problem{class.Alert, text}, class.Severity, class.Severity == declare.SeverityCritical, class.Runbook()}
+	return problemRow{Problem{class.Alert, text}, class.Severity, class.Severity == declare.SeverityCritical, manual.Link(class.Runbook())}
 }
 
 // problems merges the brokers' lists.

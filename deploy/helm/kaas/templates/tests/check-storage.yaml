@@ -56,7 +56,7 @@ spec:
         {{- range $shared }}
         - name: {{ .name }}
           image: {{ include "kaas.image" $ }}
-          imagePullPolicy: {{ $.Values.image.pullPolicy }}
+          imagePullPolicy: {{ include "kaas.pullPolicy" $.Values.image }}
           # Index 0 is the holder. Index 1 is the taker, whose log has the report.
           args: ["check-storage", "/volume", "--role", "$(JOB_COMPLETION_INDEX)", "--peer", "$(JOB_UID)"
             {{- range $flag := list "speed" "json" }}{{ if dig "test" $flag false $.Values.AsMap }}, "--{{ $flag }}"{{ end }}{{ end }}]

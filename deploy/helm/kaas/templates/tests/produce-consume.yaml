@@ -35,7 +35,7 @@ spec:
   initContainers:
     - name: produce
       image: {{ include "kaas.image" . }}
-      imagePullPolicy: {{ .Values.image.pullPolicy }}
+      imagePullPolicy: {{ include "kaas.pullPolicy" .Values.image }}
       args: {{ concat (list "produce") $flags (list "--topic" "kaas-helm-test" "it works") | toJson }}
       securityContext:
         {{- toYaml .Values.broker.containerSecurityContext | nindent 8 }}
@@ -57,7 +57,7 @@ spec:
   {{- end }}
     - name: consume
       image: {{ include "kaas.image" . }}
-      imagePullPolicy: {{ .Values.image.pullPolicy }}
+      imagePullPolicy: {{ include "kaas.pullPolicy" .Values.image }}
       args: {{ concat (list "consume") $flags (list "--topic" "kaas-helm-test" "--from-beginning" "--max-messages" "1" "--timeout-ms" "30000") | toJson }}
       securityContext:
         {{- toYaml .Values.broker.containerSecurityContext | nindent 8 }}
@@ -71,7 +71,7 @@ spec:
   containers:
     - name: doctor
       image: {{ include "kaas.image" . }}
-      imagePullPolicy: {{ .Values.image.pullPolicy }}
+      imagePullPolicy: {{ include "kaas.pullPolicy" .Values.image }}
       args: {{ prepend $flags "doctor" | toJson }}
       securityContext:
         {{- toYaml .Values.broker.containerSecurityContext | nindent 8 }}

@@ -103,6 +103,18 @@ function showFailure(error) {
   document.body.classList.add("stale");
 }
 
+/**
+ * Without an address for the manual, the runbook is a path in a checkout.
+ * @param {{runbook: string, alert?: string}} p
+ */
+function runbook(p) {
+  if (!/^https?:/.test(p.runbook)) {
+    return html("code", {}, p.runbook);
+  }
+  const attributes = { href: p.runbook, target: "_blank", rel: "noreferrer" };
+  return html("a", attributes, p.alert ? `Runbook: ${p.alert}` : "Runbook");
+}
+
 /** @param {Overview} o */
 function showProblems(o) {
   const problems = o.problems ?? [];
@@ -122,11 +134,7 @@ function showProblems(o) {
         { class: `notice ${p.severity}` },
         html("b", {}, SEVERITIES[p.severity]),
         html("span", {}, p.text),
-        html(
-          "a",
-          { href: p.runbook, target: "_blank", rel: "noreferrer" },
-          p.alert ? `Runbook: ${p.alert}` : "Runbook",
-        ),
+        runbook(p),
       ),
     ),
     ...gaps.map((text) => html("li", { class: "notice" }, html("b", {}, "Incomplete"), html("span", {}, text))),

@@ -108,14 +108,14 @@ tests:
           - exp_labels: {severity: critical, job: kaas, namespace: kafka}
             exp_annotations:
               summary: 'Partitions with damaged data: 3. kaas status names them'
-              runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaaspartitiondamaged
+              runbook_url: docs/runbook.md#kaaspartitiondamaged
       - alertname: KaasGroupStuck
         eval_time: 480m
         exp_alerts:
           - exp_labels: {severity: warning, job: kaas, namespace: kafka, group: billing, topic: orders, partition: "0"}
             exp_annotations:
               summary: Group billing has not read from orders, partition 0, for half an hour
-              runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasgroupstuck
+              runbook_url: docs/runbook.md#kaasgroupstuck
 
   # Nothing arrives at all.
   - interval: 1m
@@ -127,7 +127,7 @@ tests:
           - exp_labels: {severity: critical}
             exp_annotations:
               summary: No kaas broker is measured
-              runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasnotmeasured
+              runbook_url: docs/runbook.md#kaasnotmeasured
 
   # Mirrors: one is well, one is paused, and two are in trouble.
   - interval: 1m
