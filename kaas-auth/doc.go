@@ -1,5 +1,5 @@
-// Package auth says who clients of a Kafka-compatible server are, and what they may do: the types
-// that mechanisms, rules and quotas share, and the [Authorizer] that is built of rules.
+// Package auth provides authentication and authorization for a Kafka-compatible server: the types
+// that SASL mechanisms, ACLs and quotas share, and the [Authorizer] that enforces ACLs.
 //
 // It opens no file and knows no protocol. What administrators have set comes as values that never
 // change; a change is a new value.

@@ -6,7 +6,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 )
 
-func TestRulesOptionsLeftOutAllowNothingMore(t *testing.T) {
+func TestRulesZeroOptionsAllowNothingMore(t *testing.T) {
 	root := []string{"User:root"}
 	for _, o := range []auth.RulesOptions{{SuperUsers: root, AllowUnruled: true}, {SuperUsers: root}, {AllowUnruled: true}, {}} {
 		rules := auth.NewRules([]auth.Rule{{

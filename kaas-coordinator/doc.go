@@ -1,6 +1,6 @@
-// Package coordinator coordinates the consumer groups and transactions whose slots this process
-// leads: it keeps members, committed offsets and transactional ids in coordinator slots and answers
-// what clients ask of them, in plain Go types.
+// Package coordinator is the group coordinator and the transaction coordinator. It stores members,
+// committed offsets and transactional ids in the coordinator partitions (slots) that this process
+// leads, and answers requests in plain Go types.
 //
 // # Life cycle
 //

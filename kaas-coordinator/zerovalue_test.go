@@ -14,7 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 )
 
-func TestOptionsLeftOut(t *testing.T) {
+func TestZeroOptions(t *testing.T) {
 	type options struct {
 		coordinator.Options
 		Consumer consumer.Settings
@@ -75,7 +75,7 @@ func TestRunNeedsASource(t *testing.T) {
 	}
 }
 
-func TestCommitWithAFieldLeftOutIsKeptOrRefused(t *testing.T) {
+func TestCommitWithAZeroFieldIsKeptOrRefused(t *testing.T) {
 	type options struct {
 		Request coordinator.CommitRequest
 		Offset  coordinator.CommitOffset

@@ -1,5 +1,5 @@
-// Package operator does the part of kaas on Kubernetes that needs Secrets or creates Kubernetes
-// objects: passwords and certificates of users, and the ways on which clients reach the brokers.
+// Package operator is the Kubernetes operator of kaas. It creates Secrets with users' passwords and
+// certificates, and the Services, certificates and routes of listeners.
 //
 // It mounts no volume and never connects to a broker. Topics, ACLs and quotas belong to the broker
 // that is the cluster's controller. While the operator is down, clients notice nothing.

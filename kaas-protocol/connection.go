@@ -19,7 +19,7 @@ import (
 // Reasons for which a connection ends. A request that is refused or a handler that fails ends it
 // with an error of its own.
 var (
-	errClientGone   = errors.New("client has gone")
+	errClientGone   = errors.New("client disconnected")
 	errIdle         = errors.New("idle for too long")
 	errDraining     = errors.New("server drains")
 	errServerStops  = errors.New("server stops")

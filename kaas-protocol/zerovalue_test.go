@@ -12,7 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
-func TestOptionsLeftOut(t *testing.T) {
+func TestZeroOptions(t *testing.T) {
 	type options struct {
 		Config   protocol.Config
 		Listener protocol.Listener

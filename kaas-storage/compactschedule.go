@@ -133,7 +133,7 @@ func (e *Engine) compactionFailed(p *Partition, err error) {
 	p.uncompacted.Store(&uncompacted{err, math.MaxInt64})
 	failure, again := p.upkeep.compactions.failing[p]
 	if !again {
-		p.logger().Error().Err(err).Msg("compaction failed; the log is as it was, and it is tried again from time to time")
+		p.logger().Error().Err(err).Msg("compaction failed; the log is unchanged, and compaction will be retried")
 	}
 	failure.backoff.Initial, failure.backoff.Max = e.compactionInterval(), maxCompactionBackoff
 	failure.until = time.Now().Add(failure.backoff.Next())

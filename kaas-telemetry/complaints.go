@@ -48,7 +48,7 @@ func (c *complaints) note(err error) {
 		c.silent++
 	default:
 		c.log.Warn().Err(err).Str("what", c.what).Int("failures_before", c.silent).
-			Msg("telemetry is not exported, kaas goes on without; see OTEL_EXPORTER_OTLP_ENDPOINT and its like")
+			Msg("telemetry is not exported, and kaas keeps running; check OTEL_EXPORTER_OTLP_ENDPOINT and the related variables")
 		c.last, c.silent = time.Now(), 0
 	}
 }

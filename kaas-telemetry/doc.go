@@ -1,5 +1,5 @@
-// Package telemetry gives a program the providers of OpenTelemetry that its libraries record to,
-// and takes metrics and traces out of the process.
+// Package telemetry sets up the OpenTelemetry providers of a program, and exports its metrics and
+// traces by OTLP and for Prometheus.
 //
 // Metrics are always there for Prometheus to scrape, from [Telemetry.Handler]. They are pushed, and
 // traces exist at all, only when variables of the process name an endpoint; without one there is

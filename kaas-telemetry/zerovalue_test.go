@@ -10,7 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-telemetry"
 )
 
-func TestOptionsLeftOut(t *testing.T) {
+func TestZeroOptions(t *testing.T) {
 	set(t, nil)
 	eachField(t, func(t *testing.T, _ string, leaveOut func(*telemetry.Options)) {
 		o := telemetry.Options{

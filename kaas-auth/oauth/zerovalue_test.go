@@ -13,7 +13,7 @@ import (
 )
 
 // No field that is left out admits a token that the complete options refuse.
-func TestOptionsLeftOut(t *testing.T) {
+func TestZeroOptions(t *testing.T) {
 	type options struct {
 		Issuer oauth.Issuer
 		Keys   oauth.KeysOptions

@@ -3,6 +3,8 @@
 // that is not graphic, so that such text cannot forge a line or change how its neighbors look.
 //
 // It is a utility for the other modules of kaas.
+//
+// This package is public only for the other modules of kaas.
 package printable
 
 import (

@@ -1,5 +1,5 @@
-// Package quota measures what clients use, and says how long they have to wait when it is more than
-// administrators allow (KIP-13, KIP-124, KIP-599, KIP-612).
+// Package quota enforces client quotas: it measures rates, and computes the throttle time of a
+// client that exceeds its quota (KIP-13, KIP-124, KIP-599, KIP-612).
 //
 // [Meters] hold a bucket for each recently active entity. The first 10 seconds of a rate are free;
 // what goes beyond them is a debt, which time pays off at that rate. A debt belongs to whom the

@@ -3,4 +3,6 @@
 // encoding and line ends its editor chose.
 //
 // It is a utility for the other modules of kaas.
+//
+// This package is public only for the other modules of kaas.
 package userfile

@@ -9,7 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
-func TestRulesLeftOutKeepOrRejectRecords(t *testing.T) {
+func TestZeroRulesKeepOrRejectRecords(t *testing.T) {
 	const now = 1_700_000_000_000
 	refused := []string{"MaxBytes", "Now", "MaxBefore", "MaxAfter"}
 	eachField(t, func(t *testing.T, field string, leaveOut func(*batch.Rules)) {

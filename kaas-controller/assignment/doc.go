@@ -8,4 +8,6 @@
 //
 // The file with the highest epoch is current. Only the controller of that epoch writes it, so a
 // replaced controller that has not noticed yet writes to a file that is no longer read.
+//
+// This package is public only for the other modules of kaas.
 package assignment

@@ -16,4 +16,6 @@
 //
 // Each broker runs one Election for its whole lifetime. It calls Options.Serve whenever the broker
 // becomes the active controller.
+//
+// This package is public only for the other modules of kaas.
 package election

@@ -5,4 +5,6 @@
 // The file with the highest epoch is current. Only the controller of that epoch writes it, so a
 // replaced controller that has not noticed yet writes to a file that is no longer read. Epochs are
 // never reused, and so neither are the names.
+//
+// This package is public only for the other modules of kaas.
 package epochfile

@@ -4,4 +4,6 @@
 // Each Host has an IP address. Links between hosts can be cut, which stalls open connections
 // without an error as a lost cable does, and a host can be killed, which resets its connections as
 // a dying process does. A frozen process is a host that is cut from all others.
+//
+// This package is public only for the other modules of kaas.
 package memnet

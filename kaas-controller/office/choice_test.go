@@ -62,7 +62,7 @@ func TestAssign(t *testing.T) {
 	})
 }
 
-func TestAssignWithoutOffice(t *testing.T) {
+func TestAssignWithoutActiveController(t *testing.T) {
 	play(t, 1, 2, func(t *testing.T, w *world) {
 		w.endOffice()
 		if err := w.present().Assign(t.Context(), nil); !errors.Is(err, office.ErrEnded) {

@@ -1,5 +1,4 @@
-// Package policy keeps what administrators have decided about users and brokers: credentials, ACLs,
-// quotas and dynamic broker settings.
+// Package policy stores a cluster's credentials, ACLs, quotas and dynamic broker settings.
 //
 // A Policy is one immutable version of that state. A Ledger is the controller's handle for changing
 // it, and stores it in a file of the cluster directory.
@@ -8,4 +7,6 @@
 //
 // The file holds password verifiers, so only this process's user may read it. All brokers get each
 // new policy on their sessions (package session).
+//
+// This package is public only for the other modules of kaas.
 package policy

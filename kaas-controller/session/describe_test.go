@@ -23,7 +23,7 @@ import (
 )
 
 // What curl -k --json does, over a real network.
-func TestPeopleAskWithJSON(t *testing.T) {
+func TestOperatorAPIAnswersJSON(t *testing.T) {
 	orders := topic("orders", 2)
 	orders.Partitions[1] = assignment.Partition{Volume: "bulk", Copy: 7, Target: "premium"}
 	c := deskOf(assignment.With(assignment.Assignment{

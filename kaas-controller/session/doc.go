@@ -12,4 +12,6 @@
 //
 // Brokers prove their node ids by certificates (package trust). Without TLS, which only tests use,
 // node ids are not verified.
+//
+// This package is public only for the other modules of kaas.
 package session

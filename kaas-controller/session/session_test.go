@@ -226,7 +226,7 @@ func TestControllerIsReplaced(t *testing.T) {
 	})
 }
 
-func TestOfficeEndsSessions(t *testing.T) {
+func TestActiveControllerEndsSessions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := memnet.New()
 		c, _ := serve(t, network, 1, 5)

@@ -50,7 +50,7 @@ func runFor(t *testing.T, limit time.Duration, run func(context.Context) error) 
 	return run(ctx)
 }
 
-func TestAssignmentOptionsLeftOut(t *testing.T) {
+func TestAssignmentZeroOptions(t *testing.T) {
 	eachField(t, func(t *testing.T, field string, leaveOut func(*assignment.Options)) {
 		dir := succeed(vfs.NewMem(0).OpenDir("."))(t)
 		succeed(assignment.Open(dir, assignment.Options{Epoch: 1}))(t).Close()
@@ -70,7 +70,7 @@ func TestAssignmentOptionsLeftOut(t *testing.T) {
 	})
 }
 
-func TestPolicyOptionsLeftOut(t *testing.T) {
+func TestPolicyZeroOptions(t *testing.T) {
 	eachField(t, func(t *testing.T, field string, leaveOut func(*policy.Options)) {
 		dir := succeed(vfs.NewMem(0).OpenDir("."))(t)
 		succeed(policy.Open(dir, policy.Options{Epoch: 1}))(t).Close()
@@ -93,7 +93,7 @@ func TestPolicyOptionsLeftOut(t *testing.T) {
 	})
 }
 
-func TestTrustOptionsLeftOut(t *testing.T) {
+func TestTrustZeroOptions(t *testing.T) {
 	eachField(t, func(t *testing.T, field string, leaveOut func(*trust.Options)) {
 		o := trust.Options{Root: succeed(vfs.NewMem(0).OpenDir("."))(t), ClusterID: "c", Node: 1, Now: time.Now}
 		succeed(0, trust.MakeKey(o.Root, 1))(t)
@@ -104,7 +104,7 @@ func TestTrustOptionsLeftOut(t *testing.T) {
 }
 
 // A broker stands by while another is controller, and then succeeds it.
-func TestElectionOptionsLeftOut(t *testing.T) {
+func TestElectionZeroOptions(t *testing.T) {
 	eachField(t, func(t *testing.T, field string, leaveOut func(*election.Options)) {
 		synctest.Test(t, func(t *testing.T) {
 			disk, no := vfs.NewMem(0), func() bool { return false }
@@ -136,7 +136,7 @@ func TestElectionOptionsLeftOut(t *testing.T) {
 }
 
 // A broker joins a controller, and is assigned the only partition.
-func TestSessionOptionsLeftOut(t *testing.T) {
+func TestSessionZeroOptions(t *testing.T) {
 	type options struct {
 		Office office.Options
 		Server session.ServerOptions

@@ -1,5 +1,5 @@
-// Package group is the classic group protocol of Kafka 3.7: who is in a group, who leads it, which
-// generation holds, and who was assigned what.
+// Package group is the classic rebalance protocol of Kafka 3.7: a group's members, leader,
+// generation and assignments.
 //
 // [Machine] is the protocol itself: events in, [Effects] out. It does no I/O, has no clock and
 // draws no ids, so that every rule can be tried with a script. [Live] drives one machine with

@@ -223,7 +223,7 @@ func TestRestoredSessionsBeginAnew(t *testing.T) {
 	})
 }
 
-func TestLiveOptionsLeftOut(t *testing.T) {
+func TestLiveZeroOptions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t}
 		w.live = group.NewLive(group.LiveOptions{Host: &w.host})

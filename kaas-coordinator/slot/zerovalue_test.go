@@ -9,7 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-func TestOptionsLeftOutKeepEveryKey(t *testing.T) {
+func TestZeroOptionsKeepEveryKey(t *testing.T) {
 	for _, o := range []slot.Options{{Tripwires: &batch.Tripwires{}}, {TrimBytes: 1}, {}} {
 		synctest.Test(t, func(t *testing.T) {
 			v := newVolume(t, vfs.NewMem(64<<20))

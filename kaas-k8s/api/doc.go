@@ -1,3 +1,3 @@
-// Package api is the module of the Go types of kaas's Kubernetes resources, so that who reads or
-// writes manifests needs no Kubernetes client. The types are in its package v1alpha1.
+// Package api is the root of the module with the Go types of kaas's custom resources, which needs
+// no Kubernetes client. The types are in its package v1alpha1.
 package api

@@ -11,4 +11,6 @@
 // compared.
 //
 // A Lease may be used concurrently.
+//
+// This package is public only for the other modules of kaas.
 package lease

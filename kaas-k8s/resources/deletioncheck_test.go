@@ -13,7 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 )
 
-func TestFate(t *testing.T) {
+func TestDeletionCheck(t *testing.T) {
 	kind := schema.GroupResource{Group: v1alpha1.Group, Resource: "kafkatopics"}
 	terminating := apierrors.NewForbidden(kind, "x", errors.New("unable to create new content in namespace kafka because it is being terminated"))
 	terminating.ErrStatus.Details.Causes = []metav1.StatusCause{{Type: corev1.NamespaceTerminatingCause}}

@@ -5,4 +5,6 @@
 // deleted data back. A [Clock] therefore accepts a forward jump only after an hour. It accepts a
 // backward jump at once, because that only keeps data for longer. A process that starts with a
 // wrong clock trusts it, unless it knows an earlier time (see [Resume]).
+//
+// This package is public only for the other modules of kaas.
 package clock

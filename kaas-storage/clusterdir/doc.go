@@ -20,4 +20,6 @@
 //
 // A Dir is safe for concurrent use. Open it, Claim it, run Watch beside whatever serves from it,
 // and Close it last.
+//
+// This package is public only for the other modules of kaas.
 package clusterdir

@@ -5,6 +5,8 @@
 //
 // The field is optional. Releases without it ignore the field, and drop it when they rewrite a
 // file.
+//
+// This package is public only for the other modules of kaas.
 package jsonsum
 
 import (

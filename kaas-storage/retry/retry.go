@@ -1,6 +1,8 @@
 // Package retry has exponential backoff and a sleep that a context interrupts, for kaas-storage and
 // the modules that depend on it. Callers keep their own loops, because each decides differently
 // which errors to retry and what else wakes it up.
+//
+// This package is public only for the other modules of kaas.
 package retry
 
 import (

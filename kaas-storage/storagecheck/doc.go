@@ -9,4 +9,6 @@
 //
 // Only evidence of a possible loss makes a volume unsafe. Any other failure means that the check
 // could not be completed.
+//
+// This package is public only for the other modules of kaas.
 package storagecheck

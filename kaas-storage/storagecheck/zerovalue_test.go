@@ -11,7 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-func TestOptionsLeftOut(t *testing.T) {
+func TestZeroOptions(t *testing.T) {
 	refused := []string{"Dir", "Freeze", "Wait"}
 	eachField(t, func(t *testing.T, field string, leaveOut func(*Options)) {
 		o := Options{Dir: "a", SecondMount: "b", ClaimCheck: "auto", JSON: true, Freeze: 5 * time.Second, Wait: time.Minute}

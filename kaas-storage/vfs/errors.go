@@ -31,7 +31,7 @@ var (
 	ErrStaleSize = errors.New("the kernel keeps an old size of the file, and reads no further. " +
 		"Mount the file system again, without FUSE's write-back cache")
 	// ErrNotReplaced is a failure before the file was touched.
-	ErrNotReplaced = errors.New("the file is as it was")
+	ErrNotReplaced = errors.New("the file was not replaced")
 )
 
 func pathError(operation, directory, name string, err error) error {

@@ -9,7 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-func TestOSOptionsLeftOutKeepFilesPrivate(t *testing.T) {
+func TestOSZeroOptionsKeepFilesPrivate(t *testing.T) {
 	shared := func(string) fs.FileMode { return 0o640 }
 	for _, o := range []vfs.OSOptions{{}, {Check: vfs.CheckSetattr}, {Modes: vfs.Modes{Dir: 0o750}}, {Modes: vfs.Modes{File: shared}}} {
 		root := t.TempDir()

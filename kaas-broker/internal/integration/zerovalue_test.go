@@ -21,7 +21,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-func TestOptionsLeftOut(t *testing.T) {
+func TestZeroOptions(t *testing.T) {
 	eachField(t, func(t *testing.T, field string, leaveOut func(*broker.Options)) {
 		loaded, err := config.Load(config.Input{Args: []string{"--listeners", "PLAINTEXT://127.0.0.1:0", "--health-addr", "127.0.0.1:0"}})
 		if err != nil {

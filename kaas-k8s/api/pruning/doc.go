@@ -8,4 +8,6 @@
 //
 // Controllers keep in force what they applied last, and avoid writing to such a resource. A write
 // erases the field from etcd. Without one, the field returns with the CRD.
+//
+// This package is public only for the other modules of kaas.
 package pruning

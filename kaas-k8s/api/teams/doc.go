@@ -6,4 +6,6 @@
 // they know to be allowed, so a new field or annotation is forbidden until it is added here.
 //
 // A team can write every part of its resources, also the status, and every Secret of its namespace.
+//
+// This package is public only for the other modules of kaas.
 package teams

@@ -91,7 +91,7 @@ func Parse(data []byte, home string) (*Teams, error) {
 func (t *Teams) check(team *Team) error {
 	switch {
 	case len(validation.IsDNS1123Label(team.Namespace)) > 0:
-		return errors.New("that is no name of a namespace")
+		return errors.New("that is not a valid namespace name")
 	case team.Namespace == t.home || t.in(team.Namespace) != nil:
 		return errors.New("that namespace belongs to the brokers, or to another team")
 	case !validPrefix.MatchString(team.Prefix) || len(validation.IsDNS1123Subdomain(team.Prefix+"x")) > 0:

@@ -13,8 +13,8 @@ import (
 func TestParseRefuses(t *testing.T) {
 	for list, words := range map[string]string{
 		`{"namespace": "kafka"}`: "belongs to the brokers",
-		`{"namespace": "Shop"}`:  "no name of a namespace",
-		`{"prefix": "a."}`:       "no name of a namespace",
+		`{"namespace": "Shop"}`:  "not a valid namespace name",
+		`{"prefix": "a."}`:       "not a valid namespace name",
 		`{"namespace": "a"}, {"namespace": "a", "prefix": "b."}`:   "another team",
 		`{"namespace": "a"}, {"namespace": "b", "prefix": "a.b."}`: "overlaps a.",
 		`{"namespace": "b", "prefix": "a.b."}, {"namespace": "a"}`: "overlaps a.b.",

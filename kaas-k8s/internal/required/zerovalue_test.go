@@ -113,7 +113,7 @@ func check[T any](t *testing.T, refused string, options func(*world) T, run func
 	})
 }
 
-func TestClusterStatusOptionsLeftOut(t *testing.T) {
+func TestClusterStatusZeroOptions(t *testing.T) {
 	check(t, "Client Cluster Cluster.Namespace Cluster.Name Pod", func(w *world) clusterstatus.Options {
 		return clusterstatus.Options{
 			Client: w.api, Cluster: client.ObjectKey{Namespace: "data", Name: "kaas"}, Pod: "kaas-0", Version: "1", Logger: w.log,
@@ -123,7 +123,7 @@ func TestClusterStatusOptionsLeftOut(t *testing.T) {
 	}, func(ctx context.Context, w *world, o clusterstatus.Options) { clusterstatus.Run(ctx, o, w) })
 }
 
-func TestEndpointsOptionsLeftOut(t *testing.T) {
+func TestEndpointsZeroOptions(t *testing.T) {
 	check(t, "Client Namespace Service Self PodOf Fenced Remove", func(w *world) endpoints.Options {
 		return endpoints.Options{
 			Client: w.api, Namespace: "data", Service: "brokers", Self: "kaas-0", Logger: w.log,
@@ -133,7 +133,7 @@ func TestEndpointsOptionsLeftOut(t *testing.T) {
 	}, func(ctx context.Context, _ *world, o endpoints.Options) { endpoints.Run(ctx, o) })
 }
 
-func TestLeaseOptionsLeftOut(t *testing.T) {
+func TestLeaseZeroOptions(t *testing.T) {
 	check(t, "Client Namespace ClusterID", func(w *world) lease.Options {
 		return lease.Options{Client: w.api, Namespace: "data", ClusterID: "c", Logger: w.log}
 	}, func(ctx context.Context, w *world, o lease.Options) {
@@ -145,7 +145,7 @@ func TestLeaseOptionsLeftOut(t *testing.T) {
 	})
 }
 
-func TestMirrorsOptionsLeftOut(t *testing.T) {
+func TestMirrorsZeroOptions(t *testing.T) {
 	check(t, "Client Namespace", func(w *world) mirrors.Options {
 		return mirrors.Options{Client: w.api, Namespace: "data", Secrets: []string{"source"}, Logger: w.log}
 	}, func(ctx context.Context, w *world, o mirrors.Options) {
@@ -155,7 +155,7 @@ func TestMirrorsOptionsLeftOut(t *testing.T) {
 	})
 }
 
-func TestReadinessOptionsLeftOut(t *testing.T) {
+func TestReadinessZeroOptions(t *testing.T) {
 	check(t, "Client Namespace Pod Ready", func(w *world) readiness.Options {
 		return readiness.Options{Client: w.api, Namespace: "data", Pod: "kaas-0", Ready: func() error { return nil }, Logger: w.log}
 	}, func(ctx context.Context, _ *world, o readiness.Options) { readiness.Run(ctx, o) })
@@ -171,7 +171,7 @@ type store struct{ cache.Store }
 
 func (store) Distrust() {}
 
-func TestSourceOptionsLeftOut(t *testing.T) {
+func TestSourceZeroOptions(t *testing.T) {
 	check(t, "Client Namespace New NewList", func(w *world) resources.Options {
 		return resources.Options{
 			Client: w.api, Namespace: "data", Kind: "KafkaUser", Unharmed: "Users stay", ListDecides: true, Logger: w.log,
@@ -190,7 +190,7 @@ func TestSourceOptionsLeftOut(t *testing.T) {
 	})
 }
 
-func TestTopicsOptionsLeftOut(t *testing.T) {
+func TestTopicsZeroOptions(t *testing.T) {
 	check(t, "Client Namespace", func(w *world) topics.Options {
 		return topics.Options{
 			Client: w.api, Namespace: "data", Cluster: "kaas", KeepDeleted: time.Hour, GitWins: true,
@@ -199,7 +199,7 @@ func TestTopicsOptionsLeftOut(t *testing.T) {
 	}, func(ctx context.Context, w *world, o topics.Options) { topics.New(o).Run(ctx, w) })
 }
 
-func TestUsersOptionsLeftOut(t *testing.T) {
+func TestUsersZeroOptions(t *testing.T) {
 	check(t, "Client Namespace Cluster", func(w *world) users.Options {
 		return users.Options{
 			Client: w.api, Namespace: "data", Cluster: "kaas", Operator: true, Restricted: true,

@@ -50,7 +50,7 @@ func expectAllRecords(t *testing.T, log *storage.Log) {
 	}
 }
 
-func TestOptionsLeftOutKeepEveryRecord(t *testing.T) {
+func TestZeroOptionsKeepEveryRecord(t *testing.T) {
 	type options struct {
 		Volume storage.VolumeOptions
 		Engine storage.Options
@@ -113,7 +113,7 @@ func TestSetConfigDefaultsALiteral(t *testing.T) {
 	})
 }
 
-func TestTakeAndMoveOptionsLeftOut(t *testing.T) {
+func TestTakeAndMoveZeroOptions(t *testing.T) {
 	type options struct {
 		Take storage.TakeOptions
 		Move storage.MoveOptions
@@ -151,7 +151,7 @@ func TestTakeAndMoveOptionsLeftOut(t *testing.T) {
 	})
 }
 
-func TestRemoteRestoreOptionsLeftOut(t *testing.T) {
+func TestRemoteRestoreZeroOptions(t *testing.T) {
 	eachField(t, func(t *testing.T, field string, leaveOut func(*storage.RemoteRestoreOptions)) {
 		b := newBench(t, vfs.NewMem(0), storage.Options{})
 		p := b.take()
@@ -166,7 +166,7 @@ func TestRemoteRestoreOptionsLeftOut(t *testing.T) {
 	})
 }
 
-func TestClusterDirOptionsLeftOut(t *testing.T) {
+func TestClusterDirZeroOptions(t *testing.T) {
 	eachField(t, func(t *testing.T, _ string, leaveOut func(*clusterdir.Options)) {
 		o := clusterdir.Options{Path: "cluster", ClusterID: "S3ZhbGl0eSBjbHVzdGVyIQ", Level: clusterdir.BaseLevel, CheckInterval: time.Second}
 		leaveOut(&o)

@@ -132,5 +132,5 @@ func readContent(published *snapshots.Snapshot, request adminapi.CloneTopic, wor
 }
 
 func errImport() error {
-	return adminapi.Refuse(kerr.InvalidRequest, "it is no snapshot of this cluster, but holds the files of a kaas topics restore")
+	return adminapi.Refuse(kerr.InvalidRequest, "it is not a snapshot of this cluster, but holds the files of a kaas topics restore")
 }

@@ -82,7 +82,7 @@ func TestRepairEndsTheReportOfDamageThatIsGone(t *testing.T) {
 	})
 }
 
-func TestFailedRepairLeavesThePartitionAsItWas(t *testing.T) {
+func TestFailedRepairLeavesThePartitionUnchanged(t *testing.T) {
 	bubble(t, ownership.Options{}, func(b *bench) {
 		topic, key := b.damaged()
 		b.onFile(func(op vfs.Op) error {

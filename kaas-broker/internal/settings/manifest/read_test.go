@@ -72,7 +72,7 @@ func TestReadWrongManifests(t *testing.T) {
 		"Strimzi's topic":         {"apiVersion: kafka.strimzi.io/v1beta1\nkind: KafkaTopic", "document 1, apiVersion: \"kafka.strimzi.io/v1beta1\" is another kind of KafkaTopic; write apiVersion: kaas.rs/v1alpha1"},
 		"no version":              {"kind: KafkaTopic", "apiVersion: it is missing; write apiVersion: kaas.rs/v1alpha1"},
 		"no name":                 {"apiVersion: kaas.rs/v1alpha1\nkind: KafkaTopic", "metadata.name: the topic has no name; write metadata: {name: orders}"},
-		"a bad name":              {head + "spec: {topicName: a/b}", `spec.topicName: "a/b" is no name of a topic; write 1 to 249 letters`},
+		"a bad name":              {head + "spec: {topicName: a/b}", `spec.topicName: "a/b" is not a valid topic name; write 1 to 249 letters`},
 		"a name that is a number": {"apiVersion: kaas.rs/v1alpha1\nkind: KafkaTopic\nmetadata: {name: 2024}", `f.yaml:3, document 1, metadata.name: YAML reads 2024 as something else than a text; write "2024"`},
 		"a misspelled field":      {head + "spec:\n  partition: 3", "f.yaml:5, document 1, spec.partition: there is no such field; write partitions"},
 		"a field out of place":    {head + "config: {}", "config: there is no such field; the fields here are apiVersion, kind, metadata, spec, status"},

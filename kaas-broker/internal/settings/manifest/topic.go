@@ -51,7 +51,7 @@ func (r *reader) topic(object *yaml.Node, fields map[string]*yaml.Node) Topic {
 	case name == "":
 		r.reportf(object, "metadata.name", "the topic has no name; write metadata: {name: orders}")
 	case name == "." || name == ".." || !topicName.MatchString(name):
-		r.reportf(object, nameField, "%.260q is no name of a topic; write 1 to 249 letters, digits, '.', '_' and '-'", name)
+		r.reportf(object, nameField, "%.260q is not a valid topic name; write 1 to 249 letters, digits, '.', '_' and '-'", name)
 	}
 	t.Name = name
 	t.Partitions = int32(r.count("spec.partitions", spec["partitions"], math.MaxInt32))

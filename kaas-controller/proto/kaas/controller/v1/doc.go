@@ -1,0 +1,2 @@
+// Package controllerv1 has the generated messages and Connect services of the active controller.
+package controllerv1
