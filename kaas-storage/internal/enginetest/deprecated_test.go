@@ -17,7 +17,7 @@ func TestTakeOfAMovedPartitionIsErrMoving(t *testing.T) {
 	must(t, move(memory, p, storage.MoveOptions{Volume: other}))
 	p.Abandon()
 	_, err = b.engine.Take(t.Context(), b.dir(), storage.TakeOptions{Label: "p", Config: b.config})
-	if !errors.Is(err, storage.ErrMoving) {
+	if !errors.Is(err, storage.ErrMoving) { //nolint:staticcheck // the deprecated name must keep working
 		t.Errorf("got %v, want ErrMoving", err)
 	}
 }
