@@ -148,8 +148,8 @@ func TestAcknowledgedRecordsSurvive(t *testing.T) {
 			c.Broker(2).Start()
 		},
 	} {
+		// One cluster at a time: on a busy machine, twelve brokers in one process miss their heartbeats.
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
 			cluster := brokertest.StartCluster(t, 3)
 			cluster.CreateTopic("orders", partitions, nil)
 			w := startWriter(t, cluster)
