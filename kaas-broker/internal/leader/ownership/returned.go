@@ -40,8 +40,7 @@ func (m *Manager) followVolumes() {
 		if m.abandonRefusedLocked(e) {
 			continue
 		}
-		// The first three backoffs are short, and spare a flapping volume constant takeovers.
-		writable := recovered && e.attempts > 3 && e.failure != nil && damageOf(e.failure) == nil
+		writable := recovered && e.failure != nil && damageOf(e.failure) == nil
 		if (writable || returned(e.home.Volume, e.failure)) && !errors.Is(e.failure, storage.ErrFenced) {
 			e.attempts = min(e.attempts, 1) // the next failure has another cause
 			m.enqueueLocked(e, false)
