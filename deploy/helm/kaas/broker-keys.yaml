@@ -130,6 +130,7 @@ keys:
   - kaas.commit.interval.ms
   - kaas.data.dir
   - kaas.debug.pprof
+  - kaas.fault.history.action
   - kaas.format.level
   - kaas.fsync.max.latency.ms
   - kaas.health.addr
