@@ -10,7 +10,9 @@ while read -r file; do
   grep -qE "^  (- )?$(dirname "$file")(:|\$)" versions.yaml || problem "$(dirname "$file"): not in versions.yaml"
 done < <(git ls-files '*go.mod' ':!rigs')
 
+in_nightly=$(sed -n '/^stage_nightly/,/^}/s/^ *for name in//p' .ci/run)
 while read -r stage; do
+  ! grep -qw "$stage" <<<"$in_nightly" || continue
   grep -qE "stages:[a-z ]* $stage( |\$)" .github/workflows/* || problem "no workflow runs the stage $stage"
 done < <(sed -n 's/^stage_\([a-z]*\)().*/\1/p' .ci/run)
 
