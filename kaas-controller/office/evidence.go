@@ -129,6 +129,7 @@ func (o *Office) evidenceOf(ids []int32, now time.Time) (all []brokerEvidence) {
 		w := brokerEvidence{
 			id: id, controller: id == o.options.Node, standby: b.backoff.reason != "" || b.fault != "", idle: b.said.Standby != "",
 			incarnation: b.Incarnation, observed: now.Sub(b.joined), losses: map[string]loss{},
+			unproven: max(0, EvidenceWindow-now.Sub(b.writes[assignment.DefaultVolume].unblockedAt)),
 		}
 		for s, l := range b.losses {
 			if s.volume == "" || s.estimated == estimated {

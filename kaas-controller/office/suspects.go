@@ -25,6 +25,7 @@ type brokerEvidence struct {
 
 	incarnation int64         // a broker with a higher one has started later
 	observed    time.Duration // it has been measuring for at least this long
+	unproven    time.Duration // the part of EvidenceWindow before its last recovery from failing writes
 
 	losses map[string]loss // by volume; "" is its timer
 	links  map[int32]time.Duration
@@ -107,8 +108,9 @@ func (w brokerEvidence) worseThanAny(all []brokerEvidence, span time.Duration) a
 			lost := theirs.within(span+EvidenceStep) + theirs.fallen // the reports differ in age
 			if own.reason != assignment.WriteErrors {
 				// A broker without load may be faster for that reason alone. A lack of CPU looks
-				// like a slow volume on one broker, and like pauses on another.
-				measured = measured && !other.idle && theirs.reason != ""
+				// like a slow volume on one broker, and like pauses on another. Failing writes are
+				// worse than either, even in a single outage.
+				measured = measured && !other.idle && theirs.reason != "" && span <= EvidenceWindow-other.unproven
 				lost = max(lost, other.losses[""].within(span+EvidenceStep))
 			}
 			return measured && !theirs.unsure && other.id != w.id && other.hasObserved(w, own, span) && clearly*lost < w.weigh(own.time)

@@ -28,6 +28,7 @@ type writeState struct {
 	errors                bool      // its last failure was an error, and no hang
 	wasOnline             bool      // in any report to this controller
 	blocked               bool      // another broker has written during this outage
+	unblockedAt           time.Time
 }
 
 func (w writeState) failing(now time.Time) bool { return now.Sub(w.failedAt) < outageGap }
@@ -94,7 +95,9 @@ func (o *Office) compareWrites(now time.Time) {
 			if blocked := w.failing(now) && (w.blocked || o.writesDuring(w, volume)); blocked != w.blocked {
 				o.options.Logger.Info().Int32("broker", id).Str("volume", volume).Bool("writable", !blocked).
 					Msg("a broker's access to a volume changes")
-				w.blocked, o.changed = blocked, true
+				if w.blocked, o.changed = blocked, true; !blocked {
+					w.unblockedAt = now
+				}
 				b.writes[volume] = w
 			}
 		}

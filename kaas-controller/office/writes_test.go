@@ -44,6 +44,20 @@ func TestBrokerThatCannotWriteYieldsToAnyOther(t *testing.T) {
 	}
 }
 
+func TestRecoveredBrokerDoesNotOutrankOlderPauses(t *testing.T) {
+	playFleet(t, "aaa", func(_ *testing.T, f *fleet) {
+		f.create(1, 12, "")
+		f.setLost(0, 0, 0, 1, 2)
+		f.run(time.Minute)
+		f.nodes[1].Evidence.Paused, f.nodes[2].Evidence.Paused = 10*time.Second, 10*time.Second
+		f.expectAfter(20*time.Second, 12, 0, 0)
+		f.failFor(15*time.Second, 0)
+		f.expectAfter(0, 0, 6, 6)
+		f.setLost(0, 0, 0)
+		f.expectAfter(time.Minute, 4, 4, 4)
+	})
+}
+
 func TestOfflineVolumeIsCompared(t *testing.T) {
 	playFleet(t, "aaa", func(_ *testing.T, f *fleet) {
 		setVolumes := func(volumes ...string) {
