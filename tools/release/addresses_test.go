@@ -61,8 +61,8 @@ func TestChartGetsTheAddresses(t *testing.T) {
 // The module paths name the repository of the Rust kaas. As a web address, it may only be credited
 // or redirected.
 func TestNothingLinksToTheOtherProject(t *testing.T) {
-	allowed := regexp.MustCompile(`^README\.md:.*\[Rust kaas\]|insteadOf|GIT_CONFIG_VALUE_0`)
-	for line := range strings.Lines(shell{dir: "../.."}.run(t, `git grep -E 'https?://(github\.com/kaas-rs|kaas-rs\.github|kaas\.rs)'`)) {
+	allowed := regexp.MustCompile(`^README\.md:.*\[Rust kaas\]|^docs/start/install\.md:go get|GIT_CONFIG_VALUE_0`)
+	for line := range strings.Lines(shell{dir: "../.."}.run(t, `git grep -E 'https?://(github\.com/kaas-rs|kaas-rs\.github|kaas\.rs)|go (get|install) github\.com/kaas-rs'`)) {
 		if !allowed.MatchString(line) {
 			t.Error(line)
 		}

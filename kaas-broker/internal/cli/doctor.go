@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"os"
 	"slices"
 	"strings"
 
@@ -114,4 +115,9 @@ func writeChecks(p *page, result doctor.Result) {
 		p.linef("To accept a finding, add --accept NAME.")
 	}
 	p.linef("Check by hand what brokers cannot see: %s", manual.Link(doctor.Checklist))
+	if address := os.Getenv(manual.Variable); address != "" {
+		if err := manual.Check(address); err != nil {
+			p.warnings = append(p.warnings, manual.Variable+" is ignored: "+err.Error())
+		}
+	}
 }
