@@ -65,6 +65,7 @@ func TestLogChangesDuringAMove(t *testing.T) {
 						t.Fatalf("only %d log files were copied", made.Load())
 					}
 					p.Abandon()
+					<-p.Closed()
 					must(t, l.verify(memory, config))
 				})
 			}
