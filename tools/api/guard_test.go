@@ -175,6 +175,7 @@ func main() {
 `
 	r := newRepository(t)
 	r.write("kaas-storage/go.mod", "module example.com/storage\n\ngo 1.26\n")
+	r.write("go.work", "go 1.26\n\nuse ./kaas-storage\n")
 	r.write(file, program)
 	r.expect("update")
 	r.write(file, strings.Replace(program, `"dump" {`, `"gone" {`, 1))
