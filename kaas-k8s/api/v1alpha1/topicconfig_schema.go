@@ -5,7 +5,7 @@ package v1alpha1
 import "k8s.io/apimachinery/pkg/util/intstr"
 
 // This file is for scripts/generate-crds.sh alone, which builds the resource definitions with the
-// tag crdschema. There, a generated struct of these types replaces the map in topicconfig.go: only a
+// tag crdschema. Then a generated struct of these types replaces the map in topicconfig.go: only a
 // struct can give each key a description and a rule. Keys that are not listed are stored as well,
 // since brokers may be newer than the definitions. A number that a rule refuses must be one that
 // the brokers refuse: they write into the resource what their clients have set.
