@@ -220,7 +220,7 @@ suite-packaged-chart: ## Installs the chart and the image that the install suite
 suite-image: ## Builds the Dockerfile and runs its programs; needs Docker
 	$(TIMED) Dockerfile scripts/test-image.sh
 
-suite-stress: dependencies ## Repeats the tests of `make test` beside busy loops, with GOMAXPROCS of 1, 2 and 8; RUNS=20
+suite-stress: dependencies ## Repeats the unit tests, also of whole brokers, beside busy loops, with GOMAXPROCS of 1, 2 and 8; RUNS=20
 	@scripts/stress.sh
 
 # Without the tests on a real disk, no delay can fail this. `make soak` runs those at length.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# stress.sh: builds the test binaries of `make test` once, and runs them repeatedly beside busy
+# stress.sh: builds the tests of the core modules once, and runs them repeatedly beside busy
 # loops, with GOMAXPROCS of 1, 2 and 8 in turn. The output of each failure stays in .cache/stress,
 # and cpu.txt there has the user and system seconds of each run of each binary.
 # RUNS      how often each binary runs (default 20)
