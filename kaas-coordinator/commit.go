@@ -188,8 +188,8 @@ func lettersOf(text string) int {
 
 // append writes offsets, and then makes them visible. The caller holds the lock.
 func (l *leadership) append(id string, e *entry, offsets []CommitOffset, retention time.Duration, now time.Time) (slot.Pending, error) {
-	values, records := l.encode(offsets, retention, now, func(at offset.Partition) slot.Key {
-		return slot.OffsetKey(id, at.Topic, at.Partition)
+	values, records := l.encode(offsets, retention, now, func(at offset.Partition, c offset.Committed) slot.Record {
+		return e.offsets.CommitRecord(id, at, c)
 	})
 	pending, err := l.appendOffsets(records)
 	if err != nil {
@@ -206,14 +206,14 @@ const usualValue = 192
 
 // encode returns the values of offsets and their records, as the next append.
 func (l *leadership) encode(
-	offsets []CommitOffset, retention time.Duration, now time.Time, key func(offset.Partition) slot.Key,
+	offsets []CommitOffset, retention time.Duration, now time.Time, record func(offset.Partition, offset.Committed) slot.Record,
 ) ([]offset.Committed, []slot.Record) {
 	records := make([]slot.Record, len(offsets))
 	values := make([]offset.Committed, len(offsets))
 	next := l.slot.Next()
 	for i, o := range offsets {
 		values[i] = o.committed(retention, now, next+int64(i))
-		records[i] = slot.Record{Key: key(o.Partition), Value: values[i].AppendJSON(make([]byte, 0, usualValue+len(o.Metadata)))}
+		records[i] = record(o.Partition, values[i])
 	}
 	return values, records
 }

@@ -46,7 +46,7 @@ func (l *leadership) removeAll(id string, e *entry) error {
 			return err
 		}
 	}
-	if err := l.removeOffsets(id, e, e.offsets.All(), e.tombstones()...); err != nil {
+	if err := l.removeOffsets(id, e, offset.Targets(e.offsets.All(), uuid.Nil), e.tombstones()...); err != nil {
 		return err
 	}
 	if e.groupType() != group.Share {
@@ -59,20 +59,20 @@ func (l *leadership) removeAll(id string, e *entry) error {
 
 // removeOffsets removes some of a group's offsets, as many in one batch as it may hold, and more
 // records with the last of them. The caller holds the lock.
-func (l *leadership) removeOffsets(id string, e *entry, partitions []offset.Partition, more ...slot.Record) error {
+func (l *leadership) removeOffsets(id string, e *entry, targets []offset.Target, more ...slot.Record) error {
 	most := max(slot.PieceBytes/(usualValue+len(id)), 1)
 	for {
-		piece := partitions[:min(most, len(partitions))]
-		partitions = partitions[len(piece):]
-		records := e.offsets.Removal(id, piece)
-		if len(partitions) == 0 {
+		piece := targets[:min(most, len(targets))]
+		targets = targets[len(piece):]
+		records := e.offsets.TargetRemoval(id, piece)
+		if len(targets) == 0 {
 			records = append(records, more...)
 		}
 		if _, err := l.appendOffsets(records); err != nil {
 			return appendError(err)
 		}
-		e.offsets.Forget(piece)
-		if len(partitions) == 0 {
+		e.offsets.ForgetTargets(piece)
+		if len(targets) == 0 {
 			return nil
 		}
 	}
@@ -80,7 +80,8 @@ func (l *leadership) removeOffsets(id string, e *entry, partitions []offset.Part
 
 // DeleteOffsets is an OffsetDelete request. The results are one error for each partition: nil, also
 // where there was no offset, or ErrSubscribed where members may consume the topic. When the last
-// offset of a classic group without members goes, the group goes too.
+// offset of a classic group without members goes, the group goes too. Offsets of deleted topics of
+// the same name stay.
 //
 // Errors: ErrInvalidGroupID, ErrLoading, ErrNotCoordinator, ErrGroupNotFound, ErrNonEmptyGroup for
 // groups of other types than consumer, and ctx's.
@@ -91,20 +92,20 @@ func (c *Coordinator) DeleteOffsets(ctx context.Context, id string, partitions [
 	}
 	var results []error
 	var refusal error
-	err = c.settled(ctx, id, time.Now(), func(led *leadership) { results, refusal = led.deleteOffsets(id, partitions) })
+	err = c.settled(ctx, id, time.Now(), func(led *leadership) { results, refusal = c.deleteOffsets(led, id, partitions) })
 	if err != nil {
 		return nil, err
 	}
 	return results, refusal
 }
 
-func (l *leadership) deleteOffsets(id string, partitions []offset.Partition) ([]error, error) {
-	e := l.groups[id]
+func (c *Coordinator) deleteOffsets(led *leadership, id string, partitions []offset.Partition) ([]error, error) {
+	e := led.groups[id]
 	if e == nil || e.groupType() == group.Share {
 		return nil, ErrGroupNotFound
 	}
 	results := make([]error, len(partitions))
-	var known []offset.Partition
+	var known []offset.Target
 	seen := make(map[offset.Partition]bool, len(partitions))
 	for i, at := range partitions {
 		results[i] = e.mayDelete(at.Topic)
@@ -112,16 +113,18 @@ func (l *leadership) deleteOffsets(id string, partitions []offset.Partition) ([]
 			return nil, ErrNonEmptyGroup
 		}
 		if results[i] == nil && !seen[at] && e.offsets.Has(at) {
-			known = append(known, at)
+			topicID, _ := c.topicID(at.Topic)
+			known = append(known, offset.Target{Partition: at, TopicID: topicID})
 		}
 		seen[at] = true
 	}
-	return results, l.remove(id, e, known)
+	return results, led.remove(id, e, known)
 }
 
 // DeleteTopic removes the offsets of a topic that was deleted from all groups of all slots,
 // wherever they are led, so that a topic of the same name begins without any. It returns nil when
-// that is durable in every slot. Repeating it does no harm.
+// that is durable in every slot. Repeating it does no harm. An empty name stands for a copy that
+// never became a topic: see SeedOffsets.
 func (c *Coordinator) DeleteTopic(ctx context.Context, topic string, id uuid.UUID) error {
 	var errs []error
 	var elsewhere []int
@@ -167,7 +170,7 @@ func (c *Coordinator) forgetTopic(ctx context.Context, number int, topic string,
 func (l *leadership) deleteTopic(topic string, topicID uuid.UUID) error {
 	for id, e := range l.groups {
 		if g := l.shareGroup(id); g != nil {
-			if err := g.removeStates(func(p share.Partition) bool { return p.TopicID == topicID }); err != nil {
+			if err := g.deleteTopic(topic, topicID); err != nil {
 				return err
 			}
 		}
@@ -175,18 +178,28 @@ func (l *leadership) deleteTopic(topic string, topicID uuid.UUID) error {
 		if len(partitions) == 0 {
 			continue
 		}
-		if err := l.remove(id, e, partitions); err != nil {
+		if err := l.remove(id, e, offset.Targets(partitions, topicID)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// deleteTopic also removes a group that only an abandoned copy has created: it would never expire.
+func (g *shareGroup) deleteTopic(topic string, id uuid.UUID) error {
+	before := len(g.states)
+	err := g.removeStates(func(p share.Partition) bool { return p.TopicID == id })
+	if err == nil && topic == "" && before > 0 && len(g.states) == 0 && g.members.IsUnused() {
+		return g.led.delete(g.id)
+	}
+	return err
+}
+
 // remove removes offsets, and a classic group itself where nothing is left of it. A consumer group
 // stays until the next sweep, as in Kafka. The caller holds the lock.
-func (l *leadership) remove(id string, e *entry, partitions []offset.Partition) error {
-	if e.groupType() == group.Classic && e.isVacant() && e.offsets.AreWithin(partitions) {
+func (l *leadership) remove(id string, e *entry, targets []offset.Target) error {
+	if e.groupType() == group.Classic && e.isVacant() && e.offsets.AreWithinTargets(targets) {
 		return l.removeAll(id, e)
 	}
-	return l.removeOffsets(id, e, partitions)
+	return l.removeOffsets(id, e, targets)
 }

@@ -1,6 +1,12 @@
 package coordinator
 
-import "time"
+import (
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
+)
 
 // sweep looks for expired offsets and abandoned groups.
 func (c *Coordinator) sweep() {
@@ -36,7 +42,7 @@ func (l *leadership) sweep(now time.Time, retention time.Duration) (int, error) 
 		case e.isVacant() && e.offsets.AreWithin(expired):
 			err = l.removeAll(id, e)
 		default:
-			err = l.removeOffsets(id, e, expired)
+			err = l.removeOffsets(id, e, offset.Targets(expired, uuid.Nil))
 		}
 		if err != nil {
 			return removed, err

@@ -32,8 +32,8 @@ type FetchedOffset struct {
 }
 
 // Fetch is an OffsetFetch request for one group, in the order of the request, or sorted when all
-// are asked for. A group that is not there has no offsets. Offsets that were committed to an
-// earlier topic of the same name are none.
+// are asked for. A group that is not there has no offsets. Offsets that were committed to
+// another topic of the same name are none.
 //
 // Errors: ErrLoading, also when it is unknown whether a topic is gone, ErrNotCoordinator,
 // group.ErrUnknownMember, group.ErrIllegalGeneration, consumer.ErrStaleEpoch, and ctx's.
@@ -52,90 +52,94 @@ func (c *Coordinator) Fetch(ctx context.Context, id string, r FetchRequest) ([]F
 	if err = cmp.Or(err, refusal); err != nil {
 		return nil, err
 	}
-	return c.withoutGone(ctx, stored, r.Partitions == nil)
+	return c.resolve(ctx, stored, r.Partitions == nil)
 }
 
-// found is an offset as it is stored.
+// found is what is stored for a partition.
 type found struct {
+	FetchedOffset      // for the topic id that this process knows by the name
+	exists        bool // that id has an offset
+	// candidates are the answers for other ids, one of which may have the name by now.
+	candidates []candidate
+}
+
+type candidate struct {
 	FetchedOffset
-	// unknown is the id of its topic where that is not the one that this process knows by the name.
-	unknown uuid.UUID
+	topicID uuid.UUID
 }
 
 func (c *Coordinator) fetch(led *leadership, id string, r FetchRequest) []found {
-	partitions, all := r.Partitions, r.Partitions == nil
-	e := led.groups[id]
-	if all && e != nil {
-		partitions = e.offsets.Partitions()
+	partitions, offsets := r.Partitions, offset.New()
+	if e := led.groups[id]; e != nil {
+		offsets = e.offsets
 	}
-	fetched := make([]found, 0, len(partitions))
-	for _, at := range partitions {
-		f := found{FetchedOffset: noOffset(at)}
-		known := e != nil && c.look(e.offsets, r.RequireStable, &f)
-		if known || !all {
-			fetched = append(fetched, f)
-		}
+	if partitions == nil {
+		partitions = offsets.Partitions()
+	}
+	fetched := make([]found, len(partitions))
+	for i, at := range partitions {
+		fetched[i] = c.look(offsets, at, r.RequireStable)
 	}
 	return fetched
 }
 
-func noOffset(at offset.Partition) FetchedOffset {
-	return FetchedOffset{Partition: at, Offset: -1, LeaderEpoch: -1}
+func noOffset(at offset.Partition, err error) FetchedOffset {
+	return FetchedOffset{Partition: at, Offset: -1, LeaderEpoch: -1, Err: err}
 }
 
-// look fills in what is known of a partition, and reports whether anything is.
-func (c *Coordinator) look(offsets *offset.Offsets, stable bool, f *found) bool {
-	if stable {
-		if _, staged := c.ofPresentTopic(offsets.GetStaged, f); staged {
-			f.Err = ErrUnstableOffset
-			return true
+func fetchedOffset(at offset.Partition, c offset.Committed) FetchedOffset {
+	return FetchedOffset{Partition: at, Offset: c.Offset, LeaderEpoch: c.LeaderEpoch, Metadata: c.Metadata}
+}
+
+func (c *Coordinator) look(offsets *offset.Offsets, at offset.Partition, stable bool) found {
+	id, known := c.topicID(at.Topic)
+	f := found{FetchedOffset: noOffset(at, nil)}
+	consider := func(other uuid.UUID, answer FetchedOffset) {
+		if c.options.TopicGone != nil && other != uuid.Nil && (other != id || !known) {
+			f.candidates = append(f.candidates, candidate{answer, other})
 		}
 	}
-	committed, known := c.ofPresentTopic(offsets.Get, f)
-	if known {
-		f.Offset, f.LeaderEpoch, f.Metadata = committed.Offset, committed.LeaderEpoch, committed.Metadata
+	if stable {
+		if _, staged := offsets.GetStaged(at, id); staged && known {
+			return found{FetchedOffset: noOffset(at, ErrUnstableOffset), exists: true}
+		}
+		for _, staged := range offsets.StagedVersions(at) {
+			consider(staged.TopicID, noOffset(at, ErrUnstableOffset))
+		}
 	}
-	return known
+	if own, exists := offsets.Get(at, id); exists && known {
+		f.FetchedOffset, f.exists = fetchedOffset(at, own), true
+		if latest, _ := offsets.Get(at, uuid.Nil); latest.TopicID == own.TopicID {
+			return f
+		}
+	}
+	for _, other := range offsets.Versions(at) {
+		consider(other.TopicID, fetchedOffset(at, other))
+	}
+	return f
 }
 
-// ofPresentTopic gets an offset of the topic that has the name now, or of one that may be newer than
-// this process's catalog, which it notes in f.
-func (c *Coordinator) ofPresentTopic(get func(offset.Partition, uuid.UUID) (offset.Committed, bool), f *found) (committed offset.Committed, known bool) {
-	id, known := c.topicID(f.Topic)
-	if known {
-		committed, known = get(f.Partition, id)
-	}
-	if !known && c.options.TopicGone != nil {
-		committed, known = get(f.Partition, uuid.Nil)
-		f.unknown = committed.TopicID
-		known = known && f.unknown != uuid.Nil
-	}
-	return committed, known
-}
-
-// withoutGone takes away the offsets of topics that are gone. That a topic is not known here does
-// not mean that: a broker that has just taken the slot over may not have heard of it yet, and a
-// consumer that gets no offset resets its position.
-func (c *Coordinator) withoutGone(ctx context.Context, stored []found, all bool) ([]FetchedOffset, error) {
-	gone := map[uuid.UUID]bool{uuid.Nil: false}
+// resolve prefers a candidate whose topic is not gone. This process may not have heard of that topic
+// yet, and a consumer that gets no offset resets its position. The answers of TopicGone hold only
+// for one request, because a deleted topic can return.
+func (c *Coordinator) resolve(ctx context.Context, stored []found, all bool) ([]FetchedOffset, error) {
+	gone := map[uuid.UUID]bool{}
 	fetched := make([]FetchedOffset, 0, len(stored))
 	for _, f := range stored {
-		isGone, asked := gone[f.unknown]
-		if !asked {
-			var err error
-			if isGone, err = c.options.TopicGone(ctx, f.unknown); err != nil {
-				if ctx.Err() != nil {
-					return nil, context.Cause(ctx)
+		for _, other := range f.candidates {
+			if _, asked := gone[other.topicID]; !asked {
+				var err error
+				if gone[other.topicID], err = c.options.TopicGone(ctx, other.topicID); err != nil {
+					return nil, cmp.Or(context.Cause(ctx), fmt.Errorf("%w: topic %s is not known: %w", ErrLoading, f.Topic, err))
 				}
-				return nil, fmt.Errorf("%w: topic %s is not known: %w", ErrLoading, f.Topic, err)
 			}
-			gone[f.unknown] = isGone
+			if !gone[other.topicID] {
+				f.FetchedOffset, f.exists = other.FetchedOffset, true
+				break
+			}
 		}
-		switch {
-		case !isGone:
+		if f.exists || !all {
 			fetched = append(fetched, f.FetchedOffset)
-		case !all:
-			fetched = append(fetched, noOffset(f.Partition))
 		}
 	}
 	return fetched, nil

@@ -3,8 +3,6 @@ package coordinator
 import (
 	"cmp"
 	"context"
-	"sync"
-	"time"
 
 	"github.com/google/uuid"
 
@@ -51,32 +49,19 @@ type HeldOffset struct {
 // the offsets of a share group are atomic for each partition. A repeat changes nothing.
 // The results are returned after the sync and the check of the slot's claim.
 func (c *Coordinator) ImportOffsets(ctx context.Context, from offset.Snapshot, groups []GroupImport) []ImportResult {
-	arrived := time.Now()
-	bySlot := make(map[int][]int)
+	ids, results := make([]string, len(groups)), make([]ImportResult, len(groups))
 	for i, g := range groups {
-		number := c.slotOf(g.Group)
-		bySlot[number] = append(bySlot[number], i)
+		ids[i] = g.Group
 	}
-	results := make([]ImportResult, len(groups))
-	var work sync.WaitGroup
-	for number, indexes := range bySlot {
-		work.Go(func() {
-			led, err := c.findSlot(number)
-			if err == nil {
-				err = led.settled(ctx, arrived, func() {
-					for _, i := range indexes {
-						results[i] = c.importGroup(led, from, groups[i])
-					}
-				})
-			}
-			if err != nil {
-				for _, i := range indexes {
-					results[i] = ImportResult{Err: err}
-				}
-			}
-		})
+	errs := c.inGroupSlots(ctx, ids, func(led *leadership, i int) error {
+		results[i] = c.importGroup(led, from, groups[i])
+		return results[i].Err
+	})
+	for i, err := range errs {
+		if err != nil {
+			results[i] = ImportResult{Err: err}
+		}
 	}
-	work.Wait()
 	return results
 }
 
@@ -120,7 +105,7 @@ func (c *Coordinator) appendImported(led *leadership, id string, from offset.Sna
 		}
 		if held.Offset == o.Offset && held.Metadata == o.Metadata && held.CommitTime > refreshBefore {
 			held.Imported = from // only in memory, so that an idle group costs no writes
-			values[o.Partition] = held
+			led.group(id).offsets.Replace(o.Partition, held)
 			continue
 		}
 		// A Java consumer hangs on a leader epoch that is above that of the partition's leader.
@@ -128,7 +113,7 @@ func (c *Coordinator) appendImported(led *leadership, id string, from offset.Sna
 		value := o.committed(-1, now, next+int64(len(records)))
 		value.Imported = from
 		values[o.Partition] = value
-		records = append(records, slot.Record{Key: slot.OffsetKey(id, o.Topic, o.Partition.Partition), Value: value.AppendJSON(nil)})
+		records = append(records, led.group(id).offsets.CommitRecord(id, o.Partition, value))
 	}
 	if _, err := led.appendOffsets(records); err != nil {
 		return appendError(err)

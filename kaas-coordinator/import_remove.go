@@ -55,10 +55,14 @@ func (l *leadership) removableImports(id string) (offsets []CommitOffset) {
 		}
 	}
 	for _, at := range e.offsets.Partitions() {
-		if held, local := l.held(id, CommitOffset{Partition: at}); !local {
-			offsets = append(offsets, CommitOffset{Partition: at, TopicID: held.TopicID, Offset: held.Offset})
-		} else if e.protocolType() != "" { // it has had members
+		if _, local := l.held(id, CommitOffset{Partition: at}); local && e.protocolType() != "" { // it has had members
 			return nil
+		}
+		for _, version := range e.offsets.Versions(at) {
+			o := CommitOffset{Partition: at, TopicID: version.TopicID, Offset: version.Offset}
+			if _, local := l.held(id, o); !local {
+				offsets = append(offsets, o)
+			}
 		}
 	}
 	return offsets
@@ -74,13 +78,13 @@ func (l *leadership) removeImported(id string, from offset.Snapshot, g GroupImpo
 	if g.Share {
 		return shares.removeImported(from, g.Removed)
 	}
-	var partitions []offset.Partition
+	var targets []offset.Target
 	for _, o := range g.Removed {
 		if held, local := l.held(id, o); !local && supersedes(from, held.Imported) {
-			partitions = append(partitions, o.Partition)
+			targets = append(targets, offset.Target{Partition: o.Partition, TopicID: held.TopicID})
 		}
 	}
-	return l.remove(id, l.groups[id], partitions)
+	return l.remove(id, l.groups[id], targets)
 }
 
 func (g *shareGroup) removeImported(from offset.Snapshot, offsets []CommitOffset) error {

@@ -3,6 +3,7 @@ package coordinator
 import (
 	"context"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
@@ -114,6 +115,40 @@ func inGroupSlot[T any](ctx context.Context, c *Coordinator, id string, work fun
 		return none, err
 	}
 	return result, nil
+}
+
+// inGroupSlots does work for each group, by its index, under the lock of its slot. It returns the
+// results when they are certain. The groups of a slot share a sync, and other requests run between
+// them.
+func (c *Coordinator) inGroupSlots(ctx context.Context, ids []string, work func(led *leadership, i int) error) []error {
+	arrived, bySlot := time.Now(), make(map[int][]int)
+	for i, id := range ids {
+		number := c.slotOf(id)
+		bySlot[number] = append(bySlot[number], i)
+	}
+	results := make([]error, len(ids))
+	var slots sync.WaitGroup
+	for number, indexes := range bySlot {
+		slots.Go(func() {
+			led, err := c.findSlot(number)
+			if err == nil {
+				for _, i := range indexes {
+					if led.enter() == nil {
+						results[i] = work(led, i)
+						led.Unlock()
+					}
+				}
+				err = led.settled(ctx, arrived, func() {}) // also fails if a group was skipped
+			}
+			if err != nil {
+				for _, i := range indexes {
+					results[i] = err
+				}
+			}
+		})
+	}
+	slots.Wait()
+	return results
 }
 
 // settle waits until an answer is certain: what it rests on is durable, and the claim was checked

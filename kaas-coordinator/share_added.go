@@ -51,7 +51,7 @@ func (g *shareGroup) setInitialCounts(changes shareStates) {
 			state.InitialPartitions = old.InitialPartitions
 		case counts()[shareTopicOf(p)] > 0:
 			state.InitialPartitions = counts()[shareTopicOf(p)]
-		default:
+		case state.InitialPartitions == 0: // a seed brings its own
 			state.InitialPartitions = g.partitionCount(shareTopicOf(p))
 		}
 	}

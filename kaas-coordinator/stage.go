@@ -118,8 +118,9 @@ func (c *Coordinator) stage(led *leadership, id string, r StageRequest, now time
 	if len(accepted) == 0 {
 		return answer, nil
 	}
-	values, records := led.encode(accepted, -1, now, func(at offset.Partition) slot.Key {
-		return slot.PendingKey(id, r.Producer.ID, at.Topic, at.Partition)
+	values, records := led.encode(accepted, -1, now, func(at offset.Partition, c offset.Committed) slot.Record {
+		value := c.AppendJSON(make([]byte, 0, usualValue+len(c.Metadata)))
+		return slot.Record{Key: slot.PendingKey(id, r.Producer.ID, at.Topic, at.Partition), Value: value}
 	})
 	rests, err := led.slot.Append(records...)
 	if err != nil {

@@ -1,8 +1,6 @@
 package offset
 
 import (
-	"encoding/json"
-	"fmt"
 	"strconv"
 
 	"github.com/google/uuid"
@@ -35,7 +33,8 @@ type Committed struct {
 // Never is the ExpireTime of offsets that the broker's retention governs.
 const Never int64 = -1
 
-// AppendJSON appends the value of a record.
+// AppendJSON appends the value of a pending record. [Offsets.CommitRecord] encodes a commit, with
+// the offsets of other topic ids.
 func (c Committed) AppendJSON(b []byte) []byte {
 	b = strconv.AppendInt(append(b, `{"version":`...), slot.Version, 10)
 	b = strconv.AppendInt(append(b, `,"offset":`...), c.Offset, 10)
@@ -66,7 +65,7 @@ type jsonCommitted struct {
 	LeaderEpoch int32     `json:"leader_epoch"`
 	Time        int64     `json:"time"`
 	Order       int64     `json:"order"`
-	Expires     int64     `json:"expires"`
+	Expires     *int64    `json:"expires"`
 	TopicID     uuid.UUID `json:"topic_id"`
 	Metadata    string    `json:"metadata"`
 
@@ -74,20 +73,23 @@ type jsonCommitted struct {
 	ImportCounter int64 `json:"import_counter"`
 }
 
-// Decode reads the value of an offset record or of a pending one. An unknown version is a *slot.VersionError. Nothing is kept of the argument.
+// Decode reads the latest write from the value of an offset record or of a pending one. An unknown
+// version is a *slot.VersionError. Nothing is kept of the argument.
 func Decode(kind slot.Kind, value []byte) (Committed, error) {
-	read := jsonCommitted{Expires: Never}
-	if err := json.Unmarshal(value, &read); err != nil {
-		return Committed{}, fmt.Errorf("%s: %w", kind, err)
+	v, err := decodeValue(kind, value)
+	return v.Committed, err
+}
+
+func (j jsonCommitted) committed() Committed {
+	c := Committed{
+		Offset: j.Offset, LeaderEpoch: j.LeaderEpoch, Metadata: j.Metadata, TopicID: j.TopicID,
+		CommitTime: j.Time, ExpireTime: Never, Order: j.Order,
+		Imported: Snapshot{Epoch: j.ImportEpoch, Counter: j.ImportCounter},
 	}
-	if err := slot.CheckVersion(kind, read.Version); err != nil {
-		return Committed{}, err
+	if j.Expires != nil {
+		c.ExpireTime = *j.Expires
 	}
-	return Committed{
-		Offset: read.Offset, LeaderEpoch: read.LeaderEpoch, Metadata: read.Metadata, TopicID: read.TopicID,
-		CommitTime: read.Time, ExpireTime: read.Expires, Order: read.Order,
-		Imported: Snapshot{Epoch: read.ImportEpoch, Counter: read.ImportCounter},
-	}, nil
+	return c
 }
 
 // isOf reports whether the offset is one of the topic with this id, and not of an earlier topic of its name. An id that is not known fits all.

@@ -1,9 +1,6 @@
 package offset
 
-import (
-	"slices"
-	"time"
-)
+import "time"
 
 // Use says how a group uses its offsets, which decides when they expire.
 type Use struct {
@@ -18,19 +15,18 @@ type Use struct {
 }
 
 // Expired returns the partitions whose offsets are over, sorted. An offset with a time of its own
-// (v2 to v4) keeps to that. What an open transaction may change is left alone.
+// (v2 to v4) keeps to that. What an open transaction may change is left alone. The offsets of all
+// topic ids expire with the latest write.
 func (o *Offsets) Expired(now time.Time, retention time.Duration, use Use) []Partition {
 	if use.Keeps {
 		return nil
 	}
 	var expired []Partition
-	for at, c := range o.committed {
-		subscribed := use.Subscribed != nil && use.Subscribed(at.Topic)
-		if !subscribed && !o.IsUnstable(at) && c.isOver(now, retention, use.EmptySince) {
+	for at, c := range o.committed.all() {
+		if c.isOver(now, retention, use.EmptySince) && (use.Subscribed == nil || !use.Subscribed(at.Topic)) && !o.IsUnstable(at) {
 			expired = append(expired, at)
 		}
 	}
-	slices.SortFunc(expired, comparePartitions)
 	return expired
 }
 

@@ -2,7 +2,6 @@ package offset
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 
@@ -13,12 +12,12 @@ import (
 
 // Offsets are the offsets of one group.
 type Offsets struct {
-	committed map[Partition]Committed
+	committed table
 	pending   map[int64]map[Partition]Committed // by producer id
 }
 
 // New returns no offsets.
-func New() *Offsets { return &Offsets{committed: make(map[Partition]Committed)} }
+func New() *Offsets { return &Offsets{} }
 
 // Apply makes the change that an offset record or pending record stands for. It is how a replay
 // fills Offsets; others are ignored.
@@ -34,39 +33,76 @@ func (o *Offsets) Apply(r slot.Record) error {
 		}
 		return nil
 	}
-	c, err := Decode(r.Key.Kind, r.Value)
+	v, err := decodeValue(r.Key.Kind, r.Value)
 	if err != nil {
 		return err
 	}
 	switch r.Key.Kind {
 	case slot.KindOffset:
-		o.Commit(at, c)
+		o.set(at, v)
 	case slot.KindPending:
-		o.Stage(r.Key.ProducerID, at, c)
+		o.Stage(r.Key.ProducerID, at, v.Committed)
 	default:
 	}
 	return nil
 }
 
-// Commit sets the offset of a partition.
-func (o *Offsets) Commit(at Partition, c Committed) { o.committed[at] = c }
+// CommitRecord returns the record to append before Commit.
+func (o *Offsets) CommitRecord(group string, at Partition, c Committed) slot.Record {
+	v, _ := o.committed.get(at)
+	return v.with(c).record(group, at)
+}
 
-// Remove deletes the offset of a partition.
-func (o *Offsets) Remove(at Partition) { delete(o.committed, at) }
+// Commit sets the offset of a partition for c's topic id. The offsets of up to eight other ids stay.
+func (o *Offsets) Commit(at Partition, c Committed) {
+	v, _ := o.committed.get(at)
+	o.set(at, v.with(c))
+}
 
-// Get returns the offset of a partition of the topic with this id; uuid.Nil stands for any. An
-// offset of an earlier topic of the same name is not found.
-func (o *Offsets) Get(at Partition, id uuid.UUID) (Committed, bool) {
-	c, found := o.committed[at]
-	if !found || !c.isOf(id) {
-		return Committed{}, false
+// Replace changes the stored offset with c's topic id, without making it the latest write.
+func (o *Offsets) Replace(at Partition, c Committed) {
+	all := o.Versions(at)
+	if i := slices.IndexFunc(all, func(old Committed) bool { return old.TopicID == c.TopicID }); i >= 0 {
+		all[i] = c
+		o.set(at, valueOf(all))
 	}
-	return c, true
+}
+
+// Record returns the record of a partition's committed offsets, which has no value if there is none.
+func (o *Offsets) Record(group string, at Partition) slot.Record {
+	if v, found := o.committed.get(at); found {
+		return v.record(group, at)
+	}
+	return slot.Record{Key: slot.OffsetKey(group, at.Topic, at.Partition)}
+}
+
+func (o *Offsets) set(at Partition, v value) { o.committed.set(at, v) }
+
+// Remove deletes the committed offsets of a partition, for all topic ids.
+func (o *Offsets) Remove(at Partition) { o.committed.remove(at) }
+
+// Get returns the offset of a partition of the topic with this id, or the latest write for uuid.Nil.
+func (o *Offsets) Get(at Partition, id uuid.UUID) (Committed, bool) {
+	if v, found := o.committed.get(at); found {
+		return v.of(id)
+	}
+	return Committed{}, false
+}
+
+// Versions returns the committed offsets of a partition, one for each topic id, newest first.
+func (o *Offsets) Versions(at Partition) []Committed {
+	if v, found := o.committed.get(at); found {
+		return v.all()
+	}
+	return nil
 }
 
 // Partitions returns the partitions that have a committed offset, of whatever incarnation, sorted.
-func (o *Offsets) Partitions() []Partition {
-	return slices.SortedFunc(maps.Keys(o.committed), comparePartitions)
+func (o *Offsets) Partitions() (partitions []Partition) {
+	for at := range o.committed.all() {
+		partitions = append(partitions, at)
+	}
+	return partitions
 }
 
 func comparePartitions(a, b Partition) int {
@@ -76,79 +112,40 @@ func comparePartitions(a, b Partition) int {
 // IsEmpty reports whether there are neither committed nor pending offsets.
 func (o *Offsets) IsEmpty() bool { return len(o.committed) == 0 && len(o.pending) == 0 }
 
-// Removal returns the records that remove the committed offsets of the partitions that have one,
-// and the pending ones of these partitions.
-func (o *Offsets) Removal(group string, partitions []Partition) []slot.Record {
-	var records []slot.Record
-	for _, at := range partitions {
-		if _, found := o.committed[at]; found {
-			records = append(records, slot.Record{Key: slot.OffsetKey(group, at.Topic, at.Partition)})
-		}
-		for _, producer := range slices.Sorted(maps.Keys(o.pending)) {
-			if _, staged := o.pending[producer][at]; staged {
-				records = append(records, slot.Record{Key: slot.PendingKey(group, producer, at.Topic, at.Partition)})
-			}
-		}
-	}
-	return records
-}
-
 // All returns every partition that has a committed or a pending offset, sorted.
 func (o *Offsets) All() []Partition {
-	all := make(map[Partition]struct{}, len(o.committed))
-	for at := range o.committed {
-		all[at] = struct{}{}
-	}
-	for _, staged := range o.pending {
-		for at := range staged {
-			all[at] = struct{}{}
-		}
-	}
-	return slices.SortedFunc(maps.Keys(all), comparePartitions)
-}
-
-// AreWithin reports whether there are no offsets, committed or pending, but those of the
-// partitions.
-func (o *Offsets) AreWithin(partitions []Partition) bool {
-	within := make(map[Partition]bool, len(partitions))
-	for _, at := range partitions {
-		within[at] = true
-	}
-	return !slices.ContainsFunc(o.All(), func(at Partition) bool { return !within[at] })
+	return o.matching(o.committed, func(Partition, Committed) bool { return true })
 }
 
 // OfTopic returns the partitions with offsets of the topic with this id; offsets that do not tell
-// their topic's id are among them.
+// their topic's id are among them. With an empty name, only the exact id counts.
 func (o *Offsets) OfTopic(topic string, id uuid.UUID) []Partition {
-	return slices.DeleteFunc(o.All(), func(at Partition) bool {
-		return at.Topic != topic || !o.anyOf(at, id)
-	})
+	if topic == "" && id != uuid.Nil {
+		return o.matching(o.committed, func(_ Partition, c Committed) bool { return c.TopicID == id })
+	}
+	return o.matching(o.committed.only(topic), func(at Partition, c Committed) bool { return at.Topic == topic && c.isOf(id) })
 }
 
-func (o *Offsets) anyOf(at Partition, id uuid.UUID) bool {
-	if c, found := o.committed[at]; found && c.isOf(id) {
-		return true
+// matching returns the sorted partitions with a matching offset, in committed or pending.
+func (o *Offsets) matching(committed table, matches func(Partition, Committed) bool) (partitions []Partition) {
+	for at, v := range committed.all() {
+		if matches(at, v.Committed) || slices.ContainsFunc(v.others, func(c Committed) bool { return matches(at, c) }) {
+			partitions = append(partitions, at)
+		}
 	}
 	for _, staged := range o.pending {
-		if c, found := staged[at]; found && c.isOf(id) {
-			return true
+		for at, c := range staged {
+			if matches(at, c) {
+				partitions = append(partitions, at)
+			}
 		}
 	}
-	return false
-}
-
-// Forget makes the change of Removal for the same partitions.
-func (o *Offsets) Forget(partitions []Partition) {
-	for _, at := range partitions {
-		o.Remove(at)
-		for producer := range o.pending {
-			o.unstage(producer, at)
-		}
-	}
+	slices.SortFunc(partitions, comparePartitions)
+	return slices.Compact(partitions)
 }
 
 // Has reports whether the partition has a committed or a pending offset, of whatever incarnation.
 func (o *Offsets) Has(at Partition) bool {
-	_, found := o.committed[at]
+	_, found := o.committed.get(at)
 	return found || o.IsUnstable(at)
 }

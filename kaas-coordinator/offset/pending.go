@@ -53,6 +53,16 @@ func (o *Offsets) GetStaged(at Partition, id uuid.UUID) (Committed, bool) {
 	return Committed{}, false
 }
 
+// StagedVersions returns what all open transactions have staged for a partition, in no order.
+func (o *Offsets) StagedVersions(at Partition) (all []Committed) {
+	for _, staged := range o.pending {
+		if c, found := staged[at]; found {
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
 // Producers returns the producers that have staged offsets, in order.
 func (o *Offsets) Producers() []int64 { return slices.Sorted(maps.Keys(o.pending)) }
 
@@ -70,8 +80,8 @@ func (o *Offsets) Completion(group string, producerID int64, at Partition, commi
 		return nil
 	}
 	var records []slot.Record
-	if commit && o.isLater(at, staged) {
-		records = append(records, slot.Record{Key: slot.OffsetKey(group, at.Topic, at.Partition), Value: staged.AppendJSON(nil)})
+	if v, later := o.completed(at, staged); commit && later {
+		records = append(records, v.record(group, at))
 	}
 	return append(records, slot.Record{Key: slot.PendingKey(group, producerID, at.Topic, at.Partition)})
 }
@@ -83,14 +93,21 @@ func (o *Offsets) Complete(producerID int64, partitions []Partition, commit bool
 		if !found {
 			continue
 		}
-		if commit && o.isLater(at, staged) {
-			o.Commit(at, staged)
+		if v, later := o.completed(at, staged); commit && later {
+			o.set(at, v)
 		}
 		o.unstage(producerID, at)
 	}
 }
 
-func (o *Offsets) isLater(at Partition, c Committed) bool {
-	current, found := o.committed[at]
-	return !found || current.Order < c.Order
+// completed returns the value with a staged offset, and false if its topic id has a later one.
+func (o *Offsets) completed(at Partition, staged Committed) (value, bool) {
+	if current, found := o.Get(at, staged.TopicID); found && current.Order >= staged.Order {
+		return value{}, false
+	}
+	v, found := o.committed.get(at)
+	if found && v.Order > staged.Order { // another id keeps the place that earlier releases read
+		return v.with(staged).with(v.Committed), true
+	}
+	return v.with(staged), true
 }

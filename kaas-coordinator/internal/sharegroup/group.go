@@ -58,6 +58,9 @@ func (g *Group) Create(env Env) error { return env.Append(g.epochRecord(g.epoch)
 // Size returns the number of members.
 func (g *Group) Size() int { return len(g.members) }
 
+// IsUnused reports whether no member has ever joined.
+func (g *Group) IsUnused() bool { return g.epoch == firstEpoch && len(g.members) == 0 }
+
 // State is Empty or Stable.
 func (g *Group) State() group.State {
 	if len(g.members) == 0 {

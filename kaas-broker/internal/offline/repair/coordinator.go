@@ -129,21 +129,24 @@ func (r *repair) repairOffsets(ctx context.Context, state *coordinatorState) err
 	return nil
 }
 
-// rewind returns the records that replace a group's offsets beyond the log end.
+// rewind returns the records that replace a group's offsets beyond the log end, also in deleted
+// topics, which can return.
 func (r *repair) rewind(group string, offsets *offset.Offsets) (records []slot.Record) {
 	for _, at := range offsets.Partitions() {
-		committed, _ := offsets.Get(at, uuid.Nil)
-		id := committed.TopicID
-		if row, found := r.Ledger.Current().Named(at.Topic); found && id == uuid.Nil {
-			id = row.ID
+		for _, committed := range offsets.Versions(at) {
+			id := committed.TopicID
+			if row, found := r.Ledger.Current().Named(at.Topic); found && id == uuid.Nil {
+				id = row.ID
+			}
+			end, known := r.ends[partitionID{id, at.Partition}]
+			if !known || committed.Offset <= end {
+				continue
+			}
+			r.reportf("group %s: offset of %s-%d moved back from %d to the log end, %d", group, at.Topic, at.Partition, committed.Offset, end)
+			committed.Offset, committed.LeaderEpoch = end, -1
+			offsets.Replace(at, committed)
+			records = append(records, offsets.Record(group, at))
 		}
-		end, known := r.ends[partitionID{id, at.Partition}]
-		if !known || committed.Offset <= end {
-			continue
-		}
-		r.reportf("group %s: offset of %s-%d moved back from %d to the log end, %d", group, at.Topic, at.Partition, committed.Offset, end)
-		committed.Offset, committed.LeaderEpoch = end, -1
-		records = append(records, slot.Record{Key: slot.OffsetKey(group, at.Topic, at.Partition), Value: committed.AppendJSON(nil)})
 	}
 	return records
 }
