@@ -1,8 +1,6 @@
 package coordinator
 
 import (
-	"maps"
-	"slices"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
@@ -22,6 +20,8 @@ type Census struct {
 	Offsets           []GroupOffset
 	// OmittedOffsets is how many there are beyond the bound on Offsets.
 	OmittedOffsets int
+	// Members counts those of all groups, and SharePartitions the states of all share groups.
+	Members, SharePartitions int
 }
 
 // GroupOffset is what a group has committed for one partition. For a share group it is the end
@@ -33,7 +33,8 @@ type GroupOffset struct {
 }
 
 // Census looks at every slot that is served here, without waiting for storage. It lists so many
-// offsets at most: those of whole groups, in order of their ids.
+// offsets at most: those of whole groups, first the active ones (see OmittedActiveGroups), then the
+// most recently used. It reads no other offsets, and lets requests run between two groups.
 func (c *Coordinator) Census(maxOffsets int) Census {
 	census := Census{
 		Groups: map[group.State]int{
@@ -48,8 +49,10 @@ func (c *Coordinator) Census(maxOffsets int) Census {
 			continue // its new leader counts it
 		}
 		census.addTransactions(led, now)
-		c.addGroups(&census, led, maxOffsets)
 		led.Unlock()
+	}
+	for _, g := range c.rankGroups() {
+		c.addGroup(&census, &g, maxOffsets)
 	}
 	return census
 }
@@ -68,29 +71,28 @@ func (c *Coordinator) OldestTransaction() time.Duration {
 
 // addTransactions needs the slot's lock.
 func (c *Census) addTransactions(led *leadership, now time.Time) {
-	for _, t := range led.transactions {
-		if t.State.IsIdle() {
-			continue
-		}
+	for _, t := range led.open {
 		c.Transactions[t.State]++
 		c.OldestTransaction = max(c.OldestTransaction, now.Sub(time.UnixMilli(t.Start)))
 	}
 }
 
-// addGroups needs the slot's lock.
-func (c *Coordinator) addGroups(census *Census, led *leadership, maxOffsets int) {
-	for _, id := range slices.Sorted(maps.Keys(led.groups)) {
-		e := led.groups[id]
-		state := e.state()
-		census.Groups[state]++
-		if e.groupType() == group.Consumer {
-			census.ConsumerGroups[state]++
-		}
-		if offsets := c.groupOffsets(led, id); len(census.Offsets)+len(offsets) > maxOffsets {
-			census.OmittedOffsets += len(offsets)
-		} else {
-			census.Offsets = append(census.Offsets, offsets...)
-		}
+func (c *Coordinator) addGroup(census *Census, g *rankedGroup, maxOffsets int) {
+	census.Groups[g.state]++
+	if g.groupType == group.Consumer {
+		census.ConsumerGroups[g.state]++
+	}
+	census.Members += g.members
+	census.SharePartitions += g.sharePartitions
+	var offsets []GroupOffset
+	room := maxOffsets - len(census.Offsets)
+	if g.offsets <= room {
+		g.visit(func(*entry) { offsets = c.groupOffsets(g.led, g.id) })
+	}
+	if count := max(g.offsets, len(offsets)); count > room {
+		census.OmittedOffsets += count
+	} else {
+		census.Offsets = append(census.Offsets, offsets...)
 	}
 }
 

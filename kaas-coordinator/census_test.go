@@ -3,6 +3,9 @@ package coordinator_test
 import (
 	"testing"
 	"testing/synctest"
+	"time"
+
+	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
@@ -25,6 +28,45 @@ func TestCensusIsBounded(t *testing.T) {
 			if want > 0 && (census.Offsets[0].Group != "a" || census.Offsets[0].Offset != 5) {
 				t.Errorf("at most %d begins with %+v", bound, census.Offsets[0])
 			}
+		}
+	})
+}
+
+func TestActiveGroupsComeFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := start(t, prepared(t), coordinator.Options{}, everySlot()...)
+		p.commitPartitions("with-members", p.lone("with-members", ""), 1, 1)
+		for _, id := range []string{"standalone", "standalone", "abandoned", "crashed", "console-consumer-1"} {
+			time.Sleep(time.Second)
+			p.commitPartitions(id, standalone(), 1, 1)
+		}
+		for i, want := range []string{"with-members", "standalone", "crashed", "abandoned", "console-consumer-1"} {
+			summaries, _ := p.Summaries(10, i+1)
+			if got := p.Census(i + 1).Offsets[i].Group; got != want || summaries[i].ID != want {
+				t.Errorf("place %d has %s and %s, want %s", i, got, summaries[i].ID, want)
+			}
+			if got := p.OmittedActiveGroups(i); got != max(2-i, 0) {
+				t.Errorf("a limit of %d omits %d active groups", i, got)
+			}
+		}
+		if time.Sleep(11 * time.Minute); p.OmittedActiveGroups(0) != 0 {
+			t.Error("groups stay active without members and commits")
+		}
+	})
+}
+
+type countedLookups struct{ count int }
+
+func (c *countedLookups) TopicID(string) (uuid.UUID, bool) { c.count++; return uuid.Nil, true }
+
+func TestCensusVisitsOnlyTheOffsetsThatItLists(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var lookups countedLookups
+		p := start(t, prepared(t), coordinator.Options{Topics: &lookups}, "large", "small")
+		p.commitPartitions("large", standalone(), 1000, 1)
+		p.commitPartitions("small", standalone(), 10, 1)
+		if census := p.Census(100); len(census.Offsets) != 10 || census.OmittedOffsets != 1000 || lookups.count > 20 {
+			t.Errorf("%d lookups for %+v", lookups.count, census)
 		}
 	})
 }

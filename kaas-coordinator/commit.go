@@ -27,6 +27,9 @@ type CommitRequest struct {
 	// RequireGroup is set from v10: a member of a group that does not exist gets ErrGroupNotFound in
 	// place of group.ErrIllegalGeneration.
 	RequireGroup bool
+	// Abandoned reports whether the client has disconnected. An offset below the stored one then gets
+	// group.ErrNotAvailable. It is called under the slot's lock and must not block. It may be nil.
+	Abandoned func() bool
 }
 
 // CommitOffset is the offset of one partition. Negative offsets are accepted, as in Kafka.
@@ -103,7 +106,7 @@ func (c *Coordinator) commit(led *leadership, id string, r CommitRequest, now ti
 	if refusal := led.checkCommitter(id, r); refusal != nil {
 		return committed{refusal: refusal, rests: led.Barrier()}, nil //nolint:nilerr // a refusal is settled first
 	}
-	answer, accepted := c.judge(led, id, r.Identity, false, r.Offsets)
+	answer, accepted := c.judge(led, id, r, false)
 	if len(accepted) == 0 {
 		return answer, nil
 	}
@@ -128,12 +131,16 @@ func (l *leadership) checkCommitter(id string, r CommitRequest) error {
 
 // judge says whether the member of the group may commit, and which of its offsets are accepted. The
 // caller holds the lock.
-func (c *Coordinator) judge(led *leadership, id string, who group.Identity, transactional bool, offsets []CommitOffset) (committed, []CommitOffset) {
-	results, accepted := c.checkOffsets(id, offsets)
-	if refusal := led.group(id).checkCommit(who, transactional, accepted); refusal != nil {
+func (c *Coordinator) judge(led *leadership, id string, r CommitRequest, transactional bool) (committed, []CommitOffset) {
+	results, accepted := c.checkOffsets(id, r.Offsets)
+	e := led.group(id)
+	if refusal := e.checkCommit(r.Identity, transactional, accepted); refusal != nil {
 		return committed{refusal: refusal, rests: led.Barrier()}, nil
 	}
-	return committed{results: results, rests: led.Barrier()}, accepted
+	if r.Generation < 0 && len(accepted) > 0 && e.offsets.Has(accepted[0].Partition) {
+		e.recommitted = time.Now()
+	}
+	return committed{results: results, rests: led.Barrier()}, e.dropAbandoned(r, results, accepted)
 }
 
 // maxCommitBytes bounds what one request stores. The group's id, of 32 KiB at most, is stored with

@@ -62,7 +62,7 @@ func (d debts) count() int { return len(d.partitions) + len(d.slots) }
 
 // resume begins the delivery of every decision that a replay found. The caller holds the lock.
 func (c *Coordinator) resume(led *leadership) {
-	for id, t := range led.transactions {
+	for id, t := range led.open {
 		if t.State.IsDecided() {
 			c.startDelivery(led, id, t.Transaction, t.rests)
 		}

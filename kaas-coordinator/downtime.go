@@ -107,6 +107,10 @@ func (l *leadership) lastWritten(now int64) (last int64) {
 		}
 	}
 	for _, e := range l.groups {
+		if stamp := e.offsets.LastCommit(); stamp <= now {
+			note(stamp)
+			continue
+		}
 		for _, at := range e.offsets.Partitions() {
 			committed, _ := e.offsets.Get(at, uuid.Nil)
 			note(committed.CommitTime)

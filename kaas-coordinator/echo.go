@@ -21,6 +21,8 @@ const (
 	fullEchoInterval = time.Hour
 	// echoPiece is how many offsets are read under one hold of the slot's lock.
 	echoPiece = 512
+	// fullEchoPiece is about how many unchanged offsets are sent at once, which bounds their memory.
+	fullEchoPiece = 4096
 )
 
 // OffsetEcho receives a copy of the committed offsets, which the coordinator never reads. Each slot
@@ -85,6 +87,7 @@ type echo struct {
 	destination uuid.UUID
 	lastFull    time.Time
 	failed      []OffsetChange
+	unsent      []string // the groups that a full echo has yet to send
 }
 
 // startEcho returns a function that waits for the echo, which ends when the leadership is closed.
@@ -97,8 +100,15 @@ func (c *Coordinator) startEcho(led *leadership) (wait func()) {
 	return running.Wait
 }
 
-// round reads the values when it sends them, so that no key ever has more than one value queued.
 func (e *echo) round() {
+	e.send()
+	for len(e.unsent) > 0 && len(e.failed) == 0 && e.led.ctx.Err() == nil {
+		e.send()
+	}
+}
+
+// send reads the values when it sends them, so that no key ever has more than one value queued.
+func (e *echo) send() {
 	keys, began := e.due(), time.Now()
 	if len(keys) == 0 {
 		return
@@ -127,30 +137,29 @@ func (e *echo) due() []slot.Key {
 	e.led.Unlock()
 	switch destination := e.options.Echo.Destination(); {
 	case destination == uuid.Nil:
-		e.destination = uuid.Nil
+		e.destination, e.unsent = uuid.Nil, nil
 		return nil
 	case destination != e.destination || time.Since(e.lastFull) >= fullEchoInterval:
 		// Failed removals are given up, so that a long outage does not fill the memory with them.
 		e.destination, e.lastFull, failed = destination, time.Now(), nil
-		e.addAll(keys)
+		e.unsent = e.led.groupIDs()
 	}
+	e.addUnsent(keys)
 	for i := range failed {
 		keys[failed[i].key()] = struct{}{}
 	}
 	return slices.Collect(maps.Keys(keys))
 }
 
-func (e *echo) addAll(keys map[slot.Key]struct{}) {
-	e.led.Lock()
-	groups := maps.Clone(e.led.groups)
-	e.led.Unlock()
-	for id, g := range groups {
+func (e *echo) addUnsent(keys map[slot.Key]struct{}) {
+	for limit := len(keys) + fullEchoPiece; len(e.unsent) > 0 && len(keys) < limit; e.unsent = e.unsent[1:] {
 		e.led.Lock()
-		partitions := g.offsets.Partitions()
-		e.led.Unlock()
-		for _, at := range partitions {
-			keys[slot.OffsetKey(id, at.Topic, at.Partition)] = struct{}{}
+		if id := e.unsent[0]; e.led.groups[id] != nil {
+			for _, at := range e.led.groups[id].offsets.Partitions() {
+				keys[slot.OffsetKey(id, at.Topic, at.Partition)] = struct{}{}
+			}
 		}
+		e.led.Unlock()
 	}
 }
 

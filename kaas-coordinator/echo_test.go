@@ -90,3 +90,21 @@ func TestEcho(t *testing.T) {
 		expect("after the deletion", "removed 0", "group 0")
 	})
 }
+
+func TestFullEchoOfManyGroups(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &receiver{}
+		p := start(t, prepared(t), coordinator.Options{Echo: r, Slots: 1}, "a")
+		for id := range 10 {
+			p.commitPartitions(fmt.Sprint(id), standalone(), 1000, 1)
+		}
+		time.Sleep(1500 * time.Millisecond) // discards the changes
+		r.set(1, true)
+		time.Sleep(time.Second)
+		r.set(1, false)
+		time.Sleep(time.Second)
+		if p.stop(); len(r.taken) != 10_000 {
+			t.Errorf("%d of 10,000 offsets were sent", len(r.taken))
+		}
+	})
+}

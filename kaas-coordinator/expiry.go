@@ -29,9 +29,9 @@ func (l *leadership) sweep(now time.Time, retention time.Duration) (int, error) 
 	if l.enter() != nil {
 		return 0, nil // its new leader checks it
 	}
-	defer l.Unlock()
 	removed, now := 0, l.uptime.discount(now, retention)
-	for id, e := range l.groups {
+	l.Unlock()
+	for id, e := range l.lockedGroups() {
 		if l.shareGroup(id) != nil {
 			continue // never expires, as in Kafka
 		}
@@ -49,5 +49,8 @@ func (l *leadership) sweep(now time.Time, retention time.Duration) (int, error) 
 		}
 		removed += len(expired)
 	}
+	l.Lock()
+	defer l.Unlock()
+	l.groups = shrunk(l.groups)
 	return removed, nil
 }

@@ -2,6 +2,9 @@ package coordinator
 
 import (
 	"context"
+	"iter"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -11,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
+	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 )
 
 // leadership is one slot while it is led here: the replay of its records, kept up to date.
@@ -25,6 +29,10 @@ type leadership struct {
 	timers sync.WaitGroup // of all groups
 	ended  bool
 
+	restored         bool          // it has all of the replay, so the slot may be trimmed
+	offsets          offset.Totals // of all groups
+	transactionBytes int64         // of the records of all transactional ids
+
 	stalled       bool // a request has timed out, and the volume has not responded since
 	began         time.Time
 	answeredAfter atomic.Int64 // from began to the last response; needs no lock
@@ -35,7 +43,9 @@ type leadership struct {
 	changed map[slot.Key]struct{} // since the last echo; nil without Options.Echo
 
 	transactions map[string]*transaction
-	marks        map[int64]placed // by producer id
+	open         map[string]*openTransaction   // the transactions that are not idle
+	stagedGroups map[int64]map[string]struct{} // where each producer has staged since its last marker
+	marks        map[int64]txn.Mark            // by producer id
 	uptime       uptime
 
 	ctx        context.Context // ends deliveries and lookups; set by load, ended by close
@@ -50,6 +60,8 @@ type entry struct {
 	// staging holds the epochs of producers that were verified since their last marker, by producer
 	// id.
 	staging map[int64]int16
+	// recommitted is when a standalone consumer last replaced an offset.
+	recommitted time.Time
 }
 
 // enter takes the lock while the slot is led here. The caller leaves it by Unlock.
@@ -74,10 +86,41 @@ func (l *leadership) Barrier() slot.Pending { return l.slot.Barrier() }
 func (l *leadership) group(id string) *entry {
 	e := l.groups[id]
 	if e == nil {
-		e = &entry{membership: l.newClassic(id), offsets: offset.New()}
+		e = &entry{membership: l.newClassic(id), offsets: l.offsets.New(id)}
 		l.groups[id] = e
 	}
 	return e
+}
+
+// groupIDs takes the lock.
+func (l *leadership) groupIDs() []string {
+	l.Lock()
+	defer l.Unlock()
+	return slices.AppendSeq(make([]string, 0, len(l.groups)), maps.Keys(l.groups))
+}
+
+// lockedGroups yields each group under the lock, and lets requests run between them. It ends with
+// the leadership. Groups that are created meanwhile are skipped.
+func (l *leadership) lockedGroups() iter.Seq2[string, *entry] {
+	return func(yield func(string, *entry) bool) {
+		for _, id := range l.groupIDs() {
+			if l.enter() != nil {
+				return
+			}
+			e := l.groups[id]
+			more := e == nil || yield(id, e)
+			if l.Unlock(); !more {
+				return
+			}
+		}
+	}
+}
+
+// shrunk returns a copy of a map without the memory of its removed entries, which a map keeps.
+func shrunk[K comparable, V any](m map[K]V) map[K]V {
+	small := make(map[K]V, len(m))
+	maps.Copy(small, m)
+	return small
 }
 
 func (l *leadership) count() int {

@@ -18,11 +18,11 @@ import (
 func (c *Coordinator) load(ctx context.Context, p *storage.Partition) (*leadership, error) {
 	led := &leadership{config: c.options.Groups, wall: c.options.Stamp, log: c.log, groups: make(map[string]*entry), consumers: c.consumers}
 	loaded := replayed{
-		offsets: make(map[string]*offset.Offsets), groups: make(map[string]group.Snapshot),
-		transactions: make(map[string]*transaction), marks: make(map[int64]placed),
+		totals: &led.offsets, offsets: make(map[string]*offset.Offsets), groups: make(map[string]group.Snapshot),
+		transactions: make(map[string]*transaction), marks: make(map[int64]txn.Mark),
 		consumers: make(map[string]*consumergroup.Stored), shares: make(map[string]*replayedShares),
 	}
-	opened, err := slot.Open(ctx, p, loaded.apply, slot.Options{Logger: c.log, Tripwires: c.options.Tripwires})
+	opened, err := slot.Open(ctx, p, loaded.apply, slot.Options{Logger: c.log, Tripwires: c.options.Tripwires, Owner: slotOwner{led}})
 	if err != nil {
 		return nil, err
 	}
@@ -55,18 +55,21 @@ func (c *Coordinator) restore(led *leadership, loaded *replayed) error {
 	}
 	led.fill(*loaded, c.options.Clock.Now())
 	c.findDowntime(led)
-	return c.retireStale(led)
+	err := c.retireStale(led)
+	led.restored = err == nil
+	return err
 }
 
 // replayed is what a replay found.
 type replayed struct {
+	totals    *offset.Totals
 	offsets   map[string]*offset.Offsets
 	groups    map[string]group.Snapshot
 	consumers map[string]*consumergroup.Stored
 	shares    map[string]*replayedShares
 
 	transactions map[string]*transaction
-	marks        map[int64]placed
+	marks        map[int64]txn.Mark
 	uptime       uptime
 }
 
@@ -80,7 +83,7 @@ func (r *replayed) apply(record slot.Record, at int64) error {
 	case slot.KindOffset, slot.KindPending:
 		of := r.offsets[id]
 		if of == nil {
-			of = offset.New()
+			of = r.totals.New(id)
 			r.offsets[id] = of
 		}
 		return of.Apply(record)
@@ -140,7 +143,7 @@ func (r *replayed) applyTransaction(id string, value []byte, at int64) error {
 	if err != nil {
 		return err
 	}
-	r.transactions[id] = newTransaction(t, at, slot.Pending{})
+	r.transactions[id] = newTransaction(id, t, value, at)
 	return nil
 }
 
@@ -158,26 +161,32 @@ func (r *replayed) applyMark(producerID int64, value []byte) (err error) {
 	if err != nil {
 		return err
 	}
-	r.marks[producerID] = placed{Mark: mark}
+	r.marks[producerID] = mark
 	return nil
 }
 
 // fill shows what a replay found. The caller holds the lock.
 func (l *leadership) fill(loaded replayed, today time.Time) {
 	l.transactions, l.marks, l.uptime = loaded.transactions, loaded.marks, loaded.uptime
-	for _, t := range l.transactions {
-		t.reopen(today)
+	l.open, l.stagedGroups = map[string]*openTransaction{}, map[int64]map[string]struct{}{}
+	for id, t := range l.transactions {
+		l.transactionBytes += int64(t.bytes)
+		// Only the time of day tells its age: one from the future is new, and an overdue one stays so.
+		l.noteOpen(id, t, slot.Pending{}, time.Now().Add(-max(today.Sub(time.UnixMilli(t.Start)), 0)))
 	}
 	for id, snapshot := range loaded.groups {
-		l.groups[id] = &entry{membership: l.restoreClassic(id, snapshot), offsets: offset.New()}
+		l.groups[id] = &entry{membership: l.restoreClassic(id, snapshot), offsets: l.offsets.New(id)}
 	}
 	for id, stored := range loaded.consumers {
-		l.groups[id] = &entry{membership: l.restoreConsumers(id, stored), offsets: offset.New()}
+		l.groups[id] = &entry{membership: l.restoreConsumers(id, stored), offsets: l.offsets.New(id)}
 	}
 	for id, stored := range loaded.shares {
 		l.addShareGroup(id, sharegroup.Restore(id, stored.members, l.shareEnv(id)), stored.states)
 	}
 	for id, offsets := range loaded.offsets {
+		for _, producer := range offsets.Producers() {
+			l.noteStaged(producer, id)
+		}
 		if e := l.groups[id]; e != nil {
 			e.offsets = offsets
 		} else if !offsets.IsEmpty() {

@@ -21,9 +21,23 @@ import (
 // another group with the same id, the later one stays. It also marks the stale transactional ids. The
 // caller holds the lock.
 func (c *Coordinator) dropAfterLoss(log *slot.Slot, loaded *replayed) error {
+	keys := log.KeysAfterLoss()
+	if keys == nil {
+		return nil
+	}
+	for _, t := range loaded.transactions {
+		t.stale = t.offset < log.LossEnd()
+	}
+	for id := range loaded.shares { // the slot does not list committed offsets
+		if offsets := loaded.offsets[id]; offsets != nil {
+			for _, at := range offsets.Partitions() {
+				keys[slot.OffsetKey(id, at.Topic, at.Partition)] = false
+			}
+		}
+	}
 	broken := map[string]bool{}
 	var removed []slot.Record
-	for key, stale := range log.KeysAfterLoss() {
+	for key, stale := range keys {
 		if _, checked := broken[key.ID]; key.Kind.IsConsumer() && !checked {
 			broken[key.ID] = loaded.checkConsumers(key.ID) != nil
 		}
@@ -32,9 +46,6 @@ func (c *Coordinator) dropAfterLoss(log *slot.Slot, loaded *replayed) error {
 			c.log.Warn().Str("group", key.ID).Str("topic", key.Topic).Int32("partition", key.Partition).Int64("producer_id", key.ProducerID).
 				Msg("staged offset is dropped because its coordinator partition has lost records")
 		case key.Kind.IsConsumer() && broken[key.ID], loaded.isReplaced(key):
-		case key.Kind == slot.KindTransaction:
-			loaded.transactions[key.ID].stale = stale
-			continue
 		default:
 			continue
 		}

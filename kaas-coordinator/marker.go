@@ -9,12 +9,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 )
 
-// placed is the last marker of a producer in a slot.
-type placed struct {
-	txn.Mark
-	rests slot.Pending
-}
-
 // MarkOffsets ends a producer's transaction in the groups of a slot: the offsets that it staged
 // there become the committed ones, or go. It returns when that is durable, and the same for a
 // marker that was placed before, also by an earlier leader.
@@ -52,7 +46,7 @@ const completionBytes = 1 << 20
 func (l *leadership) place(m Marker, now time.Time) (rests slot.Pending, whole bool, err error) {
 	last, found := l.marks[m.ProducerID]
 	if found && m.Identity <= last.Identity {
-		return last.rests, true, nil
+		return l.Barrier(), true, nil
 	}
 	mark := txn.Mark{Identity: m.Identity, Epoch: m.ProducerEpoch, Commit: m.Commit, Time: now.UnixMilli()}
 	value, err := mark.Encode()
@@ -70,10 +64,13 @@ func (l *leadership) place(m Marker, now time.Time) (rests slot.Pending, whole b
 		e.offsets.Complete(m.ProducerID, partitions, m.Commit)
 	}
 	if whole {
-		for _, e := range l.groups {
-			delete(e.staging, m.ProducerID)
+		for id := range l.stagedGroups[m.ProducerID] {
+			if e := l.groups[id]; e != nil {
+				delete(e.staging, m.ProducerID)
+			}
 		}
-		l.marks[m.ProducerID] = placed{Mark: mark, rests: rests}
+		delete(l.stagedGroups, m.ProducerID)
+		l.marks[m.ProducerID] = mark
 	}
 	return rests, whole, nil
 }
@@ -83,7 +80,11 @@ func (l *leadership) place(m Marker, now time.Time) (rests slot.Pending, whole b
 func (l *leadership) completion(m Marker) (ended map[*entry][]offset.Partition, records []slot.Record, whole bool) {
 	ended = make(map[*entry][]offset.Partition)
 	size := 0
-	for id, e := range l.groups {
+	for id := range l.stagedGroups[m.ProducerID] {
+		e := l.groups[id]
+		if e == nil {
+			continue
+		}
 		for _, at := range e.offsets.Staged(m.ProducerID) {
 			if size >= completionBytes {
 				return ended, records, false
@@ -96,6 +97,14 @@ func (l *leadership) completion(m Marker) (ended map[*entry][]offset.Partition, 
 		}
 	}
 	return ended, records, true
+}
+
+// noteStaged spares a producer's marker the search through all groups. The caller holds the lock.
+func (l *leadership) noteStaged(producerID int64, group string) {
+	if l.stagedGroups[producerID] == nil {
+		l.stagedGroups[producerID] = map[string]struct{}{}
+	}
+	l.stagedGroups[producerID][group] = struct{}{}
 }
 
 // lastMarker is the identity of the last marker of a producer; -1 for none. The caller holds the

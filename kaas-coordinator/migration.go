@@ -7,7 +7,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/consumergroup"
-	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
 
@@ -36,7 +35,7 @@ func (l *leadership) createConsumers(env consumergroup.Env, id string, r *consum
 		return nil, consumer.HeartbeatResult{}, err
 	}
 	if e == nil {
-		l.groups[id] = &entry{membership: g, offsets: offset.New()}
+		l.groups[id] = &entry{membership: g, offsets: l.offsets.New(id)}
 	} else {
 		l.convert(id, g)
 	}

@@ -43,7 +43,7 @@ func (c *Coordinator) reapIn(led *leadership, now time.Time) error {
 		return nil // its new leader checks it
 	}
 	defer led.Unlock()
-	for id, t := range led.transactions {
+	for id, t := range led.open {
 		if !t.hasTimedOut(now) {
 			continue
 		}
@@ -83,9 +83,9 @@ func (l *leadership) forget(now time.Time, o TransactionOptions) (int, error) {
 			expired = append(expired, slot.Record{Key: slot.TransactionKey(id)})
 		}
 	}
-	staging := l.stagingProducers()
+	l.pruneStaged()
 	for producer, mark := range l.marks {
-		if !staging[producer] && mark.IsExpired(forMarks, o.ProducerExpiry) {
+		if l.stagedGroups[producer] == nil && mark.IsExpired(forMarks, o.ProducerExpiry) {
 			expired = append(expired, slot.Record{Key: slot.MarkerKey(producer)})
 		}
 	}
@@ -98,22 +98,32 @@ func (l *leadership) forget(now time.Time, o TransactionOptions) (int, error) {
 			if r.Key.Kind == slot.KindMarker {
 				delete(l.marks, r.Key.ProducerID)
 			} else {
+				l.transactionBytes -= int64(l.transactions[r.Key.ID].bytes)
 				delete(l.transactions, r.Key.ID)
 			}
 		}
 		forgotten += len(piece)
 	}
+	if forgotten > (len(l.transactions)+len(l.marks))/8 {
+		l.transactions, l.open, l.marks, l.stagedGroups = shrunk(l.transactions), shrunk(l.open), shrunk(l.marks), shrunk(l.stagedGroups)
+	}
 	return forgotten, nil
 }
 
-// stagingProducers are those with staged offsets in any group: the marker that ends them is still
-// to come.
-func (l *leadership) stagingProducers() map[int64]bool {
-	producers := make(map[int64]bool)
-	for _, e := range l.groups {
-		for _, producer := range e.offsets.Producers() {
-			producers[producer] = true
+// pruneStaged leaves the producers that have staged offsets in any group: the marker that ends them
+// is still to come.
+func (l *leadership) pruneStaged() {
+	for producer, ids := range l.stagedGroups {
+		for id := range ids {
+			if e := l.groups[id]; e == nil {
+				delete(ids, id)
+			} else if len(e.offsets.Staged(producer)) == 0 {
+				delete(ids, id)
+				delete(e.staging, producer)
+			}
+		}
+		if len(ids) == 0 {
+			delete(l.stagedGroups, producer)
 		}
 	}
-	return producers
 }

@@ -26,6 +26,8 @@ type StageRequest struct {
 	// ExactErrors is set from v6 (KIP-1319): a member gets ErrGroupNotFound or consumer.ErrStaleEpoch
 	// where older producers get group.ErrIllegalGeneration.
 	ExactErrors bool
+	// Abandoned is as in CommitRequest.
+	Abandoned func() bool
 }
 
 // StageOffsets is a TxnOffsetCommit request: the offsets become the group's when the transaction
@@ -111,7 +113,7 @@ func (c *Coordinator) stage(led *leadership, id string, r StageRequest, now time
 	if refusal := led.checkCommitter(id, CommitRequest{Identity: r.Identity, RequireGroup: true}); refusal != nil && r.ExactErrors {
 		return committed{refusal: refusal, rests: led.Barrier()}, nil
 	}
-	answer, accepted := c.judge(led, id, r.Identity, true, r.Offsets)
+	answer, accepted := c.judge(led, id, CommitRequest{Identity: r.Identity, Offsets: r.Offsets, Abandoned: r.Abandoned}, true)
 	if !r.ExactErrors && errors.Is(answer.refusal, consumer.ErrStaleEpoch) {
 		answer.refusal = group.ErrIllegalGeneration
 	}
@@ -134,6 +136,7 @@ func (c *Coordinator) stage(led *leadership, id string, r StageRequest, now time
 		e.staging = make(map[int64]int16)
 	}
 	e.staging[r.Producer.ID] = r.Producer.Epoch
+	led.noteStaged(r.Producer.ID, id)
 	answer.rests, answer.appended = rests, true
 	return answer, nil
 }

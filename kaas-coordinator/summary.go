@@ -1,9 +1,6 @@
 package coordinator
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/consumergroup"
@@ -31,23 +28,20 @@ type GroupSummary struct {
 // does not wait for storage, so it may show changes that are not durable yet. It returns at most
 // maxGroups groups with maxOffsets offsets in all, and the number of groups that did not fit.
 // It stops describing the members of groups when their number and that of their assigned
-// partitions add up to maxOffsets.
+// partitions add up to maxOffsets. Groups come in the order of Census.
 func (c *Coordinator) Summaries(maxGroups, maxOffsets int) (groups []GroupSummary, omitted int) {
 	budget := maxOffsets // for members and their partitions
-	for _, led := range c.all() {
-		if led.enter() != nil {
-			continue // the slot has moved to another broker
+	for _, g := range c.rankGroups() {
+		if len(groups) >= maxGroups || g.offsets > maxOffsets {
+			omitted++
+			continue
 		}
-		for _, id := range slices.Sorted(maps.Keys(led.groups)) {
-			if len(groups) >= maxGroups {
-				omitted++
-				continue
-			}
-			e := led.groups[id]
+		led, id := g.led, g.id
+		g.visit(func(e *entry) {
 			summary := GroupSummary{ID: id, Type: e.groupType(), State: e.state(), Members: e.size(), Offsets: c.groupOffsets(led, id)}
 			if len(summary.Offsets) > maxOffsets {
 				omitted++
-				continue
+				return
 			}
 			for _, o := range c.shareOffsets(led, id) {
 				summary.DeadLetters.Add(o.State.DeadLetters)
@@ -65,8 +59,7 @@ func (c *Coordinator) Summaries(maxGroups, maxOffsets int) (groups []GroupSummar
 				}
 			}
 			groups, maxOffsets = append(groups, summary), maxOffsets-len(summary.Offsets)
-		}
-		led.Unlock()
+		})
 	}
 	return groups, omitted
 }

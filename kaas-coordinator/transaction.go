@@ -10,45 +10,48 @@ import (
 // transaction is what a slot knows of a transactional id.
 type transaction struct {
 	txn.Transaction
-	rests  slot.Pending // its last append
-	offset int64        // of that append in the slot's log
-	stale  bool         // a later state may have been lost, see retireProducer
+	offset int64 // of its last append in the slot's log
+	bytes  int32 // about the size of that record
+	stale  bool  // a later state may have been lost, see retireProducer
+}
+
+// transactionKeyBytes is about what a record takes beside its id and value.
+const transactionKeyBytes = 40
+
+func newTransaction(id string, t txn.Transaction, value []byte, offset int64) *transaction {
+	return &transaction{Transaction: t, offset: offset, bytes: int32(transactionKeyBytes + len(id) + len(value))}
+}
+
+// openTransaction has what only an ongoing or decided transaction needs. Most ids are idle.
+type openTransaction struct {
+	*transaction
+	rests slot.Pending // its last append
 	// complete is closed when the markers of a decision are placed; nil unless it is decided.
 	complete chan struct{}
-	// open is since when it is open, by this process's monotonic clock: Start is a time of day,
-	// which may be set. Zero unless it is Ongoing.
-	open time.Time
+	// since is when it began, by this process's monotonic clock: Start is a time of day, which may be
+	// set.
+	since time.Time
 }
 
 // hasTimedOut reports whether the transaction is open for longer than its producer wanted.
-func (t *transaction) hasTimedOut(now time.Time) bool {
-	return t.State == txn.Ongoing && now.Sub(t.open) > t.Timeout
+func (t *openTransaction) hasTimedOut(now time.Time) bool {
+	return t.State == txn.Ongoing && now.Sub(t.since) > t.Timeout
 }
 
-// openSince is when the transaction was begun that next has open, zero for none. before is what was
-// known of it, maybe nil.
-func openSince(before *transaction, next txn.Transaction) time.Time {
-	switch {
-	case next.State != txn.Ongoing:
-		return time.Time{}
-	case before != nil && before.State == txn.Ongoing:
-		return before.open
+// noteOpen follows a change of a transaction, which began at since unless it was ongoing already. The
+// caller holds the lock.
+func (l *leadership) noteOpen(id string, t *transaction, rests slot.Pending, since time.Time) {
+	if before := l.open[id]; before != nil && before.complete != nil {
+		close(before.complete)
+	} else if before != nil {
+		since = before.since
 	}
-	return time.Now()
-}
-
-// reopen dates a transaction that another leadership began. Of its age only the time of day is
-// known: one that was begun in the future is new, one that is overdue is so at once.
-func (t *transaction) reopen(today time.Time) {
-	if t.State == txn.Ongoing {
-		t.open = time.Now().Add(-max(today.Sub(time.UnixMilli(t.Start)), 0))
+	if t.State.IsIdle() {
+		delete(l.open, id)
+		return
 	}
-}
-
-func newTransaction(t txn.Transaction, offset int64, rests slot.Pending) *transaction {
-	known := &transaction{Transaction: t, rests: rests, offset: offset}
+	l.open[id] = &openTransaction{transaction: t, rests: rests, since: since}
 	if t.State.IsDecided() {
-		known.complete = make(chan struct{})
+		l.open[id].complete = make(chan struct{})
 	}
-	return known
 }

@@ -22,7 +22,7 @@ func (c *Coordinator) awaitMarkers(ctx context.Context, id string) error {
 		return err
 	}
 	var complete chan struct{}
-	if t := led.transactions[id]; t != nil {
+	if t := led.open[id]; t != nil {
 		complete = t.complete
 	}
 	led.Unlock()
@@ -105,8 +105,11 @@ func (c *Coordinator) step(
 // transaction returns the transaction of an id, or a new one, and what an answer about it rests on.
 // The caller holds the lock.
 func (l *leadership) transaction(id string) (txn.Transaction, slot.Pending) {
-	if t := l.transactions[id]; t != nil {
+	if t := l.open[id]; t != nil {
 		return t.Transaction, t.rests
+	}
+	if t := l.transactions[id]; t != nil {
+		return t.Transaction, l.Barrier()
 	}
 	return txn.New(), l.Barrier()
 }
@@ -132,12 +135,12 @@ func (c *Coordinator) appendTransaction(led *leadership, id string, next txn.Tra
 	if err != nil {
 		return slot.Pending{}, appendError(err)
 	}
-	before := led.transactions[id]
-	if before != nil && before.complete != nil {
-		close(before.complete)
+	if before := led.transactions[id]; before != nil {
+		led.transactionBytes -= int64(before.bytes)
 	}
-	known := newTransaction(next, offset, rests)
-	known.open = openSince(before, next)
+	known := newTransaction(id, next, value, offset)
 	led.transactions[id] = known
+	led.transactionBytes += int64(known.bytes)
+	led.noteOpen(id, known, rests, time.Now())
 	return rests, nil
 }

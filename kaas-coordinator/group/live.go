@@ -40,7 +40,6 @@ type LiveOptions struct {
 // timers take the lock themselves.
 type Live struct {
 	options LiveOptions
-	log     zerolog.Logger
 	machine *Machine
 	since   time.Time // when the group came into its state
 	timers  map[Timer]*deadline
@@ -77,7 +76,6 @@ func newLive(o LiveOptions) *Live {
 	}
 	return &Live{
 		options: o,
-		log:     o.Logger.With().Str("group", o.ID).Logger(),
 		timers:  make(map[Timer]*deadline),
 		joins:   make(map[RequestID]*Parked[JoinResult]),
 		syncs:   make(map[RequestID]*Parked[SyncResult]),
@@ -151,11 +149,12 @@ func (l *Live) Since() time.Time { return l.since }
 func (l *Live) apply(before State, e Effects) {
 	if after := l.machine.State(); after != before {
 		l.since = l.options.Wall()
-		l.log.Info().Stringer("state", after).Int32("generation", l.machine.Generation()).Str("reason", e.Rebalance).Msg("group changed")
+		l.options.Logger.Info().Str("group", l.options.ID).Stringer("state", after).
+			Int32("generation", l.machine.Generation()).Str("reason", e.Rebalance).Msg("group changed")
 	}
 	if e.Store {
 		if err := l.options.Host.Store(l.options.ID, l.machine.Snapshot(l.since)); err != nil {
-			l.log.Error().Err(err).Msg("group could not be stored")
+			l.options.Logger.Error().Str("group", l.options.ID).Err(err).Msg("group could not be stored")
 			l.retract(&e)
 		}
 	}

@@ -60,14 +60,17 @@ func TestValueRoundTrip(t *testing.T) {
 
 func FuzzDecode(f *testing.F) {
 	f.Add([]byte(`{"version":1,"offset":7,"leader_epoch":-1,"time":17,"order":3,"expires":20,"metadata":"é"}`))
+	f.Add([]byte(`{"version":1,"offset":7,"expires":20,"topic_id":"6ba7b810-9dad-11d1-80b4-00c04fd430c8","import_epoch":2,"import_counter":3,"metadata":"m","others":[{}]}`))
 	f.Fuzz(func(t *testing.T, value []byte) {
 		c, err := offset.Decode(slot.KindOffset, value)
 		if err != nil {
 			return
 		}
-		again, err := offset.Decode(slot.KindOffset, c.AppendJSON(nil))
-		if err != nil || again != c {
-			t.Errorf("%+v became %+v, %v", c, again, err)
+		for _, prefix := range []string{"", " "} { // only encoding/json reads the second form
+			again, err := offset.Decode(slot.KindOffset, c.AppendJSON([]byte(prefix)))
+			if err != nil || again != c {
+				t.Errorf("%+v became %+v, %v", c, again, err)
+			}
 		}
 	})
 }

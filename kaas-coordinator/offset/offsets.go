@@ -14,6 +14,10 @@ import (
 type Offsets struct {
 	committed table
 	pending   map[int64]map[Partition]Committed // by producer id
+
+	lastCommit int64
+	totals     *Totals // may be nil
+	groupBytes int     // the length of the group id
 }
 
 // New returns no offsets.
@@ -76,10 +80,19 @@ func (o *Offsets) Record(group string, at Partition) slot.Record {
 	return slot.Record{Key: slot.OffsetKey(group, at.Topic, at.Partition)}
 }
 
-func (o *Offsets) set(at Partition, v value) { o.committed.set(at, v) }
+func (o *Offsets) set(at Partition, v value) {
+	o.count(at, -1)
+	o.committed.set(at, v)
+	o.count(at, 1)
+	o.lastCommit = max(o.lastCommit, v.CommitTime)
+}
 
 // Remove deletes the committed offsets of a partition, for all topic ids.
-func (o *Offsets) Remove(at Partition) { o.committed.remove(at) }
+func (o *Offsets) Remove(at Partition) {
+	o.count(at, -1)
+	o.committed.remove(at)
+	o.count(at, 1)
+}
 
 // Get returns the offset of a partition of the topic with this id, or the latest write for uuid.Nil.
 func (o *Offsets) Get(at Partition, id uuid.UUID) (Committed, bool) {

@@ -8,7 +8,7 @@ import (
 	"github.com/google/uuid"
 )
 
-// table holds committed offsets in sorted slices. They take a third of a map's memory, and shrink.
+// table holds committed offsets in sorted slices. They take less memory than maps, and shrink.
 type table []topicRows
 
 type topicRows struct {
@@ -32,11 +32,15 @@ type extra struct {
 	others     []Committed
 }
 
+func (v value) needsExtra() bool {
+	return v.Metadata != "" || v.ExpireTime != Never || v.Imported != (Snapshot{}) || len(v.others) > 0
+}
+
 func newRow(partition int32, v value) row {
 	r := row{
 		partition: partition, leaderEpoch: v.LeaderEpoch, offset: v.Offset, commitTime: v.CommitTime, order: v.Order, topicID: v.TopicID,
 	}
-	if v.Metadata != "" || v.ExpireTime != Never || v.Imported != (Snapshot{}) || len(v.others) > 0 {
+	if v.needsExtra() {
 		r.extra = &extra{v.Metadata, v.ExpireTime, v.Imported, v.others}
 	}
 	return r

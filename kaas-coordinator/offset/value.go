@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/jsonscan"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
 
@@ -71,6 +72,9 @@ func (v value) record(group string, at Partition) slot.Record {
 }
 
 func decodeValue(kind slot.Kind, encoded []byte) (value, error) {
+	if c, written := decodeWritten(encoded); written {
+		return value{Committed: c}, nil
+	}
 	var read struct {
 		jsonCommitted
 		Others []jsonCommitted `json:"others"`
@@ -86,4 +90,28 @@ func decodeValue(kind slot.Kind, encoded []byte) (value, error) {
 		v.others = append(v.others, other.committed())
 	}
 	return v, nil
+}
+
+// decodeWritten reads a value as Committed.AppendJSON writes it, and reports false for other forms.
+func decodeWritten(encoded []byte) (Committed, bool) {
+	s := jsonscan.New(encoded)
+	version := s.Number(`{"version":`, 32)
+	c := Committed{
+		Offset: s.Number(`,"offset":`, 64), LeaderEpoch: int32(s.Number(`,"leader_epoch":`, 32)),
+		CommitTime: s.Number(`,"time":`, 64), Order: s.Number(`,"order":`, 64), ExpireTime: Never,
+	}
+	var err error
+	if field := `,"expires":`; s.Has(field) {
+		c.ExpireTime = s.Number(field, 64)
+	}
+	if field := `,"topic_id":"`; s.Has(field) {
+		c.TopicID, err = uuid.ParseBytes(s.Text(field))
+	}
+	if field := `,"import_epoch":`; s.Has(field) {
+		c.Imported = Snapshot{Epoch: int32(s.Number(field, 32)), Counter: s.Number(`,"import_counter":`, 64)}
+	}
+	if field := `,"metadata":"`; s.Has(field) {
+		c.Metadata = string(s.Text(field))
+	}
+	return c, s.End() && version == slot.Version && err == nil
 }

@@ -8,6 +8,8 @@ import (
 	"io"
 	"strconv"
 	"strings"
+
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/jsonscan"
 )
 
 // The number of slots of a cluster is stamped on its directory and never changes.
@@ -193,7 +195,7 @@ func parseKey(b []byte) (Key, error) {
 // AppendString appends a JSON string. Bytes that are not UTF-8 become the replacement character, as
 // in Kafka.
 func AppendString(b []byte, s string) []byte {
-	if !isPlain(s) {
+	if !jsonscan.IsPlain(s) {
 		quoted, _ := json.Marshal(s) // a string cannot fail
 		return append(b, quoted...)
 	}

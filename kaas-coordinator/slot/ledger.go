@@ -1,11 +1,19 @@
 package slot
 
-// ledger has the last record of each live key. It keeps the values, so that trimming can replace a
-// log that has been damaged since the replay.
+import "maps"
+
+// ledger has the last record of each live key that the Owner does not hold. It keeps the values, so
+// that trimming can replace a log that has been damaged since the replay.
 type ledger struct {
 	keys  map[Key]place
 	bytes int64 // of the records that are live
 	log   int64 // of all batches from the log start on
+	peak  int   // of len(keys)
+	owner Owner // may be nil
+	// scale corrects the estimate of the live bytes by what the last trim has written. Ids that need
+	// escapes would otherwise make a trimmed log look due again.
+	scale  float64
+	epochs int // of the leaders that had written to the log when it was replayed
 }
 
 // place is where a key was last written, and what.
@@ -20,7 +28,7 @@ func recordBytes(r Record) int32 {
 	return int32(48 + len(r.Key.ID) + len(r.Key.Topic) + len(r.Key.Name) + len(r.Value))
 }
 
-func newLedger() ledger { return ledger{keys: make(map[Key]place)} }
+func newLedger(owner Owner) ledger { return ledger{keys: make(map[Key]place), owner: owner, scale: 1} }
 
 // appended enters a batch whose first record is at base.
 func (l *ledger) appended(records []Record, base, size int64) {
@@ -32,10 +40,16 @@ func (l *ledger) appended(records []Record, base, size int64) {
 
 // record enters one record without the size of its batch.
 func (l *ledger) record(r Record, offset int64) {
+	if l.owner != nil && l.owner.Holds(r.Key.Kind) {
+		return
+	}
 	before := l.keys[r.Key]
 	l.bytes -= int64(before.bytes)
 	if r.Value == nil {
-		delete(l.keys, r.Key)
+		l.peak = max(l.peak, len(l.keys))
+		if delete(l.keys, r.Key); len(l.keys) < l.peak/4 { // a map never shrinks
+			l.keys, l.peak = maps.Collect(maps.All(l.keys)), 0
+		}
 		return
 	}
 	after := place{value: append(before.value[:0], r.Value...), offset: offset, bytes: recordBytes(r)}
@@ -58,7 +72,24 @@ func (l *ledger) all() []written {
 	return all
 }
 
-// trimFactor is how many times the live state the log may be.
-const trimFactor = 4
+// estimate returns about the size of all live records, and whether they can be trimmed.
+func (l *ledger) estimate() (bytes int64, ready bool) {
+	if l.owner == nil {
+		return l.bytes, true
+	}
+	bytes, ready = l.owner.LiveBytes()
+	return bytes + l.bytes, ready
+}
 
-func (l *ledger) hasGrown(least int64) bool { return l.log > least && l.log > trimFactor*l.bytes }
+// A replay's time grows with the log's bytes, and with its files, of which each leader adds one.
+const (
+	smallFactor = 4 // how many times the live state a log may be
+	largeFactor = 2 // the same beyond Options.TrimBytes
+	maxEpochs   = 8 // with an Owner, so that a reader of a quiet slot does not change it
+)
+
+func (l *ledger) hasGrown(least int64) bool {
+	estimate, ready := l.estimate()
+	live := int64(float64(estimate) * l.scale)
+	return ready && (l.log > max(least, min(smallFactor*live, largeFactor*live+least)) || l.owner != nil && l.epochs > maxEpochs)
+}

@@ -1,24 +1,34 @@
 package slot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// readBytes is how much of the log is in memory at a time, a larger batch excepted.
-const readBytes = 256 << 10
+const (
+	// readBytes is how much of the log is in memory at a time, a larger batch excepted.
+	readBytes = 2 << 20
+	// pieceReadBytes is the size of the concurrent reads that fetch it from a file server.
+	pieceReadBytes = 256 << 10
+)
 
 // replay reads the whole log. What is there is durable and owned: the takeover saw to it.
 func (s *Slot) replay(ctx context.Context, apply func(Record, int64) error) error {
 	bounds := s.partition.Offsets()
-	next := bounds.LogStart
+	next, epoch := bounds.LogStart, int32(-1)
 	return s.scan(ctx, bounds.LogStart, bounds.HighWatermark, func(b batch.Batch) error {
 		if b.BaseOffset() > next {
 			s.gapEnd = b.BaseOffset()
+		}
+		if b.LeaderEpoch() != epoch {
+			epoch = b.LeaderEpoch()
+			s.live.epochs++
 		}
 		next = b.LastOffset() + 1
 		s.live.log += int64(len(b))
@@ -31,7 +41,8 @@ func (s *Slot) replay(ctx context.Context, apply func(Record, int64) error) erro
 
 // KeysAfterLoss returns nil unless Open has found a gap in the log, which only the repair of a
 // damaged partition leaves. Then it returns every live key, with true if it was last written before
-// the last gap, so that a later value may be lost. The caller holds the slot's lock.
+// the last gap, so that a later value may be lost. The keys of an Owner are not among them. The
+// caller holds the slot's lock.
 //
 // Trimming removes the gap, so such a slot is not trimmed before its next Append.
 func (s *Slot) KeysAfterLoss() map[Key]bool {
@@ -44,6 +55,9 @@ func (s *Slot) KeysAfterLoss() map[Key]bool {
 	}
 	return keys
 }
+
+// LossEnd returns the offset after the last gap that Open has found, or 0.
+func (s *Slot) LossEnd() int64 { return s.gapEnd }
 
 // scan gives visit each batch that begins in [from, to). The batch is valid during the call.
 func (s *Slot) scan(ctx context.Context, from, to int64, visit func(batch.Batch) error) error {
@@ -76,8 +90,18 @@ func load(section *storage.Section, buffer []byte) ([]byte, error) {
 		buffer = make([]byte, size)
 	}
 	buffer = buffer[:size]
-	_, err := section.ReadAt(buffer, 0)
-	return buffer, err
+	errs := make([]error, max(size-1, 0)/pieceReadBytes+1)
+	read := func(i int) {
+		from := i * pieceReadBytes
+		_, errs[i] = section.ReadAt(buffer[from:min(from+pieceReadBytes, size)], int64(from))
+	}
+	var reads sync.WaitGroup
+	for i := 1; i < len(errs); i++ {
+		reads.Go(func() { read(i) })
+	}
+	read(0)
+	reads.Wait()
+	return buffer, cmp.Or(errs...)
 }
 
 // visitAll visits whole batches and returns the offset to go on at. The last batch may be cut; the

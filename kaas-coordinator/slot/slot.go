@@ -35,8 +35,10 @@ type Record struct {
 type Options struct {
 	Logger    zerolog.Logger
 	Tripwires *batch.Tripwires // counts where records are decoded; nil: not counted
-	// TrimBytes is the size of the log, in bytes, below which it is never trimmed; 0 means 1 MiB.
+	// TrimBytes is the size of the log, in bytes, below which its size causes no trim; 0 means 1 MiB.
 	TrimBytes int64
+	// Owner saves the memory of some kinds of records. nil: the slot keeps a copy of all live ones.
+	Owner Owner
 }
 
 // Slot is one slot that this process leads. See the package for its lock.
@@ -48,12 +50,13 @@ type Slot struct {
 	gapEnd         int64      // the offset after the last gap that the replay found; 0: none
 	trimming       sync.Mutex // one at a time; taken before mu
 
-	mu     sync.Mutex
-	last   storage.Ticket // of the latest append
-	live   ledger
-	closed bool
-	buffer []byte // for encoding keys
-	batch  *batch.Builder
+	mu      sync.Mutex
+	last    storage.Ticket // of the latest append
+	live    ledger
+	closed  bool
+	changed bool   // since Unlock last compared the log with the live state
+	buffer  []byte // for encoding keys
+	batch   *batch.Builder
 
 	cancel context.CancelCauseFunc
 	ctx    context.Context // ends the background work; set by Open, ended by Close
@@ -72,7 +75,7 @@ func Open(ctx context.Context, p *storage.Partition, apply func(Record, int64) e
 		log:            o.Logger,
 		decodeCounters: o.Tripwires,
 		trimBytes:      o.TrimBytes,
-		live:           newLedger(),
+		live:           newLedger(o.Owner),
 		batch:          batch.NewBuilder(),
 		grown:          make(chan struct{}, 1),
 	}
@@ -85,6 +88,7 @@ func Open(ctx context.Context, p *storage.Partition, apply func(Record, int64) e
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
 	s.work.Go(s.trimWhenGrown)
 	if s.gapEnd == 0 {
+		s.changed = true     // an owner becomes ready later
 		s.noteGrowthLocked() // the slot is not shared yet
 	}
 	return s, nil
@@ -95,7 +99,13 @@ func Open(ctx context.Context, p *storage.Partition, apply func(Record, int64) e
 func (s *Slot) Lock() { s.mu.Lock() }
 
 // Unlock releases the slot's lock.
-func (s *Slot) Unlock() { s.mu.Unlock() }
+func (s *Slot) Unlock() {
+	if s.changed { // only now has the owner's state followed the appends
+		s.changed = false
+		s.noteGrowthLocked()
+	}
+	s.mu.Unlock()
+}
 
 // Append appends the records as one batch: after a crash either all of them are there or none. It
 // never waits. The caller holds the slot's lock and makes the change in memory under the same hold,
@@ -120,7 +130,7 @@ func (s *Slot) Append(records ...Record) (Pending, error) {
 	}
 	s.last = ticket
 	s.live.appended(records, ticket.Result().BaseOffset, int64(len(b)))
-	s.noteGrowthLocked()
+	s.changed = true
 	return Pending{partition: s.partition, ticket: ticket}, nil
 }
 

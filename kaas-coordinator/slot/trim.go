@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 )
 
@@ -38,6 +39,7 @@ func (s *Slot) trimWhenGrown() {
 func (s *Slot) trimIfGrown(ctx context.Context) error {
 	s.mu.Lock()
 	grown := s.live.hasGrown(s.trimBytes)
+	s.live.epochs = 0 // worth one attempt, because each failure makes the log longer
 	s.mu.Unlock()
 	if !grown {
 		return nil
@@ -46,15 +48,21 @@ func (s *Slot) trimIfGrown(ctx context.Context) error {
 }
 
 // Trim appends again, from memory, what is still live, and then removes the log's front. It runs
-// by itself when the log has grown past four times the live state. A crash at any point leaves a
-// log with the same state.
+// by itself when the log has grown to two to four times the live state. A crash at any point leaves
+// a log with the same state.
 func (s *Slot) Trim(ctx context.Context) error {
 	s.trimming.Lock()
 	defer s.trimming.Unlock()
 	s.mu.Lock()
 	end, size, live := s.Next(), s.live.log, s.live.all()
+	before, ready := s.live.estimate()
 	s.mu.Unlock()
-	if err := s.carry(ctx, live); err != nil {
+	if !ready {
+		return errors.New("trim: the slot's owner is not ready")
+	}
+	slices.SortFunc(live, func(a, b written) int { return cmp.Compare(a.offset, b.offset) })
+	carried, err := s.carry(ctx, s.liveRecords(live))
+	if err != nil {
 		return fmt.Errorf("trim below offset %d: %w", end, err)
 	}
 	s.mu.Lock()
@@ -69,7 +77,9 @@ func (s *Slot) Trim(ctx context.Context) error {
 		return fmt.Errorf("trim: %w", err)
 	}
 	s.mu.Lock()
+	after, _ := s.live.estimate()
 	s.live.log -= size
+	s.live.scale = max(1, float64(carried)/float64(max(before, after, 1)))
 	s.mu.Unlock()
 	return nil
 }
@@ -78,31 +88,50 @@ func (s *Slot) Trim(ctx context.Context) error {
 // batch.Builder keeps a buffer of that size, and would grow a larger one anew for each batch.
 const carryBytes = 8 << 10
 
-// carry appends the live records again, in the order of the log.
-func (s *Slot) carry(ctx context.Context, live []written) error {
-	slices.SortFunc(live, func(a, b written) int { return cmp.Compare(a.offset, b.offset) })
-	for len(live) > 0 {
-		err := context.Cause(ctx)
-		if err == nil {
-			live, err = s.carryBatch(live)
+// unsyncedBytes bounds what a trim queues in memory, ahead of the clients' commits.
+const unsyncedBytes = 1 << 20
+
+// liveRecords yields the records of the keys that have not been written since, and the owner's.
+func (s *Slot) liveRecords(live []written) iter.Seq2[Record, error] {
+	return func(yield func(Record, error) bool) {
+		for _, w := range live {
+			if at, found := s.live.keys[w.key]; found && at.offset == w.offset && !yield(Record{Key: w.key, Value: at.value}, nil) {
+				return
+			}
 		}
-		if err != nil {
-			return err
+		if s.live.owner != nil {
+			s.live.owner.Records()(yield)
 		}
 	}
-	return nil
 }
 
-// carryBatch skips the keys that have been written since, and returns those that are left.
-func (s *Slot) carryBatch(live []written) ([]written, error) {
+// carry appends each record under the hold of the lock in which it was read, so that it replaces no
+// later one. It returns the bytes that it has written.
+func (s *Slot) carry(ctx context.Context, live iter.Seq2[Record, error]) (carried int64, _ error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var records []Record
-	for size := int32(0); len(live) > 0 && size < carryBytes; live = live[1:] {
-		if at, found := s.live.keys[live[0].key]; found && at.offset == live[0].offset {
-			records, size = append(records, Record{Key: live[0].key, Value: at.value}), size+at.bytes
+	var size, synced int64
+	flush := func() error {
+		before := s.live.log
+		pending, err := s.Append(records...)
+		records, size, carried = records[:0], 0, carried+s.live.log-before
+		s.mu.Unlock()
+		defer s.mu.Lock()
+		if err == nil && carried-synced >= unsyncedBytes {
+			synced, err = carried, pending.Wait(ctx)
+		}
+		return cmp.Or(err, context.Cause(ctx))
+	}
+	for r, err := range live {
+		records, size = append(records, r), size+int64(recordBytes(r))
+		if err == nil && size >= carryBytes {
+			err = flush()
+		}
+		if err != nil {
+			return 0, err
 		}
 	}
-	_, err := s.Append(records...)
-	return live, err
+	err := flush()
+	return carried, err
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
@@ -54,6 +55,11 @@ func TestRepairOfShareGroups(t *testing.T) {
 	appendToSlot(t, coordinator, record("busy", topic.ID, busy(9)), record("reset", topic.ID, reset(9)), record("behind", topic.ID, reset(2)),
 		record("other topic", uuid.UUID{2}, reset(9)), deleted, slot.Record{Key: deleted.Key})
 
+	// The latest write of this group is for another topic of the same name.
+	offsets, at := offset.New(), offset.Partition{Topic: topic.Name}
+	offsets.Commit(at, offset.Committed{Offset: 9, TopicID: topic.ID})
+	appendToSlot(t, coordinator, offsets.CommitRecord("classic", at, offset.Committed{Offset: 8, TopicID: uuid.UUID{2}}))
+
 	var report []string
 	must(t, repair.Run(t.Context(), repair.Options{
 		Ledger: ledgerWith(t, topic, ""), Volumes: map[string]*storage.Volume{assignment.DefaultVolume: data},
@@ -65,8 +71,11 @@ func TestRepairOfShareGroups(t *testing.T) {
 		t.Errorf("leader epoch %d is not above that of the last load", epoch)
 	}
 	want := map[string]share.State{"busy": busy(3), "reset": reset(3), "behind": reset(2), "other topic": reset(9)}
-	if got := shareStates(t, coordinator); !reflect.DeepEqual(got, want) {
+	if got := shareStates(t, coordinator, offsets); !reflect.DeepEqual(got, want) {
 		t.Errorf("stored %+v, want %+v", got, want)
+	}
+	if got := offsets.Versions(at); len(got) != 2 || got[0].Offset != 8 || got[1].Offset != 3 {
+		t.Errorf("the offsets of both topic ids are %+v", got)
 	}
 	if !slices.Contains(report, "share group reset: offset of jobs-0 moved back from 9 to the log end, 3") {
 		t.Errorf("reported %q", report)
@@ -85,10 +94,14 @@ func appendToSlot(t *testing.T, p *storage.Partition, records ...slot.Record) {
 	must(t, pending.Wait(t.Context()))
 }
 
-func shareStates(t *testing.T, p *storage.Partition) map[string]share.State {
+// shareStates also replays the committed offsets.
+func shareStates(t *testing.T, p *storage.Partition, offsets *offset.Offsets) map[string]share.State {
 	t.Helper()
 	byGroup := map[string]share.State{}
 	s, err := slot.Open(t.Context(), p, func(r slot.Record, _ int64) (err error) {
+		if r.Key.Kind == slot.KindOffset {
+			return offsets.Apply(r)
+		}
 		if delete(byGroup, r.Key.ID); r.Value != nil {
 			byGroup[r.Key.ID], err = share.Decode(r.Key.Kind, r.Value)
 		}
