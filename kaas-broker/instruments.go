@@ -22,7 +22,7 @@ func (b *Broker) openInstruments(context.Context) (err error) {
 		Cluster: b.cluster, Stores: b.stores, Format: b.format, Catalog: b.catalog, Partitions: b.partitions, Groups: b.groups,
 		Limits:   b.limits,
 		Throttle: b.throttle, Traffic: b.traffic, DecodeCounters: b.decodeCounters, Server: b.server, Problems: b.observed.Problems, Waits: b.observed.Waits,
-		DeadLetters: b.deadLetters, OffsetEcho: b.offsetEcho,
+		DeadLetters: b.deadLetters, OffsetEcho: b.offsetEcho, MirroredBytes: b.fetcher.CopiedBytes, Policy: b.policies.Current,
 	}
 	b.observed.Problems.Open(b.observed.FindProblems)
 	b.checkups.Store(b.newCheckup())

@@ -13,7 +13,7 @@ func (b *Broker) sourceDialer() source.Dialer {
 func (b *Broker) openFetcher() {
 	b.fetcher = fetcher.New(fetcher.Options{
 		Catalog: b.catalog, Partitions: b.partitions, Dialer: b.sourceDialer(),
-		Traffic: b.traffic, Bytes: b.counters.MirroredBytes, Logger: b.log,
+		Traffic: b.traffic, Logger: b.log,
 	})
 	b.policies.Follow(b.fetcher.ApplyPolicy)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"github.com/rs/zerolog"
 	bridge "go.opentelemetry.io/contrib/bridges/prometheus"
@@ -33,7 +34,7 @@ const (
 // newMeterProvider makes the provider, which pushes when it may and there is an endpoint, and what
 // answers Prometheus.
 func newMeterProvider(
-	ctx context.Context, of *resource.Resource, more prometheus.Gatherer, push, traced bool, failures *complaints,
+	ctx context.Context, of *resource.Resource, o Options, push, traced bool, failures *complaints,
 ) (*metric.MeterProvider, http.Handler, error) {
 	interval, err := exportInterval(failures.log)
 	if err != nil {
@@ -58,7 +59,14 @@ func newMeterProvider(
 		}
 	}
 	served, pushing := prometheus.Gatherer(registry), []metric.PeriodicReaderOption{metric.WithInterval(interval)}
-	if more != nil {
+	if o.Runtime {
+		pushed := prometheus.NewRegistry() // merging two registries at each scrape would check every series twice
+		for _, into := range []*prometheus.Registry{registry, pushed} {
+			into.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+		}
+		pushing = append(pushing, metric.WithProducer(bridge.NewMetricProducer(bridge.WithGatherer(pushed))))
+	}
+	if more := o.Gatherer; more != nil {
 		served = prometheus.Gatherers{registry, more}
 		pushing = append(pushing, metric.WithProducer(bridge.NewMetricProducer(bridge.WithGatherer(more))))
 	}

@@ -28,6 +28,8 @@ type Options struct {
 	// Gatherer has metrics that were recorded with Prometheus' client. They are pushed and served
 	// beside the others. May be nil.
 	Gatherer prometheus.Gatherer
+	// Runtime adds Prometheus' usual go_* and process_* metrics, which Gatherer must not have then.
+	Runtime bool
 }
 
 // Telemetry is the way of metrics and traces out of the process.
@@ -54,7 +56,7 @@ func New(ctx context.Context, o Options) (*Telemetry, error) {
 		}
 	}
 	push := enabled && metrics.byOTLP(o.Logger)
-	t.metrics, t.handler, err = newMeterProvider(ctx, resource, o.Gatherer, push, t.traces != nil, ofMetrics)
+	t.metrics, t.handler, err = newMeterProvider(ctx, resource, o, push, t.traces != nil, ofMetrics)
 	if err == nil {
 		err = countFailures(t.metrics, ofMetrics, ofTraces)
 	}

@@ -89,6 +89,16 @@ func TestNoEndpoint(t *testing.T) {
 	}
 }
 
+func TestRuntimeMetrics(t *testing.T) {
+	set(t, nil)
+	made, err := telemetry.New(t.Context(), telemetry.Options{Runtime: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer made.Close()
+	mention(t, scrape(t, made), "\ngo_goroutines ", "\ngo_memstats_heap_alloc_bytes ", "\ngo_gc_gomemlimit_bytes ", "\nprocess_cpu_seconds_total ")
+}
+
 // Each partition of a large cluster has a series of its own.
 func TestManySeries(t *testing.T) {
 	made := open(t, zerolog.Nop(), nil)

@@ -32,6 +32,7 @@ const (
 	keyFaultHistory    = "kaas.fault.history.action"
 	keyHealthAddr      = "kaas.health.addr"
 	keyStatusPage      = "kaas.status.page.enable"
+	keyMaxOffsetSeries = "kaas.metrics.max.group.offsets"
 	keyDebugProfiles   = "kaas.debug.pprof"
 	keyLogLevel        = "kaas.log.level"
 	keyLogFormat       = "kaas.log.format"
@@ -95,6 +96,8 @@ var ownKeys = append([]Key{
 		"Address of /healthz, /readyz, /metrics and the status page, as HOST:PORT or PORT. The value off disables them."),
 	served(keyStatusPage, configdef.TypeBoolean, "true", static, nil,
 		"Serves a read-only status page at / on the health address. Without authentication, it shows the names of topics and groups, the settings of topics and the members of groups."),
+	served(keyMaxOffsetSeries, configdef.TypeInt, "20000", static, configdef.AtLeast(0),
+		"Number of committed offsets that this broker exports as metrics, for consumer lag. Active groups come first. The value 0 exports none."),
 	served(keyDebugProfiles, configdef.TypeBoolean, "false", static, nil,
 		"Serves CPU and memory profiles under /debug/pprof/ on the health address."),
 	served(keyLogLevel, configdef.TypeString, "info", static, configdef.OneOf("trace", "debug", "info", "warn", "error"),

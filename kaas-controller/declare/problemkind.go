@@ -69,6 +69,11 @@ const (
 	TeamAlmostFull ProblemKind = "TeamAlmostFull"
 	// TeamsOvercommitted means that the sum of all TopicLimit.MaxBytes exceeds the volumes.
 	TeamsOvercommitted ProblemKind = "TeamsOvercommitted"
+	// CoordinatorMemoryLow means that a broker's memory may soon be too small for its groups and
+	// transactional ids, with those that it would take over from a failed broker.
+	CoordinatorMemoryLow ProblemKind = "CoordinatorMemoryLow"
+	// GroupMetricsOmitted means that an active group has no lag metric, because of the limit on series.
+	GroupMetricsOmitted ProblemKind = "GroupMetricsOmitted"
 	// CommitsSlow means that writes to a volume are slow, or that its file calls hang.
 	CommitsSlow ProblemKind = "CommitsSlow"
 	// CompactionFailing means that a partition's last compaction failed or skipped batches.
@@ -180,6 +185,8 @@ var problemClasses = [...]ProblemClass{
 	{TeamsOvercommitted, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{BackupFailed, SeverityWarning, ScopeCluster, "KaasBackupFailed"},
 	{CommitsSlow, SeverityWarning, ScopeCluster, "KaasCommitsSlow"},
+	{CoordinatorMemoryLow, SeverityWarning, ScopeBroker, "KaasCoordinatorMemoryLow"},
+	{GroupMetricsOmitted, SeverityWarning, ScopeBroker, "KaasGroupMetricsOmitted"},
 	{CompactionFailing, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{MoveFailing, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{CleanupPaused, SeverityWarning, ScopeCluster, "KaasProblem"},

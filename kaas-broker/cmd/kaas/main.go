@@ -37,7 +37,7 @@ func export(ctx context.Context, o *broker.Options) (command.Telemetry, error) {
 // id to process.
 func exportAs(ctx context.Context, o *broker.Options, process telemetry.Process) (command.Telemetry, error) {
 	process.Version, process.BrokerID = o.Version, o.Config.BrokerID
-	t, err := telemetry.New(ctx, telemetry.Options{Process: process, Logger: o.Logger})
+	t, err := telemetry.New(ctx, telemetry.Options{Process: process, Logger: o.Logger, Runtime: true})
 	if err != nil {
 		return nil, err
 	}

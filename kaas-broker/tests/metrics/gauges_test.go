@@ -83,6 +83,8 @@ func TestStateIsMeasured(t *testing.T) {
 		{"kaas.topic.records", "topic=orders", 4},
 		{"kaas.group.offset", "group=elsewhere,partition=0,topic=orders", 2},
 		{"kaas.group.offsets.omitted", "", 0},
+		{"kaas.group.members", "", 1},
+		{"kaas.transactional.ids", "", 1},
 		{"kaas.groups", "state=Stable", 1},
 		{"kaas.groups", "state=Empty", 1},
 		{"kaas.transactions.open", "state=Ongoing", 1},

@@ -61,7 +61,7 @@ func TestProducerIsSeen(t *testing.T) {
 	if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("x")}).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	await(t, taken["/v1/metrics"], "kaas.requests", "Produce", "kaas.broker.id")
+	await(t, taken["/v1/metrics"], "kaas.requests", "Produce", "kaas.broker.id", "go_goroutines")
 	await(t, taken["/v1/traces"], "Produce", "orders-0", "kaas.broker.id")
 	if scraped := broker.Metrics(t); !strings.Contains(scraped, `kaas_requests_total{api="Produce"`) {
 		t.Errorf("no requests in:\n%s", scraped)

@@ -219,6 +219,21 @@ groups:
         annotations:
           summary: 'Group {{ $labels.group }} has not read from {{ $labels.topic }}, partition {{ $labels.partition }}, for half an hour'
           runbook_url: docs/runbook.md#kaasgroupstuck
+      - alert: KaasGroupMetricsOmitted
+        expr: max by (job, namespace) (kaas_problems{kind="GroupMetricsOmitted"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Active groups have no lag metric, so their lag alerts cannot fire'
+          runbook_url: docs/runbook.md#kaasgroupmetricsomitted
+      - alert: KaasCoordinatorMemoryLow
+        # The heap varies, so near the threshold the problem comes and goes.
+        expr: max by (job, namespace) (max_over_time(kaas_problems{kind="CoordinatorMemoryLow"}[5m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Brokers may lack the memory for the groups and transactional ids of a failed one'
+          runbook_url: docs/runbook.md#kaascoordinatormemorylow
       - alert: KaasTransactionHangs
         expr: kaas_transactions_oldest_age_seconds > 3600
         for: 5m

@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -47,6 +48,8 @@ type Broker struct {
 	Waits          *RequestWaits
 	DeadLetters    *deadletter.Writer
 	OffsetEcho     *offsetecho.Echo // nil without the offsets topic
+	MirroredBytes  func() map[string]int64
+	Policy         func() *policy.Policy
 
 	// Scraped is when the gauges were last read, by a scrape or for a push.
 	Scraped atomic.Pointer[time.Time]

@@ -22,13 +22,11 @@ func meterOf(provider metric.MeterProvider) metric.Meter {
 	return provider.Meter(meterName)
 }
 
-// Counters count events of transactions, groups and mirrors. The protocol server and the log engine
+// Counters count events of transactions and groups. The protocol server and the log engine
 // have instruments of their own.
 type Counters struct {
 	// Verifications and Reasons are those of api.Deps.
 	Verifications, Reasons metric.Int64Counter
-	// MirroredBytes is for fetcher.Options.
-	MirroredBytes metric.Int64Counter
 	// ShareRecords is for sharepartition.Options, and ShareSessions for sharesession.New.
 	ShareRecords  metric.Int64Counter
 	ShareSessions metric.Int64UpDownCounter
@@ -43,7 +41,7 @@ type Counters struct {
 func NewCounters(provider metric.MeterProvider) (*Counters, error) {
 	meter := meterOf(provider)
 	m := &Counters{commits: outcome("commit"), aborts: outcome("abort")}
-	var errs [8]error
+	var errs [7]error
 	m.Verifications, errs[0] = meter.Int64Counter("kaas.transactions.verifications", metric.WithUnit("{partition}"),
 		metric.WithDescription("Partitions verified with the coordinator before the first records of a transaction, by result."))
 	m.markers, errs[1] = meter.Int64Counter("kaas.transactions.markers", metric.WithUnit("{marker}"),
@@ -52,13 +50,11 @@ func NewCounters(provider metric.MeterProvider) (*Counters, error) {
 		metric.WithDescription("Failed writes of transaction markers, which are retried, by outcome."))
 	m.Reasons, errs[3] = meter.Int64Counter("kaas.groups.reasons", metric.WithUnit("{member}"),
 		metric.WithDescription("Members that joined or left a group, by request and by the reason that they gave (KIP-800)."))
-	m.MirroredBytes, errs[4] = meter.Int64Counter("kaas.mirror.bytes", metric.WithUnit("By"),
-		metric.WithDescription("Bytes of record batches that this broker has copied from a source, by mirror."))
-	m.ShareRecords, errs[5] = meter.Int64Counter("kaas.share.records", metric.WithUnit("{record}"),
+	m.ShareRecords, errs[4] = meter.Int64Counter("kaas.share.records", metric.WithUnit("{record}"),
 		metric.WithDescription("Deliveries to share groups, by outcome: accepted, released, rejected, expired, or dropped at the delivery limit."))
-	m.ShareSessions, errs[6] = meter.Int64UpDownCounter("kaas.share.sessions", metric.WithUnit("{session}"),
+	m.ShareSessions, errs[5] = meter.Int64UpDownCounter("kaas.share.sessions", metric.WithUnit("{session}"),
 		metric.WithDescription("Open share sessions. The limit is group.share.max.share.sessions."))
-	m.DeadLetters, errs[7] = meter.Int64Counter("kaas.share.dead.letters", metric.WithUnit("{record}"),
+	m.DeadLetters, errs[6] = meter.Int64Counter("kaas.share.dead.letters", metric.WithUnit("{record}"),
 		metric.WithDescription("Records for dead-letter topics, by outcome: written, or dropped because the topic could not take them."))
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, fmt.Errorf("metrics: %w", err)

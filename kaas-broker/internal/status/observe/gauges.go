@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -11,10 +12,6 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 )
-
-// maxGroupOffsets bounds the series of committed offsets of one broker. A group has one for each
-// partition, and groups of tools stay until their offsets expire.
-const maxGroupOffsets = 20_000
 
 // Gauges read the state of the broker each time that metrics are collected.
 type Gauges struct {
@@ -30,11 +27,13 @@ type Gauges struct {
 	logStart, highWatermark, size                        metric.Int64Observable
 	records, received, sent, decoded, reencoded          metric.Int64Observable
 	groups, groupOffset, omittedOffsets, transactions    metric.Int64Observable
+	storedOffsets, members, sharePartitions              metric.Int64Observable
+	transactionalIDs, coordinatorMemory, users, acls     metric.Int64Observable
 	teamUsed, teamLimit                                  metric.Int64Observable
 	snapshots, lastBackup                                metric.Int64Observable
 	consumerGroups, load, standby, assignmentSize        metric.Int64Observable
 	mirrorTopics, mirrorLagRecords, mirrorLeftBehind     metric.Int64Observable
-	mirrorMissed, mirrorSourceUp                         metric.Int64Observable
+	mirrorMissed, mirrorSourceUp, mirrorBytes            metric.Int64Observable
 	mirrorGroups, mirrorGroupsBlocked                    metric.Int64Observable
 	mirrorLag, mirrorOffsetsAge, roundTrip               metric.Float64Observable
 	oldestTransaction, throttled, aclsAge                metric.Float64Observable
@@ -76,6 +75,8 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		{&g.brokers, "kaas.cluster.brokers", "{broker}", "Brokers by state: alive, draining or fenced (dead or cut off). Reported by the active controller."},
 		{&g.topics, "kaas.cluster.topics", "{topic}", "Topics in the cluster. Reported by the active controller."},
 		{&g.allPartitions, "kaas.cluster.partitions", "{partition}", "Partitions of all topics. Reported by the active controller."},
+		{&g.users, "kaas.cluster.users", "{user}", "Users with stored credentials. Reported by the active controller."},
+		{&g.acls, "kaas.cluster.acls", "{acl}", "Stored ACLs. Reported by the active controller."},
 		{&g.leaderless, "kaas.cluster.partitions.leaderless", "{partition}", "Partitions without a leader. Reported by the active controller."},
 		{&g.assignmentSize, "kaas.cluster.assignment.size", "By", "Size of the stored list of topics, brokers and leaders. Reported by the active controller."},
 		{&g.volumeTotal, "kaas.log.dir.total.bytes", "By", "Size of the file system, by volume."},
@@ -94,11 +95,6 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		{&g.logStart, "kaas.partition.log_start", "{offset}", "Log start offset of each partition that this broker leads."},
 		{&g.highWatermark, "kaas.partition.high_watermark", "{offset}", "High watermark of each partition that this broker leads."},
 		{&g.size, "kaas.partition.size", "By", "Local size of each partition that this broker leads."},
-		{&g.groups, "kaas.groups", "{group}", "Groups that this broker coordinates, by state."},
-		{&g.consumerGroups, "kaas.consumer.protocol.groups", "{group}", "Groups of the consumer protocol (KIP-848) that this broker coordinates, by state."},
-		{&g.groupOffset, "kaas.group.offset", "{offset}", "Committed offset, by group, topic and partition. For a share group: the first undelivered offset minus the unfinished records."},
-		{&g.omittedOffsets, "kaas.group.offsets.omitted", "{offset}", "Committed offsets that kaas.group.offset leaves out because there are too many."},
-		{&g.transactions, "kaas.transactions.open", "{transaction}", "Transactions that have not completed, by state: Ongoing, PrepareCommit or PrepareAbort."},
 		{&g.snapshots, "kaas.snapshots", "{snapshot}", "Snapshots of the cluster. Reported by the active controller."},
 		{&g.lastBackup, "kaas.backup.last.timestamp", "s", "Unix time of the newest snapshot that was deleted with --backed-up. Reported by the active controller."},
 		{&g.mirrorTopics, "kaas.mirror.topics", "{topic}", "Topics of each mirror, by state. Reported by the active controller."},
@@ -112,9 +108,10 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		gauge, err := meter.Int64ObservableGauge(row.name, metric.WithUnit(row.unit), metric.WithDescription(row.description))
 		*row.into, all, errs = gauge, append(all, gauge), append(errs, err)
 	}
+	ofCoordinator, coordinatorErr := g.createCoordinator(meter)
 	counters, countersErr := g.createCounters(meter)
 	times, timesErr := g.createTimes(meter)
-	return append(append(all, counters...), times...), errors.Join(append(errs, countersErr, timesErr)...)
+	return slices.Concat(all, ofCoordinator, counters, times), errors.Join(append(errs, coordinatorErr, countersErr, timesErr)...)
 }
 
 func (g *Gauges) createCounters(meter metric.Meter) ([]metric.Observable, error) {
@@ -128,6 +125,7 @@ func (g *Gauges) createCounters(meter metric.Meter) ([]metric.Observable, error)
 		{&g.records, "kaas.topic.records", "{record}", "Records that clients have produced, by topic."},
 		{&g.received, "kaas.topic.received", "By", "Bytes of record batches that clients have produced, by topic."},
 		{&g.sent, "kaas.topic.sent", "By", "Bytes of record batches that clients have fetched, by topic."},
+		{&g.mirrorBytes, "kaas.mirror.bytes", "By", "Bytes of record batches that this broker has copied from a source, by mirror."},
 		{&g.calls, "kaas.storage.calls", "{call}", "Calls to the file system, by volume and kind."},
 		{&g.decoded, "kaas.codec.batches.decoded", "{batch}", "Batches whose records were decoded, by call site."},
 		{&g.reencoded, "kaas.codec.batches.reencoded", "{batch}", "Batches that were re-encoded, by call site."},
@@ -241,29 +239,12 @@ func (g *Gauges) observeTraffic(o metric.Observer) {
 		o.ObserveInt64(g.received, received, of)
 		o.ObserveInt64(g.sent, sent, of)
 	}
+	for mirror, bytes := range g.broker.MirroredBytes() {
+		o.ObserveInt64(g.mirrorBytes, bytes, attributes(attribute.String("mirror", mirror)))
+	}
 	for site, counts := range g.broker.DecodeCounters.Snapshot() {
 		of := attributes(attribute.String("site", string(site)))
 		o.ObserveInt64(g.decoded, int64(counts.Decoded), of)
 		o.ObserveInt64(g.reencoded, int64(counts.Reencoded), of)
 	}
-}
-
-func (g *Gauges) observeCoordinator(o metric.Observer) {
-	census := g.broker.Groups.Census(maxGroupOffsets)
-	for state, count := range census.Groups {
-		o.ObserveInt64(g.groups, int64(count), attributes(attribute.String("state", state.String())))
-	}
-	for state, count := range census.ConsumerGroups {
-		o.ObserveInt64(g.consumerGroups, int64(count), attributes(attribute.String("state", state.String())))
-	}
-	for state, count := range census.Transactions {
-		o.ObserveInt64(g.transactions, int64(count), attributes(attribute.String("state", state.String())))
-	}
-	o.ObserveFloat64(g.oldestTransaction, census.OldestTransaction.Seconds())
-	for _, at := range census.Offsets {
-		o.ObserveInt64(g.groupOffset, at.Offset, attributes(
-			attribute.String("group", at.Group), attribute.String("topic", at.Topic), attribute.Int("partition", int(at.Partition.Partition)),
-		))
-	}
-	o.ObserveInt64(g.omittedOffsets, int64(census.OmittedOffsets))
 }

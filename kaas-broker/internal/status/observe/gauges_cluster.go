@@ -14,6 +14,9 @@ func (g *Gauges) observeCluster(o metric.Observer) {
 	o.ObserveInt64(g.topics, int64(topics.Len()))
 	o.ObserveInt64(g.allPartitions, int64(topics.Partitions()))
 	o.ObserveInt64(g.leaderless, int64(g.broker.Cluster.Leaderless()))
+	policy := g.broker.Policy()
+	o.ObserveInt64(g.users, int64(len(policy.Users)))
+	o.ObserveInt64(g.acls, int64(len(policy.Rules)))
 	if size := g.broker.Cluster.AssignmentBytes(); size > 0 {
 		o.ObserveInt64(g.assignmentSize, size)
 	}

@@ -22,7 +22,7 @@ const (
 func (b *Broker) Sample(ctx context.Context) {
 	s := sampler{Broker: b, listing: make(chan struct{}, 1)}
 	for retry.Sleep(ctx, sampleInterval) == nil {
-		f := b.laggingUploads()
+		f := append(b.laggingUploads(), b.coordinatorProblems()...)
 		if b.Groups.OldestTransaction() > hungTransaction {
 			f.addf(declare.TransactionHanging, `a transaction has been open for over an hour. Run "kaas transactions list --open" to find it.`)
 		}

@@ -56,6 +56,8 @@
     - name: kaas.heartbeat.round_trip
       advice: >-
         Only in a cluster. Near 3 s, the broker loses its session with the active controller.
+    - name: kaas.cluster.users
+    - name: kaas.cluster.acls
     - name: kaas.acls.age
       advice: >-
         About a second at most in a healthy cluster. Above 10, the broker is cut off and may honor
@@ -196,7 +198,14 @@
         See [Consumer lag](#consumer-lag).
     - name: kaas.group.offsets.omitted
       advice: >-
-        A broker reports 20,000 offsets. Above 0: delete unused groups.
+        The limit is `kaas.metrics.max.group.offsets`. Idle groups are left out first.
+    - name: kaas.group.offsets.stored
+    - name: kaas.group.members
+    - name: kaas.share.partitions
+    - name: kaas.transactional.ids
+    - name: kaas.coordinator.memory
+      advice: >-
+        See [Accumulated state](../operate/sizing.md#accumulated-state).
     - name: kaas.transactions.open
       attributes: [state]
       advice: >-

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
-	"go.opentelemetry.io/otel/metric"
 	"golang.org/x/sync/semaphore"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/progress"
@@ -35,9 +34,7 @@ type Options struct {
 	Partitions *ownership.Manager
 	Dialer     source.Dialer
 	Traffic    *traffic.Topics
-	// Bytes counts the copied batches' bytes, by mirror.
-	Bytes  metric.Int64Counter
-	Logger zerolog.Logger
+	Logger     zerolog.Logger
 }
 
 // Fetcher is the mirroring task of one broker. It is safe for concurrent use.
@@ -48,6 +45,7 @@ type Fetcher struct {
 	changed   chan struct{}
 	work      sync.WaitGroup
 	mirrors   map[string]*mirror // used only by Run
+	copied    copiedBytes
 
 	policy     atomic.Pointer[policy.Policy]
 	partitions atomic.Pointer[map[*storage.Partition]*partition] // replaced, never changed
@@ -57,7 +55,7 @@ type Fetcher struct {
 func New(o Options) *Fetcher {
 	f := &Fetcher{
 		options: o, memory: newMemory(), manifests: semaphore.NewWeighted(parallelManifests),
-		changed: make(chan struct{}, 1), mirrors: map[string]*mirror{},
+		changed: make(chan struct{}, 1), mirrors: map[string]*mirror{}, copied: copiedBytes{byMirror: map[string]int64{}},
 	}
 	f.policy.Store(&policy.Policy{})
 	f.partitions.Store(&map[*storage.Partition]*partition{})
@@ -146,7 +144,7 @@ func (f *Fetcher) updateMirrors(ctx context.Context, following map[string][]*par
 	}
 	for name, partitions := range following {
 		if d, known := defined[name]; known && !d.Paused && f.mirrors[name] == nil {
-			f.mirrors[name] = f.startMirror(ctx, name, definitionOf(d))
+			f.mirrors[name] = f.startMirror(ctx, definitionOf(d))
 		}
 		if m := f.mirrors[name]; m != nil {
 			m.add(partitions)

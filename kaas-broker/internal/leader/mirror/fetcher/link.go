@@ -151,7 +151,7 @@ func (l *link) receive(ctx context.Context, reply *source.FetchReply, reserved *
 		if n > 0 {
 			tickets, l.session.advanced = append(tickets, ticket), append(l.session.advanced, p)
 			p.backlog.add(p.log.Offsets().LogEnd, reserved.size)
-			l.mirror.count(ctx, p, row.Records[:n])
+			l.mirror.count(p, row.Records[:n])
 		}
 		if err == nil || errors.Is(err, storage.ErrStorageFull) { // which a higher log start may end
 			p.start.source = row.LogStart
@@ -193,7 +193,7 @@ func (p *partition) append(row *source.Fetched, first bool) (ticket storage.Tick
 }
 
 // count records batches that were appended.
-func (m *mirror) count(ctx context.Context, p *partition, batches []byte) {
+func (m *mirror) count(p *partition, batches []byte) {
 	var records int64
 	for rest := batches; len(rest) > 0; {
 		var b batch.Batch
@@ -204,7 +204,7 @@ func (m *mirror) count(ctx context.Context, p *partition, batches []byte) {
 	p.turn = m.turns.Add(1)
 	m.fetcher.options.Traffic.Of(p.topic).Append(records, int64(len(batches)))
 	m.fetcher.options.Traffic.Load.Add(p.id, p.index, int64(len(batches)))
-	m.fetcher.options.Bytes.Add(ctx, int64(len(batches)), m.label)
+	m.fetcher.copied.add(p.mirror, int64(len(batches)))
 }
 
 func (l *link) holdUntilDurable(ctx context.Context, tickets []storage.Ticket, reserved *reservation) {

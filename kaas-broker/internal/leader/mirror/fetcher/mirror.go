@@ -6,9 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"go.opentelemetry.io/otel/attribute"
-	"go.opentelemetry.io/otel/metric"
-
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/mirror/source"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
@@ -39,7 +36,6 @@ type mirror struct {
 	definition
 	fetcher *Fetcher
 	client  *source.Client
-	label   metric.AddOption
 	limit   rateLimit
 	turns   atomic.Int64 // counts appends, to order the partitions
 
@@ -55,10 +51,9 @@ type mirror struct {
 	warned time.Time
 }
 
-func (f *Fetcher) startMirror(ctx context.Context, name string, d definition) *mirror {
+func (f *Fetcher) startMirror(ctx context.Context, d definition) *mirror {
 	m := &mirror{
-		definition: d, fetcher: f,
-		label: metric.WithAttributes(attribute.String("mirror", name)), limit: rateLimit{bytesPerSecond: d.bytesPerSecond},
+		definition: d, fetcher: f, limit: rateLimit{bytesPerSecond: d.bytesPerSecond},
 		woken: make(chan struct{}, 1), due: map[*partition]time.Time{}, links: map[string]*link{},
 	}
 	ctx, m.stop = context.WithCancel(ctx)

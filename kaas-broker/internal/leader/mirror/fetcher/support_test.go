@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/google/uuid"
-	"go.opentelemetry.io/otel/metric/noop"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/progress"
@@ -64,7 +63,7 @@ func runOn(t *testing.T, volumeBytes, reserveBytes int64, test func(b *bench)) {
 		b.partitions = ownership.New(ownership.Options{Engine: engine, Catalog: b.catalog, Volumes: volumes.Fixed(
 			[]config.Volume{{Name: assignment.DefaultVolume}}, map[string]*storage.Volume{assignment.DefaultVolume: b.volume})})
 		b.fetcher = fetcher.New(fetcher.Options{
-			Catalog: b.catalog, Partitions: b.partitions, Traffic: traffic.New(), Bytes: noop.Int64Counter{},
+			Catalog: b.catalog, Partitions: b.partitions, Traffic: traffic.New(),
 			Dialer: source.Dialer{
 				Allowed: netip.MustParsePrefix("192.0.2.0/24").Contains, Dial: b.network.Host("192.0.2.200").Dial,
 				Lookup: func(context.Context, string, string) ([]netip.Addr, error) { return nil, errors.ErrUnsupported },

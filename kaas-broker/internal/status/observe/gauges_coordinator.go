@@ -1,0 +1,58 @@
+package observe
+
+import (
+	"errors"
+
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/metric"
+)
+
+func (g *Gauges) createCoordinator(meter metric.Meter) ([]metric.Observable, error) {
+	var all []metric.Observable
+	var errs []error
+	for _, row := range []struct {
+		into                    *metric.Int64Observable
+		name, unit, description string
+	}{
+		{&g.groups, "kaas.groups", "{group}", "Groups that this broker coordinates, by state."},
+		{&g.consumerGroups, "kaas.consumer.protocol.groups", "{group}", "Groups of the consumer protocol (KIP-848) that this broker coordinates, by state."},
+		{&g.groupOffset, "kaas.group.offset", "{offset}", "Committed offset, by group, topic and partition. For a share group: the first undelivered offset minus the unfinished records."},
+		{&g.omittedOffsets, "kaas.group.offsets.omitted", "{offset}", "Committed offsets that kaas.group.offset leaves out because there are too many."},
+		{&g.transactions, "kaas.transactions.open", "{transaction}", "Transactions that have not completed, by state: Ongoing, PrepareCommit or PrepareAbort."},
+		{&g.storedOffsets, "kaas.group.offsets.stored", "{offset}", "Committed offsets that this broker coordinates, including those of soft-deleted topics."},
+		{&g.members, "kaas.group.members", "{member}", "Members of the groups that this broker coordinates."},
+		{&g.sharePartitions, "kaas.share.partitions", "{partition}", "Pairs of a share group and a partition whose state this broker coordinates."},
+		{&g.transactionalIDs, "kaas.transactional.ids", "{id}", "Transactional ids that this broker coordinates."},
+		{&g.coordinatorMemory, "kaas.coordinator.memory", "By", "Estimated heap of the groups, offsets and transactional ids that this broker coordinates."},
+	} {
+		gauge, err := meter.Int64ObservableGauge(row.name, metric.WithUnit(row.unit), metric.WithDescription(row.description))
+		*row.into, all, errs = gauge, append(all, gauge), append(errs, err)
+	}
+	return all, errors.Join(errs...)
+}
+
+func (g *Gauges) observeCoordinator(o metric.Observer) {
+	census := g.broker.Groups.Census(g.broker.Config.Values.MaxOffsetSeries())
+	for state, count := range census.Groups {
+		o.ObserveInt64(g.groups, int64(count), attributes(attribute.String("state", state.String())))
+	}
+	for state, count := range census.ConsumerGroups {
+		o.ObserveInt64(g.consumerGroups, int64(count), attributes(attribute.String("state", state.String())))
+	}
+	for state, count := range census.Transactions {
+		o.ObserveInt64(g.transactions, int64(count), attributes(attribute.String("state", state.String())))
+	}
+	o.ObserveFloat64(g.oldestTransaction, census.OldestTransaction.Seconds())
+	for _, at := range census.Offsets {
+		o.ObserveInt64(g.groupOffset, at.Offset, attributes(
+			attribute.String("group", at.Group), attribute.String("topic", at.Topic), attribute.Int("partition", int(at.Partition.Partition)),
+		))
+	}
+	o.ObserveInt64(g.omittedOffsets, int64(census.OmittedOffsets))
+	o.ObserveInt64(g.members, int64(census.Members))
+	o.ObserveInt64(g.sharePartitions, int64(census.SharePartitions))
+	usage := g.broker.Groups.Usage()
+	o.ObserveInt64(g.storedOffsets, usage.Offsets)
+	o.ObserveInt64(g.transactionalIDs, usage.TransactionalIDs)
+	o.ObserveInt64(g.coordinatorMemory, usage.MemoryBytes)
+}
