@@ -64,6 +64,7 @@ type connection struct {
 // exchange is one request from its start to its answer.
 type exchange struct {
 	server    *Server
+	socket    *socket
 	pipeline  *pipeline
 	watchdog  *watchdog // of the writer that finishes it
 	request   Request

@@ -168,7 +168,7 @@ func (c *connection) dispatch(ctx context.Context, frame []byte, charged *charge
 }
 
 func (c *connection) newExchange(chosen *row, header codec.RequestHeader, message kmsg.Request, frame []byte, received time.Time) *exchange {
-	x := &exchange{server: c.server, pipeline: c.pipeline, row: chosen, frame: frame, pipelined: chosen.Pipelined, request: Request{
+	x := &exchange{server: c.server, socket: c.socket, pipeline: c.pipeline, row: chosen, frame: frame, pipelined: chosen.Pipelined, request: Request{
 		Header: header, Message: message, Conn: c.public, Received: received, Size: len(frame),
 	}}
 	x.request.exchange = x

@@ -11,6 +11,8 @@ package api
 // since then (KIP-1251).
 //
 // Deviations:
+//   - A commit whose connection has closed lowers no offset, because the client may have committed
+//     more on a new one.
 //   - The retention of an empty consumer group's offsets starts when its last member has left, as
 //     in a classic group (Kafka: at the commit).
 //   - In v9, a member of a group that does not exist gets ILLEGAL_GENERATION, as in Kafka 3.7
@@ -60,7 +62,7 @@ func (h *Handlers) offsetCommit(ctx context.Context, r *protocol.Request, reques
 	case request.Version == 0:
 		call.answer(func(int) error { return kerr.UnsupportedVersion })
 	default:
-		if err := h.commit(ctx, call); err != nil {
+		if err := h.commit(ctx, r, call); err != nil {
 			return nil, err
 		}
 	}
@@ -118,13 +120,14 @@ func commitOffset(topic *catalog.Topic, p *kmsg.OffsetCommitRequestTopicPartitio
 	}
 }
 
-func (h *Handlers) commit(ctx context.Context, c *commitCall) error {
+func (h *Handlers) commit(ctx context.Context, r *protocol.Request, c *commitCall) error {
 	results, err := h.Groups.Commit(ctx, c.request.Group, coordinator.CommitRequest{
 		Identity:     group.Identity{MemberID: c.request.MemberID, InstanceID: c.request.InstanceID, Generation: c.request.Generation},
 		Offsets:      c.offsets,
 		Retention:    retention(c.request.RetentionTimeMillis),
 		ClassicOnly:  c.request.Version < commitWithEpochs,
 		RequireGroup: c.request.Version >= offsetsWithTopicIDs,
+		Abandoned:    abandoned(ctx, r),
 	})
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -133,6 +136,11 @@ func (h *Handlers) commit(ctx context.Context, c *commitCall) error {
 		row.ErrorCode = codeOf(errorAt(results, i, err))
 	}
 	return nil
+}
+
+// abandoned asks the socket first: once the server has closed it, only ctx tells.
+func abandoned(ctx context.Context, r *protocol.Request) func() bool {
+	return func() bool { return r.ClientGone() || ctx.Err() != nil }
 }
 
 // retention converts a client's requested retention, which is negative for none. A value that

@@ -11,6 +11,7 @@ package api
 // staged.
 //
 // Deviations:
+//   - A request whose connection has closed lowers no offset, as in OffsetCommit.
 //   - Results are in request order (Kafka: errors first), and a repeated partition gets a result
 //     each time.
 //   - The group itself must be part of the transaction (Kafka: any group in the same partition of
@@ -57,6 +58,7 @@ func (h *Handlers) txnOffsetCommit(ctx context.Context, r *protocol.Request, req
 		Identity:        stagingMember(request),
 		Offsets:         offsets,
 		ExactErrors:     request.Version >= stageByID,
+		Abandoned:       abandoned(ctx, r),
 	})
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
