@@ -146,3 +146,21 @@ func TestTransfersShareTheBandwidth(t *testing.T) {
 		}
 	})
 }
+
+func TestListingsAreChargedByPage(t *testing.T) {
+	for names, want := range map[int]int64{0: 1, 30: 1, 2800: 6} {
+		s, store := &server{calls: map[string]int64{}}, t.TempDir()
+		for i := range names {
+			if err := os.WriteFile(filepath.Join(store, fmt.Sprintf("%020d.00000001.index", i)), nil, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		entries, err := os.ReadDir(mountForTest(t, s, store, false))
+		s.mu.Lock()
+		// The kernel asks again for names that did not fit the program's buffer.
+		if got := s.calls["readdir"]; err != nil || len(entries) != names || got < want || got > want*3/2 {
+			t.Errorf("%d of %d names in %d calls, want about %d: %v", len(entries), names, got, want, err)
+		}
+		s.mu.Unlock()
+	}
+}
