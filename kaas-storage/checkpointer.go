@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -18,8 +17,9 @@ import (
 
 // checkpointer owns a partition's manifest, and moves its recovery point.
 type checkpointer struct {
-	p     *Partition
-	dirty dirtyBytes // guarded by Partition.mu
+	p      *Partition
+	dirty  dirtyBytes      // guarded by Partition.mu
+	stored manifestSummary // guarded by Partition.mu
 
 	// maintenance serializes the writers of the manifest, and guards the rest. It holds one token
 	// while it is locked.
@@ -69,20 +69,20 @@ func (c *checkpointer) unlock() { <-c.maintenance }
 type frozen struct {
 	end       int64
 	own       ownEnd
+	ownRow    *segment.Row // of own.segment
 	segments  []*segment.Segment
 	producers []producers.Producer
 	epochs    manifest.LeaderEpochs
 	dirty     dirtyBytes
 	mirror    manifest.Mirror
+	recovered bool // see recoveredState; it has no segments
 }
 
 func (c *checkpointer) freeze() frozen {
 	now := c.p.now().UnixMilli()
 	c.p.mu.Lock()
 	defer c.p.mu.Unlock()
-	age := c.p.Config().ProducerExpiry
-	c.p.transactions.Forget(c.p.producers.Expire(now, age.Milliseconds()))
-	maps.DeleteFunc(c.p.unverified, func(_ int64, u unverified) bool { return time.Since(u.at) >= age })
+	c.p.expireProducersLocked(now)
 	for _, s := range *c.p.segments.Load() {
 		if c.grows(s) {
 			s.Index.Mark() // under the lock: a later append could hide the largest timestamp so far
@@ -91,6 +91,7 @@ func (c *checkpointer) freeze() frozen {
 	return frozen{
 		end:       c.p.logEnd.Load(),
 		own:       c.p.lastOwn,
+		ownRow:    c.p.lastOwn.row(),
 		segments:  *c.p.segments.Load(),
 		producers: c.p.producers.Snapshot(),
 		epochs:    slices.Clone(c.p.epochs),
@@ -241,7 +242,11 @@ func (c *checkpointer) nextManifest(state frozen) *manifest.Manifest {
 	m.Producers = state.producers
 	m.Mirror = state.mirror
 	m.Damaged = c.p.knownDamage()
+	if state.recovered {
+		return &m
+	}
 	m.Synced, m.Aborted = 0, segment.AbortedSums{}.Add(state.segments, state.end)
+	m.Segments = segment.NewTable(state.segments, state.end, state.ownRow)
 	if s := state.own.segment; s != nil {
 		m.RecoverySegment = s.Base
 		m.Recovery = s.Index.Counts()
@@ -258,6 +263,7 @@ func (c *checkpointer) checkpointed(m *manifest.Manifest, state frozen, size int
 	defer c.p.mu.Unlock()
 	c.p.epochs = c.p.epochs.Trim(m.LogStart)
 	c.p.mirror.storedCaughtUp = m.Mirror.CaughtUp
+	c.stored = summarize(m, size)
 	c.dirty.bytes -= state.dirty.bytes
 	c.indexedLocked(state.dirty.segments)
 	c.dirty.limit = max(c.p.volume.LongestTail(), 4*int64(size))
@@ -309,7 +315,7 @@ func (c *checkpointer) recoveredState(logStart int64) (state frozen, suspended e
 		return frozen{}, nil
 	}
 	c.p.suspended.urgent = c.p.suspended.urgent || logStart > m.RecoveryPoint
-	return frozen{end: m.RecoveryPoint, producers: m.Producers, epochs: slices.Clone(m.LeaderEpochs), mirror: m.Mirror}, c.p.suspended.err
+	return frozen{end: m.RecoveryPoint, producers: m.Producers, epochs: slices.Clone(m.LeaderEpochs), mirror: m.Mirror, recovered: true}, c.p.suspended.err
 }
 
 // recordSyncedEnd stores how far the log was durable. Without that, the next leader would take a

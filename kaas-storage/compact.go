@@ -197,6 +197,7 @@ func (r *compactionRun) commit(ctx context.Context) error {
 		r.named = true
 		m.Replace(r.files(), r.cleaned)
 		m.Aborted.Add(r.outputs, m.RecoveryPoint)
+		m.Segments = m.Segments.Replace(r.outputs)
 	})
 	if err != nil {
 		r.named = r.named && !errors.Is(err, vfs.ErrNotReplaced)

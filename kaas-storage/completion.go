@@ -55,9 +55,13 @@ func (c *completion) await(ctx context.Context) error {
 
 func (c *completion) write(watch *logdir.Watchdog) error {
 	watch.Begin()
-	if _, err := c.pending.Load().manifest.Write(c.p.dir); err != nil {
+	size, err := c.pending.Load().manifest.Write(c.p.dir)
+	if err != nil {
 		return c.p.claim.Explain(err)
 	}
+	c.p.mu.Lock()
+	c.p.checkpointer.stored.bytes = int64(size)
+	c.p.mu.Unlock()
 	watch.Begin()
 	return c.p.claim.Check()
 }

@@ -43,7 +43,8 @@ type Options struct {
 	CheckpointAfter time.Duration
 	// CheckpointEarly makes those checkpoints after IdleAfter instead: all of them on a local disk,
 	// and on a file server as many as add a few percent to its calls. That helps because damage
-	// after the recovery point can be mistaken for a crash.
+	// after the recovery point can be mistaken for a crash. A manifest above 64 KiB is not written
+	// early for a tail that is smaller than itself.
 	CheckpointEarly bool
 	// MaxOpenPartitions is how many partitions, the most recently appended to, keep their active
 	// segment open while they are idle. That takes one descriptor each, and four at most.
@@ -133,6 +134,9 @@ func NewEngine(o Options) (*Engine, error) {
 	e.remote = newRemoteTier(o.Remote, &m.remote)
 	e.SetRemoteLimits(o.Remote.Copiers, o.Remote.CopyBytesPerSecond)
 	e.SetCompaction(o.CompactionInterval, o.CompactionMemory)
+	if m.gauges, err = e.registerGauges(m.meter); err != nil {
+		return nil, fmt.Errorf("storage metrics: %w", err)
+	}
 	e.ctx, e.stop = context.WithCancel(context.Background())
 	e.work.Go(e.housekeep)
 	return e, nil
@@ -152,6 +156,7 @@ func (e *Engine) Close() error {
 		p.Abandon()
 	}
 	e.stop()
+	_ = e.metrics.gauges.Unregister() // after an error they report an empty engine
 	done := make(chan struct{})
 	go func() {
 		e.work.Wait()

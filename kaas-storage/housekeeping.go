@@ -39,11 +39,12 @@ func (c *checkpointer) startIfIdle(mayBeLate bool) (late bool) {
 	c.p.mu.Lock()
 	defer c.p.mu.Unlock()
 	o, idleFor := &c.p.engine.options, time.Since(c.dirty.last)
-	if c.dirty.bytes == 0 || idleFor < o.IdleAfter || !c.mayStartLocked() {
+	if c.dirty.bytes == 0 && !c.stored.outdated || idleFor < o.IdleAfter || !c.mayStartLocked() {
 		return false
 	}
-	late = c.dirty.bytes < shortTail && o.CheckpointAfter > o.IdleAfter
-	if late && !(mayBeLate && (idleFor >= o.CheckpointAfter || o.CheckpointEarly && c.p.volume.TakeEarlyCheckpoint())) {
+	costly := c.outweighsTailLocked()
+	late = (c.dirty.bytes < shortTail || costly) && o.CheckpointAfter > o.IdleAfter
+	if late && !(mayBeLate && (idleFor >= o.CheckpointAfter || o.CheckpointEarly && !costly && c.p.volume.TakeEarlyCheckpoint())) {
 		return false
 	}
 	c.startLocked()
@@ -107,7 +108,8 @@ func (p *Partition) closeIdle(segments []*segment.Segment, directory bool) {
 
 // checkActiveIfDueLocked starts a checkpoint if the segment that takes appends has been removed.
 func (c *checkpointer) checkActiveIfDueLocked(idle bool) {
-	if idle || c.dirty.verified.IsZero() {
+	// An idle partition leaves this to its checkpoint, unless a large manifest postpones that.
+	if idle && !c.outweighsTailLocked() || c.dirty.verified.IsZero() {
 		c.dirty.verified = time.Now()
 	}
 	if time.Since(c.dirty.verified) < removalCheckInterval || c.p.active == nil {

@@ -123,6 +123,9 @@ func (i *Inspection) describeSegments() error {
 	return nil
 }
 
+// RolledSegmentSizes is Partition.RolledSegmentSizes by the files.
+func (i *Inspection) RolledSegmentSizes() iter.Seq[int64] { return segment.RolledSizes(i.log.Segments) }
+
 // Batches iterates over the valid bytes of the segment with this index in Segments. An error ends
 // the iteration; it is a *CorruptionError if the bytes are not batches. Checksums are not verified.
 func (i *Inspection) Batches(index int) iter.Seq2[PlacedBatch, error] {

@@ -102,7 +102,7 @@ func (p *Partition) handOver(ctx context.Context) error {
 		if err := p.journaling.bind(ctx, nil); err != nil {
 			return err
 		}
-		if p.checkpointer.behindRecoveryPoint() {
+		if p.checkpointer.behindRecoveryPoint() || p.checkpointer.noteOutdated() {
 			return p.checkpointer.checkpoint(ctx, func(*manifest.Manifest) {})
 		}
 		return p.Err()

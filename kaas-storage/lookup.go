@@ -105,7 +105,7 @@ func (p *Partition) firstSince(ctx context.Context, ms, limit int64) (TimestampO
 
 // searchSegment scans headers from where the time index points to a batch whose largest timestamp
 // is late enough, and decodes that; at the ends of the log the next one, too. It leaves the files
-// closed: a log without timestamps has all of its segments searched.
+// closed: a log without time indexes has all of its segments searched.
 func (p *Partition) searchSegment(ctx context.Context, s *segment.Segment, ms, limit int64) (TimestampOffset, error) {
 	defer p.doneWith(s)
 	file, err := s.Log.Acquire()
@@ -215,7 +215,7 @@ func (p *Partition) newestBelow(ctx context.Context, limit int64) (int64, error)
 	for _, s := range *p.segments.Load() {
 		whole := s.Base >= start && s.End.Load() <= limit && s != p.writing()
 		timestamp, err := s.NewestTimestamp()
-		if err == nil && (!whole || timestamp == batch.NoTimestamp) {
+		if err == nil && (!whole || !s.Index.KnowsNewest() && s.Committed.Load() > 0) {
 			timestamp, err = s.ScanNewest(ctx, start, limit)
 			p.doneWith(s)
 		}

@@ -15,6 +15,9 @@ import (
 
 // metrics are the engine's instruments.
 type metrics struct {
+	meter  metric.Meter
+	gauges metric.Registration // see Engine.registerGauges
+
 	takeovers metric.Float64Histogram
 	commits   metric.Float64Histogram
 	syncs     metric.Float64Histogram
@@ -59,7 +62,7 @@ func newMetrics(provider metric.MeterProvider) (*metrics, error) {
 	// From a fast disk's sync to a file server that was restarted. Those of the API are made for
 	// milliseconds.
 	seconds := metric.WithExplicitBucketBoundaries(.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60)
-	var m metrics
+	m := metrics{meter: meter}
 	var errs [18]error
 	m.takeovers, errs[0] = meter.Float64Histogram("kaas.storage.takeover.duration", metric.WithUnit("s"), seconds,
 		metric.WithDescription("Time to take over a partition, from claim to service."))

@@ -91,6 +91,14 @@ type ownEnd struct {
 	size    int64
 }
 
+// row is nil without a segment. The caller holds Partition.mu.
+func (o ownEnd) row() *segment.Row {
+	if o.segment == nil {
+		return nil
+	}
+	return new(o.segment.Row())
+}
+
 // Offsets is a view of a log's bounds. LogStart <= LastStable <= HighWatermark <= LogEnd.
 type Offsets struct {
 	LogStart      int64 // first offset that can be read
@@ -121,7 +129,7 @@ func newPartition(e *Engine, dir *claim.Dir, o TakeOptions, t *recovery.Takeover
 		watchers:     make(map[chan<- struct{}]struct{}),
 		repaired:     t.Repaired,
 	}
-	p.checkpointer = checkpointer{p: p, maintenance: make(chan struct{}, 1), manifest: t.Manifest}
+	p.checkpointer = checkpointer{p: p, maintenance: make(chan struct{}, 1), manifest: t.Manifest, stored: summarize(t.Manifest, t.ManifestBytes)}
 	p.remover.p, p.journaling.p, p.mirror.p, p.snapshots.p = p, p, p, p
 	p.committer = newCommitter(p, t.Tail.End)
 	// Copies, because a pointer to a field would keep all of o and t in memory.
@@ -202,6 +210,12 @@ func (p *Partition) SegmentSizes() iter.Seq[int64] {
 			}
 		}
 	}
+}
+
+// RolledSegmentSizes is SegmentSizes for the segments that were rolled within a leader epoch. It
+// omits the last one, and those that a change of leader or the end of a compaction has closed.
+func (p *Partition) RolledSegmentSizes() iter.Seq[int64] {
+	return segment.RolledSizes(*p.segments.Load())
 }
 
 // EpochForOffset returns the leader epoch under which the record at offset was appended, NoEpoch
@@ -313,4 +327,13 @@ func (p *Partition) withFiles(look func() error) error {
 	}
 	defer p.volume.Leave()
 	return p.unlessReplaced(look)
+}
+
+// withManyFiles is withFiles for a look that may open every segment.
+func (p *Partition) withManyFiles(look func() error) error {
+	if err := p.acquire(p.engine.ctx, p.volume.SlowWork); err != nil {
+		return err
+	}
+	defer func() { <-p.volume.SlowWork }()
+	return p.withFiles(look)
 }

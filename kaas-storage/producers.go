@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -189,6 +190,23 @@ func fairShare(counts []int, most int) int {
 		most -= count
 	}
 	return math.MaxInt
+}
+
+// expireProducers is for partitions without appends, which have no checkpoint that would do it.
+func (p *Partition) expireProducers() {
+	now := p.now().UnixMilli()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.expireProducersLocked(now)
+}
+
+func (p *Partition) expireProducersLocked(now int64) {
+	age, before := p.Config().ProducerExpiry, len(p.producers)
+	p.transactions.Forget(p.producers.Expire(now, age.Milliseconds()))
+	if left := len(p.producers); left < before && 2*left < max(before, p.checkpointer.stored.producers) {
+		p.producers = maps.Collect(maps.All(p.producers)) // a map never shrinks
+	}
+	maps.DeleteFunc(p.unverified, func(_ int64, u unverified) bool { return time.Since(u.at) >= age })
 }
 
 func (p *Partition) producerCount() int {

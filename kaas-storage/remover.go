@@ -79,6 +79,8 @@ func (r *remover) retainAndWait(ctx context.Context) {
 // retain is one retention pass (Kafka's LogCleaner is another matter; this is
 // UnifiedLog.deleteOldSegments).
 func (r *remover) retain() {
+	r.p.expireProducers()
+	r.p.checkpointer.noteOutdated()
 	start, err := r.lookForExpired(r.p.now())
 	if err == nil && start > r.p.logStart.Load() {
 		freed := r.p.bytesBelow(start)
@@ -106,7 +108,7 @@ func (p *Partition) bytesBelow(offset int64) (size int64) {
 }
 
 func (r *remover) lookForExpired(now time.Time) (start int64, err error) {
-	err = r.p.withFiles(func() (err error) {
+	err = r.p.withManyFiles(func() (err error) {
 		start, err = r.retentionStart(r.p.Config(), now)
 		return err
 	})
@@ -290,8 +292,11 @@ func (r *remover) removeInheritedGarbage(names []string, dead []recovery.DeadTai
 		if r.p.completion.await(r.p.engine.ctx) != nil {
 			return
 		}
-		if len(dead) > 0 && r.p.enterVolume() == nil {
-			if err := recovery.CutTails(r.p.dir, dead); err != nil && !errors.Is(err, errors.ErrUnsupported) && r.p.Err() == nil {
+		for chunk := range slices.Chunk(dead, removalChunk) {
+			if r.p.Err() != nil || r.p.enterVolume() != nil {
+				break
+			}
+			if err := recovery.CutTails(r.p.dir, chunk); err != nil && !errors.Is(err, errors.ErrUnsupported) && r.p.Err() == nil {
 				r.p.logger().Warn().Err(err).Msg("bytes that are no part of the log could not be freed")
 			}
 			r.p.volume.Leave()

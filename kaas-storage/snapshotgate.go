@@ -38,6 +38,7 @@ type snapshotNote struct {
 	mirror    manifest.Mirror
 
 	last    *segment.Segment // the last one of this epoch; nil if there is none
+	row     *segment.Row
 	counts  segment.IndexState
 	aborted segment.AbortedSums
 	grows   bool // last takes more appends, so it is copied
@@ -104,6 +105,7 @@ func (s *pendingSnapshots) noteLocked() *snapshotNote {
 		last.Sealed = true
 	}
 	n.last, n.grows = last, !last.Sealed
+	n.row = p.lastOwn.row()
 	n.counts, n.aborted = last.Mark(), segment.AbortedSums{}.Add([]*segment.Segment{last}, n.end)
 	return n
 }

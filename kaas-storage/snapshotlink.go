@@ -100,6 +100,7 @@ func (l *linker) store(stalled context.Context) (err error) {
 			return l.p.claim.Explain(err)
 		}
 	}
+	l.manifest.Segments = segment.NewTable(l.segments, l.note.end, l.note.row)
 	data, err := l.manifest.Encode()
 	if err != nil {
 		return err
@@ -143,9 +144,8 @@ func (l *linker) storeSegment(stalled context.Context, s *segment.Segment) error
 	if s == l.note.last {
 		sizes = s.SizesAt(l.note.counts)
 	}
-	endsEpoch := !s.Compacted() && slices.ContainsFunc(l.manifest.Chain, func(c manifest.ChainEntry) bool {
-		return c.Epoch == s.Epoch && c.LastSegment == s.Base
-	})
+	entry, closed := l.manifest.ClosedEpoch(s.Epoch)
+	endsEpoch := !s.Compacted() && closed && entry.LastSegment == s.Base
 	store := l.linkFile
 	if copied {
 		store = l.copyFile
@@ -170,6 +170,9 @@ func (l *linker) storeSegment(stalled context.Context, s *segment.Segment) error
 func (l *linker) linkFile(stalled context.Context, file *segment.File, _ int64) error {
 	if err := l.proceed(stalled, 0); err != nil {
 		return err
+	}
+	if err := file.CheckLength(); err != nil {
+		return l.p.failedRead(err)
 	}
 	name := file.Name.String()
 	// The directory was empty, so a name that exists is from this call, which the client sent twice.

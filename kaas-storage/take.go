@@ -53,6 +53,11 @@ type TakeOptions struct {
 	// leaders must pass the same, also while tiering is disabled, and no other log may ever use it.
 	// Without it the partition does not use the remote store.
 	RemotePrefix string
+	// Progress is called after each second in which the takeover has advanced, or one that it waits
+	// for. So a caller can time out a takeover that hangs, and let a slow one finish: after a
+	// manifest of v0.0.7 or earlier, each segment takes a few file calls. The arguments count
+	// segments, and are 0 before that step. It runs on the goroutine of Take, and may be nil.
+	Progress func(measured, total int)
 }
 
 func (o TakeOptions) withDefaults(e *Engine) TakeOptions {
@@ -106,7 +111,9 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	began, endTakeover := time.Now(), e.journals.beginTakeover()
 	o.Volume.upkeep.takeovers.Add(1)
 	defer o.Volume.upkeep.takeovers.Add(-1)
-	err := e.blocking(ctx, v, func() error {
+	r.Progress = recovery.NewProgress(v)
+	dir.OnCall = r.Progress.Step
+	err := e.runTakeover(ctx, &o, r.Progress, func() error {
 		err := v.RetryWhenFull(func() (err error) {
 			if err = v.CheckFencing(); err == nil {
 				t, err = recovery.Take(ctx, dir, r)
@@ -138,6 +145,32 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	p.checkLiteral(given)
 	p.logger().Debug().Ctx(ctx).Int64("log_start", t.Manifest.LogStart).Int64("log_end", t.Tail.End).Dur("took", time.Since(began)).Msg("took over partition")
 	return p, nil
+}
+
+// progressInterval is the time between two calls of TakeOptions.Progress.
+const progressInterval = time.Second
+
+// runTakeover is blocking within the volume's bound on slow work. An abandoned takeover counts
+// against that until it returns.
+func (e *Engine) runTakeover(ctx context.Context, o *TakeOptions, progress *recovery.Progress, take func() error, discard func()) error {
+	v := o.Volume.core
+	call := vfs.BoundedCall{Slots: v.SlowWork, Go: e.start, Discard: discard, OverdueAfter: progressInterval}
+	if o.Progress != nil {
+		call.Overdue = func() (time.Duration, error) {
+			if measured, total, advanced := progress.Poll(); advanced {
+				o.Progress(measured, total)
+			}
+			return progressInterval, nil
+		}
+	}
+	return call.Run(ctx, func() error {
+		if err := v.Enter(ctx); err != nil {
+			return err
+		}
+		defer v.Leave()
+		progress.Step()
+		return take()
+	})
 }
 
 // adopt registers a partition, and begins to remove what earlier leaders left.

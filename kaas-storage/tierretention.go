@@ -177,7 +177,7 @@ func (t *tiering) localRetentionStart(limit int64) (start int64, err error) {
 		}
 		return s.Expired(c.LocalRetentionAge, now)
 	}
-	err = t.p.withFiles(func() (err error) {
+	err = t.p.withManyFiles(func() (err error) {
 		segments := *t.p.segments.Load()
 		start, err = removableEnd(segments, c.LocalRetentionBytes, limit, expired)
 		for _, s := range segments {

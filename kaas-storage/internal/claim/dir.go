@@ -20,6 +20,7 @@ type Dir struct {
 	mount    vfs.Description
 	claim    *Claim      // set by ReopenThrough
 	OnFenced func(error) // called when the claim turns out to be gone; set by newPartition
+	OnCall   func()      // called after each file call until ReopenThrough; may be nil
 
 	made   atomic.Int64 // names created, which need a sync
 	synced atomic.Int64 // how many of them are durable
@@ -43,7 +44,7 @@ func (d *Dir) Description() vfs.Description { return d.mount }
 // process that takes over thousands of partitions at its start cannot keep them all open until they
 // count as idle.
 func (d *Dir) ReopenThrough(c *Claim) {
-	d.claim = c
+	d.claim, d.OnCall = c, nil
 	d.CloseUnused()
 }
 
@@ -75,6 +76,9 @@ func through[R any](d *Dir, call func(vfs.Dir) (R, error)) (result R, err error)
 		return result, err
 	}
 	defer d.Release()
+	if d.OnCall != nil {
+		defer d.OnCall()
+	}
 	return call(dir)
 }
 

@@ -75,6 +75,7 @@ func TestLostTransactionIndexIsAnError(t *testing.T) {
 			data := b.content(name)
 			b.remove(name)
 			b.write(name, string(data[:len(data)-n]))
+			b.dropTable() // with a row, the first read finds it
 		}
 	}
 	cases := map[string]struct {

@@ -132,7 +132,7 @@ func TestCallsOfATakeoverFromAKilledLeader(t *testing.T) {
 		b.takeCounted("p0")
 		p, calls := b.takeCounted("p1")
 		expectCalls(t, "takeover with one older segment and a tail", calls,
-			"1 mkdir, 1 rmdir, 2 remove, 1 rename, 2 create, 2 open, 2 list, 1 stat, 5 sync directory, 2 hold, 3 check, "+
+			"1 mkdir, 1 rmdir, 2 remove, 1 rename, 2 create, 2 open, 2 list, 5 sync directory, 2 hold, 3 check, "+
 				"1 open parent, 2 read, 2 write, 2 sync, 2 size, 3 close")
 		if got := readAll(t, p, 0); len(got) != 20 {
 			t.Errorf("%d records, want 20", len(got))
@@ -140,7 +140,7 @@ func TestCallsOfATakeoverFromAKilledLeader(t *testing.T) {
 	})
 }
 
-// The takeover has measured the segment, so its first reader only opens it and drops its pages.
+// The manifest has the length of the segment, so its first reader only opens it and drops its pages.
 func TestCallsOfTheFirstReadAfterATakeover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := fileserver.New(fileserver.Policy{OldPage: func() bool { return false }}) // has a vfs.Cache

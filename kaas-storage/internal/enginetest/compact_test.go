@@ -132,8 +132,8 @@ func TestCompactKeepsTheNewestOfEachKey(t *testing.T) {
 
 func TestLostCompactedFilesAreErrors(t *testing.T) {
 	for name, damage := range map[string]func(b *bench, file string){
-		"missing": func(b *bench, file string) { b.remove(file) },
-		"short":   func(b *bench, file string) { b.remove(file); b.write(file, "x") },
+		"missing":              func(b *bench, file string) { b.remove(file) },
+		"short, without a row": func(b *bench, file string) { b.remove(file); b.write(file, "x"); b.dropTable() },
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newCompacted(t)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -112,11 +113,16 @@ func TestTakeoversCloseTheirDirectory(t *testing.T) {
 		f := newFaulty(16 << 20)
 		var open handleCount
 		var most atomic.Int64
+		var waiting atomic.Int64 // takeovers that have not begun, whose directories the test has opened
+		waiting.Store(partitions)
 		f.set(func(op vfs.Op) error {
 			switch op.Kind {
 			case vfs.OpRemove:
-				most.Store(max(most.Load(), open.dirs.Load()))
+				most.Store(max(most.Load(), open.dirs.Load()-waiting.Load()))
 			case vfs.OpHold:
+				if op.After && strings.HasPrefix(op.Path, "p") {
+					waiting.Add(-1)
+				}
 				time.Sleep(time.Second) // meanwhile all the others come to wait for the permit
 			}
 			return open.hook(op)

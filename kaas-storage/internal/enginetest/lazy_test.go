@@ -88,7 +88,7 @@ func TestCallsOfALazyTakeover(t *testing.T) {
 		b.beginFailover()
 		b.takeLazily("p0") // fences the old journal, and opens the new one
 		expectCalls(t, "lazy takeover", b.tally(func() { b.takeLazily("p1") }),
-			"1 open directory, 1 mkdir, 1 rmdir, 2 open, 2 list, 1 stat, 2 sync directory, 2 hold, 3 check, 1 read, 2 size, 2 close")
+			"1 open directory, 1 mkdir, 1 rmdir, 2 open, 2 list, 2 sync directory, 2 hold, 3 check, 1 read, 2 size, 2 close")
 	})
 }
 

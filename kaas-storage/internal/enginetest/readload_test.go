@@ -124,7 +124,7 @@ func TestCallsOfASmallColdPartition(t *testing.T) {
 			if found, err := p.OffsetForTimestamp(t.Context(), 7, 10); err != nil || found.Offset != 7 {
 				t.Errorf("found %+v: %v", found, err)
 			}
-		}), "1 open, 1 open parent, 1 read, 1 close")
+		}), "1 open, 1 open parent, 1 read, 1 size, 1 close")
 		time.Sleep(time.Minute)
 		expectCalls(t, "fetch, whose second read is from the page cache", b.tally(func() {
 			readLoaded(t, p, 0, storage.ReadOptions{MaxBytes: 1 << 20, Committed: true}).Release()
@@ -140,12 +140,12 @@ func TestAbandonedLoadClosesItsFile(t *testing.T) {
 		must(t, p.Handover(t.Context()))
 		p, _ = b.takeCounted("p")
 		time.Sleep(time.Second / 2)
-		for range 2 {
+		for _, lengthCheck := range []string{", 1 size", ""} {
 			time.Sleep(2 * time.Minute)
 			expectCalls(t, "load", b.tally(func() {
 				_, _ = p.Read(0, storage.ReadOptions{MaxBytes: 1000, Loads: &storage.Loads{}})
 				synctest.Wait()
-			}), "1 open, 1 open parent, 2 read")
+			}), "1 open, 1 open parent, 2 read"+lengthCheck)
 		}
 	})
 }

@@ -27,6 +27,9 @@ func (w *world) epilogue() error {
 	if err := w.ledAgain(final); err != nil {
 		return err
 	}
+	if err := w.examineRows(directory); err != nil {
+		return err
+	}
 	if w.plan.Source != nil {
 		return w.promotedAtLast(final)
 	}

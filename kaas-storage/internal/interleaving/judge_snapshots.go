@@ -28,7 +28,7 @@ func (w *world) examineSnapshots() error {
 		if err == nil && !maps.Equal(bytes, s.bytes) {
 			err = errors.New("its counted bytes have changed")
 		}
-		if err := errors.Join(err, w.examineLinks(s), w.restore(s)); err != nil {
+		if err := errors.Join(err, w.examineLinks(s), w.examineRows(s.name), w.restore(s)); err != nil {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
 		w.restored++

@@ -83,6 +83,9 @@ type Manifest struct {
 	// LogID tells a log that OpenLog has created from an earlier one at its path. A broker's partitions
 	// have their topic's id in the path instead. Earlier releases ignore and drop it.
 	LogID string `json:"logId,omitempty"`
+	// Segments saves a takeover the file calls for each segment; it does not decide which files
+	// count. Earlier releases ignore it, and drop it with their first manifest, so it is never stale.
+	Segments segment.Table `json:"segments,omitempty"`
 }
 
 // JournalReference names a journal, and the path by which its entries name this partition.
@@ -232,6 +235,10 @@ func (m *Manifest) PruneFiles() {
 	if len(m.Chain) == 0 {
 		m.Chain = nil
 	}
+	m.mergeCompactedEpochs()
+	if m.Segments = m.Segments.From(m.FirstLocal()); m.RecoveryPoint <= m.FirstLocal() {
+		m.Segments = nil
+	}
 }
 
 // Write puts the manifest under its own epoch's name. Four questions: the rename is the atomic
@@ -326,6 +333,7 @@ func Successor(old *Manifest, epoch logdir.Epoch) *Manifest {
 		Remote:          old.Remote,
 		Damaged:         old.inheritedDamage(),
 		LogID:           old.LogID,
+		Segments:        old.Segments,
 	}
 	if last, found := old.LastSegment(); found && old.RecoveryPoint > old.FirstLocal() {
 		m.Chain = append(m.Chain, ChainEntry{Epoch: old.Epoch, First: old.OwnFirst, End: old.RecoveryPoint, LastSegment: last, IndexState: old.Recovery})

@@ -74,39 +74,74 @@ func (m *Manifest) UntilCompacted(base, end int64) int64 {
 	return end
 }
 
-// inherit opens the file for reading by another leadership.
-func (c CompactedFile) inherit(dir vfs.Dir, names *logdir.Listing) (*segment.Segment, error) {
-	s := segment.NewCompacted(dir, c.Base, c.Epoch, c.Generation, segment.FileInherited)
-	err := s.Inherit(dir, c.Base, c.IndexState, c.End, names)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, s.Corrupt(-1, "compacted file is missing")
+// mergeCompactedEpochs drops the oldest epochs while compaction has replaced all of their files.
+// The next entry takes their offsets, because no release accepts a gap in the chain.
+func (m *Manifest) mergeCompactedEpochs() {
+	replaced := m.FirstLocal()
+	for _, c := range m.Compacted {
+		if c.Base <= replaced { // a repair's files need not be adjacent
+			replaced = c.End
+		}
 	}
-	return s, err
+	for len(m.Chain) > 1 && m.Chain[0].End <= replaced {
+		m.Chain[1].First = m.Chain[0].First
+		m.Chain = m.Chain[1:]
+	}
+}
+
+// ClosedEpoch returns an epoch's entry in the chain.
+func (m *Manifest) ClosedEpoch(epoch logdir.Epoch) (ChainEntry, bool) {
+	i, found := slices.BinarySearchFunc(m.Chain, epoch, func(c ChainEntry, e logdir.Epoch) int { return cmp.Compare(c.Epoch, e) })
+	if !found {
+		return ChainEntry{}, false
+	}
+	return m.Chain[i], true
+}
+
+// placement is a file of the log, with the bounds that the manifest gives it.
+type placement struct {
+	segment *segment.Segment
+	counts  segment.IndexState
+	end     int64
 }
 
 // PlaceSegments lists the files that hold the log up to one's own epoch, in order: compacted ones,
-// and those of the chain that none of these replaces.
+// and those of the chain that none of these replaces. It measures each of them.
 func PlaceSegments(dir vfs.Dir, m *Manifest, names *logdir.Listing) ([]*segment.Segment, error) {
-	var segments []*segment.Segment
+	return m.PlaceWithRows(dir, names, nil, func(int, int) error { return nil })
+}
+
+// PlaceWithRows is PlaceSegments, but measures only the files without a row. It calls progress after
+// each segment, and stops at its error.
+func (m *Manifest) PlaceWithRows(dir vfs.Dir, names *logdir.Listing, rows segment.Table, progress func(done, total int) error) ([]*segment.Segment, error) {
+	var files []placement
 	for _, c := range m.Compacted {
-		s, err := c.inherit(dir, names)
-		if err != nil {
-			return nil, err
-		}
-		segments = append(segments, s)
+		files = append(files, placement{segment.NewCompacted(dir, c.Base, c.Epoch, c.Generation, segment.FileInherited), c.IndexState, c.End})
 	}
 	for _, entry := range m.Chain {
 		found, err := chainSegments(dir, entry, names, m)
 		if err != nil {
 			return nil, err
 		}
-		segments = append(segments, found...)
+		files = append(files, found...)
 	}
-	for _, s := range segments {
+	var segments []*segment.Segment
+	for _, file := range files {
+		s := file.segment
+		err := s.Inherit(segment.Inheritance{Names: names, Rows: rows, Aborted: m.Aborted}, file.counts, file.end)
+		if s.Compacted() && errors.Is(err, fs.ErrNotExist) {
+			return nil, s.Corrupt(-1, "compacted file is missing")
+		} else if err != nil {
+			return nil, err
+		}
 		if modified, known := m.Modified[s.Log.Name.String()]; known {
 			s.Modified.Store(modified)
 		}
 		if err := m.Aborted.Expect(s); err != nil {
+			return nil, err
+		}
+		segments = append(segments, s)
+		if err := progress(len(segments), len(files)); err != nil {
 			return nil, err
 		}
 	}
@@ -148,9 +183,9 @@ func (m *Manifest) missingSegment(dir vfs.Dir, offset int64) error {
 
 // chainSegments finds an epoch's segments by name, between the bounds of its chain entry. Segments
 // wholly below the log start, and those that compacted files stand for, may be gone.
-func chainSegments(dir vfs.Dir, entry ChainEntry, names *logdir.Listing, m *Manifest) ([]*segment.Segment, error) {
+func chainSegments(dir vfs.Dir, entry ChainEntry, names *logdir.Listing, m *Manifest) ([]placement, error) {
 	bases := names.Bases(entry.Epoch, entry.First, entry.LastSegment)
-	segments := make([]*segment.Segment, 0, len(bases))
+	segments := make([]placement, 0, len(bases))
 	for i, base := range bases {
 		end := entry.End
 		if i+1 < len(bases) {
@@ -160,13 +195,13 @@ func chainSegments(dir vfs.Dir, entry ChainEntry, names *logdir.Listing, m *Mani
 		if end <= m.FirstLocal() || m.Replaced(base) {
 			continue
 		}
-		s := segment.New(dir, base, entry.Epoch, segment.FileInherited)
-		if err := s.Inherit(dir, entry.LastSegment, entry.IndexState, end, names); err != nil {
-			return nil, err
+		counts := segment.Uncounted()
+		if base == entry.LastSegment {
+			counts = entry.IndexState
 		}
-		segments = append(segments, s)
+		segments = append(segments, placement{segment.New(dir, base, entry.Epoch, segment.FileInherited), counts, end})
 	}
-	if last := entry.LastSegment; !m.Replaced(last) && (len(segments) == 0 || segments[len(segments)-1].Base != last) {
+	if last := entry.LastSegment; !m.Replaced(last) && (len(segments) == 0 || segments[len(segments)-1].segment.Base != last) {
 		return nil, m.missingSegment(dir, last)
 	}
 	return segments, nil
@@ -176,8 +211,8 @@ func chainSegments(dir vfs.Dir, entry ChainEntry, names *logdir.Listing, m *Mani
 // fails its own reads, but this one would show earlier aborted records to read_committed consumers.
 func (m *Manifest) keepsAborts(dir vfs.Dir, live []*segment.Segment, names *logdir.Listing) error {
 	for _, name := range slices.Concat(m.Aborted.Names(), names.Segments) {
-		i, found := slices.BinarySearchFunc(m.Chain, name.Epoch, func(c ChainEntry, e logdir.Epoch) int { return cmp.Compare(c.Epoch, e) })
-		inChain := found && name.Base >= max(m.Chain[i].First, m.FirstLocal()) && name.Base < m.Chain[i].LastSegment
+		entry, found := m.ClosedEpoch(name.Epoch)
+		inChain := found && name.Base >= max(entry.First, m.FirstLocal()) && name.Base < entry.LastSegment
 		if name.Suffix != logdir.AbortedSuffix || name.Generation > 0 || !inChain || m.Replaced(name.Base) {
 			continue
 		}

@@ -40,10 +40,6 @@ type repairPart struct {
 
 const unbounded = math.MaxInt64
 
-func uncounted() segment.IndexState {
-	return segment.IndexState{ValidBytes: unbounded, OffsetEntries: unbounded, TimeEntries: unbounded, AbortedEntries: unbounded}
-}
-
 // listSources names the files that the manifest says there are, whether they exist or not.
 func (r *repairPlan) listSources() {
 	m := r.old
@@ -52,12 +48,16 @@ func (r *repairPlan) listSources() {
 		name := logdir.SegmentName{Base: c.Base, Epoch: c.Epoch, Generation: c.Generation, Suffix: logdir.LogSuffix}
 		found = append(found, &repairSource{name: name, base: c.Base, end: c.End, size: c.ValidBytes, counts: c.IndexState})
 	}
+	byEpoch := map[logdir.Epoch][]logdir.SegmentName{}
+	for _, name := range slices.Concat(r.names.Segments, r.old.Aborted.Names()) {
+		byEpoch[name.Epoch] = append(byEpoch[name.Epoch], name)
+	}
 	for _, entry := range manifest.Successor(m, m.Epoch+1).Chain {
-		bases := r.basesOfAnyFile(entry)
+		bases := basesOfAnyFile(entry, byEpoch[entry.Epoch])
 		for i, base := range bases {
 			s := &repairSource{name: logdir.SegmentName{Base: base, Epoch: entry.Epoch, Suffix: logdir.LogSuffix}, base: base, end: entry.End, counts: entry.IndexState}
 			if i+1 < len(bases) {
-				s.end, s.counts = bases[i+1], uncounted()
+				s.end, s.counts = bases[i+1], segment.Uncounted()
 			}
 			if s.end, s.size = m.UntilCompacted(base, s.end), s.counts.ValidBytes; s.end > m.FirstLocal() && !m.Replaced(base) {
 				found = append(found, s)
@@ -69,7 +69,7 @@ func (r *repairPlan) listSources() {
 	for _, s := range found {
 		if s.base > next { // all files of a segment are missing
 			name := logdir.SegmentName{Base: next, Epoch: s.name.Epoch, Suffix: logdir.LogSuffix}
-			r.sources = append(r.sources, &repairSource{name: name, base: next, end: s.base, size: unbounded, counts: uncounted()})
+			r.sources = append(r.sources, &repairSource{name: name, base: next, end: s.base, size: unbounded, counts: segment.Uncounted()})
 		}
 		r.sources, next = append(r.sources, s), s.end
 	}
@@ -85,10 +85,10 @@ func (r *repairPlan) listSources() {
 }
 
 // basesOfAnyFile includes the segments of which only an index is left, or its checksum.
-func (r *repairPlan) basesOfAnyFile(entry manifest.ChainEntry) []int64 {
+func basesOfAnyFile(entry manifest.ChainEntry, names []logdir.SegmentName) []int64 {
 	bases := []int64{entry.LastSegment}
-	for _, s := range slices.Concat(r.names.Segments, r.old.Aborted.Names()) {
-		if s.Generation == 0 && s.Epoch == entry.Epoch && s.Base >= entry.First && s.Base < entry.LastSegment {
+	for _, s := range names {
+		if s.Generation == 0 && s.Base >= entry.First && s.Base < entry.LastSegment {
 			bases = append(bases, s.Base)
 		}
 	}
@@ -121,7 +121,7 @@ func (r *repairPlan) guessSources() {
 		if last != nil {
 			last.end = name.Base
 		}
-		last = &repairSource{name: name, base: name.Base, end: segment.OpenEnd, size: unbounded, counts: uncounted()}
+		last = &repairSource{name: name, base: name.Base, end: segment.OpenEnd, size: unbounded, counts: segment.Uncounted()}
 		r.sources = append(r.sources, last)
 	}
 	// A log ends in a compacted file only if the rest is lost, or a repair of that loss was interrupted.

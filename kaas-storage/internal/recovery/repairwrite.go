@@ -60,7 +60,7 @@ func (t *Takeover) repair(ctx context.Context, dir vfs.Dir, o Options) error {
 	if err := t.closeRepaired(dir, r); err != nil {
 		return err
 	}
-	return t.commit(dir, o, r.names)
+	return t.commit(ctx, dir, o, r.names)
 }
 
 // placeSource adds the next file of the log. An entry of the chain also covers the compacted files

@@ -135,7 +135,7 @@ func (r *repairPlan) attachStoredLog(ctx context.Context, o Options) error {
 	v.Adopted = max(v.Adopted, o.stored.manifest.Epoch+1)
 	if next, end := r.sources[0], v.NextUpload(); next.base > end {
 		name := logdir.SegmentName{Base: end, Epoch: next.name.Epoch, Suffix: logdir.LogSuffix}
-		r.sources = slices.Insert(r.sources, 0, &repairSource{name: name, base: end, end: next.base, size: unbounded, counts: uncounted()})
+		r.sources = slices.Insert(r.sources, 0, &repairSource{name: name, base: end, end: next.base, size: unbounded, counts: segment.Uncounted()})
 		r.unfinished = unfinishedAborts(o.stored.index)
 	}
 	v.LocalStart = r.sources[0].base

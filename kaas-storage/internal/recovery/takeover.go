@@ -3,6 +3,7 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,6 +31,8 @@ type Options struct {
 	StillAssigned func() error
 	// Bind returns the journal that the new manifest names, or nil.
 	Bind func() *manifest.JournalReference
+	// Progress may be nil.
+	Progress *Progress
 
 	Lazy        bool
 	Repair      bool
@@ -57,7 +60,9 @@ type Takeover struct {
 	Dead     []DeadTail
 	space    copySpace
 	// Incomplete says that the leader has yet to write Manifest: see mayPostpone.
-	Incomplete bool
+	Incomplete    bool
+	ManifestBytes int // 0 if Incomplete
+	progress      *Progress
 
 	journals     *ForeignJournals // nil without a volume
 	ReplayedFrom string           // the journal that the old manifest named
@@ -89,7 +94,7 @@ func Take(ctx context.Context, dir vfs.Dir, o Options) (*Takeover, error) {
 		return nil, err
 	}
 	c.OnUnnoticed = o.Volume.NoteNotFencing
-	t := &Takeover{Claim: c, journals: o.Journals}
+	t := &Takeover{Claim: c, journals: o.Journals, progress: cmp.Or(o.Progress, NewProgress(o.Volume))}
 	if err := t.begin(ctx, dir, o); err != nil {
 		t.Close()
 		t.removeCopy(dir)
@@ -159,7 +164,10 @@ func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 		return err
 	}
 	t.Tail = newTail(old, t.Claim.Epoch, o.Config)
-	walk := newTailWalk(dir, old, names, func(run []byte) error { return t.Tail.append(dir, run) })
+	walk := newTailWalk(dir, old, names, func(run []byte) error {
+		defer t.progress.Step()
+		return t.Tail.append(dir, run)
+	})
 	if err := walk.segments(); err != nil {
 		return err
 	}
@@ -171,11 +179,11 @@ func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 	}
 	t.Manifest, t.Previous = manifest.Successor(old, t.Claim.Epoch), old.Epoch
 	if o.Repair {
-		t.Manifest.Damaged = nil // the repair has read the whole log, and found it sound
+		t.Manifest.Damaged, t.Manifest.Segments = nil, nil // the repair has read the whole log, and found it sound
 	}
 	t.Manifest.Synced, t.Replayed = t.Tail.End, walk.replayed
 	t.Incomplete = o.Lazy && t.mayPostpone(dir, old, walk)
-	if err := t.commit(dir, o, names); err != nil {
+	if err := t.commit(ctx, dir, o, names); err != nil {
 		return err
 	}
 	t.saveDropped(dir, walk.dropped())
@@ -184,13 +192,14 @@ func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 }
 
 // commit is step 5.
-func (t *Takeover) commit(dir vfs.Dir, o Options, names *logdir.Listing) error {
+func (t *Takeover) commit(ctx context.Context, dir vfs.Dir, o Options, names *logdir.Listing) error {
 	t.Manifest.Journal = o.Bind()
-	if err := t.listSegments(dir, names); err != nil {
+	if err := t.listSegments(ctx, dir, names); err != nil {
 		return err
 	}
 	if !t.Incomplete {
-		_, err := t.Manifest.Write(dir)
+		var err error
+		t.ManifestBytes, err = t.Manifest.Write(dir)
 		if t.space.named = !errors.Is(err, vfs.ErrNotReplaced); err != nil {
 			return err
 		}
@@ -204,12 +213,17 @@ func (t *Takeover) commit(dir vfs.Dir, o Options, names *logdir.Listing) error {
 
 // listSegments names the files of the log in order: those of the chain and of compaction, then the
 // new leader's copy.
-func (t *Takeover) listSegments(dir vfs.Dir, names *logdir.Listing) error {
-	segments, err := manifest.PlaceSegments(dir, t.Manifest, names)
+func (t *Takeover) listSegments(ctx context.Context, dir vfs.Dir, names *logdir.Listing) error {
+	segments, err := t.Manifest.PlaceWithRows(dir, names, t.Manifest.Segments, func(done, total int) error {
+		t.progress.total.Store(int64(total))
+		t.progress.measured.Store(int64(done))
+		return context.Cause(ctx)
+	})
 	if err != nil {
 		return err
 	}
 	t.Manifest.KeepModified(segments)
+	t.Manifest.Segments = segment.NewTable(segments, t.Manifest.RecoveryPoint, nil)
 	t.Segments = append(segments, t.Tail.segments...)
 	return nil
 }
@@ -230,6 +244,7 @@ func (t *Takeover) readJournal(dir vfs.Dir, old *manifest.Manifest) (records jou
 		return records, fmt.Errorf("%s: %w", dir.Path(), ErrNeedsVolume)
 	}
 	err = t.journals.withIndex(old.Journal.Name, func(index *journal.Index) (err error) {
+		t.progress.Step()
 		records, err = index.Read(old.Journal.Partition, int32(old.Epoch), old.RecoveryPoint)
 		return err
 	})
@@ -264,9 +279,11 @@ func (t *Takeover) admitCopy(ctx context.Context, dir vfs.Dir, v *volume.Volume,
 	}
 	size := max(tailSize(dir, old, names), int64(journaled))
 	if size > 0 {
+		t.progress.waiting.Store(true)
 		if err := v.EnterCopy(ctx, size); err != nil {
 			return err
 		}
+		t.progress.Step()
 	}
 	t.space = copySpace{volume: v, bytes: size, scarce: size > 0 && v.IsScarce(size)}
 	return nil
@@ -320,6 +337,10 @@ type DeadTail struct {
 	least int64 // dead bytes from which cutting is worth its calls
 }
 
+// recentEpochs is how many closed epochs a takeover checks for dead tails. An older one has a tail
+// only if as many leaders have ended before cutting it, so it is checked only when space is short.
+const recentEpochs = 4
+
 // freeReplaced handles the space of the files that the takeover has replaced, after its manifest is
 // synced and checked. If space is scarce, it frees them at once. Otherwise it leaves that to
 // remover.removeInheritedGarbage.
@@ -330,7 +351,11 @@ func (t *Takeover) freeReplaced(dir vfs.Dir, old *manifest.Manifest) {
 	copied := t.Tail.Size()
 	v.Space.Charge(max(copied-t.space.bytes, 0))
 	least := max(min(v.Space.TailLimit(), volume.CheckpointBytes)/256, logdir.FileBlock)
-	for _, c := range t.Manifest.Chain {
+	chain := t.Manifest.Chain
+	if !t.space.scarce && !v.Full() {
+		chain = chain[max(len(chain)-recentEpochs, 0):]
+	}
+	for _, c := range chain {
 		name := logdir.SegmentName{Base: c.LastSegment, Epoch: c.Epoch, Suffix: logdir.LogSuffix}
 		switch live := segment.From(t.Segments, name.Base); {
 		case len(live) == 0 || live[0].Log.Name != name:
@@ -340,8 +365,9 @@ func (t *Takeover) freeReplaced(dir vfs.Dir, old *manifest.Manifest) {
 			t.Dead = append(t.Dead, DeadTail{name.String(), c.ValidBytes, least})
 		}
 	}
-	if t.space.scarce && !t.Incomplete && logdir.RemoveNames(dir, t.Garbage) == nil && CutTails(dir, t.Dead) == nil {
-		t.Garbage, t.Dead = nil, nil
+	older := max(len(t.Dead)-recentEpochs, 0)
+	if t.space.scarce && !t.Incomplete && logdir.RemoveNames(dir, t.Garbage) == nil && CutTails(dir, t.Dead[older:]) == nil {
+		t.Garbage, t.Dead = nil, t.Dead[:older]
 	}
 }
 

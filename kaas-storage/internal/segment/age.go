@@ -43,7 +43,7 @@ func (s *Segment) EndsBefore(ms int64) (bool, error) {
 	if err != nil {
 		return false, s.WrapError("read time index", err)
 	}
-	older := found && newest.Timestamp != batch.NoTimestamp && newest.Timestamp < ms
+	older := found && newest.Timestamp < ms || s.Compacted() && s.Committed.Load() == 0
 	if older && opens {
 		s.Times.CloseUnused()
 	}

@@ -96,6 +96,10 @@ type PlacedBatch struct {
 
 // Walk yields each whole batch, without verifying its checksum. An error ends the walk.
 func (s *Segment) Walk(file vfs.File, yield func(PlacedBatch, error) bool) {
+	if err := s.Log.truncation(); err != nil {
+		yield(PlacedBatch{}, err)
+		return
+	}
 	reader := BatchReader{File: file, Size: s.Size}
 	for {
 		position := reader.Position - int64(len(reader.Unread))

@@ -27,9 +27,11 @@ type File struct {
 	Name logdir.SegmentName
 	mode atomic.Uint32 // a FileMode; changed when the file is made
 
-	// Of an inherited file. Only OpenHandle uses them once the file is shared.
-	counted      int64 // the bytes that belong to the log, if the takeover has measured them
-	cacheDropped bool
+	// Of an inherited file.
+	counted      int64        // the bytes that belong to the log, if the takeover knows them
+	lacking      atomic.Int64 // how many of them the last open did not find
+	assumed      atomic.Bool  // no file call has confirmed counted
+	cacheDropped bool         // only OpenHandle uses it
 }
 
 // Acquire returns the open file; Release must follow.
@@ -65,11 +67,12 @@ func (h *File) openInherited(name string) (vfs.File, error) {
 		return nil, err
 	}
 	cache := vfs.CacheOf(file)
-	if cache == nil || h.cacheDropped {
+	if (cache == nil || h.cacheDropped) && !h.assumed.Load() {
 		return file, nil
 	}
-	// Measuring the file again would cost the first fetch of each partition a call.
-	if h.cacheDropped = h.counted > 0 && cache.Drop(h.counted); h.cacheDropped {
+	// Drop also confirms the length. Measuring would cost each partition's first fetch a call.
+	if h.cacheDropped = cache != nil && h.counted > 0 && cache.Drop(h.counted); h.cacheDropped {
+		h.noteLength(h.counted)
 		return file, nil
 	}
 	direct := vfs.Direct(file)
@@ -78,7 +81,8 @@ func (h *File) openInherited(name string) (vfs.File, error) {
 		_ = file.Close()
 		return nil, err
 	}
-	if h.cacheDropped = cache.Drop(size); h.cacheDropped {
+	h.noteLength(size)
+	if h.cacheDropped = cache != nil && cache.Drop(size); h.cacheDropped {
 		return file, nil
 	}
 	return direct, nil

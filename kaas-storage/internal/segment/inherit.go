@@ -8,29 +8,66 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Inherit determines the valid size of another epoch's segment. The epoch's last segment is valid
-// as far as the chain says. An earlier one is valid to the end of its file: the recovery point has
+// Inheritance is what a listing and a manifest say about the files of earlier epochs.
+type Inheritance struct {
+	Names   *logdir.Listing
+	Rows    Table // nil: every file is measured
+	Aborted AbortedSums
+}
+
+// Uncounted is the state of a segment that is valid to the end of its files: the recovery point has
 // passed it, so its bytes and indexes were complete and synced.
-func (s *Segment) Inherit(dir vfs.Dir, lastBase int64, last IndexState, end int64, names *logdir.Listing) error {
-	counts := IndexState{ValidBytes: math.MaxInt64, OffsetEntries: math.MaxInt64, TimeEntries: math.MaxInt64, AbortedEntries: math.MaxInt64}
-	if s.Base == lastBase {
-		counts = last
+func Uncounted() IndexState {
+	return IndexState{ValidBytes: math.MaxInt64, OffsetEntries: math.MaxInt64, TimeEntries: math.MaxInt64, AbortedEntries: math.MaxInt64}
+}
+
+// Inherit determines the valid size of another epoch's segment. counts is Uncounted, except for a
+// compacted file and an epoch's last segment. A listed file whose row agrees needs no file call.
+func (s *Segment) Inherit(from Inheritance, counts IndexState, end int64) error {
+	agrees := func(counted, stored int64) bool { return counted == math.MaxInt64 || counted == stored }
+	row := from.Rows.find(s.Log.Name)
+	described := row != nil && from.Names.Has(s.Log.Name) && agrees(counts.ValidBytes, row.Bytes)
+	if described {
+		s.adoptRow(row)
+	} else if err := s.measure(counts.ValidBytes); err != nil {
+		return err
 	}
-	stat, err := logdir.StatAtLeast(dir, s.Log.Name, counts.ValidBytes)
-	if err != nil {
-		return &logdir.StorageError{Op: "measure segment", Path: dir.Path(), Err: err}
-	}
-	if s.Base == lastBase && stat.Size < counts.ValidBytes {
-		return s.Corrupt(stat.Size, fmt.Sprintf("the file is truncated: it has %d of %d bytes", stat.Size, counts.ValidBytes))
-	}
-	s.Size = min(counts.ValidBytes, stat.Size)
-	s.Log.counted = s.Size
 	s.Reaching.Store(end)
 	s.Committed.Store(s.Size)
 	s.End.Store(end)
+	s.InheritIndexes(from.Names, counts)
+	if described && from.Names.Has(s.Transactions.Name) {
+		if sum := from.Aborted[s.Transactions.Name.String()]; sum.Entries > 0 && agrees(counts.AbortedEntries, sum.Entries) {
+			s.Aborted.Stored = sum.Entries
+			s.Transactions.assumeLength(sum.Entries * AbortedEntrySize)
+			return nil
+		}
+	}
+	return s.InheritAborted(s.Log.dir, from.Names, counts.AbortedEntries)
+}
+
+// adoptRow leaves the timestamp unconfirmed: it may have come from a damaged time index.
+func (s *Segment) adoptRow(row *Row) {
+	s.Size = row.Bytes
+	s.Log.assumeLength(row.Bytes)
+	s.Modified.Store(row.Modified)
+	if row.Timestamp != nil {
+		s.Index.newest, s.Index.anyTime = TimeEntry{*row.Timestamp, row.Relative}, true
+	}
+}
+
+func (s *Segment) measure(valid int64) error {
+	stat, err := logdir.StatAtLeast(s.Log.dir, s.Log.Name, valid)
+	if err != nil {
+		return &logdir.StorageError{Op: "measure segment", Path: s.Log.dir.Path(), Err: err}
+	}
+	if valid != math.MaxInt64 && stat.Size < valid {
+		return s.Log.truncated(stat.Size, valid)
+	}
+	s.Size = min(valid, stat.Size)
+	s.Log.counted = s.Size
 	s.Modified.Store(stat.ModTime.UnixMilli())
-	s.InheritIndexes(names, counts)
-	return s.InheritAborted(dir, names, counts.AbortedEntries)
+	return nil
 }
 
 // InheritIndexes bounds the entries that may be read, without a file call. Searches do without an

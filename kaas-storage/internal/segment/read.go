@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -20,7 +21,7 @@ func (s *Segment) Locate(file vfs.File, offset int64) (position, size int64, err
 	if end <= offset {
 		return 0, 0, io.EOF
 	}
-	headers := pooledHeaderReader(file, s.Committed.Load())
+	headers := pooledHeaderReader(file, s.present())
 	defer headers.release()
 	if position, err = s.seek(headers, offset); err != nil {
 		return 0, 0, err
@@ -29,7 +30,7 @@ func (s *Segment) Locate(file vfs.File, offset int64) (position, size int64, err
 		header, size, err := headers.Header(position)
 		switch {
 		case errors.Is(err, io.EOF) && s.Compacted():
-			return 0, 0, io.EOF
+			return 0, 0, cmp.Or(s.Log.truncation(), io.EOF)
 		case errors.Is(err, io.EOF):
 			return 0, 0, s.EndsEarly(position, next, end)
 		case err != nil:
@@ -101,12 +102,12 @@ func (s *Segment) SeekTimestamp(file vfs.File, entry TimeEntry) (offset int64, e
 
 // Scan calls visit for each batch header from position on until it returns false.
 func (s *Segment) Scan(file vfs.File, position int64, visit func(header batch.Batch, position, size int64) bool) error {
-	headers := NewHeaderReader(file, s.Committed.Load())
+	headers := NewHeaderReader(file, s.present())
 	for {
 		header, size, err := headers.Header(position)
 		switch {
 		case errors.Is(err, io.EOF):
-			return nil
+			return s.Log.truncation()
 		case err != nil:
 			return s.ReadFailed(position, err)
 		case !visit(header, position, size):
@@ -120,7 +121,7 @@ func (s *Segment) Scan(file vfs.File, position int64, visit func(header batch.Ba
 // inside of what is committed: there begins the first batch of a transaction, or what was published
 // after the caller looked.
 func (s *Segment) Readable(file vfs.File, limit int64, committed bool) (int64, error) {
-	bytes := s.Committed.Load()
+	bytes := s.present()
 	if !committed || s.Reaching.Load() <= limit {
 		return bytes, nil
 	}

@@ -4,6 +4,7 @@ package segment
 
 import (
 	"errors"
+	"iter"
 	"math"
 	"sort"
 	"sync/atomic"
@@ -131,6 +132,18 @@ const OpenEnd = -1
 func From(segments []*Segment, offset int64) []*Segment {
 	i := sort.Search(len(segments), func(i int) bool { return segments[i].Base > offset })
 	return segments[max(i-1, 0):]
+}
+
+// RolledSizes yields the readable bytes of each segment whose writer also began the next one.
+func RolledSizes(segments []*Segment) iter.Seq[int64] {
+	return func(yield func(int64) bool) {
+		for i := 1; i < len(segments); i++ {
+			s, next := segments[i-1], segments[i]
+			if s.Epoch == next.Epoch && s.Compacted() == next.Compacted() && !yield(s.Committed.Load()) {
+				return
+			}
+		}
+	}
 }
 
 // Path is the path of the log file, for messages.

@@ -30,9 +30,12 @@ type Volume struct {
 	ID      string
 	Local   bool // reads are known not to cross a network
 	Permits chan struct{}
-	lookups chan struct{}
-	decodes chan struct{}
-	clock   *volumeClock // nil where it has none
+	// SlowWork admits the work whose file calls grow with the number of segments: takeovers and
+	// retention passes. It is acquired before a permit, and leaves a quarter of those to commits.
+	SlowWork chan struct{}
+	lookups  chan struct{}
+	decodes  chan struct{}
+	clock    *volumeClock // nil where it has none
 
 	Space   Space
 	reserve reserve
@@ -42,6 +45,7 @@ type Volume struct {
 	Reads   readahead.Gate
 
 	syncs, syncNanos atomic.Int64 // see Syncs
+	TakeoverSteps    atomic.Int64 // of all takeovers; see recovery.Progress
 
 	fencing fencingState
 }
@@ -64,6 +68,7 @@ func New(filesystem vfs.FS, id string, permits int) *Volume {
 		permits = defaultPermits
 	}
 	v := &Volume{FS: filesystem, ID: id, Permits: make(chan struct{}, permits), lookups: make(chan struct{}, maxLookups), decodes: make(chan struct{}, maxDecodes)}
+	v.SlowWork = make(chan struct{}, max(permits*3/4, 1))
 	v.Space.measuring, v.reserve.lock = make(chan struct{}, 1), make(chan struct{}, 1)
 	v.Space.last.Store(&Measurement{free: math.MaxInt64, inodes: math.MaxInt64})
 	v.fencing.probed.Store(filesystem == nil)

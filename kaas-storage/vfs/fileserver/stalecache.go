@@ -89,6 +89,9 @@ func (c cache) ReadDirect(p []byte, off int64) (int, error) {
 // Drop never removes a stale page, as if the program that has read it kept it mapped.
 func (c cache) Drop(size int64) bool {
 	defer c.file.lock()()
+	if c.file.content().size < size {
+		return false
+	}
 	kept, known := c.file.process.client.stale[c.file.node]
 	return !known || (kept.size < 0 || kept.size >= size) && (kept.zeros < 0 || kept.zeros >= size)
 }

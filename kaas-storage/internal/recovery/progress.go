@@ -1,0 +1,41 @@
+package recovery
+
+import (
+	"sync/atomic"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
+)
+
+// Progress tells a slow takeover from one that hangs. The takeover writes it, and one other
+// goroutine may call Poll.
+type Progress struct {
+	volume *volume.Volume
+
+	steps           atomic.Int64
+	waiting         atomic.Bool // for a permit or for space, which other takeovers hold
+	measured, total atomic.Int64
+
+	polledOwn, polledAll int64
+}
+
+// NewProgress describes a takeover that waits for its permit.
+func NewProgress(v *volume.Volume) *Progress {
+	p := &Progress{volume: v, polledAll: v.TakeoverSteps.Load()}
+	p.waiting.Store(true)
+	return p
+}
+
+// Step notes that a file call or a wait has ended.
+func (p *Progress) Step() {
+	p.waiting.Store(false)
+	p.steps.Add(1)
+	p.volume.TakeoverSteps.Add(1)
+}
+
+// Poll reports whether the takeover, or one that it waits for, has advanced since the last call.
+func (p *Progress) Poll() (measured, total int, advanced bool) {
+	own, all := p.steps.Load(), p.volume.TakeoverSteps.Load()
+	advanced = own != p.polledOwn || p.waiting.Load() && all != p.polledAll
+	p.polledOwn, p.polledAll = own, all
+	return int(p.measured.Load()), int(p.total.Load()), advanced
+}
