@@ -55,6 +55,9 @@ type leadership struct {
 type taking struct {
 	cancel context.CancelFunc
 	done   chan struct{} // closed when it has returned, and what it opened for an entry that is gone is closed
+
+	timeout  *time.Timer // renewed by progress; nil for a repair
+	progress Progress
 }
 
 func newEntry(k assignment.Key, label string, at place) *entry {

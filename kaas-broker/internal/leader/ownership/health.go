@@ -19,6 +19,8 @@ type Health struct {
 	Stalled bool   // a file operation or a takeover did not end in time
 	// Damaged are the partitions and slots with corrupt data, in no order.
 	Damaged []Damage
+	// Measuring are the takeovers that are measuring segments, in no order.
+	Measuring []Progress
 }
 
 // Damage is corrupt data that a takeover or a read has found.
@@ -62,6 +64,10 @@ func (m *Manager) Health() Health {
 		}
 		if d := e.damage(); d.Err != nil {
 			h.Damaged = append(h.Damaged, d)
+		}
+		if e.isMeasuring() { // the file system answers again, whatever ended the last attempt
+			h.Measuring = append(h.Measuring, e.taking.progress)
+			continue
 		}
 		h.Stalled = h.Stalled || errors.Is(e.failure, storage.ErrStalled) || errors.Is(e.failure, context.DeadlineExceeded)
 	}

@@ -109,10 +109,9 @@ func (m *Manager) renewLocked(e *entry) {
 		return
 	}
 	p := e.partition
-	ctx, cancel := context.WithTimeout(m.ctx, m.options.TakeoverTimeout)
 	e.failure, e.state = storage.ErrClosed, queuedNowhere
 	e.announceLocked()
-	take := m.beginTakeoverLocked(e, cancel, nil)
+	ctx, take := m.beginTimedLocked(e)
 	m.work.Go(func() {
 		m.tell()
 		handing, stop := context.WithTimeout(ctx, abandonAfter)

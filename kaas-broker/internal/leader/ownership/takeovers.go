@@ -64,8 +64,7 @@ func (m *Manager) takeUnlocking(q *queue, e *entry) {
 		q.takingBusy++
 		defer func() { q.takingBusy-- }()
 	}
-	ctx, cancel := context.WithTimeout(m.ctx, m.options.TakeoverTimeout)
-	take := m.beginTakeoverLocked(e, cancel, nil)
+	ctx, take := m.beginTimedLocked(e)
 	m.mu.Unlock()
 	defer m.mu.Lock()
 	_, _ = take(ctx) // the entry has the outcome
@@ -75,7 +74,7 @@ func (m *Manager) takeUnlocking(q *queue, e *entry) {
 // the mutex, with a context that cancel ends.
 func (m *Manager) beginTakeoverLocked(e *entry, cancel context.CancelFunc, repair *storage.Repair) func(context.Context) (*storage.Partition, error) {
 	done := make(chan struct{})
-	e.taking = &taking{cancel: cancel, done: done}
+	e.taking = &taking{cancel: cancel, done: done, progress: Progress{Key: e.key, Since: time.Now()}}
 	at, asked, t := e.place, e.followed, &leadership{home: e.home}
 	return func(ctx context.Context) (*storage.Partition, error) {
 		defer close(done)
@@ -125,6 +124,7 @@ func (m *Manager) take(ctx context.Context, e *entry, at place, t *leadership, a
 		o.MinEpoch = storage.Epoch(m.options.Plan.Epoch(e.key)) + 1
 	}
 	o.Ended = func(err error) { m.ended(e, at, t, err) }
+	o.Progress = func(measured, total int) { m.noteProgress(e, measured, total) }
 	o.Entitled = func() error { return m.checkAssigned(e.key, at, t.home) }
 	return m.options.Engine.Take(ctx, dir, o)
 }

@@ -24,6 +24,7 @@ func (b *Broker) FindProblems() []declare.Problem {
 		b.volumeProblems(),
 		b.mountProblems(),
 		b.partitionProblems(&partitions),
+		b.takeoverProblems(&partitions),
 		b.maintenanceProblems(),
 		b.repairProblems(),
 		b.leadershipProblems(&partitions),

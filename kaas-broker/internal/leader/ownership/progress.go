@@ -1,0 +1,40 @@
+package ownership
+
+import (
+	"context"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-storage"
+)
+
+// Progress is how far a takeover has come that must measure each segment.
+type Progress struct {
+	Key             assignment.Key
+	Since           time.Time
+	Measured, Total int
+}
+
+// beginTimedLocked is beginTakeoverLocked with a context that ends after Options.TakeoverTimeout
+// without progress.
+func (m *Manager) beginTimedLocked(e *entry) (context.Context, func(context.Context) (*storage.Partition, error)) {
+	ctx, cancel := context.WithCancelCause(m.ctx)
+	timeout := time.AfterFunc(m.options.TakeoverTimeout, func() { cancel(context.DeadlineExceeded) })
+	take := m.beginTakeoverLocked(e, func() { timeout.Stop(); cancel(nil) }, nil)
+	e.taking.timeout = timeout
+	return ctx, take
+}
+
+// noteProgress is storage.TakeOptions.Progress.
+func (m *Manager) noteProgress(e *entry, measured, total int) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	e.taking.progress.Measured, e.taking.progress.Total = measured, total
+	if e.taking.timeout != nil {
+		e.taking.timeout.Reset(m.options.TakeoverTimeout)
+	}
+}
+
+func (e *entry) isMeasuring() bool {
+	return e.taking != nil && e.taking.progress.Measured < e.taking.progress.Total
+}
