@@ -10,6 +10,8 @@ type PartitionSize struct {
 	Key
 	Epoch int32 // of the leader that reports it
 	Bytes int64
+	// Padding is the part of Bytes that only rounds small segments up. v0.0.7 reports none.
+	Padding int64
 }
 
 // Usage lists the prefixes that have a declare.TopicLimit.MaxBytes, in order. It must not be modified
@@ -22,4 +24,5 @@ type PrefixUsage struct {
 	Bytes  int64
 	// Partial means that some sizes are missing, so Bytes is a lower bound.
 	Partial bool
+	Padding int64 // see PartitionSize
 }

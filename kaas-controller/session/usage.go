@@ -25,7 +25,7 @@ func (s *sentSizes) encode(all []office.PartitionSize) (changed []*controllerv1.
 	for _, size := range all {
 		if s.sizes[size.Key] != size {
 			s.sizes[size.Key] = size
-			changed = append(changed, &controllerv1.PartitionSize{Topic: size.Topic[:], Partition: size.Partition, Epoch: size.Epoch, Bytes: size.Bytes})
+			changed = append(changed, &controllerv1.PartitionSize{Topic: size.Topic[:], Partition: size.Partition, Epoch: size.Epoch, Bytes: size.Bytes, Padding: size.Padding})
 		}
 	}
 	return changed
@@ -37,7 +37,7 @@ func decodeSizes(all []*controllerv1.PartitionSize) (sizes []office.PartitionSiz
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", errMessage, err)
 		}
-		sizes = append(sizes, office.PartitionSize{Key: office.Key{Topic: topic, Partition: m.GetPartition()}, Epoch: m.GetEpoch(), Bytes: m.GetBytes()})
+		sizes = append(sizes, office.PartitionSize{Key: office.Key{Topic: topic, Partition: m.GetPartition()}, Epoch: m.GetEpoch(), Bytes: m.GetBytes(), Padding: m.GetPadding()})
 	}
 	return sizes, nil
 }
@@ -60,12 +60,12 @@ func (s *sentUsage) encode(heartbeat bool) *controllerv1.Usage {
 	}
 	s.last = usage
 	return &controllerv1.Usage{Prefixes: mapAll(usage.Prefixes, func(p office.PrefixUsage) *controllerv1.PrefixUsage {
-		return &controllerv1.PrefixUsage{Prefix: p.Prefix, Bytes: p.Bytes, Partial: p.Partial}
+		return &controllerv1.PrefixUsage{Prefix: p.Prefix, Bytes: p.Bytes, Partial: p.Partial, Padding: p.Padding}
 	})}
 }
 
 func decodeUsage(m *controllerv1.Usage) *office.Usage {
 	return &office.Usage{Prefixes: mapAll(m.GetPrefixes(), func(p *controllerv1.PrefixUsage) office.PrefixUsage {
-		return office.PrefixUsage{Prefix: p.GetPrefix(), Bytes: p.GetBytes(), Partial: p.GetPartial()}
+		return office.PrefixUsage{Prefix: p.GetPrefix(), Bytes: p.GetBytes(), Partial: p.GetPartial(), Padding: p.GetPadding()}
 	})}
 }

@@ -15,7 +15,7 @@ func TestOnlyChangedSizesAreSentUntilTheIntervalEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var sent sentSizes
 		topic := uuid.New()
-		sizes := []office.PartitionSize{{Key: office.Key{Topic: topic}}, {Key: office.Key{Topic: topic, Partition: 1}, Epoch: 3, Bytes: 5}}
+		sizes := []office.PartitionSize{{Key: office.Key{Topic: topic}}, {Key: office.Key{Topic: topic, Partition: 1}, Epoch: 3, Bytes: 5, Padding: 2}}
 		expect := func(want []office.PartitionSize) {
 			t.Helper()
 			if got, err := decodeSizes(sent.encode(sizes)); err != nil || !slices.Equal(got, want) {

@@ -21,9 +21,10 @@ func (o *Options) LedSizes() (sizes []office.PartitionSize) {
 	}
 	for _, led := range plane.Partitions.Leading() {
 		if counts(led.Topic) {
+			size := usage.SizeOf(led.Partition.Size(), led.Partition.RolledSegmentSizes())
 			sizes = append(sizes, office.PartitionSize{
 				Key:   office.Key{Topic: led.TopicID, Partition: led.Index},
-				Epoch: int32(led.Partition.Epoch()), Bytes: usage.Size(led.Partition.SegmentSizes()),
+				Epoch: int32(led.Partition.Epoch()), Bytes: size.Bytes, Padding: size.Padding,
 			})
 		}
 	}
@@ -52,9 +53,9 @@ func (t *Term) newUsageTable() *usage.Table {
 	}
 	return usage.NewTable(usage.TableOptions{
 		Limits: t.Limits, Assignment: t.assignments.Current, Prefixes: t.TopicPrefixes, Led: t.LedSizes,
-		Measure: func(ctx context.Context, topic *assignment.Topic, partition int32) (int64, error) {
-			segments, err := t.store.SegmentSizes(ctx, topic, partition)
-			return usage.Size(slices.Values(segments)), err
+		Measure: func(ctx context.Context, topic *assignment.Topic, partition int32) (usage.Size, error) {
+			stored, err := t.store.SegmentSizes(ctx, topic, partition)
+			return usage.SizeOf(stored.Bytes, slices.Values(stored.Rolled)), err
 		},
 		Full: func() { t.store.ApplyLimits() },
 	})

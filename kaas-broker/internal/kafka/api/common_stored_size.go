@@ -108,9 +108,5 @@ func survey(ctx context.Context, volume *storage.Volume, partitions []*heldParti
 func storedSize(volume *storage.Volume, topic *catalog.Topic, index int32) (int64, error) {
 	of := topicdir.Topic{Name: topic.Name, ID: topic.ID, Partitions: topic.Partitions}
 	segments, err := metastore.StoredSegments(volume, of, index, topic.Home(index))
-	var size int64
-	for _, bytes := range segments {
-		size += bytes
-	}
-	return size, err
+	return segments.Bytes, err
 }

@@ -13,7 +13,7 @@ const limitDelay = 3 * time.Second
 
 // Usage is what the store needs of the byte limits of prefixes.
 type Usage interface {
-	// Size is what a live or soft-deleted topic counts. complete is false if a part is unknown.
+	// Size is what a live or soft-deleted topic stores. complete is false if a part is unknown.
 	Size(topic *assignment.Topic) (bytes int64, complete bool)
 	// Check returns an error if a topic's prefix has reached its limit.
 	Check(topic string) error

@@ -4,16 +4,23 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 )
 
+// Segments are the sizes of a partition's local segments.
+type Segments struct {
+	Bytes  int64   // of all records
+	Rolled []int64 // see storage.Partition.RolledSegmentSizes
+}
+
 // SegmentSizes is StoredSegments for a topic in any state. A partition whose directory or manifest is
 // missing or damaged has no segments, because no later call would find any.
-func (s *Store) SegmentSizes(ctx context.Context, t *assignment.Topic, partition int32) ([]int64, error) {
-	var sizes []int64
+func (s *Store) SegmentSizes(ctx context.Context, t *assignment.Topic, partition int32) (Segments, error) {
+	var sizes Segments
 	home := t.Partitions[partition].Home()
 	err := onVolume(ctx, s.options.Volumes, home.Volume, func(v *storage.Volume) (err error) {
 		sizes, err = StoredSegments(v, dirsOf(t), partition, home)
@@ -23,25 +30,25 @@ func (s *Store) SegmentSizes(ctx context.Context, t *assignment.Topic, partition
 		return err
 	})
 	if err != nil {
-		return nil, err
+		return Segments{}, err
 	}
 	return sizes, nil
 }
 
-// StoredSegments returns the bytes of records in each local segment of a partition, by its files.
-func StoredSegments(volume *storage.Volume, topic topicdir.Topic, partition int32, home assignment.Home) ([]int64, error) {
+// StoredSegments measures the files of a partition.
+func StoredSegments(volume *storage.Volume, topic topicdir.Topic, partition int32, home assignment.Home) (Segments, error) {
 	dir, err := topicdir.OpenPartition(volume, topic, partition, storage.Epoch(home.Copy))
 	if err != nil {
-		return nil, err
+		return Segments{}, err
 	}
 	defer func() { _ = dir.Close() }()
 	log, err := storage.Inspect(dir)
 	if err != nil {
-		return nil, err
+		return Segments{}, err
 	}
-	sizes := make([]int64, len(log.Segments))
-	for i, segment := range log.Segments {
-		sizes[i] = segment.Valid
+	sizes := Segments{Rolled: slices.Collect(log.RolledSegmentSizes())}
+	for _, segment := range log.Segments {
+		sizes.Bytes += segment.Valid
 	}
 	return sizes, nil
 }

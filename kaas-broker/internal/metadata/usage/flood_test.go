@@ -34,7 +34,6 @@ func TestFloodStopsNoOtherTeam(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			play(t, three, func(s *site) {
 				s.setLimit("shop", 2*mib)
-				s.setLimit("billing", 16*mib) // each change of a leader closes a segment
 				s.do("topics create shop.flood -p 3 -c retention.ms=-1 -c message.timestamp.after.max.ms=9223372036854775807", "topics create billing.invoices -p 3")
 				s.fill("shop.seed", 300*kib)
 				s.fill("billing.deleted", 100*kib)

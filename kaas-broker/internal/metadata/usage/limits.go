@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"iter"
 	"slices"
 	"sort"
 	"strings"
@@ -18,36 +17,28 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-const (
-	// minSegmentBytes is the least that a closed segment counts. Topic settings and record timestamps
-	// can both roll a segment for each record, which would exhaust the inodes within the limit.
-	minSegmentBytes = 1 << 20
-	// interval is how often sums and limits are compared.
-	interval = time.Second
-)
-
-// Size is what a partition with these local segments counts against its limit. The last one is the
-// active segment.
-func Size(segments iter.Seq[int64]) int64 {
-	var total, padding int64
-	for size := range segments {
-		total, padding = total+padding+size, max(minSegmentBytes-size, 0)
-	}
-	return total
-}
+// interval is how often sums and limits are compared.
+const interval = time.Second
 
 // Team is the usage and the limit of a prefix, in bytes.
 type Team struct {
 	Name, Prefix string
 	Used, Limit  int64
+	Padding      int64 // see Size
 }
 
-// FullError means that a team has reached its limit. Its text stays the same while that lasts.
+// FullError means that a team has reached its limit. Its text changes only with the stored bytes of a
+// team that is full by padding.
 type FullError struct{ Team }
 
 func (e *FullError) Error() string {
-	return fmt.Sprintf("team %s has reached its limit of %s (maxBytes), so topics that begin with %s refuse records: "+
+	message := fmt.Sprintf("team %s has reached its limit of %s (maxBytes), so topics that begin with %s refuse records: "+
 		"delete topics or records, shorten the retention, or have the limit raised", e.Name, display.Bytes(e.Limit), e.Prefix)
+	if stored := e.Used - e.Padding; stored < e.Limit {
+		message += fmt.Sprintf(". It stores only %s, but each rolled segment counts as at least 1 MiB: "+
+			"check segment.bytes, segment.ms and the records' timestamps", display.Bytes(stored))
+	}
+	return message
 }
 
 // Limits holds what one broker knows of the teams' usage. It keeps that while there is no active
@@ -118,8 +109,8 @@ func (l *Limits) Apply(u *office.Usage) {
 	defer l.mu.Unlock()
 	next := slices.Clone(u.Prefixes)
 	for i, p := range next {
-		if before, found := find(l.known.Load().Prefixes, p.Prefix, prefixOf); found && p.Partial && before.Prefix == p.Prefix {
-			next[i].Bytes = max(p.Bytes, before.Bytes)
+		if before, found := find(l.known.Load().Prefixes, p.Prefix, prefixOf); found && p.Partial && before.Prefix == p.Prefix && before.Bytes > p.Bytes {
+			next[i].Bytes, next[i].Padding = before.Bytes, before.Padding
 		}
 	}
 	l.known.Store(&office.Usage{Prefixes: next})
@@ -144,7 +135,7 @@ func (l *Limits) compareLocked() {
 		if limit.Prefix != p.Prefix || limit.MaxBytes <= 0 {
 			continue
 		}
-		team := Team{Name: cmp.Or(limit.Team, p.Prefix), Prefix: p.Prefix, Used: p.Bytes, Limit: limit.MaxBytes}
+		team := Team{Name: cmp.Or(limit.Team, p.Prefix), Prefix: p.Prefix, Used: p.Bytes, Limit: limit.MaxBytes, Padding: p.Padding}
 		if teams = append(teams, team); team.Used >= team.Limit {
 			full = append(full, &FullError{team})
 		}

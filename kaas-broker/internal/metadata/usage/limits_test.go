@@ -1,25 +1,15 @@
 package usage_test
 
 import (
-	"slices"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
-
-func TestSize(t *testing.T) {
-	for want, segments := range map[int64][]int64{0: nil, 7: {7}, 2*mib + 7: {0, 9, 7}, 4 * mib: {3 * mib, 1, 0}} {
-		if got := usage.Size(slices.Values(segments)); got != want {
-			t.Errorf("%v count %d, want %d", segments, got, want)
-		}
-	}
-}
 
 // overfill brings shop above its limit, with the topic shop.big. shop.orders has three partitions.
 func (s *site) overfill() {

@@ -29,7 +29,7 @@ type TableOptions struct {
 	// Led returns the sizes of this broker's own partitions. A single broker sends no heartbeats.
 	Led func() []office.PartitionSize
 	// Measure returns the Size of a partition by its files.
-	Measure func(ctx context.Context, topic *assignment.Topic, partition int32) (int64, error)
+	Measure func(ctx context.Context, topic *assignment.Topic, partition int32) (Size, error)
 	// Full is called when the sums have changed, and a team is at its limit. It must not block.
 	Full func()
 }
@@ -46,7 +46,7 @@ type Table struct {
 }
 
 type entry struct {
-	bytes  int64
+	size   Size
 	epoch  int32 // of the last report
 	source source
 	// updated is the time of the last report or measurement, or else when the partition was first seen.
@@ -94,24 +94,26 @@ func (t *Table) Report(sizes []office.PartitionSize) {
 			continue
 		}
 		if e := &t.entriesLocked(topic)[size.Partition]; size.Epoch >= e.epoch {
-			*e = entry{bytes: size.Bytes, epoch: size.Epoch, source: reported, updated: now}
+			*e = entry{size: Size{size.Bytes, size.Padding}, epoch: size.Epoch, source: reported, updated: now}
 		}
 	}
 }
 
-// Size is the sum of a topic's known sizes. complete is false if some are missing.
+// Size is the sum of a topic's known sizes, without padding, for which no topic is purged.
+// complete is false if some are missing.
 func (t *Table) Size(topic *assignment.Topic) (bytes int64, complete bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.sizeLocked(topic)
+	size, complete := t.sizeLocked(topic)
+	return size.Bytes - size.Padding, complete
 }
 
-func (t *Table) sizeLocked(topic *assignment.Topic) (bytes int64, complete bool) {
+func (t *Table) sizeLocked(topic *assignment.Topic) (sum Size, complete bool) {
 	complete = true
 	for _, e := range t.entriesLocked(topic) {
-		bytes, complete = bytes+e.bytes, complete && e.source != unknown
+		sum, complete = Size{sum.Bytes + e.size.Bytes, sum.Padding + e.size.Padding}, complete && e.source != unknown
 	}
-	return bytes, complete
+	return sum, complete
 }
 
 func (t *Table) entriesLocked(topic *assignment.Topic) []entry {
@@ -141,6 +143,9 @@ func (t *Table) Publish() {
 // sumLocked also forgets the topics that no longer count.
 func (t *Table) sumLocked() (all []office.PrefixUsage) {
 	sums, counted := map[string]office.PrefixUsage{}, map[uuid.UUID][]entry{}
+	// Soft-deleted topics may have the limit again in padding. So deleting a topic of tiny segments
+	// frees its team without a purge, and repeating that cannot exhaust the inodes.
+	waived := map[string]int64{}
 	if t.options.Prefixes != nil {
 		for _, prefix := range t.options.Prefixes() {
 			if t.options.Limits.limitOf(prefix).MaxBytes > 0 {
@@ -153,9 +158,14 @@ func (t *Table) sumLocked() (all []office.PrefixUsage) {
 		if limit.Prefix == "" || limit.MaxBytes <= 0 || topic.State != assignment.Live && topic.State != assignment.Kept {
 			continue
 		}
-		bytes, complete := t.sizeLocked(topic)
+		size, complete := t.sizeLocked(topic)
+		if topic.State == assignment.Kept {
+			free := min(size.Padding, limit.MaxBytes-waived[limit.Prefix])
+			waived[limit.Prefix] += free
+			size = Size{size.Bytes - free, size.Padding - free}
+		}
 		sum := sums[limit.Prefix]
-		sums[limit.Prefix] = office.PrefixUsage{Prefix: limit.Prefix, Bytes: sum.Bytes + bytes, Partial: sum.Partial || !complete}
+		sums[limit.Prefix] = office.PrefixUsage{Prefix: limit.Prefix, Bytes: sum.Bytes + size.Bytes, Padding: sum.Padding + size.Padding, Partial: sum.Partial || !complete}
 		counted[topic.ID] = t.topics[topic.ID]
 	}
 	t.topics = counted
@@ -170,7 +180,7 @@ func (t *Table) measure(ctx context.Context) {
 	for _, topic := range t.options.Assignment().Topics() {
 		for _, partition := range t.due(topic) {
 			began := time.Now()
-			bytes, err := t.options.Measure(ctx, topic, partition)
+			size, err := t.options.Measure(ctx, topic, partition)
 			if ctx.Err() != nil {
 				return
 			}
@@ -179,7 +189,7 @@ func (t *Table) measure(ctx context.Context) {
 			if entries := t.topics[topic.ID]; int(partition) < len(entries) && !entries[partition].updated.After(began) {
 				e := &entries[partition]
 				if e.updated, e.failed = time.Now(), err != nil; err == nil {
-					e.bytes, e.source = bytes, measured
+					e.size, e.source = size, measured
 				}
 			}
 			t.mu.Unlock()

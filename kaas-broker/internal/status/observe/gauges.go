@@ -29,7 +29,7 @@ type Gauges struct {
 	groups, groupOffset, omittedOffsets, transactions    metric.Int64Observable
 	storedOffsets, members, sharePartitions              metric.Int64Observable
 	transactionalIDs, coordinatorMemory, users, acls     metric.Int64Observable
-	teamUsed, teamLimit                                  metric.Int64Observable
+	teamUsed, teamStored, teamLimit                      metric.Int64Observable
 	snapshots, lastBackup                                metric.Int64Observable
 	consumerGroups, load, standby, assignmentSize        metric.Int64Observable
 	mirrorTopics, mirrorLagRecords, mirrorLeftBehind     metric.Int64Observable
@@ -87,6 +87,7 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		{&g.moves, "kaas.log.dir.moves", "{partition}", "Partitions that this broker is moving to a volume, by state: moving (or queued), or failed."},
 		{&g.moveLeft, "kaas.log.dir.moves.left", "By", "Bytes still to be copied for partitions that are moving to a volume."},
 		{&g.teamUsed, "kaas.team.used", "By", "Bytes that count against a team's maxBytes, in the whole cluster, by the team's prefix. Every broker reports it."},
+		{&g.teamStored, "kaas.team.stored", "By", "A team's used bytes without the rounding of small segments to 1 MiB, by its prefix. Every broker reports it."},
 		{&g.teamLimit, "kaas.team.limit", "By", "The maxBytes of each team that has one, by its prefix. Every broker reports it."},
 		{&g.remoteSize, "kaas.storage.remote.size", "By", "Bytes in the remote store of the partitions that this broker leads, by topic."},
 		{&g.copyLag, "kaas.storage.remote.copy.lag", "By", "Bytes that this broker has yet to upload to the remote store, by topic."},

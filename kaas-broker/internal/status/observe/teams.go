@@ -59,6 +59,7 @@ func (g *Gauges) observeTeams(o metric.Observer) {
 		// Not "team": many installations add that label to every alert, to route it.
 		of := attributes(attribute.String("prefix", team.Prefix))
 		o.ObserveInt64(g.teamUsed, team.Used, of)
+		o.ObserveInt64(g.teamStored, team.Used-team.Padding, of)
 		o.ObserveInt64(g.teamLimit, team.Limit, of)
 	}
 }

@@ -257,6 +257,10 @@
       attributes: [volume]
       advice: >-
         Not falling: the volumes are slow, or `kaas.volume.move.bytes.per.second` is low.
+    - name: kaas.team.stored
+      attributes: [prefix]
+      advice: >-
+        Far below the next metric, the team's topics roll many small segments.
     - name: kaas.team.used
       attributes: [prefix]
       advice: >-
@@ -286,6 +290,12 @@
     - name: kaas.storage.tail.cache.size
       advice: >-
         Grows to `kaas.tail.cache.bytes` while consumers read at the end of their partitions, and stays there.
+    - name: kaas.storage.segments
+      advice: >-
+        Steady growth means a long retention with a low `segment.bytes` or `segment.ms`.
+    - name: kaas.storage.producer.states
+      advice: >-
+        At 1,000,000 the oldest are forgotten. Look for clients that create a producer for each record.
     - name: kaas.storage.journal.size
       attributes: [volume]
       advice: >-

@@ -8,13 +8,14 @@
 package controllerv1
 
 import (
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
+
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
 )
 
 const (
@@ -281,6 +282,7 @@ type PrefixUsage struct {
 	Prefix        string                 `protobuf:"bytes,1,opt,name=prefix,proto3" json:"prefix,omitempty"`
 	Bytes         int64                  `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	Partial       bool                   `protobuf:"varint,3,opt,name=partial,proto3" json:"partial,omitempty"` // the sizes of some partitions are missing
+	Padding       int64                  `protobuf:"varint,4,opt,name=padding,proto3" json:"padding,omitempty"` // see PartitionSize
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -336,6 +338,13 @@ func (x *PrefixUsage) GetPartial() bool {
 	return false
 }
 
+func (x *PrefixUsage) GetPadding() int64 {
+	if x != nil {
+		return x.Padding
+	}
+	return 0
+}
+
 // PartitionSize is what a partition counts against the byte limit of its prefix.
 type PartitionSize struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -343,6 +352,7 @@ type PartitionSize struct {
 	Partition     int32                  `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
 	Epoch         int32                  `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"` // of the leader that reports it
 	Bytes         int64                  `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Padding       int64                  `protobuf:"varint,5,opt,name=padding,proto3" json:"padding,omitempty"` // the part of bytes that only rounds small segments up
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -401,6 +411,13 @@ func (x *PartitionSize) GetEpoch() int32 {
 func (x *PartitionSize) GetBytes() int64 {
 	if x != nil {
 		return x.Bytes
+	}
+	return 0
+}
+
+func (x *PartitionSize) GetPadding() int64 {
+	if x != nil {
+		return x.Padding
 	}
 	return 0
 }
@@ -2629,16 +2646,18 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"\acontentB\a\n" +
 	"\x05_echo\"D\n" +
 	"\x05Usage\x12;\n" +
-	"\bprefixes\x18\x01 \x03(\v2\x1f.kaas.controller.v1.PrefixUsageR\bprefixes\"U\n" +
+	"\bprefixes\x18\x01 \x03(\v2\x1f.kaas.controller.v1.PrefixUsageR\bprefixes\"o\n" +
 	"\vPrefixUsage\x12\x16\n" +
 	"\x06prefix\x18\x01 \x01(\tR\x06prefix\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +
-	"\apartial\x18\x03 \x01(\bR\apartial\"o\n" +
+	"\apartial\x18\x03 \x01(\bR\apartial\x12\x18\n" +
+	"\apadding\x18\x04 \x01(\x03R\apadding\"\x89\x01\n" +
 	"\rPartitionSize\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\fR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x05R\x05epoch\x12\x14\n" +
-	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\"\xa1\x01\n" +
+	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12\x18\n" +
+	"\apadding\x18\x05 \x01(\x03R\apadding\"\xa1\x01\n" +
 	"\x05Hello\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\x03R\vincarnation\x12\x12\n" +
@@ -2857,53 +2876,56 @@ func file_kaas_controller_v1_controller_proto_rawDescGZIP() []byte {
 	return file_kaas_controller_v1_controller_proto_rawDescData
 }
 
-var file_kaas_controller_v1_controller_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
-var file_kaas_controller_v1_controller_proto_goTypes = []any{
-	(*SessionRequest)(nil),          // 0: kaas.controller.v1.SessionRequest
-	(*SessionResponse)(nil),         // 1: kaas.controller.v1.SessionResponse
-	(*Usage)(nil),                   // 2: kaas.controller.v1.Usage
-	(*PrefixUsage)(nil),             // 3: kaas.controller.v1.PrefixUsage
-	(*PartitionSize)(nil),           // 4: kaas.controller.v1.PartitionSize
-	(*Hello)(nil),                   // 5: kaas.controller.v1.Hello
-	(*Report)(nil),                  // 6: kaas.controller.v1.Report
-	(*Evidence)(nil),                // 7: kaas.controller.v1.Evidence
-	(*RecentLosses)(nil),            // 8: kaas.controller.v1.RecentLosses
-	(*Probe)(nil),                   // 9: kaas.controller.v1.Probe
-	(*Load)(nil),                    // 10: kaas.controller.v1.Load
-	(*PartitionLoad)(nil),           // 11: kaas.controller.v1.PartitionLoad
-	(*Led)(nil),                     // 12: kaas.controller.v1.Led
-	(*Home)(nil),                    // 13: kaas.controller.v1.Home
-	(*Version)(nil),                 // 14: kaas.controller.v1.Version
-	(*Assignment)(nil),              // 15: kaas.controller.v1.Assignment
-	(*Change)(nil),                  // 16: kaas.controller.v1.Change
-	(*Brokers)(nil),                 // 17: kaas.controller.v1.Brokers
-	(*Slots)(nil),                   // 18: kaas.controller.v1.Slots
-	(*Broker)(nil),                  // 19: kaas.controller.v1.Broker
-	(*Endpoint)(nil),                // 20: kaas.controller.v1.Endpoint
-	(*Topic)(nil),                   // 21: kaas.controller.v1.Topic
-	(*Mirror)(nil),                  // 22: kaas.controller.v1.Mirror
-	(*Replicas)(nil),                // 23: kaas.controller.v1.Replicas
-	(*Partition)(nil),               // 24: kaas.controller.v1.Partition
-	(*ConfirmRequest)(nil),          // 25: kaas.controller.v1.ConfirmRequest
-	(*ConfirmResponse)(nil),         // 26: kaas.controller.v1.ConfirmResponse
-	(*GetTopicRequest)(nil),         // 27: kaas.controller.v1.GetTopicRequest
-	(*GetTopicResponse)(nil),        // 28: kaas.controller.v1.GetTopicResponse
-	(*DescribeClusterRequest)(nil),  // 29: kaas.controller.v1.DescribeClusterRequest
-	(*DescribeClusterResponse)(nil), // 30: kaas.controller.v1.DescribeClusterResponse
-	(*ListBrokersRequest)(nil),      // 31: kaas.controller.v1.ListBrokersRequest
-	(*ListBrokersResponse)(nil),     // 32: kaas.controller.v1.ListBrokersResponse
-	(*GetAssignmentRequest)(nil),    // 33: kaas.controller.v1.GetAssignmentRequest
-	(*GetAssignmentResponse)(nil),   // 34: kaas.controller.v1.GetAssignmentResponse
-	(*GetPartitionRequest)(nil),     // 35: kaas.controller.v1.GetPartitionRequest
-	(*GetPartitionResponse)(nil),    // 36: kaas.controller.v1.GetPartitionResponse
-	(*Move)(nil),                    // 37: kaas.controller.v1.Move
-	nil,                             // 38: kaas.controller.v1.Evidence.LinksMsEntry
-	nil,                             // 39: kaas.controller.v1.Evidence.RecentEntry
-	nil,                             // 40: kaas.controller.v1.Topic.ConfigEntry
-	nil,                             // 41: kaas.controller.v1.Topic.ReplicasEntry
-	(*timestamppb.Timestamp)(nil),   // 42: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),     // 43: google.protobuf.Duration
-}
+var (
+	file_kaas_controller_v1_controller_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+	file_kaas_controller_v1_controller_proto_goTypes  = []any{
+		(*SessionRequest)(nil),          // 0: kaas.controller.v1.SessionRequest
+		(*SessionResponse)(nil),         // 1: kaas.controller.v1.SessionResponse
+		(*Usage)(nil),                   // 2: kaas.controller.v1.Usage
+		(*PrefixUsage)(nil),             // 3: kaas.controller.v1.PrefixUsage
+		(*PartitionSize)(nil),           // 4: kaas.controller.v1.PartitionSize
+		(*Hello)(nil),                   // 5: kaas.controller.v1.Hello
+		(*Report)(nil),                  // 6: kaas.controller.v1.Report
+		(*Evidence)(nil),                // 7: kaas.controller.v1.Evidence
+		(*RecentLosses)(nil),            // 8: kaas.controller.v1.RecentLosses
+		(*Probe)(nil),                   // 9: kaas.controller.v1.Probe
+		(*Load)(nil),                    // 10: kaas.controller.v1.Load
+		(*PartitionLoad)(nil),           // 11: kaas.controller.v1.PartitionLoad
+		(*Led)(nil),                     // 12: kaas.controller.v1.Led
+		(*Home)(nil),                    // 13: kaas.controller.v1.Home
+		(*Version)(nil),                 // 14: kaas.controller.v1.Version
+		(*Assignment)(nil),              // 15: kaas.controller.v1.Assignment
+		(*Change)(nil),                  // 16: kaas.controller.v1.Change
+		(*Brokers)(nil),                 // 17: kaas.controller.v1.Brokers
+		(*Slots)(nil),                   // 18: kaas.controller.v1.Slots
+		(*Broker)(nil),                  // 19: kaas.controller.v1.Broker
+		(*Endpoint)(nil),                // 20: kaas.controller.v1.Endpoint
+		(*Topic)(nil),                   // 21: kaas.controller.v1.Topic
+		(*Mirror)(nil),                  // 22: kaas.controller.v1.Mirror
+		(*Replicas)(nil),                // 23: kaas.controller.v1.Replicas
+		(*Partition)(nil),               // 24: kaas.controller.v1.Partition
+		(*ConfirmRequest)(nil),          // 25: kaas.controller.v1.ConfirmRequest
+		(*ConfirmResponse)(nil),         // 26: kaas.controller.v1.ConfirmResponse
+		(*GetTopicRequest)(nil),         // 27: kaas.controller.v1.GetTopicRequest
+		(*GetTopicResponse)(nil),        // 28: kaas.controller.v1.GetTopicResponse
+		(*DescribeClusterRequest)(nil),  // 29: kaas.controller.v1.DescribeClusterRequest
+		(*DescribeClusterResponse)(nil), // 30: kaas.controller.v1.DescribeClusterResponse
+		(*ListBrokersRequest)(nil),      // 31: kaas.controller.v1.ListBrokersRequest
+		(*ListBrokersResponse)(nil),     // 32: kaas.controller.v1.ListBrokersResponse
+		(*GetAssignmentRequest)(nil),    // 33: kaas.controller.v1.GetAssignmentRequest
+		(*GetAssignmentResponse)(nil),   // 34: kaas.controller.v1.GetAssignmentResponse
+		(*GetPartitionRequest)(nil),     // 35: kaas.controller.v1.GetPartitionRequest
+		(*GetPartitionResponse)(nil),    // 36: kaas.controller.v1.GetPartitionResponse
+		(*Move)(nil),                    // 37: kaas.controller.v1.Move
+		nil,                             // 38: kaas.controller.v1.Evidence.LinksMsEntry
+		nil,                             // 39: kaas.controller.v1.Evidence.RecentEntry
+		nil,                             // 40: kaas.controller.v1.Topic.ConfigEntry
+		nil,                             // 41: kaas.controller.v1.Topic.ReplicasEntry
+		(*timestamppb.Timestamp)(nil),   // 42: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),     // 43: google.protobuf.Duration
+	}
+)
+
 var file_kaas_controller_v1_controller_proto_depIdxs = []int32{
 	5,  // 0: kaas.controller.v1.SessionRequest.hello:type_name -> kaas.controller.v1.Hello
 	6,  // 1: kaas.controller.v1.SessionRequest.report:type_name -> kaas.controller.v1.Report
