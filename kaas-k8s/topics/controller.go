@@ -136,6 +136,7 @@ func (r *reconciler) run(ctx context.Context) {
 	work.Go(func() { r.watchTopics(ctx) })
 	work.Go(func() { r.checkDeletions(ctx) })
 	work.Go(func() { r.remindOfSoftDeleted(ctx) })
+	work.Go(func() { r.watchPurges(ctx) })
 	if r.options.Problems != nil {
 		work.Go(func() { r.watchDamage(ctx) })
 	}

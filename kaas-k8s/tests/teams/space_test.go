@@ -85,3 +85,18 @@ func TestTeamSeesAFullVolume(t *testing.T) {
 		c.expectReady("billing", "billing.invoices", "Served")
 	})
 }
+
+func TestTeamSeesAPurge(t *testing.T) {
+	inCluster(t, twoTeams, func(c *cluster) {
+		c.keepDeleted = time.Hour
+		c.setTeams("{namespace: shop, maxBytes: 100k}, {namespace: billing}")
+		c.applyTopic("shop", "shop.old", "spec: {partitions: 1}")
+		c.settle()
+		c.produce("shop.old", 120_000)
+		c.deleteTopic("shop", "shop.old")
+		c.wait(2 * time.Minute)
+		if !c.in("shop").topics.Told("TopicPurged", "early. That") || c.in("billing").topics.Told("TopicPurged", "") {
+			t.Error("the event TopicPurged is not in exactly the team's namespace")
+		}
+	})
+}

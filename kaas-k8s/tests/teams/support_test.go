@@ -54,6 +54,8 @@ type cluster struct {
 	topics   atomic.Pointer[topics.Controller]
 	problems atomic.Pointer[[]declare.Problem]
 	stop     func() // ends the controllers
+
+	keepDeleted time.Duration // from the next setTeams on
 }
 
 func inCluster(t *testing.T, list string, test func(c *cluster)) {
@@ -128,7 +130,7 @@ func (c *cluster) setTeams(list string) {
 	c.teams.Store(all)
 	c.topics.Store(topics.New(topics.Options{
 		Client: c.apiServer, Namespace: home, Cluster: "kaas", Teams: all, ArgoCD: &topics.ArgoCD{Application: "kaas"}, Pruning: c.pruning,
-		Problems: c.broker.ClusterProblems,
+		Problems: c.broker.ClusterProblems, KeepDeleted: c.keepDeleted,
 	}))
 	ctx, cancel := context.WithCancel(context.Background())
 	var work sync.WaitGroup
