@@ -87,11 +87,14 @@ func (p *Policy) present(principal string) Declaration {
 func (p *Policy) exchange(former, next Declaration) {
 	before, after := setOf(former.Rules), setOf(next.Rules)
 	p.Rules = slices.DeleteFunc(p.Rules, func(r auth.Rule) bool { return before[r] && !after[r] })
-	present := setOf(p.Rules)
+	missing := after
+	for _, rule := range p.Rules {
+		delete(missing, rule)
+	}
 	for _, rule := range next.Rules {
-		if !before[rule] && !present[rule] {
+		if !before[rule] && missing[rule] {
 			p.Rules = append(p.Rules, rule)
-			present[rule] = true
+			delete(missing, rule)
 		}
 	}
 	p.exchangeLimits(next.Principal, former.Limits, next.Limits)

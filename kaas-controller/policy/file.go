@@ -21,7 +21,7 @@ const (
 	mirrorsVersion = 3
 	formatVersion  = mirrorsVersion
 	// MaxSize bounds an encoded policy, in bytes: about 400,000 rules. Each broker gets all of it in
-	// one message after each change, and has it in memory.
+	// one message when it joins, and has it in memory.
 	MaxSize = 64 << 20
 )
 
@@ -63,14 +63,7 @@ func ReadAtLeast(dir vfs.Dir, known assignment.Version) (*Policy, error) {
 // Encode returns the policy as it is stored and sent to brokers. It fails with ErrTooLarge, or if
 // JSON cannot represent a value.
 func (p *Policy) Encode() ([]byte, error) {
-	version := firstVersion
-	switch {
-	case len(p.Mirrors) > 0:
-		version = mirrorsVersion
-	case len(p.Groups) > 0:
-		version = groupsVersion
-	}
-	data, err := json.Marshal(content{version, *p})
+	data, err := json.Marshal(content{p.format(), *p})
 	if err != nil {
 		return nil, fmt.Errorf("encode the file of users and ACLs: %w", err)
 	}
@@ -78,6 +71,23 @@ func (p *Policy) Encode() ([]byte, error) {
 		return nil, ErrTooLarge
 	}
 	return append(data, '\n'), nil
+}
+
+func (p *Policy) format() int {
+	switch {
+	case len(p.Mirrors) > 0:
+		return mirrorsVersion
+	case len(p.Groups) > 0:
+		return groupsVersion
+	}
+	return firstVersion
+}
+
+func (c *content) checkFormat() error {
+	if c.Format > formatVersion {
+		return fmt.Errorf("the file of users and ACLs has version %d, this software knows up to %d: %w", c.Format, formatVersion, storage.ErrFutureVersion)
+	}
+	return nil
 }
 
 // Decode reads what Encode has written. The error wraps storage.ErrFutureVersion for the format of
@@ -88,8 +98,8 @@ func Decode(data []byte) (*Policy, error) {
 	}
 	var c content
 	err := json.Unmarshal(data, &c)
-	if c.Format > formatVersion { // the rest may be unreadable for that reason
-		return nil, fmt.Errorf("the file of users and ACLs has version %d, this software knows up to %d: %w", c.Format, formatVersion, storage.ErrFutureVersion)
+	if err := c.checkFormat(); err != nil { // the rest may be unreadable for that reason
+		return nil, err
 	}
 	if err == nil && c.Format < 1 {
 		err = errors.New("it has no version")

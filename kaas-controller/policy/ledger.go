@@ -1,12 +1,10 @@
 package policy
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
-	"reflect"
 	"sync"
 	"sync/atomic"
 
@@ -51,12 +49,13 @@ type Options struct {
 // Ledger is the single writer of the policy. It is safe for concurrent use.
 //
 // The order of each change is that of assignment.Ledger, for the same reasons: written and synced,
-// the claim checked, published, answered. Changes are rare, so each has a write of its own.
+// the claim checked, published, answered.
 type Ledger struct {
 	options Options
 	dir     vfs.Dir
 	current atomic.Pointer[Policy]
 	turn    chan struct{} // has an element while a change is made
+	waiting chan *request // unbuffered: hands a request to the holder of the turn
 	removal sync.WaitGroup
 	unsaved atomic.Bool // the file lacks current
 
@@ -73,7 +72,7 @@ type Ledger struct {
 // a controller that was replaced writes a file that is no longer the newest. Name reused? No: each
 // claim has a higher epoch.
 func Open(dir vfs.Dir, o Options) (*Ledger, error) {
-	l := &Ledger{options: o, dir: dir, turn: make(chan struct{}, 1), done: make(chan struct{})}
+	l := &Ledger{options: o, dir: dir, turn: make(chan struct{}, 1), waiting: make(chan *request), done: make(chan struct{})}
 	p, err := ReadAtLeast(dir, o.Known)
 	if errors.Is(err, fs.ErrNotExist) {
 		if o.Known != (assignment.Version{}) {
@@ -87,12 +86,12 @@ func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 	if err != nil {
 		return nil, err
 	}
-	next := p.Clone()
+	next := new(*p)
 	next.Epoch, next.Generation = o.Epoch, p.Generation+1
 	if len(next.Salt) == 0 {
 		next.Salt = newSalt()
 	}
-	next, data, err := written(next)
+	data, err := next.Encode()
 	if err != nil {
 		return nil, err
 	}
@@ -120,61 +119,6 @@ func (l *Ledger) Rewrite(ctx context.Context) error {
 	return err
 }
 
-// Change runs edit on a copy of the newest policy and returns the resulting policy. It writes
-// nothing if nothing differs. An error of edit is returned as it is, after a check of the claim,
-// and changes nothing; edit must not keep the copy.
-//
-// Errors of the ledger: assignment.ErrNotBegun, assignment.ErrUncertain, assignment.ErrEnded,
-// ErrNotWritten, ErrNotStored, and ErrTooLarge.
-func (l *Ledger) Change(ctx context.Context, edit func(next *Policy) error) (*Policy, error) {
-	if err := l.begin(ctx); err != nil {
-		return nil, err
-	}
-	writing := false
-	defer func() {
-		if !writing { // edit has panicked
-			l.end()
-		}
-	}()
-	base := l.Current()
-	next, data, refusal := edited(base, edit)
-	if next == base && l.Unsaved() { // success must mean that the policy is stored
-		data, refusal = base.Encode()
-	}
-	settled := make(chan error, 1)
-	writing = true
-	go func() { // Close waits for it: it ends the turn
-		defer l.end()
-		settled <- l.settle(next, data)
-	}()
-	select {
-	case err := <-settled:
-		if err = cmp.Or(err, refusal); err != nil {
-			return nil, err
-		}
-		return next, nil
-	case <-ctx.Done():
-		return nil, fmt.Errorf("%w: %w", assignment.ErrUncertain, context.Cause(ctx))
-	}
-}
-
-// begin waits for the turn of a change.
-func (l *Ledger) begin(ctx context.Context) error {
-	if err := ctx.Err(); err != nil {
-		return fmt.Errorf("%w: %w", assignment.ErrNotBegun, err)
-	}
-	select {
-	case l.turn <- struct{}{}:
-	case <-ctx.Done():
-		return fmt.Errorf("%w: %w", assignment.ErrNotBegun, context.Cause(ctx))
-	}
-	if err := l.Err(); err != nil {
-		l.end()
-		return err
-	}
-	return nil
-}
-
 func (l *Ledger) end() { <-l.turn }
 
 // settle writes a policy if there is data. Otherwise it only checks the claim, because the refusal
@@ -183,15 +127,15 @@ func (l *Ledger) end() { <-l.turn }
 // A failure before the file was touched does not end the epoch: a full volume must not cost the
 // cluster its controller. Any other failure does, since the file's content is unknown. A full
 // volume must not block a revocation either, so a change that revokes access is published without
-// the write.
-func (l *Ledger) settle(next *Policy, data []byte) error {
+// the write, if it is alone: a batch may also grant access.
+func (l *Ledger) settle(next *Policy, data []byte, alone bool) error {
 	var err error
 	if data == nil {
 		err = l.check()
 	} else {
 		err = l.save(next, data)
 	}
-	if base := l.Current(); nospace.Untouched(err) && (next == base || next.revokes(base)) {
+	if base := l.Current(); alone && nospace.Untouched(err) && (next == base || next.revokes(base)) {
 		if err = l.check(); err == nil {
 			l.unsaved.Store(true)
 			l.publish(next)
@@ -205,34 +149,6 @@ func (l *Ledger) settle(next *Policy, data []byte) error {
 		return l.close(fmt.Errorf("%w: %w", assignment.ErrEnded, err))
 	}
 	return nil
-}
-
-// edited returns the next policy and its encoding, or base and no data if edit changes nothing.
-func edited(base *Policy, edit func(next *Policy) error) (*Policy, []byte, error) {
-	next := base.Clone()
-	if err := edit(next); err != nil {
-		return nil, nil, err
-	}
-	next.Version, next.Salt = base.Version, base.Salt
-	if reflect.DeepEqual(next, base.Clone()) {
-		return base, nil, nil
-	}
-	next.Generation++
-	return written(next)
-}
-
-// written encodes a policy and returns it as other brokers will read it. A policy that can be
-// written but not decoded would leave the cluster without a controller.
-func written(p *Policy) (*Policy, []byte, error) {
-	data, err := p.Encode()
-	if err != nil {
-		return nil, nil, err
-	}
-	read, err := Decode(data)
-	if err != nil {
-		return nil, nil, err
-	}
-	return read, data, nil
 }
 
 // save makes a policy durable, checks the claim, and publishes the policy.

@@ -346,7 +346,7 @@ func BenchmarkChangeOfOneRuleAmongMany(b *testing.B) {
 	n := 0
 	for b.Loop() {
 		n++
-		_, err := l.Change(b.Context(), func(next *policy.Policy) error { next.Rules[7].Name = fmt.Sprint(n); return nil })
+		_, err := l.Change(b.Context(), func(next *policy.Policy) error { next.Rules = next.Rules[1:]; return allow(fmt.Sprint(n))(next) })
 		must(b, err)
 	}
 }

@@ -108,6 +108,7 @@ func (c *Client) joinHere(ctx context.Context, work *sync.WaitGroup, d *activeSt
 // receive handles the controller's messages until the session ends.
 func (c *Client) receive(ctx context.Context, stream *clientStream, silent *time.Timer, controller calls) (joined bool, err error) {
 	var last *assignment.Assignment
+	var lastPolicy *policy.Policy
 	for {
 		response, err := stream.Receive()
 		if err != nil && ctx.Err() != nil {
@@ -115,12 +116,16 @@ func (c *Client) receive(ctx context.Context, stream *clientStream, silent *time
 		} else if err != nil {
 			return last != nil, decodeError(err)
 		}
-		silent.Reset(silence)
 		c.hear(response)
-		if data := response.GetPolicy(); data != nil {
-			if err := c.decide(data); err != nil {
-				return last != nil, err
-			}
+		silent.Stop() // the time to decode a large policy is not the controller's silence
+		nextPolicy, err := decodePolicy(lastPolicy, response)
+		if err != nil {
+			return last != nil, err
+		}
+		silent.Reset(silence)
+		if nextPolicy != lastPolicy {
+			lastPolicy = nextPolicy
+			c.decide(nextPolicy)
 			continue
 		}
 		next, err := decodeResponse(last, response)
@@ -196,15 +201,10 @@ func decodeResponse(last *assignment.Assignment, response *controllerv1.SessionR
 }
 
 // decide keeps a policy until the assignment that names it arrives.
-func (c *Client) decide(data []byte) error {
-	decided, err := policy.Decode(data)
-	if err != nil {
-		return err
-	}
+func (c *Client) decide(decided *policy.Policy) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.decided = decided
-	return nil
 }
 
 // accept stores an assignment as the newest, unless a newer controller has already sent one.

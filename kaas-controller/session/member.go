@@ -11,7 +11,6 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
-	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/proto/kaas/controller/v1"
 )
 
@@ -52,7 +51,8 @@ func (s service) Session(ctx context.Context, stream *stream) error {
 		cancel(err)
 		heard <- err
 	}()
-	sendErr := tell(ctx, stream, c, member, &clock, d.policy, sentUsage{newest: s.options.Usage})
+	policies := &sentPolicy{newest: d.policy, deltas: first.GetHello().GetPolicyDeltas()}
+	sendErr := tell(ctx, stream, c, member, &clock, policies, sentUsage{newest: s.options.Usage})
 	_ = c.stream.SetReadDeadline(time.Now().Add(-time.Second)) // ends listen, if it still runs
 	err = <-heard
 	silent := errors.Is(err, os.ErrDeadlineExceeded)
@@ -85,14 +85,13 @@ func listen(stream *stream, c caller, member office.Member, clock *echo) error {
 
 // tell sends assignments until ctx or the session ends, and each policy before the assignment that
 // names it. While one is sent, newer ones replace each other, so that a slow reader costs no memory.
-func tell(ctx context.Context, stream *stream, c caller, member office.Member, clock *echo, decided func() *policy.Policy, usage sentUsage) error {
+func tell(ctx context.Context, stream *stream, c caller, member office.Member, clock *echo, policies *sentPolicy, usage sentUsage) error {
 	send := func(response *controllerv1.SessionResponse) error {
 		_ = c.stream.SetWriteDeadline(time.Now().Add(silence))
 		response.Echo = clock.now()
 		return stream.Send(response)
 	}
 	var sent *assignment.Assignment
-	var sendErr *policy.Policy
 	for {
 		next, err := await(ctx, member, sent)
 		if err != nil {
@@ -106,15 +105,10 @@ func tell(ctx context.Context, stream *stream, c caller, member office.Member, c
 		default:
 			response.Content = &controllerv1.SessionResponse_Change{Change: encodeChange(sent, next)}
 		}
-		if newest := decided(); next != nil && newest != sendErr {
-			data, err := newest.Encode()
-			if err != nil {
+		if next != nil {
+			if err := policies.update(send); err != nil {
 				return err
 			}
-			if err := send(&controllerv1.SessionResponse{Content: &controllerv1.SessionResponse_Policy{Policy: data}}); err != nil {
-				return err
-			}
-			sendErr = newest
 		}
 		if err := send(response); err != nil {
 			return err
@@ -143,6 +137,7 @@ func await(ctx context.Context, member office.Member, sent *assignment.Assignmen
 func encodeHello(h office.Hello) *controllerv1.Hello {
 	return &controllerv1.Hello{
 		Node: h.Node, Incarnation: h.Incarnation, Rack: h.Rack, Peer: h.Peer, Listeners: mapAll(h.Listeners, encodeEndpoint),
+		PolicyDeltas: true,
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/audit"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/manifest"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
@@ -23,13 +24,12 @@ import (
 type DeclaredUsers struct {
 	term          *Term
 	audit         *audit.Log
-	batcher       policyBatcher
 	confirmations confirmations
 }
 
 // NewDeclaredUsers returns the users of a term.
 func NewDeclaredUsers(term *Term, log *audit.Log) *DeclaredUsers {
-	return &DeclaredUsers{term: term, audit: log, batcher: newPolicyBatcher(term)}
+	return &DeclaredUsers{term: term, audit: log}
 }
 
 // Names lists the declared users, sorted.
@@ -62,7 +62,7 @@ func (u *DeclaredUsers) Declare(ctx context.Context, d declare.DeclaredUser) (pr
 	if err != nil {
 		return "", declare.Refuse(err)
 	}
-	err = u.batcher.change(ctx, func(next *policy.Policy) error {
+	err = u.change(ctx, func(next *policy.Policy) error {
 		err := next.Declare(d.Name, policy.Declaration{
 			UID: d.UID, Principal: user.Principal, Rules: user.Rules, Limits: user.Quotas, Spec: d.Spec,
 		})
@@ -92,7 +92,7 @@ func (u *DeclaredUsers) Undeclare(ctx context.Context, name string) error {
 	if !is {
 		return nil
 	}
-	err := u.batcher.change(ctx, func(next *policy.Policy) error {
+	err := u.change(ctx, func(next *policy.Policy) error {
 		next.Undeclare(name)
 		return nil
 	})
@@ -101,6 +101,19 @@ func (u *DeclaredUsers) Undeclare(ctx context.Context, name string) error {
 		return err
 	}
 	return u.awaitConfirmed(ctx)
+}
+
+// change makes an edit durable. It fails after the term, even if this broker has another one.
+func (u *DeclaredUsers) change(ctx context.Context, edit func(next *policy.Policy) error) error {
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	_, err := u.term.changePolicy(ctx, edit)
+	// The change is in effect, and awaitConfirmed waits for the brokers. If a restart loses a
+	// change that is not stored, the platform declares it again.
+	if errors.Is(err, office.ErrUnconfirmed) || errors.Is(err, policy.ErrNotStored) {
+		return nil
+	}
+	return err
 }
 
 // readDeclared reads a declaration as `kaas apply` reads a manifest.

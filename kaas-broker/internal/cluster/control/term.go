@@ -170,9 +170,9 @@ func (t *Term) controlFormat(ctx context.Context) {
 }
 
 // changePolicy makes an edit durable, and waits for the brokers to apply it. With
-// office.ErrUnconfirmed the edit is durable all the same.
+// office.ErrUnconfirmed the edit is durable all the same. It may run more than once.
 func (t *Term) changePolicy(ctx context.Context, edit func(next *policy.Policy) error) (*policy.Policy, error) {
-	changed, err := t.policies.Change(ctx, t.Format.GuardPolicy(edit))
+	changed, err := t.policies.ChangeBatched(ctx, t.Format.GuardPolicy(edit))
 	if err != nil {
 		return changed, err
 	}

@@ -137,6 +137,7 @@ func newVerifier(mechanism string, wanted *kmsg.AlterUserSCRAMCredentialsRequest
 func (h *Handlers) alterCredentials(ctx context.Context, changes []credentialChange, errs map[string]error) (missing map[string]bool, err error) {
 	found := make(map[string]bool)
 	err = h.changePolicy(ctx, func(next *policy.Policy) error {
+		clear(found) // the edit may run again
 		for _, change := range changes {
 			_, has := next.Users[change.user][change.name]
 			if change.verifier == nil && !has && errs[change.user] == nil {

@@ -8,14 +8,13 @@
 package controllerv1
 
 import (
-	reflect "reflect"
-	sync "sync"
-	unsafe "unsafe"
-
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
+	reflect "reflect"
+	sync "sync"
+	unsafe "unsafe"
 )
 
 const (
@@ -122,6 +121,7 @@ type SessionResponse struct {
 	//	*SessionResponse_Assignment
 	//	*SessionResponse_Change
 	//	*SessionResponse_Policy
+	//	*SessionResponse_PolicyDelta
 	Content isSessionResponse_Content `protobuf_oneof:"content"`
 	// Echo is the clock of the last request, plus the time since that request arrived.
 	Echo          *int64 `protobuf:"varint,4,opt,name=echo,proto3,oneof" json:"echo,omitempty"`
@@ -194,6 +194,15 @@ func (x *SessionResponse) GetPolicy() []byte {
 	return nil
 }
 
+func (x *SessionResponse) GetPolicyDelta() []byte {
+	if x != nil {
+		if x, ok := x.Content.(*SessionResponse_PolicyDelta); ok {
+			return x.PolicyDelta
+		}
+	}
+	return nil
+}
+
 func (x *SessionResponse) GetEcho() int64 {
 	if x != nil && x.Echo != nil {
 		return *x.Echo
@@ -226,11 +235,18 @@ type SessionResponse_Policy struct {
 	Policy []byte `protobuf:"bytes,3,opt,name=policy,proto3,oneof"`
 }
 
+type SessionResponse_PolicyDelta struct {
+	// PolicyDelta replaces each policy but the first, if Hello asks for that.
+	PolicyDelta []byte `protobuf:"bytes,6,opt,name=policy_delta,json=policyDelta,proto3,oneof"`
+}
+
 func (*SessionResponse_Assignment) isSessionResponse_Content() {}
 
 func (*SessionResponse_Change) isSessionResponse_Content() {}
 
 func (*SessionResponse_Policy) isSessionResponse_Content() {}
+
+func (*SessionResponse_PolicyDelta) isSessionResponse_Content() {}
 
 // Usage lists the topic prefixes that have a byte limit.
 type Usage struct {
@@ -428,8 +444,9 @@ type Hello struct {
 	Node          int32                  `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
 	Incarnation   int64                  `protobuf:"varint,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"` // of two processes with one node id, the higher serves it
 	Rack          string                 `protobuf:"bytes,3,opt,name=rack,proto3" json:"rack,omitempty"`
-	Listeners     []*Endpoint            `protobuf:"bytes,4,rep,name=listeners,proto3" json:"listeners,omitempty"` // where clients reach it
-	Peer          string                 `protobuf:"bytes,5,opt,name=peer,proto3" json:"peer,omitempty"`           // where brokers reach it, as host:port
+	Listeners     []*Endpoint            `protobuf:"bytes,4,rep,name=listeners,proto3" json:"listeners,omitempty"`                            // where clients reach it
+	Peer          string                 `protobuf:"bytes,5,opt,name=peer,proto3" json:"peer,omitempty"`                                      // where brokers reach it, as host:port
+	PolicyDeltas  bool                   `protobuf:"varint,6,opt,name=policy_deltas,json=policyDeltas,proto3" json:"policy_deltas,omitempty"` // it understands SessionResponse.policy_delta
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -497,6 +514,13 @@ func (x *Hello) GetPeer() string {
 		return x.Peer
 	}
 	return ""
+}
+
+func (x *Hello) GetPolicyDeltas() bool {
+	if x != nil {
+		return x.PolicyDeltas
+	}
+	return false
 }
 
 // Report is a broker's state. The first lists all its leaderships, and later ones the differences.
@@ -2634,13 +2658,14 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"\x06report\x18\x02 \x01(\v2\x1a.kaas.controller.v1.ReportH\x00R\x06report\x12\x19\n" +
 	"\x05clock\x18\x03 \x01(\x03H\x01R\x05clock\x88\x01\x01B\t\n" +
 	"\acontentB\b\n" +
-	"\x06_clock\"\x81\x02\n" +
+	"\x06_clock\"\xa6\x02\n" +
 	"\x0fSessionResponse\x12@\n" +
 	"\n" +
 	"assignment\x18\x01 \x01(\v2\x1e.kaas.controller.v1.AssignmentH\x00R\n" +
 	"assignment\x124\n" +
 	"\x06change\x18\x02 \x01(\v2\x1a.kaas.controller.v1.ChangeH\x00R\x06change\x12\x18\n" +
-	"\x06policy\x18\x03 \x01(\fH\x00R\x06policy\x12\x17\n" +
+	"\x06policy\x18\x03 \x01(\fH\x00R\x06policy\x12#\n" +
+	"\fpolicy_delta\x18\x06 \x01(\fH\x00R\vpolicyDelta\x12\x17\n" +
 	"\x04echo\x18\x04 \x01(\x03H\x01R\x04echo\x88\x01\x01\x12/\n" +
 	"\x05usage\x18\x05 \x01(\v2\x19.kaas.controller.v1.UsageR\x05usageB\t\n" +
 	"\acontentB\a\n" +
@@ -2657,13 +2682,14 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x05R\x05epoch\x12\x14\n" +
 	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12\x18\n" +
-	"\apadding\x18\x05 \x01(\x03R\apadding\"\xa1\x01\n" +
+	"\apadding\x18\x05 \x01(\x03R\apadding\"\xc6\x01\n" +
 	"\x05Hello\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\x03R\vincarnation\x12\x12\n" +
 	"\x04rack\x18\x03 \x01(\tR\x04rack\x12:\n" +
 	"\tlisteners\x18\x04 \x03(\v2\x1c.kaas.controller.v1.EndpointR\tlisteners\x12\x12\n" +
-	"\x04peer\x18\x05 \x01(\tR\x04peer\"\xbd\x04\n" +
+	"\x04peer\x18\x05 \x01(\tR\x04peer\x12#\n" +
+	"\rpolicy_deltas\x18\x06 \x01(\bR\fpolicyDeltas\"\xbd\x04\n" +
 	"\x06Report\x125\n" +
 	"\aapplied\x18\x01 \x01(\v2\x1b.kaas.controller.v1.VersionR\aapplied\x12\x18\n" +
 	"\areached\x18\x02 \x01(\bR\areached\x12\x18\n" +
@@ -2876,56 +2902,53 @@ func file_kaas_controller_v1_controller_proto_rawDescGZIP() []byte {
 	return file_kaas_controller_v1_controller_proto_rawDescData
 }
 
-var (
-	file_kaas_controller_v1_controller_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
-	file_kaas_controller_v1_controller_proto_goTypes  = []any{
-		(*SessionRequest)(nil),          // 0: kaas.controller.v1.SessionRequest
-		(*SessionResponse)(nil),         // 1: kaas.controller.v1.SessionResponse
-		(*Usage)(nil),                   // 2: kaas.controller.v1.Usage
-		(*PrefixUsage)(nil),             // 3: kaas.controller.v1.PrefixUsage
-		(*PartitionSize)(nil),           // 4: kaas.controller.v1.PartitionSize
-		(*Hello)(nil),                   // 5: kaas.controller.v1.Hello
-		(*Report)(nil),                  // 6: kaas.controller.v1.Report
-		(*Evidence)(nil),                // 7: kaas.controller.v1.Evidence
-		(*RecentLosses)(nil),            // 8: kaas.controller.v1.RecentLosses
-		(*Probe)(nil),                   // 9: kaas.controller.v1.Probe
-		(*Load)(nil),                    // 10: kaas.controller.v1.Load
-		(*PartitionLoad)(nil),           // 11: kaas.controller.v1.PartitionLoad
-		(*Led)(nil),                     // 12: kaas.controller.v1.Led
-		(*Home)(nil),                    // 13: kaas.controller.v1.Home
-		(*Version)(nil),                 // 14: kaas.controller.v1.Version
-		(*Assignment)(nil),              // 15: kaas.controller.v1.Assignment
-		(*Change)(nil),                  // 16: kaas.controller.v1.Change
-		(*Brokers)(nil),                 // 17: kaas.controller.v1.Brokers
-		(*Slots)(nil),                   // 18: kaas.controller.v1.Slots
-		(*Broker)(nil),                  // 19: kaas.controller.v1.Broker
-		(*Endpoint)(nil),                // 20: kaas.controller.v1.Endpoint
-		(*Topic)(nil),                   // 21: kaas.controller.v1.Topic
-		(*Mirror)(nil),                  // 22: kaas.controller.v1.Mirror
-		(*Replicas)(nil),                // 23: kaas.controller.v1.Replicas
-		(*Partition)(nil),               // 24: kaas.controller.v1.Partition
-		(*ConfirmRequest)(nil),          // 25: kaas.controller.v1.ConfirmRequest
-		(*ConfirmResponse)(nil),         // 26: kaas.controller.v1.ConfirmResponse
-		(*GetTopicRequest)(nil),         // 27: kaas.controller.v1.GetTopicRequest
-		(*GetTopicResponse)(nil),        // 28: kaas.controller.v1.GetTopicResponse
-		(*DescribeClusterRequest)(nil),  // 29: kaas.controller.v1.DescribeClusterRequest
-		(*DescribeClusterResponse)(nil), // 30: kaas.controller.v1.DescribeClusterResponse
-		(*ListBrokersRequest)(nil),      // 31: kaas.controller.v1.ListBrokersRequest
-		(*ListBrokersResponse)(nil),     // 32: kaas.controller.v1.ListBrokersResponse
-		(*GetAssignmentRequest)(nil),    // 33: kaas.controller.v1.GetAssignmentRequest
-		(*GetAssignmentResponse)(nil),   // 34: kaas.controller.v1.GetAssignmentResponse
-		(*GetPartitionRequest)(nil),     // 35: kaas.controller.v1.GetPartitionRequest
-		(*GetPartitionResponse)(nil),    // 36: kaas.controller.v1.GetPartitionResponse
-		(*Move)(nil),                    // 37: kaas.controller.v1.Move
-		nil,                             // 38: kaas.controller.v1.Evidence.LinksMsEntry
-		nil,                             // 39: kaas.controller.v1.Evidence.RecentEntry
-		nil,                             // 40: kaas.controller.v1.Topic.ConfigEntry
-		nil,                             // 41: kaas.controller.v1.Topic.ReplicasEntry
-		(*timestamppb.Timestamp)(nil),   // 42: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),     // 43: google.protobuf.Duration
-	}
-)
-
+var file_kaas_controller_v1_controller_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_kaas_controller_v1_controller_proto_goTypes = []any{
+	(*SessionRequest)(nil),          // 0: kaas.controller.v1.SessionRequest
+	(*SessionResponse)(nil),         // 1: kaas.controller.v1.SessionResponse
+	(*Usage)(nil),                   // 2: kaas.controller.v1.Usage
+	(*PrefixUsage)(nil),             // 3: kaas.controller.v1.PrefixUsage
+	(*PartitionSize)(nil),           // 4: kaas.controller.v1.PartitionSize
+	(*Hello)(nil),                   // 5: kaas.controller.v1.Hello
+	(*Report)(nil),                  // 6: kaas.controller.v1.Report
+	(*Evidence)(nil),                // 7: kaas.controller.v1.Evidence
+	(*RecentLosses)(nil),            // 8: kaas.controller.v1.RecentLosses
+	(*Probe)(nil),                   // 9: kaas.controller.v1.Probe
+	(*Load)(nil),                    // 10: kaas.controller.v1.Load
+	(*PartitionLoad)(nil),           // 11: kaas.controller.v1.PartitionLoad
+	(*Led)(nil),                     // 12: kaas.controller.v1.Led
+	(*Home)(nil),                    // 13: kaas.controller.v1.Home
+	(*Version)(nil),                 // 14: kaas.controller.v1.Version
+	(*Assignment)(nil),              // 15: kaas.controller.v1.Assignment
+	(*Change)(nil),                  // 16: kaas.controller.v1.Change
+	(*Brokers)(nil),                 // 17: kaas.controller.v1.Brokers
+	(*Slots)(nil),                   // 18: kaas.controller.v1.Slots
+	(*Broker)(nil),                  // 19: kaas.controller.v1.Broker
+	(*Endpoint)(nil),                // 20: kaas.controller.v1.Endpoint
+	(*Topic)(nil),                   // 21: kaas.controller.v1.Topic
+	(*Mirror)(nil),                  // 22: kaas.controller.v1.Mirror
+	(*Replicas)(nil),                // 23: kaas.controller.v1.Replicas
+	(*Partition)(nil),               // 24: kaas.controller.v1.Partition
+	(*ConfirmRequest)(nil),          // 25: kaas.controller.v1.ConfirmRequest
+	(*ConfirmResponse)(nil),         // 26: kaas.controller.v1.ConfirmResponse
+	(*GetTopicRequest)(nil),         // 27: kaas.controller.v1.GetTopicRequest
+	(*GetTopicResponse)(nil),        // 28: kaas.controller.v1.GetTopicResponse
+	(*DescribeClusterRequest)(nil),  // 29: kaas.controller.v1.DescribeClusterRequest
+	(*DescribeClusterResponse)(nil), // 30: kaas.controller.v1.DescribeClusterResponse
+	(*ListBrokersRequest)(nil),      // 31: kaas.controller.v1.ListBrokersRequest
+	(*ListBrokersResponse)(nil),     // 32: kaas.controller.v1.ListBrokersResponse
+	(*GetAssignmentRequest)(nil),    // 33: kaas.controller.v1.GetAssignmentRequest
+	(*GetAssignmentResponse)(nil),   // 34: kaas.controller.v1.GetAssignmentResponse
+	(*GetPartitionRequest)(nil),     // 35: kaas.controller.v1.GetPartitionRequest
+	(*GetPartitionResponse)(nil),    // 36: kaas.controller.v1.GetPartitionResponse
+	(*Move)(nil),                    // 37: kaas.controller.v1.Move
+	nil,                             // 38: kaas.controller.v1.Evidence.LinksMsEntry
+	nil,                             // 39: kaas.controller.v1.Evidence.RecentEntry
+	nil,                             // 40: kaas.controller.v1.Topic.ConfigEntry
+	nil,                             // 41: kaas.controller.v1.Topic.ReplicasEntry
+	(*timestamppb.Timestamp)(nil),   // 42: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),     // 43: google.protobuf.Duration
+}
 var file_kaas_controller_v1_controller_proto_depIdxs = []int32{
 	5,  // 0: kaas.controller.v1.SessionRequest.hello:type_name -> kaas.controller.v1.Hello
 	6,  // 1: kaas.controller.v1.SessionRequest.report:type_name -> kaas.controller.v1.Report
@@ -3011,6 +3034,7 @@ func file_kaas_controller_v1_controller_proto_init() {
 		(*SessionResponse_Assignment)(nil),
 		(*SessionResponse_Change)(nil),
 		(*SessionResponse_Policy)(nil),
+		(*SessionResponse_PolicyDelta)(nil),
 	}
 	file_kaas_controller_v1_controller_proto_msgTypes[19].OneofWrappers = []any{}
 	file_kaas_controller_v1_controller_proto_msgTypes[24].OneofWrappers = []any{}

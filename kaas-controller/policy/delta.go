@@ -1,0 +1,157 @@
+package policy
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"reflect"
+
+	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+)
+
+// delta is the difference between two policies. It is sent to brokers, and never stored.
+type delta struct {
+	Base assignment.Version `json:"base"`
+	// Rest is the new policy without the collections below, which are the ones that grow large.
+	Rest     content                            `json:"rest"`
+	Users    mapDelta[map[string]auth.Verifier] `json:"users,omitzero"`
+	Groups   mapDelta[map[string]string]        `json:"groups,omitzero"`
+	Declared mapDelta[Declaration]              `json:"declared,omitzero"`
+	Rules    listDelta[auth.Rule]               `json:"rules,omitzero"`
+	Quotas   listDelta[auth.Quota]              `json:"quotas,omitzero"`
+}
+
+// EncodeDelta returns what a holder of base needs to compute p with ApplyDelta. Like the result of
+// Encode, it holds secrets.
+func (p *Policy) EncodeDelta(base *Policy) ([]byte, error) { return diff(base, p).encode() }
+
+// ApplyDelta returns the policy that a result of EncodeDelta describes. It fails unless p has the
+// version of that call's base. The result shares its unchanged entries with p.
+func (p *Policy) ApplyDelta(data []byte) (*Policy, error) {
+	var d delta
+	if err := json.Unmarshal(data, &d); err != nil {
+		return nil, fmt.Errorf("decode a change of users and ACLs: %w", err)
+	}
+	if err := d.Rest.checkFormat(); err != nil {
+		return nil, err
+	}
+	if d.Base != p.Version {
+		return nil, fmt.Errorf("a change of users and ACLs applies to version %v, not to %v", d.Base, p.Version)
+	}
+	next := d.Rest.Policy
+	next.Users, next.Groups, next.Declared = d.Users.apply(p.Users), d.Groups.apply(p.Groups), d.Declared.apply(p.Declared)
+	next.Rules, next.Quotas = d.Rules.apply(p.Rules), d.Quotas.apply(p.Quotas)
+	return &next, nil
+}
+
+func diff(base, next *Policy) delta {
+	sameRule := func(a, b *auth.Rule) bool { return *a == *b }
+	sameEntity := func(a, b *auth.Quota) bool { return a.Entity == b.Entity }
+	return delta{
+		Base: base.Version, Rest: restOf(next),
+		Users: diffMaps(base.Users, next.Users), Groups: diffMaps(base.Groups, next.Groups), Declared: diffMaps(base.Declared, next.Declared),
+		Rules:  diffLists(base.Rules, next.Rules, sameRule, sameRule),
+		Quotas: diffLists(base.Quotas, next.Quotas, sameEntity, func(a, b *auth.Quota) bool { return reflect.DeepEqual(a, b) }),
+	}
+}
+
+func restOf(p *Policy) content {
+	rest := *p
+	rest.Users, rest.Groups, rest.Declared, rest.Rules, rest.Quotas = nil, nil, nil, nil, nil
+	return content{p.format(), *rest.Clone()} // so that nil and empty maps are equal
+}
+
+func (d delta) changes(base *Policy) bool {
+	return !reflect.DeepEqual(d, delta{Base: base.Version, Rest: restOf(base)})
+}
+
+func (d delta) encode() ([]byte, error) {
+	data, err := json.Marshal(d)
+	if err != nil {
+		return nil, fmt.Errorf("encode a change of users and ACLs: %w", err)
+	}
+	return data, nil
+}
+
+type mapDelta[V any] struct {
+	Set     map[string]V `json:"set,omitempty"`
+	Removed []string     `json:"removed,omitempty"`
+}
+
+func diffMaps[V any](base, next map[string]V) (d mapDelta[V]) {
+	for key, value := range next {
+		if before, found := base[key]; found && reflect.DeepEqual(before, value) {
+			continue
+		}
+		if d.Set == nil {
+			d.Set = map[string]V{}
+		}
+		d.Set[key] = value
+	}
+	for key := range base {
+		if _, found := next[key]; !found {
+			d.Removed = append(d.Removed, key)
+		}
+	}
+	return d
+}
+
+func (d mapDelta[V]) apply(base map[string]V) map[string]V {
+	switch {
+	case len(d.Set)+len(d.Removed) == 0:
+		return base
+	case len(base) == len(d.Removed):
+		return d.Set
+	}
+	next := make(map[string]V, len(base)+len(d.Set))
+	maps.Copy(next, base)
+	for _, key := range d.Removed {
+		delete(next, key)
+	}
+	maps.Copy(next, d.Set)
+	return next
+}
+
+// listDelta can describe any change. It is small if the remaining elements keep their order, and new
+// ones come last.
+type listDelta[V any] struct {
+	Replaced map[int]*V `json:"replaced,omitempty"` // by index in the base; nil removes the element
+	Appended []V        `json:"appended,omitempty"`
+}
+
+func diffLists[V any](base, next []V, sameKey, equal func(a, b *V) bool) (d listDelta[V]) {
+	replaced := map[int]*V{}
+	for i := range base {
+		if len(next) == 0 || !sameKey(&base[i], &next[0]) {
+			replaced[i] = nil
+			continue
+		}
+		if !equal(&base[i], &next[0]) {
+			replaced[i] = &next[0]
+		}
+		next = next[1:]
+	}
+	if len(replaced)+len(next) == 0 {
+		return d
+	}
+	return listDelta[V]{Replaced: replaced, Appended: next}
+}
+
+func (d listDelta[V]) apply(base []V) []V {
+	if len(d.Replaced)+len(d.Appended) == 0 {
+		return base
+	}
+	next := make([]V, 0, len(base)+len(d.Appended))
+	for i := range base {
+		if value, replaced := d.Replaced[i]; !replaced {
+			next = append(next, base[i])
+		} else if value != nil {
+			next = append(next, *value)
+		}
+	}
+	if len(next) == 0 {
+		return d.Appended // nil if it is empty, as after Decode
+	}
+	return append(next, d.Appended...)
+}

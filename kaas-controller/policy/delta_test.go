@@ -1,0 +1,103 @@
+package policy_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// declareUser gives a user a password, an ACL and a quota, as a KafkaUser does.
+func declareUser(name string, rate int) func(*policy.Policy) error {
+	return func(next *policy.Policy) error {
+		var own policy.Policy
+		_ = allow(name)(&own)
+		err := next.Declare(name, policy.Declaration{
+			Principal: "User:" + name, Rules: own.Rules, Limits: map[string]float64{auth.FetchByteRate: float64(rate)}, Spec: []byte(`{"a": "<"}`),
+		})
+		next.DeclarePassword(name, auth.Credential{Revision: fmt.Sprint(rate), Mechanism: auth.ScramSHA512, Verifier: auth.Verifier{Iterations: rate}})
+		return err
+	}
+}
+
+func TestDeltasAgreeWithTheFile(t *testing.T) {
+	files, random := vfs.NewMem(1<<20), rand.New(rand.NewPCG(1, 2))
+	l, dir := open(t, files, policy.Options{Epoch: 1}), root(t, files)
+	sent, received := l.Current(), l.Current()
+	for step := range 500 {
+		var want []byte
+		next, err := l.Change(t.Context(), func(next *policy.Policy) (err error) {
+			switch name := fmt.Sprint("user-", random.IntN(4)); random.IntN(7) {
+			case 0, 1:
+				must(t, declareUser(name, step+1)(next))
+			case 2, 3:
+				next.Undeclare(name)
+				delete(next.Groups, name)
+				delete(next.Mirrors, name)
+			case 4:
+				slices.Reverse(next.Rules)
+				slices.Reverse(next.Quotas)
+			case 5:
+				next.Groups[name], next.Settings[name] = map[string]string{"a": fmt.Sprint(step)}, map[string]string{"b": name}
+			case 6:
+				next.Mirrors[name] = policy.Mirror{Source: fmt.Sprint(step)}
+			}
+			next.FormatEpoch++
+			next.Generation++
+			want, err = next.Encode()
+			return err
+		})
+		must(t, err)
+		if got, _ := next.Encode(); !bytes.Equal(got, want) {
+			t.Fatalf("step %d: got %s\nwant %s", step, got, want)
+		}
+		if random.IntN(3) == 0 {
+			continue // a slow broker skips versions
+		}
+		delta, err := next.EncodeDelta(sent)
+		must(t, err)
+		received, err = received.ApplyDelta(delta)
+		must(t, err)
+		stored, err := policy.Read(dir)
+		must(t, err)
+		if sent = next; !reflect.DeepEqual(received, stored) || !reflect.DeepEqual(next, stored) {
+			t.Fatalf("step %d: the broker has %+v\nthe controller %+v\nthe file %+v", step, received, next, stored)
+		}
+	}
+}
+
+func TestDeltaHasOnlyTheChange(t *testing.T) {
+	base := policy.New()
+	for i := range 300 {
+		must(t, declareUser(fmt.Sprint(i), 1)(base))
+	}
+	next := base.Clone()
+	next.Generation++
+	next.Undeclare("3")
+	must(t, errors.Join(declareUser("5", 2)(next), declareUser("new", 1)(next)))
+	delta, err := next.EncodeDelta(base)
+	if err != nil || len(delta) > 2000 {
+		t.Errorf("%d bytes: %v", len(delta), err)
+	}
+	if _, err := next.ApplyDelta(delta); err == nil {
+		t.Error("the delta was applied to another version")
+	}
+	if _, err := base.ApplyDelta([]byte(`{"rest":{"version":99}}`)); !errors.Is(err, storage.ErrFutureVersion) {
+		t.Errorf("a later format: %v", err)
+	}
+}
+
+func FuzzApplyDelta(f *testing.F) {
+	base := policy.New()
+	must(f, declareUser("ada", 1)(base))
+	f.Add([]byte(`{"rules":{"replaced":{"-1":null,"7":{}}},"users":{"removed":["a","b"]},"groups":{"set":{"a":null},"removed":["a"]}}`))
+	f.Fuzz(func(_ *testing.T, data []byte) { _, _ = base.ApplyDelta(data) })
+}
