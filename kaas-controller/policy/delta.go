@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -50,10 +51,21 @@ func diff(base, next *Policy) delta {
 	sameEntity := func(a, b *auth.Quota) bool { return a.Entity == b.Entity }
 	return delta{
 		Base: base.Version, Rest: restOf(next),
-		Users: diffMaps(base.Users, next.Users), Groups: diffMaps(base.Groups, next.Groups), Declared: diffMaps(base.Declared, next.Declared),
-		Rules:  diffLists(base.Rules, next.Rules, sameRule, sameRule),
-		Quotas: diffLists(base.Quotas, next.Quotas, sameEntity, func(a, b *auth.Quota) bool { return reflect.DeepEqual(a, b) }),
+		Users:    diffMaps(base.Users, next.Users, sameVerifiers),
+		Groups:   diffMaps(base.Groups, next.Groups, maps.Equal),
+		Declared: diffMaps(base.Declared, next.Declared, func(a, b Declaration) bool { return reflect.DeepEqual(a, b) }),
+		Rules:    diffLists(base.Rules, next.Rules, sameRule, sameRule),
+		Quotas:   diffLists(base.Quotas, next.Quotas, sameEntity, func(a, b *auth.Quota) bool { return maps.Equal(a.Limits, b.Limits) }),
 	}
+}
+
+// sameVerifiers avoids reflection, which allocates for each user.
+func sameVerifiers(a, b map[string]auth.Verifier) bool {
+	return maps.EqualFunc(a, b, func(a, b auth.Verifier) bool {
+		return a.Iterations == b.Iterations && bytes.Equal(a.Salt, b.Salt) &&
+			bytes.Equal(a.StoredKey, b.StoredKey) && bytes.Equal(a.ServerKey, b.ServerKey) &&
+			bytes.Equal(a.Previous.StoredKey, b.Previous.StoredKey) && bytes.Equal(a.Previous.ServerKey, b.Previous.ServerKey)
+	})
 }
 
 func restOf(p *Policy) content {
@@ -79,9 +91,9 @@ type mapDelta[V any] struct {
 	Removed []string     `json:"removed,omitempty"`
 }
 
-func diffMaps[V any](base, next map[string]V) (d mapDelta[V]) {
+func diffMaps[V any](base, next map[string]V, equal func(a, b V) bool) (d mapDelta[V]) {
 	for key, value := range next {
-		if before, found := base[key]; found && reflect.DeepEqual(before, value) {
+		if before, found := base[key]; found && equal(before, value) {
 			continue
 		}
 		if d.Set == nil {

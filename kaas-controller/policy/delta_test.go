@@ -95,9 +95,67 @@ func TestDeltaHasOnlyTheChange(t *testing.T) {
 	}
 }
 
+func TestEachFieldOfAVerifierIsCompared(t *testing.T) {
+	l := open(t, vfs.NewMem(1<<20), policy.Options{Epoch: 1})
+	var verifier auth.Verifier
+	var change func(reflect.Value)
+	change = func(field reflect.Value) {
+		switch field.Kind() {
+		case reflect.Struct:
+			for i := range field.NumField() {
+				change(field.Field(i))
+			}
+		case reflect.Int:
+			field.SetInt(1)
+		default:
+			field.SetBytes([]byte{1})
+		}
+		next, err := l.Change(t.Context(), func(next *policy.Policy) error {
+			next.Users["ada"] = map[string]auth.Verifier{auth.ScramSHA512: verifier}
+			return nil
+		})
+		must(t, err)
+		if got, _ := next.Verifier("ada", auth.ScramSHA512); !reflect.DeepEqual(got, verifier) {
+			t.Errorf("got %+v, want %+v", got, verifier)
+		}
+	}
+	change(reflect.ValueOf(struct{}{})) // creates the user
+	change(reflect.ValueOf(&verifier).Elem())
+}
+
 func FuzzApplyDelta(f *testing.F) {
 	base := policy.New()
 	must(f, declareUser("ada", 1)(base))
 	f.Add([]byte(`{"rules":{"replaced":{"-1":null,"7":{}}},"users":{"removed":["a","b"]},"groups":{"set":{"a":null},"removed":["a"]}}`))
 	f.Fuzz(func(_ *testing.T, data []byte) { _, _ = base.ApplyDelta(data) })
+}
+
+// BenchmarkOneMoreUser measures the controller and two brokers.
+func BenchmarkOneMoreUser(b *testing.B) {
+	addUser := func(next *policy.Policy) error {
+		name, key := fmt.Sprint("user-", len(next.Users)), make([]byte, 64)
+		next.Users[name] = map[string]auth.Verifier{auth.ScramSHA512: {Salt: key[:24], StoredKey: key, ServerKey: key, Iterations: 4096}}
+		next.Quotas = append(next.Quotas, auth.Quota{Entity: auth.Entity{User: name}, Limits: map[string]float64{auth.FetchByteRate: 1}})
+		return errors.Join(allow(name)(next), allow(name+"a")(next), allow(name+"b")(next))
+	}
+	l := open(b, vfs.NewMem(1<<30), policy.Options{})
+	base, err := l.Change(b.Context(), func(next *policy.Policy) error {
+		for range 10_000 {
+			must(b, addUser(next))
+		}
+		return nil
+	})
+	must(b, err)
+	b.ReportAllocs()
+	for b.Loop() {
+		next, err := l.Change(b.Context(), addUser)
+		must(b, err)
+		for range 2 {
+			delta, err := next.EncodeDelta(base)
+			must(b, err)
+			_, err = base.ApplyDelta(delta)
+			must(b, err)
+		}
+		base = next
+	}
 }
