@@ -32,7 +32,7 @@ func (b *Broker) openStorage(ctx context.Context) (err error) {
 	if err := b.openEngine(); err != nil {
 		return err
 	}
-	b.remote.owner = remoteowner.NewMonitor(remoteowner.Options{Store: b.engine.RemoteStore(), Dir: b.stores.Cluster, Logger: b.log})
+	b.remote.owner = remoteowner.NewMonitor(remoteowner.Options{Store: b.engine.RemoteStore(), Unwrapped: b.remote.store, Dir: b.stores.Cluster, Logger: b.log})
 	c := b.config
 	b.format, err = formatlevel.Open(formatlevel.Options{
 		Node: c.BrokerID, Configured: clusterdir.Level(c.Storage.FormatLevel), Store: b.stores.Journals(b.engine), Logger: b.log,

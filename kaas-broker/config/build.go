@@ -266,6 +266,7 @@ func (b *builder) storage() Storage {
 		CompactionInterval: b.compactionInterval(),
 		CompactionMemory:   int(min(b.values.value("log.cleaner.dedupe.buffer.size").Int64(), math.MaxInt32)),
 		FsyncDeadline:      b.milliseconds(keyFsyncDeadline),
+		LeftoverRetention:  b.values.value(keyLeftovers).Milliseconds(),
 		ReserveBytes:       b.values.value(keyReserveBytes).Int64(),
 		MinFreeBytes:       b.values.value(keyMinFreeBytes).Int64(),
 		FilesPerPartition:  b.integer(keyPartitionFiles),

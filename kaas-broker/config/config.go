@@ -202,6 +202,8 @@ type Storage struct {
 	// FsyncDeadline ends the epoch of a partition whose file operation takes longer; 0 waits for
 	// ever.
 	FsyncDeadline time.Duration
+	// LeftoverRetention is how long temporary files and the remains of deleted topics are kept.
+	LeftoverRetention time.Duration
 	// ReserveBytes is the size of the file given up when a volume is full; 0 keeps none.
 	ReserveBytes int64
 	// MinFreeBytes is what producers leave free on each volume that topics lie on, MinFreePercent

@@ -39,6 +39,7 @@ const (
 	keyShutdownTimeout = "kaas.shutdown.timeout.ms"
 	keySameRack        = "kaas.replicas.same.rack"
 	keyFsyncDeadline   = "kaas.fsync.max.latency.ms"
+	keyLeftovers       = "kaas.leftover.retention.ms"
 	keyReserveBytes    = "kaas.storage.reserve.bytes"
 	keyMinFreeBytes    = "kaas.storage.min.free.bytes"
 	keyMinFreePercent  = "kaas.storage.min.free.percent"
@@ -110,6 +111,8 @@ var ownKeys = append([]Key{
 		"Lists only brokers of the leader's rack as a partition's replicas, so that classic groups with client.rack read in their own rack (KIP-881). A list can then be shorter than min.insync.replicas. Set it on all brokers."),
 	served(keyFsyncDeadline, configdef.TypeLong, "30000", static, configdef.AtLeast(0),
 		"Timeout of a file operation. After it, the operation counts as failed and its partition is taken over again. 0 disables the timeout."),
+	served(keyLeftovers, configdef.TypeLong, "3600000", static, configdef.AtLeast(30000),
+		"How long the active controller waits for late writes before it removes abandoned temporary files, and the metadata and remote objects of a deleted topic. What a frozen broker writes to that topic later is never removed."),
 	served(keyReserveBytes, configdef.TypeLong, "16777216", static, configdef.AtLeast(0),
 		"Size of a reserve file that is deleted when a volume is full, so that the broker can still restart."),
 	served(keyMinFreeBytes, configdef.TypeLong, "0", static, configdef.AtLeast(0),

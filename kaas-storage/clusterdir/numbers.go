@@ -155,6 +155,10 @@ func (n numbers) trim(durable int64) error {
 	if err != nil {
 		return err
 	}
+	// A raise below the highest number must not add names for good.
+	if highest := slices.Max(append(l.marked, durable)); highest > durable && n.dir.Sync() == nil {
+		durable = highest
+	}
 	for _, number := range l.marked {
 		if number >= durable {
 			continue

@@ -214,3 +214,18 @@ func TestProducerIDsUsed(t *testing.T) {
 		must(t, err)
 	}
 }
+
+func TestLowerRaisesLeaveNoNames(t *testing.T) {
+	fs := vfs.NewMem(0)
+	dir, err := clusterdir.Open(t.Context(), fs, clusterdir.Options{})
+	for epoch := storage.Epoch(50); err == nil && epoch > 0; epoch-- {
+		err = dir.RaiseEpochFloor(epoch)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer dir.Close()
+	if floor, err := dir.EpochFloor(); floor != 50 || len(names(t, fs, "epoch_floor")) > 6 {
+		t.Errorf("floor %d, names %v: %v", floor, names(t, fs, "epoch_floor"), err)
+	}
+}

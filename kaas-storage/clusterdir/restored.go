@@ -32,5 +32,6 @@ func (d *Dir) SkipProducerIDs(now time.Time) error {
 	if err != nil {
 		return fmt.Errorf("skip producer ids: %w", err)
 	}
+	d.tidy(d.producers, 0)
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"strings"
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/jsonsum"
@@ -45,7 +46,18 @@ func WriteConfig(v *storage.Volume, t Topic, config map[string]string) error {
 	if err := vfs.WriteFileAtomic(dir, configName, append(jsonsum.Add(data), '\n')); err != nil {
 		return fmt.Errorf("write configuration of topic %s: %w", t.Name, err)
 	}
+	// A writer that was killed has left its temporary file, and its successor repeats the write.
+	entries, _ := dir.List()
+	for _, entry := range entries {
+		if isTemporaryConfig(entry.Name) {
+			_ = dir.Remove(entry.Name) // or the next write does
+		}
+	}
 	return nil
+}
+
+func isTemporaryConfig(name string) bool {
+	return strings.HasPrefix(name, "."+configName+".") && strings.HasSuffix(name, ".tmp")
 }
 
 // ReadConfig returns the configurations set on a topic. The error wraps fs.ErrNotExist when none

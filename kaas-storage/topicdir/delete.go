@@ -181,8 +181,7 @@ func removeFiles(dir vfs.Dir) error {
 		return err
 	}
 	for _, entry := range entries {
-		ours := entry.Name == configName ||
-			strings.HasPrefix(entry.Name, "."+configName+".") && strings.HasSuffix(entry.Name, ".tmp")
+		ours := entry.Name == configName || isTemporaryConfig(entry.Name)
 		if !ours || entry.IsDir {
 			continue
 		}

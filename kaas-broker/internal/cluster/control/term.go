@@ -102,6 +102,7 @@ func (t *Term) storeOptions() metastore.Options {
 		HasMirror:     t.hasMirror,
 		SoftDelete:    t.Config.Topics.SoftDelete,
 		Purge:         t.purgeRemote,
+		ClearedAge:    t.Config.Storage.LeftoverRetention,
 		PurgeDelay:    t.purgeDelay(),
 		Forget:        t.DataPlane.DeleteOffsets,
 		Logger:        t.Logger,
@@ -141,6 +142,7 @@ func (t *Term) Run(ctx context.Context) error {
 	})
 	work.Go(func() { t.arrivals.record(ctx, t.store, t.Logger) })
 	work.Go(func() { t.protectFiles(ctx) })
+	work.Go(func() { t.sweepLeftovers(ctx) })
 	work.Go(func() { t.controlFormat(ctx) })
 	work.Go(func() { t.runMirrors(ctx) })
 	work.Go(func() { t.runSnapshots(ctx) })

@@ -105,14 +105,20 @@ func (e *entry) addEarlierReleases(all map[string]string) error {
 
 func (e *entry) isLocked(name string) (locked bool) {
 	_ = e.within(func(dir vfs.Dir) error { // without an answer, the heartbeats decide
-		file, err := dir.Open(name)
-		if err != nil {
-			return err
-		}
-		locked = hasAdvisoryLock(file)
-		return file.Close()
+		locked = IsHeld(dir, name)
+		return nil
 	})
 	return locked
+}
+
+// IsHeld reports whether a file in DirName has the advisory lock of a live or frozen process.
+func IsHeld(dir vfs.Dir, name string) bool {
+	file, err := dir.Open(name)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	return hasAdvisoryLock(file)
 }
 
 // evict removes the files that observe has found silent. A holder that has woken up has another name.

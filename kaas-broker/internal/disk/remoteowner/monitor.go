@@ -41,16 +41,19 @@ const minInterval = time.Second
 
 // Options configure a Monitor.
 type Options struct {
-	Store  remote.Store // nil without a URL
-	Dir    *clusterdir.Dir
-	Logger zerolog.Logger
+	Store remote.Store // nil without a URL
+	// Unwrapped is Store without its retries and metrics, for remote.AbortUploads.
+	Unwrapped remote.Store
+	Dir       *clusterdir.Dir
+	Logger    zerolog.Logger
 }
 
 // Monitor follows the ownership for one broker. It is safe for concurrent use.
 type Monitor struct {
-	site   Site
-	logger zerolog.Logger
-	wake   chan struct{}
+	site      Site
+	unwrapped remote.Store
+	logger    zerolog.Logger
+	wake      chan struct{}
 
 	checking  chan struct{} // held during a check, so that results are recorded in order
 	inherited *int64        // the volume's highest number at the first check
@@ -67,7 +70,7 @@ type Monitor struct {
 // NewMonitor returns a monitor in the state Waiting.
 func NewMonitor(o Options) *Monitor {
 	return &Monitor{
-		site: Site{Dir: o.Dir, Store: o.Store}, logger: o.Logger, state: Waiting,
+		site: Site{Dir: o.Dir, Store: o.Store}, unwrapped: o.Unwrapped, logger: o.Logger, state: Waiting,
 		wake: make(chan struct{}, 1), checking: make(chan struct{}, 1),
 	}
 }

@@ -48,7 +48,7 @@ type broker struct {
 
 func start(t *testing.T, volume vfs.FS, store remote.Store) broker {
 	t.Helper()
-	m := remoteowner.NewMonitor(remoteowner.Options{Dir: site(t, volume, store).Dir, Store: store})
+	m := remoteowner.NewMonitor(remoteowner.Options{Dir: site(t, volume, store).Dir, Store: store, Unwrapped: store})
 	ctx, cancel := context.WithCancel(t.Context())
 	var tasks sync.WaitGroup
 	tasks.Go(func() { m.Run(ctx) })

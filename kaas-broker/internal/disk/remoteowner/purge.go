@@ -31,7 +31,8 @@ func (m *Monitor) HasObjects(ctx context.Context, prefix string) (bool, error) {
 	return len(page) > 0, err
 }
 
-// listOwned returns the first objects below a prefix, from a store that this cluster owns.
+// listOwned returns the first objects below a prefix, from a store that this cluster owns. An empty
+// listing is the last one of a deleted topic, so it also removes the uploads of killed brokers.
 func (m *Monitor) listOwned(ctx context.Context, prefix string, limit int) ([]remote.Object, error) {
 	if used, err := m.site.Used(ctx); err != nil || !used {
 		return nil, err
@@ -48,7 +49,16 @@ func (m *Monitor) listOwned(ctx context.Context, prefix string, limit int) ([]re
 	if err != nil {
 		return nil, err
 	}
-	return page, m.Verify(ctx)
+	if err := m.Verify(ctx); err != nil || len(page) > 0 {
+		return page, err
+	}
+	return nil, m.abortUploads(ctx, prefix)
+}
+
+func (m *Monitor) abortUploads(ctx context.Context, prefix string) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	return remote.AbortUploads(ctx, m.unwrapped, prefix)
 }
 
 func (m *Monitor) deleteAll(ctx context.Context, objects []remote.Object) error {

@@ -78,7 +78,11 @@ func (m *Monitor) addToken(ctx context.Context, v view, checkClaim func() error)
 			break
 		}
 	}
-	return errors.Join(err, m.site.remove(ctx, v.volume.below(lowest)))
+	old := v.volume.below(lowest)
+	if err != nil && len(old) > 0 {
+		old = old[1:] // listings begin at the volume's lowest token, and must find the rest again
+	}
+	return errors.Join(err, m.site.remove(ctx, old), m.abortUploads(ctx, m.site.prefix()))
 }
 
 func (m *Monitor) recordRenewal(err error) {

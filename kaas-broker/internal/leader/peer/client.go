@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"time"
 
 	"connectrpc.com/connect"
 	"github.com/google/uuid"
@@ -21,8 +22,9 @@ type Client struct {
 	http   connect.HTTPClient
 	scheme string
 
-	mu    sync.Mutex
-	peers map[string]remote // by address; there are few, also over the years
+	mu      sync.Mutex
+	peers   map[string]remote // by address
+	emptied time.Time
 }
 
 // ClientOptions configure a Client.
@@ -54,6 +56,10 @@ func (c *Client) remoteAt(address string) remote {
 	defer c.mu.Unlock()
 	known, found := c.peers[address]
 	if !found {
+		// A restarted broker can have a new address. The entries hold no connections.
+		if time.Since(c.emptied) > time.Minute {
+			c.peers, c.emptied = map[string]remote{}, time.Now()
+		}
 		url, limit := c.scheme+address, connect.WithReadMaxBytes(maxMessage)
 		known = remote{
 			address: address, service: peerv1.NewPeerServiceClient(c.http, url, limit),

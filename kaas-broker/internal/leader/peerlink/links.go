@@ -123,8 +123,8 @@ func (l *Links) due() (due []*link) {
 	return due
 }
 
-// follow keeps one link for each node id. The losses of a fenced process stay, because it may return
-// and fail again.
+// follow keeps one link for each node id. The losses of a fenced process stay until another one
+// starts, because it may return and fail again.
 func (l *Links) follow(peers []Peer) {
 	for _, p := range peers {
 		if i := slices.IndexFunc(l.links, func(k *link) bool { return k.Node == p.Node }); i < 0 {
@@ -134,6 +134,9 @@ func (l *Links) follow(peers []Peer) {
 		} else {
 			continue
 		}
+		l.links = slices.DeleteFunc(l.links, func(k *link) bool {
+			return !k.down() && !slices.ContainsFunc(peers, func(p Peer) bool { return p.Node == k.Node })
+		})
 		// The controller compares the links, and the new one has not seen their past outages.
 		for _, k := range l.links {
 			if !k.down() {

@@ -1,6 +1,7 @@
 package metastore
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -41,10 +42,10 @@ func (s *Store) clearedAt() time.Time {
 	return time.Now()
 }
 
-// untilPurge is positive while there is nothing to do for a cleared topic. The first hour is for
+// untilPurge is positive while there is nothing to do for a cleared topic. The first wait is for
 // late brokers, and nothing is lost if a wrong clock makes it longer or shorter.
 func (s *Store) untilPurge(t *assignment.Topic, now time.Time) time.Duration {
-	wait := t.Cleared.Add(clearedAge).Sub(now)
+	wait := t.Cleared.Add(cmp.Or(s.options.ClearedAge, clearedAge)).Sub(now)
 	if _, spared := s.purges.spared.Load(t.ID); spared {
 		wait = max(wait, s.delayLeft(t))
 	}

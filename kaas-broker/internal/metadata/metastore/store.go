@@ -55,9 +55,11 @@ type Options struct {
 	// gone from all usable volumes, and retried until it succeeds, also by later controllers. It
 	// may be nil.
 	Forget func(ctx context.Context, topic string, id uuid.UUID) error
-	// Purge deletes a topic's objects in remote storage, an hour after its directories, when no
+	// Purge deletes a topic's objects in remote storage, ClearedAge after its directories, when no
 	// upload can arrive any more. The row stays until it has succeeded. nil if there are none.
 	Purge func(ctx context.Context, topic string, id uuid.UUID) error
+	// ClearedAge is how long the row of a deleted topic outlives its directories; 0 means an hour.
+	ClearedAge time.Duration
 	// PurgeDelay defers Purge for the topics that have objects.
 	PurgeDelay PurgeDelay
 	// Requests is the directory with the files of RequestDeletion. nil if there are none.
