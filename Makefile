@@ -296,6 +296,8 @@ soak: client-suites build ## Repeats the failure tests many times; takes a night
 		go test -count 1 -timeout 30m -run Outlives -v ./mirror
 	cd kaas-broker/tests && TIER=soak KAAS_CLUSTER_TIME=$(CLUSTER_TIME) GOWORK=auto ../../$(TIMED) "tiered storage, also with a mirror and share groups" \
 		go test -count 1 -timeout 0 -parallel 8 -v ./tiering
+	cd kaas-broker/tests && TIER=soak KAAS_CLUSTER_TIME=$(CLUSTER_TIME) GOWORK=auto ../../$(TIMED) endurance \
+		go test -count 1 -timeout 0 -v ./endurance
 	$(MAKE) suite-hostile suite-damage suite-mutations
 	cd kaas-broker/tests && TIER=soak GOWORK=auto ../../$(TIMED) "mistakes in simulated clusters" \
 		go test -count 1 -p 1 -timeout 3h -run 'Found$$' -v ./simulation ./exactlyonce ./operations
