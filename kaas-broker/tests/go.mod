@@ -5,6 +5,7 @@ go 1.26.0
 require (
 	github.com/IBM/sarama v1.61.1
 	github.com/google/uuid v1.6.0
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270101102858-f937d6e03984
 	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20270101102858-f937d6e03984
 	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270101102858-f937d6e03984
 	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270101102858-f937d6e03984
@@ -64,7 +65,6 @@ require (
 	github.com/jcmturner/gokrb5/v8 v8.4.4 // indirect
 	github.com/jcmturner/rpc/v2 v2.0.3 // indirect
 	github.com/json-iterator/go v1.1.12 // indirect
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270101102858-f937d6e03984 // indirect
 	github.com/kaas-rs/kaas/kaas-s3 v0.0.0-20270101102858-f937d6e03984
 	github.com/klauspost/compress v1.20.5 // indirect
 	github.com/mattn/go-colorable v0.1.14 // indirect

@@ -14,13 +14,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/canary"
 )
 
-// The workloads in which a broker is killed or frozen while applications run. kaas is on the filer, and
-// Apache Kafka, which needs replicas for a failover, on the local disk.
+// The workloads in which a broker of an old cluster is killed, frozen or restarted while applications
+// run. kaas is on the filer, and Apache Kafka, which needs replicas for a failover, on the local disk.
 const (
 	workCrash       = "crash"
 	workCreateIdle  = "crash-create"
 	workCrashIdle   = "crash-idle"
 	workCrashFrozen = "crash-frozen"
+	workRestart     = "restart"
 
 	busyPartitions = 30
 	busyRate       = 300
@@ -29,7 +30,10 @@ const (
 
 func crashStages(filer []string) []stage {
 	return []stage{
-		{clusterSize, filer, []workload{{name: workCrash, title: "one of three brokers killed, 30 partitions and 300 records/s for each client", run: runCrash}}},
+		{clusterSize, filer, []workload{
+			{name: workCrash, title: "one of three brokers killed, 30 partitions and 300 records/s for each client", run: runCrash},
+			{name: workRestart, title: "a rolling restart under the load of `crash`", run: runRestart},
+		}},
 		{clusterSize, filer, []workload{
 			{name: workCreateIdle, title: "a new topic of idle partitions, until each has 1 kB", run: runCreateIdle},
 			{name: workCrashIdle, title: "`crash`, 15 s after each of those partitions got a second record", run: runCrashIdle},
@@ -38,7 +42,9 @@ func crashStages(filer []string) []stage {
 	}
 }
 
-func isCrash(workload string) bool { return strings.HasPrefix(workload, workCrash) }
+func stopsBrokers(workload string) bool {
+	return strings.HasPrefix(workload, workCrash) || workload == workRestart
+}
 
 func runCreateIdle(ctx context.Context, b *testbed, m *measurement) error {
 	b.idlePartitions, m.Partitions = b.flags.idlePartitions(), b.flags.idlePartitions()
@@ -84,22 +90,44 @@ func runCrashIdle(ctx context.Context, b *testbed, m *measurement) error {
 	return runCrash(ctx, b, m)
 }
 
-// failOver measures the longest waits of each client, and the time until all partitions are served.
-func (b *testbed) failOver(ctx context.Context, m *measurement, signal syscall.Signal) error {
-	home, err := kafkaHome(ctx, b.flags.root)
+// runRestart first starts the broker that a crash has killed.
+func runRestart(ctx context.Context, b *testbed, m *measurement) error {
+	run, err := b.useApplications(ctx)
+	for _, s := range b.cluster.brokers {
+		if err == nil && !s.running {
+			err = errors.Join(s.launch(), run.rebalanced(ctx))
+		}
+	}
+	if err == nil {
+		_, err = run.observe(ctx) // only the waits from here on count
+	}
 	if err != nil {
 		return err
 	}
-	if err := b.cluster.createTopics(ctx, b.flags.clients, busyPartitions); err != nil {
+	m.Partitions = busyPartitions * len(run.topics)
+	if err := b.measure(ctx, m, func() error { return run.restartEach(ctx) }); err != nil {
 		return err
 	}
-	applications, stop := canary.Start(ctx, canary.Options{
-		Bootstrap: strings.Join(b.cluster.addresses(), ","), Root: b.flags.root, KafkaHome: home,
-		Libraries: b.flags.clients, Partitions: busyPartitions, Interval: time.Second * busyPartitions / busyRate,
-	})
-	defer stop()
-	run := &restartRun{clusterRun{cluster: b.cluster, topics: b.flags.clients}, applications}
-	if _, err := run.observe(ctx); err != nil { // the clients' start does not count
+	return b.noteWaits(ctx, m, syscall.SIGTERM)
+}
+
+// useApplications starts the clients, unless an earlier workload has.
+func (b *testbed) useApplications(ctx context.Context) (*restartRun, error) {
+	if b.applications != nil {
+		return b.applications, nil
+	}
+	b.applications = &restartRun{clusterRun: clusterRun{cluster: b.cluster, topics: b.flags.clients}}
+	err := b.applications.start(ctx, canary.Options{Root: b.flags.root, Partitions: busyPartitions, Interval: time.Second * busyPartitions / busyRate})
+	if err == nil {
+		_, err = b.applications.observe(ctx) // the clients' start does not count
+	}
+	return b.applications, err
+}
+
+// failOver measures the longest waits of each client, and the time until all partitions are served.
+func (b *testbed) failOver(ctx context.Context, m *measurement, signal syscall.Signal) error {
+	run, err := b.useApplications(ctx)
+	if err != nil {
 		return err
 	}
 	// A partition's first record is synced with its new segment. The second is still in the page cache
@@ -110,7 +138,11 @@ func (b *testbed) failOver(ctx context.Context, m *measurement, signal syscall.S
 	if err := b.failUnderLoad(ctx, run, m, signal); err != nil {
 		return err
 	}
-	observations, err := run.observe(ctx)
+	return b.noteWaits(ctx, m, signal)
+}
+
+func (b *testbed) noteWaits(ctx context.Context, m *measurement, signal syscall.Signal) error {
+	observations, err := b.applications.observe(ctx)
 	m.Waits = map[string]longestWaits{}
 	for i, observed := range observations {
 		m.Waits[b.flags.clients[i]] = longestWaits{observed.Acknowledged.Seconds(), observed.Read.Seconds(), len(observed.Errors)}
@@ -213,6 +245,9 @@ func crashFigures(workload string) []titledFigure {
 		figures[0].title = "until every partition has its records, s"
 		return figures
 	}
+	if workload == workRestart {
+		figures = nil // its time and calls are mostly those of the pauses
+	}
 	for _, client := range canary.Libraries() {
 		figures = append(figures,
 			titledFigure{client + ", longest wait for an acknowledgment, s", producerWait(client)},
@@ -238,5 +273,5 @@ func crashTargets() []filerTarget {
 			filerTarget{workload: workCrashIdle, server: nameKaas, client: client, what: client + ", acknowledgment, s", figure: producerWait(client), limit: 1.5},
 			filerTarget{workload: workCrashIdle, server: nameKaas, client: client, what: client + ", consumer after producer, s", figure: lag, limit: 1})
 	}
-	return targets
+	return append(targets, ageTargets()...)
 }

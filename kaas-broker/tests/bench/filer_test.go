@@ -22,6 +22,8 @@ func TestFilerPlan(t *testing.T) {
 		"-filer -works slow":                                              "-works slow: choose from one, many",
 		"-filer -contestants pulsar":                                      "-contestants pulsar: choose from kaas,",
 		"-filer -works idle -contestants kaas-interval":                   "none of these",
+		"-filer -works one,restart -contestants kaas-young":               "kaas-young restart",
+		"-filer -scale -1":                                                `invalid value "-1" for flag -scale`,
 		"-filer -cluster":                                                 "-filer has workloads of its own",
 		"-filer -duration 10ms":                                           "-duration must be",
 		"-set a=b":                                                        "-logs and -set need -filer",

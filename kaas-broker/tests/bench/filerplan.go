@@ -115,7 +115,7 @@ func (f *flags) plan() ([]lineup, error) {
 			})
 			if len(left) > 0 && slices.Contains(servers, kind.name) {
 				l := lineup{stage{s.brokers, s.filer, left}, kind}
-				if kind.kafka && isCrash(left[0].name) {
+				if kind.kafka && stopsBrokers(left[0].name) {
 					l.filer = nil
 				}
 				plan = append(plan, l)
@@ -199,7 +199,7 @@ func (l lineup) run(ctx context.Context, f *flags, r *benchmark, written *filerR
 		}
 	}
 	r.sayf("start %s", l.kind.name)
-	b := &testbed{benchmark: r, flags: f, kind: l.kind}
+	b := &testbed{benchmark: r, flags: f, kind: l.kind, old: stopsBrokers(l.workloads[0].name)}
 	dir := filepath.Join(r.dir, name)
 	defer func() { err = errors.Join(err, b.stop(ctx), keepLogs(dir, f.logs), os.RemoveAll(dir)) }()
 	if err := b.start(ctx, dir, l.brokers, l.filer); err != nil {

@@ -108,7 +108,7 @@ func comparedFigures(workload string) []titledFigure {
 	switch workload {
 	case workCreate, workFailover, workFailoverBusy:
 		return []titledFigure{{"s", seconds}, {"calls", func(m *measurement) float64 { return float64(m.Calls["all"]) }}}
-	case workCrash, workCreateIdle, workCrashIdle, workCrashFrozen:
+	case workCrash, workCreateIdle, workCrashIdle, workCrashFrozen, workRestart:
 		return crashFigures(workload)
 	case workJava:
 		return []titledFigure{{"floor, ms", floor}, {"records/s", recordsPerSecond}, {"share of the limit", shareOfLimit}, calls}
@@ -233,6 +233,8 @@ func (r *filerReport) method() string {
 - In the ~crash~ workloads Apache Kafka is on the local disk, with three replicas. Each client has its
   library's default backoffs, and a classic consumer group. All of ~-clients~ run at once. A partition
   is served when Metadata names its new leader. The calls exclude those of the clients' load.
+- Those workloads and ~restart~ run on an old cluster, which README.md describes. ~kaas-young~ starts
+  empty, and ~kaas-10x~ has ten times the scale. Apache Kafka gets only the segments.
 - ~saturate~ has no consumer, and a linger of %v. Its latency is mostly the wait in the producers'
   buffers of %d records each. Its throughput includes the filer's processor cost.
 - Where the cores add up to those of the machine, the processor bounds the result. Peak memory is

@@ -7,6 +7,7 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -21,6 +22,9 @@ type flags struct {
 	duration                                                           time.Duration
 
 	backlog bool
+
+	scale    float64 // of the old cluster
+	generate string
 
 	// Only for -filer.
 	overrides []string
@@ -38,7 +42,7 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 	set.StringVar(&f.dir, "dir", "", "folder on the disk to be used (default .cache in the repository)")
 	set.StringVar(&f.out, "out", "", "folder for the report (default .cache/bench in the repository; none with -quick or -works)")
 	set.StringVar(&f.profiles, "profiles", "", "folder for profiles of kaas, which make it slower")
-	set.StringVar(&f.contestants, "contestants", "", "who runs (default "+allContestants()+"; with -filer also "+nameKaasInterval+", and on request "+nameKaasDirect+")")
+	set.StringVar(&f.contestants, "contestants", "", "who runs (default "+allContestants()+"; with -filer also "+nameKaasInterval+", and on request "+nameKaasDirect+", "+nameKaasYoung+" and "+nameKaasTenfold+")")
 	set.StringVar(&f.works, "works", "", "parts of the names of the works to run, with | between them; with -filer whole names, with commas; with -cluster only "+workRestarts+" (default all)")
 	set.IntVar(&f.rounds, "rounds", 0, "how many rounds (default 3; 1 with -quick, -filer, -mirror or -share); on a cluster, how many brokers are struck down for each line (default 2)")
 	set.BoolVar(&f.resume, "resume", false, "keep the report in -out, and run only the rounds that it lacks")
@@ -53,6 +57,7 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 	set.BoolVar(&f.tiering, "tiering", false, "measure tiered storage with SeaweedFS behind a slow link")
 	set.DurationVar(&f.duration, "duration", 0, "how long steady load is measured at least (default 10s; 2s with -quick)")
 	f.defineFilerFlags(set)
+	f.defineOldFlags(set)
 	err := set.Parse(args)
 	if f.contestants == "" {
 		f.contestants = f.usualContestants()
@@ -85,6 +90,17 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 		err = errors.New("-duration must be at least 1s")
 	}
 	return f, err
+}
+
+func (f *flags) defineOldFlags(set *flag.FlagSet) {
+	set.StringVar(&f.generate, "generate", "", "only write the old cluster to this new data directory")
+	f.scale = 1
+	set.Func("scale", "`FACTOR` for the size of the old cluster in crashes and restarts; 0 is a new cluster (default 1)", func(text string) (err error) {
+		if f.scale, err = strconv.ParseFloat(text, 64); err != nil || !(f.scale >= 0 && f.scale <= 100) {
+			return errors.New("want a number from 0 to 100")
+		}
+		return nil
+	})
 }
 
 func (f *flags) defineFilerFlags(set *flag.FlagSet) {
@@ -220,6 +236,7 @@ func (f *flags) command() string {
 	add(f.works != "", "-works \""+f.works+"\"")
 	add(f.baseline != "", "-baseline "+f.baseline)
 	add(f.clients != nil && !slices.Equal(f.clients, canary.Libraries()), "-clients "+strings.Join(f.clients, ","))
+	add(f.scale != 1 && (f.filer || f.cluster), fmt.Sprint("-scale ", f.scale))
 	add(f.idle, "-idle")
 	add(f.large, "-large")
 	add(f.duration != 0 && f.duration != f.usualDuration(), "-duration "+f.duration.String())

@@ -33,6 +33,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	}
 	// The client's garbage collector takes its time from the broker's cores.
 	debug.SetGCPercent(400)
+	if f.generate != "" {
+		return (&benchmark{progress: stderr}).writeOld(ctx, f.generate, f.oldCluster(nameKaas, f.clients, busyPartitions))
+	}
 	r, err := newBenchmark(f, stderr)
 	if err != nil {
 		return err

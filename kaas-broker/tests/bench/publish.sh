@@ -17,7 +17,7 @@ measure() {
   echo "$part took $((SECONDS - began)) s"
 }
 
-(($#)) || set -- backlog compressed failover filer glusterfs glusterfs-tail kafka4 local-disk mirror replicated restarts share site tiering wide
+(($#)) || set -- backlog compressed failover filer glusterfs glusterfs-tail kafka4 local-disk mirror old replicated restarts share site tiering wide
 for part; do
   case $part in
   backlog) measure bench 3 -backlog ;;
@@ -29,6 +29,7 @@ for part; do
   kafka4) measure bench 3 "-contestants kaas,kafka-cache -works protocol" ;;
   local-disk) measure bench 3 "-works '$works|changes of'" ;;
   mirror) measure bench 1 -mirror ;;
+  old) measure bench-filer 1 "-duration 4s -clients franz-go -contestants kaas,kaas-young,kaas-10x,kafka-cache -works crash,restart" ;;
   replicated) measure bench-filer 1 "-duration 4s -contestants kaas,kafka-cache -works $replicated" ;;
   restarts) measure bench-cluster 1 "-works restarts" ;;
   site) measure bench-filer 1 "-contestants kaas,kaas-interval,kaas-interval-100,kaas-interval-500 -works site" ;;
@@ -36,7 +37,7 @@ for part; do
   share) measure bench 3 -share ;;
   tiering) ROUNDS=1 measure bench 1 -tiering ;;
   *)
-    echo "usage: publish.sh [backlog|compressed|failover|filer|glusterfs|glusterfs-tail|kafka4|local-disk|mirror|replicated|restarts|share|site|tiering|wide]..." >&2
+    echo "usage: publish.sh [backlog|compressed|failover|filer|glusterfs|glusterfs-tail|kafka4|local-disk|mirror|old|replicated|restarts|share|site|tiering|wide]..." >&2
     exit 2
     ;;
   esac

@@ -66,14 +66,12 @@ func restartRows() []row {
 type restartRun struct {
 	clusterRun
 	applications []*canary.Application
+	stop         func() // ends them; nil before start
 }
 
 func (r *benchmark) runRestarts(ctx context.Context, f *flags, name string) (err error) {
-	home, err := kafkaHome(ctx, f.root)
-	if err != nil {
-		return err
-	}
-	c, err := f.clusterOf(name, filepath.Join(r.dir, name+"-"+workRestarts))
+	dir := filepath.Join(r.dir, name+"-"+workRestarts)
+	c, err := f.clusterOf(name, dir)
 	if err != nil {
 		return err
 	}
@@ -88,17 +86,28 @@ func (r *benchmark) runRestarts(ctx context.Context, f *flags, name string) (err
 		c.setBinary(f.baseline)
 	}
 	r.sayf("%s: planned changes", name)
-	if err := c.start(ctx); err != nil {
+	if err := r.startOld(ctx, c, filepath.Join(dir, "shared"), f.oldCluster(name, l.topics, canary.Partitions)); err != nil {
 		return err
 	}
 	c.setBinary(f.binary)
-	if err := c.brokers[0].try(func(w *wire) error { return w.createTopics(l.topics, canary.Partitions) }); err != nil {
+	if err := l.start(ctx, canary.Options{Root: f.root}); err != nil {
 		return err
 	}
-	var stop func()
-	l.applications, stop = canary.Start(ctx, canary.Options{Bootstrap: strings.Join(c.addresses(), ","), Root: f.root, KafkaHome: home})
-	defer stop()
+	defer l.stop()
 	return l.measure(ctx, changes)
+}
+
+// start runs an application on each topic, from its end.
+func (l *restartRun) start(ctx context.Context, o canary.Options) (err error) {
+	o.Bootstrap, o.Libraries = strings.Join(l.cluster.addresses(), ","), l.topics
+	if o.KafkaHome, err = kafkaHome(ctx, o.Root); err != nil {
+		return err
+	}
+	if o.Starts, err = l.cluster.skipOldRecords(ctx, l.topics); err != nil {
+		return fmt.Errorf("commit the end offsets: %w", err)
+	}
+	l.applications, l.stop = canary.Start(ctx, o)
+	return nil
 }
 
 // setBinary chooses the binary with which brokers of kaas start from now on.

@@ -32,6 +32,8 @@ type serverKind struct {
 func serverKinds() []serverKind {
 	return []serverKind{
 		{name: nameKaas},
+		{name: nameKaasYoung, only: []string{workCrash, workRestart}},
+		{name: nameKaasTenfold, only: []string{workCrash, workRestart}},
 		{name: nameBaseline},
 		{name: nameKaasInterval, settings: []string{"kaas.commit.interval.ms=20"}, only: []string{workOne, workMany, workBusy, workSite}},
 		{name: nameKaasInterval + "-100", settings: []string{"kaas.commit.interval.ms=100"}, only: []string{workSite}},
@@ -67,6 +69,9 @@ type testbed struct {
 	produced bulk           // by the last runClusterProduce
 	// idlePartitions is 0 until runCreateIdle has run.
 	idlePartitions int
+	// old starts the brokers on an old cluster, which has the topics of the applications.
+	old          bool
+	applications *restartRun // nil before useApplications
 }
 
 // start mounts a filer with these options, if there are any, and starts the brokers.
@@ -101,6 +106,9 @@ func (b *testbed) start(ctx context.Context, dir string, brokers int, filerOptio
 			return err
 		}
 		b.cluster.brokers = append(b.cluster.brokers, &server{launcher: by, dir: filepath.Join(dir, strconv.Itoa(i+1)), address: address, timeout: startTimeout})
+	}
+	if b.old {
+		return b.startOld(ctx, b.cluster, b.dataDir, b.flags.oldCluster(b.kind.name, b.flags.clients, busyPartitions))
 	}
 	return b.cluster.start(ctx)
 }
@@ -146,6 +154,9 @@ func (b *testbed) warmUp() time.Duration {
 // stop ends whatever start has started.
 func (b *testbed) stop(ctx context.Context) error {
 	b.closeTraffic()
+	if b.applications != nil && b.applications.stop != nil {
+		b.applications.stop()
+	}
 	err := b.cluster.end(ctx, syscall.SIGKILL)
 	if b.filer != nil {
 		err = errors.Join(err, b.filer.stop())
@@ -156,7 +167,7 @@ func (b *testbed) stop(ctx context.Context) error {
 // profile begins CPU profiles of this program and of each kaas, if they are wanted. The returned
 // function completes them.
 func (b *testbed) profile(ctx context.Context, workload string) (finish func() error) {
-	if b.profiles.dir == "" || b.kind.kafka || workload == workFailover || workload == workFailoverBusy || isCrash(workload) || workload == "" {
+	if b.profiles.dir == "" || b.kind.kafka || workload == workFailover || workload == workFailoverBusy || stopsBrokers(workload) || workload == "" {
 		return func() error { return nil }
 	}
 	base := filepath.Join(b.profiles.dir, b.kind.name+"-"+workload)

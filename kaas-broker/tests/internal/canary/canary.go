@@ -50,6 +50,7 @@ type Application struct {
 	Library    string
 	partitions int
 	interval   time.Duration
+	starts     map[int32]int64 // the offset of record 0, by partition
 
 	mu          sync.Mutex
 	observed    Observation
@@ -99,7 +100,7 @@ func (a *Application) record(line string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	advance := func(p *progress, longest *time.Duration) {
-		if number != p.next[partition] || offset != number {
+		if number != p.next[partition] || offset != a.starts[int32(partition)]+number {
 			a.observed.Errors = append(a.observed.Errors, fmt.Sprintf("%s, want record %d", line, p.next[partition]))
 		}
 		p.next[partition], p.sent[partition] = number+1, sent

@@ -25,9 +25,11 @@ type Options struct {
 	Libraries  []string
 	Partitions int
 	Interval   time.Duration
+	// Starts are the end offsets of topics that have records. Their groups must have committed them.
+	Starts map[string]map[int32]int64
 }
 
-// Start runs an application for each library until stop is called. Their topics must be empty.
+// Start runs an application for each library until stop is called.
 func Start(ctx context.Context, o Options) (applications []*Application, stop func()) {
 	sources := filepath.Join(o.Root, "kaas-broker", "tests", "internal", "canary", "testdata")
 	commands := map[string][]string{
@@ -44,6 +46,7 @@ func Start(ctx context.Context, o Options) (applications []*Application, stop fu
 	var running sync.WaitGroup
 	for _, library := range o.Libraries {
 		a := newApplication(library, cmp.Or(o.Partitions, Partitions), cmp.Or(o.Interval, Interval))
+		a.starts = o.Starts[library]
 		applications = append(applications, a)
 		running.Go(func() {
 			if library == Franz {
