@@ -70,6 +70,7 @@ type Partition struct {
 	committer    *committer
 	lastOwn      ownEnd
 	watchers     map[chan<- struct{}]struct{}
+	onChange     map[*func()]struct{}
 	tidying      bool   // idle files are being closed
 	generation   uint32 // of the last compaction that began
 	unreadable   int64  // batches that the last compaction could not read; only compaction uses it
@@ -236,37 +237,9 @@ func (p *Partition) OffsetForLeaderEpoch(asked Epoch) (Epoch, int64) {
 	return epoch, end
 }
 
-// Watch sends to ch, without blocking, whenever the high watermark moves, a load from a file
-// server or the remote store ends, or the leadership ends. Give ch a buffer of one. Call stop to
-// unregister.
-func (p *Partition) Watch(ch chan<- struct{}) (stop func()) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.watchers[ch] = struct{}{}
-	return func() {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		delete(p.watchers, ch)
-	}
-}
-
-func (p *Partition) notify() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.notifyLocked()
-}
-
-func (p *Partition) notifyLocked() {
-	for ch := range p.watchers {
-		select {
-		case ch <- struct{}{}:
-		default:
-		}
-	}
-}
-
-// settledOffsets is Offsets with a high watermark above all markers that LastStable relies on.
-func (p *Partition) settledOffsets() Offsets {
+// SettledOffsets is Offsets after any commit that is being published. Its high watermark is above
+// all records that Read has returned, and all markers that LastStable relies on.
+func (p *Partition) SettledOffsets() Offsets {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.Offsets()

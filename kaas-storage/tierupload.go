@@ -101,7 +101,7 @@ func (up *uploader) abandonRun() {
 
 // prepare returns nil if no upload is due.
 func (up *uploader) prepare(ctx context.Context) (u *upload, err error) {
-	bounds := up.p.settledOffsets()
+	bounds := up.p.SettledOffsets()
 	if due, err := up.due(ctx, bounds); err != nil || !due {
 		return nil, err
 	}
