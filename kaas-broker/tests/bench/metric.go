@@ -110,6 +110,8 @@ func rows() []row {
 		{wideJavaRate, "the same in requests of 1 MiB", "MB/s", "", aheadOfKafka(wideJavaRate)},
 		{wideJavaCPU, "the same, broker's CPU per GB", "s", "", nil},
 		{widePeak, "peak memory of both", "MB", "", nil},
+		{narrowSessionCPU, "broker's CPU for a record, 6 partitions in the fetch session", "µs", "", nil},
+		{wideSessionCPU, "the same with 1,000", "µs", "", nil},
 		{singleP50, "one record at a time, p50", "ms", "", targetSingle()},
 		{singleP99, "one record at a time, p99", "ms", "", nil},
 		{offeredP50, "2,000 records/s offered, p50", "ms", "", targetOfferedP50()},

@@ -63,6 +63,7 @@ func works() []work {
 		{name: "commits of groups", run: runCommits, profiled: true, memory: noMemory},
 		{name: "transactions", run: runTransactions, profiled: true, memory: noMemory},
 		{name: nameWide, run: runWide, alone: true, ownWarmUp: true, memory: wideMemory},
+		{name: "idle partitions in a fetch session", run: runFetchSessions, alone: true, ownWarmUp: true, slowInKafka: true},
 		{name: nameCompressed, run: runCompressed, alone: true, ownWarmUp: true, memory: eventMemory},
 		{name: "memory per partition", run: runPartitions, alone: true, slowInKafka: true},
 		{name: "changes of topics", run: runChanges, alone: true, slowInKafka: true},

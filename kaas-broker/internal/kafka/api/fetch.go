@@ -32,8 +32,11 @@ package api
 //   - From v13, a deleted topic gets UNKNOWN_TOPIC_ID also in a session (Kafka:
 //     UNKNOWN_TOPIC_OR_PARTITION), because a session keeps only its ID. Both make a client refresh
 //     its metadata.
-//   - After another broker has failed, a fetch session of franz-go gets LEADER_NOT_AVAILABLE once, for
-//     one partition (Kafka: no error). It then refreshes its metadata at once, and not after 5 s.
+//   - After another broker has failed, a consumer gets a retriable error once, for one partition,
+//     so that it refreshes its metadata (Kafka: no error). Java and librdkafka 2.11.1 or later get
+//     REPLICA_NOT_AVAILABLE, and franz-go LEADER_NOT_AVAILABLE.
+//   - A session of eight or more partitions reports a new log start or ACL of an idle partition up
+//     to a second later, unless the response has no records.
 //   - OFFSET_OUT_OF_RANGE comes with the real log start and high watermark (Kafka 3.7: -1).
 //   - Replica ids and racks are ignored, as are a follower's directory id (v17) and high watermark
 //     (v18). There are no followers, so clients always read from the leader.
@@ -42,7 +45,6 @@ package api
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"time"
 
@@ -83,6 +85,7 @@ type fetchCall struct {
 	poll     longPoll
 	snapshot *catalog.Snapshot // of the last pass; nil before the first
 	pinned   int64             // bytes of the remote cache that the rows' sections hold
+	parked   int               // partitions of the session that have no row
 	records  bool              // a row has some
 
 	one fetchBuffer
@@ -151,9 +154,10 @@ func (c *fetchCall) begin() error {
 	}
 	c.minBytes = min(int(c.request.MinBytes), c.maxBytes)
 	c.poll = c.handlers.newLongPoll(c.conn.Draining(), c.maxBytes, time.Duration(c.request.MaxWaitMillis)*time.Millisecond)
-	count := len(c.session.Wanted())
+	c.poll.woken, c.poll.unparkAll = c.session.Woken(), c.unparkAll
 	c.pooled = fetchRows.Get().(*[]fetchRow)
-	c.rows = slices.Grow(*c.pooled, count)[:count]
+	c.rows = *c.pooled
+	c.unpark(false)
 	return nil
 }
 

@@ -118,6 +118,7 @@ func (c *fetchCall) endSession() ([]fetchsession.Result, int32, error) {
 		}
 	}
 	id, err := c.session.End(results)
+	c.session.Park(c.logAtEnd)
 	return results, id, err
 }
 

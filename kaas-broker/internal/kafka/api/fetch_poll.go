@@ -52,6 +52,10 @@ type longPoll struct {
 	draining, stop  <-chan struct{} // either ends the poll
 	loads           storage.Loads
 
+	// Only Fetch has parked partitions, which its passes skip.
+	woken     <-chan struct{}
+	unparkAll func() (added bool)
+
 	changed chan struct{} // nil during the first pass, which usually finds records
 	watches []watch       // one for each partition
 	timer   *time.Timer
@@ -86,6 +90,11 @@ func (p *longPoll) run(ctx context.Context, partitions int, pass passFunc, claim
 		} else {
 			p.sleep(ctx, wait)
 		}
+		result = p.read(ctx, pass)
+	}
+	// An empty response speaks for the parked partitions too, so their claims need the check.
+	if !result.records && p.unparkAll != nil && p.unparkAll() {
+		p.changed = nil // nothing waits for a change from here on
 		result = p.read(ctx, pass)
 	}
 	if !result.records || result.claims {
@@ -138,6 +147,7 @@ func (p *longPoll) sleep(ctx context.Context, wait time.Duration) {
 	p.timer.Reset(wait)
 	select {
 	case <-p.changed:
+	case <-p.woken:
 	case <-p.timer.C:
 	case <-p.draining:
 	case <-p.stop:
@@ -157,6 +167,9 @@ func (p *longPoll) ended(ctx context.Context) bool {
 
 // watch makes the changes of a partition wake the poll. A pass calls it before it looks at the target.
 func (p *longPoll) watch(partition int, target watchable) {
+	for p.changed != nil && len(p.watches) <= partition {
+		p.watches = append(p.watches, watch{})
+	}
 	if p.changed == nil || p.watches[partition].target == target {
 		return
 	}

@@ -71,6 +71,7 @@ func (c *fetchCall) pass(ctx context.Context) (result passResult) {
 	snapshot := c.handlers.Catalog.Snapshot()
 	total, strangers := 0, 0
 	c.pinned = 0
+	c.unpark(false)
 	for i := range c.rows {
 		row := &c.rows[i]
 		if row.partition != nil {
@@ -104,7 +105,7 @@ func (c *fetchCall) pass(ctx context.Context) (result passResult) {
 		result.heldRecords = result.held.Add(briefHold - maxHold)
 	}
 	c.snapshot, c.records = snapshot, total > 0
-	result.records, result.enough = c.records, result.enough || total >= c.minBytes || strangers == len(c.rows)
+	result.records, result.enough = c.records, result.enough || total >= c.minBytes || strangers == len(c.rows)+c.parked
 	return result
 }
 
@@ -196,6 +197,10 @@ func (c *fetchCall) readOne(ctx context.Context, i int, snapshot *catalog.Snapsh
 		o.Committed, o.Pinned = c.request.IsolationLevel == readCommitted, c.pinned
 		stalled := c.asked.Guard(ctx, func() { err = c.readSection(row, wanted, o) })
 		err = cmp.Or(stalled, err)
+	}
+	if row.size > 0 { // the read may have seen a later commit
+		now := row.partition.SettledOffsets()
+		row.bounds.HighWatermark, row.bounds.LastStable = now.HighWatermark, now.LastStable
 	}
 	if taken > 0 && row.size == 0 { // a batch that did not fit will not fit after a wait either
 		row.full = wanted.Offset < row.readableEnd(o.Committed)

@@ -1,10 +1,33 @@
 package api
 
 import (
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/fetchsession"
 )
+
+// unpark adds rows for the session's parked partitions that have changed, or for all.
+func (c *fetchCall) unpark(all bool) {
+	c.parked = c.session.Unpark(all)
+	count := len(c.session.Wanted())
+	c.rows = slices.Grow(c.rows, count-len(c.rows))[:count]
+}
+
+func (c *fetchCall) unparkAll() (added bool) {
+	if added = c.parked > 0; added {
+		c.unpark(true)
+	}
+	return added
+}
+
+func (c *fetchCall) logAtEnd(i int) fetchsession.Log {
+	if row := &c.rows[i]; row.partition != nil && row.stillAtEnd(c.session.Wanted()[i].Offset) {
+		return row.partition
+	}
+	return nil
+}
 
 // sessionRequest is what the session cache needs to know of a request. Clients below v7 know no
 // sessions.

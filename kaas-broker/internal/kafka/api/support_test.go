@@ -326,6 +326,9 @@ func read[R kmsg.Response](b *bench, header codec.RequestHeader, request kmsg.Re
 		skip = 9
 	}
 	must(b.t, response.ReadFrom(wire[skip:]))
+	if fetch, is := request.(*kmsg.FetchRequest); is && fetch.Version >= 4 {
+		checkFetchBounds(b.t, fetch, response.(*kmsg.FetchResponse))
+	}
 	return response.(R)
 }
 

@@ -81,15 +81,14 @@ func (c *Cache) Begin(r Request) (*Fetch, error) {
 		return nil, ErrNotFound
 	}
 	before := s.bytes
-	s.update(r)
+	wanted := s.advance(r)
 	c.held += s.bytes - before
-	if len(s.order) == 0 {
+	if len(s.index) == 0 {
 		c.removeLocked(s)
 		return &Fetch{cache: c, request: r}, nil
 	}
-	s.epoch = nextEpoch(s.epoch)
 	c.touchLocked(s)
-	return &Fetch{cache: c, request: r, wanted: s.wanted(), session: s}, nil
+	return &Fetch{cache: c, request: r, wanted: wanted, session: s}, nil
 }
 
 // create makes a session out of a full fetch, or returns NoSession when the cache is full.
@@ -115,7 +114,7 @@ func (c *Cache) evictForLocked(fresh *session) bool {
 	for len(c.sessions) >= c.slots || c.held+fresh.bytes > maxBytes {
 		victim := c.oldest
 		if victim == nil || time.Since(victim.used) < protectedFor {
-			victim = c.smallerLocked(len(fresh.order))
+			victim = c.smallerLocked(len(fresh.index))
 		}
 		if victim == nil {
 			return false
@@ -129,7 +128,7 @@ func (c *Cache) evictForLocked(fresh *session) bool {
 // would.
 func (c *Cache) smallerLocked(partitions int) *session {
 	for s := c.oldest; s != nil; s = s.newer {
-		if len(s.order) < partitions && time.Since(s.created) >= protectedFor {
+		if len(s.index) < partitions && time.Since(s.created) >= protectedFor {
 			return s
 		}
 	}
@@ -148,6 +147,7 @@ func (c *Cache) remove(id int32) {
 }
 
 func (c *Cache) removeLocked(s *session) {
+	s.close()
 	delete(c.sessions, s.id)
 	c.held -= s.bytes
 	c.unlinkLocked(s)

@@ -6,5 +6,8 @@
 // [Fetch.End], which says which of the answers to leave out. The number of sessions is bounded:
 // when all slots hold young sessions, a new one is refused, and its client sends full requests.
 //
+// [Fetch.Park] leaves idle partitions out of later requests, so that a request costs only as much
+// as its busy ones.
+//
 // A Cache is safe for concurrent use. The package knows nothing of topics or storage.
 package fetchsession

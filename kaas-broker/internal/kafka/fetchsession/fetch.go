@@ -39,27 +39,24 @@ func (c *Cache) Postpone(r Request) (int32, error) {
 }
 
 func (f *Fetch) endIncremental(results []Result) (int32, error) {
-	f.cache.mutex.Lock()
-	defer f.cache.mutex.Unlock()
 	s := f.session
-	if s.epoch != nextEpoch(f.request.Epoch) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if f.supersededLocked() {
 		return NoSession, ErrEpoch
 	}
-	moved := false
 	for i := range results {
-		e := s.index[f.wanted[i].Key]
-		if e == nil {
-			continue
-		}
+		e := s.order[i]
 		results[i].Skip = results[i].Unknown || !e.recordSent(&results[i])
-		e.moved = results[i].Records
-		moved = moved || e.moved
-	}
-	if moved {
-		s.rotate()
+		if results[i].Records {
+			s.moveBack(e)
+		}
 	}
 	return s.id, nil
 }
+
+// supersededLocked reports whether a later request of the session has begun.
+func (f *Fetch) supersededLocked() bool { return f.session.epoch != nextEpoch(f.request.Epoch) }
 
 // Incremental reports whether the response may leave partitions out.
 func (f *Fetch) Incremental() bool { return f.session != nil }

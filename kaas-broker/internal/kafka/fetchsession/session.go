@@ -1,6 +1,9 @@
 package fetchsession
 
-import "time"
+import (
+	"sync"
+	"time"
+)
 
 // Key names a partition the way the request does: by the topic's name (below Fetch v13) or by its
 // id.
@@ -49,26 +52,34 @@ type Result struct {
 	Skip bool
 }
 
-// session is guarded by its cache's mutex.
+// session is guarded by its cache's mutex, except for the fields below its own.
 type session struct {
 	id    int32
-	epoch int32
 	byID  bool
-	bytes int64    // approximate size in memory
-	order []*entry // in the order in which to read
-	index map[Key]*entry
+	bytes int64 // approximate size in memory
 
 	created, used time.Time
 	older, newer  *session
+
+	// mutex is locked after the cache's. A change of epoch or index needs both.
+	mutex    sync.Mutex
+	epoch    int32
+	index    map[Key]*entry
+	order    []*entry // those that are not parked, as in the current request's Wanted
+	lastTurn uint64
+	fullPass time.Time
+	closed   bool
+	woken    wakeList
 }
 
 // entry is one partition of a session with the state that was last sent to the client.
 type entry struct {
 	Wanted
+	parking
 	highWatermark int64
 	logStart      int64
 	forgotten     bool
-	moved         bool // had records in the answer that is being made
+	turn          uint64 // the lowest is read first
 }
 
 // neverSent is a high watermark that no response has.
@@ -76,6 +87,7 @@ const neverSent int64 = -1
 
 func newSession(r Request, results []Result) *session {
 	s := &session{epoch: nextEpoch(initialEpoch), byID: r.ByID, created: time.Now(), index: make(map[Key]*entry, len(r.Wanted))}
+	s.woken.signal = make(chan struct{}, 1)
 	s.update(Request{Wanted: r.Wanted})
 	for i := range results {
 		s.index[r.Wanted[i].Key].recordSent(&results[i])
@@ -102,14 +114,25 @@ func (s *session) growth(wanted []Wanted) int64 {
 	return total
 }
 
+// advance applies an incremental request, and returns what it must read.
+func (s *session) advance(r Request) []Wanted {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	s.update(r)
+	s.epoch = nextEpoch(s.epoch)
+	return s.extend(nil, time.Since(s.fullPass) >= fullPassInterval)
+}
+
 // update applies the changes of a request. Forgotten partitions are removed last, as in Kafka.
 func (s *session) update(r Request) {
 	for _, w := range r.Wanted {
 		if e := s.index[w.Key]; e != nil {
 			e.Wanted = w
+			s.unpark(e)
 			continue
 		}
 		e := &entry{Wanted: w, highWatermark: neverSent, logStart: neverSent}
+		s.moveBack(e)
 		s.index[w.Key] = e
 		s.order = append(s.order, e)
 		s.bytes += w.size()
@@ -120,6 +143,7 @@ func (s *session) update(r Request) {
 	for _, key := range r.Forgotten {
 		if e := s.index[key]; e != nil {
 			e.forgotten = true
+			e.unsubscribe()
 			s.bytes -= key.size()
 			delete(s.index, key)
 		}
@@ -134,15 +158,6 @@ func (s *session) update(r Request) {
 	s.order = kept
 }
 
-// wanted copies what to read.
-func (s *session) wanted() []Wanted {
-	wanted := make([]Wanted, len(s.order))
-	for i, e := range s.order {
-		wanted[i] = e.Wanted
-	}
-	return wanted
-}
-
 // recordSent records a response and reports whether it differs from what the client knows.
 func (e *entry) recordSent(r *Result) (news bool) {
 	news = r.Records || r.Notable || r.HighWatermark != e.highWatermark || r.LogStart != e.logStart
@@ -153,20 +168,8 @@ func (e *entry) recordSent(r *Result) (news bool) {
 	return news
 }
 
-// rotate moves the partitions that had records behind the others, so that all get their turn within
-// the response's limit.
-func (s *session) rotate() {
-	rest := make([]*entry, 0, len(s.order))
-	for _, e := range s.order {
-		if !e.moved {
-			rest = append(rest, e)
-		}
-	}
-	for _, e := range s.order {
-		if e.moved {
-			e.moved = false
-			rest = append(rest, e)
-		}
-	}
-	s.order = rest
+// moveBack puts a partition behind all others, so that all share a response's limit in turn.
+func (s *session) moveBack(e *entry) {
+	s.lastTurn++
+	e.turn = s.lastTurn
 }

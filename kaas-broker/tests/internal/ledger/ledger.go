@@ -107,7 +107,7 @@ func (l *Ledger) Read(r *kgo.Record) {
 }
 
 // Consumer returns a function for the fetches of one consumer. It reads their records, and reports
-// a truncated log and a high watermark that goes back.
+// a truncated log, a high watermark that goes back, and a record that is not below it.
 func (l *Ledger) Consumer() func(kgo.FetchTopicPartition) {
 	watermarks := map[int32]int64{}
 	return func(p kgo.FetchTopicPartition) {
@@ -119,6 +119,9 @@ func (l *Ledger) Consumer() func(kgo.FetchTopicPartition) {
 			l.violatedLockedf(Lost, "%v: %v", at, p.Err)
 		} else if p.Err == nil && p.HighWatermark < at.offset {
 			l.violatedLockedf(Lost, "%v: the high watermark went back to %d", at, p.HighWatermark)
+		}
+		if n := len(p.Records); n > 0 && p.Records[n-1].Offset >= p.HighWatermark {
+			l.violatedLockedf(Visible, "%v: the high watermark is %d", position{p.Partition, p.Records[n-1].Offset}, p.HighWatermark)
 		}
 		watermarks[p.Partition] = max(at.offset, p.HighWatermark)
 	}
