@@ -53,6 +53,7 @@ func (b *builder) build() *Config {
 		c.Mode, c.BrokerID = ModeCluster, b.clusterNode(b.integer(keyNodeID), c.DataDir)
 	}
 	c.Health.Profiles = b.values.value(keyDebugProfiles).Bool()
+	c.Fetch.NoFailoverNotices = !b.values.value(keyNotices).Bool()
 	c.Health.StatusPage = c.Health.Address != "" && b.values.value(keyStatusPage).Bool()
 	c.Health.MayMove = (c.Mode != ModeSingle || b.image.active) && !b.values.Set(keyHealthAddr)
 	c.Listeners = b.listeners()

@@ -146,6 +146,8 @@ type Fetch struct {
 	MaxBytes int
 	// SessionSlots is how many incremental fetch sessions (KIP-227) are kept; 0 turns them off.
 	SessionSlots int
+	// NoFailoverNotices leaves consumers to detect the failure of another broker themselves.
+	NoFailoverNotices bool
 }
 
 // Groups is about consumer groups and their offsets.

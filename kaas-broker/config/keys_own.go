@@ -30,6 +30,7 @@ const (
 	keyLeaderRacks     = "kaas.leader.racks"
 	keyMinLoad         = "kaas.balance.min.bytes.per.second"
 	keyFaultHistory    = "kaas.fault.history.action"
+	keyNotices         = "kaas.failover.notices"
 	keyHealthAddr      = "kaas.health.addr"
 	keyStatusPage      = "kaas.status.page.enable"
 	keyMaxOffsetSeries = "kaas.metrics.max.group.offsets"
@@ -93,6 +94,8 @@ var ownKeys = append([]Key{
 		"Load above which a broker gives partitions to less loaded brokers: bytes produced and fetched, plus 64 KiB for each append and fetch. -1 balances by partition count only."),
 	served(keyFaultHistory, configdef.TypeString, "standby", dynamic, configdef.OneOf("standby", "report"),
 		"What the active controller does about a broker that is slow, has a broken link, or has paused or failed repeatedly. With standby, it moves the broker's partitions. With report, the problem is only listed. Brokers that are dead or cannot write fail over with both values."),
+	served(keyNotices, configdef.TypeBoolean, "true", static, nil,
+		"After another broker has failed, sends consumers of Java, librdkafka and franz-go one retriable error, so that they find the new leaders without waiting for a timeout."),
 	served(keyHealthAddr, configdef.TypeString, "127.0.0.1:8080", static, nil,
 		"Address of /healthz, /readyz, /metrics and the status page, as HOST:PORT or PORT. The value off disables them."),
 	served(keyStatusPage, configdef.TypeBoolean, "true", static, nil,

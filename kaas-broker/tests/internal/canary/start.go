@@ -27,6 +27,29 @@ type Options struct {
 	Interval   time.Duration
 	// Starts are the end offsets of topics that have records. Their groups must have committed them.
 	Starts map[string]map[int32]int64
+	// ShortProducerTimeouts gives the producers the manual's settings for a lost machine.
+	ShortProducerTimeouts bool
+}
+
+func (o Options) producerProperties(library string) []string {
+	switch {
+	case !o.ShortProducerTimeouts:
+		return nil
+	case library == Java:
+		return []string{"request.timeout.ms=4000", "socket.connection.setup.timeout.ms=2000"}
+	default:
+		return []string{"socket.timeout.ms=4000", "socket.connection.setup.timeout.ms=2000"}
+	}
+}
+
+func (o Options) producerOptions() []kgo.Opt {
+	if !o.ShortProducerTimeouts {
+		return nil
+	}
+	return []kgo.Opt{
+		kgo.ProduceRequestTimeout(2 * time.Second), kgo.RequestTimeoutOverhead(2 * time.Second),
+		kgo.DialTimeout(2 * time.Second), kgo.MetadataMinAge(time.Second),
+	}
 }
 
 // Start runs an application for each library until stop is called.
@@ -50,9 +73,9 @@ func Start(ctx context.Context, o Options) (applications []*Application, stop fu
 		applications = append(applications, a)
 		running.Go(func() {
 			if library == Franz {
-				a.fail(a.runFranz(ctx, o.Bootstrap))
+				a.fail(a.runFranz(ctx, o))
 			} else {
-				a.fail(a.runProcess(ctx, commands[library], o.Bootstrap))
+				a.fail(a.runProcess(ctx, commands[library], o))
 			}
 		})
 	}
@@ -64,8 +87,9 @@ func Start(ctx context.Context, o Options) (applications []*Application, stop fu
 
 func (a *Application) fail(err error) { a.record(fmt.Sprint("failed ", err)) }
 
-func (a *Application) runProcess(ctx context.Context, command []string, bootstrap string) error {
-	command = append(command, bootstrap, a.Library, strconv.Itoa(a.partitions), strconv.FormatInt(a.interval.Milliseconds(), 10))
+func (a *Application) runProcess(ctx context.Context, command []string, o Options) error {
+	command = append(command, o.Bootstrap, a.Library, strconv.Itoa(a.partitions), strconv.FormatInt(a.interval.Milliseconds(), 10))
+	command = append(command, o.producerProperties(a.Library)...)
 	process := exec.CommandContext(ctx, command[0], command[1:]...)
 	var stderr strings.Builder
 	process.Stderr = &stderr
@@ -84,9 +108,9 @@ func (a *Application) runProcess(ctx context.Context, command []string, bootstra
 
 // runFranz uses two clients. In a single one, the consumer's metadata refreshes would help the
 // producer.
-func (a *Application) runFranz(ctx context.Context, bootstrap string) error {
-	seeds := kgo.SeedBrokers(strings.Split(bootstrap, ",")...)
-	producer, err := kgo.NewClient(seeds, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+func (a *Application) runFranz(ctx context.Context, o Options) error {
+	seeds := kgo.SeedBrokers(strings.Split(o.Bootstrap, ",")...)
+	producer, err := kgo.NewClient(append(o.producerOptions(), seeds, kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
 	if err != nil {
 		return err
 	}

@@ -1,5 +1,6 @@
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
@@ -10,17 +11,21 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** The Java application of package canary: Canary BOOTSTRAP TOPIC PARTITIONS INTERVAL_MS. */
+/** Usage: Canary BOOTSTRAP TOPIC PARTITIONS INTERVAL_MS [PRODUCER_SETTING=VALUE]... */
 public class Canary implements ConsumerRebalanceListener {
     public static void main(String[] args) throws InterruptedException {
         Thread.setDefaultUncaughtExceptionHandler((thread, error) -> System.out.println("failed " + error));
         new Thread(() -> consume(args[0], args[1])).start();
-        produce(args[0], args[1], Integer.parseInt(args[2]), Long.parseLong(args[3]));
+        Map<String, Object> settings = new HashMap<>(Map.of("bootstrap.servers", args[0]));
+        for (int i = 4; i < args.length; i++) {
+            String[] setting = args[i].split("=", 2);
+            settings.put(setting[0], setting[1]);
+        }
+        produce(settings, args[1], Integer.parseInt(args[2]), Long.parseLong(args[3]));
         System.exit(1); // the parent process is gone
     }
 
-    static void produce(String bootstrap, String topic, int partitions, long interval) throws InterruptedException {
-        Map<String, Object> settings = Map.of("bootstrap.servers", bootstrap);
+    static void produce(Map<String, Object> settings, String topic, int partitions, long interval) throws InterruptedException {
         var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
         for (long number = 0; !System.out.checkError(); number++) {
             String value = number + " " + System.currentTimeMillis();

@@ -1,4 +1,4 @@
-"""The librdkafka application of package canary: canary.py BOOTSTRAP TOPIC PARTITIONS INTERVAL_MS"""
+"""Usage: canary.py BOOTSTRAP TOPIC PARTITIONS INTERVAL_MS [PRODUCER_SETTING=VALUE]..."""
 
 import itertools
 import os
@@ -36,7 +36,8 @@ def consume():
 
 
 def produce():
-    producer = Producer({"bootstrap.servers": BOOTSTRAP, "enable.idempotence": True})
+    settings = dict(argument.split("=", 1) for argument in sys.argv[5:])
+    producer = Producer({"bootstrap.servers": BOOTSTRAP, "enable.idempotence": True, **settings})
     for number in itertools.count():
         sent = now()
         for partition in range(PARTITIONS):
