@@ -163,6 +163,7 @@ func (s *Store) putGrown(draft *assignment.Draft, id uuid.UUID, g Growth, volume
 	next.Partitions = append(next.Partitions, make([]assignment.Partition, g.Total-present)...)
 	settle(next, volumes[len(volumes)-int(g.Total-present):])
 	s.place(draft, next, present)
+	inheritReplicas(next, present)
 	for i, replicas := range g.Replicas {
 		if at := g.Total - int32(len(g.Replicas)-i); at >= present {
 			s.assign(next, at, replicas)

@@ -49,6 +49,16 @@ func (s *Store) assign(row *assignment.Topic, partition int32, replicas []int32)
 	setReplicas(row, partition, replicas)
 }
 
+// inheritReplicas gives new partitions as many replicas as partition 0 has, as Kafka does. A list
+// chooses no leader.
+func inheritReplicas(row *assignment.Topic, from int32) {
+	if first := row.Replicas[0]; len(first) > 0 {
+		for partition := from; int(partition) < len(row.Partitions); partition++ {
+			setReplicas(row, partition, first)
+		}
+	}
+}
+
 func setReplicas(row *assignment.Topic, partition int32, replicas []int32) {
 	if row.Replicas == nil {
 		row.Replicas = map[int32][]int32{}
