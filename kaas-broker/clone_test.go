@@ -115,12 +115,12 @@ func TestCloneBringsBackADeletedTopicWithItsGroups(t *testing.T) {
 		time.Sleep(10 * time.Second)
 
 		outcomes := s.mustClone(adminapi.CloneTopic{Source: "orders", Target: "orders", Snapshot: "nightly", Groups: true})
-		if len(outcomes) != 3 || !outcomes[1].Done || outcomes[2].Action != admin.Unchanged || len(outcomes[2].Warnings) != 1 {
+		if len(outcomes) != 3 || !outcomes[1].Done || !outcomes[2].Done {
 			s.t.Errorf("%+v", outcomes)
 		}
 		later := s.client(s.at, manually())
 		defer later.Close()
-		for group, want := range map[string]string{"billing": "1 note", "running": "0 "} {
+		for group, want := range map[string]string{"billing": "1 note", "running": "1 note"} {
 			offsets, err := kadm.NewClient(later).FetchOffsets(ctx, group)
 			if got, _ := offsets.Lookup("orders", 0); err != nil || fmt.Sprint(got.At, " ", got.Metadata) != want {
 				s.t.Errorf("group %s has %+v, error %v", group, got, err)
@@ -216,6 +216,9 @@ func TestCloneRefusals(t *testing.T) {
 	playSnapshots(t, 3, nil, func(s *snapshotting) {
 		s.mustCreate("nightly", adminapi.CreateSnapshot{})
 		succeed(s.t, s.at.CreateTopic(s.t.Context(), "new_topic", 1, nil))
+		client := s.client(s.at)
+		defer client.Close()
+		s.write(client, "new_topic", "taken")
 		for text, request := range map[string]adminapi.CloneTopic{
 			"already exists":            {Source: "orders", Target: "orders"},
 			"already exists: new_topic": {Source: "orders", Target: "new_topic", Snapshot: "nightly"},

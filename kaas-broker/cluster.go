@@ -23,12 +23,12 @@ func (b *Broker) openCluster(ctx context.Context) (err error) {
 			Config: b.config, Stores: b.stores, Catalog: b.catalog, Policies: b.policies, Settings: b.settings, Format: b.format,
 			DataPlane: dataplane.NewRef(), Files: b.fileBudget(), Elected: b.options.elected(b.audit), Logger: b.log,
 			MissingData: b.options.MissingData, SourceDialer: b.sourceDialer(), RemoteOwner: b.remote.owner, Now: b.options.now,
-			TopicLimit: b.options.TopicLimit, TopicPrefixes: b.options.TopicPrefixes, Limits: b.limits,
+			TopicLimit: b.options.TopicLimit, TopicPrefixes: b.options.TopicPrefixes, Limits: b.limits, Journals: b.stores.Journals(b.engine),
 		},
 		Load:     b.traffic.Load.Latest,
 		Follower: b.follower, Advertised: b.advertised, Listen: b.options.Listen, Dial: b.options.Dial, Fenced: b.fenced,
 		StatusService: b.statusPage.PeerHandler, Unstored: reportUnstored(b.observed.Problems), CheckPlatform: b.options.CheckPlatform,
-		Outside: b.outside, Journals: b.stores.Journals(b.engine), Appender: &b.appender,
+		Outside: b.outside, Appender: &b.appender,
 	})
 	if err != nil {
 		return err

@@ -82,6 +82,8 @@ const (
 	MoveFailing ProblemKind = "MoveFailing"
 	// CleanupPaused means that a topic's retention and compaction are off until its settings are confirmed.
 	CleanupPaused ProblemKind = "CleanupPaused"
+	// RecordsExpiring means that a soft-deleted topic will expire while another topic has its name.
+	RecordsExpiring ProblemKind = "RecordsExpiring"
 	// FileRemoved means that another program has removed a segment, which its leader could restore.
 	FileRemoved ProblemKind = "FileRemoved"
 	// ConnectionsRefused means that an address exceeds its connection limit or quota.
@@ -190,6 +192,7 @@ var problemClasses = [...]ProblemClass{
 	{CompactionFailing, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{MoveFailing, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{CleanupPaused, SeverityWarning, ScopeCluster, "KaasProblem"},
+	{RecordsExpiring, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{FileRemoved, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{ConnectionsRefused, SeverityWarning, ScopeBroker, "KaasProblem"},
 	{CertificateExpiring, SeverityWarning, ScopeBroker, "KaasCertificateExpiring"},

@@ -11,6 +11,10 @@ type CloneTopic struct {
 	Snapshot string `json:"snapshot,omitempty"`
 	// Groups asks for CloneState.Groups.
 	Groups bool `json:"groups,omitzero"`
+	// SeedGroups goes with Groups, and has the controller write the offsets before the topic appears.
+	SeedGroups bool `json:"seedGroups,omitzero"`
+	// ReplaceEmpty lets the clone replace a topic named Target that never had a record.
+	ReplaceEmpty bool `json:"replaceEmpty,omitzero"`
 	// Import is set if Snapshot names an import.
 	Import *ImportedTopic `json:"import,omitempty"`
 	// DryRun only checks the request.
@@ -33,7 +37,12 @@ type CloneState struct {
 	// Damaged are the clone's partitions that share a file with known damage.
 	Damaged []int32 `json:"damaged,omitempty"`
 	// Groups are the source's committed offsets at the instant of the clone, which the client commits.
+	// With SeedGroups, they are only those whose coordinator runs an earlier release.
 	Groups []GroupOffsets `json:"groups,omitempty"`
+	// Seeding means that the controller follows SeedGroups. An earlier release ignores that field.
+	Seeding bool `json:"seeding,omitzero"`
+	// Seeded are the groups whose offsets the controller has written, or has skipped with an error.
+	Seeded []GroupOffsets `json:"seeded,omitempty"`
 	// DeniedGroups counts the groups that are left out, because the client lacks Read on them.
 	DeniedGroups int `json:"deniedGroups,omitzero"`
 	// GroupsUnknown means that an earlier controller has made the clone, and had the offsets.
@@ -44,8 +53,12 @@ type CloneState struct {
 type GroupOffsets struct {
 	Group   string            `json:"group"`
 	Offsets []CommittedOffset `json:"offsets"`
-	// Share marks the start offsets of a share group. Only a clone from an import has them.
+	// Share marks the start offsets of a share group. They need an import, or SeedGroups.
 	Share bool `json:"share,omitzero"`
+	// InitialPartitions is share.State.InitialPartitions of a share group.
+	InitialPartitions int32 `json:"initialPartitions,omitzero"`
+	// Error says why a group of CloneState.Seeded was skipped.
+	Error string `json:"error,omitempty"`
 }
 
 // CommittedOffset is a group's position in a partition.

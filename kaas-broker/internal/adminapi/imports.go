@@ -22,6 +22,8 @@ type ImportedTopic struct {
 	Config map[string]string `json:"config,omitempty"`
 	// Volumes names the volume of each partition. Only a dry run reads it, and needs no import.
 	Volumes []string `json:"volumes,omitempty"`
+	// SourceID is the topic's id in the backup. Only a dry run reads it.
+	SourceID uuid.UUID `json:"sourceId,omitzero"`
 	// ID is the reserved topic id, to whose prefix the remote segments have been copied. It serves
 	// one attempt. Later ones are refused with DUPLICATE_RESOURCE.
 	ID uuid.UUID `json:"id,omitzero"`

@@ -1,6 +1,10 @@
 package adminapi
 
-import "github.com/google/uuid"
+import (
+	"time"
+
+	"github.com/google/uuid"
+)
 
 // Apache Kafka and older releases do not know these keys, so they refuse a restore instead of
 // creating an empty topic.
@@ -23,4 +27,6 @@ type DeletedTopic struct {
 	SecondsLeft int64 `json:"secondsLeft"`
 	// Paused means that a repair has stopped SecondsLeft, so the topic does not expire.
 	Paused bool `json:"paused,omitzero"`
+	// Expires is when SecondsLeft ends if the cluster keeps running. It is not sent to clients.
+	Expires time.Time `json:"-"`
 }

@@ -17,7 +17,8 @@ func cloneTopic(c *connection, p *Process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "clone SOURCE TARGET", Short: "Create a topic with the records of another, without copying them (kaas only)", SuggestFor: []string{"copy", "cp"},
 		Long: `kaas topics clone creates TARGET with the records, offsets, settings and volumes that SOURCE has now, or
-had in a snapshot. With --snapshot, SOURCE may have been deleted, and TARGET may take its name.
+had in a snapshot. With --snapshot, SOURCE may have been deleted, and TARGET may take its name. An existing
+TARGET is replaced if it never had a record; without --snapshot, that needs Delete on it.
 
 The clone is made of hard links, and is independent of SOURCE afterwards. A transaction is whole or
 aborted in it. Its retention and compaction are paused. A topic that follows a mirror cannot be cloned,
@@ -36,7 +37,7 @@ each group. The ACLs of SOURCE do not apply to TARGET, not even a deny.`,
 	}
 	var request adminapi.CloneTopic
 	cmd.Flags().StringVar(&request.Snapshot, "snapshot", "", "clone the topic as it is in the snapshot `NAME`")
-	cmd.Flags().BoolVar(&request.Groups, "groups", false, "copy the committed offsets of the groups that have no members")
+	cmd.Flags().BoolVar(&request.Groups, "groups", false, "also copy the offsets of consumer and share groups")
 	addDryRun(cmd.Flags(), &request.DryRun)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) != 2 || args[0] == "" || args[1] == "" {

@@ -22,6 +22,15 @@ func TestCloneGivesNoNewAccess(t *testing.T) {
 	admin.Expect("acls create ada --allow 'write topic *'", 0)
 	ada.Expect("topics clone pay-1 copy", 0, "!denies")
 
+	admin.Expect("topics create empty", 0)
+	ada.Expect("topics clone pay-1 empty", 1, "already exists")
+	admin.Expect("acls create ada --allow 'delete topic empty' --allow 'read topic empty' --allow 'read group mine'", 0)
+	admin.Expect("groups reset-offsets mine -t pay-1 --to 1", 0)
+	admin.Expect("groups reset-offsets theirs -t pay-1 --to 1", 0)
+	ada.Expect("topics clone pay-1 empty --groups", 1, "empty: created", "group mine: altered", "lacks an ACL for Read on 1", "!theirs")
+	admin.Expect("groups describe mine -o json", 0, `"topic": "empty"`)
+	admin.Expect("groups describe theirs -o json", 0, `!"topic": "empty"`)
+
 	admin.Expect("acls create eve --deny 'read topic pay*'", 0)
 	ada.Expect("topics clone pay-1 pay-2", 0, "!denies")
 	ada.Expect("topics clone pay-1 open --dry-run", 0, "denies access to pay-1", "!eve")

@@ -19,7 +19,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 )
 
-const topicsRestoreHelp = `kaas topics restore brings back topics, with their records and settings. The name must be free.
+const topicsRestoreHelp = `kaas topics restore brings back topics, with their records and settings. A topic that has taken the name
+is replaced if it never had a record.
 
 Without --backup and --from, it undeletes one soft-deleted topic. kaas soft-deletes a topic when its
 KafkaTopic resource is deleted. A deletion through Kafka's API, as by kaas topics delete, is final unless
@@ -60,7 +61,7 @@ Restore two topics from the latest backup, one of them under a new name:
 	flags.StringVar(&f.backup, "backup", "", "read restic's `BACKUP`: latest, an ID, or the last one before a time or an age such as 2d")
 	flags.StringVar(&f.host, "host", "", "choose among the backups of restic's `HOST`, if the repository has several")
 	flags.StringArrayVar(&f.from, "from", nil, "read a fetched copy of a snapshot; name its `DIR` of each volume")
-	flags.BoolVar(&f.options.Groups, "groups", false, "also set the offsets of consumer and share groups, which must have no members")
+	flags.BoolVar(&f.options.Groups, "groups", false, "also set the offsets of consumer and share groups")
 	flags.BoolVar(&f.options.GroupsOnly, "groups-only", false, "only set the offsets that groups lack in topics that are restored already")
 	flags.StringArrayVar(&f.volumes, "volume", nil, "put the partitions of a volume on another one, as `OLD=NEW`; may be repeated")
 	flags.StringVar(&f.remoteStorage, "remote-storage", "", "copy remote records within the brokers' store at `URL`")

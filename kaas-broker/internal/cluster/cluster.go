@@ -10,7 +10,6 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/control"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/journals"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/trial"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/listeners"
@@ -33,7 +32,6 @@ type Options struct {
 	Follower   *catalog.Follower
 	Advertised *listeners.Advertised
 	Outside    *listeners.Outside
-	Journals   *journals.Store
 	// Appender writes to the partitions that this broker leads.
 	Appender peer.Appender
 	// Listen and Dial are for the connections between brokers. nil: TCP.

@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peerlink"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/positions"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/snapshotpart"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/session"
@@ -36,6 +37,7 @@ func (m *Member) servePeers(ctx context.Context) error {
 	mux.Handle(onlyBrokers(m.options.Format.Handler(m.options.DataPlane, service.awaitTopicClosed)))
 	mux.Handle(onlyBrokers(m.options.StatusService()))
 	mux.Handle(onlyBrokers(snapshotpart.Path, snapshotpart.Handler(m.options.DataPlane.Snapshots)))
+	mux.Handle(onlyBrokers(positions.Path, positions.Handler(m.options.DataPlane)))
 	mux.Handle(onlyBrokers(candidatePath, m.handover))
 	return session.Serve(ctx, m.listener, mux, m.peers.trust.Load().ServerTLS(), m.options.Logger)
 }

@@ -24,10 +24,11 @@ var errNoClones = WithMessage(kerr.UnsupportedVersion, "the active controller ca
 // gets what is being done.
 func (c *Client) CloneTopic(ctx context.Context, request adminapi.CloneTopic, progress func(string)) []Outcome {
 	request.Request = uuid.NewString()
+	warnings := c.NamesakeWarnings(ctx, request.Target)
 	state, err := c.awaitClone(ctx, request, progress)
 	topic := Outcome{Name: request.Target, Action: Created}
 	if err == nil {
-		topic.Warnings = denyWarnings(request, state)
+		topic.Warnings = append(warnings, denyWarnings(request, state)...)
 	}
 	if topic.finish(request.DryRun, err); !topic.Done {
 		return []Outcome{topic}
@@ -37,7 +38,7 @@ func (c *Client) CloneTopic(ctx context.Context, request adminapi.CloneTopic, pr
 		topic.Warnings = append(topic.Warnings, fmt.Sprintf("partition %s shares a damaged file with its source; see what a repair would lose with: "+
 			"kaas repair-partition --dry-run -- %s %d", partitionName(request.Target, p), request.Target, p))
 	}
-	outcomes := []Outcome{topic}
+	outcomes := append([]Outcome{topic}, seededGroups(request.Target, state)...)
 	for i, g := range state.Groups {
 		progress(fmt.Sprintf("committing offsets, %d of %d groups left", len(state.Groups)-i, len(state.Groups)))
 		outcomes = append(outcomes, c.commitCloned(ctx, request.Target, g))
@@ -45,11 +46,33 @@ func (c *Client) CloneTopic(ctx context.Context, request adminapi.CloneTopic, pr
 	switch others := (Outcome{Name: "groups", Action: Altered}); {
 	case state.DeniedGroups > 0:
 		return append(outcomes, deniedGroups(state.DeniedGroups))
+	case state.GroupsUnknown && state.Seeding:
+		others.Done, others.Warnings = true, []string{"the offsets are copied, but the active controller has changed, so it is unknown " +
+			"whether a group was skipped; check them with kaas groups describe"}
+		return append(outcomes, others)
 	case state.GroupsUnknown:
 		others.Error = "their offsets are not copied, because the active controller has changed; delete the clone, and repeat the command"
 		return append(outcomes, others)
 	}
 	return outcomes
+}
+
+func seededGroups(topic string, state adminapi.CloneState) (outcomes []Outcome) {
+	for _, g := range state.Seeded {
+		o := Outcome{Name: "group " + g.Group, Action: Altered, Done: g.Error == "", Error: g.Error}
+		if o.Done {
+			o.Changes = offsetChanges(topic, g)
+		}
+		outcomes = append(outcomes, o)
+	}
+	return outcomes
+}
+
+func offsetChanges(topic string, g adminapi.GroupOffsets) (changes []Change) {
+	for _, at := range g.Offsets {
+		changes = append(changes, Change{Key: partitionName(topic, at.Partition), To: text(at.Offset)})
+	}
+	return changes
 }
 
 func pausedWarning(topic, how string) string {
@@ -69,14 +92,17 @@ func deniedGroups(count int) Outcome {
 }
 
 func (c *Client) awaitClone(ctx context.Context, request adminapi.CloneTopic, progress func(string)) (state adminapi.CloneState, _ error) {
+	request.SeedGroups, request.ReplaceEmpty = request.Groups, true
 	controller := &relay{client: c}
 	pause := backoff.Backoff{Initial: 10 * time.Millisecond, Max: maxSnapshotPoll}
 	for starts := 0; ; {
+		seeding := state.Seeding // a successor that finds the topic does not know that
 		err := controller.ask(ctx, func(ctx context.Context, broker kmsg.Requestor) (err error) {
 			state, err = c.requestClone(ctx, broker, request)
 			return err
 		})
 		if err = cmp.Or(err, state.Err()); err != nil || state.Ended {
+			state.Seeding = seeding
 			return state, err
 		}
 		if state.Started {
@@ -110,7 +136,8 @@ func (c *Client) requestClone(ctx context.Context, broker kmsg.Requestor, clone 
 	return state, err
 }
 
-// commitCloned skips a group with members, whose coordinator would refuse the commit.
+// commitCloned serves brokers of earlier releases. It skips a group with members, whose coordinator
+// would refuse the commit.
 func (c *Client) commitCloned(ctx context.Context, topic string, g adminapi.GroupOffsets) Outcome {
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(c.timeoutMillis)*time.Millisecond)
 	defer cancel()
@@ -128,11 +155,10 @@ func (c *Client) commitCloned(ctx context.Context, topic string, g adminapi.Grou
 }
 
 func (c *Client) commitOffsets(ctx context.Context, topic string, g adminapi.GroupOffsets) Outcome {
-	o := Outcome{Name: "group " + g.Group, Action: Altered}
+	o := Outcome{Name: "group " + g.Group, Action: Altered, Changes: offsetChanges(topic, g)}
 	var offsets kadm.Offsets
 	for _, at := range g.Offsets {
 		offsets.Add(kadm.Offset{Topic: topic, Partition: at.Partition, At: at.Offset, LeaderEpoch: at.LeaderEpoch, Metadata: string(at.Metadata)})
-		o.Changes = append(o.Changes, Change{Key: partitionName(topic, at.Partition), To: text(at.Offset)})
 	}
 	commit := c.adm.CommitOffsets
 	if g.Share {

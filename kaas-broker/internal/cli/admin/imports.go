@@ -56,19 +56,23 @@ func (c *Client) CheckImportedTopic(ctx context.Context, request adminapi.CloneT
 // each group. The error means that the topic is not known to exist.
 func (c *Client) RestoreImported(ctx context.Context, request adminapi.CloneTopic, progress func(string)) ([]Outcome, error) {
 	request.Request = uuid.NewString()
+	warnings := c.NamesakeWarnings(ctx, request.Target)
 	state, err := c.awaitClone(ctx, request, progress)
 	if err != nil {
 		return nil, err
 	}
-	topic := Outcome{Name: request.Target, Action: Restored, Done: true, Warnings: append(denyWarnings(request, state), pausedWarning(request.Target, "restored"))}
+	topic := Outcome{Name: request.Target, Action: Restored, Done: true, Warnings: append(warnings, denyWarnings(request, state)...)}
+	topic.Warnings = append(topic.Warnings, pausedWarning(request.Target, "restored"))
 	for _, p := range state.Damaged {
 		topic.Warnings = append(topic.Warnings, fmt.Sprintf("partition %s was damaged before its backup; see what a repair would lose with: "+
 			"kaas repair-partition --dry-run -- %s %d", partitionName(request.Target, p), request.Target, p))
 	}
-	if state.GroupsUnknown {
-		if state, err = c.importedGroups(ctx, request, progress); err != nil {
+	if state.GroupsUnknown { // consumers may have committed since, so only missing offsets are set
+		filled, err := c.RestoreGroups(ctx, request, progress)
+		if err != nil {
 			return []Outcome{topic, {Name: "groups", Action: Altered, Error: fmt.Sprintf("%v; %s", err, groupsOnlyAdvice)}}, nil
 		}
+		return append([]Outcome{topic}, filled[1:]...), nil
 	}
 	return append([]Outcome{topic}, c.restoreGroups(ctx, request.Target, state, nil, progress)...), nil
 }
@@ -126,7 +130,13 @@ func (c *Client) importedGroups(ctx context.Context, request adminapi.CloneTopic
 
 // restoreGroups sets all offsets in a topic that it has just restored, and only missing ones in an
 // existing one.
-func (c *Client) restoreGroups(ctx context.Context, topic string, state adminapi.CloneState, existing *Topic, progress func(string)) (outcomes []Outcome) {
+func (c *Client) restoreGroups(ctx context.Context, topic string, state adminapi.CloneState, existing *Topic, progress func(string)) []Outcome {
+	outcomes := seededGroups(topic, state)
+	for i := range outcomes {
+		if outcomes[i].Error != "" {
+			outcomes[i].Error += "; to set its offsets, " + groupsOnlyAdvice
+		}
+	}
 	for i, g := range state.Groups {
 		progress(fmt.Sprintf("committing offsets, %d of %d groups left", len(state.Groups)-i, len(state.Groups)))
 		outcomes = append(outcomes, c.restoreGroup(ctx, topic, g, existing))
@@ -145,7 +155,11 @@ func (c *Client) restoreGroup(ctx context.Context, topic string, g adminapi.Grou
 	if err == nil && existing != nil {
 		g.Offsets = slices.DeleteFunc(slices.Clone(g.Offsets), func(at adminapi.CommittedOffset) bool {
 			current, found := committed.Lookup(topic, at.Partition)
-			return found && current.At >= 0
+			if found = found && current.At >= 0; found && current.At != at.Offset {
+				o.Warnings = append(o.Warnings, fmt.Sprintf("group %q keeps its offset %d in %s, where the backup has %d; kaas groups reset-offsets changes it",
+					g.Group, current.At, partitionName(topic, at.Partition), at.Offset))
+			}
+			return found
 		})
 		if len(g.Offsets) == 0 {
 			o.Action = Unchanged
@@ -164,7 +178,9 @@ func (c *Client) restoreGroup(ctx context.Context, topic string, g adminapi.Grou
 		err = errors.New("it is a share group now, and a consumer group in the backup; delete it first")
 	}
 	if o.finish(false, cmp.Or(err, checkInactive(&described))); o.Error == "" {
+		warnings := o.Warnings
 		o = c.commitOffsets(ctx, topic, g)
+		o.Warnings = warnings
 	}
 	if o.Error != "" {
 		o.Error += "; to set its offsets, " + groupsOnlyAdvice

@@ -89,10 +89,13 @@ func (c *Client) RestoreTopic(ctx context.Context, name string, id uuid.UUID, dr
 		}
 	}
 	spec := NewTopic{Partitions: -1, Replicas: -1, Config: map[string]string{adminapi.RestoreTopicKey: id.String()}}
+	warnings := c.NamesakeWarnings(ctx, name)
 	outcomes, err := c.CreateTopics(ctx, []string{name}, spec, dryRun)
 	for i := range outcomes {
 		o := &outcomes[i]
-		o.Action = Restored
+		if o.Action = Restored; o.Error == "" {
+			o.Warnings = append(o.Warnings, warnings...)
+		}
 		o.Changes = slices.DeleteFunc(o.Changes, func(c Change) bool { return c.Key == adminapi.RestoreTopicKey })
 	}
 	return outcomes, err

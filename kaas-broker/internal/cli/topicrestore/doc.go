@@ -6,6 +6,6 @@
 //  3. A [Backup] fetches the topics and the cluster directory into the import. The package syncs them,
 //     verifies every batch, and renames them to where the controller reads.
 //  4. For a tiered topic, it reserves a topic id, and copies the remote segments to that id's prefix.
-//  5. The controller clones each topic from the import, and the client commits the groups' offsets.
+//  5. The controller clones each topic from the import, with its groups' offsets.
 //  6. The import is deleted, also after an error. That of a killed command expires.
 package topicrestore

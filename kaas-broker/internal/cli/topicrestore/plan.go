@@ -184,11 +184,11 @@ func (r *restore) isChosen(p snapshots.Located) bool {
 
 func (r *restore) checkTopic(ctx context.Context, t *topic) (err error) {
 	request := r.cloneRequest(t)
-	request.Import.Volumes = t.volumes
+	request.Import.Volumes, request.Import.SourceID = t.volumes, t.row.ID
 	switch err = r.client.CheckImportedTopic(ctx, request); {
 	case errors.Is(err, kerr.TopicAlreadyExists):
-		return fmt.Errorf("a topic has this name; restore it as %s=NEW, or delete that topic first; "+
-			"if an earlier run has restored it, --groups-only sets the missing offsets", t.Source)
+		return fmt.Errorf("a topic has this name (%w); use a backup from before the deletion, and restore it as %s=NEW if both topics have records; "+
+			"if an earlier run has restored it, --groups-only sets the missing offsets", err, t.Source)
 	case err != nil:
 		return err
 	case r.GroupsOnly:

@@ -81,7 +81,7 @@ func Run(ctx context.Context, client *admin.Client, backup Backup, o Options) (o
 		return nil, err
 	}
 	if r.DryRun {
-		return r.describePlan(), nil
+		return r.describePlan(ctx), nil
 	}
 	defer func() {
 		// The client's timeout bounds it. A second signal ends the process.
@@ -111,11 +111,13 @@ func Run(ctx context.Context, client *admin.Client, backup Backup, o Options) (o
 	return outcomes, nil
 }
 
-func (r *restore) describePlan() (outcomes []admin.Outcome) {
+func (r *restore) describePlan(ctx context.Context) (outcomes []admin.Outcome) {
 	for _, t := range r.topics {
 		o := admin.Outcome{Name: t.Target, Action: admin.Restored}
 		if r.GroupsOnly {
 			o = admin.Outcome{Name: "the groups of " + t.Target, Action: admin.Altered}
+		} else {
+			o.Warnings = r.client.NamesakeWarnings(ctx, t.Target)
 		}
 		outcomes = append(outcomes, r.describe(t, o))
 	}

@@ -170,11 +170,12 @@ func TestGroupsOnlyFillsWhatIsMissing(t *testing.T) {
 			"groups reset-offsets billing -t orders --to 1", "snapshots create nightly", "topics delete orders")
 		member := s.client(kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("other"))
 		time.Sleep(10 * time.Second)
-		s.expect("topics restore orders --groups"+fromNightly, 1, "orders: restored", "group billing: NON_EMPTY_GROUP", "--groups-only")
+		s.expect("topics restore orders"+fromNightly, 0, "orders: restored")
+		s.expect("topics restore orders --groups-only"+fromNightly, 1, "group billing: NON_EMPTY_GROUP")
 		member.Close()
 		s.expect("topics restore orders --groups"+fromNightly, 1, "a topic has this name", "--groups-only")
 		s.do("groups reset-offsets billing -t orders:0 --to 2")
-		s.expect("topics restore orders --groups-only"+fromNightly, 0, "group billing: altered orders-1: 1", "!orders-0")
+		s.expect("topics restore orders --groups-only"+fromNightly, 0, "group billing: altered orders-1: 1", "!orders-0:", "keeps its offset 2 in orders-0, where the backup has 1")
 		s.expect("topics restore orders --groups-only"+fromNightly, 0, "group billing: unchanged")
 		s.expect("topics restore orders=empty --groups-only"+fromNightly, 1, "was not restored from orders")
 		s.expectStored(testcluster.Data, "nightly")
@@ -326,12 +327,13 @@ func TestRestoreOutlastsTheController(t *testing.T) {
 				s := start(t, testcluster.Options{Brokers: 3}, nil)
 				s.do("topics create orders -p 6", "produce -t orders -p 0 one two", "groups reset-offsets billing -t orders:0 --to 1", "snapshots create nightly")
 				killed := s.killControllerAt(match)
-				s.expect("topics restore orders=again --groups"+fromNightly, 0, "again: restored", "group billing: altered again-0: 1", "!kaas snapshots delete")
+				s.expect("topics restore orders=again --groups"+fromNightly, 0, "again: restored", "group billing:", "!kaas snapshots delete")
 				if !killed() {
 					t.Error("the controller was not killed")
 				}
 				s.expectStored(testcluster.Data, "nightly")
 				s.expectValues("again", "one two")
+				s.expect("consume -t again -g billing -n 1 --from-beginning", 0, "two")
 				if ids := s.list(testcluster.Data, "again"); len(ids) != 1 {
 					t.Errorf("the topic has the directories %q", ids)
 				}

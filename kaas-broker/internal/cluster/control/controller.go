@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/journals"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
@@ -35,6 +36,7 @@ const changeTimeout = 30 * time.Second
 type Options struct {
 	Config    *config.Config
 	Stores    *stores.Stores
+	Journals  *journals.Store
 	Catalog   *catalog.Catalog
 	Policies  *access.Policies
 	Settings  *access.Settings

@@ -12,6 +12,7 @@ func (t *Term) snapshotOptions() snapshot.Options {
 	return snapshot.Options{
 		Config: t.Config, Stores: t.Stores, Assignments: t.assignments, Policies: t.policies, DataPlane: t.DataPlane,
 		Topics: t.store, Peers: t.controller.node.PeerClient, RemoteOwner: t.RemoteOwner, Now: t.Now, Logger: t.Logger,
+		Positions: t.positions(),
 	}
 }
 
@@ -49,12 +50,12 @@ func (s Snapshots) List(ctx context.Context, query adminapi.SnapshotQuery) (admi
 }
 
 // Clone implements api.Snapshots.
-func (s Snapshots) Clone(ctx context.Context, request adminapi.CloneTopic) (adminapi.CloneState, error) {
+func (s Snapshots) Clone(ctx context.Context, request adminapi.CloneTopic, mayRead func(group string) bool) (adminapi.CloneState, error) {
 	term, err := s.controller.awaitTerm(ctx)
 	if err != nil {
 		return adminapi.CloneState{}, err
 	}
-	return term.snapshots.Clone(ctx, request)
+	return term.snapshots.Clone(ctx, request, mayRead)
 }
 
 // Known lists the snapshots and the damage that a scrub has found, from memory. Both are nil unless

@@ -99,6 +99,7 @@ func (t *Term) storeOptions() metastore.Options {
 		CheckCapacity: t.Files.Check,
 		TopicLimit:    t.TopicLimit,
 		Abandon:       t.DataPlane.CloseTopic,
+		Returns:       returns{t},
 		HasMirror:     t.hasMirror,
 		SoftDelete:    t.Config.Topics.SoftDelete,
 		Purge:         t.purgeRemote,

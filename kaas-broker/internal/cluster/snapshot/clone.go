@@ -19,14 +19,15 @@ import (
 )
 
 // Clone starts a clone, or reports its progress. If the state has ended, an error is the clone's.
-func (m *Manager) Clone(ctx context.Context, request adminapi.CloneTopic) (adminapi.CloneState, error) {
+// mayRead authorizes the client for a group.
+func (m *Manager) Clone(ctx context.Context, request adminapi.CloneTopic, mayRead func(group string) bool) (adminapi.CloneState, error) {
 	if id, err := uuid.Parse(request.Request); err != nil || id.String() != request.Request {
 		return adminapi.CloneState{}, adminapi.Refuse(kerr.InvalidRequest, "a clone needs a UUID for its request")
 	}
 	if m.inMemory() {
 		return adminapi.CloneState{}, adminapi.Refuse(kerr.InvalidRequest, "this broker keeps its records in memory; a clone needs --data-dir")
 	}
-	if state, known, err := m.advanceClone(request, nil); known {
+	if state, known, err := m.advanceClone(request, nil, nil); known {
 		return state, err
 	}
 	if _, made := m.Topics.Made(metastore.WithRequest(ctx, request.Request), request.Target); made {
@@ -36,22 +37,24 @@ func (m *Manager) Clone(ctx context.Context, request adminapi.CloneTopic) (admin
 	if err != nil || request.DryRun {
 		return adminapi.CloneState{Ended: err == nil}, err
 	}
-	state, _, err := m.advanceClone(request, func() error { return metastore.TakeQuota(ctx, partitions, false) })
+	state, _, err := m.advanceClone(request, mayRead, func() error { return metastore.TakeQuota(ctx, partitions, false) })
 	return state, err
 }
 
 // advanceClone returns the state of a request that this term knows. It hands another to Run if admit
 // is not nil and allows that, unless Run is busy.
-func (m *Manager) advanceClone(request adminapi.CloneTopic, admit func() error) (_ adminapi.CloneState, known bool, _ error) {
+func (m *Manager) advanceClone(request adminapi.CloneTopic, mayRead func(string) bool, admit func() error) (_ adminapi.CloneState, known bool, _ error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	// The whole request must match, because the client's ACLs were checked for its names.
 	if i := slices.IndexFunc(m.creations, func(c *creation) bool { return c.clone != nil && reflect.DeepEqual(*c.clone, request) }); i >= 0 {
 		c := m.creations[i]
 		if c.activity != "" || c.failure != nil {
-			return adminapi.CloneState{Activity: c.activity, Ended: c.activity == ""}, true, c.failure
+			return adminapi.CloneState{Activity: c.activity, Ended: c.activity == "", Seeding: request.SeedGroups}, true, c.failure
 		}
-		return adminapi.CloneState{Ended: true, Groups: c.result.Groups, Damaged: c.result.Damaged}, true, nil
+		state := c.result
+		state.Ended = true
+		return state, true, nil
 	}
 	if admit == nil || m.runningLocked() != nil {
 		return adminapi.CloneState{Activity: "waiting for a snapshot or another clone"}, false, nil
@@ -59,9 +62,9 @@ func (m *Manager) advanceClone(request adminapi.CloneTopic, admit func() error) 
 	if err := admit(); err != nil {
 		return adminapi.CloneState{}, false, err
 	}
-	c := &creation{CreateSnapshot: adminapi.CreateSnapshot{Request: request.Request}, name: request.Target, clone: &request}
+	c := &creation{CreateSnapshot: adminapi.CreateSnapshot{Request: request.Request}, name: request.Target, clone: &request, mayRead: mayRead}
 	m.startLocked(c)
-	return adminapi.CloneState{Started: true, Activity: c.activity}, true, nil
+	return adminapi.CloneState{Started: true, Activity: c.activity, Seeding: request.SeedGroups}, true, nil
 }
 
 // checkClone refuses what the attempts would refuse before they link. A dry run links nothing, so it
@@ -79,7 +82,7 @@ func (m *Manager) checkClone(ctx context.Context, request adminapi.CloneTopic) (
 		for i := range volumes {
 			volumes[i] = row.Partitions[i].Home().Volume
 		}
-		return int32(len(volumes)), m.checkTarget(metastore.NewClone{Name: request.Target, Source: row, Volumes: volumes, Request: request.Request})
+		return int32(len(volumes)), m.checkTarget(ctx, newClone(request, row, volumes))
 	}
 	if err := snapshots.CheckName(request.Snapshot); err != nil {
 		return 0, adminapi.Refuse(kerr.InvalidRequest, "%v", err)
@@ -87,14 +90,14 @@ func (m *Manager) checkClone(ctx context.Context, request adminapi.CloneTopic) (
 	if described := request.Import; described != nil && described.GroupsOnly {
 		return 0, nil
 	} else if described != nil && request.DryRun {
-		source := &assignment.Topic{Name: request.Source, Config: described.Config}
-		return 0, m.checkTarget(metastore.NewClone{Name: request.Target, Source: source, Volumes: described.Volumes, Request: request.Request})
+		source := &assignment.Topic{Name: request.Source, ID: described.SourceID, Config: described.Config}
+		return 0, m.checkTarget(ctx, newClone(request, source, described.Volumes))
 	}
 	var planned metastore.NewClone
 	err := m.withRoots(ctx, m.requestChecks, func(roots snapshots.Roots) error {
 		return readPublished(roots, request, func(s *source) error {
 			planned = s.newClone(request)
-			if err := m.checkTarget(planned); err != nil || !request.DryRun {
+			if err := m.checkTarget(ctx, planned); err != nil || !request.DryRun {
 				return err
 			}
 			return s.checkFiles(ctx)
@@ -106,9 +109,13 @@ func (m *Manager) checkClone(ctx context.Context, request adminapi.CloneTopic) (
 	return int32(len(planned.Volumes)), nil
 }
 
+func newClone(request adminapi.CloneTopic, source *assignment.Topic, volumes []string) metastore.NewClone {
+	return metastore.NewClone{Name: request.Target, Source: source, Volumes: volumes, Request: request.Request, ReplaceEmpty: request.ReplaceEmpty}
+}
+
 // checkTarget refuses a name, settings or volumes that the clone cannot get.
-func (m *Manager) checkTarget(planned metastore.NewClone) error {
-	err := m.Topics.CheckClone(planned)
+func (m *Manager) checkTarget(ctx context.Context, planned metastore.NewClone) error {
+	err := m.Topics.CheckClone(ctx, planned)
 	for i, v := range m.volumes() {
 		if i == 0 || slices.Contains(planned.Volumes, v.ID()) { // the first has the coordinator partitions
 			err = cmp.Or(err, refuseIfFull(v.FullError()))
@@ -138,6 +145,11 @@ func (a *attempt) clone(ctx context.Context, request adminapi.CloneTopic) error 
 	}
 	if a.creation.result = b.result; b.clone == nil {
 		return nil // only the groups were wanted
+	}
+	if request.SeedGroups {
+		if err := a.seedGroups(ctx, b.clone); err != nil {
+			return err
+		}
 	}
 	a.reportf("adding the topic")
 	err = a.onRoots(ctx, func(roots snapshots.Roots) error {
@@ -203,6 +215,9 @@ func (m *Manager) sweepClone(ctx context.Context, root snapshots.Root, id uuid.U
 	if !added {
 		if err = root.AbortClone(ctx, id); err == nil {
 			err = m.removeUnlisted(ctx, root.Volume, id)
+		}
+		if err == nil && root.Volume == m.Stores.Slots.Volume.ID() { // every clone has a directory there
+			err = m.forgetGroups(ctx, id)
 		}
 	}
 	if err != nil {

@@ -2,27 +2,42 @@ package snapshot
 
 import (
 	"cmp"
+	"context"
+	"fmt"
 	"slices"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/slotreplay"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
+
+// forgetTimeout is short, because snapshots wait for a sweep.
+const forgetTimeout = 2 * time.Second
 
 // replayed is one coordinator partition of a clone's source.
 type replayed struct {
 	slotreplay.State
 
 	sharesOf string // the topic id whose share groups are wanted, or empty
-	starts   map[slot.Key]int64
+	starts   map[slot.Key]shareStart
+}
+
+type shareStart struct {
+	offset            int64
+	initialPartitions int32
 }
 
 func (b *cloneBuilder) newReplayed() replayed {
-	r := replayed{State: slotreplay.New(), starts: map[slot.Key]int64{}}
-	// The client of a plain clone may be of an earlier release, and take them for consumer groups.
-	if b.request.Groups && b.request.Import != nil {
+	r := replayed{State: slotreplay.New(), starts: map[slot.Key]shareStart{}}
+	// An earlier release's client of a plain clone would take them for consumer groups.
+	if b.request.Groups && (b.request.Import != nil || b.request.SeedGroups) {
 		r.sharesOf = b.source.row.ID.String()
 	}
 	return r
@@ -37,7 +52,7 @@ func (r replayed) apply(record slot.Record, at int64) error {
 		delete(r.starts, key)
 	default:
 		state, err := share.Decode(key.Kind, record.Value)
-		r.starts[key] = state.Start()
+		r.starts[key] = shareStart{state.Start(), state.InitialPartitions}
 		return err
 	}
 	return nil
@@ -58,17 +73,42 @@ func (s *source) groups(slots map[int32]replayed, commits slotreplay.Commits) (a
 				all = append(all, g)
 			}
 		}
-		shares := map[string][]adminapi.CommittedOffset{}
+		shares, initial := map[string][]adminapi.CommittedOffset{}, map[string]int32{}
 		for key, start := range r.starts {
 			if int(key.Partition) < len(s.partitions) {
-				shares[key.ID] = append(shares[key.ID], adminapi.CommittedOffset{Partition: key.Partition, Offset: start, LeaderEpoch: -1})
+				shares[key.ID] = append(shares[key.ID], adminapi.CommittedOffset{Partition: key.Partition, Offset: start.offset, LeaderEpoch: -1})
+				initial[key.ID] = max(initial[key.ID], start.initialPartitions)
 			}
 		}
 		for group, offsets := range shares {
 			slices.SortFunc(offsets, func(a, b adminapi.CommittedOffset) int { return cmp.Compare(a.Partition, b.Partition) })
-			all = append(all, adminapi.GroupOffsets{Group: group, Offsets: offsets, Share: true})
+			all = append(all, adminapi.GroupOffsets{Group: group, Offsets: offsets, Share: true, InitialPartitions: initial[group]})
 		}
 	}
 	slices.SortFunc(all, func(a, b adminapi.GroupOffsets) int { return cmp.Compare(a.Group, b.Group) })
 	return all
+}
+
+// seedGroups writes the offsets of the result's groups under the clone's id, where no consumer sees them
+// before the topic has its row. It leaves the groups that the client must commit.
+func (a *attempt) seedGroups(ctx context.Context, clone *metastore.Clone) (err error) {
+	result := &a.creation.result
+	all := len(result.Groups)
+	permitted := slices.DeleteFunc(result.Groups, func(g adminapi.GroupOffsets) bool { return !a.creation.mayRead(g.Group) })
+	result.DeniedGroups, clone.HasGroups = all-len(permitted), len(permitted) > 0
+	a.reportf("writing the offsets of %d groups", len(permitted))
+	if result.Seeded, result.Groups, err = a.Positions.Seed(ctx, clone.Name, clone.Dirs.ID, permitted); err != nil {
+		return adminapi.Refuse(kerr.CoordinatorNotAvailable, "the topic is not created, because its groups' offsets cannot be written: %v; see kaas status", err)
+	}
+	return nil
+}
+
+// forgetGroups removes the offsets that a failed clone may have written.
+func (m *Manager) forgetGroups(ctx context.Context, id uuid.UUID) error {
+	ctx, cancel := context.WithTimeout(ctx, forgetTimeout)
+	defer cancel()
+	if err := m.DataPlane.DeleteOffsets(ctx, "", id); err != nil {
+		return fmt.Errorf("delete its offsets: %s", err.Error()) // not wrapped: after a timeout, sweep would repeat it at once
+	}
+	return nil
 }

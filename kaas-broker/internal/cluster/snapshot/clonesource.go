@@ -56,7 +56,7 @@ func newSource(snapshot *snapshots.Snapshot, row *assignment.Topic) (*source, er
 }
 
 func (s *source) newClone(request adminapi.CloneTopic) metastore.NewClone {
-	n := metastore.NewClone{Name: request.Target, Source: s.row, Request: request.Request}
+	n := newClone(request, s.row, nil)
 	if request.Import != nil {
 		n.Source, n.ID = s.row.Clone(), request.Import.ID
 		n.Source.Config = request.Import.Config

@@ -31,9 +31,10 @@ type creation struct {
 	adminapi.CreateSnapshot
 
 	name     string
-	clone    *adminapi.CloneTopic // nil for a snapshot
-	result   adminapi.CloneState  // of a clone; read only after its end
-	canceled chan struct{}        // closed under Manager.mu
+	clone    *adminapi.CloneTopic    // nil for a snapshot
+	mayRead  func(group string) bool // for the client that has started a clone
+	result   adminapi.CloneState     // of a clone; read only after its end
+	canceled chan struct{}           // closed under Manager.mu
 	ended    chan struct{}
 
 	// Manager.mu guards these.

@@ -12,7 +12,7 @@
 //
 // An attempt to clone a topic reads a published snapshot, or takes steps 1 to 4 for that topic and the
 // coordinator partitions. It links them a second time, takes the links over, ends their transactions,
-// renames the topic's directories into place, and adds its row last.
+// writes the groups' offsets, renames the topic's directories into place, and adds its row last.
 //
 // An import is an empty snapshot that kaas topics restore fills with a part of a backup. Its topics
 // are cloned in the same way. Where a quota counts hard links, all of these need space for their

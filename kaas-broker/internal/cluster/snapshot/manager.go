@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/positions"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -32,6 +33,7 @@ type Options struct {
 	Assignments *assignment.Ledger
 	Policies    *policy.Ledger
 	Topics      *metastore.Store
+	Positions   positions.Client
 	DataPlane   *dataplane.Ref
 	RemoteOwner *remoteowner.Monitor // may be nil
 	// Peers returns the client for the other brokers. A single broker never calls it.

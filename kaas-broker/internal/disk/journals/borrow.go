@@ -21,7 +21,7 @@ const (
 // ErrLost means that no takeover of a partition can succeed without a repair.
 var ErrLost = errors.New("the partition is damaged, or its directory or volume is lost")
 
-// Borrow takes a partition of a soft-deleted topic over, calls use, and hands the partition back.
+// Borrow takes over a partition of a topic that is out of service, calls use, and hands it back.
 // It fails if the topic has been restored or has expired meanwhile.
 func (u *Unbinder) Borrow(ctx context.Context, t *assignment.Topic, index int32, use func(context.Context, *storage.Partition) error) error {
 	if index < 0 || int(index) >= len(t.Partitions) {

@@ -33,6 +33,8 @@ type Unbinder struct {
 	Single bool
 	// Slots is the number of coordinator slots.
 	Slots int
+	// MinEpoch is the lowest leader epoch of a takeover.
+	MinEpoch storage.Epoch
 
 	finished sync.Map // of assignment.Key
 }
@@ -222,7 +224,7 @@ func isUnbound(v *storage.Volume, location string) bool {
 
 func (u *Unbinder) takeOptions(p partition, home assignment.Home) (o storage.TakeOptions, err error) {
 	o = storage.TakeOptions{
-		Label: p.String(), Config: preservingConfig(),
+		Label: p.String(), Config: preservingConfig(), MinEpoch: u.MinEpoch,
 		// Asked after the claim: a topic that is restored later gets a higher epoch than this one.
 		Entitled: func() error { return errors.Join(u.Check(), u.unchanged(p)) },
 	}

@@ -20,23 +20,28 @@ func (h *Handlers) answerClone(ctx context.Context, r *protocol.Request, request
 		return
 	}
 	var state adminapi.CloneState
+	conn := r.Conn // the clone outlives the request
+	mayRead := func(group string) bool { return h.may(conn, auth.Read, auth.Group, group) }
 	if err != nil {
 		err = refuse(kerr.InvalidRequest, "malformed request for a clone: %v", err)
 	} else if err = h.authorizeClone(r.Conn, clone); err == nil {
 		ctx, cancel := context.WithDeadline(ctx, deadlineOf(r, request.TimeoutMillis).until)
 		defer cancel()
-		state, err = h.Snapshots.Clone(ctx, clone)
+		// The client of a snapshot has Alter on the cluster, with which it can give itself any ACL.
+		clone.ReplaceEmpty = clone.ReplaceEmpty && (clone.Snapshot != "" || h.hasACL(conn, auth.Delete, auth.Topic, clone.Target))
+		state, err = h.Snapshots.Clone(ctx, clone, mayRead)
 		state.EscapesDeny = state.Ended && escapesDeny(h.Policies.Current().Rules, clone)
 	}
 	groups := state.Groups
 	state.Outcome, state.Groups = outcomeOf(err), nil
 	for _, g := range groups {
-		if h.may(r.Conn, auth.Read, auth.Group, g.Group) {
+		if mayRead(g.Group) {
 			state.Groups = append(state.Groups, g)
 		} else {
 			state.DeniedGroups++
 		}
 	}
+	state.Seeded = slices.DeleteFunc(slices.Clone(state.Seeded), func(g adminapi.GroupOffsets) bool { return !mayRead(g.Group) })
 	adminapi.Put(response, state)
 }
 

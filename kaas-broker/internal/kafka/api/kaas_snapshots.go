@@ -13,7 +13,8 @@ import (
 type Snapshots interface {
 	Change(context.Context, adminapi.SnapshotChange) error
 	List(context.Context, adminapi.SnapshotQuery) (adminapi.SnapshotList, error)
-	Clone(context.Context, adminapi.CloneTopic) (adminapi.CloneState, error)
+	// Clone may call mayRead after it has returned, for each group whose offsets it would write.
+	Clone(ctx context.Context, request adminapi.CloneTopic, mayRead func(group string) bool) (adminapi.CloneState, error)
 }
 
 // answerSnapshotChange serves the tagged field of `kaas snapshots create` and `delete`, if a

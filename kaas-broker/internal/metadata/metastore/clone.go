@@ -28,6 +28,8 @@ type NewClone struct {
 	Request string
 	// ID is a result of NewTopicID that no earlier attempt has had, or uuid.Nil for a new one.
 	ID uuid.UUID
+	// ReplaceEmpty lets the clone replace a topic of its name that never had a record.
+	ReplaceEmpty bool
 }
 
 // NewTopicID returns a random id that a topic can have.
@@ -42,7 +44,11 @@ type Clone struct {
 	MinEpoch storage.Epoch
 	Storage  storage.Config
 
-	before *assignment.Assignment // MinEpoch covers its topics
+	// HasGroups is set by the caller once it has written the offsets of groups.
+	HasGroups bool
+
+	before   *assignment.Assignment // MinEpoch covers its topics
+	namesake *assignment.Topic      // that it replaces, or nil
 }
 
 // CloneRefusedError says why a clone cannot be added. It wraps an error of CreateTopics or of
@@ -62,12 +68,32 @@ func (n NewClone) config() map[string]string {
 
 // CheckClone returns a *CloneRefusedError if AddClone would do so now, or if the clone's prefix has
 // reached its byte limit.
-func (s *Store) CheckClone(n NewClone) (err error) {
-	s.options.Ledger.Current().Edit(func(draft *assignment.Draft) { err = s.checkClone(draft, n) })
+func (s *Store) CheckClone(ctx context.Context, n NewClone) error {
+	return s.prepareClone(ctx, &Clone{NewClone: n})
+}
+
+// prepareClone checks a clone, and finds its namesake.
+func (s *Store) prepareClone(ctx context.Context, c *Clone) (err error) {
+	if c.before = s.awaitNamesake(ctx, c.Name); c.ReplaceEmpty {
+		if c.namesake, err = s.emptyNamesake(ctx, c.before, c.Name, c.Source.ID); err != nil {
+			return refuseIfExists(err)
+		}
+	}
+	c.before.Edit(func(draft *assignment.Draft) {
+		deleteNamesake(draft, c.namesake)
+		err = s.checkClone(draft, c.NewClone)
+	})
 	if err == nil && s.options.Usage != nil {
-		if full := s.options.Usage.Check(n.Name); full != nil {
+		if full := s.options.Usage.Check(c.Name); full != nil {
 			return &CloneRefusedError{full}
 		}
+	}
+	return err
+}
+
+func refuseIfExists(err error) error {
+	if errors.Is(err, ErrTopicExists) {
+		return &CloneRefusedError{err}
 	}
 	return err
 }
@@ -101,22 +127,18 @@ func (s *Store) checkClone(draft *assignment.Draft, n NewClone) error {
 // PlanClone checks a clone, and gives it an id. It adds no row: the next controller would complete a
 // topic that is "making" with empty partitions.
 func (s *Store) PlanClone(ctx context.Context, n NewClone) (*Clone, error) {
-	c := &Clone{NewClone: n, Dirs: topicdir.Topic{Name: n.Name, Partitions: int32(len(n.Volumes))}, before: s.options.Ledger.Current()}
-	if err := s.CheckClone(n); err != nil {
+	c := &Clone{NewClone: n, Dirs: topicdir.Topic{Name: n.Name, Partitions: int32(len(n.Volumes))}}
+	if err := s.prepareClone(ctx, c); err != nil {
 		return nil, err
 	}
 	effective, err := s.options.Resolve(n.config())
 	if err != nil {
 		return nil, err
 	}
-	if err := s.raiseFloorFor(ctx, []building{{Topic: c.Dirs}}); err != nil {
+	if c.MinEpoch, err = s.epochAbove(ctx, n.Name, c.namesake); err != nil {
 		return nil, err
 	}
-	floor, err := s.options.Floor.EpochFloor()
-	if err != nil {
-		return nil, fmt.Errorf("read the floor of epochs: %w", err)
-	}
-	c.MinEpoch, c.Storage = floor+1, effective.Storage()
+	c.Storage = effective.Storage()
 	if c.Dirs.ID = n.ID; n.ID == uuid.Nil {
 		c.Dirs.ID, err = newTopicID()
 	} else if _, taken := c.before.Topic(n.ID); taken {
@@ -126,35 +148,37 @@ func (s *Store) PlanClone(ctx context.Context, n NewClone) (*Clone, error) {
 }
 
 // AddClone adds the row of a clone whose directories are in place, and waits briefly for its leaders.
-//
-// Atomic? Yes, one write of the assignment. Repeatable? No: Made finds the result. One writer? The
-// ledger. Names again? The id is new.
+// It cannot be repeated: Made finds the result.
 func (s *Store) AddClone(ctx context.Context, c *Clone) error {
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
-		if err := s.checkClone(draft, c.NewClone); err != nil {
-			return err
-		}
-		for _, other := range draft.Topics() {
-			if _, covered := c.before.Topic(other.ID); other.Name == c.Name && !covered {
-				return errors.New("another topic has had its name meanwhile")
-			}
-		}
-		row := &assignment.Topic{
-			Name: c.Name, ID: c.Dirs.ID, State: assignment.Live, Config: c.config(), Request: c.Request,
-			Partitions: make([]assignment.Partition, len(c.Volumes)), ReplicationFactor: c.Source.ReplicationFactor,
-		}
-		settle(row, c.Volumes)
-		s.place(draft, row, 0)
-		draft.Put(row)
-		return nil
+	err := s.putInService(ctx, returning{
+		name: c.Name, id: c.Dirs.ID, namesake: c.namesake, evict: c.HasGroups,
+		row: func(draft *assignment.Draft) (*assignment.Topic, error) { return s.cloned(draft, c) },
 	})
 	if err != nil {
-		return err
+		return refuseIfExists(err)
 	}
-	s.notify()
 	s.awaitLeaders(ctx, []uuid.UUID{c.Dirs.ID})
 	s.awaitApplied(ctx)
 	return nil
+}
+
+func (s *Store) cloned(draft *assignment.Draft, c *Clone) (*assignment.Topic, error) {
+	if err := s.checkClone(draft, c.NewClone); err != nil {
+		return nil, err
+	}
+	for _, other := range draft.Topics() {
+		if _, covered := c.before.Topic(other.ID); other.Name == c.Name && !covered {
+			return nil, errNameChanged
+		}
+	}
+	row := &assignment.Topic{
+		Name: c.Name, ID: c.Dirs.ID, State: assignment.Live, Config: c.config(), Request: c.Request,
+		Partitions: make([]assignment.Partition, len(c.Volumes)), ReplicationFactor: c.Source.ReplicationFactor,
+		Replicas: maps.Clone(c.Source.Replicas),
+	}
+	settle(row, c.Volumes)
+	s.place(draft, row, 0)
+	return row, nil
 }
 
 // HasRow reports whether the stored assignment has a topic in any state. Unlike Ledger.Current, it waits

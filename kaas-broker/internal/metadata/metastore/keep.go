@@ -60,47 +60,6 @@ func softDeleted(row *assignment.Topic, keepFor time.Duration) *assignment.Topic
 	return next
 }
 
-// Restore brings a soft-deleted topic back into service. Errors are ErrUnknownTopic when there is
-// no data of that id any more, ErrTopicExists and ErrCollision when another topic has taken its
-// name, ErrPartitionLimit, or one of the ledger's.
-//
-// Atomic? Yes, one write of the assignment. Repeatable? Yes. One writer? The ledger. Names again?
-// The name must be free.
-func (s *Store) Restore(ctx context.Context, id uuid.UUID) (*assignment.Topic, error) {
-	var restored *assignment.Topic
-	var refused error
-	err := s.change(ctx, func(draft *assignment.Draft) error {
-		restored, refused = s.restored(draft, id)
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	s.notify()
-	s.awaitApplied(ctx)
-	return restored, refused
-}
-
-func (s *Store) restored(draft *assignment.Draft, id uuid.UUID) (*assignment.Topic, error) {
-	row, found := draft.Topic(id)
-	switch {
-	case found && row.State == assignment.Live:
-		return row, nil
-	case !found:
-		return nil, ErrUnknownTopic
-	}
-	if err := s.checkRestore(draft, row); err != nil {
-		return nil, err
-	}
-	next := row.Clone()
-	// The resource of a former declaration may be about to go, and must not take the topic with it.
-	next.State, next.KeepFor, next.Declared = assignment.Live, 0, nil
-	next.PausedBeforeDeletion = false
-	s.place(draft, next, 0)
-	draft.Put(next)
-	return next, nil
-}
-
 // expires reports whether a topic is soft-deleted and its time runs. A repair stops that time by
 // pausing the cleanup of a deleted topic, because the deletion itself may be outdated.
 func expires(t *assignment.Topic) bool {

@@ -36,7 +36,7 @@ func TestTopicLimits(t *testing.T) {
 
 	clone := func(source string, volumes ...string) error {
 		row, _ := p.ledger.Current().Named(source)
-		return p.CheckClone(metastore.NewClone{Name: "shop.clone", Source: row, Volumes: volumes})
+		return p.CheckClone(ctx, metastore.NewClone{Name: "shop.clone", Source: row, Volumes: volumes})
 	}
 	_, restored := p.Restore(ctx, deleted)
 	_, declared := p.Declare(ctx, "shop.plain", &assignment.Declaration{Name: "n", UID: "u", Partitions: 2, Config: premium}, 1)

@@ -6,7 +6,7 @@ import (
 	"github.com/google/uuid"
 )
 
-// builders lets one caller at a time make the directories of a topic: its request, or Run.
+// builders lets one caller at a time put a topic in service or replace it: a request, or Run.
 type builders struct {
 	active sync.Map // by topic id: a channel that is closed at the end
 }
@@ -23,7 +23,7 @@ func (b *builders) tryEnter(id uuid.UUID) (leave func()) {
 	}
 }
 
-// enter waits for the other caller. That is Run, which never waits here.
+// enter waits for the other caller. Run never waits here, and a restore enters for its own topic first.
 func (b *builders) enter(id uuid.UUID) (leave func()) {
 	for {
 		if leave := b.tryEnter(id); leave != nil {

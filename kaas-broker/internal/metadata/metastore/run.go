@@ -160,7 +160,10 @@ func (s *Store) finishMaking(ctx context.Context, making []*assignment.Topic) {
 	if len(orphans) == 0 {
 		return
 	}
-	failed := s.makeDirectories(ctx, orphans)
+	// A topic with a move has been served, so it is the namesake of an interrupted replacement.
+	failed := s.makeDirectories(ctx, slices.DeleteFunc(slices.Clone(orphans), func(t *assignment.Topic) bool {
+		return slices.ContainsFunc(t.Partitions, func(p assignment.Partition) bool { return p.Copy != 0 || p.Target != "" })
+	}))
 	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
 		for _, t := range orphans {
 			if now, still := draft.Topic(t.ID); still && now.State == assignment.Making && failed[t.ID] == nil {
@@ -215,10 +218,8 @@ func inTurns(n int, do func(i int)) {
 // clearTopic removes the directories of a topic, then what else is kept of it. A volume that cannot
 // be used delays only what lies there.
 func (s *Store) clearTopic(ctx context.Context, t *assignment.Topic) error {
-	if s.options.Abandon != nil {
-		if err := s.options.Abandon(ctx, t.ID); err != nil {
-			return fmt.Errorf("close its partitions: %w", err)
-		}
+	if err := s.abandon(ctx, t.ID); err != nil {
+		return err
 	}
 	err := s.clearDirectories(ctx, t)
 	if _, done := s.forgotten.Load(t.ID); done || s.options.Forget == nil {
@@ -229,6 +230,15 @@ func (s *Store) clearTopic(ctx context.Context, t *assignment.Topic) error {
 	}
 	s.forgotten.Store(t.ID, true)
 	return err
+}
+
+func (s *Store) abandon(ctx context.Context, id uuid.UUID) error {
+	if s.options.Abandon != nil {
+		if err := s.options.Abandon(ctx, id); err != nil {
+			return fmt.Errorf("close its partitions: %w", err)
+		}
+	}
+	return nil
 }
 
 // forgetRows forgets topics that were cleared at least an hour ago. A broker that was frozen when it

@@ -51,6 +51,8 @@ type Options struct {
 	// Abandon is called before the directories of a deleted topic are touched: it returns when this
 	// process has closed the topic's files. nil if it never has any open.
 	Abandon func(ctx context.Context, id uuid.UUID) error
+	// Returns lets a returning topic replace an empty one. With nil, its name must be free.
+	Returns Returns
 	// Forget drops other state about a deleted topic. It is called once the topic's directories are
 	// gone from all usable volumes, and retried until it succeeds, also by later controllers. It
 	// may be nil.

@@ -27,6 +27,7 @@ func (b *Broker) FindProblems() []declare.Problem {
 		b.takeoverProblems(&partitions),
 		b.maintenanceProblems(),
 		b.repairProblems(),
+		b.expiryProblems(),
 		b.leadershipProblems(&partitions),
 		b.clusterProblems(),
 		connectionProblems(b.Server.Overloads()),

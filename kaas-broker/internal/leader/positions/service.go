@@ -1,0 +1,78 @@
+// Package positions gives groups their positions in a topic that is cloned, restored or undeleted. The
+// active controller's [Client] calls the leader of each coordinator partition, which serves [Handler].
+package positions
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
+	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
+)
+
+// Path is where Handler is served on the peer port.
+const Path = "/kaas.positions.v1/slot"
+
+// request seeds one group, or evicts members. Brokers of different releases exchange it as JSON.
+type request struct {
+	Slot  int                    `json:"slot"`
+	Topic string                 `json:"topic"`
+	ID    uuid.UUID              `json:"id"`
+	Seed  *adminapi.GroupOffsets `json:"seed,omitempty"`
+	Evict bool                   `json:"evict,omitzero"`
+}
+
+type response struct {
+	// Error is worth a retry. Skipped says why the group cannot have these offsets.
+	Error   string `json:"error,omitempty"`
+	Skipped string `json:"skipped,omitempty"`
+}
+
+// Handler serves the active controller. Only brokers of the cluster may reach it.
+func Handler(local *dataplane.Ref) http.Handler {
+	return peerjson.Serve(func(ctx context.Context, r request) response { return serve(ctx, local, r) })
+}
+
+func serve(ctx context.Context, local *dataplane.Ref, r request) response {
+	plane, err := local.Get()
+	switch {
+	case err != nil:
+	case r.Seed != nil:
+		err = plane.Groups.SeedOffsets(ctx, []coordinator.GroupSeed{r.seed()})[0]
+	case r.Evict:
+		err = plane.Groups.EvictMembers(ctx, r.Slot, r.Topic, r.ID)
+	default:
+		err = errors.ErrUnsupported
+	}
+	switch {
+	case err == nil:
+		return response{}
+	case errors.Is(err, coordinator.ErrGroupNotFound):
+		return response{Skipped: "a group of another type has its name; delete that group first"}
+	case errors.Is(err, coordinator.ErrFeatureDisabled):
+		return response{Skipped: "the cluster does not support share groups; kaas needs format level 4 for them"}
+	case errors.Is(err, coordinator.ErrInvalidGroupID):
+		return response{Skipped: err.Error()}
+	}
+	return response{Error: err.Error()}
+}
+
+func (r request) seed() coordinator.GroupSeed {
+	seed := coordinator.GroupSeed{Group: r.Seed.Group, Share: r.Seed.Share, InitialPartitions: r.Seed.InitialPartitions}
+	for _, at := range r.Seed.Offsets {
+		seed.Offsets = append(seed.Offsets, coordinator.CommitOffset{
+			Partition: offset.Partition{Topic: r.Topic, Partition: at.Partition},
+			TopicID:   r.ID, Offset: at.Offset, LeaderEpoch: at.LeaderEpoch, Metadata: string(at.Metadata),
+		})
+		if r.Seed.InitialPartitions == 0 { // an earlier release has stored the state
+			seed.InitialPartitions = max(seed.InitialPartitions, at.Partition+1)
+		}
+	}
+	return seed
+}
