@@ -7,6 +7,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 )
 
+const cleanupPaused = "kaas.cleanup.paused"
+
 // declarationOf converts a resource to the declaration that the cluster stores.
 func declarationOf(o *v1alpha1.KafkaTopic) (assignment.Declaration, error) {
 	if err := o.Validate(); err != nil {
@@ -37,14 +39,13 @@ func sameSettings(row *assignment.Topic, d assignment.Declaration) bool {
 // apartFromPause returns a locked topic without the kaas.cleanup.paused that a restore has set.
 // Reverting that setting would delete the restored records.
 func apartFromPause(row *assignment.Topic, d assignment.Declaration) *assignment.Topic {
-	const key = "kaas.cleanup.paused"
-	if row == nil || !row.Guard.Locked || row.Config[key] != "true" {
+	if row == nil || !row.Guard.Locked || row.Config[cleanupPaused] != "true" {
 		return row
 	}
 	row = row.Clone()
-	delete(row.Config, key)
-	if declared, has := d.Config[key]; has {
-		row.Config[key] = declared
+	delete(row.Config, cleanupPaused)
+	if declared, has := d.Config[cleanupPaused]; has {
+		row.Config[cleanupPaused] = declared
 	}
 	return row
 }

@@ -23,6 +23,8 @@ type situation struct {
 	live *assignment.Topic
 	// outlived are topics that clients have deleted, and whose resources may still exist.
 	outlived []*assignment.Topic
+	// expiring describes the soft-deleted topics of the name; empty: there is none.
+	expiring string
 	// deletion is that of the resource that the live topic follows; nil: none was reported.
 	deletion *deletion
 	// pool is the cluster's volumes.
@@ -189,13 +191,13 @@ func planDeclared(s *situation, o *v1alpha1.KafkaTopic) step {
 	return step{do: show}
 }
 
-// planShrunk decides for a topic that the resync of a mirror has left with fewer partitions than its
+// planShrunk decides for a topic that a restore or a resync has left with fewer partitions than its
 // resource, whose number cannot be lowered. Growth moves keys, so only a manifest may ask for it.
 func planShrunk(s *situation, o *v1alpha1.KafkaTopic, d assignment.Declaration) step {
 	if isAuthored(o) {
 		return step{do: declare, declaration: d}
 	}
-	return refused(reasonRefused, "a resync has changed the partition count to %d, and spec.partitions cannot be lowered: "+
+	return refused(reasonRefused, "a restore or a resync has changed the partition count to %d, and spec.partitions cannot be lowered: "+
 		"annotate this KafkaTopic with %s: \"false\", delete it, and apply one with that count", len(s.live.Partitions), v1alpha1.AnnotationManaged)
 }
 
@@ -237,7 +239,7 @@ func planNamedData(s *situation, o *v1alpha1.KafkaTopic, text string) (next step
 		return refused(reasonRefused, "the data of topic id %s would replace the present topic, which is protected from deletion: "+
 			"remove the annotation %s or %s", id, TopicIDAnnotation, v1alpha1.AnnotationDeletionProtection), true
 	case known && row.State == assignment.Kept:
-		return step{do: makeWay, row: s.live}, true
+		return step{do: makeWay, row: row}, true
 	case o.Annotations[StartEmptyAnnotation] == "true":
 		return step{}, false
 	}

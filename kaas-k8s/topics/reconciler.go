@@ -31,14 +31,15 @@ const (
 
 // reconciler is a Controller's work for one namespace in one term.
 type reconciler struct {
-	options Options
-	team    *teams.Team // nil in the brokers' namespace
-	term    Term
-	view    *view
-	queue   workqueue.TypedRateLimitingInterface[string] // names of topics
-	source  *resources.Source
-	outages outages
-	damage  atomic.Pointer[damageReport]
+	options  Options
+	team     *teams.Team // nil in the brokers' namespace
+	term     Term
+	view     *view
+	queue    workqueue.TypedRateLimitingInterface[string] // names of topics
+	source   *resources.Source
+	outages  outages
+	expiries expiries
+	damage   atomic.Pointer[damageReport]
 }
 
 func (r *reconciler) work(ctx context.Context) {
@@ -127,7 +128,7 @@ func (r *reconciler) situation(topic string) *situation {
 		r.view.describe(s)
 		return s
 	}
-	s.outlived = outlived(now, topic)
+	s.outlived, s.expiring = outlived(now, topic), r.expiries.describe(topic, rowsNamed(now, topic))
 	if s.live, _ = now.Named(topic); s.live != nil {
 		s.outside = r.term.OutsideBinding(s.live)
 	}
@@ -154,17 +155,23 @@ func (r *reconciler) findLost(ctx context.Context, s *situation) (err error) {
 
 // outlived finds the topics of a name that were deleted while a resource declared them.
 func outlived(now *assignment.Assignment, topic string) (found []*assignment.Topic) {
-	all := now.Topics()
-	first, _ := slices.BinarySearchFunc(all, topic, func(t *assignment.Topic, name string) int { return strings.Compare(t.Name, name) })
-	for _, t := range all[first:] {
-		if t.Name != topic {
-			break
-		}
+	for _, t := range rowsNamed(now, topic) {
 		if (t.State == assignment.Deleting || t.State == assignment.Kept) && t.Declared != nil {
 			found = append(found, t)
 		}
 	}
 	return found
+}
+
+// rowsNamed returns the topics of a name, in every state.
+func rowsNamed(now *assignment.Assignment, topic string) []*assignment.Topic {
+	all := now.Topics()
+	first, _ := slices.BinarySearchFunc(all, topic, func(t *assignment.Topic, name string) int { return strings.Compare(t.Name, name) })
+	end := first
+	for end < len(all) && all[end].Name == topic {
+		end++
+	}
+	return all[first:end]
 }
 
 // describe adds what the view knows.

@@ -72,6 +72,7 @@ func (r *reconciler) show(ctx context.Context, s *situation, outcome step) error
 		if i == 0 && s.live != nil {
 			warnOfSpace(&changed.Status, o, s.damage.byTopic[s.live.ID])
 		}
+		warnOfExpiry(&changed.Status, o, s)
 		if reflect.DeepEqual(o.Status, changed.Status) {
 			continue
 		}
@@ -80,6 +81,7 @@ func (r *reconciler) show(ctx context.Context, s *situation, outcome step) error
 			return fmt.Errorf("write status: %w", err)
 		}
 		_ = r.view.Update(changed)
+		r.announceExpiry(ctx, o, changed)
 		if i == 0 && outcome.do == refuse {
 			r.tell(ctx, o, corev1.EventTypeWarning, outcome.reason, outcome.message)
 		} else if s.live != nil {

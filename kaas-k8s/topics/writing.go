@@ -2,6 +2,7 @@ package topics
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
@@ -10,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	decl "github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/readers"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
@@ -121,10 +123,13 @@ func (r *reconciler) keep(ctx context.Context, s *situation, row *assignment.Top
 	return nil
 }
 
-// makeWay takes a topic out of service because its resource names other data. Its data is always
-// kept for a while: asking for other data is no request to delete this.
-func (r *reconciler) makeWay(ctx context.Context, s *situation, row *assignment.Topic) error {
-	keepFor := max(r.options.KeepDeleted, DefaultKeepDeleted)
+// makeWay restores the data that a resource names, which replaces an empty topic. Another topic is
+// soft-deleted first, and always kept for a while: asking for other data is no request to delete this.
+func (r *reconciler) makeWay(ctx context.Context, s *situation, named *assignment.Topic) error {
+	if err := r.restore(ctx, s, named); !errors.Is(err, decl.ErrRefused) {
+		return err
+	}
+	row, keepFor := s.live, max(r.options.KeepDeleted, DefaultKeepDeleted)
 	if err := r.term.Keep(ctx, row.ID, keepFor); err != nil {
 		return err
 	}

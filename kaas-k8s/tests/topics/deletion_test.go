@@ -42,6 +42,7 @@ func TestDeletedResourceKeepsData(t *testing.T) {
 		if second == nil || second.ID == first || len(second.Partitions) != 1 {
 			t.Fatalf("a new resource made %+v", second)
 		}
+		c.produce("orders")
 
 		c.api.Edit("orders", func(o *v1alpha1.KafkaTopic) {
 			o.Spec.Partitions = 2
