@@ -275,9 +275,14 @@ func TestCloneCountsAgainstTheMutationQuota(t *testing.T) {
 		succeed(s.t, err)
 		time.Sleep(time.Second)
 		s.mustClone(adminapi.CloneTopic{Source: "orders", Target: "first"})
-		s.refuseClone(adminapi.CloneTopic{Source: "orders", Target: "second"}, "quota")
+		// On a new connection to the active controller, the request waits for the quota instead.
+		began := time.Now()
+		second := s.clone(adminapi.CloneTopic{Source: "orders", Target: "second"})[0]
+		if waited := time.Since(began); !strings.Contains(second.Error, "quota") && (!second.Done || waited < 9*time.Second) {
+			s.t.Errorf("after %s: %+v", waited, second)
+		}
 		time.Sleep(time.Minute)
-		s.mustClone(adminapi.CloneTopic{Source: "orders", Target: "second"})
+		s.mustClone(adminapi.CloneTopic{Source: "orders", Target: "third"})
 	})
 }
 

@@ -42,10 +42,7 @@ func TestTopicReturnsFromABackup(t *testing.T) {
 	}
 	before, stop := history(), n.keepWriting("visits")
 
-	page.commands = slices.DeleteFunc(commandsOfPages(t, checkout(t), "../operate/restore.md"), func(c command) bool {
-		return !strings.Contains(c.text, "restore-topics")
-	})
-	page.followThrough("kubectl delete")
+	page.restoreTopics("latest")
 
 	n.expect("visits", append([]string{"first"}, stop()...)...)
 	n.expect("visits-old", "first")
@@ -58,6 +55,16 @@ func TestTopicReturnsFromABackup(t *testing.T) {
 	if after := history(); after != before {
 		t.Errorf("the release has changed from\n%s\nto\n%s", before, after)
 	}
+}
+
+// restoreTopics follows the manual, with another backup in the place of the latest.
+func (p *resticPage) restoreTopics(backup string) {
+	p.t.Helper()
+	p.commands = slices.DeleteFunc(commandsOfPages(p.t, checkout(p.t), "../operate/restore.md"), func(c command) bool {
+		return !strings.Contains(c.text, "restore-topics")
+	})
+	p.commands[0].text = strings.Replace(p.commands[0].text, "--backup=latest", "--backup="+backup, 1)
+	p.followThrough("kubectl delete")
 }
 
 // keepWriting fails the test at the first error, because its producer does not retry. stop returns the

@@ -2,6 +2,7 @@ package topicrestore_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -166,30 +168,60 @@ func TestInterruptedReplacementLeavesOneTopicInService(t *testing.T) {
 
 // A member of the namesake would commit its position by name, and so over the restored offset.
 func TestMemberOfTheNamesakeCannotCommit(t *testing.T) {
-	for _, protocol := range []string{"classic", "consumer"} {
+	for protocol, join := range map[string]func(*site, string) *kmsg.OffsetCommitRequest{"classic": (*site).joinClassic, "consumer": (*site).joinConsumer} {
 		t.Run(protocol, func(t *testing.T) {
 			eachReturn(t, 3, func(s *site, line string) {
 				s.do("topics create orders")
-				member, bystander := s.member(protocol, "billing", "orders"), s.member(protocol, "audit", "orders")
-				time.Sleep(10 * time.Second)
-				commit := &kmsg.OffsetCommitRequest{Group: "billing", Topics: []kmsg.OffsetCommitRequestTopic{
-					{Topic: "orders", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: 2, LeaderEpoch: -1}}},
-				}}
-				commit.MemberID, commit.Generation = member.GroupMetadata()
-				other, _ := bystander.GroupMetadata()
+				member, bystander := join(s, "billing"), join(s, "audit")
 				s.expect(line+" --dry-run", 0, `members of group "billing"`, `members of group "audit"`)
+				succeed(s.t, s.commitAs(member))
 				s.expect(line, 0, `members of group "billing"`)
-				commit.Topics[0].TopicID = s.describe("orders").ID
-				response, err := commit.RequestWith(s.t.Context(), s.client())
-				if succeed(s.t, err); response.Topics[0].Partitions[0].ErrorCode == 0 {
-					s.t.Error("the commit is accepted")
+				if err := s.commitAs(member); !errors.Is(err, kerr.UnknownMemberID) {
+					s.t.Fatalf("the commit gets %v", err)
 				}
-				s.expect("groups describe audit -o json", 0, other, `"type": "`+protocol)
-				member.Close()
+				s.expect("groups describe audit -o json", 0, bystander.MemberID)
 				s.expect("consume -t orders -g billing -n 1", 0, "two")
 			})
 		})
 	}
+}
+
+func (s *site) joinClassic(group string) *kmsg.OffsetCommitRequest {
+	client, subscription := s.client(), kmsg.ConsumerMemberMetadata{Topics: []string{"orders"}}
+	join := kmsg.JoinGroupRequest{
+		Group: group, InstanceID: &group, SessionTimeoutMillis: 60_000, RebalanceTimeoutMillis: 60_000, ProtocolType: "consumer",
+		Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription.AppendTo(nil)}},
+	}
+	joined, err := join.RequestWith(s.t.Context(), client)
+	succeed(s.t, err)
+	assigned := kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: "orders", Partitions: []int32{0}}}}
+	assign := kmsg.SyncGroupRequest{
+		Group: group, MemberID: joined.MemberID, Generation: joined.Generation, ProtocolType: joined.ProtocolType, Protocol: joined.Protocol,
+		GroupAssignment: []kmsg.SyncGroupRequestGroupAssignment{{MemberID: joined.MemberID, MemberAssignment: assigned.AppendTo(nil)}},
+	}
+	_, err = assign.RequestWith(s.t.Context(), client)
+	succeed(s.t, err)
+	return &kmsg.OffsetCommitRequest{Group: group, MemberID: joined.MemberID, Generation: joined.Generation}
+}
+
+func (s *site) joinConsumer(group string) *kmsg.OffsetCommitRequest {
+	heartbeat := kmsg.ConsumerGroupHeartbeatRequest{
+		Group: group, MemberID: "member-of-" + group, RebalanceTimeoutMillis: 60_000,
+		SubscribedTopicNames: []string{"orders"}, Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{},
+	}
+	joined, err := heartbeat.RequestWith(s.t.Context(), s.client())
+	succeed(s.t, err)
+	return &kmsg.OffsetCommitRequest{Group: group, MemberID: heartbeat.MemberID, Generation: joined.MemberEpoch}
+}
+
+// commitAs commits offset 0 in the topic that has the name.
+func (s *site) commitAs(member *kmsg.OffsetCommitRequest) error {
+	member.Topics = []kmsg.OffsetCommitRequestTopic{
+		{Topic: "orders", TopicID: s.describe("orders").ID, Partitions: []kmsg.OffsetCommitRequestTopicPartition{{LeaderEpoch: -1}}},
+	}
+	response, err := member.RequestWith(s.t.Context(), s.client())
+	succeed(s.t, err)
+	return kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
 }
 
 func (s *site) member(protocol, group string, topics ...string) *kgo.Client {
