@@ -26,7 +26,7 @@ func TestBackupAndRestorePages(t *testing.T) {
 		return r
 	}
 	backup := open("operate/backup.md")
-	restore := open("operate/restore.md#Without Kubernetes#After a restore#Undelete a topic#Get back a single topic#Get back a topic from a backup")
+	restore := open("operate/restore.md#Without Kubernetes#After a restore#Undelete a topic#Clone a topic#Get back a topic from a backup")
 	expect := func(command, want string) {
 		t.Helper()
 		harness.Eventually(t, recipeTimeout, func() error {
