@@ -20,7 +20,8 @@ import (
 // A closed log and a snapshot are read to their end. While a log is being written, its recovery point
 // moves after 16 MiB, or after 5 s without an append (up to two minutes on a broker's file server).
 // So a slow, steady writer can keep its records from a Reader for any length of time, and so can one
-// that has crashed. To get every record, read a snapshot; for live records, use Log.Follow or a broker.
+// that has crashed. A transaction that is open in a snapshot never ends, so a job that needs every
+// record must check Bounds there too. For live records, use Log.Follow or a broker.
 type Reader struct {
 	path   string
 	log    *reader.Reader

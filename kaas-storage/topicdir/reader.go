@@ -23,7 +23,7 @@ func Lookup(volumes []vfs.FS, name string) ([]Topic, error) {
 		return nil, fmt.Errorf("look up topic %s: a volume is nil", name)
 	}
 	partitions := map[uuid.UUID]int32{}
-	for _, volume := range volumes {
+	for _, volume := range withSnapshots(volumes, name) {
 		ids, err := listAt(volume, Escape(name), vfs.Dir.List)
 		if err != nil {
 			return nil, fmt.Errorf("look up topic %s: %w", name, err)
@@ -59,7 +59,7 @@ func OpenReader(volumes []vfs.FS, t Topic, partition int32) (*storage.Reader, er
 	if slices.Contains(volumes, nil) {
 		return nil, fmt.Errorf("read partition %s-%d: a volume is nil", t.Name, partition)
 	}
-	return storage.OpenReader(&locator{volumes: slices.Clone(volumes), topic: t, partition: partition}, PartitionPath(t, partition, 0))
+	return storage.OpenReader(&locator{volumes: withSnapshots(volumes, t.Name), topic: t, partition: partition}, PartitionPath(t, partition, 0))
 }
 
 // locator is a file system in which every path is the current directory of one partition.

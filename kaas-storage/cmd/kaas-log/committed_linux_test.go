@@ -90,3 +90,16 @@ func TestDumpExplainsLostFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestVerifyTakesNoTopicForAFile(t *testing.T) {
+	for _, topic := range []string{"leader.00000001", "manifest.00000001", "00000000000000000001.journal"} {
+		root := t.TempDir()
+		log, err := storage.OpenLog(t.Context(), openDisk(t, root), topic+"/id/0")
+		if err == nil {
+			err = errors.Join(log.Close(t.Context()), os.WriteFile(filepath.Join(root, ".kaas-volume.json"), nil, 0o600))
+		}
+		if exit, out, problems := call("verify", root); err != nil || exit != exitOK || !strings.Contains(out, topic+"/id/0") {
+			t.Errorf("%s: %v, exit %d:\n%s%s", topic, err, exit, out, problems)
+		}
+	}
+}

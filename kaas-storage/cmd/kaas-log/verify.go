@@ -188,13 +188,15 @@ func eachLog(disk vfs.FS, root, at string, visit func(at string, dir vfs.Dir, ch
 	if err != nil {
 		return err
 	}
-	// A cluster directory has claims, as a partition has; the coordinator's logs lie below it.
-	isCluster := slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name == clusterdir.IdentityName })
+	// A cluster directory has claims, as a partition has, and a topic may have the name of any file.
+	if slices.ContainsFunc(entries, marksRoot) {
+		return eachLogBelow(disk, root, at, entries, visit)
+	}
 	epoch, err := storage.HighestEpoch(dir)
 	if err != nil {
 		return err
 	}
-	if epoch != storage.NoEpoch && !isCluster {
+	if epoch != storage.NoEpoch {
 		return visit(at, dir, verifyPartition)
 	}
 	switch found, err := isJournal(dir, filepath.Join(root, at)); {
@@ -208,6 +210,15 @@ func eachLog(disk vfs.FS, root, at string, visit func(at string, dir vfs.Dir, ch
 		}
 		return visit(name, dir, func(_ vfs.Dir, path string) (verdict, error) { return verifyJournal(path) })
 	}
+	return eachLogBelow(disk, root, at, entries, visit)
+}
+
+// marksRoot reports whether a file identifies a cluster directory, a volume or a snapshot.
+func marksRoot(e vfs.Entry) bool {
+	return !e.IsDir && (e.Name == clusterdir.IdentityName || e.Name == ".kaas-volume.json" || e.Name == "inventory.json")
+}
+
+func eachLogBelow(disk vfs.FS, root, at string, entries []vfs.Entry, visit func(string, vfs.Dir, verifier) error) error {
 	for _, entry := range entries {
 		if !entry.IsDir {
 			continue

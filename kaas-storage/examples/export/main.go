@@ -6,8 +6,9 @@
 // A cluster with several volumes needs one directory for each. Keys and values that are not UTF-8
 // become {"base64": "..."}. Timestamps are in milliseconds since 1970.
 //
-// If a partition is missing, it exports the others and fails. Only the cluster directory, __cluster,
-// says how many there are. If it cannot read that, it warns that the last ones may be missing.
+// If it cannot have every committed record, it exports the others and fails: a partition is missing,
+// is being written, or has an open transaction. Only the cluster directory, __cluster, says how many
+// partitions there are. If it cannot read that, it warns that the last ones may be missing.
 package main
 
 import (
@@ -26,6 +27,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
+
+var errIncomplete = errors.New("may lack committed records")
 
 func main() {
 	id := flag.String("id", "", "the topic's `ID`, as in its directory, if a deleted topic has the same name")
@@ -63,8 +66,10 @@ func run(ctx context.Context, name, id string, dirs []string, out, warnings io.W
 	lines := json.NewEncoder(buffered)
 	lines.SetEscapeHTML(false)
 	for partition := int32(0); partition < topic.Partitions && err == nil; partition++ {
-		if err = export(ctx, volumes, topic, partition, lines, warnings); errors.Is(err, fs.ErrNotExist) {
+		if err = export(ctx, volumes, topic, partition, lines); errors.Is(err, fs.ErrNotExist) {
 			missing, err = errors.Join(missing, fmt.Errorf("partition %d is missing; name the directory of each volume: %w", partition, err)), nil
+		} else if errors.Is(err, errIncomplete) {
+			missing, err = errors.Join(missing, fmt.Errorf("partition %d %w", partition, err)), nil
 		}
 	}
 	return errors.Join(missing, err, buffered.Flush())
@@ -84,7 +89,7 @@ func findTopic(volumes []vfs.FS, name, id string) (topicdir.Topic, error) {
 	return topics[0], nil
 }
 
-func export(ctx context.Context, volumes []vfs.FS, topic topicdir.Topic, partition int32, lines *json.Encoder, warnings io.Writer) error {
+func export(ctx context.Context, volumes []vfs.FS, topic topicdir.Topic, partition int32, lines *json.Encoder) error {
 	reader, err := topicdir.OpenReader(volumes, topic, partition)
 	if err != nil {
 		return err
@@ -93,11 +98,6 @@ func export(ctx context.Context, volumes []vfs.FS, topic topicdir.Topic, partiti
 	bounds, err := reader.Bounds()
 	if err != nil {
 		return err
-	}
-	if bounds.OpenTransaction {
-		fmt.Fprintf(warnings, "partition %d: an open transaction hides the records from offset %d on\n", partition, bounds.End)
-	} else if bounds.Tail {
-		fmt.Fprintf(warnings, "partition %d: records from offset %d on may be missing; export a snapshot to get all\n", partition, bounds.End)
 	}
 	for record, err := range reader.Read(ctx, bounds.Start) {
 		if err != nil {
@@ -110,6 +110,13 @@ func export(ctx context.Context, volumes []vfs.FS, topic topicdir.Topic, partiti
 		if err := lines.Encode(l); err != nil {
 			return err
 		}
+	}
+	switch {
+	case bounds.Tail:
+		return fmt.Errorf("%w from offset %d on, because its writer has not closed it; export a snapshot", errIncomplete, bounds.End)
+	case bounds.OpenTransaction:
+		return fmt.Errorf("%w from offset %d on, because a transaction is open there; "+
+			"export the result of kaas snapshots restore, which ends it", errIncomplete, bounds.End)
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 
 	"github.com/google/uuid"
 
@@ -25,8 +26,8 @@ func must(t *testing.T, err error) {
 }
 
 // snapshot writes the topic "orders", and returns the directory of a snapshot of it. Each partition
-// has an aborted transaction, a committed one and an open one.
-func snapshot(t *testing.T) string {
+// has an aborted transaction, a committed one, and with three producers an open one.
+func snapshot(t *testing.T, producers int64) string {
 	root := t.TempDir()
 	disk, err := vfs.OS(root)
 	must(t, err)
@@ -37,7 +38,7 @@ func snapshot(t *testing.T) string {
 		log, err := storage.OpenLog(t.Context(), disk, path)
 		must(t, err)
 		p := log.Partition()
-		for producer := range int64(3) {
+		for producer := range producers {
 			builder := batch.NewBuilder()
 			builder.ProducerID, builder.ProducerEpoch, builder.BaseSequence, builder.Transactional = producer, 0, 0, true
 			builder.Compression = batch.Gzip
@@ -72,15 +73,20 @@ func TestExport(t *testing.T) {
 	const want = `{"partition":0,"offset":2,"timestamp":1000,"key":null,"value":"<two>\napples","headers":[{"key":"h","value":""}]}
 {"partition":1,"offset":2,"timestamp":1000,"key":null,"value":{"base64":"/wA="},"headers":[{"key":"h","value":""}]}
 `
-	dir := snapshot(t)
+	dir := snapshot(t, 2)
 	exports := func(t *testing.T, dir string) {
 		var out, warnings strings.Builder
 		must(t, run(t.Context(), "orders", "", []string{dir}, &out, &warnings))
-		if out.String() != want || strings.Count(warnings.String(), "open transaction hides the records from offset 4") != 2 {
+		if out.String() != want {
 			t.Errorf("printed\n%s%s", &out, &warnings)
 		}
 	}
 	exports(t, dir)
+	var partial strings.Builder
+	err := run(t.Context(), "orders", "", []string{snapshot(t, 3)}, &partial, io.Discard)
+	if !errors.Is(err, errIncomplete) || strings.Count(err.Error(), "from offset 4") != 2 || partial.String() != want {
+		t.Errorf("with open transactions: %v, after\n%s", err, &partial)
+	}
 	t.Run("read-only mount", func(t *testing.T) { exports(t, readOnlyMount(t, dir)) })
 	if err := run(t.Context(), "odrers", "", []string{dir}, io.Discard, io.Discard); err == nil || !strings.Contains(err.Error(), "not found") {
 		t.Errorf("a misspelled topic: %v", err)
@@ -104,7 +110,7 @@ func TestMissingPartitionsAreReported(t *testing.T) {
 		"no cluster directory": {removed: "1", lines: 1, warning: unknown},
 		"a damaged assignment": {assignment: "{", lines: 2, warning: unknown},
 	} {
-		dir := snapshot(t)
+		dir := snapshot(t, 2)
 		if c.assignment != "" {
 			must(t, os.Mkdir(filepath.Join(dir, "__cluster"), 0o700))
 			must(t, os.WriteFile(filepath.Join(dir, "__cluster/assignment.00000009.json"), []byte(list("{},{},{}")), 0o600))
@@ -119,5 +125,33 @@ func TestMissingPartitionsAreReported(t *testing.T) {
 			strings.Contains(warnings.String(), unknown) != (c.warning != "") {
 			t.Errorf("%s: %v, after\n%s%s", name, err, &out, &warnings)
 		}
+	}
+}
+
+func TestExportOfAnOpenLogFails(t *testing.T) {
+	root := t.TempDir()
+	disk, err := vfs.OS(root)
+	must(t, err)
+	defer disk.Close()
+	synctest.Test(t, func(t *testing.T) { // no time passes, so there is no checkpoint
+		log, err := storage.OpenLog(t.Context(), disk, topicdir.PartitionPath(topicdir.Topic{Name: "orders", ID: uuid.UUID{1}}, 0, 0))
+		must(t, err)
+		defer log.Close(t.Context())
+		_, err = log.Append(t.Context(), storage.Record{})
+		must(t, err)
+		if err := run(t.Context(), "orders", "", []string{root}, io.Discard, io.Discard); !errors.Is(err, errIncomplete) {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
+func TestExportOfATopicNamedLikeTheInventory(t *testing.T) {
+	const name = "inventory.json"
+	dir := snapshot(t, 2)
+	must(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
+	must(t, os.Rename(filepath.Join(dir, "orders"), filepath.Join(dir, topicdir.EscapeInSnapshot(name))))
+	var out strings.Builder
+	if err := run(t.Context(), name, "", []string{dir}, &out, io.Discard); err != nil || strings.Count(out.String(), "\n") != 2 {
+		t.Errorf("%v, after\n%s", err, &out)
 	}
 }
