@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -65,7 +66,7 @@ func (p *Process) refuseParentOfSnapshots(path string, dir vfs.Dir) error {
 
 func isSnapshot(dir vfs.Dir) bool {
 	_, err := snapshots.ReadInventory(dir)
-	return !errors.Is(err, fs.ErrNotExist)
+	return !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.EISDIR) // a topic may have that name
 }
 
 // placesOfSnapshots returns the subdirectories, without a volume's topics and unfinished snapshots.

@@ -84,7 +84,7 @@ func (r *Repository) Close() {
 func (r *Repository) fetchIndex(ctx context.Context, backup []string, topics []Topic) error {
 	patterns := snapshots.IndexPatterns()
 	for _, t := range topics {
-		patterns = append(patterns, path.Join(topicdir.Escape(t.Source), "*", "*", "manifest*"))
+		patterns = append(patterns, path.Join(topicdir.EscapeInSnapshot(t.Source), "*", "*", "manifest*"))
 	}
 	for i, pattern := range patterns {
 		patterns[i] = path.Join(snapshots.DirName, "*", pattern)
@@ -127,7 +127,7 @@ func (r *Repository) fetch(ctx context.Context, part *snapshots.Snapshot, volume
 		names := append(snapshots.IndexPatterns(), snapshots.ClusterPath)
 		for _, p := range part.Partitions {
 			if p.Volume == volume && !p.IsCoordinator() {
-				names = append(names, topicdir.Escape(p.Topic))
+				names = append(names, topicdir.EscapeInSnapshot(p.Topic))
 			}
 		}
 		for _, name := range slices.Compact(names) {

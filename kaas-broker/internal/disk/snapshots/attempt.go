@@ -63,7 +63,7 @@ func (a *Attempt) WritePart(node int32, partitions []Partition) (File, error) {
 	if err := work.Wait(); err != nil {
 		return File{}, err
 	}
-	name := fmt.Sprintf("part.%d.json", node)
+	name := fmt.Sprintf("part.@%d.json", node) // no topic has this name
 	data, err := encode(storedPart{version, partitions})
 	if err == nil {
 		err = vfs.WriteFileAtomic(a.dir, name, data)

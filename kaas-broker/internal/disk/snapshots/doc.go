@@ -6,7 +6,7 @@
 //
 //	.kaas-snapshots/NAME/          a snapshot; .attempt.ID/ while it is made, .removed.ID/ at its end
 //	    inventory.json             the Inventory, which differs between volumes only in Volume
-//	    part.NODE.json             the partitions that one broker has linked on this volume
+//	    part.@NODE.json            the partitions that one broker has linked on this volume
 //	    TOPIC/ID/PARTITION/        a partition; PARTITION.epoch-EPOCH/ while a leadership fills it
 //	    __cluster/                 the cluster directory, on the volume that holds it
 //

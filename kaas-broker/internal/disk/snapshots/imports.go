@@ -239,5 +239,5 @@ func (s *Snapshot) Files(volume string) map[string][]File {
 // IndexPatterns match the files that Open, Assignment and FormatLevel read, relative to a
 // snapshot's directory.
 func IndexPatterns() []string {
-	return []string{inventoryName, "part.*.json", path.Join(ClusterPath, clusterdir.IdentityName), path.Join(ClusterPath, "assignment.*")}
+	return []string{inventoryName, "part.[@0-9]*.json", path.Join(ClusterPath, clusterdir.IdentityName), path.Join(ClusterPath, "assignment.*")}
 }

@@ -69,7 +69,7 @@ func (p Partition) path() string {
 	if p.IsCoordinator() {
 		return path.Join(ClusterPath, CoordinatorTopic, strconv.Itoa(int(p.Index)))
 	}
-	return topicdir.PartitionPath(topicdir.Topic{Name: p.Topic, ID: p.TopicID}, p.Index, 0)
+	return path.Join(topicdir.EscapeInSnapshot(p.Topic), p.TopicID.String(), strconv.Itoa(int(p.Index)))
 }
 
 // leadershipPath is where one leadership puts its files, so that a replaced one does no harm.

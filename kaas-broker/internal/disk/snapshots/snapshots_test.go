@@ -320,12 +320,12 @@ func TestOpenRefusesBadInput(t *testing.T) {
 		"has version 2":                   edit(`"version":1`, `"version":2`),
 		`"../../1.used", which is not in`: edit("producer_ids/1.used", "../../1.used"),
 		`"/1.used", which is not in`:      edit("producer_ids/1.used", "/1.used"),
-		`"a/part.1.json", which is not`:   edit("part.1.json", "a/part.1.json"),
+		`"a/part.@1.json", which is not`:  edit("part.@1.json", "a/part.@1.json"),
 		"invalid snapshot name":           edit("nightly", "a/b"),
 		"is damaged: unexpected end":      overwrite("inventory.json", func(data []byte) []byte { return data[:40] }),
 		"is damaged: the content":         overwrite("inventory.json", func(data []byte) []byte { return bytes.Replace(data, []byte("night"), []byte("right"), 1) }),
-		"part.1.json has 40 bytes":        overwrite("part.1.json", func(data []byte) []byte { return data[:40] }),
-		"part.1.json has been altered":    overwrite("part.1.json", bytes.ToUpper),
+		"part.@1.json has 40 bytes":       overwrite("part.@1.json", func(data []byte) []byte { return data[:40] }),
+		"part.@1.json has been altered":   overwrite("part.@1.json", bytes.ToUpper),
 	} {
 		t.Run(want, func(t *testing.T) {
 			disk := vfs.NewMem(0)

@@ -91,7 +91,9 @@ func (r *restore) replaceMissingSlots(s *stores.Stores) error {
 	for _, name := range r.snapshot.Inventory.Missing {
 		text, isSlot := strings.CutPrefix(name, snapshots.CoordinatorTopic+"-")
 		number, err := strconv.Atoi(text)
-		if !isSlot || err != nil {
+		// A topic may have such a name too.
+		present := slices.ContainsFunc(r.snapshot.Partitions, func(p snapshots.Located) bool { return p.IsCoordinator() && int(p.Index) == number })
+		if !isSlot || err != nil || number < 0 || present {
 			continue
 		}
 		floor, err := s.Cluster.EpochFloor()
