@@ -43,6 +43,23 @@ func TestMoveClusterDir(t *testing.T) {
 	after.stop(t)
 }
 
+func TestMoveClusterDirOffAFullVolume(t *testing.T) {
+	testtier.Change(t)
+	t.Parallel()
+	dir, apart := smallVolume(t), t.TempDir()
+	before := start(t, single(dir, append([]string{"--health-addr", "127.0.0.1:0"}, reserve...)...)...)
+	produce(t, newClient(t, before.address), "orders", "one")
+	before.stop(t)
+	giveBack := fill(t, dir)
+	launch(t, "move-cluster-dir", filepath.Join(dir, "__cluster"), apart).exits(t, exitOK)
+	giveBack()
+	after := start(t, single(dir, append([]string{"--health-addr", "127.0.0.1:0", "--cluster-dir", apart}, reserve...)...)...)
+	if got := contents(t, after.address, "orders"); !slices.Equal(got, []string{"one"}) {
+		t.Errorf("after the move the topic has %q", got)
+	}
+	after.stop(t)
+}
+
 // transactionalProducer initializes one transactional id, whose state is in the cluster directory.
 func transactionalProducer(t *testing.T, address string) (id int64, epoch int16) {
 	t.Helper()

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/dirlock"
@@ -20,6 +21,31 @@ import (
 // MoveClusterDir moves the cluster directory of stopped brokers, as [clusterdir.Move] describes.
 // It creates the target directory if that is missing.
 func (open Opener) MoveClusterDir(ctx context.Context, from, to string) error {
+	err := open.moveClusterDir(ctx, from, to)
+	if IsFull(err) { // the lock, the claims and the identity file need space in the source too
+		open.releaseReserve(from)
+		err = open.moveClusterDir(ctx, from, to)
+	}
+	return err
+}
+
+// releaseReserve removes the reserve of a cluster directory, and of the data directory around it.
+func (open Opener) releaseReserve(clusterDir string) {
+	const separator = string(filepath.Separator)
+	path, err := filepath.Abs(clusterDir)
+	if err != nil {
+		return
+	}
+	data, _, _ := strings.Cut(path+separator, separator+config.ClusterName+separator)
+	for _, dir := range []string{path, data + separator} {
+		if volume, err := open.Open(filepath.Clean(dir), vfs.OSOptions{}); err == nil {
+			removeReserve(volume)
+			_ = volume.Close()
+		}
+	}
+}
+
+func (open Opener) moveClusterDir(ctx context.Context, from, to string) error {
 	if contains(from, to) || contains(to, from) {
 		return errors.New("one directory is inside the other")
 	}
