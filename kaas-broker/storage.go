@@ -25,7 +25,7 @@ func (b *Broker) openStorage(ctx context.Context) (err error) {
 		return err
 	}
 	o := b.options.stores()
-	o.Reclaimer = &b.admission
+	o.Reclaimer, o.Deployment = &b.admission, b.options.Deployment
 	if b.stores, err = stores.Open(ctx, o); err != nil {
 		return err
 	}

@@ -72,6 +72,7 @@ func withGroupAccess(environ []string) []string {
 // for hours.
 func (p *pod) prepare(_ context.Context, o *broker.Options) error {
 	p.log, p.version = o.Logger, o.Version
+	o.Deployment = p.Namespace + "/" + p.Cluster
 	if p.rackErr != nil {
 		p.log.Warn().Err(p.rackErr).Msg("the broker has no rack until it restarts")
 	}

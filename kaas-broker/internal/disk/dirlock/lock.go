@@ -47,7 +47,8 @@ type Lock struct {
 }
 
 // Shared takes the lock for a process that may run beside brokers. It also succeeds on a full volume.
-// The holder's name has no dot. The error wraps clusterdir.ErrInUse while an offline command runs.
+// The holder's name has no dot. The error wraps clusterdir.ErrInUse while an offline command or
+// another deployment runs: see InDeployment.
 func Shared(ctx context.Context, holder string, dirs ...Directory) (*Lock, error) {
 	return acquire(ctx, name{mode: shared, holder: holder}, dirs)
 }
@@ -65,16 +66,26 @@ func acquire(ctx context.Context, own name, dirs []Directory) (_ *Lock, err erro
 	var running context.Context
 	running, l.stop = context.WithCancel(l.lost)
 	for _, d := range dirs {
-		e := &entry{Directory: d, own: own}
-		if l.entries = append(l.entries, e); err == nil {
+		l.entries = append(l.entries, &entry{Directory: d, own: own})
+	}
+	// The file of a broker that will be refused could make the running deployment refuse its own.
+	_, deployment := own.split()
+	if deployment != "" {
+		err = l.awaitSilence(ctx)
+	}
+	for _, e := range l.entries {
+		if err == nil {
 			err = e.describe(e.begin())
 		}
 	}
 	for _, e := range l.entries {
 		l.work.Go(func() { l.keep(running, e) })
 	}
-	if err == nil {
+	if err == nil && deployment == "" {
 		err = l.awaitSilence(ctx)
+	}
+	if err == nil && own.mode == shared {
+		err = l.evictSilent()
 	}
 	if err != nil {
 		l.Close()
@@ -105,16 +116,17 @@ func (l *Lock) awaitSilence(ctx context.Context) error {
 			contended = contended || found
 		}
 		if !contended || waited >= timeout {
-			break
+			return nil
 		}
 		if err := retry.Sleep(ctx, pollInterval); err != nil {
 			return err
 		}
 	}
+}
+
+// evictSilent fails if a conflicting holder has appeared or woken up since awaitSilence.
+func (l *Lock) evictSilent() error {
 	for _, e := range l.entries {
-		if e.own.mode != shared {
-			continue
-		}
 		if err := e.evict(); err != nil {
 			return e.describe(err)
 		}

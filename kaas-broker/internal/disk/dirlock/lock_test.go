@@ -179,3 +179,39 @@ func TestBrokersOfEarlierReleasesAreNoticed(t *testing.T) {
 		})
 	}
 }
+
+func TestDeploymentsExcludeEachOther(t *testing.T) {
+	production, staging := "kafka/kaas", "staging/kaas.v2"
+	for name, c := range map[string]struct {
+		first, second string
+		refused       bool
+	}{
+		"another deployment":     {dirlock.InDeployment("broker_0", staging), dirlock.InDeployment("broker_1", production), true},
+		"the node id of v0.0.7":  {"broker_0", dirlock.InDeployment("broker_0", staging), true},
+		"a replaced pod":         {dirlock.InDeployment("broker_0", staging), dirlock.InDeployment("broker_0", staging), false},
+		"an upgrade from v0.0.7": {"broker_0", dirlock.InDeployment("broker_1", production), false},
+		"a command":              {dirlock.InDeployment("broker_0", production), "free-space", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				disk := vfs.NewMem(0)
+				mount, cutOff := failing(disk, syscall.EIO, anyCall)
+				first := hold(t, dirlock.Shared, c.first, mount)
+				if c.refused {
+					readOnly, on := failing(disk, syscall.EROFS, func(op vfs.Op) bool { return op.Kind == vfs.OpCreate })
+					on.Store(true)
+					if _, err := dirlock.Shared(t.Context(), c.second, rootOf(t, readOnly)); !errors.Is(err, clusterdir.ErrInUse) {
+						t.Fatalf("got %v, want a refusal before any write", err)
+					}
+					cutOff.Store(true)
+				}
+				second := hold(t, dirlock.Shared, c.second, disk)
+				cutOff.Store(false)
+				if err := first.Check(); errors.Is(err, dirlock.ErrLost) != (name == "another deployment") {
+					t.Errorf("the first holder gets %v", err)
+				}
+				must(t, second.Check())
+			})
+		})
+	}
+}

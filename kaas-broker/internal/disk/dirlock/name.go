@@ -2,6 +2,7 @@ package dirlock
 
 import (
 	"fmt"
+	"net/url"
 	"strconv"
 	"strings"
 )
@@ -35,6 +36,30 @@ func parseName(text string) (name, bool) {
 	return n, err == nil && (n.mode == shared || n.mode == exclusive) && n.String() == text
 }
 
+// InDeployment returns the name of a holder that shares the lock only within its deployment, such as
+// a Helm release. An empty deployment changes nothing.
+func InDeployment(holder, deployment string) string {
+	if deployment == "" {
+		return holder
+	}
+	return holder + "@" + strings.ReplaceAll(url.QueryEscape(deployment), ".", "%2E")
+}
+
+// split is the inverse of InDeployment.
+func (n name) split() (holder, deployment string) {
+	holder, escaped, _ := strings.Cut(n.holder, "@")
+	deployment, _ = url.QueryUnescape(escaped) // empty after an error
+	return holder, deployment
+}
+
 func (n name) conflicts(other name) bool {
-	return n.token != other.token && (n.mode == exclusive || other.mode == exclusive)
+	return n.token != other.token && (n.mode == exclusive || other.mode == exclusive || n.isForeign(other))
+}
+
+// isForeign reports whether the other holder belongs to another deployment. v0.0.7 names none, but a
+// deployment does not run two brokers with one node id.
+func (n name) isForeign(other name) bool {
+	holder, ours := n.split()
+	otherHolder, theirs := other.split()
+	return ours != "" && ours != theirs && (theirs != "" || holder == otherHolder)
 }

@@ -23,7 +23,8 @@ const (
 type inUseError struct {
 	directory string
 	file      string // below directory
-	locked    bool   // it has the advisory lock, and may be frozen
+	refused   name
+	locked    bool // it has the advisory lock, and may be frozen
 }
 
 func (*inUseError) Unwrap() error { return clusterdir.ErrInUse }
@@ -31,9 +32,14 @@ func (*inUseError) Unwrap() error { return clusterdir.ErrInUse }
 func (e *inUseError) Error() string {
 	who, advice := "a broker", "stop all brokers first"
 	if n, is := parseName(path.Base(e.file)); is {
-		who = strings.ReplaceAll(n.holder, "_", " ")
+		holder, deployment := n.split()
+		if who = strings.ReplaceAll(holder, "_", " "); deployment != "" {
+			who += fmt.Sprintf(" of %q", deployment)
+		}
 		if !strings.HasPrefix(who, "broker") {
 			who, advice = "kaas "+who, "wait until it has ended"
+		} else if e.refused.isForeign(n) {
+			advice = "two Helm releases cannot share a directory; give this one its own volumes, or uninstall the other first"
 		}
 	}
 	if e.locked {
@@ -54,10 +60,10 @@ func (e *entry) observe(first bool) (found bool, _ error) {
 	}
 	for file, content := range now {
 		if before, known := e.seen[file]; !known || before != content {
-			return true, &inUseError{directory: e.Path, file: file}
+			return true, &inUseError{directory: e.Path, file: file, refused: e.own}
 		}
 		if first && path.Dir(file) == DirName && e.isLocked(path.Base(file)) {
-			return true, &inUseError{directory: e.Path, file: file, locked: true}
+			return true, &inUseError{directory: e.Path, file: file, refused: e.own, locked: true}
 		}
 	}
 	return len(now) > 0, nil
@@ -123,8 +129,8 @@ func IsHeld(dir vfs.Dir, name string) bool {
 
 // evict removes the files that observe has found silent. A holder that has woken up has another name.
 func (e *entry) evict() error {
-	if len(e.seen) == 0 && e.own.mode == shared {
-		return nil
+	if _, deployment := e.own.split(); len(e.seen) == 0 && e.own.mode == shared && deployment == "" {
+		return nil // it has observed the others after creating its file
 	}
 	err := e.remove(func(n name) bool {
 		_, silent := e.seen[path.Join(DirName, n.String())]

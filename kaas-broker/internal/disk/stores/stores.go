@@ -22,6 +22,7 @@ import (
 // Options describe the directories. Config is required; the rest is documented in broker.Options.
 type Options struct {
 	Config     *config.Config
+	Deployment string
 	Memory     vfs.FS
 	OpenVolume func(config.Volume) (vfs.FS, error)
 	WrapFS     func(vfs.FS) vfs.FS

@@ -1,0 +1,62 @@
+//go:build kubernetes
+
+package main
+
+import (
+	"errors"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+)
+
+func TestASecondReleaseIsRefusedWhileTheFirstRuns(t *testing.T) {
+	t.Setenv("KUBERNETES_SERVICE_HOST", "") // the refusal needs no API server
+	dir := t.TempDir()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	open := func(namespace, name string) (*broker.Broker, error) {
+		p, o := new(pod), broker.Options{}
+		environ, err := p.identify([]string{
+			"POD_NAME=" + name, "POD_NAMESPACE=" + namespace, "KAAS_DATA_DIR=" + dir,
+			"KAAS_LISTENERS=PLAINTEXT://127.0.0.1:0", "KAAS_PEER_LISTENER=127.0.0.1:0", "KAAS_HEALTH_ADDR=off",
+		})
+		must(err)
+		o.Config, err = config.Load(config.Input{Environ: environ})
+		must(err)
+		must(p.prepare(t.Context(), &o))
+		b, err := broker.Open(t.Context(), o)
+		if err == nil {
+			t.Cleanup(func() { b.Close() })
+		}
+		return b, err
+	}
+	incarnations := func() []string {
+		names, _ := filepath.Glob(filepath.Join(dir, "__cluster/incarnations/*"))
+		return names
+	}
+	first, err := open("production", "kaas-0")
+	must(err)
+	before := incarnations()
+	for _, other := range [][2]string{{"staging", "kaas-0"}, {"staging", "kaas-1"}, {"production", "second-0"}} {
+		if _, err := open(other[0], other[1]); !errors.Is(err, clusterdir.ErrInUse) || !strings.Contains(err.Error(), `broker 0 of "production/kaas"`) {
+			t.Fatalf("pod %v: %v", other, err)
+		}
+	}
+	if after := incarnations(); len(after) == 0 || !slices.Equal(before, after) {
+		t.Errorf("the incarnations were %v, and are %v", before, after)
+	}
+	peer, err := open("production", "kaas-1")
+	must(err)
+	must(errors.Join(peer.Close(), first.Close()))
+	_, err = open("staging", "kaas-0")
+	must(err)
+}
