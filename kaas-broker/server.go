@@ -79,7 +79,7 @@ func (b *Broker) handlerDeps() api.Deps {
 		Volumes:      b.stores.Volumes,
 		Groups:       throttle.Groups(b.groups),
 		LogBounds:    b.cluster.Shares().LogBounds,
-		Transactions: throttle.Transactions(b.groups),
+		Transactions: throttle.Transactions(guardedTransactions{b.groups, b.commitGuard()}),
 		Coverage:     coverage{b},
 		ProducerIDs:  b.producerIDs,
 		ExpiryClock:  b.options.now,

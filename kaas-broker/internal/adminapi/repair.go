@@ -1,6 +1,23 @@
 package adminapi
 
-import "github.com/kaas-rs/kaas/kaas-storage"
+import (
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-storage"
+)
+
+// RepairTopicPrefix may precede RepairRequest.Topic. It tells a user's topic that is named
+// declare.CoordinatorTopic from the coordinator partitions.
+const RepairTopicPrefix = "topic:"
+
+// RepairTopic returns the RepairRequest.Topic for a damaged partition.
+func RepairTopic(p declare.Problem) string {
+	if p.Topic == declare.CoordinatorTopic && p.TopicID != uuid.Nil {
+		return RepairTopicPrefix + p.Topic
+	}
+	return p.Topic
+}
 
 // RepairRequest is the tagged field of an ElectLeaders v2 request that names no topics. Brokers
 // that the partition is not assigned to answer NOT_LEADER_OR_FOLLOWER.
@@ -18,6 +35,17 @@ type RepairReport struct {
 	Done      bool   `json:"done"`
 	Volume    string `json:"volume"`
 	Directory string `json:"directory"` // of the partition, as the broker sees it
+	// Unfinished are the transactions that coordinators have found affected. v0.0.7 reports none.
+	Unfinished []UnfinishedTransaction `json:"unfinished,omitempty"`
+}
+
+// UnfinishedTransaction was ongoing or waited for its markers when a repair began.
+type UnfinishedTransaction struct {
+	ID         string `json:"transactionalId"`
+	ProducerID int64  `json:"producerId"`
+	// Committed means that its commit was decided before the damage was known.
+	Committed bool `json:"committed,omitzero"`
+	Fenced    bool `json:"fenced,omitzero"`
 }
 
 // RepairResponse has a RepairReport unless ErrorCode is set.

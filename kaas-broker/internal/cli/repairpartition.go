@@ -24,8 +24,8 @@ func repairPartitionCommand(p *Process) *cobra.Command {
 
 The partition's broker reads the whole log, and changes nothing if it is sound. Otherwise the
 partition is offline during the repair. Every intact batch keeps its offset, no offset is used
-twice, and the damaged bytes are saved. TOPIC is __coordinator for a coordinator partition.
-The command needs Alter on the cluster.`,
+twice, and the damaged bytes are saved. TOPIC is __coordinator for a coordinator partition, and
+topic:__coordinator for a topic of that name. The command needs Alter on the cluster.`,
 		Example: `See what a repair would lose, and repair:
   kaas repair-partition shop.orders 3 --dry-run
   kaas repair-partition shop.orders 3
@@ -121,6 +121,9 @@ func writeRepair(p *page, name string, r admin.Repair) {
 			text += "; no coordinator lists the producer: restart it if it still runs"
 		}
 		rows = append(rows, []any{label, text})
+	}
+	for _, t := range r.Committed {
+		rows = append(rows, []any{"Incomplete:", "a committed transaction of " + describeTransaction(t) + " may have lost records here"})
 	}
 	for _, file := range r.Saved {
 		rows = append(rows, []any{"Saved bytes:", file})

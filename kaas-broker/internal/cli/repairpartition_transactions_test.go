@@ -2,6 +2,7 @@ package cli_test
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
@@ -9,7 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
 
 func (s *site) transactional(id string) *kgo.Client {
@@ -80,4 +83,98 @@ func TestRepairSparesTransactionsThatLoseNothing(t *testing.T) {
 	s.must(elsewhere.EndTransaction(s.ctx, kgo.TryCommit))
 	s.expectCommitted(0, "later-0.")
 	s.expectCommitted(1, "elsewhere-0.", "later-0.")
+}
+
+func TestNoCommitIsDecidedWithKnownDamage(t *testing.T) {
+	testtier.Change(t)
+	// With two brokers, one of the partitions is not on the coordinator's.
+	for name, c := range map[string]struct {
+		brokers   int
+		partition int32
+		offline   bool
+	}{"offline": {1, 0, true}, "served": {2, 0, false}, "served by the other broker": {2, 1, false}} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t, c.brokers, noJournal, "kaas.tail.cache.bytes=0")
+			producer := s.transactional("payments")
+			s.begin(producer, "open")
+			id, epoch, err := producer.ProducerID(s.ctx)
+			s.must(err)
+			if c.offline {
+				s.restartWithout(segments)
+			} else {
+				s.flip(fmt.Sprintf("orders/*/%d/*.log", c.partition), "open-0")
+				s.Expect("consume -e -t orders --isolation-level read_uncommitted", 1)
+				later := s.transactional("later")
+				s.begin(later, "later")
+				s.must(later.EndTransaction(s.ctx, kgo.TryCommit))
+			}
+			s.Await("status", 1, "is damaged")
+			if err := s.commit(id, epoch); !errors.Is(err, kerr.ConcurrentTransactions) {
+				t.Fatalf("before the repair, the commit gets %v", err)
+			}
+			// The bare request leaves the fencing to the broker, as an interrupted command does.
+			for _, broker := range s.producer.DiscoveredBrokers() {
+				request := kmsg.NewPtrElectLeadersRequest()
+				request.Topics = []kmsg.ElectLeadersRequestTopic{}
+				adminapi.Put(&request.UnknownTags, adminapi.RepairRequest{Topic: "orders", Partition: c.partition})
+				_, err := request.RequestWith(s.ctx, broker)
+				s.must(err)
+			}
+			if err := s.commit(id, epoch); !errors.Is(err, kerr.ProducerFenced) {
+				t.Fatalf("after the repair, the commit gets %v", err)
+			}
+			if first := s.read(1 - c.partition)[0]; first != "" {
+				t.Errorf("the intact partition has committed %q", first)
+			}
+		})
+	}
+}
+
+func TestNoCommitIsDecidedWithDamagedOffsets(t *testing.T) {
+	testtier.Change(t)
+	s := newSite(t, 1, noJournal)
+	group := "billing"
+	for slot.Of(group, slot.DefaultCount) == slot.Of("payments", slot.DefaultCount) {
+		group += "x"
+	}
+	s.Expect("groups reset-offsets "+group+" -t orders --to 0", 0)
+	producer := s.transactional("payments")
+	s.begin(producer, "open")
+	id, epoch, err := producer.ProducerID(s.ctx)
+	s.must(err)
+	added, err := (&kmsg.AddOffsetsToTxnRequest{TransactionalID: "payments", ProducerID: id, ProducerEpoch: epoch, Group: group}).RequestWith(s.ctx, producer)
+	s.must(err)
+	s.must(kerr.ErrorForCode(added.ErrorCode))
+	s.stop()
+	s.flip("__cluster/__coordinator/"+fmt.Sprint(slot.Of(group, slot.DefaultCount))+"/*.log", group)
+	s.start()
+	s.Await("status", 1, "is damaged")
+	if err := s.commit(id, epoch); !errors.Is(err, kerr.ConcurrentTransactions) {
+		t.Fatalf("the commit gets %v", err)
+	}
+	s.Expect("repair-partition --all", 0, "(transactional id payments); its producer is fenced")
+	s.expectCommitted(0)
+}
+
+func TestRepairNamesACommittedTransactionThatLosesRecords(t *testing.T) {
+	testtier.Change(t)
+	s := newSite(t, 1, noJournal)
+	for _, id := range []string{"earlier", "payments", "later"} {
+		producer := s.transactional(id)
+		s.begin(producer, id)
+		s.must(producer.EndTransaction(s.ctx, kgo.TryCommit))
+		s.read(0) // waits for the marker
+	}
+	s.flip(segments, "payments-0")
+	s.Expect("repair-partition orders 0", 0, "(transactional id payments) may have lost records", "!id earlier", "!id later")
+}
+
+func TestRepairATopicNamedLikeTheCoordinator(t *testing.T) {
+	testtier.Change(t)
+	s := newSite(t, 1, noJournal)
+	s.Expect("produce -t __coordinator one", 0)
+	s.restartWithout("__coordinator/*/0/*.log")
+	s.Await("status", 1, "--dry-run topic:__coordinator 0")
+	s.Expect("repair-partition --all", 0, "__coordinator-0: repaired")
+	s.Await("status", 0)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/commitguard"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peerlink"
@@ -32,6 +33,7 @@ func (m *Member) servePeers(ctx context.Context) error {
 	mux.Handle(onlyBrokers(peer.NewShareHandler(shareService{m.options})))
 	mux.Handle(onlyBrokers(peerlink.Path, m.peers.links))
 	mux.Handle(onlyBrokers(outagePath, peerjson.Serve(m.outages.answer)))
+	mux.Handle(onlyBrokers(commitguard.Handler(m.options.DataPlane)))
 	mux.Handle(onlyBrokers(hintPath, peerjson.Serve(m.hint.answer)))
 	mux.Handle(onlyBrokers(m.trials.Handler()))
 	mux.Handle(onlyBrokers(m.options.Format.Handler(m.options.DataPlane, service.awaitTopicClosed)))

@@ -33,6 +33,9 @@ type Repair struct {
 	// where a transaction began, and that applies to each open transaction that includes the partition.
 	Incomplete      []int64 `json:"incomplete,omitempty"`
 	IncompleteKnown bool    `json:"incompleteKnown,omitempty"`
+	// Committed has the producer of each committed transaction that may have had records at lost
+	// offsets. A transaction that has lost its marker too is unknown.
+	Committed []int64 `json:"committed,omitempty"`
 	// Saved are the files in the partition's directory that preserve the damaged bytes.
 	Saved []string `json:"saved"`
 	// MissingBytes is how much more free space the repair needs. Only PlanRepair sets it.
@@ -84,6 +87,7 @@ type repairPlan struct {
 	epochs  manifest.LeaderEpochs
 	mirror  manifest.Mirror
 	scanned transactionScan
+	trails  map[int64]producerTrail // by producer id
 
 	hasRecords  bool
 	unfinished  []producers.Producer // with aborted transactions that reach from the store into lost files

@@ -305,6 +305,7 @@ func (s *sourceScan) accept(b batch.Batch, position int64) {
 	mayChange := s.scanned.noteBatch(s.source, b)
 	s.epochs, s.next = s.epochs.Note(logdir.Epoch(b.LeaderEpoch()), b.BaseOffset()), b.LastOffset()+1
 	s.mirror.Note(b)
+	s.noteCommit(b)
 	s.hasRecords = s.hasRecords || b.Count() > 0
 	parts := s.source.parts
 	switch n := len(parts); {

@@ -41,6 +41,8 @@ type Repair struct {
 	Saved        []string              `json:"saved,omitempty"`
 	MissingBytes int64                 `json:"missingBytes,omitempty"`
 	Error        string                `json:"error,omitempty"`
+	// Committed are the committed transactions that may have lost records in this partition.
+	Committed []RepairedTransaction `json:"incomplete,omitempty"`
 
 	incomplete      []int64
 	incompleteKnown bool
@@ -82,9 +84,9 @@ func (c *Client) RepairDamaged(ctx context.Context, dryRun bool) (Repairs, error
 		}
 	}
 	for _, p := range reported {
-		switch request := (adminapi.RepairRequest{Topic: p.Topic, Partition: p.Partition, DryRun: dryRun}); {
+		switch request := (adminapi.RepairRequest{Topic: adminapi.RepairTopic(p), Partition: p.Partition, DryRun: dryRun}); {
 		case p.Kind != declare.PartitionDamaged:
-		case p.Topic == declare.CoordinatorTopic:
+		case request.Topic == declare.CoordinatorTopic:
 			coordinators = append(coordinators, request)
 		default:
 			others = append(others, request)
@@ -111,11 +113,7 @@ func (c *Client) repair(ctx context.Context, requests []adminapi.RepairRequest) 
 		if err != nil && ctx.Err() != nil {
 			r.Error = "stopped waiting for the broker. A repair that has begun continues: its report is in the broker's log"
 		}
-		for _, t := range report.Aborted {
-			r.Aborted = append(r.Aborted, RepairedTransaction{
-				Topic: r.Topic, Partition: r.Partition, ProducerID: t.ProducerID, FirstOffset: t.FirstOffset, Done: r.Done,
-			})
-		}
+		r.addTransactions(&report)
 		all.Partitions = append(all.Partitions, r)
 		coordinator = coordinator || err == nil && !request.DryRun && request.Topic == declare.CoordinatorTopic
 		if r.Done && !fencing.listFailed { // or each partition would wait for the same coordinator

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
@@ -34,8 +36,35 @@ const (
 	searchTimeout = 10 * time.Second
 )
 
-// repairFencing does what a single broker cannot: it names the transactions that repairs have broken,
-// and fences their producers, so that they cannot commit the rest.
+// addTransactions merges what the broker has found in the log with what the coordinators have told it.
+func (r *Repair) addTransactions(report *adminapi.RepairReport) {
+	entry := func(list *[]RepairedTransaction, producerID int64) *RepairedTransaction {
+		i := slices.IndexFunc(*list, func(t RepairedTransaction) bool { return t.ProducerID == producerID })
+		if i < 0 {
+			i, *list = len(*list), append(*list, RepairedTransaction{Topic: r.Topic, Partition: r.Partition, ProducerID: producerID, FirstOffset: -1})
+		}
+		return &(*list)[i]
+	}
+	for _, t := range report.Aborted {
+		r.Aborted = append(r.Aborted, RepairedTransaction{
+			Topic: r.Topic, Partition: r.Partition, ProducerID: t.ProducerID, FirstOffset: t.FirstOffset, Done: r.Done,
+		})
+	}
+	for _, producerID := range report.Committed {
+		entry(&r.Committed, producerID)
+	}
+	for _, t := range report.Unfinished {
+		if t.Committed {
+			entry(&r.Committed, t.ProducerID).ID = t.ID
+		} else {
+			aborted := entry(&r.Aborted, t.ProducerID)
+			aborted.ID, aborted.Done, aborted.Fenced = t.ID, r.Done, t.Fenced
+		}
+	}
+}
+
+// repairFencing finds the transactional ids of the transactions that repairs have broken. It also
+// fences the producers that the broker has not: those of v0.0.7, or of a loss after the repair's plan.
 type repairFencing struct {
 	client     *Client
 	all        *Repairs
@@ -45,7 +74,7 @@ type repairFencing struct {
 
 // settle changes nothing for a dry run.
 func (f *repairFencing) settle(ctx context.Context, repairs []Repair) {
-	if !slices.ContainsFunc(repairs, func(r Repair) bool { return len(r.Aborted) > 0 || r.Loses() && r.Topic != declare.CoordinatorTopic }) {
+	if !slices.ContainsFunc(repairs, func(r Repair) bool { return (len(r.Aborted) > 0 || r.Loses()) && r.Topic != declare.CoordinatorTopic }) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
@@ -66,7 +95,10 @@ func (f *repairFencing) settle(ctx context.Context, repairs []Repair) {
 	for i := range repairs {
 		r := &repairs[i]
 		for j, t := range r.Aborted {
-			r.Aborted[j].ID = transactionalID(listed, t.ProducerID)
+			r.Aborted[j].ID = cmp.Or(t.ID, transactionalID(listed, t.ProducerID))
+		}
+		for j, t := range r.Committed {
+			r.Committed[j].ID = cmp.Or(t.ID, transactionalID(listed, t.ProducerID))
 		}
 		for _, t := range slices.Concat(f.fenced, open) {
 			if broken := r.addIfBroken(&t); broken != nil && r.Done && f.fence(ctx, &t) {

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -36,7 +37,7 @@ func (h *Handlers) answerRepair(ctx context.Context, request *kmsg.ElectLeadersR
 func (h *Handlers) repair(ctx context.Context, r adminapi.RepairRequest) (adminapi.RepairReport, error) {
 	k := office.Slot(r.Partition)
 	if r.Topic != declare.CoordinatorTopic {
-		topic, err := findPartition(h.Catalog.Snapshot(), r.Topic, r.Partition)
+		topic, err := findPartition(h.Catalog.Snapshot(), strings.TrimPrefix(r.Topic, adminapi.RepairTopicPrefix), r.Partition)
 		if err != nil {
 			return adminapi.RepairReport{}, err
 		}

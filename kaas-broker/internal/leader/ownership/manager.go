@@ -12,6 +12,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 	"go.opentelemetry.io/otel/trace/noop"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -81,6 +82,8 @@ type Options struct {
 	// Failed is called with the error that ends a leadership, and with those of the attempts to renew
 	// it, or to take it from a live broker. It must not block, or call the manager. May be nil.
 	Failed func(k assignment.Key, volume string, err error)
+	// FenceTransactions is called before a repair, and its error prevents that. May be nil.
+	FenceTransactions func(ctx context.Context, k assignment.Key, plan storage.Repair, dryRun bool) ([]adminapi.UnfinishedTransaction, error)
 	// Abandoning is called before a partition of a deleted topic is abandoned. May be nil.
 	Abandoning func(context.Context, *storage.Partition)
 	Logger     zerolog.Logger

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
@@ -120,7 +121,7 @@ func damagedPartition(d ownership.Damage) declare.Problem {
 	if d.Offline {
 		state = "damaged and offline"
 	}
-	arguments := fmt.Sprintf("%s %d", p.Topic, p.Partition)
+	arguments := fmt.Sprintf("%s %d", adminapi.RepairTopic(p), p.Partition)
 	if strings.HasPrefix(p.Topic, "-") {
 		arguments = "-- " + arguments
 	}

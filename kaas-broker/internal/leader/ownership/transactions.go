@@ -1,0 +1,40 @@
+package ownership
+
+import (
+	"errors"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-storage"
+)
+
+// TransactionDamaged reports whether a partition of this broker has known damage that may include
+// records of a producer's open transaction.
+func (m *Manager) TransactionDamaged(k assignment.Key, producerID int64) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	switch e := m.entries[k]; {
+	case e == nil:
+		return false
+	case e.led():
+		return e.partition.TransactionDamaged(producerID)
+	default:
+		return damageOf(e.failure) != nil || errors.Is(e.failure, errLostDirectory) || errors.Is(e.failure, ErrRepairing)
+	}
+}
+
+// withOpenTransactions narrows a plan to the transactions that began at or before a lost offset. After
+// the recovery point, only a running leader knows those.
+func (m *Manager) withOpenTransactions(e *entry, plan storage.Repair) storage.Repair {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !e.led() || plan.EndUnknown || len(plan.Lost) == 0 {
+		return plan
+	}
+	plan.Incomplete, plan.IncompleteKnown = nil, true
+	for _, p := range e.partition.Producers() {
+		if p.TransactionStart >= 0 && p.TransactionStart <= plan.Lost[len(plan.Lost)-1].Last {
+			plan.Incomplete = append(plan.Incomplete, p.ID)
+		}
+	}
+	return plan
+}
