@@ -341,8 +341,12 @@ backup:
     percent: 10
     # Bytes a second that it may read, such as 50MB or 1GiB. Empty: no limit.
     rate: 50MB
-  # How many backups restic keeps. If all are 0, it keeps every backup.
+    # Size of the random sample that restic reads from the repository, such as 1GiB or "0". Empty: 256MiB.
+    readBack: ""
+  # How many backups restic keeps. If all numbers are 0, it keeps every backup.
   keep:
+    # Age up to which every backup stays, such as 7d or 0h. Empty: 48h.
+    within: ""
     # Number of the latest backups.
     last: 0
     # Number of hours whose last backup stays.

@@ -50,6 +50,8 @@ type Checkup struct {
 	RemoteDeleteDelay time.Duration `json:"remoteDeleteDelay"`
 	// LastBackup is known only to the active controller. It is the zero time if there is no backup.
 	LastBackup *time.Time `json:"lastBackup,omitempty"`
+	// LastBackupElsewhere is BackupState.LastElsewhere.
+	LastBackupElsewhere *time.Time `json:"lastBackupElsewhere,omitempty"`
 	// LastScrape is when metrics were last scraped or pushed, and zero if they never were.
 	LastScrape time.Time `json:"lastScrape,omitzero"`
 	// HealthOnNetwork means that the health port is open, and not only on loopback.

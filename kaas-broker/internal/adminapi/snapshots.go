@@ -41,6 +41,8 @@ type CreateSnapshot struct {
 type DeleteSnapshot struct {
 	// BackedUp first stores the snapshot's time as that of the last backup.
 	BackedUp bool `json:"backedUp,omitzero"`
+	// SameFileSystem says that this backup is on the file system of one of the volumes.
+	SameFileSystem bool `json:"sameFileSystem,omitzero"`
 	// ID makes a snapshot with another id count as unknown. A controller without SnapshotList.Backup
 	// ignores it.
 	ID string `json:"id,omitempty"`

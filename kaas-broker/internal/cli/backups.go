@@ -2,12 +2,16 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/backups"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restic"
 )
 
 func backupsCommand(p *Process) *cobra.Command {
@@ -26,6 +30,9 @@ empty cluster nor a restored copy can replace the backups of the original.`,
 		if *host == "" || len(*host) > 255 || strings.Contains(*host, ",") {
 			return backups.Series{}, usagef("--host %q: want a name of 1 to 255 bytes without commas", *host)
 		}
+		if strings.HasSuffix(*host, restic.UnverifiedSuffix) {
+			return backups.Series{}, usagef("--host %q: the suffix %s is reserved for unfinished backups", *host, restic.UnverifiedSuffix)
+		}
 		return backups.Series{Restic: p.restic(), Host: *host}, nil
 	}
 	cmd.AddCommand(backupsCreateCommand(c, series), backupsAdoptCommand(c, series))
@@ -43,7 +50,7 @@ beside the original, whose backups would be refused from then on.`,
 		Args: noArguments, ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	var force, dryRun bool
-	cmd.Flags().BoolVar(&force, "force", false, "also adopt the backups of another cluster id, or in a cluster that was never restored or repaired")
+	cmd.Flags().BoolVar(&force, "force", false, "also adopt the backups of another cluster id, or in a cluster that is empty or was never restored or repaired")
 	addDryRun(cmd.Flags(), &dryRun)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		s, err := series()
@@ -62,4 +69,14 @@ beside the original, whose backups would be refused from then on.`,
 		return printResult(cmd, c, "results", writeOutcomes, []admin.Outcome{outcome})
 	}
 	return cmd
+}
+
+// restic returns a client for the repository that the environment names.
+func (p *Process) restic() restic.Client {
+	var printing sync.Mutex
+	return restic.Client{Program: p.Restic, Environ: p.Environ, Warn: func(message string) {
+		printing.Lock()
+		defer printing.Unlock()
+		fmt.Fprintln(p.Stderr, "kaas: warning:", printable.Text(message))
+	}}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"os/exec"
 	"time"
 
@@ -17,9 +18,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 )
 
-const backupsCreateHelp = `kaas backups create takes a snapshot, verifies it, saves it with restic, deletes it, and removes the
-backups that the --keep flags do not keep. Without such a flag, all backups stay. They also stay
-while kaas topics restore fetches from a backup.
+const backupsCreateHelp = `kaas backups create takes a snapshot, verifies it, saves it with restic, and checks the repository.
+It then removes the backups that are older than --keep-within and that no other --keep flag keeps.
+Without any --keep flag, all backups stay. They also stay while kaas topics restore fetches from one.
 
 Run it as the brokers' user, with all volumes mounted at the brokers' paths. It needs Alter on the cluster.
 A COMMAND runs after the snapshot is taken, and can write the files that --include names.
@@ -39,9 +40,11 @@ var keepPeriods = [...]struct{ name, usage string }{
 type backupFlags struct {
 	backups.Options
 
-	scrub  verifyFlags
-	keep   [len(keepPeriods)]uint16
-	dryRun bool
+	scrub      verifyFlags
+	keep       [len(keepPeriods)]uint16
+	dryRun     bool
+	keepWithin time.Duration
+	readBack   string
 }
 
 func backupsCreateCommand(c *connection, series func() (backups.Series, error)) *cobra.Command {
@@ -60,6 +63,8 @@ func backupsCreateCommand(c *connection, series func() (backups.Series, error)) 
 	for i, period := range keepPeriods {
 		flags.Uint16Var(&f.keep[i], "keep-"+period.name, 0, period.usage)
 	}
+	flags.DurationVar(&f.keepWithin, "keep-within", 48*time.Hour, "keep all backups of the last `TIME`, rounded up to hours")
+	flags.StringVar(&f.readBack, "read-back", "256MiB", "read a random sample of `BYTES` from the repository to find damage; 0 checks only its structure")
 	flags.StringVar(&f.scrub.share, "share", "", "first read this `PERCENT` of the records to find damage, such as 10%, and the next part next time")
 	flags.StringVar(&f.scrub.rate, "rate", "", "read those records at no more than `BYTES` a second, such as 50MB")
 	flags.StringVar(&f.Snapshot, "snapshot", "backup", "the `NAME` of the snapshot, which is part of the saved paths")
@@ -83,6 +88,9 @@ func backupsCreateCommand(c *connection, series func() (backups.Series, error)) 
 			return err
 		})
 		if err != nil {
+			for _, warning := range result.Warnings {
+				o.Restic.Warn(warning)
+			}
 			return err
 		}
 		return printResult(cmd, c, "backup", writeBackup, result)
@@ -114,13 +122,18 @@ func (f *backupFlags) options(cmd *cobra.Command, p *Process, command []string) 
 	if o.TimeLimit <= 0 {
 		return o, usagef("--time-limit %v: want a time above 0, such as 24h", o.TimeLimit)
 	}
-	for i, count := range f.keep {
-		if count > 0 {
-			o.Keep = append(o.Keep, fmt.Sprintf("--keep-%s=%d", keepPeriods[i].name, count))
-		}
+	if o.ReadBack = parseRate(f.readBack); o.ReadBack < 1 && f.readBack != "0" {
+		return o, usagef("--read-back %s: want a size such as 1GiB, or 0", f.readBack)
 	}
+	if f.keepWithin < 0 {
+		return o, usagef("--keep-within %v: want a time such as 48h, or 0", f.keepWithin)
+	}
+	o.Keep = f.retention(cmd)
 	o.Progress = func(activity string) func() { return showProgress(p.Stderr, cmd.CommandPath()+": "+activity) }
-	o.Verify = func(ctx context.Context, taken adminapi.Snapshot) error {
+	o.Verify = func(ctx context.Context, taken adminapi.Snapshot, scrub bool) error {
+		if !scrub {
+			return p.checkSnapshotFiles(ctx, taken)
+		}
 		logging := *p
 		logging.Stdout = p.Stderr // standard output has only the result
 		err := logging.verifyDirs(ctx, cmd, taken.Directories, taken.ID, share, meter)
@@ -140,6 +153,38 @@ func (f *backupFlags) options(cmd *cobra.Command, p *Process, command []string) 
 		}
 	}
 	return o, nil
+}
+
+// checkSnapshotFiles compares a snapshot's files with its inventory, and prints nothing.
+func (p *Process) checkSnapshotFiles(ctx context.Context, taken adminapi.Snapshot) error {
+	dirs, closeAll, err := p.openSnapshotDirs(taken.Directories)
+	if err != nil {
+		return err
+	}
+	defer closeAll()
+	snapshot, err := snapshots.Open(dirs)
+	if err != nil {
+		return err
+	}
+	findings, err := snapshot.Verify(ctx, nil, new(snapshots.Meter))
+	if len(findings) > 0 {
+		return fmt.Errorf("the snapshot was damaged during the backup: %s", findings[0])
+	}
+	return err
+}
+
+// retention returns restic's flags. Without --keep-within, a backup after a mistake would replace the
+// same day's backup from before it.
+func (f *backupFlags) retention(cmd *cobra.Command) (keep []string) {
+	for i, count := range f.keep {
+		if count > 0 {
+			keep = append(keep, fmt.Sprintf("--keep-%s=%d", keepPeriods[i].name, count))
+		}
+	}
+	if f.keepWithin > 0 && (len(keep) > 0 || cmd.Flags().Changed("keep-within")) {
+		keep = append(keep, fmt.Sprintf("--keep-within=%.0fh", math.Ceil(f.keepWithin.Hours())))
+	}
+	return keep
 }
 
 func writeBackup(p *page, r backups.Result) {

@@ -157,9 +157,6 @@ func (p *Process) variable(name string) (value string) {
 	return value
 }
 
-// restic returns a client for the repository that the environment names.
-func (p *Process) restic() restic.Client { return restic.Client{Program: p.Restic, Environ: p.Environ} }
-
 // interruptible returns a context that the first SIGINT or SIGTERM ends. A second one ends the
 // process.
 func (p *Process) interruptible() (ctx context.Context, stop context.CancelFunc) {

@@ -100,7 +100,7 @@ func (c *console) backUpLikeTheOldChart(b *harness.Broker) {
 }
 
 const (
-	create  = "backups create --keep-last 1 --share 10%" + host
+	create  = "backups create --keep-last 1 --keep-within 0 --share 10%" + host
 	adopt   = "backups adopt" + host
 	consume = "consume -t orders --from-beginning --max-messages "
 	healthy = "No problems"
@@ -209,10 +209,10 @@ func TestABackupWarnsOfRemoteRecords(t *testing.T) {
 	testtier.Nightly(t)
 	t.Parallel()
 	c := newConsole(t, t.TempDir())
-	for delay, want := range map[string]string{"0": "deleted without a delay", "1": "is older than the 1ms", "86400000": "\"removed\": 0\n"} {
+	for delay, want := range map[string]string{"0": "deleted without a delay", "1": "is older than the 1ms", "86400000": "use other storage\"\n"} {
 		b := harness.Start(t, harness.Options{Flags: []string{"--remote-storage", "file://" + t.TempDir(), "--override", "kaas.remote.delete.delay.ms=" + delay}})
 		c.expect(b, "topics create orders -c remote.storage.enable=true", 0)
 		c.expect(b, "produce -t orders one", 0)
-		c.expect(b, "backups create -o json --host "+delay, 0, want) // warnings would follow the field removed
+		c.expect(b, "backups create -o json --host "+delay, 0, want) // the warning would follow that about the file system
 	}
 }

@@ -22,7 +22,7 @@ func TestProductionValues(t *testing.T) {
 	page.commands = commandsOfPages(t, checkout(t), production...)[1:] // the namespace exists
 	for i, c := range page.commands {
 		if strings.HasPrefix(c.text, "helm install") { // the rig has one machine, one disk, and no Prometheus
-			page.commands[i].text += " --set 'test.doctor.accept={brokers,cluster-volume,file-system,space,metrics}'"
+			page.commands[i].text += " --set 'test.doctor.accept={backup,brokers,cluster-volume,file-system,space,metrics}'"
 		}
 	}
 	t.Cleanup(func() {

@@ -5,10 +5,14 @@
 {{- with $backup.scrub }}
 {{- if .percent }}{{ $create = concat $create (list "--share" (printf "%d%%" (int .percent))) }}{{ end }}
 {{- if and .percent .rate }}{{ $create = concat $create (list "--rate" .rate) }}{{ end }}
+{{- with .readBack }}{{ $create = concat $create (list "--read-back" .) }}{{ end }}
 {{- end }}
-{{- range $period, $count := $backup.keep }}
-{{- if $count }}{{ $create = concat $create (list (printf "--keep-%s" $period) (toString (int $count))) }}{{ end }}
+{{- $keep := list }}
+{{- range $period, $count := omit $backup.keep "within" }}
+{{- if $count }}{{ $keep = concat $keep (list (printf "--keep-%s" $period) (toString (int $count))) }}{{ end }}
 {{- end }}
+{{- with and $keep $backup.keep.within }}{{ $keep = concat $keep (list "--keep-within" .) }}{{ end }}
+{{- $create = concat $create $keep }}
 {{- /* The export follows the snapshot, to have every revocation that the volumes have. */}}
 {{- $resources := "/kubernetes/resources.json" }}
 {{- $create = concat $create (list "--include" $resources "--" "/tmp/programs/kaas-operator" "export" $resources) }}

@@ -5,11 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
 	"time"
 
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
@@ -38,6 +41,34 @@ func (c *Client) DeleteSnapshot(ctx context.Context, name string, o adminapi.Del
 	return (&relay{client: c}).ask(ctx, func(ctx context.Context, broker kmsg.Requestor) error {
 		return c.requestSnapshotChange(ctx, broker, adminapi.SnapshotChange{Name: name, Delete: &o})
 	})
+}
+
+// CheckBackedUp is the dry run of deleting a snapshot as backed up.
+func (c *Client) CheckBackedUp(ctx context.Context, s adminapi.Snapshot) error {
+	change := adminapi.SnapshotChange{Name: s.Name, Delete: &adminapi.DeleteSnapshot{ID: s.ID, BackedUp: true}, DryRun: true}
+	return (&relay{client: c}).ask(ctx, func(ctx context.Context, broker kmsg.Requestor) error {
+		return c.requestSnapshotChange(ctx, broker, change)
+	})
+}
+
+// HasRecords reports whether any of the topics exists with that id, and has ever had a record.
+func (c *Client) HasRecords(ctx context.Context, ids map[string]uuid.UUID) (found bool, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(c.timeoutMillis)*time.Millisecond)
+	defer cancel()
+	names := slices.Sorted(maps.Keys(ids))
+	topics, err := c.adm.ListTopicsWithInternal(ctx, names...)
+	if names = slices.DeleteFunc(names, func(name string) bool { return uuid.UUID(topics[name].ID) != ids[name] }); len(names) == 0 {
+		return false, err
+	}
+	err = retry(ctx, func() error {
+		ends, err := c.adm.ListEndOffsets(ctx, names...)
+		ends.Each(func(end kadm.ListedOffset) { found = found || end.Offset > 0 })
+		if found {
+			return nil
+		}
+		return cmp.Or(err, ends.Error())
+	})
+	return found, err
 }
 
 // requireSnapshotIDs refuses a controller that would ignore DeleteSnapshot.ID.

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restic"
@@ -30,8 +28,10 @@ type Options struct {
 	Snapshot string
 	// TimeLimit ends the run, and lets the snapshot of a killed run expire.
 	TimeLimit time.Duration
-	// Verify checks the snapshot where this process sees it.
-	Verify func(context.Context, adminapi.Snapshot) error
+	// Verify checks the snapshot where this process sees it. Without scrub, it reads no records.
+	Verify func(_ context.Context, _ adminapi.Snapshot, scrub bool) error
+	// ReadBack is how many bytes of the repository restic reads to find damage.
+	ReadBack int64
 	// Prepare runs after the snapshot, and may write the files of Include. It may be nil.
 	Prepare func(context.Context) error
 	// Include has further paths to save, which must exist after Prepare.
@@ -70,19 +70,27 @@ type run struct {
 	taken   adminapi.Snapshot
 	counted bool // the controller has confirmed the backup, and deleted the snapshot
 	result  Result
+
+	unverified restic.Backup
+	damage     error // of the repository, if the new backup can be restored in spite of it
+	warnings   []string
 }
 
 // Create takes a snapshot, saves it, and removes old backups. Once it has the lease, the cluster stores
-// its failure.
+// its failure. The result has warnings after an error too.
 func Create(ctx context.Context, cluster *admin.Client, o Options) (Result, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, o.TimeLimit, errTimeLimit)
 	defer cancel()
 	r := &run{Options: o, cluster: cluster}
+	r.Restic.Warn = r.warn
 	if err := r.begin(ctx); err != nil {
 		return Result{}, err
 	}
 	held, stopRenewing := r.lease.keep(ctx)
 	failure, err := r.takeSteps(ctx, held)
+	if err != nil && r.taken.ID != "" && !r.counted && held.Err() == nil {
+		r.forgetUnverified(held)
+	}
 	stopRenewing()
 	if err != nil && r.taken.ID != "" && !r.counted {
 		_ = cleanUp(ctx, func(ctx context.Context) error { // or else it expires
@@ -97,6 +105,7 @@ func Create(ctx context.Context, cluster *admin.Client, o Options) (Result, erro
 	} else if err != nil && r.counted {
 		err = fmt.Errorf("the backup is saved, but %w", err)
 	}
+	r.result.Warnings = r.warnings
 	return r.result, cmp.Or(err, unreported)
 }
 
@@ -135,7 +144,9 @@ func (r *run) takeSteps(ctx, held context.Context) (summary string, _ error) {
 		{"creating the snapshot", r.createSnapshot},
 		{"verifying the snapshot", r.verifySnapshot},
 		{"preparing the included files", r.prepare},
-		{"saving the snapshot", func(held context.Context) error { return r.save(ctx, held) }},
+		{"saving the snapshot", r.save},
+		{"verifying the backup", r.verifyBackup},
+		{"publishing the backup", func(held context.Context) error { return r.publish(ctx, held) }},
 		{"removing old backups", r.removeOld},
 	} {
 		r.activity = step.activity
@@ -153,7 +164,7 @@ func (r *run) takeSteps(ctx, held context.Context) (summary string, _ error) {
 }
 
 func summarize(err error) string {
-	for _, known := range []error{errTimeLimit, errLeaseLost, errSnapshotChanged} {
+	for _, known := range []error{errTimeLimit, errLeaseLost, errSnapshotChanged, errRepositoryDamaged} {
 		if errors.Is(err, known) {
 			return known.Error()
 		}
@@ -196,7 +207,7 @@ func (r *run) createSnapshot(ctx context.Context) (err error) {
 	return r.lease.send(ctx, adminapi.BackupChange{Step: adminapi.BackupOwn, Series: r.series, Own: own})
 }
 
-func (r *run) verifySnapshot(ctx context.Context) error { return r.Verify(ctx, r.taken) }
+func (r *run) verifySnapshot(ctx context.Context) error { return r.Verify(ctx, r.taken, true) }
 
 func (r *run) prepare(ctx context.Context) error {
 	if r.Prepare != nil {
@@ -212,40 +223,8 @@ func (r *run) prepare(ctx context.Context) error {
 	return nil
 }
 
-var errSnapshotChanged = errors.New("the snapshot was replaced, deleted or damaged while restic read it")
-
-// save leaves no backup in the repository that is known to be incomplete, because a restore would take
-// it for the latest. Only restic's copying needs the lease.
-func (r *run) save(ctx, held context.Context) error {
-	defer r.Progress(r.activity)()
-	// Each hard link changes a file's ctime. A new volume changes the paths by which restic finds a parent.
-	args := []string{"backup", "--quiet", "--ignore-inode", "--host=" + r.Host, "--tag=" + clusterTag + r.state.ClusterID, "--tag=" + snapshotTag + r.taken.ID}
-	if r.parent.ID != "" {
-		args = append(args, "--parent="+r.parent.ID)
+func (r *run) warn(message string) {
+	if !slices.Contains(r.warnings, message) {
+		r.warnings = append(r.warnings, message)
 	}
-	err := r.runLocking(held, nil, slices.Concat(args, []string{"--"}, r.taken.Directories, r.Include)...)
-	if err != nil {
-		return r.discard(ctx, err)
-	}
-	err = r.cluster.DeleteSnapshot(ctx, r.taken.Name, adminapi.DeleteSnapshot{ID: r.taken.ID, BackedUp: true})
-	if errors.Is(err, kerr.ResourceNotFound) || errors.Is(err, kerr.InvalidRequest) {
-		return r.discard(ctx, fmt.Errorf("%w: %w", errSnapshotChanged, err))
-	}
-	r.counted = err == nil
-	return err
 }
-
-// discard forgets what restic has saved of this run's snapshot, and returns the cause.
-func (r *run) discard(ctx context.Context, cause error) error {
-	all, err := r.Restic.Backups(ctx, r.Host)
-	if i := slices.IndexFunc(all, r.isOfThisRun); i >= 0 {
-		err = r.runLocking(ctx, nil, "forget", "--quiet", all[i].ID)
-	}
-	if err != nil {
-		return fmt.Errorf("%w; if restic lists a backup with the tag %s, it is incomplete: forget it, which this run could not: %w",
-			cause, snapshotTag+r.taken.ID, err)
-	}
-	return cause
-}
-
-func (r *run) isOfThisRun(b restic.Backup) bool { return tag(b, snapshotTag) == r.taken.ID }

@@ -300,3 +300,16 @@ func TestARunThatHasLostItsLeaseStops(t *testing.T) {
 		s.expectProblem("cannot reach the brokers")
 	})
 }
+
+func TestADamagedRepositoryIsNotPrunedAndGetsOnlyRestorableBackups(t *testing.T) {
+	play(t, single, func(s *site) {
+		s.succeed()
+		codes := map[string]int{"check": 1, "dump": 1}
+		s.during = func(_ context.Context, command string) int { return codes[command] }
+		s.fail("restic check has found errors", "1")
+		delete(codes, "dump")
+		s.fail("restic check has found errors", "1", "3")
+		clear(codes)
+		s.succeed()
+	})
+}

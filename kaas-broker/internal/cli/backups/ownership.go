@@ -30,7 +30,7 @@ type Series struct {
 }
 
 // Adopt makes the newest backup of a series the cluster's own. Without force, the cluster must have that
-// backup's id, and must not be a new one. The outcome is Unchanged if the series is empty or the cluster
+// backup's id, and some of its topics. The outcome is Unchanged if the series is empty or the cluster
 // owns it already.
 func Adopt(ctx context.Context, cluster *admin.Client, s Series, force, dryRun bool) (admin.Outcome, error) {
 	outcome := admin.Outcome{Name: "backups of host " + s.Host, Action: admin.Unchanged}
@@ -58,6 +58,9 @@ func Adopt(ctx context.Context, cluster *admin.Client, s Series, force, dryRun b
 				"to let this cluster's backups replace those", s.describe(newest), id, state.ClusterID)
 		case historyOf(state, last, name) == unrelated:
 			return outcome, errors.New(s.describe(newest) + notRestored + "Otherwise add --force to let this cluster's backups replace those")
+		}
+		if err := s.checkRecords(ctx, cluster, newest); err != nil {
+			return outcome, err
 		}
 	}
 	outcome.Action, outcome.Changes = admin.Adopted, []admin.Change{{Key: "newest backup", To: new(label(newest))}}
@@ -120,7 +123,7 @@ func (r *run) checkOwner(ctx context.Context, newest restic.Backup) error {
 		return refusalError(fmt.Sprintf("%s is of cluster %s, and this is cluster %s. If the data was lost, restore that backup. "+
 			"Otherwise choose another host, or %s --force", r.describe(newest), id, r.state.ClusterID, runAdopt))
 	case tag(newest, snapshotTag) == "" && !r.last.IsZero():
-		return nil
+		return r.checkRecords(ctx, r.cluster, newest)
 	case past == displaced:
 		return refusalError(r.describe(newest) + " was made by another copy of this cluster, such as a drill that has adopted the backups, " +
 			"or this cluster's files were put back. If this is the cluster in use, stop the backups of any other copy, and " + runAdopt)

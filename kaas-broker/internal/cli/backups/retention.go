@@ -13,14 +13,19 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restic"
 )
 
+var errNotListed = errors.New("the repository does not list the new backup")
+
 func (r *run) removeOld(ctx context.Context) error {
 	defer r.Progress(r.activity)()
+	r.forgetUnverified(ctx)
+	if r.damage != nil {
+		return r.damage
+	}
 	before, err := r.Restic.Backups(ctx, r.Host)
 	if err != nil {
 		return err
 	}
 	kept := before
-	var warnings []string
 	if len(r.Keep) == 0 {
 		err = r.checkNewest(ctx)
 	} else {
@@ -29,7 +34,8 @@ func (r *run) removeOld(ctx context.Context) error {
 		if err = r.runLocking(ctx, r.checkRemoval, args...); err == nil {
 			kept, err = r.Restic.Backups(ctx, r.Host)
 		} else if errors.Is(err, errRestoring) {
-			warnings, err = []string{err.Error()}, nil
+			r.warn(err.Error())
+			err = nil
 		}
 	}
 	if err != nil {
@@ -37,12 +43,10 @@ func (r *run) removeOld(ctx context.Context) error {
 	}
 	saved := slices.IndexFunc(kept, r.isOfThisRun)
 	if saved < 0 {
-		return errors.New("the repository does not list the new backup")
+		return errNotListed
 	}
-	r.result = Result{
-		ID: kept[saved].ID, Host: r.Host, Snapshot: r.taken, Kept: len(kept), Removed: max(len(before)-len(kept), 0),
-		Warnings: append(warnings, r.checkRemoteDelay(ctx, kept[0])...),
-	}
+	r.result = Result{ID: kept[saved].ID, Host: r.Host, Snapshot: r.taken, Kept: len(kept), Removed: max(len(before)-len(kept), 0)}
+	r.warnings = append(r.warnings, r.checkRemoteDelay(ctx, kept[0])...)
 	return nil
 }
 
@@ -65,7 +69,7 @@ func (r *run) checkRemoval(ctx context.Context) error {
 func (r *run) checkNewest(ctx context.Context) error {
 	switch newest, exists, err := r.newest(ctx); {
 	case !exists:
-		return cmp.Or(err, errors.New("the repository does not list the new backup"))
+		return cmp.Or(err, errNotListed)
 	case newest.ID == r.parent.ID:
 		return refusalError(r.describe(newest) + " is dated after this run's. Correct the clock, or remove that backup with restic forget")
 	case !r.isOfThisRun(newest):

@@ -26,9 +26,10 @@ type repository struct {
 	// during runs within each command, and may give it an exit code.
 	during func(ctx context.Context, command string) (exitCode int)
 
-	mu      sync.Mutex
-	all     []restic.Backup
-	created int
+	mu         sync.Mutex
+	all        []restic.Backup
+	unverified []restic.Backup
+	created    int
 }
 
 func (r *repository) run(ctx context.Context, run restic.Invocation) (code int, _ error) {
@@ -42,24 +43,31 @@ func (r *repository) run(ctx context.Context, run restic.Invocation) (code int, 
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	named := func(b restic.Backup) bool { return slices.Contains(run.Args, b.ID) }
 	switch {
 	case command == "cat":
 		fmt.Fprintf(run.Stdout, `{"id": %q}`, r.id)
+	case command == "snapshots" && slices.Contains(run.Args, "--host=kaas"+restic.UnverifiedSuffix):
+		return 0, json.NewEncoder(run.Stdout).Encode(r.unverified)
 	case command == "snapshots":
 		return 0, json.NewEncoder(run.Stdout).Encode(r.all)
 	case command == "backup":
 		r.created++
-		b := restic.Backup{ID: fmt.Sprint(r.created), Time: began}
+		b := restic.Backup{ID: fmt.Sprint("unverified-", r.created), Time: began}
 		for _, arg := range run.Args {
 			if tag, is := strings.CutPrefix(arg, "--tag="); is {
 				b.Tags = append(b.Tags, tag)
 			}
 		}
+		r.unverified = append(r.unverified, b)
+	case command == "rewrite":
+		b := r.unverified[slices.IndexFunc(r.unverified, named)]
+		b.ID = strings.TrimPrefix(b.ID, "unverified-")
 		r.all = append(r.all, b)
 	case command == "forget" && slices.Contains(run.Args, "--prune"):
 		r.all = []restic.Backup{slices.MaxFunc(r.all, func(a, b restic.Backup) int { return a.Time.Compare(b.Time) })}
 	case command == "forget":
-		r.all = slices.DeleteFunc(r.all, func(b restic.Backup) bool { return slices.Contains(run.Args, b.ID) })
+		r.all, r.unverified = slices.DeleteFunc(r.all, named), slices.DeleteFunc(r.unverified, named)
 	}
 	return code, nil
 }
@@ -114,7 +122,7 @@ func (s *site) must(err error) {
 func (s *site) create(ctx context.Context) (backups.Result, error) {
 	return backups.Create(ctx, s.admin, backups.Options{
 		Series: s.series(), Snapshot: "backup", TimeLimit: time.Hour, Keep: []string{"--keep-last=1"}, Include: s.include,
-		Verify:   func(context.Context, adminapi.Snapshot) error { return nil },
+		Verify:   func(context.Context, adminapi.Snapshot, bool) error { return nil },
 		Progress: func(string) func() { return func() {} },
 	})
 }
@@ -140,7 +148,7 @@ func (s *site) fail(text string, ids ...string) {
 	}
 	s.expectProblem(text)
 	var got []string
-	for _, b := range s.all {
+	for _, b := range slices.Concat(s.all, s.unverified) {
 		got = append(got, b.ID)
 	}
 	if !slices.Equal(got, ids) {

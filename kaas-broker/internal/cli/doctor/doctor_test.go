@@ -79,6 +79,7 @@ func TestEachCheckFindsOnlyItsFault(t *testing.T) {
 		{"acls", "ANONYMOUS", func(b *checkup) { b.AnonymousSuperUser = true }},
 		{"key-files", "peer.1.key", func(b *checkup) { b.ExposedFiles = []string{"peer.1.key"} }},
 		{"audit-log", "level", func(b *checkup) { b.LogLevel = "warn" }},
+		{"backup", "same file system", func(b *checkup) { b.LastBackup, b.LastBackupElsewhere = new(noon), new(time.Time) }},
 		{"backup", "never", func(b *checkup) { b.LastBackup = new(time.Time) }},
 		{"backup", "2029-12-31T09", func(b *checkup) { b.LastBackup = new(noon.Add(-27 * time.Hour)) }},
 		{"remote-delete-delay", "week", func(b *checkup) { b.Tiered = true }},

@@ -202,6 +202,9 @@ func backup(s *admin.Survey, f *findings) {
 	for _, b := range s.Brokers {
 		if c := b.Checkup; c != nil && c.LastBackup != nil {
 			last, now, known = *c.LastBackup, c.Time, true
+			if c.LastBackupElsewhere != nil && now.Sub(*c.LastBackupElsewhere) > maxBackupAge {
+				f.found.addf(wholeCluster, "the last backup is on the same file system as the records; use a repository on other storage")
+			}
 		}
 	}
 	switch {

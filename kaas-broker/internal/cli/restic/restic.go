@@ -32,6 +32,8 @@ type Client struct {
 	Program Program
 	// Environ has the form of os.Environ.
 	Environ []string
+	// Warn gets the standard error of each run that succeeds and has any. It may be nil.
+	Warn func(message string)
 }
 
 // Run runs one command of restic, and writes its output to stdout, which may be nil. If restic fails,
@@ -48,6 +50,9 @@ func (c Client) Run(ctx context.Context, stdout io.Writer, args ...string) error
 	code, err := program(ctx, Invocation{Args: args, Environ: environOf(c.Environ), Stdout: stdout, Stderr: &stderr})
 	switch {
 	case err == nil && code == 0:
+		if message := stderr.message(); message != "" && c.Warn != nil {
+			c.Warn("restic " + args[0] + ": " + message)
+		}
 		return nil
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
@@ -89,6 +94,13 @@ type Backup struct {
 	Paths []string  `json:"paths"`
 	Tags  []string  `json:"tags"`
 }
+
+// UnverifiedSuffix follows the host's name in a backup that kaas has not verified yet. A tag would not
+// do, because restic's "latest" cannot exclude one.
+const UnverifiedSuffix = ".unverified"
+
+// Unverified reports whether the backup belongs to a run that is under way or has failed.
+func (b Backup) Unverified() bool { return strings.HasSuffix(b.Host, UnverifiedSuffix) }
 
 // ShortID is the form of the ID that restic prints.
 func (b Backup) ShortID() string { return b.ID[:min(len(b.ID), 8)] }

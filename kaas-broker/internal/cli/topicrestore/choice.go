@@ -55,7 +55,7 @@ func (c Choice) arguments() []string {
 	case c.host != "":
 		return []string{latest, "--host=" + c.host}
 	}
-	return []string{latest}
+	return nil // restic's latest of all hosts may be unverified
 }
 
 func (c Choice) find(ctx context.Context, client restic.Client) (restic.Backup, error) {
@@ -75,6 +75,7 @@ func (c Choice) find(ctx context.Context, client restic.Client) (restic.Backup, 
 		}
 		return all[0], nil
 	}
+	all = slices.DeleteFunc(all, restic.Backup.Unverified)
 	var hosts []string
 	for _, b := range all {
 		hosts = append(hosts, b.Host)

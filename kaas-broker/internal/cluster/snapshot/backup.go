@@ -181,10 +181,13 @@ func (m *Manager) editBackupStateInTurn(roots snapshots.Roots, edit func(*backup
 }
 
 // recordBackup stores that a snapshot has been backed up. It runs in the turn of the snapshot's removal.
-func (m *Manager) recordBackup(roots snapshots.Roots, backedUp adminapi.Snapshot) error {
+func (m *Manager) recordBackup(roots snapshots.Roots, backedUp adminapi.Snapshot, sameFileSystem bool) error {
 	return m.editBackupStateInTurn(roots, func(s *backupstate.State) error {
 		// A later time stays, unless a wrong clock has dated it.
 		if !backedUp.Created.Before(s.LastBackup) || s.LastBackup.After(m.earlier()) {
+			if s.LastElsewhere = cmp.Or(s.LastElsewhere, new(s.LastBackup)); !sameFileSystem {
+				s.LastElsewhere = nil
+			}
 			s.LastBackup = backedUp.Created
 		}
 		if s.Confirmed = backedUp.ID; s.Run == "" { // a run can still fail, and reports its own result
@@ -207,6 +210,7 @@ func (m *Manager) isConfirmed(o adminapi.DeleteSnapshot) (bool, error) {
 func (m *Manager) describeBackups(s backupstate.State) *adminapi.BackupState {
 	described := &adminapi.BackupState{
 		ClusterID: m.Stores.Cluster.ClusterID(), Repaired: s.Repaired, RunningSince: s.Started, Failure: s.Failure, FailedAt: s.FailedAt,
+		LastElsewhere: s.LastElsewhere,
 	}
 	for _, series := range s.Series {
 		described.Series, described.Own = append(described.Series, series.Name), append(described.Own, series.Own...)

@@ -113,7 +113,7 @@ func (m *Manager) deleteChecked(ctx context.Context, roots snapshots.Roots, name
 	if o.BackedUp {
 		s, err := findBackedUp(roots, list, name)
 		if err == nil {
-			err = m.recordBackup(roots, s)
+			err = m.recordBackup(roots, s, o.SameFileSystem)
 		}
 		if err != nil {
 			return err

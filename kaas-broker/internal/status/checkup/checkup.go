@@ -62,7 +62,7 @@ func (c *Collector) Collect(ctx context.Context, query adminapi.CheckupQuery) ad
 		r.LastScrape = r.Time.Add(-time.Since(*scraped))
 	}
 	if known, _ := c.Cluster.Snapshots().Known(); known != nil {
-		r.LastBackup = new(known.LastBackup)
+		r.LastBackup, r.LastBackupElsewhere = new(known.LastBackup), known.Backup.LastElsewhere
 	} else if r.InMemory { // which has no snapshots
 		r.LastBackup = new(time.Time)
 	}
