@@ -41,7 +41,7 @@ func (c *console) restic(line string) string {
 func (c *console) expect(b *harness.Broker, line string, status int, texts ...string) {
 	c.t.Helper()
 	env := append(slices.Clone(c.env), "KAAS_BOOTSTRAP_SERVER="+b.Bootstrap())
-	result := harness.Command{Program: harness.Binary(c.t), Arguments: strings.Fields(line), Env: env}.Try(c.t)
+	result := harness.Command{Program: harness.Binary(c.t), Arguments: strings.Fields(line), Env: env, Timeout: 2 * timeout}.Try(c.t)
 	for _, text := range append(texts, "") {
 		if result.Status != status || !strings.Contains(result.Output+result.Errors, text) {
 			c.t.Fatalf("kaas %s: want %d and %q, got %+v", line, status, text, result)

@@ -56,7 +56,7 @@ func TestABackupFindsALostFileOfTheRepository(t *testing.T) {
 	must(t, os.WriteFile(shared, random(100_000), 0o600))
 	c.restic("backup --host other " + shared)
 	packs, _ := filepath.Glob(filepath.Join(repository, "data/*/*"))
-	line := create + " --include " + shared
+	line := create + " --read-back 0 --include " + shared // old restic retries each read of a lost file for a minute
 	c.expect(b, line, 0)
 	for _, pack := range packs {
 		if info, err := os.Stat(pack); err == nil && info.Size() > 50_000 {
