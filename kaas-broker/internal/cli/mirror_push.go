@@ -20,6 +20,7 @@ import (
 const (
 	flagTargetConfig = "target-config"
 	flagNewOffsets   = "new-offsets"
+	flagAcceptGaps   = "accept-gaps"
 )
 
 func pushMirror(c *connection) *cobra.Command {
@@ -33,6 +34,9 @@ deletes nothing, and can be interrupted and repeated. It ends when all is copied
 
 Records keep their offsets. Abort markers take the offsets that have no committed record, which needs Alter on the
 target cluster. Where that is not possible, the partition stops, unless --new-offsets matches its topic.
+
+The command fails if applications would miss records on the target, because its retention has deleted them or may do so
+at once, or because a group is further ahead there. --accept-gaps makes that a warning.
 
 On kaas it needs Read and DescribeConfigs on the topics, and Describe on the groups. On the target it needs Read, Write
 and DescribeConfigs on the topics, Read on the groups, and Write on the transactional id. To change topics there, it
@@ -60,8 +64,10 @@ needs Create, Alter or AlterConfigs on them. --timeout limits how long an error 
 		completeFlag(cmd, p.flag, cobra.NoFileCompletions)
 	}
 	flags.String(flagNewOffsets, "", "give new offsets, and no markers, to the topics that match `REGEX`")
+	flags.String(flagAcceptGaps, "", "let applications miss records of the topics that match `REGEX`")
 	flags.StringVar(&o.TransactionalID, "transactional-id", "kaas-mirror-push", "take the producer id from the transactional `ID`; always use the same for a topic")
 	completeFlag(cmd, flagNewOffsets, cobra.NoFileCompletions)
+	completeFlag(cmd, flagAcceptGaps, cobra.NoFileCompletions)
 	completeFlag(cmd, "transactional-id", cobra.NoFileCompletions)
 	flags.BoolVar(&o.Follow, "follow", false, "keep copying until interrupted")
 	addDryRun(flags, &o.DryRun)
@@ -72,7 +78,13 @@ func readPushOptions(cmd *cobra.Command, c *connection, o *push.Options) error {
 	for _, p := range []struct {
 		flag     string
 		compiled **regexp.Regexp
-	}{{"topics", &o.Topics}, {"exclude-topics", &o.ExcludeTopics}, {"groups", &o.Groups}, {flagNewOffsets, &o.NewOffsets}} {
+	}{
+		{"topics", &o.Topics},
+		{"exclude-topics", &o.ExcludeTopics},
+		{"groups", &o.Groups},
+		{flagNewOffsets, &o.NewOffsets},
+		{flagAcceptGaps, &o.AcceptGaps},
+	} {
 		pattern := cmd.Flag(p.flag).Value.String()
 		err := checkPattern(p.flag, pattern)
 		if err == nil {
@@ -197,6 +209,9 @@ func topicChanges(t push.TopicReport) string {
 	var changes []string
 	if t.Created {
 		changes = append(changes, "new topic")
+	}
+	if t.ReplicationFactor > 1 {
+		changes = append(changes, fmt.Sprint("replication factor ", t.ReplicationFactor))
 	}
 	if t.AddedPartitions > 0 {
 		changes = append(changes, counted(t.AddedPartitions, "new partition"))

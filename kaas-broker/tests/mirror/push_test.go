@@ -122,7 +122,7 @@ func TestPushToAnotherListener(t *testing.T) {
 }
 
 // startKafkaCluster runs three brokers. The first is also the controller, so it must stay.
-func startKafkaCluster(t *testing.T, version string) (_ *site, brokers []*harness.Broker) {
+func startKafkaCluster(t *testing.T, version string, settings map[string]string) (_ *site, brokers []*harness.Broker) {
 	harness.NeedKaas(t)
 	harness.ShellTools(t, version)
 	var addresses []string
@@ -137,6 +137,7 @@ func startKafkaCluster(t *testing.T, version string) (_ *site, brokers []*harnes
 			"broker.session.timeout.ms": "6000", "broker.heartbeat.interval.ms": "1000", "log.flush.interval.messages": "1000000",
 			"log.cleaner.dedupe.buffer.size": "8000000",
 		})
+		maps.Copy(options.Overrides, settings)
 		if node > 0 {
 			options.Overrides["process.roles"], options.Overrides["listeners"] = "broker", "PLAINTEXT://"+options.Address
 		}
@@ -162,7 +163,7 @@ func TestPushThroughKills(t *testing.T) {
 	testtier.Nightly(t)
 	for _, version := range kafkaVersions {
 		t.Run(version, func(t *testing.T) {
-			kafka, brokers := startKafkaCluster(t, version)
+			kafka, brokers := startKafkaCluster(t, version, nil)
 			w, random := moveIn(t, kafka), rand.New(rand.NewPCG(harness.Seed(t), 0))
 			w.history.write(w.kaas, 20)
 			for round := range harness.Rounds(4, 20) {

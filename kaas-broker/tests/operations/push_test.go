@@ -33,6 +33,7 @@ func (w *world) push(ctx context.Context, l model.Line, dryRun bool) outcome {
 	args, _ := w.command(l, dryRun)
 	args[slices.Index(args, "--target-config=new")] = "--target-config=" + file
 	args = append(args, "--exclude-topics=") // the default leaves out names that begin with __
+	args = append(args, "--accept-gaps=.*")  // the command cannot know that this target keeps expired records
 	before := w.view(w.here)
 	o := w.run(ctx, w.here, l.Actor, "", args...)
 	switch copied := w.view(target); {

@@ -17,6 +17,18 @@
 //     offsets (position.go).
 //   - A group's offset is translated by searching the target for its next record (translate.go).
 //
+// Success means that applications miss nothing, however long ago the migration was:
+//
+//   - The target's retention must not have deleted, or be free to delete, a record that is needed
+//     (gaps.go).
+//   - A compacted partition compares the keys of both logs, because tombstones expire
+//     (tombstones.go).
+//   - The last round restarts the retention of the groups' offsets (group_expiry.go).
+//   - Expired producer and transactional ids cost at most a retry: the sequence is read again.
+//
+// A dry run applies the target's limits to each record (limits.go), and probes the ACLs that only a
+// write would show (acl_probes.go).
+//
 // Each partition has a goroutine that makes blocking calls. The calls that wait for one broker are
 // merged into one request (merger.go). The goroutine of Run finds new topics, copies settings and
 // group offsets, and decides when the copy is complete.

@@ -24,7 +24,7 @@ type outgoing struct {
 type encoder struct {
 	producerID int64
 	sequence   int32
-	maxBytes   int
+	limits     *limits
 	spanHoles  bool
 
 	builder *batch.Builder
@@ -34,23 +34,21 @@ type encoder struct {
 }
 
 func (e *encoder) encode(c *chunk) ([]outgoing, error) {
-	limit := e.maxBytes - e.maxBytes/expansion - 2*batch.HeaderSize
+	maxBytes := int(min(e.limits.batchBytes.value, e.limits.recordBytes.value, 2*maxFetchBytes))
+	limit := maxBytes - maxBytes/expansion - 2*batch.HeaderSize
 	e.builder = batch.NewBuilder()
-	e.builder.Grow(min(c.bytes, e.maxBytes))
+	e.builder.Grow(min(c.bytes, maxBytes))
 	for r, err := range c.records {
 		if err != nil {
 			return nil, err
 		}
-		size := recordOverhead + len(r.Key) + len(r.Value)
-		for _, h := range r.Headers {
-			size += headerOverhead + len(h.Key) + len(h.Value)
-		}
+		size := r.maxSize()
 		if e.bytes+size > limit || r.offset != e.run.next && !e.spanHoles {
 			if err := e.flush(); err != nil {
 				return nil, err
 			}
 		}
-		if codec := r.batch.Compression(); codec != batch.None {
+		if codec := e.limits.compression(r); codec != batch.None {
 			e.builder.Compression = codec
 		}
 		e.builder.Add(r.timestamp, r.Key, r.Value, r.Headers...)
@@ -59,6 +57,15 @@ func (e *encoder) encode(c *chunk) ([]outgoing, error) {
 	}
 	err := e.flush()
 	return e.done, err
+}
+
+// maxSize is the most that a record takes in an uncompressed batch.
+func (r record) maxSize() int {
+	size := recordOverhead + len(r.Key) + len(r.Value)
+	for _, h := range r.Headers {
+		size += headerOverhead + len(h.Key) + len(h.Value)
+	}
+	return size
 }
 
 func (e *encoder) flush() error {

@@ -28,6 +28,7 @@ func isTransient(err error) bool {
 
 const (
 	adviceNewOffsets = "accept new offsets for the topic with --new-offsets"
+	adviceAcceptGaps = "accept that with --accept-gaps"
 	adviceFreshCopy  = "for a fresh copy, delete the topic on the target yourself, and repeat the command; " +
 		"the deletion destroys all records that only the target has, so save those first"
 )

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"time"
+	"unicode/utf16"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -42,8 +43,6 @@ type groupOffset struct {
 	// target is the translation of source. It is final if the records before source are copied.
 	target int64
 	final  bool
-	// ahead is the group's offset on the target, if that is higher.
-	ahead int64
 }
 
 // readGroups updates the groups that have offsets in the selected topics.
@@ -164,21 +163,30 @@ func (p *Push) checkGroups(ctx context.Context) error {
 			}
 		}
 		switch l, exists := there[g.name]; {
-		case fetched[g.name].Err != nil || !behind:
+		case fetched[g.name].Err != nil || !behind && (g.share || exists && isActive(l)):
 			g.err = fetched[g.name].Err
 		case exists && l.IsShare() != g.share:
 			g.err = refusef("it is a share group in only one cluster: delete it on the target, or leave it out with --groups")
 		case exists && isActive(l):
 			g.err = refusalError{errActiveGroup}
 		default:
-			g.err = p.mayCommit(ctx, g.name)
+			g.err = cmp.Or(p.mayCommit(ctx, g.name), p.checkMetadata(g))
 		}
 		if isTransient(g.err) {
 			return fmt.Errorf("group %s: %w", g.name, g.err)
 		}
 	}
 	if p.DryRun {
-		return p.copyGroups(ctx)
+		return p.copyGroups(ctx, false)
+	}
+	return nil
+}
+
+func (p *Push) checkMetadata(g *group) error {
+	for _, o := range g.offsets {
+		if length := int64(len(utf16.Encode([]rune(o.metadata)))); length > p.maxMetadata {
+			return refusef("an offset has metadata of %d characters: raise %s on the target, or leave the group out with --groups", length, maxMetadata)
+		}
 	}
 	return nil
 }
@@ -195,13 +203,13 @@ func (p *Push) mayCommit(ctx context.Context, group string) error {
 }
 
 // copyGroups raises the offsets on the target, except in a dry run. The error is the first
-// transient one.
-func (p *Push) copyGroups(ctx context.Context) (transient error) {
+// transient one. The last call also commits unchanged offsets, which restarts their retention.
+func (p *Push) copyGroups(ctx context.Context, last bool) (transient error) {
 	groups := p.copyableGroups()
 	fetched := p.target.groupOffsets(ctx, groups, aclCommit)
 	for _, g := range groups {
 		if g.err = fetched[g.name].Err; g.err == nil {
-			g.err = p.copyGroup(ctx, g, fetched[g.name].Fetched)
+			g.err = p.copyGroup(ctx, g, fetched[g.name].Fetched, last)
 		}
 		if isTransient(g.err) {
 			transient, g.err = cmp.Or(transient, fmt.Errorf("group %s: %w", g.name, g.err)), nil
@@ -212,39 +220,60 @@ func (p *Push) copyGroups(ctx context.Context) (transient error) {
 	return transient
 }
 
-func (p *Push) copyGroup(ctx context.Context, g *group, present kadm.OffsetResponses) error {
+func (p *Push) copyGroup(ctx context.Context, g *group, present kadm.OffsetResponses, last bool) error {
+	if err := p.translateGroup(ctx, g, present, last); err != nil {
+		return err
+	}
+	var gap error
+	commits, changed := kadm.Offsets{}, []*partition{}
+	for part, o := range g.offsets {
+		old, found := present.Lookup(part.topic.name, part.source.partition)
+		switch {
+		case o.target < 0:
+		case !found || old.At < o.target || old.At == o.target && o.final && old.Metadata != o.metadata:
+			commits.Add(kadm.Offset{Topic: part.topic.name, Partition: part.source.partition, At: o.target, LeaderEpoch: -1, Metadata: o.metadata})
+			changed = append(changed, part)
+		case last && !g.share:
+			commits.Add(old.Offset)
+		}
+		if found && old.At > o.target && o.final && gap == nil && (last || p.DryRun) {
+			gap = part.checkAhead(ctx, g.name, old.At, o.target)
+		}
+	}
+	if len(commits) > 0 && !p.DryRun {
+		// Members keep unchanged offsets from expiring.
+		if err := p.commit(ctx, g, commits); err != nil && (len(changed) > 0 || !errors.Is(err, refusalError{errActiveGroup})) {
+			return err
+		}
+	}
+	for _, part := range changed {
+		g.written[part] = true
+	}
+	return gap
+}
+
+func (p *Push) translateGroup(ctx context.Context, g *group, present kadm.OffsetResponses, last bool) error {
 	var translations errgroup.Group
 	translations.SetLimit(maxSearches)
 	for part, o := range g.offsets {
 		// A dry run translates only to compare, and the target may lack the other partitions.
-		if _, found := present.Lookup(part.topic.name, part.source.partition); !o.final && (found || !p.DryRun) {
-			translations.Go(func() error { return part.translate(ctx, o) })
+		if _, found := present.Lookup(part.topic.name, part.source.partition); o.final && !last || !found && p.DryRun {
+			continue
 		}
-	}
-	if err := translations.Wait(); err != nil {
-		return err
-	}
-	commits, parts := kadm.Offsets{}, []*partition{}
-	for part, o := range g.offsets {
-		old, found := present.Lookup(part.topic.name, part.source.partition)
-		switch o.ahead = 0; {
-		case o.target < 0:
-		case !found || old.At < o.target || old.At == o.target && o.final && old.Metadata != o.metadata:
-			commits.Add(kadm.Offset{Topic: part.topic.name, Partition: part.source.partition, At: o.target, LeaderEpoch: -1, Metadata: o.metadata})
-			parts = append(parts, part)
-		case old.At > o.target && o.final:
-			o.ahead = old.At
-		}
-	}
-	if len(parts) > 0 && !p.DryRun {
-		if err := p.commit(ctx, g, commits); err != nil {
+		translations.Go(func() (err error) {
+			if !o.final {
+				err = part.translate(ctx, o)
+			}
+			if err != nil || !last || part.progress().stopped {
+				return err
+			}
+			// An offset below the log start would make a default client skip to the end.
+			start, err := part.target.offset(ctx, replicated, earliest)
+			o.target = max(o.target, start)
 			return err
-		}
+		})
 	}
-	for _, part := range parts {
-		g.written[part] = true
-	}
-	return nil
+	return translations.Wait()
 }
 
 func (p *Push) commit(ctx context.Context, g *group, offsets kadm.Offsets) (err error) {

@@ -45,7 +45,8 @@ func TestTheTargetHasLostAGroupsNextRecord(t *testing.T) {
 		w.push("--new-offsets orders", 0)
 		w.kafka.trim("orders", 7)
 		w.kaas.commit("billing", "orders", 4)
-		w.push("--new-offsets orders", 0)
+		w.refused("--new-offsets orders", "the target has deleted the offsets below 9, and group billing continues at 4")
+		w.push("--new-offsets orders --accept-gaps orders", 0)
 		w.kafka.wantCommitted("billing", "orders", 7)
 	})
 }
@@ -76,7 +77,7 @@ func TestAnOffsetIsNeverLoweredOrAheadOfTheCopy(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		w.kafka.wantCommitted("uncommitted", "orders", 2)
 		end(kgo.TryCommit)
-		expect(w.t, <-result, 0, "group rewound keeps its offset 2 of orders-0 on the target, and would continue at 1")
+		expect(w.t, <-result, 1, "--accept-gaps", "group rewound keeps its offset 2 of orders-0 on the target, and would continue at 1")
 		w.kafka.wantCommitted("uncommitted", "orders", 4)
 		w.kafka.wantCommitted("rewound", "orders", 2)
 		w.kafka.wantCommitted("excluded", "orders", -1)
@@ -154,10 +155,11 @@ func TestADryRunNamesTheOffsetsThatItCannotKeep(t *testing.T) {
 				w.kafka.commit("moved", "orders", 4)
 				texts := []string{"group rewound keeps its offset 3 of orders-0 on the target, and would continue at 1", "rewound 1 0", "behind 1 1", moved}
 				before := w.kafka.state()
-				if w.push(flags+" --dry-run", 0, texts...); w.kafka.state() != before {
+				if w.push(flags+" --dry-run", 1, texts...); w.kafka.state() != before {
 					w.t.Fatal("the dry run has changed the target")
 				}
-				w.push(flags, 0, texts...)
+				w.push(flags, 1, texts...)
+				w.push(flags+" --accept-gaps orders", 0, texts[0])
 			})
 		})
 	}

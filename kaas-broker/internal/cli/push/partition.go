@@ -40,8 +40,11 @@ type partition struct {
 	// 0.
 	lastSequence int32
 	sequence     int32
-	stable       int64     // of kaas
-	readAt       time.Time // when kaas last had every tombstone that the target lacks
+	stable       int64 // of kaas
+	// countedTo is the offset up to which the records are known to be worth their markers.
+	countedTo int64
+	// skipping means that the keys must be compared when the copy has caught up.
+	skipping bool
 
 	mu    sync.Mutex
 	shown progress
@@ -50,8 +53,11 @@ type partition struct {
 // progress is what other goroutines see of a partition.
 type progress struct {
 	position
-	known bool
-	left  int64 // offsets
+	known       bool
+	left        int64 // offsets
+	markersLeft int64 // of the present hole
+	// previewed counts the offsets below next that a dry run has only pretended to copy.
+	previewed int64
 	// changedAt is when next last moved, and completeAt when the target was last seen to have all.
 	changedAt, completeAt time.Time
 	openTransaction       bool
@@ -91,7 +97,7 @@ func (p *partition) run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		p.publish(func(s *progress) { s.err, s.completeAt = err, time.Time{} })
+		p.publish(func(s *progress) { s.err, s.completeAt, s.markersLeft = err, time.Time{}, 0 })
 		if err = p.attempts.failed(ctx, err); err != nil {
 			if ctx.Err() == nil {
 				p.stop(err)
@@ -153,7 +159,7 @@ func (p *partition) copyChunk(ctx context.Context) error {
 		return err
 	}
 	for _, b := range batches {
-		markers, err := p.topic.policy.hole(&p.at, b.first)
+		markers, err := p.hole(ctx, &p.at, b.first)
 		if err != nil {
 			return err
 		}
@@ -179,17 +185,19 @@ func (p *partition) advanced() {
 // prepare fetches and encodes the next records, and returns the offset after them.
 func (p *partition) prepare(ctx context.Context) (_ []outgoing, next int64, _ error) {
 	c, err := p.reader.read(ctx, p.at.next, p.stable)
+	if err == nil && c.removed {
+		err = p.beforeSkip(ctx)
+	}
 	if err != nil {
 		return nil, 0, err
 	}
-	p.readAt = time.Now()
 	if err := p.push.encoders.Acquire(ctx, 1); err != nil {
 		return nil, 0, err
 	}
 	defer p.push.encoders.Release(1)
 	e := encoder{
 		producerID: p.push.claim.producerID, sequence: p.sequence,
-		maxBytes: p.topic.limits.Load().batchBytes, spanHoles: p.topic.policy.mayMove,
+		limits: p.topic.limits.Load(), spanHoles: p.topic.policy.mayMove,
 	}
 	batches, err := e.encode(c)
 	return batches, c.next, err
@@ -204,12 +212,8 @@ func (p *partition) write(ctx context.Context, b outgoing) error {
 	switch {
 	case errors.Is(err, kerr.OutOfOrderSequenceNumber), errors.Is(err, kerr.DuplicateSequenceNumber), errors.Is(err, kerr.UnknownProducerID):
 		return retryf("the target has refused the batch's sequence: %w", err)
-	// These two are retried, because a new setting may be on its way.
-	case errors.Is(err, kerr.MessageTooLarge), errors.Is(err, kerr.RecordListTooLarge):
-		return retryf("the record at offset %d takes %d bytes, which the target refuses: raise the topic's max.message.bytes there (%w)", b.first, len(b.batch), err)
-	case errors.Is(err, kerr.InvalidTimestamp):
-		return retryf("the target refuses a timestamp at or after offset %d: raise the topic's message.timestamp.after.max.ms or "+
-			"message.timestamp.before.max.ms there (%w)", b.first, err)
+	case errors.Is(err, kerr.MessageTooLarge), errors.Is(err, kerr.RecordListTooLarge), errors.Is(err, kerr.InvalidTimestamp), errors.Is(err, kerr.InvalidRecord):
+		return retryError{p.explainRefusal(ctx, b.run, err)} // a new setting may be on its way
 	case err != nil:
 		return p.target.cluster.explain(err, "Write on the topic")
 	case base != p.at.end:
@@ -220,6 +224,19 @@ func (p *partition) write(ctx context.Context, b outgoing) error {
 	p.inDoubt, p.lastSequence = false, p.sequence
 	p.advanced()
 	return nil
+}
+
+// explainRefusal names the record and the setting, as a dry run does.
+func (p *partition) explainRefusal(ctx context.Context, refused run, answer error) error {
+	var reason error
+	_ = span{p.source, refused.first, refused.next}.scan(ctx, refused.first, refused.next, func(r record) bool {
+		reason = p.topic.limits.Load().checkRecord(r, time.Now())
+		return reason == nil
+	}) // the target's answer does without a reason
+	if reason == nil {
+		return fmt.Errorf("the target refuses a record at or after offset %d: %w", refused.first, answer)
+	}
+	return fmt.Errorf("%w (%w)", reason, answer)
 }
 
 // fill appends markers to the target.
@@ -249,6 +266,7 @@ func (p *partition) fill(ctx context.Context, markers int64) error {
 		}
 		p.at.pad(count)
 		p.inDoubt, p.fenced, markers = false, true, markers-count
+		p.publish(func(s *progress) { s.markersLeft = markers })
 		p.attempts.succeeded()
 	}
 	return nil
@@ -277,14 +295,16 @@ func (p *partition) verify(ctx context.Context) error {
 	if err := p.expectEnd(ctx, p.at.end); err != nil {
 		return err
 	}
-	markers, err := p.topic.policy.tail(&p.at)
+	markers, err := p.tail(ctx, &p.at)
 	if err != nil {
 		return err
 	}
 	if err := p.fill(ctx, markers); err != nil {
 		return err
 	}
-	p.readAt = began
+	if err := p.afterSkips(ctx); err != nil {
+		return err
+	}
 	p.publish(func(s *progress) {
 		// More records may just have arrived, so only the second sight means a transaction.
 		s.err, s.openTransaction = nil, end > p.at.next && s.completeAt.IsZero() && time.Since(s.changedAt) >= verifyInterval

@@ -22,9 +22,11 @@ type plan struct {
 	target topicRef
 	// count is the number of partitions on kaas, and present that on the target.
 	count, present int
-	settings       map[string]string
-	partitions     []*partition // that are not being copied yet
-	err            error
+	// replicas is the replication factor on the target, which has this many brokers.
+	replicas, sourceReplicas, brokers int
+	settings                          map[string]string
+	partitions                        []*partition // that are not being copied yet
+	err                               error
 }
 
 // compare completes the plans, and lets the target validate them.
@@ -51,6 +53,7 @@ func (p *Push) compare(ctx context.Context, plans []*plan) error {
 	}
 	for _, plan := range plans {
 		name := plan.topic.name
+		plan.brokers = len(described.Brokers)
 		if plan.err = cmp.Or(plan.err, sourceSettings[name].err); plan.err == nil && targets[name] == nil {
 			plan.err = p.target.explain(admin.ErrNoAnswer, "")
 		} else if plan.err == nil {
@@ -65,7 +68,7 @@ func (p *Push) compareTopic(ctx context.Context, plan *plan, described *kmsg.Met
 	if err := p.target.permits(described, aclReadWrite, kmsg.ACLOperationRead, kmsg.ACLOperationWrite); err != nil {
 		return err
 	}
-	plan.target, plan.present = topicRef{name, described.TopicID}, len(described.Partitions)
+	plan.target, plan.present, plan.replicas = topicRef{name, described.TopicID}, len(described.Partitions), replicationFactor(described)
 	switch exists := described.ErrorCode != kerr.UnknownTopicOrPartition.Code; {
 	case !exists && len(plan.topic.partitions) > 0:
 		return retryf("it was deleted on the target: repeat the command for a fresh copy")
@@ -83,10 +86,17 @@ func (p *Push) compareTopic(ctx context.Context, plan *plan, described *kmsg.Met
 		p.warnf("%s has %d partitions on the target and %d on kaas, so producers will choose other partitions for its keys", name, plan.present, plan.count)
 	}
 	plan.settings = p.chooseSettings(name, source, target.values, plan.present > 0)
+	p.planReplicas(plan, source.values, target.values)
 	if err := p.dropInvalid(name, plan.settings, func(settings map[string]string) error { return p.change(ctx, plan, settings, true) }); err != nil {
 		return err
 	}
 	plan.topic.limits.Store(newLimits(source.values, target.values, plan.settings))
+	switch {
+	case plan.present == 0 && !p.copying: // later, targetBroker may be gone
+		return p.mayUseNewTopic(ctx, name)
+	case p.DryRun: // a copy waits for the replicas
+		return checkInSync(described, target.values)
+	}
 	return nil
 }
 
@@ -135,10 +145,10 @@ func unwrapShards(err error) error {
 	return err
 }
 
-// create creates the topic with the target's default replication factor, and returns all its
-// settings.
+// create creates the topic, and returns all its settings. A plan without a replication factor gets
+// the target's default.
 func (p *Push) create(ctx context.Context, plan *plan, settings map[string]string, validateOnly bool) (map[string]string, error) {
-	t := kmsg.CreateTopicsRequestTopic{Topic: plan.topic.name, NumPartitions: int32(plan.count), ReplicationFactor: -1}
+	t := kmsg.CreateTopicsRequestTopic{Topic: plan.topic.name, NumPartitions: int32(plan.count), ReplicationFactor: int16(cmp.Or(plan.replicas, -1))}
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
 		t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: new(settings[key])})
 	}
@@ -155,6 +165,7 @@ func (p *Push) create(ctx context.Context, plan *plan, settings map[string]strin
 	case err != nil && !errors.Is(err, kerr.TopicAlreadyExists): // an earlier attempt may have created it
 		return nil, p.target.explain(err, "Create and DescribeConfigs on the topic")
 	}
+	plan.replicas = max(plan.replicas, int(result.ReplicationFactor))
 	values := map[string]string{}
 	for _, entry := range result.Configs {
 		values[entry.Name] = text(entry.Value)
@@ -192,7 +203,7 @@ func (p *Push) apply(ctx context.Context, plan *plan) error {
 func (plan *plan) record() {
 	t := plan.topic
 	if maps.Copy(t.settings, plan.settings); plan.present == 0 {
-		t.created = true
+		t.created, t.replicas = true, plan.replicas
 	} else {
 		t.added += max(plan.count-plan.present, 0)
 	}

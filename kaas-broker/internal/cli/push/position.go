@@ -1,5 +1,7 @@
 package push
 
+import "context"
+
 // maxSurplusMarkers is by how many the markers of a partition may outnumber its copied records.
 const maxSurplusMarkers = 100_000
 
@@ -51,32 +53,51 @@ type offsetPolicy struct {
 }
 
 // hole returns how many markers give the target's next record this offset.
-func (o offsetPolicy) hole(at *position, offset int64) (int64, error) {
+func (p *partition) hole(ctx context.Context, at *position, offset int64) (int64, error) {
 	switch size := offset - at.end; {
 	case size == 0:
 		return 0, nil
-	case o.mayMove:
+	case p.topic.policy.mayMove:
 		at.moved = true
 		return 0, nil
 	case size < 0:
 		return 0, refusef("the record at offset %d would get offset %d, because the target has more markers or aborted records than kaas: %s",
 			offset, at.end, adviceNewOffsets)
-	case !o.mayMark:
+	case !p.topic.policy.mayMark:
 		return 0, errNoMarkers(at.end)
-	case at.markers+size-at.records > maxSurplusMarkers:
-		return 0, refusef("keeping the offsets up to %d would take %d markers for %d records: %s", offset, at.markers+size, at.records, adviceNewOffsets)
+	case at.markers+size-at.records > maxSurplusMarkers && offset > p.countedTo:
+		return size, p.checkSurplus(ctx, *at, offset)
 	default:
 		return size, nil
 	}
 }
 
+// checkSurplus weighs the markers of the whole backlog against its records, which begin at an
+// offset.
+func (p *partition) checkSurplus(ctx context.Context, at position, from int64) error {
+	end := max(p.stable, from)
+	markers, records := at.markers+end-at.end, at.records
+	err := span{p.source, from, end}.scan(ctx, from, end, func(record) bool {
+		markers, records = markers-1, records+1
+		return markers-records > maxSurplusMarkers
+	})
+	if err != nil {
+		return err
+	}
+	if markers-records > maxSurplusMarkers {
+		return refusef("keeping the offsets up to %d would take %d markers for %d records: %s", end, markers, records, adviceNewOffsets)
+	}
+	p.countedTo = end
+	return nil
+}
+
 // tail is hole for the offsets after the last record. Stored offsets may point behind them. A
 // target that ends later is no error yet, because each record has its offset.
-func (o offsetPolicy) tail(at *position) (int64, error) {
+func (p *partition) tail(ctx context.Context, at *position) (int64, error) {
 	if at.next <= at.end {
 		return 0, nil
 	}
-	return o.hole(at, at.next)
+	return p.hole(ctx, at, at.next)
 }
 
 func errNoMarkers(offset int64) error {

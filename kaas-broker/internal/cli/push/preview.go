@@ -1,6 +1,9 @@
 package push
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // check finds the partition's position, and stops it if it cannot be copied.
 func (p *partition) check(ctx context.Context, exists bool) {
@@ -20,31 +23,36 @@ func (p *partition) check(ctx context.Context, exists bool) {
 		}
 		return err
 	})
+	resumed := p.at.next
 	if p.push.DryRun {
 		p.at = reached
 	}
 	if err != nil {
 		p.stop(err)
 	} else {
-		p.publish(func(*progress) {})
+		p.publish(func(s *progress) { s.previewed = p.at.next - resumed })
 	}
 }
 
 // preview returns the position that the copy would reach, and the error that would stop it there.
 // Unless whole is set, it looks only at the next record.
 func (p *partition) preview(ctx context.Context, whole bool) (position, error) {
-	at, policy := p.at, p.topic.policy
+	at, limits, now := p.at, p.topic.limits.Load(), time.Now()
 	if err := p.push.searches.Acquire(ctx, 1); err != nil {
 		return at, err
 	}
 	defer p.push.searches.Release(1)
 	var (
-		markers int64
-		stop    error
-		seen    bool
+		markers     int64
+		stop        error
+		seen, aging bool
 	)
 	err := span{p.source, at.next, p.stable}.scan(ctx, at.next, p.stable, func(r record) bool {
-		if markers, stop = policy.hole(&at, r.offset); stop == nil {
+		if markers, stop = p.hole(ctx, &at, r.offset); stop == nil && p.push.DryRun {
+			stop = limits.checkRecord(r, now)
+			aging = aging || isOlder(r.timestamp, limits.pastMillis.value, now.Add(warningPeriod))
+		}
+		if stop == nil {
 			at.pad(markers)
 			at.advance(run{first: r.offset, next: r.offset + 1, count: 1, unbroken: r.offset})
 		}
@@ -53,11 +61,14 @@ func (p *partition) preview(ctx context.Context, whole bool) (position, error) {
 	})
 	if err == nil && stop == nil && (whole || !seen) {
 		at.next = max(at.next, p.stable)
-		markers, stop = policy.tail(&at)
+		markers, stop = p.tail(ctx, &at)
 		at.pad(markers)
 	}
 	if err != nil {
 		return at, err
+	}
+	if aging && stop == nil {
+		p.push.warnf("%s has records that will be too old for the target within a day: %s", p.topic.name, limits.pastMillis.advice())
 	}
 	return at, stop
 }

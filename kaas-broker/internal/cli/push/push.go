@@ -35,7 +35,9 @@ const (
 type Options struct {
 	Topics, ExcludeTopics, Groups *regexp.Regexp
 	// NewOffsets selects the topics whose records may get other offsets.
-	NewOffsets      *regexp.Regexp
+	NewOffsets *regexp.Regexp
+	// AcceptGaps selects the topics of which applications may miss records on the target.
+	AcceptGaps      *regexp.Regexp
 	TransactionalID string
 	// Follow keeps copying until the context ends.
 	Follow bool
@@ -57,6 +59,10 @@ type Push struct {
 	claim          claim
 	// mayMark and mayShare say whether the target takes markers, and the offsets of share groups.
 	mayMark, mayShare bool
+	// targetBroker has answered during the checks.
+	targetBroker int32
+	// maxMetadata is the longest metadata of an offset that the target takes.
+	maxMetadata int64
 
 	memory, searches, encoders *semaphore.Weighted
 	copiers                    sync.WaitGroup
@@ -95,8 +101,10 @@ func (p *Push) Run(ctx context.Context, kaas, target *kgo.Client) (*Report, erro
 	if err != nil {
 		return nil, err
 	}
-	if report := p.report(); p.DryRun || report.Failed() {
+	if report := p.report(); report.Failed() {
 		return report, nil
+	} else if p.DryRun {
+		return report, p.persist(ctx, p.claim.mayTake)
 	}
 	if err := p.persist(ctx, p.claim.take); err != nil {
 		return nil, err
@@ -122,7 +130,7 @@ func (p *Push) check(ctx context.Context) (plans []*plan, _ error) {
 			}
 			return err
 		},
-		p.readGroups, p.checkGroups,
+		p.readGroups, p.readGroupSettings, p.checkGroups, p.checkGaps,
 	} {
 		if err := p.persist(ctx, step); err != nil {
 			return nil, err
@@ -157,6 +165,7 @@ func (p *Push) checkClusters(ctx context.Context) error {
 	}
 	for _, broker := range target.Brokers {
 		if p.mayMark, err = p.target.mayWriteMarkers(ctx, broker.NodeID); err == nil {
+			p.targetBroker = broker.NodeID
 			break
 		}
 	}
@@ -185,6 +194,9 @@ func (p *Push) supervise(ctx context.Context, plans []*plan) error {
 		last, began := p.isSettled(), time.Now()
 		all := last || time.Since(comparedAt) >= settingsInterval
 		err := p.round(ctx, all)
+		if last = last && p.isSettled(); err == nil && last && !p.Follow {
+			err = p.finish(ctx)
+		}
 		p.mu.Lock()
 		p.roundErr = err
 		p.mu.Unlock()
@@ -217,7 +229,18 @@ func (p *Push) round(ctx context.Context, all bool) error {
 	if err := p.readGroups(ctx); err != nil {
 		return err
 	}
-	return p.copyGroups(ctx)
+	return p.copyGroups(ctx, false)
+}
+
+// finish gives the groups' offsets their full retention, and checks what the target has deleted
+// during the copy.
+func (p *Push) finish(ctx context.Context) error {
+	for _, step := range []func(context.Context) error{p.restartExpiry, p.checkGaps, p.readGroups} {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	return p.copyGroups(ctx, true)
 }
 
 // start applies the plans of the topics that have passed their checks, and starts their partitions.

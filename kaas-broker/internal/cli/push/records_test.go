@@ -160,7 +160,9 @@ func TestDivergedLogsAreRefused(t *testing.T) {
 				w.kaas.write("orders", "a", "b")
 				diverge(w)
 				w.refused("", "orders: partition 0: the logs have diverged", "fresh copy", "destroys all records that only the target has", "nothing was written")
-				w.refused("--new-offsets .*", "diverged")
+				if !strings.Contains(name, "empty") { // see TestAnEmptiedTarget
+					w.refused("--new-offsets .*", "diverged")
+				}
 				w.push("--exclude-topics orders", 0, "copied 1 record")
 			})
 		})
@@ -194,8 +196,8 @@ func TestTrimmedLogs(t *testing.T) {
 		w.kaas.trim("seam", 2)
 		w.kaas.trim("fresh", 2)
 		w.kafka.trim("expired", 2)
-		w.push("", 0, "gap-0: kaas has deleted the offsets below 4, and the target had only those below 2", "!seam-0", "!fresh-0",
-			"expired-0: the offsets below 2 are not copied")
+		w.push("--accept-gaps expired", 0, "gap-0: kaas has deleted the offsets below 4, and the target had only those below 2", "!seam-0", "!fresh-0",
+			"expired-0: the target has deleted the offsets below 2")
 		w.kafka.wantLog("gap", "0:old 1:older 4:c")
 		w.kafka.wantLog("seam", "0:old 1:older 2:a 3:b 4:c")
 		w.kafka.wantLog("expired", "2:a 3:b 4:c")
@@ -206,11 +208,13 @@ func TestTrimmedLogs(t *testing.T) {
 func TestTooManyMarkers(t *testing.T) {
 	play(t, setup{}, func(w *world) {
 		w.kaas.do("topics create orders")
-		w.kaas.write("orders", append(make([]string, 100_001), "kept")...)
-		w.kaas.trim("orders", 100_001)
-		w.refused("", "100001 markers for 0 records", "--new-offsets")
+		w.kaas.write("orders", append(make([]string, 100_002), "kept")...)
+		w.kaas.trim("orders", 100_002)
+		w.refused("", "100002 markers for 1 records", "--new-offsets")
+		w.kaas.write("orders", "enough")
+		w.push("--dry-run", 0, "orders 1 2 100002 0 same", "kafka-go")
 		w.push("--new-offsets orders", 0)
-		w.kafka.wantLog("orders", "0:kept")
+		w.kafka.wantLog("orders", "0:kept 1:enough")
 	})
 }
 
@@ -307,6 +311,7 @@ func TestLargeRecords(t *testing.T) {
 			w.kaas.send(&kgo.Record{Topic: "lowered", Value: noise[i*2000:][:2000]})
 		}
 		w.kaas.do("config set -t lowered max.message.bytes=10000")
+		w.push("--dry-run", 1, "lowered: partition 0: the record at offset 0 takes", "max.message.bytes", "!large: partition")
 		w.push("--timeout 5s", 1, "lowered: partition 0: the record at offset 0 takes", "raise the topic's max.message.bytes")
 		w.wantSame("large")
 

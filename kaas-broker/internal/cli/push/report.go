@@ -31,6 +31,8 @@ type TopicReport struct {
 	Markers         int64             `json:"markers"`
 	// Left counts the offsets that are still to be copied. It is -1 if a part of the topic has stopped.
 	Left int64 `json:"left"`
+	// ReplicationFactor is that of a created topic.
+	ReplicationFactor int `json:"replicationFactor,omitempty"`
 	// NewOffsets means that offsets differ between the clusters.
 	NewOffsets bool   `json:"newOffsets"`
 	Error      string `json:"error,omitempty"`
@@ -56,7 +58,9 @@ func (r *Report) Failed() bool {
 func (p *Push) report() *Report {
 	r := &Report{Written: p.copying, Topics: []TopicReport{}, Groups: []GroupReport{}}
 	for _, t := range p.sortedTopics() {
-		r.Topics = append(r.Topics, t.report())
+		if r.Topics = append(r.Topics, t.report()); r.Topics[len(r.Topics)-1].Markers > 0 {
+			p.warnf("kafka-go delivers markers as messages: if it reads a topic that gets markers, copy that topic with --new-offsets")
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.groups)) {
 		g := p.groups[name]
@@ -72,6 +76,7 @@ func (p *Push) report() *Report {
 func (t *topic) report() TopicReport {
 	r := TopicReport{
 		Name: t.name, Partitions: t.count, Created: t.created, AddedPartitions: t.added, Settings: t.settings, Error: errorText(t.err),
+		ReplicationFactor: t.replicas,
 	}
 	stopped := 0
 	for _, part := range t.partitions {
@@ -93,12 +98,6 @@ func (t *topic) report() TopicReport {
 func (p *Push) warnOfGroup(g *group) {
 	if g.active && !p.Follow && (p.copying || p.DryRun) {
 		p.warnf("group %s still has members on kaas: stop them before the last push", g.name)
-	}
-	for _, part := range slices.SortedFunc(maps.Keys(g.offsets), func(a, b *partition) int { return cmp.Compare(a.String(), b.String()) }) {
-		if o := g.offsets[part]; o.ahead > 0 {
-			p.warnf("group %s keeps its offset %d of %s on the target, and would continue at %d with that of kaas; "+
-				"to lower it, run kaas groups reset-offsets there", g.name, o.ahead, part, o.target)
-		}
 	}
 }
 
@@ -134,6 +133,8 @@ func (p *Push) Progress() string {
 				obstacle = fmt.Sprintf("%s: %v", part, s.err)
 			} else if obstacle == "" && s.openTransaction {
 				obstacle = fmt.Sprintf("waiting for an open transaction in %s on kaas (see kaas transactions)", part)
+			} else if obstacle == "" && s.markersLeft > maxMarkers {
+				obstacle = fmt.Sprintf("%s needs %d more markers", part, s.markersLeft)
 			}
 		}
 	}

@@ -4,13 +4,9 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"hash/maphash"
 	"math"
 	"time"
 )
-
-// keysPerPass bounds the memory of a comparison of keys.
-const keysPerPass = 200_000
 
 var errOpenTransaction = errors.New("the target has an open transaction: stop its producer there, and wait for the transaction's end or abort it")
 
@@ -25,16 +21,19 @@ func (p *partition) resume(ctx context.Context) error {
 		return err
 	}
 	if p.stable = source.stable; !p.known || p.at.end != target.stable {
-		if err := p.push.searches.Acquire(ctx, 1); err != nil {
-			return err
-		}
-		defer p.push.searches.Release(1)
 		if err := p.locate(ctx, source, target); err != nil {
 			return err
 		}
 	}
-	p.inDoubt = false
-	if p.at.next < source.start {
+	if p.inDoubt = false; !p.known {
+		if err := p.checkEarlierCopy(ctx, source); err != nil {
+			return err
+		}
+	}
+	if p.known = true; p.at.next < source.start {
+		if err := p.beforeSkip(ctx); err != nil {
+			return err
+		}
 		if missed := max(p.at.next, p.at.end-p.at.shift); missed < source.start && p.at.end > 0 {
 			p.push.warnf("%s: kaas has deleted the offsets below %d, and the target had only those below %d", p, source.start, missed)
 		}
@@ -68,6 +67,10 @@ func (p *partition) settledTarget(ctx context.Context) (span, error) {
 
 // locate searches kaas for the target's last record.
 func (p *partition) locate(ctx context.Context, source, target span) error {
+	if err := p.push.searches.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer p.push.searches.Release(1)
 	last, err := target.last(ctx)
 	if err != nil {
 		return err
@@ -75,9 +78,15 @@ func (p *partition) locate(ctx context.Context, source, target span) error {
 	at := p.at
 	at.end, p.lastSequence = target.stable, 0
 	if last == nil {
-		at.next, at.shift, err = target.start, 0, p.checkEmpty(ctx, source, target)
-	} else if at.next, at.shift, err = p.after(ctx, last, source, target); err == nil {
-		err = p.checkTombstones(ctx, last, at.next, source, target)
+		at.next, at.shift, err = p.afterEmpty(ctx, source, target)
+	} else {
+		at.next, at.shift, err = p.after(ctx, last, source, target)
+	}
+	if err == nil && at.shift == 0 && p.topic.limits.Load().compacted {
+		var copied bool
+		if copied, err = endsInTombstones(ctx, source, target, at.next); copied {
+			at.next = target.stable
+		}
 	}
 	if err != nil {
 		return err
@@ -93,7 +102,7 @@ func (p *partition) locate(ctx context.Context, source, target span) error {
 	} else if p.inDoubt && written > 0 {
 		at.markers += written
 	}
-	p.at, p.known = at, true
+	p.at = at
 	return nil
 }
 
@@ -102,17 +111,24 @@ func (p *partition) isOwn(r *record) bool {
 	return r.batch.ProducerID() >= 0 && r.batch.ProducerID() == p.push.claim.producerID
 }
 
-// checkEmpty accepts a target without records. The copy continues at its log start, because what
-// follows that is only markers.
-func (p *partition) checkEmpty(ctx context.Context, source, target span) error {
-	if target.start > source.stable {
-		return refusef("the logs have diverged: the target starts at offset %d, and kaas ends at %d; %s", target.start, source.stable, adviceFreshCopy)
+// afterEmpty is after for a target without records. Nothing shows that it has ever had those of
+// kaas, so even expired ones count as a gap. Only markers follow its log start.
+func (p *partition) afterEmpty(ctx context.Context, source, target span) (next, shift int64, _ error) {
+	first, err := source.first(ctx, source.start)
+	switch {
+	case err != nil:
+		return 0, 0, err
+	case target.start <= source.stable && (first == nil || first.offset >= target.start):
+	case p.topic.policy.mayMove:
+		return source.start, target.stable - source.start, nil
+	case target.start > source.stable:
+		return 0, 0, refusef("the logs have diverged: the target starts at offset %d, and kaas ends at %d; %s, or, %s",
+			target.start, source.stable, adviceNewOffsets, adviceFreshCopy)
+	case !p.topic.acceptsGaps && !p.known:
+		return 0, 0, refusef(deletedOffsets+": %s, or copy them to other offsets with --new-offsets; otherwise, %s",
+			target.start, first.offset, adviceAcceptGaps, adviceFreshCopy)
 	}
-	if first, err := source.first(ctx, source.start); err != nil || first == nil || first.offset >= target.start {
-		return err
-	}
-	p.push.warnf("%s: the offsets below %d are not copied, because the target has already deleted them", p, target.start)
-	return nil
+	return target.start, 0, nil
 }
 
 // after returns the offset on kaas that follows the target's last record, and how much higher the
@@ -126,12 +142,13 @@ func (p *partition) after(ctx context.Context, last *record, source, target span
 		return 0, 0, err
 	} else if !superseded {
 		if deleted, err := p.predates(ctx, last, source, target); err != nil || deleted {
-			return last.offset + 1, 0, err
+			next = min(last.offset+1, source.start)
+			return next, last.offset + 1 - next, err
 		}
 		return 0, 0, refusef("the logs have diverged: kaas lacks the target's last record, at offset %d, and possibly many before it; "+
 			"leave the topic out with --exclude-topics, or, %s", last.offset, adviceFreshCopy)
 	}
-	if next, err = firstMissing(ctx, source, target); err != nil {
+	if next, err = p.firstMissing(ctx, source, target); err != nil {
 		return 0, 0, err
 	}
 	// If kaas has no record between the two offsets, both mean the same place.
@@ -145,15 +162,19 @@ func (p *partition) after(ctx context.Context, last *record, source, target span
 // predates reports whether retention on kaas has deleted a record of the target. Where offsets have
 // moved, a low offset alone could also be that of another producer's new record.
 func (p *partition) predates(ctx context.Context, r *record, source, target span) (bool, error) {
-	if r.offset >= source.start || p.isOwn(r) || target.stable == source.start {
-		return r.offset < source.start, nil
+	below := r.offset < source.start
+	if below && (p.isOwn(r) || target.stable == source.start) || !below && (source.start == 0 || !p.topic.policy.mayMove) {
+		return below, nil
 	}
 	newest, seen := int64(math.MinInt64), 0
 	err := source.scan(ctx, source.start, source.stable, func(first record) bool {
 		newest, seen = max(newest, first.timestamp), seen+1
 		return newest < r.timestamp && seen < neighborhood
 	})
-	return seen == 0 || r.timestamp <= newest, err
+	if seen == 0 {
+		return below || p.isOwn(r) || isOlder(r.timestamp, p.topic.limits.Load().sourceRetention.millis, time.Now()), err
+	}
+	return r.timestamp <= newest, err
 }
 
 // isSuperseded reports whether compaction on kaas can have removed a record of the target.
@@ -166,19 +187,20 @@ func (p *partition) isSuperseded(ctx context.Context, r *record, source span) (s
 	if err != nil || !removed {
 		return false, err
 	}
-	if limits.outlivesTombstones(time.UnixMilli(r.timestamp)) {
-		return true, nil // its tombstone may be gone too, which checkTombstones finds
-	}
+	hasKey := false
 	err = source.scan(ctx, source.start, source.stable, func(other record) bool {
-		// Another producer's record is newer than those that kaas has of its key.
-		superseded = bytes.Equal(other.Key, r.Key) && (other.timestamp >= r.timestamp || other.offset > r.offset || p.isOwn(r))
+		if bytes.Equal(other.Key, r.Key) {
+			// Another producer's record is newer than those that kaas has of its key.
+			hasKey, superseded = true, other.timestamp >= r.timestamp || other.offset > r.offset || p.isOwn(r)
+		}
 		return !superseded
 	})
-	return superseded, err
+	// The key's tombstone may be gone too, which checkKeys finds.
+	return superseded || !hasKey && isOlder(r.timestamp, limits.tombstoneMillis, time.Now()), err
 }
 
 // firstMissing bisects kaas for the offset after the last record that the target has.
-func firstMissing(ctx context.Context, source, target span) (int64, error) {
+func (p *partition) firstMissing(ctx context.Context, source, target span) (int64, error) {
 	oldest, err := target.first(ctx, target.start)
 	if err != nil || oldest == nil {
 		return source.start, err
@@ -191,6 +213,11 @@ func firstMissing(ctx context.Context, source, target span) (int64, error) {
 			var found int64
 			found, err = target.find(ctx, r, source)
 			copied = found != notFound || r.offset < target.start && r.timestamp <= oldest.timestamp
+			if err == nil && !copied && r.Value == nil && !p.topic.policy.mayMove {
+				var later *record // the target may have dropped the tombstone before kaas
+				later, err = target.first(ctx, r.offset)
+				copied = later != nil && later.offset > r.offset
+			}
 		}
 		if err != nil {
 			return 0, err
@@ -210,51 +237,6 @@ func (s span) hasRemoved(ctx context.Context, from int64) (bool, error) {
 	}
 	for c, err := range s.chunks(ctx, from, s.stable) {
 		if err != nil || c.removed {
-			return err == nil, err
-		}
-	}
-	return false, nil
-}
-
-// checkTombstones refuses to continue if kaas may have dropped a tombstone that the target lacks.
-func (p *partition) checkTombstones(ctx context.Context, last *record, next int64, source, target span) error {
-	limits := p.topic.limits.Load()
-	if !limits.compacted || !limits.outlivesTombstones(time.UnixMilli(last.timestamp)) || !limits.outlivesTombstones(p.readAt) {
-		return nil
-	}
-	risk, err := source.hasRemoved(ctx, next)
-	if err == nil && risk && p.isOwn(last) {
-		// An interrupted copy of old records also ends in an old one, and must be able to continue.
-		risk, err = hasDeletedKey(ctx, source, target)
-	}
-	if err != nil || !risk {
-		return err
-	}
-	return refusef("kaas has compacted the partition, and the target's last record is older than delete.retention.ms, "+
-		"so deleted keys could return: %s", adviceFreshCopy)
-}
-
-// hasDeletedKey reports whether the target has a value for a key of which kaas has no record.
-func hasDeletedKey(ctx context.Context, source, target span) (bool, error) {
-	seed, passes := maphash.MakeSeed(), uint64(target.stable-target.start)/keysPerPass+1
-	for pass := range passes {
-		live := map[uint64]bool{}
-		err := target.scan(ctx, target.start, target.stable, func(r record) bool {
-			if key := maphash.Bytes(seed, r.Key); r.Value == nil {
-				delete(live, key)
-			} else if key%passes == pass {
-				live[key] = true
-			}
-			return true
-		})
-		if err != nil {
-			return false, err
-		}
-		err = source.scan(ctx, source.start, source.stable, func(r record) bool {
-			delete(live, maphash.Bytes(seed, r.Key))
-			return len(live) > 0
-		})
-		if err != nil || len(live) > 0 {
 			return err == nil, err
 		}
 	}

@@ -6,8 +6,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -25,14 +23,19 @@ const (
 	retentionBytes  = "retention.bytes"
 	timestampType   = "message.timestamp.type"
 	createTime      = "CreateTime"
+
+	maxDecompressedBytes = "max.decompressed.message.bytes"
+	timestampAfter       = "message.timestamp.after.max.ms"
+	timestampBefore      = "message.timestamp.before.max.ms"
+	timestampDifference  = "message.timestamp.difference.max.ms"
 )
 
 // allowances are the settings with which a lower value makes the target delete or refuse more.
-var allowances = []string{retentionMs, retentionBytes, deleteRetention, "min.compaction.lag.ms", maxMessageBytes, "message.timestamp.after.max.ms"}
+var allowances = []string{retentionMs, retentionBytes, deleteRetention, "min.compaction.lag.ms", maxMessageBytes, timestampAfter}
 
 // afterCutover are the settings with which the target would replace or refuse the copied
 // timestamps.
-var afterCutover = []string{timestampType, "message.timestamp.before.max.ms", "message.timestamp.difference.max.ms"}
+var afterCutover = []string{timestampType, timestampBefore, timestampDifference}
 
 // settings are those of a topic in one cluster.
 type settings struct {
@@ -119,27 +122,4 @@ func (p *Push) dropInvalid(topic string, chosen map[string]string, validate func
 		}
 	}
 	return validate(chosen)
-}
-
-// limits are what the partitions of a topic need to know of its settings.
-type limits struct {
-	batchBytes int // on the target
-	compacted  bool
-	// tombstoneMillis is how long kaas keeps a tombstone.
-	tombstoneMillis int64
-}
-
-func newLimits(source, target, chosen map[string]string) *limits {
-	target = maps.Clone(target)
-	maps.Copy(target, chosen)
-	return &limits{
-		batchBytes:      int(min(number(target, maxMessageBytes), number(target, "segment.bytes"), 2*maxFetchBytes)),
-		compacted:       strings.Contains(source[cleanupPolicy], "compact"),
-		tombstoneMillis: number(source, deleteRetention),
-	}
-}
-
-// outlivesTombstones reports whether a tombstone that was written after a time can be gone.
-func (l *limits) outlivesTombstones(t time.Time) bool {
-	return t.UnixMilli() < time.Now().UnixMilli()-l.tombstoneMillis
 }

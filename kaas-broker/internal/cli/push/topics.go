@@ -21,14 +21,16 @@ import (
 // topic is a topic of kaas that is selected for the copy.
 type topic struct {
 	topicRef
-	policy offsetPolicy
-	limits atomic.Pointer[limits]
+	policy      offsetPolicy
+	acceptsGaps bool
+	limits      atomic.Pointer[limits]
 
 	// The goroutine of Run changes what follows, under Push.mu.
 	count      int // of its partitions on kaas, also if a check has stopped it
 	partitions []*partition
 	cancels    []context.CancelFunc
 	created    bool
+	replicas   int // if it is created
 	added      int
 	settings   map[string]string
 	// err has stopped the whole topic.
@@ -72,7 +74,9 @@ func (p *Push) survey(ctx context.Context, all bool) (plans []*plan, _ error) {
 	for _, l := range listed {
 		t := p.topicFor(l)
 		if t.err == nil && (all || len(l.Partitions) > len(t.partitions)) {
-			plans = append(plans, &plan{topic: t, count: len(l.Partitions), err: p.source.permits(l, aclRead, kmsg.ACLOperationRead)})
+			plans = append(plans, &plan{
+				topic: t, count: len(l.Partitions), sourceReplicas: replicationFactor(l), err: p.source.permits(l, aclRead, kmsg.ACLOperationRead),
+			})
 		}
 	}
 	if len(plans) == 0 {
@@ -110,7 +114,10 @@ func (p *Push) topicFor(listed *kmsg.MetadataResponseTopic) *topic {
 	defer p.mu.Unlock()
 	ref := topicRef{text(listed.Topic), listed.TopicID}
 	if t := p.topics[ref.name]; t == nil || t.gone {
-		p.topics[ref.name] = &topic{topicRef: ref, policy: offsetPolicy{p.NewOffsets.MatchString(ref.name), p.mayMark}, settings: map[string]string{}}
+		p.topics[ref.name] = &topic{
+			topicRef: ref, policy: offsetPolicy{p.NewOffsets.MatchString(ref.name), p.mayMark},
+			acceptsGaps: p.AcceptGaps.MatchString(ref.name), settings: map[string]string{},
+		}
 		p.changedAt = time.Now()
 	}
 	p.topics[ref.name].count = len(listed.Partitions)
@@ -158,6 +165,9 @@ func (p *Push) refuseMirrored(ctx context.Context, plans []*plan) error {
 		for _, t := range m.Topics {
 			if t.State != adminapi.StatePromoted && t.State != adminapi.StateBlocked {
 				following[t.Name] = m.Name
+			} else if t.State == adminapi.StatePromoted && p.topics[t.Name] != nil {
+				p.warnf("the mirror %s reports records that are pushed to its source as left behind: "+
+					"run kaas mirror delete %[1]s once no topic follows it, which keeps the topics", m.Name)
 			}
 		}
 	}

@@ -37,7 +37,7 @@ func TestLogAppendTime(t *testing.T) {
 		w.refused("", "the target would replace its timestamps", "message.timestamp.type=CreateTime")
 		w.push("--dry-run", 1, "stamped 1 0 0 - stopped")
 		w.kafka.do("config set -t stamped message.timestamp.type=CreateTime")
-		w.push("--timeout 5s", 1, "refuses a timestamp", "message.timestamp.before.max.ms")
+		w.push("--timeout 5s", 1, "which the target refuses", "raise the topic's message.timestamp.before.max.ms")
 		w.kafka.do("config unset -t stamped message.timestamp.before.max.ms")
 		w.push("", 0, "set message.timestamp.type=LogAppendTime on the target after the last push", "set message.timestamp.before.max.ms=1000")
 		w.wantSame("stamped")
@@ -56,7 +56,7 @@ func TestAfterAMigration(t *testing.T) {
 		w.kaas.do("mirror promote old --all")
 		w.kaas.write("orders", "new")
 		w.kaas.commit("billing", "orders", 11)
-		w.push("", 0, "copied 1 record and the offsets of 1 group")
+		w.push("", 0, "copied 1 record and the offsets of 1 group", "run kaas mirror delete old")
 		w.wantSame("orders")
 		w.kafka.wantCommitted("billing", "orders", 11)
 
@@ -176,6 +176,7 @@ func TestACLs(t *testing.T) {
 			{"offset 3 has no record, and the target refuses the marker", w.kafka, "alter~cluster"},
 			{"Write on the transactional id shop.push", w.kafka, "write~transactional-id~shop.*"},
 		} {
+			w.refused(flags+" --dry-run", step.missing)
 			w.refused(flags, step.missing)
 			step.site.do("acls create ada --allow " + step.grant)
 		}
