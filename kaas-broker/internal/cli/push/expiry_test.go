@@ -66,7 +66,7 @@ func TestTheTargetHasDeletedItsOldestRecords(t *testing.T) {
 				expect(w.t, w.pushFor(5*time.Second, flags+" --follow"), 0, "would fail the last push")
 
 				w.kaas.do("config set -t orders retention.ms=604800000")
-				w.agree(flags, 0, "orders has expired records")
+				w.agree(flags, 0, "orders has expired records, which the target has already deleted")
 				w.kaas.commit("billing", "orders", 0)
 				w.agree(flags, 1, "group billing continues at 0")
 				w.agree(flags+" --accept-gaps orders", 0, "group billing continues at 0")
@@ -103,6 +103,13 @@ func TestOverwrittenKeysAfterAMigration(t *testing.T) {
 	})
 }
 
+func (s *site) stallAfterOneProduce() {
+	s.intercept(kmsg.Produce, func(ctx context.Context, r *protocol.Request, start protocol.StartFunc) protocol.FinishFunc {
+		s.intercept(kmsg.Produce, func(context.Context, *protocol.Request, protocol.StartFunc) protocol.FinishFunc { return hangUp })
+		return start(ctx, r)
+	})
+}
+
 // The second stall comes after the copy has compared the keys and begun to skip offsets.
 func TestATombstoneExpiresDuringAStall(t *testing.T) {
 	for _, backlog := range []bool{false, true} {
@@ -114,10 +121,7 @@ func TestATombstoneExpiresDuringAStall(t *testing.T) {
 					w.kaas.write("table", "b=2")
 					w.kaas.compact("table", "end")
 				}
-				w.kafka.intercept(kmsg.Produce, func(ctx context.Context, r *protocol.Request, start protocol.StartFunc) protocol.FinishFunc {
-					w.kafka.intercept(kmsg.Produce, func(context.Context, *protocol.Request, protocol.StartFunc) protocol.FinishFunc { return hangUp })
-					return start(ctx, r)
-				})
+				w.kafka.stallAfterOneProduce()
 				result := w.pushBeside(2*time.Minute, "--follow")
 				time.Sleep(5 * time.Second)
 				w.kaas.write("table", "deleted=")
@@ -223,5 +227,77 @@ func TestARestoredTopicIsFollowedAgain(t *testing.T) {
 		w.kaas.write("orders", "b")
 		expect(w.t, <-result, 0)
 		w.wantSame("orders")
+	})
+}
+
+func TestTrimmedKeysCountOnlyIfATombstoneCanHaveExpired(t *testing.T) {
+	play(t, setup{}, func(w *world) {
+		w.kaas.do("topics create windows"+compacted, "config set -t windows cleanup.policy=compact,delete")
+		w.kafka.do("topics create windows -c kaas.cleanup.paused=true")
+		w.write("windows", "a", "b")
+		w.kaas.write("windows", "c=1", "c=2")
+		w.kaas.compact("windows", "end")
+		w.kaas.trim("windows", 1)
+		w.kaas.do("config set -t windows delete.retention.ms=1000")
+		w.agree("", 1, "deleted keys could return")
+		w.kaas.do("config set -t windows delete.retention.ms=86400000")
+		w.agree("", 0)
+		w.kafka.wantLog("windows", "0:a 1:b 3:c=2 4:end")
+	})
+}
+
+// The copy stalls after its first skip, and retention removes the deleted key's value on kaas.
+func TestATombstoneOfATrimmedKeyIsLostDuringABacklog(t *testing.T) {
+	for name, c := range map[string]struct{ tombstoneMillis, logStart int64 }{"compaction": {1000, 1}, "retention": {86400000, 5}} {
+		t.Run(name, func(t *testing.T) {
+			play(t, setup{}, func(w *world) {
+				w.kaas.do("topics create windows"+compacted,
+					fmt.Sprint("config set -t windows cleanup.policy=compact,delete delete.retention.ms=", c.tombstoneMillis))
+				w.kaas.write("windows", "deleted=1", "b=1", "b=2")
+				w.kaas.compact("windows", "end")
+				w.kafka.stallAfterOneProduce()
+				result := w.pushBeside(2*time.Minute, "--follow")
+				time.Sleep(5 * time.Second)
+				w.kaas.write("windows", "deleted=")
+				for _, text := range numbered("roll", 4) {
+					w.kaas.compact("windows", text)
+				}
+				w.kaas.trim("windows", c.logStart)
+				w.kafka.intercept(kmsg.Produce, nil)
+				expect(w.t, <-result, 1, "deleted keys could return")
+				w.agree("", 1, "deleted keys could return")
+			})
+		})
+	}
+}
+
+func TestGroupsAreJoinedWithASessionTimeoutThatTheTargetAllows(t *testing.T) {
+	for setting, timeout := range map[string]time.Duration{
+		"group.max.session.timeout.ms=30000": 30 * time.Second, "group.min.session.timeout.ms=60000": time.Minute,
+	} {
+		t.Run(setting, func(t *testing.T) {
+			play(t, setup{secured: true, targetSettings: []string{setting}}, func(w *world) {
+				w.both("topics create orders")
+				w.write("orders", "a")
+				w.kaas.commit("billing", "orders", 1)
+				w.kafka.commit("billing", "orders", 0)
+				member := w.kafka.newClient(kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.SessionTimeout(timeout))
+				time.Sleep(5 * time.Second)
+				member.Close()
+				w.kafka.do("acls create ada --allow write~transactional-id~* --allow all~topic~* --allow read~group~*")
+				w.kafka.user = "ada"
+				w.agree("", 0)
+			})
+		})
+	}
+}
+
+func TestMarkersWouldExceedTheRetentionSize(t *testing.T) {
+	play(t, setup{}, func(w *world) {
+		w.kaas.do("topics create sized -c retention.bytes=5000 -c segment.bytes=5000")
+		w.kaas.write("sized", "a")
+		w.kaas.begin("sized", numbered("", 200)...)(kgo.TryAbort)
+		w.push("--dry-run --new-offsets sized", 0)
+		w.agree("", 1, "--accept-gaps")
 	})
 }

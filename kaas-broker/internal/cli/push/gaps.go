@@ -3,6 +3,7 @@ package push
 import (
 	"context"
 	"fmt"
+	"math"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -97,12 +98,15 @@ func (p *partition) checkGaps(ctx context.Context, slowest *consumer) error {
 	} else if !expired {
 		return p.gapf(adviceFreshCopy, deletedOffsets, start, first.offset)
 	}
-	if first.offset < start || isOlder(first.timestamp, limits.targetRetention.millis, time.Now()) {
+	if first.offset < start {
+		p.push.warnf("%s has expired records, which the target has already deleted: if an application without a group "+
+			"needs them, raise the topic's retention on kaas, and make a fresh copy", p.topic.name)
+	} else if isOlder(first.timestamp, limits.targetRetention.millis, time.Now()) {
 		p.push.warnf("%s has expired records, which the target may delete sooner than kaas: "+
 			"if an application without a group needs them, raise the topic's retention on kaas first", p.topic.name)
 	}
-	if unread == nil {
-		return nil
+	if err := p.checkGrowth(ctx, source, first); err != nil || unread == nil {
+		return err
 	}
 	return p.checkUnread(ctx, source, slowest.group, unread)
 }
@@ -151,11 +155,29 @@ func (p *partition) targetStart(ctx context.Context, source span, first *record)
 	return start, err
 }
 
+// checkGrowth finds a log that fits into retention.bytes on kaas, and that its markers make a whole
+// segment too large for the target.
+func (p *partition) checkGrowth(ctx context.Context, source span, first *record) error {
+	limits := p.topic.limits.Load()
+	kept := limits.targetRetention.bytes
+	if p.progress().markers*markerBytes < limits.segmentBytes || kept > math.MaxInt64-limits.segmentBytes {
+		return nil
+	}
+	if full, err := source.fills(ctx, first.offset, limits.sourceRetention.bytes, false); err != nil || full {
+		return err
+	}
+	if full, err := source.fills(ctx, first.offset, kept+limits.segmentBytes, true); err != nil || !full {
+		return err
+	}
+	return p.gapf("raise that setting on kaas, from where it is copied, or use --new-offsets",
+		"markers make the copy exceed %s, so the target deletes its oldest records", retentionBytes)
+}
+
 // checkUnread checks that the target keeps a group's next record, and so all later ones.
 func (p *partition) checkUnread(ctx context.Context, source span, group string, unread *record) error {
 	const (
 		gap    = "group %s continues at offset %d, which the target may delete at once because of %s"
-		advice = "raise that setting on kaas, from where it is copied, or let the group catch up"
+		advice = "raise that setting on kaas, from where it is copied, let the group catch up, or leave it out with --groups"
 	)
 	kept := p.topic.limits.Load().targetRetention
 	if isOlder(unread.timestamp, kept.millis, time.Now()) {

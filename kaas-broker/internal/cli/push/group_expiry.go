@@ -21,11 +21,14 @@ const (
 	// defaultOffsetsRetention is Kafka's, in minutes.
 	defaultOffsetsRetention = 7 * 24 * 60
 
-	// The session timeout is that of default clients, which a target will allow. The rebalance
-	// timeout removes the member of a killed command.
-	sessionTimeoutMillis, rebalanceTimeoutMillis = 45_000, 5_000
-	maxJoins                                     = 64
+	// The rebalance timeout removes the member of a killed command.
+	rebalanceTimeoutMillis = 5_000
+	maxJoins               = 64
 )
+
+// sessionTimeoutsMillis are tried in order, because the user may lack the ACL to read which ones the
+// target allows.
+var sessionTimeoutsMillis = []int32{45_000, 30_000, 10_000, 6_000, 60_000, 300_000, 1_800_000}
 
 // readGroupSettings reads the target's limits for offsets. They stay unknown without
 // DescribeConfigs on the cluster.
@@ -83,9 +86,15 @@ func (c *cluster) joinAndLeave(ctx context.Context, group admin.GroupSummary) er
 	defer client.Close()
 	join := kmsg.NewPtrJoinGroupRequest()
 	join.Group, join.ProtocolType = group.Name, group.ProtocolType
-	join.SessionTimeoutMillis, join.RebalanceTimeoutMillis = sessionTimeoutMillis, rebalanceTimeoutMillis
+	join.RebalanceTimeoutMillis = rebalanceTimeoutMillis
 	join.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: new(kmsg.ConsumerMemberMetadata).AppendTo(nil)}}
-	joined, err := join.RequestWith(ctx, client)
+	var joined *kmsg.JoinGroupResponse
+	for _, timeout := range sessionTimeoutsMillis {
+		join.SessionTimeoutMillis = timeout
+		if joined, err = join.RequestWith(ctx, client); err != nil || joined.ErrorCode != kerr.InvalidSessionTimeout.Code {
+			break
+		}
+	}
 	if err == nil && joined.ErrorCode == kerr.MemberIDRequired.Code {
 		join.MemberID = joined.MemberID
 		joined, err = join.RequestWith(ctx, client)

@@ -24,6 +24,7 @@ type limits struct {
 	// These are from the target, as it is after the copy of the settings.
 	targetRetention                                   retention
 	batchBytes, recordBytes, pastMillis, futureMillis limit
+	segmentBytes                                      int64
 	needsKeys                                         bool
 	codec                                             batch.Compression
 }
@@ -46,12 +47,12 @@ func newLimits(source, target, chosen map[string]string) *limits {
 	}
 	l := &limits{
 		compacted: strings.Contains(source[cleanupPolicy], "compact"), tombstoneMillis: number(source, deleteRetention),
-		sourceRetention: newRetention(source), targetRetention: newRetention(target),
+		sourceRetention: newRetention(source), targetRetention: newRetention(target), segmentBytes: number(target, segmentBytes),
 		batchBytes: setting(maxMessageBytes), recordBytes: setting(maxDecompressedBytes),
 		pastMillis: timestamps(timestampBefore), futureMillis: timestamps(timestampAfter),
 		needsKeys: strings.Contains(target[cleanupPolicy], "compact"), codec: batch.KeepCompression,
 	}
-	for _, key := range []string{"segment.bytes", "internal.segment.bytes"} {
+	for _, key := range []string{segmentBytes, "internal.segment.bytes"} {
 		if segment := setting(key); segment.value < l.batchBytes.value {
 			l.batchBytes = segment
 		}
@@ -106,7 +107,7 @@ func (l limit) exceeded(offset, size int64) error {
 
 // advice names the cluster in which a change lasts, and also works before the topic is created.
 func (l limit) advice() string {
-	if l.key == maxMessageBytes || l.key == timestampAfter || strings.HasSuffix(l.key, "segment.bytes") {
+	if l.key == maxMessageBytes || l.key == timestampAfter || strings.HasSuffix(l.key, segmentBytes) {
 		return "raise the topic's " + l.key + " on kaas, from where it is copied"
 	}
 	return "raise the topic's " + l.key + " there, or create the topic with a higher one"

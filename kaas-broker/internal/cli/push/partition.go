@@ -43,8 +43,10 @@ type partition struct {
 	stable       int64 // of kaas
 	// countedTo is the offset up to which the records are known to be worth their markers.
 	countedTo int64
-	// skipping means that the keys must be compared when the copy has caught up.
-	skipping bool
+	// skipping means that the keys must be compared when the copy has caught up. From
+	// compareAt on, they must also be compared before the next skip.
+	skipping  bool
+	compareAt time.Time
 
 	mu    sync.Mutex
 	shown progress

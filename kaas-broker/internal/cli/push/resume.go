@@ -31,6 +31,7 @@ func (p *partition) resume(ctx context.Context) error {
 		}
 	}
 	if p.known = true; p.at.next < source.start {
+		p.compareAt = time.Time{} // retention also deletes new tombstones
 		if err := p.beforeSkip(ctx); err != nil {
 			return err
 		}

@@ -21,6 +21,7 @@ const (
 	maxMessageBytes = "max.message.bytes"
 	retentionMs     = "retention.ms"
 	retentionBytes  = "retention.bytes"
+	segmentBytes    = "segment.bytes"
 	timestampType   = "message.timestamp.type"
 	createTime      = "CreateTime"
 

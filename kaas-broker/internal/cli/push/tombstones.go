@@ -16,6 +16,10 @@ const keysPerPass = 400_000
 // remove a key's record in favor of one beyond the scanned offsets.
 const keyRescans = 3
 
+// comparisonBackoff is how many times the duration of a comparison a backlog is at least copied
+// before the next one, because delete.retention.ms can be 0.
+const comparisonBackoff = 4
+
 // checkEarlierCopy compares the keys at the start of a command. Nothing says whether an earlier
 // command has ended between a skip and its comparison, and timestamps are the producers' choice.
 func (p *partition) checkEarlierCopy(ctx context.Context, source span) error {
@@ -31,13 +35,13 @@ func (p *partition) checkEarlierCopy(ctx context.Context, source span) error {
 }
 
 // beforeSkip compares the keys before the copy first skips offsets that kaas has removed, which may
-// have had tombstones.
+// have had tombstones, and again when a newer tombstone can have expired.
 func (p *partition) beforeSkip(ctx context.Context) error {
-	if p.skipping || !p.topic.limits.Load().compacted {
+	if p.skipping && time.Now().Before(p.compareAt) || !p.topic.limits.Load().compacted {
 		return nil
 	}
 	err := p.checkKeys(ctx, true)
-	p.skipping = err == nil
+	p.skipping = p.skipping || err == nil
 	return err
 }
 
@@ -54,7 +58,7 @@ func (p *partition) afterSkips(ctx context.Context) error {
 // checkKeys fails if the target has a value for a key of which kaas has no record.
 //
 // Retention on kaas also removes keys, so values below its log start do not count. Before a skip
-// they do, unless they have expired on the target too.
+// that can have had a tombstone they do, unless they have expired on the target too.
 func (p *partition) checkKeys(ctx context.Context, skips bool) error {
 	if err := p.push.searches.Acquire(ctx, 1); err != nil {
 		return err
@@ -72,16 +76,28 @@ func (p *partition) checkKeys(ctx context.Context, skips bool) error {
 	if err != nil {
 		return err
 	}
-	kept, now := p.topic.limits.Load().targetRetention, time.Now()
+	limits, now := p.topic.limits.Load(), time.Now()
+	if skips && source.start > 0 && p.at.next >= source.start {
+		last, err := target.last(ctx)
+		if err != nil {
+			return err
+		}
+		skips = last != nil && (last.timestamp < 0 || isOlder(last.timestamp, limits.tombstoneMillis, now))
+	}
 	deleted, err := hasDeletedKey(ctx, source, target, func(r record) bool {
 		trimmed := r.offset < source.start
 		if p.at.moved {
 			trimmed = source.start > 0 && (first == nil || r.timestamp <= first.timestamp)
 		}
-		return r.Key != nil && r.Value != nil && (!trimmed || skips && !isOlder(r.timestamp, kept.millis, now))
+		return r.Key != nil && r.Value != nil && (!trimmed || skips && !isOlder(r.timestamp, limits.targetRetention.millis, now))
 	})
-	if err != nil || !deleted {
+	if err != nil {
 		return err
+	}
+	if !deleted {
+		kept := time.Duration(min(limits.tombstoneMillis, math.MaxInt32)) * time.Millisecond
+		p.compareAt = now.Add(max(kept, (1+comparisonBackoff)*time.Since(now)))
+		return nil
 	}
 	return refusef("the target has values of keys that kaas has deleted, and has been behind for longer than "+
 		"delete.retention.ms or the retention, so deleted keys could return: %s", adviceFreshCopy)
