@@ -90,7 +90,7 @@ func (r *Request) Forget() {
 // known.
 func (r *Request) Mute(d time.Duration) {
 	if x := r.exchange; x != nil && d > 0 {
-		x.pipeline.mute(time.Now().Add(d))
+		x.pipeline.mute(d)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.opentelemetry.io/otel/trace"
@@ -50,6 +51,8 @@ type connection struct {
 	closing     chan struct{}   // closed by the writer when a handler has said Close
 	answered    chan struct{}   // closed by the writer when it has finished the last request
 	saslSession *saslSession    // nil without SASL
+	opened      time.Time
+	claimedUser atomic.Pointer[string] // in the latest SASL exchange
 
 	// Only the reader uses these:
 	used     bool          // a request has come that needs authentication on a SASL listener
@@ -58,7 +61,8 @@ type connection struct {
 	unread   *bufio.Reader // what has been read from the stream
 
 	reasoned sync.Once
-	reason   error // set once, by because
+	reason   error       // set once, by because
+	ending   atomic.Bool // there is a reason
 }
 
 // exchange is one request from its start to its answer.
@@ -72,6 +76,7 @@ type exchange struct {
 	finish    FinishFunc
 	frame     []byte
 	charged   charge
+	sent      int64 // bytes of the response
 	pipelined bool
 	bare      bool       // a token without Kafka's headers; so is its answer
 	span      trace.Span // nil without a tracer
@@ -79,8 +84,6 @@ type exchange struct {
 
 // serve runs the connection until it has ended. It is the reader goroutine.
 func (c *connection) serve(ctx context.Context) {
-	c.stopping = ctx.Done()
-	ctx, c.cancel = context.WithCancelCause(ctx)
 	stop := context.AfterFunc(ctx, func() { c.end(errServerStops) })
 	defer stop()
 	err := c.open(ctx)
@@ -171,6 +174,7 @@ func (c *connection) because(reason error) {
 			reason = errServerStops
 		}
 		c.reason = reason
+		c.ending.Store(true)
 	})
 }
 

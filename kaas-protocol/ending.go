@@ -22,6 +22,8 @@ func endLabel(reason error) string {
 		return "idle"
 	case errors.Is(reason, errDraining), errors.Is(reason, errServerStops):
 		return "shutdown"
+	case errors.Is(reason, errDisconnected):
+		return "admin"
 	case errors.Is(reason, errShed):
 		return "files"
 	case errors.Is(reason, errAuthFailed):

@@ -20,6 +20,7 @@ type pipeline struct {
 	bytes      int64
 	mutedUntil time.Time
 	lastActive time.Time
+	activity   activity
 }
 
 func newPipeline(limits Limits, now time.Time) *pipeline {
@@ -28,6 +29,7 @@ func newPipeline(limits Limits, now time.Time) *pipeline {
 		maxBytes:    limits.InFlightBytes,
 		changed:     make(chan struct{}, 1),
 		lastActive:  now,
+		activity:    newActivity(now),
 	}
 }
 
@@ -92,6 +94,7 @@ func (p *pipeline) end(x *exchange, now time.Time) {
 		p.barriers--
 	}
 	p.lastActive = now
+	p.countLocked(x, now)
 	p.mutex.Unlock()
 	select {
 	case p.changed <- struct{}{}:
@@ -99,12 +102,28 @@ func (p *pipeline) end(x *exchange, now time.Time) {
 	}
 }
 
-// mute keeps further requests from being read until then.
-func (p *pipeline) mute(until time.Time) {
+func (p *pipeline) countLocked(x *exchange, now time.Time) {
+	p.activity.advance(now, p.mutedUntil)
+	p.activity.total.requests++
+	p.activity.total.bytesIn += prefixSize + int64(x.request.Size)
+	p.activity.total.bytesOut += x.sent
+}
+
+func (p *pipeline) rates() Rates {
 	p.mutex.Lock()
 	defer p.mutex.Unlock()
-	if until.After(p.mutedUntil) {
-		p.mutedUntil = until
+	return p.activity.rates(time.Now(), p.mutedUntil)
+}
+
+// mute keeps further requests from being read for at least d.
+func (p *pipeline) mute(d time.Duration) {
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	now := time.Now()
+	if added := d - max(p.mutedUntil.Sub(now), 0); added > 0 {
+		p.activity.advance(now, p.mutedUntil)
+		p.activity.total.muted += added
+		p.mutedUntil = now.Add(d)
 	}
 }
 

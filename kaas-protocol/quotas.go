@@ -53,7 +53,7 @@ func (c *connection) holdBack(ctx context.Context, in *receiver, size int) error
 	if hold <= 0 {
 		return nil
 	}
-	c.pipeline.mute(time.Now().Add(hold))
+	c.pipeline.mute(hold)
 	return c.wait(ctx, c.pipeline.unmuted, true)
 }
 

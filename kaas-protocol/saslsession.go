@@ -74,6 +74,7 @@ func (l *saslSession) step(ctx context.Context, token []byte) (answer []byte, li
 		return nil, 0, fmt.Errorf("%w: SASL mechanism %s cannot be changed to %s by a re-authentication", auth.ErrRefused, l.mechanism.Name(), l.other)
 	}
 	answer, done, err := l.exchange.Step(ctx, token)
+	l.connection.claimedUser.Store(new(auth.ClaimedUser(l.exchange)))
 	if err != nil || done == nil {
 		return answer, 0, err
 	}

@@ -88,10 +88,13 @@ func (s *Server) adopt(ctx context.Context, l *listener, transport net.Conn, add
 	if s.phase != phaseServing {
 		return false
 	}
+	// Client.Disconnect can cancel the connection as soon as it is listed.
+	serving, cancel := context.WithCancelCause(ctx)
+	c.stopping, c.cancel = ctx.Done(), cancel
 	s.connections[c] = struct{}{}
 	s.meters.opened(ctx, l.config.Name)
 	s.goroutines.Go(func() {
-		c.serve(ctx)
+		c.serve(serving)
 		s.admission.leave(l, address)
 		s.meters.ended(ctx, l.config.Name, endLabel(c.reason))
 		s.mutex.Lock()
@@ -110,13 +113,14 @@ func (s *Server) newConnection(l *listener, transport net.Conn) *connection {
 	if buffered, is := transport.(interface{ SetWriteBuffer(bytes int) error }); is && s.limits.SendBufferBytes > 0 {
 		_ = buffered.SetWriteBuffer(s.limits.SendBufferBytes) // only an optimization
 	}
-	socket := newSocket(transport, s.limits.SendTimeout)
+	socket, now := newSocket(transport, s.limits.SendTimeout), time.Now()
 	c := &connection{
 		server:   s,
 		listener: l,
 		socket:   socket,
 		stream:   socket,
-		pipeline: newPipeline(s.limits, time.Now()),
+		opened:   now,
+		pipeline: newPipeline(s.limits, now),
 		queue:    make(chan *exchange, s.limits.InFlightRequests),
 		closing:  make(chan struct{}),
 		answered: make(chan struct{}),

@@ -59,7 +59,7 @@ func (c *connection) answer(ctx context.Context, out *outbox, x *exchange) (clos
 	reply, err := c.runFinish(ctx, x)
 	if reply.Throttle > 0 {
 		// Before the client has the answer: it may send the next request at once.
-		c.pipeline.mute(time.Now().Add(reply.Throttle))
+		c.pipeline.mute(reply.Throttle)
 	}
 	if ctx.Err() == nil && err == nil {
 		err = c.runSend(ctx, out, x, reply)
@@ -103,7 +103,6 @@ func (c *connection) runSettle(ctx context.Context, x *exchange, reply Reply) (r
 // runSend sends a reply and records it.
 func (c *connection) runSend(ctx context.Context, out *outbox, x *exchange, reply Reply) (err error) {
 	defer c.recovered(ctx, x.row, &err)
-	var sent int64
 	if reply.Message != nil {
 		if err := fits(x.request.Header, reply.Message); err != nil {
 			return err
@@ -113,15 +112,15 @@ func (c *connection) runSend(ctx context.Context, out *outbox, x *exchange, repl
 			defer c.socket.pace.Store(nil)
 		}
 		if token, is := reply.Message.(*kmsg.SASLAuthenticateResponse); is && x.bare {
-			sent, err = out.sendBareToken(token)
+			x.sent, err = out.sendBareToken(token)
 		} else {
-			sent, err = out.send(x.request.Header, reply)
+			x.sent, err = out.send(x.request.Header, reply)
 		}
 		if err != nil {
 			return err
 		}
 		x.row.meter.countErrors(ctx, reply.Message)
 	}
-	x.row.meter.answered(ctx, time.Since(x.request.Received), sent, reply.Throttle)
+	x.row.meter.answered(ctx, time.Since(x.request.Received), x.sent, reply.Throttle)
 	return nil
 }
