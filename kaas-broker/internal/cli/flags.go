@@ -41,13 +41,13 @@ func addCluster(flags *pflag.FlagSet, p *Process, servers *[]string) *clientconf
 	file := &clientconfig.File{Environ: p.Environ, Dial: p.Dial}
 	flags.StringVar(&file.Path, "command-config", p.variable(fileVariable),
 		"read Kafka's client properties (security.protocol, ssl.*, sasl.*) from `FILE`; also "+fileVariable)
+	flags.StringVar(&file.DataDir, "data-dir", "", "authenticate to kaas as an administrator, by access to its data in `DIR`, or to its --cluster-dir if it has one")
 	return file
 }
 
 // addAdministered is addCluster for the commands of administrators.
 func addAdministered(flags *pflag.FlagSet, p *Process, cluster *clientconfig.Cluster) {
 	cluster.ClientConfig = addCluster(flags, p, &cluster.Servers)
-	flags.StringVar(&cluster.DataDir, "data-dir", "", "authenticate to kaas as an administrator, by access to its data in `DIR`, or to its --cluster-dir if it has one")
 	cluster.Notice = func(text string) { p.notice(p.command)(text) }
 	cluster.StartTimeout = func() time.Duration {
 		if timeout, err := flags.GetDuration("timeout"); err == nil && flags.Changed("timeout") {

@@ -98,8 +98,11 @@ func (c *connection) ask(ctx context.Context, topic string, create bool) (server
 	return "", nil, found
 }
 
-// refuses reports whether an error is a broker's non-retriable refusal.
+// refuses reports whether an error is a non-retriable refusal by a broker or a token endpoint.
 func refuses(err error) bool {
+	if token, is := errors.AsType[*clientconfig.TokenError](err); is {
+		return token.Refused
+	}
 	var refusal *kerr.Error
 	return errors.As(err, &refusal) && !refusal.Retriable
 }

@@ -22,6 +22,8 @@ func Advice(err error) string {
 		alert     *net.OpError
 	)
 	switch {
+	case errors.As(err, new(*TokenError)):
+		return "the client properties name the token endpoint and its credentials"
 	case errors.As(err, &closed), errors.As(err, &plaintext):
 		return "--command-config names a file whose security.protocol is that of the broker's listener: SSL, SASL_SSL or SASL_PLAINTEXT"
 	case errors.As(err, &stranger):

@@ -13,9 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/sasl"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/adminauth"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -25,9 +23,6 @@ type Cluster struct {
 	Servers []string
 	// ClientConfig says how to connect.
 	ClientConfig *File
-	// DataDir is the data directory of a kaas, to authenticate as the owner of the data instead of
-	// as the file says; empty for other clusters.
-	DataDir string
 	// StartTimeout returns how long Connect waits for brokers that are starting; nil: not at all.
 	StartTimeout func() time.Duration
 	// Notice is called if that wait is noticeable, or in vain. It must be set with StartTimeout.
@@ -91,7 +86,7 @@ func mayBeStarting(err error) bool {
 }
 
 func (c Cluster) connect(ctx context.Context) (*kgo.Client, error) {
-	options, err := c.options(ctx)
+	options, err := c.ClientConfig.Options(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -105,7 +100,7 @@ func (c Cluster) connect(ctx context.Context) (*kgo.Client, error) {
 	}
 	client, err := firstToAnswer(ctx, clients)
 	if err != nil {
-		if c.DataDir != "" && errors.Is(err, kerr.IllegalSaslState) {
+		if c.ClientConfig.isOwner() && errors.Is(err, kerr.IllegalSaslState) {
 			return nil, fmt.Errorf("the listener at %s does not use SASL: leave out --data-dir, or name another one with --bootstrap-server", strings.Join(c.Servers, ", "))
 		}
 		return nil, fmt.Errorf("cannot ask the Kafka at %s: %w (%s)", strings.Join(c.Servers, ", "), err, c.advice(err))
@@ -173,43 +168,8 @@ func firstToAnswer(ctx context.Context, clients []*kgo.Client) (winner *kgo.Clie
 
 func (c Cluster) advice(err error) string {
 	text := cmp.Or(Advice(err), "--bootstrap-server names another; --command-config supplies credentials")
-	if c.DataDir == "" {
+	if !c.ClientConfig.isOwner() {
 		text += "; with access to the data directory of kaas, --data-dir needs no password"
 	}
 	return text
-}
-
-func (c Cluster) options(ctx context.Context) ([]kgo.Opt, error) {
-	if c.DataDir == "" {
-		return c.ClientConfig.Options(ctx)
-	}
-	file, err := c.ClientConfig.load(ctx)
-	if err != nil {
-		return nil, err
-	}
-	credentials, err := c.ownerCredentials(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return append(slices.Clone(file.transport), kgo.SASL(credentials...)), nil
-}
-
-// startTime is how long a broker may listen before it has written the credentials.
-const startTime = 2 * time.Second
-
-// ownerCredentials waits a moment for a broker that is just starting.
-func (c Cluster) ownerCredentials(ctx context.Context) ([]sasl.Mechanism, error) {
-	ctx, cancel := context.WithTimeout(ctx, startTime)
-	defer cancel()
-	for {
-		credentials, err := adminauth.Credentials(c.DataDir)
-		if !errors.Is(err, adminauth.ErrNoUsers) {
-			return credentials, err
-		}
-		select {
-		case <-time.After(50 * time.Millisecond):
-		case <-ctx.Done():
-			return nil, err
-		}
-	}
 }

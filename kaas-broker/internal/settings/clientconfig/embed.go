@@ -1,6 +1,7 @@
 package clientconfig
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/pem"
@@ -32,9 +33,22 @@ func (f *File) inline() (string, error) {
 	if s, err = s.resolve(f.Environ, aboutConnection); err != nil {
 		return "", err
 	}
-	for _, embed := range []func() error{s.embedTrustStore, s.embedKeyStore, s.requoteJAAS} {
+	if err := s.embedStores(); err != nil {
+		return "", err
+	}
+	if err := s.embedJAAS(); err != nil {
+		return "", fmt.Errorf("%s: %w", keyJAAS, err)
+	}
+	maps.DeleteFunc(s, s.isInert)
+	text := Format(s)
+	_, err = parseInline(text, nil)
+	return text, err
+}
+
+func (s settings) embedStores() error {
+	for _, embed := range []func() error{s.embedTrustStore, s.embedKeyStore} {
 		if err := embed(); err != nil {
-			return "", err
+			return err
 		}
 	}
 	delete(s, "ssl.key.password")
@@ -42,10 +56,7 @@ func (f *File) inline() (string, error) {
 		delete(s, "ssl.keystore."+name)
 		delete(s, "ssl.truststore."+name)
 	}
-	maps.DeleteFunc(s, isInert)
-	text := Format(s)
-	_, err = parseInline(text)
-	return text, err
+	return nil
 }
 
 // embedTrustStore keeps only the certificates: the file may hold private keys too.
@@ -81,14 +92,21 @@ func (s settings) embedKeyStore() error {
 	return err
 }
 
-// requoteJAAS escapes a password that looks like the reference of a config provider.
-func (s settings) requoteJAAS() error {
-	if !strings.Contains(s[keyJAAS], "${") {
+// embedJAAS escapes a password or client secret that looks like the reference of a config provider,
+// and embeds the stores for a token endpoint.
+func (s settings) embedJAAS() error {
+	usesOAuth := s[keyMechanism] == mechanismOAuth
+	if !usesOAuth && !strings.Contains(s[keyJAAS], "${") {
 		return nil
 	}
 	options, err := jaas.ClientOptions(s[keyJAAS])
+	if err == nil && usesOAuth {
+		options["clientSecret"] = cmp.Or(s[keyClientSecret], options["clientSecret"]) // only JAAS has an escape
+		delete(s, keyClientSecret)
+		err = settings(options).embedStores()
+	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", keyJAAS, err)
+		return err
 	}
 	var quoted []string
 	for _, name := range slices.Sorted(maps.Keys(options)) {

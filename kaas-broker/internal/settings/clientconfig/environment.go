@@ -21,6 +21,12 @@ const (
 	keyJAAS      = "sasl.jaas.config"
 )
 
+// InEnvironment reports whether variables set any client property, or try to.
+func InEnvironment(environ []string) bool {
+	found, err := fromEnvironment(environ)
+	return err != nil || len(found) > 0
+}
+
 // fromEnvironment reads the properties that variables stand for: KAAS_CLIENT_SASL_MECHANISM is
 // sasl.mechanism. Their values are taken literally, without config providers.
 func fromEnvironment(environ []string) (settings, error) {

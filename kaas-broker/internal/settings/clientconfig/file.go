@@ -9,8 +9,10 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/properties"
@@ -26,6 +28,9 @@ type File struct {
 	Path string
 	// Environ is for those variables and the env config provider, in the form of os.Environ.
 	Environ []string
+	// DataDir is the data directory of a kaas, to authenticate as the owner of the data instead of
+	// as the file says; empty for other clusters.
+	DataDir string
 	// Dial is optional.
 	Dial Dialer
 
@@ -51,6 +56,8 @@ type content struct {
 	resolved settings // the keys about security
 	// transport has the options for TLS, if the file asks for it, and for File.Dial.
 	transport []kgo.Opt
+	// mechanism is the same for all clients, so that they share a token.
+	mechanism func() (sasl.Mechanism, error)
 }
 
 // Options returns the options of a client that connects as the file says.
@@ -59,10 +66,17 @@ func (f *File) Options(ctx context.Context) ([]kgo.Opt, error) {
 	if err != nil {
 		return nil, err
 	}
+	if f.isOwner() {
+		credentials, err := f.ownerCredentials(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return append(slices.Clone(c.transport), kgo.SASL(credentials...)), nil
+	}
 	if !strings.HasPrefix(c.resolved.protocol(), "SASL") {
 		return slices.Clone(c.transport), nil
 	}
-	mechanism, err := c.resolved.mechanism()
+	mechanism, err := c.mechanism()
 	if err != nil {
 		return nil, f.refused(err)
 	}
@@ -83,6 +97,7 @@ func (f *File) load(ctx context.Context) (*content, error) {
 			return nil, f.refused(err)
 		}
 		c.transport = f.Dial.AddTo(c.transport)
+		c.mechanism = sync.OnceValues(func() (sasl.Mechanism, error) { return c.resolved.mechanism(f.Dial) })
 		f.content = c
 	}
 	return f.content, nil

@@ -32,7 +32,7 @@ func TestLoadRefuses(t *testing.T) {
 		"no login":        {"security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN", `username="NAME"`},
 		"mechanism":       {"security.protocol=SASL_SSL\nsasl.mechanism=GSSAPI\nsasl.jaas.config=x required username=\"a\" password=\"b\";", "sasl.mechanism=GSSAPI: want PLAIN"},
 		"no mechanism":    {"security.protocol=SASL_SSL\nsasl.jaas.config=x required username=\"a\";", "sasl.mechanism is missing: want PLAIN"},
-		"no token":        {"security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.token.endpoint.url=https://issuer", "want a file that holds a token"},
+		"no token":        {"security.protocol=SASL_SSL\nsasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.token.endpoint.url=https://issuer", "clientId and clientSecret"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			file := write(t, test.properties)

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/jaas"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/properties"
 )
 
@@ -49,8 +50,12 @@ type Inline struct {
 // ParseInline reads client properties that a broker has received from a client. It refuses paths
 // and config providers, which would read the broker's own files and environment, and security
 // settings that would have no effect. The error wraps ErrRefused and quotes no credential.
-func ParseInline(text string) (Inline, error) {
-	in, err := parseInline(text)
+func ParseInline(text string) (Inline, error) { return ParseInlineWith(text, nil) }
+
+// ParseInlineWith is ParseInline for a broker, which must reach a token endpoint only with dial. The
+// errors of dial are shown.
+func ParseInlineWith(text string, dial Dialer) (Inline, error) {
+	in, err := parseInline(text, dial)
 	if err != nil {
 		return Inline{}, fmt.Errorf("%w: %w", ErrRefused, err)
 	}
@@ -76,7 +81,7 @@ func ValidAddress(address string) bool {
 	return err == nil && portErr == nil && number > 0 && hostPattern.MatchString(host)
 }
 
-func parseInline(text string) (in Inline, err error) {
+func parseInline(text string, dial Dialer) (in Inline, err error) {
 	if len(text) > maxInlineBytes {
 		return in, fmt.Errorf("larger than %d KiB; keep only the cluster's CA in the trust store", maxInlineBytes>>10)
 	}
@@ -84,13 +89,13 @@ func parseInline(text string) (in Inline, err error) {
 	if s, err = properties.Map([]byte(text)); err != nil {
 		return in, err
 	}
-	maps.DeleteFunc(s, isInert)
+	maps.DeleteFunc(s, s.isInert)
 	if s[keyCipherSuites] == "" {
 		s.rename(keyStoredCipherSuites, keyCipherSuites)
 	}
 	for _, key := range slices.Sorted(maps.Keys(s)) {
 		s[key] = strings.TrimSpace(s[key])
-		if err := checkInline(key, s[key]); err != nil {
+		if err := s.checkInline(key, s[key]); err != nil {
 			return in, err
 		}
 	}
@@ -100,22 +105,22 @@ func parseInline(text string) (in Inline, err error) {
 	var errs [3]error
 	in.Servers, errs[0] = s.servers()
 	in.TLS, errs[1] = s.inlineTLS()
-	in.SASL, errs[2] = s.inlineSASL()
+	in.SASL, errs[2] = s.inlineSASL(dial)
 	return in, cmp.Or(errs[:]...)
 }
 
 func aboutConnection(key string) bool { return key == keyServers || aboutSecurity(key) }
 
-func checkInline(key, value string) error {
+func (s settings) checkInline(key, value string) error {
 	switch {
 	case properties.IsProviderKey(key), aboutConnection(key) && strings.Contains(value, "${"):
 		return fmt.Errorf("%.100q: a broker does not resolve config providers for a mirror; write the values themselves", key)
-	case !aboutSecurity(key), slices.Contains(inlineKeys, key), key == keyCipherSuites:
+	case !aboutSecurity(key), slices.Contains(inlineKeys, key), key == keyCipherSuites, s.isOAuthKey(key):
 		return nil
 	case strings.HasSuffix(key, ".location"):
 		return fmt.Errorf("%.100q: a broker does not read files for a mirror; put PEM into %s, %s and %s", key, keyTrusted, keyChain, keyPrivate)
 	default:
-		return fmt.Errorf("%.100q is not supported for a mirror; remove it, and authenticate with SCRAM, PLAIN or mutual TLS", key)
+		return fmt.Errorf("%.100q is not supported for a mirror; remove it, and authenticate with SCRAM, PLAIN, OAuth client credentials or mutual TLS", key)
 	}
 }
 
@@ -127,16 +132,37 @@ func (s settings) servers() ([]string, error) {
 	return servers, nil
 }
 
-func (s settings) inlineSASL() (sasl.Mechanism, error) {
+func (s settings) inlineSASL(dial Dialer) (sasl.Mechanism, error) {
 	switch enabled := strings.HasPrefix(s.protocol(), "SASL"); {
 	case !enabled && s.has("sasl."):
 		return nil, errors.New("the sasl.* properties have no effect; set security.protocol to SASL_SSL or SASL_PLAINTEXT, or remove them")
 	case !enabled:
 		return nil, nil
+	case s[keyMechanism] == mechanismOAuth:
+		if err := s.checkInlineOAuth(); err != nil {
+			return nil, err
+		}
 	case !slices.Contains([]string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"}, s[keyMechanism]):
-		return nil, errors.New(keyMechanism + ": want PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512; a mirror cannot use Kerberos, OAuth or AWS IAM")
+		return nil, errors.New(keyMechanism + ": want " + mechanisms + "; a mirror cannot use Kerberos or AWS IAM")
 	}
-	return s.mechanism()
+	return s.mechanism(dial)
+}
+
+// checkInlineOAuth refuses the files that the URL and the JAAS options can name.
+func (s settings) checkInlineOAuth() error {
+	if !isTokenEndpoint(s[keyTokenURL]) {
+		return errors.New(keyTokenURL + ": want https://HOST/PATH without a user; a mirror cannot use a token file")
+	}
+	options, err := jaas.ClientOptions(s[keyJAAS])
+	for _, name := range slices.Sorted(maps.Keys(options)) {
+		if strings.HasPrefix(name, "ssl.") && (strings.HasSuffix(name, ".location") || !s.isInert(name, options[name])) {
+			err = cmp.Or(err, s.checkInline(name, ""))
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", keyJAAS, err)
+	}
+	return nil
 }
 
 func (s settings) inlineTLS() (*tls.Config, error) {

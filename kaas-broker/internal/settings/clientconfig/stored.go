@@ -12,15 +12,15 @@ import (
 // ssl.* key, but ignores this one, and keeps it when it rewrites the policy.
 const keyStoredCipherSuites = "kaas." + keyCipherSuites
 
-// ForStorage returns equivalent properties that v0.0.4 accepts too. It is idempotent. A text that
-// needs no change, or that ParseInline refuses, is returned as it is.
+// ForStorage returns equivalent properties that v0.0.4 accepts too, unless they use OAuth. It is
+// idempotent. A text that needs no change, or that ParseInline refuses, is returned as it is.
 func ForStorage(text string) string {
-	if _, err := parseInline(text); err != nil {
+	if _, err := parseInline(text, nil); err != nil {
 		return text
 	}
 	written, _ := properties.Map([]byte(text)) // parsed above
 	stored := settings(maps.Clone(written))
-	maps.DeleteFunc(stored, isInert)
+	maps.DeleteFunc(stored, stored.isInert)
 	stored.rename(keyCipherSuites, keyStoredCipherSuites)
 	if maps.Equal(stored, written) {
 		return text
@@ -36,15 +36,15 @@ func (s settings) rename(from, to string) {
 }
 
 // isInert reports whether a property of Java's client makes no difference to a connection with PEM
-// stores, and with SCRAM, PLAIN or mutual TLS.
-func isInert(key, value string) bool {
+// stores, and with the mechanism of s.
+func (s settings) isInert(key, value string) bool {
 	if !aboutSecurity(key) || slices.Contains(inlineKeys, key) {
 		return false
 	}
 	switch value = strings.ToUpper(strings.TrimSpace(value)); {
 	case value == "":
 		return true
-	case strings.Contains(value, "${"):
+	case strings.Contains(value, "${"), s.isOAuthKey(key):
 		return false
 	case key == "ssl.keymanager.algorithm", key == "ssl.trustmanager.algorithm":
 		return slices.Contains([]string{"PKIX", "SUNPKIX", "SUNX509", "NEWSUNX509", "X509", "X.509"}, value)

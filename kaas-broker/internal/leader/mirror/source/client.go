@@ -21,11 +21,14 @@ type Client struct {
 // Open returns a client for properties that clientconfig.ParseInline accepts. It connects with the
 // first request.
 func (d Dialer) Open(properties string) (*Client, error) {
-	config, err := clientconfig.ParseInline(properties)
+	d = d.withDefaults()
+	config, err := clientconfig.ParseInlineWith(properties, func(ctx context.Context, _, address string) (net.Conn, error) {
+		return d.connect(ctx, address, nil)
+	})
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{dialer: d.withDefaults(), config: config}
+	c := &Client{dialer: d, config: config}
 	admit := func(_ kmsg.Key, size int64) error { return checkSize(size, maxClusterReply) }
 	if c.kafka, err = c.newKafka(admit, kgo.SeedBrokers(config.Servers...)); err != nil {
 		return nil, err

@@ -50,6 +50,7 @@ func Explain(err error) error {
 func explain(err error) string {
 	var (
 		explained *explainedError
+		token     *clientconfig.TokenError
 		code      *kerr.Error
 		errno     syscall.Errno
 		network   *net.OpError
@@ -57,6 +58,8 @@ func explain(err error) string {
 	switch {
 	case errors.As(err, &explained):
 		return explained.text
+	case errors.As(err, &token):
+		return token.Error()
 	case errors.As(err, &code):
 		return "the source answered " + code.Message + adviceFor(code)
 	case is[*net.DNSError](err):
@@ -87,7 +90,7 @@ func explain(err error) string {
 func adviceFor(code *kerr.Error) string {
 	switch code.Code {
 	case kerr.SaslAuthenticationFailed.Code:
-		return "; check the user name and password in sasl.jaas.config"
+		return "; check the user name and password in sasl.jaas.config, or with OAuth the token's issuer and audience"
 	case kerr.UnsupportedSaslMechanism.Code, kerr.IllegalSaslState.Code:
 		return "; check sasl.mechanism and security.protocol"
 	case kerr.TopicAuthorizationFailed.Code, kerr.GroupAuthorizationFailed.Code, kerr.ClusterAuthorizationFailed.Code:

@@ -118,3 +118,19 @@ func FuzzFetchReply(f *testing.F) {
 		}
 	})
 }
+
+func TestTokenEndpointMustBeAllowed(t *testing.T) {
+	for resolved, want := range map[string]error{"198.51.100.1": ErrNotAllowed, "192.0.2.1": syscall.ECONNREFUSED} {
+		dial := func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED }
+		client, err := fakeDialer(dial, resolved).Open("bootstrap.servers=192.0.2.1:9\nsecurity.protocol=SASL_PLAINTEXT\nsasl.mechanism=OAUTHBEARER\n" +
+			"sasl.oauthbearer.token.endpoint.url=https://localhost/token\nsasl.jaas.config=x required clientId=a clientSecret=b;")
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, _, err = client.config.SASL.Authenticate(t.Context(), "")
+		if got := fmt.Sprint(Explain(err)); !strings.HasSuffix(got, "token from localhost: cannot connect to localhost:443: "+want.Error()) {
+			t.Errorf("%s: %s", resolved, got)
+		}
+		client.Close()
+	}
+}
