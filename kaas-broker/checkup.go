@@ -7,6 +7,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/checkup"
+	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
 // newCheckup connects `kaas doctor` to the parts of the opened broker.
@@ -25,4 +26,12 @@ func (b *Broker) checkup(ctx context.Context, query adminapi.CheckupQuery) admin
 		return collector.Collect(ctx, query)
 	}
 	return adminapi.Checkup{Outcome: adminapi.Outcome{ErrorCode: kerr.BrokerNotAvailable.Code, ErrorMessage: "the broker is starting"}}
+}
+
+// openedServer is nil until the broker has opened, because the handlers are created first.
+func (b *Broker) openedServer() *protocol.Server {
+	if b.checkups.Load() == nil {
+		return nil
+	}
+	return b.server
 }

@@ -99,6 +99,7 @@ func (b *Broker) handlerDeps() api.Deps {
 		Levels:         b.levels,
 		Problems:       b.observed.Problems,
 		Checkup:        b.checkup,
+		Server:         b.openedServer,
 		HasQuota:       b.throttle.LimitsProducer,
 		Logger:         b.log,
 	}

@@ -25,6 +25,7 @@ Usage: kaas [flags]
        kaas groups                             list consumer groups, show their lag, reset offsets, delete them
        kaas transactions                       list, describe and abort transactions
        kaas config                             show and change settings of brokers and topics
+       kaas clients                            list and close the connections of clients
        kaas users                              manage users and passwords
        kaas acls                               list, create and delete ACLs
        kaas quotas                             list, set and delete client quotas

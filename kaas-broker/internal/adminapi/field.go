@@ -12,7 +12,8 @@ const tag = 0x6b61
 // Field lists the values of kaas's tagged field. Apache Kafka and older releases ignore the field
 // in a request, and respond without it.
 type Field interface {
-	RepairRequest | RepairResponse | []TieredPartition | DrainRequest | DrainResponse | []BrokerRole |
+	ClientsRequest | ClientsResponse |
+		RepairRequest | RepairResponse | []TieredPartition | DrainRequest | DrainResponse | []BrokerRole |
 		SnapshotChange | Outcome | SnapshotQuery | SnapshotList | CloneTopic | CloneState | Coverage |
 		Losses | CheckDeletion | DeadLetters | CheckupQuery | Checkup
 }

@@ -10,7 +10,7 @@ import (
 
 // selectors are the flags that say what a command acts on. Unless a command takes a list of them,
 // pflag would silently keep only the last value.
-var selectors = []string{"topic", "group", "partition", "broker", "user", "client-id", "ip", "host", "id", "to", "before", "start-offset", "topics", "exclude-topics", "groups", "source-config", "target-config", "new-offsets", "accept-gaps", "transactional-id"}
+var selectors = []string{"topic", "group", "partition", "broker", "user", "client-id", "ip", "address", "listener", "library", "group-by", "host", "id", "to", "before", "start-offset", "topics", "exclude-topics", "groups", "source-config", "target-config", "new-offsets", "accept-gaps", "transactional-id"}
 
 // lastWins are the commands that accept a repeated selector for compatibility.
 var lastWins = []string{"produce", "consume", "volumes"}

@@ -53,7 +53,11 @@ func (f *usersFlags) run(p *Process) (err error) {
 		return err
 	}
 	result.DryRun = f.dryRun
-	return cmp.Or(result.show(f, p.Stdout), result.unconfirmed)
+	err = result.show(f, p.Stdout)
+	if result.notice != "" {
+		p.notice(p.command)(result.notice)
+	}
+	return cmp.Or(err, result.unconfirmed)
 }
 
 // ask connects and runs one verb.
@@ -73,7 +77,11 @@ func (f *usersFlags) ask(verb func(ctx context.Context, cluster kmsg.Requestor) 
 		err = admin.MayAlterCluster(ctx, cluster)
 	}
 	result.unconfirmed = steps.Unconfirmed
-	return result, admin.New(cluster, f.timeout).Explain(ctx, err)
+	client := admin.New(cluster, f.timeout)
+	if err == nil && result.revoked {
+		result.countConnections(ctx, client)
+	}
+	return result, client.Explain(ctx, err)
 }
 
 // setPassword is `kaas users add` and `kaas users password`. It checks the user before it prompts
@@ -94,7 +102,7 @@ func (f *usersFlags) setPassword(stdin io.Reader, stderr io.Writer) (usersResult
 		if err := users.AddRules(ctx, cluster, f.rules); err != nil {
 			return usersResult{}, err
 		}
-		result := usersResult{Users: []userResult{{Name: f.user, Rules: texts(f.rules)}}, password: password}
+		result := usersResult{Users: []userResult{{Name: f.user, Rules: texts(f.rules)}}, password: password, revoked: f.verb == verbPassword}
 		if made {
 			result.Users[0].Password = string(password)
 		}
@@ -135,7 +143,7 @@ func (f *usersFlags) remove(ctx context.Context, cluster kmsg.Requestor) (usersR
 	if !removed && len(rules) == 0 {
 		return usersResult{}, fmt.Errorf("there is no user %s; kaas users list shows all", f.user)
 	}
-	return usersResult{Users: []userResult{{Name: f.user, Rules: texts(rules)}}}, nil
+	return usersResult{Users: []userResult{{Name: f.user, Rules: texts(rules)}}, revoked: !f.dryRun}, nil
 }
 
 // removePassword reports whether the user had a password.

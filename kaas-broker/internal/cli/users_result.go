@@ -17,6 +17,8 @@ type usersResult struct {
 
 	password auth.Secret // of a user who can now authenticate
 	unruled  bool        // the brokers have no authorizer
+	revoked  bool        // a password has stopped working
+	notice   string      // about the connections that remain
 	// unconfirmed says that the change is stored, and which brokers may not have it yet.
 	unconfirmed error
 }
@@ -27,6 +29,8 @@ type userResult struct {
 	Password   string   `json:"password,omitempty"`
 	Mechanisms []string `json:"mechanisms,omitempty"`
 	Rules      []string `json:"rules,omitempty"`
+	// Connections counts those that remain open after a change, if all brokers have told.
+	Connections *int `json:"connections,omitempty"`
 }
 
 // shortName is a principal as `kaas users` takes names.

@@ -304,6 +304,7 @@ func queries(topic, group, transaction string) []string {
 		"kaas snapshots list --sizes", "kaas acls list", "kaas users list", "kaas quotas list", "kaas brokers list", "kaas volumes list",
 		"kaas format-level describe", "kaas mirror list", "kaas mirror describe " + mirrorName, "kaas mirror check " + mirrorName,
 		"kaas mirror copy-acls --source-config=source", "kaas doctor --accept=" + acceptedFindings(), "kaas doctor --report=-",
+		"kaas clients list --group-by=user",
 	}
 }
 

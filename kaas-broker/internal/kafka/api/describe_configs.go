@@ -51,7 +51,7 @@ func (h *Handlers) describeConfigs(ctx context.Context, r *protocol.Request, req
 	if err := countAnswer(ctx, r, h.sizeOfConfigs(request)); err != nil {
 		return nil, err
 	}
-	if err := h.answerCheckup(ctx, r, &request.UnknownTags, &response.UnknownTags); err != nil {
+	if err := h.answerConfigsField(ctx, r, &request.UnknownTags, &response.UnknownTags); err != nil {
 		return nil, err
 	}
 	view := configView{h.Catalog.Snapshot(), h.values()}

@@ -144,6 +144,8 @@ type Deps struct {
 	Problems *problems.Board
 	// Checkup serves `kaas doctor`. Without it, those requests are ignored.
 	Checkup func(context.Context, adminapi.CheckupQuery) adminapi.Checkup
+	// Server serves `kaas clients`, and returns nil while the broker starts. It may be nil.
+	Server func() *protocol.Server
 	// HasQuota reports whether a producer_byte_rate applies to a client. Checkup requires it.
 	HasQuota func(principal, clientID string) bool
 	// Levels are those of this process's loggers; nil: no logger follows them.

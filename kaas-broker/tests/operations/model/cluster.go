@@ -18,6 +18,7 @@ var clusterRules = map[string]rule{
 	"kaas brokers drain":         func(s *step) error { return s.drainBroker(true) },
 	"kaas brokers undrain":       func(s *step) error { return s.drainBroker(false) },
 	"kaas brokers unregister":    (*step).unregister,
+	"kaas clients list":          changesNothing,
 	"kaas brokers list":          changesNothing,
 	"kaas volumes move":          (*step).move,
 	"kaas volumes drain":         (*step).drainVolume,
