@@ -156,7 +156,7 @@ var silentVariables = []string{"KAAS_AUTH_DISABLED", "KAAS_REQUIRE_SASL", "KAAS_
 
 // clientVariable matches the credentials and security settings of the command line, which a broker
 // that is started from the same shell must neither follow nor refuse.
-var clientVariable = regexp.MustCompile(`^KAAS_(COMMAND_CONFIG|CLIENT_(USERNAME|PASSWORD|(SECURITY|SSL|SASL)_.+))$`)
+var clientVariable = regexp.MustCompile(`^KAAS_(COMMAND_CONFIG|DEFAULT_CONNECTION|CLIENT_(USERNAME|PASSWORD|(SECURITY|SSL|SASL)_.+))$`)
 
 // idleVariables belong to parts that this version does not have.
 var idleVariables = []string{"KAAS_NAMESPACE"}

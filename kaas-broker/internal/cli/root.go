@@ -105,11 +105,17 @@ func Run(args []string, p Process) int {
 	cmd, _, _ := root.Find(args) // ExecuteC reports the error
 	p.command = cmd
 	p.guardSelectors(cmd)
+	p.useDefaultConnection(cmd)
+	p.refuseBackupInPod(cmd)
 	err := checkDashes(cmd, args)
 	if err == nil {
 		cmd, err = root.ExecuteC()
 	}
-	return p.report(cmd, err)
+	code := p.report(cmd, err)
+	if code != exitOK {
+		p.adviseChartJob(cmd)
+	}
+	return code
 }
 
 // report prints the error of a command, and chooses the exit code.

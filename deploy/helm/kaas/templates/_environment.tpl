@@ -68,6 +68,10 @@
   value: {{ join ";" .superUsers | quote }}
 {{- end }}
 {{- end }}
+{{- with include "kaas.defaultConnection" . }}
+- name: KAAS_DEFAULT_CONNECTION
+  value: {{ quote . }}
+{{- end }}
 - name: KAAS_PEER_LISTENER
   value: {{ include "kaas.peerListener" . | quote }}
 {{- with (.Values.broker.rack).topologyKey }}

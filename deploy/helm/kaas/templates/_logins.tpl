@@ -249,3 +249,28 @@ kaas.sasl.oauthbearer.jwks.ca.files: {{ join ";" $files | quote }}
 {{- end -}}
 {{- end -}}
 {{- end -}}
+
+{{/*
+defaultConnection has the flags of a command that `kubectl exec` runs without any. It uses the first listener with
+passwords, or else one without authentication. It is empty if localhost:9092, the usual default, needs no flags.
+The pod's own name also works while no broker is ready, unlike the bootstrap Service.
+*/}}
+{{- define "kaas.defaultConnection" -}}
+{{- $passwords := list -}}
+{{- $open := list -}}
+{{- $local := false -}}
+{{- range (include "kaas.nearestListeners" . | fromYaml).listeners -}}
+{{- $flags := include "kaas.clientFlags" (list $ .) -}}
+{{- if not .readdressed -}}
+{{- $flags = replace (printf "%s-bootstrap:" (include "kaas.fullname" $)) (printf "$(POD_NAME).%s:" (include "kaas.brokerDomain" $)) $flags -}}
+{{- end -}}
+{{- if has .login (list "scram-sha-512" "scram-sha-256" "plain") -}}
+{{- $passwords = append $passwords (printf "--data-dir %s %s" (include "kaas.controlPlaneMount" $) $flags) -}}
+{{- else if and (eq .protocol "PLAINTEXT") (eq (int .port) 9092) -}}
+{{- $local = true -}}
+{{- else if not .login -}}
+{{- $open = append $open $flags -}}
+{{- end -}}
+{{- end -}}
+{{- if not $local }}{{ concat $passwords $open (list "") | first }}{{ end -}}
+{{- end -}}
