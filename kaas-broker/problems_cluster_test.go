@@ -28,13 +28,14 @@ func TestControllerLearnsTheProblemsOfAllBrokers(t *testing.T) {
 			n.SetProblems("test", []declare.Problem{{Message: "two\nlines"}})
 		}
 		want := declare.Problem{Kind: declare.OtherProblem, Broker: others[0].config.BrokerID, Message: `two\nlines`}
-		expect(true, want)
+		second := want
+		second.Broker = others[1].config.BrokerID
+		expect(true, want, second)
 		if r := others[1].Report(); r.Status != "degraded" || !slices.Equal(r.Problems, []string{want.Message}) {
 			f.t.Errorf("report: %+v", r)
 		}
 		others[0].SetProblems("test", nil)
-		want.Broker = others[1].config.BrokerID
-		expect(true, want)
+		expect(true, second)
 		f.network.Cut(controller.host, others[1].host)
 		expect(false)
 	})

@@ -3,6 +3,8 @@ package adminapi
 import (
 	"encoding/json"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-auth"
 )
 
 // CheckupQuery is the tagged field of a DescribeConfigs request that names no resources. It needs
@@ -10,6 +12,8 @@ import (
 type CheckupQuery struct {
 	// Diagnostics also needs Alter on the cluster, because they name every topic and group.
 	Diagnostics bool `json:"diagnostics,omitzero"`
+	// OnlyVolumes asks only for Volumes and ClusterVolume, which take no file call.
+	OnlyVolumes bool `json:"onlyVolumes,omitzero"`
 }
 
 // Checkup is what `kaas doctor` needs to know of one broker. The command judges it.
@@ -26,6 +30,10 @@ type Checkup struct {
 	InMemory    bool    `json:"inMemory"`
 	AllowUnsafe bool    `json:"allowUnsafe"`
 	Mounts      []Mount `json:"mounts"`
+	// Volumes are those for topics. v0.0.7 reports none.
+	Volumes []VolumeSpace `json:"volumes"`
+	// ClusterVolume is nil unless the cluster directory is outside of the data directory.
+	ClusterVolume *VolumeSpace `json:"clusterVolume,omitempty"`
 	// OwnClusterVolume means that the cluster directory shares its free space with no topics.
 	OwnClusterVolume bool `json:"ownClusterVolume"`
 	// ExposedFiles are keys and password verifiers that every user of the volume may read.
@@ -36,6 +44,8 @@ type Checkup struct {
 	Listeners    []Listener `json:"listeners"`
 	Authorizer   bool       `json:"authorizer"`
 	AllowUnruled bool       `json:"allowUnruled"`
+	// OpenACLs give everyone access to the cluster, or to all resources of a type. v0.0.7 sends nil.
+	OpenACLs []auth.Rule `json:"openAcls"`
 	// AnonymousSuperUser means that super.users has User:ANONYMOUS.
 	AnonymousSuperUser bool   `json:"anonymousSuperUser"`
 	LogLevel           string `json:"logLevel"` // at the start
@@ -85,6 +95,15 @@ type Mount struct {
 	Options string `json:"options"`
 	// Concerns say why it is not a supported platform, or what to change.
 	Concerns []string `json:"concerns,omitempty"`
+}
+
+// VolumeSpace is the last measured space of a volume. The sizes are -1 if they are unknown, as
+// while the volume is offline.
+type VolumeSpace struct {
+	Name       string `json:"name"`
+	Path       string `json:"path"`
+	FreeBytes  int64  `json:"freeBytes"`
+	TotalBytes int64  `json:"totalBytes"`
 }
 
 // Listener is one of a broker's listeners for clients.

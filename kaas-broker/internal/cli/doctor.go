@@ -23,9 +23,9 @@ func doctorCommand(p *Process) *cobra.Command {
 
 It prints each finding with its risk, its remedy and its page. It needs DescribeConfigs on the cluster.
 
---report writes a tar.gz archive instead, with the findings, and the versions, settings, problems, metrics,
-heartbeats, mounts and goroutines of all brokers. That also needs Alter on the cluster. The archive has no
-records or credentials, but it has the names of hosts, topics, groups and users.
+--report writes a tar.gz archive instead, with the findings, the topics' settings, and the versions, settings,
+problems, metrics, heartbeats, mounts and goroutines of all brokers. That also needs Alter on the cluster. The
+archive has no records or credentials, but it has the names of hosts, topics, groups and users.
 
 Exit codes: 0 no findings; 1 a finding, or something could not be checked; 2 wrong usage.
 With --report: 0 the archive was written; 1 it was not, or no broker has contributed to it.`,
@@ -113,6 +113,8 @@ func writeChecks(p *page, result doctor.Result) {
 		len(byState[doctor.Passed]), len(byState[doctor.Failed]), len(byState[doctor.Unchecked]), len(byState[doctor.Accepted]))
 	if len(byState[doctor.Failed]) > 0 {
 		p.linef("To accept a finding, add --accept NAME.")
+	} else if !result.OK {
+		p.linef("To do without a check, add --accept NAME.")
 	}
 	p.linef("Check by hand what brokers cannot see: %s", manual.Link(doctor.Checklist))
 	if address := os.Getenv(manual.Variable); address != "" {

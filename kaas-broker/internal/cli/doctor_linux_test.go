@@ -14,7 +14,7 @@ func TestDoctorComparesFileSystemsAndNotMounts(t *testing.T) {
 		flags uintptr
 		want  string
 	}{
-		"bind mount":          {syscall.MS_BIND, "Finding: cluster-volume"},
+		"bind mount":          {syscall.MS_BIND, "but on the same file system as topics"},
 		"another file system": {0, "!Finding: cluster-volume"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -25,7 +25,7 @@ func TestDoctorComparesFileSystemsAndNotMounts(t *testing.T) {
 			t.Cleanup(func() { succeed(t, syscall.Unmount(cluster, syscall.MNT_DETACH)) })
 			b, _ := serve(t, nil, config.Input{Args: []string{"--data-dir", data, "--cluster-dir", cluster}})
 			sh := clitest.NewShell(t, b.Addr("PLAINTEXT").String())
-			sh.Await("doctor", 1, "0 not checked")
+			sh.Await("doctor --accept acks,idempotence,batch-size,quotas,open-files", 1, "0 not checked")
 			sh.Expect("doctor", 1, test.want)
 		})
 	}

@@ -118,7 +118,7 @@ func TestDoctorNeedsACLs(t *testing.T) {
 	ada.Expect("doctor --accept clocks", 1, "Accepted: clocks", "!, clocks")
 	report(1, "needs DescribeConfigs", "no broker has contributed")
 	admin.Expect("acls create ada --allow 'describe-configs cluster'", 0)
-	ada.Await("doctor", 1, "topics that this user may not describe", "0 not checked", "ANONYMOUS is a super user", "!payroll")
+	ada.Await("doctor --accept memory,open-files", 1, "topics that this user may not describe", "0 not checked", "ANONYMOUS is a super user", "!payroll")
 	if files := fmt.Sprint(report(0, "needs Alter on the cluster", "!no active controller")); strings.Contains(files, "payroll") ||
 		strings.Contains(files, `"principal"`) || strings.Contains(files, "goroutines.txt") {
 		t.Errorf("the report shows too much: %s", files)

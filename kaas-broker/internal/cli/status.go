@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 )
 
@@ -44,11 +45,10 @@ func writeStatus(p *page, s admin.Status) {
 	writeBrokers(p, s.Brokers)
 	var volumes [][]any
 	for _, v := range s.Volumes {
-		used := "?"
-		if v.UsedPercent() >= 0 {
-			used = fmt.Sprintf("%d%%", v.UsedPercent())
-		}
-		volumes = append(volumes, []any{v.Name, v.Partitions, known(v.Bytes), known(v.FreeBytes), used, v.Path})
+		volumes = append(volumes, []any{v.Name, v.Partitions, known(v.Bytes), known(v.FreeBytes), usedShare(v.FreeBytes, v.TotalBytes), v.Path})
+	}
+	if v := s.ClusterVolume; v != nil {
+		volumes = append(volumes, []any{v.Name, 0, known(0), known(v.FreeBytes), usedShare(v.FreeBytes, v.TotalBytes), v.Path})
 	}
 	if len(volumes) > 0 {
 		p.paragraph()
@@ -76,4 +76,11 @@ func writeStatus(p *page, s admin.Status) {
 	if s.AllClear() {
 		p.linef("No problems.")
 	}
+}
+
+func usedShare(freeBytes, totalBytes int64) string {
+	if percent := display.UsedPercent(freeBytes, totalBytes); percent >= 0 {
+		return fmt.Sprintf("%d%%", percent)
+	}
+	return "?"
 }

@@ -46,7 +46,9 @@ func (f *volumesFlags) run(ctx context.Context, stdout io.Writer, notice func(te
 	}
 	defer cluster.Close()
 	if f.verb == "" {
-		return showVolumes(stdout, f.output, view)
+		ctx, cancel := context.WithTimeout(ctx, f.timeout)
+		defer cancel()
+		return showVolumes(stdout, f.output, view, admin.New(cluster, f.timeout).ClusterVolume(ctx))
 	}
 	job, err := f.job(view)
 	if err != nil {

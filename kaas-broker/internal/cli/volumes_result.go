@@ -8,6 +8,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/logdirs"
 )
@@ -74,13 +75,14 @@ func showPlan(out io.Writer, format string, moves []moveResult) error {
 // shownMoves bounds the list of what moves, for people.
 const shownMoves = 10
 
-func showVolumes(out io.Writer, format string, view *logdirs.View) error {
+func showVolumes(out io.Writer, format string, view *logdirs.View, cluster *adminapi.VolumeSpace) error {
 	volumes := volumeResults(view)
 	if format == formatJSON {
 		return printJSON(out, struct {
-			Volumes []volumeResult `json:"volumes"`
-			Silent  []int32        `json:"silentBrokers,omitempty"`
-		}{volumes, view.Silent})
+			Volumes []volumeResult        `json:"volumes"`
+			Silent  []int32               `json:"silentBrokers,omitempty"`
+			Cluster *adminapi.VolumeSpace `json:"clusterVolume,omitempty"`
+		}{volumes, view.Silent, cluster})
 	}
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
@@ -89,6 +91,10 @@ func showVolumes(out io.Writer, format string, view *logdirs.View) error {
 		v := &volumes[i]
 		fmt.Fprintf(table, "%s\t%d\t%s\t%s\t%s\t%s\t%s\n", printable.Text(v.Name), v.Partitions, display.Bytes(v.Bytes), known(v.FreeBytes), known(v.TotalBytes),
 			printable.Text(v.Path), printable.Text(v.remarks()))
+	}
+	if cluster != nil {
+		fmt.Fprintf(table, "%s\t0\t%s\t%s\t%s\t%s\ttakes no topics\n", printable.Text(cluster.Name), known(0), known(cluster.FreeBytes), known(cluster.TotalBytes),
+			printable.Text(cluster.Path))
 	}
 	if err := table.Flush(); err != nil {
 		return err

@@ -27,10 +27,10 @@ import (
 
 // ofThisMachine are the checks that brokers in one process, on loopback and in temporary folders, cannot
 // be sure to pass. The test checks the chart's part of them in the manifests.
-const ofThisMachine = "file-system,space,cluster-volume,brokers,cpu-limit,addresses,metrics"
+const ofThisMachine = "file-system,space,cluster-volume,brokers,cpu-limit,open-files,addresses,metrics"
 
 // TestProductionValuesPassTheDoctor starts brokers with the rendered arguments and variables, and runs
-// the command of `helm test` as its user.
+// the command of `helm test` as its user. The other commands run as under `kubectl exec`, without flags.
 func TestProductionValuesPassTheDoctor(t *testing.T) {
 	nightlyWithHelm3(t)
 	output, message, ok := runHelm(t, "template", "kaas", chartDir, "--namespace", "kafka", "--api-versions", "monitoring.coreos.com/v1",
@@ -40,9 +40,11 @@ func TestProductionValuesPassTheDoctor(t *testing.T) {
 	}
 	var set appsv1.StatefulSet
 	var test corev1.Pod
+	var client corev1.ConfigMap
 	found := parse(t, output)
 	found.read(t, "StatefulSet/kaas", &set)
 	found.read(t, "Pod/kaas-test", &test)
+	found.read(t, "ConfigMap/kaas-client", &client)
 	container := set.Spec.Template.Spec.Containers[0]
 	if *set.Spec.Replicas < 2 || set.Spec.Template.Spec.Affinity.PodAntiAffinity == nil || !container.Resources.Limits.Cpu().IsZero() ||
 		found["PersistentVolumeClaim/kaas-cluster"] == "" || found["PodMonitor/kaas"] == "" {
@@ -54,22 +56,51 @@ func TestProductionValuesPassTheDoctor(t *testing.T) {
 	address := startPods(t, container, *set.Spec.Replicas, dir)
 	trust := "ssl.truststore.type=PEM\nssl.truststore.location=" + dir + "/tls.crt\n"
 	err := errors.Join(
-		os.WriteFile(dir+"/admin.properties", []byte("security.protocol=SSL\n"+trust), 0o600),
+		os.WriteFile(dir+"/apps.properties", []byte(strings.ReplaceAll(client.Data["apps.properties"], "/tls/apps/ca.crt", dir+"/tls.crt")), 0o600),
 		os.WriteFile(dir+"/client.properties", []byte("security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-512\n"+trust+
 			`sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="test" password="for-this-test";`), 0o600))
 	if err != nil {
 		t.Fatal(err)
 	}
-	admin := []string{"-b", address, "--data-dir", dir + "/cluster", "--command-config", dir + "/admin.properties"}
+	pod := execEnvironment(t, container, dir, address)
 	doctor := append(slices.Clone(test.Spec.Containers[0].Args), "--accept", ofThisMachine)
 	doctor[slices.Index(doctor, "--bootstrap-server")+1] = address
 	doctor[slices.Index(doctor, "--command-config")+1] = dir + "/client.properties"
 
-	awaitKaas(t, 0, "", append(admin, "users", "add", "test", "--password-file", "-", "--allow", "describe-configs cluster")...)
-	awaitKaas(t, 1, "1 failed, 0 not checked", doctor...)
-	awaitKaas(t, 0, "", append(admin, "snapshots", "create", "first")...)
-	awaitKaas(t, 0, "", append(admin, "snapshots", "delete", "first", "--backed-up")...)
-	awaitKaas(t, 0, "0 failed, 0 not checked", doctor...)
+	awaitKaas(t, pod, 0, "", "users", "add", "test", "--password-file", "-", "--allow", "describe-configs cluster")
+	awaitKaas(t, pod, 0, "", "topics", "create", "orders", "--if-not-exists")
+	awaitKaas(t, pod, 0, "", "produce", "--topic", "orders", "hello")
+	awaitKaas(t, nil, 1, "1 failed, 0 not checked", doctor...)
+	awaitKaas(t, pod, 0, "", "snapshots", "create", "first")
+	awaitKaas(t, pod, 0, "", "snapshots", "delete", "first", "--backed-up")
+	awaitKaas(t, nil, 0, "0 failed, 0 not checked", doctor...)
+
+	awaitKaas(t, pod, 1, "both claims are on one file system", "doctor")
+	awaitKaas(t, pod, 1, "cannot ask the Kafka", "topics", "-b", address, "--command-config", dir+"/apps.properties")
+	for _, advice := range []string{
+		"status", "brokers", "volumes", "groups", "acls list", "users list", "mirror list", "format-level", "free-space", "snapshots list --sizes",
+		"transactions list --open", "consume --topic orders --until-end", "clients close --user test", "repair-partition --dry-run -- orders 0",
+		"quotas set --default user producer_byte_rate=50MB", "config set -t orders retention.ms=1d", "topics delete orders", "topics restore orders",
+	} {
+		awaitKaas(t, pod, 0, "", strings.Fields(advice)...)
+	}
+	for _, needsJob := range []string{"repair-volumes", "rotate-keys"} {
+		awaitKaas(t, pod, 2, "a Job of the chart", needsJob)
+	}
+}
+
+// execEnvironment is the environment of `kubectl exec`, with this test's paths and address.
+func execEnvironment(t *testing.T, container corev1.Container, dir, address string) (environ []string) {
+	t.Helper()
+	here := strings.NewReplacer("/data", dir+"/data", "/cluster", dir+"/cluster", "/client", dir,
+		"$(POD_NAME).kaas-brokers.kafka.svc.cluster.local:9093", address)
+	for _, variable := range container.Env {
+		environ = append(environ, variable.Name+"="+here.Replace(variable.Value))
+	}
+	if !strings.Contains(strings.Join(environ, "\n"), "--bootstrap-server "+address) {
+		t.Fatalf("no variable leads commands to the pod's broker: %q", environ)
+	}
+	return environ
 }
 
 // startPods returns the address of a broker. Only paths and addresses differ from the pods'.
@@ -124,11 +155,11 @@ func writeCertificate(t *testing.T, dir string) {
 }
 
 // awaitKaas repeats a command until it has an exit code and prints a text.
-func awaitKaas(t *testing.T, code int, text string, args ...string) {
+func awaitKaas(t *testing.T, environ []string, code int, text string, args ...string) {
 	t.Helper()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
 		var output strings.Builder
-		got := command.Main(args, nil, strings.NewReader("for-this-test"), &output, &output, nil)
+		got := command.Main(args, environ, strings.NewReader("for-this-test"), &output, &output, nil)
 		if got == code && strings.Contains(output.String(), text) {
 			return
 		}

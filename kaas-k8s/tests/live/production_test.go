@@ -1,6 +1,7 @@
 package live
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -48,13 +49,25 @@ func TestProductionValues(t *testing.T) {
 
 	admin := func(command string) string {
 		t.Helper()
-		return n.kubectl(strings.Fields("exec kaas-0 -- /kaas " + command +
-			" --data-dir /cluster --bootstrap-server kaas-bootstrap:9093 --command-config /client/apps.properties")...)
+		return n.kubectl(strings.Fields("exec kaas-0 -- /kaas " + command)...)
 	}
 	admin("topics create shop")
 	if err := shop.produce("shop"); err != nil {
 		t.Error(err)
 	}
+	for command, want := range map[string]string{
+		"doctor": "both claims are on one file system", "volumes": "takes no topics", "clients close --user shop": " closed",
+		"produce --topic shop hello": "1 record written", "rotate-keys": "storage.rotateKeys=true", "backups create": "--from cronjob/kaas-backup",
+		// A command that names its connection gets no credentials.
+		"topics -b kaas-bootstrap:9093 --command-config /client/apps.properties": "cannot ask the Kafka",
+		"topics -b localhost:19092": "cannot ask the Kafka",
+	} {
+		if output, err := n.tryKubectl(strings.Fields("exec kaas-0 -- /kaas " + command)...); !strings.Contains(fmt.Sprint(output, err), want) {
+			t.Errorf("kaas %s does not print %q: %v\n%s", command, want, err, output)
+		}
+	}
+	admin("clients list")
+	admin("quotas set --default user producer_byte_rate=50MB consumer_byte_rate=100MB")
 	admin("topics delete shop")
 	admin("topics restore shop")
 	n.ready("shop")

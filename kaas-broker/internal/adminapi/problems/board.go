@@ -76,12 +76,15 @@ func (b *Board) List() []declare.Problem {
 }
 
 // Merge sorts the problems of several brokers, and keeps one for each volume, partition or message.
+// A problem with declare.ScopeBroker is kept for each broker that has it.
 func Merge(lists ...[]declare.Problem) []declare.Problem {
 	all := withoutGuesses(slices.Concat(lists...))
 	slices.SortStableFunc(all, func(a, b declare.Problem) int {
 		return cmp.Or(compareSubjects(a, b), cmp.Compare(a.Broker, b.Broker))
 	})
-	return slices.CompactFunc(all, func(a, b declare.Problem) bool { return compareSubjects(a, b) == 0 })
+	return slices.CompactFunc(all, func(a, b declare.Problem) bool {
+		return compareSubjects(a, b) == 0 && (a.Broker == b.Broker || a.Kind.Class().Scope != declare.ScopeBroker)
+	})
 }
 
 func compareSubjects(a, b declare.Problem) int {
@@ -90,17 +93,7 @@ func compareSubjects(a, b declare.Problem) int {
 	if a.Kind.Class().Scope == declare.ScopeSubject {
 		return order
 	}
-	if order = cmp.Or(order, cmp.Compare(a.Message, b.Message)); order == 0 && isOfMachine(a.Kind) {
-		return cmp.Compare(a.Broker, b.Broker)
-	}
-	return order
-}
-
-// isOfMachine reports whether the same message of two brokers means two faults, each with its remedy.
-func isOfMachine(kind declare.ProblemKind) bool {
-	return slices.Contains([]declare.ProblemKind{
-		declare.StorageStalled, declare.MountDead, declare.VolumeOffline, declare.WritesFailing, declare.BrokerUnreachable,
-	}, kind)
+	return cmp.Or(order, cmp.Compare(a.Message, b.Message))
 }
 
 // Abridge keeps the first limit problems of each kind. The last of them counts the others.

@@ -23,6 +23,9 @@ type Survey struct {
 	Status Status
 	// Brokers has every registered broker, in the order of the ids.
 	Brokers []BrokerSurvey
+	// Topics are asked for only with the diagnostics. TopicsErr says why some or all are missing.
+	Topics    []TopicSettings
+	TopicsErr error
 }
 
 // BrokerSurvey is one broker's part of a Survey.
@@ -67,6 +70,9 @@ func (c *Client) Survey(ctx context.Context, bootstrap []string, query adminapi.
 			}
 			s.Brokers[i] = b
 		})
+	}
+	if query.Diagnostics {
+		requests.Go(func() { s.Topics, s.TopicsErr = c.topicSettings(asking) })
 	}
 	s.Status, err = c.Status(ctx)
 	requests.Wait()

@@ -185,7 +185,10 @@ func (c *Client) settings(ctx context.Context, r Resource, keys ...string) ([]Se
 	if err != nil || len(response.Resources) != 1 {
 		return nil, cmp.Or(err, ErrNoAnswer)
 	}
-	resource := response.Resources[0]
+	return settingsOf(r, response.Resources[0])
+}
+
+func settingsOf(r Resource, resource kmsg.DescribeConfigsResponseResource) ([]Setting, error) {
 	if err := errorOf(resource.ErrorCode, resource.ErrorMessage); err != nil {
 		return nil, err
 	}

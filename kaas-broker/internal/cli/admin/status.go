@@ -35,6 +35,8 @@ type Status struct {
 	Brokers    []BrokerStatus `json:"brokers"`
 	Volumes    []VolumeStatus `json:"volumes"`
 	Tiered     *TieredStatus  `json:"tiered,omitempty"`
+	// ClusterVolume is that of a separate cluster directory.
+	ClusterVolume *adminapi.VolumeSpace `json:"clusterVolume,omitempty"`
 	// Snapshots and LastBackup are those of a cluster of kaas, if the user may describe it.
 	Snapshots  []adminapi.Snapshot `json:"snapshots,omitempty"`
 	LastBackup time.Time           `json:"lastBackup,omitzero"`
@@ -114,6 +116,7 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	checks.Go(func() {
 		software = c.identify(ctx, ids)
 		if software == kaas {
+			checks.Go(func() { s.ClusterVolume = c.ClusterVolume(ctx) })
 			checks.Go(func() { s.Tiered = c.tieredStatus(ctx, ids) })
 			checks.Go(func() { s.addSnapshots(quorumCtx, live) })
 		}

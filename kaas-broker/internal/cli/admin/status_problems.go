@@ -69,21 +69,21 @@ func (s *Status) addLeaderless(partitions []string) {
 	s.add(found)
 }
 
-// add lists a problem once.
-func (s *Status) add(p declare.Problem) {
-	list := &s.Problems
-	if p.Severity() == declare.SeverityWarning {
-		list = &s.Warnings
-	}
-	if line := p.Line(); !slices.Contains(*list, line) {
-		*list = append(*list, line)
+// add lists each problem once.
+func (s *Status) add(merged ...declare.Problem) {
+	for _, line := range problems.Lines(merged) {
+		list := &s.Problems
+		if line.Severity() == declare.SeverityWarning {
+			list = &s.Warnings
+		}
+		if !slices.Contains(*list, line.Message) {
+			*list = append(*list, line.Message)
+		}
 	}
 }
 
 func (s *Status) addReported(brokers []int32, errs []error) {
-	for _, p := range s.Reported {
-		s.add(p)
-	}
+	s.add(s.Reported...)
 	for i, err := range errs {
 		switch b := s.broker(brokers[i]); {
 		case errors.Is(err, kerr.ClusterAuthorizationFailed):

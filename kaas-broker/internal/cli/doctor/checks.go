@@ -22,12 +22,16 @@ func checks() []check {
 	return slices.Concat(storageChecks(), topicChecks(), producerChecks(), securityChecks(), operationChecks(), machineChecks())
 }
 
+const sharedFileSystemRemedy = "Limit each directory with a quota on the file server, or move one to another file system. " +
+	"On Kubernetes, both claims are on one file system: use a StorageClass that enforces their sizes, " +
+	"or another one in storage.controlPlane.className."
+
 func storageChecks() []check {
 	return []check{{
 		name: "file-system", goal: "The file systems and mount options are supported.", page: "operate/file-systems.md#platforms",
 		risk:   "Acknowledged records can be lost, or a failover can take minutes.",
 		remedy: "Put the data and cluster directories on a supported file system, with the mount options that it needs.",
-		run:    eachBroker(fileSystems),
+		run:    eachBroker(fileSystems).unless(unknownMounts),
 	}, {
 		name: "unsafe-storage", goal: "No broker allows unsafe storage.", page: "operate/file-systems.md#platforms",
 		risk:   "A volume that fails its safety tests stays in use, and can lose acknowledged records.",
@@ -37,7 +41,7 @@ func storageChecks() []check {
 		name: "space", goal: "No volume is almost full.", page: "operate/sizing.md#space",
 		risk:   "A full volume refuses records.",
 		remedy: "Enlarge the volume, shorten the retention, or delete topics and snapshots.",
-		run:    space,
+		run:    rule(space).unless(unknownSpace),
 	}, {
 		name: "cluster-volume", goal: "The cluster directory has its own volume.", page: "operate/cluster.md#move-the-cluster-directory",
 		risk: "A full data volume can stop the active controller.",
@@ -92,7 +96,7 @@ func producerChecks() []check {
 		name: "quotas", goal: "If several clients write, each has a quota.", page: "security/quotas.md",
 		risk:   "One client can use up the storage's throughput, and slow all others.",
 		remedy: "Set a default above your clients' usual rates, such as: kaas quotas set --default user producer_byte_rate=50MB consumer_byte_rate=100MB",
-		run:    quotas,
+		run:    withProducers(quotas),
 	}}
 }
 
@@ -108,15 +112,15 @@ func securityChecks() []check {
 		remedy: "Use SASL_SSL, or SSL with ssl.client.auth=required. In the chart, set authentication on each listener.",
 		run:    eachBroker(authentication),
 	}, {
-		name: "acls", goal: "ACLs are enforced.", page: "security/acls.md",
+		name: "acls", goal: "ACLs are enforced, and none opens all topics, all groups or the cluster to everyone.", page: "security/acls.md",
 		risk: "Clients can read, write and delete topics that are not theirs.",
 		remedy: "Set authorizer.class.name; in the chart, authorization.type=simple. " +
-			"Remove allow.everyone.if.no.acl.found, and User:ANONYMOUS from super.users.",
-		run: eachBroker(acls),
+			"Remove allow.everyone.if.no.acl.found, and User:ANONYMOUS from super.users. Replace ACLs for everyone with ACLs for each user.",
+		run: eachBroker(acls).unless(unknownACLs),
 	}, {
 		name: "key-files", goal: "Keys on the volume are private.", page: "security/authentication.md#if-a-backup-leaks",
 		risk:   "Whoever can read the peer key is an administrator.",
-		remedy: "Run chmod -R o-rwx on the cluster directory, and replace the keys with kaas rotate-keys.",
+		remedy: "Run chmod -R o-rwx on the cluster directory, and replace the keys with kaas rotate-keys. In the chart, see storage.rotateKeys.",
 		run:    keyFiles,
 	}, {
 		name: "audit-log", goal: "Brokers write an audit log.", page: "security/audit.md",
@@ -142,14 +146,15 @@ func operationChecks() []check {
 			"kaas.remote.delete.delay.ms is a week or less"),
 	}, {
 		name: "metrics", goal: "Metrics are scraped or pushed.", page: "operate/monitoring.md#prometheus",
-		risk:   "No alert can fire for these brokers.",
-		remedy: "Set --health-addr 0.0.0.0:8080, and have Prometheus scrape it. In the chart, set observability.podMonitor.enabled.",
-		run:    eachBroker(scrapes),
+		risk: "No alert can fire for these brokers.",
+		remedy: "Set --health-addr 0.0.0.0:8080, and have Prometheus scrape it. " +
+			"With the chart, check that Prometheus selects the PodMonitor of observability.podMonitor, and that networkPolicy.metricsPeers admits it.",
+		run: eachBroker(scrapes).unless(pendingScrape),
 	}, {
 		name: "problems", goal: "There are no problems or differing settings.", page: "runbook.md#problems",
 		risk:   "Clients may be failing now, or after the next fault.",
 		remedy: "Follow the runbook until kaas status prints \"No problems.\"",
-		run:    problems,
+		run:    noProblems,
 	}, {
 		name: "addresses", goal: "Other machines can use the advertised addresses.", page: "operate/single-broker.md#listeners",
 		risk:   "Clients on other machines cannot reach the broker.",
@@ -168,7 +173,7 @@ func machineChecks() []check {
 		name: "memory", goal: "Brokers use under 80 % of their memory.", page: "operate/sizing.md#brokers",
 		risk:   "The broker spends its time on garbage collection, or is killed.",
 		remedy: "Give it more memory. In the chart, raise broker.resources.limits.memory.",
-		run:    eachBroker(memory),
+		run:    eachBroker(memory).unless(unknownMemory),
 	}, {
 		name: "cpu-limit", goal: "Brokers have no CPU limit.", page: "operate/sizing.md#brokers",
 		risk:   "A throttled broker misses heartbeats, and is fenced.",
@@ -178,7 +183,7 @@ func machineChecks() []check {
 		name: "open-files", goal: "Each broker may open all partitions.", page: "reference/limits.md#open-files",
 		risk:   "After a failover, the broker lacks files for partitions or connections.",
 		remedy: "Raise ulimit -n, or systemd's LimitNOFILE.",
-		run:    eachBroker(openFiles),
+		run:    eachBroker(openFiles).unless(unknownFileLimit),
 	}, {
 		name: "clocks", goal: "The clocks agree.", page: "operate/fitness.md",
 		risk:   "The brokers probe at different times, so a stall of the file server can be blamed on one of them.",

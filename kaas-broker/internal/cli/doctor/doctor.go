@@ -3,6 +3,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -64,7 +65,7 @@ func Examine(s *admin.Survey, accepted []string) Result {
 		c.run(s, &f)
 		r := CheckResult{Name: c.name, State: Passed, Details: f.found.lines(), Unknown: f.unknown.lines(), Page: manual.Link("docs/" + c.page)}
 		if len(r.Details) > 0 {
-			r.State, r.Risk, r.Remedy = Failed, c.risk, c.remedy
+			r.State, r.Risk, r.Remedy = Failed, c.risk, cmp.Or(f.remedy, c.remedy)
 		} else if len(r.Unknown) > 0 {
 			r.State = Unchecked
 		}
@@ -78,7 +79,10 @@ func Examine(s *admin.Survey, accepted []string) Result {
 }
 
 // findings are what one check has found, and what it could not see.
-type findings struct{ found, unknown notes }
+type findings struct {
+	found, unknown notes
+	remedy         string // replaces that of the check
+}
 
 // notes are texts, each with the brokers that it applies to.
 type notes []note

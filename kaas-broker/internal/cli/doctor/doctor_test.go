@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
@@ -25,7 +26,8 @@ func readyCluster() *admin.Survey {
 			Listeners: []adminapi.Listener{{Name: "APPS", Encrypts: true, Authenticates: true}, {Loopback: true, AdvertisesLoopback: true, Authenticates: true}},
 			Producers: []adminapi.Producer{{Trait: adminapi.Writes, ClientID: "shop", Topic: "orders"}},
 
-			OwnClusterVolume: true, Authorizer: true, SoftDelete: time.Hour,
+			Mounts: []adminapi.Mount{{Volume: "default"}}, Volumes: []adminapi.VolumeSpace{{Name: "default", FreeBytes: 50, TotalBytes: 100}},
+			OpenACLs: []auth.Rule{}, OwnClusterVolume: true, Authorizer: true, SoftDelete: time.Hour,
 		}})
 	}
 	s.Brokers[0].Checkup.LastBackup = new(noon.Add(-25 * time.Hour))
@@ -53,6 +55,9 @@ func TestEachCheckFindsOnlyItsFault(t *testing.T) {
 		{"file-system", "/d is on cifs: why", func(b *checkup) { b.Mounts = []adminapi.Mount{{Path: "/d", Type: "cifs", Concerns: []string{"why"}}} }},
 		{"unsafe-storage", "broker 0: ", func(b *checkup) { b.AllowUnsafe = true }},
 		{"space", "odd", reported(declare.VolumeAlmostFull)},
+		{"space", "95% full", func(b *checkup) {
+			b.ClusterVolume = &adminapi.VolumeSpace{Name: "default", FreeBytes: 5, TotalBytes: 100}
+		}},
 		{"cluster-volume", "shares", func(b *checkup) { b.OwnClusterVolume = false }},
 		{"flush", "by default", func(b *checkup) { b.Unsynced.Default = true }},
 		{"flush", "in topic logs", func(b *checkup) { b.Unsynced.Topics = []string{"logs"} }},
@@ -87,7 +92,6 @@ func TestEachCheckFindsOnlyItsFault(t *testing.T) {
 		{"metrics", "5 minutes", func(b *checkup) { b.LastScrape = noon.Add(-time.Hour) }},
 		{"metrics", "5 minutes", func(b *checkup) { b.LastScrape = time.Time{} }},
 		{"metrics", "loopback", func(b *checkup) { b.LastScrape, b.Uptime, b.HealthOnNetwork = time.Time{}, 0, false }},
-		{"", "", func(b *checkup) { b.LastScrape, b.Uptime = time.Time{}, time.Minute }},
 		{"problems", "odd", reported(declare.SettingsDiffer)},
 		{"problems", "no answer", func(*checkup) { s.Status.Problems = []string{"no answer"} }},
 		{"addresses", "APPS", func(b *checkup) { b.Listeners[0].AdvertisesLoopback = true }},

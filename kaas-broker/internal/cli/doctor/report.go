@@ -37,6 +37,12 @@ func NewReport(version string, s *admin.Survey, failure error, result Result) *R
 		r.addJSON("status.json", s.Status)
 		r.addJSON("doctor.json", result)
 	}
+	if s.Topics != nil {
+		r.addJSON("topics.json", s.Topics)
+	}
+	if s.TopicsErr != nil {
+		missing.addf(wholeCluster, "the settings of some topics: %v", s.TopicsErr)
+	}
 	versions := fmt.Sprintf("command: %s %s %s/%s\n", version, runtime.Version(), runtime.GOOS, runtime.GOARCH)
 	heartbeats := false // they are there, or addBroker says why not
 	for _, b := range s.Brokers {

@@ -7,7 +7,10 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/users"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
@@ -18,6 +21,8 @@ const (
 	maxScrapeAge = 5 * time.Minute
 	// maxSkew is about half of the time between two probes.
 	maxSkew = 500 * time.Millisecond
+	// maxHiddenSkew is how much the round trips of a busy cluster may hide.
+	maxHiddenSkew = 2 * time.Second
 )
 
 // rule runs one check.
@@ -85,7 +90,7 @@ func topics(where func(*adminapi.Checkup) adminapi.TopicSet, text string) rule {
 }
 
 func producers(trait adminapi.ProducerTrait, describe func(adminapi.Producer) string) rule {
-	return eachBroker(func(b *adminapi.Checkup, report reportf) {
+	return withProducers(eachBroker(func(b *adminapi.Checkup, report reportf) {
 		for _, p := range b.Producers {
 			switch {
 			case p.Trait != trait:
@@ -95,7 +100,7 @@ func producers(trait adminapi.ProducerTrait, describe func(adminapi.Producer) st
 				report("client id %q, topic %s: %s", p.ClientID, p.Topic, describe(p))
 			}
 		}
-	})
+	}))
 }
 
 func batchAdvice(p adminapi.Producer) string {
@@ -167,6 +172,9 @@ func acls(b *adminapi.Checkup, report reportf) {
 	if b.AnonymousSuperUser {
 		report("User:ANONYMOUS is a super user")
 	}
+	for _, acl := range b.OpenACLs {
+		report("%s has the ACL %q", acl.Principal, users.Text(acl))
+	}
 }
 
 // inspected is answered for the rules whose facts are incomplete while a volume hangs.
@@ -175,6 +183,8 @@ func inspected(s *admin.Survey, f *findings) []admin.BrokerSurvey {
 	for _, b := range all {
 		if b.Checkup.FilesError != "" {
 			f.unknown.addf(b.ID, "it cannot inspect its directories: %s", b.Checkup.FilesError)
+		} else if len(b.Checkup.Mounts) == 0 && !b.Checkup.InMemory {
+			f.unknown.addf(b.ID, "it has not inspected its directories")
 		}
 	}
 	return all
@@ -182,8 +192,13 @@ func inspected(s *admin.Survey, f *findings) []admin.BrokerSurvey {
 
 func clusterVolume(s *admin.Survey, f *findings) {
 	for _, b := range inspected(s, f) {
-		if !b.Checkup.OwnClusterVolume && !b.Checkup.InMemory {
+		switch c := b.Checkup; {
+		case c.OwnClusterVolume || c.InMemory:
+		case c.ClusterVolume == nil:
 			f.found.addf(b.ID, "the cluster directory shares its free space with topics")
+		default:
+			f.found.addf(b.ID, "the cluster directory %s is separate, but on the same file system as topics, so they share their free space", c.ClusterVolume.Path)
+			f.remedy = sharedFileSystemRemedy
 		}
 	}
 }
@@ -228,23 +243,33 @@ func scrapes(b *adminapi.Checkup, report reportf) {
 }
 
 func space(s *admin.Survey, f *findings) {
-	answered(s, f)
+	reported := map[string]bool{}
 	for _, p := range s.Status.Reported {
 		if p.Kind == declare.VolumeAlmostFull || p.Kind == declare.VolumeFull {
 			f.found.addf(wholeCluster, "%s", p.Line())
+			reported[p.Volume] = true
+		}
+	}
+	// A broker lists a problem only after a while, and its list may be missing from the status.
+	for _, b := range answered(s, f) {
+		for _, v := range volumesOf(b.Checkup) {
+			if !reported[v.Name] && display.AlmostFull(v.FreeBytes, v.TotalBytes) {
+				f.found.addf(wholeCluster, "volume %s is %d%% full", v.Name, display.UsedPercent(v.FreeBytes, v.TotalBytes))
+				reported[v.Name] = true
+			}
 		}
 	}
 }
 
-// problems passes when kaas status prints "No problems."
-func problems(s *admin.Survey, f *findings) {
+// noProblems passes when kaas status prints "No problems."
+func noProblems(s *admin.Survey, f *findings) {
 	answered(s, f)
 	for _, line := range s.Status.Problems {
 		f.found.addf(wholeCluster, "%s", line)
 	}
-	for _, p := range s.Status.Reported {
+	for _, p := range problems.Lines(s.Status.Reported) {
 		if p.Kind != declare.VolumeAlmostFull {
-			f.found.addf(wholeCluster, "%s", p.Line())
+			f.found.addf(wholeCluster, "%s", p.Message)
 		}
 	}
 }
@@ -285,6 +310,8 @@ func clocks(s *admin.Survey, f *findings) {
 		for _, b := range all {
 			if lead := a.Checkup.Time.Sub(b.Checkup.Time) - a.Received.Sub(b.Sent); lead > maxSkew {
 				f.found.addf(a.ID, "the clock is at least %v ahead of that of broker %d", lead.Truncate(100*time.Millisecond), b.ID)
+			} else if a.ID != b.ID && a.Checkup.Time.Sub(b.Checkup.Time)-a.Sent.Sub(b.Received) > maxHiddenSkew {
+				f.unknown.addf(wholeCluster, "the brokers have answered too slowly to compare their clocks")
 			}
 		}
 	}

@@ -30,7 +30,9 @@ func (h *Handlers) answerCheckup(ctx context.Context, r *protocol.Request, reque
 		return nil
 	}
 	c := h.Checkup(ctx, query)
-	c.Producers = h.producers.List()
+	if !query.OnlyVolumes {
+		c.Producers = h.producers.List()
+	}
 	for _, p := range c.Producers {
 		if p.Trait == adminapi.Writes && !h.HasQuota(p.Principal, p.ClientID) {
 			p.Trait = adminapi.NoQuota

@@ -42,6 +42,11 @@ func New(o Options) *Collector { return &Collector{Options: o, listing: make(cha
 
 // Collect fills in everything but the producers. It hides no topic.
 func (c *Collector) Collect(ctx context.Context, query adminapi.CheckupQuery) adminapi.Checkup {
+	if query.OnlyVolumes {
+		r := adminapi.Checkup{Broker: c.Config.BrokerID}
+		c.addVolumes(&r)
+		return r
+	}
 	acls := c.Config.Authorization
 	healthHost, _, err := net.SplitHostPort(c.Config.Health.Address)
 	r := adminapi.Checkup{
@@ -50,6 +55,7 @@ func (c *Collector) Collect(ctx context.Context, query adminapi.CheckupQuery) ad
 		InMemory: c.Config.Mode == config.ModeDev, AllowUnsafe: c.Config.Storage.AllowUnsafe,
 		Listeners:  c.listeners(),
 		Authorizer: acls.Enabled, AllowUnruled: acls.AllowUnruled, AnonymousSuperUser: slices.Contains(acls.SuperUsers, "User:ANONYMOUS"),
+		OpenACLs:   openACLs(c.Cluster.Policies().Current().Rules),
 		LogLevel:   c.Config.Log.Level,
 		AutoCreate: c.Config.Topics.AutoCreate, SoftDelete: c.Config.Topics.SoftDelete,
 		Unsynced:    c.topicsWith(func(e *topicconfig.Effective) bool { return e.FlushMessages > 1 }),

@@ -3,4 +3,4 @@
 package checkup
 
 // shareSpace is not needed here, because the durable modes need Linux.
-func shareSpace(_, _ string) bool { return false }
+func shareSpace(_, _ string) (bool, error) { return false, nil }

@@ -3,6 +3,7 @@ package checkup
 import (
 	"context"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +16,7 @@ import (
 const listTimeout = 2 * time.Second
 
 func (c *Collector) addStorage(ctx context.Context, r *adminapi.Checkup) {
+	c.addVolumes(r)
 	points := map[string]string{} // by path
 	for _, f := range c.Stores.FileSystems() {
 		r.Mounts = append(r.Mounts, describeMount(f.Volume, f.Path, c.Stores.MountOf(f)))
@@ -34,7 +36,14 @@ func (c *Collector) addStorage(ctx context.Context, r *adminapi.Checkup) {
 	var exposed []string
 	err := vfs.BoundedCall{Slots: c.listing}.Run(ctx, func() (err error) {
 		for _, v := range c.Config.AllVolumes() {
-			separate = separate && !shareSpace(c.Config.ClusterDir, v.Path)
+			if !separate {
+				break
+			}
+			shared, err := shareSpace(c.Config.ClusterDir, v.Path)
+			if err != nil {
+				return err
+			}
+			separate = !shared
 		}
 		exposed, err = exposedFiles(c.Config.ClusterDir)
 		return err
@@ -44,6 +53,29 @@ func (c *Collector) addStorage(ctx context.Context, r *adminapi.Checkup) {
 		return
 	}
 	r.OwnClusterVolume, r.ExposedFiles = separate, exposed
+}
+
+func (c *Collector) addVolumes(r *adminapi.Checkup) {
+	for _, m := range c.Stores.Volumes.Members() {
+		var usage vfs.Usage
+		if v, err := c.Stores.Volumes.Volume(m.Name); err == nil {
+			usage = v.Usage()
+		}
+		r.Volumes = append(r.Volumes, volumeSpace(m.Name, m.Path, usage))
+	}
+	if v := c.Stores.Slots.Volume; v != c.Stores.Data {
+		r.ClusterVolume = new(volumeSpace(v.ID(), c.Config.ClusterDir, v.Usage()))
+	}
+}
+
+func volumeSpace(name, path string, usage vfs.Usage) adminapi.VolumeSpace {
+	if absolute, err := filepath.Abs(path); err == nil && path != "" { // as in DescribeLogDirs
+		path = absolute
+	}
+	if usage.Total <= 0 {
+		usage.Free, usage.Total = -1, -1
+	}
+	return adminapi.VolumeSpace{Name: name, Path: path, FreeBytes: usage.Free, TotalBytes: usage.Total}
 }
 
 // exposedFiles lists the peer keys and password verifiers whose modes let everyone read them.

@@ -119,7 +119,7 @@ func TestProblemsOfAllReleasesAreMerged(t *testing.T) {
 		}
 		equal(t, "problems", got, []string{
 			"critical {KaasStorageStalled Broker 2: stalled}", "critical {KaasVolumeFull Full at /mnt/0}",
-			"error {KaasProblem Broker 2: old}", "error {KaasProblem Broker 0: odd}",
+			"error {KaasProblem Broker 2: old}", "error {KaasProblem Brokers 0, 1: odd}",
 		})
 	})
 }

@@ -50,8 +50,8 @@ func (c *cluster) problems() []problemRow {
 			}
 		}
 	}
-	for _, p := range problems.Abridge(problems.Merge(listed), problemsPerKind) {
-		all = append(all, rowOf(p.Kind.Class(), p.Line()))
+	for _, p := range problems.Abridge(problems.Lines(problems.Merge(listed)), problemsPerKind) {
+		all = append(all, rowOf(p.Kind.Class(), p.Message))
 	}
 	var rows []problemRow
 	for _, severity := range []declare.Severity{declare.SeverityCritical, declare.SeverityError, declare.SeverityWarning} {
