@@ -24,7 +24,7 @@ var flagKeys = []struct{ flag, key, usage string }{
 	{"node-id", keyNodeID, "join the cluster of brokers that share the data directory, with node id `N`"},
 	{"listeners", "listeners", "accept clients on `LIST`, as NAME://HOST:PORT,..."},
 	{"advertised-listeners", "advertised.listeners", "tell clients to connect to `LIST`, where it differs from --listeners"},
-	{"peer-listener", keyPeerListener, "let the other brokers reach this one on `ADDRESS`, as HOST:PORT or PORT (default port 9094)"},
+	{"peer-listener", keyPeerListener, "let the other brokers reach this one on `ADDRESS`, as HOST:PORT or PORT (default port 9094); the port is open on all addresses, unless HOST is loopback"},
 	{"health-addr", keyHealthAddr, "serve health checks, metrics and the status page on `ADDRESS`, as HOST:PORT or PORT, or off"},
 	{"log-level", keyLogLevel, "lowest `LEVEL` to log: trace, debug, info, warn or error"},
 	{"log-format", keyLogFormat, "`FORMAT` of log lines: text, json, or auto for text on a terminal"},

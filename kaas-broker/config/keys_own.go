@@ -87,7 +87,7 @@ var ownKeys = append([]Key{
 	served(keyNodeID, configdef.TypeInt, "-1", static, nil,
 		"Node id, from 0. Setting it makes the broker join the cluster of all brokers that share the data directory. Without it, the broker runs alone."),
 	served(keyPeerListener, configdef.TypeString, null, static, nil,
-		"Address on which the other brokers reach this one, as HOST:PORT or PORT. The default is port 9094 on the host of the first listener."),
+		"Address on which the other brokers reach this one, as HOST:PORT or PORT. The default is port 9094 on the host of the first listener. The port is open on all addresses, unless the host is loopback."),
 	served(keyLeaderRacks, configdef.TypeList, null, static, nil,
 		"Racks whose brokers lead partitions, separated by commas. A broker of another rack is a standby, and leads only if no other broker can. The default is all racks."),
 	served(keyMinLoad, configdef.TypeLong, "5242880", static, configdef.AtLeast(-1),
