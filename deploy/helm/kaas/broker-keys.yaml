@@ -130,16 +130,19 @@ keys:
   - kaas.commit.interval.ms
   - kaas.data.dir
   - kaas.debug.pprof
+  - kaas.failover.notices
   - kaas.fault.history.action
   - kaas.format.level
   - kaas.fsync.max.latency.ms
   - kaas.health.addr
   - kaas.journal.enable
   - kaas.leader.racks
+  - kaas.leftover.retention.ms
   - kaas.log.dirs
   - kaas.log.format
   - kaas.log.level
   - kaas.memory.max.bytes
+  - kaas.metrics.max.group.offsets
   - kaas.mirror.allowed.networks
   - kaas.offsets.topic.enable
   - kaas.open.files.per.partition
