@@ -3,6 +3,7 @@ package operations
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
@@ -52,7 +54,7 @@ func (w *world) run(ctx context.Context, s *site, user, stdin string, args ...st
 	switch code {
 	case 0:
 	case 1:
-		o.err = fmt.Errorf("exit code 1: %s", o.output)
+		o.err = errors.Join(fmt.Errorf("exit code 1: %s", o.output), ctx.Err())
 	default:
 		w.t.Fatalf("kaas %q has the exit code %d: %s", args, code, o.output)
 	}
@@ -102,11 +104,15 @@ func (w *world) command(l model.Line, dryRun bool) (args []string, stdin string)
 	return append(args, l.Args...), stdin
 }
 
-// deletedID finds the soft-deleted topic NAME@INDEX.
+// deletedID finds the soft-deleted topic NAME@INDEX, or returns an id that no topic has.
 func (w *world) deletedID(text string) string {
 	name, index, _ := strings.Cut(text, "@")
 	i, _ := strconv.Atoi(index)
-	id, _ := admin.ParseTopicID(w.model.Here.Namesakes(name)[i].ID)
+	namesakes := w.model.Here.Namesakes(name)
+	if i >= len(namesakes) {
+		return uuid.NewString()
+	}
+	id, _ := admin.ParseTopicID(namesakes[i].ID)
 	return id.String()
 }
 
@@ -115,7 +121,7 @@ func (w *world) directories(text string) (dirs []string) {
 	kind, name, _ := strings.Cut(text, ":")
 	for _, volume := range w.here.volumes {
 		if kind == "backup" {
-			dirs = append(dirs, path.Join("/backup", name, volume))
+			dirs = append(dirs, path.Join("/backup", w.model.ResolveBackup(name), volume))
 		} else {
 			dirs = append(dirs, path.Join(w.here.Volume(volume).Path, snapshotsDir, name))
 		}
@@ -155,6 +161,8 @@ func (w *world) execute(ctx context.Context, l model.Line, dryRun bool) (o outco
 		w.restart(l)
 	case "copy":
 		w.copySnapshot(l.Args[0], l.Args[0])
+	case "damage":
+		return w.damage(ctx, l)
 	case "authenticate":
 		return w.run(ctx, s, l.Args[0]+" "+l.Args[1], "", "topics", "list")
 	case "kaas mirror push":
@@ -198,6 +206,7 @@ func (w *world) runOffline(ctx context.Context, l model.Line, args []string) out
 	if !w.hasUsedRemoteStore() {
 		args = slices.DeleteFunc(args, func(arg string) bool { return arg == "--adopt-remote" })
 	}
+	stored := w.stored()
 	o := outcome{err: context.Canceled}
 	if len(l.Fault) > 0 {
 		interrupted, cancel := context.WithTimeout(ctx, model.Duration(l.Fault[1]))
@@ -207,9 +216,16 @@ func (w *world) runOffline(ctx context.Context, l model.Line, args []string) out
 	if o.err != nil {
 		o = w.run(ctx, w.here, model.Admin, "", args...)
 	}
-	if o.err == nil { // the model expects no refusal, and brokers may not start after one
+	if o.err == nil {
 		w.removeForeignObjects(o.output)
 		w.resume()
+		return o
+	}
+	left := w.stored() // brokers may not start now, so only the files can be checked
+	for name, dir := range stored {
+		if left[name] == "" {
+			o.err = &failure{"refusal", "files in " + dir, "they are gone after: " + o.output}
+		}
 	}
 	return o
 }

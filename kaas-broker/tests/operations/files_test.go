@@ -139,10 +139,15 @@ func (w *world) listing() map[string]bool {
 func (w *world) namesOnVolumes() []string {
 	names := map[string]bool{snapshotsDir: true}
 	for _, volume := range w.here.volumes {
-		walk(w.here.Volume(volume).Direct, ".", 2, func(_ string, entry vfs.Entry) { names[entry.Name] = true })
+		walk(w.here.Volume(volume).Direct, ".", 3, func(name string, entry vfs.Entry) {
+			if top, _, _ := strings.Cut(name, "/"); w.model.Here.Topics[top] == nil && (top == snapshotsDir || strings.Count(name, "/") < 2) {
+				names[entry.Name] = true
+			}
+		})
 	}
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(names)), func(name string) bool {
-		return !legalName.MatchString(name) || isOfOffsetsTopic(name) // that is a topic, which the model does not know
+		return !legalName.MatchString(name) || uuid.Validate(name) == nil || w.model.Here.Topics[name] != nil ||
+			isOfOffsetsTopic(name) // that is a topic, which the model does not know
 	})
 }
 

@@ -13,11 +13,12 @@ import (
 )
 
 const (
-	stepsPerScript    = 100
-	featuresPerScript = 7
-	mirrorName        = "old"
-	brokerSetting     = "max.connections"
-	faultSetting      = "kaas.fault.history.action"
+	stepsPerScript     = 100
+	stepsPerBusyScript = 75 // besides the lines of its application and its incidents
+	featuresPerScript  = 7
+	mirrorName         = "old"
+	brokerSetting      = "max.connections"
+	faultSetting       = "kaas.fault.history.action"
 )
 
 var (
@@ -36,11 +37,15 @@ type generator struct {
 	world    *world
 	topics   []string
 	values   int
+	// busy scripts have an application, a backup schedule and incidents. The others start empty.
+	busy       bool
+	lastBackup time.Time
+	yield      func(string) bool // nil once a line has failed
 }
 
 // newGenerator draws the features, unless it is given some.
 func newGenerator(seed uint64, features ...string) *generator {
-	g := &generator{Rand: rand.New(rand.NewPCG(seed, 1)), seed: seed, features: map[string]bool{"": true}}
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, 1)), seed: seed, busy: seed%5 != 0, features: map[string]bool{"": true}}
 	if len(features) == 0 {
 		features = allFeatures()
 		g.Shuffle(len(features), func(i, j int) { features[i], features[j] = features[j], features[i] })
@@ -59,12 +64,12 @@ func (g *generator) header() string {
 	}
 	for _, option := range []struct{ feature, text string }{
 		{"", g.pick("", "", " cluster-dir")},
-		{"soft-deletion", " soft-deletion=" + g.pick("3s", "20s", "60s")},
+		{"soft-deletion", " soft-deletion=" + g.pick("3s", "20s", "60s", "60s")},
 		{"groups", g.pick("", " offsets-retention=1m")},
 		{"groups", []string{"", " offsets-topic"}[g.seed%2]},
 		{"acls", " authorizer"},
 		{"moves", " volumes"},
-		{"tiering", " remote" + g.pick("", " remote-delay=2d", " remote-delay=2d")},
+		{"tiering", " remote" + []string{" remote-delay=2d", " remote-delay=2d", ""}[g.seed%3]},
 		{"mirror", " source"},
 		{"level", g.pick("", "", " level=3", " level=2", " level=1")},
 	} {
@@ -72,24 +77,59 @@ func (g *generator) header() string {
 			header += option.text
 		}
 	}
+	if g.busy {
+		header += " auto-create"
+	}
 	return header
 }
 
 // lines draws each line when the one before it has been played.
 func (g *generator) lines(w *world) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		g.world = w
-		g.topics = []string{"orders", g.pick("or.ders", "visits", "visits"), g.pick("or_ders", strings.Repeat("x", 249)), g.pick(w.namesOnVolumes()...)}
+		g.world, g.yield = w, yield
+		g.topics = []string{appTopic, g.pick("or.ders", "visits", "visits"), g.pick("or_ders", strings.Repeat("x", 249))}
 		enabled := slices.DeleteFunc(slices.Clone(steps), func(s step) bool { return !g.features[s.feature] })
-		for _, line := range g.firstLines() {
-			if !yield(line) {
-				return
+		for _, text := range g.firstLines() {
+			g.playf("%s", text)
+		}
+		count := stepsPerScript
+		if g.busy {
+			count = stepsPerBusyScript
+			g.populate()
+		}
+		g.topics = append(g.topics, g.pick(w.namesOnVolumes()...))
+		for i := 0; i < count && g.yield != nil; i++ {
+			if g.playf("%s", g.line(enabled)); g.busy {
+				g.keepBusy(i)
 			}
 		}
-		for range stepsPerScript {
-			if !yield(g.line(enabled)) {
-				return
-			}
+		if g.seed%3 == 0 {
+			g.endUnspecified(enabled)
+		}
+	}
+}
+
+func (g *generator) predict(text string) (model.Line, model.Prediction) {
+	l, err := model.Parse(text)
+	must(g.world.t, err)
+	return l, g.world.model.Predict(l)
+}
+
+// playf returns when a line has been played. It skips one that would end the script.
+func (g *generator) playf(format string, arguments ...any) {
+	text := fmt.Sprintf(format, arguments...)
+	if _, p := g.predict(text); g.yield != nil && !p.Unspecified && !g.yield(text) {
+		g.yield = nil
+	}
+}
+
+// endUnspecified looks for a line whose result the model cannot follow.
+func (g *generator) endUnspecified(enabled []step) {
+	for i := 0; i < 300 && g.yield != nil; i++ {
+		text := enabled[g.IntN(len(enabled))].draw(g)
+		if _, p := g.predict(text); p.Unspecified {
+			g.yield(text)
+			return
 		}
 	}
 }
@@ -120,18 +160,18 @@ func (g *generator) line(enabled []step) string {
 		}
 		for range 3 {
 			text := s.draw(g)
-			l, err := model.Parse(text)
-			must(g.world.t, err)
-			p := g.world.model.Predict(l)
-			if p.Undefined || p.Refusal != nil && g.IntN(8) > 0 {
+			l, p := g.predict(text)
+			if p.Unplayable || p.Unspecified || (p.Refusal != nil || p.NoEffect) && g.IntN(12) > 0 {
 				continue
+			}
+			if takesSnapshot(l) && len(g.here().Transactions) > 0 && g.IntN(3) == 0 {
+				return text + " ! commit " + g.transaction()
 			}
 			deletes := p.After != nil && len(model.Losses(g.world.model, p.After)) > 0
 			if slices.Contains(s.flagNames(), "dry-run") && (deletes || g.IntN(3) == 0) {
 				text += " --dry-run"
 			}
-			// An interrupted clone cannot get its groups, as its error says.
-			if s.repeatable && !(l.Verb == "kaas topics clone" && l.Has("groups")) && g.IntN(5) == 0 || l.Verb == "create" && g.here().Brokers > 1 {
+			if s.repeatable && g.IntN(5) == 0 || l.Verb == "create" && g.here().Brokers > 1 {
 				text += g.fault(l)
 			}
 			return text
@@ -199,11 +239,8 @@ func (g *generator) topic() string { return g.existing(keys(g.here().Topics), g.
 
 // partition returns TOPIC PARTITION, of either cluster.
 func (g *generator) partitionIn(c *model.Cluster) string {
-	topic, count := g.existing(keys(c.Topics), g.topics), 1
-	if t := c.Topics[topic]; t != nil {
-		count = len(t.Partitions)
-	}
-	return fmt.Sprint(topic, " ", g.IntN(count))
+	topic := g.existing(keys(c.Topics), g.topics)
+	return fmt.Sprint(topic, " ", g.IntN(partitionCount(c, topic)))
 }
 
 func (g *generator) partition() string { return g.partitionIn(g.here()) }
@@ -223,7 +260,10 @@ func (g *generator) group() string {
 
 func (g *generator) shareGroup() string { return g.pick(groupNames[1], groupNames[1], groupNames[2]) }
 
-func (g *generator) knownGroup() string { return g.existing(keys(g.here().Groups), groupNames) }
+// knownGroup leaves the application alone.
+func (g *generator) knownGroup() string {
+	return g.existing(slices.DeleteFunc(keys(g.here().Groups), func(name string) bool { return name == appGroup }), groupNames)
+}
 
 func (g *generator) snapshot() string { return g.existing(keys(g.here().Snapshots), snapshotNames) }
 

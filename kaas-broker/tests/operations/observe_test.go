@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
@@ -22,6 +22,7 @@ type observer struct {
 	*client
 	view       model.View
 	controller int32
+	metadata   map[string]kmsg.MetadataResponseTopic
 }
 
 func (s *site) observe(more ...func(*observer) error) (*model.View, error) {
@@ -44,6 +45,14 @@ func (s *site) observe(more ...func(*observer) error) (*model.View, error) {
 		}
 	}
 	return &o.view, nil
+}
+
+func (s *site) awaitView() (*model.View, error) {
+	for deadline := time.Now().Add(settleTimeout); ; time.Sleep(time.Second) {
+		if view, err := s.observe(); err == nil || time.Now().After(deadline) {
+			return view, err
+		}
+	}
 }
 
 func (o *observer) nodes() (nodes []route) {
@@ -71,14 +80,18 @@ func (o *observer) topics() error {
 			}
 		}
 		o.controller, o.ids = metadata.ControllerID, map[string][16]byte{}
+		o.metadata = map[string]kmsg.MetadataResponseTopic{}
 		summary := fmt.Sprint("level ", o.view.Level, ", controller ", o.controller)
 		for _, t := range metadata.Topics {
 			topic := &model.TopicView{ID: admin.FormatTopicID(t.TopicID), Config: map[string]string{}}
 			for _, p := range t.Partitions {
-				topic.Partitions = append(topic.Partitions, &model.PartitionView{Leader: int(p.Leader), Positions: map[string]int64{}})
+				topic.Partitions = append(topic.Partitions, &model.PartitionView{
+					Leader: int(p.Leader), Replicas: len(p.Replicas), Positions: map[string]int64{},
+					Fetched: map[int64]model.Response{}, Offsets: map[string]model.Response{},
+				})
 				summary += fmt.Sprintf(", %s/%d at %d", topic.ID, p.Partition, p.Leader)
 			}
-			o.view.Topics[*t.Topic], o.ids[*t.Topic] = topic, t.TopicID
+			o.view.Topics[*t.Topic], o.ids[*t.Topic], o.metadata[*t.Topic] = topic, t.TopicID, t
 		}
 		if first = cmp.Or(first, summary); summary != first || len(metadata.Brokers) != o.Size() || o.controller < 0 {
 			return fmt.Errorf("%d brokers are listed; one says %s; another says %s", len(metadata.Brokers), first, summary)
@@ -109,6 +122,9 @@ func (o *observer) settings() error {
 		return err
 	}
 	for _, resource := range response.Resources {
+		if name := resource.ResourceName; resource.ResourceType == kmsg.ConfigResourceTypeTopic {
+			o.view.Topics[name].Response = wholeResponse(struct{ Metadata, DescribeConfigs any }{o.metadata[name], resource})
+		}
 		for _, c := range resource.Configs {
 			switch c.Source {
 			case kmsg.ConfigSourceDynamicTopicConfig:
@@ -173,123 +189,6 @@ func (o *observer) lists() error {
 		}
 	}
 	return nil
-}
-
-func (o *observer) records() (err error) {
-	for name, t := range o.view.Topics {
-		for i, p := range t.Partitions {
-			const earliest, earliestLocal = -2, -4
-			index, leader := int32(i), toNode(int32(p.Leader))
-			if p.Start, err = o.offset(leader, name, index, earliest); err != nil {
-				return err
-			}
-			if p.LocalStart = p.Start; o.remote {
-				if p.LocalStart, err = o.offset(leader, name, index, earliestLocal); err != nil {
-					return err
-				}
-			}
-			if p.Uncommitted, err = o.read(name, index, p, 0); err == nil {
-				p.Committed, err = o.read(name, index, p, 1)
-			}
-			if err != nil {
-				return fmt.Errorf("read %s/%d: %w", name, i, err)
-			}
-		}
-	}
-	return nil
-}
-
-func (o *observer) offset(leader route, topic string, index int32, timestamp int64) (int64, error) {
-	response, err := call[*kmsg.ListOffsetsResponse](o.client, leader, &kmsg.ListOffsetsRequest{
-		Version: 8, ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{{Topic: topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{
-			{Partition: index, CurrentLeaderEpoch: -1, Timestamp: timestamp},
-		}}},
-	})
-	if err != nil {
-		return 0, err
-	}
-	return response.Topics[0].Partitions[0].Offset, nil
-}
-
-// read also sets the partition's end and stable offset.
-func (o *observer) read(topic string, index int32, p *model.PartitionView, isolation int8) (all []model.Record, _ error) {
-	level := []kgo.IsolationLevel{kgo.ReadUncommitted(), kgo.ReadCommitted()}[isolation]
-	for offset, empty := p.Start, int32(0); empty < 3; {
-		response, err := call[*kmsg.FetchResponse](o.client, toNode(int32(p.Leader)), &kmsg.FetchRequest{
-			Version: 11, ReplicaID: -1, MaxWaitMillis: 500 * empty, MinBytes: 1, MaxBytes: 1 << 20, IsolationLevel: isolation, SessionEpoch: -1,
-			Topics: []kmsg.FetchRequestTopic{{Topic: topic, Partitions: []kmsg.FetchRequestTopicPartition{
-				{Partition: index, CurrentLeaderEpoch: -1, FetchOffset: offset, PartitionMaxBytes: 1 << 20},
-			}}},
-		})
-		if err != nil {
-			return nil, err
-		}
-		row := &response.Topics[0].Partitions[0]
-		records, next, err := decode(row, offset, level)
-		p.End, p.Stable, all = row.HighWatermark, row.LastStableOffset, append(all, records...)
-		if err != nil || next >= []int64{p.End, p.Stable}[isolation] {
-			return all, err
-		}
-		if empty++; next > offset {
-			offset, empty = next, 0
-		}
-	}
-	return nil, fmt.Errorf("a consumer cannot get from its last record to the end, %d", p.End)
-}
-
-func decode(row *kmsg.FetchResponseTopicPartition, from int64, level kgo.IsolationLevel) (records []model.Record, next int64, _ error) {
-	decoded, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: from, IsolationLevel: level}, row, decompressor, nil)
-	for _, r := range decoded.Records {
-		records = append(records, model.Record{Offset: r.Offset, Key: string(r.Key), Value: cmp.Or(string(r.Value), model.Tombstone)})
-	}
-	return records, next, decoded.Err
-}
-
-var decompressor = kgo.DefaultDecompressor()
-
-func (o *observer) positions() error {
-	for name, g := range o.view.Groups {
-		set := func(topic string, index int32, offset int64) error {
-			if p := o.partition(topic, index); p == nil {
-				return fmt.Errorf("the group %s has an offset in %s/%d, which does not exist", name, topic, index)
-			} else if offset >= 0 {
-				p.Positions[name] = offset
-			}
-			return nil
-		}
-		read := o.committedOffsets
-		if g.Share {
-			read = o.startOffsets
-		}
-		if err := read(name, set); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (o *observer) committedOffsets(group string, set func(string, int32, int64) error) error {
-	response, err := call[*kmsg.OffsetFetchResponse](o.client, o.coordinator(groupKey, group), &kmsg.OffsetFetchRequest{Version: 7, Group: group})
-	for i := 0; err == nil && i < len(response.Topics); i++ {
-		for _, p := range response.Topics[i].Partitions {
-			err = cmp.Or(err, set(response.Topics[i].Topic, p.Partition, p.Offset))
-		}
-	}
-	return err
-}
-
-func (o *observer) startOffsets(group string, set func(string, int32, int64) error) error {
-	response, err := call[*kmsg.DescribeShareGroupOffsetsResponse](o.client, o.coordinator(groupKey, group),
-		&kmsg.DescribeShareGroupOffsetsRequest{Groups: []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: group}}})
-	if err != nil {
-		return err
-	}
-	for _, t := range response.Groups[0].Topics {
-		for _, p := range t.Partitions {
-			err = cmp.Or(err, set(t.Topic, p.Partition, p.StartOffset))
-		}
-	}
-	return err
 }
 
 func (o *observer) access() error {

@@ -23,6 +23,9 @@ const (
 	usedPrefix   = "used: "
 )
 
+// seedsPerChange is how many seeds CI plays for each change, as OPERATIONS in the Makefile.
+const seedsPerChange = 10
+
 // seedsForCoverage is how many seeds are enough for every step to succeed, and for all features to meet.
 const seedsForCoverage = 300
 
@@ -36,7 +39,7 @@ func TestOperations(t *testing.T) {
 		t.Logf("%s", replayFile(t, program, file).Output)
 		return
 	}
-	results := program.Seeds(t, 10)
+	results := program.Seeds(t, seedsPerChange)
 	shrunk := false // it takes minutes, and further failures often have the same cause
 	for _, r := range results {
 		switch {

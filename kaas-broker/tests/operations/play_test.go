@@ -1,7 +1,9 @@
 package operations
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -26,8 +28,11 @@ func (f *failure) signature() string { return f.rule + " " + strings.Fields(f.su
 func (w *world) play(l model.Line) error {
 	w.model.Begin(time.Now())
 	early := w.model.Predict(l)
-	if early.Undefined || w.source == nil && (l.Actor == model.Source || l.Has("source-config")) {
+	if early.Unplayable || w.source == nil && (l.Actor == model.Source || l.Has("source-config")) {
 		return nil
+	}
+	if len(l.Fault) > 0 && l.Fault[0] == "commit" {
+		return w.playDuringCommit(l)
 	}
 	var dry *outcome
 	if l.Has("dry-run") {
@@ -36,17 +41,27 @@ func (w *world) play(l model.Line) error {
 			return err
 		}
 		w.model.Begin(time.Now())
-		if early = w.model.Predict(l); early.Undefined {
+		if early = w.model.Predict(l); early.Unplayable {
 			return nil
 		}
 	}
 	o, interrupted := w.executeWithFault(l)
+	w.markers.release()
 	p := w.predictAgain(l, early)
+	if f, broken := errors.AsType[*failure](o.err); broken {
+		return f
+	}
 	switch {
+	case p.Unspecified:
+		return w.checkUnspecified(l, p, o, interrupted)
 	case interrupted && o.err != nil && p.After != nil && requests[l.Verb] == nil: // clients retry by themselves
 		return w.finish(l, p)
 	case o.err == nil && p.Refusal != nil:
 		return &failure{"outcome", "success", fmt.Sprintf("it must be refused: %v\n%s", p.Refusal, o.output)}
+	case o.err == nil && p.Partial:
+		return &failure{"outcome", "success", fmt.Sprintf("it must report what it has left out: %q\n%s", p.Prints, o.output)}
+	case p.Partial:
+		o.err, dry = nil, nil // it is checked like a success
 	case o.err != nil && p.Refusal == nil && !p.MayFail:
 		return &failure{"outcome", "failure", o.err.Error()}
 	}
@@ -55,7 +70,7 @@ func (w *world) play(l model.Line) error {
 			return err
 		}
 	}
-	if o.err != nil {
+	if o.err != nil || p.NoEffect {
 		return w.settle("refusal", w.model)
 	}
 	for _, text := range p.Prints {
@@ -66,10 +81,34 @@ func (w *world) play(l model.Line) error {
 	return w.accept(l, p, interrupted)
 }
 
+// errEnded is no failure: the model cannot follow the cluster any further.
+var errEnded = errors.New("the script has ended with an unspecified line")
+
+// checkUnspecified requires that a refusal changes nothing, and that no other outcome loses a record.
+func (w *world) checkUnspecified(l model.Line, p model.Prediction, o outcome, interrupted bool) error {
+	kept := w.model
+	switch {
+	case o.err == nil:
+		kept = p.After
+		w.use(namesIn(l)...)
+	case l.Actor == model.Offline:
+		return errEnded
+	case !interrupted && !p.Partial && !errors.Is(o.err, context.DeadlineExceeded):
+		return cmp.Or(w.settle("refusal", w.model), errEnded)
+	}
+	return cmp.Or(w.await(func(here, _ *model.View) *failure {
+		kept.Tick(time.Now())
+		if lost := kept.CheckRecords(here); len(lost) > 0 {
+			return &failure{lost[0].Rule, lost[0].Subject, lost[0].Text + " after:\n" + o.output}
+		}
+		return nil
+	}), errEnded)
+}
+
 // predictAgain allows for what may have expired while a line was played.
 func (w *world) predictAgain(l model.Line, early model.Prediction) model.Prediction {
 	w.model.Tick(time.Now())
-	if p := w.model.Predict(l); !p.Undefined {
+	if p := w.model.Predict(l); !p.Unplayable {
 		return p
 	}
 	early.MayFail = true
@@ -96,6 +135,7 @@ func (w *world) checkDryRun(l model.Line, dry, actual outcome, p model.Predictio
 
 // accept checks the state after a success.
 func (w *world) accept(l model.Line, p model.Prediction, interrupted bool) error {
+	w.here.app.excuse(l, p)
 	features := featuresOf(l)
 	if interrupted {
 		features = append(features, "faults")
@@ -169,11 +209,6 @@ func (w *world) finish(l model.Line, p model.Prediction) error {
 	}
 	if !done {
 		o := w.execute(context.Background(), l, false)
-		if o.err != nil && l.Has("groups") && strings.Contains(o.output, "--groups-only") { // follow its advice
-			again := l
-			again.Flags = append(slices.DeleteFunc(slices.Clone(l.Flags), func(flag string) bool { return flag == "groups" }), "groups-only")
-			o = w.execute(context.Background(), again, false)
-		}
 		if o.err != nil && w.predictAgain(l, p).MayFail {
 			return w.settle("refusal", w.model)
 		}
@@ -207,6 +242,7 @@ func (w *world) settle(rule string, m *model.Model) error {
 		}
 		if first == nil {
 			w.model = result.Model
+			w.here.app.observe(here)
 		}
 		return first
 	})
@@ -224,7 +260,7 @@ func (w *world) await(check func(here, source *model.View) *failure) error {
 		}
 		f := &failure{model.RuleState, "service", fmt.Sprint(err)}
 		if err == nil {
-			here.Stored = w.stored()
+			here.Stored, here.Backups = w.stored(), w.repository.names()
 			if f = check(here, source); f == nil {
 				return nil
 			}

@@ -62,7 +62,7 @@ func (r *request) write(p *producer, topic string, partition int32, key, text st
 	builder := batch.NewBuilder()
 	builder.ProducerID, builder.ProducerEpoch, builder.BaseSequence = p.id, p.epoch, p.sequences[at]
 	builder.Transactional = p.transactionalID != nil
-	builder.Add(time.Now().UnixMilli(), []byte(key), value)
+	builder.Add(time.Now().UnixMilli(), []byte(key), value, batch.Header{Key: "h"})
 	records, err := builder.Build()
 	if err != nil {
 		return "", err
@@ -119,7 +119,7 @@ func (r *request) stage() (string, error) {
 	commit := &kmsg.TxnOffsetCommitRequest{
 		Version: 5, TransactionalID: id, Group: group, ProducerID: p.id, ProducerEpoch: p.epoch, Generation: -1,
 		Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: r.Args[2], Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{
-			{Partition: int32(r.Number(3)), Offset: int64(r.Number(4)), LeaderEpoch: -1},
+			{Partition: int32(r.Number(3)), Offset: int64(r.Number(4)), LeaderEpoch: 0, Metadata: new("staged")},
 		}}},
 	}
 	var err error
@@ -132,6 +132,9 @@ func (r *request) stage() (string, error) {
 
 func (r *request) end() (string, error) {
 	id, p := r.Args[0], r.producers["id "+r.Args[0]]
+	if p == nil {
+		return "", errors.New("the transactional id has no producer")
+	}
 	end := &kmsg.EndTxnRequest{Version: 3, TransactionalID: id, ProducerID: p.id, ProducerEpoch: p.epoch, Commit: r.Args[1] == "commit"}
 	if r.usesSecondProtocol(p) {
 		end.Version = 5

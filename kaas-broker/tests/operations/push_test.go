@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/operations/model"
@@ -39,20 +38,19 @@ func (w *world) push(ctx context.Context, l model.Line, dryRun bool) outcome {
 	switch copied := w.view(target); {
 	case o.err != nil:
 	case !dryRun:
-		o.err = checkPushed(before, w.view(w.here), copied)
+		if err := checkPushed(before, w.view(w.here), copied); err != nil {
+			o.err = &failure{"copy", "target", err.Error()}
+		}
 	case len(copied.Topics)+len(copied.Groups) > 0:
-		o.err = fmt.Errorf("the dry run has written to the target:\n%s", o.output)
+		o.err = &failure{"dry-run", "target", "it was written to:\n" + o.output}
 	}
 	return o
 }
 
 func (w *world) view(s *site) *model.View {
-	for deadline := time.Now().Add(settleTimeout); ; w.wait(time.Second) {
-		if view, err := s.observe(); err == nil || time.Now().After(deadline) {
-			must(w.t, err)
-			return view
-		}
-	}
+	view, err := s.awaitView()
+	must(w.t, err)
+	return view
 }
 
 // checkPushed allows for what has expired between the two views of the pushed cluster.

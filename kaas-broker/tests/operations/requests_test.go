@@ -28,7 +28,7 @@ var requests = map[string]func(*request) (output string, _ error){
 	"produce": (*request).produce, "send": (*request).send, "stage": (*request).stage, "end": (*request).end,
 	"commit": (*request).commit, "join": (*request).join, "leave": (*request).leave, "acknowledge": (*request).acknowledge,
 	"delete-offsets": (*request).deleteOffsets, "reassign": (*request).reassign, "replace-config": (*request).replaceConfig,
-	"inspect": (*request).inspect, "create": (*request).create, "reject": (*request).reject,
+	"inspect": (*request).inspect, "create": (*request).create, "reject": (*request).reject, "poll": (*request).poll, "replicate": (*request).replicate,
 }
 
 func (r *request) admin() *client { return r.site.client(model.Admin) }
@@ -39,7 +39,7 @@ func (r *request) commit() (string, error) {
 	return "", tell(r.client, r.toGroup(), &kmsg.OffsetCommitRequest{
 		Version: 8, Group: r.Args[0], Generation: -1,
 		Topics: []kmsg.OffsetCommitRequestTopic{{Topic: r.Args[1], Partitions: []kmsg.OffsetCommitRequestTopicPartition{
-			{Partition: int32(r.Number(2)), Offset: int64(r.Number(3)), LeaderEpoch: -1},
+			{Partition: int32(r.Number(2)), Offset: int64(r.Number(3)), LeaderEpoch: 0, Metadata: new("by " + r.Actor)},
 		}}},
 	})
 }
@@ -63,8 +63,15 @@ func (r *request) join() (string, error) {
 		}
 		return "", tell(member, r.toGroup(), &kmsg.ShareGroupHeartbeatRequest{Version: 1, GroupID: group, MemberID: uuid.NewString(), SubscribedTopicNames: topics})
 	}
+	_, err := r.joinClassic(member, "", nil)
+	return "", err
+}
+
+// joinClassic makes the only member of a group, which assigns partitions of the line's topic to itself.
+func (r *request) joinClassic(member *client, id string, partitions []int32) (*kmsg.JoinGroupResponse, error) {
+	group, topics := r.Args[0], r.Args[1:2]
 	join := &kmsg.JoinGroupRequest{
-		Version: 5, Group: group, SessionTimeoutMillis: 2e9, RebalanceTimeoutMillis: 10_000, ProtocolType: "consumer",
+		Version: 5, Group: group, MemberID: id, SessionTimeoutMillis: 2e9, RebalanceTimeoutMillis: 10_000, ProtocolType: "consumer",
 		Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: (&kmsg.ConsumerMemberMetadata{Topics: topics}).AppendTo(nil)}},
 	}
 	joined, err := ask[*kmsg.JoinGroupResponse](member, r.toGroup(), join)
@@ -73,10 +80,14 @@ func (r *request) join() (string, error) {
 		joined, err = ask[*kmsg.JoinGroupResponse](member, r.toGroup(), join)
 	}
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	assignment := kmsg.SyncGroupRequestGroupAssignment{MemberID: joined.MemberID, MemberAssignment: new(kmsg.ConsumerMemberAssignment).AppendTo(nil)}
-	return "", cmp.Or(
+	var assigned kmsg.ConsumerMemberAssignment
+	if len(partitions) > 0 {
+		assigned.Topics = []kmsg.ConsumerMemberAssignmentTopic{{Topic: topics[0], Partitions: partitions}}
+	}
+	assignment := kmsg.SyncGroupRequestGroupAssignment{MemberID: joined.MemberID, MemberAssignment: assigned.AppendTo(nil)}
+	return joined, cmp.Or(
 		tell(member, r.toGroup(), &kmsg.SyncGroupRequest{
 			Version: 3, Group: group, Generation: joined.Generation, MemberID: joined.MemberID, GroupAssignment: []kmsg.SyncGroupRequestGroupAssignment{assignment},
 		}),
@@ -151,7 +162,7 @@ func (r *request) decide(count int32, decision kgo.AckStatus) (output string, _ 
 				})
 				for _, record := range records {
 					if record.Offset >= acquired.FirstOffset && record.Offset <= acquired.LastOffset {
-						output, left = output+fmt.Sprintf("%d=%s ", record.Offset, record.Value), left-1
+						output, left = output+fmt.Sprintf("%d=%s ", record.Offset, recordOf(record).Value), left-1
 					}
 				}
 			}
@@ -181,13 +192,29 @@ func partitionsOf(fetched *kmsg.ShareFetchResponse) (rows []kmsg.ShareFetchRespo
 
 func (r *request) deleteOffsets() (string, error) {
 	group, topic := r.Args[0], kmsg.OffsetDeleteRequestTopic{Topic: r.Args[1]}
-	if r.state.Groups[group].Share {
+	if g := r.state.Groups[group]; g != nil && g.Share {
 		return "", tell(r.client, r.toGroup(), &kmsg.DeleteShareGroupOffsetsRequest{GroupID: group, Topics: []kmsg.DeleteShareGroupOffsetsRequestTopic{{Topic: topic.Topic}}})
 	}
-	for i := range r.state.Topics[topic.Topic].Partitions {
+	for i := range partitionCount(r.state, topic.Topic) {
 		topic.Partitions = append(topic.Partitions, kmsg.OffsetDeleteRequestTopicPartition{Partition: int32(i)})
 	}
 	return "", tell(r.client, r.toGroup(), &kmsg.OffsetDeleteRequest{Group: group, Topics: []kmsg.OffsetDeleteRequestTopic{topic}})
+}
+
+// partitionCount is 1 for a missing topic, so that a request still names it.
+func partitionCount(c *model.Cluster, topic string) int {
+	if t := c.Topics[topic]; t != nil {
+		return len(t.Partitions)
+	}
+	return 1
+}
+
+func (r *request) replicate() (string, error) {
+	topic := kmsg.AlterPartitionAssignmentsRequestTopic{Topic: r.Args[0]}
+	for i := range partitionCount(r.state, topic.Topic) {
+		topic.Partitions = append(topic.Partitions, kmsg.AlterPartitionAssignmentsRequestTopicPartition{Partition: int32(i), Replicas: []int32{1, 2, 3}[:r.Number(1)]})
+	}
+	return "", tell(r.client, r.anyBroker, &kmsg.AlterPartitionAssignmentsRequest{TimeoutMillis: 30_000, Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{topic}})
 }
 
 func (r *request) reassign() (string, error) {
@@ -231,6 +258,9 @@ func (r *request) inspect() (string, error) {
 		&kmsg.DescribeTopicPartitionsRequest{Topics: []kmsg.DescribeTopicPartitionsRequestTopic{{Topic: topic}}, ResponsePartitionLimit: 100})
 	if err != nil {
 		return "", err
+	}
+	if int(index) >= len(described.Topics[0].Partitions) {
+		return "", kerr.UnknownTopicOrPartition
 	}
 	epoch := kmsg.OffsetForLeaderEpochRequestTopicPartition{Partition: index, CurrentLeaderEpoch: -1, LeaderEpoch: described.Topics[0].Partitions[index].LeaderEpoch}
 	ends, err := ask[*kmsg.OffsetForLeaderEpochResponse](r.client, r.leader(topic, index), &kmsg.OffsetForLeaderEpochRequest{

@@ -71,7 +71,9 @@ func copySnapshot(feature string) step {
 }
 
 func backUp(feature string) step {
-	return step{feature, 1, "kaas backups create --share", once, func(g *generator) string { return "admin: kaas backups create" + g.maybe(2, " --share=50%") }}
+	return step{feature, 1, "kaas backups create --share --keep-daily", once, func(g *generator) string {
+		return "admin: kaas backups create" + g.maybe(2, " --share=50%") + g.pick("", " --keep-daily=1")
+	}}
 }
 
 var steps = slices.Concat(topicSteps, clientSteps, deadLetterSteps, copySteps, mirrorSteps, pushSteps, accessSteps, clusterSteps)
@@ -170,7 +172,9 @@ var clientSteps = []step{
 var copySteps = []step{
 	takeSnapshot("clones"), takeSnapshot("restores"), takeSnapshot("imports"), copySnapshot("restores"), copySnapshot("imports"),
 	backUp("restores"), backUp("imports"),
-	{"restores", 1, "kaas backups adopt --dry-run", repeatable, always("admin: kaas backups adopt")},
+	{"restores", 1, "kaas backups adopt --force --dry-run", repeatable, func(g *generator) string {
+		return "admin: kaas backups adopt" + g.maybe(3, " --force")
+	}},
 	{"imports", 7, "kaas topics restore --from --groups --remote-storage --allow-gaps --dry-run", repeatable, func(g *generator) string {
 		text := line("admin: kaas topics restore %s%s --from=%s%s", g.anyTopic(), g.maybe(2, "="+g.anyTopic()), g.copyOfCluster(), g.maybe(2, " --groups"))
 		if g.here().Remote {
@@ -275,6 +279,7 @@ var clusterSteps = []step{
 		return line("admin: kaas volumes drain %s --to=%s", g.pick("bulk", "fast"), g.pick("default", "bulk"))
 	}},
 	{"brokers", 3, "reassign", once, func(g *generator) string { return line("admin: reassign %s %d", g.partition(), g.node()) }},
+	{"brokers", 2, "replicate", once, func(g *generator) string { return line("admin: replicate %s %d", g.topic(), g.node()) }},
 	{"brokers", 1, "kaas brokers drain --dry-run", once, func(g *generator) string { return line("admin: kaas brokers drain %d", g.node()) }},
 	{"brokers", 1, "kaas brokers undrain --dry-run", once, func(g *generator) string { return line("admin: kaas brokers undrain %d", g.node()) }},
 	{"brokers", 1, "kaas brokers unregister", once, func(g *generator) string { return line("admin: kaas brokers unregister %d", g.node()) }},
@@ -282,6 +287,7 @@ var clusterSteps = []step{
 		return line("%s: kaas format-level set %s", g.user(), g.pick("4", "4", "4", "3", "2", "3 --unsafe", "2 --unsafe", "1 --unsafe"))
 	}},
 	{"repairs", 1, "kaas repair-partition --dry-run", repeatable, func(g *generator) string { return "admin: kaas repair-partition " + g.partition() }},
+	{"repairs", 2, "damage", once, func(g *generator) string { return line("admin: damage %s %d", g.partition(), g.IntN(4)) }},
 	{"repairs", 3, "kaas repair-volumes --rebuild-assignment --rebuild-cluster-dir --adopt-remote", repeatable, func(g *generator) string {
 		return g.pick("offline", "offline", "admin") + ": kaas repair-volumes" + g.pick(g.remoteFlag(), g.remoteFlag(), " --rebuild-assignment", " --rebuild-cluster-dir")
 	}},
@@ -322,7 +328,7 @@ func featuresOf(l model.Line) (features []string) {
 		"kaas topics delete-records": "trim", "kaas topics restore": "soft-deletion", "send": "transactions", "end": "transactions", "commit": "groups",
 		"acknowledge": "share-groups", "reject": "share-groups", "kaas topics clone": "clones", "kaas snapshots restore": "restores", "kaas mirror promote": "mirror",
 		"kaas acls create": "acls", "days": "days", "stop": "days", "kaas volumes move": "moves", "reassign": "brokers", "kaas brokers drain": "brokers",
-		"kaas format-level set": "level", "kaas repair-volumes": "repairs", "kaas repair-partition": "repairs",
+		"kaas format-level set": "level", "kaas repair-volumes": "repairs", "kaas repair-partition": "repairs", "damage": "repairs",
 	}
 	if l.Has("from") {
 		return []string{"imports"}

@@ -16,7 +16,6 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restic"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/operations/model"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -26,7 +25,7 @@ import (
 
 // Sessions and transactions outlast a script, and whatever expires is noticed within model.Grace.
 var commonSettings = []string{
-	"log.retention.hours=-1", "auto.create.topics.enable=false", "group.initial.rebalance.delay.ms=0",
+	"log.retention.hours=-1", "group.initial.rebalance.delay.ms=0",
 	"log.retention.check.interval.ms=5000", "log.cleaner.backoff.ms=5000", "offsets.retention.check.interval.ms=5000",
 	"transaction.abort.timed.out.transaction.cleanup.interval.ms=5000", "transaction.max.timeout.ms=2000000000",
 	"group.max.session.timeout.ms=2000000000", "kaas.mirror.allowed.networks=10.0.0.0/8",
@@ -54,10 +53,10 @@ type world struct {
 	here   *site
 	source *site // nil without a mirror
 	// machine has the volumes, and the backups below /backup.
-	machine testcluster.Machine
-	objects vfs.FS // of the remote store
-	// repository has the backups of restic.
-	repository []restic.Backup
+	machine    testcluster.Machine
+	objects    vfs.FS // of the remote store
+	repository repository
+	markers    markerGate
 	// empty is what the volumes held before the first line.
 	empty      map[string]bool
 	sourceFile string // with the client properties of the source
@@ -76,6 +75,7 @@ type site struct {
 	clients   map[string]*client // by user
 	producers map[string]*producer
 	ids       map[string][16]byte // of the topics at the last observation
+	app       application
 
 	echoes, softDeletes bool // it has the offsets topic, and soft deletion
 	offsetsTopicID      string
@@ -90,7 +90,7 @@ func newWorld(t *testing.T, header string) *world {
 	}
 	number := func(key, fallback string) int { n, _ := strconv.Atoi(cmp.Or(options[key], fallback)); return n }
 	setup := model.Setup{
-		Brokers: number("brokers", "1"), Level: number("level", "4"), Volumes: []string{testcluster.Data},
+		Brokers: number("brokers", "1"), Level: number("level", "4"), Volumes: []string{testcluster.Data}, AutoCreate: options["auto-create"] != "",
 		Authorizer: options["authorizer"] != "", Remote: options["remote"] != "", RemoteDelay: model.Duration(options["remote-delay"]),
 		SoftDeletion: model.Duration(options["soft-deletion"]), OffsetsRetention: model.Duration(cmp.Or(options["offsets-retention"], "7d")),
 	}
@@ -129,6 +129,7 @@ func newWorld(t *testing.T, header string) *world {
 func settingsOf(setup model.Setup) []string {
 	settings := append([]string{
 		fmt.Sprint("kaas.topic.soft.delete.ms=", setup.SoftDeletion.Milliseconds()),
+		fmt.Sprint("auto.create.topics.enable=", setup.AutoCreate),
 		fmt.Sprint("offsets.retention.minutes=", int(setup.OffsetsRetention.Minutes())),
 	}, commonSettings...)
 	if setup.Authorizer { // hashing passwords takes a quarter of a script's time
@@ -146,7 +147,7 @@ func settingsOf(setup model.Setup) []string {
 func newSite(t *testing.T, o testcluster.Options) *site {
 	s := &site{
 		Cluster: testcluster.New(t, o), volumes: append([]string{testcluster.Data}, o.Volumes...), sasl: o.SASL,
-		clients: map[string]*client{}, producers: map[string]*producer{},
+		clients: map[string]*client{}, producers: map[string]*producer{}, app: application{},
 	}
 	if o.SeparateClusterDir {
 		s.volumes = append(s.volumes, testcluster.ClusterDir)
@@ -156,6 +157,7 @@ func newSite(t *testing.T, o testcluster.Options) *site {
 
 func (w *world) adjust(_ *testcluster.Process, o *broker.Options) {
 	o.OpenRemoteStore = w.openRemoteStore
+	o.WrapDelivery = w.markers.wrap
 	o.WrapAPI = func(api protocol.API) protocol.API {
 		start, name := api.Start, "request "+kmsg.NameForKey(api.Key)
 		api.Start = func(ctx context.Context, r *protocol.Request) protocol.FinishFunc {

@@ -83,7 +83,7 @@ func (s *step) changeACLs(create bool) error {
 		return !create && (slices.Contains(named, a) || s.Has("all") && a.User == s.Args[0])
 	})
 	if !create {
-		return undefinedIf(len(s.ACLs) == count || !s.Has("all") && count-len(s.ACLs) != len(named))
+		return noEffectIf(len(s.ACLs) == count)
 	}
 	for _, a := range named {
 		s.ACLs[a] = true
@@ -116,7 +116,7 @@ func (s *step) removeUser() error {
 
 func (s *step) changeQuotas(pairs, removed []string) error {
 	owner := "user " + s.Value("user")
-	err := undefinedIf(len(removed) > 0 && s.Settings[owner][removed[0]] == "")
+	err := noEffectIf(len(removed) > 0 && s.Settings[owner][removed[0]] == "")
 	s.Settings[owner] = edited(s.Settings[owner], pairs, removed)
 	return err
 }

@@ -9,6 +9,7 @@ import (
 // The rules that a check can find broken. The caller knows better what a difference in state means.
 const (
 	RuleState    = "state"
+	RuleResponse = "response"
 	RuleDeadline = "deadline"
 	RuleProblems = "problems"
 )
@@ -50,12 +51,31 @@ func (m *Model) Check(here, source *View) Result {
 	}
 	c.Cluster, c.view = c.Here, here
 	c.checkCluster()
+	c.checkBackups()
 	c.checkPolicy()
 	c.checkProblems()
 	c.checkSpace()
 	c.age(c.Here)
 	c.result.Model = c.Model
 	return c.result
+}
+
+// CheckRecords is the check after an unspecified line: each topic is live with its records, or can be
+// undeleted.
+func (m *Model) CheckRecords(here *View) []Finding {
+	c := &checker{Model: m, Cluster: m.Here}
+	c.eachPartition(func(t *Topic, p *Partition) {
+		if t.deletion != nil || t.ID == "" || here.Deleted[t.ID] != "" {
+			return
+		}
+		seen, i := here.Topics[t.Name], slices.Index(t.Partitions, p)
+		for _, r := range p.records {
+			if !r.optional && (seen == nil || i >= len(seen.Partitions) || !slices.Contains(seen.Partitions[i].Uncommitted, r.Record)) {
+				c.reportf(RuleState, fmt.Sprintf("record %d of %s", r.Offset, t.label(i)), Missing)
+			}
+		}
+	})
+	return c.result.Findings
 }
 
 func (c *checker) reportf(rule, subject, format string, arguments ...any) {
@@ -135,6 +155,10 @@ func (c *checker) checkGroups() {
 		g, seen := c.Groups[name], c.view.Groups[name]
 		hidden := c.hasStaged(name)
 		c.eachPartition(func(_ *Topic, p *Partition) { hidden = hidden || p.positions[name] != nil })
+		if g.evicted && seen != nil && !seen.HasMembers {
+			g.Protocol, g.Topic, g.left = "", "", c.began
+		}
+		g.evicted = false
 		switch {
 		case seen != nil:
 			c.expect("group "+name, *seen, GroupView{g.Share, g.Protocol != ""})
@@ -176,6 +200,15 @@ func (c *checker) checkProblems() {
 		"MirrorBehind":            paused,
 		"MirrorOffsetsStale":      paused,
 		"MirrorRecordsLeftBehind": c.Mirror != nil && (len(c.Mirror.promoted) > 0 || slices.ContainsFunc(c.stored(), func(t *Topic) bool { return t.orphaned })),
+	}
+	const expiring = "RecordsExpiring"
+	for _, t := range c.Deleted {
+		hidden := c.Topics[t.Name] != nil
+		expected[expiring] = expected[expiring] || hidden
+		// A mirror fills its topic with the same records again.
+		if hidden && !t.isEmpty() && !c.Topics[t.Name].follows && c.view.Problems[expiring] == "" {
+			c.reportf(RuleProblems, "problem "+expiring, "nothing says that the records of the earlier %s expire", t.Name)
+		}
 	}
 	for _, kind := range sorted(c.view.Problems) {
 		if !expected[kind] {

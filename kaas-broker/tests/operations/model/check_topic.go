@@ -33,7 +33,10 @@ func (c *checker) checkTopic(t *Topic, seen *TopicView) {
 	if t.mayPause && seen.Config[cleanupPaused] == "true" {
 		t.Config[cleanupPaused] = "true"
 	}
-	t.adopted, t.mayPause = false, false
+	if t.returned && !t.adopted && !t.follows { // an adoption and a mirror change settings
+		c.compare("description of "+t.Name, t.response, seen.Response)
+	}
+	t.adopted, t.mayPause, t.returned, t.response = false, false, false, seen.Response
 	c.expect("config of "+t.Name, seen.Config, t.Config)
 	c.expect("partitions of "+t.Name, len(seen.Partitions), len(t.Partitions))
 	for i := range min(len(seen.Partitions), len(t.Partitions)) {
@@ -44,6 +47,10 @@ func (c *checker) checkTopic(t *Topic, seen *TopicView) {
 		if p.leader != 0 {
 			c.expect("leader of "+name, got.Leader, p.leader)
 		}
+		if p.wantReplicas != 0 {
+			c.expect("replicas of "+name, got.Replicas, p.wantReplicas)
+		}
+		p.replicas, p.wantReplicas = got.Replicas, 0
 		p.volumes, p.leader, p.evicted, p.localStart = []string{got.Volume}, 0, false, got.LocalStart
 		c.checkBounds(name, p, got)
 		c.checkRecords(name, p, got)
@@ -74,6 +81,8 @@ func (c *checker) checkRecords(name string, p *Partition, got *PartitionView) {
 	}
 	var uncommitted, committed []Record
 	for _, r := range p.records {
+		c.compare(fmt.Sprintf("fields of record %d of %s", r.Offset, name), r.response, got.Fetched[r.Offset])
+		r.response = got.Fetched[r.Offset]
 		if uncommitted = append(uncommitted, r.Record); !r.aborted && r.Offset < got.Stable {
 			committed = append(committed, r.Record)
 		}
@@ -100,8 +109,10 @@ func (c *checker) checkPositions(name string, p *Partition, got *PartitionView, 
 			delete(p.positions, group)
 		} else if offset < at.low || offset > at.high {
 			c.reportf(RuleState, subject, "it is %d, want from %d to %d", offset, at.low, at.high)
+		} else if at.low == at.high {
+			c.compare(subject, at.response, got.Offsets[group])
 		}
-		at.low, at.high = offset, offset
+		at.low, at.high, at.response = offset, offset, got.Offsets[group]
 	}
 	for _, group := range missing(setOf(got.Positions), setOf(p.positions)) {
 		// A share group reads a partition that is added later from its first record.

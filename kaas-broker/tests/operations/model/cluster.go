@@ -15,6 +15,8 @@ var clusterRules = map[string]rule{
 	"stop":                       (*step).restartAll,
 	"restart":                    (*step).restart,
 	"reassign":                   (*step).reassign,
+	"replicate":                  (*step).replicate,
+	"damage":                     (*step).damage,
 	"kaas brokers drain":         func(s *step) error { return s.drainBroker(true) },
 	"kaas brokers undrain":       func(s *step) error { return s.drainBroker(false) },
 	"kaas brokers unregister":    (*step).unregister,
@@ -53,7 +55,7 @@ func (s *step) restartAll() error {
 // restart is: restart NODE stop|kill|power-off
 func (s *step) restart() error {
 	delete(s.drained, s.Number(0))
-	return cmp.Or(undefinedIf(s.Number(0) > s.Brokers), s.touchAll())
+	return cmp.Or(unplayableIf(s.Number(0) > s.Brokers), s.touchAll())
 }
 
 // reassign is: reassign TOPIC PARTITION NODE
@@ -63,7 +65,19 @@ func (s *step) reassign() error {
 		return err
 	}
 	p.leader = s.Number(2)
-	return undefinedIf(p.leader > s.Brokers || s.drained[p.leader])
+	return cmp.Or(refuseIf(p.leader > s.Brokers, "there is no such broker"), noEffectIf(s.drained[p.leader]))
+}
+
+// replicate assigns each partition to a number of brokers: replicate TOPIC COUNT
+func (s *step) replicate() error {
+	t, err := s.topic(s.Args[0])
+	if err != nil {
+		return err
+	}
+	for _, p := range t.Partitions {
+		p.wantReplicas = s.Number(1)
+	}
+	return cmp.Or(refuseIf(s.Number(1) > s.Brokers, "there are too few brokers"), noEffectIf(len(s.drained) > 0))
 }
 
 func (s *step) drainBroker(drain bool) error {
@@ -71,13 +85,13 @@ func (s *step) drainBroker(drain bool) error {
 	if delete(s.drained, node); drain {
 		s.drained[node] = true
 	}
-	return cmp.Or(undefinedIf(node > s.Brokers || len(s.drained) == s.Brokers), s.touchAll())
+	return cmp.Or(refuseIf(node > s.Brokers || len(s.drained) == s.Brokers, "there is no such broker, or no other"), s.touchAll())
 }
 
 // unregister is played while that broker is stopped.
 func (s *step) unregister() error {
 	delete(s.drained, s.Number(0))
-	return undefinedIf(s.Number(0) > s.Brokers || s.Brokers == 1)
+	return unplayableIf(s.Number(0) > s.Brokers || s.Brokers == 1)
 }
 
 func (s *step) move() error {
@@ -94,16 +108,20 @@ func (s *step) move() error {
 	return nil
 }
 
-func (s *step) drainVolume() (err error) {
+func (s *step) drainVolume() error {
 	from, to := s.Args[0], s.Value("to")
 	s.eachPartition(func(t *Topic, p *Partition) {
-		if slices.Contains(p.volumes, from) {
+		switch {
+		case !slices.Contains(p.volumes, from):
+		case t.deletion != nil:
+			s.leavesOut(t.Name)
+			s.unspecifiedIf(t.deletion.optional)
+		default:
 			p.volumes = []string{to}
-			err = cmp.Or(err, undefinedIf(t.deletion != nil)) // it would move the others, and then fail
 			s.touch(t)
 		}
 	})
-	return cmp.Or(err, undefinedIf(len(s.Volumes) == 1 || from == to))
+	return noEffectIf(len(s.Volumes) == 1 || from == to)
 }
 
 func (s *step) setLevel() error {
@@ -132,7 +150,7 @@ func (s *step) leaveHighestLevel() error {
 	s.mayFailIf(s.everTiered) // remote records may still be being deleted
 	for _, name := range sorted(s.Groups) {
 		if g := s.Groups[name]; g.Share {
-			err = cmp.Or(err, refuseIf(!s.Has("unsafe"), "share groups exist"), undefinedIf(g.Protocol != ""))
+			err = cmp.Or(err, refuseIf(!s.Has("unsafe"), "share groups exist"))
 			s.dropGroup(name)
 		}
 	}
@@ -143,7 +161,8 @@ func (s *step) leaveNewerProtocols() (err error) {
 	inUse := refuseIf(!s.Has("unsafe"), "a feature of level 3 is in use")
 	for _, g := range s.Groups {
 		if g.Protocol == "consumer" {
-			return cmp.Or(inUse, errUndefined) // it would wait for the session timeout
+			s.unspecifiedIf(true) // it waits for the session timeout
+			return inUse
 		}
 	}
 	for owner, settings := range s.Settings {
@@ -170,21 +189,20 @@ func (s *step) isPlain() bool {
 // repairVolumes is played after the files that its flag replaces have been removed.
 func (s *step) repairVolumes() error {
 	if s.Has("lost-volume") {
-		if !s.isPlain() || len(s.Snapshots) > 0 || len(s.Volumes) == 1 {
-			return errUndefined
+		if len(s.Volumes) == 1 {
+			return errUnplayable
 		}
+		s.unspecifiedIf(!s.isPlain() || len(s.Snapshots) > 0)
 		s.eachPartition(func(t *Topic, p *Partition) {
 			if p.volumes[0] == s.Value("lost-volume") {
 				*p, t.mayPause = Partition{positions: p.positions, volumes: s.Volumes}, true
 			}
 		})
 	}
-	if err := s.repair(s.Cluster); err != nil || !s.Has("rebuild-assignment") && !s.Has("rebuild-cluster-dir") {
-		return err
+	if s.repair(s.Cluster); !s.Has("rebuild-assignment") && !s.Has("rebuild-cluster-dir") {
+		return nil
 	}
-	if !s.isPlain() {
-		return errUndefined
-	}
+	s.unspecifiedIf(!s.isPlain())
 	for _, t := range s.Topics {
 		t.Config[cleanupPaused] = "true"
 	}
@@ -196,7 +214,7 @@ func (s *step) repairVolumes() error {
 		clear(s.Passwords)
 		clear(s.Settings)
 		s.Level = highestLevel
-		return undefinedIf(len(s.Snapshots) > 0)
+		s.unspecifiedIf(len(s.Snapshots) > 0)
 	}
 	return nil
 }
@@ -211,12 +229,12 @@ func (s *step) freeSpace() error {
 	name, index, deleted := strings.Cut(s.Value("delete-topic"), "@")
 	t, namesakes := s.Topics[name], s.Namesakes(name)
 	switch {
-	case deleted && number(index) < len(namesakes):
+	case deleted && number(index) < len(namesakes), !deleted && t == nil && len(namesakes) == 1:
 		t = namesakes[number(index)]
 		s.mayFailIf(t.deletion.optional)
 		s.purge(t)
 	case deleted || t == nil || len(namesakes) > 0:
-		return errUndefined
+		return refuseChoice(namesakes)
 	default:
 		s.remove(s.Cluster, t, 0)
 	}

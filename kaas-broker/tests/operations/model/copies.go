@@ -53,14 +53,17 @@ func (s *step) listSnapshots() error {
 func (s *step) directories(text string) (*Snapshot, error) {
 	kind, name, _ := strings.Cut(text, ":")
 	if kind == "backup" {
-		return s.Backups[name], undefinedIf(s.Backups[name] == nil)
+		backup := s.Backups[s.ResolveBackup(name)]
+		return backup, refuseIf(backup == nil, "there is no such backup")
 	}
-	return s.Snapshots[name], undefinedIf(s.Snapshots[name] == nil || s.Snapshots[name].optional)
+	snapshot := s.Snapshots[name]
+	s.mayFailIf(snapshot != nil && snapshot.optional)
+	return snapshot, refuseIf(snapshot == nil, "there is no such snapshot")
 }
 
 func (s *step) clone() error {
 	name, target, from := s.Args[0], s.Args[1], deepCopy(s.Cluster)
-	err := cmp.Or(undefinedIf(s.Has("groups") && s.Actor != Admin), s.needs("topic", name, "read"), s.needs("topic", target, "create", "write"))
+	err := cmp.Or(s.needs("topic", name, "read"), s.needs("topic", target, "create", "write"))
 	if s.Has("snapshot") {
 		snapshot := s.Snapshots[s.Value("snapshot")]
 		if snapshot == nil {
@@ -79,42 +82,85 @@ func (s *step) clone() error {
 			return errors.New("records are only in remote storage")
 		}
 	}
-	return s.addCopy(from, t, target, func(g *Group) bool { return s.Has("groups") && !g.Share })
+	return s.addCopy(from, t, target)
 }
 
-// addCopy adds a topic of another cluster, or of another time, with the offsets of some groups.
-func (s *step) addCopy(from *Cluster, t *Topic, name string, copied func(*Group) bool) error {
-	if err := cmp.Or(s.checkFree(name), t.checkWritable(), s.validate(t)); err != nil {
+// addCopy adds a topic of another cluster, or of another time.
+func (s *step) addCopy(from *Cluster, t *Topic, name string) error {
+	if err := cmp.Or(s.makeRoom(t, name), t.checkWritable(), s.validate(t)); err != nil {
 		return err
 	}
 	s.abortAll(t)
 	t.Config[cleanupPaused], t.mirrored = "true", false
-	for _, p := range t.Partitions {
-		maps.DeleteFunc(p.positions, func(group string, _ *position) bool { return !copied(from.Groups[group]) })
-		for group, at := range p.positions {
-			if here := s.Groups[group]; s.hasStaged(group) || here != nil && here.Share != from.Groups[group].Share {
-				return errUndefined
-			} else if here != nil && here.Protocol != "" {
+	for _, group := range sorted(from.Groups) {
+		copied := s.Has("groups") && s.copyGroup(t, group, from.Groups[group].Share)
+		for _, p := range t.Partitions {
+			if at := p.positions[group]; at != nil && copied {
+				at.time = s.began
+			} else {
 				delete(p.positions, group)
-				continue
 			}
-			s.group(group).Share, at.time = from.Groups[group].Share, s.began
 		}
 	}
-	s.touch(s.add(s.Cluster, name, t))
+	s.noteReturn(s.add(s.Cluster, name, t))
 	return nil
 }
 
-func (s *step) restoreCluster() error {
-	snapshot, err := s.directories(s.Args[0])
-	if err != nil {
-		return err
+// copyGroup reports whether a copy gets a group's positions. Members are no obstacle.
+func (s *step) copyGroup(t *Topic, name string, share bool) bool {
+	if !t.hasPosition(name) {
+		return false
 	}
+	switch here := s.Groups[name]; {
+	case s.needs("group", name, "read") != nil:
+		s.leavesOut("ACL")
+	case share && s.Level < highestLevel:
+		s.leavesOut(name)
+	case here != nil && here.Share != share:
+		s.leavesOut(name)
+		s.unspecifiedIf(!s.isListed(name))
+	default:
+		s.group(name).Share = share
+		return true
+	}
+	s.unspecifiedIf(!slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return p.positions[name] != nil && !p.positions[name].optional }))
+	return false
+}
+
+// makeRoom frees a name for a topic that returns. Another topic that never had a record gives way.
+func (s *step) makeRoom(t *Topic, name string) error {
+	namesake := s.Topics[name]
+	if namesake == nil || namesake.Serial == t.Serial || namesake.follows || !namesake.isEmpty() {
+		return s.checkFree(name)
+	}
+	s.mayFailIf(namesake.mirrored || namesake.orphaned)
+	s.remove(s.Cluster, namesake, 0)
+	if s.Has("snapshot") { // Alter on the cluster is enough
+		return nil
+	}
+	return s.needs("topic", name, "delete")
+}
+
+// noteReturn is for a topic that was undeleted or copied.
+func (s *step) noteReturn(t *Topic) {
+	t.returned = true
+	for name, g := range s.Groups {
+		g.evicted = !g.Share && g.Topic == t.Name && t.hasPosition(name)
+	}
+	s.touch(t)
+}
+
+func (s *step) restoreCluster() error {
 	if s.Actor != Offline {
 		return errors.New("the directories are not empty")
 	}
+	snapshot, err := s.directories(s.Args[0])
+	if err != nil || snapshot.optional {
+		return errUnplayable // the test would erase the volumes, and have nothing to restore
+	}
 	if s.Has("cluster-dir-only") {
-		return s.restoreClusterDir(snapshot)
+		s.restoreClusterDir(snapshot)
+		return nil
 	}
 	restored := snapshot.content()
 	restored.Snapshots, restored.garbage = s.Snapshots, map[string]*expiry{}
@@ -122,7 +168,7 @@ func (s *step) restoreCluster() error {
 		restored.Snapshots = map[string]*Snapshot{}
 	}
 	for _, t := range restored.Topics {
-		t.Config[cleanupPaused] = "true"
+		t.Config[cleanupPaused], t.returned = "true", true
 		lost, live := s.lostRemotely(snapshot, t), s.withSerial(t.Serial)
 		for _, r := range lost {
 			r.optional = true
@@ -131,29 +177,25 @@ func (s *step) restoreCluster() error {
 			t.uploadedPartitions = len(live.Partitions)
 		}
 		// Objects whose deletion has only begun look like a loss, and the restore then requires a step.
-		if len(lost) > 0 && live != nil && !live.is(tiered) && live.is(deleteOnDisable) {
-			return errUndefined
-		}
+		s.unspecifiedIf(len(lost) > 0 && live != nil && !live.is(tiered) && live.is(deleteOnDisable))
 		s.touch(t)
 	}
 	restored.postponeExpiry(s.began.Sub(snapshot.taken))
 	s.Here = restored
 	s.restores, s.distrusted = s.restores+1, false
-	return s.repair(restored)
+	s.repair(restored)
+	return nil
 }
 
 // restoreClusterDir keeps the topics and their records, and takes everything else from a snapshot.
-func (s *step) restoreClusterDir(snapshot *Snapshot) error {
+func (s *step) restoreClusterDir(snapshot *Snapshot) {
 	old := snapshot.content()
 	old.postponeExpiry(s.began.Sub(snapshot.taken))
 	for _, was := range old.Topics {
-		if t := s.Topics[was.Name]; t == nil || t.Serial != was.Serial || !maps.Equal(t.Config, was.Config) {
-			return errUndefined
-		}
+		t := s.Topics[was.Name]
+		s.unspecifiedIf(t == nil || t.Serial != was.Serial || !maps.Equal(t.Config, was.Config))
 	}
-	if !s.isPlain() || old.Mirror != nil || old.Level != s.Level || snapshot.restores != s.restores {
-		return errUndefined
-	}
+	s.unspecifiedIf(!s.isPlain() || old.Mirror != nil || old.Level != s.Level || snapshot.restores != s.restores)
 	s.Groups, s.ACLs, s.Passwords, s.Settings = old.Groups, old.ACLs, old.Passwords, old.Settings
 	for _, t := range s.Topics {
 		t.mayPause = true
@@ -163,7 +205,8 @@ func (s *step) restoreClusterDir(snapshot *Snapshot) error {
 			}
 		}
 	}
-	return cmp.Or(undefinedIf(len(old.Transactions) > 0), s.repair(s.Cluster))
+	s.unspecifiedIf(len(old.Transactions) > 0)
+	s.repair(s.Cluster)
 }
 
 // lostRemotely returns the records of a snapshot's topic that the remote store may have deleted since.
@@ -184,7 +227,7 @@ func (s *step) lostRemotely(snapshot *Snapshot, t *Topic) (lost []*record) {
 }
 
 // repair is what kaas repair-volumes does to a sound cluster, and the last step of a restore.
-func (s *step) repair(c *Cluster) error {
+func (s *step) repair(c *Cluster) {
 	s.disowned = s.backedUp
 	for _, id := range sorted(c.Transactions) {
 		s.settle(c, id, false)
@@ -197,7 +240,7 @@ func (s *step) repair(c *Cluster) error {
 		t.mayPause = t.mayPause || t.deletion == nil && t.setting("retention.ms") != "-1" // after a long stop
 		s.touch(t)
 	})
-	return undefinedIf(s.everTiered && c.Level < highestLevel) // the store cannot be adopted
+	s.unspecifiedIf(s.everTiered && c.Level < highestLevel) // the store cannot be adopted
 }
 
 func (t *Topic) label(partition int) string { return fmt.Sprintf("%s/%d", t.Name, partition) }

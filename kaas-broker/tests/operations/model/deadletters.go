@@ -10,19 +10,20 @@ import (
 // The group must copy records to its dead-letter topic, if it has one.
 func (s *step) reject() error {
 	t, name := s.Topics[s.Args[1]], s.Args[0]
+	s.Args = append(slices.Clone(s.Args), "1")
 	if t == nil || s.Number(2) >= len(t.Partitions) || t.Partitions[s.Number(2)].positions[name] == nil {
-		return errUndefined
+		return s.acknowledge()
 	}
 	p := t.Partitions[s.Number(2)]
 	next := slices.DeleteFunc(slices.Clone(p.records), func(r *record) bool { return r.Offset < p.positions[name].low })
-	if len(next) == 0 || slices.ContainsFunc(next, func(r *record) bool { return r.optional }) {
-		return errUndefined
-	}
-	s.Args = append(slices.Clone(s.Args), "1")
-	if err := s.acknowledge(); err != nil {
+	if err := s.acknowledge(); err != nil || len(next) == 0 {
 		return err
 	}
 	topic := s.Settings["group "+name]["errors.deadletterqueue.topic.name"]
+	if topic != "" && len(s.prediction.Prints) == 0 { // it is not known which record comes
+		s.unspecifiedIf(true)
+		return nil
+	}
 	switch letters := s.Topics[topic]; {
 	case topic == "":
 		return nil
@@ -32,6 +33,7 @@ func (s *step) reject() error {
 		return nil
 	default:
 		_, err := s.append(topic, s.Number(2)%len(letters.Partitions), next[0].Key, next[0].Value)
-		return cmp.Or(undefinedIf(letters.orphaned), err)
+		s.unspecifiedIf(letters.orphaned)
+		return err
 	}
 }

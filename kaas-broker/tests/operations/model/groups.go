@@ -11,6 +11,7 @@ import (
 var groupRules = map[string]rule{
 	"commit":                    (*step).commit,
 	"join":                      (*step).join,
+	"poll":                      (*step).poll,
 	"leave":                     (*step).leave,
 	"acknowledge":               (*step).acknowledge,
 	"reject":                    (*step).reject,
@@ -40,7 +41,10 @@ func (c *Cluster) isListed(name string) (listed bool) {
 // groupOfType finds or creates a group without members.
 func (s *step) groupOfType(name string, share bool) (*Group, error) {
 	if g := s.Groups[name]; g != nil && g.Share != share {
-		return nil, cmp.Or(undefinedIf(!s.isListed(name)), fmt.Errorf("%.40s is a group of another type", name))
+		if s.isListed(name) {
+			return nil, fmt.Errorf("%.40s is a group of another type", name)
+		}
+		s.mayFailIf(true)
 	}
 	g := s.group(name)
 	g.Share = share
@@ -57,23 +61,38 @@ func (c *Cluster) hasStaged(group string) bool {
 	return false
 }
 
+// unstage drops the pending offsets that a later commit or a deletion overrides.
+func (c *Cluster) unstage(group string, p *Partition) {
+	for _, open := range c.Transactions {
+		open.staged = slices.DeleteFunc(open.staged, func(o stagedOffset) bool {
+			t := c.withSerial(o.topic)
+			return o.group == group && t != nil && t.Partitions[o.partition] == p
+		})
+	}
+}
+
+func (t *Topic) hasPosition(group string) bool {
+	return slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return p.positions[group] != nil })
+}
+
 // commit is: commit GROUP TOPIC PARTITION OFFSET
 func (s *step) commit() error {
 	name, offset := s.Args[0], int64(s.Number(3))
-	t, p, err := s.partition(s.Args[1], s.Number(2), "read")
-	if err = cmp.Or(undefinedIf(s.hasStaged(name)), s.needs("group", name, "read", "describe"), err); err != nil {
+	_, p, err := s.partition(s.Args[1], s.Number(2), "read")
+	if err = cmp.Or(s.needs("group", name, "read", "describe"), err); err != nil {
 		return err
 	}
 	_, err = s.groupOfType(name, false)
 	p.positions[name] = &position{low: offset, high: offset, time: s.began}
-	return cmp.Or(err, undefinedIf(t.follows))
+	s.unstage(name, p)
+	return err
 }
 
 // join is: join GROUP TOPIC classic|consumer|share CLIENT-ID
 func (s *step) join() error {
 	name, protocol := s.Args[0], s.Args[2]
-	if g := s.Groups[name]; g != nil && g.Protocol != "" || s.hasStaged(name) {
-		return errUndefined
+	if g := s.Groups[name]; g != nil && g.Protocol != "" && g.Share == (protocol == "share") {
+		return errUnplayable // the first member would have to take part in the rebalance
 	}
 	g, err := s.groupOfType(name, protocol == "share")
 	if err != nil {
@@ -83,10 +102,27 @@ func (s *step) join() error {
 	return refuseIf(protocol == "consumer" && s.Level < newerProtocolsLevel, "the consumer protocol needs format level 3")
 }
 
+// poll is a turn of a consumer that stays in its group: poll GROUP TOPIC
+//
+// It creates the topic if it is missing, reads each partition to its end, and commits.
+func (s *step) poll() error {
+	name := s.Args[0]
+	t, err := s.autoCreate(s.Args[1])
+	if err != nil {
+		return err
+	}
+	g := s.group(name)
+	g.Protocol, g.Topic = "classic", t.Name
+	for _, p := range t.Partitions {
+		p.positions[name] = &position{low: p.end, high: p.end + int64(len(s.Transactions)), time: s.began}
+	}
+	return nil
+}
+
 func (s *step) leave() error {
 	g := s.Groups[s.Args[0]]
 	if g == nil || g.Protocol == "" {
-		return errUndefined
+		return errUnplayable
 	}
 	g.Protocol, g.Topic, g.left = "", "", s.began
 	return nil
@@ -97,15 +133,20 @@ func (s *step) acknowledge() error {
 	name := s.Args[0]
 	t := s.Topics[s.Args[1]]
 	if g := s.Groups[name]; g == nil || !g.Share || t == nil || s.Number(2) >= len(t.Partitions) {
-		return errUndefined
+		return errNoEffect
 	}
 	p := t.Partitions[s.Number(2)]
 	at := p.positions[name]
-	if at == nil || at.low > p.end || at.implied && s.Groups[name].Topic != t.Name {
-		return errUndefined
+	if at == nil || at.low > p.end || at.implied && s.Groups[name].Topic != t.Name { // the fetch may choose a start offset
+		if s.mayFailIf(true); at == nil {
+			at = &position{low: p.end, expiry: expiry{optional: true}}
+		}
+		at.low, at.high = min(at.low, p.end), max(at.high, p.end+int64(len(s.Transactions)))
+		p.positions[name] = at
+		return nil
 	}
 	next := slices.DeleteFunc(slices.Clone(p.records), func(r *record) bool { return r.Offset < at.low })
-	at.high, at.implied = p.end, false
+	at.high, at.implied, at.response = p.end, false, nil
 	if len(next) > 0 && !slices.ContainsFunc(next, func(r *record) bool { return r.optional }) {
 		count := min(s.Number(3), len(next))
 		for _, r := range next[:count] {
@@ -123,15 +164,15 @@ func (s *step) acknowledge() error {
 func (s *step) deleteOffsets() error {
 	name := s.Args[0]
 	t, err := s.topic(s.Args[1])
-	if err != nil || !s.isListed(name) || s.hasStaged(name) || t.follows {
-		return errUndefined
-	}
 	g := s.Groups[name]
-	if g.Share && !slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return p.positions[name] != nil }) {
-		return errUndefined // a member's subscription may have given it a state
+	if err != nil || g == nil {
+		return errNoEffect
 	}
+	s.mayFailIf(!s.isListed(name) || g.Share && !t.hasPosition(name))
+	s.unspecifiedIf(t.follows && s.Model.Source.Groups[name] != nil) // the mirror may import them again
 	for _, p := range t.Partitions {
 		delete(p.positions, name)
+		s.unstage(name, p)
 	}
 	return refuseIf(g.Topic == t.Name || g.Share && g.Protocol != "", "the group has members")
 }
@@ -160,8 +201,9 @@ func (s *step) resetOffsets() error {
 			at.high = p.end + int64(len(s.Transactions))
 		}
 		p.positions[name] = at
+		s.unstage(name, p)
 	}
-	return undefinedIf(s.hasStaged(name) || t.follows)
+	return nil
 }
 
 func (s *step) deleteGroup() error {
@@ -172,16 +214,19 @@ func (s *step) deleteGroup() error {
 	}
 	s.mayFailIf(!s.isListed(name))
 	s.dropGroup(name)
-	return cmp.Or(undefinedIf(s.hasStaged(name)), refuseIf(g.Protocol != "", "the group has members"))
+	return refuseIf(g.Protocol != "", "the group has members")
 }
 
 func (c *Cluster) dropGroup(name string) {
 	delete(c.Groups, name)
-	c.eachPartition(func(_ *Topic, p *Partition) { delete(p.positions, name) })
+	c.eachPartition(func(_ *Topic, p *Partition) {
+		delete(p.positions, name)
+		c.unstage(name, p)
+	})
 }
 
 func (s *step) describeGroup() error {
-	return undefinedIf(!s.isListed(s.Args[0]))
+	return noEffectIf(!s.isListed(s.Args[0]))
 }
 
 func (s *step) listGroups() error {

@@ -48,7 +48,7 @@ func onMirror(r rule) rule {
 
 func (s *step) createMirror() error {
 	if s.Mirror != nil {
-		return errUndefined
+		return errNoEffect
 	}
 	s.Mirror = &Mirror{name: s.Args[0], topics: cmp.Or(s.Value("topics"), ".*"), promoted: map[string]bool{}}
 	return refuseIf(s.Level < highestLevel, "mirrors need format level 4")
@@ -83,13 +83,14 @@ func (m *Model) copyFrom(source, t *Topic) {
 		p, original := t.Partitions[i], deepCopy(original)
 		p.records, p.end, p.marked, p.newest = original.records, original.end, original.marked, original.newest
 		for _, r := range p.records {
+			r.response = r.response.without(mirrorDifferences)
 			if r.closed = false; r.transaction != "" {
 				r.transaction = "source " + r.transaction
 			}
 		}
 		for group, at := range original.positions {
 			m.Here.group(group)
-			at.copied, at.time = true, m.now
+			at.copied, at.time, at.response = true, m.now, at.response.without(mirrorDifferences)
 			p.positions[group] = at
 		}
 	}
@@ -112,14 +113,13 @@ func (s *step) promote() error {
 	if !s.Has("all") {
 		t := s.Topics[s.Args[1]]
 		if t == nil || !t.follows {
-			return errUndefined
+			return errNoEffect
 		}
 		topics = []*Topic{t}
 	}
 	// A planned promotion would wait for these.
-	if len(topics) == 0 || !s.Has("force") && (s.Mirror.paused || len(s.Model.Source.Transactions) > 0 || s.Has("all") && s.isBlocked()) {
-		return errUndefined
-	}
+	s.unspecifiedIf(!s.Has("force") && (s.Mirror.paused || len(s.Model.Source.Transactions) > 0 || s.Has("all") && s.isBlocked()))
+	s.unspecifiedIf(len(topics) == 0) // the mirror may keep adding topics
 	for _, t := range topics {
 		s.Mirror.promoted[t.Name] = true
 		s.detach(t)
@@ -134,16 +134,19 @@ func (s *step) detach(t *Topic) {
 	s.abortAll(t)
 	for _, p := range t.Partitions {
 		for _, at := range p.positions {
-			at.time = s.began
+			if at.copied {
+				at.time = s.began
+			}
 		}
 	}
 }
 
 func (s *step) resync() error {
 	t := s.Topics[s.Args[1]]
-	if t == nil || s.Model.Source.Topics[t.Name] == nil || s.Mirror.paused || !s.Mirror.selects(t.Name) {
-		return errUndefined
+	if t == nil || s.Model.Source.Topics[t.Name] == nil {
+		return errNoEffect
 	}
+	s.unspecifiedIf(s.Mirror.paused || !s.Mirror.selects(t.Name))
 	s.mayFailIf(!t.mirrored && s.began.Sub(s.Model.Source.Topics[t.Name].created) < discoveryTime)
 	s.touch(t)
 	s.remove(s.Cluster, t, resyncKeep)
@@ -170,7 +173,7 @@ func (s *step) push() error {
 		s.mayFailIf(t.orphaned)
 	}
 	return cmp.Or(
-		undefinedIf(len(s.Topics) == 0 || len(s.Transactions) > 0), // it waits for open transactions
+		noEffectIf(len(s.Topics) == 0 || len(s.Transactions) > 0), // it waits for open transactions
 		refuseIf(len(s.following()) > 0, "topics still follow the mirror"),
 	)
 }

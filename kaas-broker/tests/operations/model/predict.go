@@ -9,12 +9,20 @@ import (
 
 // Prediction is the outcome of a line.
 type Prediction struct {
-	// Undefined means that the model cannot judge the line in this state, so it is not played.
-	Undefined bool
+	// Unplayable means that the test lacks something to send the line, such as the member that is to leave.
+	Unplayable bool
 	// Refusal says why the line must fail, and is nil if it may succeed.
 	Refusal error
-	// MayFail means that the outcome depends on something that is just expiring.
+	// MayFail means that the manual allows a refusal, or that something is just expiring. Like every
+	// refusal, it must change nothing.
 	MayFail bool
+	// NoEffect means that a success changes nothing either.
+	NoEffect bool
+	// Partial means that the command must make the changes of After, and fail for what it leaves out.
+	Partial bool
+	// Unspecified means that the model knows only which records must survive: see Model.CheckRecords.
+	// No line can be predicted after it.
+	Unspecified bool
 	// After is the model after a success.
 	After *Model
 	// Prints has texts that the output of a success contains.
@@ -23,7 +31,11 @@ type Prediction struct {
 	Touched []*Topic
 }
 
-var errUndefined = errors.New("the model cannot judge this")
+// A rule returns these for the fields of Prediction.
+var (
+	errUnplayable = errors.New("the line cannot be sent")
+	errNoEffect   = errors.New("the line may fail, and changes nothing")
+)
 
 // step applies a line to a copy of the model. A rule returns why the line is refused.
 type step struct {
@@ -51,13 +63,15 @@ func (m *Model) Predict(l Line) Prediction {
 		s.Cluster = s.Model.Source
 	}
 	switch err := ruleOf(l.Verb)(s); {
-	case errors.Is(err, errUndefined), accessRules[l.Verb] != nil && !s.Authorizer:
-		return Prediction{Undefined: true}
+	case errors.Is(err, errUnplayable), accessRules[l.Verb] != nil && !s.Authorizer:
+		return Prediction{Unplayable: true}
+	case errors.Is(err, errNoEffect):
+		return Prediction{MayFail: true, NoEffect: true, After: deepCopy(m)}
 	case err != nil:
 		return Prediction{Refusal: err}
 	}
 	s.follow()
-	s.Here.displaceOffsets()
+	s.unspecifiedIf(s.prediction.Partial && s.prediction.MayFail) // the exit code cannot tell them apart
 	s.prediction.After = s.Model
 	return s.prediction
 }
@@ -70,11 +84,28 @@ func refuseIf(refused bool, format string, arguments ...any) error {
 	return nil
 }
 
-func undefinedIf(undefined bool) error {
-	if undefined {
-		return errUndefined
+func unplayableIf(unplayable bool) error {
+	if unplayable {
+		return errUnplayable
 	}
 	return nil
+}
+
+func noEffectIf(idle bool) error {
+	if idle {
+		return errNoEffect
+	}
+	return nil
+}
+
+func (s *step) unspecifiedIf(unknown bool) {
+	s.prediction.Unspecified = s.prediction.Unspecified || unknown
+}
+
+// leavesOut expects a partial result, whose output has a text.
+func (s *step) leavesOut(text string) {
+	s.prediction.Partial = true
+	s.prints(text[:min(len(text), 30)])
 }
 
 func (s *step) mayFailIf(uncertain bool) { s.prediction.MayFail = s.prediction.MayFail || uncertain }

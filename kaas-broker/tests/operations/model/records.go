@@ -2,7 +2,6 @@ package model
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -27,7 +26,7 @@ var recordRules = map[string]rule{
 	"kaas consume":               (*step).consume,
 	"kaas transactions abort":    (*step).abortByCommand,
 	"kaas transactions list":     (*step).listTransactions,
-	"kaas transactions describe": func(s *step) error { return undefinedIf(s.Transactions[s.Args[0]] == nil) },
+	"kaas transactions describe": func(s *step) error { return noEffectIf(s.Transactions[s.Args[0]] == nil) },
 	"inspect":                    (*step).inspect,
 }
 
@@ -53,8 +52,8 @@ func (s *step) produceByCommand() error {
 	if !s.Has("tombstone") {
 		value = s.Args[0]
 	}
-	if t := s.Topics[s.Value("topic")]; t == nil || number(s.Value("partition")) >= len(t.Partitions) {
-		return errUndefined // it would create the topic
+	if _, err := s.autoCreate(s.Value("topic")); err != nil {
+		return err
 	}
 	_, err := s.append(s.Value("topic"), number(s.Value("partition")), s.Value("key"), value)
 	return err
@@ -93,24 +92,23 @@ func (s *step) send() error {
 // stage adds an offset to an open transaction: stage ID GROUP TOPIC PARTITION OFFSET
 func (s *step) stage() error {
 	open, group := s.Transactions[s.Args[0]], s.Args[1]
-	if g := s.Groups[group]; open == nil || g != nil && (g.Share || g.Protocol != "") {
-		return errUndefined
+	if open == nil {
+		return errUnplayable // only send has a producer
 	}
 	t, _, err := s.partition(s.Args[2], s.Number(3), "read")
 	if err != nil {
 		return err
 	}
 	s.mayFailIf(open.optional)
-	s.group(group)
 	open.staged = append(open.staged, stagedOffset{group, t.Serial, s.Number(3), int64(s.Number(4))})
-	return undefinedIf(t.follows)
+	return refuseIf(s.group(group).Share, "it is a share group")
 }
 
 // end is: end ID commit|abort
 func (s *step) end() error {
 	open := s.Transactions[s.Args[0]]
 	if open == nil {
-		return errUndefined
+		return errNoEffect
 	}
 	s.mayFailIf(open.optional)
 	s.touch(s.settle(s.Cluster, s.Args[0], s.Args[1] == "commit")...)
@@ -168,7 +166,7 @@ func (p *Partition) stable() int64 {
 
 func (s *step) abortByCommand() error {
 	if s.Transactions[s.Args[0]] == nil {
-		return errUndefined
+		return errNoEffect
 	}
 	s.touch(s.settle(s.Cluster, s.Args[0], false)...)
 	return nil
@@ -186,7 +184,7 @@ func (s *step) listTransactions() error {
 func (s *step) consume() error {
 	t, err := s.topic(s.Value("topic"))
 	if err != nil {
-		return errUndefined // it would wait for the topic
+		return errNoEffect
 	}
 	committed := s.Value("isolation-level") == "read_committed"
 	for _, p := range t.Partitions {
@@ -204,7 +202,7 @@ func (s *step) consume() error {
 func (s *step) inspect() error {
 	_, p, err := s.partition(s.Args[0], s.Number(1))
 	if err != nil {
-		return errors.Join(err, errUndefined)
+		return err
 	}
 	// A paused mirror lacks the marker of a transaction that has ended on the source.
 	if len(s.Transactions)+len(s.Model.Source.Transactions) == 0 && p.stable() == p.end {

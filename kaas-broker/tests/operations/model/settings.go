@@ -123,7 +123,7 @@ func (s *step) configure(pairs, removed []string) error {
 	case s.Has("group"):
 		owner = "group " + s.Value("group")
 		if err := cmp.Or(
-			undefinedIf(len(pairs) == 0 && len(s.Settings[owner]) == 0),
+			noEffectIf(len(pairs) == 0 && len(s.Settings[owner]) == 0),
 			refuseIf(s.Level < newerProtocolsLevel, "group settings need format level 3"),
 			refuseIf(len(s.Value("group")) > 512, "the id is too long for a group with settings"),
 			refuseIf(strings.HasPrefix(edited(nil, pairs, nil)["errors.deadletterqueue.topic.name"], "__"), "the name of the dead-letter topic is reserved"),

@@ -12,6 +12,7 @@ type Setup struct {
 	Brokers          int
 	Volumes          []string
 	Authorizer       bool
+	AutoCreate       bool
 	Remote           bool
 	RemoteDelay      time.Duration
 	SoftDeletion     time.Duration
@@ -30,6 +31,7 @@ type Model struct {
 	usedIDs  map[string]bool // of topics
 	// The cluster does not own the repository after a restore or a repair, until it adopts it.
 	backedUp, disowned bool
+	saved              int // the number of the last backup in the repository
 	everTiered         bool
 	droppedLetters     bool
 }
@@ -73,6 +75,9 @@ type Topic struct {
 	uploadedPartitions int
 	// mayPause means that a repair may just have paused its cleanup.
 	mayPause bool
+	// response is from the last check. If returned is set, that was of the original of this topic.
+	response Response
+	returned bool
 }
 
 type deletion struct {
@@ -84,13 +89,15 @@ type deletion struct {
 
 // Partition is a log, and the positions of groups in it.
 type Partition struct {
-	start, end int64
-	records    []*record
-	positions  map[string]*position // by group
-	volumes    []string             // it is on one of these
-	leader     int                  // if a step has just chosen it
-	newest     time.Time            // of the last record or marker
-	localStart int64
+	start, end   int64
+	records      []*record
+	positions    map[string]*position // by group
+	volumes      []string             // it is on one of these
+	leader       int                  // if a step has just chosen it
+	newest       time.Time            // of the last record or marker
+	localStart   int64
+	replicas     int // as of the last check
+	wantReplicas int // if a step has just decided it
 
 	// Until the next check, these may have happened.
 	marked  bool // markers have raised the end
@@ -104,6 +111,7 @@ type record struct {
 	transaction string // while that is open
 	aborted     bool
 	closed      bool // its segment has been rolled
+	response    Response
 	expiry
 }
 
@@ -114,7 +122,8 @@ type position struct {
 	low, high int64
 	time      time.Time
 	// implied means that it is only shown, for a partition that was added later and never fetched.
-	implied bool
+	implied  bool
+	response Response
 	expiry
 }
 
@@ -125,6 +134,8 @@ type Group struct {
 	Protocol, Topic string
 
 	left time.Time // when it lost its member
+	// evicted means that its member may just have been removed, so that it fetches restored offsets.
+	evicted bool
 }
 
 // Transaction is open. Its records name it.

@@ -115,7 +115,7 @@ func (m *Model) age(c *Cluster) {
 		}
 		for name, at := range p.positions {
 			g := c.Groups[name]
-			kept := g.Share || g.Topic == t.Name || t.follows && (c.Mirror == nil || !c.Mirror.paused)
+			kept := g.Share || g.Topic == t.Name || at.copied && t.follows && (c.Mirror == nil || !c.Mirror.paused)
 			old := !kept && m.since(at.time, g.left) >= c.OffsetsRetention
 			early := !kept && at.copied && m.since(at.time) >= c.OffsetsRetention/2-discoveryTime
 			idle := g.Protocol == "" && len(c.Transactions) == 0 && t.deletion == nil

@@ -3,7 +3,6 @@ package model
 import (
 	"cmp"
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -36,6 +35,11 @@ func (c *Cluster) checkFree(name string) error {
 
 func (t *Topic) checkWritable() error { return refuseIf(t.follows, "%s follows a mirror", t.Name) }
 
+// isEmpty reports whether the topic has never had a record.
+func (t *Topic) isEmpty() bool {
+	return !slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return p.end > 0 })
+}
+
 // add gives a topic a new identity and a name.
 func (m *Model) add(c *Cluster, name string, t *Topic) *Topic {
 	m.serial++
@@ -67,6 +71,14 @@ func (s *step) createTopic() error {
 	return nil
 }
 
+// autoCreate finds a topic for a client that lets the brokers create it.
+func (s *step) autoCreate(name string) (*Topic, error) {
+	if s.AutoCreate && s.checkFree(name) == nil {
+		s.grow(s.add(s.Cluster, name, &Topic{Config: map[string]string{}}), 1)
+	}
+	return s.topic(name)
+}
+
 func (s *step) alterTopic() error {
 	t, err := s.topic(s.Args[0])
 	if err != nil {
@@ -82,7 +94,11 @@ func (s *step) alter(t *Topic, partitions int, config map[string]string) error {
 		}
 	}
 	err := s.reconfigure(t, config)
+	count := len(t.Partitions)
 	s.grow(t, partitions)
+	for _, p := range t.Partitions[count:] {
+		p.wantReplicas = t.Partitions[0].replicas
+	}
 	return err
 }
 
@@ -91,7 +107,7 @@ func (s *step) apply() error {
 	config := edited(nil, s.Args[2:], nil)
 	if t := s.Topics[s.Args[0]]; t != nil {
 		s.touch(t)
-		return cmp.Or(undefinedIf(t.follows), s.alter(t, s.Number(1), config))
+		return s.alter(t, s.Number(1), config)
 	}
 	t := &Topic{Config: config}
 	if err := cmp.Or(s.checkFree(s.Args[0]), s.validate(t)); err != nil {
@@ -107,12 +123,12 @@ func (s *step) replaceConfig() error {
 	if err != nil {
 		return err
 	}
-	return cmp.Or(undefinedIf(t.follows), s.reconfigure(t, edited(nil, s.Args[1:], nil)))
+	return s.reconfigure(t, edited(nil, s.Args[1:], nil))
 }
 
 func (s *step) deleteTopic() error {
 	if s.Topics[s.Args[0]] == nil && s.Has("if-exists") {
-		return undefinedIf(s.Actor != Admin)
+		return noEffectIf(s.Actor != Admin)
 	}
 	t, err := s.topic(s.Args[0], "delete")
 	if err == nil {
@@ -134,16 +150,10 @@ func (c *Cluster) Namesakes(name string) []*Topic {
 	return slices.DeleteFunc(slices.Clone(c.Deleted), func(t *Topic) bool { return t.Name != name })
 }
 
-// displaceOffsets applies that a consumer group has one offset for each topic name and partition.
-func (c *Cluster) displaceOffsets() {
-	for _, deleted := range c.Deleted {
-		live := c.Topics[deleted.Name]
-		for i := 0; live != nil && i < min(len(live.Partitions), len(deleted.Partitions)); i++ {
-			maps.DeleteFunc(deleted.Partitions[i].positions, func(group string, _ *position) bool {
-				return live.Partitions[i].positions[group] != nil && !c.Groups[group].Share
-			})
-		}
-	}
+// refuseChoice is for a name that fits no topic or several. If one is expiring, another may be chosen.
+func refuseChoice(candidates []*Topic) error {
+	expiring := slices.ContainsFunc(candidates, func(t *Topic) bool { return t.deletion.optional })
+	return cmp.Or(unplayableIf(expiring), errors.New("there is not exactly one topic of that name"))
 }
 
 func (c *Cluster) purge(t *Topic) {
@@ -158,16 +168,15 @@ func (s *step) restoreTopic() error {
 	if s.Has("id") {
 		i := number(s.Value("id")[1:])
 		if i >= len(candidates) {
-			return errUndefined
+			return errors.New("no topic has that id")
 		}
 		candidates = candidates[i : i+1]
 	}
 	if len(candidates) != 1 {
-		expiring := slices.ContainsFunc(candidates, func(t *Topic) bool { return t.deletion.optional })
-		return cmp.Or(undefinedIf(expiring), errors.New("there is not exactly one soft-deleted topic of that name"))
+		return refuseChoice(candidates)
 	}
 	t := candidates[0]
-	if err := s.checkFree(t.Name); err != nil {
+	if err := s.makeRoom(t, t.Name); err != nil {
 		return err
 	}
 	s.mayFailIf(t.deletion.optional)
@@ -177,7 +186,7 @@ func (s *step) restoreTopic() error {
 		t.mirrored, t.orphaned = false, true
 		s.detach(t)
 	}
-	s.touch(t)
+	s.noteReturn(t)
 	return nil
 }
 

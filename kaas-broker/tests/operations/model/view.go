@@ -11,6 +11,7 @@ type View struct {
 	Groups       map[string]*GroupView
 	Transactions map[string]bool // the open ones
 	Snapshots    map[string]bool
+	Backups      map[string]bool // those in the repository
 	Mirrors      []string
 	ACLs         map[ACL]bool
 	Users        []string
@@ -27,15 +28,18 @@ type TopicView struct {
 	ID         string
 	Config     map[string]string
 	Partitions []*PartitionView
+	Response   Response // of Metadata and DescribeConfigs
 }
 
 // PartitionView has the records at both isolation levels.
 type PartitionView struct {
-	Leader                         int
+	Leader, Replicas               int
 	Volume                         string
 	Start, LocalStart, Stable, End int64
 	Uncommitted, Committed         []Record
-	Positions                      map[string]int64 // by group
+	Positions                      map[string]int64    // by group
+	Fetched                        map[int64]Response  // by offset
+	Offsets                        map[string]Response // by group
 }
 
 // GroupView is a group in the list.
