@@ -13,6 +13,26 @@ func finds(t *testing.T, features []string, mistakes map[string]bubble.Change) {
 	bubble.Finds(t, 100, mistakes, func(t *testing.T, seed uint64) { playWith(t, newGenerator(seed, features...), "") })
 }
 
+// These must not wait for the night, so only the seeds of each change are played.
+func TestRestoreMistakesAreFound(t *testing.T) {
+	bubble.Finds(t, seedsPerChange, map[string]bubble.Change{
+		"a deleted topic ignores the remote delay": {
+			File: internal + "cluster/control/remote.go",
+			Old:  "Duration: t.Config.RemoteStorage.DeleteDelay,",
+		},
+		"a clone aborts a decided commit": {
+			File: internal + "cluster/snapshot/clonebuilder.go",
+			Old:  "return commits.Include(open, p.TopicID, p.Index)",
+			New:  "return false",
+		},
+		"an import drops share groups": {
+			File: internal + "cluster/snapshot/clonegroups.go",
+			Old:  "b.request.Import != nil || b.request.SeedGroups",
+			New:  "b.request.Import == nil && b.request.SeedGroups",
+		},
+	}, func(t *testing.T, seed uint64) { playScript(t, seed, "") })
+}
+
 func TestCloneMistakesAreFound(t *testing.T) {
 	finds(t, []string{"clones", "transactions", "mirror", "tiering"}, map[string]bubble.Change{
 		"a clone keeps the producers of its source": {

@@ -71,8 +71,8 @@ func copySnapshot(feature string) step {
 }
 
 func backUp(feature string) step {
-	return step{feature, 1, "kaas backups create --share --keep-daily", once, func(g *generator) string {
-		return "admin: kaas backups create" + g.maybe(2, " --share=50%") + g.pick("", " --keep-daily=1")
+	return step{feature, 1, "kaas backups create --share --keep-daily --keep-within", once, func(g *generator) string {
+		return "admin: kaas backups create" + g.maybe(2, " --share=50%") + g.pick("", " --keep-daily=1", " --keep-within=1h", " --keep-daily=1 --keep-within=0")
 	}}
 }
 
