@@ -3,6 +3,7 @@ package operations
 import (
 	"context"
 	"encoding/binary"
+	"fmt"
 	"path"
 	"time"
 
@@ -16,7 +17,7 @@ import (
 func (w *world) damage(ctx context.Context, l model.Line) outcome {
 	topic, index, offset := l.Args[0], int32(l.Number(1)), int64(l.Number(2))
 	w.whileStopped(func() {
-		segments := path.Join("*", uuid.UUID(w.here.ids[topic]).String(), l.Args[1], "*.log")
+		segments := path.Join("*", uuid.UUID(w.here.ids[topic]).String(), l.Args[1]+"*", "*.log") // a move adds a suffix
 		for _, volume := range w.here.volumes {
 			fsys := w.here.Volume(volume).Direct
 			walk(fsys, ".", 4, func(name string, _ vfs.Entry) {
@@ -30,7 +31,9 @@ func (w *world) damage(ctx context.Context, l model.Line) outcome {
 	c := w.here.client(model.Admin)
 	if leader, err := c.leader(topic, index)(); err == nil { // a consumer lets the broker find the damage
 		p := &model.PartitionView{Leader: int(leader), Start: offset, Fetched: map[int64]model.Response{}}
-		_, _ = (&observer{site: w.here, client: c}).read(topic, index, p, 0)
+		if records, err := (&observer{site: w.here, client: c}).read(topic, index, p, 0); err == nil && l.Has("commit") {
+			return outcome{err: &failure{"outcome", "success", fmt.Sprint("a read of the damaged record returns ", records)}}
+		}
 	}
 	w.wait(5 * time.Second)
 	if l.Has("commit") && w.execute(ctx, model.Line{Actor: model.Admin, Verb: "end", Args: []string{l.Value("commit"), "commit"}}, false).err == nil {

@@ -62,7 +62,7 @@ func (o *observer) read(topic string, index int32, p *model.PartitionView, isola
 		row := &response.Topics[0].Partitions[0]
 		records, next, err := decode(row, offset, level)
 		for _, r := range records {
-			all, p.Fetched[r.Offset] = append(all, recordOf(r)), wholeResponse(struct{ Fetch any }{*r})
+			all, p.Fetched[r.Offset] = append(all, recordOf(r)), wholeRecord(*r)
 		}
 		p.End, p.Stable = row.HighWatermark, row.LastStableOffset
 		if err != nil || next >= []int64{p.End, p.Stable}[isolation] {
@@ -78,6 +78,13 @@ func (o *observer) read(topic string, index int32, p *model.PartitionView, isola
 func decode(row *kmsg.FetchResponseTopicPartition, from int64, level kgo.IsolationLevel) (records []*kgo.Record, next int64, _ error) {
 	decoded, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: from, IsolationLevel: level}, row, decompressor, nil)
 	return decoded.Records, next, decoded.Err
+}
+
+// wholeRecord has those attributes of the batch that compaction must keep.
+func wholeRecord(r kgo.Record) model.Response {
+	attributes := r.Attrs
+	r.Attrs = kgo.RecordAttrs{}
+	return wholeResponse(struct{ Fetch, TimestampType, Transactional any }{r, attributes.TimestampType(), attributes.IsTransactional()})
 }
 
 func recordOf(r *kgo.Record) model.Record {

@@ -75,6 +75,9 @@ func replayFile(t *testing.T, program bubble.Program, file string) bubble.Result
 	if r.Err != nil {
 		t.Fatalf("%v\n%s", r.Err, r.Output)
 	}
+	if played := scriptOf(r); len(played) < len(linesOf(string(script))) {
+		t.Fatalf("the model cannot follow the script after %q", played[len(played)-1])
+	}
 	return r
 }
 
@@ -87,13 +90,17 @@ func reported(r bubble.Result, prefix string) (texts []string) {
 	return texts
 }
 
+func linesOf(script string) []string {
+	return slices.DeleteFunc(strings.Split(script, "\n"), func(line string) bool { return line == "" || line[0] == '#' })
+}
+
 func scriptOf(r bubble.Result) []string { return reported(r, scriptPrefix) }
 
 // playScript draws a script from the seed, unless it is given one.
 func playScript(t *testing.T, seed uint64, script string) { playWith(t, newGenerator(seed), script) }
 
 func playWith(t *testing.T, g *generator, script string) {
-	given := slices.DeleteFunc(strings.Split(script, "\n"), func(line string) bool { return line == "" || line[0] == '#' })
+	given := linesOf(script)
 	header := g.header()
 	if len(given) > 0 {
 		header = given[0]

@@ -178,6 +178,8 @@ func (s *step) restoreCluster() error {
 		}
 		// Objects whose deletion has only begun look like a loss, and the restore then requires a step.
 		s.unspecifiedIf(len(lost) > 0 && live != nil && !live.is(tiered) && live.is(deleteOnDisable))
+		// So do those that the operator has deleted on the advice of an earlier restore.
+		s.unspecifiedIf(len(lost) > 0 && snapshot.restores != s.restores && (live == nil || !live.is(tiered)))
 		s.touch(t)
 	}
 	restored.postponeExpiry(s.began.Sub(snapshot.taken))
