@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"path"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -42,7 +43,22 @@ func (w *world) damage(ctx context.Context, l model.Line) outcome {
 	for _, user := range append([]string{model.Admin}, model.Users...) { // the lost batch may have had their last sequence number
 		delete(w.here.producers, user)
 	}
-	return w.run(ctx, w.here, model.Admin, "", "repair-partition", "--", topic, l.Args[1])
+	o := w.run(ctx, w.here, model.Admin, "", "repair-partition", "--", topic, l.Args[1])
+	if o.err == nil && !reportsLoss(o.output, offset) {
+		o.err = &failure{"outcome", "output", "it does not name the lost offset:\n" + o.output}
+	}
+	return o
+}
+
+// reportsLoss accepts a range, which includes the gaps that compaction has left beside the record.
+func reportsLoss(report string, offset int64) bool {
+	for row := range strings.Lines(report) {
+		var first, last int64
+		if _, err := fmt.Sscanf(row, "Lost offsets: %d to %d", &first, &last); err == nil && first <= offset && offset <= last {
+			return true
+		}
+	}
+	return false
 }
 
 // corruptBatch replaces the segment, so that the snapshots and clones that link to it stay sound.

@@ -72,6 +72,9 @@ func (o *observer) read(topic string, index int32, p *model.PartitionView, isola
 			offset, empty = next, 0
 		}
 	}
+	if isolation == 1 && p.Stable < p.End { // it may wait in a gap before an open transaction; the model checks that it is one
+		return all, nil
+	}
 	return nil, fmt.Errorf("a consumer cannot get from its last record to the end, %d", p.End)
 }
 

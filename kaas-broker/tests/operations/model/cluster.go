@@ -113,7 +113,7 @@ func (s *step) drainVolume() error {
 	s.eachPartition(func(t *Topic, p *Partition) {
 		switch {
 		case !slices.Contains(p.volumes, from):
-		case t.deletion != nil:
+		case t.deletion != nil: // it has no leader that could move it
 			s.leavesOut(t.Name)
 			s.unspecifiedIf(t.deletion.optional)
 		default:

@@ -1,9 +1,6 @@
 package model
 
-import (
-	"fmt"
-	"slices"
-)
+import "slices"
 
 // damage corrupts a record, and repairs its partition: damage TOPIC PARTITION OFFSET [--commit=ID]
 //
@@ -18,9 +15,7 @@ func (s *step) damage() error {
 	if i < 0 || p.records[i].optional || t.is(tiered) || t.follows {
 		return errUnplayable // the volume may not have the record, or not its only copy
 	}
-	lost := p.records[i]
-	s.prints(fmt.Sprintf(" %d to %[1]d\n", lost.Offset))
-	if id := lost.transaction; id != "" {
+	if id := p.records[i].transaction; id != "" {
 		if !s.Transactions[id].optional && !s.Has("commit") {
 			s.prints(id)
 		}
@@ -33,6 +28,3 @@ func (s *step) damage() error {
 	clear(s.drained)
 	return unplayableIf(s.Has("commit") && s.Transactions[s.Value("commit")] != nil)
 }
-
-// End is the log end offset.
-func (p *Partition) End() int64 { return p.end }

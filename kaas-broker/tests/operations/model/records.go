@@ -156,6 +156,9 @@ func (m *Model) abortAll(t *Topic) {
 	}
 }
 
+// End is the log end offset.
+func (p *Partition) End() int64 { return p.end }
+
 // stable is the last stable offset, as far as the remaining records show it.
 func (p *Partition) stable() int64 {
 	if i := slices.IndexFunc(p.records, func(r *record) bool { return r.transaction != "" }); i >= 0 {
