@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
@@ -99,24 +98,13 @@ func (m *Manifest) NamesJournal(journal string) bool {
 	return m.Journal != nil && m.Journal.Name == journal
 }
 
-// envelope is the file's outer form. The checksum is CRC-32C over the body's bytes.
-type envelope struct {
-	Version  int             `json:"version"`
-	Checksum string          `json:"checksum"`
-	Body     json.RawMessage `json:"body"`
-}
-
-func checksum(body []byte) string {
-	return fmt.Sprintf("%08x", crc32.Checksum(body, logdir.Castagnoli))
-}
-
 // Encode returns the contents of the manifest's file.
 func (m *Manifest) Encode() ([]byte, error) {
 	body, err := json.Marshal(m)
 	if err != nil {
 		return nil, fmt.Errorf("encode manifest: %w", err)
 	}
-	return json.Marshal(envelope{Version: m.version(), Checksum: checksum(body), Body: body})
+	return seal(m.version(), body), nil
 }
 
 // version returns the lowest version that can represent the manifest.
@@ -134,8 +122,8 @@ func (m *Manifest) version() int {
 
 // Decode is the inverse of Encode. It checks the version, the checksum and the fields.
 func Decode(data []byte) (*Manifest, error) {
-	var e envelope
-	if err := json.Unmarshal(data, &e); err != nil {
+	e, err := unseal(data)
+	if err != nil {
 		return nil, fmt.Errorf("not a manifest: %w", err)
 	}
 	if e.Version > newestVersion {

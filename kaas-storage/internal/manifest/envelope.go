@@ -1,0 +1,42 @@
+package manifest
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"hash/crc32"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
+)
+
+// envelope is the file's outer form. The checksum is CRC-32C over the body's bytes.
+type envelope struct {
+	Version  int             `json:"version"`
+	Checksum string          `json:"checksum"`
+	Body     json.RawMessage `json:"body"`
+}
+
+func checksum(body []byte) string {
+	return fmt.Sprintf("%08x", crc32.Checksum(body, logdir.Castagnoli))
+}
+
+const bodyField = `,"body":`
+
+// seal is json.Marshal of an envelope, without a second scan of the body.
+func seal(version int, body []byte) []byte {
+	return fmt.Appendf(nil, `{"version":%d,"checksum":%q%s%s}`, version, checksum(body), bodyField, body)
+}
+
+// unseal is json.Unmarshal of an envelope. It does not scan a body that its checksum confirms:
+// clients wait for this, and an old partition's manifest can have a megabyte.
+func unseal(data []byte) (envelope, error) {
+	var quick, scanned envelope
+	head, rest, _ := bytes.Cut(data, []byte(bodyField))
+	body, closed := bytes.CutSuffix(rest, []byte("}"))
+	if closed && json.Unmarshal(append(bytes.Clone(head), '}'), &quick) == nil && quick.Checksum == checksum(body) {
+		quick.Body = body
+		return quick, nil
+	}
+	err := json.Unmarshal(data, &scanned)
+	return scanned, err
+}
