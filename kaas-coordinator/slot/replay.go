@@ -5,11 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
+
+// yieldInterval is how many records a replay applies before it yields the CPU. Otherwise each file
+// call of a concurrent takeover would wait for the end of a time slice of 10 ms.
+const yieldInterval = 64
 
 const (
 	// readBytes is how much of the log is in memory at a time, a larger batch excepted.
@@ -33,6 +38,9 @@ func (s *Slot) replay(ctx context.Context, apply func(Record, int64) error) erro
 		next = b.LastOffset() + 1
 		s.live.log += int64(len(b))
 		return s.decode(b, bounds.LogStart, func(r Record, offset int64) error {
+			if offset%yieldInterval == yieldInterval-1 {
+				runtime.Gosched()
+			}
 			s.live.record(r, offset)
 			return apply(r, offset)
 		})
