@@ -28,6 +28,7 @@ problems, metrics, heartbeats, mounts and goroutines of all brokers. That also n
 archive has no records or credentials, but it has the names of hosts, topics, groups and users.
 
 Exit codes: 0 no findings; 1 a finding, or something could not be checked; 2 wrong usage.
+A check that is pending, for the first scrape or for a producer, neither passes nor fails.
 With --report: 0 the archive was written; 1 it was not, or no broker has contributed to it.`,
 		Example: `  kaas doctor --accept quotas,record-validation
   kaas doctor --report report.tar.gz`,

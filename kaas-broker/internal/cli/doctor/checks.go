@@ -149,7 +149,7 @@ func operationChecks() []check {
 		risk: "No alert can fire for these brokers.",
 		remedy: "Set --health-addr 0.0.0.0:8080, and have Prometheus scrape it. " +
 			"With the chart, check that Prometheus selects the PodMonitor of observability.podMonitor, and that networkPolicy.metricsPeers admits it.",
-		run: eachBroker(scrapes).unless(pendingScrape),
+		run: withScrapes(eachBroker(scrapes)),
 	}, {
 		name: "problems", goal: "There are no problems or differing settings.", page: "runbook.md#problems",
 		risk:   "Clients may be failing now, or after the next fault.",

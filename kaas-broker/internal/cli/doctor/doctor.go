@@ -32,7 +32,7 @@ const (
 
 // Result is the outcome of all checks.
 type Result struct {
-	// OK means that each check has passed or is accepted.
+	// OK means that each check has passed, is accepted, or is only pending.
 	OK     bool          `json:"ok"`
 	Checks []CheckResult `json:"checks"`
 }
@@ -63,7 +63,7 @@ func Examine(s *admin.Survey, accepted []string) Result {
 	for _, c := range checks() {
 		var f findings
 		c.run(s, &f)
-		r := CheckResult{Name: c.name, State: Passed, Details: f.found.lines(), Unknown: f.unknown.lines(), Page: manual.Link("docs/" + c.page)}
+		r := CheckResult{Name: c.name, State: Passed, Details: f.found.lines(), Unknown: append(f.unknown.lines(), f.pending.lines()...), Page: manual.Link("docs/" + c.page)}
 		if len(r.Details) > 0 {
 			r.State, r.Risk, r.Remedy = Failed, c.risk, cmp.Or(f.remedy, c.remedy)
 		} else if len(r.Unknown) > 0 {
@@ -72,7 +72,7 @@ func Examine(s *admin.Survey, accepted []string) Result {
 		if r.State != Passed && slices.Contains(accepted, c.name) {
 			r.State = Accepted
 		}
-		result.OK = result.OK && (r.State == Passed || r.State == Accepted)
+		result.OK = result.OK && (len(f.found)+len(f.unknown) == 0 || r.State == Accepted)
 		result.Checks = append(result.Checks, r)
 	}
 	return result
@@ -81,6 +81,7 @@ func Examine(s *admin.Survey, accepted []string) Result {
 // findings are what one check has found, and what it could not see.
 type findings struct {
 	found, unknown notes
+	pending        notes  // evidence that a healthy cluster can lack, such as right after its start
 	remedy         string // replaces that of the check
 }
 

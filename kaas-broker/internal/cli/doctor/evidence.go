@@ -27,7 +27,7 @@ func withProducers(run rule) rule {
 		run(s, f)
 		mayHaveSome := func(b admin.BrokerSurvey) bool { return b.Checkup == nil || len(b.Checkup.Producers) > 0 }
 		if !slices.ContainsFunc(s.Brokers, mayHaveSome) {
-			f.unknown.addf(wholeCluster, "pending: the brokers have seen no producer in the last 15 minutes")
+			f.pending.addf(wholeCluster, "pending: the brokers have seen no producer in the last 15 minutes")
 		}
 	}
 }
@@ -68,9 +68,15 @@ func unknownACLs(b *adminapi.Checkup, report reportf) {
 	}
 }
 
-func pendingScrape(b *adminapi.Checkup, report reportf) {
-	if b.LastScrape.IsZero() && b.HealthOnNetwork && b.Uptime <= maxScrapeAge {
-		report("pending: it has just started, and nothing has read its metrics yet")
+// withScrapes keeps a rule from passing before the first scrape is due.
+func withScrapes(run rule) rule {
+	return func(s *admin.Survey, f *findings) {
+		run(s, f)
+		for _, b := range answered(s, f) {
+			if c := b.Checkup; c.LastScrape.IsZero() && c.HealthOnNetwork && c.Uptime <= maxScrapeAge {
+				f.pending.addf(b.ID, "pending: it has just started, and nothing has read its metrics yet")
+			}
+		}
 	}
 }
 
