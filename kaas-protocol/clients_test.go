@@ -53,10 +53,10 @@ func TestThrottledShare(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		responseSize(client, frame(produceRequest(-1, 10), 1))
 		for _, step := range []struct {
-			second time.Duration
+			second int
 			want   float64
 		}{{4, 0.5}, {40, 1}, {68, 0.25}, {75, 0}} {
-			time.Sleep(time.Until(began.Add(step.second * time.Second)))
+			time.Sleep(time.Until(began.Add(time.Duration(step.second) * time.Second)))
 			if got := onlyClient(t, server).Throttled; math.Abs(got-step.want) > 1e-9 {
 				t.Errorf("at second %d: %v, want %v", step.second, got, step.want)
 			}

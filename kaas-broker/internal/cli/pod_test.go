@@ -22,6 +22,7 @@ func TestDefaultConnectionYieldsToTheUsersChoice(t *testing.T) {
 	with().Await("topics create orders --if-not-exists", 0)
 	with().Expect("produce -t orders hello", 0)
 	with().Expect("consume -t orders -e", 0, "hello")
+	with().Expect("produce -t orders x --data-dir '"+dir+"' -b "+open, 1, "leave out --data-dir")
 	with().Expect("snapshots", 0)
 	with().Expect("topics -b "+open, 0, "!orders")
 	with("KAAS_BOOTSTRAP_SERVER="+open).Expect("topics", 0, "!orders")

@@ -8,6 +8,16 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 )
 
+func TestBackupBesideTheRecordsNeedsOtherStorage(t *testing.T) {
+	s := readyCluster()
+	s.Brokers[0].Checkup.LastBackupElsewhere = new(time.Time)
+	for _, r := range Examine(s, nil).Checks {
+		if r.Name == "backup" && !strings.Contains(r.Remedy, "other storage") {
+			t.Errorf("got %+v", r)
+		}
+	}
+}
+
 func TestChecksDoNotPassWithoutEvidence(t *testing.T) {
 	type broker = admin.BrokerSurvey
 	for want, remove := range map[string]func(*broker){

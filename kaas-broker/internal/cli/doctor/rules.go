@@ -219,6 +219,7 @@ func backup(s *admin.Survey, f *findings) {
 			last, now, known = *c.LastBackup, c.Time, true
 			if c.LastBackupElsewhere != nil && now.Sub(*c.LastBackupElsewhere) > maxBackupAge {
 				f.found.addf(wholeCluster, "the last backup is on the same file system as the records; use a repository on other storage")
+				f.remedy = "Create a repository on other storage, such as a bucket, and take the backups there."
 			}
 		}
 	}

@@ -35,7 +35,7 @@ func Advice(err error) string {
 	case errors.As(err, &alert) && alert.Op == "remote error" && strings.Contains(alert.Err.Error(), "certificate"):
 		return "the broker wants a client's certificate that it trusts: in the file for --command-config, ssl.keystore.location names it, with its key"
 	case errors.Is(err, kerr.IllegalSaslState):
-		return "this listener does not use SASL: unset KAAS_CLIENT_USERNAME and KAAS_CLIENT_PASSWORD, " +
+		return "this listener does not use SASL: leave out --data-dir, unset KAAS_CLIENT_USERNAME and KAAS_CLIENT_PASSWORD, " +
 			"change security.protocol in the file for --command-config, or name a SASL listener in --bootstrap-server"
 	default:
 		return ""

@@ -112,10 +112,10 @@ func TestTokenIsRenewedBeforeItExpires(t *testing.T) {
 		}, func(t *testing.T, in clientconfig.Inline) {
 			began := time.Now()
 			for _, step := range []struct {
-				second time.Duration
+				second int
 				want   string
 			}{{0, "token1"}, {79, "token1"}, {80, "token2"}, {160, "token2"}, {179, "status 503"}, {179, "status 503"}, {181, "token5"}} {
-				time.Sleep(time.Until(began.Add(step.second * time.Second)))
+				time.Sleep(time.Until(began.Add(time.Duration(step.second) * time.Second)))
 				if got := firstMessage(t.Context(), in); !strings.Contains(got, step.want) {
 					t.Errorf("JWT %t, second %d: %q, want %q", isJWT, step.second, got, step.want)
 				}
