@@ -362,6 +362,7 @@ func TestEarlierProcessOfANodeIDEnds(t *testing.T) {
 // A slow file server would never work off a backlog of retries, because each new one waits behind it.
 func TestRetriesDoNotPileUpDuringAStall(t *testing.T) {
 	play(t, 3, time.Millisecond, func(c *cluster) {
+		terms := c.termCount() // two brokers can race for the first one
 		c.each(func(p *process) { p.hang(true) })
 		time.Sleep(50 * time.Second)
 		c.each(func(p *process) {
@@ -371,7 +372,7 @@ func TestRetriesDoNotPileUpDuringAStall(t *testing.T) {
 			p.hang(false)
 		})
 		time.Sleep(10 * time.Second)
-		c.expect(51*time.Second, 1)
+		c.expect(51*time.Second, terms)
 	})
 }
 

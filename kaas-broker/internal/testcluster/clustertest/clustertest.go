@@ -107,7 +107,8 @@ func (s *Site) NewClient(options ...kgo.Opt) *kgo.Client {
 // Read returns all records of a topic.
 func (s *Site) Read(topic string) (records []*kgo.Record) {
 	s.T.Helper()
-	client := s.NewClient(kgo.ConsumeTopics(topic))
+	// The first fetch can lack some partitions, so its long poll must end before the timeout below.
+	client := s.NewClient(kgo.ConsumeTopics(topic), kgo.FetchMaxWait(time.Second))
 	defer client.Close()
 	for {
 		ctx, cancel := context.WithTimeout(s.T.Context(), 3*time.Second)
