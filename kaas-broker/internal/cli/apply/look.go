@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/manifest"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 )
 
 // look compares topics with their manifests and changes nothing. What is impossible is among the
@@ -46,6 +47,10 @@ func removesSettings(c Change) bool {
 	return slices.ContainsFunc(c.Config, func(s Setting) bool { return s.To == nil })
 }
 
+func removesPause(s Setting) bool {
+	return s.To == nil && s.From != nil && topicconfig.IsCleanupPaused(map[string]string{s.Key: *s.From})
+}
+
 // inheritedSettings returns what mirrors have copied from the defaults of their sources, by topic.
 // A manifest does not remove those. Brokers that refuse the request for good have none.
 func inheritedSettings(ctx context.Context, cluster kmsg.Requestor) (map[string]map[string]string, error) {
@@ -64,6 +69,10 @@ func compare(t manifest.Topic, s *state) Change {
 		return c
 	}
 	c.Config = s.settings(t.Config)
+	if i := slices.IndexFunc(c.Config, removesPause); i >= 0 { // retention would delete restored records
+		c.Config = slices.Delete(c.Config, i, i+1)
+		c.Notes = append(c.Notes, "retention and compaction stay off; turn them on with: "+topicconfig.ResumeCommand(t.Name))
+	}
 	if !s.exists {
 		c.Action, c.Partitions = Create, &Count{To: t.Partitions}
 		return c

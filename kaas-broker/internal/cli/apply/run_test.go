@@ -66,6 +66,14 @@ func TestRunFollowsManifests(t *testing.T) {
 	expect(t, broker, second, false, append([]string{"orders unchanged"}, changes[4:]...)...)
 }
 
+func TestRunKeepsThePauseOfARestore(t *testing.T) {
+	broker := brokertest.Start(t)
+	broker.CreateTopic("orders", 1, map[string]string{"kaas.cleanup.paused": "true"})
+	expect(t, broker, topic("orders", ""), false, "orders unchanged",
+		"note retention and compaction stay off; turn them on with: kaas topics alter --delete-config kaas.cleanup.paused orders")
+	expect(t, broker, topic("orders", "config: {kaas.cleanup.paused: 'false'}"), false, "orders changed", "kaas.cleanup.paused true → false")
+}
+
 // What a broker refuses is reported for each topic, all at once, and nothing is changed for the
 // others either.
 func TestRunChangesNothingWhenATopicIsRefused(t *testing.T) {

@@ -104,10 +104,13 @@ func (s *Store) declarePartitions(ctx context.Context, row *assignment.Topic, d 
 }
 
 // merge returns the configuration of a topic with what differs between two declarations of it.
-// Without a former one it is that of the new one.
+// Without a former one it is that of the new one, but a restored topic's cleanup stays paused.
 func merge(config map[string]string, former, now *assignment.Declaration) map[string]string {
 	if former == nil {
-		return maps.Clone(now.Config)
+		if !topicconfig.IsCleanupPaused(config) {
+			return maps.Clone(now.Config)
+		}
+		config, former = map[string]string{topicconfig.CleanupPaused: "true"}, &assignment.Declaration{}
 	}
 	merged := maps.Clone(config)
 	if merged == nil {

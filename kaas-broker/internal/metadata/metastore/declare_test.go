@@ -48,6 +48,17 @@ func TestChangesOfClientsOutliveADeclaration(t *testing.T) {
 	}
 }
 
+func TestFirstDeclarationKeepsCleanupPaused(t *testing.T) {
+	p := start(t, vfs.NewMem(64<<20))
+	_, err := p.create("orders", 1, map[string]string{"kaas.cleanup.paused": "true", "flush.ms": "7"})
+	must(t, err)
+	row, err := p.Declare(t.Context(), "orders", declaration(1, map[string]string{"retention.ms": "1000"}), 1)
+	must(t, err)
+	if want := map[string]string{"kaas.cleanup.paused": "true", "retention.ms": "1000"}; !maps.Equal(row.Config, want) {
+		t.Errorf("configuration %v, want %v", row.Config, want)
+	}
+}
+
 func TestRefusedDeclarationsChangeNothing(t *testing.T) {
 	p := start(t, vfs.NewMem(64<<20))
 	_, err := p.Declare(t.Context(), "orders", declaration(3, nil), 1)
