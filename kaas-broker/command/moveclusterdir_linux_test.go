@@ -1,6 +1,7 @@
 package command
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -51,7 +52,11 @@ func TestMoveClusterDirOffAFullVolume(t *testing.T) {
 	produce(t, newClient(t, before.address), "orders", "one")
 	before.stop(t)
 	giveBack := fill(t, dir)
-	launch(t, "move-cluster-dir", filepath.Join(dir, "__cluster"), apart).exits(t, exitOK)
+	link := filepath.Join(t.TempDir(), "link")
+	if err := os.Symlink(filepath.Join(dir, "__cluster"), link); err != nil {
+		t.Fatal(err)
+	}
+	launch(t, "move-cluster-dir", link, apart).exits(t, exitOK)
 	giveBack()
 	after := start(t, single(dir, append([]string{"--health-addr", "127.0.0.1:0", "--cluster-dir", apart}, reserve...)...)...)
 	if got := contents(t, after.address, "orders"); !slices.Equal(got, []string{"one"}) {

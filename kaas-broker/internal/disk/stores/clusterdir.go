@@ -36,6 +36,9 @@ func (open Opener) releaseReserve(clusterDir string) {
 	if err != nil {
 		return
 	}
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		path = resolved
+	}
 	data, _, _ := strings.Cut(path+separator, separator+config.ClusterName+separator)
 	for _, dir := range []string{path, data + separator} {
 		if volume, err := open.Open(filepath.Clean(dir), vfs.OSOptions{}); err == nil {
