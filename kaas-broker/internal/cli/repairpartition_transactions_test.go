@@ -58,6 +58,9 @@ func TestRepairFencesATransactionThatLosesRecords(t *testing.T) {
 			c.damage(s)
 			s.Await("transactions list", 0, "Ongoing")
 			s.Expect("repair-partition --dry-run "+c.arguments, 0, c.says, "(transactional id payments)", "!is fenced")
+			if err := s.commit(id, epoch); !errors.Is(err, kerr.ConcurrentTransactions) {
+				t.Fatalf("after the dry run, the commit gets %v", err)
+			}
 			s.Expect("transactions list", 0, "Ongoing")
 			s.Expect("repair-partition "+c.arguments, 0, c.says, "(transactional id payments); its producer is fenced", "!rebuilt from")
 			if err := s.commit(id, epoch); !errors.Is(err, kerr.ProducerFenced) {

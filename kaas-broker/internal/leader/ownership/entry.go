@@ -43,9 +43,10 @@ type entry struct {
 // leadership identifies one period of leading before its partition is open, because it may end
 // before the manager has the partition.
 type leadership struct {
-	home  assignment.Home // the partition's directory during this leadership
-	moved bool            // an attempt to move it has begun, see attempt
-	swept bool            // the directories that it had before are being removed
+	home    assignment.Home // the partition's directory during this leadership
+	moved   bool            // an attempt to move it has begun, see attempt
+	swept   bool            // the directories that it had before are being removed
+	lossEnd int64           // the offset after the last one that a planned repair would lose, or 0
 
 	epoch   atomic.Int32 // 0 until the partition is open
 	yielded atomic.Bool  // see Manager.yields

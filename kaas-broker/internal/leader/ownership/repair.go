@@ -29,6 +29,7 @@ func (m *Manager) Repair(ctx context.Context, k assignment.Key, dryRun bool) (ad
 	defer m.endRepair(e)
 	report, err := m.planRepair(ctx, e, dryRun)
 	if fence := m.options.FenceTransactions; err == nil && fence != nil {
+		m.notePlannedLoss(e, report.Repair)
 		report.Unfinished, err = fence(ctx, k, m.withOpenTransactions(e, report.Repair), dryRun || report.MissingBytes > 0)
 	}
 	if err != nil || dryRun || len(report.Findings) == 0 && !m.reportsDamage(e) {

@@ -16,9 +16,29 @@ func (m *Manager) TransactionDamaged(k assignment.Key, producerID int64) bool {
 	case e == nil:
 		return false
 	case e.led():
+		if end := e.leadership.lossEnd; end > 0 {
+			if p, found := e.partition.Producer(producerID); found && p.TransactionStart >= 0 && p.TransactionStart < end {
+				return true
+			}
+		}
 		return e.partition.TransactionDamaged(producerID)
 	default:
 		return damageOf(e.failure) != nil || errors.Is(e.failure, errLostDirectory) || errors.Is(e.failure, ErrRepairing)
+	}
+}
+
+// notePlannedLoss makes the damage known that a plan has found, also that of a dry run.
+func (m *Manager) notePlannedLoss(e *entry, plan storage.Repair) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	switch {
+	case !e.led():
+	case plan.EndUnknown:
+		e.leadership.lossEnd = e.partition.Offsets().LogEnd
+	case len(plan.Lost) > 0:
+		e.leadership.lossEnd = plan.Lost[len(plan.Lost)-1].Last + 1
+	default:
+		e.leadership.lossEnd = 0
 	}
 }
 
