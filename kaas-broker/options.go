@@ -59,9 +59,9 @@ type Options struct {
 	// each has one and, with TLS, a certificate for its host. A listener's function, which may be nil,
 	// is called every second. It returns what else is pending, such as a load balancer, or "".
 	OutsideListeners map[string]func() string
-	// Deployment names the installation that this broker belongs to, such as NAMESPACE/RELEASE, in at
-	// most 150 bytes. While a broker of another deployment uses the directories, Open changes nothing,
-	// and its error wraps clusterdir.ErrInUse. Empty: any broker may share them.
+	// Deployment names the installation that this broker belongs to, such as NAMESPACE/RELEASE, in
+	// at most 150 bytes. While a broker of another deployment uses the directories, Open changes
+	// nothing, and its error wraps clusterdir.ErrInUse. Empty: any broker may share them.
 	Deployment string
 	// Elected is called each time this broker becomes the active controller, and runs beside the
 	// controller until ctx ends. nil: only clients change topics.

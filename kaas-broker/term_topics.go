@@ -45,8 +45,9 @@ func (t *Term) Keep(ctx context.Context, id uuid.UUID, keepFor time.Duration) er
 	return t.topics.SoftDelete(ctx, id, keepFor)
 }
 
-// Restore brings a soft-deleted topic back, and deletes a topic of its name that never had a record.
-// The error is ErrNoTopic when its data is gone, and ErrRefused when another topic keeps its name.
+// Restore brings a soft-deleted topic back, and deletes a topic of its name that never had a
+// record. The error is ErrNoTopic when its data is gone, and ErrRefused when another topic keeps
+// its name.
 func (t *Term) Restore(ctx context.Context, id uuid.UUID) (*assignment.Topic, error) {
 	return t.topics.Restore(ctx, id)
 }

@@ -27,8 +27,9 @@ type CommitRequest struct {
 	// RequireGroup is set from v10: a member of a group that does not exist gets ErrGroupNotFound in
 	// place of group.ErrIllegalGeneration.
 	RequireGroup bool
-	// Abandoned reports whether the client has disconnected. An offset below the stored one then gets
-	// group.ErrNotAvailable. It is called under the slot's lock and must not block. It may be nil.
+	// Abandoned reports whether the client has disconnected. An offset below the stored one then
+	// gets group.ErrNotAvailable. It is called under the slot's lock and must not block. It may be
+	// nil.
 	Abandoned func() bool
 }
 

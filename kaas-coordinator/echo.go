@@ -21,7 +21,8 @@ const (
 	fullEchoInterval = time.Hour
 	// echoPiece is how many offsets are read under one hold of the slot's lock.
 	echoPiece = 512
-	// fullEchoPiece is about how many unchanged offsets are sent at once, which bounds their memory.
+	// fullEchoPiece is about how many unchanged offsets are sent at once, which bounds their
+	// memory.
 	fullEchoPiece = 4096
 )
 

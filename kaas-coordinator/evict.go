@@ -14,9 +14,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 )
 
-// EvictMembers removes the members that may be assigned a topic's name, from those groups of a slot that
-// have an offset for the topic's id. A consumer keeps its position when the name passes to another topic,
-// and would skip records or commit over that offset. An evicted one joins again, and fetches the offset.
+// EvictMembers removes the members that may be assigned a topic's name, from those groups of a slot
+// that have an offset for the topic's id. A consumer keeps its position when the name passes to
+// another topic, and would skip records or commit over that offset. An evicted one joins again, and
+// fetches the offset.
 //
 // Errors: ErrLoading, ErrNotCoordinator, and ctx's.
 func (c *Coordinator) EvictMembers(ctx context.Context, number int, topic string, topicID uuid.UUID) error {
@@ -48,8 +49,8 @@ func hasOffset(offsets *offset.Offsets, topic string, id uuid.UUID) bool {
 	})
 }
 
-// holders includes all members of a subscribed classic group that is rebalancing, because cooperative
-// ones keep their partitions meanwhile. The caller holds the lock.
+// holders includes all members of a subscribed classic group that is rebalancing, because
+// cooperative ones keep their partitions meanwhile. The caller holds the lock.
 func (l *leadership) holders(id, topic string) (members []string) {
 	if g := l.consumerGroup(id); g != nil {
 		return g.machine.Holders(l.consumers.config.Topics(), topic)

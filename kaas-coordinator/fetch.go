@@ -119,9 +119,9 @@ func (c *Coordinator) look(offsets *offset.Offsets, at offset.Partition, stable 
 	return f
 }
 
-// resolve prefers a candidate whose topic is not gone. This process may not have heard of that topic
-// yet, and a consumer that gets no offset resets its position. The answers of TopicGone hold only
-// for one request, because a deleted topic can return.
+// resolve prefers a candidate whose topic is not gone. This process may not have heard of that
+// topic yet, and a consumer that gets no offset resets its position. The answers of TopicGone hold
+// only for one request, because a deleted topic can return.
 func (c *Coordinator) resolve(ctx context.Context, stored []found, all bool) ([]FetchedOffset, error) {
 	gone := map[uuid.UUID]bool{}
 	fetched := make([]FetchedOffset, 0, len(stored))

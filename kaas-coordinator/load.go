@@ -171,7 +171,8 @@ func (l *leadership) fill(loaded replayed, today time.Time) {
 	l.open, l.stagedGroups = map[string]*openTransaction{}, map[int64]map[string]struct{}{}
 	for id, t := range l.transactions {
 		l.transactionBytes += int64(t.bytes)
-		// Only the time of day tells its age: one from the future is new, and an overdue one stays so.
+		// Only the time of day tells its age: one from the future is new, and an overdue one stays
+		// so.
 		l.noteOpen(id, t, slot.Pending{}, time.Now().Add(-max(today.Sub(time.UnixMilli(t.Start)), 0)))
 	}
 	for id, snapshot := range loaded.groups {

@@ -9,7 +9,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 )
 
-// standaloneActivity is how long a standalone consumer counts as active after it has committed again.
+// standaloneActivity is how long a standalone consumer counts as active after it has committed
+// again.
 const standaloneActivity = 10 * time.Minute
 
 // rank says how much a group's lag matters. Reports that have a limit begin with the lowest.

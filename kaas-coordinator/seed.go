@@ -25,8 +25,8 @@ type GroupSeed struct {
 // works in the slots that are served here, and returns one result for each group: nil when its
 // offsets are durable. DeleteTopic with an empty name removes those of an abandoned copy.
 //
-// Each offset is stored atomically, and a repeat adds only the missing ones. The slot's claim fences
-// other writers. A topic id is never used again.
+// Each offset is stored atomically, and a repeat adds only the missing ones. The slot's claim
+// fences other writers. A topic id is never used again.
 //
 // Errors: ErrLoading, ErrNotCoordinator, group.ErrNotAvailable, ErrGroupNotFound for a group of
 // another type, ErrFeatureDisabled or ErrInvalidGroupID for a share group, and ctx's.

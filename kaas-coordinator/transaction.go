@@ -28,8 +28,8 @@ type openTransaction struct {
 	rests slot.Pending // its last append
 	// complete is closed when the markers of a decision are placed; nil unless it is decided.
 	complete chan struct{}
-	// since is when it began, by this process's monotonic clock: Start is a time of day, which may be
-	// set.
+	// since is when it began, by this process's monotonic clock: Start is a time of day, which may
+	// be set.
 	since time.Time
 }
 
@@ -38,8 +38,8 @@ func (t *openTransaction) hasTimedOut(now time.Time) bool {
 	return t.State == txn.Ongoing && now.Sub(t.since) > t.Timeout
 }
 
-// noteOpen follows a change of a transaction, which began at since unless it was ongoing already. The
-// caller holds the lock.
+// noteOpen follows a change of a transaction, which began at since unless it was ongoing already.
+// The caller holds the lock.
 func (l *leadership) noteOpen(id string, t *transaction, rests slot.Pending, since time.Time) {
 	if before := l.open[id]; before != nil && before.complete != nil {
 		close(before.complete)

@@ -26,7 +26,8 @@ func (c *Coordinator) OpenTransaction(id string) (_ txn.Transaction, found bool)
 // markers. It aborts the chosen ongoing ones and fences their producers, and returns when that is
 // durable. choose runs under the slot's lock, and must not block.
 //
-// Errors: ErrLoading, ErrNotCoordinator, group.ErrNotAvailable when there is no disk space, and ctx's.
+// Errors: ErrLoading, ErrNotCoordinator, group.ErrNotAvailable when there is no disk space, and
+// ctx's.
 func (c *Coordinator) FenceTransactions(ctx context.Context, number int, choose func(id string, t txn.Transaction) bool) error {
 	led, err := c.findSlot(number)
 	if err != nil {

@@ -6,7 +6,8 @@ import "time"
 // twice that.
 const rateWindow = 5 * time.Second
 
-// Rates describe the last five to ten seconds of a connection. A request counts when it is answered.
+// Rates describe the last five to ten seconds of a connection. A request counts when it is
+// answered.
 type Rates struct {
 	// Requests, BytesIn and BytesOut are per second. The bytes do not include the overhead of TLS.
 	Requests, BytesIn, BytesOut float64

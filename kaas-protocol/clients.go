@@ -56,8 +56,8 @@ func (c *connection) describe() Client {
 	return client
 }
 
-// Disconnect closes the connection at once, and cancels the contexts of its requests. A request that
-// the server has already read gets no response, but may still take effect.
+// Disconnect closes the connection at once, and cancels the contexts of its requests. A request
+// that the server has already read gets no response, but may still take effect.
 func (c Client) Disconnect() {
 	if c.connection != nil {
 		c.connection.end(errDisconnected)

@@ -53,10 +53,10 @@ type TopicLimit struct {
 	// MaxPartitions is the limit for all of these topics together. Soft-deleted topics may have as
 	// many partitions again; beyond that, the oldest are purged.
 	MaxPartitions int
-	// MaxBytes limits the local bytes of their live and soft-deleted topics. A segment that was rolled
-	// within a leader epoch counts as at least 1 MiB. If the stored bytes reach the limit, soft-deleted
-	// topics are purged if that is enough. Otherwise Produce and clones are refused at the limit, a
-	// few heartbeats late. 0: no limit.
+	// MaxBytes limits the local bytes of their live and soft-deleted topics. A segment that was
+	// rolled within a leader epoch counts as at least 1 MiB. If the stored bytes reach the limit,
+	// soft-deleted topics are purged if that is enough. Otherwise Produce and clones are refused at
+	// the limit, a few heartbeats late. 0: no limit.
 	MaxBytes int64
 	// Unread means that their declarations have not been read, so none is created automatically.
 	Unread bool

@@ -72,7 +72,8 @@ const (
 	// CoordinatorMemoryLow means that a broker's memory may soon be too small for its groups and
 	// transactional ids, with those that it would take over from a failed broker.
 	CoordinatorMemoryLow ProblemKind = "CoordinatorMemoryLow"
-	// GroupMetricsOmitted means that an active group has no lag metric, because of the limit on series.
+	// GroupMetricsOmitted means that an active group has no lag metric, because of the limit on
+	// series.
 	GroupMetricsOmitted ProblemKind = "GroupMetricsOmitted"
 	// CommitsSlow means that writes to a volume are slow, or that its file calls hang.
 	CommitsSlow ProblemKind = "CommitsSlow"

@@ -12,12 +12,13 @@ import (
 // maxBatch bounds the edits of one write, and so the wait of the first.
 const maxBatch = 256
 
-// errAbandoned means that the caller of a change has stopped waiting, or that its edit has panicked.
+// errAbandoned means that the caller of a change has stopped waiting, or that its edit has
+// panicked.
 var errAbandoned = errors.New("the change was abandoned")
 
-// Change runs edit once, on a copy of the newest policy, and returns the resulting policy. It writes
-// nothing if nothing differs. An error of edit is returned as it is, after a check of the claim,
-// and changes nothing; edit must not keep the copy.
+// Change runs edit once, on a copy of the newest policy, and returns the resulting policy. It
+// writes nothing if nothing differs. An error of edit is returned as it is, after a check of the
+// claim, and changes nothing; edit must not keep the copy.
 //
 // Errors of the ledger: assignment.ErrNotBegun, assignment.ErrUncertain, assignment.ErrEnded,
 // ErrNotWritten, ErrNotStored, and ErrTooLarge.
@@ -25,15 +26,15 @@ func (l *Ledger) Change(ctx context.Context, edit func(next *Policy) error) (*Po
 	return l.submit(ctx, edit, nil)
 }
 
-// ChangeBatched is Change, except that the calls that wait at the same time share one write. So edit
-// can see changes that are not stored yet, and runs again on a new copy if one of those fails. Each
-// call succeeds or fails as it would alone.
+// ChangeBatched is Change, except that the calls that wait at the same time share one write. So
+// edit can see changes that are not stored yet, and runs again on a new copy if one of those fails.
+// Each call succeeds or fails as it would alone.
 func (l *Ledger) ChangeBatched(ctx context.Context, edit func(next *Policy) error) (*Policy, error) {
 	return l.submit(ctx, edit, l.waiting)
 }
 
-// request connects a caller with the goroutine that writes. The edit runs on the caller's goroutine,
-// so that it cannot outlive the call, and a panic stays the caller's.
+// request connects a caller with the goroutine that writes. The edit runs on the caller's
+// goroutine, so that it cannot outlive the call, and a panic stays the caller's.
 type request struct {
 	draft     chan *Policy
 	edited    chan error

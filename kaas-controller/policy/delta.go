@@ -125,8 +125,8 @@ func (d mapDelta[V]) apply(base map[string]V) map[string]V {
 	return next
 }
 
-// listDelta can describe any change. It is small if the remaining elements keep their order, and new
-// ones come last.
+// listDelta can describe any change. It is small if the remaining elements keep their order, and
+// new ones come last.
 type listDelta[V any] struct {
 	Replaced map[int]*V `json:"replaced,omitempty"` // by index in the base; nil removes the element
 	Appended []V        `json:"appended,omitempty"`

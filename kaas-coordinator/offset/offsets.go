@@ -57,7 +57,8 @@ func (o *Offsets) CommitRecord(group string, at Partition, c Committed) slot.Rec
 	return v.with(c).record(group, at)
 }
 
-// Commit sets the offset of a partition for c's topic id. The offsets of up to eight other ids stay.
+// Commit sets the offset of a partition for c's topic id. The offsets of up to eight other ids
+// stay.
 func (o *Offsets) Commit(at Partition, c Committed) {
 	v, _ := o.committed.get(at)
 	o.set(at, v.with(c))
@@ -72,7 +73,8 @@ func (o *Offsets) Replace(at Partition, c Committed) {
 	}
 }
 
-// Record returns the record of a partition's committed offsets, which has no value if there is none.
+// Record returns the record of a partition's committed offsets, which has no value if there is
+// none.
 func (o *Offsets) Record(group string, at Partition) slot.Record {
 	if v, found := o.committed.get(at); found {
 		return v.record(group, at)
@@ -94,7 +96,8 @@ func (o *Offsets) Remove(at Partition) {
 	o.count(at, 1)
 }
 
-// Get returns the offset of a partition of the topic with this id, or the latest write for uuid.Nil.
+// Get returns the offset of a partition of the topic with this id, or the latest write for
+// uuid.Nil.
 func (o *Offsets) Get(at Partition, id uuid.UUID) (Committed, bool) {
 	if v, found := o.committed.get(at); found {
 		return v.of(id)

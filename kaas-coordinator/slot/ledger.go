@@ -10,8 +10,8 @@ type ledger struct {
 	log   int64 // of all batches from the log start on
 	peak  int   // of len(keys)
 	owner Owner // may be nil
-	// scale corrects the estimate of the live bytes by what the last trim has written. Ids that need
-	// escapes would otherwise make a trimmed log look due again.
+	// scale corrects the estimate of the live bytes by what the last trim has written. Ids that
+	// need escapes would otherwise make a trimmed log look due again.
 	scale  float64
 	epochs int // of the leaders that had written to the log when it was replayed
 }

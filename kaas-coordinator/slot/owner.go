@@ -2,9 +2,9 @@ package slot
 
 import "iter"
 
-// Owner holds the live state of some kinds of keys, so that the slot needs no copy of their records.
-// That state must be what a replay would find whenever the slot's lock is free. After Open, the
-// methods are called under that lock.
+// Owner holds the live state of some kinds of keys, so that the slot needs no copy of their
+// records. That state must be what a replay would find whenever the slot's lock is free. After
+// Open, the methods are called under that lock.
 type Owner interface {
 	// Holds reports whether the kind is one of them. The answer never changes.
 	Holds(kind Kind) bool

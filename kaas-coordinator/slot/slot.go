@@ -35,7 +35,8 @@ type Record struct {
 type Options struct {
 	Logger    zerolog.Logger
 	Tripwires *batch.Tripwires // counts where records are decoded; nil: not counted
-	// TrimBytes is the size of the log, in bytes, below which its size causes no trim; 0 means 1 MiB.
+	// TrimBytes is the size of the log, in bytes, below which its size causes no trim; 0 means 1
+	// MiB.
 	TrimBytes int64
 	// Owner saves the memory of some kinds of records. nil: the slot keeps a copy of all live ones.
 	Owner Owner

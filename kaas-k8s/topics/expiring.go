@@ -20,8 +20,8 @@ import (
 // conditionExpiring has a type of its own, so that no other warning hides it.
 const conditionExpiring = string(decl.RecordsExpiring)
 
-// expiryDrift is how far an estimate may move before it is shown. The cluster stores the time that is
-// left every ten minutes, and each new text costs a write and an event.
+// expiryDrift is how far an estimate may move before it is shown. The cluster stores the time that
+// is left every ten minutes, and each new text costs a write and an event.
 const expiryDrift = 15 * time.Minute
 
 // expiries are the announced ends of soft-deleted topics. The zero value is ready to use.
@@ -34,8 +34,8 @@ type expiry struct {
 	at time.Time
 }
 
-// describe says how to get the records of the soft-deleted topic that expires first among the rows of a
-// name, or nothing.
+// describe says how to get the records of the soft-deleted topic that expires first among the rows
+// of a name, or nothing.
 func (e *expiries) describe(topic string, rows []*assignment.Topic) string {
 	var first *assignment.Topic
 	count := 0

@@ -124,7 +124,8 @@ func (r *reconciler) keep(ctx context.Context, s *situation, row *assignment.Top
 }
 
 // makeWay restores the data that a resource names, which replaces an empty topic. Another topic is
-// soft-deleted first, and always kept for a while: asking for other data is no request to delete this.
+// soft-deleted first, and always kept for a while: asking for other data is no request to delete
+// this.
 func (r *reconciler) makeWay(ctx context.Context, s *situation, named *assignment.Topic) error {
 	if err := r.restore(ctx, s, named); !errors.Is(err, decl.ErrRefused) {
 		return err

@@ -13,8 +13,8 @@ import (
 // temporary files and empty directories, which no listing shows. Objects stay. It does nothing for
 // other stores, also those that wrap a directory.
 //
-// Each removal is atomic, and anyone may repeat it: a Put that is still running only fails. Temporary
-// names are never used again, and a Put creates the directories that it lacks.
+// Each removal is atomic, and anyone may repeat it: a Put that is still running only fails.
+// Temporary names are never used again, and a Put creates the directories that it lacks.
 func AbortUploads(ctx context.Context, store Store, prefix string) error {
 	d, isDirectory := store.(*directory)
 	if err := CheckList(prefix, 1); err != nil || !isDirectory {

@@ -51,8 +51,8 @@ type BackupState struct {
 	Series []string `json:"series,omitempty"`
 	// Repaired means that the cluster has been restored or repaired.
 	Repaired bool `json:"repaired,omitzero"`
-	// LastElsewhere is set if the last backup is on the file system of a volume. It is the time of the
-	// last one that is not, or zero.
+	// LastElsewhere is set if the last backup is on the file system of a volume. It is the time of
+	// the last one that is not, or zero.
 	LastElsewhere *time.Time `json:"lastElsewhere,omitempty"`
 	// RunningSince is zero while no run holds the lease.
 	RunningSince time.Time `json:"runningSince,omitzero"`

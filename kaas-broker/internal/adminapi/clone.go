@@ -11,7 +11,8 @@ type CloneTopic struct {
 	Snapshot string `json:"snapshot,omitempty"`
 	// Groups asks for CloneState.Groups.
 	Groups bool `json:"groups,omitzero"`
-	// SeedGroups goes with Groups, and has the controller write the offsets before the topic appears.
+	// SeedGroups goes with Groups, and has the controller write the offsets before the topic
+	// appears.
 	SeedGroups bool `json:"seedGroups,omitzero"`
 	// ReplaceEmpty lets the clone replace a topic named Target that never had a record.
 	ReplaceEmpty bool `json:"replaceEmpty,omitzero"`

@@ -173,8 +173,8 @@ func (p *Process) checkSnapshotFiles(ctx context.Context, taken adminapi.Snapsho
 	return err
 }
 
-// retention returns restic's flags. Without --keep-within, a backup after a mistake would replace the
-// same day's backup from before it.
+// retention returns restic's flags. Without --keep-within, a backup after a mistake would replace
+// the same day's backup from before it.
 func (f *backupFlags) retention(cmd *cobra.Command) (keep []string) {
 	for i, count := range f.keep {
 		if count > 0 {

@@ -95,7 +95,8 @@ func addClientFilter(flags *pflag.FlagSet, f *adminapi.ClientFilter) {
 	flags.StringVar(&f.Address, "address", "", "only connections from `ADDRESS`: IP, IP:PORT, or a network such as 10.1.0.0/16")
 }
 
-// checkClientFilter refuses an empty value, as of an unset shell variable, which would match everything.
+// checkClientFilter refuses an empty value, as of an unset shell variable, which would match
+// everything.
 func checkClientFilter(flags *pflag.FlagSet, f adminapi.ClientFilter) error {
 	for _, name := range []string{"user", "client-id", "address", "listener", "library"} {
 		if flags.Changed(name) && flags.Lookup(name).Value.String() == "" {

@@ -21,7 +21,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster/clustertest"
 )
 
-// expectOnSite is clitest.Shell.Expect for a cluster in virtual time, where each failure has code 1.
+// expectOnSite is clitest.Shell.Expect for a cluster in virtual time, where each failure has code
+// 1.
 func expectOnSite(s *clustertest.Site, line string, code int, texts ...string) {
 	s.T.Helper()
 	output, succeeded := s.Try(line)

@@ -27,7 +27,8 @@ func TestDefaultConnectionYieldsToTheUsersChoice(t *testing.T) {
 	with().Expect("topics -b "+open, 0, "!orders")
 	with("KAAS_BOOTSTRAP_SERVER="+open).Expect("topics", 0, "!orders")
 
-	// A malformed variable shows whether it is read, and the malformed properties prevent a connection.
+	// A malformed variable shows whether it is read, and the malformed properties prevent a
+	// connection.
 	pod = []string{"KAAS_DEFAULT_CONNECTION=--dry-run true"}
 	file := write(t, "security.protocol=none")
 	with().Expect("topics", 2, "KAAS_DEFAULT_CONNECTION: want")

@@ -14,8 +14,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/canary"
 )
 
-// The workloads in which a broker of an old cluster is killed, frozen or restarted while applications
-// run. kaas is on the filer, and Apache Kafka, which needs replicas for a failover, on the local disk.
+// The workloads in which a broker of an old cluster is killed, frozen or restarted while
+// applications run. kaas is on the filer, and Apache Kafka, which needs replicas for a failover, on
+// the local disk.
 const (
 	workCrash       = "crash"
 	workCreateIdle  = "crash-create"

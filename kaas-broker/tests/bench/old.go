@@ -122,7 +122,8 @@ func checkOpenFiles(spec oldcluster.Spec) error {
 	return fmt.Errorf("each Kafka broker keeps its segments open, and needs ulimit -n %d: raise that, or reduce -clients or -scale", needed)
 }
 
-// skipOldRecords commits the end of each topic for the group of its name, and returns those offsets.
+// skipOldRecords commits the end of each topic for the group of its name, and returns those
+// offsets.
 func (c *cluster) skipOldRecords(ctx context.Context, topics []string) (map[string]map[int32]int64, error) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(c.addresses()...), kgo.MetadataMinAge(trafficRetry), kgo.RequestRetries(100), kgo.RetryTimeout(startTimeout))
 	if err != nil {

@@ -84,7 +84,8 @@ func (j *job) admin(what string, done error, attempt func(context.Context, *kadm
 
 func (j *job) kaas(arguments ...string) { j.kaasUnless("", arguments...) }
 
-// kaasUnless runs a command. An error that matches done shows that an earlier attempt has succeeded.
+// kaasUnless runs a command. An error that matches done shows that an earlier attempt has
+// succeeded.
 func (j *job) kaasUnless(done string, arguments ...string) {
 	j.step("kaas "+strings.Join(arguments, " "), func(ctx context.Context) error { return j.tryKaas(ctx, done, arguments...) })
 }

@@ -121,8 +121,8 @@ func (s *site) injectFault(round int, random *rand.Rand) {
 	}
 }
 
-// drainEach gives all partitions new leaders. They remove what a frozen leader has written after its
-// successor's takeover.
+// drainEach gives all partitions new leaders. They remove what a frozen leader has written after
+// its successor's takeover.
 func (s *site) drainEach() {
 	s.runJob("drain", 0, func(j *job) {
 		for _, node := range s.live {

@@ -11,8 +11,9 @@ import (
 
 const appGroup, appTopic = "shipping", "orders"
 
-// application checks a consumer without the model. A record is owed (true) once it has been ahead of the
-// group's offset, and until it is consumed (false), whichever topic of that name has it by then.
+// application checks a consumer without the model. A record is owed (true) once it has been ahead
+// of the group's offset, and until it is consumed (false), whichever topic of that name has it by
+// then.
 type application map[appRecord]bool
 
 type appRecord struct {
@@ -35,7 +36,8 @@ func (a application) observe(view *model.View) {
 	}
 }
 
-// excuse gives up the owed records after a command that was told to drop offsets, or has said that it did.
+// excuse gives up the owed records after a command that was told to drop offsets, or has said that
+// it did.
 func (a application) excuse(l model.Line, p model.Prediction) {
 	copies := l.Verb == "kaas topics clone" || l.Has("from")
 	if copies && (!l.Has("groups") || p.Partial) || l.Has("rebuild-cluster-dir") || l.Has("cluster-dir-only") {
@@ -45,8 +47,8 @@ func (a application) excuse(l model.Line, p model.Prediction) {
 	}
 }
 
-// poll behaves like a consumer with Kafka's defaults: it creates a missing topic, and starts at the end of
-// a partition in which it has no offset.
+// poll behaves like a consumer with Kafka's defaults: it creates a missing topic, and starts at the
+// end of a partition in which it has no offset.
 func (r *request) poll() (string, error) {
 	group, topic := r.Args[0], r.Args[1]
 	lookup := &kmsg.MetadataRequest{Version: 12, AllowAutoTopicCreation: true, Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}}
@@ -80,7 +82,8 @@ func (r *request) poll() (string, error) {
 	})
 }
 
-// rejoin asks for the member's id, because a restore may have removed the member or brought one back.
+// rejoin asks for the member's id, because a restore may have removed the member or brought one
+// back.
 func (r *request) rejoin(partitions []int32) (*kmsg.JoinGroupResponse, error) {
 	described, err := ask[*kmsg.DescribeGroupsResponse](r.client, r.toGroup(), &kmsg.DescribeGroupsRequest{Version: 4, Groups: r.Args[:1]})
 	if err != nil {

@@ -3,9 +3,9 @@
 //
 // A seed enables a few features, and draws a script of command lines, client requests and events,
 // which replays alone. Package model predicts each line. One line in ten is canceled or loses a
-// broker, and is then repeated. Four seeds in five are busy: they begin with groups, transactions, a
-// snapshot and a backup, keep an application and a backup schedule running, and delete, damage and
-// restore topics beside them. After each line, these rules must hold:
+// broker, and is then repeated. Four seeds in five are busy: they begin with groups, transactions,
+// a snapshot and a backup, keep an application and a backup schedule running, and delete, damage
+// and restore topics beside them. After each line, these rules must hold:
 //
 //	outcome, state  The exit code, and everything that clients can list or read, match the model.
 //	refusal         A failed command alters nothing, unless it names what it has left out.
@@ -17,8 +17,8 @@
 //	problems        A quiet cluster lists no unexpected problem.
 //
 // Each script ends by restoring a new snapshot, deleting everything, and waiting. The volumes and the
-// remote store must then hold only what an empty cluster has. Every third one ends instead with a line
-// whose result the model cannot follow, if there is one. That line must lose no record.
+// remote store must then hold only what an empty cluster has. Every third one ends instead with a
+// line whose result the model cannot follow, if there is one. That line must lose no record.
 //
 // make test SUITE=operations plays ten seeds, and the scripts in testdata. These variables change that:
 //

@@ -6,8 +6,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/operations/model"
 )
 
-// Single steps rarely add up to a mistake and its undoing, so busy scripts also draw whole incidents.
-// Their lines are predicted like any others, and may be refused.
+// Single steps rarely add up to a mistake and its undoing, so busy scripts also draw whole
+// incidents. Their lines are predicted like any others, and may be refused.
 const stepsPerIncident = 30
 
 // populate gives the cluster all kinds of groups, a snapshot and a backup.

@@ -16,8 +16,8 @@ func takesSnapshot(l model.Line) bool {
 	return l.Verb == "kaas snapshots create" || l.Verb == "kaas backups create" || l.Verb == "kaas topics clone" && !l.Has("snapshot")
 }
 
-// playDuringCommit is for lines that end in "! commit ID". That transaction is decided before the line,
-// and one of its partitions gets the marker only afterwards. A copy must have all of it.
+// playDuringCommit is for lines that end in "! commit ID". That transaction is decided before the
+// line, and one of its partitions gets the marker only afterwards. A copy must have all of it.
 func (w *world) playDuringCommit(l model.Line) error {
 	id := l.Fault[1]
 	l.Fault, l.Flags = nil, slices.DeleteFunc(l.Flags, func(flag string) bool { return flag == "dry-run" })

@@ -84,7 +84,8 @@ func (w *world) play(l model.Line) error {
 // errEnded is no failure: the model cannot follow the cluster any further.
 var errEnded = errors.New("the script has ended with an unspecified line")
 
-// checkUnspecified requires that a refusal changes nothing, and that no other outcome loses a record.
+// checkUnspecified requires that a refusal changes nothing, and that no other outcome loses a
+// record.
 func (w *world) checkUnspecified(l model.Line, p model.Prediction, o outcome, interrupted bool) error {
 	kept := w.model
 	switch {

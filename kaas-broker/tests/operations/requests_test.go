@@ -67,7 +67,8 @@ func (r *request) join() (string, error) {
 	return "", err
 }
 
-// joinClassic makes the only member of a group, which assigns partitions of the line's topic to itself.
+// joinClassic makes the only member of a group, which assigns partitions of the line's topic to
+// itself.
 func (r *request) joinClassic(member *client, id string, partitions []int32) (*kmsg.JoinGroupResponse, error) {
 	group, topics := r.Args[0], r.Args[1:2]
 	join := &kmsg.JoinGroupRequest{

@@ -85,7 +85,8 @@ func (r *repository) ofHost(host string) []savedBackup {
 	return slices.DeleteFunc(slices.Clone(r.backups), func(b savedBackup) bool { return host != "" && b.Host != host })
 }
 
-// expired applies restic's --keep-daily, and its --keep-within, which counts from the newest backup.
+// expired applies restic's --keep-daily, and its --keep-within, which counts from the newest
+// backup.
 func (r *repository) expired(policy model.Line) (expired []savedBackup) {
 	all, keptDay := r.ofHost(policy.Value("host")), ""
 	days, _ := strconv.Atoi(policy.Value("keep-daily"))

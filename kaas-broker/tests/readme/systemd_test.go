@@ -14,7 +14,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
-// TestSystemdFilesPassTheDoctor runs the commands of deploy/systemd, with other paths and addresses.
+// TestSystemdFilesPassTheDoctor runs the commands of deploy/systemd, with other paths and
+// addresses.
 func TestSystemdFilesPassTheDoctor(t *testing.T) {
 	testtier.Nightly(t)
 	dir, address, health := t.TempDir(), harness.FreeAddress(t), harness.FreeAddress(t)

@@ -9,7 +9,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
-// A broker of the release leads some of the namesake's partitions and groups, and then serves alone.
+// A broker of the release leads some of the namesake's partitions and groups, and then serves
+// alone.
 func TestNamesakeIsReplacedInAMixedCluster(t *testing.T) {
 	testtier.Nightly(t)
 	harness.NeedKaas(t)

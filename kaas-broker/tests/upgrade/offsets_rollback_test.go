@@ -8,7 +8,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
-// A release reads the latest write of an offset. It keeps those of other topic ids until it commits.
+// A release reads the latest write of an offset. It keeps those of other topic ids until it
+// commits.
 func TestReleaseServesOffsetsOfARecreatedTopic(t *testing.T) {
 	harness.NeedKaas(t)
 	for _, release := range harness.Releases(t) {

@@ -1,6 +1,6 @@
 // Package jsonscan reads JSON in exactly the form that this module writes, many times faster than
-// encoding/json. Clients wait for a replay, which decodes every record of a slot. A caller falls back
-// on encoding/json for any other form.
+// encoding/json. Clients wait for a replay, which decodes every record of a slot. A caller falls
+// back on encoding/json for any other form.
 package jsonscan
 
 import (

@@ -30,7 +30,8 @@ import (
 const ofThisMachine = "file-system,space,cluster-volume,brokers,cpu-limit,open-files,addresses,metrics"
 
 // TestProductionValuesPassTheDoctor starts brokers with the rendered arguments and variables, and runs
-// the command of `helm test` as its user. The other commands run as under `kubectl exec`, without flags.
+// the command of `helm test` as its user. The other commands run as under `kubectl exec`, without
+// flags.
 func TestProductionValuesPassTheDoctor(t *testing.T) {
 	nightlyWithHelm3(t)
 	output, message, ok := runHelm(t, "template", "kaas", chartDir, "--namespace", "kafka", "--api-versions", "monitoring.coreos.com/v1",

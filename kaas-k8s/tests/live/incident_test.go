@@ -16,9 +16,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
-// TestMistakeIsUndoneWhileEverythingRuns deletes three topics under a producer, a consumer group and a
-// loop of kubectl apply, and follows the manual after two more backups. A client deletes orders and
-// visits, and the producer writes to the new visits. The KafkaTopic of carts is pruned.
+// TestMistakeIsUndoneWhileEverythingRuns deletes three topics under a producer, a consumer group
+// and a loop of kubectl apply, and follows the manual after two more backups. A client deletes
+// orders and visits, and the producer writes to the new visits. The KafkaTopic of carts is pruned.
 func TestMistakeIsUndoneWhileEverythingRuns(t *testing.T) {
 	testtier.Nightly(t)
 	needRig(t, "keeps restic's repository in a folder of the node")

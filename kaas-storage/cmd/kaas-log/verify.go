@@ -188,7 +188,8 @@ func eachLog(disk vfs.FS, root, at string, visit func(at string, dir vfs.Dir, ch
 	if err != nil {
 		return err
 	}
-	// A cluster directory has claims, as a partition has, and a topic may have the name of any file.
+	// A cluster directory has claims, as a partition has, and a topic may have the name of any
+	// file.
 	if slices.ContainsFunc(entries, marksRoot) {
 		return eachLogBelow(disk, root, at, entries, visit)
 	}

@@ -6,9 +6,10 @@
 // A cluster with several volumes needs one directory for each. Keys and values that are not UTF-8
 // become {"base64": "..."}. Timestamps are in milliseconds since 1970.
 //
-// If it cannot have every committed record, it exports the others and fails: a partition is missing,
-// is being written, or has an open transaction. Only the cluster directory, __cluster, says how many
-// partitions there are. If it cannot read that, it warns that the last ones may be missing.
+// If it cannot have every committed record, it exports the others and fails: a partition is
+// missing, is being written, or has an open transaction. Only the cluster directory, __cluster,
+// says how many partitions there are. If it cannot read that, it warns that the last ones may be
+// missing.
 package main
 
 import (

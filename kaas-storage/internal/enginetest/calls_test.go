@@ -140,7 +140,8 @@ func TestCallsOfATakeoverFromAKilledLeader(t *testing.T) {
 	})
 }
 
-// The manifest has the length of the segment, so its first reader only opens it and drops its pages.
+// The manifest has the length of the segment, so its first reader only opens it and drops its
+// pages.
 func TestCallsOfTheFirstReadAfterATakeover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := fileserver.New(fileserver.Policy{OldPage: func() bool { return false }}) // has a vfs.Cache

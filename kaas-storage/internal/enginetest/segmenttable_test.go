@@ -51,8 +51,8 @@ func (b *bench) takeAs(o storage.TakeOptions) *storage.Partition {
 	return p
 }
 
-// agedLog has a segment for each batch, and an abort in every five. Its first half is compacted, and
-// its last record has the timestamp agedLogEnd.
+// agedLog has a segment for each batch, and an abort in every five. Its first half is compacted,
+// and its last record has the timestamp agedLogEnd.
 func agedLog(t *testing.T, filesystem vfs.FS, segments, perEpoch int) *bench {
 	b := newBench(t, filesystem, storage.Options{RetentionInterval: -1, CompactionInterval: -1})
 	b.config.SegmentBytes, b.config.Compact = 1, true

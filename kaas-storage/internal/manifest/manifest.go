@@ -83,7 +83,8 @@ type Manifest struct {
 	// have their topic's id in the path instead. Earlier releases ignore and drop it.
 	LogID string `json:"logId,omitempty"`
 	// Segments saves a takeover the file calls for each segment; it does not decide which files
-	// count. Earlier releases ignore it, and drop it with their first manifest, so it is never stale.
+	// count. Earlier releases ignore it, and drop it with their first manifest, so it is never
+	// stale.
 	Segments segment.Table `json:"segments,omitempty"`
 }
 

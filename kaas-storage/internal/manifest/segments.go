@@ -111,8 +111,8 @@ func PlaceSegments(dir vfs.Dir, m *Manifest, names *logdir.Listing) ([]*segment.
 	return m.PlaceWithRows(dir, names, nil, func(int, int) error { return nil })
 }
 
-// PlaceWithRows is PlaceSegments, but measures only the files without a row. It calls progress after
-// each segment, and stops at its error.
+// PlaceWithRows is PlaceSegments, but measures only the files without a row. It calls progress
+// after each segment, and stops at its error.
 func (m *Manifest) PlaceWithRows(dir vfs.Dir, names *logdir.Listing, rows segment.Table, progress func(done, total int) error) ([]*segment.Segment, error) {
 	var files []placement
 	for _, c := range m.Compacted {

@@ -7,8 +7,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
-// Lines prepares a result of Merge for display. Each message becomes the problem's whole line, and a
-// problem that several brokers report becomes one line that names them all.
+// Lines prepares a result of Merge for display. Each message becomes the problem's whole line, and
+// a problem that several brokers report becomes one line that names them all.
 func Lines(merged []declare.Problem) (lines []declare.Problem) {
 	var brokers string
 	for i, p := range merged {

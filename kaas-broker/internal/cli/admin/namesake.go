@@ -14,8 +14,8 @@ import (
 // namesakeTimeout keeps a broker that does not answer from delaying a restore.
 const namesakeTimeout = 3 * time.Second
 
-// NamesakeWarnings says what a topic's return under a name means for the topic that has the name, and for
-// its consumers. Ask before the return, and show the warnings if that succeeds.
+// NamesakeWarnings says what a topic's return under a name means for the topic that has the name,
+// and for its consumers. Ask before the return, and show the warnings if that succeeds.
 func (c *Client) NamesakeWarnings(ctx context.Context, name string) (warnings []string) {
 	ctx, cancel := context.WithTimeout(ctx, min(namesakeTimeout, time.Duration(c.timeoutMillis)*time.Millisecond/4))
 	defer cancel()

@@ -36,7 +36,8 @@ const (
 	searchTimeout = 10 * time.Second
 )
 
-// addTransactions merges what the broker has found in the log with what the coordinators have told it.
+// addTransactions merges what the broker has found in the log with what the coordinators have told
+// it.
 func (r *Repair) addTransactions(report *adminapi.RepairReport) {
 	entry := func(list *[]RepairedTransaction, producerID int64) *RepairedTransaction {
 		i := slices.IndexFunc(*list, func(t RepairedTransaction) bool { return t.ProducerID == producerID })
@@ -64,7 +65,8 @@ func (r *Repair) addTransactions(report *adminapi.RepairReport) {
 }
 
 // repairFencing finds the transactional ids of the transactions that repairs have broken. It also
-// fences the producers that the broker has not: those of v0.0.7, or of a loss after the repair's plan.
+// fences the producers that the broker has not: those of v0.0.7, or of a loss after the repair's
+// plan.
 type repairFencing struct {
 	client     *Client
 	all        *Repairs

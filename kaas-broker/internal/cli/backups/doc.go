@@ -7,6 +7,6 @@
 //
 // A run of [Create] holds a lease at the active controller, which stores the run's failure, also if the
 // run is killed. The lease only keeps runs from disturbing each other. A backup joins the series
-// only after restic has checked the repository, and the controller has confirmed that the snapshot was
-// still the same after restic had read it.
+// only after restic has checked the repository, and the controller has confirmed that the snapshot
+// was still the same after restic had read it.
 package backups

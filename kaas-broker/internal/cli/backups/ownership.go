@@ -30,8 +30,8 @@ type Series struct {
 }
 
 // Adopt makes the newest backup of a series the cluster's own. Without force, the cluster must have that
-// backup's id, and some of its topics. The outcome is Unchanged if the series is empty or the cluster
-// owns it already.
+// backup's id, and some of its topics. The outcome is Unchanged if the series is empty or the
+// cluster owns it already.
 func Adopt(ctx context.Context, cluster *admin.Client, s Series, force, dryRun bool) (admin.Outcome, error) {
 	outcome := admin.Outcome{Name: "backups of host " + s.Host, Action: admin.Unchanged}
 	state, last, err := cluster.Backups(ctx)

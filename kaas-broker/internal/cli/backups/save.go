@@ -48,7 +48,8 @@ func (r *run) save(ctx context.Context) error {
 
 // backUp reads only the files that differ from parent, which may be zero.
 func (r *run) backUp(ctx context.Context, host string, parent restic.Backup) error {
-	// Each hard link changes a file's ctime. A new volume changes the paths by which restic finds a parent.
+	// Each hard link changes a file's ctime. A new volume changes the paths by which restic finds a
+	// parent.
 	args := []string{"backup", "--quiet", "--ignore-inode", "--host=" + host, "--tag=" + clusterTag + r.state.ClusterID, "--tag=" + snapshotTag + r.taken.ID}
 	if parent.ID == "" {
 		args = append(args, "--force")

@@ -10,7 +10,8 @@ import (
 )
 
 // gapf reports records that an application would get from kaas and not from the target. That is an
-// error unless the user accepts it. With Follow it is a warning, because a stop would widen the gap.
+// error unless the user accepts it. With Follow it is a warning, because a stop would widen the
+// gap.
 func (p *partition) gapf(advice, format string, args ...any) error {
 	switch gap := fmt.Sprintf(format, args...); {
 	case p.topic.acceptsGaps:

@@ -26,8 +26,8 @@ const (
 	maxJoins               = 64
 )
 
-// sessionTimeoutsMillis are tried in order, because the user may lack the ACL to read which ones the
-// target allows.
+// sessionTimeoutsMillis are tried in order, because the user may lack the ACL to read which ones
+// the target allows.
 var sessionTimeoutsMillis = []int32{45_000, 30_000, 10_000, 6_000, 60_000, 300_000, 1_800_000}
 
 // readGroupSettings reads the target's limits for offsets. They stay unknown without

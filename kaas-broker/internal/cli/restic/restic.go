@@ -95,8 +95,8 @@ type Backup struct {
 	Tags  []string  `json:"tags"`
 }
 
-// UnverifiedSuffix follows the host's name in a backup that kaas has not verified yet. A tag would not
-// do, because restic's "latest" cannot exclude one.
+// UnverifiedSuffix follows the host's name in a backup that kaas has not verified yet. A tag would
+// not do, because restic's "latest" cannot exclude one.
 const UnverifiedSuffix = ".unverified"
 
 // Unverified reports whether the backup belongs to a run that is under way or has failed.

@@ -15,8 +15,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 )
 
-// The consumer lags when its topics are deleted, and creates them again. The producer writes to the new
-// visits. As franz-go requires, both purge a topic whose id has changed.
+// The consumer lags when its topics are deleted, and creates them again. The producer writes to the
+// new visits. As franz-go requires, both purge a topic whose id has changed.
 func TestMistakeIsUndoneWhileAnApplicationRuns(t *testing.T) {
 	testtier.Nightly(t) // in real time, because a purge holds a mutex while it waits for a timer
 	s := start(t, testcluster.Options{Brokers: 2, Settings: []string{"kaas.topic.soft.delete.ms=3600000"}}, nil)
@@ -63,8 +63,8 @@ func TestMistakeIsUndoneWhileAnApplicationRuns(t *testing.T) {
 	s.expectValues("visits-new", "visits-new")
 }
 
-// expectPolled polls until it has the wanted values. Others may come again after an eviction, except
-// those below the group's offsets.
+// expectPolled polls until it has the wanted values. Others may come again after an eviction,
+// except those below the group's offsets.
 func (s *site) expectPolled(consumer *kgo.Client, want string) {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), 2*time.Minute)

@@ -89,8 +89,8 @@ func (s *source) groups(slots map[int32]replayed, commits slotreplay.Commits) (a
 	return all
 }
 
-// seedGroups writes the offsets of the result's groups under the clone's id, where no consumer sees them
-// before the topic has its row. It leaves the groups that the client must commit.
+// seedGroups writes the offsets of the result's groups under the clone's id, where no consumer sees
+// them before the topic has its row. It leaves the groups that the client must commit.
 func (a *attempt) seedGroups(ctx context.Context, clone *metastore.Clone) (err error) {
 	result := &a.creation.result
 	all := len(result.Groups)

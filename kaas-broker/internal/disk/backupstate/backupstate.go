@@ -27,8 +27,8 @@ const (
 type State struct {
 	// LastBackup is the time of the newest snapshot that was deleted as backed up.
 	LastBackup time.Time `json:"lastBackup"`
-	// LastElsewhere is set if the last backup is on the file system of a volume. It is the time of the
-	// last one that is not, or zero.
+	// LastElsewhere is set if the last backup is on the file system of a volume. It is the time of
+	// the last one that is not, or zero.
 	LastElsewhere *time.Time `json:"lastElsewhere,omitempty"`
 	// Confirmed is the id of the snapshot that was last deleted as backed up.
 	Confirmed string `json:"confirmed,omitempty"`

@@ -36,8 +36,8 @@ func parseName(text string) (name, bool) {
 	return n, err == nil && (n.mode == shared || n.mode == exclusive) && n.String() == text
 }
 
-// InDeployment returns the name of a holder that shares the lock only within its deployment, such as
-// a Helm release. An empty deployment changes nothing.
+// InDeployment returns the name of a holder that shares the lock only within its deployment, such
+// as a Helm release. An empty deployment changes nothing.
 func InDeployment(holder, deployment string) string {
 	if deployment == "" {
 		return holder
@@ -56,8 +56,8 @@ func (n name) conflicts(other name) bool {
 	return n.token != other.token && (n.mode == exclusive || other.mode == exclusive || n.isForeign(other))
 }
 
-// isForeign reports whether the other holder belongs to another deployment. v0.0.7 names none, but a
-// deployment does not run two brokers with one node id.
+// isForeign reports whether the other holder belongs to another deployment. v0.0.7 names none, but
+// a deployment does not run two brokers with one node id.
 func (n name) isForeign(other name) bool {
 	holder, ours := n.split()
 	otherHolder, theirs := other.split()

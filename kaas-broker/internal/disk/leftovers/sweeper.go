@@ -120,9 +120,9 @@ func (p pass) isOfRemovedBroker(dir vfs.Dir, name string) bool {
 	return p.before[s] && (s.dir != dirlock.DirName || !dirlock.IsHeld(dir, s.name))
 }
 
-// remove is one atomic step, and can be repeated. It needs no fencing: the writer of a temporary file
-// only fails at its rename, and a live broker creates its heartbeat and its lock again. Only the names
-// of probes are used again, and those hold no state.
+// remove is one atomic step, and can be repeated. It needs no fencing: the writer of a temporary
+// file only fails at its rename, and a live broker creates its heartbeat and its lock again. Only
+// the names of probes are used again, and those hold no state.
 func remove(dir vfs.Dir, entry vfs.Entry) (err error) {
 	if entry.IsDir {
 		err = dir.Rmdir(entry.Name)

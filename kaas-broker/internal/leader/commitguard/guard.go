@@ -115,7 +115,8 @@ func participants(t txn.Transaction, slots int) (keys []assignment.Key) {
 	return keys
 }
 
-// isDamagedSlot reports whether damage keeps a slot offline. One that is served loses nothing in a repair.
+// isDamagedSlot reports whether damage keeps a slot offline. One that is served loses nothing in a
+// repair.
 func isDamagedSlot(local *dataplane.Plane, k assignment.Key) bool {
 	return local.Partitions.TransactionDamaged(k, txn.NoProducer().ID) || slices.ContainsFunc(local.Groups.Problems(), func(p coordinator.Problem) bool {
 		_, corrupt := errors.AsType[*storage.CorruptionError](p.Err)

@@ -42,8 +42,8 @@ func (m *Manager) notePlannedLoss(e *entry, plan storage.Repair) {
 	}
 }
 
-// withOpenTransactions narrows a plan to the transactions that began at or before a lost offset. After
-// the recovery point, only a running leader knows those.
+// withOpenTransactions narrows a plan to the transactions that began at or before a lost offset.
+// After the recovery point, only a running leader knows those.
 func (m *Manager) withOpenTransactions(e *entry, plan storage.Repair) storage.Repair {
 	m.mu.Lock()
 	defer m.mu.Unlock()

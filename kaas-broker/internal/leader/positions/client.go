@@ -41,8 +41,8 @@ type Client struct {
 	Peers func() *http.Client
 }
 
-// Seed durably gives groups the offsets that they lack for a topic id. In seeded, a group that cannot
-// have them has an Error. The coordinators of unsupported run an earlier release.
+// Seed durably gives groups the offsets that they lack for a topic id. In seeded, a group that
+// cannot have them has an Error. The coordinators of unsupported run an earlier release.
 func (c Client) Seed(ctx context.Context, topic string, id uuid.UUID, groups []adminapi.GroupOffsets) (seeded, unsupported []adminapi.GroupOffsets, _ error) {
 	responses := make([]*response, len(groups))
 	work, ctx := errgroup.WithContext(ctx)

@@ -1,5 +1,6 @@
-// Package positions gives groups their positions in a topic that is cloned, restored or undeleted. The
-// active controller's [Client] calls the leader of each coordinator partition, which serves [Handler].
+// Package positions gives groups their positions in a topic that is cloned, restored or undeleted.
+// The active controller's [Client] calls the leader of each coordinator partition, which serves
+// [Handler].
 package positions
 
 import (

@@ -23,7 +23,8 @@ func (b *builders) tryEnter(id uuid.UUID) (leave func()) {
 	}
 }
 
-// enter waits for the other caller. Run never waits here, and a restore enters for its own topic first.
+// enter waits for the other caller. Run never waits here, and a restore enters for its own topic
+// first.
 func (b *builders) enter(id uuid.UUID) (leave func()) {
 	for {
 		if leave := b.tryEnter(id); leave != nil {

@@ -24,15 +24,17 @@ const (
 	resumeTimeout = 5 * time.Second
 )
 
-// errNameChanged means that a topic was created or deleted during an attempt, which can be repeated.
+// errNameChanged means that a topic was created or deleted during an attempt, which can be
+// repeated.
 var errNameChanged = errors.New("another topic has had its name meanwhile")
 
 // Returns is what a topic needs of the brokers to return under a name that another topic has had.
 type Returns interface {
-	// Fence takes over a partition of a topic that is out of service, at minEpoch or above, and hands it
-	// back. It returns the log end offset, to which no earlier leader can add.
+	// Fence takes over a partition of a topic that is out of service, at minEpoch or above, and
+	// hands it back. It returns the log end offset, to which no earlier leader can add.
 	Fence(ctx context.Context, t *assignment.Topic, partition int32, minEpoch storage.Epoch) (int64, error)
-	// EvictMembers makes the consumers of a name fetch their groups' offsets for the topic with this id.
+	// EvictMembers makes the consumers of a name fetch their groups' offsets for the topic with
+	// this id.
 	EvictMembers(ctx context.Context, name string, id uuid.UUID)
 }
 
@@ -48,8 +50,9 @@ func (s *Store) awaitNamesake(ctx context.Context, name string) *assignment.Assi
 	return s.options.Ledger.Current()
 }
 
-// emptyNamesake returns the topic that has the name, or nil. The error wraps ErrTopicExists unless its
-// files show that it never had a record. That disturbs no client, but only fenceEmpty proves it.
+// emptyNamesake returns the topic that has the name, or nil. The error wraps ErrTopicExists unless
+// its files show that it never had a record. That disturbs no client, but only fenceEmpty proves
+// it.
 func (s *Store) emptyNamesake(ctx context.Context, a *assignment.Assignment, name string, source uuid.UUID) (*assignment.Topic, error) {
 	row, found := a.Named(name)
 	switch {
@@ -115,7 +118,8 @@ type returning struct {
 	namesake *assignment.Topic
 	// evict is set if consumers may have a position in another topic of the name.
 	evict bool
-	// row checks the topic against a draft in which the namesake is deleted, and returns its live row.
+	// row checks the topic against a draft in which the namesake is deleted, and returns its live
+	// row.
 	row func(*assignment.Draft) (*assignment.Topic, error)
 	// undeclared leaves out the namesake's declaration, so that the next one applies as a whole.
 	undeclared bool
@@ -124,9 +128,10 @@ type returning struct {
 // putInService adds the live row of a topic. That takes over the declaration and the guard of its
 // namesake, which is deleted.
 //
-// Atomic? The name passes in one write. Before it the namesake is "making": it holds the name, takes no
-// records, and a successor of any release returns it to service. Repeatable? Yes, until that write. Other
-// writers? The namesake's leaders, which fenceEmpty fences. Names again? Directories have the topic's id.
+// Atomic? The name passes in one write. Before it the namesake is "making": it holds the name,
+// takes no records, and a successor of any release returns it to service. Repeatable? Yes, until
+// that write. Other writers? The namesake's leaders, which fenceEmpty fences. Names again?
+// Directories have the topic's id.
 func (s *Store) putInService(ctx context.Context, r returning) error {
 	if r.namesake != nil {
 		defer s.builders.enter(r.namesake.ID)() // keeps Run from returning it to service
@@ -135,8 +140,8 @@ func (s *Store) putInService(ctx context.Context, r returning) error {
 			return err
 		}
 	}
-	// Before the write, so that no member commits an old position by name. After it, for the members
-	// that have joined in between.
+	// Before the write, so that no member commits an old position by name. After it, for the
+	// members that have joined in between.
 	evict := func(ctx context.Context) {
 		if r.evict && s.options.Returns != nil {
 			s.options.Returns.EvictMembers(ctx, r.name, r.id)
@@ -219,8 +224,8 @@ func (s *Store) changeState(ctx context.Context, id uuid.UUID, from, to assignme
 	})
 }
 
-// epochAbove returns a leader epoch above those of the namesake, which may be nil, and of the deleted
-// topics of a name. Clients that know no topic ids ignore a leader with a lower one.
+// epochAbove returns a leader epoch above those of the namesake, which may be nil, and of the
+// deleted topics of a name. Clients that know no topic ids ignore a leader with a lower one.
 func (s *Store) epochAbove(ctx context.Context, name string, namesake *assignment.Topic) (storage.Epoch, error) {
 	err := s.raiseFloorFor(ctx, []building{{Topic: topicdir.Topic{Name: name}}})
 	if err == nil && namesake != nil {

@@ -22,9 +22,9 @@ const (
 )
 
 // Restore brings a soft-deleted topic back into service for its declarer, and can be repeated. It
-// replaces a namesake that never had a record. Errors are ErrUnknownTopic when there is no data of that
-// id any more, ErrTopicExists and ErrCollision when another topic keeps its name, ErrPartitionLimit, or
-// one of the ledger's.
+// replaces a namesake that never had a record. Errors are ErrUnknownTopic when there is no data of
+// that id any more, ErrTopicExists and ErrCollision when another topic keeps its name,
+// ErrPartitionLimit, or one of the ledger's.
 func (s *Store) Restore(ctx context.Context, id uuid.UUID) (*assignment.Topic, error) {
 	defer s.builders.enter(id)()
 	row, err := s.row(id)
@@ -37,8 +37,8 @@ func (s *Store) Restore(ctx context.Context, id uuid.UUID) (*assignment.Topic, e
 	return s.row(id)
 }
 
-// RestoreTopic is Restore for a client's request: the topic must have this name, and one that another
-// request has put in service gives ErrTopicExists. With validateOnly nothing changes.
+// RestoreTopic is Restore for a client's request: the topic must have this name, and one that
+// another request has put in service gives ErrTopicExists. With validateOnly nothing changes.
 func (s *Store) RestoreTopic(ctx context.Context, name string, id uuid.UUID, validateOnly bool) Outcome {
 	defer s.builders.enter(id)()
 	stored, err := s.options.Ledger.Change(ctx, func(*assignment.Draft) error { return nil }) // awaits an earlier attempt's write
@@ -65,7 +65,8 @@ func (s *Store) RestoreTopic(ctx context.Context, name string, id uuid.UUID, val
 	return s.shown(ctx, []Outcome{{}}, []uuid.UUID{id})[0]
 }
 
-// restore expects that the caller has entered builders, so that no other one puts the topic in service.
+// restore expects that the caller has entered builders, so that no other one puts the topic in
+// service.
 func (s *Store) restore(ctx context.Context, row *assignment.Topic, undeclared bool) error {
 	for range restoreAttempts {
 		r, err := s.planRestore(ctx, row)

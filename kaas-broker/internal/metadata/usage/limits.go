@@ -27,8 +27,8 @@ type Team struct {
 	Padding      int64 // see Size
 }
 
-// FullError means that a team has reached its limit. Its text changes only with the stored bytes of a
-// team that is full by padding.
+// FullError means that a team has reached its limit. Its text changes only with the stored bytes of
+// a team that is full by padding.
 type FullError struct{ Team }
 
 func (e *FullError) Error() string {

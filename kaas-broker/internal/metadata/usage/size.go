@@ -3,8 +3,9 @@ package usage
 import "iter"
 
 // minSegmentBytes is the least that a rolled segment counts. Topic settings and record timestamps
-// can both roll a segment for each record, which would exhaust the inodes within the limit. A segment
-// that a change of leader has closed counts only its bytes: a team does not control restarts.
+// can both roll a segment for each record, which would exhaust the inodes within the limit. A
+// segment that a change of leader has closed counts only its bytes: a team does not control
+// restarts.
 const minSegmentBytes = 1 << 20
 
 // Size is what a partition or a topic counts against its limit.

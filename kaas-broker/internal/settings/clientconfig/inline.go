@@ -52,8 +52,8 @@ type Inline struct {
 // settings that would have no effect. The error wraps ErrRefused and quotes no credential.
 func ParseInline(text string) (Inline, error) { return ParseInlineWith(text, nil) }
 
-// ParseInlineWith is ParseInline for a broker, which must reach a token endpoint only with dial. The
-// errors of dial are shown.
+// ParseInlineWith is ParseInline for a broker, which must reach a token endpoint only with dial.
+// The errors of dial are shown.
 func ParseInlineWith(text string, dial Dialer) (Inline, error) {
 	in, err := parseInline(text, dial)
 	if err != nil {

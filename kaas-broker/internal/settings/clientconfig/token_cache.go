@@ -7,7 +7,8 @@ import (
 
 const (
 	// A token is renewed after four fifths of its lifetime, as in Java, and at least renewalMargin
-	// before it expires. So a client that re-authenticates near the end of its session has a new one.
+	// before it expires. So a client that re-authenticates near the end of its session has a new
+	// one.
 	renewalMargin = 10 * time.Second
 	// minValidity exceeds the second that brokers demand between two authentications.
 	minValidity = 3 * time.Second

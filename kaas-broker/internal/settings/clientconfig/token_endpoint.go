@@ -28,8 +28,8 @@ const (
 )
 
 // TokenError means that a token endpoint has issued no token. It quotes neither the request nor the
-// response, which may repeat the secret, or come from a service that the user may not read. It wraps
-// nothing, so that it is not taken for the error of a broker.
+// response, which may repeat the secret, or come from a service that the user may not read. It
+// wraps nothing, so that it is not taken for the error of a broker.
 type TokenError struct {
 	// Refused means that the endpoint has rejected the request, so a retry does not help.
 	Refused bool

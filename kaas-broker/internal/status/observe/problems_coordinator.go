@@ -41,8 +41,8 @@ func (b *Broker) coordinatorProblems() (f findings) {
 	return f
 }
 
-// heapAndLimit returns the live heap at the last garbage collection, and GOMEMLIMIT or the memory of
-// the container or machine, whichever is less.
+// heapAndLimit returns the live heap at the last garbage collection, and GOMEMLIMIT or the memory
+// of the container or machine, whichever is less.
 func heapAndLimit() (heap, limit int64) {
 	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/gomemlimit:bytes"}}
 	metrics.Read(samples)
@@ -50,8 +50,8 @@ func heapAndLimit() (heap, limit int64) {
 }
 
 // failoverMemory projects a broker's heap after another has failed. Ids are hashed to coordinator
-// partitions, so its own stand for those that it would take over. A broker with larger ones than the
-// others warns first.
+// partitions, so its own stand for those that it would take over. A broker with larger ones than
+// the others warns first.
 type failoverMemory struct {
 	coordinator.Usage
 

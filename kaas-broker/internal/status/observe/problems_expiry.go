@@ -6,8 +6,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
-// expiryProblems lists the soft-deleted topics whose names are in use again. Their loss is easy to miss,
-// because clients find a healthy topic.
+// expiryProblems lists the soft-deleted topics whose names are in use again. Their loss is easy to
+// miss, because clients find a healthy topic.
 func (b *Broker) expiryProblems() (f findings) {
 	topics := b.Catalog.Snapshot()
 	deleted, _ := b.Cluster.Topics().SoftDeleted() // only the active controller knows them

@@ -25,7 +25,8 @@ type Options struct {
 	Libraries  []string
 	Partitions int
 	Interval   time.Duration
-	// Starts are the end offsets of topics that have records. Their groups must have committed them.
+	// Starts are the end offsets of topics that have records. Their groups must have committed
+	// them.
 	Starts map[string]map[int32]int64
 	// ShortProducerTimeouts gives the producers the manual's settings for a lost machine.
 	ShortProducerTimeouts bool

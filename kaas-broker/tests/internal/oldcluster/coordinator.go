@@ -17,8 +17,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-// commits is how often each offset is written. Between two trims, a coordinator's log has one to four
-// times its live size.
+// commits is how often each offset is written. Between two trims, a coordinator's log has one to
+// four times its live size.
 const commits = 2
 
 // slots are the coordinator's partitions.
@@ -76,8 +76,8 @@ func (w *writer) takeSlots(ctx context.Context) (slots, error) {
 	return led, err
 }
 
-// writeGroups gives each group consecutive partitions, and fewer offsets only if the cluster has too
-// few of those.
+// writeGroups gives each group consecutive partitions, and fewer offsets only if the cluster has
+// too few of those.
 func (w *writer) writeGroups(ctx context.Context, c *coordinator.Coordinator) error {
 	all := len(w.topics) * w.Partitions
 	for group := range w.scaled(deadGroups) {

@@ -1,5 +1,6 @@
-// Package oldcluster writes a cluster's data directory as a year of use leaves it. It writes through
-// the log engine, the coordinator and the controller's ledgers, so the files have the current format.
+// Package oldcluster writes a cluster's data directory as a year of use leaves it. It writes
+// through the log engine, the coordinator and the controller's ledgers, so the files have the
+// current format.
 package oldcluster
 
 import (

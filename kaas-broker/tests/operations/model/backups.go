@@ -52,7 +52,8 @@ func (s *step) createBackup() error {
 	return err
 }
 
-// adoptBackups must refuse an empty cluster, and accept one that has records of the newest backup's topics.
+// adoptBackups must refuse an empty cluster, and accept one that has records of the newest backup's
+// topics.
 func (s *step) adoptBackups() error {
 	checked := s.disowned && !s.Has("force")
 	if s.disowned = false; !checked {

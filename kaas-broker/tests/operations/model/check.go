@@ -60,8 +60,8 @@ func (m *Model) Check(here, source *View) Result {
 	return c.result
 }
 
-// CheckRecords is the check after an unspecified line: each topic is live with its records, or can be
-// undeleted.
+// CheckRecords is the check after an unspecified line: each topic is live with its records, or can
+// be undeleted.
 func (m *Model) CheckRecords(here *View) []Finding {
 	c := &checker{Model: m, Cluster: m.Here}
 	c.eachPartition(func(t *Topic, p *Partition) {

@@ -4,8 +4,8 @@ import "slices"
 
 // damage corrupts a record, and repairs its partition: damage TOPIC PARTITION OFFSET [--commit=ID]
 //
-// With --commit, the record's producer tries to commit between the two. The repair must name what is
-// lost, and no part of that transaction may become visible.
+// With --commit, the record's producer tries to commit between the two. The repair must name what
+// is lost, and no part of that transaction may become visible.
 func (s *step) damage() error {
 	t, p, err := s.partition(s.Args[0], s.Number(1))
 	if err != nil {

@@ -9,19 +9,21 @@ import (
 
 // Prediction is the outcome of a line.
 type Prediction struct {
-	// Unplayable means that the test lacks something to send the line, such as the member that is to leave.
+	// Unplayable means that the test lacks something to send the line, such as the member that is
+	// to leave.
 	Unplayable bool
 	// Refusal says why the line must fail, and is nil if it may succeed.
 	Refusal error
-	// MayFail means that the manual allows a refusal, or that something is just expiring. Like every
-	// refusal, it must change nothing.
+	// MayFail means that the manual allows a refusal, or that something is just expiring. Like
+	// every refusal, it must change nothing.
 	MayFail bool
 	// NoEffect means that a success changes nothing either.
 	NoEffect bool
-	// Partial means that the command must make the changes of After, and fail for what it leaves out.
+	// Partial means that the command must make the changes of After, and fail for what it leaves
+	// out.
 	Partial bool
-	// Unspecified means that the model knows only which records must survive: see Model.CheckRecords.
-	// No line can be predicted after it.
+	// Unspecified means that the model knows only which records must survive: see
+	// Model.CheckRecords. No line can be predicted after it.
 	Unspecified bool
 	// After is the model after a success.
 	After *Model

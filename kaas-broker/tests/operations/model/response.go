@@ -5,8 +5,8 @@ import (
 	"regexp"
 )
 
-// Response returns every field of the brokers' answers about one thing, by its path. The model does not
-// interpret them, so it also notices the loss of a field that it has never heard of.
+// Response returns every field of the brokers' answers about one thing, by its path. The model does
+// not interpret them, so it also notices the loss of a field that it has never heard of.
 type Response func() map[string]string
 
 var (

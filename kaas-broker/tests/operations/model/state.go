@@ -134,7 +134,8 @@ type Group struct {
 	Protocol, Topic string
 
 	left time.Time // when it lost its member
-	// evicted means that its member may just have been removed, so that it fetches restored offsets.
+	// evicted means that its member may just have been removed, so that it fetches restored
+	// offsets.
 	evicted bool
 }
 

@@ -150,7 +150,8 @@ func (c *Cluster) Namesakes(name string) []*Topic {
 	return slices.DeleteFunc(slices.Clone(c.Deleted), func(t *Topic) bool { return t.Name != name })
 }
 
-// refuseChoice is for a name that fits no topic or several. If one is expiring, another may be chosen.
+// refuseChoice is for a name that fits no topic or several. If one is expiring, another may be
+// chosen.
 func refuseChoice(candidates []*Topic) error {
 	expiring := slices.ContainsFunc(candidates, func(t *Topic) bool { return t.deletion.optional })
 	return cmp.Or(unplayableIf(expiring), errors.New("there is not exactly one topic of that name"))

@@ -5,7 +5,8 @@ import (
 	"sync"
 )
 
-// copiedBytes counts by mirror. An OpenTelemetry counter would keep a deleted mirror's series forever.
+// copiedBytes counts by mirror. An OpenTelemetry counter would keep a deleted mirror's series
+// forever.
 type copiedBytes struct {
 	mu       sync.Mutex
 	byMirror map[string]int64
@@ -17,7 +18,8 @@ func (c *copiedBytes) add(mirror string, bytes int64) {
 	c.byMirror[mirror] += bytes
 }
 
-// CopiedBytes returns the bytes that this broker has copied for each mirror, and forgets deleted ones.
+// CopiedBytes returns the bytes that this broker has copied for each mirror, and forgets deleted
+// ones.
 func (f *Fetcher) CopiedBytes() map[string]int64 {
 	f.copied.mu.Lock()
 	defer f.copied.mu.Unlock()
