@@ -170,7 +170,9 @@ func TestStatusNamesEachHangingMount(t *testing.T) {
 			c.Inject(testcluster.All(c.Process(sick[0]).Mount(volume).Hang, c.Process(sick[1]).Mount(volume).Hang))
 			time.Sleep(8 * second)
 			for range 3 {
-				if text := c.status(); !strings.Contains(text, fmt.Sprint("broker ", sick[0])) || !strings.Contains(text, fmt.Sprint("broker ", sick[1])) {
+				text := c.status()
+				separately := strings.Contains(text, fmt.Sprint("broker ", sick[0])) && strings.Contains(text, fmt.Sprint("broker ", sick[1]))
+				if !separately && !strings.Contains(text, fmt.Sprintf("brokers %d, %d: ", sick[0], sick[1])) {
 					c.t.Fatalf("after %v, the mounts of brokers %v hang:\n%s", c.Elapsed(), sick, text)
 				}
 				time.Sleep(10 * second)
