@@ -27,7 +27,7 @@ const maxInterval = 2 * time.Minute
 var (
 	directories = regexp.MustCompile(`^(signs|\.kaas-(locks|snapshots|trials))$`)
 	temporary   = regexp.MustCompile(`(^|/)(\.[^/]+\.[A-Z2-7]{26,}\.tmp|\.kaas-probe\.[a-z2-7]{26,})$`)
-	ofBroker    = regexp.MustCompile(`^(?:\.kaas-(?:latency|space)\.|signs/broker\.|\.kaas-locks/shared\.broker_)(\d+)(\.|$)`)
+	ofBroker    = regexp.MustCompile(`^(?:\.kaas-(?:latency|space)\.|signs/broker\.|\.kaas-locks/shared\.broker_)(\d+)([.@]|$)`)
 )
 
 // Root is the root of a volume, or the cluster directory.
