@@ -107,6 +107,9 @@ func (s *step) apply() error {
 	config := edited(nil, s.Args[2:], nil)
 	if t := s.Topics[s.Args[0]]; t != nil {
 		s.touch(t)
+		if _, declared := config[cleanupPaused]; !declared && t.Config[cleanupPaused] == "true" {
+			config[cleanupPaused] = "true" // or retention would delete restored records
+		}
 		return s.alter(t, s.Number(1), config)
 	}
 	t := &Topic{Config: config}
