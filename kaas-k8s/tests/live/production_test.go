@@ -55,9 +55,10 @@ func TestProductionValues(t *testing.T) {
 	if err := shop.produce("shop"); err != nil {
 		t.Error(err)
 	}
+	admin("produce --topic shop hello")
 	for command, want := range map[string]string{
 		"doctor": "both claims are on one file system", "volumes": "takes no topics", "clients close --user shop": " closed",
-		"produce --topic shop hello": "1 record written", "rotate-keys": "storage.rotateKeys=true", "backups create": "--from cronjob/kaas-backup",
+		"consume -e --topic shop": "hello", "rotate-keys": "storage.rotateKeys=true", "backups create": "--from cronjob/kaas-backup",
 		// A command that names its connection gets no credentials.
 		"topics -b kaas-bootstrap:9093 --command-config /client/apps.properties": "cannot ask the Kafka",
 		"topics -b localhost:19092": "cannot ask the Kafka",
