@@ -29,7 +29,7 @@ for part; do
   kafka4) measure bench 3 "-contestants kaas,kafka-cache -works protocol" ;;
   local-disk) measure bench 3 "-works '$works|changes of'" ;;
   mirror) measure bench 1 -mirror ;;
-  old) measure bench-filer 1 "-duration 4s -clients franz-go -contestants kaas,kaas-young,kaas-10x,kafka-cache -works crash,restart" ;;
+  old) measure bench-filer 1 "-clients franz-go -contestants kaas,kaas-young,kaas-10x,kafka-cache -works crash,restart" ;;
   replicated) measure bench-filer 1 "-duration 4s -contestants kaas,kafka-cache -works $replicated" ;;
   restarts) measure bench-cluster 1 "-works restarts" ;;
   site) measure bench-filer 1 "-contestants kaas,kaas-interval,kaas-interval-100,kaas-interval-500 -works site" ;;
