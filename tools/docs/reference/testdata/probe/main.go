@@ -13,28 +13,18 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/groupconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 )
 
-type object = map[string]any
-
 func main() {
-	var brokerKeys, topicKeys, groupKeys []object
-	keys, foreign := config.DescribeAll()
-	for _, key := range keys {
-		o := setting(key.Definition)
-		o["Served"], o["Dynamic"], o["Flag"], o["Variables"], o["Refusal"] = key.Served, key.Running, key.Flag, key.Variables, key.Refusal
-		brokerKeys = append(brokerKeys, o)
-	}
+	var topicKeys, groupKeys []object
 	for _, key := range topicconfig.Keys() {
 		o := setting(key.Definition)
 		o["Broker"] = key.Broker
@@ -45,34 +35,17 @@ func main() {
 		o["Broker"] = key.Broker
 		groupKeys = append(groupKeys, o)
 	}
-	root := command(cli.NewCommand())
-	root["Flags"] = flags(config.BrokerFlags())
 	apis, err := askBroker()
 	if err != nil {
 		log.Fatal(err)
 	}
 	err = json.NewEncoder(os.Stdout).Encode(object{
-		"BrokerKeys": brokerKeys, "TopicKeys": topicKeys, "GroupKeys": groupKeys, "ForeignKeys": foreign,
-		"Command": root, "APIs": apis, "Metrics": instruments,
+		"TopicKeys": topicKeys, "GroupKeys": groupKeys,
+		"Command": command(cli.NewCommand()), "APIs": apis, "Metrics": instruments,
 	})
 	if err != nil {
 		log.Fatal(err)
 	}
-}
-
-// setting learns the range of a key from the reasons with which its check refuses extreme values.
-func setting(d configdef.Definition) object {
-	var reasons []string
-	for _, text := range []string{"-2147483648", "0", "2147483647", "?"} {
-		value, err := configdef.Definition{Type: d.Type}.Parse(text)
-		if err != nil || d.Check == nil {
-			continue
-		}
-		if _, reason := d.Check(d.Name, value); reason != "" {
-			reasons = append(reasons, reason)
-		}
-	}
-	return object{"Name": d.Name, "Type": strings.ToLower(d.Type.String()), "Default": d.Default, "Doc": d.Doc, "Reasons": reasons}
 }
 
 func command(c *cobra.Command) object {
@@ -87,19 +60,6 @@ func command(c *cobra.Command) object {
 		"Name": c.CommandPath(), "Arguments": arguments, "Short": c.Short, "Long": c.Long, "Example": c.Example,
 		"Flags": flags(c.LocalFlags()), "Commands": verbs,
 	}
-}
-
-func flags(set *pflag.FlagSet) (all []object) {
-	set.VisitAll(func(f *pflag.Flag) {
-		value, usage := pflag.UnquoteUsage(f)
-		if f.Value.Type() == "bool" || f.NoOptDefVal != "" {
-			value = ""
-		}
-		if !f.Hidden {
-			all = append(all, object{"Name": f.Name, "Shorthand": f.Shorthand, "Value": value, "Default": f.DefValue, "Usage": usage})
-		}
-	})
-	return all
 }
 
 // askBroker runs a broker in memory, which creates all instruments, and asks it for its APIs.
