@@ -30,7 +30,7 @@
 // mostly, not always. TestExactlyOnceOutlivesKills has processes of bin/kaas, one of which leads,
 // TestExactlyOnceOnACluster three that share the work.
 //
-//	KAAS_SEED=17 go test -tags synctests -run 'TestExactlyOnce$' -v    # one seed, with its history when it fails
+//	KAAS_SEED=17 go test -run 'TestExactlyOnce$' -v    # one seed, with its history when it fails
 //	KAAS_SEEDS=2000 go test -run 'TestExactlyOnce$'                    # many
 //
 // The checker is only worth what it finds. Each of these mistakes, made in the code, fails it

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
 )
 
 // TestExactlyOnce plays seeds in memory, in virtual time. KAAS_SEEDS says how many, KAAS_SEED plays
@@ -18,6 +19,11 @@ import (
 //
 //testtier:race
 func TestExactlyOnce(t *testing.T) {
+	// Package bubble shares its build with the simulations, but has no race detector.
+	if !raced {
+		bubble.Play(t, seeds(), playInMemory)
+		return
+	}
 	if !fitsInBubble {
 		t.Parallel()
 		runInBubble(t)
