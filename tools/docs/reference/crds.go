@@ -10,7 +10,8 @@ import (
 	"github.com/kaas-rs/kaas/tools/inventory"
 )
 
-func writeCRDs(p *page) {
+// writeCRDs omits the topic settings, which the page of settings describes.
+func writeCRDs(p *page, topicKeys ...setting) {
 	resources, err := inventory.ReadCRDs(p.tree)
 	if err != nil {
 		p.failf("%w", err)
@@ -23,7 +24,10 @@ func writeCRDs(p *page) {
 			fields := cmp.Or(r.Schema.Properties[part], new(inventory.Schema))
 			p.paragraph("### " + r.Kind + " " + part)
 			p.paragraph(prose(fields.Description))
-			p.table(fieldRows(p, r.Kind+" "+part, "", fields), "Field", "Meaning", "Type")
+			rows := slices.DeleteFunc(fieldRows(p, r.Kind+" "+part, "", fields), func(row []string) bool {
+				return slices.ContainsFunc(topicKeys, func(s setting) bool { return row[0] == code("config."+s.Name) })
+			})
+			p.table(rows, "Field", "Meaning", "Type")
 		}
 	}
 }

@@ -51,7 +51,7 @@ func run(ctx context.Context, check bool) error {
 		{"apis", func(p *page) { writeAPIs(p, f.APIs) }},
 		{"commands", func(p *page) { writeCommands(p, f.Command, logTool) }},
 		{"chart", writeChart},
-		{"crds", writeCRDs},
+		{"crds", func(p *page) { writeCRDs(p, f.TopicKeys...) }},
 		{"metrics", func(p *page) { writeMetrics(p, f.Metrics) }},
 		{"health", writeHealth},
 	} {
