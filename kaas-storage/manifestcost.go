@@ -27,6 +27,14 @@ func summarize(m *manifest.Manifest, bytes int) manifestSummary {
 	return summary
 }
 
+// ManifestSize returns the bytes of the last manifest that this leader has written, or 0. It grows
+// with the segments, epochs and producers, and so does the CPU time of a handover and a takeover.
+func (p *Partition) ManifestSize() int64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.checkpointer.stored.bytes
+}
+
 // outweighsTailLocked reports whether a checkpoint would write more than it saves a takeover.
 func (c *checkpointer) outweighsTailLocked() bool {
 	return c.dirty.bytes > 0 && c.stored.bytes > max(largeManifest, c.dirty.bytes)

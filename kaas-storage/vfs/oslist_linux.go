@@ -77,6 +77,8 @@ const (
 )
 
 func (d *descriptor) appendEntries(entries []Entry, records []byte) ([]Entry, error) {
+	const usualLength = 56 // of the record of a segment's file
+	entries = slices.Grow(entries, len(records)/usualLength)
 	for len(records) > 0 {
 		if len(records) <= direntName {
 			return nil, pathError("list", d.path, "", unix.EIO)

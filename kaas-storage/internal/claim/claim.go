@@ -29,7 +29,8 @@ type Claim struct {
 	FollowsLeader bool
 	// predecessors is the listing before the claim was made, if it shows every claim that can
 	// still lead; see followsLeader. Settle uses it once.
-	predecessors *logdir.Listing
+	predecessors      *logdir.Listing
+	fencedPredecessor bool // the claims of that listing are removed
 }
 
 // Check is the fence check. It returns nil if the claim existed when the file system answered, and
@@ -154,14 +155,12 @@ func holdClaim(dir vfs.Dir, epoch logdir.Epoch) (*Claim, error) {
 //   - check at the end: a claim of the same name may be another leader's, if a server crash undid
 //     our mkdir before it was synced.
 func (c *Claim) Settle() (*logdir.Listing, error) {
-	first := c.predecessors
-	c.predecessors = nil
-	if first != nil {
-		if err := c.removeLower(first); err != nil {
-			return nil, err
-		}
+	if err := c.FencePredecessor(); err != nil {
+		return nil, err
 	}
-	for again := first != nil; ; again = true {
+	listed := c.fencedPredecessor
+	c.fencedPredecessor = false
+	for again := listed; ; again = true {
 		names, err := logdir.List(c.dir)
 		if err != nil {
 			return nil, err
@@ -180,6 +179,26 @@ func (c *Claim) Settle() (*logdir.Listing, error) {
 			return nil, err
 		}
 	}
+}
+
+// FencePredecessor is the part of Settle before its listings, for a caller that waits in between.
+func (c *Claim) FencePredecessor() error {
+	first := c.predecessors
+	if first == nil {
+		return nil
+	}
+	err := c.removeLower(first)
+	c.predecessors, c.fencedPredecessor = nil, err == nil
+	return err
+}
+
+// ListedFiles returns how many files of segments Make has seen, or 0 if there is no predecessor to
+// fence.
+func (c *Claim) ListedFiles() int {
+	if c.predecessors == nil {
+		return 0
+	}
+	return len(c.predecessors.Segments)
 }
 
 // GiveWay removes this claim if any name is higher, and returns ErrFenced then or if the claim is

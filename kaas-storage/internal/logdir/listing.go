@@ -36,7 +36,7 @@ func List(dir vfs.Dir) (*Listing, error) {
 		}
 		return nil, &StorageError{Op: "list", Path: dir.Path(), Err: err}
 	}
-	names := &Listing{Highest: NoEpoch, Written: NoEpoch}
+	names := &Listing{Highest: NoEpoch, Written: NoEpoch, Segments: make([]SegmentName, 0, len(entries))}
 	for _, entry := range entries {
 		names.add(entry)
 	}

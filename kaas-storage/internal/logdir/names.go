@@ -44,11 +44,18 @@ func ClaimNumber(e Epoch) uint32 { return uint32(e) }
 // parseNumber reads the eight lower-case hexadecimal digits that end claim, manifest and segment
 // names.
 func parseNumber(s string) (uint32, bool) {
-	if len(s) != 8 || strings.ToLower(s) != s {
-		return 0, false
+	var n uint32
+	for _, c := range []byte(s) {
+		switch {
+		case c >= '0' && c <= '9':
+			n = n<<4 | uint32(c-'0')
+		case c >= 'a' && c <= 'f':
+			n = n<<4 | uint32(c-'a'+10)
+		default:
+			return 0, false
+		}
 	}
-	n, err := strconv.ParseUint(s, 16, 32)
-	return uint32(n), err == nil
+	return n, len(s) == 8
 }
 
 func parseClaim(name string) (uint32, bool) {
@@ -100,10 +107,19 @@ type SegmentName struct {
 }
 
 func (s SegmentName) String() string {
+	b := appendPadded(make([]byte, 0, 64), uint64(s.Base), 10, 20)
+	b = appendPadded(append(b, '.'), uint64(uint32(s.Epoch)), 16, 8)
 	if s.Generation > 0 {
-		return fmt.Sprintf("%020d.%08x.%08x%s", s.Base, uint32(s.Epoch), s.Generation, s.Suffix)
+		b = appendPadded(append(b, '.'), uint64(s.Generation), 16, 8)
 	}
-	return fmt.Sprintf("%020d.%08x%s", s.Base, uint32(s.Epoch), s.Suffix)
+	return string(append(b, s.Suffix...))
+}
+
+// appendPadded is faster than fmt. A takeover formats several names for each segment.
+func appendPadded(b []byte, n uint64, base, width int) []byte {
+	const zeros = "00000000000000000000"
+	digits := strconv.AppendUint(make([]byte, 0, len(zeros)), n, base)
+	return append(append(b, zeros[len(digits):width]...), digits...)
 }
 
 func (s SegmentName) compare(other SegmentName) int {
@@ -130,6 +146,9 @@ func ParseSegment(name string) (SegmentName, bool) {
 	generation, ok := parseNumber(number)
 	if compacted && (!ok || generation == 0) {
 		return SegmentName{}, false
+	}
+	for len(base) > 1 && base[0] == '0' { // most of a long listing's digits
+		base = base[1:]
 	}
 	b, err := strconv.ParseUint(base, 10, 63) // unsigned, because a sign would be a second name of the same segment
 	e, ok := parseEpoch(epoch)

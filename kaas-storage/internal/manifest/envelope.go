@@ -24,7 +24,8 @@ const bodyField = `,"body":`
 
 // seal is json.Marshal of an envelope, without a second scan of the body.
 func seal(version int, body []byte) []byte {
-	return fmt.Appendf(nil, `{"version":%d,"checksum":%q%s%s}`, version, checksum(body), bodyField, body)
+	head := fmt.Appendf(nil, `{"version":%d,"checksum":%q%s`, version, checksum(body), bodyField)
+	return bytes.Join([][]byte{head, body, []byte("}")}, nil)
 }
 
 // unseal is json.Unmarshal of an envelope. It does not scan a body that its checksum confirms:

@@ -3,7 +3,6 @@
 package manifest
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -101,7 +100,7 @@ func (m *Manifest) NamesJournal(journal string) bool {
 
 // Encode returns the contents of the manifest's file.
 func (m *Manifest) Encode() ([]byte, error) {
-	body, err := json.Marshal(m)
+	body, err := m.marshal()
 	if err != nil {
 		return nil, fmt.Errorf("encode manifest: %w", err)
 	}
@@ -136,15 +135,15 @@ func Decode(data []byte) (*Manifest, error) {
 	if sum := checksum(e.Body); sum != e.Checksum {
 		return nil, fmt.Errorf("checksum %s, contents have %s", e.Checksum, sum)
 	}
-	var m Manifest
-	if err := json.Unmarshal(e.Body, &m); err != nil {
+	m, err := unmarshal(e.Body)
+	if err != nil {
 		return nil, fmt.Errorf("manifest body: %w", err)
 	}
 	if m.version() > e.Version {
 		return nil, fmt.Errorf("version %d with compacted files, a journal, a mirror or remote segments", e.Version)
 	}
 	m.LeaderEpochs = m.LeaderEpochs.withoutEmpty() // v0.0.6 and earlier wrote it to remote objects
-	return &m, m.Validate()
+	return m, m.Validate()
 }
 
 // Validate refuses values that no writer produces, so that later code need not check them again.

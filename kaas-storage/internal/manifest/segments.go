@@ -114,7 +114,7 @@ func PlaceSegments(dir vfs.Dir, m *Manifest, names *logdir.Listing) ([]*segment.
 // PlaceWithRows is PlaceSegments, but measures only the files without a row. It calls progress
 // after each segment, and stops at its error.
 func (m *Manifest) PlaceWithRows(dir vfs.Dir, names *logdir.Listing, rows segment.Table, progress func(done, total int) error) ([]*segment.Segment, error) {
-	var files []placement
+	files := make([]placement, 0, len(rows))
 	for _, c := range m.Compacted {
 		files = append(files, placement{segment.NewCompacted(dir, c.Base, c.Epoch, c.Generation, segment.FileInherited), c.IndexState, c.End})
 	}
@@ -211,9 +211,12 @@ func chainSegments(dir vfs.Dir, entry ChainEntry, names *logdir.Listing, m *Mani
 // fails its own reads, but this one would show earlier aborted records to read_committed consumers.
 func (m *Manifest) keepsAborts(dir vfs.Dir, live []*segment.Segment, names *logdir.Listing) error {
 	for _, name := range slices.Concat(m.Aborted.Names(), names.Segments) {
+		if name.Suffix != logdir.AbortedSuffix || name.Generation > 0 {
+			continue
+		}
 		entry, found := m.ClosedEpoch(name.Epoch)
 		inChain := found && name.Base >= max(entry.First, m.FirstLocal()) && name.Base < entry.LastSegment
-		if name.Suffix != logdir.AbortedSuffix || name.Generation > 0 || !inChain || m.Replaced(name.Base) {
+		if !inChain || m.Replaced(name.Base) {
 			continue
 		}
 		if found := segment.From(live, name.Base); len(found) == 0 || found[0].Base != name.Base {
@@ -239,15 +242,14 @@ func (m *Manifest) KeepModified(live []*segment.Segment) {
 // that we copied, what zombies left. Only epochs below one's own are named: the listing was made
 // before the check that followed our synced manifest.
 func (m *Manifest) Garbage(n *logdir.Listing, live []*segment.Segment) []string {
-	keep := make(map[logdir.SegmentName]bool, 4*len(live))
+	keep := make(map[logdir.SegmentName]bool, len(live))
 	for _, s := range live {
-		for _, file := range s.Files() {
-			keep[file.Name] = true
-		}
+		keep[s.Log.Name] = true
 	}
 	var names []string
 	for _, s := range n.Segments {
-		if s.Epoch < m.Epoch && !keep[s] {
+		log := s
+		if log.Suffix = logdir.LogSuffix; s.Epoch < m.Epoch && !keep[log] {
 			names = append(names, s.String())
 		}
 	}

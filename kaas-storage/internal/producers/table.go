@@ -123,11 +123,12 @@ func (t Table) end(b batch.Batch, m batch.Marker, seen int64) int64 {
 
 // Snapshot copies the table in order of the ids.
 func (t Table) Snapshot() []Producer {
-	stored := make([]Producer, 0, len(t))
-	for _, p := range t {
-		stored = append(stored, *p.Clone())
+	ids := slices.AppendSeq(make([]int64, 0, len(t)), maps.Keys(t))
+	slices.Sort(ids)
+	stored := make([]Producer, len(t))
+	for i, id := range ids {
+		stored[i] = *t[id].Clone()
 	}
-	slices.SortFunc(stored, func(a, b Producer) int { return cmp.Compare(a.ID, b.ID) })
 	return stored
 }
 

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -46,6 +47,7 @@ func NewForeignJournals(place JournalPlace, log zerolog.Logger) *ForeignJournals
 // sharedIndex is one fence and one scan of a journal, for all partitions that are taken from it. It
 // may be older than a takeover's claim: nothing is acknowledged from a journal after its fence.
 type sharedIndex struct {
+	fenced atomic.Bool // set before the scan
 	loaded chan struct{}
 	index  *journal.Index
 	close  func()
@@ -157,6 +159,7 @@ func (f *ForeignJournals) load(name string, shared *sharedIndex) error {
 	if err != nil {
 		return err
 	}
+	shared.fenced.Store(true)
 	if shared.index, err = indexJournal(fenced, f.Root, name); err != nil {
 		closeFenced()
 		return f.readError(name, err)
@@ -224,12 +227,8 @@ func (f *ForeignJournals) fencedJournals() (names []string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for name, shared := range f.indexes {
-		select {
-		case <-shared.loaded:
-			if shared.err == nil {
-				names = append(names, name)
-			}
-		default:
+		if shared.fenced.Load() {
+			names = append(names, name)
 		}
 	}
 	return names

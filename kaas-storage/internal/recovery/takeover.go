@@ -63,6 +63,7 @@ type Takeover struct {
 	Incomplete    bool
 	ManifestBytes int // 0 if Incomplete
 	progress      *Progress
+	began         time.Time
 
 	journals     *ForeignJournals // nil without a volume
 	ReplayedFrom string           // the journal that the old manifest named
@@ -89,12 +90,13 @@ type Takeover struct {
 //	             before our manifest would scan the old chain. If there is one, the check fails,
 //	             and no request has been served. See mayPostpone for a lazy takeover.
 func Take(ctx context.Context, dir vfs.Dir, o Options) (*Takeover, error) {
+	began := time.Now()
 	c, err := claim.Make(dir, o.MinEpoch, o.Repair)
 	if err != nil {
 		return nil, err
 	}
 	c.OnUnnoticed = o.Volume.NoteNotFencing
-	t := &Takeover{Claim: c, journals: o.Journals, progress: cmp.Or(o.Progress, NewProgress(o.Volume))}
+	t := &Takeover{Claim: c, began: began, journals: o.Journals, progress: cmp.Or(o.Progress, NewProgress(o.Volume))}
 	if err := t.begin(ctx, dir, o); err != nil {
 		t.Close()
 		t.removeCopy(dir)
@@ -122,6 +124,9 @@ func (t *Takeover) begin(ctx context.Context, dir vfs.Dir, o Options) error {
 		if err := o.StillAssigned(); err != nil {
 			return fmt.Errorf("take %s: no longer assigned to this process: %w", dir.Path(), err)
 		}
+	}
+	if err := t.awaitJournalFence(ctx); err != nil {
+		return t.Claim.Explain(err)
 	}
 	return t.Claim.Explain(t.succeed(ctx, dir, o))
 }

@@ -1,0 +1,216 @@
+package manifest
+
+// A manifest's lists grow with the partition's age, and clients wait while a handover and a takeover
+// encode and decode them. This file does that several times faster than encoding/json, with the
+// same bytes. A list in any other form is left to encoding/json.
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+	"strconv"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/producers"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
+)
+
+const (
+	producersField = `,"producers":`
+	producerBytes  = 128 // about, with one batch
+)
+
+// marshal is json.Marshal.
+func (m *Manifest) marshal() ([]byte, error) {
+	rest := *m
+	rest.Producers = m.Producers[:0]
+	body, err := json.Marshal(&rest)
+	if err != nil || len(m.Producers) == 0 {
+		return body, err
+	}
+	before, after, _ := bytes.Cut(body, []byte(producersField+"[]"))
+	b := append(make([]byte, 0, len(body)+producerBytes*len(m.Producers)), before...)
+	return append(appendList(b, producersField, m.Producers, appendProducer), after...), nil
+}
+
+func appendList[T any](b []byte, prefix string, list []T, appendItem func([]byte, *T) []byte) []byte {
+	if b = append(b, prefix...); list == nil {
+		return append(b, "null"...)
+	}
+	b = append(b, '[')
+	for i := range list {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = append(appendItem(b, &list[i]), '}')
+	}
+	return append(b, ']')
+}
+
+func appendNumber[T int16 | int32 | int64](b []byte, prefix string, n T) []byte {
+	return strconv.AppendInt(append(b, prefix...), int64(n), 10)
+}
+
+func appendProducer(b []byte, p *producers.Producer) []byte {
+	b = appendNumber(b, `{"id":`, p.ID)
+	b = appendNumber(b, `,"epoch":`, p.Epoch)
+	b = appendNumber(b, `,"seen":`, p.LastSeen)
+	b = appendList(b, `,"batches":`, p.Batches, appendBatch)
+	if t := p.Transaction; t != nil {
+		b = appendNumber(b, `,"transaction":{"start":`, t.Start)
+		b = appendNumber(b, `,"coordinator":`, t.CoordinatorEpoch)
+		b = appendNumber(b, `,"identity":`, t.Identity)
+		b = append(appendNumber(b, `,"marker":`, t.Marker), '}')
+	}
+	return b
+}
+
+func appendBatch(b []byte, m *producers.BatchMark) []byte {
+	b = appendNumber(b, `{"s":`, m.FirstSequence)
+	b = appendNumber(b, `,"e":`, m.LastSequence)
+	b = appendNumber(b, `,"b":`, m.BaseOffset)
+	b = appendNumber(b, `,"o":`, m.LastOffset)
+	return appendNumber(b, `,"t":`, m.Timestamp)
+}
+
+// unmarshal is json.Unmarshal.
+func unmarshal(body []byte) (*Manifest, error) {
+	rest := body
+	known := cutList(&rest, producersField, readProducer)
+	rows := cutList(&rest, `,"segments":`, readRow)
+	chain := cutList(&rest, `,"chain":`, readChainEntry)
+	m := new(Manifest)
+	if json.Unmarshal(rest, m) == nil && putBack(&m.Producers, known) && putBack(&m.Segments, rows) && putBack(&m.Chain, chain) {
+		return m, nil
+	}
+	m = new(Manifest)
+	return m, json.Unmarshal(body, m)
+}
+
+// cutList decodes the list of a field, and replaces it with one empty item. If that fails, it
+// returns nil and changes nothing.
+func cutList[T any](body *[]byte, field string, readItem func(*scanner, *T)) []T {
+	before, after, _ := bytes.Cut(*body, []byte(field))
+	s := scanner{data: after}
+	list := readList(&s, readItem)
+	if s.failed || len(list) == 0 || bytes.Contains(after[s.at:], []byte(field)) {
+		return nil
+	}
+	*body = slices.Concat(before, []byte(field+"[{}]"), after[s.at:])
+	return list
+}
+
+// putBack reports false if the list was cut from a nested object, which a later release may add.
+func putBack[S ~[]T, T any](field *S, list []T) bool {
+	if list == nil {
+		return true
+	}
+	wasCut := len(*field) == 1
+	*field = list
+	return wasCut
+}
+
+func readProducer(s *scanner, p *producers.Producer) {
+	readNumber(s, `{"id":`, &p.ID)
+	readNumber(s, `,"epoch":`, &p.Epoch)
+	readNumber(s, `,"seen":`, &p.LastSeen)
+	s.expect(`,"batches":`)
+	p.Batches = readList(s, readBatch)
+	if s.skip(`,"transaction":`) {
+		p.Transaction = new(producers.TransactionState)
+		readNumber(s, `{"start":`, &p.Transaction.Start)
+		readNumber(s, `,"coordinator":`, &p.Transaction.CoordinatorEpoch)
+		readNumber(s, `,"identity":`, &p.Transaction.Identity)
+		readNumber(s, `,"marker":`, &p.Transaction.Marker)
+		s.expect("}")
+	}
+}
+
+func readBatch(s *scanner, m *producers.BatchMark) {
+	readNumber(s, `{"s":`, &m.FirstSequence)
+	readNumber(s, `,"e":`, &m.LastSequence)
+	readNumber(s, `,"b":`, &m.BaseOffset)
+	readNumber(s, `,"o":`, &m.LastOffset)
+	readNumber(s, `,"t":`, &m.Timestamp)
+}
+
+func readRow(s *scanner, r *segment.Row) {
+	readNumber(s, `{"b":`, &r.Base)
+	readNumber(s, `,"e":`, &r.Epoch)
+	if s.skip(`,"g":`) {
+		readNumber(s, "", &r.Generation)
+	}
+	readNumber(s, `,"n":`, &r.Bytes)
+	readNumber(s, `,"m":`, &r.Modified)
+	if s.skip(`,"t":`) {
+		r.Timestamp = new(int64)
+		readNumber(s, "", r.Timestamp)
+	}
+	if s.skip(`,"r":`) {
+		readNumber(s, "", &r.Relative)
+	}
+}
+
+func readChainEntry(s *scanner, c *ChainEntry) {
+	readNumber(s, `{"epoch":`, &c.Epoch)
+	readNumber(s, `,"first":`, &c.First)
+	readNumber(s, `,"end":`, &c.End)
+	readNumber(s, `,"lastSegment":`, &c.LastSegment)
+	readNumber(s, `,"validBytes":`, &c.ValidBytes)
+	readNumber(s, `,"offsetEntries":`, &c.OffsetEntries)
+	readNumber(s, `,"timeEntries":`, &c.TimeEntries)
+	if s.skip(`,"abortedEntries":`) {
+		readNumber(s, "", &c.AbortedEntries)
+	}
+}
+
+// scanner reads JSON without white space. After a failure its results mean nothing.
+type scanner struct {
+	data   []byte
+	at     int
+	failed bool
+}
+
+func (s *scanner) skip(text string) bool {
+	end := s.at + len(text)
+	if end > len(s.data) || string(s.data[s.at:end]) != text {
+		return false
+	}
+	s.at = end
+	return true
+}
+
+func (s *scanner) expect(text string) { s.failed = !s.skip(text) || s.failed }
+
+func readList[T any](s *scanner, readItem func(*scanner, *T)) []T {
+	if s.skip("null") {
+		return nil
+	}
+	list := []T{}
+	for s.expect("["); !s.failed && !s.skip("]"); s.expect("}") {
+		if len(list) > 0 {
+			s.expect(",")
+		}
+		if len(list) == cap(list) { // append would grow a long list in many small steps
+			list = append(make([]T, 0, 2*len(list)+1), list...)
+		}
+		list = list[:len(list)+1]
+		readItem(s, &list[len(list)-1])
+	}
+	return list
+}
+
+func readNumber[T int16 | int32 | uint32 | int64 | logdir.Epoch](s *scanner, prefix string, to *T) {
+	const maxDigits = 19 // so many can overflow only into the sign
+	s.expect(prefix)
+	negative := s.skip("-")
+	rest, digits, n := s.data[s.at:], 0, int64(0)
+	for ; digits < len(rest) && rest[digits]-'0' <= 9; digits++ {
+		n = 10*n + int64(rest[digits]-'0')
+	}
+	valid := digits > 0 && digits <= maxDigits && n >= 0 && (rest[0] != '0' || digits == 1 && !negative)
+	if negative {
+		n = -n
+	}
+	*to, s.at, s.failed = T(n), s.at+digits, s.failed || !valid || int64(T(n)) != n
+}
