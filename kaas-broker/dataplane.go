@@ -40,7 +40,7 @@ func (b *Broker) ownershipOptions() ownership.Options {
 			Rewrite: func(ctx context.Context, number int) error { return b.groups.Rewrite(ctx, number) },
 		},
 		Parallel: limits.ParallelTakeovers, MoveBytesPerSecond: b.config.Storage.MoveBytesPerSecond,
-		Abandoning: b.linkForSnapshot, FenceTransactions: b.fenceForRepair,
+		Abandoning: b.linkForSnapshot, FenceTransactions: b.fenceForRepair, OnLeaderChange: b.options.OnLeaderChange,
 		Unsafe: b.cluster.Trials().Fail, Tracer: observe.Tracer(b.options.TracerProvider), Logger: b.log,
 	}
 	b.cluster.ConfigureOwnership(&o)

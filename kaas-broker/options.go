@@ -90,6 +90,10 @@ type Options struct {
 	// DelayReady makes /readyz fail with its error although the broker is ready. It must not block.
 	// nil: /readyz follows Broker.Ready.
 	DelayReady func() error
+	// OnLeaderChange is called before a handover, a takeover or a coordinator's replay that clients
+	// probably wait for, so that the program can postpone garbage collection. It must not block, or
+	// call the broker. May be nil.
+	OnLeaderChange func()
 	// Clock is the machine's wall clock, for everything that expires by age. nil: time.Now.
 	Clock func() time.Time
 	// WrapFS puts a file system in front of each real one, for tests that inject faults. nil: none.

@@ -33,6 +33,23 @@ const (
 	maxPercent = 1000
 )
 
+// A broker that takes old partitions over multiplies its heap within a second, which would take
+// several collections while clients wait. The runtime's memory limit still applies.
+const (
+	leaderChangeGarbage = 64 << 20
+	leaderChangeTime    = time.Second
+)
+
+// leaderChanges passes broker.Options.OnLeaderChange on to paceCollector.
+type leaderChanges chan struct{}
+
+func (c leaderChanges) note() {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
 // tuneCollector leaves alone what the operator has set with GOGC or GOMEMLIMIT. It reports whether
 // the broker may say when the garbage collector runs.
 func tuneCollector(environ []string) (ours bool) {
@@ -67,14 +84,15 @@ func beside(work func(ctx context.Context)) (end func()) {
 // paceCollector counts the collector's rounds in each second, and looks after each round how much
 // is in use, until ctx ends. A percentage that was chosen for a heap that is all but empty would
 // allow gigabytes of garbage as soon as requests take much.
-func paceCollector(ctx context.Context) { pace(ctx, collections(ctx)) }
+func (c leaderChanges) paceCollector(ctx context.Context) { pace(ctx, collections(ctx), c) }
 
-func pace(ctx context.Context, collected <-chan struct{}) {
+func pace(ctx context.Context, collected, changes <-chan struct{}) {
 	samples := []metrics.Sample{{Name: "/gc/cycles/total:gc-cycles"}, {Name: "/gc/heap/live:bytes"}}
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	metrics.Read(samples)
 	rounds, percent, busy := samples[0].Value.Uint64(), garbagePercent, false
+	var changed time.Time
 	for {
 		ticked := false
 		select {
@@ -83,6 +101,8 @@ func pace(ctx context.Context, collected <-chan struct{}) {
 		case <-tick.C:
 			ticked = true
 		case <-collected:
+		case <-changes:
+			changed = time.Now()
 		}
 		metrics.Read(samples)
 		total := samples[0].Value.Uint64()
@@ -94,7 +114,11 @@ func pace(ctx context.Context, collected <-chan struct{}) {
 		if ticked {
 			rounds = total
 		}
-		if next := pacedPercent(busy, samples[1].Value.Uint64()); next != percent {
+		next := pacedPercent(busy, samples[1].Value.Uint64())
+		if time.Since(changed) < leaderChangeTime {
+			next = percentFor(leaderChangeGarbage, samples[1].Value.Uint64())
+		}
+		if next != percent {
 			debug.SetGCPercent(next)
 			percent = next
 		}
@@ -136,7 +160,11 @@ func pacedPercent(busy bool, live uint64) int {
 	if !busy {
 		return garbagePercent
 	}
-	percent := min(100*busyGarbage/max(live, 1), maxPercent)
+	return percentFor(busyGarbage, live)
+}
+
+func percentFor(garbage, live uint64) int {
+	percent := min(100*garbage/max(live, 1), maxPercent)
 	step := uint64(1) << max(bits.Len64(percent)-4, 0)
 	return int(max(percent/step*step, garbagePercent))
 }

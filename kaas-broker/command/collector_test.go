@@ -84,7 +84,7 @@ func TestPaceCollector(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		go pace(ctx, nil)
+		go pace(ctx, nil, nil)
 		synctest.Wait()
 		for range manyRounds {
 			debug.FreeOSMemory()
@@ -107,7 +107,7 @@ func TestPaceWithinASecond(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		collected := make(chan struct{})
-		go pace(ctx, collected)
+		go pace(ctx, collected, nil)
 		synctest.Wait()
 		for range manyRounds {
 			debug.FreeOSMemory()
@@ -128,7 +128,7 @@ func TestPaceAfterACollection(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		collected := make(chan struct{})
-		go pace(ctx, collected)
+		go pace(ctx, collected, nil)
 		synctest.Wait()
 		for range manyRounds {
 			debug.FreeOSMemory()
@@ -145,6 +145,25 @@ func TestPaceAfterACollection(t *testing.T) {
 			t.Errorf("%d percent with much in use", got)
 		}
 		runtime.KeepAlive(much)
+	})
+}
+
+func TestLeaderChangePostponesCollection(t *testing.T) {
+	percent := pacedAlone(t)
+	runtime.GC()
+	synctest.Test(t, func(t *testing.T) {
+		changes := make(leaderChanges, 1)
+		changes.note()
+		changes.note() // must not block
+		go pace(t.Context(), nil, changes)
+		synctest.Wait()
+		if got := percent(); got <= garbagePercent {
+			t.Errorf("%d percent during a leader change", got)
+		}
+		time.Sleep(leaderChangeTime + 1001*time.Millisecond)
+		if got := percent(); got != garbagePercent {
+			t.Errorf("%d percent afterwards", got)
+		}
 	})
 }
 

@@ -67,23 +67,25 @@ func runBroker(args, environ []string, stdout, stderr io.Writer, platform *Platf
 	for _, w := range c.Warnings {
 		log.Warn().Msg(w.String())
 	}
+	changes := make(leaderChanges, 1)
 	if tuneCollector(environ) {
-		defer beside(paceCollector)()
+		defer beside(changes.paceCollector)()
 		defer beside(newTidier().run)()
 	}
 	tuneScheduler(environ)
-	return serve(c, log, stdout, platform)
+	return serve(c, log, stdout, platform, changes)
 }
 
 // serve opens and runs the broker until a signal. The first one drains, the second ends the process
 // at once.
-func serve(c *config.Config, log zerolog.Logger, stdout io.Writer, platform *Platform) int {
+func serve(c *config.Config, log zerolog.Logger, stdout io.Writer, platform *Platform, changes leaderChanges) int {
 	ctx, stop := untilSignal(log)
 	defer stop()
 	options, err := prepare(ctx, c, log, platform)
 	if err != nil {
 		return ended(ctx, log, err, "kaas cannot start")
 	}
+	options.OnLeaderChange = changes.note
 	endTelemetry, err := platform.telemetry(ctx, &options)
 	if err != nil {
 		return ended(ctx, log, err, "kaas cannot start")

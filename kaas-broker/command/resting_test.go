@@ -41,7 +41,7 @@ func TestWhatRunsBesideTheBrokerEnds(t *testing.T) {
 	ended := false
 	beside(func(ctx context.Context) {
 		newTidier().run(ctx)
-		paceCollector(ctx)
+		make(leaderChanges).paceCollector(ctx)
 		ended = true
 	})()
 	if !ended {

@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 	"go.opentelemetry.io/otel/trace"
 	"go.opentelemetry.io/otel/trace/noop"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
@@ -69,6 +70,8 @@ type Options struct {
 	// Changed is called when the set of partitions that this broker leads changes. It must not
 	// block or call the manager. May be nil.
 	Changed func()
+	// OnLeaderChange is broker.Options.OnLeaderChange.
+	OnLeaderChange func()
 	// Arrived records that a partition has been moved to another volume. It is called until the
 	// catalog shows that home. nil: the controller records it from the report of Led.
 	Arrived func(context.Context, office.Led) error
@@ -107,6 +110,8 @@ type Manager struct {
 	stop    context.CancelFunc
 	work    sync.WaitGroup
 
+	handovers *semaphore.Weighted // see awaitHandoverTurn
+
 	mu           sync.Mutex
 	closed       bool
 	entries      map[assignment.Key]*entry
@@ -142,7 +147,7 @@ func New(o Options) *Manager {
 		options: o, entries: make(map[assignment.Key]*entry), topics: make(map[uuid.UUID]*catalog.Topic), departing: make(map[uuid.UUID]chan struct{}),
 		arrived: make(chan struct{}), queues: make(map[string]*queue), lines: make(map[string]*line), orphaned: make(map[uuid.UUID]struct{}),
 		moved: make(chan struct{}, 1), orphansFound: make(chan struct{}, 1), unbinding: make(map[uuid.UUID]chan struct{}),
-		leading: make(chan struct{}, 1),
+		leading: make(chan struct{}, 1), handovers: semaphore.NewWeighted(handoverBudget),
 	}
 	m.ctx, m.stop = context.WithCancel(context.Background())
 	return m

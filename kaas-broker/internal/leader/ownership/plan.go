@@ -142,12 +142,14 @@ func (m *Manager) announceArrivalLocked(k assignment.Key) {
 // ended, and fails with ErrElsewhere. A move to another volume is canceled: the next leader takes
 // the partition over where it is then.
 func (m *Manager) Release(ctx context.Context, k assignment.Key, epoch storage.Epoch) error {
+	m.awaitHandoverTurn(ctx, k, epoch)
 	if err := m.awaitReassigned(ctx, k); err != nil {
 		return fmt.Errorf("release a partition that is assigned to this broker: %w", err)
 	}
+	m.noteLeaderChange()
 	m.mu.Lock()
-	e := m.entries[k]
-	if m.closed || e == nil || !e.led() || e.partition.Epoch() != epoch {
+	e := m.ledAtLocked(k, epoch)
+	if e == nil {
 		m.mu.Unlock()
 		return fmt.Errorf("release at epoch %d: %w", epoch, ErrElsewhere)
 	}
@@ -168,9 +170,19 @@ func (m *Manager) Release(ctx context.Context, k assignment.Key, epoch storage.E
 			return nil
 		}
 	}
+	began := time.Now()
 	if err := p.Handover(ctx); err != nil {
 		p.Abandon()
 		return fmt.Errorf("release %s: %w", e.label, err)
+	}
+	m.options.Logger.Debug().Str("partition", e.label).Dur("took", time.Since(began)).Msg("handed partition over")
+	return nil
+}
+
+// ledAtLocked returns the entry of a partition that this broker leads at that epoch, or nil.
+func (m *Manager) ledAtLocked(k assignment.Key, epoch storage.Epoch) *entry {
+	if e := m.entries[k]; !m.closed && e != nil && e.led() && e.partition.Epoch() == epoch {
+		return e
 	}
 	return nil
 }
@@ -182,9 +194,13 @@ func (m *Manager) awaitReassigned(ctx context.Context, k assignment.Key) error {
 	if m.options.Plan == nil {
 		return nil
 	}
+	return m.awaitPlan(ctx, func() bool { return !m.shall(k) })
+}
+
+func (m *Manager) awaitPlan(ctx context.Context, done func() bool) error {
 	changed := make(chan struct{}, 1)
 	defer m.options.Plan.Watch(changed)()
-	for m.shall(k) {
+	for !done() {
 		select {
 		case <-changed:
 		case <-ctx.Done():

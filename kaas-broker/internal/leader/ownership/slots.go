@@ -71,7 +71,9 @@ func (m *Manager) Acquire(ctx context.Context, slot int) (*storage.Partition, er
 		led := e.led() && p.Err() == nil // its end may not be known here yet
 		m.mu.Unlock()
 		if led {
-			return p, nil
+			if m.awaitReplayTurn(ctx, p); p.Err() == nil {
+				return p, nil
+			}
 		}
 		if err := wait(ctx, e, changed); err != nil {
 			return nil, err

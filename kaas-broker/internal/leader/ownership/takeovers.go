@@ -62,6 +62,7 @@ func (m *Manager) takeUnlocking(q *queue, e *entry) {
 	if e.load > 0 {
 		e.load, q.busyBegan = 0, time.Now()
 		q.takingBusy++
+		m.noteLeaderChange()
 		defer func() { q.takingBusy-- }()
 	}
 	ctx, take := m.beginTimedLocked(e)
@@ -110,6 +111,7 @@ func (m *Manager) take(ctx context.Context, e *entry, at place, t *leadership, a
 		return nil, err
 	}
 	if m.options.Plan != nil && !asked && m.options.Plan.Vacate(ctx, e.key) {
+		m.noteLeaderChange()
 		m.mu.Lock()
 		e.inherited = true
 		m.mu.Unlock()

@@ -22,6 +22,8 @@ const (
 	releaseTimeout = time.Second // with a leader that is asked for a partition
 	confirmTimeout = 3 * time.Second
 	confirmBackoff = 50 * time.Millisecond
+	// pacedReleaseTimeout lets a healthy leader hand its old partitions over in turns.
+	pacedReleaseTimeout = 2 * time.Second
 	// drainReleaseTimeout is for a healthy leader that gives up all its partitions. Its many handovers
 	// share a slow file server, and each one that is cut short costs a recovery, which slows the
 	// others further.
@@ -231,6 +233,8 @@ func (p *Placement) Vacate(ctx context.Context, k assignment.Key) (asked bool) {
 	unhealthy := slices.Contains([]assignment.Standby{assignment.Slow, assignment.WriteErrors, assignment.Unstable, assignment.Unreachable}, leader.Standby)
 	if leader.State == assignment.Draining || leader.Standby != "" && !unhealthy {
 		timeout = drainReleaseTimeout
+	} else if !unhealthy {
+		timeout = pacedReleaseTimeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -1,0 +1,110 @@
+package ownership
+
+// The work of a leader change grows with a partition's age, and concurrent changes share the CPU.
+// Pacing orders that work so that few clients wait for it. No safety rule depends on it, and every
+// wait is bounded.
+
+import (
+	"context"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
+)
+
+const (
+	// handoverBudget bounds the bytes of the manifests that change their leader together.
+	handoverBudget = 192 << 10
+	// smallManifest is the size in bytes below which a partition's age costs nothing.
+	smallManifest = 8 << 10
+	// longReplay is the number of records from which a slot's replay delays takeovers.
+	longReplay = 2000
+
+	maxHandoverDelay = 1500 * time.Millisecond
+	handoverReserve  = time.Second // of the request's timeout, for the handover itself
+	// maxTurn ends the turn of a leader change that hangs, or waits for a slow file server.
+	maxTurn        = 400 * time.Millisecond
+	maxReplayDelay = 300 * time.Millisecond
+	// requestTime is about how long requests that are under way need to arrive, or to be answered.
+	requestTime = 30 * time.Millisecond
+)
+
+func hasLongReplay(p *storage.Partition) bool {
+	offsets := p.Offsets()
+	return offsets.LogEnd-offsets.LogStart >= longReplay
+}
+
+// awaitHandoverTurn delays the handover of an old partition, which is served meanwhile. Its turn
+// lasts until the next leader serves it. A large slot follows the partitions of its step.
+func (m *Manager) awaitHandoverTurn(ctx context.Context, k assignment.Key, epoch storage.Epoch) {
+	m.mu.Lock()
+	e := m.ledAtLocked(k, epoch)
+	if e == nil {
+		m.mu.Unlock()
+		return
+	}
+	p := e.partition
+	m.work.Add(1) // Shutdown waits, so the turn's goroutine may start
+	m.mu.Unlock()
+	defer m.work.Done()
+	limit := maxHandoverDelay
+	if deadline, has := ctx.Deadline(); has {
+		limit = min(limit, time.Until(deadline)-handoverReserve)
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	defer context.AfterFunc(m.ctx, cancel)()
+	switch weight := min(p.ManifestSize(), handoverBudget); {
+	case k.IsSlot() && hasLongReplay(p):
+		if retry.Sleep(ctx, requestTime) == nil && m.handovers.Acquire(ctx, handoverBudget) == nil {
+			m.handovers.Release(handoverBudget)
+		}
+	case weight >= smallManifest && m.options.Plan != nil && m.handovers.Acquire(ctx, weight) == nil:
+		m.work.Go(func() {
+			defer m.handovers.Release(weight)
+			turn, end := context.WithTimeout(m.ctx, maxTurn)
+			defer end()
+			if m.awaitPlan(turn, func() bool { return m.options.Plan.Epoch(k) > int32(epoch) }) == nil {
+				_ = retry.Sleep(turn, requestTime)
+			}
+		})
+	}
+}
+
+// awaitReplayTurn lets a failover's busy partitions go before the replay of a large slot. The slot
+// loses little: it would have shared the CPU with them.
+func (m *Manager) awaitReplayTurn(ctx context.Context, p *storage.Partition) {
+	if !hasLongReplay(p) {
+		return
+	}
+	m.noteLeaderChange()
+	if !m.takesBusy() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, maxReplayDelay)
+	defer cancel()
+	for m.takesBusy() {
+		if retry.Sleep(ctx, reservedRecheck) != nil {
+			return
+		}
+	}
+	_ = retry.Sleep(ctx, 2*requestTime) // clients look the leader up, and then write
+}
+
+func (m *Manager) takesBusy() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, q := range m.queues {
+		if q.reserved() {
+			return true
+		}
+	}
+	return false
+}
+
+func (m *Manager) noteLeaderChange() {
+	if m.options.OnLeaderChange != nil {
+		m.options.OnLeaderChange()
+	}
+}
