@@ -23,8 +23,9 @@ type flags struct {
 
 	backlog bool
 
-	scale    float64 // of the old cluster
-	generate string
+	scale     float64 // of the old cluster
+	halfKafka bool
+	generate  string
 
 	// Only for -filer.
 	overrides []string
@@ -94,6 +95,7 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 
 func (f *flags) defineOldFlags(set *flag.FlagSet) {
 	set.StringVar(&f.generate, "generate", "", "only write the old cluster to this new data directory")
+	set.BoolVar(&f.halfKafka, "half-kafka", false, "give Apache Kafka half of the old cluster's segments, because it keeps them all open")
 	f.scale = 1
 	set.Func("scale", "`FACTOR` for the size of the old cluster in crashes and restarts; 0 is a new cluster (default 1)", func(text string) (err error) {
 		if f.scale, err = strconv.ParseFloat(text, 64); err != nil || !(f.scale >= 0 && f.scale <= 100) {
@@ -236,6 +238,7 @@ func (f *flags) command() string {
 	add(f.works != "", "-works \""+f.works+"\"")
 	add(f.baseline != "", "-baseline "+f.baseline)
 	add(f.clients != nil && !slices.Equal(f.clients, canary.Libraries()), "-clients "+strings.Join(f.clients, ","))
+	add(f.halfKafka, "-half-kafka")
 	add(f.scale != 1 && (f.filer || f.cluster), fmt.Sprint("-scale ", f.scale))
 	add(f.idle, "-idle")
 	add(f.large, "-large")

@@ -28,6 +28,10 @@ func (f *flags) oldCluster(contestant string, topics []string, partitions int) o
 		spec.Scale = 0
 	case nameKaasTenfold:
 		spec.Scale *= 10
+	case nameKafkaCache, nameKafkaFsync, nameKafkaCluster:
+		if f.halfKafka {
+			spec.Scale /= 2
+		}
 	}
 	return spec
 }
@@ -119,7 +123,7 @@ func checkOpenFiles(spec oldcluster.Spec) error {
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil || needed <= limit.Max {
 		return err
 	}
-	return fmt.Errorf("each Kafka broker keeps its segments open, and needs ulimit -n %d: raise that, or reduce -clients or -scale", needed)
+	return fmt.Errorf("each Kafka broker keeps its segments open, and needs ulimit -n %d: raise that, add -half-kafka, or reduce -clients or -scale", needed)
 }
 
 // skipOldRecords commits the end of each topic for the group of its name, and returns those

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # publish.sh [PART...]: measures what docs/performance.md shows, copies the data to docs/benchmarks,
-# and regenerates the tables. Needs root. Run again on the same commit, it continues where it
-# stopped. ROUNDS replaces the number of rounds of each part.
+# and regenerates the tables. Needs root and ulimit -n 20000. Run again on the same commit, it
+# continues where it stopped. ROUNDS replaces the number of rounds of each part.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 runs=.cache/bench/$(git rev-parse --short HEAD)
@@ -22,7 +22,7 @@ for part; do
   case $part in
   backlog) measure bench 3 -backlog ;;
   compressed) measure bench 3 "-contestants kaas,kafka-cache -works compressed" ;;
-  failover) measure bench-filer 1 "-contestants kaas,kafka-cache -works crash,crash-create,crash-idle,crash-frozen" ;;
+  failover) measure bench-filer 1 "-half-kafka -contestants kaas,kafka-cache -works crash,crash-create,crash-idle,crash-frozen" ;;
   filer) measure bench-filer 3 "-contestants $servers -works one,many,create,idle,sparse,busy,failover,java,java-tuned,saturate" ;;
   glusterfs) measure bench-gluster 3 "-duration 10s -works '$works'" ;;
   glusterfs-tail) measure bench-gluster 3 "-quick=false -filer -contestants $servers -works tail" ;;
