@@ -117,6 +117,23 @@ tests:
               summary: Group billing has not read from orders, partition 0, for half an hour
               runbook_url: docs/runbook.md#kaasgroupstuck
 
+  # Problems of an old cluster: two that last, of which one comes and goes, and two that pass.
+  - interval: 1m
+    input_series:
+      - {series: 'kaas_problems{job="kaas", namespace="kafka", kind="GroupMetricsOmitted"}', values: '1x20 0x10'}
+      - {series: 'kaas_problems{job="kaas", namespace="kafka", kind="CoordinatorMemoryLow"}', values: '1 0x2 1 0x2 1 0x2 1 0x2 1 0x2 1 0x10'}
+      - {series: 'kaas_problems{job="kaas", namespace="brief", kind="GroupMetricsOmitted"}', values: '0x9 1x10 0x10'}
+      - {series: 'kaas_problems{job="kaas", namespace="brief", kind="CoordinatorMemoryLow"}', values: '0x11 1x5 0x13'}
+    promql_expr_test:
+      - expr: count by (alertname, namespace, severity) (ALERTS{alertstate="firing", alertname=~"KaasGroupMetricsOmitted|KaasCoordinatorMemoryLow|KaasProblem"})
+        eval_time: 19m
+        exp_samples:
+          - {labels: '{alertname="KaasGroupMetricsOmitted", namespace="kafka", severity="warning"}', value: 1}
+          - {labels: '{alertname="KaasCoordinatorMemoryLow", namespace="kafka", severity="warning"}', value: 1}
+      - expr: ALERTS{alertname=~"KaasGroupMetricsOmitted|KaasCoordinatorMemoryLow"}
+        eval_time: 30m
+        exp_samples: []
+
   # Nothing arrives at all.
   - interval: 1m
     input_series: [{series: 'up{job="kaas"}', values: '0x60'}]
