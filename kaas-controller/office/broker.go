@@ -40,6 +40,7 @@ type broker struct {
 	fault      assignment.Standby // the reason of findSuspects, once that is confirmed
 	backoff    backoff
 	erratic    bool // it has had write errors recently, and is one of balancer.Cluster.Suspects
+	settled    bool // its process must lead, although it reports assignment.Settling
 	load       brokerLoad
 
 	heartbeats []Heartbeat   // the most recent ones, for operators; no decision uses them
@@ -126,7 +127,7 @@ func (o *Office) lookAtBrokers(now time.Time) {
 		b.recordChange(state, why, o.loop.dirHeartbeats.of[b.ID], now)
 		o.suspect(b, now)
 		if !b.leftOut() {
-			o.loop.brokersChanged(now, state == assignment.Alive)
+			o.loop.brokersChanged(now, state == assignment.Alive && !b.settling())
 		}
 		o.countFailure(b, state, now)
 		b.State, b.why = state, why

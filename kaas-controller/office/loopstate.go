@@ -39,6 +39,7 @@ type loopState struct {
 
 	partitions  int       // in the last plan, including slots
 	stableSince time.Time // when a broker's state or standby reason last changed
+	coldUntil   time.Time // until then, no broker waits for DNS caches
 
 	weights    map[uuid.UUID][]partitionWeight // by topic and partition
 	sampled    time.Time                       // when weights were updated

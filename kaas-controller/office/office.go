@@ -64,6 +64,7 @@ func New(o Options) *Office {
 	}
 	for _, row := range o.Ledger.Current().Brokers {
 		office.brokers[row.ID] = &broker{Broker: row, heard: now, why: "an earlier controller said so", backoff: inheritBackoff(row, now)}
+		office.brokers[row.ID].settled = hasSettled(row)
 	}
 	for _, id := range o.Dead {
 		if b := office.brokers[id]; b != nil && id != o.Node {

@@ -36,6 +36,7 @@ func (o *Office) Join(h Hello) (Member, error) {
 	if h.Incarnation > b.Incarnation {
 		b.end(ErrReplaced)
 		b.reported, b.said, b.losses, b.Standby, b.fault, b.worseSince = false, Report{}, nil, "", "", time.Time{}
+		b.settled = false
 	} else {
 		b.end(ErrRejoined)
 	}

@@ -18,6 +18,7 @@ const (
 	rankOrdinary rank = iota
 	rankOutsideRacks
 	rankUnstable
+	rankSettling
 	rankNoAddress
 	rankDrained   // from here on, pinned partitions leave too
 	rankRecovered // from a fault of its storage, but still in its backoff
@@ -38,6 +39,8 @@ func (b *broker) rank() rank {
 		return rankOutsideRacks
 	case assignment.Unstable:
 		return rankUnstable
+	case assignment.Settling:
+		return rankSettling
 	case assignment.NoAddress:
 		return rankNoAddress
 	case assignment.Slow, assignment.WriteErrors:
@@ -88,6 +91,7 @@ func (o *Office) eligible(volume string) (ids []int32) {
 
 // updateStandbys decides which brokers are standbys. One that is not available keeps its reason.
 func (o *Office) updateStandbys(now time.Time) {
+	o.endSettling(now)
 	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(o.brokers)), func(id int32) bool { return !o.brokers[id].available() })
 	suspects, needed := findSuspects(o.evidenceOf(ids, now)), o.needsStandbys()
 	reportOnly := o.options.ReportOnly != nil && o.options.ReportOnly()
@@ -150,7 +154,7 @@ func (b *broker) confirm(reason assignment.Standby, known bool, now time.Time) {
 
 // standby returns the graver of the backoff's reason and the broker's own.
 func (b *broker) standby() assignment.Standby {
-	own, reason := b.said.Standby, b.backoff.reason
+	own, reason := b.ownStandby(), b.backoff.reason
 	if isFault(own) { // it counts through the backoff
 		return reason
 	}
