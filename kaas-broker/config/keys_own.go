@@ -28,6 +28,7 @@ const (
 	keyNodeID          = "kaas.cluster.node.id"
 	keyPeerListener    = "kaas.peer.listener"
 	keyLeaderRacks     = "kaas.leader.racks"
+	keyAddressSettle   = "kaas.address.settle.ms"
 	keyMinLoad         = "kaas.balance.min.bytes.per.second"
 	keyFaultHistory    = "kaas.fault.history.action"
 	keyNotices         = "kaas.failover.notices"
@@ -90,6 +91,8 @@ var ownKeys = append([]Key{
 		"Address on which the other brokers reach this one, as HOST:PORT or PORT. The default is port 9094 on the host of the first listener. The port is open on all addresses, unless the host is loopback."),
 	served(keyLeaderRacks, configdef.TypeList, null, static, nil,
 		"Racks whose brokers lead partitions, separated by commas. A broker of another rack is a standby, and leads only if no other broker can. The default is all racks."),
+	served(keyAddressSettle, configdef.TypeInt, "0", static, configdef.AtLeast(0),
+		"Time for which a restarted broker is a standby that Metadata omits, unless no other broker can lead. If restarts change the brokers' IP addresses, set it above the time for which their names are cached. The Helm chart sets 35000."),
 	served(keyMinLoad, configdef.TypeLong, "5242880", static, configdef.AtLeast(-1),
 		"Load above which a broker gives partitions to less loaded brokers: bytes produced and fetched, plus 64 KiB for each append and fetch. -1 balances by partition count only."),
 	served(keyFaultHistory, configdef.TypeString, "standby", dynamic, configdef.OneOf("standby", "report"),

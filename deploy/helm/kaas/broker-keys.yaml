@@ -122,6 +122,7 @@ keys:
   - initial.broker.registration.timeout.ms
   - inter.broker.listener.name
   - inter.broker.protocol.version
+  - kaas.address.settle.ms
   - kaas.advertised.cluster.id
   - kaas.balance.min.bytes.per.second
   - kaas.cluster.dir

@@ -163,7 +163,7 @@ func (h *handover) standby() assignment.Standby {
 // lastInLine is election.Options.LastInLine. A standby does not rely on its last check: that may
 // precede the verdict, and its fault may hide the better brokers from it.
 func (h *handover) lastInLine() bool {
-	return h.outranked.Load() || h.isSuspect() || h.options.Stores.Volumes.Fitness().Unwritable
+	return h.outranked.Load() || h.isSuspect() || h.standby() == assignment.Settling || h.options.Stores.Volumes.Fitness().Unwritable
 }
 
 // hasCandidate asks the other live brokers whether one of them has a lower rank.

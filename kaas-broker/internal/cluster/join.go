@@ -29,6 +29,7 @@ func join(ctx context.Context, o Options) (*Member, error) {
 		return nil, err
 	}
 	m.connect()
+	m.reporter.settling.Store(m.mustSettle())
 	m.peers.measure(peerlink.Options{Peers: m.livePeers})
 	m.forwarder = &forwarder{
 		node: o.Config.BrokerID, listener: o.Config.Listeners[0].Name, cluster: m.membership, peers: m.peers, log: o.Logger,
@@ -74,6 +75,9 @@ func (m *Member) enter(ctx context.Context) error {
 	m.tasks.start("controller hints", infallible(m.hint.follow))
 	m.tasks.start("stalls", infallible(m.outages.watch))
 	m.tasks.start("reach", infallible(m.watchReach))
+	if m.reporter.settling.Load() {
+		m.tasks.start("settling", infallible(m.settle))
+	}
 	// A new controller publishes its assignment before it has read the policy.
 	err = m.placement.Await(ctx, func(a *assignment.Assignment) bool { return len(a.Slots) > 0 && o.Policies.Known() })
 	if err != nil {

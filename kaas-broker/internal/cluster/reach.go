@@ -50,7 +50,7 @@ func (m *membership) livePeers() (peers []peerlink.Peer) {
 	for _, b := range m.Assignment().Brokers {
 		superseded := unlisted && b.ID == controller.Node && b.Peer != controller.Address
 		if b.ID != self && b.State != assignment.Fenced && !superseded {
-			peers = append(peers, peerlink.Peer{Node: b.ID, Incarnation: b.Incarnation, Address: b.Peer})
+			peers = append(peers, peerlink.Peer{Node: b.ID, Incarnation: b.Incarnation, Address: b.Peer, Settling: b.Standby == assignment.Settling})
 			unlisted = unlisted && b.ID != controller.Node
 		}
 	}
@@ -138,7 +138,7 @@ func (m *membership) watchReach(ctx context.Context) {
 		controller, known := m.activeController()
 		// Each peer probes one broker in a round, and all may probe the same one.
 		probed := time.Since(m.peers.links.Probed()) <= max(reachInterval, time.Duration(len(m.livePeers())+1)*evidence.Round)
-		if !known || controller.Node == m.options.Config.BrokerID || !m.InSession() || probed {
+		if !known || controller.Node == m.options.Config.BrokerID || !m.InSession() || probed || m.reporter.settling.Load() {
 			failingSince, warned = time.Time{}, time.Time{}
 			continue
 		}

@@ -15,6 +15,7 @@ type reporter struct {
 	changed    chan struct{} // has an element when a heartbeat should be sent at once
 	draining   atomic.Bool   // it is shutting down
 	drained    atomic.Bool   // by an administrator
+	settling   atomic.Bool   // it waits for DNS caches
 	pacer      reportPacer
 }
 

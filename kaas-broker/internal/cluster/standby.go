@@ -19,6 +19,8 @@ func (r *reporter) standby() assignment.Standby {
 		return network
 	case o.Outside.Pending():
 		return assignment.NoAddress
+	case r.settling.Load():
+		return assignment.Settling
 	case len(racks) > 0 && !slices.Contains(racks, o.Config.Rack):
 		return assignment.OutsideRacks
 	default:

@@ -110,7 +110,7 @@ func (c *Client) registeredBrokers(ctx context.Context) (live, fenced []int32, e
 }
 
 func (c *Client) checkRunning(ctx context.Context, id int32) error {
-	live, err := c.liveBrokers(ctx)
+	live, err := c.runningBrokers(ctx)
 	if err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func drainProgress(roles []adminapi.BrokerRole, id int32, drained bool) error {
 
 // outranksDrained reports whether a broker would take the partitions of a drained one.
 func outranksDrained(r adminapi.BrokerRole) bool {
-	milder := []assignment.Standby{"", assignment.OutsideRacks, assignment.Unstable, assignment.NoAddress}
+	milder := []assignment.Standby{"", assignment.OutsideRacks, assignment.Unstable, assignment.Settling, assignment.NoAddress}
 	return slices.Contains(milder, assignment.Standby(r.Standby))
 }
 

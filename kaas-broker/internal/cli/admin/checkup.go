@@ -53,7 +53,7 @@ const fencedTimeout = 4 * time.Second
 // Survey asks all brokers at once, so that a frozen one costs one timeout. It fails only if no broker
 // returns metadata. Afterwards the client has all of the bootstrap servers as its seeds.
 func (c *Client) Survey(ctx context.Context, bootstrap []string, query adminapi.CheckupQuery) (s Survey, err error) {
-	ids, err := c.liveBrokers(ctx)
+	ids, err := c.runningBrokers(ctx)
 	if err != nil {
 		return s, err
 	}

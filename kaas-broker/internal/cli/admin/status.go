@@ -129,6 +129,7 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	})
 	checks.Go(func() { awaitHandovers(ctx, live, cluster.Topics) })
 	checks.Wait()
+	s.Reported = c.withProblemsOf(ctx, settlingBrokers(roles, ids), s.Reported)
 	s.addBrokers(unreachable, fenced, roles)
 	s.addController(&quorum, quorumErr)
 	// kaas does not replicate: it lists a fenced broker as a replica that is out of sync.
@@ -148,6 +149,8 @@ func (s *Status) addBrokers(unreachable []error, fenced []BrokerStatus, roles []
 	for _, role := range roles {
 		if b := s.broker(role.Broker); b != nil {
 			b.Standby = role.Standby
+		} else if role.Standby == string(assignment.Settling) {
+			s.Brokers = append(s.Brokers, BrokerStatus{ID: role.Broker, State: brokerUp, Standby: role.Standby})
 		} else if role.Standby == string(assignment.NoAddress) { // Metadata omits it
 			s.Brokers = append(s.Brokers, BrokerStatus{ID: role.Broker, State: brokerUnreachable, Standby: role.Standby})
 			s.problemf("broker %d lacks an outside address or its certificate; "+

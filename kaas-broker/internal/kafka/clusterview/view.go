@@ -123,6 +123,9 @@ func (v *View) membersOf(a *assignment.Assignment) *members {
 		if b.State != assignment.Fenced && b.Standby == assignment.NoAddress && !hasPartitions(a, b.ID) {
 			m.brokers[i].Advertised = v.insideOnly(m.brokers[i].Advertised)
 		}
+		if awaitsDNS(a, b) {
+			m.brokers[i].Advertised = advertised(nil)
+		}
 		if b.State != assignment.Fenced {
 			m.living = append(m.living, b.ID)
 		}
@@ -143,6 +146,16 @@ func (v *View) insideOnly(lookup addressLookup) addressLookup {
 		}
 		return lookup(listener)
 	}
+}
+
+// awaitsDNS reports whether to hide a broker from all clients. They resolve any listed name, and
+// Java would cache an outdated answer for another 30 s. Some broker must stay listed.
+func awaitsDNS(a *assignment.Assignment, b *assignment.Broker) bool {
+	listed := func(other assignment.Broker) bool {
+		return other.State == assignment.Alive && other.Standby != assignment.Settling
+	}
+	return b.State != assignment.Fenced && b.Standby == assignment.Settling &&
+		slices.ContainsFunc(a.Brokers, listed) && !hasPartitions(a, b.ID)
 }
 
 // hasPartitions reports whether a broker leads a partition or a slot, or is about to.

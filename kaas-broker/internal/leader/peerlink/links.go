@@ -28,6 +28,9 @@ type Peer struct {
 	Node        int32
 	Incarnation int64
 	Address     string
+	// Settling means that Address may resolve to its previous process. Its link reports no loss, and
+	// is measured anew afterwards.
+	Settling bool
 }
 
 // Options are what Links works with. All are needed.
@@ -207,7 +210,7 @@ func (l *Links) Losses() (losses []Loss) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, k := range l.links {
-		if r := k.meter.Read(); r.Lost > 0 && slices.Contains(peers, k.Peer) {
+		if r := k.meter.Read(); r.Lost > 0 && !k.Settling && slices.Contains(peers, k.Peer) {
 			losses = append(losses, Loss{r, k.Node})
 		}
 	}

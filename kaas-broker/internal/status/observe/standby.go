@@ -45,7 +45,7 @@ func (g *Gauges) observePlacement(o metric.Observer) {
 	o.ObserveInt64(g.load, g.broker.Traffic.Load.Total())
 	self, _ := g.broker.Cluster.Assignment().Broker(g.broker.Config.BrokerID)
 	for _, reason := range []assignment.Standby{
-		assignment.OutsideRacks, assignment.Unstable, assignment.NoAddress, assignment.Drained,
+		assignment.OutsideRacks, assignment.Unstable, assignment.Settling, assignment.NoAddress, assignment.Drained,
 		assignment.Unreachable, assignment.Slow, assignment.WriteErrors,
 	} {
 		o.ObserveInt64(g.standby, oneIf(self.Standby == reason), attributes(attribute.String("reason", string(reason))))
