@@ -5,6 +5,8 @@
 //
 // Who was removed and comes back, because its pod found no node for long, joins like a new broker.
 //
+// [MarkUnready] takes a fenced broker out of the bootstrap Services.
+//
 // The API server is asked only while there is a fenced broker.
 //
 // This package is public only for the other modules of kaas.

@@ -104,21 +104,32 @@ var errIncomplete = errors.New("its EndpointSlices do not name this very pod")
 func (w *watcher) pods(ctx context.Context) (map[string]bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	var slices discoveryv1.EndpointSliceList
-	err := w.options.Client.List(ctx, &slices, client.InNamespace(w.options.Namespace), client.MatchingLabels{discoveryv1.LabelServiceName: w.options.Service})
+	endpoints, err := listEndpoints(ctx, w.options.Client, w.options.Namespace, w.options.Service)
 	if err != nil {
-		return nil, fmt.Errorf("list EndpointSlices: %w", err)
+		return nil, err
 	}
 	pods := map[string]bool{}
-	for _, slice := range slices.Items {
-		for _, endpoint := range slice.Endpoints {
-			if endpoint.TargetRef != nil {
-				pods[endpoint.TargetRef.Name] = true
-			}
-		}
+	for _, endpoint := range endpoints {
+		pods[endpoint.TargetRef.Name] = true
 	}
 	if !pods[w.options.Self] {
 		return nil, errIncomplete
 	}
 	return pods, nil
+}
+
+// listEndpoints returns the endpoints of a Service that have a TargetRef.
+func listEndpoints(ctx context.Context, api client.Reader, namespace, service string) (all []discoveryv1.Endpoint, _ error) {
+	var slices discoveryv1.EndpointSliceList
+	if err := api.List(ctx, &slices, client.InNamespace(namespace), client.MatchingLabels{discoveryv1.LabelServiceName: service}); err != nil {
+		return nil, fmt.Errorf("list EndpointSlices: %w", err)
+	}
+	for _, slice := range slices.Items {
+		for _, endpoint := range slice.Endpoints {
+			if endpoint.TargetRef != nil {
+				all = append(all, endpoint)
+			}
+		}
+	}
+	return all, nil
 }

@@ -30,6 +30,7 @@ func (p *pod) duties() []func(context.Context, *broker.Term) {
 		p.followUsers,
 		p.followMirrors,
 		p.removeBrokers,
+		p.markFencedUnready,
 		p.reportStatus,
 		p.reportLostFields,
 	}
@@ -143,16 +144,28 @@ func (p *pod) removeBrokers(ctx context.Context, term *broker.Term) {
 	}
 	endpoints.Run(ctx, endpoints.Options{
 		Client: p.api, Namespace: p.Namespace, Service: p.Service, Self: p.Name, Logger: p.log,
-		PodOf: func(node int32) string { return fmt.Sprintf("%s-%d", p.Set, node) },
-		Fenced: func() []int32 {
-			var fenced []int32
-			for _, b := range term.Assignment().Brokers {
-				if b.State == assignment.Fenced {
-					fenced = append(fenced, b.ID)
-				}
-			}
-			return fenced
-		},
-		Remove: term.RemoveBroker,
+		PodOf: p.podOf, Fenced: func() []int32 { return fencedBrokers(term) }, Remove: term.RemoveBroker,
 	})
+}
+
+// markFencedUnready keeps new clients away from the pod of a lost node.
+func (p *pod) markFencedUnready(ctx context.Context, term *broker.Term) {
+	if p.Node != p.Ordinal {
+		return // the pods of the other brokers are unknown
+	}
+	endpoints.MarkUnready(ctx, endpoints.UnreadyOptions{
+		Client: p.api, Namespace: p.Namespace, Service: p.Service, Logger: p.log,
+		PodOf: p.podOf, Fenced: func() []int32 { return fencedBrokers(term) },
+	})
+}
+
+func (p *pod) podOf(node int32) string { return fmt.Sprintf("%s-%d", p.Set, node) }
+
+func fencedBrokers(term *broker.Term) (fenced []int32) {
+	for _, b := range term.Assignment().Brokers {
+		if b.State == assignment.Fenced {
+			fenced = append(fenced, b.ID)
+		}
+	}
+	return fenced
 }

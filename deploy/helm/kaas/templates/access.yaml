@@ -112,7 +112,7 @@ rules:
       - {{ $name }}-{{ . }}
       {{- end }}
     verbs:
-      - patch # a broker says on its pod that it serves its partitions
+      - patch # a broker says on its pod that it serves its partitions; mark a fenced broker's pod as not ready
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
