@@ -108,7 +108,7 @@ func execEnvironment(t *testing.T, container corev1.Container, dir, address stri
 func startPods(t *testing.T, container corev1.Container, count int32, dir string) (address string) {
 	t.Helper()
 	here := strings.NewReplacer("=/data", "="+dir+"/data", "=/cluster", "="+dir+"/cluster", "=/tls/apps", "="+dir,
-		"$(POD_NAME).kaas-brokers.kafka.svc.cluster.local:9093", "127.0.0.1:0", "=9094", "=127.0.0.1:0", "=:8080", "=off")
+		"$(POD_NAME).kaas-brokers.kafka.svc.cluster.local:9093", "127.0.0.1:0", "=[$(PEER_POD_IP)]:9094", "=127.0.0.1:0", "=:8080", "=off")
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)
 	for ordinal := range count {

@@ -7,6 +7,7 @@
   "message.max.bytes" .maxMessageBytes
   "log.flush.interval.messages" .flushIntervalMessages
   "log.retention.check.interval.ms" (mul 1000 .retentionCheckIntervalSeconds)
+  "kaas.address.settle.ms" 35000
   "kaas.shutdown.timeout.ms" (mul 1000 (sub .terminationGracePeriodSeconds 5))
   "kaas.fsync.max.latency.ms" .fsyncMaxLatencyMs -}}
 {{- with .clusterID }}{{ $_ := set $named "kaas.cluster.id" . }}{{ end -}}
@@ -72,8 +73,13 @@
 - name: KAAS_DEFAULT_CONNECTION
   value: {{ quote . }}
 {{- end }}
+{{- /* Brokers call each other by IP address, because DNS caches keep that of a replaced pod. POD_IP is left to extraEnv. */}}
+- name: PEER_POD_IP
+  valueFrom:
+    fieldRef:
+      fieldPath: status.podIP
 - name: KAAS_PEER_LISTENER
-  value: {{ include "kaas.peerListener" . | quote }}
+  value: "[$(PEER_POD_IP)]:{{ include "kaas.peerPort" . }}"
 {{- with (.Values.broker.rack).topologyKey }}
 - name: KAAS_RACK_LABEL
   value: {{ quote . }}

@@ -79,18 +79,6 @@ and with these further fields:
 {{- end -}}
 
 {{/*
-The controller's address is part of a file name on the volume, which leaves it 190 bytes. Where the full name is longer,
-brokers use the name within their namespace.
-*/}}
-{{- define "kaas.peerListener" -}}
-{{- $port := include "kaas.peerPort" . -}}
-{{- if gt (len (printf "%s:%s" (include "kaas.longestBrokerHost" .) $port)) 190 -}}
-$(POD_NAME).{{ include "kaas.fullname" . }}-brokers:
-{{- end -}}
-{{- $port -}}
-{{- end -}}
-
-{{/*
 The variables in which the broker learns of its listeners. Here all of them advertise the pod's own name, which is also
 where the other brokers reach it. KAAS_ADDRESSES_FILE overrides that for clients only. PORT_FORWARD cannot be a name of
 values.yaml. The broker adds its own number to the port.

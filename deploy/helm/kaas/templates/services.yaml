@@ -21,14 +21,14 @@ spec:
       targetPort: {{ .name }}
     {{- end }}
 ---
-# Gives each broker a name, for clients that were told who leads a partition and for the other brokers.
+# Gives each broker a name, for clients that were told who leads a partition.
 apiVersion: v1
 kind: Service
 metadata:
   {{- include "kaas.metadata" (list . (printf "%s-brokers" $name) dict) | nindent 2 }}
 spec:
   clusterIP: None
-  # Brokers must find each other before they are ready, or none would ever be.
+  # In a rolling update, a broker leads partitions before its pod is ready.
   publishNotReadyAddresses: true
   {{- with $families }}
   {{- toYaml . | nindent 2 }}

@@ -1,6 +1,6 @@
 # helm --api-versions monitoring.coreos.com/v1
 # expect StatefulSet/kaas {{ range (index .spec.template.spec.containers 0).ports }}{{ .name }}:{{ .containerPort }} {{ end }} = outside:9094 peers:9099 health:8080
-# expect StatefulSet/kaas {{ range (index .spec.template.spec.containers 0).env }}{{ if eq .name "KAAS_PEER_LISTENER" "KAAS_RACK_LABEL" }}{{ .value }} {{ end }}{{ end }} = 9099 topology.kubernetes.io/zone
+# expect StatefulSet/kaas {{ range (index .spec.template.spec.containers 0).env }}{{ if eq .name "KAAS_PEER_LISTENER" "KAAS_RACK_LABEL" }}{{ .value }} {{ end }}{{ end }} = [$(PEER_POD_IP)]:9099 topology.kubernetes.io/zone
 # expect Service/kaas-brokers {{ range .spec.ports }}{{ .port }} {{ end }} = 9094 9099
 # expect NetworkPolicy/kaas-brokers {{ range (index .spec.ingress 1).ports }}{{ .port }} {{ end }} = 9099 peers
 # expect ClusterRoleBinding/kaas-rack.kafka {{ range .subjects }}{{ .name }}{{ end }} = kaas
