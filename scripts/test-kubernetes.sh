@@ -2,7 +2,7 @@
 # test-kubernetes.sh [build|nodes|upgrade|FLAG...]: installs the chart on a real Kubernetes and runs
 # kaas-k8s/tests there, with these flags of a Go test binary. "build" only installs the programs of
 # rigs/k8s-rig: from conda-forge where micromamba is present, else by compiling them.
-# "nodes" runs only the test of node failures, and "upgrade" only that of an upgrade and a rollback,
+# "nodes" runs only the tests of node failures and DNS caches, and "upgrade" those of a rollback,
 # both always on the rig. For the other tests, a machine without cgroup v1 uses kind.
 # KUBECONFIG            a cluster to use instead of the rig; see kaas-k8s/tests/README.md
 # KAAS_KEEP_KUBERNETES  1 leaves the rig or kind up, or the tests' objects in the cluster
@@ -140,6 +140,10 @@ start_rig() {
   load "$(awk '/^  repository:/ { print $2; exit }' deploy/helm/kaas/values.yaml):$(awk '/^appVersion:/ { print $2 }' deploy/helm/kaas/Chart.yaml)" "$made"
 }
 
+# For tests that restart a single broker, or several in quick succession. No other broker can serve
+# their clients meanwhile, so each restart would cost 30 s.
+start_rig_without_dns_cache() { KAAS_RIG_DNS_CACHE=${KAAS_RIG_DNS_CACHE:-off} start_rig; }
+
 # failed_tests LOG prints the messages of the tests that failed. In the log, all are interleaved.
 failed_tests() {
   awk '/^=== / { split($3, path, "/"); test = path[1] }
@@ -157,7 +161,7 @@ run_on_rig() {
 test_on_rig() {
   local status=0
   install_addons
-  start_rig
+  start_rig_without_dns_cache
   [[ ${TIER:-} != soak ]] || load_previous
   test_manifests || status=$?
   run_on_rig "kaas on Kubernetes" -test.parallel 32 "$@" || status=$?
@@ -166,11 +170,11 @@ test_on_rig() {
 
 test_nodes() {
   start_rig
-  KAAS_LIVE_NODE_SCRIPT=$rig/node.sh run_on_rig "node failures" -test.run '^TestNodeFailures$' "$@"
+  KAAS_LIVE_NODE_SCRIPT=$rig/node.sh run_on_rig "node failures" -test.run '^Test(RestartsBehindDNSCache|NodeFailures)$' "$@"
 }
 
 test_upgrade() {
-  start_rig
+  start_rig_without_dns_cache
   load_previous
   [[ -n ${KAAS_LIVE_PREVIOUS_CHART:-} ]] || exit 1
   run_on_rig "upgrade and rollback" -test.run '^Test(UpgradeAndRollback|TeamsInRollbackAndOutage)$' "$@"

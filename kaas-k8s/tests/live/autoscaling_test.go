@@ -168,14 +168,8 @@ func (n *namespace) awaitLeaders(want string) {
 
 // leaders lists the brokers that lead a partition.
 func (n *namespace) leaders() string {
-	client := n.client()
-	defer client.Close()
-	metadata, err := kmsg.NewPtrMetadataRequest().RequestWith(n.t.Context(), client)
-	if err != nil {
-		return err.Error()
-	}
 	ids := map[int32]bool{}
-	for _, topic := range metadata.Topics {
+	for _, topic := range n.metadata().Topics {
 		for _, partition := range topic.Partitions {
 			ids[partition.Leader] = true
 		}

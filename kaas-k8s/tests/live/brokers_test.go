@@ -16,7 +16,8 @@ func TestThreeBrokers(t *testing.T) {
 	awaitOthers := inParallelLast(t)
 	n := newNamespace(t, "three")
 	// With smallRequests, busy pods of other tests starve these brokers until none is ready.
-	const values = "broker.replicaCount=3,broker.minReadySeconds=1,broker.resources.requests.cpu=120m"
+	const values = "broker.replicaCount=3,broker.minReadySeconds=1,broker.resources.requests.cpu=120m," +
+		`broker.config.kaas\.address\.settle\.ms=3000` // partitions must have returned before isQuiet
 	n.install(sharedStorage(), values)
 	n.apply(orders)
 	n.ready("orders")

@@ -10,7 +10,7 @@
 //	KAAS_LIVE_STORAGE_CLASS  a ReadWriteMany class; without it all brokers of a test run on one node
 //	KAAS_LIVE_APISERVER      process id of the rig's API server; set only in the rig's network
 //	KAAS_LIVE_ADDONS         folders with the programs of add-ons, separated as in PATH
-//	KAAS_LIVE_NODE_SCRIPT    the rig's node.sh; without it the test of node failures is skipped
+//	KAAS_LIVE_NODE_SCRIPT    the rig's node.sh; without it the tests of node failures and DNS caches are skipped
 //	KAAS_KEEP_KUBERNETES     1 leaves the tests' namespaces and CRDs in the cluster
 //	TIER                     soak: outages last as long as in real life, and tests run that take minutes
 //

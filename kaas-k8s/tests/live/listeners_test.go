@@ -24,7 +24,7 @@ import (
 
 const listenerValues = `
 storage: {accessMode: ReadWriteOnce}
-broker: {replicaCount: 2, minReadySeconds: 0}
+broker: {replicaCount: 2, minReadySeconds: 0, config: {kaas.address.settle.ms: 0}}
 listeners:
   - {name: nodes, port: 9095, type: nodeport, tls: true, configuration: {preferredNodePortAddressType: InternalIP}}
   - {name: balanced, port: 9096, type: loadbalancer, tls: true}

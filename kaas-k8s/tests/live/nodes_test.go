@@ -2,6 +2,7 @@ package live
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -43,6 +44,7 @@ func TestNodeFailures(t *testing.T) {
 		{"the controller's node is drained", (*namespace).drain},
 	} {
 		n.spreadBrokers()
+		n.awaitLeaders("[0 1 2]")
 		n.servesEveryPartition(l)
 		if !t.Run(step.name, func(t *testing.T) { step.run(n.in(t), l, n.broker(n.controller())) }) {
 			return
@@ -61,6 +63,7 @@ func (n *namespace) cutOffBriefly(l *load, controller broker) {
 	n.doesNotCount(lost)
 	n.servesEveryPartition(l)
 	n.onNode("reconnect", lost.node)
+	n.awaitEndpoint(lost.pod, true)
 }
 
 func (n *namespace) cutOffAndForce(l *load, lost broker) {
@@ -139,19 +142,31 @@ func (n *namespace) spreadBrokers() {
 	n.clusterShows(`True \w+ 3/3 kaas-\d .+ 0 `)
 }
 
-// doesNotCount checks that BROKERS drops a lost broker before Kubernetes has noticed the loss, which
-// takes 40 s or more.
+// doesNotCount checks that the bootstrap Service and BROKERS drop a lost broker before Kubernetes has
+// noticed the loss, which takes 40 s or more.
 func (n *namespace) doesNotCount(lost broker) {
 	n.t.Helper()
+	n.awaitEndpoint(lost.pod, false)
 	// The other brokers are unready for a moment while they take its partitions over.
 	n.eventually("BROKERS is 2/3 because "+lost.pod+" is fenced", func() bool {
 		return n.get("kafkacluster/kaas", "{.status.brokers} {.status.fencedBrokers}") == "2/3 ["+strings.TrimPrefix(lost.pod, "kaas-")+"]" &&
 			len(slices.DeleteFunc(n.pods(), func(pod string) bool { return pod == lost.pod })) == 2
 	})
-	ready := n.get("pod/"+lost.pod, `{.status.conditions[?(@.type=="Ready")].status}`)
-	if ready != "True" {
-		n.t.Errorf("BROKERS has counted %s until Kubernetes marked its pod as not ready", lost.pod)
+	if n.get("node/"+lost.node, `{.status.conditions[?(@.type=="Ready")].status}`) != "True" {
+		n.t.Errorf("%s has counted until Kubernetes marked its node as not ready", lost.pod)
 	}
+}
+
+// awaitEndpoint waits until the bootstrap Service sends clients to a pod, or does not.
+func (n *namespace) awaitEndpoint(pod string, want bool) {
+	n.t.Helper()
+	began, what := time.Now(), fmt.Sprintf("%s is in the bootstrap Service: %t", pod, want)
+	n.eventually(what, func() bool {
+		ready := strings.Fields(n.kubectl("get", "endpointslices", "--selector", "kubernetes.io/service-name=kaas-bootstrap",
+			"-o", "jsonpath={.items[*].endpoints[?(@.conditions.ready==true)].targetRef.name}"))
+		return len(ready) > 0 && slices.Contains(ready, pod) == want
+	})
+	n.t.Logf("%s, after %s", what, time.Since(began).Round(100*time.Millisecond))
 }
 
 // staysTerminating waits for the state in which the runbook begins.

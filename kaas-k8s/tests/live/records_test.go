@@ -131,6 +131,7 @@ type load struct {
 	acked   atomic.Int64
 	failed  atomic.Bool
 	read    atomic.Int64 // by a consumer group
+	waits   longestWait  // from sending a record until the group has read it
 	stopped context.CancelFunc
 	work    sync.WaitGroup
 }
@@ -197,6 +198,7 @@ func (l *load) consume(ctx context.Context, t *testing.T) {
 		fetches.EachRecord(func(r *kgo.Record) {
 			if !seen[string(r.Value)] {
 				seen[string(r.Value)] = true
+				l.waits.add(time.Since(r.Timestamp))
 				l.read.Add(1)
 			}
 		})
