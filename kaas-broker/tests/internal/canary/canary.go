@@ -8,6 +8,7 @@
 //	acked PARTITION OFFSET N SENT NOW
 //	read PARTITION OFFSET N SENT NOW
 //	assigned
+//	unsent TEXT
 //	failed TEXT
 package canary
 
@@ -41,6 +42,8 @@ type Observation struct {
 	// Acknowledged and Read are the longest times from sending a record.
 	Acknowledged, Read time.Duration
 	Rebalances         int
+	// Unsent counts the records that a producer of OneRetry has given up.
+	Unsent int
 	// Errors include records that were lost, repeated or out of order.
 	Errors []string
 }
@@ -48,6 +51,8 @@ type Observation struct {
 // Application collects the lines of one application.
 type Application struct {
 	Library    string
+	Topic      string // also its group
+	workload   Workload
 	partitions int
 	interval   time.Duration
 	starts     map[int32]int64 // the offset of record 0, by partition
@@ -100,7 +105,7 @@ func (a *Application) record(line string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	advance := func(p *progress, longest *time.Duration) {
-		if number != p.next[partition] || offset != a.starts[int32(partition)]+number {
+		if !a.follows(p, partition, offset, number) {
 			a.observed.Errors = append(a.observed.Errors, fmt.Sprintf("%s, want record %d", line, p.next[partition]))
 		}
 		p.next[partition], p.sent[partition] = number+1, sent
@@ -111,6 +116,8 @@ func (a *Application) record(line string) {
 		advance(&a.acked, &a.observed.Acknowledged)
 	case event == "read" && err == nil:
 		advance(&a.read, &a.observed.Read)
+	case event == "unsent" && a.workload == OneRetry:
+		a.observed.Unsent++
 	case event == "assigned":
 		a.observed.Rebalances++
 	default:

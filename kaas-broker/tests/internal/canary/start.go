@@ -30,6 +30,9 @@ type Options struct {
 	Starts map[string]map[int32]int64
 	// ShortProducerTimeouts gives the producers the manual's settings for a lost machine.
 	ShortProducerTimeouts bool
+	Workload              Workload
+	Prefix                string // of the topics and groups
+	TrustedPEM            string // a file of certificates; with it, clients use TLS
 }
 
 func (o Options) producerProperties(library string) []string {
@@ -48,8 +51,8 @@ func (o Options) producerOptions() []kgo.Opt {
 		return nil
 	}
 	return []kgo.Opt{
-		kgo.ProduceRequestTimeout(2 * time.Second), kgo.RequestTimeoutOverhead(2 * time.Second),
-		kgo.DialTimeout(2 * time.Second), kgo.MetadataMinAge(time.Second),
+		kgo.ProduceRequestTimeout(3 * time.Second), kgo.RequestTimeoutOverhead(time.Second),
+		kgo.DialTimeout(time.Second), kgo.MetadataMinAge(time.Second),
 	}
 }
 
@@ -70,7 +73,7 @@ func Start(ctx context.Context, o Options) (applications []*Application, stop fu
 	var running sync.WaitGroup
 	for _, library := range o.Libraries {
 		a := newApplication(library, cmp.Or(o.Partitions, Partitions), cmp.Or(o.Interval, Interval))
-		a.starts = o.Starts[library]
+		a.Topic, a.workload, a.starts = o.Prefix+library, o.Workload, o.Starts[library]
 		applications = append(applications, a)
 		running.Go(func() {
 			if library == Franz {
@@ -89,9 +92,10 @@ func Start(ctx context.Context, o Options) (applications []*Application, stop fu
 func (a *Application) fail(err error) { a.record(fmt.Sprint("failed ", err)) }
 
 func (a *Application) runProcess(ctx context.Context, command []string, o Options) error {
-	command = append(command, o.Bootstrap, a.Library, strconv.Itoa(a.partitions), strconv.FormatInt(a.interval.Milliseconds(), 10))
+	command = append(command, o.Bootstrap, a.Topic, strconv.Itoa(a.partitions), strconv.FormatInt(a.interval.Milliseconds(), 10))
 	command = append(command, o.producerProperties(a.Library)...)
 	process := exec.CommandContext(ctx, command[0], command[1:]...)
+	process.Env = append(process.Environ(), "CANARY_WORKLOAD="+string(o.Workload), "CANARY_TRUSTED_PEM="+o.TrustedPEM)
 	var stderr strings.Builder
 	process.Stderr = &stderr
 	stdout, err := process.StdoutPipe()
@@ -107,19 +111,15 @@ func (a *Application) runProcess(ctx context.Context, command []string, o Option
 	return errors.Join(process.Wait(), errors.New("exited: "+stderr.String()))
 }
 
-// runFranz uses two clients. In a single one, the consumer's metadata refreshes would help the
-// producer.
 func (a *Application) runFranz(ctx context.Context, o Options) error {
-	seeds := kgo.SeedBrokers(strings.Split(o.Bootstrap, ",")...)
-	producer, err := kgo.NewClient(append(o.producerOptions(), seeds, kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	producer, consumer, err := a.franzClients(ctx, o)
 	if err != nil {
 		return err
 	}
-	defer producer.Close()
-	consumer, err := kgo.NewClient(seeds, kgo.WithContext(ctx), kgo.ConsumerGroup(Franz), kgo.ConsumeTopics(Franz),
-		kgo.OnPartitionsAssigned(func(context.Context, *kgo.Client, map[string][]int32) { a.record("assigned") }))
-	if err != nil {
-		return err
+	if consumer != producer {
+		defer producer.Close()
 	}
 	defer consumer.Close()
 	var consuming sync.WaitGroup
@@ -129,24 +129,38 @@ func (a *Application) runFranz(ctx context.Context, o Options) error {
 			fetches := consumer.PollFetches(ctx)
 			fetches.EachError(func(_ string, _ int32, err error) { a.fail(err) })
 			fetches.EachRecord(func(r *kgo.Record) { a.report("read", r, nil) })
+			if a.workload == Transactions {
+				if err := consumer.CommitUncommittedOffsets(ctx); err != nil {
+					a.fail(err)
+				}
+			}
 		}
 	})
 	tick := time.NewTicker(a.interval)
 	defer tick.Stop()
 	for number := 0; ctx.Err() == nil; number++ {
 		value := fmt.Append(nil, number, time.Now().UnixMilli())
-		for partition := range int32(a.partitions) {
-			producer.Produce(ctx, &kgo.Record{Topic: Franz, Partition: partition, Value: value},
-				func(r *kgo.Record, err error) { a.report("acked", r, err) })
+		err := a.inTransaction(ctx, producer, func() {
+			for partition := range int32(a.partitions) {
+				producer.Produce(ctx, &kgo.Record{Topic: a.Topic, Partition: partition, Value: value},
+					func(r *kgo.Record, err error) { a.report("acked", r, err) })
+			}
+		})
+		if err != nil {
+			cancel()
+			return err
 		}
-		<-tick.C
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+		}
 	}
 	return ctx.Err()
 }
 
 func (a *Application) report(event string, r *kgo.Record, err error) {
 	if err != nil {
-		a.fail(err)
+		a.record(fmt.Sprint("unsent ", err))
 		return
 	}
 	a.record(fmt.Sprintf("%s %d %d %s %d", event, r.Partition, r.Offset, r.Value, time.Now().UnixMilli()))
