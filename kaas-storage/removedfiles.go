@@ -18,6 +18,9 @@ import (
 // appends to a removed file.
 const removalCheckInterval = time.Minute
 
+// segmentsPerOpen is about how many segments a listing covers in the time that opening a file takes.
+const segmentsPerOpen = 40
+
 // checkFiles looks for files below the frozen log end that another program has removed. Writes and
 // syncs of a removed file succeed, so no commit notices. The caller holds maintenance.
 func (c *checkpointer) checkFiles(ctx context.Context, state frozen) error {
@@ -29,7 +32,7 @@ func (c *checkpointer) checkFiles(ctx context.Context, state frozen) error {
 	})
 	if err == nil && first != nil {
 		damage := &CorruptionError{Dir: c.p.dir.Path(), File: first.Name.String(), Offset: -1, Cause: "the file was removed"}
-		if slices.ContainsFunc(removed, func(s *segment.Segment) bool { return c.grows(s) || s.Log.Opened.Load() }) {
+		if slices.ContainsFunc(removed, c.isRestorable) {
 			err = c.restoreRemoved(ctx, removed, damage)
 		} else {
 			_ = c.p.failedRead(damage) // records it; appends do not need the file
@@ -47,13 +50,13 @@ func (c *checkpointer) findRemoved(state frozen) (removed []*segment.Segment, fi
 	if len(state.segments) == 0 {
 		return nil, nil, nil
 	}
-	names, err := logdir.List(c.p.dir)
+	segments, names, err := c.listUnlessSlow(state.segments)
 	if errors.Is(err, ErrDeleted) {
 		return nil, nil, c.p.claim.Check()
 	} else if err != nil {
 		return nil, nil, err
 	}
-	for _, s := range slices.Backward(state.segments) {
+	for _, s := range slices.Backward(segments) {
 		switch {
 		case s.Base >= state.end:
 		case !names.Has(s.Log.Name) && s.Log.IsRemoved():
@@ -66,6 +69,23 @@ func (c *checkpointer) findRemoved(state frozen) (removed []*segment.Segment, fi
 		return nil, nil, nil
 	}
 	return removed, first, c.p.claim.Check() // a new leader removes files too
+}
+
+func (c *checkpointer) isRestorable(s *segment.Segment) bool {
+	return c.grows(s) || s.Log.Opened.Load()
+}
+
+// listUnlessSlow returns the segments to check, and the names that are known to exist. Clients wait
+// for a handover, so that of a long log checks only what the next leader could not restore.
+func (c *checkpointer) listUnlessSlow(all []*segment.Segment) ([]*segment.Segment, *logdir.Listing, error) {
+	if c.p.leading() != nil {
+		open := slices.DeleteFunc(slices.Clone(all), func(s *segment.Segment) bool { return !c.isRestorable(s) })
+		if (len(open)+1)*segmentsPerOpen < len(all) {
+			return open, new(logdir.Listing), nil
+		}
+	}
+	names, err := logdir.List(c.p.dir)
+	return all, names, err
 }
 
 // restoreRemoved stops appends, and copies back the segments that are still open. It returns why

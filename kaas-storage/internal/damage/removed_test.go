@@ -1,8 +1,10 @@
 package damage
 
 import (
+	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -43,6 +45,30 @@ func TestRemovedOpenSegmentIsRestored(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestHandoverOfALongLogRestoresWithoutAListing(t *testing.T) {
+	inBubble(t, "handover", func(t *testing.T) {
+		b := newBroker(t, newDisk(), false)
+		b.config.SegmentBytes = 1000
+		p := b.create("p")
+		for range 200 {
+			b.produce(p, -1, 700)
+		}
+		time.Sleep(5 * time.Minute)
+		b.produce(p, -1, 10)
+		logs := find(t, b.fs, "p", ".log")
+		closed, active := slices.Min(logs), slices.Max(logs)
+		remove(t, b.fs, closed)
+		remove(t, b.fs, active)
+		// A listing would also find the closed segment, which cannot be restored.
+		if err := p.Handover(t.Context()); !errors.Is(err, storage.ErrSegmentRestored) {
+			t.Errorf("handover: %v", err)
+		}
+		if !slices.Contains(find(t, b.fs, "p", ".log"), active) {
+			t.Errorf("%s is not restored", active)
+		}
+	})
 }
 
 func TestRemovedClosedFileIsDamage(t *testing.T) {
