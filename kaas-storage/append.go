@@ -35,7 +35,7 @@ type Ticket struct {
 func (t Ticket) Result() AppendResult { return t.result }
 
 // WaitWritten waits until the batch is written, not synced (acks=1). Canceling ctx ends only the
-// wait, not the append.
+// wait, not the append. With JournalOptions.BufferBytes, see AppendOptions.WriteThrough.
 func (t Ticket) WaitWritten(ctx context.Context) error {
 	if t.group == nil {
 		return nil
@@ -78,6 +78,9 @@ type AppendOptions struct {
 	Verified Verification
 	// Sync forces a sync regardless of FlushMessages, as for transaction markers.
 	Sync bool
+	// WriteThrough bypasses the write buffer of JournalOptions.BufferBytes, so that the batch survives
+	// a kill of the process once WaitWritten has returned. Set it for acks=1.
+	WriteThrough bool
 }
 
 // Append assigns offsets to a valid batch in order of arrival and queues it. It never waits for a
@@ -190,6 +193,7 @@ func (p *Partition) enqueueLocked(b batch.Batch, config *Config, o AppendOptions
 	g := p.committer.openGroupLocked(s, size)
 	g.add(b)
 	g.sync = g.sync || o.Sync
+	g.writeThrough = g.writeThrough || o.WriteThrough
 	s.Add(b, config.IndexInterval)
 	p.lastOwn = ownEnd{s, s.Size}
 	p.checkpointer.dirty.bytes += size

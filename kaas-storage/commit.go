@@ -60,9 +60,7 @@ func (c *committer) writeDirect(next *commit) error {
 	if g == nil || g.inSegment {
 		return nil
 	}
-	// While partitions share the journal, their next small commits do not sync the segment.
-	zerosAhead := next.kind == ownClaim && c.p.config.Load().FlushMessages <= 1
-	if err := c.writeGroup(g, zerosAhead); err != nil {
+	if err := c.writeGroup(g, next.kind); err != nil {
 		return err
 	}
 	c.releaseBuffers(g)
@@ -152,10 +150,10 @@ func (c *committer) publishGroupLocked(g *commitGroup) {
 	p.notifyLocked()
 }
 
-// storeJournaled writes the segment without a sync, and copies the group into the journal.
+// storeJournaled writes or buffers the group without a sync, and copies it into the journal.
 func (c *committer) storeJournaled(next *commit) error {
 	p, g := c.p, next.group
-	if err := c.withPermit(c.watch, func() error { return c.writeGroup(g, false) }); err != nil {
+	if err := c.withPermit(c.watch, func() error { return c.writeGroup(g, journaled) }); err != nil {
 		return err
 	}
 	entry := journal.Entry{Partition: p.journaling.path, Epoch: int32(p.claim.Epoch), End: g.end}
@@ -206,6 +204,8 @@ type commitGroup struct {
 	end      int64 // behind the last record
 	sync     bool  // a sync is asked for whatever FlushMessages says
 	started  bool  // the committer has taken it: it takes no more appends
+
+	writeThrough bool // see AppendOptions
 
 	expected int
 	grown    chan struct{} // if not nil, closed when the group has the expected batches

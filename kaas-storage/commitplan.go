@@ -101,7 +101,7 @@ func (c *committer) chooseLocked(g *commitGroup) (commitKind, *ownJournal) {
 // mayJournalLocked reports whether g may be acknowledged without a sync of its segment.
 func (c *committer) mayJournalLocked(g *commitGroup, j *ownJournal) bool {
 	p := c.p
-	if g == nil || g.inSegment {
+	if g == nil || g.inSegment || c.bufferDueLocked(g) {
 		return false
 	}
 	// The groups in flight count too, or overlap would cut bulk data into groups that are written twice.

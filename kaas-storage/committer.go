@@ -29,6 +29,9 @@ type committer struct {
 	work       func()                          // calls run; made once, because every burst of appends starts it
 	confirming sync.WaitGroup                  // the commits in the second stage
 	spareWatch atomic.Pointer[logdir.Watchdog] // for the next of them
+	// needsEvidence turns the write buffer off while an older manifest exists and this leader has
+	// synced nothing: recovery.MissedManifest needs a record of its epoch in a segment.
+	needsEvidence atomic.Bool
 
 	// Guarded by Partition.mu.
 	groups    []*commitGroup // not yet published, oldest first
@@ -46,7 +49,7 @@ type committer struct {
 }
 
 // unsynced tracks writes that are not synced yet. Journaled commits stay unsynced until the journal
-// is trimmed, and others for a second at most.
+// is trimmed or their write buffer is due, and others for a second at most.
 type unsynced struct {
 	segments  []*segment.Segment // oldest first
 	directory bool               // a new segment's name
@@ -56,6 +59,9 @@ type unsynced struct {
 	timer     *time.Timer
 	// unjournaled is set when a group was published without a sync or a journal entry.
 	unjournaled bool
+
+	bufferTimer   *time.Timer // runs from the first buffered group on
+	bufferExpired bool
 }
 
 // clear keeps the capacity of the list, which every commit fills again.
@@ -68,6 +74,9 @@ func (u *unsynced) clear() {
 func (u *unsynced) stopTimer() {
 	if u.timer != nil {
 		u.timer.Stop()
+	}
+	if u.bufferTimer != nil {
+		u.bufferTimer.Stop()
 	}
 }
 

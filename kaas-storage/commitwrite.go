@@ -14,8 +14,7 @@ import (
 // writeGroup writes at the segment's end. No other bytes were ever written to the position: it was
 // assigned under the mutex, and after a failed write only the same group may follow. A new file is
 // made here, by exclusive creation, not at the roll: a segment without a batch has no file.
-// zerosAhead is for a write that is synced at once.
-func (c *committer) writeGroup(g *commitGroup, zerosAhead bool) error {
+func (c *committer) writeGroup(g *commitGroup, kind commitKind) error {
 	p := c.p
 	if err := c.leaveSegment(g.segment); err != nil {
 		return err
@@ -35,22 +34,32 @@ func (c *committer) writeGroup(g *commitGroup, zerosAhead bool) error {
 	c.watch.Begin()
 	config := p.config.Load()
 	g.segment.Preallocate(p.volume, file, g.position, g.bytes, config.SegmentBytes)
-	if _, err := file.WriteVec(g.buffers, g.position); err != nil {
-		g.refused = true
-		return g.segment.WrapError("write", err)
+	buffered := kind == journaled && c.buffer(g, file)
+	if !buffered {
+		if err := g.segment.Flush(); err != nil {
+			return err
+		}
+		if _, err := file.WriteVec(g.buffers, g.position); err != nil {
+			g.refused = true
+			return g.segment.WrapError("write", err)
+		}
 	}
 	g.segment.Written = g.position + g.bytes
 	g.inSegment = true
-	if zerosAhead {
+	// While partitions share the journal, their next small commits do not sync the segment.
+	if kind == ownClaim && config.FlushMessages <= 1 {
 		g.segment.Extend(p.volume, file, g.bytes, config.SegmentBytes)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if buffered {
+		c.scheduleBufferSyncLocked()
+	}
 	c.unsynced.directory = c.unsynced.directory || g.newFile
 	if n := len(c.unsynced.segments); n == 0 || c.unsynced.segments[n-1] != g.segment {
 		c.unsynced.segments = append(c.unsynced.segments, g.segment)
 		// Only the handle that wrote is notified of a failed write-back, so it stays open until the
-		// sync.
+		// sync. It also holds the write buffer.
 		g.segment.Pinned, pinned = true, true
 	}
 	return nil
@@ -74,6 +83,9 @@ func (c *committer) leaveSegment(next *segment.Segment) error {
 		return nil
 	}
 	c.watch.Begin()
+	if err := last.Flush(); err != nil {
+		return err
+	}
 	if err := last.CutZeros(); err != nil {
 		return err
 	}
@@ -113,6 +125,7 @@ func (c *committer) syncWritten() error {
 	defer p.mu.Unlock()
 	c.unsynced.clear()
 	if len(segments) > 0 {
+		c.needsEvidence.Store(false)
 		c.noteSyncLocked(took)
 	}
 	return nil

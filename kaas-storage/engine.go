@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/clock"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/readahead"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/recovery"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/tailcache"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -110,6 +111,7 @@ type Engine struct {
 	remote     *remoteTier
 	tailCache  *tailcache.Cache // nil without Options.TailCacheBytes
 	readAhead  readahead.Budget
+	buffers    segment.BufferBudget
 
 	mu         sync.Mutex
 	closed     bool
@@ -128,6 +130,7 @@ func NewEngine(o Options) (*Engine, error) {
 	e := &Engine{options: o, metrics: m, partitions: make(map[*Partition]struct{})}
 	e.unnamed = &Volume{volume.New(nil, "", 0), newVolumeUpkeep(false)}
 	e.journals.places, e.journals.takeovers = map[recovery.JournalPlace]*journalSet{}, map[chan struct{}]struct{}{}
+	e.buffers.Limit = max(o.Journal.BufferBytes, 0)
 	if o.TailCacheBytes > 0 {
 		e.tailCache = tailcache.New(o.TailCacheBytes)
 	}

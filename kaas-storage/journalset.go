@@ -160,8 +160,9 @@ func (h *journalSet) create(owner string) (*ownJournal, error) {
 	o := h.engine.options
 	w, err := journal.Create(root, owner, journal.Options{
 		FileBytes: o.Journal.FileBytes, MaxBytes: o.Journal.MaxBytes, Interval: o.CommitInterval, Deadline: o.journalDeadline(),
-		Overlap:  func() bool { return h.engine.mayOverlap(h.Volume) },
-		Observer: journalObserver{h.engine, h.Volume, volumeAttribute(h.Volume)},
+		Overlap:       func() bool { return h.engine.mayOverlap(h.Volume) },
+		RecordLengths: h.engine.buffersOn(h.Volume),
+		Observer:      journalObserver{h.engine, h.Volume, volumeAttribute(h.Volume)},
 	})
 	if err != nil {
 		return nil, err

@@ -75,7 +75,7 @@ func (p *Partition) fail(err error) {
 	}
 }
 
-// Abandon ends the leadership and closes everything without writing anything: for a partition that
+// Abandon ends the leadership and closes everything without a sync or a manifest: for a partition that
 // is fenced, failed, or being deleted. The claim stays until the next leader removes it. The
 // journal of a bound partition is closed; see Unbind.
 func (p *Partition) Abandon() {
@@ -127,9 +127,7 @@ func (p *Partition) close() {
 	p.work.Wait()
 	p.tier.reader.close()
 	p.loader.streams.Close()
-	for _, s := range p.committer.unsynced.segments {
-		s.Unpin()
-	}
+	p.committer.close()
 	for _, s := range *p.segments.Load() {
 		s.Close()
 	}

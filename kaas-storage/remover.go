@@ -304,6 +304,7 @@ func (r *remover) removeInheritedGarbage(names []string, dead []recovery.DeadTai
 		defer r.p.dir.CloseUnused() // see ReopenThrough
 		r.unlink(names)
 		r.syncRemovals()
+		r.p.committer.needsEvidence.Store(false)
 	case <-r.p.ended:
 	}
 }

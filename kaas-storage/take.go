@@ -185,6 +185,7 @@ func (e *Engine) adopt(p *Partition, garbage []string, dead []recovery.DeadTail)
 	e.partitions[p], e.roster = struct{}{}, nil
 	e.mu.Unlock()
 	if len(garbage)+len(dead) > 0 || p.completion.isPending() {
+		p.committer.needsEvidence.Store(true)
 		_ = p.spawn(func() { p.remover.removeInheritedGarbage(garbage, dead) }) // or the next leader removes it
 	}
 	return nil

@@ -43,8 +43,8 @@ func (b *broker) traffic(steps int, logs ...*storage.Partition) {
 }
 
 // history leaves compacted files, segments of two epochs, and a tail that is partly journaled.
-func history(t *testing.T) (*broker, []*storage.Partition) {
-	b := newBroker(t, newDisk(), true)
+func history(t *testing.T, buffer int64) (*broker, []*storage.Partition) {
+	b := newBufferingBroker(t, newDisk(), true, buffer)
 	b.config.SegmentBytes, b.config.Compact = 12<<10, true
 	a := b.create("a")
 	b.traffic(60, a)
@@ -79,11 +79,13 @@ var harms = map[string]func(data []byte, used int, r *rand.Rand) []byte{
 
 func TestMatrix(t *testing.T) {
 	seeds, _ := strconv.Atoi(cmp.Or(os.Getenv("KAAS_SEEDS"), "1"))
-	for stop, survives := range map[string]vfs.Choice{"clean stop": nil, "kill": vfs.SurviveAll, "power cut": vfs.SurviveNone} {
+	const bufferedKill = "kill with buffers"
+	buffers := map[string]int64{"clean stop": 8 << 10, bufferedKill: defaultBuffer}
+	for stop, survives := range map[string]vfs.Choice{"clean stop": nil, "kill": vfs.SurviveAll, bufferedKill: vfs.SurviveAll, "power cut": vfs.SurviveNone} {
 		var image *vfs.Crash
 		want := map[string]view{}
 		synctest.Test(t, func(t *testing.T) {
-			b, logs := history(t)
+			b, logs := history(t, buffers[stop])
 			for _, p := range logs {
 				if want[p.Label()] = mustConsume(t, p); survives == nil {
 					must(t, p.Handover(t.Context()))
@@ -106,7 +108,8 @@ func TestMatrix(t *testing.T) {
 					synctest.Test(t, func(t *testing.T) {
 						disk := image.PowerCut(vfs.SurviveAll)
 						change(t, disk)
-						judge(newBroker(t, disk, true), want, harm != "wrong bit" && looksLikeACrash(t, image, name, harm))
+						detectable := harm == "wrong bit" || stop == bufferedKill && strings.HasSuffix(name, ".journal")
+						judge(newBroker(t, disk, true), want, !detectable && looksLikeACrash(t, image, name, harm))
 					})
 				})
 			}

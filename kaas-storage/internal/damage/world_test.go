@@ -42,6 +42,11 @@ func must(t *testing.T, err error) {
 
 func newBroker(t *testing.T, fs *vfs.Crash, journaled bool) *broker {
 	t.Helper()
+	return newBufferingBroker(t, fs, journaled, 0)
+}
+
+func newBufferingBroker(t *testing.T, fs *vfs.Crash, journaled bool, buffer int64) *broker {
+	t.Helper()
 	b := &broker{t: t, fs: fs, config: storage.DefaultConfig(), random: rand.New(rand.NewPCG(1, 1)), sequences: map[string]int32{}}
 	b.config.VerifyTransactions, b.config.IndexInterval = false, 512
 	var err error
@@ -50,7 +55,7 @@ func newBroker(t *testing.T, fs *vfs.Crash, journaled bool) *broker {
 	must(t, b.volume.AllowJournals(true))
 	b.engine, err = storage.NewEngine(storage.Options{
 		Logger: zerolog.New(zerolog.SyncWriter(&b.log)), RetentionInterval: -1, CompactionInterval: -1,
-		Journal: storage.JournalOptions{Always: true, FileBytes: 10 << 10, MaxGroupBytes: 2 << 10},
+		Journal: storage.JournalOptions{Always: true, FileBytes: 10 << 10, MaxGroupBytes: 2 << 10, BufferBytes: buffer},
 	})
 	must(t, err)
 	t.Cleanup(func() { must(t, b.engine.Close()) })

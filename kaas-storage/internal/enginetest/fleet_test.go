@@ -23,6 +23,7 @@ type fleet struct {
 	options storage.VolumeOptions
 	config  storage.Config
 	topic   topicdir.Topic
+	journal storage.JournalOptions
 	engines []*storage.Engine
 	volumes []*storage.Volume
 	logs    []*fleetLog
@@ -55,7 +56,7 @@ func (f *fleet) start(brokers int) {
 	for i := range brokers {
 		volume, err := storage.OpenVolume(f.fs, f.options)
 		must(f.t, err)
-		engine, err := storage.NewEngine(storage.Options{IdleAfter: time.Hour})
+		engine, err := storage.NewEngine(storage.Options{IdleAfter: time.Hour, Journal: f.journal})
 		must(f.t, err)
 		engine.EnableJournal(fmt.Sprint("broker-", i))
 		f.engines, f.volumes = append(f.engines, engine), append(f.volumes, volume)

@@ -149,28 +149,31 @@ func TestLazyPartitionCompletesBeforeAChange(t *testing.T) {
 	}
 }
 
+// copiesOfALog return the path of a log with the records of p0.
+var copiesOfALog = map[string]func(*testing.T, *journalBroker, *storage.Partition) string{
+	"snapshot": func(t *testing.T, b *journalBroker, p *storage.Partition) string {
+		s := b.engine.Hold([]*storage.Partition{p}, inDirectory(b.fs, "snapshot"))
+		defer s.Drop()
+		must(t, s.Release())
+		_, err := s.Link(t.Context(), p)
+		must(t, err)
+		return "snapshot"
+	},
+	"move": func(t *testing.T, b *journalBroker, p *storage.Partition) string {
+		other, err := openOther(vfs.NewMem(0))
+		must(t, err)
+		must(t, move(b.fs, p, storage.MoveOptions{Volume: other}))
+		return copyName(p.Epoch())
+	},
+	"repair": func(t *testing.T, b *journalBroker, _ *storage.Partition) string {
+		_, err := b.engine.Take(t.Context(), b.open("p0"), storage.TakeOptions{Path: "p0", Volume: b.volume, Repair: true, Lazy: true})
+		must(t, err)
+		return "p0"
+	},
+}
+
 func TestLazyPartitionIsCopied(t *testing.T) {
-	for name, copyTo := range map[string]func(*testing.T, *journalBroker, *storage.Partition) string{
-		"snapshot": func(t *testing.T, b *journalBroker, p *storage.Partition) string {
-			s := b.engine.Hold([]*storage.Partition{p}, inDirectory(b.fs, "snapshot"))
-			defer s.Drop()
-			must(t, s.Release())
-			_, err := s.Link(t.Context(), p)
-			must(t, err)
-			return "snapshot"
-		},
-		"move": func(t *testing.T, b *journalBroker, p *storage.Partition) string {
-			other, err := openOther(vfs.NewMem(0))
-			must(t, err)
-			must(t, move(b.fs, p, storage.MoveOptions{Volume: other}))
-			return copyName(p.Epoch())
-		},
-		"repair": func(t *testing.T, b *journalBroker, _ *storage.Partition) string {
-			_, err := b.engine.Take(t.Context(), b.open("p0"), storage.TakeOptions{Path: "p0", Volume: b.volume, Repair: true, Lazy: true})
-			must(t, err)
-			return "p0"
-		},
-	} {
+	for name, copyTo := range copiesOfALog {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				b, p, _ := lazyLeader(t, newJournalServer())

@@ -50,7 +50,7 @@ func (f *follower) failOver() {
 		name = fmt.Sprint("after", f.Epoch())
 	}
 	f.broker = newJournalBroker(f.t, f.server, name, storage.Options{
-		Journal: storage.JournalOptions{Always: true}, TailCacheBytes: 1 << 20, CompactionInterval: -1, CompactionMemory: 1 << 10,
+		Journal: storage.JournalOptions{Always: true, BufferBytes: defaultBuffer}, TailCacheBytes: 1 << 20, CompactionInterval: -1, CompactionMemory: 1 << 10,
 	})
 	f.options.Volume = f.broker.volume
 	var err error

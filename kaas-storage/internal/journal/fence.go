@@ -15,6 +15,8 @@ type Fenced struct {
 	name   string
 	dir    vfs.Dir  // nil if the journal has been removed
 	files  []string // listed after the fence
+
+	lengths map[string]int64 // see readLengths; nil until they are read
 }
 
 // Fence durably removes the claim of a journal, with removeClaim. A journal that a fresh listing
@@ -28,10 +30,18 @@ func Fence(parent vfs.Dir, name string, removeClaim func(dir vfs.Dir, name strin
 
 // Peek opens a journal without a fence, for checks that change nothing. Its owner may append more.
 func Peek(parent vfs.Dir, name string) (*Fenced, error) {
-	return open(parent, name, func(dir vfs.Dir) ([]string, error) {
+	lengths, err := readLengths(parent, name) // first, because the files may still grow
+	if err != nil {
+		return nil, err
+	}
+	f, err := open(parent, name, func(dir vfs.Dir) ([]string, error) {
 		files, _, err := Files(dir)
 		return files, err
 	})
+	if err == nil {
+		f.lengths = lengths
+	}
+	return f, err
 }
 
 func open(parent vfs.Dir, name string, list func(vfs.Dir) ([]string, error)) (*Fenced, error) {
@@ -77,6 +87,9 @@ func fence(dir vfs.Dir, removeClaim func(vfs.Dir, string) error) ([]string, erro
 // it; the fenced owner can still create a file, and then it fails and is repeated; the name is
 // never used again.
 func (f *Fenced) Remove() error {
+	if err := f.parent.Remove(f.name + lengthsSuffix); err != nil && !isGone(err) {
+		return err
+	}
 	if err := f.removeWitness(); err != nil || f.dir == nil {
 		return err
 	}

@@ -24,6 +24,7 @@ type Index struct {
 
 type indexedFile struct {
 	name    string
+	least   int64                     // bytes that are known to be acknowledged
 	handle  vfs.File                  // reads from the server
 	cached  vfs.File                  // nil without a vfs.Cache
 	checked int64                     // the entries before this position were valid in the cache
@@ -49,13 +50,18 @@ func (f *Fenced) Index() (*Index, error) {
 	if err != nil {
 		return nil, err
 	}
+	if f.lengths == nil && len(f.files) > 0 {
+		if f.lengths, err = readLengths(f.parent, f.name); err != nil {
+			return nil, err
+		}
+	}
 	witnessed := w.files()
 	x := &Index{journal: f, files: make([]*indexedFile, len(f.files))}
 	errs := make([]error, len(f.files))
 	var scans errgroup.Group
 	scans.SetLimit(parallelScans)
 	for i, name := range f.files {
-		x.files[i] = &indexedFile{name: name}
+		x.files[i] = &indexedFile{name: name, least: f.lengths[name]}
 		scans.Go(func() error {
 			errs[i] = f.unlessTrimmed(name, x.files[i].load(f.dir, i+1 < len(f.files), slices.Contains(witnessed, name)))
 			return nil
@@ -92,15 +98,16 @@ func (f *indexedFile) load(dir vfs.Dir, finished, witnessed bool) (err error) {
 	}
 	for position := f.checked; position >= 0; {
 		valid, err := scanFrom(f.handle, position, add)
+		short := valid < f.least || witnessed && valid == 0
 		var invalid *Invalid
 		if err == nil {
-			invalid, position, err = examine(f.handle, valid, finished || witnessed && valid == 0)
+			invalid, position, err = examine(f.handle, valid, finished || short)
 		}
 		if err != nil {
 			return fmt.Errorf("read %s/%s: %w", dir.Path(), f.name, err)
 		}
-		if invalid == nil && position < 0 && valid == 0 && witnessed {
-			invalid = &Invalid{Damaged: true} // emptied
+		if invalid == nil && position < 0 && short {
+			invalid = &Invalid{Position: valid, Damaged: true} // truncated or zeroed
 		}
 		if invalid == nil {
 			continue

@@ -42,7 +42,7 @@ type Info struct {
 }
 
 // List returns the journals in parent, which is a Dir, from a fresh listing. That includes those of
-// which only the witness is left.
+// which only the witness or the lengths file is left.
 func List(parent vfs.Dir) ([]Info, error) {
 	entries, err := parent.List()
 	if err != nil {
@@ -50,6 +50,9 @@ func List(parent vfs.Dir) ([]Info, error) {
 	}
 	var journals []Info
 	for _, entry := range entries {
+		if journal, is := strings.CutSuffix(entry.Name, lengthsSuffix); is && !entry.IsDir {
+			entry = vfs.Entry{Name: journal, IsDir: true}
+		}
 		name := strings.TrimSuffix(strings.TrimPrefix(entry.Name, "."), ".tmp")
 		unfinished := entry.Name == temporaryName(name)
 		if entry.IsDir && ValidName(name) && (unfinished || entry.Name == name) {

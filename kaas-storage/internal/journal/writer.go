@@ -30,6 +30,8 @@ type Options struct {
 	// Overlap reports whether a commit may begin while earlier ones wait for their checks; nil is never.
 	Overlap  func() bool
 	Observer Observer
+	// RecordLengths lets a reader notice, after a kill, that a file has lost its end.
+	RecordLengths bool
 }
 
 // Observer learns what a Writer does. Its methods must not block.
@@ -55,6 +57,7 @@ type Writer struct {
 	claim   vfs.Claim
 	options Options
 	witness ownWitness
+	lengths vfs.File // nil before the first recordLength
 
 	ctx     context.Context // its cause is why the writer is closed
 	cancel  context.CancelCauseFunc
@@ -85,6 +88,8 @@ type Commit struct {
 	writer  *Writer
 	weight  int64 // of Writer.capacity
 	durable chan struct{}
+
+	file, end int64 // the number of its file, and the position after it
 }
 
 // Wait returns nil once the entries are durable and a claim check after that has succeeded, or
@@ -219,6 +224,7 @@ func (w *Writer) store(c *Commit) error {
 	if err := w.current.append(c.data); err != nil {
 		return fmt.Errorf("write journal: %w", err)
 	}
+	c.file, c.end = w.number, w.current.size
 	began := time.Now()
 	if err := w.current.Sync(); err != nil {
 		return fmt.Errorf("sync journal: %w", err)
@@ -237,6 +243,9 @@ func (w *Writer) acknowledge(c, previous *Commit) error {
 	err := w.check()
 	if err == nil && previous != nil {
 		err = previous.Wait()
+	}
+	if err == nil {
+		err = w.recordLength(c)
 	}
 	if err == nil {
 		close(c.durable)
@@ -300,6 +309,9 @@ func (w *Writer) release() {
 	w.helpers.Wait()
 	if w.current != nil {
 		_ = w.current.Close()
+	}
+	if w.lengths != nil {
+		_ = w.lengths.Close()
 	}
 	_ = w.witness.parent.Close()
 	_ = w.claim.Close()

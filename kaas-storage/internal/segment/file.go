@@ -40,6 +40,14 @@ func (h *File) Acquire() (vfs.File, error) { return h.Use(h) }
 // OpenHandle creates or opens the file. If a file of this epoch already exists when it is to be
 // created, this leadership did not create it. That is an error, and the file is never adopted.
 func (h *File) OpenHandle() (vfs.File, error) {
+	file, err := h.open()
+	if err != nil || h.mode.Load() == FileInherited || h.Name.Suffix != logdir.LogSuffix {
+		return file, err
+	}
+	return &ownLog{File: file}, nil
+}
+
+func (h *File) open() (vfs.File, error) {
 	name := h.Name.String()
 	switch h.mode.Load() {
 	case FileInherited:

@@ -25,7 +25,7 @@ func (s *Segment) Preallocate(space SpaceBudget, file vfs.File, position, size, 
 	if position < Preallocated || position+size <= s.reserved {
 		return
 	}
-	reserving, can := file.(vfs.Preallocator)
+	reserving, can := unwrapped(file).(vfs.Preallocator)
 	if !can {
 		s.reserved = limit
 		return
@@ -66,7 +66,7 @@ func (s *Segment) Extend(space SpaceBudget, file vfs.File, size, limit int64) {
 	if size > smallWrite || s.Written <= s.ahead || s.inert {
 		return
 	}
-	extender, can := file.(vfs.Extender)
+	extender, can := unwrapped(file).(vfs.Extender)
 	until := s.Written + min(s.Written, mostAhead)
 	until = min((until+logdir.FileBlock-1)/logdir.FileBlock*logdir.FileBlock, limit)
 	if !can || until <= s.Written || !space.SpareAhead(until-s.Written) {
@@ -98,7 +98,7 @@ func (s *Segment) CutZeros() error {
 		return s.WrapError("open segment", err)
 	}
 	defer s.Log.Release()
-	if extender, can := file.(vfs.Extender); can && !s.cutEarly.Load() {
+	if extender, can := unwrapped(file).(vfs.Extender); can && !s.cutEarly.Load() {
 		err = extender.Truncate(s.Written)
 	}
 	if err == nil {
@@ -123,7 +123,7 @@ func (s *Segment) CutEarly() {
 		return
 	}
 	defer s.Log.Release()
-	if extender, can := file.(vfs.Extender); can && extender.Truncate(s.Size) == nil {
+	if extender, can := unwrapped(file).(vfs.Extender); can && extender.Truncate(s.Size) == nil {
 		s.cutEarly.Store(true)
 	}
 }

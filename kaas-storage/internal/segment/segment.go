@@ -41,11 +41,12 @@ type Segment struct {
 	// Only the committer uses these.
 	reserved  int64 // bytes of blocks that are reserved for the log
 	allocated int64 // how many of them may really be allocated
-	Written   int64 // bytes of batches in the file
+	Written   int64 // bytes of batches in the file and its write buffer
 	ahead     int64 // end of the zeros after them; below Written if there are none
 	inert     bool  // the file system gains nothing by zeros
 	Pinned    bool  // the log has unsynced bytes, and is held open
 
+	buffered atomic.Int64 // see Buffered
 	cutEarly atomic.Bool  // see CutEarly
 	Modified atomic.Int64 // ms since 1970 when it was last appended to; compaction does not count
 

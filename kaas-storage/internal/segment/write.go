@@ -22,8 +22,11 @@ func (s *Segment) CopyAt(run []byte, position int64) error {
 	return nil
 }
 
-// Sync makes the log file durable, but not its name.
+// Sync makes the log file durable with its write buffer, but not its name.
 func (s *Segment) Sync() error {
+	if err := s.Flush(); err != nil {
+		return err
+	}
 	file, err := s.Log.Acquire()
 	if err != nil {
 		return s.WrapError("open segment", err)

@@ -113,8 +113,8 @@ var faults = map[string]func(w *world, c *call) error{
 	},
 }
 
-// Each fault strikes before each file call of each scenario. Without TIER=nightly it strikes before
-// a sample of the calls.
+// Each fault strikes before each file call of each scenario, with each buffer budget. Without
+// TIER=nightly it strikes before a sample of the calls, with one of the budgets.
 func TestFaultAtEveryCall(t *testing.T) {
 	testtier.Change(t)
 	stride := 13
@@ -124,14 +124,20 @@ func TestFaultAtEveryCall(t *testing.T) {
 	case testtier.Short():
 		stride = 101
 	}
-	for _, scenario := range slices.Sorted(maps.Keys(scenarios)) {
+	for j, scenario := range slices.Sorted(maps.Keys(scenarios)) {
 		t.Run(scenario, func(t *testing.T) {
 			t.Parallel()
 			for i, fault := range slices.Sorted(maps.Keys(faults)) {
 				t.Run(fault, func(t *testing.T) {
-					at := i * 17 % stride
-					for !t.Failed() && strike(t, scenario, faults[fault], at) {
-						at += stride
+					budgets := bufferBudgets[:]
+					if !testtier.Long() {
+						budgets = budgets[(i+j)%len(budgets):][:1]
+					}
+					for _, buffer := range budgets {
+						at := i * 17 % stride
+						for !t.Failed() && strike(t, scenario, faults[fault], buffer, at) {
+							at += stride
+						}
 					}
 				})
 			}
@@ -140,10 +146,11 @@ func TestFaultAtEveryCall(t *testing.T) {
 }
 
 // strike reports whether the scenario has a call with that number.
-func strike(t *testing.T, scenario string, fault func(*world, *call) error, at int) (struck bool) {
+func strike(t *testing.T, scenario string, fault func(*world, *call) error, buffer int64, at int) (struck bool) {
 	t.Helper()
 	s := defaultSetup()
 	s.options.Journal.MaxBytes, s.options.Journal.MaxGroupBytes = 2000, 300
+	s.options.Journal.BufferBytes = buffer
 	if scenario == overlapScenario {
 		s.checkTakes, s.options.Journal.FileBytes = remoteCheck, 1000
 	}
@@ -151,7 +158,7 @@ func strike(t *testing.T, scenario string, fault func(*world, *call) error, at i
 		always := func() bool { return true }
 		return fileserver.Policy{Delay: always, Stale: always, Attributes: always, KeepUnsynced: true}
 	}
-	reached := play(t, fmt.Sprintf("call %d", at), s, func(w *world) {
+	reached := play(t, fmt.Sprintf("buffer %d, call %d", buffer, at), s, func(w *world) {
 		a := w.broker("a")
 		w.do(a, slices.Concat(each(take), traffic())...)
 		calls := 0

@@ -48,6 +48,7 @@ func TestRandomSchedules(t *testing.T) {
 		r := rand.New(rand.NewPCG(uint64(seed), 1))
 		s := randomSetup(r)
 		s.lazy = seed%2 == 1
+		s.options.Journal.BufferBytes = bufferBudgets[seed%len(bufferBudgets)]
 		total.add(play(t, fmt.Sprintf("KAAS_SEED=%d", seed), s, func(w *world) { randomScenario(w, r) }))
 	}
 	t.Logf("%d seeds: %+v", seeds, total)

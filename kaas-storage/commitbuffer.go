@@ -1,0 +1,57 @@
+package storage
+
+import (
+	"errors"
+	"hash/crc32"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// A write buffer is synced after one to two times bufferAge. Until then the journal is the only
+// stored copy of its records.
+const bufferAge = 30 * time.Second
+
+// buffersOn is false on a local disk, where a killed process writes nothing back.
+func (e *Engine) buffersOn(v *volume.Volume) bool { return e.buffers.Limit > 0 && !v.Local }
+
+// buffer copies a journaled group into its segment's write buffer, or reports false.
+func (c *committer) buffer(g *commitGroup, file vfs.File) bool {
+	p := c.p
+	if g.writeThrough || !p.engine.buffersOn(p.volume) || c.needsEvidence.Load() {
+		return false
+	}
+	return g.segment.Buffer(&p.engine.buffers, file, g.buffers, g.position, g.bytes)
+}
+
+// scheduleBufferSyncLocked spreads the syncs by label, because partitions often begin together.
+func (c *committer) scheduleBufferSyncLocked() {
+	if c.unsynced.bufferTimer != nil || !c.openLocked() {
+		return
+	}
+	spread := time.Duration(crc32.ChecksumIEEE([]byte(c.p.label))) * time.Millisecond % bufferAge
+	c.unsynced.bufferTimer = time.AfterFunc(bufferAge+spread, func() {
+		c.p.mu.Lock()
+		defer c.p.mu.Unlock()
+		c.unsynced.bufferExpired = true
+		c.syncSoonLocked()
+	})
+}
+
+// bufferDueLocked reports whether the commit of g must sync the write buffer, for its age or size.
+func (c *committer) bufferDueLocked(g *commitGroup) bool {
+	return c.unsynced.bufferExpired || c.p.engine.buffers.Crowded(g.segment.Buffered(), g.bytes)
+}
+
+// close follows the last commit. An abandoned partition may wait long for its next leader, so its
+// buffer becomes a second copy beside the journal. A fenced or failed leader writes nothing more.
+func (c *committer) close() {
+	abandoned := errors.Is(c.p.Err(), ErrClosed)
+	for _, s := range c.unsynced.segments {
+		if abandoned {
+			_ = s.Flush() // the next leader replays the journal
+		}
+		s.Unpin()
+	}
+}

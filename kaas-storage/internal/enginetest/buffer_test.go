@@ -1,0 +1,332 @@
+package enginetest_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
+)
+
+const (
+	bufferPage    = 4 << 10
+	defaultBuffer = 32 << 20
+)
+
+func withBuffer(bytes int64) storage.Options {
+	return storage.Options{Journal: storage.JournalOptions{Always: true, BufferBytes: bytes}}
+}
+
+// bufferScene is a leader whose writes reach the server at once, as they do when it is killed.
+type bufferScene struct {
+	*journalBroker
+
+	server *fileserver.Server
+	logs   []*storage.Partition
+	want   map[string][]string // by label
+}
+
+func playBuffered(t *testing.T, budget int64, partitions int, play func(*testing.T, *bufferScene)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		s := &bufferScene{server: fileserver.New(fileserver.Policy{}), want: map[string][]string{}}
+		s.journalBroker = newJournalBroker(t, s.server, "a", withBuffer(budget))
+		s.logs = s.takeMany(partitions)
+		synctest.Wait()
+		play(t, s)
+	})
+}
+
+func (s *bufferScene) send(p *storage.Partition, size int, o storage.AppendOptions) storage.Ticket {
+	s.t.Helper()
+	value := fmt.Sprintf("%-*d", size, p.Offsets().LogEnd)
+	ticket, err := p.Append(records(s.t, value, 1, 1), o)
+	must(s.t, err)
+	s.want[p.Label()] = append(s.want[p.Label()], value+"-0")
+	return ticket
+}
+
+// produce returns how many writes and syncs of segments one record for each log has taken.
+func (s *bufferScene) produce(size int, logs ...*storage.Partition) (writes, syncs int) {
+	s.t.Helper()
+	s.intercept(func(op vfs.Op) error {
+		if op.Kind == vfs.OpSync && strings.HasSuffix(op.Name, ".log") {
+			syncs++
+		}
+		return nil
+	})
+	defer s.intercept(nil)
+	writes = s.count(vfs.OpWriteVec, ".log", func() {
+		for _, p := range logs {
+			must(s.t, s.send(p, size, storage.AppendOptions{}).WaitDurable(s.t.Context()))
+		}
+	})
+	return writes, syncs
+}
+
+func (s *bufferScene) mustBuffer(size int, logs ...*storage.Partition) {
+	s.t.Helper()
+	if writes, syncs := s.produce(size, logs...); writes+syncs > 0 {
+		s.t.Fatalf("%d writes and %d syncs of segments, want none", writes, syncs)
+	}
+}
+
+func (s *bufferScene) intercept(hook vfs.Hook) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.fail = hook
+}
+
+func (s *bufferScene) kill() { s.intercept(func(vfs.Op) error { return syscall.EIO }) }
+
+func (s *bufferScene) expectAll(logs ...*storage.Partition) {
+	s.t.Helper()
+	for _, p := range logs {
+		if got, want := readAll(s.t, p, 0), s.want[p.Label()]; !slices.Equal(got, want) {
+			s.t.Fatalf("%s has %.8q, want %.8q", p.Label(), got, want)
+		}
+	}
+}
+
+// failOver kills the leader, and continues with another that must have every record.
+func (s *bufferScene) failOver(name string) {
+	s.t.Helper()
+	s.kill()
+	s.journalBroker = newJournalBroker(s.t, s.server, name, withBuffer(defaultBuffer))
+	s.logs = s.takeMany(len(s.logs))
+	synctest.Wait()
+	s.expectAll(s.logs...)
+}
+
+func TestBufferedRecordsAreServedAndSurviveKills(t *testing.T) {
+	playBuffered(t, defaultBuffer, 5, func(_ *testing.T, s *bufferScene) {
+		for _, next := range []string{"b", "c"} { // b appends to the copy that its takeover has made
+			for _, size := range []int{10, bufferPage, 3 * bufferPage} {
+				s.mustBuffer(size, s.logs...)
+			}
+			advance(20 * time.Second) // idle files are closed
+			s.expectAll(s.logs...)
+			s.failOver(next)
+		}
+	})
+}
+
+func TestAcknowledgedWithoutASyncSurvivesAKill(t *testing.T) {
+	for name, acknowledge := range map[string]func(*bufferScene, *storage.Partition) storage.Ticket{
+		"acks=1": func(s *bufferScene, p *storage.Partition) storage.Ticket {
+			return s.send(p, 10, storage.AppendOptions{WriteThrough: true})
+		},
+		"flush.messages": func(s *bufferScene, p *storage.Partition) storage.Ticket {
+			config := p.Config()
+			config.FlushMessages = 100
+			p.SetConfig(config)
+			return s.send(p, 10, storage.AppendOptions{})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			playBuffered(t, defaultBuffer, 1, func(t *testing.T, s *bufferScene) {
+				s.mustBuffer(10, s.logs...)
+				killed := false
+				s.intercept(func(op vfs.Op) error {
+					if killed = killed || strings.HasSuffix(op.Name, ".journal"); killed {
+						return syscall.EIO
+					}
+					return nil
+				})
+				must(t, acknowledge(s, s.logs[0]).WaitWritten(t.Context()))
+				s.failOver("b")
+			})
+		})
+	}
+}
+
+func TestBufferedAndWrittenGroupsAlternate(t *testing.T) {
+	playBuffered(t, defaultBuffer, 1, func(t *testing.T, s *bufferScene) {
+		for i := range 6 {
+			must(t, s.send(s.logs[0], 100, storage.AppendOptions{WriteThrough: i%2 == 1}).WaitDurable(t.Context()))
+			s.expectAll(s.logs...)
+		}
+		s.mustBuffer(100, s.logs...)
+		must(t, s.logs[0].Unbind(t.Context()))
+		s.failOver("b")
+	})
+}
+
+func TestBuffersAreSyncedWithinAMinute(t *testing.T) {
+	playBuffered(t, defaultBuffer, 30, func(t *testing.T, s *bufferScene) {
+		for range 2 {
+			s.mustBuffer(10, s.logs...)
+			var syncs []int
+			for _, wait := range []time.Duration{30, 15, 15} {
+				syncs = append(syncs, s.count(vfs.OpSync, ".log", func() { advance(wait * time.Second) }))
+			}
+			if syncs[0] > 0 || syncs[1]+syncs[2] != len(s.logs) || min(syncs[1], syncs[2]) < 5 {
+				t.Errorf("syncs up to 30, 45 and 60 s: %v", syncs)
+			}
+		}
+	})
+}
+
+// A partition that always has a group waiting never gets a commit for the sync alone.
+func TestBusyPartitionSyncsItsBuffer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := withBuffer(defaultBuffer)
+		o.CommitInterval = time.Second
+		s := &bufferScene{journalBroker: newJournalBroker(t, newJournalServer(), "a", o), want: map[string][]string{}}
+		p := s.take("p")
+		if syncs := s.count(vfs.OpSync, ".log", func() {
+			for range 205 {
+				advance(300 * time.Millisecond)
+				s.send(p, 10, storage.AppendOptions{})
+			}
+		}); syncs == 0 {
+			t.Error("no sync within a minute")
+		}
+	})
+}
+
+func TestBufferBudget(t *testing.T) {
+	playBuffered(t, 8*bufferPage, 4, func(t *testing.T, s *bufferScene) {
+		large, small, other, late := s.logs[0], s.logs[1], s.logs[2], s.logs[3]
+		s.mustBuffer(4*bufferPage, large)
+		s.mustBuffer(10, small, other, large)
+		s.mustBuffer(bufferPage, small)
+		if writes, syncs := s.produce(10, late); writes != 1 || syncs != 0 {
+			t.Errorf("at the limit: %d writes and %d syncs, want only one write", writes, syncs)
+		}
+		if _, syncs := s.produce(bufferPage, large); syncs != 1 {
+			t.Errorf("the largest buffer grows with %d syncs, want 1", syncs)
+		}
+		s.mustBuffer(4*bufferPage, late)
+		s.expectAll(s.logs...)
+		s.failOver("b")
+	})
+}
+
+func TestFailedWriteOfABufferEndsTheLeadership(t *testing.T) {
+	for _, cause := range []error{syscall.EIO, syscall.ENOSPC} {
+		playBuffered(t, 2*bufferPage, 1, func(t *testing.T, s *bufferScene) {
+			p, writes := s.logs[0], 0
+			s.mustBuffer(bufferPage, p)
+			s.intercept(func(op vfs.Op) error {
+				if op.Kind == vfs.OpWriteVec && strings.HasSuffix(op.Name, ".log") {
+					writes++
+					return vfs.ErrShortWrite{N: op.Size / 2, Err: cause}
+				}
+				return nil
+			})
+			if advance(time.Minute); !errors.Is(p.Err(), cause) {
+				t.Fatalf("after %v the leadership has the error %v", cause, p.Err())
+			}
+			s.expectAll(p)
+			p.Abandon()
+			if synctest.Wait(); writes != 1 {
+				t.Errorf("the buffer was written %d times", writes)
+			}
+			s.intercept(nil)
+			p = s.take(p.Label())
+			advance(2 * time.Minute)
+			s.mustBuffer(bufferPage, p) // the pages are free again
+			s.failOver("b")
+		})
+	}
+}
+
+func TestFencedLeaderWritesItsBufferLate(t *testing.T) {
+	playBuffered(t, defaultBuffer, 2, func(t *testing.T, s *bufferScene) {
+		s.mustBuffer(2*bufferPage, s.logs...)
+		old, abandoned := s.journalBroker, s.logs[0]
+		s.journalBroker = newJournalBroker(t, s.server, "b", withBuffer(defaultBuffer))
+		s.logs = s.takeMany(2)
+		s.produce(10, s.logs...)
+		if writes := old.count(vfs.OpWriteVec, ".log", func() { abandoned.Abandon(); advance(time.Minute) }); writes != 2 {
+			t.Errorf("the old leader makes %d writes, want 2", writes)
+		}
+		s.failOver("c")
+	})
+}
+
+func TestCopiesIncludeTheBuffer(t *testing.T) {
+	for name, copyTo := range copiesOfALog {
+		t.Run(name, func(t *testing.T) {
+			playBuffered(t, defaultBuffer, 1, func(t *testing.T, s *bufferScene) {
+				s.mustBuffer(1, s.logs[0], s.logs[0])
+				expectRecords(t, s.take(copyTo(t, s.journalBroker, s.logs[0])), "[0-0 1-0]")
+			})
+		})
+	}
+}
+
+// Only a record of the newer epoch in a segment shows that the older manifest is not the highest.
+func TestLostManifestIsNoticedWithABuffer(t *testing.T) {
+	playBuffered(t, defaultBuffer, 1, func(t *testing.T, s *bufferScene) {
+		s.mustBuffer(10, s.logs...)
+		s.journalBroker = newJournalBroker(t, s.server, "b", withBuffer(defaultBuffer))
+		defer s.beginFailover()() // keeps the older manifest
+		p := s.take("p0")
+		s.produce(10, p)
+		next := newJournalBroker(t, s.server, "c", storage.Options{})
+		must(t, next.open("p0").Remove(fmt.Sprintf("manifest.%08x", int32(p.Epoch()))))
+		if _, err := next.engine.Take(t.Context(), next.open("p0"), storage.TakeOptions{Volume: next.volume, Config: storage.DefaultConfig()}); !isCorruption(err) {
+			t.Errorf("the takeover gives %v", err)
+		}
+	})
+}
+
+func (f *fleet) restartWithBuffers() {
+	f.kill()
+	f.journal = withBuffer(defaultBuffer).Journal
+	f.start(1)
+	f.recover()
+}
+
+// fillWithBuffers lets another program fill a volume whose reserve is smaller than the buffers.
+func fillWithBuffers(t *testing.T, fs vfs.FS) {
+	const reserve = 128 << 10
+	f := newFleet(t, fs, storage.VolumeOptions{Reserve: reserve}, 1, 4)
+	f.restartWithBuffers()
+	f.each(func(_ int, l *fleetLog) (err error) {
+		err = f.append(l, 64<<10)
+		for range 4 * reserve / (16 << 10) {
+			err = errors.Join(err, f.append(l, 16<<10))
+		}
+		return err
+	})
+	root, err := fs.OpenDir(".")
+	must(t, err)
+	defer root.Close()
+	must(t, root.Rename(".kaas-reserve", "kept")) // from takeEverything
+	takeEverything(t, fs)
+	must(t, root.Rename("kept", ".kaas-reserve"))
+	for _, l := range f.logs {
+		if err := l.Unbind(t.Context()); !errors.Is(err, storage.ErrStorageFull) || l.Err() == nil {
+			t.Fatalf("a sync of the buffer gives %v, and the leadership has the error %v", err, l.Err())
+		}
+	}
+	f.kill()
+	entries, err := root.List()
+	must(t, err)
+	for _, entry := range entries {
+		if strings.HasPrefix(entry.Name, "other-") {
+			must(t, root.Remove(entry.Name))
+		}
+	}
+	f.start(1)
+	f.recover()
+	f.expectServed()
+	f.expectWayOut()
+}
+
+func TestFullVolumeLosesNoBufferedRecord(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) { fillWithBuffers(t, unknownMount{vfs.NewMem(16 << 20)}) })
+}
+
+// unknownMount hides that a file system is local.
+type unknownMount struct{ vfs.FS }

@@ -1,0 +1,70 @@
+package journal
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"slices"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// A file that has lost its end looks like one whose last write a crash has torn. If segments are
+// buffered, no other file has those records after a kill. So the owner records how many bytes of each
+// file it has acknowledged. It never syncs that record: it survives a kill in the page cache, as an
+// unbuffered segment does, and after a power cut it is too low or invalid, which proves nothing.
+//
+// The lengths file lies beside the journal, because earlier releases cannot remove a journal that
+// holds an unknown file. It has a slot for each of the latest files: the file's number and length as
+// big-endian int64, and their CRC-32C.
+const (
+	lengthsSuffix = ".lengths"
+	lengthSlots   = 16
+	slotBytes     = 20
+)
+
+// recordLength follows the claim check of c, so those bytes were synced before any fence. Commits
+// call it in order.
+//
+// Four questions: a torn slot fails its checksum; nothing needs repeating; only the owner writes, and
+// a sweeper removes a file that it has created late; the journal's name is never used again.
+func (w *Writer) recordLength(c *Commit) error {
+	if !w.options.RecordLengths {
+		return nil
+	}
+	if w.lengths == nil {
+		file, err := w.witness.parent.Create(w.name + lengthsSuffix)
+		if err != nil {
+			return fmt.Errorf("record journal length: %w", err)
+		}
+		w.lengths = file
+	}
+	slot := binary.BigEndian.AppendUint64(make([]byte, 0, slotBytes), uint64(c.file))
+	slot = binary.BigEndian.AppendUint64(slot, uint64(c.end))
+	slot = binary.BigEndian.AppendUint32(slot, crc32.Checksum(slot, castagnoli))
+	if _, err := w.lengths.WriteAt(slot, c.file%lengthSlots*slotBytes); err != nil {
+		return fmt.Errorf("record journal length: %w", err)
+	}
+	return nil
+}
+
+// readLengths returns the least length of a journal's files, by name. The map is not nil.
+func readLengths(parent vfs.Dir, journal string) (map[string]int64, error) {
+	data, lengths := make([]byte, lengthSlots*slotBytes), map[string]int64{}
+	file, err := parent.Open(journal + lengthsSuffix)
+	if err == nil {
+		_, err = vfs.Direct(file).ReadAt(data, 0)
+		_ = file.Close()
+	}
+	if err != nil && !errors.Is(err, io.EOF) && !isGone(err) {
+		return nil, err
+	}
+	for slot := range slices.Chunk(data, slotBytes) {
+		if crc32.Checksum(slot[:16], castagnoli) == binary.BigEndian.Uint32(slot[16:]) {
+			lengths[fileName(int64(binary.BigEndian.Uint64(slot)))] = int64(binary.BigEndian.Uint64(slot[8:]))
+		}
+	}
+	return lengths, nil
+}
