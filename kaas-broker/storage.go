@@ -69,6 +69,7 @@ func (b *Broker) openEngine() error {
 		CompactionInterval: compaction.CompactionInterval,
 		CompactionMemory:   compaction.CompactionMemory,
 		CommitInterval:     b.config.Storage.CommitInterval,
+		Journal:            storage.JournalOptions{BufferBytes: caches.JournalBuffer},
 		TailCacheBytes:     caches.Tail,
 		CheckpointAfter:    checkpointAfter,
 		CheckpointEarly:    true,
@@ -83,6 +84,9 @@ func (b *Broker) cacheSizes() limits.Caches {
 	var configured limits.Caches
 	if b.config.Mode != config.ModeDev { // there the log itself is in memory
 		configured.Tail = b.config.Storage.TailCacheBytes
+		if !b.config.Storage.DisableJournal {
+			configured.JournalBuffer = b.config.Storage.JournalBufferBytes
+		}
 	}
 	if b.remote.store != nil {
 		configured.Remote = b.config.RemoteStorage.CacheBytes
@@ -91,7 +95,8 @@ func (b *Broker) cacheSizes() limits.Caches {
 	caches := configured.Within(memory)
 	if caches != configured {
 		b.log.Warn().Int64("memory_limit_bytes", memory).Int64("tail_cache_bytes", caches.Tail).Int64("remote_cache_bytes", caches.Remote).
-			Msg("reduced the caches to half of the memory limit; lower kaas.remote.cache.bytes or kaas.tail.cache.bytes, or raise the limit")
+			Int64("journal_buffer_bytes", caches.JournalBuffer).
+			Msg("reduced the caches to half of the memory limit; lower kaas.remote.cache.bytes, kaas.tail.cache.bytes or kaas.journal.buffer.bytes, or raise the limit")
 	}
 	return caches
 }

@@ -25,7 +25,8 @@ func (b *Broker) config() (*config.Config, error) {
 	arguments := []string{"--health-addr", "off"}
 	if b.cluster != nil {
 		arguments = append(arguments, "--node-id", strconv.Itoa(int(b.id)), "--data-dir", clusterDataDir, "--peer-listener", host+":0")
-		overrides = append(overrides, "kaas.storage.reserve.bytes=0")
+		// With a write buffer, records would be acknowledged before a file hook sees their write.
+		overrides = append(overrides, "kaas.storage.reserve.bytes=0", "kaas.journal.buffer.bytes=0")
 	}
 	if b.settings.remote != nil {
 		arguments = append(arguments, "--remote-storage", "memory://brokertest")

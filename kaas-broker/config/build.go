@@ -280,6 +280,7 @@ func (b *builder) storage() Storage {
 		FormatLevel:        b.integer(keyFormatLevel),
 		DisableJournal:     !b.values.value(keyJournal).Bool(),
 		CommitInterval:     b.milliseconds(keyCommitInterval),
+		JournalBufferBytes: b.values.value(keyJournalBuffer).Int64(),
 		TailCacheBytes:     b.values.value(keyTailCacheBytes).Int64(),
 		MemoryBytes:        b.values.value(keyMemoryBytes).Int64(),
 	}

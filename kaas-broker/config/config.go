@@ -230,6 +230,8 @@ type Storage struct {
 	FormatLevel int
 	// DisableJournal makes this broker commit each partition on its own.
 	DisableJournal bool
+	// JournalBufferBytes bounds the write buffers of journaled records; 0 means no buffers.
+	JournalBufferBytes int64
 	// CommitInterval is the least time between two commits of small appends.
 	CommitInterval time.Duration
 	// TailCacheBytes bounds the cache for consumers at the end of a partition; 0 means no cache.

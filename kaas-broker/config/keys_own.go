@@ -53,6 +53,7 @@ const (
 	keyMoveBytes       = "kaas.volume.move.bytes.per.second"
 	keyFormatLevel     = "kaas.format.level"
 	keyJournal         = "kaas.journal.enable"
+	keyJournalBuffer   = "kaas.journal.buffer.bytes"
 	keyCommitInterval  = "kaas.commit.interval.ms"
 	keyTailCacheBytes  = "kaas.tail.cache.bytes"
 	keySoftDelete      = "kaas.topic.soft.delete.ms"
@@ -141,6 +142,8 @@ var ownKeys = append([]Key{
 		"Format level to raise or lower the cluster to: 1 allows a rollback to releases without the journal, 2 allows the journal, 3 also the consumer group protocol, the second transaction protocol and group settings, and 4 also mirrors, tiered storage and share groups. With 0, a new directory starts at the highest level, and kaas format-level changes it."),
 	served(keyJournal, configdef.TypeBoolean, "true", static, nil,
 		"Commits small appends to many partitions with one write to a journal. It needs format level 2 or higher."),
+	served(keyJournalBuffer, configdef.TypeLong, "33554432", static, configdef.AtLeast(0),
+		"Memory in which journaled records wait for up to a minute before they go to their segments on a file server. It shortens the failover after a broker is killed. 0 disables the buffer."),
 	served(keyCommitInterval, configdef.TypeInt, "0", static, configdef.Between(0, 1000),
 		"Minimum time between two commits of small appends. It adds up to that much latency, and saves calls to the file server."),
 	served(keyTailCacheBytes, configdef.TypeLong, "33554432", static, configdef.AtLeast(0),

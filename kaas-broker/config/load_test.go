@@ -65,7 +65,7 @@ func TestDefaults(t *testing.T) {
 	if c.Storage != (config.Storage{
 		RetentionInterval: 5 * time.Minute, CompactionInterval: 15 * time.Second, CompactionMemory: 16 << 20, FsyncDeadline: 30 * time.Second, ReserveBytes: 16 << 20,
 		LeftoverRetention: time.Hour,
-		FilesPerPartition: 7, TailCacheBytes: 32 << 20,
+		FilesPerPartition: 7, TailCacheBytes: 32 << 20, JournalBufferBytes: 32 << 20,
 		ClaimCheck: "auto", Links: "auto",
 	}) {
 		t.Errorf("storage %+v", c.Storage)

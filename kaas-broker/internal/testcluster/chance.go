@@ -30,3 +30,9 @@ func (c *Cluster) survives(change fileserver.Change) bool {
 	fmt.Fprint(h, c.options.Seed, c.Elapsed(), change)
 	return h.Sum64()%2 == 0
 }
+
+// JournalBuffer returns a setting that gives a third of all seeds each the default write buffer, none,
+// and one of two pages.
+func JournalBuffer(seed uint64) string {
+	return fmt.Sprint("kaas.journal.buffer.bytes=", [...]int{0, 32 << 20, 8 << 10}[seed%3])
+}

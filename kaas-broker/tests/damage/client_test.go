@@ -86,6 +86,7 @@ func firstError(v reflect.Value) (err error) {
 
 // producer is an idempotent or transactional producer of one topic. Each topic has one partition.
 type producer struct {
+	acks            int16 // 0 stands for all
 	transactionalID *string
 	id              int64
 	epoch           int16
@@ -119,7 +120,7 @@ func (c *client) produce(topic string, from *producer, key string, size int) (in
 	binary.BigEndian.PutUint32(encoded[lengthAt:], uint32(len(encoded[lengthAt+4:])))
 	binary.BigEndian.PutUint32(encoded[checksumAt:], crc32.Checksum(encoded[checksumAt+4:], crc32.MakeTable(crc32.Castagnoli)))
 	response, err := ask[*kmsg.ProduceResponse](c, &kmsg.ProduceRequest{
-		TransactionID: from.transactionalID, Acks: -1, TimeoutMillis: timeoutMillis,
+		TransactionID: from.transactionalID, Acks: cmp.Or(from.acks, -1), TimeoutMillis: timeoutMillis,
 		Topics: []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: encoded}}}},
 	})
 	if err != nil {

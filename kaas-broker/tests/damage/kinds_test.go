@@ -77,6 +77,7 @@ var kinds = append(append([]kind{
 	{name: "journal origin", pattern: journals + `/origin\.\w+`},
 	{name: "journal witness", pattern: journals + `/[0-9-]+\.22222222[A-Z2-7]+`},
 	{name: "journal", pattern: journal},
+	{name: "journal lengths", pattern: journal + `\.lengths`},
 	{name: "journal claim", pattern: journal + `/open`},
 	{name: journalFile, pattern: journal + `/\d{20}\.journal`, blame: `journal`},
 

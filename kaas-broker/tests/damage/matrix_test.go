@@ -57,6 +57,9 @@ func newMatrix(t *testing.T) *matrix {
 	m := &matrix{seed: harness.Seed(t), sound: map[string]facts{}}
 	cryptotest.SetGlobalRandom(t, m.seed)
 	synctest.Test(t, func(t *testing.T) { m.history = populate(t, m.seed) })
+	if size := m.images[kill].segmentBytes(clicks); size > 5*recordSize {
+		t.Fatalf("the kill discards no write buffer: the segments of %s have %d bytes", clicks, size)
+	}
 	for _, stop := range stops {
 		seen, log := m.observe(t, m.images[stop])
 		m.sound[stop] = seen
@@ -70,7 +73,8 @@ func newMatrix(t *testing.T) *matrix {
 	return m
 }
 
-// cells returns every cell with TIER=nightly, and otherwise two of each kind.
+// cells returns every cell with TIER=nightly, and otherwise two of each kind, and those of a journal
+// that is the only copy of buffered records.
 func (m *matrix) cells(t *testing.T) (all []cell) {
 	found := map[string]map[string][]string{}
 	for _, stop := range stops {
@@ -91,7 +95,8 @@ func (m *matrix) cells(t *testing.T) (all []cell) {
 		}
 		if !testtier.Long() {
 			m.random(k.name).Shuffle(len(cells), func(i, j int) { cells[i], cells[j] = cells[j], cells[i] })
-			cells = cells[:min(2, len(cells))]
+			sampled := min(2, len(cells))
+			cells = append(cells[:sampled], slices.DeleteFunc(cells[sampled:], func(c cell) bool { return !c.is(journalFile) || c.stop != kill })...)
 		}
 		all = append(all, cells...)
 	}

@@ -15,7 +15,7 @@ const (
 	orders   = "orders"   // rolled segments, and deleted records
 	payments = "payments" // committed, aborted and open transactions
 	prices   = "prices"   // compacted
-	clicks   = "clicks"   // its tail is synced only in the journal
+	clicks   = "clicks"   // its tail is only in the journal and the write buffer
 	uploads  = "uploads"  // its tail is not in the journal, and it has moved to the second volume
 )
 

@@ -34,7 +34,7 @@ var fixedLimits = []struct {
 	{`file (data/__cluster/remote_owner|remote/#|remote/#/__cluster|remote/~store-#)`, 1},
 	{`file (data|bulk|data/__cluster)/(.kaas-snapshots|.kaas-trials|__cluster.journal)`, 1},
 	{`file (data|bulk)/.kaas-latency.#`, brokers},
-	{`file .*/__cluster.journal/(origin.#|LIVE.#/(open|#.journal))`, brokers},
+	{`file .*/__cluster.journal/(origin.#|LIVE.#.lengths|LIVE.#/(open|#.journal))`, brokers},
 	{`file .*/__cluster.journal/LIVE.#`, 2 * brokers}, // a journal and its witness
 	// The indexes of the one segment that each partition has at the start.
 	{`file (data/ledger|bulk/input)/#/#/#.#.(time|txn)?index`, partitions},

@@ -104,6 +104,10 @@ func newWorld(t *testing.T, header string) *world {
 		setup.Volumes = append(setup.Volumes, o.Volumes...)
 	}
 	o.Settings = append(o.Settings, "kaas.offsets.topic.enable="+cmp.Or(options["offsets-topic"], "false"))
+	o.Settings = append(o.Settings, testcluster.JournalBuffer(o.Seed))
+	if o.Seed%2 == 0 { // a script's commits seldom overlap, so few would be journaled
+		o.Settings = append(o.Settings, "kaas.commit.interval.ms=1")
+	}
 	w.here = newSite(t, o)
 	w.here.echoes, w.here.softDeletes = options["offsets-topic"] != "", setup.SoftDeletion > 0
 	w.here.remote = setup.Remote

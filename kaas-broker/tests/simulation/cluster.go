@@ -90,6 +90,7 @@ func newCluster(t Verdict, o testcluster.Options) *Cluster {
 	if o.Seed%2 == 0 {
 		o.Settings = append([]string{"kaas.commit.interval.ms=1"}, o.Settings...)
 	}
+	o.Settings = append([]string{testcluster.JournalBuffer(o.Seed)}, o.Settings...)
 	if o.Volumes == nil {
 		o.Volumes = volumes[1:]
 	}

@@ -53,7 +53,7 @@ func (c *Cluster) damage(t Trouble) {
 	}
 	hit := &targets[random.IntN(len(targets))]
 	p := c.Process(hit.node)
-	if hit.inJournal() || random.IntN(2) == 0 { // only the loss of the page cache makes a journal matter
+	if random.IntN(2) == 0 || hit.inJournal() && random.IntN(2) == 0 { // after a kill, a journal matters only with buffers
 		p.PowerOff()
 	} else {
 		p.Kill()

@@ -244,7 +244,7 @@ func (c *produceCall) appendOne(ctx context.Context, pending *pendingAppend) (st
 	if err != nil {
 		return storage.Ticket{}, err
 	}
-	var options storage.AppendOptions
+	options := storage.AppendOptions{WriteThrough: c.request.Acks == acksLeader}
 	if pending.verification != nil {
 		options.Verified = *pending.verification
 	}
