@@ -79,7 +79,7 @@ func TestNotes(t *testing.T) {
 		},
 		"a cache above the memory limit": {
 			[]string{"remoteStorage.url=s3://cold", "remoteStorage.cacheSize=2Gi"},
-			[]string{"add up to 2080Mi. Brokers reduce them to 512Mi"},
+			[]string{"add up to 2112Mi. Brokers reduce them to 512Mi"},
 			nil,
 		},
 		"an override for the current remote store": {
@@ -89,12 +89,12 @@ func TestNotes(t *testing.T) {
 		},
 		"a large tail cache": {
 			[]string{`broker.config.kaas\.tail\.cache\.bytes=1073741824`, "broker.resources.limits.memory=1.5G"},
-			[]string{"add up to 1024Mi. Brokers reduce them to 715Mi"},
+			[]string{"add up to 1056Mi. Brokers reduce them to 715Mi"},
 			nil,
 		},
 		"a tail cache with a unit": {
 			[]string{`broker.config.kaas\.tail\.cache\.bytes=1GiB`, "broker.resources.limits.memory=1.5G"},
-			[]string{"add up to 1024Mi. Brokers reduce them to 715Mi"},
+			[]string{"add up to 1056Mi. Brokers reduce them to 715Mi"},
 			nil,
 		},
 		"teams without NetworkPolicies, and a size without a unit": {

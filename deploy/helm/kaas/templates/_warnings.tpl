@@ -2,10 +2,13 @@
 {{- define "kaas.warnings" -}}
 {{- $remote := include "kaas.remoteStorage" . | fromYaml -}}
 {{- $caches := dig "kaas.tail.cache.bytes" "32Mi" .Values.broker.config | include "kaas.bytes" | int64 -}}
+{{- if ne (dig "kaas.journal.enable" true .Values.broker.config | toString) "false" -}}
+{{- $caches = add $caches (dig "kaas.journal.buffer.bytes" "32Mi" .Values.broker.config | include "kaas.bytes") -}}
+{{- end -}}
 {{- if $remote.url }}{{ $caches = add $caches (include "kaas.bytes" $remote.cacheSize) }}{{ end -}}
 {{- $allowed := div (((.Values.broker.resources).limits).memory | default 0 | include "kaas.bytes") 2 -}}
 {{- if and $allowed (gt $caches $allowed) -}}
-WARNING: remoteStorage.cacheSize and kaas.tail.cache.bytes add up to {{ div $caches 1048576 }}Mi. Brokers reduce them to {{ div $allowed 1048576 }}Mi, half of their memory limit. Lower them, or raise broker.resources.limits.memory.
+WARNING: remoteStorage.cacheSize, kaas.tail.cache.bytes and kaas.journal.buffer.bytes add up to {{ div $caches 1048576 }}Mi. Brokers reduce them to {{ div $allowed 1048576 }}Mi, half of their memory limit. Lower them, or raise broker.resources.limits.memory.
 
 {{ end -}}
 {{- if and $remote.url (eq $remote.url (toString $remote.replaceUrl)) -}}

@@ -307,7 +307,7 @@
         says which.
     - name: kaas.storage.journal.replayed.records
       advice: >-
-        Normal after a broker's machine has failed.
+        Normal after a broker was killed, or its machine has failed.
     - name: kaas.storage.takeover.dropped.bytes
       advice: >-
         A few after a crash. Many: records may be lost, and the log names the saved file.
