@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/health"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/closefirst"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/loglevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/traffic"
@@ -57,6 +58,7 @@ type Broker struct {
 	server     *protocol.Server
 	limiting   sync.Mutex // held while the server gets its limits
 	admission  limits.Admission
+	tcp        *closefirst.Sockets
 	health     *health.Server
 	statusPage *statuspage.Page
 
@@ -124,6 +126,7 @@ func Open(ctx context.Context, o Options) (*Broker, error) {
 	}
 	for _, step := range []func(context.Context) error{
 		b.openCounters,
+		b.openNetwork,
 		b.bindListeners,
 		b.openHealth,
 		b.openAccess,

@@ -41,7 +41,7 @@ func (b *Broker) limitConnections() {
 	values, budget := b.settings.Values(), b.fileBudget()
 	budget.MaxConnections = values.Network().MaxConnections
 	b.admission.Configure(limits.AdmissionOptions{
-		Budget: budget, Partitions: b.catalog.Snapshot().Partitions(), Server: b.server, OpenFiles: limits.OpenFiles, Logger: b.log,
+		Budget: budget, Partitions: b.catalog.Snapshot().Partitions(), Server: b.server, OpenFiles: b.tcp.OpenFiles, Logger: b.log,
 		SetLimit: func(connections int) { listeners.ApplyLimits(b.server, b.config.Listeners, values, connections) },
 	})
 }
@@ -54,6 +54,7 @@ func (b *Broker) followOpenFiles(ctx context.Context) error {
 	defer ticker.Stop()
 	b.limitConnections()
 	for {
+		b.closeSocketsFirstOnNFS()
 		select {
 		case <-changed:
 			b.limitConnections()
