@@ -10,11 +10,12 @@ const (
 	CompletingRebalance              // waiting for the leader's assignment
 	Stable                           // every member has its assignment
 	Dead                             // deleted, or no longer here
-	Assigning                        // of type Consumer: the target assignment is out of date
-	Reconciling                      // of type Consumer: members are moving to the target assignment
+	Assigning                        // of type Consumer or Streams: the target assignment is out of date
+	Reconciling                      // of type Consumer or Streams: members are moving to the target assignment
+	NotReady                         // of type Streams: topics are missing or incorrectly partitioned
 )
 
-var stateNames = [...]string{"Empty", "PreparingRebalance", "CompletingRebalance", "Stable", "Dead", "Assigning", "Reconciling"}
+var stateNames = [...]string{"Empty", "PreparingRebalance", "CompletingRebalance", "Stable", "Dead", "Assigning", "Reconciling", "NotReady"}
 
 // String returns Kafka's name of the state, as it is on the wire.
 func (s State) String() string {

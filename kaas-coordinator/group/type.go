@@ -8,6 +8,7 @@ const (
 	Classic  Type = iota // JoinGroup and SyncGroup, or offsets only
 	Consumer             // ConsumerGroupHeartbeat (KIP-848); may have classic members, too
 	Share                // ShareGroupHeartbeat (KIP-932)
+	Streams              // StreamsGroupHeartbeat (KIP-1071)
 )
 
 // String returns Kafka's name of the type, as it is on the wire.
@@ -17,6 +18,8 @@ func (t Type) String() string {
 		return "consumer"
 	case Share:
 		return "share"
+	case Streams:
+		return "streams"
 	default:
 		return "classic"
 	}
