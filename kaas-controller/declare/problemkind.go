@@ -75,6 +75,9 @@ const (
 	// GroupMetricsOmitted means that an active group has no lag metric, because of the limit on
 	// series.
 	GroupMetricsOmitted ProblemKind = "GroupMetricsOmitted"
+	// StreamsGroupNotReady means that the members of a streams group have had no tasks for a minute,
+	// because topics of its topology are missing or have the wrong partition counts.
+	StreamsGroupNotReady ProblemKind = "StreamsGroupNotReady"
 	// CommitsSlow means that writes to a volume are slow, or that its file calls hang.
 	CommitsSlow ProblemKind = "CommitsSlow"
 	// CompactionFailing means that a partition's last compaction failed or skipped batches.
@@ -190,6 +193,7 @@ var problemClasses = [...]ProblemClass{
 	{CommitsSlow, SeverityWarning, ScopeCluster, "KaasCommitsSlow"},
 	{CoordinatorMemoryLow, SeverityWarning, ScopeBroker, "KaasCoordinatorMemoryLow"},
 	{GroupMetricsOmitted, SeverityWarning, ScopeBroker, "KaasGroupMetricsOmitted"},
+	{StreamsGroupNotReady, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{CompactionFailing, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{MoveFailing, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{CleanupPaused, SeverityWarning, ScopeCluster, "KaasProblem"},
