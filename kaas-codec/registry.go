@@ -48,6 +48,8 @@ var newerKeys = []ApiSpec{
 	{77, "ShareGroupDescribe", 1, 1, 0},
 	{78, "ShareFetch", 1, 2, 0},
 	{79, "ShareAcknowledge", 1, 2, 0},
+	{88, "StreamsGroupHeartbeat", 0, 1, 0},
+	{89, "StreamsGroupDescribe", 0, 1, 0},
 	{90, "DescribeShareGroupOffsets", 0, 1, 0},
 	{91, "AlterShareGroupOffsets", 0, 0, 0},
 	{92, "DeleteShareGroupOffsets", 0, 0, 0},
@@ -68,9 +70,9 @@ func newLatest() Registry {
 }
 
 // Latest returns the registry of everything that this release decodes: the keys of Specs and those
-// of the consumer group protocol (KIP-848) and of share groups (KIP-932), up to their versions in
-// Apache Kafka 4.4.0. It grows with later releases, so a server should advertise only the versions
-// that it implements.
+// of the consumer group protocol (KIP-848), of share groups (KIP-932) and of streams groups
+// (KIP-1071), up to their versions in Apache Kafka 4.4.0. It grows with later releases, so a server
+// should advertise only the versions that it implements.
 func Latest() Registry { return latest }
 
 // Specs returns every row, ascending by key. The slice is the caller's.

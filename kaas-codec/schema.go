@@ -63,6 +63,8 @@ var schemas = map[int16][]field{
 	77: shareGroupDescribeSchema,
 	78: shareFetchSchema,
 	79: shareAcknowledgeSchema,
+	88: streamsGroupHeartbeatSchema,
+	89: streamsGroupDescribeSchema,
 	90: describeShareGroupOffsetsSchema,
 	91: alterShareGroupOffsetsSchema,
 	92: deleteShareGroupOffsetsSchema,

@@ -66,7 +66,7 @@ func isRoutine(key kmsg.Key, code int16) bool {
 		return code == unsupportedVersion
 	case kmsg.JoinGroup:
 		return code == memberIDRequired
-	case kmsg.DescribeGroups, kmsg.ConsumerGroupDescribe, kmsg.ShareGroupDescribe:
+	case kmsg.DescribeGroups, kmsg.ConsumerGroupDescribe, kmsg.ShareGroupDescribe, kmsg.StreamsGroupDescribe:
 		return code == groupIDNotFound
 	case kmsg.DescribeACLs:
 		return code == securityDisabled

@@ -38,5 +38,6 @@ write transactions 4.3.1 write 24:5 25:4 26:4 27:2 28:4 66:1
 write admin 4.3.1 write 35:5 45:1 55:2 57:2 74:1
 write share 4.3.1 write 76:1 77:1 78:1 79:1 90 91 92
 write core 4.4.0 write 18:5 28:6 42:3
+write streams 4.4.0 write 88 89
 write versions 4.4.0 versions
 run 3.7.2 GoldenBatches "$here/../../batch/testdata/golden"
