@@ -247,6 +247,7 @@ func (b *builder) groups() Groups {
 		MaxOffsetMetadata:     b.integer("offset.metadata.max.bytes"),
 		Consumer:              b.consumerGroups(),
 		Share:                 b.shareGroups(),
+		Streams:               b.streamsGroups(),
 	}
 }
 

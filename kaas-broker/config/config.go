@@ -173,6 +173,8 @@ type Groups struct {
 	Consumer ConsumerGroups
 	// Share is about share groups (KIP-932), to which none of the fields above apply.
 	Share ShareGroups
+	// Streams is about streams groups, as the broker was started.
+	Streams StreamsGroups
 }
 
 // Transactions is about transactional producers and their ids.

@@ -115,7 +115,7 @@ func assignorNames(value configdef.Value) ([]string, error) {
 	return names, nil
 }
 
-// boundedKeys are the keys of a Bounded.
+// boundedKeys are the keys of a Bounded. Without a key, the lower bound is 0.
 type boundedKeys struct{ value, min, max string }
 
 var (

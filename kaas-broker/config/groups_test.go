@@ -14,6 +14,7 @@ func TestGroups(t *testing.T) {
 		OffsetRetention: 7 * 24 * time.Hour, OffsetCheckInterval: 10 * time.Minute, MaxOffsetMetadata: 4096, OffsetCommitTimeout: 5 * time.Second,
 		Consumer: defaultConsumerGroups(),
 		Share:    config.Values{}.ShareGroups(),
+		Streams:  config.Values{}.StreamsGroups(),
 	}
 	if got := load(t, nil, nil, "").Groups; got != defaults {
 		t.Errorf("without settings: %+v", got)
@@ -23,6 +24,7 @@ func TestGroups(t *testing.T) {
 		OffsetRetention: time.Hour, OffsetCheckInterval: time.Second, MaxOffsetMetadata: 10, OffsetCommitTimeout: 2 * time.Second,
 		Consumer: defaultConsumerGroups(),
 		Share:    config.Values{}.ShareGroups(),
+		Streams:  config.Values{}.StreamsGroups(),
 	}
 	c := load(t, nil, nil, `group.min.session.timeout.ms=1000
 group.max.session.timeout.ms=60000

@@ -60,7 +60,7 @@ var tables = [][]Key{
 }
 
 // newerTables are the keys that Kafka has added between 3.7.2 and 4.4.0.
-var newerTables = [][]Key{newerKeys, newerConsumerKeys, shareKeys}
+var newerTables = [][]Key{newerKeys, newerConsumerKeys, shareKeys, streamsKeys}
 
 var allTables = slices.Concat(tables, newerTables, [][]Key{ownKeys})
 

@@ -14,7 +14,7 @@ const (
 )
 
 // consumerKeys are the keys of the consumer group protocol (KIP-848) that Kafka 3.7 already had.
-// Their defaults are those of Kafka 4.3.1, without the Streams protocol.
+// Their defaults are those of Kafka 4.3.1.
 var consumerKeys = []Key{
 	served(keyAssignors, configdef.TypeList, "uniform,range", static, nil,
 		"Server-side assignors that members may choose with group.remote.assignor: uniform and range, by name or by Kafka's class name. The first is the default. kaas cannot load custom classes."),
@@ -32,8 +32,8 @@ var consumerKeys = []Key{
 		"Lower bound of group.consumer.session.timeout.ms and of each group's consumer.session.timeout.ms."),
 	served("group.consumer.session.timeout.ms", configdef.TypeInt, "45000", static, configdef.AtLeast(1),
 		"Time without a heartbeat after which a member with group.protocol=consumer is removed, unless its group sets consumer.session.timeout.ms."),
-	served(keyProtocols, configdef.TypeList, "classic,consumer", static, rebalanceProtocols,
-		"Group protocols that clients may use. It must contain classic. The consumer protocol also needs format level 3. The values share and streams have no effect."),
+	served(keyProtocols, configdef.TypeList, "classic,consumer,streams", static, rebalanceProtocols,
+		"Group protocols that clients may use. It must contain classic. The consumer protocol also needs format level 3, and streams level 5. The value share has no effect."),
 }
 
 // newerConsumerKeys are the keys of that protocol that came after Kafka 3.7.

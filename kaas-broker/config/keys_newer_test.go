@@ -28,7 +28,7 @@ func TestNewerKeysAreKafkas(t *testing.T) {
 	}
 	untyped := []string{
 		"config.providers", "errors.deadletterqueue.auto.create.topics.enable", "errors.deadletterqueue.topic.name.prefix",
-		"group.streams.assignors", "group.streams.rack.aware.assignment.tags", "group.streams.topology.description.plugin.class",
+		"group.streams.assignors", "group.streams.topology.description.plugin.class",
 	}
 	keys, matched := config.NewerKeys(), 0
 	for _, row := range rows {
@@ -80,7 +80,7 @@ func TestNewerKeysAreDescribedWhereSetOrNamed(t *testing.T) {
 func TestInvalidValuesOfNewerKeys(t *testing.T) {
 	for name, text := range map[string]string{
 		"compression.gzip.level": "0", "compression.lz4.level": "18", "compression.zstd.level": "23",
-		"group.consumer.assignment.interval.ms": "15001",
+		"group.consumer.assignment.interval.ms": "15001", "group.streams.assignment.interval.ms": "15001",
 	} {
 		if _, _, err := (config.Values{}).CheckChange(name, text, true); !errors.Is(err, configdef.ErrInvalidValue) {
 			t.Errorf("changing %s to %s: %v", name, text, err)

@@ -139,7 +139,7 @@ var ownKeys = append([]Key{
 	served(keyMoveBytes, configdef.TypeLong, "0", static, configdef.AtLeast(0),
 		"Copy rate limit for each partition that moves to another volume. 0 means no limit. Two partitions move to a volume at a time."),
 	served(keyFormatLevel, configdef.TypeInt, "0", static, configdef.Between(0, int64(clusterdir.MaxLevel())),
-		"Format level to raise or lower the cluster to: 1 allows a rollback to releases without the journal, 2 allows the journal, 3 also the consumer group protocol, the second transaction protocol and group settings, and 4 also mirrors, tiered storage and share groups. With 0, a new directory starts at the highest level, and kaas format-level changes it."),
+		"Format level to raise or lower the cluster to: 1 allows a rollback to releases without the journal, 2 allows the journal, 3 also the consumer group protocol, the second transaction protocol and group settings, 4 also mirrors, tiered storage and share groups, and 5 also streams groups. With 0, a new directory starts at the highest level, and kaas format-level changes it."),
 	served(keyJournal, configdef.TypeBoolean, "true", static, nil,
 		"Commits small appends to many partitions with one write to a journal. It needs format level 2 or higher."),
 	served(keyJournalBuffer, configdef.TypeLong, "33554432", static, configdef.AtLeast(0),

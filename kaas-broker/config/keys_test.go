@@ -21,7 +21,7 @@ var deviations = map[string]*string{
 	"node.id":                               text("0"),
 	"socket.send.buffer.bytes":              text("262144"),
 	"group.consumer.assignors":              text("uniform,range"),
-	"group.coordinator.rebalance.protocols": text("classic,consumer"),
+	"group.coordinator.rebalance.protocols": text("classic,consumer,streams"),
 	"sasl.enabled.mechanisms":               text("SCRAM-SHA-512,SCRAM-SHA-256"),
 }
 

@@ -91,8 +91,11 @@ func (v Values) CheckChange(name, text string, oneBroker bool) (kept string, kee
 	if err != nil {
 		return "", false, err
 	}
-	if name == assignmentIntervalKeys.value {
-		if err := assignmentIntervalKeys.check(v.Under(map[string]string{name: text}, nil)); err != nil {
+	for _, keys := range [...]boundedKeys{assignmentIntervalKeys, streamsAssignmentKeys} {
+		if name != keys.value {
+			continue
+		}
+		if err := keys.check(v.Under(map[string]string{name: text}, nil)); err != nil {
 			return "", false, err
 		}
 	}

@@ -34,8 +34,8 @@ func (s *settings) optedIn(key string) bool {
 	case isTieringKey(key):
 		_, hasStore := s.winners[keyRemoteURL]
 		return hasStore
-	case hasKey(shareKeys, key):
-		return false // format level 4 may be meant for another feature
+	case hasKey(shareKeys, key), hasKey(streamsKeys, key):
+		return false // the format level may be meant for another feature
 	default:
 		level, _ := strconv.Atoi(strings.TrimSpace(s.winners[keyFormatLevel].raw))
 		return level >= int(clusterdir.CoordinatorLevel)

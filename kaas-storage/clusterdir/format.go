@@ -28,6 +28,8 @@ const (
 	MirrorLevel Level = 4
 	// ShareLevel adds the coordinator records of share groups (KIP-932).
 	ShareLevel Level = 4
+	// StreamsLevel adds the coordinator records of streams groups (KIP-1071).
+	StreamsLevel Level = 5
 	// HighestLevel is the highest level of release v0.0.3.
 	//
 	// Deprecated: Use MaxLevel, which rises with new releases.
@@ -35,7 +37,7 @@ const (
 )
 
 // MaxLevel returns the highest level that this release supports.
-func MaxLevel() Level { return MirrorLevel }
+func MaxLevel() Level { return StreamsLevel }
 
 // Format is a cluster's format level, and the progress of a change to it. All three levels are
 // equal unless a change is under way. Level <= Target <= Ceiling always holds.

@@ -11,13 +11,15 @@ type Losses struct {
 	TopicSettings map[string]map[string]string `json:"topicSettings,omitempty"`
 	// LockedOut names the groups with members of the consumer group protocol, for a message.
 	LockedOut string `json:"lockedOut,omitempty"`
+	// StreamsLockedOut names the streams groups with members, likewise.
+	StreamsLockedOut string `json:"streamsLockedOut,omitempty"`
 	// Incomplete says why groups may be missing.
 	Incomplete string `json:"incomplete,omitempty"`
 }
 
 // IsEmpty reports whether there is nothing to tell.
 func (l Losses) IsEmpty() bool {
-	return l.ShareGroupCount+len(l.GroupSettings)+len(l.TopicSettings) == 0 && l.LockedOut+l.Incomplete == ""
+	return l.ShareGroupCount+len(l.GroupSettings)+len(l.TopicSettings) == 0 && l.LockedOut+l.StreamsLockedOut+l.Incomplete == ""
 }
 
 // CheckDeletion is the tagged field of a DeleteTopics request that names no topics, so that an

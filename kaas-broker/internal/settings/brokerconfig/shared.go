@@ -23,6 +23,8 @@ type SharedValue struct {
 	Given string `json:"given,omitempty"`
 }
 
+const protocolsKey = "group.coordinator.rebalance.protocols"
+
 // sharedKeys decide what a partition's leader, a coordinator or the active controller does. These
 // roles move between brokers. Topic defaults and group settings are added to them.
 var sharedKeys = []string{
@@ -66,6 +68,10 @@ func Shared(values config.Values) map[string]SharedValue {
 			shared[name] = SharedValue{Effective: text, Given: given(values, name, text)}
 		}
 	}
+	if !values.Set(protocolsKey) {
+		// The default of v0.0.7, or each rolling upgrade would report a difference.
+		shared[protocolsKey] = SharedValue{Effective: "classic,consumer", Given: shared[protocolsKey].Given}
+	}
 	return shared
 }
 
@@ -85,7 +91,7 @@ func canonical(name, text string) string {
 		for user := range strings.SplitSeq(text, ";") {
 			members = append(members, strings.TrimSpace(user))
 		}
-	case "log.cleanup.policy", "kaas.leader.racks", "kaas.mirror.allowed.networks", "group.coordinator.rebalance.protocols",
+	case "log.cleanup.policy", "kaas.leader.racks", "kaas.mirror.allowed.networks", protocolsKey,
 		"sasl.enabled.mechanisms", "sasl.oauthbearer.expected.audience":
 		members = strings.Split(text, ",")
 	default:

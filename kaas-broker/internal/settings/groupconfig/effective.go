@@ -24,9 +24,10 @@ type Resolver struct {
 
 // defaults are the broker's settings under one policy.
 type defaults struct {
-	policy *policy.Policy
-	groups config.ConsumerGroups
-	shares config.ShareGroups
+	policy  *policy.Policy
+	groups  config.ConsumerGroups
+	shares  config.ShareGroups
+	streams config.StreamsGroups
 }
 
 func (d *defaults) own(group string) map[string]string {
@@ -64,7 +65,7 @@ func (r *Resolver) defaults() *defaults {
 	if p != nil {
 		values = values.Under(p.Settings[r.node], p.Settings[policy.AllBrokers])
 	}
-	d := &defaults{policy: p, groups: values.ConsumerGroups(), shares: values.ShareGroups()}
+	d := &defaults{policy: p, groups: values.ConsumerGroups(), shares: values.ShareGroups(), streams: values.StreamsGroups()}
 	r.cached.Store(d)
 	return d
 }

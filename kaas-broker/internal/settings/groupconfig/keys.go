@@ -3,6 +3,7 @@ package groupconfig
 import (
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
@@ -22,13 +23,23 @@ const (
 	keyRenewEnable            = "share.renew.acknowledge.enable"
 	keyShareSessionTimeout    = "share.session.timeout.ms"
 
+	keyRecoveryLag               = "streams.acceptable.recovery.lag"
+	keyStreamsAssignmentInterval = "streams.assignment.interval.ms"
+	keyStreamsHeartbeatInterval  = "streams.heartbeat.interval.ms"
+	keyInitialDelay              = "streams.initial.rebalance.delay.ms"
+	keyRackAwareTags             = "streams.rack.aware.assignment.tags"
+	keyStreamsSessionTimeout     = "streams.session.timeout.ms"
+	keyTaskOffsetInterval        = "streams.task.offset.interval.ms"
+
+	// StandbyReplicas is the number of standbys for each stateful task of a streams group.
+	StandbyReplicas = "streams.num.standby.replicas"
+
 	// DeadLetterTopic names a share group's dead-letter topic (KIP-1191).
 	DeadLetterTopic = "errors.deadletterqueue.topic.name"
 	// DeadLetterCopy gives each letter the key and the value of its record.
 	DeadLetterCopy = "errors.deadletterqueue.copy.record.enable"
 
 	noOffload = "No effect: kaas has no background threads for assignments."
-	noStreams = "No effect: kaas does not have the Streams group protocol."
 )
 
 // Key is one group key.
@@ -58,11 +69,13 @@ var keys = []Key{
 	bounded(keyLockDuration, 1000, "Time that a member has to acknowledge a record before it is delivered again."),
 	standalone(keyRenewEnable, configdef.TypeBoolean, "true", nil, "Whether members may renew their acquisition locks."),
 	bounded(keyShareSessionTimeout, 1, "Time without a heartbeat after which a member is removed from the share group."),
-	bounded("streams.assignment.interval.ms", 0, noStreams),
-	bounded("streams.heartbeat.interval.ms", 1, noStreams),
-	number("streams.initial.rebalance.delay.ms", 0, "", "", noStreams),
-	number("streams.num.standby.replicas", 0, "", "group.streams.max.standby.replicas", noStreams),
-	bounded("streams.session.timeout.ms", 1, noStreams),
+	bounded(keyStreamsAssignmentInterval, 0, "Minimum time between two computations of the streams group's assignment."),
+	bounded(keyStreamsHeartbeatInterval, 1,
+		"Heartbeat interval that the coordinator gives to the streams group's members. It must be less than the session timeout."),
+	number(keyInitialDelay, 0, "", "", "Time that the empty streams group waits for more members before it assigns tasks."),
+	number(StandbyReplicas, 0, "", "group.streams.max.standby.replicas",
+		"Number of standbys for each stateful task. It replaces the application's num.standby.replicas."),
+	bounded(keyStreamsSessionTimeout, 1, "Time without a heartbeat after which a member is removed from the streams group."),
 }
 
 // newerKeys came with Kafka 4.4. They are described only where they are set.
@@ -72,12 +85,16 @@ var newerKeys = []Key{
 	standalone(DeadLetterTopic, configdef.TypeString, "", notInternal,
 		"Topic that gets a dead letter for each record that the share group rejects or delivers too often. Empty means none."),
 	standalone("share.assignor.offload.enable", configdef.TypeBoolean, "true", nil, noOffload),
-	standalone("streams.acceptable.recovery.lag", configdef.TypeLong, "10000", configdef.AtLeast(0), noStreams),
-	standalone("streams.assignor.name", configdef.TypeString, "", nil, noStreams),
-	standalone("streams.assignor.offload.enable", configdef.TypeBoolean, "true", nil, noStreams),
-	standalone("streams.num.warmup.replicas", configdef.TypeInt, "2", configdef.AtLeast(0), noStreams),
-	standalone("streams.rack.aware.assignment.tags", configdef.TypeList, "", nil, noStreams),
-	standalone("streams.task.offset.interval.ms", configdef.TypeInt, "60000", configdef.AtLeast(1), noStreams),
+	standalone(keyRecoveryLag, configdef.TypeLong, strconv.Itoa(defaultRecoveryLag), configdef.AtLeast(0),
+		"Changelog lag at which a task counts as caught up. It is sent to the members, and does not affect the assignment."),
+	standalone("streams.assignor.name", configdef.TypeString, "", nil, "No effect: the only assignor is sticky."),
+	standalone("streams.assignor.offload.enable", configdef.TypeBoolean, "true", nil, noOffload),
+	standalone("streams.num.warmup.replicas", configdef.TypeInt, "2", configdef.AtLeast(0), "No effect: as in Kafka, the sticky assignor has no warm-up tasks."),
+	{Broker: "group." + keyRackAwareTags, Definition: configdef.Definition{
+		Name: keyRackAwareTags, Type: configdef.TypeList, Doc: "Client tags that members are warned about if they lack them. They do not affect the assignment.",
+	}},
+	standalone(keyTaskOffsetInterval, configdef.TypeInt, strconv.Itoa(defaultTaskOffsetMillis), configdef.AtLeast(1),
+		"Interval at which the members of the streams group report the offsets of their tasks."),
 }
 
 var allKeys = slices.SortedFunc(slices.Values(slices.Concat(keys, newerKeys)), func(a, b Key) int { return strings.Compare(a.Name, b.Name) })

@@ -251,13 +251,15 @@ func (x *InspectSlotRequest) GetSlot() int32 {
 }
 
 type InspectSlotResponse struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	GroupCount      int32                  `protobuf:"varint,1,opt,name=group_count,json=groupCount,proto3" json:"group_count,omitempty"` // groups with members of the consumer group protocol
-	Groups          []string               `protobuf:"bytes,2,rep,name=groups,proto3" json:"groups,omitempty"`                            // the ids of the first few, shortened
-	ShareGroupCount int32                  `protobuf:"varint,3,opt,name=share_group_count,json=shareGroupCount,proto3" json:"share_group_count,omitempty"`
-	ShareGroups     []string               `protobuf:"bytes,4,rep,name=share_groups,json=shareGroups,proto3" json:"share_groups,omitempty"` // likewise
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	GroupCount        int32                  `protobuf:"varint,1,opt,name=group_count,json=groupCount,proto3" json:"group_count,omitempty"` // groups with members of the consumer group protocol
+	Groups            []string               `protobuf:"bytes,2,rep,name=groups,proto3" json:"groups,omitempty"`                            // the ids of the first few, shortened
+	ShareGroupCount   int32                  `protobuf:"varint,3,opt,name=share_group_count,json=shareGroupCount,proto3" json:"share_group_count,omitempty"`
+	ShareGroups       []string               `protobuf:"bytes,4,rep,name=share_groups,json=shareGroups,proto3" json:"share_groups,omitempty"`                      // likewise
+	StreamsGroupCount int32                  `protobuf:"varint,5,opt,name=streams_group_count,json=streamsGroupCount,proto3" json:"streams_group_count,omitempty"` // streams groups with members
+	StreamsGroups     []string               `protobuf:"bytes,6,rep,name=streams_groups,json=streamsGroups,proto3" json:"streams_groups,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *InspectSlotResponse) Reset() {
@@ -314,6 +316,20 @@ func (x *InspectSlotResponse) GetShareGroupCount() int32 {
 func (x *InspectSlotResponse) GetShareGroups() []string {
 	if x != nil {
 		return x.ShareGroups
+	}
+	return nil
+}
+
+func (x *InspectSlotResponse) GetStreamsGroupCount() int32 {
+	if x != nil {
+		return x.StreamsGroupCount
+	}
+	return 0
+}
+
+func (x *InspectSlotResponse) GetStreamsGroups() []string {
+	if x != nil {
+		return x.StreamsGroups
 	}
 	return nil
 }
@@ -421,13 +437,15 @@ const file_kaas_peer_v1_format_proto_rawDesc = "" +
 	"\btopic_id\x18\x01 \x01(\tR\atopicId\"\x1a\n" +
 	"\x18AwaitTopicClosedResponse\"(\n" +
 	"\x12InspectSlotRequest\x12\x12\n" +
-	"\x04slot\x18\x01 \x01(\x05R\x04slot\"\x9d\x01\n" +
+	"\x04slot\x18\x01 \x01(\x05R\x04slot\"\xf4\x01\n" +
 	"\x13InspectSlotResponse\x12\x1f\n" +
 	"\vgroup_count\x18\x01 \x01(\x05R\n" +
 	"groupCount\x12\x16\n" +
 	"\x06groups\x18\x02 \x03(\tR\x06groups\x12*\n" +
 	"\x11share_group_count\x18\x03 \x01(\x05R\x0fshareGroupCount\x12!\n" +
-	"\fshare_groups\x18\x04 \x03(\tR\vshareGroups\"=\n" +
+	"\fshare_groups\x18\x04 \x03(\tR\vshareGroups\x12.\n" +
+	"\x13streams_group_count\x18\x05 \x01(\x05R\x11streamsGroupCount\x12%\n" +
+	"\x0estreams_groups\x18\x06 \x03(\tR\rstreamsGroups\"=\n" +
 	"\x11RetireSlotRequest\x12\x12\n" +
 	"\x04slot\x18\x01 \x01(\x05R\x04slot\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x03R\x05epoch\"\x14\n" +

@@ -1,0 +1,35 @@
+package groupconfig_test
+
+import (
+	"reflect"
+	"testing"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/groupconfig"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
+)
+
+func TestStreamsSettings(t *testing.T) {
+	p := &policy.Policy{Groups: map[string]map[string]string{"tuned": {
+		"streams.session.timeout.ms": "50000", "streams.heartbeat.interval.ms": "6000", "streams.assignment.interval.ms": "0",
+		"streams.initial.rebalance.delay.ms": "0", "streams.task.offset.interval.ms": "20000", "streams.acceptable.recovery.lag": "7",
+		"streams.rack.aware.assignment.tags": "zone,host",
+		"streams.num.standby.replicas":       "3", // stored under a higher bound
+	}}}
+	resolver := groupconfig.NewResolver(config.Values{}, 0, func() *policy.Policy { return p })
+	for group, want := range map[string]groupconfig.Streams{
+		"plain": {
+			SessionTimeout: 45 * time.Second, HeartbeatInterval: 5 * time.Second, AssignmentInterval: time.Second,
+			InitialDelay: 3 * time.Second, TaskOffsetInterval: time.Minute, RecoveryLag: 10_000,
+		},
+		"tuned": {
+			SessionTimeout: 50 * time.Second, HeartbeatInterval: 6 * time.Second, TaskOffsetInterval: 20 * time.Second,
+			Standbys: 2, RecoveryLag: 7, RackAwareTags: []string{"zone", "host"},
+		},
+	} {
+		if got := resolver.Streams(group); !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: got %+v, want %+v", group, got, want)
+		}
+	}
+}
