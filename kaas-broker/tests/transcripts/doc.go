@@ -18,6 +18,8 @@
 //     TestRandomHeartbeatsLive compares more seeds with a running Apache Kafka.
 //   - share_member.go is the client of the scripts about share groups. share_random.go sends seeded
 //     fetches and acknowledgements, and TestRandomSharesLive compares more seeds.
+//   - streams_member.go is the client of the scripts about streams groups. streams_random.go sends
+//     seeded heartbeats, and TestRandomStreamsLive compares more seeds.
 //   - batches.go makes records to produce.
 //   - render.go writes an answer down, mask.go hides what differs from run to run, records.go does
 //     it for record batches.

@@ -13,7 +13,7 @@ import (
 // TestRandomHeartbeatsLive sends KAAS_HEARTBEAT_SEEDS random sequences, from KAAS_SEED on, to a
 // running Apache Kafka and to kaas, and reports the first difference of each.
 func TestRandomHeartbeatsLive(t *testing.T) {
-	compareLive(t, "KAAS_HEARTBEAT_SEEDS", consumerSettings(), func(talk *Talk, first uint64, count int) {
+	compareLive(t, "KAAS_HEARTBEAT_SEEDS", kafka43, consumerSettings(), func(talk *Talk, first uint64, count int) {
 		talk.Coordinated("random")
 		talk.compareSeeds(talk.randomTopics(), first, count)
 	})
@@ -21,10 +21,15 @@ func TestRandomHeartbeatsLive(t *testing.T) {
 
 // TestRandomSharesLive does the same with KAAS_SHARE_SEEDS sequences of a share group.
 func TestRandomSharesLive(t *testing.T) {
-	compareLive(t, "KAAS_SHARE_SEEDS", shareSettings(), (*Talk).shareSequences)
+	compareLive(t, "KAAS_SHARE_SEEDS", kafka43, shareSettings(), (*Talk).shareSequences)
 }
 
-func compareLive(t *testing.T, variable string, own map[string]string, send func(talk *Talk, first uint64, count int)) {
+// TestRandomStreamsLive does the same with KAAS_STREAMS_SEEDS sequences of a streams group.
+func TestRandomStreamsLive(t *testing.T) {
+	compareLive(t, "KAAS_STREAMS_SEEDS", kafka44, streamsSettings(), (*Talk).streamsSequences)
+}
+
+func compareLive(t *testing.T, variable, version string, own map[string]string, send func(talk *Talk, first uint64, count int)) {
 	harness.NeedKaas(t)
 	text := os.Getenv(variable)
 	if text == "" {
@@ -39,7 +44,7 @@ func compareLive(t *testing.T, variable string, own map[string]string, send func
 	overrides := settings()
 	maps.Copy(overrides, own)
 	overrides["log.flush.interval.messages"] = "1000000"
-	t.Setenv("KAFKA_VERSION", kafka43)
+	t.Setenv("KAFKA_VERSION", version)
 	kafka := converse(t, script, harness.StartApache(t, harness.Options{Mode: harness.Single, Overrides: overrides}))
 	kaas := converse(t, script, harness.Start(t, harness.Options{Mode: harness.Dev, Overrides: overrides}))
 	steps := 0

@@ -53,6 +53,7 @@ func (m *masks) linesOf(response kmsg.Response, body []byte) []Line {
 	key := kmsg.Key(response.Key())
 	r := renderer{masks: m, given: key == kmsg.OffsetFetch || key == kmsg.ConsumerGroupDescribe}
 	r.share = key == kmsg.ShareGroupHeartbeat || key == kmsg.ShareGroupDescribe
+	r.streams = key == kmsg.StreamsGroupHeartbeat || key == kmsg.StreamsGroupDescribe
 	r.structure(reflect.ValueOf(response).Elem(), "", "", "", true)
 	if !usual {
 		r.lines[0].Fields = append(r.lines[0].Fields, Field{"encoding", "unusual"})
@@ -69,6 +70,8 @@ func sortSets(response kmsg.Response) {
 				slices.Sort(topic.Partitions)
 			}
 		}
+	case *streamsResponse:
+		sortStreamsResponse(response)
 	case *kmsg.ConsumerGroupDescribeResponse:
 		for _, group := range response.Groups {
 			for _, member := range group.Members {

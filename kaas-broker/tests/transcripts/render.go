@@ -28,6 +28,8 @@ type renderer struct {
 	given bool
 	// share hides the epochs of a share group, which Kafka also raises in the background.
 	share bool
+	// streams masks only error messages: epochs are a group's, and addresses are its members'.
+	streams bool
 }
 
 // structure writes down a structure and all below it. One that is empty and need not be kept leaves
@@ -122,7 +124,7 @@ func (r *renderer) elements(value reflect.Value, name, path, topic string) []Fie
 }
 
 // identities are the fields that tell array elements apart, the best first.
-var identities = [...]string{"Topic", "TopicID", "ResourceName", "Name", "Partition", "ApiKey", "NodeID", "RelativeOffset", "Group", "GroupID", "MemberID", "Key", "TransactionalID", "ProducerID", "User"}
+var identities = [...]string{"Topic", "TopicID", "ResourceName", "Name", "Partition", "ApiKey", "NodeID", "RelativeOffset", "Group", "GroupID", "MemberID", "Key", "TransactionalID", "ProducerID", "User", "SubtopologyID"}
 
 // identity is the field that tells an array element from its neighbors, and its value.
 func (r *renderer) identity(element reflect.Value) (field, text string, found bool) {
@@ -172,7 +174,8 @@ func entityText(parts reflect.Value) string {
 
 // scalar is the text of a value that is no structure.
 func (r *renderer) scalar(value reflect.Value, name, topic string) string {
-	if masked, is := r.masks.scalar(value, name, topic); is && (!r.given || name != "LeaderEpoch" && name != "Epoch") {
+	plain := r.given && (name == "LeaderEpoch" || name == "Epoch") || r.streams && name != "ErrorMessage"
+	if masked, is := r.masks.scalar(value, name, topic); is && !plain {
 		return masked
 	}
 	if value.Kind() == reflect.Pointer {

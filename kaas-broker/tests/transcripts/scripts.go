@@ -35,7 +35,7 @@ func scripts() []Script {
 	return slices.Concat(
 		topicScripts(), coordinatorScripts(), administratorScripts(),
 		versionScripts(), consumerScripts(), transactionV2Scripts(), configScripts(), featureScripts(),
-		shareScripts(), kafka44Scripts(),
+		shareScripts(), kafka44Scripts(), streamsScripts(),
 	)
 }
 

@@ -17,7 +17,7 @@ func kafka44Scripts() []Script {
 func apiVersionsV5Script(t *Talk) {
 	request := kmsg.NewPtrApiVersionsRequest()
 	request.ClientSoftwareName, request.ClientSoftwareVersion = "transcripts", "1.0"
-	t.Ask("the keys of this broker", 5, request, append(otherKeys(76, 77, 78, 79, 90, 91, 92), "-*Features[*")...)
+	t.Ask("the keys of this broker", 5, request, append(otherKeys(76, 77, 78, 79, 88, 89, 90, 91, 92), "-*Features[*")...)
 	cluster := t.Prepare(13, metadataRequest()).(*kmsg.MetadataResponse).ClusterID
 	for _, c := range []struct {
 		name    string
