@@ -35,9 +35,9 @@ func (c *Coordinator) FenceTransactions(ctx context.Context, number int, choose 
 	}
 	var failure error
 	err = led.settled(ctx, time.Now(), func() {
-		for id, known := range led.transactions {
+		for id, known := range led.open {
 			t := known.Transaction
-			if t.State.IsIdle() || !choose(id, t) || t.State != txn.Ongoing {
+			if !choose(id, t) || t.State != txn.Ongoing {
 				continue
 			}
 			step := t.Register(txn.Registration{Expected: txn.NoProducer()}, -1, txn.Moment{Now: c.options.Stamp(), Next: led.slot.Next()})
