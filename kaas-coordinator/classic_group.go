@@ -80,6 +80,9 @@ func (g *classicGroup) checkCommit(who group.Identity, transactional bool, _ []C
 	return g.live.CheckCommit(who, transactional)
 }
 
+func (g *classicGroup) usesEpochs(string) bool          { return false }
+func (g *classicGroup) checkFetch(group.Identity) error { return nil }
+
 func (g *classicGroup) mayDelete(topic string) error {
 	m := g.live.Machine()
 	switch {

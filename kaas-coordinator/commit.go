@@ -124,7 +124,7 @@ func (l *leadership) checkCommitter(id string, r CommitRequest) error {
 		}
 		return group.ErrIllegalGeneration
 	}
-	if g := l.consumerGroup(id); g != nil && r.ClassicOnly && g.machine.UsesEpochs(r.MemberID) {
+	if e := l.groups[id]; e != nil && r.ClassicOnly && e.usesEpochs(r.MemberID) {
 		return consumer.ErrCommitVersion
 	}
 	return nil

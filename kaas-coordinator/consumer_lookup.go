@@ -28,16 +28,15 @@ func (k *lookup) isDue(now time.Time) bool { return !k.running && !now.Before(k.
 
 // start runs work without the lock, and then apply with it unless the group has ended. apply
 // returns the backoff before the next run.
-func (g *consumerGroup) start(k *lookup, work func(context.Context), apply func(consumergroup.Env) time.Duration) {
+func (g *groupDriver) start(k *lookup, work func(context.Context), apply func() time.Duration) {
 	k.running = true
 	g.led.lookups.Go(func() {
 		work(g.led.ctx)
 		g.led.Lock()
 		defer g.led.Unlock()
 		k.running = false
-		if !g.closed && g.led.consumers.enabled() {
-			env := g.led.env(g.id)
-			k.notBefore = env.Now.Add(apply(env))
+		if !g.closed && g.owner.enabled() {
+			k.notBefore = time.Now().Add(apply())
 		}
 	})
 }
@@ -53,7 +52,8 @@ func (g *consumerGroup) resolveRegex(began consumergroup.Env, memberID string, p
 	}
 	var err error
 	work := func(ctx context.Context) { err = resolution.Run(ctx, g.led.consumers.turns) }
-	g.start(&g.resolving, work, func(env consumergroup.Env) time.Duration {
+	g.start(&g.resolving, work, func() time.Duration {
+		env := g.led.env(g.id)
 		rest := lookupRest * env.Now.Sub(began.Now)
 		if err == nil {
 			_, err = g.finish(env, g.machine.Resolved(env, resolution))
@@ -71,18 +71,17 @@ func (g *consumerGroup) resolveRegex(began consumergroup.Env, memberID string, p
 
 // confirmTopics asks whether the group's topics that this process has never seen are deleted. Only
 // a restored group has such topics.
-func (g *consumerGroup) confirmTopics(began consumergroup.Env) {
-	if g.confirmed || g.closed || !g.confirming.isDue(began.Now) {
+func (g *groupDriver) confirmTopics(now time.Time) {
+	if g.confirmed || g.closed || !g.confirming.isDue(now) {
 		return
 	}
-	ids := g.machine.Unconfirmed()
+	ids := g.events.Unconfirmed()
 	if g.confirmed = len(ids) == 0; g.confirmed {
 		return
 	}
 	work := func(ctx context.Context) { ids = g.led.consumers.deleted(ctx, ids) }
-	g.start(&g.confirming, work, func(env consumergroup.Env) time.Duration {
-		g.machine.TopicsDeleted(env, ids)
-		_, _ = g.finish(env, nil) // the next heartbeat removes the topics, or reports the error
+	g.start(&g.confirming, work, func() time.Duration {
+		g.owner.topicsDeleted(ids)
 		return retryInterval
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/consumergroup"
 )
 
@@ -54,7 +55,7 @@ func (l *leadership) consumerHeartbeat(id string, r *consumergroup.Request) (res
 	case g != nil:
 		result, err = g.machine.Heartbeat(env, r)
 		appended, err = g.finish(env, err)
-	case r.Epoch == consumer.JoinEpoch && l.shareGroup(id) == nil:
+	case r.Epoch == consumer.JoinEpoch && (l.groups[id] == nil || l.groups[id].groupType() == group.Classic):
 		g, result, err = l.createConsumers(env, id, r)
 		appended = err == nil
 	case l.groups[id] == nil && r.Epoch > 0:
@@ -64,7 +65,7 @@ func (l *leadership) consumerHeartbeat(id string, r *consumergroup.Request) (res
 	}
 	if err == nil && r.Epoch >= 0 {
 		g.resolveRegex(env, r.MemberID, r.Principal)
-		g.confirmTopics(env)
+		g.confirmTopics(env.Now)
 	}
 	return result, appended, err
 }

@@ -27,16 +27,9 @@ func (c *Coordinator) EvictMembers(ctx context.Context, number int, topic string
 		return err
 	}
 	return led.settled(ctx, arrived, func() {
-		for id, e := range led.groups {
-			if e.size() == 0 || !hasOffset(e.offsets, topic, topicID) {
-				continue
-			}
-			var leaving []group.LeaveRequest
-			for _, member := range led.holders(id, topic) {
-				leaving = append(leaving, group.LeaveRequest{MemberID: member, Reason: "topic " + topic + " is being restored"})
-			}
-			if len(leaving) > 0 {
-				e.leave(leaving)
+		for _, e := range led.groups {
+			if e.size() > 0 && hasOffset(e.offsets, topic, topicID) {
+				e.evict(topic)
 			}
 		}
 	})
@@ -49,22 +42,36 @@ func hasOffset(offsets *offset.Offsets, topic string, id uuid.UUID) bool {
 	})
 }
 
-// holders includes all members of a subscribed classic group that is rebalancing, because
-// cooperative ones keep their partitions meanwhile. The caller holds the lock.
-func (l *leadership) holders(id, topic string) (members []string) {
-	if g := l.consumerGroup(id); g != nil {
-		return g.machine.Holders(l.consumers.config.Topics(), topic)
-	}
-	e := l.groups[id]
-	if !errors.Is(e.mayDelete(topic), ErrSubscribed) {
-		return nil
+// evict removes all members of a subscribed group that is rebalancing, because cooperative ones keep
+// their partitions meanwhile.
+func (g *classicGroup) evict(topic string) {
+	if !errors.Is(g.mayDelete(topic), ErrSubscribed) {
+		return
 	}
 	// Every version of an assignment has the name after its length.
 	name := append(binary.BigEndian.AppendUint16(nil, uint16(len(topic))), topic...)
-	for _, m := range e.describe().Members {
-		if e.state() != group.Stable || bytes.Contains(m.Assignment, name) {
-			members = append(members, m.MemberID)
+	var holders []string
+	for _, m := range g.describe().Members {
+		if g.state() != group.Stable || bytes.Contains(m.Assignment, name) {
+			holders = append(holders, m.MemberID)
 		}
 	}
-	return members
+	forceLeave(g, holders, topic)
+}
+
+func (g *consumerGroup) evict(topic string) {
+	forceLeave(g, g.machine.Holders(g.led.consumers.config.Topics(), topic), topic)
+}
+
+// evict does nothing, because the members of a share group keep no position.
+func (g *shareGroup) evict(string) {}
+
+func forceLeave(g membership, members []string, topic string) {
+	var leaving []group.LeaveRequest
+	for _, member := range members {
+		leaving = append(leaving, group.LeaveRequest{MemberID: member, Reason: "topic " + topic + " is being restored"})
+	}
+	if len(leaving) > 0 {
+		g.leave(leaving)
+	}
 }

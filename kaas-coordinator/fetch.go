@@ -42,8 +42,8 @@ func (c *Coordinator) Fetch(ctx context.Context, id string, r FetchRequest) ([]F
 	var stored []found
 	var refusal error
 	err := c.settled(ctx, id, time.Now(), func(led *leadership) {
-		if g := led.consumerGroup(id); g != nil && r.Member != nil {
-			refusal = g.machine.CheckFetch(*r.Member)
+		if e := led.groups[id]; e != nil && r.Member != nil {
+			refusal = e.checkFetch(*r.Member)
 		}
 		if refusal == nil {
 			stored = c.fetch(led, id, r)

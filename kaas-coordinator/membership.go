@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"context"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
@@ -27,10 +28,21 @@ type membership interface {
 	describe() group.Description
 
 	checkCommit(who group.Identity, transactional bool, offsets []CommitOffset) error
+	checkFetch(who group.Identity) error
+	// usesEpochs reports whether the id is that of a member with an epoch instead of a generation.
+	usesEpochs(memberID string) bool
 	// mayDelete says whether the offsets of a topic may be deleted now.
 	mayDelete(topic string) error
 	// use says how the group uses its offsets, for their expiry.
 	use() offset.Use
+
+	// evict removes the members that may consume a topic of this name.
+	evict(topic string)
+	// shortenSessions counts an outage of the coordinator against the members' sessions.
+	shortenSessions(outage time.Duration)
+	// summarize adds what is particular to the type, with the members if the budget allows. It
+	// returns how many members and partitions it has added.
+	summarize(s *GroupSummary, budget int) int
 
 	// tombstones returns the records that remove the membership from the slot.
 	tombstones() []slot.Record
@@ -45,6 +57,11 @@ type pending[T any] interface {
 
 // answered is a pending answer that was made at once.
 type answered[T any] group.Answer[T]
+
+// answerNow needs the lock.
+func answerNow[T any](led *leadership, result T) pending[T] {
+	return answered[T]{Result: result, Rests: led.Barrier(), At: time.Now()}
+}
 
 // Wait returns the answer.
 func (a answered[T]) Wait(context.Context) (group.Answer[T], error) { return group.Answer[T](a), nil }

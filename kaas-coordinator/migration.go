@@ -16,30 +16,35 @@ import (
 // createConsumers makes a consumer group for a member that joins, in place of a classic group if
 // there is one. Nothing changes unless the member is accepted and stored.
 func (l *leadership) createConsumers(env consumergroup.Env, id string, r *consumergroup.Request) (*consumerGroup, consumer.HeartbeatResult, error) {
-	g := &consumerGroup{led: l, id: id, machine: consumergroup.New(id, l.consumers.config)}
+	machine := consumergroup.New(id, l.consumers.config)
 	var replaced []slot.Record
-	e := l.groups[id]
-	if e != nil {
+	if e := l.groups[id]; e != nil {
 		replaced = e.tombstones()
 		if classic, is := e.membership.(*classicGroup); is && classic.size() > 0 {
 			var err error
 			snapshot := classic.live.Machine().Snapshot(env.Wall)
-			if g.machine, err = consumergroup.Upgrade(id, l.consumers.config, snapshot, classic.state(), env); err != nil {
+			if machine, err = consumergroup.Upgrade(id, l.consumers.config, snapshot, classic.state(), env); err != nil {
 				return nil, consumer.HeartbeatResult{},
 					consumergroup.Refuse(ErrGroupNotFound, "Cannot upgrade classic group %s to consumer group because %v.", id, err)
 			}
 		}
 	}
+	g := l.newConsumerGroup(id, machine)
 	result, err := g.machine.Heartbeat(env, r)
 	if _, err := g.finish(env, err, replaced...); err != nil {
 		return nil, consumer.HeartbeatResult{}, err
 	}
-	if e == nil {
-		l.groups[id] = &entry{membership: g, offsets: l.offsets.New(id)}
-	} else {
-		l.convert(id, g)
-	}
+	l.install(id, g)
 	return g, result, nil
+}
+
+// install serves a membership that was just stored, as a new group or in place of another.
+func (l *leadership) install(id string, next membership) {
+	if l.groups[id] == nil {
+		l.groups[id] = &entry{membership: next, offsets: l.offsets.New(id)}
+	} else {
+		l.convert(id, next)
+	}
 }
 
 // convert replaces the membership of a group. Members that wait in JoinGroup or SyncGroup join
@@ -55,6 +60,10 @@ func (l *leadership) convert(id string, next membership) {
 func (g *consumerGroup) downgrade(env consumergroup.Env) error {
 	snapshot := g.machine.Downgrade(env)
 	g.machine.Rollback() // the tombstones are for the keys that are stored
+	return g.becomeClassic(snapshot)
+}
+
+func (g *groupDriver) becomeClassic(snapshot group.Snapshot) error {
 	if err := g.led.storeSnapshot(g.id, snapshot, g.tombstones()...); err != nil {
 		return appendError(err)
 	}
@@ -62,16 +71,21 @@ func (g *consumerGroup) downgrade(env consumergroup.Env) error {
 	return nil
 }
 
+// emptyClassic returns the classic group that continues an empty one. Kafka Streams uses the
+// consumers' protocol type there.
+func (g *groupDriver) emptyClassic() group.Snapshot {
+	return group.Snapshot{Version: slot.Version, ProtocolType: consumergroup.ProtocolType, Since: g.events.EmptySince().UnixMilli()}
+}
+
 // joinEmpty gives an empty group to a member of the classic protocol, whatever the migration
 // policy.
-func (g *consumerGroup) joinEmpty(env consumergroup.Env, r group.JoinRequest) pending[group.JoinResult] {
+func (g *groupDriver) joinEmpty(r group.JoinRequest) pending[group.JoinResult] {
 	err := group.ErrUnknownMember
 	if r.MemberID == "" {
-		err = g.downgrade(env)
+		err = g.becomeClassic(g.emptyClassic())
 	}
 	if err != nil {
-		refused := group.JoinResult{Err: err, MemberID: r.MemberID, Generation: -1}
-		return answered[group.JoinResult]{Result: refused, Rests: g.led.Barrier(), At: env.Now}
+		return answerNow(g.led, group.JoinResult{Err: err, MemberID: r.MemberID, Generation: -1})
 	}
 	return g.led.groups[g.id].join(r)
 }

@@ -107,13 +107,11 @@ func (g *shareGroup) close(error) {
 // The requests of other group types get Kafka's errors.
 
 func (g *shareGroup) join(group.JoinRequest) pending[group.JoinResult] {
-	refused := group.JoinResult{Err: group.ErrInconsistentProtocol, Generation: -1}
-	return answered[group.JoinResult]{Result: refused, Rests: g.led.Barrier(), At: time.Now()}
+	return answerNow(g.led, group.JoinResult{Err: group.ErrInconsistentProtocol, Generation: -1})
 }
 
 func (g *shareGroup) sync(group.SyncRequest) pending[group.SyncResult] {
-	refused := group.SyncResult{Err: group.ErrUnknownMember}
-	return answered[group.SyncResult]{Result: refused, Rests: g.led.Barrier(), At: time.Now()}
+	return answerNow(g.led, group.SyncResult{Err: group.ErrUnknownMember})
 }
 
 func (g *shareGroup) heartbeat(group.Identity) error { return group.ErrUnknownMember }
@@ -127,5 +125,8 @@ func (g *shareGroup) describe() group.Description {
 }
 
 func (g *shareGroup) checkCommit(group.Identity, bool, []CommitOffset) error { return ErrGroupNotFound }
+
+func (g *shareGroup) usesEpochs(string) bool          { return false }
+func (g *shareGroup) checkFetch(group.Identity) error { return nil }
 
 func (g *shareGroup) mayDelete(string) error { return ErrGroupNotFound }

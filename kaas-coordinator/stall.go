@@ -124,18 +124,26 @@ func (l *leadership) shortenSessions(outage time.Duration) {
 	l.answeredAfter.Store(int64(time.Since(l.began) - outage)) // it lasts until the first answer
 	l.Lock()
 	defer l.Unlock()
-	for id, e := range l.groups {
-		switch g := e.membership.(type) {
-		case *classicGroup:
-			g.live.ShortenSessions(outage, reconnectGrace)
-		case *consumerGroup:
-			env := l.env(id)
-			g.machine.ShortenSessions(outage, env.Now.Add(max(reconnectGrace, env.Settings.HeartbeatInterval+heartbeatSlack)))
-			g.arm(g.machine.Deadline())
-		case *shareGroup:
-			env := l.shareEnv(id)
-			g.members.ShortenSessions(outage, env.Now.Add(max(reconnectGrace, env.HeartbeatInterval+heartbeatSlack)))
-			g.timer.set(l, g.members.Deadline(), g)
-		}
+	for _, e := range l.groups {
+		e.shortenSessions(outage)
 	}
+}
+
+func (g *classicGroup) shortenSessions(outage time.Duration) {
+	g.live.ShortenSessions(outage, reconnectGrace)
+}
+
+func (g *consumerGroup) shortenSessions(outage time.Duration) {
+	g.machine.ShortenSessions(outage, reconnectBy(g.led.env(g.id).Settings.HeartbeatInterval))
+	g.arm(g.machine.Deadline())
+}
+
+func (g *shareGroup) shortenSessions(outage time.Duration) {
+	g.members.ShortenSessions(outage, reconnectBy(g.led.shareEnv(g.id).HeartbeatInterval))
+	g.timer.set(g.led, g.members.Deadline(), g)
+}
+
+// reconnectBy returns when a live member will have sent its next heartbeat.
+func reconnectBy(heartbeatInterval time.Duration) time.Time {
+	return time.Now().Add(max(reconnectGrace, heartbeatInterval+heartbeatSlack))
 }

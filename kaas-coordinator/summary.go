@@ -46,31 +46,38 @@ func (c *Coordinator) Summaries(maxGroups, maxOffsets int) (groups []GroupSummar
 			for _, o := range c.shareOffsets(led, id) {
 				summary.DeadLetters.Add(o.State.DeadLetters)
 			}
-			switch {
-			case summary.Members > budget:
-			case summary.Type != group.Classic:
-				summary.Consumer = new(led.describeMembers(id))
-				budget -= descriptionSize(summary.Consumer.Members)
-			default:
-				// A client chooses the size of these assignments, so one group must not exceed the limit.
-				members := consumergroup.DescribeClassic(e.describe())
-				if size := descriptionSize(members); size <= budget {
-					summary.ClassicMembers, budget = members, budget-size
-				}
-			}
+			budget -= e.summarize(&summary, budget)
 			groups, maxOffsets = append(groups, summary), maxOffsets-len(summary.Offsets)
 		})
 	}
 	return groups, omitted
 }
 
-// describeMembers describes a consumer group or a share group. The caller holds the lock.
-func (l *leadership) describeMembers(id string) consumer.Description {
-	topics := l.consumers.config.Topics()
-	if g := l.shareGroup(id); g != nil {
-		return g.members.Describe(topics)
+func (g *classicGroup) summarize(s *GroupSummary, budget int) int {
+	if s.Members > budget {
+		return 0
 	}
-	return l.consumerGroup(id).machine.Describe(topics)
+	// A client chooses the size of these assignments, so one group must not exceed the limit.
+	if members := consumergroup.DescribeClassic(g.describe()); descriptionSize(members) <= budget {
+		s.ClassicMembers = members
+	}
+	return descriptionSize(s.ClassicMembers)
+}
+
+func (g *consumerGroup) summarize(s *GroupSummary, budget int) int {
+	if s.Members > budget {
+		return 0
+	}
+	s.Consumer = new(g.machine.Describe(g.led.consumers.config.Topics()))
+	return descriptionSize(s.Consumer.Members)
+}
+
+func (g *shareGroup) summarize(s *GroupSummary, budget int) int {
+	if s.Members > budget {
+		return 0
+	}
+	s.Consumer = new(g.members.Describe(g.led.consumers.config.Topics()))
+	return descriptionSize(s.Consumer.Members)
 }
 
 func descriptionSize(members []consumer.MemberDescription) int {

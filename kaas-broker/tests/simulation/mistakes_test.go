@@ -97,8 +97,8 @@ func TestGroupMistakesAreFound(t *testing.T) {
 		},
 		"a member's epoch and assignment are stored only with its subscription": {
 			File: coordinator + "internal/consumergroup/records.go",
-			Old:  "change(w, slot.KindConsumerAssignment, id, old.progress, row.progress)",
-			New:  "if old.profile != row.profile { change(w, slot.KindConsumerAssignment, id, old.progress, row.progress) }",
+			Old:  "groupstate.Change(w, slot.KindConsumerAssignment, id, old.progress, row.progress)",
+			New:  "if old.profile != row.profile { groupstate.Change(w, slot.KindConsumerAssignment, id, old.progress, row.progress) }",
 		},
 		"a commit is not fenced by the member epoch": {
 			File: coordinator + "internal/consumergroup/offsets.go",
@@ -106,7 +106,7 @@ func TestGroupMistakesAreFound(t *testing.T) {
 		},
 		"a new coordinator forgets the group's topics": {
 			File: coordinator + "internal/consumergroup/restore.go",
-			Old:  "m.topics.set(name, t)",
+			Old:  "m.topics.Set(name, t)",
 			New:  "_, _ = name, t",
 		},
 	}, playSeed)

@@ -31,7 +31,7 @@ func (m *Machine) Join(env Env, r group.JoinRequest) (group.JoinResult, error) {
 	if err != nil {
 		return group.JoinResult{}, err
 	}
-	replacesConsumer := r.InstanceID != nil && before.Classic == nil && m.members.rows[id] != nil
+	replacesConsumer := r.InstanceID != nil && before.Classic == nil && m.members.Rows[id] != nil
 	resubscribed, err := m.subscribe(before, updateClassic(before.profile, r, subscription))
 	if err != nil {
 		return group.JoinResult{}, err
@@ -156,7 +156,7 @@ func (m *Machine) ClassicHeartbeat(env Env, who group.Identity) (rejoin bool, er
 	if m.classicMembers == m.Size() {
 		m.advance(env)
 		m.assign(env)
-		member = m.members.rows[member.id]
+		member = m.members.Rows[member.id]
 	}
 	rejoin = member.Epoch < m.header.AssignmentEpoch || member.State == unrevoked || (member.State == unreleased && m.isTargetFree(member))
 	if rejoin {

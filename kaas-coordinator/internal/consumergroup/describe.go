@@ -11,8 +11,8 @@ func (m *Machine) Describe(snapshot consumer.Topics) consumer.Description {
 	d := consumer.Description{
 		State: m.State(), Epoch: m.header.Epoch, AssignmentEpoch: m.header.AssignmentEpoch, Assignor: m.preferredAssignor(),
 	}
-	for _, id := range m.members.names() {
-		member := m.members.rows[id]
+	for _, id := range m.members.Names() {
+		member := m.members.Rows[id]
 		d.Members = append(d.Members, consumer.MemberDescription{
 			MemberID: id, InstanceID: member.InstanceID, RackID: member.RackID, Epoch: member.Epoch,
 			ClientID: member.ClientID, ClientHost: member.ClientHost,

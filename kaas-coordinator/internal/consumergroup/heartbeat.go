@@ -65,7 +65,7 @@ func (m *Machine) admit(r *Request) (member, error) {
 }
 
 func (m *Machine) memberOrNew(id string) member {
-	if known := m.members.rows[id]; known != nil {
+	if known := m.members.Rows[id]; known != nil {
 		return *known
 	}
 	return newMember(id)
@@ -77,7 +77,7 @@ func (m *Machine) instance(instanceID *string) *member {
 		return nil
 	}
 	if id, found := m.instances[validText(*instanceID)]; found {
-		return m.members.rows[id]
+		return m.members.Rows[id]
 	}
 	return nil
 }
@@ -85,7 +85,7 @@ func (m *Machine) instance(instanceID *string) *member {
 // identify returns the member that a request names.
 func (m *Machine) identify(id string, instanceID *string) (*member, error) {
 	if instanceID == nil {
-		if known := m.members.rows[validText(id)]; known != nil {
+		if known := m.members.Rows[validText(id)]; known != nil {
 			return known, nil
 		}
 		return nil, Refuse(group.ErrUnknownMember, "Member %s is not a member of group %s.", id, m.id)
@@ -119,31 +119,31 @@ func (p *progress) checkEpoch(epoch int32, owned []consumer.TopicPartitions) err
 
 // replace gives the place of a static member to its next incarnation, without a new group epoch.
 func (m *Machine) replace(previous *member, id string) member {
-	if id != previous.id && m.members.rows[id] != nil {
+	if id != previous.id && m.members.Rows[id] != nil {
 		m.invalidate("member " + id + " took over another instance") // its own target is now unassigned
 	}
 	restarted := *previous.progress
 	restarted.Epoch, restarted.PreviousEpoch, restarted.RevokingTopics = consumer.JoinEpoch, consumer.JoinEpoch, nil
 	next := member{id: id, profile: previous.profile, progress: &restarted, target: previous.target, timeouts: &timeouts{}}
-	m.members.put(previous.id, nil)
-	m.members.put(id, &next)
+	m.members.Put(previous.id, nil)
+	m.members.Put(id, &next)
 	return next
 }
 
 // subscribe stores a member with its new profile, and reports whether its subscription has changed.
 func (m *Machine) subscribe(before member, p *profile) (bool, error) {
 	why := " changed its subscription"
-	if m.members.rows[before.id] == nil {
+	if m.members.Rows[before.id] == nil {
 		why = " joined"
 	} else if p == before.profile {
 		return false, nil
 	}
 	after := before
 	after.profile = p
-	m.members.put(after.id, &after)
+	m.members.Put(after.id, &after)
 	names, pattern := !equalNames(before.Topics, p.Topics), before.pattern != p.pattern
 	// An unresolved expression raises the epoch when it is resolved: once is enough.
-	if names || (pattern && (p.pattern == "" || m.matches.rows[p.pattern] != nil)) {
+	if names || (pattern && (p.pattern == "" || m.matches.Rows[p.pattern] != nil)) {
 		m.invalidate("member " + after.id + why)
 	}
 	if before.Regex != p.Regex && len(m.regexes) > maxRegexes {

@@ -10,8 +10,8 @@ import (
 // whose name is unknown.
 func (m *Machine) Holders(snapshot consumer.Topics, topic string) []string {
 	var ids []string
-	for _, id := range m.members.names() {
-		member := m.members.rows[id]
+	for _, id := range m.members.Names() {
+		member := m.members.Rows[id]
 		if slices.ContainsFunc(slices.Concat(member.Assigned, member.Revoking).sorted().byTopic(), func(t consumer.TopicPartitions) bool {
 			name, exists := m.nameOf(snapshot, t.TopicID)
 			return !exists || name == topic

@@ -1,17 +1,21 @@
 package consumergroup
 
-import "github.com/google/uuid"
+import (
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/groupstate"
+)
 
 // index is derived from the tables. It counts wherever it can, so that the order in which rows are
 // restored or undone does not matter.
 type index struct {
-	holders        counts[partition] // above 1 only if a classic leader assigned a partition twice
-	revokingTopics counts[string]
-	subscribed     counts[string] // topic names, of members and of matches
-	regexes        counts[string]
-	patterns       counts[string]
-	assignors      counts[string]
-	protocols      counts[string] // that classic members offer
+	holders        groupstate.Counts[partition] // above 1 only if a classic leader assigned a partition twice
+	revokingTopics groupstate.Counts[string]
+	subscribed     groupstate.Counts[string] // topic names, of members and of matches
+	regexes        groupstate.Counts[string]
+	patterns       groupstate.Counts[string]
+	assignors      groupstate.Counts[string]
+	protocols      groupstate.Counts[string] // that classic members offer
 	classicMembers int
 	instances      map[string]string    // member id by instance id
 	topicNames     map[uuid.UUID]string // of Machine.topics
@@ -23,9 +27,10 @@ type index struct {
 }
 
 func newIndex(groupID string) index {
+	type names = groupstate.Counts[string]
 	return index{
-		holders: counts[partition]{}, subscribed: counts[string]{}, regexes: counts[string]{}, patterns: counts[string]{},
-		assignors: counts[string]{}, protocols: counts[string]{}, revokingTopics: counts[string]{},
+		holders: groupstate.Counts[partition]{}, subscribed: names{}, regexes: names{}, patterns: names{},
+		assignors: names{}, protocols: names{}, revokingTopics: names{},
 		instances: map[string]string{}, topicNames: map[uuid.UUID]string{}, keyBytes: len(groupID),
 	}
 }
@@ -48,19 +53,19 @@ func (x *index) countProfile(id string, p *profile, by int) {
 	}
 	x.countBytes(recordsPerMember*(x.keyBytes+len(id))+p.size(), by)
 	for _, name := range p.Topics {
-		x.subscribed.add(name, by)
+		x.subscribed.Add(name, by)
 	}
 	if p.Regex != "" {
-		x.regexes.add(p.Regex, by)
-		x.patterns.add(p.pattern, by)
+		x.regexes.Add(p.Regex, by)
+		x.patterns.Add(p.pattern, by)
 	}
 	if p.Assignor != "" {
-		x.assignors.add(p.Assignor, by)
+		x.assignors.Add(p.Assignor, by)
 	}
 	if p.Classic != nil {
 		x.classicMembers += by
 		for _, protocol := range p.Classic.Protocols {
-			x.protocols.add(protocol.Name, by)
+			x.protocols.Add(protocol.Name, by)
 		}
 	}
 	switch {
@@ -77,17 +82,17 @@ func (x *index) countProgress(p *progress, by int) {
 		return
 	}
 	for _, g := range p.Assigned {
-		x.holders.add(g.partition, by)
+		x.holders.Add(g.partition, by)
 	}
 	for _, g := range p.Revoking {
-		x.holders.add(g.partition, by)
+		x.holders.Add(g.partition, by)
 	}
 	for _, name := range p.RevokingTopics {
-		x.revokingTopics.add(name, by)
+		x.revokingTopics.Add(name, by)
 	}
 }
 
-func (x *index) indexTopic(name string, old, row *topic) {
+func (x *index) indexTopic(name string, old, row *groupstate.Topic) {
 	if old != nil {
 		delete(x.topicNames, old.ID)
 		x.partitions -= int(old.Partitions)
@@ -109,7 +114,7 @@ func (x *index) countMatch(pattern string, matched *match, by int) {
 	}
 	x.countBytes(x.keyBytes+len(pattern)+sizeOfNames(matched.Topics), by)
 	for _, name := range matched.Topics {
-		x.subscribed.add(name, by)
+		x.subscribed.Add(name, by)
 	}
 }
 

@@ -28,7 +28,7 @@ func (m *Machine) suspend(static member) {
 		assigned[i].epoch = consumer.JoinEpoch
 	}
 	static.progress = &progress{State: static.State, Epoch: consumer.StaticLeaveEpoch, PreviousEpoch: static.PreviousEpoch, Assigned: assigned}
-	m.members.put(static.id, &static)
+	m.members.Put(static.id, &static)
 }
 
 // remove ends memberships. The next heartbeat of another member computes the new target.
@@ -37,7 +37,7 @@ func (m *Machine) remove(env Env, ids []string, why string) {
 		return
 	}
 	for _, id := range ids {
-		m.members.put(id, nil)
+		m.members.Put(id, nil)
 	}
 	m.invalidate("member " + ids[0] + " " + why)
 	if m.mayDowngrade() {

@@ -42,7 +42,7 @@ func (m *Machine) HasGrown() bool { return m.bytes > m.saved.bytes }
 
 // checkCapacity refuses a new member of a full group.
 func (m *Machine) checkCapacity(memberID string) error {
-	if m.Size() >= m.config.MaxSize && m.members.rows[memberID] == nil {
+	if m.Size() >= m.config.MaxSize && m.members.Rows[memberID] == nil {
 		return Refuse(group.ErrGroupMaxSize, "The consumer group has reached its maximum capacity of %d members.", m.config.MaxSize)
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/groupstate"
 )
 
 // firstEpoch is the epoch of a new group. It is above 0, with which members join.
@@ -31,9 +32,9 @@ type Machine struct {
 	config Config
 
 	header  header
-	members table[member]
-	topics  table[topic] // the subscribed topics that exist, by name
-	matches table[match] // by profile.pattern
+	members groupstate.Table[member]
+	topics  groupstate.Topics       // the subscribed topics that exist, by name
+	matches groupstate.Table[match] // by profile.pattern
 	index
 
 	// The rest is not stored.
@@ -72,15 +73,16 @@ func New(id string, c Config) *Machine {
 		id: id, config: c, header: header{Epoch: firstEpoch, AssignmentEpoch: firstEpoch},
 		index: newIndex(id), freshness: map[string]freshness{},
 	}
-	m.members, m.topics, m.matches = newTable(m.indexMember), newTable(m.indexTopic), newTable(m.indexMatch)
+	m.members, m.matches = groupstate.NewTable(m.indexMember), groupstate.NewTable(m.indexMatch)
+	m.topics.Table = groupstate.NewTable(m.indexTopic)
 	return m
 }
 
 // Commit ends an event whose changes were appended.
 func (m *Machine) Commit() {
-	m.members.commit()
-	m.topics.commit()
-	m.matches.commit()
+	m.members.Commit()
+	m.topics.Commit()
+	m.matches.Commit()
 	m.event = event{}
 	if m.Size() == 0 {
 		m.deadline, m.snapshot = time.Time{}, nil // an idle group must not pin an old snapshot
@@ -90,15 +92,15 @@ func (m *Machine) Commit() {
 
 // Rollback undoes an event. Sessions that it has extended stay extended: the member is alive.
 func (m *Machine) Rollback() {
-	m.members.rollback()
-	m.topics.rollback()
-	m.matches.rollback()
+	m.members.Rollback()
+	m.topics.Rollback()
+	m.matches.Rollback()
 	m.header, m.assignedAt, m.snapshot, m.event = m.saved.header, m.saved.assignedAt, nil, event{}
 	m.watch(m.saved.deadline)
 }
 
 // Size returns the number of members.
-func (m *Machine) Size() int { return len(m.members.rows) }
+func (m *Machine) Size() int { return len(m.members.Rows) }
 
 // ClassicSize returns the number of members that use the classic protocol.
 func (m *Machine) ClassicSize() int { return m.classicMembers }
@@ -123,7 +125,7 @@ func (m *Machine) State() group.State {
 	case m.header.Epoch > m.header.AssignmentEpoch:
 		return group.Assigning
 	}
-	for _, member := range m.members.rows {
+	for _, member := range m.members.Rows {
 		if !member.isReconciled(m.header.AssignmentEpoch) {
 			return group.Reconciling
 		}

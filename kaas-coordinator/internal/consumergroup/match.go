@@ -42,7 +42,7 @@ type Resolution struct {
 
 // DueResolution returns the resolution that a member's regular expression needs, or nil.
 func (m *Machine) DueResolution(env Env, memberID string, principal consumer.Principal) *Resolution {
-	member := m.members.rows[memberID]
+	member := m.members.Rows[memberID]
 	if member == nil || member.pattern == "" {
 		return nil
 	}
@@ -58,7 +58,7 @@ func (m *Machine) DueResolution(env Env, memberID string, principal consumer.Pri
 	}
 	r := &Resolution{regex: member.Regex, pattern: member.pattern, principal: principal, freshness: now}
 	for _, name := range m.matched(member.profile) {
-		if t := m.topics.rows[name]; t != nil && !t.trusted {
+		if t := m.topics.Rows[name]; t != nil && !t.Trusted {
 			r.unconfirmed = append(r.unconfirmed, name)
 		}
 	}
@@ -97,8 +97,8 @@ func (m *Machine) Resolved(env Env, r *Resolution) error {
 	if m.patterns[r.pattern] == 0 {
 		return nil
 	}
-	if old := m.matches.rows[r.pattern]; old == nil || !slices.Equal(old.Topics, r.topics) {
-		m.matches.put(r.pattern, &match{Topics: r.topics})
+	if old := m.matches.Rows[r.pattern]; old == nil || !slices.Equal(old.Topics, r.topics) {
+		m.matches.Put(r.pattern, &match{Topics: r.topics})
 		if m.changesTarget(r, old) {
 			m.invalidate("a regular expression matches other topics")
 		}
@@ -122,10 +122,10 @@ func (m *Machine) Unresolve(r *Resolution) {
 func (m *Machine) changesTarget(r *Resolution, old *match) bool {
 	if old != nil {
 		// The deletion of a topic has raised the epoch already.
-		existing := slices.DeleteFunc(slices.Clone(old.Topics), func(name string) bool { return m.topics.rows[name] == nil })
+		existing := slices.DeleteFunc(slices.Clone(old.Topics), func(name string) bool { return m.topics.Rows[name] == nil })
 		return !slices.Equal(existing, r.topics)
 	}
-	for _, member := range m.members.rows {
+	for _, member := range m.members.Rows {
 		// The target may be from the member's previous expression.
 		if member.pattern == r.pattern && len(member.target) > 0 {
 			return true
@@ -144,7 +144,7 @@ func (m *Machine) checkPattern(before, after *profile, invalid error) error {
 
 // matched returns the topics of a member's regular expression; none while it is unresolved.
 func (m *Machine) matched(p *profile) []string {
-	if matched := m.matches.rows[p.pattern]; matched != nil {
+	if matched := m.matches.Rows[p.pattern]; matched != nil {
 		return matched.Topics
 	}
 	return nil
@@ -152,11 +152,11 @@ func (m *Machine) matched(p *profile) []string {
 
 // dropUnusedMatches removes the matches whose last member the event has changed or removed.
 func (m *Machine) dropUnusedMatches() {
-	for _, old := range m.members.before {
+	for _, old := range m.members.Before {
 		if old == nil || old.pattern == "" || m.patterns[old.pattern] > 0 {
 			continue
 		}
 		delete(m.freshness, old.pattern)
-		m.matches.put(old.pattern, nil)
+		m.matches.Put(old.pattern, nil)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/assignor"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/groupstate"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
 
@@ -84,7 +85,7 @@ func (m *Machine) adopt(env Env, s *group.Snapshot, classic group.MemberSnapshot
 	for _, t := range adopted.Assigned.byTopic() {
 		adopted.target[t.TopicID] = t.Partitions
 	}
-	m.members.put(adopted.id, &adopted)
+	m.members.Put(adopted.id, &adopted)
 	m.extendSession(env, &adopted)
 	return existingGrants(env.Topics, subscription.owned, s.Generation), nil
 }
@@ -96,17 +97,17 @@ func (m *Machine) adoptRevocations(id string, owned grants) {
 	if len(revoking) == 0 {
 		return
 	}
-	adopted := *m.members.rows[id]
+	adopted := *m.members.Rows[id]
 	p := *adopted.progress
 	p.State, p.Revoking = unrevoked, revoking
 	adopted.progress = &p
-	m.members.put(id, &adopted)
+	m.members.Put(id, &adopted)
 }
 
 // releaseTopics ends a member's progress.RevokingTopics once it owns nothing of them beyond its
 // assignment.
 func (m *Machine) releaseTopics(snapshot consumer.Topics, id string, owned []consumer.TopicPartitions) {
-	released := *m.members.rows[id]
+	released := *m.members.Rows[id]
 	if len(released.RevokingTopics) == 0 {
 		return
 	}
@@ -117,7 +118,7 @@ func (m *Machine) releaseTopics(snapshot consumer.Topics, id string, owned []con
 	})
 	if !p.equal(released.progress) {
 		released.progress = &p
-		m.members.put(id, &released)
+		m.members.Put(id, &released)
 	}
 }
 
@@ -135,7 +136,7 @@ func topicsWith(named []consumer.TopicPartitions, test func(topic string, index 
 // isFullyAssigned reports whether the targets have as many partitions as the topics.
 func (m *Machine) isFullyAssigned() bool {
 	missing := m.partitions
-	for _, member := range m.members.rows {
+	for _, member := range m.members.Rows {
 		missing -= len(member.Assigned)
 	}
 	return missing == 0
@@ -183,8 +184,8 @@ func (m *Machine) Downgrade(env Env) group.Snapshot {
 		return s
 	}
 	s.Generation, s.Protocol, s.Since = m.header.Epoch, m.classicProtocol(), env.Wall.UnixMilli()
-	for _, id := range m.members.names() {
-		member := m.members.rows[id]
+	for _, id := range m.members.Names() {
+		member := m.members.Rows[id]
 		s.Members = append(s.Members, group.MemberSnapshot{
 			MemberID: id, InstanceID: member.InstanceID, ClientID: member.ClientID, ClientHost: member.ClientHost,
 			SessionTimeout: member.Classic.SessionTimeout, RebalanceTimeout: member.RebalanceTimeout, Protocols: member.Classic.Protocols,
@@ -196,7 +197,7 @@ func (m *Machine) Downgrade(env Env) group.Snapshot {
 	if m.event.reason == "" && m.State() == group.Stable {
 		return s
 	}
-	if m.members.rows[Departed] == nil {
+	if m.members.Rows[Departed] == nil {
 		s.Members = append(s.Members, group.MemberSnapshot{MemberID: Departed, SessionTimeout: first.SessionTimeout, Protocols: first.Protocols})
 	}
 	return s
@@ -204,9 +205,9 @@ func (m *Machine) Downgrade(env Env) group.Snapshot {
 
 // classicProtocol is the protocol that most members prefer among those that all offer.
 func (m *Machine) classicProtocol() string {
-	votes, chosen := counts[string]{}, ""
-	for _, id := range m.members.names() {
-		protocols := m.members.rows[id].Classic.Protocols
+	votes, chosen := groupstate.Counts[string]{}, ""
+	for _, id := range m.members.Names() {
+		protocols := m.members.Rows[id].Classic.Protocols
 		name := protocols[max(slices.IndexFunc(protocols, m.isCommon), 0)].Name
 		if votes[name]++; votes[name] > votes[chosen] {
 			chosen = name

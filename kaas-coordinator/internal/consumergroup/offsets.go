@@ -38,13 +38,13 @@ func (m *Machine) CheckFetch(who group.Identity) error {
 
 // UsesEpochs reports whether the id is that of a member of the consumer protocol.
 func (m *Machine) UsesEpochs(memberID string) bool {
-	member := m.members.rows[validText(memberID)]
+	member := m.members.Rows[validText(memberID)]
 	return member != nil && member.Classic == nil
 }
 
 // TopicID returns the id of a subscribed topic, or uuid.Nil.
 func (m *Machine) TopicID(name string) uuid.UUID {
-	if t := m.topics.rows[name]; t != nil {
+	if t := m.topics.Rows[name]; t != nil {
 		return t.ID
 	}
 	return uuid.Nil

@@ -168,7 +168,7 @@ func (r *run) request(c *client) (int32, []consumer.TopicPartitions, error) {
 	}
 	if c.epoch > 0 {
 		rejoin, err := r.mustRejoin(c.id, c.epoch)
-		if err != nil || (!rejoin && slices.Equal(c.topics, r.m.members.rows[c.id].Topics)) {
+		if err != nil || (!rejoin && slices.Equal(c.topics, r.m.members.Rows[c.id].Topics)) {
 			return c.epoch, nil, err
 		}
 	}
@@ -185,7 +185,7 @@ func (r *run) check() {
 	r.epoch = r.m.Epoch()
 	owners := map[partition]string{}
 	for _, c := range r.clients {
-		if r.m.members.rows[c.id] == nil {
+		if r.m.members.Rows[c.id] == nil {
 			continue
 		}
 		for _, g := range c.owned {

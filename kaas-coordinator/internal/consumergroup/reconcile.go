@@ -9,7 +9,7 @@ import (
 // reconcile moves a member one step towards its target and returns it. owned is what the member
 // says that it consumes; nil if it does not say.
 func (m *Machine) reconcile(env Env, id string, resubscribed bool, owned []consumer.TopicPartitions) *member {
-	current := m.members.rows[id]
+	current := m.members.Rows[id]
 	var next *progress
 	// A downgrade computes no new target: the classic group rebalances instead.
 	obsolete := m.event.downgrade && m.header.AssignmentEpoch != m.header.Epoch
@@ -27,7 +27,7 @@ func (m *Machine) reconcile(env Env, id string, resubscribed bool, owned []consu
 	}
 	moved := *current
 	moved.progress = next
-	m.members.put(id, &moved)
+	m.members.Put(id, &moved)
 	return &moved
 }
 

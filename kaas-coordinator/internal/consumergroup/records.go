@@ -1,13 +1,8 @@
 package consumergroup
 
 import (
-	"encoding/json"
-	"errors"
-	"fmt"
-	"maps"
-	"slices"
-
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/assignor"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/groupstate"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
 
@@ -18,85 +13,46 @@ type storedTarget struct {
 
 // Changes returns the records of the current event: none if nothing that is stored has changed.
 func (m *Machine) Changes() ([]slot.Record, error) {
-	w := writer{group: m.id}
+	w := groupstate.Writer{Group: m.id}
 	if m.header != m.saved.header {
-		w.put(slot.KindConsumerGroup, "", m.header)
+		w.Put(slot.KindConsumerGroup, "", m.header)
 	}
-	for _, id := range changedNames(&m.members) {
-		w.member(id, m.members.before[id].orZero(), m.members.rows[id].orZero())
+	for _, id := range m.members.Changed() {
+		writeMember(&w, id, m.members.Before[id].orZero(), m.members.Rows[id].orZero())
 	}
-	for _, name := range changedNames(&m.topics) {
-		change(&w, slot.KindConsumerTopic, name, m.topics.before[name], m.topics.rows[name])
+	for _, name := range m.topics.Changed() {
+		groupstate.Change(&w, slot.KindConsumerTopic, name, m.topics.Before[name], m.topics.Rows[name])
 	}
-	for _, pattern := range changedNames(&m.matches) {
-		change(&w, slot.KindConsumerRegex, pattern, m.matches.before[pattern], m.matches.rows[pattern])
+	for _, pattern := range m.matches.Changed() {
+		groupstate.Change(&w, slot.KindConsumerRegex, pattern, m.matches.Before[pattern], m.matches.Rows[pattern])
 	}
-	return w.records, w.err
+	return w.Records, w.Err
 }
 
 // Tombstones returns the records that remove every key of the group. No event may be under way.
 func (m *Machine) Tombstones() []slot.Record {
-	w := writer{group: m.id}
-	for _, id := range m.members.names() {
-		w.member(id, *m.members.rows[id], member{})
+	w := groupstate.Writer{Group: m.id}
+	for _, id := range m.members.Names() {
+		writeMember(&w, id, *m.members.Rows[id], member{})
 	}
-	for _, name := range m.topics.names() {
-		w.remove(slot.KindConsumerTopic, name)
+	for _, name := range m.topics.Names() {
+		w.Remove(slot.KindConsumerTopic, name)
 	}
-	for _, pattern := range m.matches.names() {
-		w.remove(slot.KindConsumerRegex, pattern)
+	for _, pattern := range m.matches.Names() {
+		w.Remove(slot.KindConsumerRegex, pattern)
 	}
-	w.remove(slot.KindConsumerGroup, "")
-	return w.records
+	w.Remove(slot.KindConsumerGroup, "")
+	return w.Records
 }
 
-func changedNames[R any](t *table[R]) []string {
-	if len(t.before) == 0 {
-		return nil
-	}
-	return slices.Sorted(maps.Keys(t.before))
-}
-
-// writer collects the records of one group.
-type writer struct {
-	group   string
-	records []slot.Record
-	err     error
-}
-
-func (w *writer) member(id string, old, row member) {
-	change(w, slot.KindConsumerMember, id, old.profile, row.profile)
-	change(w, slot.KindConsumerAssignment, id, old.progress, row.progress)
+func writeMember(w *groupstate.Writer, id string, old, row member) {
+	groupstate.Change(w, slot.KindConsumerMember, id, old.profile, row.profile)
+	groupstate.Change(w, slot.KindConsumerAssignment, id, old.progress, row.progress)
 	switch {
 	case equalTargets(old.target, row.target):
 	case len(row.target) == 0:
-		w.remove(slot.KindConsumerTarget, id)
+		w.Remove(slot.KindConsumerTarget, id)
 	default:
-		w.put(slot.KindConsumerTarget, id, storedTarget{row.target})
+		w.Put(slot.KindConsumerTarget, id, storedTarget{row.target})
 	}
-}
-
-func change[V any](w *writer, kind slot.Kind, name string, old, value *V) {
-	switch {
-	case old == value:
-	case value == nil:
-		w.remove(kind, name)
-	default:
-		w.put(kind, name, value)
-	}
-}
-
-// put needs a value that is encoded as an object with at least one field. The version goes first.
-func (w *writer) put(kind slot.Kind, name string, value any) {
-	object, err := json.Marshal(value)
-	if err != nil {
-		w.err = errors.Join(w.err, fmt.Errorf("encode %s: %w", kind, err))
-		return
-	}
-	versioned := fmt.Appendf(make([]byte, 0, len(object)+16), `{"version":%d,%s`, slot.Version, object[1:])
-	w.records = append(w.records, slot.Record{Key: slot.Key{Kind: kind, ID: w.group, Name: name}, Value: versioned})
-}
-
-func (w *writer) remove(kind slot.Kind, name string) {
-	w.records = append(w.records, slot.Record{Key: slot.Key{Kind: kind, ID: w.group, Name: name}})
 }

@@ -1,10 +1,10 @@
 package consumergroup
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/groupstate"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
 
@@ -16,7 +16,7 @@ type Stored struct {
 	profiles map[string]*profile
 	progress map[string]*progress
 	targets  map[string]*storedTarget
-	topics   map[string]*topic
+	topics   map[string]*groupstate.Topic
 	matches  map[string]*match
 }
 
@@ -24,45 +24,20 @@ type Stored struct {
 func (s *Stored) Apply(r slot.Record) error {
 	switch r.Key.Kind {
 	case slot.KindConsumerGroup:
-		return apply(&s.headers, r)
+		return groupstate.Apply(&s.headers, r)
 	case slot.KindConsumerMember:
-		return apply(&s.profiles, r)
+		return groupstate.Apply(&s.profiles, r)
 	case slot.KindConsumerAssignment:
-		return apply(&s.progress, r)
+		return groupstate.Apply(&s.progress, r)
 	case slot.KindConsumerTarget:
-		return apply(&s.targets, r)
+		return groupstate.Apply(&s.targets, r)
 	case slot.KindConsumerTopic:
-		return apply(&s.topics, r)
+		return groupstate.Apply(&s.topics, r)
 	case slot.KindConsumerRegex:
-		return apply(&s.matches, r)
+		return groupstate.Apply(&s.matches, r)
 	default:
 		return nil
 	}
-}
-
-func apply[V any](values *map[string]*V, r slot.Record) error {
-	if r.Value == nil {
-		delete(*values, r.Key.Name)
-		return nil
-	}
-	var versioned struct {
-		Version int `json:"version"`
-	}
-	if err := json.Unmarshal(r.Value, &versioned); err != nil {
-		return fmt.Errorf("%s: %w", r.Key.Kind, err)
-	}
-	if err := slot.CheckVersion(r.Key.Kind, versioned.Version); err != nil {
-		return err
-	}
-	value := new(V)
-	if err := json.Unmarshal(r.Value, value); err != nil {
-		return fmt.Errorf("%s: %w", r.Key.Kind, err)
-	}
-	if *values == nil {
-		*values = map[string]*V{}
-	}
-	(*values)[r.Key.Name] = value
-	return nil
 }
 
 // IsEmpty reports whether all keys of the group were removed.
@@ -99,10 +74,10 @@ func Restore(id string, c Config, s *Stored, env Env) *Machine {
 	m := New(id, c)
 	m.header = *s.headers[""]
 	for name, t := range s.topics {
-		m.topics.set(name, t)
+		m.topics.Set(name, t)
 	}
 	for pattern, matched := range s.matches {
-		m.matches.set(pattern, matched)
+		m.matches.Set(pattern, matched)
 		m.freshness[pattern] = freshness{at: env.Now, restored: true}
 	}
 	for memberID, p := range s.profiles {
@@ -114,7 +89,7 @@ func Restore(id string, c Config, s *Stored, env Env) *Machine {
 			restored.revokeBy = m.watch(env.Now.Add(restored.rebalanceTimeout()))
 		}
 		m.extendSession(env, restored)
-		m.members.set(memberID, restored)
+		m.members.Set(memberID, restored)
 	}
 	m.Commit()
 	return m

@@ -14,15 +14,16 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/groupstate"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
 
 // catalog is a snapshot of topics. An id starts with the topic's one-letter name.
-type catalog struct{ topics map[string]topic }
+type catalog struct{ topics map[string]groupstate.Topic }
 
 // with returns a catalog in which a topic has so many partitions; 0 deletes it.
 func (c *catalog) with(name string, incarnation byte, partitions int32) *catalog {
-	next := &catalog{topics: map[string]topic{name: {ID: uuid.UUID{name[0], incarnation}, Partitions: partitions}}}
+	next := &catalog{topics: map[string]groupstate.Topic{name: {ID: uuid.UUID{name[0], incarnation}, Partitions: partitions}}}
 	for other, t := range c.topics {
 		if other != name {
 			next.topics[other] = t
@@ -138,16 +139,16 @@ func (r *rig) checkLog() {
 
 func dump(m *Machine) string {
 	text := fmt.Sprintln(m.header)
-	for _, id := range m.members.names() {
-		row := m.members.rows[id]
+	for _, id := range m.members.Names() {
+		row := m.members.Rows[id]
 		text += fmt.Sprintln(id, row.digest[:4], textOf(row.InstanceID), row.Assignor, row.Classic, row.RebalanceTimeout,
 			row.State, row.Epoch, row.PreviousEpoch, row.Assigned, row.Revoking, row.RevokingTopics, grantsOf(row.target, 0))
 	}
-	for _, name := range m.topics.names() {
-		text += fmt.Sprintln(name, m.topics.rows[name].ID[1], m.topics.rows[name].Partitions)
+	for _, name := range m.topics.Names() {
+		text += fmt.Sprintln(name, m.topics.Rows[name].ID[1], m.topics.Rows[name].Partitions)
 	}
-	for _, pattern := range m.matches.names() {
-		text += fmt.Sprintln(pattern, m.matches.rows[pattern].Topics)
+	for _, pattern := range m.matches.Names() {
+		text += fmt.Sprintln(pattern, m.matches.Rows[pattern].Topics)
 	}
 	return text
 }
@@ -205,7 +206,7 @@ func (r *rig) wait(d time.Duration) {
 
 func (r *rig) expectMembers(ids ...string) {
 	r.t.Helper()
-	if got := r.m.members.names(); !slices.Equal(got, ids) {
+	if got := r.m.members.Names(); !slices.Equal(got, ids) {
 		r.t.Fatalf("members are %q, want %q", got, ids)
 	}
 }

@@ -16,8 +16,8 @@ func (m *Machine) assign(env Env) {
 	if m.header.AssignmentEpoch >= m.header.Epoch || env.Now.Before(m.assignedAt.Add(env.Settings.AssignmentInterval)) {
 		return
 	}
-	partitions := make(map[uuid.UUID]int32, len(m.topics.rows))
-	for _, t := range m.topics.rows {
+	partitions := make(map[uuid.UUID]int32, len(m.topics.Rows))
+	for _, t := range m.topics.Rows {
 		partitions[t.ID] = t.Partitions
 	}
 	members := m.assignorMembers()
@@ -26,10 +26,10 @@ func (m *Machine) assign(env Env) {
 		run = assignor.Uniform
 	}
 	for i, target := range run(members, partitions) {
-		if current := m.members.rows[members[i].ID]; !equalTargets(current.target, target) {
+		if current := m.members.Rows[members[i].ID]; !equalTargets(current.target, target) {
 			changed := *current
 			changed.target = target
-			m.members.put(changed.id, &changed)
+			m.members.Put(changed.id, &changed)
 		}
 	}
 	m.header.AssignmentEpoch, m.assignedAt = m.header.Epoch, env.Now
@@ -39,8 +39,8 @@ func (m *Machine) assign(env Env) {
 func (m *Machine) assignorMembers() []assignor.Member {
 	members := make([]assignor.Member, 0, m.Size())
 	resolved := map[[sha256.Size]byte][]uuid.UUID{}
-	for _, id := range m.members.names() {
-		member := m.members.rows[id]
+	for _, id := range m.members.Names() {
+		member := m.members.Rows[id]
 		topics, found := resolved[member.digest]
 		if !found {
 			topics = m.topicIDs(member.profile)
@@ -54,7 +54,7 @@ func (m *Machine) assignorMembers() []assignor.Member {
 func (m *Machine) topicIDs(p *profile) []uuid.UUID {
 	var ids []uuid.UUID
 	for _, name := range slices.Concat(p.Topics, m.matched(p)) {
-		if t := m.topics.rows[name]; t != nil {
+		if t := m.topics.Rows[name]; t != nil {
 			ids = append(ids, t.ID)
 		}
 	}

@@ -1,6 +1,10 @@
 package consumergroup
 
-import "time"
+import (
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/groupstate"
+)
 
 // timeouts are the deadlines of a member; zero for those that do not run. They are not stored: a
 // new coordinator starts them again.
@@ -19,10 +23,10 @@ func (m *Machine) Expire(env Env) {
 	var expired []string
 	why := "missed its rebalance timeout"
 	m.deadline = time.Time{}
-	for _, id := range m.members.names() {
-		member := m.members.rows[id]
+	for _, id := range m.members.Names() {
+		member := m.members.Rows[id]
 		t := member.timeouts
-		first := earlier(earlier(t.session, member.revokeBy), earlier(t.join, t.sync))
+		first := groupstate.Earlier(groupstate.Earlier(t.session, member.revokeBy), groupstate.Earlier(t.join, t.sync))
 		if first.After(env.Now) {
 			m.watch(first)
 			continue
@@ -37,9 +41,9 @@ func (m *Machine) Expire(env Env) {
 
 // ShortenSessions takes elapsed off the sessions, but moves none to before earliest.
 func (m *Machine) ShortenSessions(elapsed time.Duration, earliest time.Time) {
-	for _, member := range m.members.rows {
+	for _, member := range m.members.Rows {
 		t := member.timeouts
-		t.session = m.watch(t.session.Add(-max(0, min(elapsed, t.session.Sub(earliest)))))
+		t.session = m.watch(groupstate.Shorten(t.session, elapsed, earliest))
 	}
 }
 
@@ -53,14 +57,6 @@ func (m *Machine) extendSession(env Env, member *member) {
 
 // watch makes Expire due no later than at, which it returns.
 func (m *Machine) watch(at time.Time) time.Time {
-	m.deadline = earlier(m.deadline, at)
+	m.deadline = groupstate.Earlier(m.deadline, at)
 	return at
-}
-
-// earlier treats the zero time as never.
-func earlier(a, b time.Time) time.Time {
-	if a.IsZero() || (!b.IsZero() && b.Before(a)) {
-		return b
-	}
-	return a
 }

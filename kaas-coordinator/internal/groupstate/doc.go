@@ -1,0 +1,3 @@
+// Package groupstate holds what the state machines of consumer groups and streams groups share:
+// tables that can undo an event, their records, the stored topics, and deadlines.
+package groupstate
