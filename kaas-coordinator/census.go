@@ -22,6 +22,8 @@ type Census struct {
 	OmittedOffsets int
 	// Members counts those of all groups, and SharePartitions the states of all share groups.
 	Members, SharePartitions int
+	// StreamsGroups are those among Groups that are streams groups.
+	StreamsGroups map[group.State]int
 }
 
 // GroupOffset is what a group has committed for one partition. For a share group it is the end
@@ -41,6 +43,7 @@ func (c *Coordinator) Census(maxOffsets int) Census {
 			group.Empty: 0, group.PreparingRebalance: 0, group.CompletingRebalance: 0, group.Stable: 0, group.Assigning: 0, group.Reconciling: 0,
 		},
 		ConsumerGroups: map[group.State]int{group.Empty: 0, group.Assigning: 0, group.Reconciling: 0, group.Stable: 0},
+		StreamsGroups:  map[group.State]int{group.Empty: 0, group.NotReady: 0, group.Assigning: 0, group.Reconciling: 0, group.Stable: 0},
 		Transactions:   map[txn.State]int{txn.Ongoing: 0, txn.PrepareCommit: 0, txn.PrepareAbort: 0},
 	}
 	now := c.options.Clock.Now()
@@ -81,6 +84,9 @@ func (c *Coordinator) addGroup(census *Census, g *rankedGroup, maxOffsets int) {
 	census.Groups[g.state]++
 	if g.groupType == group.Consumer {
 		census.ConsumerGroups[g.state]++
+	}
+	if g.groupType == group.Streams {
+		census.StreamsGroups[g.state]++
 	}
 	census.Members += g.members
 	census.SharePartitions += g.sharePartitions

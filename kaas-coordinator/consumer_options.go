@@ -13,18 +13,20 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/consumergroup"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
+	"github.com/kaas-rs/kaas/kaas-coordinator/streams"
 )
 
-// Kafka's defaults, for consumer groups and share groups.
+// Kafka's defaults, for consumer, share and streams groups.
 const (
 	defaultSessionTimeout    = 45 * time.Second
 	defaultHeartbeatInterval = 5 * time.Second
 )
 
-// consumers is what the consumer groups and share groups of all slots have in common.
+// consumers is what the consumer, share and streams groups of all slots have in common.
 type consumers struct {
 	config    consumergroup.Config
 	shares    share.Config
+	streams   streams.Config
 	features  func() Features
 	topicGone func(context.Context, uuid.UUID) (bool, error)
 	turns     chan struct{} // bounds the CPUs that match regular expressions
@@ -52,6 +54,7 @@ func newConsumers(o Options) *consumers {
 	return &consumers{
 		config:   consumergroup.Config{Config: c, MaxClassicSize: cmp.Or(o.Groups.MaxSize, math.MaxInt32)},
 		shares:   shareDefaults(o.Shares),
+		streams:  streamsDefaults(o.Streams),
 		features: o.Features, topicGone: o.TopicGone, turns: make(chan struct{}, max(runtime.GOMAXPROCS(0)/2, 1)),
 	}
 }
@@ -65,6 +68,22 @@ func shareDefaults(c share.Config) share.Config {
 		}
 		s.SessionTimeout = cmp.Or(s.SessionTimeout, defaultSessionTimeout)
 		s.HeartbeatInterval = cmp.Or(s.HeartbeatInterval, defaultHeartbeatInterval)
+		return s
+	}
+	return c
+}
+
+func streamsDefaults(c streams.Config) streams.Config {
+	c.MaxSize = cmp.Or(c.MaxSize, math.MaxInt32)
+	settings := c.Settings
+	c.Settings = func(id string) streams.Settings {
+		s := streams.Settings{AssignmentInterval: time.Second, InitialDelay: 3 * time.Second, AcceptableRecoveryLag: 10_000}
+		if settings != nil {
+			s = settings(id)
+		}
+		s.SessionTimeout = cmp.Or(s.SessionTimeout, defaultSessionTimeout)
+		s.HeartbeatInterval = cmp.Or(s.HeartbeatInterval, defaultHeartbeatInterval)
+		s.TaskOffsetInterval = cmp.Or(s.TaskOffsetInterval, time.Minute)
 		return s
 	}
 	return c

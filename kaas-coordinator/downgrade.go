@@ -22,6 +22,18 @@ func (c *Coordinator) ConsumerGroupsInUse(ctx context.Context, number int) ([]st
 	return c.listInSlot(ctx, number, (*leadership).consumerGroupsInUse)
 }
 
+// StreamsGroupsInUse returns the sorted ids of a slot's streams groups that have members. Disabling
+// [Features.StreamsGroups] would lock those out.
+//
+// Errors: ErrNotCoordinator, ErrLoading.
+func (c *Coordinator) StreamsGroupsInUse(ctx context.Context, number int) ([]string, error) {
+	return c.listInSlot(ctx, number, (*leadership).streamsGroupsInUse)
+}
+
+func (l *leadership) streamsGroupsInUse() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(l.streams)), func(id string) bool { return l.streams[id].isVacant() })
+}
+
 // ShareGroups returns the sorted ids of a slot's share groups.
 //
 // Errors: ErrNotCoordinator, ErrLoading.
@@ -100,6 +112,11 @@ func (l *leadership) retire(enabled Features) error {
 	if ids := l.shareGroups(); len(ids) > 0 && !enabled.ShareGroups {
 		return fmt.Errorf("%d share groups exist: %w", len(ids), ErrFeatureInUse)
 	}
+	if !enabled.StreamsGroups {
+		if err := l.retireStreamsGroups(); err != nil {
+			return err
+		}
+	}
 	if !enabled.TransactionsV2 {
 		if err := l.retireTransactionsV2(); err != nil {
 			return fmt.Errorf("%w: %w", ErrFeatureInUse, err)
@@ -114,6 +131,20 @@ func (l *leadership) retire(enabled Features) error {
 	}
 	if len(inUse) > 0 {
 		return fmt.Errorf("%d consumer groups have members: %w", len(inUse), ErrFeatureInUse)
+	}
+	return nil
+}
+
+// retireStreamsGroups turns all streams groups into classic ones, unless one has members.
+func (l *leadership) retireStreamsGroups() error {
+	if inUse := l.streamsGroupsInUse(); len(inUse) > 0 {
+		return fmt.Errorf("%d streams groups have members: %w", len(inUse), ErrFeatureInUse)
+	}
+	for _, id := range slices.Sorted(maps.Keys(l.streams)) {
+		g := l.streams[id]
+		if err := g.becomeClassic(g.emptyClassic()); err != nil {
+			return fmt.Errorf("retire streams groups: %w", err)
+		}
 	}
 	return nil
 }

@@ -63,6 +63,13 @@ func (g *consumerGroup) evict(topic string) {
 	forceLeave(g, g.machine.Holders(g.led.consumers.config.Topics(), topic), topic)
 }
 
+func (g *streamsGroup) evict(topic string) {
+	g.machine.Evict(g.led.streamsEnv(g.id), topic)
+	if _, err := g.endEvent(nil); err != nil && !isGone(err) {
+		g.led.log.Warn().Err(err).Str("group", g.id).Str("topic", topic).Msg("members could not be evicted")
+	}
+}
+
 // evict does nothing, because the members of a share group keep no position.
 func (g *shareGroup) evict(string) {}
 

@@ -12,6 +12,8 @@ type Features struct {
 	TransactionsV2 bool
 	// ShareGroups enables share groups (KIP-932) [share.version].
 	ShareGroups bool
+	// StreamsGroups enables the Streams rebalance protocol (KIP-1071) [streams.version=1].
+	StreamsGroups bool
 }
 
 // ErrFeatureDisabled refuses a request that needs one of Features: UNSUPPORTED_VERSION.

@@ -2,8 +2,8 @@ package coordinator
 
 import "time"
 
-// groupTimer is the one timer of a consumer group or share group, for its earliest deadline. It is
-// used, and fires, under the slot's lock.
+// groupTimer is the one timer of a consumer, share or streams group, for its earliest deadline. It
+// is used, and fires, under the slot's lock.
 type groupTimer struct {
 	timer *time.Timer // nil while none is set
 	fires time.Time

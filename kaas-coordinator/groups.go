@@ -11,7 +11,7 @@ import (
 )
 
 // Describe is a DescribeGroups request for one group. One that is not there is Dead, and so is
-// one of another type than classic: see DescribeConsumers and DescribeShareGroup.
+// one of another type than classic: see DescribeConsumers, DescribeShareGroup and DescribeStreams.
 //
 // Errors: ErrLoading, ErrNotCoordinator, and ctx's.
 func (c *Coordinator) Describe(ctx context.Context, id string) (group.Description, error) {

@@ -38,7 +38,8 @@ type leadership struct {
 	answeredAfter atomic.Int64 // from began to the last response; needs no lock
 
 	consumers *consumers
-	lookups   sync.WaitGroup // of consumer groups
+	lookups   sync.WaitGroup           // of consumer groups and streams groups
+	streams   map[string]*streamsGroup // those among groups
 
 	changed map[slot.Key]struct{} // since the last echo; nil without Options.Echo
 

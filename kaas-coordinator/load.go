@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/consumergroup"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/sharegroup"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/streamsgroup"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
@@ -50,7 +52,7 @@ func (c *Coordinator) restore(led *leadership, loaded *replayed) error {
 			return err
 		}
 	}
-	if err := loaded.checkShares(); err != nil {
+	if err := cmp.Or(loaded.checkShares(), loaded.checkStreams()); err != nil {
 		return err
 	}
 	led.fill(*loaded, c.options.Clock.Now())
@@ -67,6 +69,7 @@ type replayed struct {
 	groups    map[string]group.Snapshot
 	consumers map[string]*consumergroup.Stored
 	shares    map[string]*replayedShares
+	streams   map[string]*streamsgroup.Stored
 
 	transactions map[string]*transaction
 	marks        map[int64]txn.Mark
@@ -104,6 +107,9 @@ func (r *replayed) apply(record slot.Record, at int64) error {
 	case slot.KindShareGroup, slot.KindShareMember, slot.KindSharePartition:
 		return r.applyShares(record)
 	default:
+		if record.Key.Kind.IsStreams() {
+			return r.applyStreams(record)
+		}
 		return r.applyConsumers(record)
 	}
 	return nil
@@ -181,6 +187,7 @@ func (l *leadership) fill(loaded replayed, today time.Time) {
 	for id, stored := range loaded.consumers {
 		l.groups[id] = &entry{membership: l.restoreConsumers(id, stored), offsets: l.offsets.New(id)}
 	}
+	l.restoreStreams(loaded.streams)
 	for id, stored := range loaded.shares {
 		l.addShareGroup(id, sharegroup.Restore(id, stored.members, l.shareEnv(id)), stored.states)
 	}

@@ -16,8 +16,8 @@ import (
 // Other writers? The slot's claim fences them. No name is used.
 
 // dropAfterLoss removes from a replay, and from the log, what a gap has made unusable: staged offsets
-// whose marker may be lost, which the producer's next commit would commit, and groups of the consumer
-// protocol with records that contradict each other. Their members join again. Of a share group and
+// whose marker may be lost, which the producer's next commit would commit, and consumer and streams
+// groups with records that contradict each other. Their members join again. Of a share group and
 // another group with the same id, the later one stays. It also marks the stale transactional ids. The
 // caller holds the lock.
 func (c *Coordinator) dropAfterLoss(log *slot.Slot, loaded *replayed) error {
@@ -38,14 +38,15 @@ func (c *Coordinator) dropAfterLoss(log *slot.Slot, loaded *replayed) error {
 	broken := map[string]bool{}
 	var removed []slot.Record
 	for key, stale := range keys {
-		if _, checked := broken[key.ID]; key.Kind.IsConsumer() && !checked {
-			broken[key.ID] = loaded.checkConsumers(key.ID) != nil
+		related := key.Kind.IsConsumer() || key.Kind.IsStreams() // to the other keys of its group
+		if _, checked := broken[key.ID]; related && !checked {
+			broken[key.ID] = loaded.checkGroup(key.ID) != nil
 		}
 		switch {
 		case key.Kind == slot.KindPending && stale:
 			c.log.Warn().Str("group", key.ID).Str("topic", key.Topic).Int32("partition", key.Partition).Int64("producer_id", key.ProducerID).
 				Msg("staged offset is dropped because its coordinator partition has lost records")
-		case key.Kind.IsConsumer() && broken[key.ID], loaded.isReplaced(key):
+		case related && broken[key.ID], loaded.isReplaced(key):
 		default:
 			continue
 		}

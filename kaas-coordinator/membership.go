@@ -9,9 +9,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
 
-// membership is the part of a group that depends on its protocol: a *classicGroup, *consumerGroup or
-// *shareGroup. Migration replaces it, and the group's offsets stay. All methods are called under the
-// slot's lock.
+// membership is the part of a group that depends on its protocol: a *classicGroup, *consumerGroup,
+// *shareGroup or *streamsGroup. Migration replaces it, and the group's offsets stay. All methods are
+// called under the slot's lock.
 type membership interface {
 	groupType() group.Type
 	protocolType() string

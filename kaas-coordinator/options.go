@@ -13,6 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
+	"github.com/kaas-rs/kaas/kaas-coordinator/streams"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clock"
 )
@@ -43,6 +44,7 @@ type Options struct {
 	Groups    group.Config
 	Consumers consumer.Config // for groups of the consumer protocol, see Features
 	Shares    share.Config    // for share groups, which get their topics from Consumers.Topics
+	Streams   streams.Config  // for streams groups, likewise
 	Offsets   OffsetConfig
 	Echo      OffsetEcho // gets the changes of committed offsets; may be nil
 	Logger    zerolog.Logger

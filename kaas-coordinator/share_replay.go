@@ -71,7 +71,7 @@ func (r *replayed) isReplaced(key slot.Key) bool {
 func (r *replayed) checkShares() error {
 	for id := range r.shares {
 		_, classic := r.groups[id]
-		if classic || r.consumers[id] != nil || r.offsets[id] != nil && !r.offsets[id].IsEmpty() {
+		if classic || r.consumers[id] != nil || r.streams[id] != nil || r.offsets[id] != nil && !r.offsets[id].IsEmpty() {
 			return fmt.Errorf("share group %q has records of another group type: %w", id, slot.ErrCorrupt)
 		}
 	}

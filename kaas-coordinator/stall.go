@@ -143,6 +143,11 @@ func (g *shareGroup) shortenSessions(outage time.Duration) {
 	g.timer.set(g.led, g.members.Deadline(), g)
 }
 
+func (g *streamsGroup) shortenSessions(outage time.Duration) {
+	g.machine.ShortenSessions(outage, reconnectBy(g.led.streamsEnv(g.id).Settings.HeartbeatInterval))
+	g.arm(g.machine.Deadline())
+}
+
 // reconnectBy returns when a live member will have sent its next heartbeat.
 func reconnectBy(heartbeatInterval time.Duration) time.Time {
 	return time.Now().Add(max(reconnectGrace, heartbeatInterval+heartbeatSlack))

@@ -1,10 +1,13 @@
 package coordinator
 
 import (
+	"time"
+
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/consumergroup"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
+	"github.com/kaas-rs/kaas/kaas-coordinator/streams"
 )
 
 // GroupSummary describes a group for monitoring.
@@ -16,12 +19,15 @@ type GroupSummary struct {
 	Offsets []GroupOffset
 	// DeadLetters is the sum over the partitions of a share group.
 	DeadLetters share.DeadLetters
-	// Consumer is nil for a classic group, and for one whose members did not fit.
+	// Consumer is nil for a classic group, and for one whose members did not fit. The members of a
+	// streams group have the input partitions of their active tasks.
 	Consumer *consumer.Description
 	// ClassicMembers are the members of a classic group, if they fit. They have only their IDs, client
 	// host and assignment. The assignment is what the group's leader sent, and is empty during a
 	// rebalance or if the members are not consumers.
 	ClassicMembers []consumer.MemberDescription
+	// Streams is nil for the other types.
+	Streams *streams.Summary
 }
 
 // Summaries describes the groups of the slots that are served here. Unlike List and Describe it
@@ -77,6 +83,16 @@ func (g *shareGroup) summarize(s *GroupSummary, budget int) int {
 		return 0
 	}
 	s.Consumer = new(g.members.Describe(g.led.consumers.config.Topics()))
+	return descriptionSize(s.Consumer.Members)
+}
+
+func (g *streamsGroup) summarize(s *GroupSummary, budget int) int {
+	s.Streams = new(g.machine.Summary(time.Now()))
+	if s.Members+s.Streams.Tasks > budget {
+		return 0
+	}
+	s.Streams.Members = g.machine.DescribeMembers()
+	s.Consumer = new(g.machine.AsConsumers(s.Streams.Members))
 	return descriptionSize(s.Consumer.Members)
 }
 

@@ -53,6 +53,14 @@ const (
 	KindShareGroup     // the group's epoch
 	KindShareMember    // a member's subscription
 	KindSharePartition // the delivery state of a partition
+
+	// The keys of a streams group (KIP-1071). Releases without streams groups refuse them.
+	KindStreamsGroup      // the group's epochs
+	KindStreamsTopology   // the application's topology
+	KindStreamsTopic      // the id and partition count of one of its topics
+	KindStreamsMember     // a member's process, endpoint and tags
+	KindStreamsTarget     // the tasks that a member is to hold
+	KindStreamsAssignment // a member's epoch and the tasks that it holds
 )
 
 // IsConsumer reports whether the kind is one of a group of the consumer protocol.
@@ -61,12 +69,17 @@ func (k Kind) IsConsumer() bool { return k >= KindConsumerGroup && k <= KindCons
 // IsShare reports whether the kind is one of a share group.
 func (k Kind) IsShare() bool { return k >= KindShareGroup && k <= KindSharePartition }
 
+// IsStreams reports whether the kind is one of a streams group.
+func (k Kind) IsStreams() bool { return k >= KindStreamsGroup && k <= KindStreamsAssignment }
+
 // kindNames are the kinds as they are written.
 var kindNames = [...]string{
 	KindOffset: "offset", KindPending: "pending", KindGroup: "group", KindTransaction: "transaction", KindMarker: "marker",
 	KindConsumerGroup: "consumer_group", KindConsumerMember: "consumer_member", KindConsumerAssignment: "consumer_assignment",
 	KindConsumerTarget: "consumer_target", KindConsumerTopic: "consumer_topic", KindConsumerRegex: "consumer_regex",
 	KindShareGroup: "share_group", KindShareMember: "share_member", KindSharePartition: "share_partition",
+	KindStreamsGroup: "streams_group", KindStreamsTopology: "streams_topology", KindStreamsTopic: "streams_topic",
+	KindStreamsMember: "streams_member", KindStreamsTarget: "streams_target", KindStreamsAssignment: "streams_assignment",
 }
 
 // String returns the kind as it is written in records.
@@ -120,7 +133,8 @@ func (k Key) hasID() bool       { return k.Kind != KindMarker }
 func (k Key) hasProducer() bool { return k.Kind == KindPending || k.Kind == KindMarker }
 
 func (k Key) hasName() bool {
-	return k.Kind.IsConsumer() && k.Kind != KindConsumerGroup || k.Kind.IsShare() && k.Kind != KindShareGroup
+	return k.Kind.IsConsumer() && k.Kind != KindConsumerGroup || k.Kind.IsShare() && k.Kind != KindShareGroup ||
+		k.Kind.IsStreams() && k.Kind != KindStreamsGroup && k.Kind != KindStreamsTopology
 }
 
 func (k Key) hasPartition() bool {
