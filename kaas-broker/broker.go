@@ -21,6 +21,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/audit"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/listeners"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/sharesession"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/streamsapps"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/throttle"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/deadletter"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
@@ -87,6 +88,7 @@ type Broker struct {
 	producerIDs *producerids.Allocator
 	snapshots   *snapshotpart.Participant
 	appender    lateAppender
+	streamsApps *streamsapps.Tracker
 	offsetEcho  *offsetecho.Echo // nil without the offsets topic
 
 	// Share groups.

@@ -5,6 +5,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/groupconfig"
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
+	"github.com/kaas-rs/kaas/kaas-coordinator/streams"
 )
 
 // consumerConfig configures the groups of the consumer protocol.
@@ -30,6 +31,22 @@ func (b *Broker) shareGroupConfig() share.Config {
 		Settings: func(group string) share.Settings {
 			s := settings.Share(group)
 			return share.Settings{SessionTimeout: s.SessionTimeout, HeartbeatInterval: s.HeartbeatInterval}
+		},
+	}
+}
+
+// streamsGroupConfig configures streams groups.
+func (b *Broker) streamsGroupConfig() streams.Config {
+	settings := groupconfig.NewResolver(b.config.Values, b.config.BrokerID, b.policies.Current)
+	return streams.Config{
+		MaxSize: b.config.Values.StreamsGroups().MaxSize,
+		Settings: func(group string) streams.Settings {
+			s := settings.Streams(group)
+			return streams.Settings{
+				SessionTimeout: s.SessionTimeout, HeartbeatInterval: s.HeartbeatInterval, AssignmentInterval: s.AssignmentInterval,
+				InitialDelay: s.InitialDelay, Standbys: s.Standbys, TaskOffsetInterval: s.TaskOffsetInterval,
+				AcceptableRecoveryLag: s.RecoveryLag, RackAwareTags: s.RackAwareTags,
+			}
 		},
 	}
 }

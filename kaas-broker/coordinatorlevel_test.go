@@ -70,7 +70,7 @@ func (f *faulty) beginUnsafeDowngrade(at *node, level int16) {
 	f.consume(at)
 	f.alterSettings(at, kmsg.IncrementalAlterConfigOpSet)
 	f.expectError(f.updateLevel(at, unsafeDowngrade, level, false), kerr.RequestTimedOut, `to expire ("billing")`)
-	f.expectShown(4, at)
+	f.expectShown(5, at)
 	f.expectProtocols(false, at)
 }
 
@@ -89,7 +89,7 @@ func TestUnsafeDowngradeWaitsForMembersToExpire(t *testing.T) {
 func TestUnsafeDowngradeCanBeCalledOff(t *testing.T) {
 	playFaulty(t, 2, nil, func(f *faulty) {
 		f.beginUnsafeDowngrade(f.nodes[1], 1)
-		succeed(f.t, f.updateLevel(f.nodes[1], upgrade, 4, false))
+		succeed(f.t, f.updateLevel(f.nodes[1], upgrade, 5, false))
 		f.expectProtocols(true, f.nodes...)
 		f.consume(f.nodes[1])
 	})
@@ -123,7 +123,7 @@ func TestLoweringBySettingWaitsUntilLevel3IsUnused(t *testing.T) {
 		waitsFor := func(reason string) {
 			f.t.Helper()
 			time.Sleep(20 * time.Second)
-			if r := at.Report(); r.FormatLevel != 4 || !strings.Contains(r.FormatLevelNote, reason) {
+			if r := at.Report(); r.FormatLevel != 5 || !strings.Contains(r.FormatLevelNote, reason) {
 				f.t.Errorf("level %d: %q, want %q", r.FormatLevel, r.FormatLevelNote, reason)
 			}
 		}
@@ -138,7 +138,7 @@ func TestLoweringBySettingWaitsUntilLevel3IsUnused(t *testing.T) {
 }
 
 // The slot's leader freezes before it hears of the lowering, and wakes up after it, still at level
-// 4.
+// 5.
 func TestFrozenSlotLeaderCannotStoreAGroupAfterTheLowering(t *testing.T) {
 	testtier.Change(t)
 	playFaulty(t, 3, nil, func(f *faulty) {
@@ -152,7 +152,7 @@ func TestFrozenSlotLeaderCannotStoreAGroupAfterTheLowering(t *testing.T) {
 		f.blocked.Go(func() { joined, _ = f.ask(frozen, heartbeatOf(0)) })
 		time.Sleep(20 * time.Second)
 		succeed(f.t, f.updateLevel(others[0], downgrade, 2, false))
-		if level := frozen.format.Writable(); level != 4 {
+		if level := frozen.format.Writable(); level != 5 {
 			f.t.Errorf("the frozen broker is at level %d", level)
 		}
 		thaw()
@@ -213,7 +213,7 @@ func TestSafeDowngradeNeedsEverySlot(t *testing.T) {
 	})
 }
 
-// A takeover was admitted at level 4, and freezes before it has fenced the slot's leader.
+// A takeover was admitted at level 5, and freezes before it has fenced the slot's leader.
 func TestFrozenTakeoverOfASlotFailsAfterTheLowering(t *testing.T) {
 	testtier.Change(t)
 	playFaulty(t, 3, nil, func(f *faulty) {

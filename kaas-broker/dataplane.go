@@ -61,6 +61,7 @@ func (b *Broker) coordinatorOptions() coordinator.Options {
 		},
 		Consumers: b.consumerConfig(),
 		Shares:    b.shareGroupConfig(),
+		Streams:   b.streamsGroupConfig(),
 		Offsets: coordinator.OffsetConfig{
 			Retention:     c.OffsetRetention,
 			CheckInterval: c.OffsetCheckInterval,

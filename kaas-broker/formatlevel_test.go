@@ -22,11 +22,11 @@ func TestLevelIsRaisedAndLowered(t *testing.T) {
 	inBothModes(t, atBaseLevel, func(f *faulty) {
 		at := f.nodes[len(f.nodes)-1] // in a cluster it forwards
 		f.produce(at)
-		if r := at.Report(); r.FormatLevel != 1 || r.Status != "ok" || !strings.Contains(r.FormatLevelNote, "kaas format-level set 4") {
+		if r := at.Report(); r.FormatLevel != 1 || r.Status != "ok" || !strings.Contains(r.FormatLevelNote, "kaas format-level set 5") {
 			f.t.Errorf("status %s at level %d: %q", r.Status, r.FormatLevel, r.FormatLevelNote)
 		}
-		f.expectError(f.updateLevel(at, upgrade, 5, false), kerr.InvalidUpdateVersion, "supports levels 1 to 4")
-		f.expectError(f.updateLevel(at, downgrade, 0, false), kerr.InvalidUpdateVersion, "supports levels 1 to 4")
+		f.expectError(f.updateLevel(at, upgrade, 6, false), kerr.InvalidUpdateVersion, "supports levels 1 to 5")
+		f.expectError(f.updateLevel(at, downgrade, 0, false), kerr.InvalidUpdateVersion, "supports levels 1 to 5")
 		f.expectError(f.updateLevel(at, downgrade, 2, false), kerr.InvalidUpdateVersion, "only an upgrade")
 		f.expectError(f.updateLevel(at, 4, 2, false), kerr.InvalidUpdateVersion, "upgrade type")
 		succeed(f.t, f.updateLevel(at, upgrade, 2, true))
@@ -272,7 +272,7 @@ func TestBrokerTakesNothingOverUntilItHasAppliedTheLevel(t *testing.T) {
 		controller, others := f.roles()
 		late := others[0]
 		f.stallLowering(controller, late)
-		f.expectShown(4, f.nodes...)
+		f.expectShown(5, f.nodes...)
 		before := f.stored().bound
 		ctx, cancel := context.WithTimeout(f.t.Context(), 10*time.Second)
 		defer cancel()
@@ -313,10 +313,10 @@ func TestLoweringCanBeCalledOff(t *testing.T) {
 	playFaulty(t, 2, nil, func(f *faulty) {
 		controller, others := f.roles()
 		f.stallLowering(controller, others[0])
-		f.expectError(f.updateLevel(controller, upgrade, 4, false), kerr.RequestTimedOut, "broker 1 has not applied the level")
+		f.expectError(f.updateLevel(controller, upgrade, 5, false), kerr.RequestTimedOut, "broker 1 has not applied the level")
 		f.faults[others[0].config.BrokerID].Store(nil)
 		time.Sleep(20 * time.Second)
 		f.expectRaised()
-		f.expectShown(4, f.nodes...)
+		f.expectShown(5, f.nodes...)
 	})
 }

@@ -17,7 +17,7 @@ func TestNewDirectoryUsesTheJournalUntilItStops(t *testing.T) {
 	inBothModes(t, asNew, func(f *faulty) {
 		f.produce(f.nodes[0])
 		f.expectRaised()
-		f.expectShown(4, f.nodes...)
+		f.expectShown(5, f.nodes...)
 		if s := f.stored(); len(s.journals) != 2*len(f.nodes) {
 			f.t.Errorf("each broker needs a journal for topics and one for slots: %v", s.journals)
 		}

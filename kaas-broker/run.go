@@ -63,6 +63,7 @@ func (b *Broker) tasks() map[string]func(context.Context) error {
 		"partitions":      b.partitions.Run,
 		"mirror fetcher":  b.fetcher.Run,
 		"share groups":    b.sharePartitions.Run,
+		"internal topics": b.streamsApps.Run,
 		"listeners":       b.server.Serve,
 		"readiness":       b.readiness.Run,
 		"open files":      b.followOpenFiles,

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/listeners"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/streamsapps"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/throttle"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/access"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
@@ -18,6 +19,7 @@ func (b *Broker) openServer(context.Context) (err error) {
 		return err
 	}
 	b.openShares()
+	b.streamsApps = streamsapps.New()
 	handlers := api.New(b.handlerDeps())
 	b.appender.handlers.Store(handlers)
 	b.apis = b.servedAPIs(handlers.Table())
@@ -86,6 +88,7 @@ func (b *Broker) handlerDeps() api.Deps {
 
 		SharePartitions: b.sharePartitions,
 		ShareSessions:   b.shareSessions,
+		StreamsApps:     b.streamsApps,
 
 		Authorizer: b.acls.Authorizer(),
 		Audit:      b.audit,

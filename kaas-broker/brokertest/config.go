@@ -21,7 +21,7 @@ const (
 // config is what the options say, over what suits a test.
 func (b *Broker) config() (*config.Config, error) {
 	listeners, overrides := b.listeners()
-	overrides = append(overrides, "group.initial.rebalance.delay.ms=0")
+	overrides = append(overrides, "group.initial.rebalance.delay.ms=0", "group.streams.initial.rebalance.delay.ms=0")
 	arguments := []string{"--health-addr", "off"}
 	if b.cluster != nil {
 		arguments = append(arguments, "--node-id", strconv.Itoa(int(b.id)), "--data-dir", clusterDataDir, "--peer-listener", host+":0")

@@ -10,8 +10,8 @@ import (
 )
 
 // WaitForGroup waits until a group has that many members, and no rebalance is in progress. With 0 it
-// waits until the group is empty or does not exist. It works for consumer groups of both protocols and
-// for share groups. It fails the test after two minutes, with the group's last state.
+// waits until the group is empty or does not exist. It works for consumer groups of both protocols,
+// share groups and streams groups. It fails the test after two minutes, with the group's last state.
 func (b *Broker) WaitForGroup(group string, members int) {
 	b.t.Helper()
 	if members < 0 {
@@ -73,22 +73,30 @@ func (r *run) describeGroup(ctx context.Context, group string) (groupState, erro
 	}
 	for _, other := range listed.Groups {
 		if other.Group == group {
-			return r.describeNewerGroup(ctx, group, other.ProtocolType == "share")
+			return r.describeNewerGroup(ctx, group, other.ProtocolType)
 		}
 	}
 	return groupState{state: "unknown"}, responseError(listed.ErrorCode, nil)
 }
 
-func (r *run) describeNewerGroup(ctx context.Context, group string, share bool) (found groupState, err error) {
+func (r *run) describeNewerGroup(ctx context.Context, group, protocol string) (found groupState, err error) {
 	var code int16
-	if share {
+	switch protocol {
+	case "streams":
+		response := &kmsg.StreamsGroupDescribeResponse{}
+		if err := r.request(ctx, &kmsg.StreamsGroupDescribeRequest{Groups: []string{group}}, response); err != nil {
+			return found, err
+		}
+		g := response.Groups[0]
+		found, code = groupState{g.State, len(g.Members)}, g.ErrorCode
+	case "share":
 		response := &kmsg.ShareGroupDescribeResponse{}
 		if err := r.request(ctx, &kmsg.ShareGroupDescribeRequest{Version: 1, GroupIDs: []string{group}}, response); err != nil {
 			return found, err
 		}
 		g := response.Groups[0]
 		found, code = groupState{g.GroupState, len(g.Members)}, g.ErrorCode
-	} else {
+	default:
 		response := &kmsg.ConsumerGroupDescribeResponse{}
 		if err := r.request(ctx, &kmsg.ConsumerGroupDescribeRequest{Groups: []string{group}}, response); err != nil {
 			return found, err

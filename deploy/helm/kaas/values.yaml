@@ -130,9 +130,9 @@ broker:
   # Timeout of a file operation. 0 disables it.
   fsyncMaxLatencyMs: 30000
   # The format level that the cluster is raised or lowered to (docs/operate/upgrade.md). 1 allows a rollback,
-  # 2 the journal, 3 also Kafka 4's consumer group and transaction protocols, and 4 also mirrors,
-  # tiered storage and share groups. With 0 a new cluster gets the highest, and an existing one
-  # keeps its own.
+  # 2 the journal, 3 also Kafka 4's consumer group and transaction protocols, 4 also mirrors,
+  # tiered storage and share groups, and 5 also streams groups. With 0 a new cluster gets the highest,
+  # and an existing one keeps its own.
   formatLevel: 0
 
   # Resources of a broker. There is no CPU limit, because a throttled broker misses heartbeats.

@@ -13,7 +13,7 @@ func formatLevelCommand(p *Process) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "format-level", Short: "Show, raise and lower the format level (kaas only)", SuggestFor: []string{"features"},
 		Example: `Enable all features after an upgrade, and see whether a rollback to level 3 could begin:
-  kaas format-level set 4
+  kaas format-level set 5
   kaas format-level set 3 --dry-run`,
 	}
 	c := newConnection(cmd, p)

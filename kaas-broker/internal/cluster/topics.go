@@ -70,6 +70,9 @@ func (t forwardedTopics) created(ctx context.Context, result *kmsg.CreateTopicsR
 		return nil, metastore.ErrTopicExists
 	}
 	if err := kerr.ErrorForCode(result.ErrorCode); err != nil {
+		if result.ErrorMessage != nil {
+			err = &controllerError{err, *result.ErrorMessage}
+		}
 		return nil, err
 	}
 	var topic *catalog.Topic
@@ -79,6 +82,15 @@ func (t forwardedTopics) created(ctx context.Context, result *kmsg.CreateTopicsR
 	})
 	return topic, err
 }
+
+// controllerError is a Kafka error with the active controller's message.
+type controllerError struct {
+	code    error
+	message string
+}
+
+func (e *controllerError) Error() string { return e.message }
+func (e *controllerError) Unwrap() error { return e.code }
 
 // SetTargets expects that the caller has authorized the moves, and leads the partitions.
 func (t forwardedTopics) SetTargets(ctx context.Context, targets []metastore.Target) []error {

@@ -242,7 +242,7 @@ func TestAnEarlierReleaseBesideSnapshots(t *testing.T) {
 	testtier.Nightly(t)
 	t.Parallel()
 	harness.NeedKaas(t)
-	old, broker := lastWithoutSnapshots.Binary(t), harness.Start(t, harness.Options{})
+	old, broker := lastWithoutSnapshots.Binary(t), harness.Start(t, harness.Options{Rollback: true})
 	at := " -b " + broker.Bootstrap()
 	kaas(t, "produce -t orders one"+at)
 	client := connect(t, broker.Bootstrap())

@@ -17,7 +17,7 @@ const firstWithTopicRestores harness.Release = "a9c7a3a1d24fdeb4725cc5a6addd048e
 func TestABackupAfterAMistakeKeepsTheOneBefore(t *testing.T) {
 	testtier.Nightly(t)
 	t.Parallel()
-	c, b := newConsole(t, t.TempDir()), harness.Start(t, harness.Options{})
+	c, b := newConsole(t, t.TempDir()), harness.Start(t, harness.Options{Rollback: true})
 	old := func(line string) {
 		harness.Command{Program: firstWithTopicRestores.Binary(t), Arguments: strings.Fields(line + " -b " + b.Bootstrap()), Env: c.env}.Run(t)
 	}

@@ -196,7 +196,7 @@ const lastWithoutImports harness.Release = "a48f640677731b9d018241c6d899f103ef9f
 func TestAnEarlierReleaseBesideImports(t *testing.T) {
 	t.Parallel()
 	harness.NeedKaas(t)
-	old, broker := lastWithoutImports.Binary(t), harness.Start(t, harness.Options{})
+	old, broker := lastWithoutImports.Binary(t), harness.Start(t, harness.Options{Rollback: true})
 	at := " -b " + broker.Bootstrap()
 	kaas(t, "produce -t orders one two"+at)
 	line := strings.Fields("topics restore orders=copy --from " + strings.TrimSpace(kaas(t, "snapshots create nightly"+at)) + at)

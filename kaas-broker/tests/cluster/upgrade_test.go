@@ -44,15 +44,16 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 }
 
 func (l *faultRun) stepsBeforeRollback(release harness.Release, current string) []fault {
-	if release.HasLevel4() {
-		return []fault{{name: "rolling upgrade", planned: true, happen: func() { l.cluster.RollTo(l.t, current, l.goOn) }}}
-	}
 	released := release.Binary(l.t)
 	upgrade := fault{name: "rolling upgrade", planned: true, happen: func() { l.upgrade(current) }}
 	if release.HasLevel3() {
+		level := int16(3)
+		if release.HasLevel4() {
+			level = 4
+		}
 		return []fault{upgrade, {name: "format level raised and lowered", planned: true, happen: func() {
 			l.raise(released)
-			l.mustSetLevel(featureDowngrade, 3)
+			l.mustSetLevel(featureDowngrade, level)
 		}}}
 	}
 	return []fault{
@@ -69,7 +70,7 @@ func (l *faultRun) upgrade(binary string) {
 	left := len(l.cluster.Brokers)
 	l.cluster.RollTo(l.t, binary, func() {
 		if left--; left > 0 {
-			if err := l.setLevel(featureUpgrade, 4); !errors.Is(err, kerr.InvalidUpdateVersion) {
+			if err := l.setLevel(featureUpgrade, 5); !errors.Is(err, kerr.InvalidUpdateVersion) {
 				l.t.Fatalf("raising the format level with %d old brokers: %v", left, err)
 			}
 		}
@@ -78,7 +79,7 @@ func (l *faultRun) upgrade(binary string) {
 }
 
 func (l *faultRun) raise(released string) {
-	l.mustSetLevel(featureUpgrade, 4)
+	l.mustSetLevel(featureUpgrade, 5)
 	l.await("topics and slots use journals", func() bool { return l.journals(".") > 0 && l.journals("__cluster") > 0 })
 	for _, mode := range [][]string{{"--node-id", "9", "--peer-listener", "0"}, nil} {
 		start := harness.Command{Program: released, Arguments: append(mode,

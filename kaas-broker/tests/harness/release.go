@@ -31,6 +31,9 @@ const LastWithoutLevel4 Release = "73daf552f768be8906f232131ffcf48ba1db61ac"
 // groups.
 func (r Release) HasLevel4() bool { return r.HasLevel3() && r != LastWithoutLevel4 }
 
+// rollbackLevel is the highest format level of v0.0.4 to v0.0.7.
+const rollbackLevel = 4
+
 // HasSnapshots reports whether the release has snapshots and clones, as all since v0.0.6 do.
 func (r Release) HasSnapshots() bool {
 	return r.HasLevel4() && r != "7ef385cbf5bbe45439239934dd87487e942c71df" && r != "eedccd71b38d7942a43ac630e98d4ecc0c485025"

@@ -89,7 +89,7 @@ func TestRollbackStopsOnlyTheMirrorWithOAuth(t *testing.T) {
 	harness.NeedKaas(t)
 	tokens := startIssuer(t)
 	source, guarded := tokens.startKaas(t)
-	target := harness.Start(t, harness.Options{})
+	target := harness.Start(t, harness.Options{Rollback: true})
 	here := target.Bootstrap()
 	write := func(value string) {
 		kaas(t, source.Bootstrap(), "produce -t token "+value).Run(t)

@@ -12,7 +12,7 @@ const lastWithoutFaultHistoryAction harness.Release = "a9c7a3a1d24fdeb4725cc5a6a
 
 func TestReleaseKeepsAStoredFaultHistoryAction(t *testing.T) {
 	harness.NeedKaas(t)
-	broker := harness.Start(t, harness.Options{Dir: t.TempDir()})
+	broker := harness.Start(t, harness.Options{Rollback: true, Dir: t.TempDir()})
 	kaas := func(line, want string) {
 		t.Helper()
 		result := harness.Command{Program: harness.Binary(t), Arguments: append(strings.Fields(line), "-b", broker.Bootstrap())}.Try(t)

@@ -23,7 +23,7 @@ func TestReleaseContinuesAMirror(t *testing.T) {
 
 func continueMirrorAs(t *testing.T, released string) {
 	old := harness.Start(t, harness.Options{Overrides: map[string]string{"log.retention.hours": "720"}})
-	target := harness.Start(t, harness.Options{Dir: t.TempDir()})
+	target := harness.Start(t, harness.Options{Rollback: true, Dir: t.TempDir()})
 	expect := func(at *harness.Broker, line, want string) {
 		t.Helper()
 		harness.Eventually(t, timeout, func() error {

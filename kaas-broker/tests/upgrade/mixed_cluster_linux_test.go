@@ -72,7 +72,7 @@ func startMixedCluster(t *testing.T, binaries [3]string, mounted bool) *mixedClu
 	t.Helper()
 	m, dir := &mixedCluster{t: t}, t.TempDir()
 	for i, binary := range binaries {
-		o := harness.Options{Dir: dir, Binary: filepath.Join(t.TempDir(), "kaas")}
+		o := harness.Options{Rollback: true, Dir: dir, Binary: filepath.Join(t.TempDir(), "kaas")}
 		script := fmt.Sprintf("#!/bin/sh\nexec setpriv --regid %d --clear-groups '%s' \"$@\"\n", clientGroup+1+i, binary)
 		// A file that this process writes may still be open in a child of a parallel test, and then
 		// cannot be executed.

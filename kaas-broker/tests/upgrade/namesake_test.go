@@ -25,7 +25,7 @@ func replaceBeside(t *testing.T, released string) {
 	var cluster harness.Cluster
 	dir := t.TempDir()
 	for _, binary := range []string{harness.Binary(t), released} {
-		cluster.Add(t, harness.Options{Dir: dir, Binary: binary, Overrides: map[string]string{"kaas.topic.soft.delete.ms": "3600000"}})
+		cluster.Add(t, harness.Options{Rollback: true, Dir: dir, Binary: binary, Overrides: map[string]string{"kaas.topic.soft.delete.ms": "3600000"}})
 		cluster.Settle(t)
 	}
 	cluster.AwaitBalance(t)

@@ -18,7 +18,7 @@ func TestReleaseServesOffsetsOfARecreatedTopic(t *testing.T) {
 		}
 		t.Run(release.String(), func(t *testing.T) {
 			release.NightlyUnlessLast(t)
-			broker := harness.Start(t, harness.Options{Dir: t.TempDir(), Overrides: map[string]string{"kaas.topic.soft.delete.ms": "3600000"}})
+			broker := harness.Start(t, harness.Options{Rollback: true, Dir: t.TempDir(), Overrides: map[string]string{"kaas.topic.soft.delete.ms": "3600000"}})
 			c, orders, standalone := connect(t, broker.Bootstrap()), partition{"orders", 0}, member{Generation: -1}
 			kaas := func(line string) {
 				t.Helper()

@@ -90,7 +90,7 @@ func expectRefusal(t *testing.T, released, dir string) {
 	t.Helper()
 	start := harness.Command{Program: released, Arguments: []string{"--data-dir", dir, "--listeners", "PLAINTEXT://127.0.0.1:0", "--health-addr", "off"}}
 	if result := start.Try(t); result.Status == 0 || !strings.Contains(result.Output+result.Errors, "written by a later version") {
-		t.Fatalf("the earlier release at level 4: %+v", result)
+		t.Fatalf("the earlier release at the highest level: %+v", result)
 	}
 }
 

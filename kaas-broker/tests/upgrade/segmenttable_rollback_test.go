@@ -15,7 +15,7 @@ import (
 func TestReleasesAlternateOnASegmentTable(t *testing.T) {
 	harness.NeedKaas(t)
 	const release harness.Release = "a9c7a3a1d24fdeb4725cc5a6addd048e58ee1e52" // the last without the table
-	broker := harness.Start(t, harness.Options{Dir: t.TempDir()})
+	broker := harness.Start(t, harness.Options{Rollback: true, Dir: t.TempDir()})
 	kaas := func(line string) string {
 		t.Helper()
 		result := harness.Command{Program: harness.Binary(t), Arguments: append(strings.Fields(line), "-b", broker.Bootstrap())}.Try(t)

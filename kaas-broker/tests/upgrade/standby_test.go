@@ -21,7 +21,7 @@ func TestReleaseOpensADirectoryWithAStandby(t *testing.T) {
 	harness.NeedKaas(t)
 	releases := harness.Releases(t)
 	released := releases[slices.IndexFunc(releases, harness.Release.HasLevel4)].Binary(t)
-	cluster := harness.StartCluster(t, 2, harness.Options{})
+	cluster := harness.StartCluster(t, 2, harness.Options{Rollback: true})
 	kaas := func(want string, arguments ...string) error {
 		result := harness.Command{Program: harness.Binary(t), Arguments: append(arguments, "--bootstrap-server", cluster.Bootstrap())}.Try(t)
 		if !strings.Contains(result.Output+result.Errors, want) {

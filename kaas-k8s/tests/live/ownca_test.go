@@ -52,7 +52,7 @@ func TestOwnCAsAndSecretCopies(t *testing.T) {
 	n.kubectl("annotate", "kafkauser/cy", "kaas.rs/listener=former")
 	n.awaitReason("kafkauser/cy", "CertificateNotTrusted")
 	n.copyFollowsUser("ada", shop)
-	n.eventually("the status has the format level", func() bool { return n.get("kafkacluster/kaas", "{.status.formatLevel}") == "4" })
+	n.eventually("the status has the format level", func() bool { return n.get("kafkacluster/kaas", "{.status.formatLevel}") == "5" })
 	n.eventually("the status warns of the CA that expires soon", func() bool {
 		warning := n.get("kafkacluster/kaas", `{.status.conditions[?(@.type=="CAExpiring")].message}`)
 		return strings.Contains(warning, "Secret people") && !strings.Contains(warning, "Secret servers")

@@ -144,6 +144,9 @@ func (o *Outcome) addLosses(l adminapi.Losses, shareGroups []string) {
 	if l.LockedOut != "" {
 		o.Warnings = append(o.Warnings, "members that use the consumer group protocol are locked out of the groups "+l.LockedOut)
 	}
+	if l.StreamsLockedOut != "" {
+		o.Warnings = append(o.Warnings, "applications with group.protocol=streams are locked out of the groups "+l.StreamsLockedOut)
+	}
 	if l.Incomplete != "" {
 		o.Warnings = append(o.Warnings, "more share groups may be deleted than are listed: "+l.Incomplete)
 	}

@@ -128,8 +128,8 @@ func TestRestoreNeedsTheFormatLevelAndSpace(t *testing.T) {
 		s.machine["/backup"] = old.Volume(testcluster.Data).Direct
 		const line = "topics restore orders --from /backup/.kaas-snapshots/nightly"
 		s.do("format-level set 3")
-		s.expect(line, 1, "the backup has format level 4, and this cluster has 3", "!fetching")
-		s.do("format-level set 4")
+		s.expect(line, 1, "the backup has format level 5, and this cluster has 3", "!fetching")
+		s.do("format-level set 5")
 		s.Volume(testcluster.Data).Server.SetLimits(vfs.Limits{Bytes: 3 << 20})
 		s.expect(line, 1, "and the restore needs", "!fetching")
 		s.Volume(testcluster.Data).Server.SetLimits(vfs.Limits{Bytes: 32 << 20})

@@ -29,7 +29,7 @@ func everyAccess(t *testing.T, b *bench) []access {
 	payments := b.writer("payments")
 	payments.add(3, "orders", 0)
 	stranger := &writer{b: b, name: "payments", id: payments.id + 1000}
-	return slices.Concat(accessToRecords(t, stranger, topic.ID), accessToGroups(), accessToShareGroups(t, b),
+	return slices.Concat(accessToRecords(t, stranger, topic.ID), accessToGroups(), accessToShareGroups(t, b), accessToStreamsGroups(t, b),
 		accessToTransactions(stranger), accessToTopics(), accessToCluster())
 }
 

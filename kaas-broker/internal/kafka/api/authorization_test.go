@@ -42,7 +42,7 @@ func TestAuthorization(t *testing.T) {
 	decides, audited := &rulesOf{}, newAuditTrail()
 	b := groupBench(t, deletable, func(s *setup) {
 		s.authorizer, s.audit = decides, audited.log
-		s.groups.Features = func() coordinator.Features { return coordinator.Features{ShareGroups: true} }
+		s.groups.Features = func() coordinator.Features { return coordinator.Features{ShareGroups: true, StreamsGroups: true} }
 	})
 	table := everyAccess(t, b)
 	for key := range b.rows {

@@ -24,6 +24,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/streams"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -68,6 +69,7 @@ var codes = [...]struct {
 	{consumer.ErrUnsupportedAssignor, kerr.UnsupportedAssignor},
 	{consumer.ErrStaleEpoch, kerr.StaleMemberEpoch},
 	{consumer.ErrInvalidRegex, kerr.InvalidRegularExpression},
+	{streams.ErrInvalidTopology, kerr.StreamsInvalidTopology},
 	// transactions
 	{coordinator.ErrInvalidProducerEpoch, kerr.InvalidProducerEpoch}, // wraps that the producer was fenced
 	{coordinator.ErrProducerFenced, kerr.ProducerFenced},

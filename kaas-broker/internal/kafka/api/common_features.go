@@ -21,6 +21,7 @@ const (
 	groupVersion       = "group.version"       // 1: the consumer group protocol (KIP-848)
 	transactionVersion = "transaction.version" // 2: the second transaction protocol (KIP-890)
 	shareVersion       = "share.version"       // 2: share groups (KIP-932) with dead-letter topics (KIP-1191)
+	streamsVersion     = "streams.version"     // 1: streams groups (KIP-1071)
 )
 
 // Format is the cluster's format level; *formatlevel.Broker has it.
@@ -47,7 +48,9 @@ func (h *Handlers) Features() (features []protocol.Feature, epoch int64) {
 // kafkaFeatures are Kafka's features at a format level, metadata.version first.
 func kafkaFeatures(level clusterdir.Level) []protocol.Feature {
 	metadata := protocol.Feature{Name: metadataVersion, Lowest: lowestMetadataVersion, Highest: presentMetadataVersion, Level: presentMetadataVersion}
-	features := []protocol.Feature{{Name: groupVersion, Highest: 1}, {Name: transactionVersion, Highest: 2}, {Name: shareVersion, Highest: 2}}
+	features := []protocol.Feature{
+		{Name: groupVersion, Highest: 1}, {Name: transactionVersion, Highest: 2}, {Name: shareVersion, Highest: 2}, {Name: streamsVersion, Highest: 1},
+	}
 	for i, f := range features {
 		if level >= enablingLevel(f.Name) {
 			features[i].Level = f.Highest
@@ -58,8 +61,12 @@ func kafkaFeatures(level clusterdir.Level) []protocol.Feature {
 
 // enablingLevel returns the format level from which a feature that follows it is enabled.
 func enablingLevel(feature string) clusterdir.Level {
-	if feature == shareVersion {
+	switch feature {
+	case shareVersion:
 		return clusterdir.ShareLevel
+	case streamsVersion:
+		return clusterdir.StreamsLevel
+	default:
+		return clusterdir.CoordinatorLevel
 	}
-	return clusterdir.CoordinatorLevel
 }

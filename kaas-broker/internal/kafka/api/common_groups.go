@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
+	"github.com/kaas-rs/kaas/kaas-coordinator/streams"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
@@ -38,6 +39,9 @@ type Groups interface {
 	ShareOffsets(ctx context.Context, id string) ([]coordinator.ShareOffset, error)
 	ResetShareOffsets(ctx context.Context, id string, starts map[share.Partition]int64) error
 	DeleteShareOffsets(ctx context.Context, id string, topics []string) (map[string]bool, error)
+
+	StreamsHeartbeat(ctx context.Context, id string, h streams.Heartbeat) (streams.HeartbeatResult, error)
+	DescribeStreams(ctx context.Context, id string) (streams.Description, error)
 }
 
 // mayGroup is GROUP_AUTHORIZATION_FAILED for a client that may not do operation on a group,

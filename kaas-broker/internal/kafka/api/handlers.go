@@ -22,6 +22,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/fetchsession"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/producerstats"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/sharesession"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/streamsapps"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/sharepartition"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
@@ -127,6 +128,8 @@ type Deps struct {
 	// SharePartitions and ShareSessions are required by ShareFetch and ShareAcknowledge.
 	SharePartitions *sharepartition.Manager
 	ShareSessions   *sharesession.Cache
+	// StreamsApps is required by StreamsGroupHeartbeat.
+	StreamsApps *streamsapps.Tracker
 	// Format is the cluster's format level; nil: clients are shown none.
 	Format Format
 	// Authorizer authorizes requests; nil allows everything.
@@ -189,6 +192,7 @@ type Handlers struct {
 	producers    producerstats.Table
 
 	offsetsTopicHint sync.Once
+	streamsEnabled   bool // by the settings
 }
 
 // New returns the handlers.
@@ -226,5 +230,7 @@ func New(d Deps) *Handlers {
 		workDir:  workDir,
 		sessions: fetchsession.New(d.Config.Fetch.SessionSlots),
 		decodes:  newDecodeLimiter(),
+
+		streamsEnabled: d.Config.Values.StreamsGroups().Enabled,
 	}
 }

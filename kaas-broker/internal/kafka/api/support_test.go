@@ -22,6 +22,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/audit"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/clusterview"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/sharesession"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/streamsapps"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/sharepartition"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
@@ -200,13 +201,15 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 	if s.targets == nil {
 		s.targets = b.topics
 	}
+	apps := streamsapps.New()
+	running.Go(func() { _ = apps.Run(ctx) })
 	handlers := api.New(api.Deps{
 		Catalog: b.catalog, Partitions: partitions, Topics: b.topics, Groups: b.groups, Transactions: b.transactions, ProducerIDs: ids, Config: &s.config,
 		Authorizer: s.authorizer, Policies: decided, FetchQuota: s.fetchQuota, DecodeCounters: b.decodeCounters, Format: s.format,
 		Logger: s.logger, Audit: s.audit,
 		Broker:  api.Identity{ClusterID: cluster.ClusterID(), NodeID: nodeID},
 		Cluster: brokers, Office: s.office, Volumes: pool, Moves: s.moves, Targets: s.targets, Leaderless: s.leaderless,
-		SharePartitions: s.sharePartitions, ShareSessions: s.shareSessions, Limits: s.limits,
+		SharePartitions: s.sharePartitions, ShareSessions: s.shareSessions, Limits: s.limits, StreamsApps: apps,
 	})
 	b.rows = map[int16]protocol.API{}
 	for _, row := range handlers.Table().APIs() {

@@ -29,6 +29,9 @@ func (h *Handlers) groupRoutes() Table {
 		{Key: kmsg.DescribeShareGroupOffsets, MaxVersion: h.withShareGroups(1), Start: inTurn(h.describeShareGroupOffsets)},
 		{Key: kmsg.AlterShareGroupOffsets, MaxVersion: h.withShareGroups(0), Grace: changeGrace, Start: inTurn(h.alterShareGroupOffsets)},
 		{Key: kmsg.DeleteShareGroupOffsets, MaxVersion: h.withShareGroups(0), Grace: changeGrace, Start: inTurn(h.deleteShareGroupOffsets)},
+		// Also offered while it is disabled, as in Kafka, so that kaas status can name the application.
+		{Key: kmsg.StreamsGroupHeartbeat, MaxVersion: upTo(1), Start: inTurn(h.streamsGroupHeartbeat)},
+		{Key: kmsg.StreamsGroupDescribe, MaxVersion: h.withStreamsGroups(1), Start: inTurn(h.streamsGroupDescribe)},
 	}
 }
 
@@ -43,6 +46,14 @@ func (h *Handlers) withConsumerProtocol(version int16) func() int16 {
 		}
 		return byLevel()
 	}
+}
+
+// withStreamsGroups is withConsumerProtocol for streams groups.
+func (h *Handlers) withStreamsGroups(version int16) func() int16 {
+	if !h.streamsEnabled {
+		return upTo(notOffered)
+	}
+	return h.fromLevel(clusterdir.StreamsLevel, notOffered, version)
 }
 
 // withShareGroups offers an API up to a version if the format level allows share groups.

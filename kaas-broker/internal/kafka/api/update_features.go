@@ -8,8 +8,8 @@ package api
 // Deviations:
 //   - There is a further feature, kaas.format.level. If a change of it outlasts the request, the
 //     response is REQUEST_TIMED_OUT and the change continues.
-//   - group.version, transaction.version and share.version follow kaas.format.level, and cannot be
-//     set on their own.
+//   - group.version, transaction.version, share.version and streams.version follow
+//     kaas.format.level, and cannot be set on their own.
 //   - v2 is offered from format level 2.
 
 import (

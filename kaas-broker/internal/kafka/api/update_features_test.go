@@ -61,6 +61,7 @@ func TestUpdateFeaturesV2(t *testing.T) {
 			level: 2, updates: updates{update(formatlevel.Feature, 3, upgrade), update("share.version", 1, upgrade)},
 			refusal: "kaas format-level set 4",
 		},
+		"streams groups on their own": {level: 4, updates: updates{update("streams.version", 1, upgrade)}, refusal: "kaas format-level set 5"},
 		"a release version": {
 			level: 2, updates: updates{update("kraft.version", 1, upgrade), update("metadata.version", 30, upgrade)},
 			refusal: "the feature kaas.format.level enables",

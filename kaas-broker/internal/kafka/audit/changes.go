@@ -48,6 +48,7 @@ var describers = map[kmsg.Key]describer{
 	kmsg.ConsumerGroupDescribe: changes.noteDescription,
 	kmsg.DescribeGroups:        changes.noteDescription,
 	kmsg.DescribeTransactions:  changes.noteDescription,
+	kmsg.StreamsGroupDescribe:  changes.noteDescription,
 	kmsg.InitProducerID:        of(changes.fenceProducer),
 	kmsg.LeaveGroup:            of(changes.removeMembers),
 	kmsg.OffsetCommit:          of(changes.commitOffsets),
@@ -63,7 +64,7 @@ func (l *Log) Changed(conn *protocol.Conn, request kmsg.Request, response kmsg.R
 	}
 }
 
-// AutoCreated records a topic that a client's Metadata request has created.
+// AutoCreated records a topic that a client's Metadata or StreamsGroupHeartbeat request has created.
 func (l *Log) AutoCreated(conn *protocol.Conn, topic string) {
 	changes{l, conn, "AutoCreateTopic"}.add(Topic(topic), "", 0)
 }

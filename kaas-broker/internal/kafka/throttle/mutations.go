@@ -25,6 +25,8 @@ func strictSince(key int16) int16 {
 		return 5
 	case keyCreatePartitions:
 		return 3
+	case keyStreamsHeartbeat:
+		return 0 // the topic is refused, because a throttled heartbeat could end the session
 	default:
 		return math.MaxInt16
 	}

@@ -22,6 +22,7 @@ const (
 	keyDeleteTopics     int16 = 20
 	keyCreatePartitions int16 = 37
 	keyShareFetch       int16 = 78
+	keyStreamsHeartbeat int16 = 88
 )
 
 const (

@@ -10,6 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
+	"github.com/kaas-rs/kaas/kaas-coordinator/streams"
 )
 
 // Groups returns groups whose waits, for members or for the log, are no work of the client's.
@@ -35,6 +36,11 @@ func (g waitingGroups) Leave(ctx context.Context, id string, members []group.Lea
 func (g waitingGroups) ConsumerHeartbeat(ctx context.Context, id string, h consumer.Heartbeat) (consumer.HeartbeatResult, error) {
 	defer worktime.Pause(ctx)()
 	return g.Groups.ConsumerHeartbeat(ctx, id, h)
+}
+
+func (g waitingGroups) StreamsHeartbeat(ctx context.Context, id string, h streams.Heartbeat) (streams.HeartbeatResult, error) {
+	defer worktime.Pause(ctx)()
+	return g.Groups.StreamsHeartbeat(ctx, id, h)
 }
 
 func (g waitingGroups) Commit(ctx context.Context, id string, r coordinator.CommitRequest) ([]error, error) {

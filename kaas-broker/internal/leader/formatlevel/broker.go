@@ -271,7 +271,10 @@ func (b *Broker) Note() string {
 }
 
 func raiseAdvice(level clusterdir.Level) string {
-	disabled := "share groups and mirrors"
+	disabled := "streams groups"
+	if level < clusterdir.ShareLevel {
+		disabled = "share groups, mirrors and " + disabled
+	}
 	if level < clusterdir.CoordinatorLevel {
 		disabled = "the consumer group protocol, the second transaction protocol, " + disabled
 	}

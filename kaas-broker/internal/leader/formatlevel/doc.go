@@ -29,6 +29,9 @@
 //     (Broker.Admit).
 //  4. Every broker that is not fenced confirms that it has applied the level.
 //
+// Streams groups with members refuse a safe downgrade below level 5, and an unsafe one waits until
+// those have expired. Steps 6 and 7 then turn the groups into classic ones, with their offsets.
+//
 // Level 4 has nothing to convert. Its lowering waits until deleted mirror topics have no files.
 //
 // Share groups refuse a safe downgrade below level 4, and an unsafe one deletes them. Steps 6 and 7

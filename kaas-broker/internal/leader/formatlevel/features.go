@@ -13,5 +13,7 @@ func (b *Broker) Writable() clusterdir.Level { return b.Format().Level }
 func (b *Broker) CoordinatorFeatures() coordinator.Features {
 	level := b.Writable()
 	allowed := level >= clusterdir.CoordinatorLevel
-	return coordinator.Features{ConsumerGroups: allowed, TransactionsV2: allowed, ShareGroups: level >= clusterdir.ShareLevel}
+	return coordinator.Features{
+		ConsumerGroups: allowed, TransactionsV2: allowed, ShareGroups: level >= clusterdir.ShareLevel, StreamsGroups: level >= clusterdir.StreamsLevel,
+	}
 }

@@ -13,8 +13,11 @@ func (c *controller) losses(ctx context.Context, level clusterdir.Level) (l admi
 		return l
 	}
 	inUse, err := c.groupsInUse(ctx)
-	if l.ShareGroups, l.ShareGroupCount = inUse.share.first, inUse.share.count; err != nil {
+	if l.StreamsLockedOut = inUse.streams.String(); err != nil {
 		l.Incomplete = err.Error()
+	}
+	if level < clusterdir.ShareLevel {
+		l.ShareGroups, l.ShareGroupCount = inUse.share.first, inUse.share.count
 	}
 	if level >= clusterdir.CoordinatorLevel {
 		return l

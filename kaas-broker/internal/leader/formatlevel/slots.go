@@ -39,7 +39,7 @@ type retirement struct {
 
 // dropsSlotRecords reports whether the slots can have records at one level that a lower one lacks.
 func dropsSlotRecords(from, to clusterdir.Level) bool {
-	return from >= clusterdir.CoordinatorLevel && to < min(from, clusterdir.ShareLevel)
+	return from >= clusterdir.CoordinatorLevel && to < min(from, clusterdir.StreamsLevel)
 }
 
 // checkUnused fails if lowering to a level would delete share groups or settings, or lock consumers
@@ -47,7 +47,10 @@ func dropsSlotRecords(from, to clusterdir.Level) bool {
 func (c *controller) checkUnused(ctx context.Context, level clusterdir.Level) error {
 	inUse, unanswered := c.groupsInUse(ctx)
 	var uses []string
-	if inUse.share.count > 0 {
+	if inUse.streams.count > 0 {
+		uses = append(uses, fmt.Sprintf("streams groups have members (%s): stop all instances of each application, and restart them with group.protocol=classic", inUse.streams))
+	}
+	if inUse.share.count > 0 && level < clusterdir.ShareLevel {
 		uses = append(uses, fmt.Sprintf("share groups exist (%s): stop their consumers, and run kaas groups delete", inUse.share))
 	}
 	if level < clusterdir.CoordinatorLevel {
@@ -70,6 +73,7 @@ func (c *controller) checkUnused(ctx context.Context, level clusterdir.Level) er
 type groupLists struct {
 	consumer nameList // with members of the consumer group protocol
 	share    nameList
+	streams  nameList // with members
 }
 
 // groupsInUse asks the leaders of all slots. After an error the lists are incomplete.
@@ -82,6 +86,7 @@ func (c *controller) groupsInUse(ctx context.Context) (inUse groupLists, err err
 		mu.Lock()
 		defer mu.Unlock()
 		inUse.share.merge(nameList{response.GetShareGroups(), int(response.GetShareGroupCount())})
+		inUse.streams.merge(nameList{response.GetStreamsGroups(), int(response.GetStreamsGroupCount())})
 		inUse.consumer.merge(nameList{response.GetGroups(), int(response.GetGroupCount())})
 		return err
 	})
@@ -114,10 +119,12 @@ func (c *controller) retireSlots(ctx context.Context, brokers survey) error {
 		return err
 	}
 	switch inUse, _ := c.groupsInUse(ctx); {
-	case inUse.share.count > 0 && !c.format.Unsafe:
+	case inUse.share.count > 0 && c.format.Target < clusterdir.ShareLevel && !c.format.Unsafe:
 		return fmt.Errorf("share groups were created meanwhile (%s): raise the level again, or delete them with kaas format-level set --unsafe", inUse.share)
 	case inUse.consumer.count > 0 && c.format.Target < clusterdir.CoordinatorLevel:
 		return fmt.Errorf("waiting for the sessions of members that use the consumer group protocol to expire (%s)", inUse.consumer)
+	case inUse.streams.count > 0:
+		return fmt.Errorf("waiting for the sessions of the members of streams groups to expire (%s)", inUse.streams)
 	}
 	return err
 }
@@ -190,8 +197,13 @@ func (l slotLeader) InspectSlot(ctx context.Context, r *peerv1.InspectSlotReques
 	if err != nil {
 		return nil, err
 	}
+	streamsIDs, err := plane.Groups.StreamsGroupsInUse(ctx, int(r.GetSlot()))
+	if err != nil {
+		return nil, err
+	}
 	return &peerv1.InspectSlotResponse{
 		Groups: listNames(ids).first, GroupCount: int32(len(ids)), ShareGroups: listNames(shareIDs).first, ShareGroupCount: int32(len(shareIDs)),
+		StreamsGroups: listNames(streamsIDs).first, StreamsGroupCount: int32(len(streamsIDs)),
 	}, nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/streamsapps"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/throttle"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/deadletter"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
@@ -47,6 +48,7 @@ type Broker struct {
 	Problems       *problems.Board
 	Waits          *RequestWaits
 	DeadLetters    *deadletter.Writer
+	StreamsApps    *streamsapps.Tracker
 	OffsetEcho     *offsetecho.Echo // nil without the offsets topic
 	MirroredBytes  func() map[string]int64
 	Policy         func() *policy.Policy

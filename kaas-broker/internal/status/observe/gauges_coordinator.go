@@ -16,6 +16,7 @@ func (g *Gauges) createCoordinator(meter metric.Meter) ([]metric.Observable, err
 	}{
 		{&g.groups, "kaas.groups", "{group}", "Groups that this broker coordinates, by state."},
 		{&g.consumerGroups, "kaas.consumer.protocol.groups", "{group}", "Groups of the consumer protocol (KIP-848) that this broker coordinates, by state."},
+		{&g.streamsGroups, "kaas.streams.groups", "{group}", "Streams groups (KIP-1071) that this broker coordinates, by state."},
 		{&g.groupOffset, "kaas.group.offset", "{offset}", "Committed offset, by group, topic and partition. For a share group: the first undelivered offset minus the unfinished records."},
 		{&g.omittedOffsets, "kaas.group.offsets.omitted", "{offset}", "Committed offsets that kaas.group.offset leaves out because there are too many."},
 		{&g.transactions, "kaas.transactions.open", "{transaction}", "Transactions that have not completed, by state: Ongoing, PrepareCommit or PrepareAbort."},
@@ -38,6 +39,9 @@ func (g *Gauges) observeCoordinator(o metric.Observer) {
 	}
 	for state, count := range census.ConsumerGroups {
 		o.ObserveInt64(g.consumerGroups, int64(count), attributes(attribute.String("state", state.String())))
+	}
+	for state, count := range census.StreamsGroups {
+		o.ObserveInt64(g.streamsGroups, int64(count), attributes(attribute.String("state", state.String())))
 	}
 	for state, count := range census.Transactions {
 		o.ObserveInt64(g.transactions, int64(count), attributes(attribute.String("state", state.String())))

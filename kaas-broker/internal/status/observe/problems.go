@@ -36,6 +36,7 @@ func (b *Broker) FindProblems() []declare.Problem {
 		b.backupProblems(),
 		b.teamProblems(),
 		new(findings(b.DeadLetters.Problems())).abridged(),
+		b.streamsDisabled(),
 		b.OffsetEcho.Problems(),
 		mirrorProblems(b.Cluster.Mirrors().Statuses()),
 	)

@@ -35,7 +35,7 @@ func (w *RequestWaits) Watch(apis []protocol.API) {
 		case kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.Metadata, kmsg.OffsetForLeaderEpoch,
 			kmsg.FindCoordinator, kmsg.OffsetCommit, kmsg.OffsetFetch, kmsg.Heartbeat, kmsg.ConsumerGroupHeartbeat,
 			kmsg.InitProducerID, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn, kmsg.TxnOffsetCommit, kmsg.EndTxn,
-			kmsg.ShareFetch, kmsg.ShareAcknowledge, kmsg.ShareGroupHeartbeat:
+			kmsg.ShareFetch, kmsg.ShareAcknowledge, kmsg.ShareGroupHeartbeat, kmsg.StreamsGroupHeartbeat:
 			apis[i].Start = w.wrap(key.Name(), api.Start)
 		default:
 		}

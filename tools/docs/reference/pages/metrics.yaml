@@ -178,6 +178,10 @@
       advice: >-
         `Reconciling` for minutes: a member does not give up its partitions, or members keep joining
         and leaving. `kaas groups describe` shows which.
+    - name: kaas.streams.groups
+      attributes: [state]
+      advice: >-
+        `NotReady` for minutes: a topic is missing or has the wrong partition count. `kaas status` shows which.
     - name: kaas.groups.reasons
       attributes: [request, reason]
       advice: >-

@@ -1,0 +1,158 @@
+package api
+
+// StreamsGroupHeartbeat, key 88, v0-v1 (KIP-1071).
+//
+// Below format level 5 the response is UNSUPPORTED_VERSION. A join needs Describe on all topics of
+// its topology. Missing internal topics are created in the background if the member has Create on
+// the cluster or on all of them, and a failure is appended to the status MISSING_INTERNAL_TOPICS.
+// As in Kafka without a plugin, members are never asked for a description of their topology.
+//
+// Deviations:
+//   - An empty group accepts another topology (Kafka: INVALID_REQUEST until it is deleted).
+//   - The sticky assignor may place tasks differently.
+//   - A topology is limited to 4 MiB and 100,000 tasks (STREAMS_INVALID_TOPOLOGY).
+//   - Ids and memory have the limits of ConsumerGroupHeartbeat.
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/streams"
+	"github.com/kaas-rs/kaas/kaas-protocol"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+)
+
+// heartbeatWithTagStatus is the first version whose clients know MISSING_CLIENT_TAGS.
+const heartbeatWithTagStatus = 1
+
+var errStreamsLevel = refuse(kerr.UnsupportedVersion,
+	"group.protocol=streams needs format level %[1]d; raise it with kaas format-level set %[1]d", clusterdir.StreamsLevel)
+
+func (h *Handlers) streamsGroupHeartbeat(
+	ctx context.Context, r *protocol.Request, request *kmsg.StreamsGroupHeartbeatRequest,
+) (kmsg.Response, error) {
+	response := responseTo[*kmsg.StreamsGroupHeartbeatResponse](request)
+	response.Status = []kmsg.StreamsGroupHeartbeatResponseStatus{}
+	result, err := h.coordinateStreams(ctx, r, request)
+	if err != nil {
+		response.ErrorCode, response.ErrorMessage = codeOf(err), groupMessage(err)
+		return response, ctx.Err()
+	}
+	if response.MemberID, response.MemberEpoch = result.MemberID, result.Epoch; result.Epoch < 0 {
+		return response, nil
+	}
+	response.HeartbeatIntervalMillis = int32(result.Interval.Milliseconds())
+	response.TaskOffsetIntervalMillis = int32(result.TaskOffsetInterval.Milliseconds())
+	response.AcceptableRecoveryLag = result.AcceptableRecoveryLag
+	for _, s := range result.Statuses {
+		if s.Code == streams.MissingInternalTopics {
+			if failure := h.createInternalTopics(ctx, r.Conn, request.Group, result.MissingTopics, 2*result.Interval); failure != "" {
+				s.Detail += "; " + failure
+			}
+		}
+		if s.Code != streams.MissingClientTags || request.Version >= heartbeatWithTagStatus {
+			response.Status = append(response.Status, kmsg.StreamsGroupHeartbeatResponseStatus{StatusCode: int8(s.Code), StatusDetail: s.Detail})
+		}
+	}
+	if result.Assignment != nil {
+		a := assignmentRow(*result.Assignment)
+		response.ActiveTasks, response.StandbyTasks, response.WarmupTasks = a.ActiveTasks, a.StandbyTasks, a.WarmupTasks
+	}
+	if err := countAnswer(ctx, r, sizeOfEndpoints(result.Endpoints)); err != nil {
+		return nil, err
+	}
+	response.EndpointInformationEpoch, response.PartitionsByUserEndpoint = result.EndpointEpoch, convert(result.Endpoints, endpointRow)
+	return response, nil
+}
+
+// coordinateStreams authorizes a heartbeat, and passes it to the coordinator.
+func (h *Handlers) coordinateStreams(
+	ctx context.Context, r *protocol.Request, request *kmsg.StreamsGroupHeartbeatRequest,
+) (result streams.HeartbeatResult, err error) {
+	if err := h.mayGroup(r.Conn, auth.Read, request.Group); err != nil {
+		return result, err
+	}
+	if !h.streamsEnabled {
+		h.StreamsApps.Refuse(request.Group)
+		return result, kerr.UnsupportedVersion
+	}
+	heartbeat := streamsHeartbeatOf(r, request)
+	if t := heartbeat.Topology; t != nil {
+		if err := coordinator.CheckStreamsTopicNames(t); err != nil {
+			return result, err
+		}
+		if !h.mayDescribeTopology(r.Conn, t) {
+			return result, kerr.TopicAuthorizationFailed
+		}
+	}
+	result, err = h.Groups.StreamsHeartbeat(ctx, request.Group, heartbeat)
+	if errors.Is(err, coordinator.ErrFeatureDisabled) {
+		h.StreamsApps.Refuse(request.Group)
+		return result, errStreamsLevel
+	}
+	return result, err
+}
+
+func (h *Handlers) mayDescribeTopology(conn *protocol.Conn, t *streams.Topology) bool {
+	_, open := h.Authorizer.(allowAll)
+	return open || !slices.ContainsFunc(t.Topics(), func(topic string) bool { return !h.mayTopic(conn, auth.Describe, topic) })
+}
+
+func streamsHeartbeatOf(r *protocol.Request, request *kmsg.StreamsGroupHeartbeatRequest) streams.Heartbeat {
+	heartbeat := streams.Heartbeat{
+		MemberID:         request.MemberID,
+		Epoch:            request.MemberEpoch,
+		EndpointEpoch:    request.EndpointInformationEpoch,
+		InstanceID:       request.InstanceID,
+		RackID:           request.RackID,
+		ProcessID:        request.ProcessID,
+		ClientID:         textOf(r.Header.ClientID),
+		ClientHost:       hostOf(r.Conn),
+		RebalanceTimeout: time.Duration(request.RebalanceTimeoutMillis) * time.Millisecond,
+		Active:           convert(request.ActiveTasks, tasksOf),
+		Standby:          convert(request.StandbyTasks, tasksOf),
+		Warmup:           convert(request.WarmupTasks, tasksOf),
+		TaskOffsets:      convert(request.TaskOffsets, taskOffsetOf),
+		TaskEndOffsets:   convert(request.TaskEndOffsets, taskOffsetOf),
+		Shutdown:         request.ShutdownApplication,
+		ClientTags: convert(request.ClientTags, func(tag kmsg.StreamsGroupHeartbeatRequestClientTag) streams.KeyValue {
+			return streams.KeyValue{Key: tag.Key, Value: tag.Value}
+		}),
+	}
+	if t := request.Topology; t != nil {
+		heartbeat.Topology = &streams.Topology{Epoch: t.Epoch, Subtopologies: convert(t.Subtopologies, subtopologyOf)}
+	}
+	if e := request.UserEndpoint; e != nil {
+		heartbeat.Endpoint = &streams.Endpoint{Host: e.Host, Port: e.Port}
+	}
+	return heartbeat
+}
+
+func endpointRow(e streams.EndpointPartitions) kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpoint {
+	type (
+		active  = kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpointActivePartition
+		standby = kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpointStandbyPartition
+	)
+	return kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpoint{
+		UserEndpoint:      kmsg.Endpoint{Host: e.Endpoint.Host, Port: e.Endpoint.Port},
+		ActivePartitions:  convert(e.Active, func(t streams.TopicPartitions) active { return active{Topic: t.Topic, Partitions: t.Partitions} }),
+		StandbyPartitions: convert(e.Standby, func(t streams.TopicPartitions) standby { return standby{Topic: t.Topic, Partitions: t.Partitions} }),
+	}
+}
+
+func sizeOfEndpoints(endpoints []streams.EndpointPartitions) (size int) {
+	for _, e := range endpoints {
+		size += rowBytes + len(e.Endpoint.Host)
+		for _, t := range slices.Concat(e.Active, e.Standby) {
+			size += rowBytes + len(t.Topic) + 4*len(t.Partitions)
+		}
+	}
+	return size
+}
