@@ -11,7 +11,7 @@ says '^[^ ]+ \(id: [0-9]+ rack: .*\) -> \($' 'Produce\(0\): [0-9]+ to [0-9]+ \[u
 says "^$BOOTSTRAP \(id: 0 rack: null" 'Produce\(0\): 0 to 13' 'Fetch\(1\): 0 to 18' 'Metadata\(3\): 0 to 13' 'CreateAcls\(30\): 0 to 3' \
   'ConsumerGroupHeartbeat\(68\): 0 to 1'
 if ((major >= 4)); then
-  says 'Produce\(0\): .*usable: 13' 'ShareFetch\(78\): 1 to 2' 'StreamsGroupHeartbeat\(88\): UNSUPPORTED'
+  says 'Produce\(0\): .*usable: 13' 'ShareFetch\(78\): 1 to 2' 'StreamsGroupHeartbeat\(88\): 0 to 1'
 else
   says 'Produce\(0\): .*usable: 10'
 fi

@@ -20,14 +20,14 @@ says 'metadata.version was upgraded to 19'
 does ask downgrade --feature kaas.format.level=1 --dry-run
 says 'kaas.format.level can be downgraded to 1'
 does ask describe
-says 'Feature: kaas.format.level\s+SupportedMinVersion: 1\s+SupportedMaxVersion: 4\s+FinalizedVersionLevel: 4'
+says 'Feature: kaas.format.level\s+SupportedMinVersion: 1\s+SupportedMaxVersion: 5\s+FinalizedVersionLevel: 5'
 # Features whose lowest version is 0 are listed from ApiVersions v4 on.
 ((major < 4)) || says 'Feature: group.version\s.*FinalizedVersionLevel: 1' 'Feature: transaction.version\s.*FinalizedVersionLevel: 2' \
-  'Feature: share.version\s.*FinalizedVersionLevel: 2'
+  'Feature: share.version\s.*FinalizedVersionLevel: 2' 'Feature: streams.version\s.*FinalizedVersionLevel: 1'
 does ask downgrade --feature kaas.format.level=1
 says 'kaas.format.level was downgraded to 1'
 does ask describe
 says 'Feature: kaas.format.level\s.*FinalizedVersionLevel: 1'
-hides 'Feature: (group|share|transaction).version\s.*FinalizedVersionLevel: [1-9]'
-does ask upgrade --feature kaas.format.level=4
-says 'kaas.format.level was upgraded to 4'
+hides 'Feature: (group|share|streams|transaction).version\s.*FinalizedVersionLevel: [1-9]'
+does ask upgrade --feature kaas.format.level=5
+says 'kaas.format.level was upgraded to 5'

@@ -23,7 +23,7 @@ import org.apache.kafka.common.utils.Utils;
 /** The kaas brokers of one test, on one data directory. */
 public final class Cluster {
     /** Format levels, by the features that they allow. */
-    public static final int CLASSIC_PROTOCOLS = 2, NO_SHARE_GROUPS = 3, ALL_FEATURES = 4;
+    public static final int CLASSIC_PROTOCOLS = 2, NO_SHARE_GROUPS = 3, NO_STREAMS_GROUPS = 4, ALL_FEATURES = 5;
 
     private static final Set<Cluster> STARTED = ConcurrentHashMap.newKeySet();
     private static final AtomicInteger STARTS = new AtomicInteger();

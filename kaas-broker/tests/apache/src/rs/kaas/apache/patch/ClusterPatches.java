@@ -9,7 +9,6 @@ import kafka.server.KafkaBroker;
 import kafka.server.QuorumTestHarness;
 import kafka.utils.TestInfoUtils;
 import net.bytebuddy.implementation.bind.annotation.Argument;
-import net.bytebuddy.implementation.bind.annotation.RuntimeType;
 import net.bytebuddy.implementation.bind.annotation.SuperCall;
 import net.bytebuddy.implementation.bind.annotation.This;
 import org.apache.kafka.clients.consumer.GroupProtocol;
@@ -24,7 +23,6 @@ import org.apache.kafka.common.requests.DescribeClientQuotasResponse;
 import org.apache.kafka.common.test.ClusterInstance;
 import org.apache.kafka.metadata.storage.Formatter;
 import org.apache.kafka.server.quota.QuotaType;
-import org.apache.kafka.streams.StreamsConfig;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.TestInfo;
 import rs.kaas.apache.cluster.Cluster;
@@ -101,20 +99,6 @@ public final class ClusterPatches {
         if (!Topic.isInternal(topic)) {
             cluster.createTopic(topic, partitions, replicas, Map.of());
         }
-    }
-
-    @Replaces("org.apache.kafka.streams.StreamsConfig#isStreamsProtocolEnabled")
-    public static boolean skipStreamsProtocol(@This StreamsConfig config) {
-        if (config.getString("group.protocol").equalsIgnoreCase("streams")) {
-            throw Invocation.skip("needs streams groups");
-        }
-        return false;
-    }
-
-    @RuntimeType
-    @Replaces("kafka.api.IntegrationTestHarness#createStreamsConsumer")
-    public static Object skipStreamsConsumer() {
-        throw Invocation.skip("needs streams groups");
     }
 
     /** These wait for a change to reach all brokers. kaas does that before it responds. */

@@ -80,7 +80,10 @@ public final class KafkaClusterTestKit implements AutoCloseable {
         if (features.featureLevel("transaction.version") < 2 || features.featureLevel("group.version") < 1) {
             return Cluster.CLASSIC_PROTOCOLS;
         }
-        return features.featureLevel("share.version") < 1 ? Cluster.NO_SHARE_GROUPS : Cluster.ALL_FEATURES;
+        if (features.featureLevel("share.version") < 1) {
+            return Cluster.NO_SHARE_GROUPS;
+        }
+        return features.featureLevel("streams.version") < 1 ? Cluster.NO_STREAMS_GROUPS : Cluster.ALL_FEATURES;
     }
 
     private Map<String, Object> listenerSettings() {
