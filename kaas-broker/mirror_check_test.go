@@ -77,9 +77,6 @@ func TestMirrorCheck(t *testing.T) {
 		{adminapi.NotChecked, "allow.everyone.if.no.acl.found", broker(func(r *kmsg.DescribeConfigsResponseResource) {
 			r.ErrorCode = kerr.ClusterAuthorizationFailed.Code
 		})},
-		{adminapi.StreamsGroups, "[counter]", editing(func(r *kmsg.ListGroupsResponse) {
-			r.Groups = []kmsg.ListGroupsResponseGroup{{Group: "counter", GroupType: "Streams"}}
-		})},
 		{adminapi.ShareGroups, "no start offset", func(m *mirrored) {
 			m.resetShare(m.source, "workers", 1)
 			editing(func(r *kmsg.DescribeShareGroupOffsetsResponse) { r.Groups[0].Topics[0].Partitions[0].StartOffset = -1 })(m)

@@ -15,7 +15,7 @@ import (
 
 func groupsCommand(p *Process) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "groups", Aliases: []string{"group"}, Short: "List consumer and share groups, show their lag, reset their offsets, and delete them",
+		Use: "groups", Aliases: []string{"group"}, Short: "List groups, show their lag, reset their offsets, and delete them",
 		Example: `See how far a group is behind, and have it read the last hour again:
   kaas groups describe billing
   kaas groups reset-offsets billing --to 1h --dry-run`,
@@ -71,14 +71,14 @@ func writeGroups(p *page, groups []admin.Group) {
 			p.failed(fmt.Sprintf("%s: %s-%d", g.Name, one.Topic, one.Partition), one.Error)
 		}
 		p.paragraph()
-		p.table("", append([][]any{
+		p.table("", slices.Concat([][]any{
 			{"Group:", g.Name},
 			{"State:", g.State},
 			{"Coordinator:", g.Coordinator},
 			{"Members:", len(g.Members)},
 			{"Lag:", g.Lag},
 			{"Group type:", g.Type},
-		}, deadLetterRows(g.DeadLetters)...))
+		}, deadLetterRows(g.DeadLetters), streamsRows(g.Streams)))
 		p.paragraph()
 		if g.IsShare() {
 			writeShareGroup(p, g)
@@ -131,6 +131,10 @@ func writeShareGroup(p *page, g *admin.Group) {
 func writeConsumerMembers(p *page, g *admin.Group) {
 	p.paragraph()
 	p.table("", [][]any{{"Assignor:", g.Assignor}, {"Group epoch:", *g.Epoch}, {"Assignment epoch:", *g.AssignmentEpoch}})
+	if g.Streams != nil {
+		writeStreamsTasks(p, g)
+		return
+	}
 	var rows [][]any
 	for _, m := range g.Members {
 		rows = append(rows, []any{m.ID, *cmp.Or(m.InstanceID, new("")), m.ClientID, m.Type, *m.Epoch, m.Lag, m.Assignment, m.TargetAssignment})

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -88,6 +89,8 @@ func (c *Client) mayDeleteGroup(ctx context.Context, described *description) err
 		return check(described.consumer.AuthorizedOperations)
 	case described.share != nil:
 		return check(described.share.AuthorizedOperations)
+	case described.streams != nil:
+		return check(kadm.DecodeACLOperations(described.streams.AuthorizedOperations))
 	}
 	request := kmsg.NewPtrDescribeGroupsRequest()
 	request.Groups, request.IncludeAuthorizedOperations = []string{described.Group}, true

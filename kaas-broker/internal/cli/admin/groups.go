@@ -31,7 +31,7 @@ type Group struct {
 	GroupSummary
 
 	Assignor string `json:"assignor"`
-	// Only groups of the types "consumer" and "share" have epochs.
+	// Classic groups have no epochs.
 	Epoch           *int32 `json:"epoch,omitempty"`
 	AssignmentEpoch *int32 `json:"assignmentEpoch,omitempty"`
 	// Lag is the sum over the partitions whose lag is known.
@@ -40,6 +40,7 @@ type Group struct {
 	Partitions []PartitionLag `json:"partitions"`
 	// DeadLetters is nil unless a share group of kaas has a dead-letter topic, or has had one.
 	DeadLetters *adminapi.DeadLetters `json:"deadLetters,omitempty"`
+	Streams     *StreamsGroup         `json:"streams,omitempty"`
 	Error       string                `json:"error,omitempty"`
 }
 
@@ -69,6 +70,7 @@ const (
 	typeClassic  = "classic"
 	typeConsumer = "consumer"
 	typeShare    = "share"
+	typeStreams  = "streams"
 )
 
 // States of a group without members.
@@ -147,6 +149,9 @@ func (c *Client) describeGroup(ctx context.Context, g *Group, topic string) erro
 	if consumer := described.consumer; consumer != nil {
 		g.Type, g.Epoch, g.AssignmentEpoch = typeConsumer, &consumer.Epoch, &consumer.AssignmentEpoch
 	}
+	if streams := described.streams; streams != nil {
+		g.Type, g.Epoch, g.AssignmentEpoch, g.Streams = typeStreams, &streams.Epoch, &streams.AssignmentEpoch, streams.details()
+	}
 	if share := described.share; share != nil {
 		g.Type, g.Epoch, g.AssignmentEpoch = typeShare, &share.GroupEpoch, &share.AssignmentEpoch
 		c.addShareLag(ctx, g, share, topic)
@@ -215,6 +220,7 @@ type description struct {
 
 	consumer *kadm.DescribedConsumerGroup // nil for other types
 	share    *shareGroup                  // likewise
+	streams  *streamsGroup                // likewise
 }
 
 // group returns a group and its committed offsets. An unknown group has the state Dead.
@@ -248,6 +254,14 @@ func (c *Client) group(ctx context.Context, name string) (described description,
 			described.State, described.ProtocolType, described.Protocol = g.GroupState, typeShare, g.Assignor
 			committed = g.starts()
 			return nil
+		}
+		if described.State == stateDead {
+			if described.streams, err = c.streamsGroup(ctx, name, described.Coordinator.NodeID); err != nil {
+				return err
+			}
+		}
+		if g := described.streams; g != nil {
+			described.State, described.ProtocolType, described.Protocol = g.State, typeStreams, *cmp.Or(g.AssignorName, new(""))
 		}
 		committed, err = c.adm.FetchOffsets(ctx, name)
 		return err
@@ -283,7 +297,8 @@ func (c *Client) consumerGroup(ctx context.Context, name string) (*kadm.Describe
 	}
 }
 
-// checkKnownType refuses an active streams group, which the other requests call unknown.
+// checkKnownType refuses an active group of a later or disabled type, which the other requests
+// call unknown.
 func (c *Client) checkKnownType(ctx context.Context, name string) error {
 	listed, _ := c.servedGroups(ctx) // a group that is not listed is unknown
 	for _, g := range listed {

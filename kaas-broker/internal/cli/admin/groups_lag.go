@@ -65,7 +65,7 @@ func (c *Client) positions(ctx context.Context, groups []GroupSummary) map[strin
 			active[g.Type] = append(active[g.Type], g.Name)
 		}
 	}
-	assigned := map[string]kadm.TopicsSet{}
+	assigned := c.streamsAssignments(ctx, active[typeStreams])
 	// Without names, kadm would describe all groups.
 	if names := active[typeClassic]; len(names) > 0 {
 		described, _ := c.adm.DescribeGroups(ctx, names...)

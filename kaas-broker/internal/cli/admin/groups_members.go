@@ -25,12 +25,16 @@ type GroupMember struct {
 	TargetAssignment display.PartitionSet `json:"targetAssignment,omitzero"`
 	SubscribedTopics []string             `json:"subscribedTopics,omitempty"`
 	SubscribedRegex  string               `json:"subscribedRegex,omitempty"`
+	Streams          *StreamsMember       `json:"streams,omitempty"`
 }
 
 // members lists the members. With a topic, it leaves out the partitions of other topics.
 func (d *description) members(topic string) []GroupMember {
 	if d.share != nil {
 		return d.share.members(topic)
+	}
+	if d.streams != nil {
+		return d.streams.members(topic)
 	}
 	members := []GroupMember{}
 	for i := range d.Members {

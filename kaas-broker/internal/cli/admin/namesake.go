@@ -63,6 +63,9 @@ func (c *Client) groupsAssigned(ctx context.Context, topic string) (groups []str
 			add(name, g.AssignedPartitions())
 		}
 	}
+	for name, assigned := range c.streamsAssignments(ctx, byType[typeStreams]) {
+		add(name, assigned)
+	}
 	slices.Sort(groups)
 	return groups
 }

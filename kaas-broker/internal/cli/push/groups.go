@@ -24,10 +24,10 @@ const aclCommit = "Read on the group"
 
 var errActiveGroup = errors.New("it has members on the target, so its offsets cannot be set: stop them, or leave the group out with --groups")
 
-// group is a consumer group or a share group of kaas. Only the goroutine of Run uses it.
+// group is a group of kaas. Only the goroutine of Run uses it.
 type group struct {
-	name  string
-	share bool
+	name           string
+	share, streams bool
 	// active means that it has members on kaas.
 	active  bool
 	offsets map[*partition]*groupOffset
@@ -55,7 +55,7 @@ func (p *Push) readGroups(ctx context.Context) error {
 	for _, l := range listed {
 		if p.Groups.MatchString(l.Name) {
 			g := cmp.Or(p.groups[l.Name], &group{name: l.Name, written: map[*partition]bool{}})
-			g.share, g.active, all = l.IsShare(), isActive(l), append(all, g)
+			g.share, g.streams, g.active, all = l.IsShare(), l.IsStreams(), isActive(l), append(all, g)
 		}
 	}
 	if len(all) == 0 && !isPattern(p.Groups, adminapi.DefaultGroups) && !isPattern(p.Groups, "") {
@@ -153,6 +153,9 @@ func (p *Push) checkGroups(ctx context.Context) error {
 	groups, there := p.copyableGroups(), map[string]admin.GroupSummary{}
 	for _, l := range listed {
 		there[l.Name] = l
+	}
+	if err := p.checkStreamsGroups(ctx, groups, there); err != nil {
+		return err
 	}
 	fetched := p.target.groupOffsets(ctx, groups, aclCommit)
 	for _, g := range groups {

@@ -46,10 +46,10 @@ func (c *checker) checkGroups(ctx context.Context) error {
 		case !c.remote.groups.MatchString(g.Group):
 			c.warn(adminapi.GroupsNotSelected, "the offsets of groups that do not match --groups are not copied",
 				"to include them, change the pattern with kaas mirror alter "+c.name+" --groups", g.Group)
-		case kind == "streams":
-			c.warn(adminapi.StreamsGroups, "groups use the Streams group protocol, which kaas does not have",
-				"start these applications with group.protocol=classic", g.Group)
-		case kind == "consumer" || kind == "share":
+		case kind == "streams" && !c.StreamsEnabled():
+			c.warn(adminapi.StreamsGroups, "groups use the Streams rebalance protocol, which is disabled here",
+				"it needs format level 5, and streams in group.coordinator.rebalance.protocols; or start these applications with group.protocol=classic", g.Group)
+		case kind == "consumer" || kind == "share" || kind == "streams":
 			configurable = append(configurable, g.Group)
 		}
 	}

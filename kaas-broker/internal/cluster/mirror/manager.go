@@ -36,11 +36,13 @@ type Options struct {
 	// Settings are the broker settings in force, which give topics their defaults.
 	Settings func() config.Values
 	// CheckLevel fails if the format level does not allow mirrors.
-	CheckLevel  func() error
-	ProducerIDs ProducerIDs
-	Brokers     Brokers
-	Dialer      source.Dialer
-	Logger      zerolog.Logger
+	CheckLevel func() error
+	// StreamsEnabled reports whether applications can use the Streams rebalance protocol here.
+	StreamsEnabled func() bool
+	ProducerIDs    ProducerIDs
+	Brokers        Brokers
+	Dialer         source.Dialer
+	Logger         zerolog.Logger
 }
 
 // ProducerIDs is the cluster's supply of producer ids, a *clusterdir.Dir.

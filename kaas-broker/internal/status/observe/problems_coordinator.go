@@ -14,7 +14,8 @@ import (
 // negligibleState is the coordinators' memory, in bytes, below which no limit is looked up.
 const negligibleState = 1 << 20
 
-func (b *Broker) coordinatorProblems() (f findings) {
+func (b *Broker) coordinatorProblems() findings {
+	f := notReadyProblems(b.Groups.NotReadyStreamsGroups())
 	if limit := b.Config.Values.MaxOffsetSeries(); limit > 0 && b.Groups.OmittedActiveGroups(limit) > 0 {
 		f.addf(declare.GroupMetricsOmitted, "active groups have more than %d offsets on this broker, so some have no lag metric and no "+
 			"lag alert: raise kaas.metrics.max.group.offsets", limit)

@@ -91,11 +91,11 @@ func (b Broker) Part() *Part {
 		for _, o := range g.Offsets {
 			offsets[o.Topic] = append(offsets[o.Topic], Offset{o.Partition.Partition, o.Offset})
 		}
-		p.Groups = append(p.Groups, Group{
+		p.Groups = append(p.Groups, b.withStreams(Group{
 			Name: displayName(g.ID), State: g.State.String(), Members: g.Members, Offsets: offsets,
 			Type: g.Type.String(), Consumers: append(consumersOf(g.Consumer), classicConsumersOf(&g, b.topicExists)...),
 			DeadLetters: b.deadLettersOf(&g),
-		})
+		}, &g))
 	}
 	if p.Controller {
 		p.Moves = recentMoves(b.Cluster.Assignment(), b.Cluster.Moves)

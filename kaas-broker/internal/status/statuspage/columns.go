@@ -45,7 +45,7 @@ var groupColumns = columns[groupRow]{
 }
 
 var memberColumns = columns[memberRow]{
-	text:     func(r memberRow) string { return r.ID + " " + r.Instance + " " + r.Client },
+	text:     func(r memberRow) string { return r.ID + " " + r.Instance + " " + r.Client + " " + r.Tasks.Process },
 	tiebreak: by(func(r memberRow) string { return r.ID }),
 	orders: map[string]func(a, b memberRow) int{
 		"id":         by(func(r memberRow) string { return r.ID }),

@@ -10,7 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 )
 
-// consumersOf lists the members of a consumer or share group for a Part. d may be nil.
+// consumersOf lists the members of a group that is not classic for a Part. d may be nil.
 func consumersOf(d *consumer.Description) []Consumer {
 	if d == nil {
 		return nil
@@ -73,6 +73,7 @@ type memberRow struct {
 	Assignment  string `json:"assignment"` // shortened if it is long
 	Lag         int64  `json:"lag"`
 	Partial     bool   `json:"partial"` // the lag of some partitions is unknown
+	Tasks       Tasks  `json:"tasks,omitzero"`
 }
 
 type topicPartition struct {
@@ -104,7 +105,7 @@ func (s *snapshot) memberRows(g Group) []memberRow {
 	rows, owners := make([]memberRow, len(g.Consumers)), map[topicPartition][]*memberRow{}
 	for i, c := range g.Consumers {
 		rows[i] = memberRow{
-			ID: c.ID, Instance: c.Instance, Client: c.Client, Epoch: c.Epoch, Reconciling: c.Reconciling,
+			ID: c.ID, Instance: c.Instance, Client: c.Client, Epoch: c.Epoch, Reconciling: c.Reconciling, Tasks: c.Tasks,
 			Assignment: displayName(display.PartitionSet(c.Assignment).String()),
 		}
 		for topic, partitions := range c.Assignment {

@@ -56,6 +56,7 @@ type groupRow struct {
 	Partial     bool   `json:"partial"` // the lag of some partitions is unknown
 
 	DeadLetters DeadLetters `json:"dead_letters,omitzero"`
+	Streams     Streams     `json:"streams,omitzero"`
 }
 
 type offsetRow struct {
@@ -149,7 +150,7 @@ func (s *snapshot) topicRow(name string, histories []History) topicRow {
 }
 
 func (s *snapshot) groupRow(g Group, coordinator int32) groupRow {
-	row := groupRow{Name: g.Name, Type: cmp.Or(g.Type, "classic"), State: g.State, Members: g.Members, Coordinator: coordinator, DeadLetters: g.DeadLetters}
+	row := groupRow{Name: g.Name, Type: cmp.Or(g.Type, "classic"), State: g.State, Members: g.Members, Coordinator: coordinator, DeadLetters: g.DeadLetters, Streams: g.Streams}
 	for _, o := range s.offsetRows(g.Offsets) {
 		row.Partitions++
 		row.Lag += o.Lag

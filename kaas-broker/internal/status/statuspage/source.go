@@ -131,6 +131,7 @@ type Group struct {
 	Consumers []Consumer `json:"consumers,omitempty"`
 	// DeadLetters is set for a share group that has a dead-letter topic, or has had one.
 	DeadLetters DeadLetters `json:"dead_letters,omitzero"`
+	Streams     Streams     `json:"streams,omitzero"`
 }
 
 // DeadLetters counts the records that were meant for a share group's dead-letter topic.
@@ -148,6 +149,7 @@ type Consumer struct {
 	Epoch       int32              `json:"epoch"`                 // 0 in a classic group
 	Reconciling bool               `json:"reconciling,omitempty"` // it has not reached its target assignment
 	Assignment  map[string][]int32 `json:"assignment"`            // by topic, ascending
+	Tasks       Tasks              `json:"tasks,omitzero"`
 }
 
 // Offset is a committed offset.

@@ -24,6 +24,7 @@ const TONES = {
   CompletingRebalance: "warning",
   Assigning: "warning",
   Reconciling: "warning",
+  NotReady: "warning",
   mirroring: "good",
   copying: "warning",
   promoting: "warning",
@@ -239,13 +240,19 @@ export const settingColumns = [
   },
 ];
 
+/** @param {Member} member */
+function assignmentLines({ assignment, tasks }) {
+  if (!tasks) return assignment.split(";");
+  return [`active tasks ${tasks.active || "none"}`, `standby tasks ${tasks.standby || "none"}`];
+}
+
 /** @type {Column<Member>[]} */
 export const memberColumns = [
   {
     title: "Member",
     sort: "id",
     style: "name",
-    cell: (m) => [html("span", { title: m.id }, m.id), detail(m.instance, m.client)],
+    cell: (m) => [html("span", { title: m.id }, m.id), detail(m.instance, m.client, m.tasks?.process ?? "")],
   },
   { title: "State", style: "optional", cell: (m) => state(m.reconciling ? "Reconciling" : "Stable") },
   { title: "Epoch", sort: "epoch", style: "number optional", cell: (m) => (m.epoch === 0 ? UNKNOWN : String(m.epoch)) },
@@ -253,7 +260,7 @@ export const memberColumns = [
     title: "Assignment",
     sort: "partitions",
     style: "name assignment",
-    cell: (m) => [count(m.partitions), ...m.assignment.split(";").map((topic) => detail(topic))],
+    cell: (m) => [count(m.partitions), ...assignmentLines(m).map((line) => detail(line))],
   },
   { title: "Lag", sort: "lag", style: "number", cell: (m) => atLeast(m.partial, count(m.lag)) },
 ];

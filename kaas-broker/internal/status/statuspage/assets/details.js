@@ -94,6 +94,13 @@ function deadLetterFacts({ dead_letters: letters }) {
   return [topic, `${counted(letters.written, "dead letter")} written`, `${counted(letters.dropped, "record")} dropped`];
 }
 
+/** @param {Group} group */
+function streamsFacts({ streams }) {
+  if (!streams) return [];
+  const processes = streams.processes === 1 ? "1 process" : `${streams.processes} processes`;
+  return [processes, streams.not_ready ?? counted(streams.tasks, "task")];
+}
+
 /** @param {Topic | Group} of */
 function facts(of) {
   return "members" in of
@@ -103,6 +110,7 @@ function facts(of) {
         counted(of.members, "member"),
         `coordinated by broker ${of.coordinator}`,
         ...deadLetterFacts(of),
+        ...streamsFacts(of),
       ]
     : [
         counted(of.partitions, "partition"),

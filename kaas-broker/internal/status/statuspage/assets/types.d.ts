@@ -109,6 +109,7 @@ export interface Group {
   lag: number;
   partial: boolean;
   dead_letters?: { topic: string; written: number; dropped: number };
+  streams?: { tasks: number; processes: number; not_ready?: string };
 }
 
 export interface Member {
@@ -119,6 +120,7 @@ export interface Member {
   reconciling: boolean;
   partitions: number;
   assignment: string;
+  tasks?: { process: string; active: string; standby: string };
   lag: number;
   partial: boolean;
 }
