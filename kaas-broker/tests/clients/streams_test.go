@@ -30,7 +30,7 @@ type streams struct {
 	state    string
 }
 
-const streamsPartitions = 3
+const streamsPartitions, distinctWords = 3, 40
 
 // killable is an application whose place in its group, and whose transaction, are free soon after
 // it was killed.
@@ -133,7 +133,7 @@ func (w *wordCount) write(lines int) {
 	for range lines {
 		words := make([]string, 5)
 		for i := range words {
-			words[i] = fmt.Sprintf("word%d", w.random.IntN(40))
+			words[i] = fmt.Sprintf("word%d", w.random.IntN(distinctWords))
 			w.counts[words[i]]++
 			w.total++
 		}
