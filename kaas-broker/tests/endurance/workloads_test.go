@@ -28,6 +28,7 @@ func workloads() []workload {
 		{"group", time.Second, consumerGroup},
 		{"offsets", time.Second, func(j *job) { j.commitOffset(inputTopic) }},
 		{"share", 20 * time.Second, shareGroup},
+		{"streams", 10 * time.Second, streamsGroup},
 		{"user", 20 * time.Second, user},
 		{"settings", 30 * time.Second, dynamicSettings},
 		{"topic", 20 * time.Second, movedTopic},

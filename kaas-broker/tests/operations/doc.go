@@ -13,6 +13,7 @@
 //	copy            A copy keeps everything that the manual does not exclude.
 //	response        Records, offsets and copied topics keep every field of the brokers' responses.
 //	application     The application skips no record, unless a command was told to drop its offsets.
+//	tasks           A task of a streams group is active once, is once in a process, and moves only in a rebalance.
 //	deadline        Nothing goes before its deadline, and whatever is deleted frees its space in time.
 //	problems        A quiet cluster lists no unexpected problem.
 //

@@ -169,12 +169,17 @@ func (o *observer) volumes() error {
 
 func (o *observer) lists() error {
 	for _, node := range o.nodes() {
-		groups, err := call[*kmsg.ListGroupsResponse](o.client, node, &kmsg.ListGroupsRequest{Version: 4})
+		groups, err := call[*kmsg.ListGroupsResponse](o.client, node, &kmsg.ListGroupsRequest{Version: 5})
 		if err != nil {
 			return err
 		}
 		for _, g := range groups.Groups {
-			o.view.Groups[g.Group] = &model.GroupView{Share: g.ProtocolType == "share", HasMembers: g.GroupState != "Empty"}
+			seen := &model.GroupView{Share: g.ProtocolType == "share", HasMembers: g.GroupState != "Empty", Type: g.GroupType}
+			if o.view.Groups[g.Group] = seen; seen.Type == model.Streams && o.view.Level >= model.StreamsLevel {
+				if seen.Streams, err = o.streamsGroup(node, g.Group); err != nil {
+					return err
+				}
+			}
 		}
 		transactions, err := call[*kmsg.ListTransactionsResponse](o.client, node, &kmsg.ListTransactionsRequest{})
 		if err != nil {

@@ -285,7 +285,7 @@ func (w *world) lastLines(yield func(string) bool) {
 	}
 	// The restore would hide what has leaked until now.
 	ok := (!here().HasGarbage() || linef("env: wait %v", 4*model.Grace)) &&
-		(!here().Remote || linef("admin: kaas format-level set 4")) &&
+		(!here().Remote || linef("admin: kaas format-level set 5")) &&
 		linef("admin: kaas snapshots create last --replace") && linef("offline: kaas snapshots restore snapshot:last%s", remoteFlag) &&
 		each("admin: kaas snapshots delete %s --if-exists", keys(here().Snapshots)) &&
 		(here().Mirror == nil || linef("admin: kaas mirror pause %s", mirrorName)) &&

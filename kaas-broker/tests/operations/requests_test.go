@@ -29,6 +29,7 @@ var requests = map[string]func(*request) (output string, _ error){
 	"commit": (*request).commit, "join": (*request).join, "leave": (*request).leave, "acknowledge": (*request).acknowledge,
 	"delete-offsets": (*request).deleteOffsets, "reassign": (*request).reassign, "replace-config": (*request).replaceConfig,
 	"inspect": (*request).inspect, "create": (*request).create, "reject": (*request).reject, "poll": (*request).poll, "replicate": (*request).replicate,
+	"streams": (*request).streams,
 }
 
 func (r *request) admin() *client { return r.site.client(model.Admin) }
@@ -114,6 +115,9 @@ func (r *request) offered(key kmsg.Key) error {
 func (r *request) leave() (string, error) {
 	group := r.Args[0]
 	switch r.state.Groups[group].Protocol {
+	case model.Streams:
+		_, err := r.keepStreamsMembers(nil)
+		return "", err
 	case "consumer":
 		described, err := ask[*kmsg.ConsumerGroupDescribeResponse](r.client, r.toGroup(), &kmsg.ConsumerGroupDescribeRequest{Groups: r.Args[:1]})
 		if err != nil {

@@ -76,7 +76,7 @@ func backUp(feature string) step {
 	}}
 }
 
-var steps = slices.Concat(topicSteps, clientSteps, deadLetterSteps, copySteps, mirrorSteps, pushSteps, accessSteps, clusterSteps)
+var steps = slices.Concat(topicSteps, clientSteps, streamsSteps, deadLetterSteps, copySteps, mirrorSteps, pushSteps, accessSteps, clusterSteps)
 
 var topicSteps = []step{
 	{"", 4, "kaas topics create --partitions --replication-factor --config --if-not-exists --dry-run", repeatable, func(g *generator) string {
@@ -284,7 +284,7 @@ var clusterSteps = []step{
 	{"brokers", 1, "kaas brokers undrain --dry-run", once, func(g *generator) string { return line("admin: kaas brokers undrain %d", g.node()) }},
 	{"brokers", 1, "kaas brokers unregister", once, func(g *generator) string { return line("admin: kaas brokers unregister %d", g.node()) }},
 	{"level", 5, "kaas format-level set --unsafe --dry-run", repeatable, func(g *generator) string {
-		return line("%s: kaas format-level set %s", g.user(), g.pick("4", "4", "4", "3", "2", "3 --unsafe", "2 --unsafe", "1 --unsafe"))
+		return line("%s: kaas format-level set %s", g.user(), g.pick("5", "5", "4", "3", "2", "3 --unsafe", "2 --unsafe", "1 --unsafe"))
 	}},
 	{"repairs", 1, "kaas repair-partition --dry-run", repeatable, func(g *generator) string { return "admin: kaas repair-partition " + g.partition() }},
 	{"repairs", 2, "damage", once, func(g *generator) string { return line("admin: damage %s %d", g.partition(), g.IntN(4)) }},
@@ -325,7 +325,7 @@ func allFeatures() []string {
 // featuresOf returns the features that a line uses on the topics that it touches.
 func featuresOf(l model.Line) (features []string) {
 	verbs := map[string]string{
-		"kaas topics delete-records": "trim", "kaas topics restore": "soft-deletion", "send": "transactions", "end": "transactions", "commit": "groups",
+		"kaas topics delete-records": "trim", "kaas topics restore": "soft-deletion", "send": "transactions", "end": "transactions", "commit": "groups", "streams": "groups",
 		"acknowledge": "share-groups", "reject": "share-groups", "kaas topics clone": "clones", "kaas snapshots restore": "restores", "kaas mirror promote": "mirror",
 		"kaas acls create": "acls", "days": "days", "stop": "days", "kaas volumes move": "moves", "reassign": "brokers", "kaas brokers drain": "brokers",
 		"kaas format-level set": "level", "kaas repair-volumes": "repairs", "kaas repair-partition": "repairs", "damage": "repairs",

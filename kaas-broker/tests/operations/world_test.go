@@ -30,6 +30,7 @@ var commonSettings = []string{
 	"transaction.abort.timed.out.transaction.cleanup.interval.ms=5000", "transaction.max.timeout.ms=2000000000",
 	"group.max.session.timeout.ms=2000000000", "kaas.mirror.allowed.networks=10.0.0.0/8",
 	"group.consumer.max.session.timeout.ms=2000000000", "group.consumer.session.timeout.ms=2000000000",
+	"group.streams.max.session.timeout.ms=2000000000", "group.streams.session.timeout.ms=2000000000",
 	"group.share.max.session.timeout.ms=2000000000", "group.share.session.timeout.ms=2000000000", "errors.deadletterqueue.topic.name.prefix=",
 }
 
@@ -90,7 +91,7 @@ func newWorld(t *testing.T, header string) *world {
 	}
 	number := func(key, fallback string) int { n, _ := strconv.Atoi(cmp.Or(options[key], fallback)); return n }
 	setup := model.Setup{
-		Brokers: number("brokers", "1"), Level: number("level", "4"), Volumes: []string{testcluster.Data}, AutoCreate: options["auto-create"] != "",
+		Brokers: number("brokers", "1"), Level: number("level", "5"), Volumes: []string{testcluster.Data}, AutoCreate: options["auto-create"] != "",
 		Authorizer: options["authorizer"] != "", Remote: options["remote"] != "", RemoteDelay: model.Duration(options["remote-delay"]),
 		SoftDeletion: model.Duration(options["soft-deletion"]), OffsetsRetention: model.Duration(cmp.Or(options["offsets-retention"], "7d")),
 	}
@@ -121,7 +122,7 @@ func newWorld(t *testing.T, header string) *world {
 		must(t, os.WriteFile(w.sourceFile, []byte("bootstrap.servers="+w.source.Process(1).Address()), 0o600))
 	}
 	w.start()
-	if setup.Level != 4 { // the setting would keep the level from changing
+	if setup.Level != model.StreamsLevel { // the setting would keep the level from changing
 		w.wait(5 * time.Second)
 		if r := w.run(context.Background(), w.here, model.Admin, "", "format-level", "set", strconv.Itoa(setup.Level)); r.err != nil {
 			t.Fatal(r.err)

@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -40,7 +41,7 @@ func (w *writer) writeCoordinator(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c := coordinator.New(coordinator.Options{Source: led, Slots: len(led), ProducerIDs: &producerIDs{}})
+	c := coordinator.New(w.withStreams(coordinator.Options{Source: led, Slots: len(led), ProducerIDs: &producerIDs{}}))
 	running, stop := context.WithCancelCause(ctx)
 	var work sync.WaitGroup
 	work.Go(func() { stop(c.Run(running)) })
@@ -90,8 +91,15 @@ func (w *writer) writeGroups(ctx context.Context, c *coordinator.Coordinator) er
 				Offset: w.random.Int64N(int64(w.Segments(partition))), LeaderEpoch: -1,
 			})
 		}
+		name := fmt.Sprint("console-consumer-", group)
+		if group%streamsShare == streamsShare-1 && w.Level >= clusterdir.StreamsLevel {
+			name = fmt.Sprint("streams-application-", group)
+			if err := runStreamsApplication(ctx, c, name, request.Offsets[0].Topic); err != nil {
+				return err
+			}
+		}
 		for range commits {
-			errs, err := c.Commit(ctx, fmt.Sprint("console-consumer-", group), request)
+			errs, err := c.Commit(ctx, name, request)
 			if err := cmp.Or(err, errors.Join(errs...)); err != nil {
 				return fmt.Errorf("commit offsets: %w", err)
 			}

@@ -4,6 +4,7 @@
 package oldcluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -51,6 +52,8 @@ type Spec struct {
 	// Topics have Partitions each, and no retention limit. Partition 0 knows all producers.
 	Topics     []string
 	Partitions int
+	// Level is the format level, at least 4; 0 means the highest. Streams groups need level 5.
+	Level clusterdir.Level
 }
 
 // Segments returns the number of segments in a partition of each topic.
@@ -92,9 +95,10 @@ func Write(ctx context.Context, dir string, s Spec) error {
 	defer disk.Close()
 	var seed [32]byte
 	binary.BigEndian.PutUint64(seed[:], s.Seed)
+	s.Level = cmp.Or(s.Level, clusterdir.MaxLevel())
 	w := &writer{Spec: s, dir: dir, bytes: rand.NewChaCha8(seed)}
 	w.random = rand.New(w.bytes)
-	if w.cluster, err = clusterdir.Open(ctx, disk, clusterdir.Options{Path: clusterPath, Level: clusterdir.MaxLevel()}); err != nil {
+	if w.cluster, err = clusterdir.Open(ctx, disk, clusterdir.Options{Path: clusterPath, Level: s.Level}); err != nil {
 		return err
 	}
 	defer w.cluster.Close()

@@ -51,6 +51,9 @@ func TestBrokerServesTheOldCluster(t *testing.T) {
 		}
 		return fmt.Errorf("groups, offsets of one, transactional ids, producers and users: %v", got)
 	})
+	if groups, err := admin.ListGroupsByType(ctx, []string{"streams"}); err != nil || len(groups) != 5 {
+		t.Errorf("streams groups: %v, %v", groups, err)
+	}
 	for epochs := map[int32]bool{}; len(epochs) < spec.Segments(2); {
 		fetches := client.PollFetches(ctx)
 		if err := fetches.Err(); err != nil {
@@ -62,4 +65,13 @@ func TestBrokerServesTheOldCluster(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestLastReleaseServesTheOldClusterAtLevel4(t *testing.T) {
+	dir, releases := t.TempDir(), harness.Releases(t)
+	if err := oldcluster.Write(t.Context(), dir, oldcluster.Spec{Scale: 0.002, Topics: []string{"a"}, Partitions: 1, Level: 4}); err != nil {
+		t.Fatal(err)
+	}
+	cluster := harness.StartCluster(t, 1, harness.Options{Dir: dir, Binary: releases[len(releases)-1].Binary(t)})
+	harness.Command{Program: harness.Binary(t), Arguments: []string{"groups", "describe", "console-consumer-9", "-b", cluster.Bootstrap()}}.Run(t)
 }

@@ -157,11 +157,14 @@ func (c *checker) checkGroups() {
 		c.eachPartition(func(_ *Topic, p *Partition) { hidden = hidden || p.positions[name] != nil })
 		if g.evicted && seen != nil && !seen.HasMembers {
 			g.Protocol, g.Topic, g.left = "", "", c.began
+		} else if g.evicted && seen != nil && g.streams.Active > 0 && seen.Streams.Active == 0 {
+			g.streams = seen.Streams // the members without active tasks stay
 		}
 		g.evicted = false
 		switch {
 		case seen != nil:
-			c.expect("group "+name, *seen, GroupView{g.Share, g.Protocol != ""})
+			c.expect("group "+name, []bool{seen.Share, seen.HasMembers}, []bool{g.Share, g.Protocol != ""})
+			c.checkStreams(name, g, seen)
 		case c.isListed(name):
 			c.reportf(RuleState, "group "+name, "it is missing")
 		case !hidden:
@@ -195,6 +198,7 @@ func (c *checker) checkProblems() {
 		"CleanupPaused":           slices.ContainsFunc(c.stored(), func(t *Topic) bool { return t.is(cleanupPaused) }),
 		"TransactionHanging":      c.hasOldTransaction(c.Here) || c.hasOldTransaction(c.Model.Source),
 		"DeadLettersDropped":      c.droppedLetters,
+		notReadyProblem:           c.checkNotReady(),
 		"BackupFailed":            c.backedUp,
 		"MirrorStopped":           c.isBlocked(),
 		"MirrorBehind":            paused,

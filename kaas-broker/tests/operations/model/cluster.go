@@ -127,8 +127,11 @@ func (s *step) drainVolume() error {
 func (s *step) setLevel() error {
 	level := s.Number(0)
 	var err error
-	if level < highestLevel && s.Level == highestLevel {
-		err = s.leaveHighestLevel()
+	if level < StreamsLevel && s.Level == StreamsLevel {
+		err = s.leaveStreamsLevel()
+	}
+	if level < sharesLevel && s.Level >= sharesLevel {
+		err = cmp.Or(err, s.leaveSharesLevel())
 	}
 	if level < newerProtocolsLevel && s.Level >= newerProtocolsLevel {
 		err = cmp.Or(err, s.leaveNewerProtocols())
@@ -137,7 +140,7 @@ func (s *step) setLevel() error {
 	return cmp.Or(s.needs("cluster", "", "alter"), err, s.touchAll())
 }
 
-func (s *step) leaveHighestLevel() error {
+func (s *step) leaveSharesLevel() error {
 	err := refuseIf(s.Mirror != nil, "a mirror exists")
 	for _, t := range s.stored() {
 		s.mayFailIf(t.orphaned)
@@ -213,7 +216,7 @@ func (s *step) repairVolumes() error {
 		clear(s.ACLs)
 		clear(s.Passwords)
 		clear(s.Settings)
-		s.Level = highestLevel
+		s.Level = StreamsLevel
 		s.unspecifiedIf(len(s.Snapshots) > 0)
 	}
 	return nil

@@ -114,7 +114,7 @@ func (s *step) copyGroup(t *Topic, name string, share bool) bool {
 	switch here := s.Groups[name]; {
 	case s.needs("group", name, "read") != nil:
 		s.leavesOut("ACL")
-	case share && s.Level < highestLevel:
+	case share && s.Level < sharesLevel:
 		s.leavesOut(name)
 	case here != nil && here.Share != share:
 		s.leavesOut(name)
@@ -242,7 +242,7 @@ func (s *step) repair(c *Cluster) {
 		t.mayPause = t.mayPause || t.deletion == nil && t.setting("retention.ms") != "-1" // after a long stop
 		s.touch(t)
 	})
-	s.unspecifiedIf(s.everTiered && c.Level < highestLevel) // the store cannot be adopted
+	s.unspecifiedIf(s.everTiered && c.Level < sharesLevel) // the store cannot be adopted
 }
 
 func (t *Topic) label(partition int) string { return fmt.Sprintf("%s/%d", t.Name, partition) }

@@ -11,6 +11,7 @@ import (
 var groupRules = map[string]rule{
 	"commit":                    (*step).commit,
 	"join":                      (*step).join,
+	"streams":                   (*step).streams,
 	"poll":                      (*step).poll,
 	"leave":                     (*step).leave,
 	"acknowledge":               (*step).acknowledge,
@@ -48,7 +49,7 @@ func (s *step) groupOfType(name string, share bool) (*Group, error) {
 	}
 	g := s.group(name)
 	g.Share = share
-	return g, cmp.Or(refuseIf(share && s.Level < highestLevel, "share groups need format level 4"), refuseIf(g.Protocol != "", "the group has members"))
+	return g, cmp.Or(refuseIf(share && s.Level < sharesLevel, "share groups need format level 4"), refuseIf(g.Protocol != "", "the group has members"))
 }
 
 // hasStaged reports whether an open transaction has offsets for a group.
@@ -91,10 +92,10 @@ func (s *step) commit() error {
 // join is: join GROUP TOPIC classic|consumer|share CLIENT-ID
 func (s *step) join() error {
 	name, protocol := s.Args[0], s.Args[2]
-	if g := s.Groups[name]; g != nil && g.Protocol != "" && g.Share == (protocol == "share") {
+	if g := s.Groups[name]; g != nil && g.Protocol != "" && g.Protocol != Streams && g.Share == (protocol == "share") {
 		return errUnplayable // the first member would have to take part in the rebalance
 	}
-	g, err := s.groupOfType(name, protocol == "share")
+	g, err := s.groupFor(name, protocol)
 	if err != nil {
 		return err
 	}

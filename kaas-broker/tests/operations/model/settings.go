@@ -16,7 +16,7 @@ const (
 
 	// The format levels at which features begin.
 	newerProtocolsLevel = 3
-	highestLevel        = 4
+	sharesLevel         = 4 // also mirrors and tiered storage
 )
 
 // defaults are those of the scripts' brokers, which keep records for ever.
@@ -62,7 +62,7 @@ func (s *step) validate(t *Topic) error {
 	}
 	s.everTiered = true
 	return cmp.Or(
-		refuseIf(!s.Remote || s.Level < highestLevel, "tiered storage is not available"),
+		refuseIf(!s.Remote || s.Level < sharesLevel, "tiered storage is not available"),
 		refuseIf(strings.Contains(t.setting("cleanup.policy"), "compact"), "a compacted topic cannot be tiered"),
 		refuseIf(exceeds("retention.ms") || exceeds("retention.bytes"), "local retention exceeds retention"),
 		refuseIf(t.is("remote.log.copy.disable") && (differs("retention.ms") || differs("retention.bytes")), "local retention needs uploads"),

@@ -127,7 +127,7 @@ type position struct {
 	expiry
 }
 
-// Group is a consumer group or a share group, with at most one member.
+// Group is of any type. Only a streams group has more than one member.
 type Group struct {
 	Share bool
 	// Protocol and Topic are those of the member.
@@ -137,6 +137,10 @@ type Group struct {
 	// evicted means that its member may just have been removed, so that it fetches restored
 	// offsets.
 	evicted bool
+
+	lastType   string // as of the last check
+	streams    StreamsView
+	rebalanced time.Time // of a streams group
 }
 
 // Transaction is open. Its records name it.
@@ -164,7 +168,7 @@ type Snapshot struct {
 // New returns the model of empty clusters.
 func New(setup Setup, now time.Time) *Model {
 	const year = 365 * 24 * time.Hour
-	source := Setup{Brokers: 1, Volumes: []string{defaultVolume}, OffsetsRetention: year, Level: highestLevel}
+	source := Setup{Brokers: 1, Volumes: []string{defaultVolume}, OffsetsRetention: year, Level: StreamsLevel}
 	return &Model{
 		Here: newCluster(setup), Source: newCluster(source), Backups: map[string]*Snapshot{},
 		clock: clock{now: now, began: now, started: now}, usedIDs: map[string]bool{},

@@ -43,4 +43,8 @@ type PartitionView struct {
 }
 
 // GroupView is a group in the list.
-type GroupView struct{ Share, HasMembers bool }
+type GroupView struct {
+	Share, HasMembers bool
+	Type              string
+	Streams           StreamsView
+}
