@@ -10,6 +10,8 @@ func FuzzParseKey(f *testing.F) {
 	for _, key := range []Key{
 		OffsetKey("g", "t", 3), OffsetKey("", "", -1), PendingKey("é\"", 1<<62, "t", 1<<31-1), GroupKey("a\\b"), TransactionKey("x"), MarkerKey(-1),
 		{Kind: KindSharePartition, ID: "g", Name: "id", Topic: "t", Partition: 2},
+		{Kind: KindStreamsTopology, ID: "g"},
+		{Kind: KindStreamsMember, ID: "g", Name: "m"},
 		{Kind: KindConsumerGroup, ID: "g"},
 		{Kind: KindConsumerMember, ID: "g", Name: "m"},
 		{Kind: KindConsumerRegex, ID: "g", Name: `"" a\.b`},

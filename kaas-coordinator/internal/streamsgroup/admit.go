@@ -57,20 +57,27 @@ func (m *Machine) identify(id string, instanceID *string) (*member, error) {
 }
 
 // checkEpoch accepts the member's epoch. It also accepts the previous one, whose successor may have
-// been lost with a response, unless the member claims more than is assigned to it.
+// been lost with a response, unless the member claims tasks that are not assigned to it.
 func (p *progress) checkEpoch(epoch int32, owned grants) error {
 	if epoch == p.Epoch {
 		return nil
 	}
 	relation := "greater"
 	if epoch < p.Epoch {
-		if epoch == p.PreviousEpoch && owned != nil && !slices.ContainsFunc(owned, p.Assigned.exceededBy) {
+		if epoch == p.PreviousEpoch && owned != nil && !slices.ContainsFunc(owned, p.contradicts) {
 			return nil
 		}
 		relation = "smaller"
 	}
 	return consumergroup.Refuse(consumer.ErrFencedEpoch, "The streams group member has a %s member epoch (%d) than the one known by the "+
 		"group coordinator (%d). The member must abandon all its partitions and rejoin.", relation, epoch, p.Epoch)
+}
+
+// contradicts reports whether a task is not assigned in the role that a member of the previous
+// epoch reports. Unlike Kafka it excuses a standby that the lost response has promoted.
+func (p *progress) contradicts(running grant) bool {
+	held, found := p.Assigned.find(running.task)
+	return !found || (held.isActive() != running.isActive() && held.epoch != p.Epoch)
 }
 
 // replace gives the place of a static member to its next incarnation, without a new group epoch.

@@ -54,6 +54,7 @@ func (s *Stored) Check() error {
 	if h == nil || t == nil || len(s.progress) != len(s.profiles) {
 		return fmt.Errorf("records of a streams group are missing: %w", slot.ErrCorrupt)
 	}
+	// A later release that refuses more topologies must still accept the stored ones.
 	if err := topology.Check(t); err != nil {
 		return fmt.Errorf("%w: %w", err, slot.ErrCorrupt)
 	}
