@@ -88,6 +88,20 @@ func (p *process) streamsRecords() (count int) {
 	return count
 }
 
+func TestStreamsGroupWithDefaultSettings(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o, _ := withStreams(partitionCounts{"t": 2})
+		o.Streams = streams.Config{}
+		p, x := start(t, prepared(t), o, "g"), &streamThread{id: "x"}
+		must(t, x.beat(p))
+		expectGroup(t, p, group.Streams, group.Assigning, 1)
+		time.Sleep(44 * time.Second)
+		expectGroup(t, p, group.Streams, group.Reconciling, 1) // the timer has computed the target
+		time.Sleep(2 * time.Second)
+		expectGroup(t, p, group.Streams, group.Empty, 0)
+	})
+}
+
 func TestOnlyAnEmptyGroupMigratesToStreamsAndBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o, _ := withStreams(partitionCounts{"t": 2})
@@ -293,6 +307,7 @@ func TestRefusedStreamsJoinCreatesNoGroup(t *testing.T) {
 
 func TestStreamsTopologyAtTheLimits(t *testing.T) {
 	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	synctest.Test(t, func(t *testing.T) {
 		const rest = 4<<20 - 320_097 // what the limit leaves for the setting
 		o, _ := withStreams(partitionCounts{"t": 100, "c": 100})

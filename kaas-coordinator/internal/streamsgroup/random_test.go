@@ -95,12 +95,15 @@ func (s *simulation) step(c *client) {
 	case n < 93:
 		s.env.Topics = s.history[max(len(s.history)-1-s.random.IntN(3), 0)]
 		s.failover()
-	case n < 95:
+	case n < 94:
 		s.confirm()
-	case n < 97:
-		s.setTopics(s.random.Int32N(7), "in", "repartition", "changelog")
-	case n < 98:
+	case n < 95:
 		s.env.Topics = s.latest()
+	case n < 96: // the application is reset
+		s.setTopics(0, "repartition", "changelog")
+		s.setTopics(1+s.random.Int32N(6), "in")
+	case n < 98:
+		s.setTopics(s.random.Int32N(7), "in", "repartition", "changelog")
 	case n < 99:
 		s.env.Settings.Standbys = s.random.IntN(3)
 	default:
@@ -167,9 +170,9 @@ func (s *simulation) converge() {
 	const partitions = 5
 	s.full = false
 	s.setTopics(partitions, "in", "repartition", "changelog")
-	for range 18 { // a session timeout for crashed members, and a rebalance
+	for round := range 22 { // a session timeout for crashed members, and a rebalance
 		for _, c := range s.clients {
-			s.heartbeat(c, false)
+			s.heartbeat(c, round < 14 && s.random.IntN(4) == 0)
 			c.take()
 			s.checkInvariants()
 		}
