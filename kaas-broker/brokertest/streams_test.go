@@ -21,7 +21,7 @@ func TestStreamsGroupIsAssignedAtOnce(t *testing.T) {
 		}},
 	}
 	client := newClient(t, b)
-	if joined, err := join.RequestWith(within(t), client); err != nil || len(joined.ActiveTasks) != 1 {
+	if joined, err := join.RequestWith(within(t), client.SeedBrokers()[0]); err != nil || len(joined.ActiveTasks) != 1 {
 		t.Fatalf("the join got %+v, %v", joined, err)
 	}
 	b.WaitForGroup("counter", 1)

@@ -51,6 +51,7 @@ func TestInternalTopicsNeedCreateOnAll(t *testing.T) {
 				s.groups.Features = func() coordinator.Features { return coordinator.Features{StreamsGroups: true} }
 			})
 			b.topic("orders", 2)
+			existing := len(b.catalog.Snapshot().Topics())
 			var rules []auth.Rule
 			for _, way := range append(c.acls, "READ GROUP counter", "DESCRIBE TOPIC *") {
 				rules = append(rules, ruleFor(t, way, auth.Allow, auth.Literal))
@@ -60,7 +61,7 @@ func TestInternalTopicsNeedCreateOnAll(t *testing.T) {
 			synctest.Wait()
 			denied := strings.HasSuffix(status[len(status)-1].StatusDetail, "; Unauthorized to CREATE on topics b.")
 			logged := strings.Count(audited.lines.String(), `"principal":"User:ANONYMOUS","operation":"AutoCreateTopic"`)
-			if created := len(b.catalog.Snapshot().Topics()) - 1; created != c.created || logged != created || denied != (created == 0) {
+			if created := len(b.catalog.Snapshot().Topics()) - existing; created != c.created || logged != created || denied != (created == 0) {
 				t.Errorf("%s: created %d topics, with the status %+v and the audit log %s", name, created, status, &audited.lines)
 			}
 		})
