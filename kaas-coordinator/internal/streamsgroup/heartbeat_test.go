@@ -128,6 +128,20 @@ func TestStaticMemberRestartsWithoutARebalance(t *testing.T) {
 	equal(t, []any{c[0].epoch, c[0].running}, []any{before.epoch, before.running})
 }
 
+func TestTargetThatNoMemberHasSeenMovesNoTask(t *testing.T) {
+	r, c := newRig(t, 6), clientsOf(4)
+	for i := range 3 {
+		r.settle(c[:i+1]...)
+	}
+	before := []any{c[0].running, c[1].running, c[2].running}
+	r.setTopics(0, "small")
+	hasStatuses(t, r.beat(c[3]), streams.MissingSourceTopics) // all targets are empty
+	must(t, r.leave(c[3], consumer.LeaveEpoch))
+	r.setTopics(1, "small")
+	r.settle(c[:3]...)
+	equal(t, []any{c[0].running, c[1].running, c[2].running}, before)
+}
+
 func TestMemberThatDoesNotRevokeIsRemoved(t *testing.T) {
 	r, c := newRig(t, 2), clientsOf(2)
 	r.beat(c[0])

@@ -31,6 +31,7 @@ func (m *Machine) assign(env Env) (delay string) {
 	return ""
 }
 
+// runAssignor starts from the tasks that members hold: they may never have seen their last target.
 func (m *Machine) runAssignor(ids []string) []taskassignor.Assignment {
 	if !m.isReady() {
 		return make([]taskassignor.Assignment, len(ids))
@@ -38,7 +39,7 @@ func (m *Machine) runAssignor(ids []string) []taskassignor.Assignment {
 	members := make([]taskassignor.Member, len(ids))
 	for i, id := range ids {
 		member := m.members.Rows[id]
-		members[i] = taskassignor.Member{ID: id, Process: member.ProcessID, Current: m.layout.toAssignor(member.target), Offsets: member.offsets.sorted}
+		members[i] = taskassignor.Member{ID: id, Process: member.ProcessID, Current: m.layout.toAssignor(member.Assigned), Offsets: member.offsets.sorted}
 	}
 	subtopologies := make([]taskassignor.Subtopology, len(m.layout.subtopologies))
 	for i, s := range m.layout.subtopologies {
@@ -47,8 +48,8 @@ func (m *Machine) runAssignor(ids []string) []taskassignor.Assignment {
 	return taskassignor.Sticky(members, subtopologies, m.header.Standbys)
 }
 
-func (l *layout) toAssignor(target grants) (a taskassignor.Assignment) {
-	for _, g := range target {
+func (l *layout) toAssignor(assigned grants) (a taskassignor.Assignment) {
+	for _, g := range assigned {
 		named := streams.Task{Subtopology: l.subtopologies[g.subtopology].ID, Partition: g.partition}
 		if g.isActive() {
 			a.Active = append(a.Active, named)

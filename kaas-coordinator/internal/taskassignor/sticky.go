@@ -21,7 +21,7 @@ type Assignment struct{ Active, Standby []streams.Task }
 // Member is one thread of a process. Unknown tasks in Current and Offsets are ignored.
 type Member struct {
 	ID, Process string
-	Current     Assignment // its previous target
+	Current     Assignment // the tasks that it holds
 	Offsets     []streams.TaskOffset
 }
 
