@@ -55,6 +55,8 @@ type streamsSequence struct {
 	random        *rand.Rand
 	group, source string
 	members       [2]*streamsMember
+	assigned      map[string]string // the tasks that were last sent, by member id
+	epochs        map[string]int32  // the same for epochs, even if the response was lost
 	steps         steps
 }
 
@@ -67,7 +69,7 @@ func (t *Talk) streamsSequence(seed uint64, source, topology string) *streamsSeq
 	if s.random.IntN(2) == 0 {
 		a.instance = new("one")
 	}
-	s.members = [2]*streamsMember{a, b}
+	s.members, s.assigned, s.epochs = [2]*streamsMember{a, b}, map[string]string{}, map[string]int32{}
 	return s
 }
 
@@ -77,26 +79,34 @@ func (s *streamsSequence) record() {
 
 func (s *streamsSequence) advance(count int) {
 	for range count {
-		s.step(s.members[s.random.IntN(len(s.members))])
+		i := s.random.IntN(2)
+		s.step(s.members[i], s.members[1-i])
 	}
 }
 
-func (s *streamsSequence) step(m *streamsMember) {
+// step avoids what testdata/deviations lists, because nothing after a difference could be compared.
+func (s *streamsSequence) step(m, other *streamsMember) {
 	switch n := s.random.IntN(20); {
-	case m.epoch <= 0 || n == 0:
+	case m.epoch <= 0 || n == 0 && m.instance == nil:
 		if m.epoch < 0 {
 			m.id = fmt.Sprint(m.id[:1], len(s.steps))
 		}
+		if other.epoch > 0 && len(other.active) == 0 { // two members without tasks could get either half
+			other.apply(s.heartbeat("idles", other.at(s.epochs[other.id])))
+		}
 		m.apply(s.heartbeat("joins", m.joining()))
-	case n == 1 && m.instance != nil:
+	case n == 1 && m.instance != nil && len(m.active) > 0:
 		m.apply(s.heartbeat("leaves to return", m.at(staticLeaveEpoch)))
 	case n <= 2:
+		if other.epoch > 0 { // Kafka would return tasks that are being revoked one heartbeat later
+			other.apply(s.heartbeat("releases", other.owning(s.epochs[other.id], nil, nil)))
+		}
 		m.apply(s.heartbeat("leaves", m.at(leaveEpoch)))
-	case n == 3:
+	case n == 3 && len(m.standby) == 0: // only kaas excuses a missed promotion
 		s.heartbeat("loses the response", m.acknowledging())
-	case n == 4:
-		active, standby := tasksOf("0", s.random.Int32N(4)), tasksOf("0", s.random.Int32N(4))[:s.random.IntN(2)]
-		m.apply(s.heartbeat("claims "+tasksText(active, standby), m.owning(m.epoch+1-s.random.Int32N(3), active, standby)))
+	case n <= 4:
+		active := tasksOf("0", s.random.Int32N(4))
+		m.apply(s.heartbeat("claims "+tasksText(active, nil), m.owning(m.epoch+1-s.random.Int32N(3), active, nil)))
 	case n == 5:
 		request := m.idle()
 		request.RackID = new(strconv.Itoa(s.random.IntN(2)))
@@ -118,10 +128,18 @@ func (s *streamsSequence) heartbeat(kind string, request *streamsHeartbeat) *str
 	response := s.talk.Prepare(1, request).(*streamsResponse)
 	fields := errorFields(response.ErrorCode)
 	if fields == nil {
+		s.epochs[request.MemberID] = response.MemberEpoch
 		fields = []Field{{"epoch", strconv.Itoa(int(response.MemberEpoch))}}
 	}
+	// Only kaas repeats an assignment to a member that reports other tasks (see testdata/deviations).
+	// The member ignores that here, or the two sequences would diverge.
+	tasks := tasksText(response.ActiveTasks, response.StandbyTasks)
+	reportsOthers := request.MemberEpoch > 0 && request.ActiveTasks != nil && tasksText(request.ActiveTasks, request.StandbyTasks) != tasks
+	if reportsOthers && tasks == s.assigned[request.MemberID] {
+		response.ActiveTasks = nil
+	}
 	if response.ActiveTasks != nil {
-		fields = append(fields, Field{"tasks", tasksText(response.ActiveTasks, response.StandbyTasks)})
+		fields, s.assigned[request.MemberID] = append(fields, Field{"tasks", tasks}), tasks
 	}
 	s.steps.add(fmt.Sprintf("%s@%d %s", request.MemberID, request.MemberEpoch, kind), fields...)
 	return response

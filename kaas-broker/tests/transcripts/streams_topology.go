@@ -103,6 +103,7 @@ func (m *streamsMember) awaitInternalTopics() {
 				m.talk.poll("the topic "+topic.Topic, func() bool {
 					return m.talk.Prepare(12, metadataRequest(topic.Topic)).(*kmsg.MetadataResponse).Topics[0].ErrorCode == 0
 				})
+				m.talk.Learn(topic.Topic) // Kafka tells its coordinator only after it has created the logs
 			}
 		}
 	}
@@ -160,6 +161,7 @@ func streamsTopicChanges(t *Talk) {
 	m.ask("the changelog is deleted", m.idle())
 	m.awaitInternalTopics()
 	m.ask("the changelog is created again", m.acknowledging())
+	reconcileStreams(m)
 	step("the source is deleted", deleteNamed(source))
 }
 

@@ -7,6 +7,7 @@ package api
 //
 // Deviations:
 //   - In v4 the state filter is case-sensitive, as in Kafka 3.7.
+//   - The state NotReady matches that name as well as not_ready (Kafka: only the latter).
 //   - While a coordinator partition is loading or offline here, or is assigned to no live broker, a
 //     request waits up to 2 s. Then the other groups come with COORDINATOR_LOAD_IN_PROGRESS (Kafka:
 //     at once, and only while it loads; it leaves an offline partition out without an error).
@@ -37,7 +38,7 @@ func (h *Handlers) listGroups(ctx context.Context, r *protocol.Request, request 
 	response.ErrorCode = codeOf(incomplete)
 	states, types := filterOf(request.StatesFilter, strings.Clone), filterOf(request.TypesFilter, strings.ToLower)
 	if request.Version >= listWithTypes {
-		states = filterOf(request.StatesFilter, func(state string) string { return strings.ToLower(strings.TrimSpace(state)) })
+		states = filterOf(request.StatesFilter, canonicalState)
 	}
 	mayAll := h.hasClusterACL(r.Conn, auth.Describe)
 	for _, g := range all {
@@ -51,6 +52,10 @@ func (h *Handlers) listGroups(ctx context.Context, r *protocol.Request, request 
 		}
 	}
 	return response, nil
+}
+
+func canonicalState(state string) string {
+	return strings.Replace(strings.ToLower(strings.TrimSpace(state)), "not_ready", "notready", 1)
 }
 
 // nameFilter is a set of names in a canonical form. An empty one allows all.

@@ -11,6 +11,10 @@ package api
 //   - An empty group accepts another topology (Kafka: INVALID_REQUEST until it is deleted).
 //   - The sticky assignor may place tasks differently.
 //   - A topology is limited to 4 MiB and 100,000 tasks (STREAMS_INVALID_TOPOLOGY).
+//   - Every malformed topology gets that error too (Kafka: UNKNOWN_SERVER_ERROR for some).
+//   - A fixed partition count binds only its own copartition group (Kafka: all without a source).
+//   - A member that reports other tasks than its assignment is sent the assignment again.
+//   - A static member may repeat its join (Kafka: UNRELEASED_INSTANCE_ID).
 //   - Ids and memory have the limits of ConsumerGroupHeartbeat.
 
 import (
