@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -16,6 +17,7 @@ const kafkaVersion = "4.3.1"
 type apacheLauncher struct {
 	scripts   string   // folder with start.sh
 	overrides []string // broker properties as key=value
+	version   string   // empty for kafkaVersion
 }
 
 // findScripts returns the folder of start.sh in the repository at root.
@@ -30,6 +32,6 @@ func findScripts(root string) (string, error) {
 func (a apacheLauncher) launch(dir, address string) (*launch.Process, error) {
 	return launch.Apache{
 		Script: filepath.Join(a.scripts, "start.sh"), Dir: dir, Address: address, Settings: a.overrides,
-		Env: []string{"KAFKA_VERSION=" + kafkaVersion},
+		Env: []string{"KAFKA_VERSION=" + cmp.Or(a.version, kafkaVersion)},
 	}.Start()
 }

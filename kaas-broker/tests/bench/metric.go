@@ -157,5 +157,5 @@ func rows() []row {
 		{idleStart, "10,000 idle partitions: kill -9 to all led", "s", "", below(idleStart, 10, "< 10 s")},
 		{idleMemory, "10,000 idle partitions: memory of each", "KB", "", below(idleMemory, 20, "< 20 KB")},
 		{idleFiles, "10,000 idle partitions: open files", "", "", targetIdleFiles()},
-	}, eventRows()...)
+	}, slices.Concat(eventRows(), streamsRows())...)
 }

@@ -89,6 +89,7 @@ func (r report) method() string {
 		"- The client negotiates request versions with each broker, as an application does, and so uses the second transaction protocol.",
 		fmt.Sprintf("- Consumer group: %d members on %d partitions, with a heartbeat interval of %v. The times are medians of %d leaves and as many joins, "+
 			"until all members have acknowledged the new epoch and a balanced assignment.", s.GroupMembers, s.GroupMembers*groupTopics, heartbeatInterval, s.GroupChanges),
+		streamsMethod(),
 		fmt.Sprintf("- Transaction protocols: a producer of each takes turns on one broker, %d transactions at a time. The median turns are compared.", transactionsPerTurn),
 		"- Apache Kafka runs the works that restart it or create thousands of partitions in the first round only, and its peak memory is of that round.",
 		"- The raw numbers are in `" + reportName + ".json`.",

@@ -71,6 +71,7 @@ func works() []work {
 		{name: "recovery", run: runRecovery, alone: true, slowInKafka: true},
 		{name: "replay of 10,000 groups", run: runReplay, alone: true, slowInKafka: true},
 		{name: "consumer protocol", run: runSettling, alone: true, slowInKafka: true, ownWarmUp: true},
+		{name: "streams group", run: runStreams, alone: true, ownWarmUp: true},
 		{name: "second transaction protocol", run: runTransactionProtocols, alone: true, ownWarmUp: true},
 		{name: "recovery of 2 GB", run: runLargeRecovery, alone: true, wanted: func(l *benchRun) bool { return l.settings.Large && l.contestant.name == nameKaas }},
 		{name: "10,000 idle partitions", run: runIdle, alone: true, wanted: func(l *benchRun) bool { return l.settings.Idle && l.contestant.name == nameKaas }},
