@@ -112,10 +112,15 @@ type joinedCount struct {
 	version string
 }
 
-const (
-	streamsThreads = 2
-	streamsTimeout = 3 * time.Minute
-)
+const streamsTimeout = 3 * time.Minute
+
+// threads is 1 for Kafka Streams 4.3.1, whose interactive queries know only one thread of each host.
+func (a *joinedCount) threads() int {
+	if a.version == java43 {
+		return 1
+	}
+	return 2
+}
 
 func newJoinedCount(t *testing.T, broker mortal, version string) *joinedCount {
 	a := &joinedCount{newWordCount(t, broker), version}
@@ -142,7 +147,7 @@ func (a *joinedCount) launch(protocol string, port int) *instance {
 	arguments := []string{
 		"joined-count", "input=" + a.topic, "output=" + a.output(), "application.id=" + a.topic, "state.dir=" + a.t.TempDir(),
 		"bootstrap.servers=" + a.broker.Bootstrap(), "group.protocol=" + protocol, fmt.Sprint("application.server=localhost:", port),
-		fmt.Sprint("num.stream.threads=", streamsThreads), "processing.guarantee=exactly_once_v2", "producer.transaction.timeout.ms=30000",
+		fmt.Sprint("num.stream.threads=", a.threads()), "processing.guarantee=exactly_once_v2", "producer.transaction.timeout.ms=30000",
 		"reconnect.backoff.max.ms=200",
 	}
 	if protocol == "classic" {
@@ -195,7 +200,7 @@ func (a *joinedCount) awaitTasks(processes int) (tasks string) {
 			a.t.Fatal(err)
 		}
 		active, standby := members.Tasks()
-		if state != "Stable" || len(members) != processes*streamsThreads || active != 2*streamsPartitions || standby != (processes-1)*streamsPartitions {
+		if state != "Stable" || len(members) != processes*a.threads() || active != 2*streamsPartitions || standby != (processes-1)*streamsPartitions {
 			return cmp.Or(err, fmt.Errorf("the group is %s: %v", state, members))
 		}
 		tasks = members.String()
