@@ -73,7 +73,7 @@ func (b *Broker) handlerDeps() api.Deps {
 		Mirrors:  b.cluster.Mirrors(),
 
 		Snapshots:     b.cluster.Snapshots(),
-		AwaitUnfenced: b.cluster.AwaitUnfenced,
+		AwaitUnfenced: b.cluster.AwaitUnfenced, RefreshCatalog: b.cluster.Refresh,
 
 		Partitions:   b.partitions,
 		Moves:        b.partitions,

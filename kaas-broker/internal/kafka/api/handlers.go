@@ -109,6 +109,8 @@ type Deps struct {
 	Coverage Coverage
 	// AwaitUnfenced waits briefly while a starting broker would not list itself. It may be nil.
 	AwaitUnfenced func(context.Context)
+	// RefreshCatalog waits until Catalog has all changes of the active controller. It may be nil.
+	RefreshCatalog func(context.Context) error
 	// Volumes is required by the APIs for log directories.
 	Volumes Volumes
 	// Moves are the running copies to other volumes; nil: there are none.

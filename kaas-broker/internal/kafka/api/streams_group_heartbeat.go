@@ -36,6 +36,8 @@ import (
 // heartbeatWithTagStatus is the first version whose clients know MISSING_CLIENT_TAGS.
 const heartbeatWithTagStatus = 1
 
+const catalogRefreshTimeout = 2 * time.Second
+
 var errStreamsLevel = refuse(kerr.UnsupportedVersion,
 	"group.protocol=streams needs format level %[1]d; raise it with kaas format-level set %[1]d", clusterdir.StreamsLevel)
 
@@ -96,12 +98,34 @@ func (h *Handlers) coordinateStreams(
 			return result, kerr.TopicAuthorizationFailed
 		}
 	}
+	known := h.Catalog.Snapshot()
 	result, err = h.Groups.StreamsHeartbeat(ctx, request.Group, heartbeat)
 	if errors.Is(err, coordinator.ErrFeatureDisabled) {
 		h.StreamsApps.Refuse(request.Group)
 		return result, errStreamsLevel
 	}
+	if err == nil && heartbeat.Topology != nil && h.RefreshCatalog != nil && slices.ContainsFunc(result.Statuses, endsApplication) {
+		// A group without members has no stored topics by which it could tell a stale catalog.
+		if err := h.refreshCatalog(ctx); err != nil || h.Catalog.Snapshot() == known {
+			return result, err
+		}
+		return h.Groups.StreamsHeartbeat(ctx, request.Group, heartbeat)
+	}
 	return result, err
+}
+
+func endsApplication(s streams.Status) bool {
+	return s.Code == streams.MissingSourceTopics || s.Code == streams.IncorrectlyPartitionedTopics
+}
+
+// refreshCatalog fails with an error that members retry.
+func (h *Handlers) refreshCatalog(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, catalogRefreshTimeout)
+	defer cancel()
+	if h.RefreshCatalog(ctx) != nil {
+		return kerr.CoordinatorLoadInProgress
+	}
+	return nil
 }
 
 func (h *Handlers) mayDescribeTopology(conn *protocol.Conn, t *streams.Topology) bool {

@@ -1,10 +1,13 @@
 package api_test
 
 import (
+	"context"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
@@ -33,6 +36,28 @@ func accessToStreamsGroups(t *testing.T, b *bench) []access {
 		{"", join, needs(orElse(30, "READ GROUP counter"), changelog, source)},
 		{"", describe, needs(orElse(30, "DESCRIBE GROUP counter"), changelog, source)},
 	}
+}
+
+func TestStaleCatalogGivesAJoinNoStatus(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		refresh := func() error { return context.DeadlineExceeded }
+		b := groupBench(t, func(s *setup) {
+			s.refreshCatalog = func(context.Context) error { return refresh() }
+			s.groups.Features = func() coordinator.Features { return coordinator.Features{StreamsGroups: true} }
+		})
+		missesSource := func() bool {
+			response := ask[*kmsg.StreamsGroupHeartbeatResponse](b, streamsJoin())
+			expectCode(t, "join", response.ErrorCode, nil)
+			return slices.ContainsFunc(response.Status, func(s kmsg.StreamsGroupHeartbeatResponseStatus) bool { return s.StatusCode == 1 })
+		}
+		expectCode(t, "without a controller", ask[*kmsg.StreamsGroupHeartbeatResponse](b, streamsJoin()).ErrorCode, kerr.CoordinatorLoadInProgress)
+		if refresh = func() error { return nil }; !missesSource() {
+			t.Error("no status, although the source does not exist")
+		}
+		if refresh = func() error { b.topic("orders", 2); return nil }; missesSource() {
+			t.Error("a status, although the controller knows the source")
+		}
+	})
 }
 
 func TestInternalTopicsNeedCreateOnAll(t *testing.T) {

@@ -94,6 +94,8 @@ func (p *policies) Change(_ context.Context, edit func(*policy.Policy) error) (*
 
 // setup is what a test may choose.
 type setup struct {
+	refreshCatalog func(context.Context) error
+
 	audit  *audit.Log
 	config config.Config
 	logger zerolog.Logger
@@ -204,6 +206,8 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 	apps := streamsapps.New()
 	running.Go(func() { _ = apps.Run(ctx) })
 	handlers := api.New(api.Deps{
+		RefreshCatalog: s.refreshCatalog,
+
 		Catalog: b.catalog, Partitions: partitions, Topics: b.topics, Groups: b.groups, Transactions: b.transactions, ProducerIDs: ids, Config: &s.config,
 		Authorizer: s.authorizer, Policies: decided, FetchQuota: s.fetchQuota, DecodeCounters: b.decodeCounters, Format: s.format,
 		Logger: s.logger, Audit: s.audit,
