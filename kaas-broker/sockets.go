@@ -7,8 +7,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/closefirst"
 )
 
-// openNetwork leaves a network of the options alone. Sockets are opened before the volumes' types are
-// known, so they are tracked on every file system.
+// openNetwork leaves a network of the options alone. Sockets are opened before the volumes' types
+// are known, so they are tracked on every file system.
 func (b *Broker) openNetwork(context.Context) error {
 	o := &b.options
 	b.tcp = closefirst.New(o.OpenFiles, b.log)

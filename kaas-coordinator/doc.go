@@ -13,8 +13,9 @@
 // A group follows the classic protocol ([Coordinator.Join]) or, if [Features] allow it, the
 // consumer protocol of KIP-848 ([Coordinator.ConsumerHeartbeat]). It can migrate either way with
 // its members. A share group of KIP-932 ([Coordinator.ShareHeartbeat]) keeps its type, and has
-// delivery state ([Coordinator.LoadShares], [Coordinator.WriteShares]) in place of offsets. A streams
-// group of KIP-1071 ([Coordinator.StreamsHeartbeat]) assigns tasks, and migrates only while empty.
+// delivery state ([Coordinator.LoadShares], [Coordinator.WriteShares]) in place of offsets. A
+// streams group of KIP-1071 ([Coordinator.StreamsHeartbeat]) assigns tasks, and migrates only while
+// empty.
 //
 // # Other processes
 //

@@ -42,8 +42,8 @@ func hasOffset(offsets *offset.Offsets, topic string, id uuid.UUID) bool {
 	})
 }
 
-// evict removes all members of a subscribed group that is rebalancing, because cooperative ones keep
-// their partitions meanwhile.
+// evict removes all members of a subscribed group that is rebalancing, because cooperative ones
+// keep their partitions meanwhile.
 func (g *classicGroup) evict(topic string) {
 	if !errors.Is(g.mayDelete(topic), ErrSubscribed) {
 		return

@@ -10,8 +10,8 @@ import (
 )
 
 // membership is the part of a group that depends on its protocol: a *classicGroup, *consumerGroup,
-// *shareGroup or *streamsGroup. Migration replaces it, and the group's offsets stay. All methods are
-// called under the slot's lock.
+// *shareGroup or *streamsGroup. Migration replaces it, and the group's offsets stay. All methods
+// are called under the slot's lock.
 type membership interface {
 	groupType() group.Type
 	protocolType() string

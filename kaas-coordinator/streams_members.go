@@ -84,8 +84,8 @@ func (l *leadership) createStreams(id string, r *streamsgroup.Request) (streams.
 }
 
 // CheckStreamsTopicNames returns streams.ErrInvalidTopology for an oversized topology, an invalid
-// topic name, or one of Kafka's internal topics. StreamsHeartbeat checks that too, but Kafka does so
-// before it checks the topics' ACLs.
+// topic name, or one of Kafka's internal topics. StreamsHeartbeat checks that too, but Kafka does
+// so before it checks the topics' ACLs.
 func CheckStreamsTopicNames(t *streams.Topology) error { return topology.CheckNames(t) }
 
 // DescribeStreams is a StreamsGroupDescribe request for one group.

@@ -272,8 +272,8 @@ func TestRetiringStreamsGroups(t *testing.T) {
 	})
 }
 
-// largeTopology has 1,000 subtopologies that consume t, and a setting of so many bytes, each of which
-// takes six in JSON.
+// largeTopology has 1,000 subtopologies that consume t, and a setting of so many bytes, each of
+// which takes six in JSON.
 func largeTopology(bytes int) *streams.Topology {
 	var t streams.Topology
 	for i := range 1000 {

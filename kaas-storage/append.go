@@ -78,8 +78,8 @@ type AppendOptions struct {
 	Verified Verification
 	// Sync forces a sync regardless of FlushMessages, as for transaction markers.
 	Sync bool
-	// WriteThrough bypasses the write buffer of JournalOptions.BufferBytes, so that the batch survives
-	// a kill of the process once WaitWritten has returned. Set it for acks=1.
+	// WriteThrough bypasses the write buffer of JournalOptions.BufferBytes, so that the batch
+	// survives a kill of the process once WaitWritten has returned. Set it for acks=1.
 	WriteThrough bool
 }
 

@@ -31,9 +31,10 @@ type JournalOptions struct {
 	MaxGroupBytes int64
 	// Always also journals a commit that has no other commit to share the write with.
 	Always bool
-	// BufferBytes bounds the memory of the write buffers, in which journaled batches wait for up to a
-	// minute before they go to their segments. A killed process then has few files to write back, so
-	// it ends sooner. Zero means no buffers, and local disks have none. See AppendOptions.WriteThrough.
+	// BufferBytes bounds the memory of the write buffers, in which journaled batches wait for up to
+	// a minute before they go to their segments. A killed process then has few files to write back,
+	// so it ends sooner. Zero means no buffers, and local disks have none. See
+	// AppendOptions.WriteThrough.
 	BufferBytes int64
 }
 

@@ -75,8 +75,8 @@ func (p *Partition) fail(err error) {
 	}
 }
 
-// Abandon ends the leadership and closes everything without a sync or a manifest: for a partition that
-// is fenced, failed, or being deleted. The claim stays until the next leader removes it. The
+// Abandon ends the leadership and closes everything without a sync or a manifest: for a partition
+// that is fenced, failed, or being deleted. The claim stays until the next leader removes it. The
 // journal of a bound partition is closed; see Unbind.
 func (p *Partition) Abandon() {
 	p.fail(fmt.Errorf("%s: %w", p.label, ErrClosed))

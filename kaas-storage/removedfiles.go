@@ -18,7 +18,8 @@ import (
 // appends to a removed file.
 const removalCheckInterval = time.Minute
 
-// segmentsPerOpen is about how many segments a listing covers in the time that opening a file takes.
+// segmentsPerOpen is about how many segments a listing covers in the time that opening a file
+// takes.
 const segmentsPerOpen = 40
 
 // checkFiles looks for files below the frozen log end that another program has removed. Writes and

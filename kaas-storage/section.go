@@ -93,8 +93,8 @@ func (s *Section) ReadAt(p []byte, offset int64) (int, error) {
 }
 
 // File returns the section's file and position for sendfile; ok is false when it has no descriptor,
-// when it leaves out fillers or reaches into a write buffer, or when ReadAt is cheaper because it is
-// in the tail cache.
+// when it leaves out fillers or reaches into a write buffer, or when ReadAt is cheaper because it
+// is in the tail cache.
 func (s *Section) File() (file *os.File, offset int64, ok bool) {
 	if s.remote == nil && !s.cached() && len(s.fillers()) == 0 {
 		file = segment.Descriptor(s.file, s.fileEnd())

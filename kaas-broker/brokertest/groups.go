@@ -11,7 +11,8 @@ import (
 
 // WaitForGroup waits until a group has that many members, and no rebalance is in progress. With 0 it
 // waits until the group is empty or does not exist. It works for consumer groups of both protocols,
-// share groups and streams groups. It fails the test after two minutes, with the group's last state.
+// share groups and streams groups. It fails the test after two minutes, with the group's last
+// state.
 func (b *Broker) WaitForGroup(group string, members int) {
 	b.t.Helper()
 	if members < 0 {

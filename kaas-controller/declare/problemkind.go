@@ -75,8 +75,8 @@ const (
 	// GroupMetricsOmitted means that an active group has no lag metric, because of the limit on
 	// series.
 	GroupMetricsOmitted ProblemKind = "GroupMetricsOmitted"
-	// StreamsGroupNotReady means that the members of a streams group have had no tasks for a minute,
-	// because topics of its topology are missing or have the wrong partition counts.
+	// StreamsGroupNotReady means that the members of a streams group have had no tasks for a
+	// minute, because topics of its topology are missing or have the wrong partition counts.
 	StreamsGroupNotReady ProblemKind = "StreamsGroupNotReady"
 	// CommitsSlow means that writes to a volume are slow, or that its file calls hang.
 	CommitsSlow ProblemKind = "CommitsSlow"

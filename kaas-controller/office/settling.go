@@ -6,7 +6,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// coldStartTime is how far apart the brokers of a cold start may join, and still share the partitions.
+// coldStartTime is how far apart the brokers of a cold start may join, and still share the
+// partitions.
 const coldStartTime = 10 * time.Second
 
 // ownStandby is the reason that the broker reports, unless endSettling has overruled it.

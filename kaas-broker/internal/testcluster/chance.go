@@ -31,8 +31,8 @@ func (c *Cluster) survives(change fileserver.Change) bool {
 	return h.Sum64()%2 == 0
 }
 
-// JournalBuffer returns a setting that gives a third of all seeds each the default write buffer, none,
-// and one of two pages.
+// JournalBuffer returns a setting that gives a third of all seeds each the default write buffer,
+// none, and one of two pages.
 func JournalBuffer(seed uint64) string {
 	return fmt.Sprint("kaas.journal.buffer.bytes=", [...]int{0, 32 << 20, 8 << 10}[(seed+seed/3)%3]) // tests use seed%3 too
 }

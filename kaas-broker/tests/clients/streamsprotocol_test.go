@@ -114,7 +114,8 @@ type joinedCount struct {
 
 const streamsTimeout = 3 * time.Minute
 
-// threads is 1 for Kafka Streams 4.3.1, whose interactive queries know only one thread of each host.
+// threads is 1 for Kafka Streams 4.3.1, whose interactive queries know only one thread of each
+// host.
 func (a *joinedCount) threads() int {
 	if a.version == java43 {
 		return 1

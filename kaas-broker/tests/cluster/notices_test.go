@@ -18,9 +18,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/canary"
 )
 
-// TestFailoverNoticesDoNoHarm freezes each broker of two clusters, and thus each coordinator and the
-// active controller: briefly, and for longer than a session timeout. An application may see errors,
-// duplicates or a wrong order with notices only if it sees as many without.
+// TestFailoverNoticesDoNoHarm freezes each broker of two clusters, and thus each coordinator and
+// the active controller: briefly, and for longer than a session timeout. An application may see
+// errors, duplicates or a wrong order with notices only if it sees as many without.
 func TestFailoverNoticesDoNoHarm(t *testing.T) {
 	testtier.Nightly(t)
 	harness.NeedKaas(t)
@@ -94,8 +94,8 @@ func freezeInAll(t *testing.T, runs []*noticeRun, broker int, freeze time.Durati
 	observeAll(t, runs)
 }
 
-// observeAll waits until all applications have caught up. Waits and records that a producer with one
-// retry has given up depend on the machine, so they are only logged.
+// observeAll waits until all applications have caught up. Waits and records that a producer with
+// one retry has given up depend on the machine, so they are only logged.
 func observeAll(t *testing.T, runs []*noticeRun) {
 	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()

@@ -73,8 +73,8 @@ func newMatrix(t *testing.T) *matrix {
 	return m
 }
 
-// cells returns every cell with TIER=nightly, and otherwise two of each kind, and those of a journal
-// that is the only copy of buffered records.
+// cells returns every cell with TIER=nightly, and otherwise two of each kind, and those of a
+// journal that is the only copy of buffered records.
 func (m *matrix) cells(t *testing.T) (all []cell) {
 	found := map[string]map[string][]string{}
 	for _, stop := range stops {

@@ -29,8 +29,8 @@ now; kill -KILL $pid
 while open; do usleep 20000; done
 now`
 
-// The kernel writes back each dirty file of a killed process, and closes each open one at the server.
-// Clients and the active controller notice the kill only when the sockets close.
+// The kernel writes back each dirty file of a killed process, and closes each open one at the
+// server. Clients and the active controller notice the kill only when the sockets close.
 func TestKilledBrokerClosesSocketsOnNFS(t *testing.T) {
 	const few, many, maxCalls = 10, 400, 100
 	rig := harness.FindRig(t)

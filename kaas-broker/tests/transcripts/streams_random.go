@@ -131,8 +131,8 @@ func (s *streamsSequence) heartbeat(kind string, request *streamsHeartbeat) *str
 		s.epochs[request.MemberID] = response.MemberEpoch
 		fields = []Field{{"epoch", strconv.Itoa(int(response.MemberEpoch))}}
 	}
-	// Only kaas repeats an assignment to a member that reports other tasks (see testdata/deviations).
-	// The member ignores that here, or the two sequences would diverge.
+	// Only kaas repeats an assignment to a member that reports other tasks (see
+	// testdata/deviations). The member ignores that here, or the two sequences would diverge.
 	tasks := tasksText(response.ActiveTasks, response.StandbyTasks)
 	reportsOthers := request.MemberEpoch > 0 && request.ActiveTasks != nil && tasksText(request.ActiveTasks, request.StandbyTasks) != tasks
 	if reportsOthers && tasks == s.assigned[request.MemberID] {

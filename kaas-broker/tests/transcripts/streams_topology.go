@@ -95,7 +95,8 @@ func streamsPartitionCounts(t *Talk) {
 	}
 }
 
-// awaitInternalTopics sends no heartbeat, which could see only some of the topics and raise the epoch.
+// awaitInternalTopics sends no heartbeat, which could see only some of the topics and raise the
+// epoch.
 func (m *streamsMember) awaitInternalTopics() {
 	for _, s := range m.topology.Subtopologies {
 		for _, topics := range [][]kmsg.TopicInfo{s.RepartitionSourceTopics, s.StateChangelogTopics} {

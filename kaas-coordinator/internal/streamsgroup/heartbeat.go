@@ -39,8 +39,8 @@ func (m *Machine) Heartbeat(env Env, r *Request) (streams.HeartbeatResult, error
 		Statuses: m.statuses(env, after, delay), MissingTopics: m.plan.Missing,
 	}
 	changed := before.progress != after.progress && !before.Assigned.equalRoles(after.Assigned)
-	// Clients report their tasks again after an error. Unlike Kafka, repeat an assignment that differs
-	// from those: after a lost response, its tasks would run nowhere.
+	// Clients report their tasks again after an error. Unlike Kafka, repeat an assignment that
+	// differs from those: after a lost response, its tasks would run nowhere.
 	if r.joins() || changed || (owned != nil && !owned.equalRoles(after.Assigned)) {
 		result.Assignment = new(m.layout.assignment(after.Assigned))
 	}

@@ -55,8 +55,8 @@ func (m *Machine) revoke(member *member) *progress {
 	return next
 }
 
-// grantTarget brings a member that has only the kept tasks to the assignment epoch, with the part of
-// its target that is free.
+// grantTarget brings a member that has only the kept tasks to the assignment epoch, with the part
+// of its target that is free.
 func (m *Machine) grantTarget(member *member, kept grants) *progress {
 	next := &progress{Epoch: m.header.AssignmentEpoch, PreviousEpoch: member.Epoch, Assigned: make(grants, 0, len(member.target))}
 	for _, wanted := range member.target {

@@ -167,7 +167,8 @@ func dump(m *Machine) string {
 	return string(text)
 }
 
-// client is a stream thread. Like the Java client, it reports tasks only after a change or an error.
+// client is a stream thread. Like the Java client, it reports tasks only after a change or an
+// error.
 type client struct {
 	id, process   string
 	instance      *string

@@ -53,7 +53,8 @@ func (l *loads) leastLoadedOutside(excluded func(*process) bool) *member {
 	return l.search(0, excluded).leastLoaded()
 }
 
-// search returns the best process in a subtree of the heap, or nil. It descends only below excluded ones.
+// search returns the best process in a subtree of the heap, or nil. It descends only below excluded
+// ones.
 func (l *loads) search(position int, excluded func(*process) bool) *process {
 	if position >= l.processes.Len() {
 		return nil

@@ -25,10 +25,11 @@ type Member struct {
 	Offsets     []streams.TaskOffset
 }
 
-// Sticky returns the assignment of each member, by index. Members and subtopologies are sorted by ID.
+// Sticky returns the assignment of each member, by index. Members and subtopologies are sorted by
+// ID.
 //
-// The members' numbers of active tasks differ by at most one, and as few as possible move. A process
-// gets a task at most once, so with few processes there are fewer standbys than requested.
+// The members' numbers of active tasks differ by at most one, and as few as possible move. A
+// process gets a task at most once, so with few processes there are fewer standbys than requested.
 func Sticky(members []Member, subtopologies []Subtopology, standbys int) []Assignment {
 	if len(members) == 0 {
 		return nil

@@ -30,8 +30,9 @@ type resolver struct {
 	copartitioned map[string]int32 // repartition topics whose count a copartition group has decided
 }
 
-// Resolve plans a topology that has passed Check. partitions returns a topic's partition count, or 0
-// if it does not exist. Resolve fails if a count cannot be derived, or with more than MaxTasks tasks.
+// Resolve plans a topology that has passed Check. partitions returns a topic's partition count, or
+// 0 if it does not exist. Resolve fails if a count cannot be derived, or with more than MaxTasks
+// tasks.
 func Resolve(t *streams.Topology, partitions func(topic string) int32) (Plan, error) {
 	r := &resolver{
 		subtopologies: ordered(t), existing: partitions,

@@ -48,8 +48,8 @@ func TestRestartsBehindDNSCache(t *testing.T) {
 	t.Logf("cold start: all records are read after %s", time.Since(began).Round(time.Second))
 }
 
-// followReplacement checks that clients learn of a new pod only once its name gives its address, and
-// that kaas status reports no problem meanwhile.
+// followReplacement checks that clients learn of a new pod only once its name gives its address,
+// and that kaas status reports no problem meanwhile.
 func (n *namespace) followReplacement(id int32, old broker) {
 	n.t.Helper()
 	resolve := func() []string {

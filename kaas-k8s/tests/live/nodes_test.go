@@ -142,8 +142,8 @@ func (n *namespace) spreadBrokers() {
 	n.clusterShows(`True \w+ 3/3 kaas-\d .+ 0 `)
 }
 
-// doesNotCount checks that the bootstrap Service and BROKERS drop a lost broker before Kubernetes has
-// noticed the loss, which takes 40 s or more.
+// doesNotCount checks that the bootstrap Service and BROKERS drop a lost broker before Kubernetes
+// has noticed the loss, which takes 40 s or more.
 func (n *namespace) doesNotCount(lost broker) {
 	n.t.Helper()
 	n.awaitEndpoint(lost.pod, false)

@@ -12,13 +12,14 @@ import (
 )
 
 // A file that has lost its end looks like one whose last write a crash has torn. If segments are
-// buffered, no other file has those records after a kill. So the owner records how many bytes of each
-// file it has acknowledged. It never syncs that record: it survives a kill in the page cache, as an
-// unbuffered segment does, and after a power cut it is too low or invalid, which proves nothing.
+// buffered, no other file has those records after a kill. So the owner records how many bytes of
+// each file it has acknowledged. It never syncs that record: it survives a kill in the page cache,
+// as an unbuffered segment does, and after a power cut it is too low or invalid, which proves
+// nothing.
 //
 // The lengths file lies beside the journal, because earlier releases cannot remove a journal that
-// holds an unknown file. It has a slot for each of the latest files: the file's number and length as
-// big-endian int64, and their CRC-32C.
+// holds an unknown file. It has a slot for each of the latest files: the file's number and length
+// as big-endian int64, and their CRC-32C.
 const (
 	lengthsSuffix = ".lengths"
 	lengthSlots   = 16
@@ -28,8 +29,8 @@ const (
 // recordLength follows the claim check of c, so those bytes were synced before any fence. Commits
 // call it in order.
 //
-// Four questions: a torn slot fails its checksum; nothing needs repeating; only the owner writes, and
-// a sweeper removes a file that it has created late; the journal's name is never used again.
+// Four questions: a torn slot fails its checksum; nothing needs repeating; only the owner writes,
+// and a sweeper removes a file that it has created late; the journal's name is never used again.
 func (w *Writer) recordLength(c *Commit) error {
 	if !w.options.RecordLengths {
 		return nil

@@ -1,8 +1,8 @@
 package manifest
 
-// A manifest's lists grow with the partition's age, and clients wait while a handover and a takeover
-// encode and decode them. This file does that several times faster than encoding/json, with the
-// same bytes. A list in any other form is left to encoding/json.
+// A manifest's lists grow with the partition's age, and clients wait while a handover and a
+// takeover encode and decode them. This file does that several times faster than encoding/json,
+// with the same bytes. A list in any other form is left to encoding/json.
 
 import (
 	"bytes"

@@ -16,7 +16,8 @@ const (
 
 // awaitJournalFence can save a large directory the listing of listAfterFence. After a failure, the
 // takeovers of smaller partitions reach the old leader's journal first, and a listing that begins
-// after their fence needs no repetition. It waits no longer than the first listing and the claim took.
+// after their fence needs no repetition. It waits no longer than the first listing and the claim
+// took.
 func (t *Takeover) awaitJournalFence(ctx context.Context) error {
 	if t.journals == nil || t.Claim.ListedFiles() < longListing {
 		return nil

@@ -51,8 +51,8 @@ type ownLog struct {
 	pages    [][]byte     // all but the last are full
 }
 
-// Buffer copies batches of size bytes to the end of an acquired log, which is at position. It makes no
-// file call, and reports false if the budget is used up. Only the committer calls it.
+// Buffer copies batches of size bytes to the end of an acquired log, which is at position. It makes
+// no file call, and reports false if the budget is used up. Only the committer calls it.
 func (s *Segment) Buffer(budget *BufferBudget, file vfs.File, batches [][]byte, position, size int64) bool {
 	f, own := file.(*ownLog)
 	if before := s.Buffered(); !own || !budget.take(inPages(before+size)-inPages(before)) {
@@ -163,8 +163,8 @@ func (f *ownLog) readBuffer(p []byte, position int64) (stored, end int) {
 	return stored, end
 }
 
-// Descriptor is OSFile for sending the bytes of an acquired log below end. It is nil if some of them
-// are buffered.
+// Descriptor is OSFile for sending the bytes of an acquired log below end. It is nil if some of
+// them are buffered.
 func Descriptor(file vfs.File, end int64) *os.File {
 	if f, own := file.(*ownLog); own && f.buffersBelow(end) {
 		return nil

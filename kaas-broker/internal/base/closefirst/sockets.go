@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// The kernel's table has 8 bytes for each number up to the highest descriptor, and a container's
-	// limit can be a billion. This many take 2 MiB.
+	// The kernel's table has 8 bytes for each number up to the highest descriptor, and a
+	// container's limit can be a billion. This many take 2 MiB.
 	maxDescriptors = 1 << 18
 	// Duplicates take the top quarter of the numbers.
 	duplicateShare = 4
@@ -20,7 +20,8 @@ const (
 )
 
 // Sockets opens TCP sockets, and keeps their duplicates. A duplicate never costs a partition or a
-// connection its descriptor, so limits.FileBudget does not count them. It is safe for concurrent use.
+// connection its descriptor, so limits.FileBudget does not count them. It is safe for concurrent
+// use.
 type Sockets struct {
 	floor, margin int // floor is the lowest number of a duplicate
 	log           zerolog.Logger

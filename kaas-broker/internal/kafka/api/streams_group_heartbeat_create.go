@@ -30,7 +30,8 @@ const (
 func (h *Handlers) createInternalTopics(
 	ctx context.Context, conn *protocol.Conn, group string, missing []streams.InternalTopic, backoff time.Duration,
 ) string {
-	// The active controller sees this broker as the sender, so all checks of the member happen here.
+	// The active controller sees this broker as the sender, so all checks of the member happen
+	// here.
 	if denied := h.deniedCreations(conn, missing); len(denied) > 0 {
 		text := "Unauthorized to CREATE on topics " + abridge(denied, maxListedDenials) + "."
 		h.StreamsApps.Deny(group, text)
@@ -70,7 +71,8 @@ func (h *Handlers) planInternalTopics(ctx context.Context, topics []streams.Inte
 				return kmsg.CreateTopicsRequestTopicConfig{Name: c.Key, Value: &c.Value}
 			}),
 		}}
-		// To planTopic, adminapi.RestoreTopicKey is an unknown setting. The controller would obey it.
+		// To planTopic, adminapi.RestoreTopicKey is an unknown setting. The controller would obey
+		// it.
 		c.new, c.err = h.planTopic(snapshot, c.wanted)
 		if c.err == nil && c.new.Partitions > maxNewPartitions {
 			c.err = errTooManyPartitions

@@ -29,7 +29,8 @@ func (h *Handlers) groupRoutes() Table {
 		{Key: kmsg.DescribeShareGroupOffsets, MaxVersion: h.withShareGroups(1), Start: inTurn(h.describeShareGroupOffsets)},
 		{Key: kmsg.AlterShareGroupOffsets, MaxVersion: h.withShareGroups(0), Grace: changeGrace, Start: inTurn(h.alterShareGroupOffsets)},
 		{Key: kmsg.DeleteShareGroupOffsets, MaxVersion: h.withShareGroups(0), Grace: changeGrace, Start: inTurn(h.deleteShareGroupOffsets)},
-		// Also offered while it is disabled, as in Kafka, so that kaas status can name the application.
+		// Also offered while it is disabled, as in Kafka, so that kaas status can name the
+		// application.
 		{Key: kmsg.StreamsGroupHeartbeat, MaxVersion: upTo(1), Start: inTurn(h.streamsGroupHeartbeat)},
 		{Key: kmsg.StreamsGroupDescribe, MaxVersion: h.withStreamsGroups(1), Start: inTurn(h.streamsGroupDescribe)},
 	}

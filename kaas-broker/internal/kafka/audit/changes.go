@@ -64,7 +64,8 @@ func (l *Log) Changed(conn *protocol.Conn, request kmsg.Request, response kmsg.R
 	}
 }
 
-// AutoCreated records a topic that a client's Metadata or StreamsGroupHeartbeat request has created.
+// AutoCreated records a topic that a client's Metadata or StreamsGroupHeartbeat request has
+// created.
 func (l *Log) AutoCreated(conn *protocol.Conn, topic string) {
 	changes{l, conn, "AutoCreateTopic"}.add(Topic(topic), "", 0)
 }

@@ -28,8 +28,8 @@ type Peer struct {
 	Node        int32
 	Incarnation int64
 	Address     string
-	// Settling means that Address may resolve to its previous process. Its link reports no loss, and
-	// is measured anew afterwards.
+	// Settling means that Address may resolve to its previous process. Its link reports no loss,
+	// and is measured anew afterwards.
 	Settling bool
 }
 

@@ -17,8 +17,8 @@ const (
 	// Transactions sends the records of each interval in one transaction. The consumer reads
 	// committed records, and commits its offsets synchronously.
 	Transactions Workload = "transactions"
-	// OneRetry lets the producer give a record up after one retry. franz-go uses a single client, so
-	// that its consumer's errors can affect the producer.
+	// OneRetry lets the producer give a record up after one retry. franz-go uses a single client,
+	// so that its consumer's errors can affect the producer.
 	OneRetry Workload = "one-retry"
 )
 

@@ -34,8 +34,8 @@ func Describe(send Send, group string) (state string, members Members, _ error) 
 	return g.State, members, kerr.ErrorForCode(g.ErrorCode)
 }
 
-// Heartbeat sends one for each member, and calls Check after each response. The group has settled if
-// no member's epoch or tasks have changed.
+// Heartbeat sends one for each member, and calls Check after each response. The group has settled
+// if no member's epoch or tasks have changed.
 func (all Members) Heartbeat(send Send) (settled bool, _ error) {
 	settled = true
 	for _, m := range all {

@@ -54,8 +54,8 @@ type Member struct {
 	Acknowledged bool
 }
 
-// Heartbeat joins the group, or stays in it. A member that was removed or fenced returns that error,
-// and joins again with its next heartbeat.
+// Heartbeat joins the group, or stays in it. A member that was removed or fenced returns that
+// error, and joins again with its next heartbeat.
 func (m *Member) Heartbeat(send Send) error {
 	request := m.request(m.Epoch)
 	if m.Epoch == 0 {

@@ -56,8 +56,8 @@ func (s *step) streams() error {
 	return refuseIf(s.Level < StreamsLevel, "the Streams protocol needs format level 5")
 }
 
-// groupFor finds or creates the group that a first member joins. As in Kafka, an empty group changes
-// between the consumer and the Streams protocol only by way of the classic one.
+// groupFor finds or creates the group that a first member joins. As in Kafka, an empty group
+// changes between the consumer and the Streams protocol only by way of the classic one.
 func (s *step) groupFor(name, protocol string) (*Group, error) {
 	g, err := s.groupOfType(name, protocol == "share")
 	if err != nil {

@@ -56,7 +56,8 @@ func defaultSetup() setup {
 	return s
 }
 
-// bufferBudgets are no write buffer, one with fewer pages than partitions, and the broker's default.
+// bufferBudgets are no write buffer, one with fewer pages than partitions, and the broker's
+// default.
 var bufferBudgets = [...]int64{0, 8 << 10, 32 << 20}
 
 // world is one run: file servers, brokers, the scheduler's state and the ledgers.
