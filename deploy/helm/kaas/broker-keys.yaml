@@ -118,6 +118,7 @@ keys:
   - group.streams.min.heartbeat.interval.ms
   - group.streams.min.session.timeout.ms
   - group.streams.num.standby.replicas
+  - group.streams.rack.aware.assignment.tags
   - group.streams.session.timeout.ms
   - initial.broker.registration.timeout.ms
   - inter.broker.listener.name
@@ -136,6 +137,7 @@ keys:
   - kaas.format.level
   - kaas.fsync.max.latency.ms
   - kaas.health.addr
+  - kaas.journal.buffer.bytes
   - kaas.journal.enable
   - kaas.leader.racks
   - kaas.leftover.retention.ms
