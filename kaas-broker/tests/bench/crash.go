@@ -131,8 +131,8 @@ func (b *testbed) failOver(ctx context.Context, m *measurement, signal syscall.S
 	if err != nil {
 		return err
 	}
-	// A partition's first record is synced with its new segment. The second is still in the page cache
-	// at the kill, and the broker's sockets stay open until the kernel has written it back.
+	// A partition's first record is synced with its new segment. The second is only in the journal
+	// at the kill, or in a dirty file, which keeps the broker's sockets open.
 	if err := b.writeIdle(ctx); err != nil {
 		return err
 	}

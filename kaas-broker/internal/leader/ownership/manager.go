@@ -285,7 +285,7 @@ func (m *Manager) entryLocked(topic *catalog.Topic, index int32) (*entry, error)
 }
 
 func (m *Manager) serveLocked(e *entry) (*storage.Partition, error) {
-	if e.state == queuedNormal {
+	if e.state == queuedNormal || e.rarelyUsed() {
 		m.enqueueLocked(e, true)
 	}
 	switch {

@@ -32,17 +32,22 @@ type queue struct {
 	busy           []*entry               // in the state queuedUrgent, the highest load first
 	takingBusy     int                    // takeovers of those under way
 	busyBegan      time.Time              // of the last of them
+	takingSteady   int                    // those of them with at least steadyLoad
 }
 
 const (
 	// maxReserved bounds how long the takeover of a busy partition holds up those of idle ones.
 	maxReserved     = time.Second
 	reservedRecheck = 10 * time.Millisecond
+	// steadyLoad is one append a second. With less, probably no producer is waiting yet.
+	steadyLoad = 64 << 10
 )
 
 // reserved reports whether the file server's calls are left to the busy partitions. Beside other
 // takeovers, each of their calls would wait for the server's budget.
 func (q *queue) reserved() bool { return q.takingBusy > 0 && time.Since(q.busyBegan) < maxReserved }
+
+func (e *entry) rarelyUsed() bool { return e.load > 0 && e.load < steadyLoad }
 
 func (q *queue) push(e *entry, urgent bool) {
 	urgent = urgent || e.key.IsSlot()
@@ -51,7 +56,8 @@ func (q *queue) push(e *entry, urgent bool) {
 		e.state = queuedUrgent
 		at := sort.Search(len(q.busy), func(i int) bool { return q.busy[i].load < e.load })
 		q.busy = slices.Insert(q.busy, at, e)
-	case urgent && e.state != queuedUrgent:
+	case urgent && (e.state != queuedUrgent || e.rarelyUsed()):
+		e.load = 0 // it is moved only once
 		e.state = queuedUrgent
 		q.urgent = append(q.urgent, e)
 	case !urgent && e.state == queuedNowhere:
@@ -61,13 +67,19 @@ func (q *queue) push(e *entry, urgent bool) {
 	}
 }
 
-// pop returns the next entry or nil; without background, only an urgent or busy one.
+// pop returns the next entry or nil; without background, only an urgent or busy one, and a rarely
+// used one only after those with a steady load.
 func (q *queue) pop(background bool) *entry {
 	var e *entry
 	if e, q.urgent = dequeue(q.urgent, queuedUrgent); e != nil {
 		return e
 	}
-	if e, q.busy = dequeue(q.busy, queuedUrgent); e != nil || !background {
+	e, rest := dequeue(q.busy, queuedUrgent)
+	if e != nil && e.rarelyUsed() && q.takingSteady > 0 && !background {
+		e.state = queuedUrgent
+		return nil
+	}
+	if q.busy = rest; e != nil || !background {
 		return e
 	}
 	for len(q.preferred) > 0 {

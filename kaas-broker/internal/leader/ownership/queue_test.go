@@ -107,6 +107,23 @@ func TestBusiestPartitionsAreTakenFirst(t *testing.T) {
 	})
 }
 
+func TestRarelyUsedPartitionsFollowSteadyOnes(t *testing.T) {
+	p := &plan{mine: map[assignment.Key]bool{}, loads: map[int32]int64{1: 6 << 10, 2: 64 << 10, 3: 100 << 20}}
+	bubble(t, ownership.Options{Plan: p}, func(b *bench) {
+		held := holdTakeovers(b)
+		defer close(held.gate)
+		failOver(b, p, 5)
+		time.Sleep(900 * time.Millisecond)
+		if got := slices.Sorted(slices.Values(held.begun())); !slices.Equal(got, []string{"t2", "t3"}) {
+			t.Errorf("%v have begun, want those with a steady load", got)
+		}
+		time.Sleep(200 * time.Millisecond)
+		if got := held.begun(); !slices.Contains(got, "t1") {
+			t.Errorf("only %v have begun beside takeovers that hang", got)
+		}
+	})
+}
+
 func TestIdlePartitionsWaitASecondForBusyOnes(t *testing.T) {
 	p := &plan{mine: map[assignment.Key]bool{}, loads: map[int32]int64{3: 1}}
 	bubble(t, ownership.Options{Plan: p}, func(b *bench) {

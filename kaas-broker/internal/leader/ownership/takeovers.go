@@ -59,6 +59,10 @@ func (m *Manager) takeQueued(q *queue) {
 
 // takeUnlocking releases the mutex during the takeover.
 func (m *Manager) takeUnlocking(q *queue, e *entry) {
+	if e.load >= steadyLoad {
+		q.takingSteady++
+		defer func() { q.takingSteady-- }()
+	}
 	if e.load > 0 {
 		e.load, q.busyBegan = 0, time.Now()
 		q.takingBusy++
