@@ -164,8 +164,8 @@ func TestBuffersAreSyncedWithinAMinute(t *testing.T) {
 		for range 2 {
 			s.mustBuffer(10, s.logs...)
 			var syncs []int
-			for _, wait := range []time.Duration{30, 15, 15} {
-				syncs = append(syncs, s.count(vfs.OpSync, ".log", func() { advance(wait * time.Second) }))
+			for _, wait := range []int{30, 15, 15} {
+				syncs = append(syncs, s.count(vfs.OpSync, ".log", func() { advance(time.Duration(wait) * time.Second) }))
 			}
 			if syncs[0] > 0 || syncs[1]+syncs[2] != len(s.logs) || min(syncs[1], syncs[2]) < 5 {
 				t.Errorf("syncs up to 30, 45 and 60 s: %v", syncs)
