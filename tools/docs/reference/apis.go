@@ -66,10 +66,10 @@ func writeAPIs(p *page, apis []api) {
 		if h.kips != "" {
 			versions += " (" + prose(h.kips) + ")"
 		}
-		served = append(served, []string{fmt.Sprintf("[%d](../../%s)", a.Key, h.file), "[" + h.name + "](#" + strings.ToLower(h.name) + ")", versions})
+		served = append(served, []string{strconv.Itoa(a.Key), "[" + h.name + "](#" + strings.ToLower(h.name) + ")", versions})
 	}
 	p.paragraph("## Supported APIs")
-	p.paragraph("Each key links to the source of its handler.")
+	p.paragraph("Most [handlers](../../kaas-broker/internal/kafka/api) have a file named after their API.")
 	p.table(served, "Key", "API", "Versions")
 	p.paragraph("## Unsupported APIs")
 	p.paragraph(p.read("tools/docs/reference/pages/apis-unsupported.md"))
@@ -86,7 +86,6 @@ func writeHead(p *page, h head) {
 	p.paragraph("### " + h.name)
 	p.paragraphs(h.behavior)
 	if h.deviations == "none." {
-		p.paragraph("No deviations.")
 		return
 	}
 	p.paragraph("**Deviations**")

@@ -82,9 +82,26 @@ func writeCommands(p *page, kaas, logTool command) {
 		rows = append(rows, f.row(p, kaas.Name))
 	}
 	p.table(rows, "Flag", "Meaning")
-	for _, program := range []command{kaas, logTool, describeOperator(p)} {
+	for _, program := range []command{kaas, withoutRepeatedHelp(logTool, kaas), describeOperator(p)} {
 		writeCommand(p, program, common...)
 	}
+}
+
+// withoutRepeatedHelp replaces the help of each command of a tool that kaas has under another name.
+func withoutRepeatedHelp(tool, kaas command) command {
+	tool.Commands = slices.Clone(tool.Commands)
+	for i, c := range tool.Commands {
+		usage, text, _ := strings.Cut(strings.TrimSpace(c.help), "\n\n")
+		for _, other := range kaas.Commands {
+			if text != "" && strings.Contains(other.Long, strings.ReplaceAll(text, c.Name, other.Name)) {
+				tool.Commands[i] = command{
+					Name: c.Name, Arguments: strings.TrimPrefix(usage, c.Name+" "), Flags: c.Flags,
+					Short: "It does the same as " + code(other.Name),
+				}
+			}
+		}
+	}
+	return tool
 }
 
 // commonUses is how many commands must define the same flag for it to be described only once.
@@ -111,6 +128,9 @@ func commonFlags(program command) (common []commandFlag) {
 func (c command) link() string {
 	return "[" + code(c.Name) + "](#" + strings.ReplaceAll(c.Name, " ", "-") + ")"
 }
+
+// usualExitCodes ends some help texts. The introduction of the page says the same.
+const usualExitCodes = "Exit codes: 0 it is done; 1 it is not, and the message says why; 2 wrong usage."
 
 func writeCommand(p *page, c command, common ...commandFlag) {
 	depth := strings.Count(c.Name, " ")
@@ -144,7 +164,7 @@ func writeCommand(p *page, c command, common ...commandFlag) {
 	if c.Example != "" {
 		p.block("text", c.Example)
 	}
-	p.paragraphs(notes)
+	p.paragraphs(strings.TrimSuffix(strings.TrimRight(notes, "\n"), usualExitCodes))
 	for _, verb := range c.Commands {
 		verb.Long = strings.TrimSuffix(verb.Long, "\n\n"+notes) // the group has said it
 		writeCommand(p, verb, common...)

@@ -5,6 +5,7 @@ import (
 	"go/ast"
 	"go/types"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -50,13 +51,20 @@ func writeMetrics(p *page, ofBroker []instrument) {
 			}
 			delete(instruments, m.Name)
 			name, kind := i.inPrometheus(p)
-			rows = append(rows, []string{code(name) + "<br>" + code(i.Name), kind, codes(m.Attributes, " "), p.describe("metric "+i.Name, i.Help), m.Advice})
+			meaning := p.describe("metric "+i.Name, withoutAttributes(i.Help, m.Attributes))
+			rows = append(rows, []string{code(name) + "<br>" + code(i.Name), kind, codes(m.Attributes, " "), meaning, m.Advice})
 		}
 		p.table(rows, "Prometheus and OpenTelemetry name", "Type", "Attributes", "Meaning", "What to watch")
 	}
 	for _, name := range slices.Sorted(maps.Keys(instruments)) {
 		p.failf("metric %s is not in %s", name, metricsFile)
 	}
+}
+
+// withoutAttributes drops a clause such as ", by topic" that only repeats the attributes' column.
+func withoutAttributes(help string, attributes []string) string {
+	clause := regexp.MustCompile(`(?i), by ` + strings.Join(attributes, `(?:,| and) `) + `\.`)
+	return clause.ReplaceAllString(help, ".")
 }
 
 func (i instrument) inPrometheus(p *page) (name, kind string) {

@@ -146,3 +146,48 @@ func TestIgnoredKeysAreGrouped(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestSettingsAreDescribedOnce(t *testing.T) {
+	p := pageOn(nil)
+	writeSettings(p, facts{
+		BrokerKeys: []setting{
+			{Name: "log.a", Served: true, Doc: "Age."},
+			{Name: "log.b", Served: true, Doc: "Size. Smaller in memory."},
+			{Name: "group.c", Served: true, Doc: "Delay, unless the group sets c."},
+		},
+		TopicKeys: []setting{
+			{Name: "a", Broker: "log.a", Doc: "Age."},
+			{Name: "b", Broker: "log.b", Doc: "Size."},
+			{Name: "x", Doc: "No effect: no replicas."},
+			{Name: "y", Doc: "No effect: no replicas."},
+		},
+		GroupKeys: []setting{{Name: "c", Broker: "group.c", Doc: "Delay."}},
+	})
+	for _, text := range []string{"Age", "`a` for topics", "Smaller", "Delay", "`c` for groups", "- `x`, `y`: no", "no replicas"} {
+		if got := strings.Count(p.String(), text); got != 1 {
+			t.Errorf("%q stands %d times, want once", text, got)
+		}
+	}
+}
+
+func TestOnlyRepeatedHelpIsReplaced(t *testing.T) {
+	kaas := command{Commands: []command{{Name: "kaas a", Long: "Run kaas a twice.\n\nMore."}}}
+	got := withoutRepeatedHelp(command{Commands: []command{
+		{Name: "tool b", help: "tool b DIR\n\nRun tool b twice.\n"},
+		{Name: "tool c", help: "tool c DIR\n\nRun tool c once.\n"},
+	}}, kaas).Commands
+	if got[0].help != "" || got[0].Arguments != "DIR" || !strings.Contains(got[0].Short, "`kaas a`") || got[1].help == "" {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestAttributesAreNamedOnce(t *testing.T) {
+	for help, want := range map[string]string{
+		"Calls, by API and state. More.": "Calls. More.",
+		"Calls, by API and state: ok.":   "Calls, by API and state: ok.",
+	} {
+		if got := withoutAttributes(help, []string{"api", "state"}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -44,7 +44,7 @@ func writeSettings(p *page, f facts) {
 			continue
 		}
 		names := slices.Concat([]string{s.Name}, s.Variables, strings.Fields(s.Flag))
-		meaning := p.describe("setting "+s.Name, s.Doc)
+		meaning := p.describe("setting "+s.Name, s.brokerDoc(f))
 		if s.Dynamic {
 			meaning += " **Dynamic.**"
 		}
@@ -63,15 +63,53 @@ func writeSettings(p *page, f facts) {
 	writeIgnoredSettings(p, f)
 }
 
+var groupBound = regexp.MustCompile(`^(\w+ bound of) \S+ and of each group's (\S+)\.$`)
+
+// brokerDoc names the topic or group key whose default a broker key is, where both descriptions
+// would say the same.
+func (s setting) brokerDoc(f facts) string {
+	for _, key := range f.TopicKeys {
+		if key.Broker == s.Name && key.Doc == s.Doc {
+			return "Default of " + code(key.Name) + " for topics."
+		}
+	}
+	for _, key := range f.GroupKeys {
+		if key.Broker == s.Name && strings.Contains(s.Doc, " sets "+key.Name+".") {
+			return "Default of " + code(key.Name) + " for groups."
+		}
+	}
+	return groupBound.ReplaceAllString(s.Doc, "$1 $2 and its default.")
+}
+
+// splitByEffect returns the keys that have an effect, and a line for each reason why others do not.
+func splitByEffect(keys []setting) (effective []setting, others []string) {
+	names := map[string][]string{}
+	for _, s := range keys {
+		if reason, is := strings.CutPrefix(s.Doc, "No effect: "); is {
+			names[reason] = append(names[reason], s.Name)
+		} else {
+			effective = append(effective, s)
+		}
+	}
+	for reason, same := range names {
+		others = append(others, codes(same, ", ")+": "+prose(reason))
+	}
+	slices.Sort(others)
+	return effective, others
+}
+
 func writeTopicSettings(p *page, f facts) {
 	p.paragraph("## Topic settings")
 	p.paragraph("All of these can be changed on a running cluster. A topic without its own value follows the broker setting. " +
 		"To set a key that is newer than Kafka 3.7 on a topic, such as a compression level, the cluster needs format level 3.")
 	var rows [][]string
-	for _, s := range f.TopicKeys {
+	effective, others := splitByEffect(f.TopicKeys)
+	for _, s := range effective {
 		rows = append(rows, []string{code(s.Name), p.describe("topic setting "+s.Name, s.Doc), s.fallback(), s.values(), code(s.Broker)})
 	}
 	p.table(rows, "Key", "Meaning", "Default", "Values", "Broker setting")
+	p.paragraph("These keys are accepted, and have no effect:")
+	p.list(others)
 }
 
 func writeGroupSettings(p *page, f facts) {
@@ -79,10 +117,13 @@ func writeGroupSettings(p *page, f facts) {
 	p.paragraph("Set these with `kaas config set --group`. They need format level 3, and they stay when the group is deleted. " +
 		"A group without its own value follows the broker setting.")
 	var rows [][]string
-	for _, s := range f.GroupKeys {
+	effective, others := splitByEffect(f.GroupKeys)
+	for _, s := range effective {
 		rows = append(rows, []string{code(s.Name), p.describe("group setting "+s.Name, s.Doc), s.values(), code(s.Broker)})
 	}
 	p.table(rows, "Key", "Meaning", "Values", "Broker setting")
+	p.paragraph("These keys are accepted, and have no effect:")
+	p.list(others)
 }
 
 func writeIgnoredSettings(p *page, f facts) {
@@ -100,7 +141,7 @@ func writeIgnoredSettings(p *page, f facts) {
 	p.table(refused, "Key", "Reason")
 	p.paragraph("## Ignored Kafka settings")
 	p.paragraph("These are accepted, so that a configuration written for Kafka starts. They have no effect, and the broker logs a warning. " +
-		"A name that ends in `*` covers all keys with that prefix.")
+		"A name that ends in `*` covers all other keys with that prefix.")
 	p.list(byFirstWord(ignored))
 }
 

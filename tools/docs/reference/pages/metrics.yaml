@@ -13,11 +13,11 @@
     - name: kaas.partitions.damaged
       attributes: [state]
       advice: >-
-        Above 0: `kaas status` names the partition, the file and the repair command.
+        See [KaasPartitionDamaged](../runbook.md#kaaspartitiondamaged).
     - name: kaas.coordinator.slots
       attributes: [state]
       advice: >-
-        As for partitions. The groups of a slot without a leader cannot commit.
+        See [KaasCoordinatorSlotsNotServed](../runbook.md#kaascoordinatorslotsnotserved).
     - name: kaas.broker.load
       advice: >-
         The active controller [balances](../operate/scaling.md#balance-by-load) by it, and an
@@ -28,7 +28,7 @@
         See [standby brokers](../operate/scaling.md#standby-brokers).
     - name: kaas.controller
       advice: >-
-        The sum over all brokers must be 1. At 0, nothing fails over: see the brokers' logs.
+        The sum over all brokers must be 1.
     - name: kaas.controller.changes
       advice: >-
         Every broker reports it, so take the maximum. If it rises without restarts, heartbeats to
@@ -36,20 +36,18 @@
     - name: kaas.cluster.brokers
       attributes: [state]
       advice: >-
-        `fenced` for long: restart the broker, or unregister it.
+        See [KaasBrokerGone](../runbook.md#kaasbrokergone).
     - name: kaas.snapshots
-      advice: >-
-        Each keeps deleted segments on the volumes until it expires.
     - name: kaas.backup.last.timestamp
       advice: >-
-        Older than your schedule allows: a [backup](../operate/backup.md) has failed.
+        See [KaasBackupOld](../runbook.md#kaasbackupold).
     - name: kaas.cluster.topics
     - name: kaas.cluster.partitions
       advice: >-
         Thousands per broker make failovers longer.
     - name: kaas.cluster.partitions.leaderless
       advice: >-
-        Above 0 for more than a minute: their clients are waiting.
+        See [KaasPartitionsWithoutLeader](../runbook.md#kaaspartitionswithoutleader).
     - name: kaas.cluster.assignment.size
       advice: >-
         Each change of a topic writes that many bytes to the cluster directory.
@@ -60,14 +58,13 @@
     - name: kaas.cluster.acls
     - name: kaas.acls.age
       advice: >-
-        About a second at most in a healthy cluster. Above 10, the broker is cut off and may honor
-        [revoked ACLs](../security/acls.md#when-a-change-takes-effect).
+        About a second at most is normal. See [KaasACLsStale](../runbook.md#kaasaclsstale).
     - name: kaas.revocations.pending
       advice: >-
-        At 1: `kaas status` names the user and the cause.
+        See [KaasRevocationPending](../runbook.md#kaasrevocationpending).
     - name: kaas.storage.stalled
       advice: >-
-        1: check the file server and the network to it.
+        See [KaasStorageStalled](../runbook.md#kaasstoragestalled).
 - title: Clients
   metrics:
     - name: kaas.connections
@@ -108,11 +105,9 @@
     - name: kaas.request.panics
       attributes: [api]
       advice: >-
-        Each one closed a connection and is a bug. Report it with the stack from the log.
+        See [KaasPanic](../runbook.md#kaaspanic).
     - name: kaas.request.throttle
       attributes: [api]
-      advice: >-
-        `kaas.quota.throttle` shows which clients.
     - name: kaas.quota.throttle
       attributes: [quota, user, client]
       advice: >-
@@ -127,21 +122,16 @@
         negotiation of a version, are not counted.
     - name: kaas.network.received
       attributes: [api]
-      advice: >-
-        Compare with the network's capacity.
     - name: kaas.network.sent
       attributes: [api]
-      advice: >-
-        Compare with the network's capacity.
     - name: kaas.certificate.expiry
       attributes: [listener]
       advice: >-
-        The earliest expiry in the chain of a TLS listener. Renew the certificate before it.
+        It is the earliest expiry in the chain.
     - name: kaas.client_ca.expiry
       attributes: [listener]
       advice: >-
-        Only for listeners that ask for client certificates. They refuse all of them after that time.
-        Other CAs in the trust store may expire earlier, and show only once their clients are refused.
+        See [KaasCertificateExpiring](../runbook.md#kaascertificateexpiring).
 - title: Topics and partitions
   metrics:
     - name: kaas.topic.records
@@ -176,12 +166,12 @@
     - name: kaas.consumer.protocol.groups
       attributes: [state]
       advice: >-
-        `Reconciling` for minutes: a member does not give up its partitions, or members keep joining
-        and leaving. `kaas groups describe` shows which.
+        `Reconciling` for minutes: members keep joining and leaving, or
+        [one is late](../operate/consumer-groups.md#look-at-a-group).
     - name: kaas.streams.groups
       attributes: [state]
       advice: >-
-        `NotReady` for minutes: a topic is missing or has the wrong partition count. `kaas status` shows which.
+        See [`NotReady`](../operate/consumer-groups.md#kafka-streams).
     - name: kaas.groups.reasons
       attributes: [request, reason]
       advice: >-
@@ -189,12 +179,11 @@
     - name: kaas.share.records
       attributes: [outcome]
       advice: >-
-        `expired`: workers need longer than `share.record.lock.duration.ms`. `dropped`: the records have
-        reached the delivery limit. Without a dead-letter topic, the broker logs their offsets.
+        `expired`: workers need longer than `share.record.lock.duration.ms`.
     - name: kaas.share.dead.letters
       attributes: [outcome]
       advice: >-
-        `dropped`: `kaas status` says which setting keeps the letters from their topic.
+        See [KaasDeadLettersDropped](../runbook.md#kaasdeadlettersdropped).
     - name: kaas.share.sessions
     - name: kaas.group.offset
       attributes: [group, topic, partition]
@@ -202,7 +191,7 @@
         See [Consumer lag](#consumer-lag).
     - name: kaas.group.offsets.omitted
       advice: >-
-        The limit is `kaas.metrics.max.group.offsets`. Idle groups are left out first.
+        See [KaasGroupMetricsOmitted](../runbook.md#kaasgroupmetricsomitted).
     - name: kaas.group.offsets.stored
     - name: kaas.group.members
     - name: kaas.share.partitions
@@ -213,7 +202,7 @@
     - name: kaas.transactions.open
       attributes: [state]
       advice: >-
-        `PrepareCommit` or `PrepareAbort` for minutes: a partition has no leader.
+        See [KaasTransactionHangs](../runbook.md#kaastransactionhangs).
     - name: kaas.transactions.oldest.age
       advice: >-
         Above the producers' `transaction.timeout.ms`: `read_committed` consumers are stuck behind
@@ -235,24 +224,21 @@
     - name: kaas.log.dir.usable.bytes
       attributes: [volume]
       advice: >-
-        Below a tenth: delete topics, shorten retention or enlarge the volume.
+        See [KaasVolumeAlmostFull](../runbook.md#kaasvolumealmostfull).
     - name: kaas.log.dir.total.bytes
       attributes: [volume]
     - name: kaas.log.dir.full
       attributes: [volume]
       advice: >-
-        1: free space at once. Consumers keep working.
+        See [KaasVolumeFull](../runbook.md#kaasvolumefull).
     - name: kaas.log.dir.away
       attributes: [volume]
       advice: >-
-        1: it is not mounted, is the wrong volume, or does not respond. Its partitions are not
-        served, and its size is not reported. `/healthz` and the log say why.
+        Its size is not reported meanwhile. See [KaasVolumeAway](../runbook.md#kaasvolumeaway).
     - name: kaas.log.dir.unsafe
       attributes: [volume]
       advice: >-
-        1: it has failed a [storage trial](../operate/file-systems.md#storage-trials), and nothing
-        is acknowledged on it. `/healthz` and the log say what to change. `cluster` is the cluster
-        directory.
+        See [KaasVolumeUnsafe](../runbook.md#kaasvolumeunsafe).
     - name: kaas.log.dir.moves
       attributes: [volume, state]
       advice: >-
@@ -263,12 +249,10 @@
         Not falling: the volumes are slow, or `kaas.volume.move.bytes.per.second` is low.
     - name: kaas.team.stored
       attributes: [prefix]
-      advice: >-
-        Far below the next metric, the team's topics roll many small segments.
     - name: kaas.team.used
       attributes: [prefix]
       advice: >-
-        At the next metric, the team's producers are refused.
+        See [KaasTeamFull](../runbook.md#kaasteamfull).
     - name: kaas.team.limit
       attributes: [prefix]
     - name: kaas.storage.commit.duration
@@ -276,7 +260,7 @@
         A 99th percentile above a second: see the next two metrics.
     - name: kaas.storage.sync.duration
       advice: >-
-        High: the disk or file server is slow or overloaded.
+        See [KaasCommitsSlow](../runbook.md#kaascommitsslow).
     - name: kaas.storage.claim.check.duration
       advice: >-
         High while fsyncs are fast: the file server or the network has a high latency.
@@ -299,7 +283,8 @@
         Steady growth means a long retention with a low `segment.bytes` or `segment.ms`.
     - name: kaas.storage.producer.states
       advice: >-
-        At 1,000,000 the oldest are forgotten. Look for clients that create a producer for each record.
+        Near the [limit](limits.md#topics-and-storage), look for clients that create a
+        producer for each record.
     - name: kaas.storage.journal.size
       attributes: [volume]
       advice: >-
@@ -343,12 +328,8 @@
         Nearly as much as was read: raise `min.cleanable.dirty.ratio`.
     - name: kaas.codec.batches.decoded
       attributes: [site]
-      advice: >-
-        `up-convert`, `down-convert`: old clients, which cost CPU.
     - name: kaas.codec.batches.reencoded
       attributes: [site]
-      advice: >-
-        `recompress`: the topic's `compression.type` differs from the producers' codec.
 - title: Kubernetes and OTLP
   introduction: >-
     Brokers in pods report their calls to the API server. Every broker, and the operator, reports
@@ -372,7 +353,7 @@
   metrics:
     - name: kaas.storage.remote.owner
       advice: >-
-        0 for more than two minutes: `remote_storage` in `/healthz` says why.
+        See [KaasTieringStopped](../runbook.md#kaastieringstopped).
     - name: kaas.storage.remote.copy.lag
       attributes: [topic]
       advice: >-
@@ -383,12 +364,8 @@
         Above `kaas.remote.copy.max.age.ms`: uploads fail or are too slow, or a transaction is open.
     - name: kaas.storage.remote.size
       attributes: [topic]
-      advice: >-
-        The sum over all brokers is the topic's size in the store.
     - name: kaas.storage.remote.requests
       attributes: [operation, outcome]
-      advice: >-
-        Failures: see `remote_storage_error` in `/healthz`.
     - name: kaas.storage.remote.request.duration
       attributes: [operation]
       advice: >-
@@ -405,7 +382,7 @@
     - name: kaas.mirror.topics
       attributes: [mirror, state]
       advice: >-
-        Any `failed`, `blocked` or `stalled`: `kaas mirror describe` names the topic and the remedy.
+        See [KaasMirrorTopicsStopped](../runbook.md#kaasmirrortopicsstopped).
     - name: kaas.mirror.lag
       attributes: [mirror, topic]
       advice: >-
@@ -417,16 +394,14 @@
         It is absent while the lag is unknown, as with an unreachable source, so alert on the lag in seconds.
     - name: kaas.mirror.offsets.age
       attributes: [mirror]
-      advice: >-
-        The span of work that consumers would repeat after a forced promotion.
     - name: kaas.mirror.records.left_behind
       attributes: [mirror, topic]
       advice: >-
-        Above 0: a producer still writes to the source, or a forced promotion lost records.
+        See [KaasMirrorRecordsLeftBehind](../runbook.md#kaasmirrorrecordsleftbehind).
     - name: kaas.mirror.records.missed
       attributes: [mirror, topic]
       advice: >-
-        If it grows, raise the retention on the source, or the mirror's rate limit.
+        See [KaasMirrorRecordsMissed](../runbook.md#kaasmirrorrecordsmissed).
     - name: kaas.mirror.source.up
       attributes: [mirror]
       advice: >-
@@ -438,7 +413,7 @@
     - name: kaas.mirror.groups.blocked
       attributes: [mirror]
       advice: >-
-        Above 0: `kaas mirror describe --groups` names the group and the remedy.
+        See [KaasMirrorOffsetsStale](../runbook.md#kaasmirroroffsetsstale).
     - name: kaas.mirror.bytes
       attributes: [mirror]
       advice: >-
