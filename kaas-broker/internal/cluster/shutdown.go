@@ -29,6 +29,9 @@ func (m *Member) Drain(ctx context.Context) {
 	if err != nil {
 		return
 	}
+	if deadline, has := ctx.Deadline(); has {
+		plane.Partitions.LimitPacing(deadline)
+	}
 	led := plane.Partitions.Led()
 	left := m.awaitReleases(ctx, plane.Partitions)
 	if !m.hasSuccessors() {

@@ -114,6 +114,7 @@ type Manager struct {
 
 	mu           sync.Mutex
 	closed       bool
+	pacingEnds   time.Time // see LimitPacing; zero: never
 	entries      map[assignment.Key]*entry
 	topics       map[uuid.UUID]*catalog.Topic
 	departing    map[uuid.UUID]chan struct{} // topics whose files are being closed; see depart

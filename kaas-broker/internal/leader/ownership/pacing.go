@@ -35,12 +35,20 @@ func hasLongReplay(p *storage.Partition) bool {
 	return offsets.LogEnd-offsets.LogStart >= longReplay
 }
 
+// LimitPacing ends the turns of handovers after a fifth of the time until a shutdown's deadline.
+// Turns can pass fewer than ten partitions a second, and those left at the deadline fail over.
+func (m *Manager) LimitPacing(deadline time.Time) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.pacingEnds = time.Now().Add(time.Until(deadline) / 5)
+}
+
 // awaitHandoverTurn delays the handover of an old partition, which is served meanwhile. Its turn
 // lasts until the next leader serves it. A large slot follows the partitions of its step.
 func (m *Manager) awaitHandoverTurn(ctx context.Context, k assignment.Key, epoch storage.Epoch) {
 	m.mu.Lock()
 	e := m.ledAtLocked(k, epoch)
-	if e == nil {
+	if e == nil || !m.pacingEnds.IsZero() && !time.Now().Before(m.pacingEnds) {
 		m.mu.Unlock()
 		return
 	}

@@ -109,6 +109,29 @@ func TestHandoversTakeTurns(t *testing.T) {
 	}
 }
 
+func TestShutdownLimitsTurns(t *testing.T) {
+	const ms = time.Millisecond
+	plannedWithSlot(t, func(b *bench, p *plan, _ *atomic.Int32) {
+		topic := b.publish("events", 3)
+		var epochs []storage.Epoch
+		for i := range int32(3) {
+			p.assign(key(topic, i), true)
+			led := b.led(topic, i)
+			addProducers(b.t, led, manyProducers)
+			epochs = append(epochs, led.Epoch())
+			p.assign(key(topic, i), false)
+		}
+		b.LimitPacing(time.Now().Add(time.Second))
+		for i, want := range []time.Duration{0, 400 * ms, 0} {
+			began := time.Now()
+			must(b.t, b.Release(b.t.Context(), key(topic, int32(i)), epochs[i]))
+			if got := time.Since(began); got != want {
+				b.t.Errorf("partition %d was released after %v, want %v", i, got, want)
+			}
+		}
+	})
+}
+
 func TestLongReplayFollowsBusyPartitions(t *testing.T) {
 	const ms = time.Millisecond
 	for name, c := range map[string]struct {
