@@ -94,7 +94,7 @@ func testStreamsGroup(t *testing.T, address string) {
 	f := newFares(t, address)
 	f.Await("groups describe fares", 0, "State: NotReady", "Group type: streams", "Not ready: source topics are missing: tips")
 	f.Expect("topics create tips -p 1", 0)
-	f.Await("groups describe fares", 0, "Not ready: internal topics are missing: fares-changelog")
+	f.Await("groups describe fares", 0, "Not ready: internal topics are missing: fares-changelog; the status page")
 	f.await(2, 0)
 	f.Await("groups list", 0, "fares Stable streams 0 3")
 	f.Await("groups describe fares", 0, "Lag: 3", "Processes: 1", "!Not ready", "Assignor: sticky", "rides 0 1 3 2 kgo", "rides 1 - 1 1 kgo", "tips 0 - 0 0 kgo",

@@ -229,9 +229,8 @@ func (g *streamsGroup) whyNotReady() string {
 	if missing := slices.DeleteFunc(sources, exists); len(missing) > 0 {
 		return "source topics are missing: " + strings.Join(missing, ", ")
 	}
-	advice := "joined topics and their changelogs need equal partition counts: " + strings.Join(counts, ", ")
 	if missing := slices.DeleteFunc(internal, exists); len(missing) > 0 {
-		return "internal topics are missing: " + strings.Join(missing, ", ") + "; the application needs Create on them, and " + advice
+		return "internal topics are missing: " + strings.Join(missing, ", ") + "; the status page and the application's log say why"
 	}
-	return advice
+	return "joined topics and their changelogs need equal partition counts: " + strings.Join(counts, ", ")
 }

@@ -37,12 +37,19 @@ func (h *Handlers) createInternalTopics(
 		h.StreamsApps.Deny(group, text)
 		return text
 	}
-	if text, backingOff := h.StreamsApps.Failure(group); backingOff {
-		return text
+	previous, backingOff := h.StreamsApps.Failure(group)
+	if backingOff {
+		return previous
 	}
 	h.StreamsApps.Create(group, backoff, func() streamsapps.Attempt {
 		creations := h.planInternalTopics(ctx, missing)
-		return func(ctx context.Context) string { return h.executeInternalTopics(ctx, conn, creations) }
+		return func(ctx context.Context) string {
+			failure := h.executeInternalTopics(ctx, conn, creations)
+			if failure != "" && failure != previous && ctx.Err() == nil {
+				h.Logger.Warn().Str("group", group).Str("reason", failure).Msg("cannot create the internal topics of a streams group")
+			}
+			return failure
+		}
 	})
 	return ""
 }

@@ -6,7 +6,9 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
+	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -91,4 +93,24 @@ func TestInternalTopicsNeedCreateOnAll(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestFailedInternalTopicIsLoggedOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		b := groupBench(t, func(s *setup) {
+			s.logger = zerolog.New(zerolog.SyncWriter(&log))
+			s.groups.Features = func() coordinator.Features { return coordinator.Features{StreamsGroups: true} }
+		})
+		b.topic("orders", 2)
+		invalid := kmsg.TopicInfo{Topic: "counts", Configs: []kmsg.TopicInfoConfig{{Key: "retention.ms", Value: "long"}}}
+		for range 3 {
+			expectCode(t, "join", ask[*kmsg.StreamsGroupHeartbeatResponse](b, streamsJoin(invalid)).ErrorCode, nil)
+			time.Sleep(15 * time.Second) // longer than the backoff
+		}
+		synctest.Wait()
+		if strings.Count(log.String(), "Creation failed: counts (Invalid value long") != 1 {
+			t.Errorf("the log is %s", &log)
+		}
+	})
 }

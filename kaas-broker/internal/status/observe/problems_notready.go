@@ -25,7 +25,7 @@ func notReadyProblems(groups []streams.NotReadyGroup) (f findings) {
 		default:
 			reason = "the partition counts of its topics do not fit its topology"
 		}
-		f.addf(declare.StreamsGroupNotReady, `streams group %.255q has had no tasks for over a minute, because %s. Run "kaas groups describe" to see them.`, g.ID, reason)
+		f.addf(declare.StreamsGroupNotReady, `streams group %.255q has had no tasks for over a minute, because %s. Run "kaas groups describe" to see the topics.`, g.ID, reason)
 	}
 	return f.abridged()
 }
