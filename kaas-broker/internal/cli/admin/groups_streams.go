@@ -70,6 +70,9 @@ func (c *Client) streamsGroup(ctx context.Context, name string, coordinator int3
 	if errors.Is(err, kerr.GroupIDNotFound) || errors.Is(err, kerr.UnsupportedVersion) {
 		return nil, nil
 	}
+	if errors.Is(err, kerr.TopicAuthorizationFailed) {
+		err = WithMessage(err, "describing a streams group needs Describe on its source and internal topics")
+	}
 	return groups[0], err
 }
 
