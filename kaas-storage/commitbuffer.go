@@ -3,8 +3,10 @@ package storage
 import (
 	"errors"
 	"hash/crc32"
+	"slices"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -42,6 +44,15 @@ func (c *committer) scheduleBufferSyncLocked() {
 // bufferDueLocked reports whether the commit of g must sync the write buffer, for its age or size.
 func (c *committer) bufferDueLocked(g *commitGroup) bool {
 	return c.unsynced.bufferExpired || c.p.engine.buffers.Crowded(g.segment.Buffered(), g.bytes)
+}
+
+// noteIntactBuffers lets a partition serve reads on a full volume, if all its unsynced records are
+// in the write buffer and thus in the journal. The writer calls it after its last store.
+func (c *committer) noteIntactBuffers() {
+	c.p.mu.Lock()
+	defer c.p.mu.Unlock()
+	inPageCache := func(s *segment.Segment) bool { return s.Written-s.Buffered() > s.Synced.Load() }
+	c.unsynced.onlyBuffered = len(c.unsynced.segments) > 0 && !slices.ContainsFunc(c.unsynced.segments, inPageCache)
 }
 
 // close follows the last commit. An abandoned partition may wait long for its next leader, so its

@@ -62,6 +62,7 @@ type unsynced struct {
 
 	bufferTimer   *time.Timer // runs from the first buffered group on
 	bufferExpired bool
+	onlyBuffered  bool // a store has failed, and no unsynced record depends on the page cache
 }
 
 // clear keeps the capacity of the list, which every commit fills again.
@@ -162,6 +163,7 @@ func (c *committer) run() {
 			err = c.storeWhenFull(next, err)
 		}
 		if err != nil {
+			c.noteIntactBuffers()
 			c.fail(err)
 			return
 		}

@@ -226,7 +226,8 @@ type suspension struct {
 func (p *Partition) suspend(cause error) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !logdir.IsFull(cause) || p.volume.FS == nil || p.err != nil || p.committer.synced < p.watermark.Load() {
+	atRisk := p.committer.synced < p.watermark.Load() && !p.committer.unsynced.onlyBuffered
+	if !logdir.IsFull(cause) || p.volume.FS == nil || p.err != nil || atRisk {
 		return false
 	}
 	err := logdir.AsFull(cause)

@@ -222,7 +222,8 @@ func TestFailedWriteOfABufferEndsTheLeadership(t *testing.T) {
 				}
 				return nil
 			})
-			if advance(time.Minute); !errors.Is(p.Err(), cause) {
+			// Without space the partition is suspended first, until a trial write succeeds.
+			if advance(2 * time.Minute); !errors.Is(p.Err(), cause) && !errors.Is(p.Err(), storage.ErrStorageFull) {
 				t.Fatalf("after %v the leadership has the error %v", cause, p.Err())
 			}
 			s.expectAll(p)
@@ -234,6 +235,29 @@ func TestFailedWriteOfABufferEndsTheLeadership(t *testing.T) {
 			p = s.take(p.Label())
 			advance(2 * time.Minute)
 			s.mustBuffer(bufferPage, p) // the pages are free again
+			s.failOver("b")
+		})
+	}
+}
+
+func TestBufferedRecordsAreServedWithoutFreeSpace(t *testing.T) {
+	for _, writtenThrough := range []bool{false, true} {
+		playBuffered(t, 2*bufferPage, 1, func(t *testing.T, s *bufferScene) {
+			p := s.logs[0]
+			if writtenThrough {
+				s.produce(3*bufferPage, p)
+			}
+			s.mustBuffer(bufferPage, p)
+			s.intercept(func(op vfs.Op) error {
+				if op.Kind == vfs.OpWriteVec || op.Kind == vfs.OpWriteAt {
+					return syscall.ENOSPC
+				}
+				return nil
+			})
+			if advance(10 * time.Minute); (p.Err() != nil) != writtenThrough {
+				t.Errorf("with records in the page cache: %t; the leadership has the error %v", writtenThrough, p.Err())
+			}
+			s.expectAll(p)
 			s.failOver("b")
 		})
 	}
@@ -305,10 +329,12 @@ func fillWithBuffers(t *testing.T, fs vfs.FS) {
 	must(t, root.Rename(".kaas-reserve", "kept")) // from takeEverything
 	takeEverything(t, fs)
 	must(t, root.Rename("kept", ".kaas-reserve"))
+	var refusals error // ext4 can still find blocks for some of the buffers
 	for _, l := range f.logs {
-		if err := l.Unbind(t.Context()); !errors.Is(err, storage.ErrStorageFull) || l.Err() == nil {
-			t.Fatalf("a sync of the buffer gives %v, and the leadership has the error %v", err, l.Err())
-		}
+		refusals = errors.Join(refusals, l.Unbind(t.Context()))
+	}
+	if !errors.Is(refusals, storage.ErrStorageFull) {
+		t.Fatalf("the syncs of the buffers give %v", refusals)
 	}
 	f.kill()
 	entries, err := root.List()
