@@ -110,7 +110,10 @@ func (c *Client) registeredBrokers(ctx context.Context) (live, fenced []int32, e
 }
 
 func (c *Client) checkRunning(ctx context.Context, id int32) error {
-	live, err := c.runningBrokers(ctx)
+	live, err := c.liveBrokers(ctx)
+	if err == nil && !slices.Contains(live, id) {
+		live, err = c.runningBrokers(ctx) // needs Describe on the cluster
+	}
 	if err != nil {
 		return err
 	}

@@ -90,6 +90,7 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 		ClusterID: *cmp.Or(cluster.ClusterID, new("")), Controller: cluster.ControllerID,
 		Volumes: []VolumeStatus{}, Problems: []string{}, Warnings: []string{},
 	}
+	route.Discover(ctx, c.raw)
 	// The checks run at the same time, so that a frozen broker costs one timeout.
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()

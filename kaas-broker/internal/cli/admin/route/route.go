@@ -59,6 +59,21 @@ func Any(ctx context.Context, client *kgo.Client) (*kgo.Broker, error) {
 	return first(ctx, known(client), Ping)
 }
 
+// Discover makes the client learn the brokers' addresses. By itself it would ask one bootstrap
+// server, and wait if that is frozen. It asks them in turn, so one of these requests is answered.
+func Discover(ctx context.Context, client *kgo.Client) {
+	if len(client.DiscoveredBrokers()) > 0 {
+		return
+	}
+	probing, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	_, _ = first(probing, client.SeedBrokers(), func(context.Context, *kgo.Broker) error {
+		// Canceling a request would close a connection that others use.
+		_, err := client.Request(ctx, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}})
+		return err
+	})
+}
+
 // Running reports whether a broker that cannot be reached is known to run. Either another broker
 // forwards a request to it, or the cluster answers only at its bootstrap addresses.
 func Running(ctx context.Context, client *kgo.Client, id int32) bool {
