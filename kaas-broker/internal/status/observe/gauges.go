@@ -29,6 +29,7 @@ type Gauges struct {
 	groups, groupOffset, omittedOffsets, transactions    metric.Int64Observable
 	storedOffsets, members, sharePartitions              metric.Int64Observable
 	transactionalIDs, coordinatorMemory, users, acls     metric.Int64Observable
+	quotas                                               metric.Int64Observable
 	teamUsed, teamStored, teamLimit                      metric.Int64Observable
 	snapshots, lastBackup                                metric.Int64Observable
 	streamsGroups                                        metric.Int64Observable
@@ -78,6 +79,7 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		{&g.allPartitions, "kaas.cluster.partitions", "{partition}", "Partitions of all topics. Reported by the active controller."},
 		{&g.users, "kaas.cluster.users", "{user}", "Users with stored credentials. Reported by the active controller."},
 		{&g.acls, "kaas.cluster.acls", "{acl}", "Stored ACLs. Reported by the active controller."},
+		{&g.quotas, "kaas.cluster.quotas", "{quota}", "Stored client quotas. Reported by the active controller."},
 		{&g.leaderless, "kaas.cluster.partitions.leaderless", "{partition}", "Partitions without a leader. Reported by the active controller."},
 		{&g.assignmentSize, "kaas.cluster.assignment.size", "By", "Size of the stored list of topics, brokers and leaders. Reported by the active controller."},
 		{&g.volumeTotal, "kaas.log.dir.total.bytes", "By", "Size of the file system, by volume."},

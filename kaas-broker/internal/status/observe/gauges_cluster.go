@@ -17,6 +17,7 @@ func (g *Gauges) observeCluster(o metric.Observer) {
 	policy := g.broker.Policy()
 	o.ObserveInt64(g.users, int64(len(policy.Users)))
 	o.ObserveInt64(g.acls, int64(len(policy.Rules)))
+	o.ObserveInt64(g.quotas, int64(len(policy.Quotas)))
 	if size := g.broker.Cluster.AssignmentBytes(); size > 0 {
 		o.ObserveInt64(g.assignmentSize, size)
 	}

@@ -56,6 +56,7 @@
         Only in a cluster. Near 3 s, the broker loses its session with the active controller.
     - name: kaas.cluster.users
     - name: kaas.cluster.acls
+    - name: kaas.cluster.quotas
     - name: kaas.acls.age
       advice: >-
         About a second at most is normal. See [KaasACLsStale](../runbook.md#kaasaclsstale).
