@@ -23,8 +23,10 @@ func (g *group) assignActive(members []Member) {
 		}
 	}
 	// A member above its quota first gives up tasks whose state a member below its quota has. A
-	// restarted process then gets its own tasks back.
-	belowQuota := func(state stateCopy) bool { return len(members[state.member.index].Current.Active) < quota }
+	// restarted process then gets its own tasks back. A standby without offsets may have no state yet.
+	belowQuota := func(state stateCopy) bool {
+		return state.origin == reportedOffset && len(members[state.member.index].Current.Active) < quota
+	}
 	for _, t := range g.interleaved {
 		if !slices.ContainsFunc(t.copies, belowQuota) {
 			offerTo(t, wasActive)
