@@ -193,7 +193,11 @@ func steadyLoss(latency time.Duration) time.Duration {
 
 func (h *History) probeLocked(name string, waits, errs evidence.Reading) office.Probe {
 	latency := h.writes.median()
-	p := office.Probe{Volume: name, Lost: min(waits.Lost+errs.Lost+steadyLoss(latency), office.EvidenceWindow)}
+	lost := waits.Lost + errs.Lost + steadyLoss(latency)
+	if latency < evidence.Late { // a CPU limit can cause that, so it must not tip the balance
+		lost = max(waits.Lost+errs.Lost, steadyLoss(latency))
+	}
+	p := office.Probe{Volume: name, Lost: min(lost, office.EvidenceWindow)}
 	if h.hangsLocked() {
 		p.Latency = h.waited
 	}
