@@ -23,7 +23,8 @@ func (g *group) assignActive(members []Member) {
 		}
 	}
 	// A member above its quota first gives up tasks whose state a member below its quota has. A
-	// restarted process then gets its own tasks back. A standby without offsets may have no state yet.
+	// restarted process then gets its own tasks back. A standby without offsets may have no state
+	// yet.
 	belowQuota := func(state stateCopy) bool {
 		return state.origin == reportedOffset && len(members[state.member.index].Current.Active) < quota
 	}
