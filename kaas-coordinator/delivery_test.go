@@ -241,6 +241,7 @@ func TestTransactionsOnAFullVolume(t *testing.T) {
 		wants(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 5)), group.ErrNotAvailable)
 		wants(t, p.EndTransaction(ctx, "tx", producer, true), group.ErrNotAvailable)
 		time.Sleep(20 * time.Second)
+		synctest.Wait() // the engine measures the volume at the same instant
 		if got := p.state("decided").State; got != txn.PrepareCommit {
 			t.Errorf("without room it is %v", got)
 		}

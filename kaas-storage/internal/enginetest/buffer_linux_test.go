@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
@@ -11,7 +12,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/loopfs"
 )
 
-func TestSectionAcrossTheStartOfTheBuffer(t *testing.T) {
+func TestSectionAcrossTheStartOfTheBuffer(t *testing.T) { synctest.Test(t, readAcrossTheBuffer) }
+
+func readAcrossTheBuffer(t *testing.T) {
 	disk, err := vfs.OS(t.TempDir())
 	must(t, err)
 	t.Cleanup(func() { _ = disk.Close() })
@@ -47,6 +50,10 @@ func TestSectionAcrossTheStartOfTheBuffer(t *testing.T) {
 func TestFullRealFileSystemLosesNoBufferedRecord(t *testing.T) {
 	testtier.Change(t)
 	for _, kind := range []string{"tmpfs", "ext4"} {
-		t.Run(kind, func(t *testing.T) { fillWithBuffers(t, unknownMount{openLoop(t, loopfs.New(t, kind, 16<<20, 0))}) })
+		t.Run(kind, func(t *testing.T) {
+			fs := unknownMount{openLoop(t, loopfs.New(t, kind, 16<<20, 0))}
+			// In real time, an idle checkpoint could write the buffers before the volume is full.
+			synctest.Test(t, func(t *testing.T) { fillWithBuffers(t, fs) })
+		})
 	}
 }

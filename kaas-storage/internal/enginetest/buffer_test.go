@@ -329,12 +329,10 @@ func fillWithBuffers(t *testing.T, fs vfs.FS) {
 	must(t, root.Rename(".kaas-reserve", "kept")) // from takeEverything
 	takeEverything(t, fs)
 	must(t, root.Rename("kept", ".kaas-reserve"))
-	var refusals error // ext4 can still find blocks for some of the buffers
 	for _, l := range f.logs {
-		refusals = errors.Join(refusals, l.Unbind(t.Context()))
-	}
-	if !errors.Is(refusals, storage.ErrStorageFull) {
-		t.Fatalf("the syncs of the buffers give %v", refusals)
+		if err := l.Unbind(t.Context()); !errors.Is(err, storage.ErrStorageFull) {
+			t.Fatalf("a sync of the buffer gives %v", err)
+		}
 	}
 	f.kill()
 	entries, err := root.List()
