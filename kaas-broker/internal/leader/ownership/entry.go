@@ -59,6 +59,9 @@ type taking struct {
 
 	timeout  *time.Timer // renewed by progress; nil for a repair
 	progress Progress
+
+	busy    bool // before its leader failed
+	planned bool // its leader is asked to hand it over
 }
 
 func newEntry(k assignment.Key, label string, at place) *entry {

@@ -24,15 +24,18 @@ const (
 	maxHandoverDelay = 1500 * time.Millisecond
 	handoverReserve  = time.Second // of the request's timeout, for the handover itself
 	// maxTurn ends the turn of a leader change that hangs, or waits for a slow file server.
-	maxTurn        = 400 * time.Millisecond
-	maxReplayDelay = 300 * time.Millisecond
+	maxTurn = 400 * time.Millisecond
+	// A replay waits for others at most about four times as long as it takes, within these limits.
+	replayDelayPerRecord = 20 * time.Microsecond
+	minReplayDelay       = 300 * time.Millisecond
+	maxReplayDelay       = 2 * time.Second
 	// requestTime is about how long requests that are under way need to arrive, or to be answered.
 	requestTime = 30 * time.Millisecond
 )
 
-func hasLongReplay(p *storage.Partition) bool {
+func replayLength(p *storage.Partition) int64 {
 	offsets := p.Offsets()
-	return offsets.LogEnd-offsets.LogStart >= longReplay
+	return offsets.LogEnd - offsets.LogStart
 }
 
 // LimitPacing ends the turns of handovers after a fifth of the time until a shutdown's deadline.
@@ -64,7 +67,7 @@ func (m *Manager) awaitHandoverTurn(ctx context.Context, k assignment.Key, epoch
 	defer cancel()
 	defer context.AfterFunc(m.ctx, cancel)()
 	switch weight := min(p.ManifestSize(), handoverBudget); {
-	case k.IsSlot() && hasLongReplay(p):
+	case k.IsSlot() && replayLength(p) >= longReplay:
 		if retry.Sleep(ctx, requestTime) == nil && m.handovers.Acquire(ctx, handoverBudget) == nil {
 			m.handovers.Release(handoverBudget)
 		}
@@ -80,35 +83,53 @@ func (m *Manager) awaitHandoverTurn(ctx context.Context, k assignment.Key, epoch
 	}
 }
 
-// awaitReplayTurn lets a failover's busy partitions go before the replay of a large slot. The slot
-// loses little: it would have shared the CPU with them.
+// awaitReplayTurn lets the takeovers that clients wait for go before the replay of a large slot.
+// The slot loses little: it would have shared the CPU with them.
 func (m *Manager) awaitReplayTurn(ctx context.Context, p *storage.Partition) {
-	if !hasLongReplay(p) {
+	records := replayLength(p)
+	if records < longReplay {
 		return
 	}
 	m.noteLeaderChange()
-	if !m.takesBusy() {
+	takeovers := m.awaitedTakeovers()
+	if len(takeovers) == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, maxReplayDelay)
+	ctx, cancel := context.WithTimeout(ctx, min(max(minReplayDelay, time.Duration(records)*replayDelayPerRecord), maxReplayDelay))
 	defer cancel()
-	for m.takesBusy() {
-		if retry.Sleep(ctx, reservedRecheck) != nil {
-			return
+	for _, done := range takeovers {
+		select {
+		case <-done:
+		case <-ctx.Done():
 		}
 	}
 	_ = retry.Sleep(ctx, 2*requestTime) // clients look the leader up, and then write
 }
 
-func (m *Manager) takesBusy() bool {
+func (m *Manager) awaitedTakeovers() (done []chan struct{}) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, q := range m.queues {
-		if q.reserved() {
-			return true
+	for k, e := range m.entries {
+		if t := e.taking; t != nil && (t.busy || t.planned) && !k.IsSlot() {
+			done = append(done, t.done)
 		}
 	}
-	return false
+	return done
+}
+
+// vacate asks a partition's leader, if there is one, to hand it over.
+func (m *Manager) vacate(ctx context.Context, e *entry) {
+	m.mu.Lock()
+	t := e.taking
+	t.planned = true
+	m.mu.Unlock()
+	asked := m.options.Plan.Vacate(ctx, e.key)
+	if asked {
+		m.noteLeaderChange()
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	t.planned, e.inherited = asked, e.inherited || asked
 }
 
 func (m *Manager) noteLeaderChange() {

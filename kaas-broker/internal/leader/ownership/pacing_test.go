@@ -136,12 +136,15 @@ func TestLongReplayFollowsBusyPartitions(t *testing.T) {
 	const ms = time.Millisecond
 	for name, c := range map[string]struct {
 		records, load  int64
+		planned        bool
 		takeover, want time.Duration
 	}{
-		"a busy partition":   {manyProducers, 1, 95 * ms, 160 * ms},
-		"its takeover hangs": {manyProducers, 1, time.Minute, 300 * ms},
-		"an idle partition":  {manyProducers, 0, 95 * ms, 0},
-		"a small slot":       {1, 1, 95 * ms, 0},
+		"a busy partition":   {manyProducers, 1, false, 95 * ms, 155 * ms},
+		"a planned takeover": {manyProducers, 0, true, 95 * ms, 155 * ms},
+		"its takeover hangs": {manyProducers, 1, false, time.Minute, 300 * ms},
+		"a longer replay":    {20_000, 1, false, time.Minute, 400 * ms},
+		"an idle partition":  {manyProducers, 0, false, 95 * ms, 0},
+		"a small slot":       {1, 1, false, 95 * ms, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			plannedWithSlot(t, func(b *bench, p *plan, _ *atomic.Int32) {
@@ -150,7 +153,7 @@ func TestLongReplayFollowsBusyPartitions(t *testing.T) {
 				addProducers(b.t, slot, c.records)
 				topic := b.publish("events", 1)
 				synctest.Wait()
-				p.loads = map[int32]int64{0: c.load}
+				p.loads, p.leaderless = map[int32]int64{0: c.load}, !c.planned
 				b.onFile(func(op vfs.Op) error {
 					if _, claim := claims(op); claim {
 						time.Sleep(c.takeover)

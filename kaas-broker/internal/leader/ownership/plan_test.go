@@ -20,14 +20,15 @@ var errNotAssigned = errors.New("another broker shall lead it by now")
 
 // plan assigns partitions to this broker as the test says.
 type plan struct {
-	mu       sync.Mutex
-	mine     map[assignment.Key]bool
-	epoch    int32 // of the current leader, as far as is known
-	refused  bool  // by CheckAssigned
-	moved    bool  // CheckAssigned finds out that another broker shall lead by now
-	vacated  []assignment.Key
-	loads    map[int32]int64 // by partition number
-	watchers []chan<- struct{}
+	mu         sync.Mutex
+	mine       map[assignment.Key]bool
+	epoch      int32 // of the current leader, as far as is known
+	refused    bool  // by CheckAssigned
+	moved      bool  // CheckAssigned finds out that another broker shall lead by now
+	vacated    []assignment.Key
+	leaderless bool            // Vacate finds no leader to ask
+	loads      map[int32]int64 // by partition number
+	watchers   []chan<- struct{}
 }
 
 func (p *plan) Shall(k assignment.Key) bool {
@@ -57,7 +58,7 @@ func (p *plan) Vacate(_ context.Context, k assignment.Key) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.vacated = append(p.vacated, k)
-	return true
+	return !p.leaderless
 }
 
 func (p *plan) CheckAssigned(assignment.Key) error {

@@ -63,13 +63,15 @@ func (m *Manager) takeUnlocking(q *queue, e *entry) {
 		q.takingSteady++
 		defer func() { q.takingSteady-- }()
 	}
-	if e.load > 0 {
+	busy := e.load > 0
+	if busy {
 		e.load, q.busyBegan = 0, time.Now()
 		q.takingBusy++
 		m.noteLeaderChange()
 		defer func() { q.takingBusy-- }()
 	}
 	ctx, take := m.beginTimedLocked(e)
+	e.taking.busy = busy
 	m.mu.Unlock()
 	defer m.mu.Lock()
 	_, _ = take(ctx) // the entry has the outcome
@@ -114,11 +116,8 @@ func (m *Manager) take(ctx context.Context, e *entry, at place, t *leadership, a
 	if err := m.awaitGivenUp(ctx, e.key.Topic); err != nil {
 		return nil, err
 	}
-	if m.options.Plan != nil && !asked && m.options.Plan.Vacate(ctx, e.key) {
-		m.noteLeaderChange()
-		m.mu.Lock()
-		e.inherited = true
-		m.mu.Unlock()
+	if m.options.Plan != nil && !asked {
+		m.vacate(ctx, e)
 	}
 	dir, o, err := openToTake(ctx, e, at, t.home)
 	if err != nil {
