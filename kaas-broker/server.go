@@ -70,6 +70,7 @@ func (b *Broker) handlerDeps() api.Deps {
 		Office:   b.cluster.Office(),
 		Standbys: b.cluster,
 		Silent:   b.cluster.Silent,
+		Crashed:  b.cluster.JustCrashed,
 		Mirrors:  b.cluster.Mirrors(),
 
 		Snapshots:     b.cluster.Snapshots(),

@@ -3,6 +3,7 @@ package cluster
 import (
 	"net"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -46,6 +47,7 @@ type membership struct {
 	tasks      *taskGroup
 
 	pauses   evidence.Meter            // of this process
+	crashes  sync.Map                  // node id to time.Time, see watchCrashes
 	joined   atomic.Bool               // an assignment has named this process
 	lastRead atomic.Pointer[time.Time] // when the last successful readMetadata began
 }

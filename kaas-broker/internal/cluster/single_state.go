@@ -75,6 +75,8 @@ func (*singleState) BrokenLinks() []int32 { return nil }
 
 func (*singleState) Silent(context.Context, []int32) []int32 { return nil }
 
+func (*singleState) JustCrashed(int32) bool { return false }
+
 func (*singleState) DropsOut() bool { return false }
 
 func (*singleState) Neighbors(context.Context) (Neighborhood, bool) { return Neighborhood{}, false }

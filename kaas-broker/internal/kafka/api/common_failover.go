@@ -75,3 +75,18 @@ func (h *Handlers) silentLeaders(ctx context.Context, topics []*catalog.Topic) [
 	}
 	return h.Silent(ctx, leaders)
 }
+
+// withCrashed keeps a broker that has just crashed in librdkafka's list. If one response drops a
+// broker and names its successors, the library forgets them until its next refresh, a second later.
+// A frozen broker is dropped at once, because only that ends the requests that wait for it.
+func (h *Handlers) withCrashed(conn *protocol.Conn, listed []kmsg.MetadataResponseBroker) []kmsg.MetadataResponseBroker {
+	for _, b := range h.Cluster.Brokers() {
+		if !b.Fenced || h.Crashed == nil || !h.Crashed(b.NodeID) || !dropsAbsentBrokers(conn) {
+			continue
+		}
+		if row, reached := b.endpoint(conn.Listener()); reached && !slices.ContainsFunc(listed, func(l kmsg.MetadataResponseBroker) bool { return l.NodeID == b.NodeID }) {
+			listed = append(listed, row)
+		}
+	}
+	return listed
+}

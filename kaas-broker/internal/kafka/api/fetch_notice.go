@@ -55,24 +55,28 @@ func (c *fetchCall) announceFailover() {
 
 // failoverNotice returns an error that the client's library hides from the application, or nil.
 func (c *fetchCall) failoverNotice() error {
-	switch software, version := c.conn.ClientSoftware(); software {
+	switch software, _ := c.conn.ClientSoftware(); software {
 	case franzGo:
 		if c.request.SessionID != 0 { // other requests may be the application's own
 			return kerr.LeaderNotAvailable
 		}
 	case "apache-kafka-java": // LEADER_NOT_AVAILABLE would make poll throw
 		return kerr.ReplicaNotAvailable
-	case "librdkafka", "confluent-kafka-python", "confluent-kafka-go", "confluent-kafka-dotnet":
-		if dropsAbsentBrokers(version) {
+	default:
+		if dropsAbsentBrokers(c.conn) {
 			return kerr.ReplicaNotAvailable
 		}
 	}
 	return nil
 }
 
-// dropsAbsentBrokers reports whether a librdkafka is 2.11.1 or later. Older ones keep waiting for a
-// broker that Metadata omits, or report that all brokers are down.
-func dropsAbsentBrokers(version string) bool {
+// dropsAbsentBrokers reports whether the client is librdkafka 2.11.1 or later. Older ones keep
+// waiting for a broker that Metadata omits, or report that all brokers are down.
+func dropsAbsentBrokers(conn *protocol.Conn) bool {
+	software, version := conn.ClientSoftware()
+	if !slices.Contains([]string{"librdkafka", "confluent-kafka-python", "confluent-kafka-go", "confluent-kafka-dotnet"}, software) {
+		return false
+	}
 	if _, library, found := strings.Cut(version, "-rdkafka-"); found {
 		version = library
 	}

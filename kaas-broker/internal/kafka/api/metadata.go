@@ -17,6 +17,7 @@ package api
 //     for a colliding name).
 //   - If a leader has just failed, franz-go is answered once the busy partitions of its topics have
 //     new leaders, or after 2 s (Kafka: at once). It would not ask again for 5 s.
+//   - For librdkafka, a crashed broker stays listed for 3 s after it is fenced; see withCrashed.
 //   - Replicas and ISR are the leader and brokers that can take over. They hold no copies.
 //   - v0 lists an offline replica, as later versions do (Kafka: REPLICA_NOT_AVAILABLE).
 //   - A topic with neither name nor id gets INVALID_REQUEST (Kafka: UNKNOWN_SERVER_ERROR).
@@ -66,7 +67,7 @@ func (h *Handlers) metadata(ctx context.Context, r *protocol.Request, request *k
 	h.awaitLeaders(ctx, r.Conn, request.Topics)
 	call := metadataCall{h, r.Conn, request, h.viewFor(r.Conn.Listener(), request.Version >= metadataKnowsListeners)}
 	cluster := h.Broker.ClusterID
-	response.ClusterID, response.ControllerID, response.Brokers = &cluster, call.brokers.controller(), call.brokers.endpoints
+	response.ClusterID, response.ControllerID, response.Brokers = &cluster, call.brokers.controller(), h.withCrashed(r.Conn, call.brokers.endpoints)
 	switch {
 	case request.Topics == nil:
 		call.addAll(response)
