@@ -139,12 +139,12 @@ func TestLongReplayFollowsBusyPartitions(t *testing.T) {
 		planned        bool
 		takeover, want time.Duration
 	}{
-		"a busy partition":   {manyProducers, 1, false, 95 * ms, 155 * ms},
+		"a busy partition":   {manyProducers, steady, false, 95 * ms, 155 * ms},
 		"a planned takeover": {manyProducers, 0, true, 95 * ms, 155 * ms},
-		"its takeover hangs": {manyProducers, 1, false, time.Minute, 300 * ms},
-		"a longer replay":    {20_000, 1, false, time.Minute, 400 * ms},
+		"its takeover hangs": {manyProducers, steady, false, time.Minute, 300 * ms},
+		"a longer replay":    {20_000, steady, false, time.Minute, 400 * ms},
 		"an idle partition":  {manyProducers, 0, false, 95 * ms, 0},
-		"a small slot":       {1, 1, false, 95 * ms, 0},
+		"a small slot":       {1, steady, false, 95 * ms, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			plannedWithSlot(t, func(b *bench, p *plan, _ *atomic.Int32) {

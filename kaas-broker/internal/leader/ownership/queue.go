@@ -30,9 +30,9 @@ type queue struct {
 	preferred      []uuid.UUID            // topics of byTopic, the next one first
 	running        int                    // workers
 	busy           []*entry               // in the state queuedUrgent, the highest load first
-	takingBusy     int                    // takeovers of those under way
+	takingBusy     int                    // takeovers under way of those with at least steadyLoad
 	busyBegan      time.Time              // of the last of them
-	takingSteady   int                    // those of them with at least steadyLoad
+	throttle       throttle               // of all others, from then until the queue is empty
 }
 
 const (
@@ -67,15 +67,14 @@ func (q *queue) push(e *entry, urgent bool) {
 	}
 }
 
-// pop returns the next entry or nil; without background, only an urgent or busy one, and a rarely
-// used one only after those with a steady load.
+// pop returns the next entry or nil; without background, only an urgent or steadily used one.
 func (q *queue) pop(background bool) *entry {
 	var e *entry
 	if e, q.urgent = dequeue(q.urgent, queuedUrgent); e != nil {
 		return e
 	}
 	e, rest := dequeue(q.busy, queuedUrgent)
-	if e != nil && e.rarelyUsed() && q.takingSteady > 0 && !background {
+	if e != nil && e.rarelyUsed() && !background {
 		e.state = queuedUrgent
 		return nil
 	}

@@ -83,6 +83,9 @@ func TestPreferredTopicsTakeTurns(t *testing.T) {
 	})
 }
 
+// steady is the load of one append a second.
+const steady = 64 << 10
+
 // failOver assigns all partitions of a topic at once.
 func failOver(b *bench, p *plan, partitions int32) {
 	topic := b.publish("t", partitions)
@@ -108,7 +111,7 @@ func TestBusiestPartitionsAreTakenFirst(t *testing.T) {
 }
 
 func TestRarelyUsedPartitionsFollowSteadyOnes(t *testing.T) {
-	p := &plan{mine: map[assignment.Key]bool{}, loads: map[int32]int64{1: 6 << 10, 2: 64 << 10, 3: 100 << 20}}
+	p := &plan{mine: map[assignment.Key]bool{}, loads: map[int32]int64{1: 6 << 10, 2: steady, 3: 100 << 20}}
 	bubble(t, ownership.Options{Plan: p}, func(b *bench) {
 		held := holdTakeovers(b)
 		defer close(held.gate)
@@ -125,7 +128,7 @@ func TestRarelyUsedPartitionsFollowSteadyOnes(t *testing.T) {
 }
 
 func TestIdlePartitionsWaitASecondForBusyOnes(t *testing.T) {
-	p := &plan{mine: map[assignment.Key]bool{}, loads: map[int32]int64{3: 1}}
+	p := &plan{mine: map[assignment.Key]bool{}, loads: map[int32]int64{3: steady}}
 	bubble(t, ownership.Options{Plan: p}, func(b *bench) {
 		held := holdTakeovers(b)
 		defer close(held.gate)
@@ -139,4 +142,46 @@ func TestIdlePartitionsWaitASecondForBusyOnes(t *testing.T) {
 			t.Errorf("only %v have begun beside a takeover that hangs", got)
 		}
 	})
+}
+
+func TestFailoverKeepsTheFileServersQueueShort(t *testing.T) {
+	for name, c := range map[string]struct {
+		load        int64
+		capacity    int // calls that the server works on at a time
+		least, most int // calls under way at the peak
+	}{
+		"a server at its limit":     {steady, 4, 6, 12},
+		"a server without a limit":  {steady, 100, 32, 32},
+		"no producer would benefit": {0, 4, 32, 32},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := &plan{mine: map[assignment.Key]bool{}, loads: map[int32]int64{0: c.load}}
+			bubble(t, ownership.Options{Plan: p, Background: 32}, func(b *bench) {
+				var mu sync.Mutex
+				var calls, peak int
+				count := func(change int) {
+					mu.Lock()
+					defer mu.Unlock()
+					calls += change
+					peak = max(peak, calls)
+				}
+				server := make(chan struct{}, c.capacity)
+				b.onFile(func(op vfs.Op) error {
+					if _, claim := claims(op); claim {
+						count(1)
+						server <- struct{}{}
+						time.Sleep(50 * time.Millisecond)
+						<-server
+						count(-1)
+					}
+					return nil
+				})
+				failOver(b, p, 200)
+				time.Sleep(3 * time.Second)
+				if count(0); len(b.Led()) != 200 || peak < c.least || peak > c.most {
+					t.Errorf("%d partitions are led after a peak of %d calls, want all after %d to %d", len(b.Led()), peak, c.least, c.most)
+				}
+			})
+		})
+	}
 }

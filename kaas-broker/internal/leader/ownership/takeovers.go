@@ -42,7 +42,7 @@ func (m *Manager) takeQueued(q *queue) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for {
-		background, reserved := q.running <= m.options.Background, q.reserved()
+		background, reserved := q.running <= m.options.Background, q.reserved() || q.throttle.full()
 		switch e := m.nextLocked(q, background && !reserved); {
 		case e != nil:
 			m.takeUnlocking(q, e)
@@ -51,7 +51,9 @@ func (m *Manager) takeQueued(q *queue) {
 			time.Sleep(reservedRecheck)
 			m.mu.Lock()
 		default:
-			q.running--
+			if q.running--; q.running == 0 {
+				q.throttle = throttle{}
+			}
 			return
 		}
 	}
@@ -59,16 +61,14 @@ func (m *Manager) takeQueued(q *queue) {
 
 // takeUnlocking releases the mutex during the takeover.
 func (m *Manager) takeUnlocking(q *queue, e *entry) {
-	if e.load >= steadyLoad {
-		q.takingSteady++
-		defer func() { q.takingSteady-- }()
-	}
-	busy := e.load > 0
-	if busy {
-		e.load, q.busyBegan = 0, time.Now()
+	busy := e.load >= steadyLoad
+	if e.load = 0; busy {
+		q.busyBegan, q.throttle.limit = time.Now(), minThrottled
 		q.takingBusy++
 		m.noteLeaderChange()
 		defer func() { q.takingBusy-- }()
+	} else if !e.key.IsSlot() {
+		defer q.throttle.begin(m.options.Background)()
 	}
 	ctx, take := m.beginTimedLocked(e)
 	e.taking.busy = busy
