@@ -94,14 +94,20 @@ func TestBusyPartitionsDoNotWaitForIdleOnesInAFailover(t *testing.T) {
 		for node := 1; node <= 3; node++ {
 			c.Inject(c.Process(node).Mount(testcluster.Data).Intercept(budget))
 		}
-		observer := connect()
-		defer observer.Close()
-		if _, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, observer); err != nil { // learns the brokers
-			t.Fatal(err)
+		observer, librdkafka := connect(), connect(kgo.SoftwareNameAndVersion("librdkafka", "2.16.1"))
+		for _, client := range []*kgo.Client{observer, librdkafka} {
+			defer client.Close()
+			if _, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, client); err != nil { // learns the brokers
+				t.Fatal(err)
+			}
 		}
 		victim := c.Controller()%3 + 1
 		c.Process(victim).Kill()
 		consuming.Go(func() { expectNewLeaders(t, observer.Broker(c.Controller()), "orders", int32(victim)) })
+		consuming.Go(func() {
+			time.Sleep(100 * time.Millisecond) // librdkafka's requests wait only after the fence
+			expectNewLeaders(t, librdkafka.Broker(c.Controller()), "orders", int32(victim))
+		})
 		produceFor(7 * time.Second)
 		time.Sleep(5 * time.Second)
 		stop()
@@ -113,7 +119,7 @@ func TestBusyPartitionsDoNotWaitForIdleOnesInAFailover(t *testing.T) {
 	})
 }
 
-// expectNewLeaders checks the response to a Metadata request that arrives before the fence.
+// expectNewLeaders checks the response to a Metadata request that arrives during the failover.
 func expectNewLeaders(t *testing.T, asked kmsg.Requestor, topic string, victim int32) {
 	response, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}}).RequestWith(t.Context(), asked)
 	if err != nil {

@@ -20,20 +20,32 @@ import (
 // franzGo is the software name that the library sends by default (KIP-511).
 const franzGo = "kgo"
 
-const metadataHoldRecheck = 10 * time.Millisecond
+const (
+	metadataHoldRecheck = 10 * time.Millisecond
+	// librdkafkaRefresh is how often that library asks about partitions without a leader.
+	librdkafkaRefresh = time.Second
+)
 
-// awaitLeaders holds a Metadata request of franz-go while a leader of its topics is about to be
-// fenced, or a busy partition of them fails over. The library asks on a connection that carries no
-// records.
+// awaitLeaders holds a Metadata request while a busy partition of its topics fails over. franz-go
+// asks on a connection that carries no records, so it also waits for a leader that is about to be
+// fenced. librdkafka waits only after a crash, and no longer than it would for its next refresh.
 func (h *Handlers) awaitLeaders(ctx context.Context, conn *protocol.Conn, wanted []kmsg.MetadataRequestTopic) {
-	if software, _ := conn.ClientSoftware(); software != franzGo || len(wanted) == 0 || len(h.Cluster.Brokers()) < 2 {
+	software, _ := conn.ClientSoftware()
+	if len(wanted) == 0 || len(h.Cluster.Brokers()) < 2 || software != franzGo && h.crashedFor(conn) == nil {
 		return
 	}
+	limit := librdkafkaRefresh
+	if software == franzGo {
+		limit = maxHold
+	}
 	defer worktime.Pause(ctx)()
-	ctx, cancel := context.WithTimeout(ctx, maxHold)
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	topics := h.knownTopics(wanted)
-	silent := h.silentLeaders(ctx, topics)
+	var silent []int32
+	if software == franzGo {
+		silent = h.silentLeaders(ctx, topics)
+	}
 	for _, topic := range topics {
 		for partition := int32(0); partition < topic.Partitions; {
 			led := h.Cluster.Leader(topic, partition)
@@ -80,13 +92,20 @@ func (h *Handlers) silentLeaders(ctx context.Context, topics []*catalog.Topic) [
 // broker and names its successors, the library forgets them until its next refresh, a second later.
 // A frozen broker is dropped at once, because only that ends the requests that wait for it.
 func (h *Handlers) withCrashed(conn *protocol.Conn, listed []kmsg.MetadataResponseBroker) []kmsg.MetadataResponseBroker {
-	for _, b := range h.Cluster.Brokers() {
-		if !b.Fenced || h.Crashed == nil || !h.Crashed(b.NodeID) || !dropsAbsentBrokers(conn) {
-			continue
-		}
+	for _, b := range h.crashedFor(conn) {
 		if row, reached := b.endpoint(conn.Listener()); reached && !slices.ContainsFunc(listed, func(l kmsg.MetadataResponseBroker) bool { return l.NodeID == b.NodeID }) {
 			listed = append(listed, row)
 		}
 	}
 	return listed
+}
+
+// crashedFor returns the brokers that have just crashed, if the client is librdkafka.
+func (h *Handlers) crashedFor(conn *protocol.Conn) (crashed []Broker) {
+	for _, b := range h.Cluster.Brokers() {
+		if b.Fenced && h.Crashed != nil && h.Crashed(b.NodeID) && dropsAbsentBrokers(conn) {
+			crashed = append(crashed, b)
+		}
+	}
+	return crashed
 }
