@@ -82,7 +82,7 @@ func TestSubstrateOnNFS(t *testing.T) {
 			t.Fail()
 		}
 	}
-	if ended != nil || !result.Fences || len(result.Steps) != 11 {
+	if ended != nil || !result.Fences || len(result.Steps) != 12 {
 		t.Errorf("%v; fences: %t, %d steps", ended, result.Fences, len(result.Steps))
 	}
 }
