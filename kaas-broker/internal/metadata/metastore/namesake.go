@@ -106,7 +106,8 @@ func (s *Store) looksEmpty(ctx context.Context, t *assignment.Topic, partition i
 	if err != nil {
 		return false, err
 	}
-	written := slices.ContainsFunc(log.Segments, func(f storage.SegmentInfo) bool { return f.Valid > 0 })
+	// A leader creates a segment for its first batch, which may still be in the write buffer.
+	written := slices.ContainsFunc(log.Segments, func(f storage.SegmentInfo) bool { return f.Valid > 0 || f.End < 0 })
 	return log.LogStart == 0 && log.Recovery.Offset == 0 && !written, nil
 }
 
