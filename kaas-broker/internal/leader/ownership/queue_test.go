@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -145,20 +146,25 @@ func TestIdlePartitionsWaitASecondForBusyOnes(t *testing.T) {
 }
 
 func TestFailoverKeepsTheFileServersQueueShort(t *testing.T) {
+	const usual = 50 * time.Millisecond
 	for name, c := range map[string]struct {
 		load        int64
-		capacity    int // calls that the server works on at a time
-		least, most int // calls under way at the peak
+		capacity    int           // calls that the server works on at a time
+		first       time.Duration // of the first seven calls
+		least, most int           // calls under way at the peak
 	}{
-		"a server at its limit":     {steady, 4, 6, 12},
-		"a server without a limit":  {steady, 100, 32, 32},
-		"no producer would benefit": {0, 4, 32, 32},
+		"a server at its limit":     {steady, 4, usual, 6, 16}, // about 9, and a round can overshoot
+		"a server without a limit":  {steady, 100, usual, 32, 32},
+		"cheap takeovers at first":  {steady, 100, time.Millisecond, 32, 32},
+		"long takeovers at first":   {steady, 100, 1500 * time.Millisecond, 32, 32},
+		"no producer would benefit": {0, 4, usual, 32, 32},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := &plan{mine: map[assignment.Key]bool{}, loads: map[int32]int64{0: c.load}}
 			bubble(t, ownership.Options{Plan: p, Background: 32}, func(b *bench) {
 				var mu sync.Mutex
 				var calls, peak int
+				var served atomic.Int32
 				count := func(change int) {
 					mu.Lock()
 					defer mu.Unlock()
@@ -170,7 +176,11 @@ func TestFailoverKeepsTheFileServersQueueShort(t *testing.T) {
 					if _, claim := claims(op); claim {
 						count(1)
 						server <- struct{}{}
-						time.Sleep(50 * time.Millisecond)
+						if served.Add(1) <= 7 {
+							time.Sleep(c.first)
+						} else {
+							time.Sleep(usual)
+						}
 						<-server
 						count(-1)
 					}
