@@ -141,8 +141,8 @@ type State interface {
 	BrokenLinks() []int32
 	// Silent probes brokers, and returns those that have just stopped answering.
 	Silent(ctx context.Context, nodes []int32) []int32
-	// JustCrashed reports whether a broker was fenced seconds ago, with its port closed.
-	JustCrashed(node int32) bool
+	// CrashedAt returns when a broker was last fenced with its port closed, or the zero time.
+	CrashedAt(node int32) time.Time
 	// DropsOut reports whether this broker keeps freezing, or losing its links to several others.
 	DropsOut() bool
 	// Neighbors connects to the other live brokers, if there can be any.

@@ -10,9 +10,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// crashMemory covers two of librdkafka's metadata refreshes, which are a second apart.
-const crashMemory = 3 * time.Second
-
 // watchCrashes probes the port of each broker that is fenced without a drain, until ctx ends.
 func (m *membership) watchCrashes(ctx context.Context) {
 	var probes sync.WaitGroup
@@ -37,9 +34,9 @@ func (m *membership) probeCrash(ctx context.Context, b assignment.Broker) {
 	}
 }
 
-// JustCrashed implements State.
-func (m *membership) JustCrashed(node int32) bool {
+// CrashedAt implements State.
+func (m *membership) CrashedAt(node int32) time.Time {
 	stored, _ := m.crashes.Load(node)
-	at, crashed := stored.(time.Time)
-	return crashed && time.Since(at) < crashMemory
+	at, _ := stored.(time.Time)
+	return at
 }

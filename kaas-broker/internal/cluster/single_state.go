@@ -75,7 +75,7 @@ func (*singleState) BrokenLinks() []int32 { return nil }
 
 func (*singleState) Silent(context.Context, []int32) []int32 { return nil }
 
-func (*singleState) JustCrashed(int32) bool { return false }
+func (*singleState) CrashedAt(int32) time.Time { return time.Time{} }
 
 func (*singleState) DropsOut() bool { return false }
 

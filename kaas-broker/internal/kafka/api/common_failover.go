@@ -24,6 +24,7 @@ const (
 	metadataHoldRecheck = 10 * time.Millisecond
 	// librdkafkaRefresh is how often that library asks about partitions without a leader.
 	librdkafkaRefresh = time.Second
+	crashMemory       = 3 * librdkafkaRefresh
 )
 
 // awaitLeaders holds a Metadata request while a busy partition of its topics fails over. franz-go
@@ -31,12 +32,16 @@ const (
 // fenced. librdkafka waits only after a crash, and no longer than it would for its next refresh.
 func (h *Handlers) awaitLeaders(ctx context.Context, conn *protocol.Conn, wanted []kmsg.MetadataRequestTopic) {
 	software, _ := conn.ClientSoftware()
-	if len(wanted) == 0 || len(h.Cluster.Brokers()) < 2 || software != franzGo && h.crashedFor(conn) == nil {
-		return
-	}
-	limit := librdkafkaRefresh
+	var limit time.Duration
 	if software == franzGo {
 		limit = maxHold
+	}
+	// librdkafka's records wait behind each held request, so all of those end at one deadline.
+	for _, b := range h.crashedFor(conn) {
+		limit = max(limit, min(librdkafkaRefresh, maxHold-time.Since(h.CrashedAt(b.NodeID))))
+	}
+	if limit == 0 || len(wanted) == 0 || len(h.Cluster.Brokers()) < 2 {
+		return
 	}
 	defer worktime.Pause(ctx)()
 	ctx, cancel := context.WithTimeout(ctx, limit)
@@ -103,7 +108,7 @@ func (h *Handlers) withCrashed(conn *protocol.Conn, listed []kmsg.MetadataRespon
 // crashedFor returns the brokers that have just crashed, if the client is librdkafka.
 func (h *Handlers) crashedFor(conn *protocol.Conn) (crashed []Broker) {
 	for _, b := range h.Cluster.Brokers() {
-		if b.Fenced && h.Crashed != nil && h.Crashed(b.NodeID) && dropsAbsentBrokers(conn) {
+		if b.Fenced && h.CrashedAt != nil && time.Since(h.CrashedAt(b.NodeID)) < crashMemory && dropsAbsentBrokers(conn) {
 			crashed = append(crashed, b)
 		}
 	}

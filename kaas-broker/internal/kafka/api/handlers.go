@@ -171,8 +171,8 @@ type Deps struct {
 	Leaderless func(*catalog.Topic)
 	// Silent probes brokers, and returns those that have just stopped answering. May be nil.
 	Silent func(ctx context.Context, nodes []int32) []int32
-	// Crashed reports whether a broker was fenced seconds ago, with its port closed. May be nil.
-	Crashed func(node int32) bool
+	// CrashedAt returns when a broker was last fenced with its port closed. May be nil.
+	CrashedAt func(node int32) time.Time
 	// Now is the wall clock for record timestamps; nil is time.Now.
 	Now func() time.Time
 	// ExpiryClock is the clock by which producers expire; nil is time.Now.
