@@ -17,7 +17,7 @@ measure() {
   echo "$part took $((SECONDS - began)) s"
 }
 
-(($#)) || set -- backlog compressed failover filer glusterfs glusterfs-tail kafka4 local-disk mirror old replicated restarts share site streams tiering wide
+(($#)) || set -- backlog compressed failover filer glusterfs glusterfs-tail kafka4 local-disk mirror old replicated restarts sessions share site streams tiering wide
 for part; do
   case $part in
   backlog) measure bench 3 -backlog ;;
@@ -32,13 +32,14 @@ for part; do
   old) measure bench-filer 1 "-clients franz-go -contestants kaas,kaas-young,kaas-10x,kafka-cache -works crash,restart" ;;
   replicated) measure bench-filer 1 "-duration 4s -contestants kaas,kafka-cache -works $replicated" ;;
   restarts) measure bench-cluster 1 "-works restarts" ;;
+  sessions) measure bench 3 "-contestants kaas,kafka-cache -works 'fetch session'" ;;
   site) measure bench-filer 1 "-contestants kaas,kaas-interval,kaas-interval-100,kaas-interval-500 -works site" ;;
   wide) measure bench 1 "-contestants kaas,kafka-cache -works 'small batches'" ;;
   share) measure bench 3 -share ;;
   streams) measure bench 3 "-works streams" ;;
   tiering) ROUNDS=1 measure bench 1 -tiering ;;
   *)
-    echo "usage: publish.sh [backlog|compressed|failover|filer|glusterfs|glusterfs-tail|kafka4|local-disk|mirror|old|replicated|restarts|share|site|streams|tiering|wide]..." >&2
+    echo "usage: publish.sh [backlog|compressed|failover|filer|glusterfs|glusterfs-tail|kafka4|local-disk|mirror|old|replicated|restarts|sessions|share|site|streams|tiering|wide]..." >&2
     exit 2
     ;;
   esac
