@@ -21,10 +21,11 @@ const (
 	// longReplay is the number of records from which a slot's replay delays takeovers.
 	longReplay = 2000
 
-	maxHandoverDelay = 1500 * time.Millisecond
+	maxHandoverDelay = 2500 * time.Millisecond
 	handoverReserve  = time.Second // of the request's timeout, for the handover itself
 	// maxTurn ends the turn of a leader change that hangs, or waits for a slow file server.
-	maxTurn = 400 * time.Millisecond
+	maxTurn  = 400 * time.Millisecond
+	maxTurns = 3 // of one partition whose manifest is several times the budget
 	// A replay waits for others at most about four times as long as it takes, within these limits.
 	replayDelayPerRecord = 20 * time.Microsecond
 	minReplayDelay       = 300 * time.Millisecond
@@ -66,15 +67,19 @@ func (m *Manager) awaitHandoverTurn(ctx context.Context, k assignment.Key, epoch
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	defer context.AfterFunc(m.ctx, cancel)()
-	switch weight := min(p.ManifestSize(), handoverBudget); {
+	size := p.ManifestSize()
+	budgets := time.Duration(max(size/handoverBudget, 1))
+	switch weight := min(size, handoverBudget); {
 	case k.IsSlot() && replayLength(p) >= longReplay:
-		if retry.Sleep(ctx, requestTime) == nil && m.handovers.Acquire(ctx, handoverBudget) == nil {
+		if retry.Sleep(ctx, 2*requestTime) == nil && m.handovers.Acquire(ctx, handoverBudget) == nil {
 			m.handovers.Release(handoverBudget)
 		}
-	case weight >= smallManifest && m.options.Plan != nil && m.handovers.Acquire(ctx, weight) == nil:
+	case weight < smallManifest || m.options.Plan == nil:
+	// The largest queue first, because all that are left at the limit go together.
+	case retry.Sleep(ctx, requestTime/budgets) == nil && m.handovers.Acquire(ctx, weight) == nil:
 		m.work.Go(func() {
 			defer m.handovers.Release(weight)
-			turn, end := context.WithTimeout(m.ctx, maxTurn)
+			turn, end := context.WithTimeout(m.ctx, maxTurn*min(budgets, maxTurns))
 			defer end()
 			if m.awaitPlan(turn, func() bool { return m.options.Plan.Epoch(k) > int32(epoch) }) == nil {
 				_ = retry.Sleep(turn, requestTime)

@@ -3,6 +3,7 @@ package ownership_test
 import (
 	"context"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -82,8 +83,8 @@ func TestHandoversTakeTurns(t *testing.T) {
 				p.assign(key(topic, 0), false)
 				p.assign(k, false)
 				changes.Store(0)
-				began, took := time.Now(), make(chan time.Duration, 1)
 				must(b.t, b.Release(b.t.Context(), key(topic, 0), first.Epoch()))
+				began, took := time.Now(), make(chan time.Duration, 1)
 				ctx, cancel := context.WithTimeout(b.t.Context(), c.timeout)
 				defer cancel()
 				go func() {
@@ -109,6 +110,34 @@ func TestHandoversTakeTurns(t *testing.T) {
 	}
 }
 
+func TestLargestManifestGoesFirstWithALongerTurn(t *testing.T) {
+	plannedWithSlot(t, func(b *bench, p *plan, _ *atomic.Int32) {
+		topic := b.publish("events", 2)
+		var epochs [2]storage.Epoch
+		for i, producers := range []int64{manyProducers, 4 * manyProducers} {
+			p.assign(key(topic, int32(i)), true)
+			led := b.led(topic, int32(i))
+			addProducers(b.t, led, producers)
+			epochs[i] = led.Epoch()
+			p.assign(key(topic, int32(i)), false)
+		}
+		var released [2]time.Time
+		var requests sync.WaitGroup
+		for i, epoch := range epochs {
+			requests.Go(func() {
+				if err := b.Release(b.t.Context(), key(topic, int32(i)), epoch); err != nil {
+					b.t.Error(err)
+				}
+				released[i] = time.Now()
+			})
+			time.Sleep(time.Millisecond)
+		}
+		if requests.Wait(); released[0].Sub(released[1]) != 1200*time.Millisecond {
+			b.t.Errorf("the smaller one followed after %v, want three turns", released[0].Sub(released[1]))
+		}
+	})
+}
+
 func TestShutdownLimitsTurns(t *testing.T) {
 	const ms = time.Millisecond
 	plannedWithSlot(t, func(b *bench, p *plan, _ *atomic.Int32) {
@@ -122,7 +151,7 @@ func TestShutdownLimitsTurns(t *testing.T) {
 			p.assign(key(topic, i), false)
 		}
 		b.LimitPacing(time.Now().Add(time.Second))
-		for i, want := range []time.Duration{0, 400 * ms, 0} {
+		for i, want := range []time.Duration{30 * ms, 400 * ms, 0} {
 			began := time.Now()
 			must(b.t, b.Release(b.t.Context(), key(topic, int32(i)), epochs[i]))
 			if got := time.Since(began); got != want {
