@@ -68,18 +68,19 @@ func (m *Manager) awaitHandoverTurn(ctx context.Context, k assignment.Key, epoch
 	defer cancel()
 	defer context.AfterFunc(m.ctx, cancel)()
 	size := p.ManifestSize()
-	budgets := time.Duration(max(size/handoverBudget, 1))
+	budgets := max(size/handoverBudget, 1)
+	turns := min(budgets, maxTurns)
 	switch weight := min(size, handoverBudget); {
 	case k.IsSlot() && replayLength(p) >= longReplay:
 		if retry.Sleep(ctx, 2*requestTime) == nil && m.handovers.Acquire(ctx, handoverBudget) == nil {
 			m.handovers.Release(handoverBudget)
 		}
 	case weight < smallManifest || m.options.Plan == nil:
-	// The largest queue first, because all that are left at the limit go together.
-	case retry.Sleep(ctx, requestTime/budgets) == nil && m.handovers.Acquire(ctx, weight) == nil:
+	// Larger partitions go first, because all that are left at the limit go together.
+	case retry.Sleep(ctx, requestTime/time.Duration(budgets)) == nil && m.handovers.Acquire(ctx, weight) == nil:
 		m.work.Go(func() {
 			defer m.handovers.Release(weight)
-			turn, end := context.WithTimeout(m.ctx, maxTurn*min(budgets, maxTurns))
+			turn, end := context.WithTimeout(m.ctx, maxTurn*time.Duration(turns))
 			defer end()
 			if m.awaitPlan(turn, func() bool { return m.options.Plan.Epoch(k) > int32(epoch) }) == nil {
 				_ = retry.Sleep(turn, requestTime)
