@@ -150,13 +150,13 @@ func TestFailoverKeepsTheFileServersQueueShort(t *testing.T) {
 	for name, c := range map[string]struct {
 		load        int64
 		capacity    int           // calls that the server works on at a time
-		first       time.Duration // of the first seven calls
+		first       time.Duration // of the first six idle partitions
 		least, most int           // calls under way at the peak
 	}{
 		"a server at its limit":     {steady, 4, usual, 6, 16}, // about 9, and a round can overshoot
 		"a server without a limit":  {steady, 100, usual, 32, 32},
 		"cheap takeovers at first":  {steady, 100, time.Millisecond, 32, 32},
-		"long takeovers at first":   {steady, 100, 1500 * time.Millisecond, 32, 32},
+		"long takeovers at first":   {steady, 100, 2800 * time.Millisecond, 32, 32},
 		"no producer would benefit": {0, 4, usual, 32, 32},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -176,7 +176,7 @@ func TestFailoverKeepsTheFileServersQueueShort(t *testing.T) {
 					if _, claim := claims(op); claim {
 						count(1)
 						server <- struct{}{}
-						if served.Add(1) <= 7 {
+						if n := served.Add(1); n > 1 && n <= 7 {
 							time.Sleep(c.first)
 						} else {
 							time.Sleep(usual)
