@@ -18,7 +18,7 @@ package api
 //   - If a leader has just failed, franz-go is answered once the busy partitions of its topics have
 //     new leaders, or after 2 s (Kafka: at once). It would not ask again for 5 s.
 //   - For librdkafka, a crashed broker stays listed for 3 s after it is fenced, and meanwhile
-//     the response waits up to 1 s for the busy partitions; see withCrashed.
+//     the response waits up to 1 s for the busy partitions.
 //   - Replicas and ISR are the leader and brokers that can take over. They hold no copies.
 //   - v0 lists an offline replica, as later versions do (Kafka: REPLICA_NOT_AVAILABLE).
 //   - A topic with neither name nor id gets INVALID_REQUEST (Kafka: UNKNOWN_SERVER_ERROR).
