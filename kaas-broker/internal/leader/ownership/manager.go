@@ -11,7 +11,6 @@ import (
 	"github.com/rs/zerolog"
 	"go.opentelemetry.io/otel/trace"
 	"go.opentelemetry.io/otel/trace/noop"
-	"golang.org/x/sync/semaphore"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
@@ -110,7 +109,7 @@ type Manager struct {
 	stop    context.CancelFunc
 	work    sync.WaitGroup
 
-	handovers *semaphore.Weighted // see awaitHandoverTurn
+	handovers handoverQueue
 
 	mu           sync.Mutex
 	closed       bool
@@ -148,7 +147,7 @@ func New(o Options) *Manager {
 		options: o, entries: make(map[assignment.Key]*entry), topics: make(map[uuid.UUID]*catalog.Topic), departing: make(map[uuid.UUID]chan struct{}),
 		arrived: make(chan struct{}), queues: make(map[string]*queue), lines: make(map[string]*line), orphaned: make(map[uuid.UUID]struct{}),
 		moved: make(chan struct{}, 1), orphansFound: make(chan struct{}, 1), unbinding: make(map[uuid.UUID]chan struct{}),
-		leading: make(chan struct{}, 1), handovers: semaphore.NewWeighted(handoverBudget),
+		leading: make(chan struct{}, 1),
 	}
 	m.ctx, m.stop = context.WithCancel(context.Background())
 	return m

@@ -15,7 +15,7 @@ import (
 
 const (
 	// handoverBudget bounds the bytes of the manifests that change their leader together.
-	handoverBudget = 192 << 10
+	handoverBudget = 144 << 10
 	// smallManifest is the size in bytes below which a partition's age costs nothing.
 	smallManifest = 8 << 10
 	// longReplay is the number of records from which a slot's replay delays takeovers.
@@ -47,8 +47,8 @@ func (m *Manager) LimitPacing(deadline time.Time) {
 	m.pacingEnds = time.Now().Add(time.Until(deadline) / 5)
 }
 
-// awaitHandoverTurn delays the handover of an old partition, which is served meanwhile. Its turn
-// lasts until the next leader serves it. A large slot follows the partitions of its step.
+// awaitHandoverTurn delays the handover of an old partition, which is served meanwhile. A large
+// slot follows the partitions of its step.
 func (m *Manager) awaitHandoverTurn(ctx context.Context, k assignment.Key, epoch storage.Epoch) {
 	m.mu.Lock()
 	e := m.ledAtLocked(k, epoch)
@@ -57,7 +57,7 @@ func (m *Manager) awaitHandoverTurn(ctx context.Context, k assignment.Key, epoch
 		return
 	}
 	p := e.partition
-	m.work.Add(1) // Shutdown waits, so the turn's goroutine may start
+	m.work.Add(1) // Shutdown waits, so runTurns may start
 	m.mu.Unlock()
 	defer m.work.Done()
 	limit := maxHandoverDelay
@@ -67,25 +67,15 @@ func (m *Manager) awaitHandoverTurn(ctx context.Context, k assignment.Key, epoch
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	defer context.AfterFunc(m.ctx, cancel)()
-	size := p.ManifestSize()
-	budgets := max(size/handoverBudget, 1)
-	turns := min(budgets, maxTurns)
-	switch weight := min(size, handoverBudget); {
+	switch size := p.ManifestSize(); {
+	case m.options.Plan == nil:
 	case k.IsSlot() && replayLength(p) >= longReplay:
-		if retry.Sleep(ctx, 2*requestTime) == nil && m.handovers.Acquire(ctx, handoverBudget) == nil {
-			m.handovers.Release(handoverBudget)
+		// The requests for the step's partitions may still be under way.
+		if retry.Sleep(ctx, requestTime) == nil {
+			m.queueHandover(ctx, &queuedHandover{key: k, epoch: epoch})
 		}
-	case weight < smallManifest || m.options.Plan == nil:
-	// Larger partitions go first, because all that are left at the limit go together.
-	case retry.Sleep(ctx, requestTime/time.Duration(budgets)) == nil && m.handovers.Acquire(ctx, weight) == nil:
-		m.work.Go(func() {
-			defer m.handovers.Release(weight)
-			turn, end := context.WithTimeout(m.ctx, maxTurn*time.Duration(turns))
-			defer end()
-			if m.awaitPlan(turn, func() bool { return m.options.Plan.Epoch(k) > int32(epoch) }) == nil {
-				_ = retry.Sleep(turn, requestTime)
-			}
-		})
+	case size >= smallManifest:
+		m.queueHandover(ctx, &queuedHandover{key: k, epoch: epoch, size: size})
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 )
 
 // manyProducers make a manifest that takes a whole turn, and a slot with a long replay.
-const manyProducers = 3000
+const manyProducers = 2200
 
 // plannedWithSlot is planned with one slot, and counts the calls of OnLeaderChange.
 func plannedWithSlot(t *testing.T, test func(b *bench, p *plan, changes *atomic.Int32)) {
@@ -134,6 +134,35 @@ func TestLargestManifestGoesFirstWithALongerTurn(t *testing.T) {
 		}
 		if requests.Wait(); released[0].Sub(released[1]) != 1200*time.Millisecond {
 			b.t.Errorf("the smaller one followed after %v, want three turns", released[0].Sub(released[1]))
+		}
+	})
+}
+
+func TestTurnsDoNotOverlap(t *testing.T) {
+	plannedWithSlot(t, func(b *bench, p *plan, _ *atomic.Int32) {
+		topic := b.publish("events", 3)
+		var epochs []storage.Epoch
+		for i := range int32(3) {
+			p.assign(key(topic, i), true)
+			led := b.led(topic, i)
+			addProducers(b.t, led, manyProducers/10)
+			epochs = append(epochs, led.Epoch())
+			p.assign(key(topic, i), false)
+		}
+		var released [3]time.Duration
+		var requests sync.WaitGroup
+		began := time.Now()
+		for i, arrival := range []time.Duration{0, 10 * time.Millisecond, 100 * time.Millisecond} {
+			requests.Go(func() {
+				time.Sleep(arrival)
+				if err := b.Release(b.t.Context(), key(topic, int32(i)), epochs[i]); err != nil {
+					b.t.Error(err)
+				}
+				released[i] = time.Since(began)
+			})
+		}
+		if requests.Wait(); released[0] != released[1] || released[2] < released[0]+400*time.Millisecond {
+			b.t.Errorf("released after %v, want two together, and the third after their turn", released)
 		}
 	})
 }
