@@ -25,6 +25,8 @@ const (
 	// librdkafkaRefresh is how often that library asks about partitions without a leader.
 	librdkafkaRefresh = time.Second
 	crashMemory       = 3 * librdkafkaRefresh
+	// idleHold is for partitions without a reported load: their traffic may be newer than the report.
+	idleHold = time.Second
 )
 
 // awaitLeaders holds a Metadata request while a busy partition of its topics fails over. franz-go
@@ -48,19 +50,34 @@ func (h *Handlers) awaitLeaders(ctx context.Context, conn *protocol.Conn, wanted
 	defer cancel()
 	topics := h.knownTopics(wanted)
 	var silent []int32
+	var idleUntil time.Time
 	if software == franzGo {
 		silent = h.silentLeaders(ctx, topics)
+		idleUntil = h.lastFailure(silent).Add(idleHold)
 	}
 	for _, topic := range topics {
 		for partition := int32(0); partition < topic.Partitions; {
 			led := h.Cluster.Leader(topic, partition)
-			if failsOver := led.Leader == NoBroker && led.Busy; !failsOver && !slices.Contains(silent, led.Leader) {
+			failsOver := led.Leader == NoBroker && (led.Busy || time.Now().Before(idleUntil))
+			if !failsOver && !slices.Contains(silent, led.Leader) {
 				partition++
 			} else if retry.Sleep(ctx, metadataHoldRecheck) != nil {
 				return
 			}
 		}
 	}
+}
+
+func (h *Handlers) lastFailure(silent []int32) (last time.Time) {
+	if len(silent) > 0 {
+		return time.Now()
+	}
+	for _, b := range h.Cluster.Brokers() {
+		if b.Fenced && h.CrashedAt != nil && h.CrashedAt(b.NodeID).After(last) {
+			last = h.CrashedAt(b.NodeID)
+		}
+	}
+	return last
 }
 
 // knownTopics returns each topic once, however often a request names it.

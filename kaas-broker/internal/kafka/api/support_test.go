@@ -60,6 +60,7 @@ type bench struct {
 	coordinated    *coordinator.Coordinator
 	groups         api.Groups
 	transactions   api.Transactions
+	handlers       *api.Handlers
 	rows           map[int16]protocol.API
 	ledger         *assignment.Ledger
 	policies       policies
@@ -205,7 +206,7 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 	}
 	apps := streamsapps.New()
 	running.Go(func() { _ = apps.Run(ctx) })
-	handlers := api.New(api.Deps{
+	b.handlers = api.New(api.Deps{
 		RefreshCatalog: s.refreshCatalog,
 
 		Catalog: b.catalog, Partitions: partitions, Topics: b.topics, Groups: b.groups, Transactions: b.transactions, ProducerIDs: ids, Config: &s.config,
@@ -216,7 +217,7 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 		SharePartitions: s.sharePartitions, ShareSessions: s.shareSessions, Limits: s.limits, StreamsApps: apps,
 	})
 	b.rows = map[int16]protocol.API{}
-	for _, row := range handlers.Table().APIs() {
+	for _, row := range b.handlers.Table().APIs() {
 		b.rows[row.Key] = row
 	}
 	return b
