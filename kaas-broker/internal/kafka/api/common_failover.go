@@ -29,7 +29,7 @@ const (
 	idleHold = time.Second
 )
 
-// awaitLeaders holds a Metadata request while a busy partition of its topics fails over. franz-go
+// awaitLeaders holds a Metadata request while a partition of its topics fails over. franz-go
 // asks on a connection that carries no records, so it also waits for a leader that is about to be
 // fenced. librdkafka waits only after a crash, and no longer than it would for its next refresh.
 func (h *Handlers) awaitLeaders(ctx context.Context, conn *protocol.Conn, wanted []kmsg.MetadataRequestTopic) {

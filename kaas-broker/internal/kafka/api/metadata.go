@@ -15,8 +15,9 @@ package api
 //     UNKNOWN_TOPIC_OR_PARTITION at first).
 //   - If auto-creation fails, the error says why (Kafka: UNKNOWN_TOPIC_OR_PARTITION forever, even
 //     for a colliding name).
-//   - If a leader has just failed, franz-go is answered once its partitions have new leaders, or
-//     after 2 s, for idle ones 1 s (Kafka: at once). It would not ask again for 5 s.
+//   - If a leader has just failed, franz-go is answered once its busy partitions have new leaders,
+//     or after 2 s (Kafka: at once). It would not ask again for 5 s. For 1 s after a crash, idle
+//     ones count too.
 //   - For librdkafka, a crashed broker stays listed for 3 s after it is fenced, and meanwhile
 //     the response waits up to 1 s for the busy partitions.
 //   - Replicas and ISR are the leader and brokers that can take over. They hold no copies.

@@ -46,7 +46,7 @@ func (m *Manager) queueHandover(ctx context.Context, h *queuedHandover) {
 	}
 }
 
-// runTurns begins a turn only after the new leaders serve all partitions of the last one. A
+// runTurns begins a turn when all partitions of the last one are served, or it has timed out. A
 // consumer validates its moved partitions in one request, so overlapping turns would add up.
 func (m *Manager) runTurns() {
 	_ = retry.Sleep(m.ctx, requestTime) // the requests of one step arrive about together
