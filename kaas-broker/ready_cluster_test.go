@@ -42,6 +42,7 @@ func (f *faulty) expectReadyDuring(event func(), nodes ...*node) {
 }
 
 func TestBrokersStayReadyWhileATopicIsCreated(t *testing.T) {
+	testtier.NightlyWithRace(t)
 	testtier.Change(t)
 	playFaulty(t, 3, nil, func(f *faulty) {
 		f.limitCalls(3000)
@@ -54,6 +55,7 @@ func TestBrokersStayReadyWhileATopicIsCreated(t *testing.T) {
 }
 
 func TestBrokersStayReadyWhileOneLeaves(t *testing.T) {
+	testtier.NightlyWithRace(t)
 	for name, test := range map[string]struct{ controller, killed bool }{
 		"a broker stops": {}, "the controller stops": {controller: true},
 		"a broker is killed": {killed: true}, "the controller is killed": {controller: true, killed: true},

@@ -114,6 +114,7 @@ func TestRollingRestartKeepsAProducerWriting(t *testing.T) {
 }
 
 func TestShutdownOnASlowFileServerMovesFewPartitionsAtATime(t *testing.T) {
+	testtier.NightlyWithRace(t)
 	testtier.Change(t)
 	for name, test := range map[string]struct {
 		perBroker  int

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
@@ -218,6 +219,7 @@ func TestSnapshotKeepsATopicThatIsDeletedBeforeItsLinks(t *testing.T) {
 }
 
 func TestSnapshotsAreRemovedBesideAVolumeThatHangs(t *testing.T) {
+	testtier.NightlyWithRace(t)
 	var hangs atomic.Bool
 	var released chan struct{}
 	playSnapshots(t, 3, func(f *faulty) {
