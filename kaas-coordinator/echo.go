@@ -89,6 +89,13 @@ type echo struct {
 	lastFull    time.Time
 	failed      []OffsetChange
 	unsent      []string // the groups that a full echo has yet to send
+	// hidden has the keys with offsets of a former topic, by the topic that has its name.
+	hidden map[namesake]map[slot.Key]struct{}
+}
+
+type namesake struct {
+	name string
+	id   uuid.UUID
 }
 
 // startEcho returns a function that waits for the echo, which ends when the leadership is closed.
@@ -143,7 +150,14 @@ func (e *echo) due() []slot.Key {
 	case destination != e.destination || time.Since(e.lastFull) >= fullEchoInterval:
 		// Failed removals are given up, so that a long outage does not fill the memory with them.
 		e.destination, e.lastFull, failed = destination, time.Now(), nil
-		e.unsent = e.led.groupIDs()
+		e.unsent, e.hidden = e.led.groupIDs(), map[namesake]map[slot.Key]struct{}{}
+	}
+	// A restore can bring their topic back without a change of the offsets.
+	for topic, hidden := range e.hidden {
+		if id, known := e.topicID(topic.name); known && id != topic.id {
+			maps.Copy(keys, hidden)
+			delete(e.hidden, topic)
+		}
 	}
 	e.addUnsent(keys)
 	for i := range failed {
@@ -173,8 +187,16 @@ func (e *echo) changeOf(key slot.Key) OffsetChange {
 	change := OffsetChange{Kind: OffsetRemoved, Group: key.ID, Partition: offset.Partition{Topic: key.Topic, Partition: key.Partition}}
 	if g := e.led.groups[key.ID]; g != nil {
 		id, _ := e.topicID(key.Topic) // a topic that is not known here may only be new
-		if committed, found := g.offsets.Get(change.Partition, id); found {
+		committed, found := g.offsets.Get(change.Partition, id)
+		if found {
 			change.Kind, change.Committed = OffsetCommitted, committed
+		}
+		if versions := len(g.offsets.Versions(change.Partition)); versions > 1 || versions == 1 && !found {
+			topic := namesake{key.Topic, id}
+			if e.hidden[topic] == nil {
+				e.hidden[topic] = map[slot.Key]struct{}{}
+			}
+			e.hidden[topic][key] = struct{}{}
 		}
 	}
 	return change

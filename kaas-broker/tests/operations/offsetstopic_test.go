@@ -36,8 +36,7 @@ func (o *observer) offsetsTopic() error {
 		for i, p := range t.Partitions {
 			for group, want := range p.Positions {
 				got, found := echoed[kmsg.OffsetCommitKey{Version: 1, Group: group, Topic: name, Partition: int32(i)}]
-				// The offsets of a restored topic return within the hour, if a namesake has hidden them.
-				if hidden := got == -1 && o.softDeletes; !o.view.Groups[group].Share && !hidden && (!found || got != want) {
+				if !o.view.Groups[group].Share && (!found || got != want) {
 					return fmt.Errorf("%s has the offset %d (%t) for %.40s in %s/%d, want %d", catalog.OffsetsTopic, got, found, group, name, i, want)
 				}
 			}

@@ -78,8 +78,8 @@ type site struct {
 	ids       map[string][16]byte // of the topics at the last observation
 	app       application
 
-	echoes, softDeletes bool // it has the offsets topic, and soft deletion
-	offsetsTopicID      string
+	echoes         bool // it has the offsets topic
+	offsetsTopicID string
 }
 
 // newWorld reads the first line of a script, such as: cluster: seed=1 brokers=3 soft-deletion=3s
@@ -110,7 +110,7 @@ func newWorld(t *testing.T, header string) *world {
 		o.Settings = append(o.Settings, "kaas.commit.interval.ms=1")
 	}
 	w.here = newSite(t, o)
-	w.here.echoes, w.here.softDeletes = options["offsets-topic"] != "", setup.SoftDeletion > 0
+	w.here.echoes = options["offsets-topic"] != ""
 	w.here.remote = setup.Remote
 	w.machine = w.here.Machine()
 	w.machine["/backup"] = vfs.NewMem(0)
