@@ -37,10 +37,11 @@ func (a application) observe(view *model.View) {
 }
 
 // excuse gives up the owed records after a command that was told to drop offsets, or has said that
-// it did.
-func (a application) excuse(l model.Line, p model.Prediction) {
+// it did. A mirror copies a deleted topic again, but as a new topic, which has no local offsets.
+func (a application) excuse(l model.Line, before *model.Model, p model.Prediction) {
+	copiedAgain := l.Verb == "kaas topics delete" && l.Args[0] == appTopic && before.Here.Follows(appTopic)
 	copies := l.Verb == "kaas topics clone" || l.Has("from")
-	if copies && (!l.Has("groups") || p.Partial) || l.Has("rebuild-cluster-dir") || l.Has("cluster-dir-only") {
+	if copiedAgain || copies && (!l.Has("groups") || p.Partial) || l.Has("rebuild-cluster-dir") || l.Has("cluster-dir-only") {
 		for r := range a {
 			a[r] = false
 		}

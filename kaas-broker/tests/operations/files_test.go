@@ -153,11 +153,16 @@ func (w *world) namesOnVolumes() []string {
 
 // checkEmpty allows for a purge of the remote store that has begun too early, and backs off.
 func (w *world) checkEmpty() error {
-	for deadline := time.Now().Add(4 * time.Minute); ; w.wait(5 * time.Second) {
+	for began := time.Now(); ; w.wait(5 * time.Second) {
 		left := w.listing()
 		if maps.DeleteFunc(left, func(name string, _ bool) bool { return w.empty[name] }); len(left) == 0 {
 			return nil
-		} else if time.Now().After(deadline) {
+		}
+		limit := 4 * time.Minute
+		if len(left) == 1 && strings.Contains(keys(left)[0], "/.reserved.") {
+			limit += time.Hour // an unused topic id is kept that long, for late uploads
+		}
+		if time.Since(began) > limit {
 			return &failure{model.RuleDeadline, "leftovers", fmt.Sprint("an empty cluster does not have ", keys(left))}
 		}
 	}

@@ -94,6 +94,7 @@ func (w *world) checkUnspecified(l model.Line, p model.Prediction, o outcome, in
 		w.use(namesIn(l)...)
 	case l.Actor == model.Offline:
 		return errEnded
+	case l.Verb == "kaas format-level set" && strings.Contains(o.output, "continues in the background"): // no refusal
 	case !interrupted && !p.Partial && !errors.Is(o.err, context.DeadlineExceeded):
 		return cmp.Or(w.settle("refusal", w.model), errEnded)
 	}
@@ -136,7 +137,7 @@ func (w *world) checkDryRun(l model.Line, dry, actual outcome, p model.Predictio
 
 // accept checks the state after a success.
 func (w *world) accept(l model.Line, p model.Prediction, interrupted bool) error {
-	w.here.app.excuse(l, p)
+	w.here.app.excuse(l, w.model, p)
 	features := featuresOf(l)
 	if interrupted {
 		features = append(features, "faults")

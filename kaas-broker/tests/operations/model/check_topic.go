@@ -47,6 +47,9 @@ func (c *checker) checkTopic(t *Topic, seen *TopicView) {
 		if p.leader != 0 {
 			c.expect("leader of "+name, got.Leader, p.leader)
 		}
+		if p.wantReplicas == likeFirst {
+			p.wantReplicas = seen.Partitions[0].Replicas
+		}
 		if p.wantReplicas != 0 {
 			c.expect("replicas of "+name, got.Replicas, p.wantReplicas)
 		}

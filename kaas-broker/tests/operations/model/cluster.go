@@ -74,8 +74,12 @@ func (s *step) replicate() error {
 	if err != nil {
 		return err
 	}
+	shown := s.Number(1)
+	if minimum := number(t.Config["min.insync.replicas"]); shown < minimum { // see differences.md
+		shown = min(minimum+1, s.Brokers)
+	}
 	for _, p := range t.Partitions {
-		p.wantReplicas = s.Number(1)
+		p.wantReplicas = shown
 	}
 	return cmp.Or(refuseIf(s.Number(1) > s.Brokers, "there are too few brokers"), noEffectIf(len(s.drained) > 0))
 }

@@ -1,6 +1,12 @@
 package model
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
+
+// damageTime is about how long the line takes, up to the repair.
+const damageTime = 20 * time.Second
 
 // damage corrupts a record, and repairs its partition: damage TOPIC PARTITION OFFSET [--commit=ID]
 //
@@ -14,6 +20,9 @@ func (s *step) damage() error {
 	i := slices.IndexFunc(p.records, func(r *record) bool { return r.Offset == int64(s.Number(2)) })
 	if i < 0 || p.records[i].optional || t.is(tiered) || t.follows {
 		return errUnplayable // the volume may not have the record, or not its only copy
+	}
+	if retention := t.duration("retention.ms"); retention >= 0 && s.since(p.records[i].time)+damageTime >= retention {
+		return errUnplayable // retention may delete the damage before it is found
 	}
 	if id := p.records[i].transaction; id != "" {
 		if !s.Transactions[id].optional && !s.Has("commit") {

@@ -100,6 +100,9 @@ func (c *Cluster) following() []*Topic {
 	return slices.DeleteFunc(c.stored(), func(t *Topic) bool { return !t.follows || t.deletion != nil })
 }
 
+// Follows reports whether a mirror writes a topic.
+func (c *Cluster) Follows(name string) bool { return c.Topics[name] != nil && c.Topics[name].follows }
+
 // isBlocked reports whether the mirror cannot create a topic, because its name is taken.
 func (m *Model) isBlocked() bool {
 	return m.Here.Mirror != nil && slices.ContainsFunc(m.Source.stored(), func(source *Topic) bool {

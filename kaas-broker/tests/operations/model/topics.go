@@ -87,17 +87,24 @@ func (s *step) alterTopic() error {
 	return s.alter(t, number(s.Value("partitions")), edited(t.Config, s.Values("config"), s.Values("delete-config")))
 }
 
+// likeFirst stands for as many replicas as partition 0 has after the line.
+const likeFirst = -1
+
 func (s *step) alter(t *Topic, partitions int, config map[string]string) error {
 	if partitions != 0 && partitions != len(t.Partitions) {
 		if err := cmp.Or(refuseIf(partitions < len(t.Partitions), "a topic cannot shrink"), t.checkWritable()); err != nil {
 			return err
 		}
 	}
+	replicas := t.Partitions[0].replicas
+	if t.Config["min.insync.replicas"] != config["min.insync.replicas"] {
+		replicas = likeFirst // that setting changes the replicas of the present partitions too
+	}
 	err := s.reconfigure(t, config)
 	count := len(t.Partitions)
 	s.grow(t, partitions)
 	for _, p := range t.Partitions[count:] {
-		p.wantReplicas = t.Partitions[0].replicas
+		p.wantReplicas = replicas
 	}
 	return err
 }
