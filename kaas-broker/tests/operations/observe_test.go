@@ -175,7 +175,7 @@ func (o *observer) lists() error {
 		}
 		for _, g := range groups.Groups {
 			seen := &model.GroupView{Share: g.ProtocolType == "share", HasMembers: g.GroupState != "Empty", Type: g.GroupType}
-			if o.view.Groups[g.Group] = seen; seen.Type == model.Streams && o.view.Level >= model.StreamsLevel {
+			if o.view.Groups[g.Group] = seen; seen.Type == model.Streams && o.view.Level >= model.StreamsLevel && !o.downgrading {
 				if seen.Streams, err = o.streamsGroup(node, g.Group); err != nil {
 					return err
 				}

@@ -95,6 +95,10 @@ func (w *world) checkUnspecified(l model.Line, p model.Prediction, o outcome, in
 	case l.Actor == model.Offline:
 		return errEnded
 	case l.Verb == "kaas format-level set" && strings.Contains(o.output, "continues in the background"): // no refusal
+		w.here.downgrading = true
+		if strings.Contains(o.output, "format level: lowered") {
+			return &failure{"outcome", "output", "it calls an unfinished downgrade done:\n" + o.output}
+		}
 	case !interrupted && !p.Partial && !errors.Is(o.err, context.DeadlineExceeded):
 		return cmp.Or(w.settle("refusal", w.model), errEnded)
 	}

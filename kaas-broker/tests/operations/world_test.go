@@ -79,6 +79,7 @@ type site struct {
 	app       application
 
 	echoes         bool // it has the offsets topic
+	downgrading    bool // it still shows its format level, but has withdrawn that level's requests
 	offsetsTopicID string
 }
 

@@ -104,7 +104,9 @@ func (c *Client) SetFormatLevel(ctx context.Context, level int16, unsafe, dryRun
 	o.finish(dryRun, err)
 	// A change that outlasts the request goes on deleting.
 	if o.addLosses(losses, shareGroups); err != nil {
-		o.Done = !dryRun && len(o.Changes) > 0
+		if o.Done = !dryRun && len(o.Changes) > 0; o.Done {
+			o.Action = Altered // the level is not lowered yet
+		}
 	} else if update.UpgradeType == unsafeDowngrade && !known {
 		o.Warnings = append(o.Warnings, "the active controller is of an earlier release, and does not list the share groups and settings that this deletes")
 	}
