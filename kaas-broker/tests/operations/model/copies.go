@@ -64,6 +64,9 @@ func (s *step) directories(text string) (*Snapshot, error) {
 func (s *step) clone() error {
 	name, target, from := s.Args[0], s.Args[1], deepCopy(s.Cluster)
 	err := cmp.Or(s.needs("topic", name, "read"), s.needs("topic", target, "create", "write"))
+	if s.Has("groups") { // as for any commit of offsets
+		err = cmp.Or(err, s.needs("topic", target, "read"))
+	}
 	if s.Has("snapshot") {
 		snapshot := s.Snapshots[s.Value("snapshot")]
 		if snapshot == nil {
