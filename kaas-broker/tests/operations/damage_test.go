@@ -43,6 +43,9 @@ func (w *world) damage(ctx context.Context, l model.Line) outcome {
 	for _, user := range append([]string{model.Admin}, model.Users...) { // the lost batch may have had their last sequence number
 		delete(w.here.producers, user)
 	}
+	if topic == "__coordinator" { // alone, that name means the coordinator partitions
+		topic = "topic:" + topic
+	}
 	o := w.run(ctx, w.here, model.Admin, "", "repair-partition", "--", topic, l.Args[1])
 	if o.err == nil && !reportsLoss(o.output, offset) {
 		o.err = &failure{"outcome", "output", "it does not name the lost offset:\n" + o.output}
