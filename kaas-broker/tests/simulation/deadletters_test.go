@@ -20,10 +20,8 @@ const letterTopic = "dlq.steady"
 
 func playDeadLetters(t *testing.T, seed uint64) {
 	q := &workQueue{random: rand.New(rand.NewPCG(seed, 1191))}
-	q.run = &run{t: t, seed: seed, cluster: New(t, seed, 3,
-		milliseconds("group.share.record.lock.duration.ms", shareLock), "group.share.min.record.lock.duration.ms=1000",
-		"group.share.partition.max.record.locks=100", "log.retention.ms=-1", "errors.deadletterqueue.auto.create.topics.enable=true",
-	)}
+	settings := append(shareSettings(), "errors.deadletterqueue.auto.create.topics.enable=true")
+	q.run = &run{t: t, seed: seed, cluster: New(t, seed, 3, settings...)}
 	defer func() {
 		if q.cluster.End(); t.Failed() {
 			t.Log(q.cluster.History())

@@ -35,12 +35,18 @@ type workQueue struct {
 	alsoStrike func() int
 }
 
-func playShareGroup(t *testing.T, seed uint64) {
-	q := &workQueue{random: rand.New(rand.NewPCG(seed, 932)), unsynced: seed%3 == 0}
-	settings := []string{
+// shareSettings has the highest delivery limit, because consumeAll requires that a worker processes
+// every record. Releases, expired locks and lost connections can use up the default of five.
+func shareSettings() []string {
+	return []string{
 		milliseconds("group.share.record.lock.duration.ms", shareLock), "group.share.min.record.lock.duration.ms=1000",
 		"group.share.delivery.count.limit=10", "group.share.partition.max.record.locks=100", "log.retention.ms=-1",
 	}
+}
+
+func playShareGroup(t *testing.T, seed uint64) {
+	q := &workQueue{random: rand.New(rand.NewPCG(seed, 932)), unsynced: seed%3 == 0}
+	settings := shareSettings()
 	if q.unsynced {
 		settings = append(settings, "log.flush.interval.messages=1000")
 	}
