@@ -4,8 +4,8 @@
 // The process is built with three changes to the runtime of Go (runtime.go), which no released code
 // has:
 //
-//   - It starts with the same random numbers each time. They decide the order of maps and which
-//     case of a select goes first.
+//   - Goroutines get the same random numbers each time, on any thread. Those decide the order of
+//     maps, of simultaneous timers, and of the cases of a select.
 //   - A goroutine that waits for a lock lets virtual time advance. In a bubble that holds a whole
 //     cluster, locks are held over file calls that take time or hang.
 //   - For the first minute, no goroutine loses the processor for running long or for a system call.
@@ -13,5 +13,5 @@
 //
 // It also has one processor for goroutines, no preemption, and seeded randomness for cryptography.
 // What is left to chance is the start of the process, and whatever is done by real time. On a busy
-// machine, about one run in ten still differs from the others.
+// machine, about one run in twenty still differs from the others.
 package bubble

@@ -2,7 +2,9 @@ package bubble
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -18,6 +20,18 @@ type Change struct{ File, Old, New string }
 // ofRuntime are relative to the runtime's folder.
 var ofRuntime = []Change{
 	{"rand.go", "\tglobalRand.state.Init(*seed)\n", "\t*seed = [32]byte{1}\n\tglobalRand.state.Init(*seed)\n"},
+	// Goroutines share one pair of generators instead of using their thread's. New threads and
+	// contended runtime locks do not draw from those, since their number depends on the load.
+	{"rand.go", "\tmp.cheaprand = rand()\n}\n", "\tmp.cheaprand = seed[0]\n}\nvar seeded m\n"},
+	{"rand.go", "globalRand.init = true", "globalRand.init = true; seeded.chacha8.Init64([4]uint64{1})"},
+	{"rand.go", "c := &mp.chacha8", "c := &mp.chacha8; if getg() == mp.curg { c = &seeded.chacha8 }"},
+	{
+		"rand.go", "func cheaprand() uint32 {\n\tmp := getg().m",
+		"func cheaprand() uint32 {\n\tmp := getg().m; if getg() == mp.curg && mp.locks == 0 { mp = &seeded }",
+	},
+	{"time.go", "t.rand = cheaprand()", "t.rand = rand32()"},
+	// The scheduler polls its global queue at every 61st tick.
+	{"synctest.go", "\tgp.bubble = bubble\n", "\tgp.bubble = bubble\n\tgp.m.p.ptr().schedtick = 0\n"},
 	{"proc.go", "if retake(now) != 0 {", "if now-runtimeInitTime > 60e9 && retake(now) != 0 {"},
 	{
 		"runtime2.go", "var isIdleInSynctest = [len(waitReasonStrings)]bool{\n",
@@ -42,7 +56,7 @@ func build(ctx context.Context, dir string, further ...Change) (program string, 
 	replaced := map[string]string{}
 	for _, c := range ofRuntime {
 		original := filepath.Join(strings.TrimSpace(string(output)), "src", "runtime", c.File)
-		if replaced[original], err = c.make(original, kept); err != nil {
+		if replaced[original], err = c.make(cmp.Or(replaced[original], original), kept); err != nil {
 			return "", fmt.Errorf("package bubble does not fit %s: %w", runtime.Version(), err)
 		}
 	}
@@ -63,14 +77,15 @@ func build(ctx context.Context, dir string, further ...Change) (program string, 
 	if err := write(overlay, text); err != nil {
 		return "", err
 	}
-	command := exec.CommandContext(ctx, "go", "test", "-c", "-vet", "off", "-tags", "synctests", "-overlay", overlay, "-o", program, ".")
+	command := exec.CommandContext(ctx, "go", "test", "-c", "-vet", "off", "-ldflags=-w", "-tags", "synctests", "-overlay", overlay, "-o", program, ".")
+	command.Env = append(os.Environ(), "GOGC=400") // the compiler is faster with a larger heap
 	if output, err := command.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("go test -c: %w\n%s", err, output)
 	}
 	return program, nil
 }
 
-// make writes the changed file into a folder.
+// make writes the changed file into a folder. Its name is its hash, since builds share the folder.
 func (c Change) make(original, into string) (changed string, err error) {
 	source, err := os.ReadFile(original)
 	if err != nil {
@@ -79,8 +94,9 @@ func (c Change) make(original, into string) (changed string, err error) {
 	if count := bytes.Count(source, []byte(c.Old)); count != 1 {
 		return "", fmt.Errorf("%s has %d times what is to be changed: %q", original, count, c.Old)
 	}
-	changed = filepath.Join(into, filepath.Base(original))
-	return changed, write(changed, bytes.Replace(source, []byte(c.Old), []byte(c.New), 1))
+	source = bytes.Replace(source, []byte(c.Old), []byte(c.New), 1)
+	changed = filepath.Join(into, fmt.Sprintf("%x.go", sha256.Sum256(source)))
+	return changed, write(changed, source)
 }
 
 // write replaces a file at once: other builds may read it.
