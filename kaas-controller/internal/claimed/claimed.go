@@ -2,6 +2,7 @@
 package claimed
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -13,22 +14,41 @@ import (
 // Write replaces a file durably, and then checks the claim. A lost claim outranks a failed write:
 // the new controller removes the old one's temporary file, and clients must retry on the new one.
 //
-// A write that has left the file as it was is tried once more. The check may have waited for the
-// file server, and the directory's owner may have released a reserve of space. A later failure is
-// never repeated: a rename that reports an error can still take effect, after a newer one.
+// A failed write is tried once more. The check may have waited for the file server, and the
+// directory's owner may have released a reserve of space. No write follows a rename that has only
+// reported errors: it can still take effect, after a newer one.
 func Write(dir vfs.Dir, name string, data []byte, check func() error) error {
-	if err := attempt(dir, name, data, check); !errors.Is(err, vfs.ErrNotReplaced) {
-		return err
+	var writeErr, syncErr error
+	for range 2 {
+		attempt := &renameRetrier{Dir: dir, check: check}
+		writeErr = vfs.WriteFileAtomic(attempt, name, data)
+		switch err := check(); {
+		case writeErr == nil || errors.Is(err, clusterdir.ErrFenced):
+			return err
+		case attempt.renamed:
+			syncErr = writeErr // the file has changed, so ErrNotReplaced is no longer true
+		case !errors.Is(writeErr, vfs.ErrNotReplaced):
+			return writeErr
+		}
 	}
-	return attempt(dir, name, data, check)
+	return cmp.Or(syncErr, writeErr)
 }
 
-func attempt(dir vfs.Dir, name string, data []byte, check func() error) error {
-	writeErr := vfs.WriteFileAtomic(dir, name, data)
-	if err := check(); writeErr == nil || errors.Is(err, clusterdir.ErrFenced) {
-		return err
+// renameRetrier repeats a failed rename once, if the claim holds. Each rename is atomic, and only
+// the claim's holder writes the target. The source's name is never used again, so after a success
+// a delayed first rename finds no source.
+type renameRetrier struct {
+	vfs.Dir
+	check   func() error
+	renamed bool
+}
+
+func (r *renameRetrier) Rename(from, to string) error {
+	err := r.Dir.Rename(from, to)
+	if r.renamed = err == nil || r.check() == nil && r.Dir.Rename(from, to) == nil; r.renamed {
+		return nil
 	}
-	return writeErr
+	return err
 }
 
 // CheckEpoch refuses a writer whose epoch is below the stored one: its file would never be read.
