@@ -167,6 +167,11 @@ import "os"
 
 func main() {
 	if os.Args[1] == "dump" {
+		if os.Args[2] == "index" {
+			println("Flags:\n      --sparse")
+			return
+		}
+		println("Usage: kaas-log dump index")
 		println("Flags:\n  -o, --output FORMAT  see --other\n      --all\n       --example")
 		return
 	}
@@ -179,7 +184,8 @@ func main() {
 	r.write(file, program)
 	r.expect("update")
 	r.write(file, strings.Replace(program, `"dump" {`, `"gone" {`, 1))
-	r.expect("names", "removed: flag kaas-log dump --all", "removed: flag kaas-log dump --output", "removed: flag kaas-log dump -o")
+	r.expect("names", "removed: command kaas-log dump index", "removed: flag kaas-log dump --all", "removed: flag kaas-log dump --output",
+		"removed: flag kaas-log dump -o", "removed: flag kaas-log dump index --sparse")
 }
 
 func TestIncompatibleGoChangeNeedsAnException(t *testing.T) {

@@ -48,9 +48,7 @@ func readCommand(ctx context.Context, program string, words []string, found name
 	}
 	found.add("command", command)
 	for _, subcommand := range parseHelp(command, string(help), found) {
-		if len(words) > 0 { // a verb, as in `kaas users add`, has the help of its subcommand
-			found.add("command", command, subcommand)
-		} else if err := readCommand(ctx, program, []string{subcommand}, found); err != nil {
+		if err := readCommand(ctx, program, append(slices.Clip(words), subcommand), found); err != nil {
 			return err
 		}
 	}
