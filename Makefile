@@ -171,7 +171,7 @@ suite-race: dependencies ## The unit tests with the race detector, which needs a
 # longest, and starts first.
 suite-clients: client-suites build ## Real Kafka clients against bin/kaas
 	cd kaas-broker/tests && KAAS_BIN=$${KAAS_BIN:-$(ROOT)/bin/kaas} KAAS_REQUIRE_CLIENTS=1 GOWORK=auto ../../$(TIMED) clients \
-		go test -count 1 -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout $(if $(WHOLE),4h,30m) $(CLIENTS) ./upgrade ./...
+		go test -count 1 -p $$(($$(getconf _NPROCESSORS_ONLN) + $(if $(WHOLE),1,2))) -timeout $(if $(WHOLE),4h,30m) $(CLIENTS) ./upgrade ./...
 
 suite-apache: $(APACHE)/tests.txt build ## Apache Kafka's integration tests against bin/kaas; TESTS=sample or TESTS=CLASS selects
 	@scripts/dependencies.sh ip=iproute2 unshare=util-linux mount=mount hostname=hostname
