@@ -25,6 +25,16 @@ func hasSettled(row assignment.Broker) bool {
 	return row.State == assignment.Alive && row.Standby == ""
 }
 
+// markSettling records the wait of a broker whose session has ended right after its first report.
+// Without a standby reason, the next controller would take it as settled.
+func (o *Office) markSettling() {
+	for _, b := range o.brokers {
+		if !b.available() && b.settling() && hasSettled(b.Broker) {
+			b.Standby, o.changed = assignment.Settling, true
+		}
+	}
+}
+
 // endSettling ends the wait of all settling brokers in one step, once they must lead. Otherwise the
 // first of them to finish would get every partition.
 func (o *Office) endSettling(now time.Time) {

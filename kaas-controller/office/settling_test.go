@@ -53,3 +53,16 @@ func TestPartitionsWaitInTheirRackForASettlingBroker(t *testing.T) {
 		f.expectAfter(10*time.Second, 3, 3, 3, 3)
 	})
 }
+
+func TestBrokerSettlesIfItsFirstSessionEndsAtOnce(t *testing.T) {
+	playFleet(t, "aa", func(_ *testing.T, f *fleet) {
+		f.create(1, 12, "")
+		late := f.start(2, "a")
+		late.Standby = assignment.Settling
+		f.report(2, late)
+		late.session.Leave(false)
+		time.Sleep(100 * time.Millisecond)
+		f.failOver()
+		f.expectNoMoves(30 * time.Second)
+	})
+}
