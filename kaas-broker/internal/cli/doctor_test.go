@@ -24,7 +24,6 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/doctor"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
@@ -215,7 +214,6 @@ func TestReportFile(t *testing.T) {
 }
 
 func TestDoctorBesideAFailedBroker(t *testing.T) {
-	testtier.NightlyWithRace(t)
 	for name, c := range map[string]struct {
 		fail   func(*testcluster.Process)
 		before time.Duration

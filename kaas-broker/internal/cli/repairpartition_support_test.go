@@ -56,6 +56,7 @@ func (s *site) must(err error) {
 }
 
 func (s *site) start() {
+	var addresses []string
 	for id := range s.brokers {
 		args := []string{"--data-dir", s.dir}
 		if s.brokers > 1 {
@@ -66,6 +67,13 @@ func (s *site) start() {
 		}
 		b, stop := serve(s.t, nil, config.Input{Args: args})
 		s.address, s.stops = b.Addr("PLAINTEXT").String(), append(s.stops, stop)
+		addresses = append(addresses, s.address)
+	}
+	// Until a restarted broker has joined, the others know its previous port.
+	if s.brokers > 1 {
+		for _, address := range addresses {
+			clitest.NewShell(s.t, address).Await("brokers list", 0, addresses...)
+		}
 	}
 	s.Shell, s.producer = clitest.NewShell(s.t, s.address), s.client()
 }
