@@ -69,7 +69,7 @@ func TestBatchedEditFailsAlone(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name == "too large" {
-				testtier.Nightly(t)
+				testtier.Change(t)
 			}
 			synctest.Test(t, func(t *testing.T) {
 				l := open(t, vfs.NewMem(1<<20), policy.Options{Epoch: 1})
