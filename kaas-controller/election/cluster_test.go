@@ -256,6 +256,7 @@ type process struct {
 	claims  chan struct{} // the making of a claim waits until this is closed
 	full    bool
 	stale   bool // its mount is dead whenever it checks its claim
+	failing func(vfs.Op) bool
 	slow    time.Duration
 	heard   time.Time // when the controller's last heartbeat arrived
 	serving bool
@@ -325,6 +326,8 @@ func (p *process) hook(op vfs.Op) error {
 	switch {
 	case p.killed:
 		return errKilled
+	case p.failing != nil && p.failing(op):
+		return syscall.EIO
 	case p.stale && strings.Contains(op.Name, "leader."):
 		return vfs.ErrMountLost
 	case full && !op.After && (op.Kind == vfs.OpMkdir || op.Kind == vfs.OpCreate || op.Kind == vfs.OpWriteAt):

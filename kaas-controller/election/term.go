@@ -81,7 +81,7 @@ func (e *Election) setOffice(epoch *storage.Epoch) {
 // show renews the controller's heartbeat twice a second, and sends to renewed after each success.
 func (e *Election) show(ctx context.Context, own *heartbeater, renewed chan<- struct{}, mount *lastSuccess) {
 	for {
-		began := time.Now()
+		began, interval := time.Now(), controllerHeartbeatInterval
 		err := own.beat(ctx, e.options.Address)
 		if err == nil {
 			mount.note()
@@ -91,8 +91,9 @@ func (e *Election) show(ctx context.Context, own *heartbeater, renewed chan<- st
 			}
 		} else {
 			e.options.Logger.Warn().Err(err).Msg("other brokers may consider the controller dead")
+			interval -= interval / 5 // or a periodic fault could meet every heartbeat
 		}
-		if retry.Sleep(ctx, controllerHeartbeatInterval-time.Since(began)) != nil {
+		if retry.Sleep(ctx, interval-time.Since(began)) != nil {
 			return
 		}
 	}
