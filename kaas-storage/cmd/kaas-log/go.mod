@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270102042438-781928cb5acb
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270102042438-781928cb5acb
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270102042949-0529722b271a
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270102042949-0529722b271a
 )
 
 require (
