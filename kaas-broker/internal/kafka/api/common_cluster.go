@@ -139,7 +139,7 @@ func (v *clusterView) orReachable(node int32) int32 {
 // likelyLeader returns the broker at which a client should try a leaderless partition.
 func (v *clusterView) likelyLeader(p placement) int32 {
 	if len(p.replicas) == 0 {
-		return v.orReachable(NoBroker)
+		return NoBroker
 	}
 	return v.orReachable(p.replicas[0])
 }

@@ -32,6 +32,8 @@ func (v *clusterView) placement(topic *catalog.Topic, partition int32) placement
 	if led.Leader != NoBroker {
 		first = led.Leader
 		_, p.code = v.replica(first)
+	} else if first == NoBroker {
+		first = v.orReachable(first) // clients read the replication factor from the list's length
 	}
 	var online int
 	p.replicas, online = v.replicas(first, topic.Replicas[partition], replicaCount(topic, partition, len(v.nodes)))
