@@ -64,8 +64,13 @@ func (r *benchmark) runContestant(ctx context.Context, c contestant, round int) 
 	dir := filepath.Join(r.dir, fmt.Sprintf("%s-%d", c.name, round+1))
 	defer os.RemoveAll(dir)
 	r.sayf("round %d of %d: %s", round+1, r.settings.Rounds, c.title)
-	l := &benchRun{benchmark: r, contestant: c, dir: dir, short: round > 0 && c.name != nameKaas}
+	l := &benchRun{benchmark: r, contestant: c, dir: dir, short: r.skipsSlowWorks(c, round)}
 	return l.run(ctx)
+}
+
+// skipsSlowWorks shortens a whole run. Works that were selected by name get all their rounds.
+func (r *benchmark) skipsSlowWorks(c contestant, round int) bool {
+	return round > 0 && c.name != nameKaas && r.settings.Works == ""
 }
 
 func (r *benchmark) probe(ctx context.Context) error {

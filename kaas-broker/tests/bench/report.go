@@ -91,7 +91,7 @@ func (r report) method() string {
 			"until all members have acknowledged the new epoch and a balanced assignment.", s.GroupMembers, s.GroupMembers*groupTopics, heartbeatInterval, s.GroupChanges),
 		streamsMethod(),
 		fmt.Sprintf("- Transaction protocols: a producer of each takes turns on one broker, %d transactions at a time. The median turns are compared.", transactionsPerTurn),
-		"- Apache Kafka runs the works that restart it or create thousands of partitions in the first round only, and its peak memory is of that round.",
+		"- Without -works, Apache Kafka runs the works that restart it or create thousands of partitions in the first round only, and its peak memory is of that round.",
 		"- The raw numbers are in `" + reportName + ".json`.",
 	}, "\n")
 }

@@ -31,7 +31,7 @@ type work struct {
 	// ownWarmUp works run alone, and warm up their broker themselves.
 	ownWarmUp bool
 	// slowInKafka works take Apache Kafka many times as long as kaas, mostly to start and to create
-	// partitions. It runs them in the first round only.
+	// partitions. Without -works, it runs them in the first round only.
 	slowInKafka bool
 	// reads is the work whose records this one reads; empty when it needs none.
 	reads string

@@ -33,3 +33,12 @@ func TestChosenWorks(t *testing.T) {
 		t.Errorf("%d works without a choice, want all %d", got, len(all))
 	}
 }
+
+func TestSelectedWorksGetAllRounds(t *testing.T) {
+	for selection, want := range map[string]bool{"": true, "recovery": false} {
+		r := benchmark{settings: settings{Works: selection}}
+		if got := r.skipsSlowWorks(contestant{name: nameKafkaCache}, 1); got != want {
+			t.Errorf("-works %q: Kafka skips slow works in the second round: %v", selection, got)
+		}
+	}
+}
