@@ -88,11 +88,14 @@ func (k *kaas) start(t testing.TB) {
 		Env:      append([]string{"KAAS_HEALTH_ADDR=" + k.health}, k.options.Env...),
 	}.Start(k.logFile)
 	k.await(t, process, err, 20*time.Millisecond, func() error {
-		connection, err := (&net.Dialer{Timeout: time.Second}).Dial("tcp", k.address)
-		if err == nil {
+		for _, address := range []string{k.health, k.address} {
+			connection, err := (&net.Dialer{Timeout: time.Second}).Dial("tcp", address)
+			if err != nil {
+				return err
+			}
 			_ = connection.Close()
 		}
-		return err
+		return nil
 	})
 }
 
