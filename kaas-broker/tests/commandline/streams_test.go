@@ -40,8 +40,8 @@ func newFares(t *testing.T, address string) *fares {
 	t.Cleanup(client.Close)
 	f := &fares{Shell: clitest.NewShell(t, address), t: t, send: streamsmember.Via(t.Context(), client, "fares")}
 	f.Expect("topics create rides -p 2", 0)
-	for _, partition := range []int32{0, 0, 0, 1} {
-		if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "rides", Partition: partition}).FirstErr(); err != nil {
+	for i, partition := range []int32{0, 0, 0, 1} {
+		if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "rides", Partition: partition, Value: []byte{byte(i)}}).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
 	}
