@@ -128,8 +128,8 @@ func (f *faulty) expectRecords(at *node, rounds int) {
 }
 
 func (f *faulty) kill(n *node) {
-	n.host.Kill()
 	n.killed.Store(true)
+	n.host.Kill()
 	n.stop()
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"strings"
 	"sync"
@@ -93,7 +94,13 @@ func (r *ruled) startAs(id int, cut ...*node) *node {
 	number, beforeCall := len(r.nodes), r.beforeCall
 	options := Options{
 		OpenVolume: func(config.Volume) (vfs.FS, error) { return r.bulk(number), nil },
-		Config:     c, Memory: r.server.Client(ip).Process(ip), Listen: n.host.Listen, Dial: n.host.Dial,
+		Config:     c, Memory: r.server.Client(ip).Process(ip), Listen: n.host.Listen,
+		Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
+			if n.killed.Load() { // or it would rejoin while its goroutines end
+				return nil, errors.New("killed")
+			}
+			return n.host.Dial(ctx, network, address)
+		},
 		Elected: func(_ context.Context, term *Term) { n.term.Store(term) },
 		WrapAPI: func(api protocol.API) protocol.API {
 			n.served[api.Key] = api.Start
