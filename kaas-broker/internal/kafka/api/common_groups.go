@@ -21,6 +21,7 @@ import (
 // Groups coordinates the consumer groups of this broker's slots. See coordinator.Coordinator for
 // the errors.
 type Groups interface {
+	Status(id string) error
 	Join(ctx context.Context, id string, r group.JoinRequest) (group.JoinResult, error)
 	Sync(ctx context.Context, id string, r group.SyncRequest) (group.SyncResult, error)
 	Heartbeat(ctx context.Context, id string, member group.Identity) error

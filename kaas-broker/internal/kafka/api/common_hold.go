@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 // maxHold is the longest that takeovers delay a request.
@@ -24,6 +25,28 @@ func (h *Handlers) awaitUnfenced(ctx context.Context) {
 	if h.AwaitUnfenced != nil {
 		defer worktime.Pause(ctx)()
 		h.AwaitUnfenced(ctx)
+	}
+}
+
+// awaitCoordinator holds librdkafka's commit while this broker takes over the group. A failover
+// notice sends it here early, and it gives up after two retries. Other libraries are not held,
+// because their records or other groups may share the connection.
+func (h *Handlers) awaitCoordinator(ctx context.Context, r *protocol.Request, group string) {
+	takingOver := func() bool { return h.Groups.Status(group) != nil && h.Cluster.Coordinator(group) == h.Broker.NodeID }
+	if takingOver() && dropsAbsentBrokers(r.Conn) {
+		holdWhile(ctx, r, takingOver)
+	}
+}
+
+// holdWhile holds a request until maxHold after its arrival at most.
+func holdWhile(ctx context.Context, r *protocol.Request, pending func() bool) {
+	defer worktime.Pause(ctx)()
+	ctx, cancel := context.WithDeadline(ctx, r.Received.Add(maxHold))
+	defer cancel()
+	for pending() {
+		if retry.Sleep(ctx, metadataHoldRecheck) != nil {
+			return
+		}
 	}
 }
 

@@ -8,9 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/worktime"
 	"github.com/kaas-rs/kaas/kaas-protocol"
-	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 // Coverage knows the state of the coordinator partitions. Its methods never block.
@@ -30,7 +28,8 @@ func (h *Handlers) listCovered(ctx context.Context, r *protocol.Request, request
 	}
 	tagged := adminapi.Has(request)
 	if !tagged {
-		h.awaitCoordinators(ctx, r)
+		// librdkafka does not retry COORDINATOR_LOAD_IN_PROGRESS in a list.
+		holdWhile(ctx, r, func() bool { return !h.Coverage.Complete(h.Coverage.Served()) })
 	}
 	coverage := h.Coverage.Served()
 	list()
@@ -47,18 +46,5 @@ func (h *Handlers) listCovered(ctx context.Context, r *protocol.Request, request
 		return kerr.CoordinatorLoadInProgress
 	default:
 		return nil
-	}
-}
-
-// awaitCoordinators holds a request while coordinator partitions load, because librdkafka does not
-// retry COORDINATOR_LOAD_IN_PROGRESS in a list.
-func (h *Handlers) awaitCoordinators(ctx context.Context, r *protocol.Request) {
-	defer worktime.Pause(ctx)()
-	ctx, cancel := context.WithDeadline(ctx, r.Received.Add(maxHold))
-	defer cancel()
-	for !h.Coverage.Complete(h.Coverage.Served()) {
-		if retry.Sleep(ctx, metadataHoldRecheck) != nil {
-			return
-		}
 	}
 }

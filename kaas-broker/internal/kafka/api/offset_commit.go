@@ -11,6 +11,7 @@ package api
 // since then (KIP-1251).
 //
 // Deviations:
+//   - A commit of librdkafka 2.11.1 or later waits up to 2 s for a loading coordinator.
 //   - A commit whose connection has closed lowers no offset, because the client may have committed
 //     more on a new one.
 //   - The retention of an empty consumer group's offsets starts when its last member has left, as
@@ -121,6 +122,7 @@ func commitOffset(topic *catalog.Topic, p *kmsg.OffsetCommitRequestTopicPartitio
 }
 
 func (h *Handlers) commit(ctx context.Context, r *protocol.Request, c *commitCall) error {
+	h.awaitCoordinator(ctx, r, c.request.Group)
 	results, err := h.Groups.Commit(ctx, c.request.Group, coordinator.CommitRequest{
 		Identity:     group.Identity{MemberID: c.request.MemberID, InstanceID: c.request.InstanceID, Generation: c.request.Generation},
 		Offsets:      c.offsets,
