@@ -4,8 +4,8 @@ go 1.26.0
 
 require (
 	github.com/google/uuid v1.6.0
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270102070041-b1b9f7dc4aa6
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270102070041-b1b9f7dc4aa6
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270102095525-7188c4fbe650
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270102095525-7188c4fbe650
 	github.com/rs/zerolog v1.35.1
 )
 

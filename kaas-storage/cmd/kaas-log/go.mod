@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270102070041-b1b9f7dc4aa6
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270102070041-b1b9f7dc4aa6
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270102095525-7188c4fbe650
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270102095525-7188c4fbe650
 )
 
 require (
