@@ -22,6 +22,7 @@ func TestPerformancePage(t *testing.T) {
 	checkResults(t, map[string]string{
 		"benchmarks/local-disk.json":     brokerTable(t, "local-disk.json").String(),
 		"benchmarks/filer.json":          fileServerTable(t, "filer.json"),
+		"benchmarks/filer-limits.json":   fileServerTable(t, "filer-limits.json"),
 		"benchmarks/glusterfs.json":      brokerTable(t, "glusterfs.json").String(),
 		"benchmarks/glusterfs-tail.json": glusterTailTable(t),
 		"benchmarks/backlog.json":        backlog.table(false),

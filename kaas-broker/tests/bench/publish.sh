@@ -5,7 +5,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 runs=.cache/bench/$(git rev-parse --short HEAD)
-works='1 producer|one record|offered|end to end|fetch|commits of|transactions|recovery'
+works='1 producer|one record|offered|end to end|fetch,|commits of|transactions|recovery'
 servers=kaas,kafka-fsync,kafka-cache
 replicated=$(echo cluster-{produce,consume,steady}{,-tls} | tr ' ' ,)
 
@@ -17,13 +17,14 @@ measure() {
   echo "$part took $((SECONDS - began)) s"
 }
 
-(($#)) || set -- backlog compressed failover filer glusterfs glusterfs-tail kafka4 local-disk mirror old replicated restarts sessions share site streams tiering wide
+(($#)) || set -- backlog compressed failover filer filer-limits glusterfs glusterfs-tail kafka4 local-disk mirror old replicated restarts sessions share site streams tiering wide
 for part; do
   case $part in
   backlog) measure bench 3 -backlog ;;
   compressed) measure bench 3 "-contestants kaas,kafka-cache -works compressed" ;;
   failover) measure bench-filer 1 "-half-kafka -contestants kaas,kafka-cache -works crash,crash-create,crash-idle,crash-frozen" ;;
-  filer) measure bench-filer 3 "-contestants $servers -works one,many,create,idle,sparse,busy,failover,java,java-tuned,saturate" ;;
+  filer) measure bench-filer 3 "-contestants $servers -works one,many,java,java-tuned" ;;
+  filer-limits) measure bench-filer 3 "-contestants $servers -works create,idle,sparse,busy,failover,saturate" ;;
   glusterfs) measure bench-gluster 3 "-duration 10s -works '$works'" ;;
   glusterfs-tail) measure bench-gluster 3 "-quick=false -filer -contestants $servers -works tail" ;;
   kafka4) measure bench 3 "-contestants kaas,kafka-cache -works protocol" ;;
@@ -39,7 +40,7 @@ for part; do
   streams) measure bench 3 "-works streams" ;;
   tiering) ROUNDS=1 measure bench 1 -tiering ;;
   *)
-    echo "usage: publish.sh [backlog|compressed|failover|filer|glusterfs|glusterfs-tail|kafka4|local-disk|mirror|old|replicated|restarts|sessions|share|site|streams|tiering|wide]..." >&2
+    echo "usage: publish.sh [backlog|compressed|failover|filer|filer-limits|glusterfs|glusterfs-tail|kafka4|local-disk|mirror|old|replicated|restarts|sessions|share|site|streams|tiering|wide]..." >&2
     exit 2
     ;;
   esac
