@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -66,7 +67,7 @@ func (r *run) describeGroup(ctx context.Context, group string) (groupState, erro
 	}
 	g := classic.Groups[0]
 	if g.ErrorCode != 0 || g.State != "Dead" {
-		return groupState{g.State, len(g.Members)}, responseError(g.ErrorCode, nil)
+		return groupState{classicState(g), len(g.Members)}, responseError(g.ErrorCode, nil)
 	}
 	listed := &kmsg.ListGroupsResponse{}
 	if err := r.request(ctx, &kmsg.ListGroupsRequest{Version: 4}, listed); err != nil {
@@ -78,6 +79,37 @@ func (r *run) describeGroup(ctx context.Context, group string) (groupState, erro
 		}
 	}
 	return groupState{state: "unknown"}, responseError(listed.ErrorCode, nil)
+}
+
+// classicState corrects the coordinator's state, which is Stable between the two rounds of a
+// cooperative rebalance. Then a member has joined with a partition that nobody was assigned.
+func classicState(g kmsg.DescribeGroupsResponseGroup) string {
+	if g.State != "Stable" || g.ProtocolType != "consumer" {
+		return g.State
+	}
+	var owned []kmsg.ConsumerMemberMetadataOwnedPartition
+	assigned := map[string][]int32{}
+	for _, member := range g.Members {
+		var subscription kmsg.ConsumerMemberMetadata
+		if subscription.ReadFrom(member.ProtocolMetadata) == nil {
+			owned = append(owned, subscription.OwnedPartitions...)
+		}
+		var assignment kmsg.ConsumerMemberAssignment
+		if len(member.MemberAssignment) > 0 && assignment.ReadFrom(member.MemberAssignment) != nil {
+			return g.State
+		}
+		for _, topic := range assignment.Topics {
+			assigned[topic.Topic] = append(assigned[topic.Topic], topic.Partitions...)
+		}
+	}
+	for _, topic := range owned {
+		for _, partition := range topic.Partitions {
+			if !slices.Contains(assigned[topic.Topic], partition) {
+				return fmt.Sprintf("revoking %s-%d", topic.Topic, partition)
+			}
+		}
+	}
+	return g.State
 }
 
 func (r *run) describeNewerGroup(ctx context.Context, group, protocol string) (found groupState, err error) {
