@@ -14,6 +14,9 @@ import (
 // waits until the group is empty or does not exist. It works for consumer groups of both protocols,
 // share groups and streams groups. It fails the test after two minutes, with the group's last
 // state.
+//
+// It sees only what the coordinator knows. A client may run its assignment callback and fetch its
+// offsets later, and a share group's member learns of a new assignment at its next heartbeat.
 func (b *Broker) WaitForGroup(group string, members int) {
 	b.t.Helper()
 	if members < 0 {

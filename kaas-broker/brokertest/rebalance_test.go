@@ -2,6 +2,7 @@ package brokertest
 
 import (
 	"context"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -13,7 +14,9 @@ import (
 func TestCooperativeRebalanceLastsUntilItsSecondRound(t *testing.T) {
 	b := Start(t)
 	b.CreateTopic("orders", 2, nil)
-	assigned, revoking, resume := make(chan struct{}), make(chan struct{}), make(chan struct{})
+	assigned, revoking := make(chan struct{}), make(chan struct{})
+	resumed, resume := context.WithCancel(t.Context())
+	defer resume()
 	join := func(options ...kgo.Opt) {
 		client, err := kgo.NewClient(append(options, kgo.SeedBrokers(b.Addr()), kgo.ConsumerGroup("billing"),
 			kgo.ConsumeTopics("orders"), kgo.HeartbeatInterval(100*time.Millisecond))...)
@@ -35,15 +38,24 @@ func TestCooperativeRebalanceLastsUntilItsSecondRound(t *testing.T) {
 		t.Fatal(err)
 	}
 	join(kgo.OnPartitionsAssigned(onFirstPartition(func() { close(assigned) })),
-		kgo.OnPartitionsRevoked(onFirstPartition(func() { close(revoking); <-resume })))
-	<-assigned
+		kgo.OnPartitionsRevoked(onFirstPartition(func() { close(revoking); <-resumed.Done() })))
+	awaitSignal(t, assigned, "the first assignment")
 	join()
-	<-revoking
-	if found, err := coordinator.describeGroup(t.Context(), "billing"); err != nil || found.state == "Stable" {
+	awaitSignal(t, revoking, "the revocation")
+	if found, err := coordinator.describeGroup(t.Context(), "billing"); err != nil || !strings.HasPrefix(found.state, "revoking orders-") {
 		t.Errorf("while a member revokes a partition, the group is %v: %v", found, err)
 	}
-	close(resume)
+	resume()
 	b.WaitForGroup("billing", 2)
+}
+
+func awaitSignal(t *testing.T, signal <-chan struct{}, what string) {
+	t.Helper()
+	select {
+	case <-signal:
+	case <-time.After(timeout):
+		t.Fatalf("timed out waiting for %s", what)
+	}
 }
 
 func TestClassicState(t *testing.T) {
