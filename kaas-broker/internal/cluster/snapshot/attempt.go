@@ -113,6 +113,12 @@ func (m *Manager) setAttemptID(id string) {
 	m.attemptID = id
 }
 
+func (m *Manager) currentAttemptID() string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.attemptID
+}
+
 // reportf tells polling clients what is being done.
 func (a *attempt) reportf(format string, arguments ...any) {
 	activity := fmt.Sprintf(format, arguments...)

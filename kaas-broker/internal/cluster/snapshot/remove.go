@@ -33,7 +33,12 @@ func (m *Manager) delete(ctx context.Context, name string, o adminapi.DeleteSnap
 		if checked {
 			return m.deleteChecked(ctx, roots, name, o)
 		}
-		return m.remove(ctx, roots, name)
+		// A canceled attempt, or one of an earlier controller, may still be about to publish the name.
+		unfenced := roots.Fence(m.currentAttemptID())
+		if err := m.remove(ctx, roots, name); err != nil || canceled {
+			return cmp.Or(unfenced, err)
+		}
+		return nil // a full volume can refuse the fence, and this deletion frees space
 	})
 	if errors.Is(err, snapshots.ErrNotFound) {
 		if err = nil; !canceled {
@@ -210,9 +215,7 @@ func (m *Manager) sweep(ctx context.Context) error {
 		err := m.change(ctx, func(roots snapshots.Roots) error {
 			slice, cancel := context.WithTimeout(ctx, unlinkSlice)
 			defer cancel()
-			m.mu.Lock()
-			keep := m.attemptID
-			m.mu.Unlock()
+			keep := m.currentAttemptID()
 			return errors.Join(m.sweepClones(slice, roots), roots.Sweep(slice, keep))
 		})
 		if !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {

@@ -41,6 +41,12 @@ func (r Roots) Remove(ctx context.Context, name string) error {
 	return errors.Join(errs...)
 }
 
+// Fence ensures that each attempt but keepID is either published already, or never will be.
+//
+// Atomic? One rename for each attempt. Repeatable? Yes. Other writers? A publication renames the
+// same directory, so one of the two fails. Names again? No: an attempt's id is random.
+func (r Roots) Fence(keepID string) error { return r[0].fence(keepID) }
+
 // Sweep removes all attempts but keepID, and what interrupted publications and removals have left.
 // Only the active controller may call it, and not at the same time as Publish.
 func (r Roots) Sweep(ctx context.Context, keepID string) error {
