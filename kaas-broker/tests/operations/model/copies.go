@@ -242,6 +242,9 @@ func (s *step) repair(c *Cluster) {
 			at.low = min(at.low, p.end)
 		}
 		t.adopted = s.everTiered
+		if t.deletion != nil && t.is(tiered) && p.end > 0 && s.Has("adopt-remote") {
+			t.deletion.mayKeep = keepAdopted
+		}
 		t.mayPause = t.mayPause || t.deletion == nil && t.setting("retention.ms") != "-1" // after a long stop
 		s.touch(t)
 	})

@@ -84,6 +84,8 @@ type deletion struct {
 	at     time.Time
 	uptime time.Duration // at that time
 	keep   time.Duration
+	// mayKeep is its time after an adoption of the remote store, if that has objects of the topic.
+	mayKeep time.Duration
 	expiry
 }
 

@@ -14,6 +14,8 @@ const (
 	ownershipTime = 2 * time.Minute
 	// After a longer stop, brokers distrust the date until they have run for an hour, which no script does.
 	maxStop = 24 * time.Hour
+	// keepAdopted is the time that an adoption gives to a soft-deleted topic with remote records.
+	keepAdopted = 7 * 24 * time.Hour
 )
 
 type clock struct {
@@ -98,7 +100,7 @@ func (m *Model) Restarted(now time.Time) {
 func (m *Model) age(c *Cluster) {
 	for _, t := range c.Deleted {
 		d := t.deletion
-		m.expire(&d.expiry, m.uptime-d.uptime >= d.keep, m.since(d.at, m.started) > d.keep)
+		m.expire(&d.expiry, m.uptime-d.uptime >= d.keep, m.since(d.at, m.started) > max(d.keep, d.mayKeep))
 	}
 	for _, s := range c.Snapshots {
 		// A snapshot whose date has passed during a stop stays for an hour.
