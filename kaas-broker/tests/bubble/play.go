@@ -53,6 +53,9 @@ func Finds(t *testing.T, seeds uint64, mistakes map[string]Change, play func(t *
 				t.Errorf("none of %d seeds found the mistake; %d timed out or were killed", len(played), len(failures))
 				return
 			}
+			if sound := Build(t).Run(t, failures[at].Seed, ""); sound.Err != nil {
+				t.Errorf("seed %d also fails without the mistake: %v", sound.Seed, sound.Err)
+			}
 			output := failures[at].Output
 			t.Logf("seed %d failed, after %d seeds:\n%s", failures[at].Seed, len(played), output[max(len(output)-2000, 0):])
 		})
