@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270102132140-94236fbab3d7
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270102132140-94236fbab3d7
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270102145146-f4e80eeafdcc
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270102145146-f4e80eeafdcc
 )
 
 require (
