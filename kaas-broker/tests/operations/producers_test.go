@@ -140,7 +140,7 @@ func (r *request) end() (string, error) {
 		end.Version = 5
 	}
 	response, err := ask[*kmsg.EndTxnResponse](r.client, r.coordinator(transactionKey, id), end)
-	// Such a commit succeeds only after its markers. Clients retry this error, although kerr does not say so.
+	// After a downgrade, a commit awaits its markers. Clients retry this error, unlike ask.
 	for began := time.Now(); p.downgraded && errors.Is(err, kerr.ConcurrentTransactions) && time.Since(began) < requestTimeout; {
 		time.Sleep(100 * time.Millisecond)
 		response, err = ask[*kmsg.EndTxnResponse](r.client, r.coordinator(transactionKey, id), end)
