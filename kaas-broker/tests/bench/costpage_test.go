@@ -8,7 +8,7 @@ import (
 )
 
 func TestPerformancePageOfCosts(t *testing.T) {
-	checkTables(t, "operate/sizing.md", map[string]string{"../benchmarks/site.json": siteTable(t)})
+	checkTables(t, "operate/cost.md", map[string]string{"../benchmarks/site.json": siteTable(t)})
 	checkResults(t, map[string]string{
 		"benchmarks/replicated.json": replicatedTable(t),
 		"benchmarks/wide.json":       wideTable(t),

@@ -21,12 +21,17 @@ func TestBackupAndRestorePages(t *testing.T) {
 	open := func(page string) *recipe {
 		r := openPage(t, page, "127.0.0.1:9092", live,
 			"/mnt/kaas", data, "/mnt/backup/kaas", filepath.Join(root, "repository"), "/etc/kaas/restic-password", password)
-		// Each command has a shell of its own.
-		r.env = append(strings.Fields(r.find("export ").command)[1:], "RESTIC_CACHE_DIR="+filepath.Join(root, "cache"), "KAAS_TOPIC_SOFT_DELETE_MS=3600000")
+		r.env = []string{"RESTIC_CACHE_DIR=" + filepath.Join(root, "cache"), "KAAS_TOPIC_SOFT_DELETE_MS=3600000"}
 		return r
 	}
 	backup := open("operate/backup.md")
-	restore := open("operate/restore.md#Without Kubernetes#After a restore#Undelete a topic#Clone a topic#Get back a topic from a backup")
+	restore := open("operate/restore.md#Without Kubernetes#After a restore")
+	topic := open("operate/restore-topic.md#Undelete a topic#Clone a topic#Get back a topic from a backup")
+	for _, r := range []*recipe{backup, restore} {
+		// Each command has a shell of its own.
+		r.env = append(r.env, strings.Fields(r.find("export ").command)[1:]...)
+	}
+	topic.env = restore.env
 	expect := func(command, want string) {
 		t.Helper()
 		harness.Eventually(t, recipeTimeout, func() error {
@@ -56,7 +61,7 @@ func TestBackupAndRestorePages(t *testing.T) {
 
 	restore.shell("kaas snapshots create nightly --replace -b " + live).Run(t)
 	restore.shell("kaas produce -t orders mistake -b " + live).Run(t)
-	restore.run("clone orders yesterday")
+	topic.run("clone orders yesterday")
 	expectRead := func(topic, want string) {
 		t.Helper()
 		restore.shell("kaas produce -t " + topic + " again -b " + live).Run(t)
@@ -67,15 +72,15 @@ func TestBackupAndRestorePages(t *testing.T) {
 	expectRead("yesterday", "two\nagain\n")
 
 	restore.shell("kaas topics delete orders -b " + live).Run(t)
-	restore.run("restore orders -b")
+	topic.run("restore orders -b")
 	expect("kaas consume -e -t orders -b "+live, "mistake")
 
 	restore.shell("kaas topics delete orders -b " + live).Run(t)
-	restore.run("--backup latest")
+	topic.run("--backup latest")
 	expectRead("orders", "two\nagain\n")
 	expect("kaas consume -e -t visits-old -b "+live, "home")
 	expect("kaas topics describe orders -b "+live, "kaas.cleanup.paused=true")
 	for _, onKubernetes := range []string{"helm template", "kubectl wait", "kubectl logs", "kubectl delete"} {
-		restore.find(onKubernetes) // kaas-k8s/tests/live runs them
+		topic.find(onKubernetes) // kaas-k8s/tests/live runs them
 	}
 }

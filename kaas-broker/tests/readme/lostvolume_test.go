@@ -14,7 +14,7 @@ func TestLostVolumePage(t *testing.T) {
 	t.Parallel()
 	harness.NeedKaas(t)
 	address, store := harness.FreeAddress(t), t.TempDir()
-	r := openPage(t, "operate/restore.md#From remote storage", "127.0.0.1:9092", address, "/mnt/cold", store)
+	r := openPage(t, "operate/recover-remote.md", "127.0.0.1:9092", address, "/mnt/cold", store)
 	await := func(command string) {
 		harness.Eventually(t, recipeTimeout, func() error { return equal(command, r.shell(command).Try(t).Status, 0) })
 	}

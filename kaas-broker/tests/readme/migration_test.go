@@ -111,7 +111,7 @@ func goBack(t *testing.T, kaas securedKaas, moved, old *client) {
 
 func TestRecipeMirrorMaker(t *testing.T) {
 	kaas, old, moved := startMigration(t)
-	r := openRecipe(t, "from-kafka.md#With MirrorMaker 2")
+	r := openRecipe(t, "mirrormaker.md")
 	r.write("old.properties", "bootstrap.servers="+old.address+"\n")
 	r.write("new.properties", "bootstrap.servers="+kaas.sasl+"\n"+kaas.admin)
 	onKaas := " -b " + kaas.Bootstrap()

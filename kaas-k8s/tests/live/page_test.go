@@ -26,7 +26,7 @@ var tour = []string{
 // These name the sections of pages that are about Kubernetes.
 var (
 	scheduledBackup = []string{"../operate/backup.md#On Kubernetes", "../operate/restore.md#On Kubernetes", "../operate/backup.md#After a restore"}
-	csiBackup       = []string{"../operate/backup.md#With CSI snapshots", "../operate/restore.md#From CSI snapshots"}
+	csiBackup       = []string{"../operate/storage-snapshots.md"}
 	production      = []string{"install.md#For production"}
 )
 

@@ -60,7 +60,7 @@ func TestTopicReturnsFromABackup(t *testing.T) {
 // restoreTopics follows the manual, with another backup in the place of the latest.
 func (p *resticPage) restoreTopics(backup string) {
 	p.t.Helper()
-	p.commands = slices.DeleteFunc(commandsOfPages(p.t, checkout(p.t), "../operate/restore.md"), func(c command) bool {
+	p.commands = slices.DeleteFunc(commandsOfPages(p.t, checkout(p.t), "../operate/restore-topic.md"), func(c command) bool {
 		return !strings.Contains(c.text, "restore-topics")
 	})
 	p.commands[0].text = strings.Replace(p.commands[0].text, "--backup=latest", "--backup="+backup, 1)

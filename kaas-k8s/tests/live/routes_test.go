@@ -20,7 +20,7 @@ import (
 func TestRoutes(t *testing.T) {
 	testtier.Nightly(t)
 	traefik := needAddon(t, "traefik")
-	page := readPage(t, checkout(t), "listeners.md#Through a proxy")
+	page := readPage(t, checkout(t), "routes.md")
 	blocks := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(strings.ReplaceAll(page, "example.com", "gateway.test"), -1)
 	if len(blocks) != 4 {
 		t.Fatalf("the section has %d YAML blocks, want those of a Gateway, a route, a listener and its Ingress", len(blocks))

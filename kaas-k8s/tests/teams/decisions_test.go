@@ -18,7 +18,7 @@ const repository = "../../.."
 // annotation or a topic setting must decide whether a team may use it: in kaas-k8s/api/teams, and for
 // a setting also in the metadata store, because a team's clients can change settings too.
 func TestEverythingHasADecision(t *testing.T) {
-	page, err := os.ReadFile(repository + "/docs/kubernetes/teams.md")
+	page, err := os.ReadFile(repository + "/docs/reference/teams.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +40,7 @@ func TestEverythingHasADecision(t *testing.T) {
 		template.secret secret.metadata metadata.labels metadata.annotations`)...)
 	for _, name := range names {
 		if !slices.Contains(decided, name) && !strings.HasPrefix(name, "quotas.") {
-			t.Errorf("may a team set %s? Decide it, and add it to docs/kubernetes/teams.md and to the attempts", name)
+			t.Errorf("may a team set %s? Decide it, and add it to docs/reference/teams.md and to the attempts", name)
 		}
 	}
 }

@@ -34,6 +34,18 @@ func (c *checker) checkSummary() {
 	}
 }
 
+// maxTaskWords keeps a task readable in one sitting. Pages for look-up have no limit.
+const maxTaskWords = 1200
+
+var taskPage = regexp.MustCompile(`^docs/(start|operate|security|kubernetes|migrate)/`)
+
+func (c *checker) checkLength(p *page) {
+	if taskPage.MatchString(p.name) && p.words > maxTaskWords {
+		c.reportf(place{p.name, 1}, "the page has %d words, and the limit is %d: split it by task, "+
+			"or move rules that need no action to docs/reference", p.words, maxTaskWords)
+	}
+}
+
 // nested matches the indentation of a list item or a code fence.
 var nested = regexp.MustCompile("^( *)(```|[-*] |\\d+\\. )")
 

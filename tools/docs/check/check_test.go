@@ -65,6 +65,26 @@ func TestGoodPages(t *testing.T) {
 	}
 }
 
+func TestLengthOfTaskPages(t *testing.T) {
+	full := movedMark + "\n\n" + strings.Repeat("word\n", maxTaskWords-2) + "\n"
+	for name, test := range map[string]struct {
+		folder, more string
+		tooLong      bool
+	}{
+		"at the limit": {"operate", "[one](a.md)'s **two**. <a id=\"b\"></a>", false},
+		"code":         {"operate", fenced("text", "one two three"), false},
+		"reference":    {"reference", "one two three", false},
+		"paragraph":    {"operate", "one ~two~ three", true},
+		"list":         {"start", "- one\n    - two\n- three", true},
+		"table":        {"security", "|one|two|\n|---|---|\n|three||", true},
+	} {
+		got := strings.Join(problemsWith(t, "docs/"+test.folder+"/a.md", full+test.more), "\n")
+		if (got != "") != test.tooLong || test.tooLong && !strings.Contains(got, "has 1201 words") {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+}
+
 func TestMistakes(t *testing.T) {
 	const page = "docs/page.md"
 	for _, test := range []struct{ file, text, want string }{

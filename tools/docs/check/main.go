@@ -1,5 +1,5 @@
 // Command check finds mistakes in the documentation of the repository in the current directory:
-// broken links, paths, commands and identifiers that do not exist, and a book that has grown too long.
+// broken links, paths, commands and identifiers that do not exist, and task pages that are too long.
 // It builds nothing, and takes the names of commands and settings from the generated reference.
 package main
 
@@ -65,6 +65,7 @@ func check(tree fs.FS, names []string) ([]string, error) {
 		c.checkLinks(p)
 		if strings.HasPrefix(p.name, "docs/") {
 			c.checkIndentation(p)
+			c.checkLength(p)
 		}
 		if path.Base(p.name) != "CHANGELOG.md" { // a changelog also names what is gone
 			c.checkCitedPaths(p)

@@ -20,6 +20,7 @@ type page struct {
 	links   []snippet
 	spans   []snippet // inline code
 	blocks  []snippet // fenced code
+	words   int       // outside of code blocks
 }
 
 // snippet is a piece of a page.
@@ -50,6 +51,9 @@ func parsePage(name, content string) *page {
 func (p *page) add(node ast.Node, source []byte) {
 	here := func(text string) snippet {
 		return snippet{place: place{p.name, 1 + bytes.Count(source[:offset(node)], []byte("\n"))}, text: text}
+	}
+	if first := node.FirstChild(); node.Type() == ast.TypeBlock && first != nil && first.Type() == ast.TypeInline {
+		p.words += len(strings.Fields(plainText(node, source)))
 	}
 	switch n := node.(type) {
 	case *ast.Heading:
@@ -91,6 +95,9 @@ func offset(node ast.Node) int {
 
 func plainText(node ast.Node, source []byte) string {
 	if t, is := node.(*ast.Text); is {
+		if t.SoftLineBreak() || t.HardLineBreak() {
+			return string(t.Value(source)) + " "
+		}
 		return string(t.Value(source))
 	}
 	var all strings.Builder
