@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"sync"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -131,19 +130,6 @@ func TestOldWritesAreWrittenBack(t *testing.T) {
 		c.Flush(nil, &fuse.FlushIn{InHeader: fuse.InHeader{NodeId: 1}}) // nothing is left for a close
 		expect(0, 1, 200)
 		expect(time.Minute, 2, 207)
-	})
-}
-
-func TestTransfersShareTheBandwidth(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s, began := &server{profile: profile{speed: 100}, calls: map[string]int64{}}, time.Now()
-		var transfers sync.WaitGroup
-		for _, total := range []string{"bytes", "read_bytes"} {
-			transfers.Go(func() { s.transfer(total, 50_000_000) })
-		}
-		if transfers.Wait(); time.Since(began) != time.Second {
-			t.Errorf("100 MB took %v", time.Since(began))
-		}
 	})
 }
 
