@@ -31,6 +31,8 @@
 //   - traffic.go, steady.go, saturate.go, perftest.go, takeover.go, crash.go: their load
 //   - meter.go, journals.go, filertarget.go, filerreport.go: their figures, targets and report
 //   - old.go: the old cluster, on which brokers are killed and restarted
+//   - busy.go, feed.go: the busy cluster, and its producers
+//   - overload*.go, incidents.go: the workloads that saturate its file server, and their figures
 //   - baseline.go: two builds of kaas, request by request
 //   - disk.go, beside.go, loopback.go, thread.go, machine.go: the physical limits
 //   - ballast.go, reporting.go: the memory that works find, and the stalls that freeing it causes

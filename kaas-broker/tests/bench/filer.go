@@ -26,11 +26,16 @@ type filer struct {
 	store  string
 	mounts []string
 	counts string
+	limits string
 }
 
 // startFiler mounts a new store below dir.
 func startFiler(ctx context.Context, binary, dir string, options []string) (*filer, error) {
-	f := &filer{counts: filepath.Join(dir, "counts.json")}
+	dir, err := filepath.Abs(dir) // as --log-dirs wants it
+	if err != nil {
+		return nil, err
+	}
+	f := &filer{counts: filepath.Join(dir, "counts.json"), limits: filepath.Join(dir, "limits.json")}
 	for node := 1; node <= clusterSize; node++ {
 		mount := filepath.Join(dir, "mount"+strconv.Itoa(node))
 		if err := os.MkdirAll(mount, 0o750); err != nil {
@@ -38,11 +43,10 @@ func startFiler(ctx context.Context, binary, dir string, options []string) (*fil
 		}
 		f.mounts = append(f.mounts, mount)
 	}
-	var err error
 	if f.store, err = os.MkdirTemp("/dev/shm", "bench-"); err != nil {
 		return nil, err
 	}
-	f.arguments = slices.Concat([]string{binary}, options, []string{"-counts", f.counts, f.store}, f.mounts)
+	f.arguments = slices.Concat([]string{binary}, options, []string{"-counts", f.counts, "-limits", f.limits, f.store}, f.mounts)
 	if err := f.mount(ctx); err != nil {
 		return nil, errors.Join(err, f.stop())
 	}
@@ -99,6 +103,15 @@ func (f *filer) totals() (map[string]int64, error) {
 	}
 	var totals map[string]int64
 	return totals, json.Unmarshal(text, &totals)
+}
+
+// limit sets the bandwidth in bytes a second, or none with 0, and hangs the mounts of some nodes.
+func (f *filer) limit(bandwidth float64, hung ...int) error {
+	text, err := json.Marshal(map[string]any{"speed": bandwidth / 1e6, "hung": hung})
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(f.limits, text, 0o600)
 }
 
 // stop unmounts and removes the store.

@@ -74,7 +74,7 @@ func stages() []stage {
 		{clusterSize, slowWrites, []workload{
 			{workSaturate, "5 producers at full speed, 1,000-byte records, 16 partitions, writes of 16 ms", runSaturate, false},
 		}},
-	}, crashStages(cloud)...)
+	}, slices.Concat(crashStages(cloud), overloadStages(cloud))...)
 }
 
 func workloads() []workload {
@@ -99,9 +99,15 @@ type lineup struct {
 // plan returns what -works and -contestants select. The servers take turns in each stage, so that
 // figures which are compared are close in time.
 func (f *flags) plan() ([]lineup, error) {
-	works, err := selected("-works", f.works, workloads(), func(w workload) string { return w.name })
+	works, err := selected("-works", f.works, append(workloads(), workload{name: workOverload}), func(w workload) string { return w.name })
 	if err != nil {
 		return nil, err
+	}
+	wanted := func(name string) bool {
+		if overloadNamed(name) != nil {
+			return f.works != "" && (slices.Contains(works, name) || slices.Contains(works, workOverload))
+		}
+		return slices.Contains(works, name)
 	}
 	servers, err := selected("-contestants", f.contestants, serverKinds(), func(k serverKind) string { return k.name })
 	if err != nil {
@@ -111,7 +117,7 @@ func (f *flags) plan() ([]lineup, error) {
 	for _, s := range stages() {
 		for _, kind := range serverKinds() {
 			left := slices.DeleteFunc(slices.Clone(s.workloads), func(w workload) bool {
-				return !slices.Contains(works, w.name) || w.kaasOnly && kind.kafka || kind.only != nil && !slices.Contains(kind.only, w.name)
+				return !wanted(w.name) || w.kaasOnly && kind.kafka || kind.only != nil && !slices.Contains(kind.only, w.name)
 			})
 			if len(left) > 0 && slices.Contains(servers, kind.name) {
 				l := lineup{stage{s.brokers, s.filer, left}, kind}
@@ -199,7 +205,8 @@ func (l lineup) run(ctx context.Context, f *flags, r *benchmark, written *filerR
 		}
 	}
 	r.sayf("start %s", l.kind.name)
-	b := &testbed{benchmark: r, flags: f, kind: l.kind, old: stopsBrokers(l.workloads[0].name)}
+	b := &testbed{benchmark: r, flags: f, kind: l.kind, old: stopsBrokers(l.workloads[0].name), overload: overloadNamed(l.workloads[0].name)}
+	b.busy = f.busy && (b.old || b.overload != nil)
 	dir := filepath.Join(r.dir, name)
 	defer func() { err = errors.Join(err, b.stop(ctx), keepLogs(dir, f.logs), os.RemoveAll(dir)) }()
 	if err := b.start(ctx, dir, l.brokers, l.filer); err != nil {

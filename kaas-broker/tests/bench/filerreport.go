@@ -63,6 +63,9 @@ func (r *filerReport) markdown() string {
 	load, events, calls := r.tables()
 	text += fmt.Sprintf("\n%s\n## Targets\n\n%s\n## Medians, with kaas : other in parentheses\n\n%s\n## Under load\n\n%s\n## New topics and failover\n\n%s\n## Calls by kind\n\n%s\n## How it is measured\n\n%s",
 		names, targets, r.ratios(), load, events, calls, r.method())
+	if slices.ContainsFunc(r.Measurements, func(m *measurement) bool { return m.Overload != nil }) {
+		text += "\n## A saturated file server\n\n" + r.overloadTable().String()
+	}
 	if len(r.Failures) > 0 {
 		text += "\n## What failed\n\n- " + strings.Join(r.Failures, "\n- ") + "\n"
 	}
@@ -198,6 +201,10 @@ func (m *measurement) callsText(per float64) string {
 
 // summary is the line of progress.
 func (m *measurement) summary() string {
+	if m.Overload != nil {
+		return fmt.Sprintf("%s: %.1f s, %.0f MB read, %d MB written, %d MB produced, p99 %.0f ms, %+v, cores %s",
+			m.Workload, m.Seconds, readMegabytes(m), m.WrittenBytes/1e6, m.RecordBytes/1e6, m.P99, *m.Overload, m.coresText())
+	}
 	return fmt.Sprintf("%s: %.1f s, %.0f records/s, floor %s ms, p50/p99 %s/%s ms, to the consumer %s/%s ms, %s calls/s, trimmed %s, cores %s",
 		m.Workload, m.Seconds, recordsPerSecond(m), nonzero(m.Floor), nonzero(m.P50), nonzero(m.P99), nonzero(m.ConsumerP50), nonzero(m.ConsumerP99),
 		m.onFiler((*measurement).callsPerSecond), m.trimmedText(), m.coresText())

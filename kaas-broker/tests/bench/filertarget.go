@@ -1,6 +1,9 @@
 package main
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // figure is one number of a measurement.
 type figure func(*measurement) float64
@@ -42,6 +45,7 @@ type filerTarget struct {
 	lower bool
 	// With a reference, limit is a multiple of the same figure of that workload and server.
 	refWorkload, refServer string
+	slack                  float64 // is added to that multiple
 	// trimmed demands a run in which each journal was trimmed.
 	trimmed bool
 	// client demands a run with this one among -clients.
@@ -71,7 +75,7 @@ func filerTargets() []filerTarget {
 		{workload: workCreate, server: nameKaas, what: "s", figure: seconds, limit: 8},
 		{workload: workLocal, server: nameKaas, what: "p50, ms", figure: p50, limit: 1, refWorkload: workLocal, refServer: nameKafkaCache},
 		{workload: workSaturate, server: nameKaas, what: "bytes written per record byte", figure: amplification, limit: 1.1},
-	}, crashTargets()...)
+	}, slices.Concat(crashTargets(), overloadTargets())...)
 }
 
 // judge returns the measured figure, the limit and the verdict, as the table shows them.
@@ -82,8 +86,11 @@ func (t filerTarget) judge(r *filerReport) (value, limit, verdict string) {
 	}
 	if t.refWorkload != "" {
 		bound, limit = math.NaN(), limit+" x `"+t.refWorkload+"` of "+t.refServer
+		if t.slack != 0 {
+			limit += " + " + number(t.slack)
+		}
 		if reference, ok := r.median(t.refWorkload, t.refServer, t.figure); ok {
-			bound = t.limit * reference
+			bound = t.limit*reference + t.slack
 			limit += " = " + number(bound)
 		}
 	}

@@ -28,9 +28,11 @@ type flags struct {
 	generate  string
 
 	// Only for -filer.
-	overrides []string
-	logs      string
-	clients   []string
+	overrides   []string
+	logs        string
+	clients     []string
+	busy        bool
+	speed, size float64
 }
 
 func parse(args []string, stderr io.Writer) (flags, error) {
@@ -69,8 +71,15 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 	if err == nil && f.baseline != "" && !f.filer && !f.cluster && (f.idle || f.large || f.works+f.out+f.profiles != "") {
 		err = errors.New("-baseline prints a table of its own: leave out -idle, -large, -works, -out and -profiles")
 	}
+	if err == nil {
+		err = f.check()
+	}
+	return f, err
+}
+
+// check refuses flags that contradict each other, or are out of range.
+func (f *flags) check() (err error) {
 	switch {
-	case err != nil:
 	case f.share && (f.mirror || f.filer || f.cluster || f.idle || f.large || f.works+f.baseline+f.profiles != ""):
 		err = errors.New("-share has workloads of its own: leave out -mirror, -filer, -cluster, -idle, -large, -works, -baseline and -profiles")
 	case f.backlog && (f.share || f.tiering || f.mirror || f.filer || f.cluster || f.idle || f.large || f.works+f.baseline+f.profiles != ""):
@@ -89,8 +98,12 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 		err = errors.New("-resume needs -out, and does not work with -cluster")
 	case f.duration != 0 && f.duration < time.Second:
 		err = errors.New("-duration must be at least 1s")
+	case !f.filer && (f.busy || f.speed != 0 || f.size != 1):
+		err = errors.New("-busy, -speed and -size need -filer")
+	case !(f.speed >= 0 && f.size > 0):
+		err = errors.New("-speed and -size must be positive")
 	}
-	return f, err
+	return err
 }
 
 func (f *flags) defineOldFlags(set *flag.FlagSet) {
@@ -111,6 +124,9 @@ func (f *flags) defineFilerFlags(set *flag.FlagSet) {
 		f.overrides = append(f.overrides, setting)
 		return nil
 	})
+	set.BoolVar(&f.busy, "busy", false, "with -filer, run crashes, restarts and overloads in the busy cluster")
+	set.Float64Var(&f.speed, "speed", 0, "`MB/s` of the file server with -busy and in overloads; loads and data grow with it (default: 20, or the workload's)")
+	set.Float64Var(&f.size, "size", 1, "`FACTOR` for the data that -busy and overloads start with")
 	f.clients = canary.Libraries()
 	set.Func("clients", "with -filer, the `LIST` of clients in the crash workloads (default "+strings.Join(f.clients, ",")+")", func(list string) (err error) {
 		f.clients, err = selected("-clients", list, canary.Libraries(), func(name string) string { return name })
@@ -240,6 +256,9 @@ func (f *flags) command() string {
 	add(f.clients != nil && !slices.Equal(f.clients, canary.Libraries()), "-clients "+strings.Join(f.clients, ","))
 	add(f.halfKafka, "-half-kafka")
 	add(f.scale != 1 && (f.filer || f.cluster), fmt.Sprint("-scale ", f.scale))
+	add(f.busy, "-busy")
+	add(f.speed != 0, fmt.Sprint("-speed ", f.speed))
+	add(f.size != 1 && f.filer, fmt.Sprint("-size ", f.size))
 	add(f.idle, "-idle")
 	add(f.large, "-large")
 	add(f.duration != 0 && f.duration != f.usualDuration(), "-duration "+f.duration.String())

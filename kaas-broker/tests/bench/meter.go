@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"os"
+	"strconv"
+	"strings"
 	"time"
 )
 
@@ -34,6 +36,7 @@ type measurement struct {
 	// Calls are by kind, with "all"; nil on the local disk.
 	Calls        map[string]int64 `json:"calls,omitempty"`
 	WrittenBytes int64            `json:"written_bytes,omitempty"`
+	ReadBytes    []int64          `json:"read_bytes,omitempty"` // by mount
 	Journals     int              `json:"journals,omitempty"`
 	Trimmed      int              `json:"journals_trimmed,omitempty"`
 	// Cores is the processor time per second of "brokers", "filer" and "client".
@@ -42,6 +45,8 @@ type measurement struct {
 	PeakBytes int64 `json:"peak_bytes"`
 	// StoredBytes is how much the disk usage of all brokers has grown.
 	StoredBytes int64 `json:"stored_bytes,omitempty"`
+	// Overload is set by the workloads on a saturated file server.
+	Overload *overloadFigures `json:"overload,omitempty"`
 }
 
 func (m *measurement) callsPerSecond() float64 { return float64(m.Calls["all"]) / m.Seconds }
@@ -108,9 +113,14 @@ func (b *testbed) measure(ctx context.Context, m *measurement, work func() error
 		return nil
 	}
 	m.WrittenBytes = after.calls["bytes"] - before.calls["bytes"]
+	m.ReadBytes = make([]int64, len(b.filer.mounts))
+	for i := range m.ReadBytes {
+		total := "read_bytes." + strconv.Itoa(i+1)
+		m.ReadBytes[i] = after.calls[total] - before.calls[total]
+	}
 	m.Calls = map[string]int64{"all": 0}
 	for kind, total := range after.calls {
-		if made := total - before.calls[kind]; made > 0 && kind != "bytes" && kind != "read_bytes" {
+		if made := total - before.calls[kind]; made > 0 && !strings.Contains(kind, "bytes") {
 			m.Calls[kind] = made
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"runtime/pprof"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -72,6 +73,10 @@ type testbed struct {
 	// old starts the brokers on an old cluster, which has the topics of the applications.
 	old          bool
 	applications *restartRun // nil before useApplications
+	// busy adds the background load of the busy cluster to an old one.
+	busy     bool
+	overload *overload    // nil for other workloads
+	clients  *busyCluster // nil without both
 }
 
 // start mounts a filer with these options, if there are any, and starts the brokers.
@@ -107,6 +112,9 @@ func (b *testbed) start(ctx context.Context, dir string, brokers int, filerOptio
 		}
 		b.cluster.brokers = append(b.cluster.brokers, &server{launcher: by, dir: filepath.Join(dir, strconv.Itoa(i+1)), address: address, timeout: startTimeout})
 	}
+	if b.busy || b.overload != nil {
+		return b.startBusy(ctx)
+	}
 	if b.old {
 		return b.startOld(ctx, b.cluster, b.dataDir, b.flags.oldCluster(b.kind.name, b.flags.clients, busyPartitions))
 	}
@@ -121,6 +129,12 @@ func (b *testbed) launcher(node int, addresses []string) (launcher, error) {
 		}
 		if b.filer != nil {
 			k.node, k.shared, k.overrides = node, filepath.Join(b.filer.mounts[node-1], "kaas"), append(asOnNFS(), k.overrides...)
+		}
+		if b.overload != nil {
+			folders := strings.NewReplacer("{mount}", b.filer.mounts[node-1], "{remote}", b.remoteStore())
+			for _, setting := range b.overload.settings {
+				k.overrides = slices.Insert(k.overrides, 0, folders.Replace(setting))
+			}
 		}
 		if b.tls != nil {
 			k.node, k.shared, k.tlsAddress = node, b.dataDir, b.tls.addresses[node-1]
@@ -154,6 +168,9 @@ func (b *testbed) warmUp() time.Duration {
 // stop ends whatever start has started.
 func (b *testbed) stop(ctx context.Context) error {
 	b.closeTraffic()
+	if b.clients != nil {
+		b.clients.stopClients()
+	}
 	if b.applications != nil && b.applications.stop != nil {
 		b.applications.stop()
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -114,24 +113,10 @@ func (t *tieringRun) fillTopic(ctx context.Context, topic string, partitions int
 	return int64(each * partitions), nil
 }
 
-// alter takes topic settings as KEY=VALUE.
-func (t *tieringRun) alter(ctx context.Context, topic string, settings ...string) error {
-	var configs []kadm.AlterConfig
-	for _, setting := range settings {
-		key, value, _ := strings.Cut(setting, "=")
-		configs = append(configs, kadm.AlterConfig{Name: key, Value: &value})
-	}
-	altered, err := t.admin.AlterTopicConfigs(ctx, configs, topic)
-	if err != nil {
-		return err
-	}
-	return altered[0].Err
-}
-
 // offload enables tiering, and returns when the topic's records are only in the store.
 func (t *tieringRun) offload(ctx context.Context, topic string) error {
 	ends, err := t.admin.ListEndOffsets(ctx, topic)
-	if err := errors.Join(err, ends.Error(), t.alter(ctx, topic, "remote.storage.enable=true", "local.retention.ms=1")); err != nil {
+	if err := errors.Join(err, ends.Error(), alterTopic(ctx, t.admin, topic, "remote.storage.enable=true", "local.retention.ms=1")); err != nil {
 		return err
 	}
 	for {

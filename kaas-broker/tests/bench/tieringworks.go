@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
-	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -35,13 +33,13 @@ const (
 func (t *tieringRun) produceLatency(ctx context.Context) error {
 	const untiered, tiered, rounds = "untiered", "tiered", 3
 	for _, topic := range []string{untiered, tiered} {
-		if err := errors.Join(t.server.createTopic(ctx, topic, 1), t.alter(ctx, topic, "segment.bytes=4194304")); err != nil {
+		if err := errors.Join(t.server.createTopic(ctx, topic, 1), alterTopic(ctx, t.admin, topic, "segment.bytes=4194304")); err != nil {
 			return err
 		}
 	}
 	// The first upload shows that the broker owns the store.
 	_, err := t.produceP99(ctx, tiered, 0)
-	if err := errors.Join(err, t.offload(ctx, tiered), t.alter(ctx, tiered, "local.retention.ms=-2"), t.settle(ctx, 0)); err != nil {
+	if err := errors.Join(err, t.offload(ctx, tiered), alterTopic(ctx, t.admin, tiered, "local.retention.ms=-2"), t.settle(ctx, 0)); err != nil {
 		return err
 	}
 	samples := map[*float64][]float64{}
@@ -219,16 +217,7 @@ func (t *tieringRun) manyPartitions(ctx context.Context) error {
 var cacheGauge = regexp.MustCompile(`(?m)^kaas_storage_remote_cache_size_bytes.* (\S+)$`)
 
 func (t *tieringRun) noteMemory(ctx context.Context) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+healthAddress(t.server.address)+"/metrics", nil)
-	if err != nil {
-		return err
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	metrics, err := io.ReadAll(response.Body)
+	metrics, err := t.server.metrics(ctx)
 	match := cacheGauge.FindSubmatch(metrics)
 	if match == nil {
 		return errors.Join(err, errors.New("the broker does not report the size of its cache"))

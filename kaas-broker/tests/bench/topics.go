@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -84,4 +86,18 @@ func (w *wire) led(names []string, partitions int) error {
 		return fmt.Errorf("%s: %d of %d: %w", names[0], led, wanted, errNotLed)
 	}
 	return nil
+}
+
+// alterTopic takes topic settings as KEY=VALUE.
+func alterTopic(ctx context.Context, admin *kadm.Client, topic string, settings ...string) error {
+	var configs []kadm.AlterConfig
+	for _, setting := range settings {
+		key, value, _ := strings.Cut(setting, "=")
+		configs = append(configs, kadm.AlterConfig{Name: key, Value: &value})
+	}
+	altered, err := admin.AlterTopicConfigs(ctx, configs, topic)
+	if err != nil {
+		return err
+	}
+	return altered[0].Err
 }

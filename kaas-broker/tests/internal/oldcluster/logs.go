@@ -53,15 +53,19 @@ type logWriter struct {
 	sequence int32 // of producer 0, whose transactions abort
 }
 
-func (l *logWriter) write(ctx context.Context) error {
-	if err := l.volume.FS().MkdirAll(l.path); err != nil {
+func (w *writer) initPartition(path string) error {
+	if err := w.volume.FS().MkdirAll(path); err != nil {
 		return err
 	}
-	dir, err := l.volume.OpenDir(l.path)
+	dir, err := w.volume.OpenDir(path)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(storage.InitPartition(dir, 0), dir.Close()); err != nil {
+	return errors.Join(storage.InitPartition(dir, 0), dir.Close())
+}
+
+func (l *logWriter) write(ctx context.Context) error {
+	if err := l.initPartition(l.path); err != nil {
 		return err
 	}
 	// The leaders change early, while a takeover has few files to list.

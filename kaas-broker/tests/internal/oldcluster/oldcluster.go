@@ -52,6 +52,8 @@ type Spec struct {
 	// Topics have Partitions each, and no retention limit. Partition 0 knows all producers.
 	Topics     []string
 	Partitions int
+	// Bulk are further topics, which Scale does not change.
+	Bulk []Bulk
 	// Level is the format level, at least 4; 0 means the highest. Streams groups need level 5.
 	Level clusterdir.Level
 }
@@ -110,14 +112,20 @@ func Write(ctx context.Context, dir string, s Spec) error {
 	}
 	defer w.engine.Close()
 	for _, name := range s.Topics {
-		w.topics = append(w.topics, topicdir.Topic{Name: name, ID: uuid.UUID(w.randomBytes(16)), Partitions: int32(s.Partitions)})
+		w.addTopic(name, s.Partitions)
 	}
-	for _, step := range []func(context.Context) error{w.reserveProducerIDs, w.writeLogs, w.writeCoordinator, w.writeMetadata} {
+	for _, step := range []func(context.Context) error{w.reserveProducerIDs, w.writeLogs, w.writeCoordinator, w.writeBulk, w.writeMetadata} {
 		if err := step(ctx); err != nil {
 			return fmt.Errorf("write an old cluster: %w", err)
 		}
 	}
 	return w.volume.AllowJournals(true)
+}
+
+func (w *writer) addTopic(name string, partitions int) topicdir.Topic {
+	topic := topicdir.Topic{Name: name, ID: uuid.UUID(w.randomBytes(16)), Partitions: int32(partitions)}
+	w.topics = append(w.topics, topic)
+	return topic
 }
 
 func (w *writer) randomBytes(count int) []byte {
@@ -161,7 +169,7 @@ func (w *writer) writeMetadata(ctx context.Context) error {
 		for _, t := range w.topics {
 			d.Put(&assignment.Topic{
 				Name: t.Name, ID: t.ID, State: assignment.Live, Config: map[string]string{"retention.ms": "-1"},
-				Partitions: slices.Repeat(unassigned, w.Partitions),
+				Partitions: slices.Repeat(unassigned, int(t.Partitions)),
 			})
 		}
 		return nil
