@@ -46,6 +46,10 @@ func (c *committer) store(next *commit) error {
 	if next.kind == journaled {
 		return c.storeJournaled(next)
 	}
+	return c.storeLimited(next)
+}
+
+func (c *committer) storeDirect(next *commit) error {
 	return c.withPermit(c.watch, func() error {
 		if err := c.writeDirect(next); err != nil || next.kind == withoutSync {
 			return err

@@ -3,10 +3,8 @@ package storage
 import (
 	"errors"
 	"hash/crc32"
-	"slices"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -24,7 +22,8 @@ func (c *committer) buffer(g *commitGroup, file vfs.File) bool {
 	if g.writeThrough || !p.engine.buffersOn(p.volume) || c.needsEvidence.Load() {
 		return false
 	}
-	return g.segment.Buffer(&p.engine.buffers, file, g.buffers, g.position, g.bytes)
+	budget := &p.engine.buffers
+	return p.volume.MayBuffer(budget.Used()+g.bytes) && g.segment.Buffer(budget, file, g.buffers, g.position, g.bytes)
 }
 
 // scheduleBufferSyncLocked spreads the syncs by label, because partitions often begin together.
@@ -43,16 +42,8 @@ func (c *committer) scheduleBufferSyncLocked() {
 
 // bufferDueLocked reports whether the commit of g must sync the write buffer, for its age or size.
 func (c *committer) bufferDueLocked(g *commitGroup) bool {
-	return c.unsynced.bufferExpired || c.p.engine.buffers.Crowded(g.segment.Buffered(), g.bytes)
-}
-
-// noteIntactBuffers lets a partition serve reads on a full volume, if all its unsynced records are
-// in the write buffer and thus in the journal. The writer calls it after its last store.
-func (c *committer) noteIntactBuffers() {
-	c.p.mu.Lock()
-	defer c.p.mu.Unlock()
-	inPageCache := func(s *segment.Segment) bool { return s.Written-s.Buffered() > s.Synced.Load() }
-	c.unsynced.onlyBuffered = len(c.unsynced.segments) > 0 && !slices.ContainsFunc(c.unsynced.segments, inPageCache)
+	size := g.segment.Buffered()
+	return c.unsynced.bufferExpired || size > c.largestSync() || c.p.engine.buffers.Crowded(size, g.bytes)
 }
 
 // close follows the last commit. An abandoned partition may wait long for its next leader, so its

@@ -32,6 +32,8 @@ type committer struct {
 	// needsEvidence turns the write buffer off while an older manifest exists and this leader has
 	// synced nothing: recovery.MissedManifest needs a record of its epoch in a segment.
 	needsEvidence atomic.Bool
+	// urgent is set while appends are refused until the queued ones are synced, as in a handover.
+	urgent atomic.Bool
 
 	// Guarded by Partition.mu.
 	groups    []*commitGroup // not yet published, oldest first
@@ -62,7 +64,6 @@ type unsynced struct {
 
 	bufferTimer   *time.Timer // runs from the first buffered group on
 	bufferExpired bool
-	onlyBuffered  bool // a store has failed, and no unsynced record depends on the page cache
 }
 
 // clear keeps the capacity of the list, which every commit fills again.
@@ -108,7 +109,7 @@ func (c *committer) newWatchdog() *logdir.Watchdog {
 func (c *committer) openGroupLocked(s *segment.Segment, size int64) *commitGroup {
 	if n := len(c.groups); n > 0 {
 		g := c.groups[n-1]
-		if !g.started && g.segment == s && g.bytes+size <= maxGroup {
+		if !g.started && g.segment == s && g.bytes+size <= min(maxGroup, c.largestSync()) {
 			return g
 		}
 	}
@@ -163,7 +164,6 @@ func (c *committer) run() {
 			err = c.storeWhenFull(next, err)
 		}
 		if err != nil {
-			c.noteIntactBuffers()
 			c.fail(err)
 			return
 		}

@@ -120,6 +120,9 @@ func (r *compactionRun) prepare() error {
 	return nil
 }
 
+// errMapFull ends a survey before it reads the rest of a segment.
+var errMapFull = errors.New("the key map is full")
+
 // survey reads what no compaction has seen, until the map is full, and leaves out the inputs behind
 // that.
 func (r *compactionRun) survey(ctx context.Context) error {
@@ -129,12 +132,15 @@ func (r *compactionRun) survey(ctx context.Context) error {
 			continue
 		}
 		err := r.batches(ctx, s, func(b batch.Batch) (err error) {
-			if !full && b.LastOffset() >= r.firstDirty {
+			if b.LastOffset() >= r.firstDirty {
 				full, err = r.plan.Survey(b)
+			}
+			if full && err == nil {
+				return errMapFull
 			}
 			return err
 		})
-		if err != nil {
+		if err != nil && !errors.Is(err, errMapFull) {
 			return err
 		}
 	}
@@ -157,15 +163,15 @@ func (r *compactionRun) batches(ctx context.Context, s *segment.Segment, visit f
 	}
 	defer s.Log.Release()
 	next, end := s.Base, s.End.Load()
-	s.Walk(file, func(placed PlacedBatch, walked error) bool {
+	s.Walk(r.paced(ctx, file), func(placed PlacedBatch, walked error) bool {
 		b := placed.Batch
 		switch {
+		case ctx.Err() != nil:
+			err = context.Cause(ctx)
 		case walked != nil:
 			err = walked
 		case b.BaseOffset() < next || b.BaseOffset() > next && !s.Compacted() || b.LastOffset() >= end:
 			err = s.Corrupt(placed.Position, fmt.Sprintf("batch of offsets %d to %d instead of %d", b.BaseOffset(), b.LastOffset(), next))
-		case ctx.Err() != nil:
-			err = context.Cause(ctx)
 		default:
 			next = b.LastOffset() + 1
 			err = visit(b)

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -18,6 +19,7 @@ const maxCompactionBackoff = time.Hour
 type compactionLimits struct {
 	interval atomic.Int64 // nanoseconds between passes; negative: none
 	memory   atomic.Int64 // bytes for the keys of one
+	rate     pace.Limiter // of the bytes that all of them read and write
 }
 
 // compactions is what is known of the compactions on a volume (Kafka's LogCleanerManager). Each has

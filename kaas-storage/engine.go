@@ -66,6 +66,19 @@ type Options struct {
 	CompactionMemory int
 
 	Remote RemoteOptions
+
+	// Cluster describes the processes that share the volumes. Nil means that there is only this one.
+	Cluster Cluster
+}
+
+// Cluster tells an engine about the other processes on its volumes. It is asked once a second, and
+// must not block.
+type Cluster interface {
+	// Brokers counts the processes whose write buffers the reserve of a volume must cover.
+	Brokers() int
+	// FailingOver reports whether this process waits for an election or for takeovers. On a saturated
+	// volume, large commits and background work then pause, for at most 10 seconds in a minute.
+	FailingOver() bool
 }
 
 func (o Options) withDefaults() Options {
@@ -112,6 +125,8 @@ type Engine struct {
 	tailCache  *tailcache.Cache // nil without Options.TailCacheBytes
 	readAhead  readahead.Budget
 	buffers    segment.BufferBudget
+
+	commitQueue atomic.Int64 // nanoseconds; see SetIOLimits
 
 	mu         sync.Mutex
 	closed     bool
@@ -279,13 +294,22 @@ func (e *Engine) sweep(retain bool) {
 	}
 	e.tendPartitions(partitions.recency, retain)
 	e.boundProducers(partitions.all)
+	brokers, failingOver := 1, false
+	if cluster := e.options.Cluster; cluster != nil {
+		brokers, failingOver = max(cluster.Brokers(), 1), cluster.FailingOver()
+	}
 	// Last, because refresh scans the partitions too, and would take a second core from requests.
 	for v, its := range partitions.byVolume {
 		u := its[0].upkeep
 		e.compactIfDue(u.compactions, its)
+		e.watchTraffic(v, &u.saturation, failingOver)
 		if v.FS == nil {
 			continue
 		}
+		if !v.Local && v.Space.TailBytes.Load() > tailBudget {
+			shortenTails(its)
+		}
+		e.reserveForBuffers(v, u, brokers)
 		// On a goroutine of its own, one for each volume: a volume that hangs must not keep the
 		// others from being looked after.
 		if u.refreshing.CompareAndSwap(false, true) {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
-	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 )
 
 const (
@@ -160,16 +159,4 @@ func (r recency) sort() {
 		}
 		return cmp.Compare(a.label, b.label)
 	})
-}
-
-// countTails notes how many partitions the margin and the tails must allow for.
-func countTails(s *volume.Space, partitions []*Partition) {
-	var tails int64
-	for _, p := range partitions {
-		p.mu.Lock()
-		tails += min(p.checkpointer.dirty.bytes, 1)
-		p.mu.Unlock()
-	}
-	s.Partitions.Store(int64(len(partitions)))
-	s.Tails.Store(tails)
 }

@@ -24,7 +24,8 @@ const JournalDir = journal.Dir
 type JournalOptions struct {
 	// MaxBytes is the size of a journal at which commits bypass it. Zero means 128 MiB.
 	MaxBytes int64
-	// FileBytes is the size of one journal file. Zero means an eighth of MaxBytes.
+	// FileBytes is the size of one journal file. Zero means an eighth of MaxBytes. On a file server, a
+	// short journal has smaller files.
 	FileBytes int64
 	// MaxGroupBytes is the size above which a commit bypasses the journal. Zero means 32 KiB, and
 	// the maximum is 4 MiB.
@@ -34,7 +35,8 @@ type JournalOptions struct {
 	// BufferBytes bounds the memory of the write buffers, in which journaled batches wait for up to
 	// a minute before they go to their segments. A killed process then has few files to write back,
 	// so it ends sooner. Zero means no buffers, and local disks have none. See
-	// AppendOptions.WriteThrough.
+	// AppendOptions.WriteThrough. A VolumeOptions.Reserve of 4 MiB or more grows by this size for
+	// each broker of Options.Cluster, and only what it covers is buffered.
 	BufferBytes int64
 }
 

@@ -161,6 +161,7 @@ func (h *journalSet) create(owner string) (*ownJournal, error) {
 	w, err := journal.Create(root, owner, journal.Options{
 		FileBytes: o.Journal.FileBytes, MaxBytes: o.Journal.MaxBytes, Interval: o.CommitInterval, Deadline: o.journalDeadline(),
 		Overlap:       func() bool { return h.engine.mayOverlap(h.Volume) },
+		TrimEarly:     !h.Volume.Local,
 		RecordLengths: h.engine.buffersOn(h.Volume),
 		Observer:      journalObserver{h.engine, h.Volume, volumeAttribute(h.Volume)},
 	})

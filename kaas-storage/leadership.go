@@ -90,6 +90,7 @@ func (p *Partition) Abandon() {
 func (p *Partition) Handover(ctx context.Context) error {
 	p.mu.Lock()
 	p.handover = true
+	p.committer.urgent.Store(true)
 	p.mu.Unlock()
 	p.journaling.never.Store(true)
 	err := p.handOver(ctx)
@@ -194,23 +195,22 @@ func (p *Partition) pause() error {
 	if err := p.leading(); err != nil {
 		return err
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.paused = true
+	p.setPaused(true)
 	return nil
 }
 
 func (p *Partition) pauseAndSync(ctx context.Context) error {
-	p.mu.Lock()
-	p.paused = true
-	p.mu.Unlock()
+	p.setPaused(true)
 	return p.committer.syncTo(ctx, p.logEnd.Load())
 }
 
-func (p *Partition) resume() {
+func (p *Partition) resume() { p.setPaused(false) }
+
+func (p *Partition) setPaused(paused bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.paused = false
+	p.paused = paused
+	p.committer.urgent.Store(paused || p.handover)
 }
 
 // suspension is the state of a leadership whose commit has found no space. Its offsets, producers
@@ -226,7 +226,7 @@ type suspension struct {
 func (p *Partition) suspend(cause error) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	atRisk := p.committer.synced < p.watermark.Load() && !p.committer.unsynced.onlyBuffered
+	atRisk := p.committer.synced < p.watermark.Load()
 	if !logdir.IsFull(cause) || p.volume.FS == nil || p.err != nil || atRisk {
 		return false
 	}

@@ -39,6 +39,9 @@ type metrics struct {
 	cacheReads metric.Int64Counter
 	cacheSize  metric.Int64UpDownCounter
 
+	volumeBytes metric.Int64Counter
+	volumeWait  metric.Float64Counter
+
 	remote remoteMetrics
 }
 
@@ -63,7 +66,7 @@ func newMetrics(provider metric.MeterProvider) (*metrics, error) {
 	// milliseconds.
 	seconds := metric.WithExplicitBucketBoundaries(.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60)
 	m := metrics{meter: meter}
-	var errs [18]error
+	var errs [20]error
 	m.takeovers, errs[0] = meter.Float64Histogram("kaas.storage.takeover.duration", metric.WithUnit("s"), seconds,
 		metric.WithDescription("Time to take over a partition, from claim to service."))
 	m.commits, errs[1] = meter.Float64Histogram("kaas.storage.commit.duration", metric.WithUnit("s"), seconds,
@@ -99,6 +102,10 @@ func newMetrics(provider metric.MeterProvider) (*metrics, error) {
 	m.cacheSize, errs[16] = meter.Int64UpDownCounter("kaas.storage.tail.cache.size", metric.WithUnit("By"),
 		metric.WithDescription("Memory of the tail cache, which holds recent batches for consumers at the end of a partition."))
 	errs[17] = m.remote.register(meter, seconds)
+	m.volumeBytes, errs[18] = meter.Int64Counter("kaas.storage.volume.bytes", metric.WithUnit("By"),
+		metric.WithDescription("Bytes read and written, by volume and kind: produce, journal, fetch (of old records on a file server), compaction, move, upload, takeover or reserve."))
+	m.volumeWait, errs[19] = meter.Float64Counter("kaas.storage.volume.wait", metric.WithUnit("s"),
+		metric.WithDescription("Time that reads and writes have waited in the broker for a file server's bandwidth, by volume and kind."))
 	return &m, errors.Join(errs[:]...)
 }
 
@@ -126,6 +133,14 @@ func (m *metrics) sync(ctx context.Context, v *volume.Volume, d time.Duration) {
 func (m *metrics) check(ctx context.Context, v *volume.Volume, d time.Duration) {
 	m.checks.Record(ctx, d.Seconds())
 	v.Overlap.Checked(d)
+}
+
+func (m *metrics) traffic(ctx context.Context, v *volume.Volume, work volume.Work, bytes int64, waited time.Duration) {
+	if bytes > 0 || waited > 0 {
+		labels := metric.WithAttributes(attribute.String("volume", v.ID), attribute.String("kind", work.String()))
+		m.volumeBytes.Add(ctx, bytes, labels)
+		m.volumeWait.Add(ctx, waited.Seconds(), labels)
+	}
 }
 
 // compaction counts one that has ended; what it kept only counts when it is in use.
@@ -158,6 +173,7 @@ func (o journalObserver) Checked(took time.Duration) {
 
 func (o journalObserver) Resized(delta int64) {
 	o.volume.Space.Journaled.Add(delta)
+	o.volume.Traffic.Count(volume.Journal, max(delta, 0), 0)
 	o.volume.Space.Charge(max(delta, 0)) // Append has counted the segment's bytes
 	o.engine.metrics.journalSize.Add(o.engine.ctx, delta, o.attributes)
 }

@@ -97,6 +97,7 @@ type mover struct {
 	total  int64       // as far as it is known
 	credit pace.Bucket // of bytes, for MoveOptions.BytesPerSecond
 	hurry  bool        // MoveOptions.BytesPerSecond no longer applies
+	paused bool        // producers wait, so the copy waits for nothing
 }
 
 func (m *mover) move(ctx context.Context) error {
@@ -138,6 +139,7 @@ func (m *mover) move(ctx context.Context) error {
 		return err
 	}
 	defer m.p.resume()
+	m.paused = true
 	if err := m.copyRest(serving); err != nil {
 		return err
 	}

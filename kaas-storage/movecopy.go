@@ -10,18 +10,15 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-const (
-	// copyChunk is how many bytes are read and written at once.
-	copyChunk = 1 << 20
-	// copyUnsynced bounds the unsynced bytes of a copy, because a long sync delays other writers on
-	// the volume.
-	copyUnsynced = 32 << 20
-)
+// copyChunk is how many bytes are read and written at once, at most.
+const copyChunk = 1 << 20
 
 // fileCopy is a file in the directory that a partition moves to.
 type fileCopy struct {
@@ -29,7 +26,8 @@ type fileCopy struct {
 	file     vfs.File // nil while it is closed
 	made     bool
 	size     int64
-	unsynced int64
+	unsynced bool
+	pieces   pace.Writer
 }
 
 func (m *mover) copyOf(name string) *fileCopy {
@@ -105,8 +103,7 @@ func (m *mover) copySegment(ctx context.Context, s *segment.Segment) error {
 func (m *mover) copyFile(ctx context.Context, file *segment.File, until int64) error {
 	for size := m.size(file.Name); size < until; size = m.size(file.Name) {
 		data := make([]byte, min(copyChunk, until-size))
-		err := m.call(ctx, m.p.volume, func() error { return file.ReadFull(data, size) })
-		if err != nil {
+		if err := m.read(ctx, file, data, size); err != nil {
 			return err
 		}
 		if err := m.write(ctx, m.copyOf(file.Name.String()), data); err != nil {
@@ -119,6 +116,43 @@ func (m *mover) copyFile(ctx context.Context, file *segment.File, until int64) e
 	return nil
 }
 
+func (m *mover) read(ctx context.Context, file *segment.File, data []byte, position int64) error {
+	v := m.p.volume
+	readFull := func(piece []byte, at int64) error {
+		return m.call(ctx, v, func() error { return file.ReadFull(piece, at) })
+	}
+	if m.paused {
+		return readFull(data, position)
+	}
+	return v.Traffic.ReadPieces.Read(v.Background(ctx, volume.Move), data, position, readFull)
+}
+
+// writer returns an open copy for calls that end with ctx. They wait for their turn before they
+// take a permit and start their deadline.
+func (m *mover) writer(ctx context.Context, c *fileCopy) pace.File {
+	file := boundedFile{c.file, func(f func() error) error { return m.call(ctx, m.target, f) }}
+	if m.paused {
+		return file
+	}
+	c.pieces.File, c.pieces.Pieces, c.pieces.Turn = file, &m.target.Traffic.WritePieces, m.target.Background(ctx, volume.Move)
+	return &c.pieces
+}
+
+// boundedFile makes its calls through mover.call.
+type boundedFile struct {
+	file vfs.File
+	call func(func() error) error
+}
+
+func (f boundedFile) Sync() error { return f.call(f.file.Sync) }
+
+func (f boundedFile) WriteAt(data []byte, position int64) (int, error) {
+	if err := f.call(func() error { _, err := f.file.WriteAt(data, position); return err }); err != nil {
+		return 0, err
+	}
+	return len(data), nil
+}
+
 // write appends to a copy, which it makes or opens.
 func (m *mover) write(ctx context.Context, c *fileCopy, data []byte) error {
 	if !m.target.Spare(int64(len(data)), false) {
@@ -129,21 +163,13 @@ func (m *mover) write(ctx context.Context, c *fileCopy, data []byte) error {
 			return m.failed("open", c, err)
 		}
 	}
-	file, size := c.file, c.size
-	err := m.call(ctx, m.target, func() error {
-		_, err := file.WriteAt(data, size)
-		return err
-	})
-	if err != nil {
+	if _, err := m.writer(ctx, c).WriteAt(data, c.size); err != nil {
 		return m.failed("write", c, err)
 	}
 	c.size += int64(len(data))
-	c.unsynced += max(int64(len(data)), 1)
+	c.unsynced = true
 	m.copied += int64(len(data))
 	m.credit.Spend(float64(len(data)))
-	if c.unsynced >= copyUnsynced {
-		return m.sync(ctx, c)
-	}
 	return nil
 }
 
@@ -176,13 +202,13 @@ func (m *mover) failed(op string, c *fileCopy, err error) error {
 }
 
 func (m *mover) sync(ctx context.Context, c *fileCopy) error {
-	if c.unsynced == 0 {
+	if !c.unsynced {
 		return nil
 	}
-	if err := m.call(ctx, m.target, c.file.Sync); err != nil {
+	if err := m.writer(ctx, c).Sync(); err != nil {
 		return m.failed("sync", c, err)
 	}
-	c.unsynced = 0
+	c.unsynced = false
 	return nil
 }
 
@@ -239,7 +265,7 @@ func (m *mover) syncAll(ctx context.Context) error {
 		return nil
 	}}
 	for _, c := range m.copies {
-		if c.unsynced > 0 {
+		if c.unsynced {
 			syncs = append(syncs, func() error { return m.sync(ctx, c) })
 		}
 	}

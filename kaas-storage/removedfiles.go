@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
-	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -142,17 +142,15 @@ func (c *checkpointer) restoreSegment(watch *logdir.Watchdog, s *segment.Segment
 
 // copySynced syncs in pieces, so that no single call of a large copy reaches the deadline.
 func copySynced(watch *logdir.Watchdog, target, source vfs.File, size int64) error {
-	for at := int64(0); at < size; at += volume.CheckpointBytes {
-		watch.Begin()
-		piece := min(size-at, volume.CheckpointBytes)
-		if _, err := io.CopyN(io.NewOffsetWriter(target, at), io.NewSectionReader(source, at, piece), piece); err != nil {
-			return err
-		}
-		if err := target.Sync(); err != nil {
-			return err
-		}
+	pieces := &pace.Writer{File: target, Pieces: new(pace.Pieces), Turn: func(_ int64, sync func() error) error {
+		defer watch.Begin()
+		return sync()
+	}}
+	watch.Begin()
+	if _, err := io.CopyN(io.NewOffsetWriter(pieces, 0), io.NewSectionReader(source, 0, size), size); err != nil {
+		return err
 	}
-	return nil
+	return pieces.Sync()
 }
 
 // noteRemovalInCommit is for a commit that has found its segment gone. It does not wait for

@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/producers"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/recovery"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 )
 
@@ -212,13 +213,16 @@ func (r *uploadReader) fill(size int64) error {
 	r.buffer = slices.Grow(append(r.buffer[:0], r.unread...), int(size))[:kept+int(size)]
 	part, into := r.part, r.buffer[kept:]
 	r.unread, r.part.from = r.buffer, part.from+size
-	ctx, cancel := context.WithTimeoutCause(r.ctx, r.p.engine.options.IODeadline, ErrStalled)
-	defer cancel()
-	return r.p.engine.blocking(ctx, r.p.volume, func() error {
-		if part.from+size == part.to {
-			defer r.p.doneWith(part.segment)
-		}
-		return part.segment.Log.ReadFull(into, part.from)
+	v := r.p.volume
+	return v.Traffic.ReadPieces.Read(v.Background(r.ctx, volume.Upload), into, part.from, func(piece []byte, at int64) error {
+		ctx, cancel := context.WithTimeoutCause(r.ctx, r.p.engine.options.IODeadline, ErrStalled)
+		defer cancel()
+		return r.p.engine.blocking(ctx, v, func() error {
+			if at+int64(len(piece)) == part.to {
+				defer r.p.doneWith(part.segment)
+			}
+			return part.segment.Log.ReadFull(piece, at)
+		})
 	})
 }
 

@@ -14,10 +14,12 @@ import (
 type volumeUpkeep struct {
 	compactions *compactions
 	garbage     chan struct{} // holds a token while the garbage of a takeover is removed
-	relieve     bool          // see VolumeOptions.Relieve
+	saturation  saturation
+	relieve     bool // see VolumeOptions.Relieve
 
 	takeovers     atomic.Int32 // under way
 	refreshing    atomic.Bool  // Engine.refresh is running
+	reserving     atomic.Bool  // Engine.reserveForBuffers is running
 	loggedFull    atomic.Bool  // the state that was logged last
 	loggedFailure time.Time    // when a failed refresh was logged last; guarded by refreshing
 }
@@ -43,6 +45,18 @@ func (e *Engine) refresh(v *volume.Volume, u *volumeUpkeep, partitions []*Partit
 		p.checkpointer.shortenTail()
 	}
 	endSuspended(v, partitions)
+}
+
+// reserveForBuffers does not begin during takeovers, which may need the space and the bandwidth.
+func (e *Engine) reserveForBuffers(v *volume.Volume, u *volumeUpkeep, brokers int) {
+	if !e.buffersOn(v) || u.takeovers.Load() > 0 || e.journals.currentOwner() == "" {
+		return
+	}
+	e.startUnless(&u.reserving, func() {
+		if err := v.ReserveForBuffers(e.ctx, e.buffers.Limit, int64(brokers)); err != nil && e.ctx.Err() == nil {
+			e.options.Logger.Warn().Err(err).Str("volume", v.ID).Msg("the reserve could not be enlarged, so write buffers stay smaller")
+		}
+	})
 }
 
 // logWhetherFull logs that a volume has become full, and that it has space again: once each, as

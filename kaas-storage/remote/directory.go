@@ -11,6 +11,7 @@ import (
 	"path"
 	"syscall"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -26,6 +27,7 @@ type directory struct {
 	name     string
 	open     func() (vfs.FS, error)
 	permits  chan struct{}
+	pieces   pace.Pieces
 	identity *identity // nil if the root stays open, and so cannot be replaced
 }
 
@@ -104,7 +106,7 @@ func (d *directory) Put(ctx context.Context, key string, body Body) error {
 			return err
 		}
 		defer dir.Close()
-		err = errors.Join(writeBody(file, body), file.Close())
+		err = errors.Join(writeBody(&pace.Writer{File: file, Pieces: &d.pieces}, body), file.Close())
 		if err == nil {
 			err = dir.Rename(temporary, path.Base(key))
 		}
@@ -140,7 +142,7 @@ func create(fsys vfs.FS, parent, name string) (vfs.Dir, vfs.File, error) {
 	return dir, file, nil
 }
 
-func writeBody(file vfs.File, body Body) error {
+func writeBody(file pace.File, body Body) error {
 	sum := md5.New()
 	buffer := make([]byte, min(max(body.Size, 1), chunkBytes))
 	n, err := io.CopyBuffer(io.MultiWriter(io.NewOffsetWriter(file, 0), sum), body.Reader, buffer)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
@@ -56,4 +57,10 @@ func TestFullRealFileSystemLosesNoBufferedRecord(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { fillWithBuffers(t, fs) })
 		})
 	}
+}
+
+func TestReserveCoversBuffersOnARealFileSystem(t *testing.T) {
+	testtier.Change(t)
+	fs := openLoop(t, loopfs.New(t, "ext4", 80<<20, 0))
+	synctest.Test(t, func(t *testing.T) { killWithBuffersAndFill(t, fs, 3, 3*time.Second) })
 }

@@ -240,7 +240,7 @@ func TestFailedWriteOfABufferEndsTheLeadership(t *testing.T) {
 	}
 }
 
-func TestBufferedRecordsAreServedWithoutFreeSpace(t *testing.T) {
+func TestBufferedRecordsFailOverAfterARefusedWrite(t *testing.T) {
 	for _, writtenThrough := range []bool{false, true} {
 		playBuffered(t, 2*bufferPage, 1, func(t *testing.T, s *bufferScene) {
 			p := s.logs[0]
@@ -254,7 +254,7 @@ func TestBufferedRecordsAreServedWithoutFreeSpace(t *testing.T) {
 				}
 				return nil
 			})
-			if advance(10 * time.Minute); (p.Err() != nil) != writtenThrough {
+			if advance(10 * time.Minute); !errors.Is(p.Err(), storage.ErrStorageFull) {
 				t.Errorf("with records in the page cache: %t; the leadership has the error %v", writtenThrough, p.Err())
 			}
 			s.expectAll(p)

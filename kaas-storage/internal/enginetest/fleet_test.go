@@ -56,7 +56,7 @@ func (f *fleet) start(brokers int) {
 	for i := range brokers {
 		volume, err := storage.OpenVolume(f.fs, f.options)
 		must(f.t, err)
-		engine, err := storage.NewEngine(storage.Options{IdleAfter: time.Hour, Journal: f.journal})
+		engine, err := storage.NewEngine(storage.Options{IdleAfter: time.Hour, Journal: f.journal, Cluster: &peers{brokers: brokers}})
 		must(f.t, err)
 		engine.EnableJournal(fmt.Sprint("broker-", i))
 		f.engines, f.volumes = append(f.engines, engine), append(f.volumes, volume)

@@ -11,6 +11,9 @@ const fenceAttempts = 4
 
 // Fenced is a journal that acknowledges nothing more, unless Peek has opened it.
 type Fenced struct {
+	// Scanned, if not nil, is called for each entry that Index reads, from several goroutines.
+	Scanned func(Extent)
+
 	parent vfs.Dir
 	name   string
 	dir    vfs.Dir  // nil if the journal has been removed

@@ -63,7 +63,7 @@ func (f *Fenced) Index() (*Index, error) {
 	for i, name := range f.files {
 		x.files[i] = &indexedFile{name: name, least: f.lengths[name]}
 		scans.Go(func() error {
-			errs[i] = f.unlessTrimmed(name, x.files[i].load(f.dir, i+1 < len(f.files), slices.Contains(witnessed, name)))
+			errs[i] = f.unlessTrimmed(name, x.files[i].load(f.dir, f.Scanned, i+1 < len(f.files), slices.Contains(witnessed, name)))
 			return nil
 		})
 	}
@@ -81,13 +81,16 @@ func (f *Fenced) Index() (*Index, error) {
 
 // load indexes a file, also past damage. A finished file was synced before the next one was created,
 // and the first entry of a witnessed one was synced too.
-func (f *indexedFile) load(dir vfs.Dir, finished, witnessed bool) (err error) {
+func (f *indexedFile) load(dir vfs.Dir, scanned func(Extent), finished, witnessed bool) (err error) {
 	if err := f.open(dir); err != nil {
 		return err
 	}
 	entries, all := make(map[string][]indexedEntry), []Invalid(nil)
 	add := func(e Entry, at Extent) error {
 		entries[e.Partition] = append(entries[e.Partition], indexedEntry{at.Position, e.End, at.Size, e.Epoch, nil})
+		if scanned != nil {
+			scanned(at)
+		}
 		return nil
 	}
 	if f.cached != nil {

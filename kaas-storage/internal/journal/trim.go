@@ -6,8 +6,13 @@ import (
 	"slices"
 )
 
-// maxTrimSyncs is how many segments are synced at once when the journal is full.
-const maxTrimSyncs = 32
+const (
+	// maxTrimSyncs is how many segments are synced at once when the journal is full.
+	maxTrimSyncs = 32
+	// With Options.TrimEarly, trimming begins at trimPerSource bytes for each partition, so that each
+	// sync of a segment is worth its calls, but not below minTrimBytes.
+	trimPerSource, minTrimBytes = 256 << 10, 16 << 20
+)
 
 // liveFile is a file that has not been trimmed.
 type liveFile struct {
@@ -23,7 +28,7 @@ func (f *liveFile) unsynced() []Source {
 }
 
 // Trim removes, in the background, the files whose entries are all in synced segments. It asks for
-// those syncs once the journal is three quarters full, or with drain. Waiting that long lets one
+// those syncs once the journal is long enough, or with drain. Waiting that long lets one
 // sync of a partition release its entries in all files. It also frees idle buffers.
 func (w *Writer) Trim(drain bool) {
 	w.mu.Lock()
@@ -87,8 +92,18 @@ func (w *Writer) trimOldest() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.files = slices.Delete(w.files, 0, 1)
+	maps.DeleteFunc(w.sources, func(_ Source, last int64) bool { return last == file.number })
 	w.resizeLocked(-file.size)
 	return true
+}
+
+// fileBytesLocked gives a short journal small files, because only whole files are trimmed. They grow
+// with the journal, so that a full one has no more than lengthSlots.
+func (w *Writer) fileBytesLocked() int64 {
+	if !w.options.TrimEarly {
+		return w.options.FileBytes
+	}
+	return min(w.options.FileBytes, max(w.size, minTrimBytes)/4)
 }
 
 // parallelSyncs rises from 1 at three quarters of the limit to maxTrimSyncs at the limit, so that
@@ -96,8 +111,12 @@ func (w *Writer) trimOldest() bool {
 func (w *Writer) parallelSyncs() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	headroom := max(w.options.MaxBytes/4, 1)
-	used := w.size - (w.options.MaxBytes - headroom)
+	limit := w.options.MaxBytes
+	if w.options.TrimEarly {
+		limit = min(limit, max(int64(len(w.sources))*trimPerSource, minTrimBytes)/3*4)
+	}
+	headroom := max(limit/4, 1)
+	used := w.size - (limit - headroom)
 	switch {
 	case w.draining || used >= headroom:
 		return maxTrimSyncs

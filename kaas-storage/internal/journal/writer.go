@@ -32,6 +32,8 @@ type Options struct {
 	Observer Observer
 	// RecordLengths lets a reader notice, after a kill, that a file has lost its end.
 	RecordLengths bool
+	// TrimEarly keeps a journal of few partitions short, because each surviving broker reads it.
+	TrimEarly bool
 }
 
 // Observer learns what a Writer does. Its methods must not block.
@@ -75,7 +77,8 @@ type Writer struct {
 	pending  *Commit    // takes the next Append
 	spare    spareEntries
 	files    []*liveFile
-	size     int64 // of the entries in files
+	size     int64            // of the entries in files
+	sources  map[Source]int64 // the number of the last finished file with an entry of each partition
 	checks   checks
 	trimming bool
 	draining bool // every file is to be trimmed, the current one too
@@ -107,6 +110,7 @@ func newWriter(name string, dir vfs.Dir, claim vfs.Claim, o Options) *Writer {
 	w := &Writer{name: name, dir: dir, claim: claim, options: o, wake: make(chan struct{}, 1)}
 	w.ctx, w.cancel = context.WithCancelCause(context.Background())
 	w.capacity, w.large = semaphore.NewWeighted(maxPending), make(chan struct{}, 1)
+	w.sources = map[Source]int64{}
 	w.checks.progress = make(chan struct{})
 	return w
 }
@@ -145,7 +149,7 @@ func (w *Writer) Run() {
 	for watchdog.Stop(); w.awaitWork(last); watchdog.Stop() {
 		watchdog.Reset(w.options.Deadline)
 		w.mu.Lock()
-		c, draining := w.takePendingLocked(), w.draining
+		c, draining, fileBytes := w.takePendingLocked(), w.draining, w.fileBytesLocked()
 		w.mu.Unlock()
 		if c != nil {
 			last = time.Now()
@@ -154,7 +158,7 @@ func (w *Writer) Run() {
 				return
 			}
 		}
-		if w.current != nil && (draining || w.current.size >= w.options.FileBytes) && w.awaitChecks(0) {
+		if w.current != nil && (draining || w.current.size >= fileBytes) && w.awaitChecks(0) {
 			w.finishFile()
 		}
 	}
@@ -300,7 +304,11 @@ func (w *Writer) finishFile() {
 	w.current = nil
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.files[len(w.files)-1].finished = true
+	file := w.files[len(w.files)-1]
+	file.finished = true
+	for source := range file.ends {
+		w.sources[source] = file.number
+	}
 	w.startTrimLocked()
 }
 

@@ -1,6 +1,7 @@
 package readahead
 
 import (
+	"slices"
 	"sync"
 	"time"
 )
@@ -23,6 +24,9 @@ const (
 	tolerance = 1.15
 	// commitsIdleAfter is the time without a sync after which reads get the whole window again.
 	commitsIdleAfter = time.Second
+	// toleratedCall is how long a read may take beside others, unless it is about as slow alone.
+	// Heartbeats wait as long, and the controller counts a wait of 100 ms against a broker.
+	toleratedCall = 75 * time.Millisecond
 )
 
 // Priority orders the calls that wait at a Gate.
@@ -34,10 +38,13 @@ const (
 	Ahead
 )
 
-// Gate bounds the background reads in flight on one volume. A file server has no priorities, so
+// Gate bounds the background transfers in flight on one volume. A file server has no priorities, so
 // commits go first by keeping its queue short: the window shrinks while syncs take longer than they
-// do without reads. The zero value is ready to use.
+// do without reads, and while its own calls queue up. The zero value is ready to use.
 type Gate struct {
+	// Count, if not nil, learns of each call of Do.
+	Count func(bytes int64, waited time.Duration)
+
 	mu       sync.Mutex
 	waiting  [Ahead + 1][]*call
 	calls    int
@@ -50,6 +57,9 @@ type Gate struct {
 	stallTimeout time.Duration
 	lastReturn   time.Time
 
+	proven int64         // bytes in flight that the server has answered in time
+	alone  time.Duration // of the last read that ran within minWindow
+
 	yielded  int64   // bytes by which the window is below maxWindow
 	usual    float64 // moving average of the syncs without reads, in seconds
 	recent   float64 // the same of the last few syncs
@@ -60,25 +70,44 @@ type Gate struct {
 type call struct {
 	cost     int64
 	queued   time.Time
-	stalls   int // Gate.stalls when it began
+	stalls   int   // Gate.stalls when it began
+	inFlight int64 // Gate.inFlight when it began, with its own cost
 	admitted chan struct{}
 }
 
 // Do waits for its turn, and runs a function that reads so many bytes.
 func (g *Gate) Do(priority Priority, bytes int64, read func()) {
+	if waited, _ := g.Run(nil, priority, bytes, read); g.Count != nil {
+		g.Count(bytes, waited)
+	}
+}
+
+// Run is Do for any transfer. Closing canceled ends its wait.
+func (g *Gate) Run(canceled <-chan struct{}, priority Priority, bytes int64, transfer func()) (waited time.Duration, ran bool) {
 	c := &call{cost: max(bytes, minCost), queued: time.Now(), admitted: make(chan struct{})}
 	g.mu.Lock()
 	if g.calls == 0 && c.queued.Sub(g.lastReturn) > maxStallTimeout {
-		g.stallTimeout = minStallTimeout
+		g.stallTimeout, g.proven = minStallTimeout, minWindow
 	}
 	g.waiting[priority] = append(g.waiting[priority], c)
 	g.admitLocked()
+	queued := c.inFlight == 0
 	g.mu.Unlock()
-	<-c.admitted
+	select {
+	case <-c.admitted:
+	case <-canceled:
+		if g.withdraw(priority, c) {
+			return 0, false
+		}
+	}
 	began := time.Now()
-	read()
+	if queued {
+		waited = began.Sub(c.queued)
+	}
+	transfer()
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	g.proveLocked(c, bytes, time.Since(began))
 	g.stallTimeout, g.lastReturn = max(g.stallTimeout*7/8, 2*time.Since(began)), time.Now()
 	g.calls, g.used = g.calls-1, true
 	if c.stalls == g.stalls {
@@ -88,6 +117,37 @@ func (g *Gate) Do(priority Priority, bytes int64, read func()) {
 		g.watchdog = nil
 	}
 	g.admitLocked()
+	return waited, true
+}
+
+// withdraw reports false if the call has been admitted.
+func (g *Gate) withdraw(priority Priority, c *call) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.waiting[priority] = slices.DeleteFunc(g.waiting[priority], func(other *call) bool { return other == c })
+	g.admitLocked()
+	return c.inFlight == 0
+}
+
+// proveLocked moves the window towards the bytes that would have taken the tolerated time. That
+// protects a broker without commits, too. A small call is slow for its round trips, not its bytes.
+func (g *Gate) proveLocked(c *call, bytes int64, took time.Duration) {
+	fits, step := 2*c.inFlight, c.cost
+	if bytes >= minCost/2 {
+		if max(c.inFlight, g.inFlight) <= minWindow {
+			g.alone = took
+		}
+		tolerated := max(toleratedCall, min(2*g.alone, 500*time.Millisecond))
+		fits = min(fits, (c.inFlight*int64(tolerated))/int64(max(took, 1)))
+		if took > tolerated/4 { // near the limit, one read that has passed others proves little
+			step /= 4
+		}
+	}
+	if fits < c.inFlight {
+		g.proven = max(min(g.proven, fits), minWindow)
+	} else {
+		g.proven = max(g.proven, min(fits, g.proven+step))
+	}
 }
 
 func (g *Gate) admitLocked() {
@@ -97,14 +157,14 @@ func (g *Gate) admitLocked() {
 	}
 	for queue := g.nextLocked(); len(*queue) > 0 && g.calls < maxCalls; queue = g.nextLocked() {
 		c := (*queue)[0]
-		if g.inFlight > 0 && g.inFlight+c.cost > maxWindow-g.yielded {
+		if g.inFlight > 0 && g.inFlight+c.cost > min(maxWindow-g.yielded, g.proven) {
 			if g.watchdog == nil {
 				g.watchdog = time.AfterFunc(g.stallTimeout, g.stalled)
 			}
 			return
 		}
 		g.calls, g.inFlight, c.stalls = g.calls+1, g.inFlight+c.cost, g.stalls
-		*queue = (*queue)[1:]
+		*queue, c.inFlight = (*queue)[1:], g.inFlight
 		close(c.admitted)
 	}
 }

@@ -131,6 +131,7 @@ func TestGateYieldsToCommits(t *testing.T) {
 			}
 		}
 		g.NoteSync(3 * roundTrip)
+		g.Do(Ahead, maxWindow, func() {}) // the window starts small
 		expect("a commit without reads", 2)
 		commit(6 * roundTrip)
 		expect("slow commits", 32)
@@ -206,5 +207,40 @@ func TestGateDoesNotFloodAThrottledServer(t *testing.T) {
 			t.Errorf("the longest sync took %v, and the last one %v", longest, last)
 		}
 		reads.Wait()
+	})
+}
+
+func TestGateKeepsTheQueueShortWithoutCommits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var g Gate
+		var reads sync.WaitGroup
+		server := make(chan struct{}, 1)
+		for range 200 {
+			reads.Go(func() {
+				g.Do(Demanded, ChunkBytes, func() {
+					queued := time.Now()
+					server <- struct{}{}
+					time.Sleep(20 * time.Millisecond)
+					if <-server; time.Since(queued) >= 100*time.Millisecond {
+						t.Errorf("a read took %v", time.Since(queued))
+					}
+				})
+			})
+		}
+		reads.Wait()
+	})
+}
+
+func TestCanceledCallLeavesTheGate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var g Gate
+		go g.Do(Demanded, ChunkBytes, func() { time.Sleep(roundTrip) })
+		synctest.Wait()
+		canceled := make(chan struct{})
+		close(canceled)
+		g.Run(canceled, Ahead, maxWindow, func() { t.Error("the canceled call runs") })
+		if waited, _ := g.Run(nil, Ahead, ChunkBytes, func() {}); waited != roundTrip {
+			t.Errorf("the next call waited for %v", waited)
+		}
 	})
 }

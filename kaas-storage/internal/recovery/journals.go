@@ -160,6 +160,10 @@ func (f *ForeignJournals) load(name string, shared *sharedIndex) error {
 		return err
 	}
 	shared.fenced.Store(true)
+	fenced.Scanned = func(at journal.Extent) {
+		f.Volume.ScannedEntries.Add(1)
+		f.Volume.Traffic.Count(volume.Takeover, int64(at.Size), 0)
+	}
 	if shared.index, err = indexJournal(fenced, f.Root, name); err != nil {
 		closeFenced()
 		return f.readError(name, err)

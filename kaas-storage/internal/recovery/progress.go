@@ -13,14 +13,15 @@ type Progress struct {
 
 	steps           atomic.Int64
 	waiting         atomic.Bool // for a permit or for space, which other takeovers hold
+	scanning        atomic.Bool // it reads a journal, or waits for another takeover that does
 	measured, total atomic.Int64
 
-	polledOwn, polledAll int64
+	polledOwn, polledAll, polledEntries int64
 }
 
 // NewProgress describes a takeover that waits for its permit.
 func NewProgress(v *volume.Volume) *Progress {
-	p := &Progress{volume: v, polledAll: v.TakeoverSteps.Load()}
+	p := &Progress{volume: v, polledAll: v.TakeoverSteps.Load(), polledEntries: v.ScannedEntries.Load()}
 	p.waiting.Store(true)
 	return p
 }
@@ -28,14 +29,16 @@ func NewProgress(v *volume.Volume) *Progress {
 // Step notes that a file call or a wait has ended.
 func (p *Progress) Step() {
 	p.waiting.Store(false)
+	p.scanning.Store(false)
 	p.steps.Add(1)
 	p.volume.TakeoverSteps.Add(1)
 }
 
 // Poll reports whether the takeover, or one that it waits for, has advanced since the last call.
 func (p *Progress) Poll() (measured, total int, advanced bool) {
-	own, all := p.steps.Load(), p.volume.TakeoverSteps.Load()
-	advanced = own != p.polledOwn || p.waiting.Load() && all != p.polledAll
-	p.polledOwn, p.polledAll = own, all
+	own, all, entries := p.steps.Load(), p.volume.TakeoverSteps.Load(), p.volume.ScannedEntries.Load()
+	waiting := p.waiting.Load()
+	advanced = own != p.polledOwn || waiting && all != p.polledAll || (waiting || p.scanning.Load()) && entries != p.polledEntries
+	p.polledOwn, p.polledAll, p.polledEntries = own, all, entries
 	return int(p.measured.Load()), int(p.total.Load()), advanced
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -85,7 +86,8 @@ func (r *repairPlan) rewrite(ctx context.Context, source *repairSource, s *segme
 		return s.WrapError("make segment", err)
 	}
 	defer s.Log.Release()
-	out := segment.Writer{Segment: s, File: file, Space: v, Essential: true, IndexInterval: r.config.IndexInterval}
+	pieces := &pace.Writer{File: file, Pieces: &v.Traffic.WritePieces}
+	out := segment.Writer{Segment: s, File: pieces, Space: v, Essential: true, IndexInterval: r.config.IndexInterval}
 	old := r.segmentOf(source)
 	defer old.Close()
 	for _, part := range source.parts {

@@ -303,6 +303,7 @@ func copyWithin(dir vfs.Dir, from, to string) error {
 	if err != nil {
 		return err
 	}
+	target = vfs.SyncInPieces(target)
 	if _, err = io.CopyBuffer(io.NewOffsetWriter(target, 0), io.NewSectionReader(source, 0, size), make([]byte, min(size+1, segment.ReadChunk))); err == nil {
 		err = target.Sync()
 	}

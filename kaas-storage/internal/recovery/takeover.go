@@ -248,6 +248,7 @@ func (t *Takeover) readJournal(dir vfs.Dir, old *manifest.Manifest) (records jou
 	if t.journals == nil {
 		return records, fmt.Errorf("%s: %w", dir.Path(), ErrNeedsVolume)
 	}
+	t.progress.scanning.Store(true)
 	err = t.journals.withIndex(old.Journal.Name, func(index *journal.Index) (err error) {
 		t.progress.Step()
 		records, err = index.Read(old.Journal.Partition, int32(old.Epoch), old.RecoveryPoint)
@@ -354,6 +355,7 @@ func (t *Takeover) freeReplaced(dir vfs.Dir, old *manifest.Manifest) {
 	v := t.space.volume
 	v.Space.ChargeFiles(int64(len(t.Tail.segments)))
 	copied := t.Tail.Size()
+	v.Traffic.Count(volume.Takeover, 2*copied, 0)
 	v.Space.Charge(max(copied-t.space.bytes, 0))
 	least := max(min(v.Space.TailLimit(), volume.CheckpointBytes)/256, logdir.FileBlock)
 	chain := t.Manifest.Chain

@@ -26,6 +26,9 @@ func (b *BufferBudget) Crowded(size, more int64) bool {
 	return inPages(size+more) > own && used > b.Limit/4*3 && own*b.buffers.Load() >= used
 }
 
+// Used returns the bytes of all buffers.
+func (b *BufferBudget) Used() int64 { return b.bytes.Load() }
+
 func (b *BufferBudget) take(bytes int64) bool {
 	if bytes > 0 && b.bytes.Add(bytes) > b.Limit {
 		b.bytes.Add(-bytes)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 )
 
 // CopyAt writes batches that a takeover copies, without a sync.
@@ -106,7 +106,7 @@ const outputChunk = 1 << 20
 // Writer appends to a file that no manifest names yet.
 type Writer struct {
 	Segment       *Segment
-	File          vfs.File
+	File          *pace.Writer
 	Space         SpaceBudget
 	Essential     bool // see TakeOptions.Essential
 	IndexInterval int

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/printable"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -96,7 +97,12 @@ func (v *Volume) markRefused(cause error) {
 }
 
 // ReleaseReserve frees the whole reserve.
-func (v *Volume) ReleaseReserve() error { return v.withReserve(removeReserve) }
+func (v *Volume) ReleaseReserve() error {
+	v.buffers.noteRelease()
+	return v.withReserve(func(root vfs.Dir) error {
+		return logdir.RemoveNames(root, []string{reserveName, trialName, bufferReserveName})
+	})
+}
 
 func (v *Volume) withReserve(change func(root vfs.Dir) error) error {
 	v.reserve.lock <- struct{}{}
@@ -234,18 +240,23 @@ func writeFiller(root vfs.Dir, name string, size int64) error {
 		return err
 	}
 	defer file.Close()
-	block := make([]byte, min(size, 1<<20))
-	for at := int64(0); at < size && err == nil; at += int64(len(block)) {
-		rand.Read(block) // each block anew, or deduplication would store only one
-		_, err = file.WriteAt(block[:min(int64(len(block)), size-at)], at)
-	}
-	if err == nil {
-		err = file.Sync()
-	}
+	err = fillRandom(vfs.SyncInPieces(file), 0, size)
 	// Another broker took the unfinished file for a torn one, and writes its own. A write to the
 	// removed file gives ESTALE on NFS, ENOENT on some FUSE mounts, and EBADF on JuiceFS.
 	if logdir.IsGone(err) || errors.Is(err, syscall.EBADF) {
 		return nil
 	}
 	return err
+}
+
+// fillRandom writes and syncs the bytes between two positions.
+func fillRandom(file pace.File, from, to int64) error {
+	block := make([]byte, min(to-from, 1<<20))
+	for at := from; at < to; at += int64(len(block)) {
+		rand.Read(block) // each block anew, or deduplication would store only one
+		if _, err := file.WriteAt(block[:min(int64(len(block)), to-at)], at); err != nil {
+			return err
+		}
+	}
+	return file.Sync()
 }

@@ -42,6 +42,7 @@ type Space struct {
 
 	Partitions atomic.Int64 // that are led here
 	Tails      atomic.Int64 // those of them with bytes after their recovery point
+	TailBytes  atomic.Int64 // the sum of those bytes
 }
 
 // Measurement is one answer of the file system, and the limits that follow from it.

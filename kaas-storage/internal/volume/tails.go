@@ -20,13 +20,16 @@ import (
 const CheckpointBytes = 16 << 20
 
 // LongestTail is CheckpointBytes, or what fits into the reserve with a manifest: under a quota that
-// is the only space that a takeover can count on. A much smaller reserve is only meant for manifests.
+// is the only space that a takeover can count on.
 func (v *Volume) LongestTail() int64 {
-	if v.reserve.size < CheckpointBytes/4 {
+	if !v.reserveCoversRecords() {
 		return CheckpointBytes
 	}
 	return min(CheckpointBytes, v.reserve.size/8*7)
 }
+
+// reserveCoversRecords is false for a small reserve, which is only meant for manifests.
+func (v *Volume) reserveCoversRecords() bool { return v.reserve.size >= CheckpointBytes/4 }
 
 // TailLimit is how many bytes a partition may have after its recovery point. A takeover copies
 // them, so all tails of this process get a quarter of the free space, and one gets a sixteenth.

@@ -39,13 +39,16 @@ type Volume struct {
 
 	Space   Space
 	reserve reserve
+	buffers bufferReserve
 	copies  copyGate
 	early   checkpointBudget
 	Overlap pace.Overlap
 	Reads   readahead.Gate
+	Traffic Traffic
 
 	syncs, syncNanos atomic.Int64 // see Syncs
 	TakeoverSteps    atomic.Int64 // of all takeovers; see recovery.Progress
+	ScannedEntries   atomic.Int64 // of journals; likewise
 
 	fencing fencingState
 }
@@ -75,6 +78,7 @@ func New(filesystem vfs.FS, id string, permits int) *Volume {
 	description, _ := vfs.Describe(filesystem)
 	_, inMemory := filesystem.(*vfs.Mem)
 	v.Local = inMemory || description.Mount.Local()
+	v.Reads.Count = func(bytes int64, waited time.Duration) { v.Traffic.Count(Fetch, bytes, waited) }
 	return v
 }
 

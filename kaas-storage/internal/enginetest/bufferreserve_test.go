@@ -1,0 +1,66 @@
+package enginetest_test
+
+import (
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+func TestReserveCoversTheBuffersOfKilledBrokers(t *testing.T) {
+	for _, brokers := range []int{1, 3} {
+		for _, uptime := range []time.Duration{0, 3 * time.Second} {
+			t.Run(fmt.Sprint(brokers, " after ", uptime), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) { killWithBuffersAndFill(t, vfs.NewMem(64<<20), brokers, uptime) })
+			})
+		}
+	}
+}
+
+// killWithBuffersAndFill appends twice the configured reserve. Right after a volume's first start,
+// no reserve covers buffers yet.
+func killWithBuffersAndFill(t *testing.T, fs vfs.FS, brokers int, uptime time.Duration) {
+	var killed atomic.Bool
+	var written atomic.Int64
+	f := newFleet(t, vfs.NewFault(unknownMount{fs}, func(op vfs.Op) error {
+		if op.Kind == vfs.OpWriteVec && !op.After {
+			if written.Add(op.Size); killed.Load() {
+				return errors.New("killed")
+			}
+		}
+		return nil
+	}), storage.VolumeOptions{Reserve: 4 << 20}, brokers, 33)
+	f.kill()
+	f.journal = withBuffer(12 << 20 / int64(brokers)).Journal
+	f.start(brokers)
+	f.recover()
+	advance(uptime)
+	f.each(func(_ int, l *fleetLog) (err error) {
+		err = f.append(l, 33<<10)
+		for range 16 {
+			err = errors.Join(err, f.append(l, 16<<10))
+		}
+		return err
+	})
+	if uptime > 0 && written.Load() > 3<<20 {
+		t.Errorf("%d bytes were not buffered", written.Load())
+	}
+	killed.Store(true)
+	f.kill()
+	killed.Store(false)
+
+	root, err := fs.OpenDir(".")
+	must(t, err)
+	defer root.Close()
+	must(t, root.Rename(".kaas-reserve", "kept")) // from takeEverything
+	takeEverything(t, fs)
+	must(t, root.Rename("kept", ".kaas-reserve"))
+	f.start(brokers)
+	f.recover()
+	f.expectServed()
+}

@@ -1,0 +1,218 @@
+package enginetest_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+var backgroundCopies = map[string]func(*busyShare, *storage.Partition) error{
+	"compaction": func(s *busyShare, p *storage.Partition) error { return p.Compact(s.t.Context()) },
+	"move": func(s *busyShare, p *storage.Partition) error {
+		other, err := openOther(unknownMount{vfs.NewMem(0)})
+		must(s.t, err)
+		return move(s.fs, p, storage.MoveOptions{Volume: other})
+	},
+}
+
+func TestBackgroundCopyDelaysNoHeartbeat(t *testing.T) {
+	for name, run := range backgroundCopies {
+		for _, rate := range []float64{5e6, 50e6} {
+			t.Run(fmt.Sprint(name, " at ", rate), func(t *testing.T) {
+				playBusyShare(t, func(t *testing.T, s *busyShare) {
+					p := s.distinctKeys(8 << 20)
+					s.measure(rate)
+					took := virtualTime(func() { must(t, run(s, p)) })
+					longest, carried := s.measure(0)
+					if used := float64(carried) / took.Seconds() / rate; longest >= 100*time.Millisecond || used < 0.7 || carried < 15<<20 {
+						t.Errorf("%d bytes used %.2f of the bandwidth, and delayed other calls for %v", carried, used, longest)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestFailedSyncOfAnyPieceLeavesTheLogUnchanged(t *testing.T) {
+	for name, run := range backgroundCopies {
+		for failing := 1; failing <= 4; failing++ {
+			t.Run(fmt.Sprint(name, " ", failing), func(t *testing.T) {
+				playBusyShare(t, func(t *testing.T, s *busyShare) {
+					p, syncs := s.distinctKeys(896<<10), 0
+					want := readKeyed(t, p, 0)
+					s.inject(func(op vfs.Op) error {
+						if op.Kind == vfs.OpSync && strings.HasSuffix(op.Name, ".log") {
+							if syncs++; syncs == failing {
+								return syscall.EIO
+							}
+						}
+						if op.Kind == vfs.OpRemove { // the pieces stay, as after a crash
+							return syscall.EIO
+						}
+						return nil
+					})
+					if err := run(s, p); !errors.Is(err, syscall.EIO) || syncs != failing || !slices.Equal(readKeyed(t, p, 0), want) {
+						t.Errorf("after %d syncs: %v", syncs, err)
+					}
+					s.inject(nil)
+					if s.restart(); !slices.Equal(readKeyed(t, s.take("p", nil), 0), want) {
+						t.Error("the next leader has other records")
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestCleanerRateLimit(t *testing.T) {
+	for name, tc := range map[string]struct {
+		meanwhile func(*busyShare, *storage.Partition)
+		seconds   float64
+		err       error
+	}{
+		"two reads and a write": {func(*busyShare, *storage.Partition) {}, 12, nil},
+		"lifted":                {func(s *busyShare, _ *storage.Partition) { s.engine.SetIOLimits(0, 0) }, 0.5, nil},
+		"handed over":           {func(s *busyShare, p *storage.Partition) { _ = p.Handover(s.t.Context()) }, 0.5, storage.ErrClosed},
+	} {
+		t.Run(name, func(t *testing.T) {
+			playBusyShare(t, func(t *testing.T, s *busyShare) {
+				p := s.distinctKeys(4 << 20)
+				s.engine.SetIOLimits(0, 1<<20)
+				time.AfterFunc(time.Second/2, func() { tc.meanwhile(s, p) })
+				var err error
+				took := virtualTime(func() { err = p.Compact(t.Context()) }).Seconds()
+				if !errors.Is(err, tc.err) || took < 0.95*tc.seconds || took > 1.05*tc.seconds {
+					t.Errorf("after %.2f s: %v", took, err)
+				}
+			})
+		})
+	}
+}
+
+func TestFailoverCopiesShortTails(t *testing.T) {
+	playBusyShare(t, func(t *testing.T, s *busyShare) {
+		const partitions = 16
+		for i := range partitions {
+			p := s.create(fmt.Sprint(i))
+			for range 4 {
+				appendDurable(t, p, records(t, strings.Repeat("r", 512<<10), 1, 1))
+			}
+		}
+		advance(3 * time.Second)
+		s.restart()
+		s.measure(0)
+		for i := range partitions {
+			s.take(fmt.Sprint(i), nil)
+		}
+		if _, carried := s.measure(0); carried/2 > 16<<20 || carried/2 < 12<<20 {
+			t.Errorf("the takeovers have read and written %d bytes", carried)
+		}
+	})
+}
+
+func TestJournalIsShortAndItsScanIsProgress(t *testing.T) {
+	playBusyShare(t, func(t *testing.T, s *busyShare) {
+		must(t, s.volume.AllowJournals(true))
+		s.engine.EnableJournal("a")
+		idle, busy := s.create("idle"), s.create("busy")
+		appendDurable(t, idle, records(t, "keeps the first file", 1, 1))
+		b := records(t, strings.Repeat("r", 30<<10), 1, 1)
+		for range 900 {
+			appendDurable(t, busy, b)
+			synctest.Wait()
+		}
+		s.restart()
+		s.measure(1e6)
+		last, silent := time.Now(), time.Duration(0)
+		note := func(int, int) { last, silent = time.Now(), max(silent, time.Since(last)) }
+		s.take("idle", note)
+		note(0, 0)
+		if _, scanned := s.measure(0); scanned > 20<<20 || scanned < 5<<20 || silent > 3*time.Second {
+			t.Errorf("the takeover has read %d bytes, and shown no progress for %v", scanned, silent)
+		}
+	})
+}
+
+func TestFloodQueuesInTheEngine(t *testing.T) {
+	playBusyShare(t, func(t *testing.T, s *busyShare) {
+		ctx, stop := context.WithCancel(t.Context())
+		small, logs := s.create("small"), s.flood(ctx, 1e6)
+		if waiting, cause := s.volume.Saturation(); !waiting || cause != "" {
+			t.Errorf("at first, waiting is %t and the cause %q", waiting, cause)
+		}
+		time.Sleep(30 * time.Second)
+		if longest, carried := s.measure(1e6); longest > 600*time.Millisecond || carried < 0.95*30e6 {
+			t.Errorf("%d bytes have delayed other calls for %v", carried, longest)
+		}
+		if _, cause := s.volume.Saturation(); cause != "1.0 MB/s, 100% of it for produce" {
+			t.Errorf("the cause is %q", cause)
+		}
+		// A flooded partition has its turn every 5 s.
+		for size, limit := range map[int]time.Duration{10: 600 * time.Millisecond, 80 << 10: 2500 * time.Millisecond} {
+			if took := virtualTime(func() { appendDurable(t, small, records(t, strings.Repeat("s", size), 1, 1)) }); took > limit {
+				t.Errorf("%d bytes took %v", size, took)
+			}
+		}
+		for _, p := range logs[:3] {
+			if took := virtualTime(func() { must(t, p.Handover(t.Context())) }); took > 2500*time.Millisecond {
+				t.Errorf("a handover took %v", took)
+			}
+		}
+		stop()
+		time.Sleep(20 * time.Second)
+		if waiting, cause := s.volume.Saturation(); waiting || cause != "" {
+			t.Errorf("afterwards, waiting is %t and the cause %q", waiting, cause)
+		}
+	})
+}
+
+func TestQueuedCommitsTimeOutOnlyWhileTheVolumeHangs(t *testing.T) {
+	playBusyShare(t, func(t *testing.T, s *busyShare) {
+		logs := s.flood(t.Context(), 1e6)
+		s.measure(1e5) // a round of all partitions now outlasts the deadline
+		expect := func(after time.Duration, want error) {
+			advance(after)
+			for _, p := range logs {
+				if !errors.Is(p.Err(), want) {
+					t.Errorf("%s has the error %v, want %v", p.Label(), p.Err(), want)
+				}
+			}
+		}
+		expect(2*time.Minute, nil)
+		s.inject(func(vfs.Op) error { <-t.Context().Done(); return nil })
+		expect(33*time.Second, storage.ErrStalled) // the sync in flight still completes, within 3 s
+	})
+}
+
+func TestFailoverPausesOnlyAFlood(t *testing.T) {
+	playBusyShare(t, func(t *testing.T, s *busyShare) {
+		p := s.create("calm")
+		s.failingOver.Store(true)
+		advance(3 * time.Second)
+		if took := virtualTime(func() { appendDurable(t, p, records(t, strings.Repeat("c", 256<<10), 1, 1)) }); took > 0 {
+			t.Errorf("without a flood, a commit took %v", took)
+		}
+		s.failingOver.Store(false)
+		s.flood(t.Context(), 1e6)
+		s.failingOver.Store(true)
+		paused := 0
+		for range 25 {
+			advance(time.Second)
+			if _, carried := s.measure(1e6); carried < 256<<10 {
+				paused++
+			}
+		}
+		if paused < 9 || paused > 10 {
+			t.Errorf("the flood has paused for %d s", paused)
+		}
+	})
+}

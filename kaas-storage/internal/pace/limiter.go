@@ -1,0 +1,48 @@
+package pace
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// Limiter is a Bucket whose callers wait, and whose rate can change meanwhile. The zero value has no
+// limit. It is safe for concurrent use.
+type Limiter struct {
+	mu        sync.Mutex
+	perSecond float64
+	bucket    Bucket
+	changed   chan struct{}
+}
+
+// SetRate wakes all callers if the rate is new. Zero or less means no limit.
+func (l *Limiter) SetRate(perSecond float64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if perSecond == l.perSecond {
+		return
+	}
+	if l.changed != nil {
+		close(l.changed)
+	}
+	l.perSecond, l.bucket, l.changed = perSecond, EmptyBucket(), make(chan struct{})
+}
+
+// Wait spends tokens, and returns when they are earned or ctx ends.
+func (l *Limiter) Wait(ctx context.Context, tokens int64) error {
+	l.mu.Lock()
+	rate, changed, debt := l.perSecond, l.changed, 0.0
+	if rate > 0 {
+		debt = float64(tokens) - l.bucket.Refill(rate, rate)
+		l.bucket.Spend(float64(tokens))
+	}
+	l.mu.Unlock()
+	if debt > 0 {
+		select {
+		case <-time.After(time.Duration(debt / rate * float64(time.Second))):
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
+	return context.Cause(ctx)
+}

@@ -1,0 +1,130 @@
+package pace
+
+import (
+	"cmp"
+	"io"
+	"sync"
+	"time"
+)
+
+const (
+	minPiece, firstPiece, maxPiece = 128 << 10, 256 << 10, 32 << 20
+	// probePiece is so small that its time is the server's latency.
+	probePiece = 4 << 10
+	// pieceDelay, or twice as long, is how long a piece may delay other calls. The controller counts
+	// a wait of 100 ms against a broker.
+	pieceDelay = 25 * time.Millisecond
+)
+
+// Pieces chooses how many bytes background work transfers at once. All calls of a node wait in one
+// queue, so heartbeats wait for each piece. The zero value is ready, also for concurrent use.
+type Pieces struct {
+	mu       sync.Mutex
+	size     int64
+	shortest time.Duration
+	probe    bool // the next piece measures shortest
+}
+
+// Size returns the bytes of the next piece.
+func (p *Pieces) Size() int64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.probe {
+		return probePiece
+	}
+	return cmp.Or(p.size, firstPiece)
+}
+
+// Done records the time of a transfer.
+func (p *Pieces) Done(bytes int64, took time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.probe = p.size == 0; p.probe {
+		p.size, p.shortest = firstPiece, took
+		return
+	}
+	p.shortest = min(p.shortest, took)
+	switch delay := took - p.shortest; {
+	case delay > 2*pieceDelay:
+		p.size = max(min(p.size, int64(float64(bytes)*1.5*float64(pieceDelay)/float64(delay))), minPiece)
+	case delay < pieceDelay:
+		p.size = max(p.size, min(2*bytes, maxPiece))
+	}
+}
+
+// A Turn waits until a transfer may begin, and runs it. The nil Turn does not wait.
+type Turn func(bytes int64, transfer func() error) error
+
+func (p *Pieces) transfer(turn Turn, bytes int64, call func() error) error {
+	timed := func() error {
+		began := time.Now()
+		err := call()
+		if err == nil {
+			p.Done(bytes, time.Since(began))
+		}
+		return err
+	}
+	if turn == nil {
+		return timed()
+	}
+	return turn(bytes, timed)
+}
+
+// Read fills data from a position, with one call of readFull for each piece.
+func (p *Pieces) Read(turn Turn, data []byte, position int64, readFull func([]byte, int64) error) error {
+	for len(data) > 0 {
+		n := int64(len(data))
+		if n > minPiece {
+			n = min(n, p.Size())
+		}
+		if err := p.transfer(turn, n, func() error { return readFull(data[:n], position) }); err != nil {
+			return err
+		}
+		data, position = data[n:], position+n
+	}
+	return nil
+}
+
+// File is the part of a file that Writer needs.
+type File interface {
+	io.WriterAt
+	Sync() error
+}
+
+// Writer syncs a file after each piece. Its first error is final, because a repeated sync can report
+// success for lost bytes. It is not safe for concurrent use.
+type Writer struct {
+	File   File
+	Pieces *Pieces
+	Turn   Turn
+
+	written, unsynced int64
+	err               error
+}
+
+// WriteAt leaves the last piece to Sync.
+func (w *Writer) WriteAt(data []byte, position int64) (done int, err error) {
+	for done < len(data) && w.err == nil {
+		room := max(w.Pieces.Size()-w.unsynced, minPiece-w.written) // a small file takes one sync
+		if room <= 0 {
+			w.err = w.Sync()
+			continue
+		}
+		var n int
+		n, w.err = w.File.WriteAt(data[done:min(done+int(room), len(data))], position+int64(done))
+		done, w.written, w.unsynced = done+n, w.written+int64(n), w.unsynced+int64(n)
+	}
+	return done, w.err
+}
+
+// Sync makes all writes durable.
+func (w *Writer) Sync() error {
+	switch {
+	case w.err != nil:
+	case w.unsynced == 0: // may ask no server, so its time says nothing
+		w.err = w.File.Sync()
+	default:
+		w.err, w.unsynced = w.Pieces.transfer(w.Turn, w.unsynced, w.File.Sync), 0
+	}
+	return w.err
+}

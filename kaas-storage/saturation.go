@@ -1,0 +1,132 @@
+package storage
+
+import (
+	"fmt"
+	"math/bits"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
+)
+
+const (
+	// slowSync is the mean time of syncs from which waiting work shows a lack of bandwidth.
+	slowSync = 100 * time.Millisecond
+	// saturatedSeconds is how long that lasts before it is reported. A quiet second undoes three.
+	saturatedSeconds = 30
+	// A failover pauses commits that have waited for pauseAfter, for maxPaused of any 60 seconds.
+	pauseAfter, maxPaused = 2, 10
+)
+
+// SetIOLimits shares the bandwidth of the engine's volumes. Zero or less disables a limit, which is
+// the default.
+//
+// On a file server, commits above 64 KiB wait in memory while the server needs longer than
+// commitQueue for those in flight, so that small calls stay fast. compactionBytesPerSecond limits
+// the reads and writes of all compactions together, except those of TakeOptions.Essential
+// partitions [log.cleaner.io.max.bytes.per.second].
+func (e *Engine) SetIOLimits(commitQueue time.Duration, compactionBytesPerSecond int64) {
+	e.commitQueue.Store(int64(min(commitQueue, time.Hour)))
+	e.compaction.rate.SetRate(float64(compactionBytesPerSecond))
+}
+
+// Saturation reports whether work is waiting for the volume's bandwidth. After 30 seconds of that,
+// cause gives this process's rate and its largest kind of work. It makes no file call.
+func (v *Volume) Saturation() (waiting bool, cause string) {
+	if v.upkeep == nil {
+		return false, ""
+	}
+	s := &v.upkeep.saturation
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.stale() {
+		return false, ""
+	}
+	return s.score > 0, s.cause
+}
+
+// saturation watches the traffic of one volume. Engine.housekeep updates it once a second.
+type saturation struct {
+	mu      sync.Mutex
+	updated time.Time
+	syncs   int64 // volume.Volume.Syncs at that time
+	synced  time.Duration
+
+	score int // up to saturatedSeconds
+	cause string
+	since time.Time
+	bytes [volume.KindsOfWork]int64 // since then
+
+	queued      int    // seconds in a row in which commits have waited
+	failingOver bool   // at the last update
+	paused      uint64 // a bit for each of the last seconds
+}
+
+// stale is true once the volume has no partitions here, and so gets no updates.
+func (s *saturation) stale() bool { return time.Since(s.updated) > 5*time.Second }
+
+func (e *Engine) watchTraffic(v *volume.Volume, s *saturation, failingOver bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.stale() {
+		s.score, s.queued = 0, 0
+		s.explain()
+	}
+	s.updated = time.Now()
+	waiters := false
+	for work := range volume.KindsOfWork {
+		bytes, waited := v.Traffic.Collect(work)
+		e.metrics.traffic(e.ctx, v, work, bytes, waited)
+		s.bytes[work], waiters = s.bytes[work]+bytes, waiters || waited > 0
+	}
+	if s.queued++; !v.Traffic.Commits.Waiting() {
+		s.queued = 0
+	}
+	v.Traffic.Pause(s.pause(failingOver, e.options.IODeadline))
+
+	syncs, synced := v.Syncs()
+	if count := time.Duration(syncs - s.syncs); count > 0 && (s.queued > 0 || waiters && synced-s.synced > count*slowSync) {
+		s.score = min(s.score+1, saturatedSeconds)
+	} else if s.paused&2 == 0 { // a volume that completes nothing hangs, and is not saturated
+		s.score = max(s.score-3, 0)
+	}
+	s.syncs, s.synced = syncs, synced
+	before := s.cause
+	switch s.explain(); {
+	case before == "" && s.cause != "":
+		e.options.Logger.Warn().Str("volume", v.ID).Str("traffic", s.cause).Msg("volume is saturated: commits wait for its bandwidth")
+	case before != "" && s.cause == "":
+		e.options.Logger.Info().Str("volume", v.ID).Msg("volume is no longer saturated")
+	}
+}
+
+// pause decides whether a failover gets the next second. Its calls are serial, and each would wait
+// behind the commits in flight. One second more bridges the gap between election and takeovers.
+func (s *saturation) pause(failingOver bool, deadline time.Duration) bool {
+	needed := failingOver || s.failingOver
+	s.failingOver, s.paused = failingOver, (s.paused<<1)&(1<<60-1)
+	spent := time.Duration(bits.OnesCount64(s.paused)+1) * time.Second
+	if needed && s.queued >= pauseAfter && spent <= min(maxPaused*time.Second, deadline/3) {
+		s.paused |= 1
+	}
+	return s.paused&1 == 1
+}
+
+// explain changes the cause at most twice a minute, because it ends up in Kubernetes resources.
+func (s *saturation) explain() {
+	switch seconds := time.Since(s.since).Seconds(); {
+	case s.score == 0:
+		s.cause = ""
+	case s.score == saturatedSeconds && (s.cause == "" || seconds >= saturatedSeconds):
+		total, largest := int64(0), slices.Max(s.bytes[:])
+		for _, bytes := range s.bytes {
+			total += bytes
+		}
+		s.cause = fmt.Sprintf("%.1f MB/s, %d%% of it for %s", float64(total)/1e6/seconds, 100*largest/max(total, 1),
+			volume.Work(slices.Index(s.bytes[:], largest)))
+	default:
+		return
+	}
+	s.since, s.bytes = time.Now(), [volume.KindsOfWork]int64{}
+}
