@@ -24,6 +24,9 @@ type Census struct {
 	Members, SharePartitions int
 	// StreamsGroups are those among Groups that are streams groups.
 	StreamsGroups map[group.State]int
+	// LocalPartitions and RemotePartitions count the assigned partitions of the consumer groups whose
+	// assignor considers racks, by whether their leader is in their member's rack.
+	LocalPartitions, RemotePartitions int
 }
 
 // GroupOffset is what a group has committed for one partition. For a share group it is the end
@@ -84,6 +87,7 @@ func (c *Coordinator) addGroup(census *Census, g *rankedGroup, maxOffsets int) {
 	census.Groups[g.state]++
 	if g.groupType == group.Consumer {
 		census.ConsumerGroups[g.state]++
+		census.addLocality(g)
 	}
 	if g.groupType == group.Streams {
 		census.StreamsGroups[g.state]++
@@ -100,6 +104,20 @@ func (c *Coordinator) addGroup(census *Census, g *rankedGroup, maxOffsets int) {
 	} else {
 		census.Offsets = append(census.Offsets, offsets...)
 	}
+}
+
+func (c *Census) addLocality(g *rankedGroup) {
+	racks := g.led.consumers.config.Racks()
+	if racks == nil || g.members == 0 {
+		return
+	}
+	g.visit(func(e *entry) {
+		if members, is := e.membership.(*consumerGroup); is {
+			local, remote := members.machine.Locality(racks)
+			c.LocalPartitions += local
+			c.RemotePartitions += remote
+		}
+	})
 }
 
 // groupOffsets returns a group's offsets of the existing topics. The caller holds the lock.

@@ -27,7 +27,7 @@ func (l *leadership) newConsumerGroup(id string, m *consumergroup.Machine) *cons
 
 func (l *leadership) env(id string) consumergroup.Env {
 	c := &l.consumers.config
-	return consumergroup.Env{Now: time.Now(), Wall: l.wall(), Topics: c.Topics(), Settings: c.Settings(id)}
+	return consumergroup.Env{Now: time.Now(), Wall: l.wall(), Topics: c.Topics(), Racks: c.Racks(), Settings: c.Settings(id)}
 }
 
 func (l *leadership) restoreConsumers(id string, stored *consumergroup.Stored) *consumerGroup {

@@ -51,6 +51,9 @@ func newConsumers(o Options) *consumers {
 	if c.Topics == nil {
 		c.Topics = func() consumer.Topics { return noTopics{} }
 	}
+	if c.Racks == nil {
+		c.Racks = func() *consumer.Racks { return nil }
+	}
 	return &consumers{
 		config:   consumergroup.Config{Config: c, MaxClassicSize: cmp.Or(o.Groups.MaxSize, math.MaxInt32)},
 		shares:   shareDefaults(o.Shares),

@@ -27,6 +27,10 @@ type Config struct {
 	// Topics returns the topics that this process knows now. It is called under a slot's lock and
 	// must not block. nil: there are none.
 	Topics func() Topics
+	// Racks returns the racks of the partitions' leaders, with which the uniform assignor prefers
+	// partitions in a member's own rack. It is called under a slot's lock and must not block. If it is
+	// nil or returns nil, racks are ignored.
+	Racks func() *Racks
 }
 
 // Settings are those that each group may override.

@@ -50,6 +50,9 @@ func (m *Member) ConfigureCoordinator(o *coordinator.Options) {
 	o.Delivery = delivery.Markers{Self: node, Leaders: leaders, Local: m.options.localMarkers(), Remote: m.peers.at, Deleted: deleted}
 	o.Peers = delivery.Slots{Self: node, Count: o.Slots, Leaders: leaders, Remote: m.peers.at}
 	o.TopicGone, o.Outage = leaders.TopicGone, m.outages.ask
+	if m.options.Config.SameRackReplicas {
+		o.Consumers.Racks = m.racks.Current
+	}
 }
 
 // Attach implements Lifecycle.

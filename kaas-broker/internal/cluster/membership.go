@@ -37,6 +37,7 @@ type membership struct {
 	sessions   *session.Server // of all brokers, while this one is the controller
 	placement  *placement.Placement
 	view       *clusterview.View
+	racks      *clusterview.LeaderRacks // empty without kaas.replicas.same.rack
 	controller *control.Controller
 	office     activeOffice
 	peers      *peerClient
@@ -75,8 +76,9 @@ func (m *membership) connect() {
 		Report: m.reporter.report, ReportChanged: m.reporter.changed,
 		TLS: m.peers.clientTLS, Dial: m.peers.connect, Logger: o.Logger,
 	})
+	m.racks = clusterview.NewLeaderRacks()
 	m.placement = placement.New(placement.Options{
-		Node: node, Session: m.session, Read: m.readMetadata, Release: m.peers.release, Apply: o.Follower.Apply, Logger: o.Logger,
+		Node: node, Session: m.session, Read: m.readMetadata, Release: m.peers.release, Apply: m.followAssignment, Logger: o.Logger,
 	})
 	m.view = clusterview.New(clusterview.Options{
 		Node: node, Advertised: o.Advertised.Lookup, Outside: o.Outside.Has, Assignment: m.placement.Current,
@@ -97,6 +99,14 @@ func (m *membership) connect() {
 		Logger:        o.Logger,
 	})
 	m.election.Watch(controllerChanged)
+}
+
+// followAssignment updates the racks first, so that no group sees a new topic without them.
+func (m *membership) followAssignment(a *assignment.Assignment) {
+	if m.options.Config.SameRackReplicas {
+		m.racks.Apply(a)
+	}
+	m.options.Follower.Apply(a)
 }
 
 // applyAssignment takes an assignment from the session.

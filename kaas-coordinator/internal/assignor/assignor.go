@@ -25,6 +25,8 @@ type Member struct {
 	ID string
 	// InstanceID is nil unless the member is static.
 	InstanceID *string
+	// Rack is the member's client.rack, or empty.
+	Rack string
 	// Topics are the subscribed topics that exist, sorted and without duplicates. Members with
 	// equal subscriptions should share one slice, which is then read only once.
 	Topics []uuid.UUID

@@ -25,6 +25,7 @@ type pool struct {
 type share struct {
 	member, pool int32
 	had, has     int32
+	local        int32 // how many of them are led in the member's rack
 }
 
 func newLedger(members, pools int) *ledger {

@@ -26,13 +26,19 @@ func Uniform(members []Member, partitions map[uuid.UUID]int32) []Assignment {
 const searchLimit = 100_000_000
 
 func uniform(members []Member, partitions map[uuid.UUID]int32, limit int) []Assignment {
+	p := balancedPlan(members, partitions, limit)
+	p.releaseSurplus(nil)
+	p.dealUnowned()
+	return p.assignments()
+}
+
+// balancedPlan decides the size of each share. All partitions still have their previous owners.
+func balancedPlan(members []Member, partitions map[uuid.UUID]int32, limit int) *plan {
 	p := newPlan(newRoster(members, partitions, byID))
 	p.keepCurrent()
 	p.placeUnowned()
 	newSearch(p.ledger, limit).optimize()
-	p.releaseSurplus()
-	p.dealUnowned()
-	return p.assignments()
+	return p
 }
 
 func byID(a, b entry) int { return cmp.Compare(a.ID, b.ID) }
@@ -137,11 +143,12 @@ func (p *plan) keepTopic(m, t int32) {
 	}
 }
 
-// releaseSurplus takes from each member the partitions by which its shares have shrunk.
-func (p *plan) releaseSurplus() {
+// releaseSurplus takes from each member the partitions by which its shares have shrunk. It spares
+// those for which the optional keep is true.
+func (p *plan) releaseSurplus(keep func(t, partition int) bool) {
 	for t, owners := range p.owners {
 		for partition, m := range slices.Backward(owners) {
-			if m == noOwner {
+			if m == noOwner || keep != nil && keep(t, partition) {
 				continue
 			}
 			if s := p.share(m, p.poolOf[t]); s.had > s.has {

@@ -141,6 +141,9 @@ func (m *Machine) subscribe(before member, p *profile) (bool, error) {
 	after := before
 	after.profile = p
 	m.members.Put(after.id, &after)
+	if !equalText(before.RackID, p.RackID) || before.Assignor != p.Assignor {
+		m.racks = nil
+	}
 	names, pattern := !equalNames(before.Topics, p.Topics), before.pattern != p.pattern
 	// An unresolved expression raises the epoch when it is resolved: once is enough.
 	if names || (pattern && (p.pattern == "" || m.matches.Rows[p.pattern] != nil)) {

@@ -16,6 +16,7 @@ type index struct {
 	patterns       groupstate.Counts[string]
 	assignors      groupstate.Counts[string]
 	protocols      groupstate.Counts[string] // that classic members offer
+	memberRacks    groupstate.Counts[string]
 	classicMembers int
 	instances      map[string]string    // member id by instance id
 	topicNames     map[uuid.UUID]string // of Machine.topics
@@ -30,7 +31,7 @@ func newIndex(groupID string) index {
 	type names = groupstate.Counts[string]
 	return index{
 		holders: groupstate.Counts[partition]{}, subscribed: names{}, regexes: names{}, patterns: names{},
-		assignors: names{}, protocols: names{}, revokingTopics: names{},
+		assignors: names{}, protocols: names{}, revokingTopics: names{}, memberRacks: names{},
 		instances: map[string]string{}, topicNames: map[uuid.UUID]string{}, keyBytes: len(groupID),
 	}
 }
@@ -61,6 +62,9 @@ func (x *index) countProfile(id string, p *profile, by int) {
 	}
 	if p.Assignor != "" {
 		x.assignors.Add(p.Assignor, by)
+	}
+	if p.RackID != nil {
+		x.memberRacks.Add(*p.RackID, by)
 	}
 	if p.Classic != nil {
 		x.classicMembers += by

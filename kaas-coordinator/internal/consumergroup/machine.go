@@ -23,6 +23,7 @@ type Env struct {
 	Now      time.Time // for timeouts
 	Wall     time.Time // for what is stored
 	Topics   consumer.Topics
+	Racks    *consumer.Racks // nil: racks are ignored
 	Settings consumer.Settings
 }
 
@@ -41,6 +42,8 @@ type Machine struct {
 	assignedAt time.Time            // when the target assignment was computed
 	deadline   time.Time            // no timeout is earlier; zero without members
 	snapshot   consumer.Topics      // that topics was last compared with
+	racks      *consumer.Racks      // that the assignor last ran with; nil makes a trial due
+	nextTrial  time.Time            // see followRacks
 	freshness  map[string]freshness // of matches
 	event      event
 	saved      checkpoint
@@ -64,6 +67,7 @@ type checkpoint struct {
 	header     header
 	assignedAt time.Time
 	deadline   time.Time
+	racks      *consumer.Racks
 	bytes      int
 }
 
@@ -85,9 +89,9 @@ func (m *Machine) Commit() {
 	m.matches.Commit()
 	m.event = event{}
 	if m.Size() == 0 {
-		m.deadline, m.snapshot = time.Time{}, nil // an idle group must not pin an old snapshot
+		m.deadline, m.snapshot, m.racks = time.Time{}, nil, nil // an idle group must not pin an old snapshot
 	}
-	m.saved = checkpoint{header: m.header, assignedAt: m.assignedAt, deadline: m.deadline, bytes: m.bytes}
+	m.saved = checkpoint{header: m.header, assignedAt: m.assignedAt, deadline: m.deadline, racks: m.racks, bytes: m.bytes}
 }
 
 // Rollback undoes an event. Sessions that it has extended stay extended: the member is alive.
@@ -95,6 +99,10 @@ func (m *Machine) Rollback() {
 	m.members.Rollback()
 	m.topics.Rollback()
 	m.matches.Rollback()
+	if m.event.reason == reasonRacks {
+		m.nextTrial = m.nextTrial.Add(rackRetryBackoff)
+	}
+	m.racks = m.saved.racks
 	m.header, m.assignedAt, m.snapshot, m.event = m.saved.header, m.saved.assignedAt, nil, event{}
 	m.watch(m.saved.deadline)
 }

@@ -7,15 +7,25 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/assignor"
 )
 
 // assign computes the target assignment for the group epoch, unless that was done or the last one
 // is younger than the assignment interval. Many members that join together then cost one run.
 func (m *Machine) assign(env Env) {
-	if m.header.AssignmentEpoch >= m.header.Epoch || env.Now.Before(m.assignedAt.Add(env.Settings.AssignmentInterval)) {
+	if env.Now.Before(m.assignedAt.Add(env.Settings.AssignmentInterval)) {
 		return
 	}
+	if m.header.AssignmentEpoch >= m.header.Epoch {
+		m.followRacks(env)
+		return
+	}
+	members, targets := m.runAssignor(env.Racks)
+	m.setTargets(env, members, targets)
+}
+
+func (m *Machine) runAssignor(racks *consumer.Racks) ([]assignor.Member, []assignor.Assignment) {
 	partitions := make(map[uuid.UUID]int32, len(m.topics.Rows))
 	for _, t := range m.topics.Rows {
 		partitions[t.ID] = t.Partitions
@@ -25,14 +35,24 @@ func (m *Machine) assign(env Env) {
 	if !found {
 		run = assignor.Uniform
 	}
-	for i, target := range run(members, partitions) {
+	if m.usesRacks(racks) {
+		run = assignor.UniformInRacks(racks)
+	}
+	return members, run(members, partitions)
+}
+
+func (m *Machine) setTargets(env Env, members []assignor.Member, targets []assignor.Assignment) {
+	for i, target := range targets {
 		if current := m.members.Rows[members[i].ID]; !equalTargets(current.target, target) {
 			changed := *current
 			changed.target = target
 			m.members.Put(changed.id, &changed)
 		}
 	}
-	m.header.AssignmentEpoch, m.assignedAt = m.header.Epoch, env.Now
+	m.header.AssignmentEpoch, m.assignedAt, m.racks = m.header.Epoch, env.Now, nil
+	if m.usesRacks(env.Racks) { // other groups must not pin an old snapshot
+		m.racks = env.Racks
+	}
 }
 
 // assignorMembers resolves each distinct subscription once: most groups have only one.
@@ -46,7 +66,9 @@ func (m *Machine) assignorMembers() []assignor.Member {
 			topics = m.topicIDs(member.profile)
 			resolved[member.digest] = topics
 		}
-		members = append(members, assignor.Member{ID: id, InstanceID: member.InstanceID, Topics: topics, Current: member.target})
+		members = append(members, assignor.Member{
+			ID: id, InstanceID: member.InstanceID, Rack: textOf(member.RackID), Topics: topics, Current: member.target,
+		})
 	}
 	return members
 }

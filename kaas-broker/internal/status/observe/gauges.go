@@ -32,7 +32,7 @@ type Gauges struct {
 	quotas                                               metric.Int64Observable
 	teamUsed, teamStored, teamLimit                      metric.Int64Observable
 	snapshots, lastBackup                                metric.Int64Observable
-	streamsGroups                                        metric.Int64Observable
+	streamsGroups, rackPartitions                        metric.Int64Observable
 	consumerGroups, load, standby, assignmentSize        metric.Int64Observable
 	mirrorTopics, mirrorLagRecords, mirrorLeftBehind     metric.Int64Observable
 	mirrorMissed, mirrorSourceUp, mirrorBytes            metric.Int64Observable

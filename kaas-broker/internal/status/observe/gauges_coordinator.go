@@ -16,6 +16,7 @@ func (g *Gauges) createCoordinator(meter metric.Meter) ([]metric.Observable, err
 	}{
 		{&g.groups, "kaas.groups", "{group}", "Groups that this broker coordinates, by state."},
 		{&g.consumerGroups, "kaas.consumer.protocol.groups", "{group}", "Groups of the consumer protocol (KIP-848) that this broker coordinates, by state."},
+		{&g.rackPartitions, "kaas.consumer.rack.partitions", "{partition}", "Assigned partitions of the rack-aware groups of the consumer protocol that this broker coordinates, by whether their leader is in their member's rack."},
 		{&g.streamsGroups, "kaas.streams.groups", "{group}", "Streams groups (KIP-1071) that this broker coordinates, by state."},
 		{&g.groupOffset, "kaas.group.offset", "{offset}", "Committed offset, by group, topic and partition. For a share group: the first undelivered offset minus the unfinished records."},
 		{&g.omittedOffsets, "kaas.group.offsets.omitted", "{offset}", "Committed offsets that kaas.group.offset leaves out because there are too many."},
@@ -46,6 +47,8 @@ func (g *Gauges) observeCoordinator(o metric.Observer) {
 	for state, count := range census.Transactions {
 		o.ObserveInt64(g.transactions, int64(count), attributes(attribute.String("state", state.String())))
 	}
+	o.ObserveInt64(g.rackPartitions, int64(census.LocalPartitions), attributes(attribute.String("local", "true")))
+	o.ObserveInt64(g.rackPartitions, int64(census.RemotePartitions), attributes(attribute.String("local", "false")))
 	o.ObserveFloat64(g.oldestTransaction, census.OldestTransaction.Seconds())
 	for _, at := range census.Offsets {
 		o.ObserveInt64(g.groupOffset, at.Offset, attributes(

@@ -169,6 +169,11 @@
       advice: >-
         `Reconciling` for minutes: members keep joining and leaving, or
         [one is late](../operate/consumer-groups.md#look-at-a-group).
+    - name: kaas.consumer.rack.partitions
+      attributes: [local]
+      advice: >-
+        Many with `local="false"`: the members are not spread over the
+        [zones](../operate/scaling.md#zones) as the leaders are.
     - name: kaas.streams.groups
       attributes: [state]
       advice: >-

@@ -1,0 +1,124 @@
+package clusterview
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+)
+
+// rackDelay is how long partitions keep their racks after a change of the brokers or of any
+// partition's rack. It outlasts the gap between two brokers of a rolling restart.
+const rackDelay = 5 * time.Minute
+
+// neverLed marks a partition that has had no leader yet. A leader without a rack is -1.
+const neverLed = -2
+
+// LeaderRacks tracks the racks of the partitions' leaders for the assignor of consumer groups. It
+// lags behind on purpose, so that a failover or a rolling restart causes no rebalance while it
+// lasts. It is safe for concurrent use.
+type LeaderRacks struct {
+	mu         sync.Mutex
+	assignment *assignment.Assignment
+	snapshot   *consumer.Racks
+	heldUntil  time.Time // known partitions keep their racks until then
+	outdated   bool      // the snapshot may be behind the assignment
+}
+
+// NewLeaderRacks returns a tracker that knows no partitions.
+func NewLeaderRacks() *LeaderRacks {
+	return &LeaderRacks{assignment: assignment.Empty(), snapshot: &consumer.Racks{}}
+}
+
+// Apply takes each new assignment, in order.
+func (r *LeaderRacks) Apply(a *assignment.Assignment) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.catchUp()
+	stable := r.snapshot.Stable
+	if !slices.EqualFunc(r.assignment.Brokers, a.Brokers, sameRole) {
+		stable, r.heldUntil = false, time.Now().Add(rackDelay)
+	}
+	r.assignment, r.outdated = a, true
+	r.update(stable, false)
+}
+
+// Current returns the same snapshot until its content changes.
+func (r *LeaderRacks) Current() *consumer.Racks {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.catchUp()
+	return r.snapshot
+}
+
+// sameRole includes Standby, because maintenance often begins with a drain.
+func sameRole(a, b assignment.Broker) bool {
+	return a.ID == b.ID && a.Incarnation == b.Incarnation && a.State == b.State && a.Standby == b.Standby
+}
+
+func (r *LeaderRacks) catchUp() {
+	if !r.outdated || time.Now().Before(r.heldUntil) {
+		return
+	}
+	r.outdated = false
+	if r.update(true, true) {
+		r.heldUntil = time.Now().Add(rackDelay)
+	}
+}
+
+// update adds new partitions and drops deleted ones. With follow, the others get the racks of their
+// current leaders. It reports whether any partition has changed.
+func (r *LeaderRacks) update(stable, follow bool) (changed bool) {
+	old := r.snapshot
+	names, brokers := numberRacks(old.Names, r.assignment.Brokers)
+	leaders := make(map[uuid.UUID][]int32, len(old.Leaders))
+	for _, t := range r.assignment.Topics() {
+		if t.HoldsName() {
+			leaders[t.ID] = topicRacks(t, old.Leaders[t.ID], brokers, follow)
+		}
+	}
+	changed = !maps.EqualFunc(leaders, old.Leaders, slices.Equal)
+	if changed || stable != old.Stable || len(names) != len(old.Names) {
+		r.snapshot = &consumer.Racks{Names: names, Leaders: leaders, Stable: stable}
+	}
+	return changed
+}
+
+// numberRacks returns the rack of each unfenced broker. Known racks keep their numbers.
+func numberRacks(known []string, brokers []assignment.Broker) (names []string, byBroker map[int32]int32) {
+	names, byBroker = slices.Clip(known), make(map[int32]int32, len(brokers))
+	for _, b := range brokers {
+		if b.Rack != "" && !slices.Contains(names, b.Rack) {
+			names = append(names, b.Rack)
+		}
+		if b.State != assignment.Fenced {
+			byBroker[b.ID] = int32(slices.Index(names, b.Rack))
+		}
+	}
+	return names, byBroker
+}
+
+func topicRacks(t *assignment.Topic, known []int32, brokers map[int32]int32, follow bool) []int32 {
+	if !follow && len(known) == len(t.Partitions) && !slices.Contains(known, neverLed) {
+		return known
+	}
+	racks := slices.Repeat([]int32{neverLed}, len(t.Partitions))
+	copy(racks, known)
+	for i := range racks {
+		isNew := racks[i] == neverLed
+		rack, found := brokers[t.Partitions[i].Leader]
+		if !found && isNew {
+			// A group may assign a new partition before its first leader has reported.
+			rack, found = brokers[t.Partitions[i].Assigned]
+		}
+		if found && (isNew || follow) {
+			racks[i] = rack
+		}
+	}
+	return racks
+}
