@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// smallRequest is the number of bytes up to which a connection's only request is read whatever the
-// total.
+// smallRequest is how many bytes of a connection's unanswered requests are read whatever the total,
+// so that small producers do not queue behind large batches that wait for a slow volume.
 const smallRequest = 64 << 10
 
 // overtakeDivisor bounds the bytes that overtake the queue when a request passes the limit: an

@@ -169,9 +169,9 @@ type Limits struct {
 	// queued.max.request.bytes. A partly received request counts with up to 16 times the bytes that
 	// have arrived. Two exceptions prevent a deadlock: one request may exceed the limit when all
 	// others are waiting for memory, so MaxRequestBytes may be larger; and the first 64 KiB of a
-	// connection's only request are always admitted. Beside a request that exceeds the limit, much
-	// smaller ones may take another eighth of it. Default 48 MiB, which a disk writes in about
-	// 30 ms.
+	// connection's unanswered requests are always admitted. Beside a request that exceeds the
+	// limit, much smaller ones may take another eighth of it. Default 48 MiB, which a disk writes
+	// in about 30 ms.
 	TotalInFlightBytes int64
 	// TotalPlainBytes is the same limit for all other requests, which may wait for a long time.
 	// Their first 64 KiB are always admitted. A larger request other than Fetch counts with 32
@@ -190,6 +190,7 @@ type Limits struct {
 	// KiB. While other requests wait for TotalInFlightBytes, a body that stalls for a second or two
 	// closes its connection. Default 30 s.
 	ReceiveTimeout time.Duration
-	// HandshakeTimeout bounds the TLS handshake. Default 30 s.
+	// HandshakeTimeout bounds the TLS handshake, including its wait for others: only a quarter of
+	// GOMAXPROCS handshakes compute at once, from one to four. Default 30 s.
 	HandshakeTimeout time.Duration
 }

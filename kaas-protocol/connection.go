@@ -125,10 +125,8 @@ func answersFirst(err error) bool {
 // that needs no SASL exchange.
 func (c *connection) open(ctx context.Context) error {
 	if encrypted, is := c.stream.(*tls.Conn); is {
-		limited, cancel := context.WithTimeout(ctx, c.server.limits.HandshakeTimeout)
-		defer cancel()
-		if err := encrypted.HandshakeContext(limited); err != nil {
-			return fmt.Errorf("%w: %w", errHandshake, err)
+		if err := c.handshake(ctx, encrypted); err != nil {
+			return err
 		}
 		state := encrypted.ConnectionState()
 		c.public.info.TLS = &state

@@ -93,11 +93,37 @@ func TestSmallRequestStopsWaitingOnceItIsTheOnlyOne(t *testing.T) {
 
 		c := m.dial(t)
 		c.send(fetchRequest())
-		c.offer(frame(produceRequest(0, 100), small))
+		c.offer(frame(produceRequest(0, 64<<10-len(frame(produceRequest(0, 0), small))), small))
 		expectStarted(t, started)
 
 		fetches.let <- protocol.Reply{}
 		c.receive()
 		expectStarted(t, started, small)
+	})
+}
+
+func TestEachConnectionHas64KiBWithoutQueuing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		started, answer := make(chan int32, 10), make(chan struct{})
+		small, large := heldProduce(started, answer), heldProduce(started, nil)
+		api := small
+		api.Start = func(ctx context.Context, r *protocol.Request) protocol.FinishFunc {
+			if r.Header.CorrelationID == 0 {
+				return large.Start(ctx, r)
+			}
+			return small.Start(ctx, r)
+		}
+		m := inMemory(t, protocol.Limits{TotalInFlightBytes: 300_000}, api)
+		m.dial(t).offer(frame(produceRequest(0, 400_000), 0))
+		expectStarted(t, started, 0)
+
+		var requests []byte
+		for id := range int32(6) {
+			requests = append(requests, frame(produceRequest(0, 20<<10), id+1)...)
+		}
+		m.dial(t).offer(requests)
+		expectStarted(t, started, 1, 2, 3)
+		answer <- struct{}{}
+		expectStarted(t, started, 4)
 	})
 }

@@ -58,6 +58,13 @@ func (p *pipeline) hasCapacity(size int) readiness {
 	return readiness{ready: p.requests == 0 || p.bytes+int64(size) <= p.maxBytes}
 }
 
+// staysSmall reports whether at most smallRequest bytes are outstanding with size more.
+func (p *pipeline) staysSmall(size int64) bool {
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	return p.bytes+size <= smallRequest
+}
+
 // unmuted reports whether the connection is not muted.
 func (p *pipeline) unmuted(now time.Time) readiness {
 	p.mutex.Lock()

@@ -107,7 +107,7 @@ func (c *connection) reserveMemory(ctx context.Context, size int) (share, error)
 		return share{}, err
 	}
 	first := int64(min(size, smallRequest))
-	if c.pipeline.outstanding() > 0 {
+	if !c.pipeline.staysSmall(first) {
 		switch granted, err := c.queueWhileBusy(ctx, first); {
 		case err != nil:
 			return share{}, err
@@ -119,14 +119,14 @@ func (c *connection) reserveMemory(ctx context.Context, size int) (share, error)
 	return share{bytes: first}, nil
 }
 
-// queueWhileBusy reserves memory, and leaves the queue once the connection has no unanswered
-// request: the first piece of its only request need not wait.
+// queueWhileBusy reserves memory, and leaves the queue once the bytes fit into what the connection
+// may have without waiting.
 func (c *connection) queueWhileBusy(ctx context.Context, size int64) (granted bool, err error) {
 	records := c.server.records
 	waiter := records.reserve(size)
 	for waiter != nil && !records.fulfilled(waiter) {
 		err = c.watchEither(ctx, waiter.granted, c.pipeline.changed, c.server.draining)
-		if err != nil || c.pipeline.outstanding() == 0 && !records.fulfilled(waiter) {
+		if err != nil || c.pipeline.staysSmall(size) && !records.fulfilled(waiter) {
 			records.cancel(waiter)
 			return false, err
 		}

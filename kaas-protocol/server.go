@@ -20,19 +20,20 @@ var ErrServerClosed = errors.New("server is closed")
 
 // Server accepts connections and dispatches their requests.
 type Server struct {
-	config    Config
-	limits    Limits
-	gate      *gate
-	meters    *meters
-	tracer    trace.Tracer // nil: no traces
-	records   *budget      // for Produce requests, and the first 64 KiB of all others while they arrive
-	plain     *budget      // of all others
-	admission *admission
-	frames    framePool
-	buffers   buffers
-	listeners []*listener
-	serial    atomic.Uint64
-	stalled   atomic.Int32 // writers that were replaced and still hang
+	config     Config
+	limits     Limits
+	gate       *gate
+	meters     *meters
+	tracer     trace.Tracer // nil: no traces
+	records    *budget      // for Produce requests, and the first 64 KiB of all others while they arrive
+	plain      *budget      // of all others
+	admission  *admission
+	handshakes *handshakeTurns
+	frames     framePool
+	buffers    buffers
+	listeners  []*listener
+	serial     atomic.Uint64
+	stalled    atomic.Int32 // writers that were replaced and still hang
 
 	refusals sometimes
 
@@ -74,6 +75,7 @@ func New(config Config) (*Server, error) {
 		records:     &budget{limit: limits.TotalInFlightBytes},
 		plain:       &budget{limit: limits.TotalPlainBytes},
 		admission:   newAdmission(limits),
+		handshakes:  newHandshakeTurns(),
 		draining:    make(chan struct{}),
 		stopping:    make(chan struct{}),
 		finished:    make(chan struct{}),
@@ -87,7 +89,9 @@ func New(config Config) (*Server, error) {
 			log := config.Logger.With().Str("listener", listening.Name).Logger()
 			if l.certificates, err = loadCertificates(*listening.TLS, log); err != nil {
 				problems = append(problems, fmt.Errorf("listener %s: %w", listening.Name, err))
+				continue
 			}
+			takeTurns(l.certificates.server)
 		}
 		s.listeners = append(s.listeners, l)
 	}
