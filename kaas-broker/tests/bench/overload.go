@@ -50,6 +50,7 @@ func overloads() []overload {
 		{name: "flood-hang", title: "a mount hangs in a flood", run: (*run).floodAndHang},
 		{name: "flood-controller", title: "the controller is killed in a flood", run: (*run).floodAndKillController},
 		{name: "flood-controller-5", title: "the controller is killed in a flood", run: (*run).floodAndKillController, speed: 5},
+		{name: workHandshakes, title: "2,000 TLS clients and 1,000 stalled ones connect to a broker with 250 millicores", run: (*run).handshakes},
 	}
 }
 

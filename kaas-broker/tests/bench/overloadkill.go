@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	heavyTopic        = busyPrefix + "load"
+	heavyTopic       = busyPrefix + "load"
 	killedPartitions = 100
 )
 

@@ -17,6 +17,13 @@ func readMegabytes(m *measurement) (all float64) {
 // producersShare is the part of the bandwidth that acknowledged values took.
 func producersShare(m *measurement) float64 { return recordMegabytes(m) / m.Overload.Speed }
 
+func (m *measurement) overloadTime() string {
+	if m.Overload.Unfinished {
+		return "over " + number(m.Seconds)
+	}
+	return number(m.Seconds)
+}
+
 // overloadTable has a line for each run, because a median would hide an incident.
 func (r *filerReport) overloadTable() *table {
 	t := newTable("workload", "server", "MB/s", "s", "MB read", "MB written", "producers' share", "fences", "elections", "standbys",
@@ -26,11 +33,7 @@ func (r *filerReport) overloadTable() *table {
 		if o == nil {
 			continue
 		}
-		took := number(m.Seconds)
-		if o.Unfinished {
-			took = "over " + took
-		}
-		t.add("`"+m.Workload+"`", m.Server, fmt.Sprint(o.Speed), took, number(readMegabytes(m)), number(float64(m.WrittenBytes)/1e6),
+		t.add("`"+m.Workload+"`", m.Server, fmt.Sprint(o.Speed), m.overloadTime(), number(readMegabytes(m)), number(float64(m.WrittenBytes)/1e6),
 			fmt.Sprintf("%.2f", producersShare(m)), strconv.Itoa(o.Fences), strconv.Itoa(o.Elections), strconv.Itoa(o.Standbys),
 			strconv.Itoa(o.HeartbeatTimeouts), number(m.P99/1000), number(o.LongestWait), number(o.LongestTransaction), strconv.Itoa(o.ClientErrors))
 	}
@@ -50,8 +53,15 @@ func overloadTargets() (targets []filerTarget) {
 	blamed := func(m *measurement) float64 {
 		return float64(m.Overload.Fences + m.Overload.Elections + m.Overload.Standbys)
 	}
+	failures := func(m *measurement) float64 {
+		if m.Overload.Unfinished {
+			return float64(m.Overload.ClientErrors + 1)
+		}
+		return float64(m.Overload.ClientErrors)
+	}
 	for _, o := range overloads() {
 		add(filerTarget{what: "fences, elections and standbys", figure: blamed}, o.name)
+		add(filerTarget{what: "client errors, and unfinished work", figure: failures}, o.name)
 	}
 	copies := func(m *measurement) float64 { return float64(m.WrittenBytes) / float64(m.Overload.BulkBytes) }
 	longest := func(m *measurement) float64 { return m.Overload.LongestWait }
@@ -77,5 +87,6 @@ func overloadTargets() (targets []filerTarget) {
 	add(filerTarget{what: "the broker is left, s", figure: left, limit: 1, slack: 1, refServer: nameBaseline}, "flood-hang")
 	add(filerTarget{what: "s", figure: seconds, limit: 15}, "flood-controller")
 	add(filerTarget{what: "s", figure: seconds, limit: 35}, "flood-controller-5")
+	add(filerTarget{what: "s", figure: seconds, limit: 120}, workHandshakes)
 	return targets
 }

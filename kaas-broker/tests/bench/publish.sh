@@ -17,7 +17,7 @@ measure() {
   echo "$part took $((SECONDS - began)) s"
 }
 
-(($#)) || set -- backlog compressed failover filer filer-limits glusterfs glusterfs-tail kafka4 local-disk mirror old replicated restarts sessions share site streams tiering wide
+(($#)) || set -- backlog compressed failover filer filer-limits glusterfs glusterfs-tail kafka4 local-disk mirror old overload replicated restarts sessions share site streams tiering wide
 for part; do
   case $part in
   backlog) measure bench 3 -backlog ;;
@@ -31,6 +31,7 @@ for part; do
   local-disk) measure bench 3 "-works '$works|changes of'" ;;
   mirror) measure bench 1 -mirror ;;
   old) measure bench-filer 1 "-clients franz-go -contestants kaas,kaas-young,kaas-10x,kafka-cache -works crash,restart" ;;
+  overload) measure bench-filer 1 "-clients franz-go -contestants kaas -works overload" ;;
   replicated) measure bench-filer 1 "-duration 4s -contestants kaas,kafka-cache -works $replicated" ;;
   restarts) measure bench-cluster 1 "-works restarts" ;;
   sessions) measure bench 3 "-contestants kaas,kafka-cache -works 'fetch session'" ;;
@@ -40,7 +41,7 @@ for part; do
   streams) measure bench 3 "-works streams" ;;
   tiering) ROUNDS=1 measure bench 1 -tiering ;;
   *)
-    echo "usage: publish.sh [backlog|compressed|failover|filer|filer-limits|glusterfs|glusterfs-tail|kafka4|local-disk|mirror|old|replicated|restarts|sessions|share|site|streams|tiering|wide]..." >&2
+    echo "usage: publish.sh [backlog|compressed|failover|filer|filer-limits|glusterfs|glusterfs-tail|kafka4|local-disk|mirror|old|overload|replicated|restarts|sessions|share|site|streams|tiering|wide]..." >&2
     exit 2
     ;;
   esac

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -100,7 +101,7 @@ func (b *testbed) start(ctx context.Context, dir string, brokers int, filerOptio
 		return err
 	}
 	addresses := free[:brokers]
-	if b.filer == nil && brokers > 1 {
+	if b.filer == nil && brokers > 1 || b.overload != nil && b.overload.name == workHandshakes {
 		if b.tls, err = newTLSListeners(dir, free[brokers:]); err != nil {
 			return err
 		}
@@ -137,7 +138,7 @@ func (b *testbed) launcher(node int, addresses []string) (launcher, error) {
 			}
 		}
 		if b.tls != nil {
-			k.node, k.shared, k.tlsAddress = node, b.dataDir, b.tls.addresses[node-1]
+			k.node, k.shared, k.tlsAddress = node, cmp.Or(k.shared, b.dataDir), b.tls.addresses[node-1]
 			k.overrides = append(k.overrides, b.tls.settings...)
 		}
 		return k, nil

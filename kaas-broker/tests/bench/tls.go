@@ -2,9 +2,8 @@ package main
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/rsa"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -76,7 +75,7 @@ func (t *tlsListeners) kafkaProperties(node int, plaintext string) []string {
 
 // selfSignedPEM returns a private key and its certificate for the loopback address.
 func selfSignedPEM() ([]byte, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	key, err := rsa.GenerateKey(rand.Reader, 2048) // cert-manager's default
 	if err != nil {
 		return nil, err
 	}

@@ -20,7 +20,7 @@ const (
 	indexInterval = 64
 )
 
-// writeLogs writes one log of each kind, and copies it to the other partitions of that kind.
+// writeLogs writes one log of each kind, and leaves the other partitions of that kind to copyLogs.
 func (w *writer) writeLogs(ctx context.Context) error {
 	written := map[logKind]string{}
 	for _, t := range w.topics {
@@ -32,13 +32,24 @@ func (w *writer) writeLogs(ctx context.Context) error {
 			path := topicdir.PartitionPath(t, int32(partition), 0)
 			var err error
 			if original, found := written[kind]; found {
-				err = os.CopyFS(filepath.Join(w.dir, path), os.DirFS(filepath.Join(w.dir, original)))
+				w.copies[path] = original
 			} else {
 				written[kind], err = path, (&logWriter{writer: w, logKind: kind, path: path}).write(ctx)
 			}
 			if err != nil {
 				return err
 			}
+		}
+	}
+	return nil
+}
+
+// copyLogs closes the engine first, which still removes old manifests after a handover.
+func (w *writer) copyLogs(context.Context) error {
+	w.engine.Close()
+	for path, original := range w.copies {
+		if err := os.CopyFS(filepath.Join(w.dir, path), os.DirFS(filepath.Join(w.dir, original))); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -77,6 +77,7 @@ type writer struct {
 	volume  *storage.Volume
 	engine  *storage.Engine
 	topics  []topicdir.Topic
+	copies  map[string]string // the path of each copy's original
 }
 
 // Write creates the data directory dir, which must be missing or empty, for brokers with node ids.
@@ -98,7 +99,7 @@ func Write(ctx context.Context, dir string, s Spec) error {
 	var seed [32]byte
 	binary.BigEndian.PutUint64(seed[:], s.Seed)
 	s.Level = cmp.Or(s.Level, clusterdir.MaxLevel())
-	w := &writer{Spec: s, dir: dir, bytes: rand.NewChaCha8(seed)}
+	w := &writer{Spec: s, dir: dir, bytes: rand.NewChaCha8(seed), copies: map[string]string{}}
 	w.random = rand.New(w.bytes)
 	if w.cluster, err = clusterdir.Open(ctx, disk, clusterdir.Options{Path: clusterPath, Level: s.Level}); err != nil {
 		return err
@@ -114,7 +115,7 @@ func Write(ctx context.Context, dir string, s Spec) error {
 	for _, name := range s.Topics {
 		w.addTopic(name, s.Partitions)
 	}
-	for _, step := range []func(context.Context) error{w.reserveProducerIDs, w.writeLogs, w.writeCoordinator, w.writeBulk, w.writeMetadata} {
+	for _, step := range []func(context.Context) error{w.reserveProducerIDs, w.writeLogs, w.writeCoordinator, w.writeBulk, w.copyLogs, w.writeMetadata} {
 		if err := step(ctx); err != nil {
 			return fmt.Errorf("write an old cluster: %w", err)
 		}
