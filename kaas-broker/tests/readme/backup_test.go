@@ -26,7 +26,7 @@ func TestBackupAndRestorePages(t *testing.T) {
 	}
 	backup := open("operate/backup.md")
 	restore := open("operate/restore.md#Without Kubernetes#After a restore")
-	topic := open("operate/restore-topic.md#Undelete a topic#Clone a topic#Get back a topic from a backup")
+	topic := open("operate/restore-topic.md#Undelete a topic#Clone a topic#Rename a topic#Get back a topic from a backup")
 	for _, r := range []*recipe{backup, restore} {
 		// Each command has a shell of its own.
 		r.env = append(r.env, strings.Fields(r.find("export ").command)[1:]...)
@@ -80,6 +80,11 @@ func TestBackupAndRestorePages(t *testing.T) {
 	expectRead("orders", "two\nagain\n")
 	expect("kaas consume -e -t visits-old -b "+live, "home")
 	expect("kaas topics describe orders -b "+live, "kaas.cleanup.paused=true")
+
+	restore.shell("kaas groups reset-offsets billing -t visits --to 1 -b " + live).Run(t)
+	restore.shell("kaas produce -t visits cart -b " + live).Run(t)
+	topic.run("clone visits", "alter page-views", "delete visits")
+	expectRead("page-views", "cart\nagain\n")
 	for _, onKubernetes := range []string{"helm template", "kubectl wait", "kubectl logs", "kubectl delete"} {
 		topic.find(onKubernetes) // kaas-k8s/tests/live runs them
 	}
