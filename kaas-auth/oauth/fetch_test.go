@@ -93,3 +93,18 @@ func TestEachIssuerHasItsOwnCAs(t *testing.T) {
 		t.Error("without the CA:", err)
 	}
 }
+
+func TestAuthenticationSurvivesOneFailedFetch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		key, network := newKey(t, "1"), newIssuers()
+		network.set(here+"/keys", http.StatusServiceUnavailable, "")
+		mechanism, stop := run(t, network, issuer())
+		defer stop()
+		time.Sleep(2 * time.Second)
+		set := setOf(t, key)
+		time.AfterFunc(time.Millisecond, func() { network.set(here+"/keys", http.StatusOK, set) })
+		if _, err := authenticate(t, mechanism, sign(t, key, with(nil))); err != nil {
+			t.Error(err)
+		}
+	})
+}

@@ -111,8 +111,20 @@ func (s *source) publish(set keySet, err error) {
 }
 
 // find returns the keys with an id, all keys for an empty one. If there are none it waits for the
-// next fetch. Then no keys and no error mean that the issuer does not know the id.
+// next fetch, and for one more if that fails. Then no keys and no error mean that the issuer does
+// not know the id.
 func (s *source) find(ctx context.Context, id string) ([]jose.JSONWebKey, error) {
+	deadline := time.Now().Add(keyWaitTimeout)
+	found, err := s.findBefore(ctx, id, deadline)
+	if err != nil { // Java's clients do not retry a failed authentication
+		if again, retryErr := s.findBefore(ctx, id, deadline); retryErr == nil {
+			return again, nil
+		}
+	}
+	return found, err
+}
+
+func (s *source) findBefore(ctx context.Context, id string, deadline time.Time) ([]jose.JSONWebKey, error) {
 	s.mu.Lock()
 	found, fetched := s.matching(id), s.fetched
 	if len(found) == 0 {
@@ -126,7 +138,7 @@ func (s *source) find(ctx context.Context, id string) ([]jose.JSONWebKey, error)
 		return found, nil
 	}
 
-	ctx, cancel := context.WithTimeoutCause(ctx, keyWaitTimeout, errors.New("timed out waiting for the issuer's keys"))
+	ctx, cancel := context.WithDeadlineCause(ctx, deadline, errors.New("timed out waiting for the issuer's keys"))
 	defer cancel()
 	select {
 	case <-fetched:

@@ -41,7 +41,7 @@ func connectRemote(ctx context.Context, properties string, dial clientconfig.Dia
 	if err != nil {
 		return nil, fmt.Errorf("--%s-config: %w", role, err)
 	}
-	if err := client.Ping(ctx); err != nil {
+	if err := clientconfig.Ping(ctx, client); err != nil {
 		client.Close()
 		return nil, fmt.Errorf("cannot connect to the %s at %s: %w (check the address and the security settings in --%[1]s-config)",
 			role, strings.Join(remote.Servers, ", "), err)

@@ -60,6 +60,7 @@ func (r exportRequest) run() error {
 		return err
 	}
 	api.Timeout = exportCallTimeout
+	api.Wrap(func(next http.RoundTripper) http.RoundTripper { return retryingReads{next} })
 	if os.Getenv("KUBERNETES_SERVICE_HOST") != "" {
 		api.Proxy = http.ProxyURL(nil) // in a backup's pod, HTTPS_PROXY is meant for restic
 	}

@@ -143,10 +143,13 @@ func (c Cluster) clients(options []kgo.Opt) (clients []*kgo.Client, err error) {
 
 // firstToAnswer returns the client whose ping succeeds first, and closes the others.
 func firstToAnswer(ctx context.Context, clients []*kgo.Client) (winner *kgo.Client, err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	errs, done := make([]error, len(clients)), make(chan int, len(clients))
 	for i, client := range clients {
 		go func() { // ends with ctx, or when its client is closed
-			errs[i] = client.Ping(ctx)
+			// Connect decides how long to wait for a broker that is starting.
+			errs[i] = ping(ctx, client, func(err error) bool { return isTransient(err) && !mayBeStarting(err) })
 			done <- i
 		}()
 	}

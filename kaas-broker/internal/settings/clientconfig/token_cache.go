@@ -2,7 +2,10 @@ package clientconfig
 
 import (
 	"context"
+	"errors"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 const (
@@ -12,8 +15,11 @@ const (
 	renewalMargin = 10 * time.Second
 	// minValidity exceeds the second that brokers demand between two authentications.
 	minValidity = 3 * time.Second
-	// tokenBackoff is the least time between two requests to a token endpoint.
+	// tokenBackoff is the least time between two renewals.
 	tokenBackoff = time.Second
+	// Retries back off as with Java's sasl.login.retry.backoff.ms. They end sooner, so that commands
+	// report the endpoint's error instead of their own timeout.
+	tokenRetryBackoff, tokenRetryWindow = 100 * time.Millisecond, 3500 * time.Millisecond
 )
 
 // tokenCache shares one token among the connections of a client. It is safe for concurrent use.
@@ -39,7 +45,7 @@ func (c *tokenCache) get(ctx context.Context) (string, error) {
 		return "", ctx.Err()
 	}
 	if began := time.Now(); !began.Before(c.renewAt) {
-		token, lifetime, err := c.fetch(ctx)
+		token, lifetime, err := c.renew(ctx)
 		if ctx.Err() != nil { // that concerns only this caller
 			return "", ctx.Err()
 		}
@@ -54,4 +60,19 @@ func (c *tokenCache) get(ctx context.Context) (string, error) {
 		return "", c.err
 	}
 	return c.token, nil
+}
+
+// renew retries transient errors, unless the old token still works or the outage is already known.
+func (c *tokenCache) renew(ctx context.Context) (string, time.Duration, error) {
+	if time.Until(c.expires) >= minValidity || c.err != nil && time.Since(c.renewAt) < time.Minute {
+		return c.fetch(ctx)
+	}
+	deadline := time.Now().Add(tokenRetryWindow)
+	for backoff := tokenRetryBackoff; ; backoff *= 2 {
+		token, lifetime, err := c.fetch(ctx)
+		failure, failed := errors.AsType[*TokenError](err)
+		if !failed || failure.Refused || time.Until(deadline) < backoff || retry.Sleep(ctx, backoff) != nil {
+			return token, lifetime, err
+		}
+	}
 }

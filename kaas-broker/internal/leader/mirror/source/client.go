@@ -40,7 +40,7 @@ func (c *Client) newKafka(admit admitFunc, options ...kgo.Opt) (*kgo.Client, err
 	options = append(options,
 		kgo.ClientID("kaas-mirror"), kgo.DisableClientMetrics(), kgo.BrokerMaxReadBytes(maxFetchReply),
 		// Callers repeat their requests, and show the error meanwhile.
-		kgo.RequestRetries(len(c.config.Servers)+1), kgo.MetadataMinAge(100*time.Millisecond),
+		kgo.RequestRetries(len(c.config.Servers)+1), kgo.AlwaysRetryEOF(), kgo.MetadataMinAge(100*time.Millisecond),
 		kgo.Dialer(func(ctx context.Context, _, address string) (net.Conn, error) {
 			conn, err := c.dialer.connect(ctx, address, c.config.TLS)
 			if err != nil {
