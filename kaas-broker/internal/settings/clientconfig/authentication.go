@@ -1,8 +1,11 @@
 package clientconfig
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/sasl"
@@ -14,8 +17,22 @@ import (
 
 const mechanisms = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER"
 
+func (s settings) checkMechanism() error {
+	switch name := strings.TrimSpace(s[keyMechanism]); {
+	case name == "":
+		return errors.New("sasl.mechanism is missing: want " + mechanisms)
+	case !slices.Contains([]string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", mechanismOAuth}, name):
+		return fmt.Errorf("sasl.mechanism=%.100s: want %s", name, mechanisms)
+	}
+	return nil
+}
+
 // mechanism uses dial, which may be nil, to reach a token endpoint.
 func (s settings) mechanism(dial Dialer) (sasl.Mechanism, error) {
+	s = maps.Clone(s)
+	if err := cmp.Or(s.checkMechanism(), s.translateStrimzi()); err != nil {
+		return nil, err
+	}
 	options, err := jaas.ClientOptions(s["sasl.jaas.config"])
 	if err != nil {
 		return nil, fmt.Errorf("sasl.jaas.config: %w", err)
@@ -38,10 +55,6 @@ func (s settings) mechanism(dial Dialer) (sasl.Mechanism, error) {
 		mechanism = credentials.AsSha256Mechanism()
 	case "SCRAM-SHA-512":
 		mechanism = credentials.AsSha512Mechanism()
-	case "":
-		return nil, errors.New("sasl.mechanism is missing: want " + mechanisms)
-	default:
-		return nil, fmt.Errorf("sasl.mechanism=%.100s: want %s", name, mechanisms)
 	}
 	if password == "" {
 		return nil, errors.New(`sasl.jaas.config has no password: want password="SECRET" before the semicolon`)

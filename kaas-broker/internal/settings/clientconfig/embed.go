@@ -33,7 +33,7 @@ func (f *File) inline() (string, error) {
 	if s, err = s.resolve(f.Environ, aboutConnection); err != nil {
 		return "", err
 	}
-	if err := s.embedStores(); err != nil {
+	if err := cmp.Or(s.translateStrimzi(), s.embedStores()); err != nil {
 		return "", err
 	}
 	if err := s.embedJAAS(); err != nil {
@@ -108,12 +108,16 @@ func (s settings) embedJAAS() error {
 	if err != nil {
 		return err
 	}
+	s[keyJAAS] = formatJAAS(options)
+	return nil
+}
+
+func formatJAAS(options map[string]string) string {
 	var quoted []string
 	for _, name := range slices.Sorted(maps.Keys(options)) {
 		quoted = append(quoted, name+"="+jaas.Quote(options[name]))
 	}
-	s[keyJAAS] = strings.Join(quoted, " ") + ";"
-	return nil
+	return strings.Join(quoted, " ") + ";"
 }
 
 func encodePEM(kind string, blocks ...[]byte) string {

@@ -119,6 +119,8 @@ func (s settings) checkInline(key, value string) error {
 		return nil
 	case strings.HasSuffix(key, ".location"):
 		return fmt.Errorf("%.100q: a broker does not read files for a mirror; put PEM into %s, %s and %s", key, keyTrusted, keyChain, keyPrivate)
+	case strings.HasPrefix(key, "sasl.") && strings.HasPrefix(s.protocol(), "SASL") && s.checkMechanism() != nil:
+		return s.refuseMechanism()
 	default:
 		return fmt.Errorf("%.100q is not supported for a mirror; remove it, and authenticate with SCRAM, PLAIN, OAuth client credentials or mutual TLS", key)
 	}
@@ -142,16 +144,27 @@ func (s settings) inlineSASL(dial Dialer) (sasl.Mechanism, error) {
 		if err := s.checkInlineOAuth(); err != nil {
 			return nil, err
 		}
-	case !slices.Contains([]string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"}, s[keyMechanism]):
-		return nil, errors.New(keyMechanism + ": want " + mechanisms + "; a mirror cannot use Kerberos or AWS IAM")
+	case s.checkMechanism() != nil:
+		return nil, s.refuseMechanism()
 	}
 	return s.mechanism(dial)
 }
 
+// refuseMechanism does not quote the value, which a broker may have read from a Secret.
+func (s settings) refuseMechanism() error {
+	if s[keyMechanism] == "" {
+		return s.checkMechanism()
+	}
+	return errors.New(keyMechanism + ": want " + mechanisms + "; a mirror cannot use Kerberos or AWS IAM")
+}
+
 // checkInlineOAuth refuses the files that the URL and the JAAS options can name.
 func (s settings) checkInlineOAuth() error {
+	if err := s.translateStrimzi(); err != nil {
+		return err
+	}
 	if !isTokenEndpoint(s[keyTokenURL]) {
-		return errors.New(keyTokenURL + ": want https://HOST/PATH without a user; a mirror cannot use a token file")
+		return errors.New(keyTokenURL + ": want https://HOST/PATH without a user; a mirror cannot use a token file or a fixed token")
 	}
 	options, err := jaas.ClientOptions(s[keyJAAS])
 	for _, name := range slices.Sorted(maps.Keys(options)) {

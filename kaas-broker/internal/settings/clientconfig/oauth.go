@@ -48,6 +48,8 @@ func (s settings) isOAuthKey(key string) bool {
 func (s settings) bearer(options settings, dial Dialer) (sasl.Mechanism, error) {
 	var token func(context.Context) (string, error)
 	switch location, err := url.Parse(s[keyTokenURL]); {
+	case s[keyTokenURL] == "" && options[optionToken] != "":
+		token = func(context.Context) (string, error) { return options[optionToken], nil }
 	case err == nil && location.Scheme == "file" && location.Path != "":
 		token = func(context.Context) (string, error) { return readToken(location.Path) }
 	case isTokenEndpoint(s[keyTokenURL]):
@@ -99,6 +101,9 @@ func (s settings) tokenEndpoint(host string, options settings, dial Dialer) (*to
 		ClientID:     cmp.Or(s[keyClientID], strings.TrimSpace(options["clientId"])),
 		ClientSecret: cmp.Or(s[keyClientSecret], strings.TrimSpace(options["clientSecret"])),
 		Scopes:       strings.Fields(cmp.Or(s[keyScope], options["scope"])),
+	}
+	if audience := options[optionAudience]; audience != "" {
+		config.EndpointParams = url.Values{"audience": {audience}}
 	}
 	if config.ClientID == "" || config.ClientSecret == "" {
 		return nil, fmt.Errorf("a token endpoint needs %s and %s, or clientId and clientSecret in %s", keyClientID, keyClientSecret, keyJAAS)

@@ -20,6 +20,7 @@ func ForStorage(text string) string {
 	}
 	written, _ := properties.Map([]byte(text)) // parsed above
 	stored := settings(maps.Clone(written))
+	_ = stored.translateStrimzi() // checked above
 	maps.DeleteFunc(stored, stored.isInert)
 	stored.rename(keyCipherSuites, keyStoredCipherSuites)
 	if maps.Equal(stored, written) {
