@@ -38,6 +38,8 @@ type Checkup struct {
 	OwnClusterVolume bool `json:"ownClusterVolume"`
 	// ExposedFiles are keys and password verifiers that every user of the volume may read.
 	ExposedFiles []string `json:"exposedFiles"`
+	// StorageNotes are advice that fails no check.
+	StorageNotes []string `json:"storageNotes,omitempty"`
 	// FilesError says why ExposedFiles is unknown. OwnClusterVolume may then be wrongly true.
 	FilesError string `json:"filesError,omitempty"`
 

@@ -87,6 +87,10 @@ func writeChecks(p *page, result doctor.Result) {
 				byReason[reason] = append(byReason[reason], c.Name)
 			}
 		}
+		for _, note := range c.Notes {
+			p.paragraph()
+			p.linef("Note: %s", note)
+		}
 		if c.State != doctor.Failed {
 			continue
 		}

@@ -31,7 +31,7 @@ func storageChecks() []check {
 		name: "file-system", goal: "The file systems and mount options are supported.", page: "operate/file-systems.md#platforms",
 		risk:   "Acknowledged records can be lost, or a failover can take minutes.",
 		remedy: "Put the data and cluster directories on a supported file system, with the mount options that it needs.",
-		run:    eachBroker(fileSystems).unless(unknownMounts),
+		run:    withStorageNotes(eachBroker(fileSystems)).unless(unknownMounts),
 	}, {
 		name: "unsafe-storage", goal: "No broker allows unsafe storage.", page: "operate/file-systems.md#platforms",
 		risk:   "A volume that fails its safety tests stays in use, and can lose acknowledged records.",

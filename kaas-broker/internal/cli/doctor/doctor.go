@@ -47,6 +47,8 @@ type CheckResult struct {
 	Risk    string   `json:"risk,omitempty"`
 	Remedy  string   `json:"remedy,omitempty"`
 	Page    string   `json:"page"`
+	// Notes are advice that does not affect State.
+	Notes []string `json:"notes,omitempty"`
 }
 
 // Names lists the checks.
@@ -64,6 +66,7 @@ func Examine(s *admin.Survey, accepted []string) Result {
 		var f findings
 		c.run(s, &f)
 		r := CheckResult{Name: c.name, State: Passed, Details: f.found.lines(), Unknown: append(f.unknown.lines(), f.pending.lines()...), Page: manual.Link("docs/" + c.page)}
+		r.Notes = f.advice.lines()
 		if len(r.Details) > 0 {
 			r.State, r.Risk, r.Remedy = Failed, c.risk, cmp.Or(f.remedy, c.remedy)
 		} else if len(r.Unknown) > 0 {
@@ -82,6 +85,7 @@ func Examine(s *admin.Survey, accepted []string) Result {
 type findings struct {
 	found, unknown notes
 	pending        notes  // evidence that a healthy cluster can lack, such as right after its start
+	advice         notes  // fails nothing
 	remedy         string // replaces that of the check
 }
 

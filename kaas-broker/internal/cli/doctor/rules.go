@@ -74,6 +74,17 @@ func fileSystems(b *adminapi.Checkup, report reportf) {
 	}
 }
 
+func withStorageNotes(run rule) rule {
+	return func(s *admin.Survey, f *findings) {
+		run(s, f)
+		for _, b := range answered(s, f) {
+			for _, text := range b.Checkup.StorageNotes {
+				f.advice.addf(b.ID, "%s", text)
+			}
+		}
+	}
+}
+
 func topics(where func(*adminapi.Checkup) adminapi.TopicSet, text string) rule {
 	return eachBroker(func(b *adminapi.Checkup, report reportf) {
 		if where(b).Default {

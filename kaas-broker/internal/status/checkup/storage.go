@@ -33,7 +33,8 @@ func (c *Collector) addStorage(ctx context.Context, r *adminapi.Checkup) {
 
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
-	var exposed []string
+	var exposed, notes []string
+	mounts := r.Mounts
 	err := vfs.BoundedCall{Slots: c.listing}.Run(ctx, func() (err error) {
 		for _, v := range c.Config.AllVolumes() {
 			if !separate {
@@ -45,6 +46,7 @@ func (c *Collector) addStorage(ctx context.Context, r *adminapi.Checkup) {
 			}
 			separate = !shared
 		}
+		notes = fsGroupNotes(tokenDir, mounts)
 		exposed, err = exposedFiles(c.Config.ClusterDir)
 		return err
 	})
@@ -52,7 +54,7 @@ func (c *Collector) addStorage(ctx context.Context, r *adminapi.Checkup) {
 		r.FilesError = err.Error()
 		return
 	}
-	r.OwnClusterVolume, r.ExposedFiles = separate, exposed
+	r.OwnClusterVolume, r.ExposedFiles, r.StorageNotes = separate, exposed, notes
 }
 
 func (c *Collector) addVolumes(r *adminapi.Checkup) {
