@@ -208,12 +208,16 @@ groups:
           summary: 'A request for {{ $labels.api }} made kaas fail'
           runbook_url: docs/runbook.md#kaaspanic
       - alert: KaasGroupStuck
+        # The lag must be half an hour old: records may just have arrived in a quiet topic. Many clients
+        # do not commit past the transaction markers at the end of a partition, one for each producer.
         expr: |-
           (
-            kaas:group_lag:records
+            kaas:group_lag:records offset 30m
             and kaas:group_offset:max == kaas:group_offset:max offset 30m
             and kaas:group_offset:max != kaas:group_offset:max offset 6h
-          ) > 0
+            unless kaas:group_lag:records offset 30m
+              <= on (job, namespace) group_left () clamp_max(sum by (job, namespace) (kaas_transactional_ids), 10)
+          ) > 1
         for: 5m
         labels: {severity: warning}
         annotations:
