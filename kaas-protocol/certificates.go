@@ -189,6 +189,9 @@ func (f tlsFiles) build(c TLSConfig) (*tls.Config, error) {
 		return nil, fmt.Errorf("load certificate and key%s: %w", fromFiles(c.CertFile, c.KeyFile), err)
 	}
 	config := &tls.Config{MinVersion: max(c.MinVersion, tls.VersionTLS12), MaxVersion: c.MaxVersion, Certificates: []tls.Certificate{pair}}
+	if err := restrictCipherSuites(config, c.CipherSuites); err != nil {
+		return nil, err
+	}
 	if c.ClientAuth == ClientAuthNone {
 		return config, nil
 	}

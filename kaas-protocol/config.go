@@ -112,6 +112,9 @@ type TLSConfig struct {
 	// Decoder reads files that are not unencrypted PEM, such as key stores; nil reads PEM. With a
 	// decoder a file name may be empty: the decoder then gets nil and supplies that part itself.
 	Decoder TLSDecoder
+	// CipherSuites names the allowed suites of TLS 1.2 as [tls.CipherSuiteName] does, separated by
+	// commas. Empty means the defaults of crypto/tls, which cannot restrict the suites of TLS 1.3.
+	CipherSuites string
 }
 
 // TLSDecoder decodes the contents of a TLSConfig's files, at the start and after each change.

@@ -67,6 +67,8 @@ type TLS struct {
 	// MinVersion and MaxVersion are 0 where all of TLS 1.2 and 1.3 is spoken, else as in crypto/tls.
 	MinVersion, MaxVersion uint16
 	Stores                 Stores
+	// CipherSuites names the allowed suites of TLS 1.2, separated by commas. Empty means Go's defaults.
+	CipherSuites string
 }
 
 // encrypted reports whether the protocol runs over TLS.

@@ -55,7 +55,6 @@ var restrictions = []restriction{
 		noPlugins + "; " + keyMappingRules + " shortens the names in certificates",
 	},
 	{"security.providers", func(p Protocol) bool { return p != ProtocolPlaintext }, nil, noPlugins},
-	{"ssl.cipher.suites", Protocol.encrypted, nil, "kaas offers Go's default cipher suites; " + keyTLSVersions + "=TLSv1.3 leaves only AEAD ones"},
 	{"ssl.engine.factory.class", Protocol.encrypted, []string{kafkaSecurity + "ssl.DefaultSslEngineFactory"}, noPlugins},
 	{"ssl.keymanager.algorithm", Protocol.encrypted, []string{"SunX509", "NewSunX509", "PKIX"}, noProviders},
 	{"ssl.trustmanager.algorithm", Protocol.encrypted, []string{"PKIX", "SunPKIX", "SunX509", "X509", "X.509"}, noProviders},

@@ -32,6 +32,7 @@ func (b *builder) tls(l Listener) *TLS {
 	files := &TLS{ClientAuth: b.clientAuth(l)}
 	b.keyStore(l.Name, files)
 	files.MinVersion, files.MaxVersion = b.versions(l.Name)
+	b.cipherSuites(l.Name, files)
 	if files.ClientAuth != ClientAuthNone {
 		b.trustStore(l.Name, files)
 	}

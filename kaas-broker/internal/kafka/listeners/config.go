@@ -22,6 +22,7 @@ func Config(l config.Listener) protocol.Listener {
 			ClientAuth:   clientAuth(l.TLS.ClientAuth),
 			MinVersion:   l.TLS.MinVersion,
 			MaxVersion:   l.TLS.MaxVersion,
+			CipherSuites: l.TLS.CipherSuites,
 			Decoder:      keystore.Settings(l.TLS.Stores),
 		}
 	}
