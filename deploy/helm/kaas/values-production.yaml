@@ -21,6 +21,8 @@ backup:
 
 broker:
   replicaCount: 3
+  # docs/operate/file-systems.md says which StorageClasses need the next line.
+  # podSecurityContext: {fsGroup: null}
   autoCreateTopics:
     enabled: false
   config:
@@ -62,4 +64,5 @@ observability:
 test:
   doctor:
     enabled: true
+    # Add cluster-volume if the StorageClass does not enforce the sizes of claims, as with one NFS export.
     accept: []

@@ -165,8 +165,9 @@ broker:
   # PriorityClass of the brokers' pods.
   priorityClassName: ""
 
-  # Security context of the brokers' pods. On OpenShift, runAsUser, runAsGroup and fsGroup are left
-  # out. Set fsGroup=null if the file server does not let the node change owners.
+  # Security context of the brokers' pods, and of all others that mount their volumes. On OpenShift,
+  # runAsUser, runAsGroup and fsGroup are left out. Set fsGroup=null if the StorageClass has
+  # mountPermissions, or the file server squashes root. With SELinux, set seLinuxOptions.level.
   podSecurityContext:
     runAsNonRoot: true
     runAsUser: 65532
@@ -373,7 +374,7 @@ backup:
     # Registry and name of the image.
     repository: docker.io/restic/restic
     # Tag of the image.
-    tag: 0.18.1
+    tag: 0.19.1
     # Digest of the image, as sha256:…, instead of the tag.
     digest: ""
   # Resources of a backup, and of restic in a restore.

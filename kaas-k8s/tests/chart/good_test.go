@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -48,6 +49,10 @@ func checkPods(t *testing.T, found resources) {
 	for key, pod := range jobPods(t, found) {
 		checkRestricted(t, key, &pod.ObjectMeta, &pod.Spec)
 		checkMounts(t, key, &pod.Spec)
+		// A pod with another SELinux level or fsGroup would relabel the volume, and lock the brokers out.
+		if !reflect.DeepEqual(pod.Spec.SecurityContext, brokers.Spec.Template.Spec.SecurityContext) {
+			t.Errorf("%s lacks the brokers' security context", key)
+		}
 		others[key] = pod.Labels
 	}
 	if _, ok := found["Deployment/kaas-operator"]; ok {

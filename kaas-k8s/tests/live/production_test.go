@@ -23,7 +23,9 @@ func TestProductionValues(t *testing.T) {
 	page.commands = commandsOfPages(t, checkout(t), production...)[1:] // the namespace exists
 	for i, c := range page.commands {
 		if strings.HasPrefix(c.text, "helm install") { // the rig has one machine, one disk, and no Prometheus
-			page.commands[i].text += " --set 'test.doctor.accept={backup,brokers,cluster-volume,file-system,space,metrics}'"
+			for n, check := range []string{"backup", "brokers", "file-system", "space", "metrics"} {
+				page.commands[i].text += fmt.Sprintf(" --set 'test.doctor.accept[%d]=%s'", n+1, check) // after the page's own
+			}
 		}
 	}
 	t.Cleanup(func() {

@@ -5,7 +5,7 @@ backup gives those values, with the name of the account and the host in restic's
 {{- define "kaas.backup" -}}
 {{- $defaults := dict "exportSecrets" true "timeoutSeconds" 86400 "serviceAccount" (dict "create" true)
   "scrub" (dict "percent" 10 "rate" "50MB") "keep" (dict "daily" 7 "weekly" 4)
-  "image" (dict "repository" "docker.io/restic/restic" "tag" "0.18.1") -}}
+  "image" (dict "repository" "docker.io/restic/restic" "tag" "0.19.1") -}}
 {{- $backup := mergeOverwrite $defaults (deepCopy (default dict .Values.backup)) -}}
 {{- $_ := set $backup "resources" (default .Values.broker.resources $backup.resources) -}}
 {{- $_ = set $backup "account" (default (printf "%s-backup" (include "kaas.fullname" .)) $backup.serviceAccount.name) -}}

@@ -6,10 +6,11 @@
 {{- $labels := set (include "kaas.selectorLabels" . | fromYaml) "app.kubernetes.io/component" "check-storage" }}
 # `helm test` runs `kaas check-storage` on each shared volume, between two pods. Helm runs hooks one at a time, so both
 # belong to one Job. It has the name of the test pod, because `helm test --logs` fails on a hook without a pod of its name.
+# It runs first: Helm stops at a failed hook, and no finding of the doctor may hide an unsafe volume.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-weight" "1" "helm.sh/hook-delete-policy" "before-hook-creation" }}
+  {{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-weight" "-1" "helm.sh/hook-delete-policy" "before-hook-creation" }}
   {{- include "kaas.metadata" (list . (printf "%s-test" (include "kaas.fullname" .)) $hook) | nindent 2 }}
 spec:
   completionMode: Indexed

@@ -1,4 +1,5 @@
 # The Helm test checks each shared volume between two pods.
+# expect Job/kaas-test {{ index .metadata.annotations "helm.sh/hook-weight" }} = -1
 # expect Job/kaas-test {{ index .metadata.annotations "helm.sh/hook" }} {{ .spec.completionMode }} {{ .spec.parallelism }} {{ .spec.completions }} = test Indexed 2 2
 # expect Job/kaas-test {{ range .spec.template.spec.volumes }}{{ .name }}={{ .persistentVolumeClaim.claimName }} {{ end }} = data=kaas-data cluster=kaas-cluster vol-bulk=left-over
 # expect Job/kaas-test {{ range .spec.template.spec.containers }}{{ (index .volumeMounts 0).name }} {{ end }} = data cluster vol-bulk
