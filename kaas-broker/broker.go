@@ -121,6 +121,7 @@ func Open(ctx context.Context, o Options) (*Broker, error) {
 	o.Logger = observe.WithSpanIDs(o.Logger, o.TracerProvider)
 	levels := loglevel.New(o.Logger.GetLevel())
 	auditLog := audit.New(levels.AtLeastAsStarted(o.Logger))
+	auditLog.OmitStreamsPurges = !o.Config.Values.AuditStreamsPurges()
 	o.Logger = levels.Follow(o.Logger)
 	b := &Broker{
 		options: o, config: o.Config, log: o.Logger, levels: levels, audit: auditLog, started: time.Now(),

@@ -36,6 +36,7 @@ const (
 	keyStatusPage      = "kaas.status.page.enable"
 	keyMaxOffsetSeries = "kaas.metrics.max.group.offsets"
 	keyDebugProfiles   = "kaas.debug.pprof"
+	keyAuditPurges     = "kaas.audit.streams.purges.enable"
 	keyLogLevel        = "kaas.log.level"
 	keyLogFormat       = "kaas.log.format"
 	keyShutdownTimeout = "kaas.shutdown.timeout.ms"
@@ -108,6 +109,8 @@ var ownKeys = append([]Key{
 		"Number of committed offsets that this broker exports as metrics, for consumer lag. Active groups come first. The value 0 exports none."),
 	served(keyDebugProfiles, configdef.TypeBoolean, "false", static, nil,
 		"Serves CPU and memory profiles under /debug/pprof/ on the health address."),
+	served(keyAuditPurges, configdef.TypeBoolean, "true", static, nil,
+		"Writes an audit line each time a Kafka Streams application purges a repartition topic. Failed purges and other deletions of records are always logged."),
 	served(keyLogLevel, configdef.TypeString, "info", static, configdef.OneOf("trace", "debug", "info", "warn", "error"),
 		"Lowest level of messages that are logged."),
 	served(keyLogFormat, configdef.TypeString, "auto", static, configdef.OneOf("auto", "text", "json"),

@@ -125,6 +125,7 @@ keys:
   - inter.broker.protocol.version
   - kaas.address.settle.ms
   - kaas.advertised.cluster.id
+  - kaas.audit.streams.purges.enable
   - kaas.balance.min.bytes.per.second
   - kaas.cluster.dir
   - kaas.cluster.id

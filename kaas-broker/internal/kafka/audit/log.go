@@ -1,7 +1,7 @@
 // Package audit writes the audit log: one line in the broker's log for each administrative change,
 // each denial by an ACL, and each failed authentication.
 //
-// A change that took effect is always logged. Any client can cause the other events at will, so
+// A change that took effect is logged at once. Any client can cause the other events at will, so
 // their repetitions are counted, and logged once a minute.
 package audit
 
@@ -38,6 +38,9 @@ const (
 
 // Log is a broker's audit log. It is safe for concurrent use.
 type Log struct {
+	// OmitStreamsPurges leaves out the routine DeleteRecords of Kafka Streams. Set it before use.
+	OmitStreamsPurges bool
+
 	logger  zerolog.Logger
 	repeats repeats
 	tools   tools

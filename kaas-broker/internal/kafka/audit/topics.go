@@ -2,6 +2,7 @@ package audit
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/google/uuid"
@@ -71,6 +72,9 @@ func (d partitionDetails) of(topic string, partition int32) string {
 	return d[topicPartition{topic, partition}]
 }
 
+// repartitionTopic matches the topics that Kafka Streams purges, including those of foreign-key joins.
+var repartitionTopic = regexp.MustCompile(`-repartition$|(?i:-subscription-(registration|response))(-\d+)?-topic$`)
+
 func (c changes) deleteRecords(request *kmsg.DeleteRecordsRequest, response *kmsg.DeleteRecordsResponse) {
 	wanted := partitionDetails{}
 	for _, t := range request.Topics {
@@ -79,8 +83,12 @@ func (c changes) deleteRecords(request *kmsg.DeleteRecordsRequest, response *kms
 		}
 	}
 	for _, t := range response.Topics {
+		// Streams gives its admin client this suffix, so an operator's deletion is still logged.
+		omit := c.log.OmitStreamsPurges && strings.HasSuffix(c.conn.ClientID(), "-admin") && repartitionTopic.MatchString(t.Topic)
 		for _, p := range t.Partitions {
-			c.add(Topic(t.Topic), wanted.of(t.Topic, p.Partition), p.ErrorCode)
+			if !omit || p.ErrorCode != 0 {
+				c.add(Topic(t.Topic), wanted.of(t.Topic, p.Partition), p.ErrorCode)
+			}
 		}
 	}
 }
