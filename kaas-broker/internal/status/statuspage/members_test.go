@@ -98,6 +98,18 @@ func TestMembersOfAConsumerGroup(t *testing.T) {
 	})
 }
 
+func TestRecordsThatWereDeletedUnreadAreMissed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := ordersCluster()
+		for _, b := range c.brokers {
+			b.part.Logs["orders"][0].Start = 95
+		}
+		c.start(t)
+		equal(t, "group", get[groupRow](t, c.brokers[0], "group?group=billing").Missed, 30)
+		equal(t, "partition", get[tablePage[offsetRow]](t, c.brokers[0], "offsets?group=billing&sort=-lag").Rows[0].Missed, 25)
+	})
+}
+
 func TestMembersOfAShareGroupHaveTheLagOfACommonPartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, shared := ordersCluster(), map[string][]int32{"orders": {2}}

@@ -1,6 +1,7 @@
 package statuspage
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -13,6 +14,8 @@ import (
 
 // settingSources are where a topic's value can come from, in order of precedence.
 var settingSources = []string{"topic", "broker", "default"}
+
+const noLimit = "no limit"
 
 type settingRow struct {
 	Name   string  `json:"name"`
@@ -45,6 +48,46 @@ func (s *snapshot) settingRows(topic string) []settingRow {
 	return rows
 }
 
+type topicHeading struct {
+	topicRow
+
+	Retention string `json:"retention"`
+}
+
+// topicHeading returns nil for a topic that does not exist.
+func (s *snapshot) topicHeading(name string) *topicHeading {
+	row := s.topics.find(name)
+	if row == nil {
+		return nil
+	}
+	return &topicHeading{*row, retention(s.settingRows(name))}
+}
+
+// retention says in a few words which records a topic keeps.
+func retention(settings []settingRow) string {
+	values := map[string]string{}
+	for _, row := range settings {
+		values[row.Name] = *cmp.Or(row.Value, new(""))
+	}
+	var limits, facts []string
+	for _, limit := range [][3]string{{"retention.ms", " ms", ""}, {"retention.bytes", " B", " per partition"}} {
+		value := values[limit[0]]
+		if text := readable(limit[0], value); text != noLimit && !strings.HasPrefix(value, "-") {
+			limits = append(limits, cmp.Or(text, value+limit[1])+limit[2])
+		}
+	}
+	if strings.Contains(values["cleanup.policy"], "compact") {
+		facts = append(facts, "compacted")
+	}
+	if strings.Contains(values["cleanup.policy"], "delete") && len(limits) > 0 {
+		facts = append(facts, "retention "+strings.Join(limits, " or "))
+	}
+	if strings.EqualFold(values[topicconfig.CleanupPaused], "true") {
+		facts = append(facts, "cleanup paused")
+	}
+	return cmp.Or(strings.Join(facts, ", "), "unlimited retention")
+}
+
 func settingRowOf(entry configdef.Entry) settingRow {
 	row := settingRow{Name: entry.Name, Source: "default", Doc: entry.Doc}
 	if entry.Value != nil && !entry.Sensitive {
@@ -73,7 +116,7 @@ func readable(name, value string) string {
 	}
 	number, _ := strconv.ParseInt(value, 10, 64)
 	if units != nil && number == math.MaxInt64 || number == -1 && strings.Contains(name, "retention.") {
-		return "no limit"
+		return noLimit
 	}
 	for _, u := range units {
 		exact := float64(number) / u.size

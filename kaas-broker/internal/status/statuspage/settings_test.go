@@ -30,6 +30,23 @@ func TestSettingsOfATopicNameTheirSource(t *testing.T) {
 	})
 }
 
+func TestHeadingOfATopicHasItsRetention(t *testing.T) {
+	for want, overrides := range map[string]map[string]string{
+		"retention 7 days":                            nil,
+		"retention 500 ms or 1 GiB per partition":     {"retention.ms": "500", "retention.bytes": "1073741824"},
+		"unlimited retention":                         {"retention.ms": "-1"},
+		"compacted":                                   {"cleanup.policy": "compact"},
+		"compacted, retention 7 days, cleanup paused": {"cleanup.policy": "compact,delete", "kaas.cleanup.paused": "true"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := ordersCluster()
+			c.Topics[0].Overrides = overrides
+			c.start(t)
+			equal(t, "retention", get[topicHeading](t, c.brokers[0], "topic?topic=orders").Retention, want)
+		})
+	}
+}
+
 func TestSensitiveValueIsNotShown(t *testing.T) {
 	equal(t, "value", settingRowOf(configdef.Entry{Name: "password", Value: new("secret"), Sensitive: true}).Value, nil)
 }

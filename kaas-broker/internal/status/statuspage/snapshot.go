@@ -54,6 +54,7 @@ type groupRow struct {
 	Partitions  int    `json:"partitions"`
 	Lag         int64  `json:"lag"`
 	Partial     bool   `json:"partial"` // the lag of some partitions is unknown
+	Missed      int64  `json:"missed"`
 
 	DeadLetters DeadLetters `json:"dead_letters,omitzero"`
 	Streams     Streams     `json:"streams,omitzero"`
@@ -66,6 +67,7 @@ type offsetRow struct {
 	Reported  bool   `json:"reported"` // false: the fields below are unknown
 	End       int64  `json:"end"`
 	Lag       int64  `json:"lag"`
+	Missed    int64  `json:"missed"` // the part of the lag that was deleted
 	// Members counts the members that the partition is assigned to. The others describe the first.
 	Members int    `json:"members,omitempty"`
 	Member  string `json:"member,omitempty"`
@@ -154,6 +156,7 @@ func (s *snapshot) groupRow(g Group, coordinator int32) groupRow {
 	for _, o := range s.offsetRows(g.Offsets) {
 		row.Partitions++
 		row.Lag += o.Lag
+		row.Missed += o.Missed
 		row.Partial = row.Partial || !o.Reported
 	}
 	return row
@@ -198,6 +201,7 @@ func (s *snapshot) offsetRows(byTopic map[string][]Offset) []offsetRow {
 			row := offsetRow{Topic: topic, Partition: o.Partition, Committed: o.Offset}
 			if p := partitionAt(s.partitions[topic], o.Partition); p != nil && p.Reported {
 				row.Reported, row.End, row.Lag = true, p.End, max(p.End-o.Offset, 0)
+				row.Missed = max(p.Start-o.Offset, 0)
 			}
 			rows = append(rows, row)
 		}

@@ -38,6 +38,9 @@ const state = (name) => html("span", { class: `state ${TONES[name] ?? ""}` }, na
 /** @param {string} text @param {string} tone */
 const tag = (text, tone) => html("span", { class: `tag ${tone}` }, text);
 
+/** @param {Group | Offset} of */
+const missed = (of) => (of.missed > 0 ? html("div", {}, tag(`${count(of.missed)} missed`, "critical")) : "");
+
 /** @param {string[]} parts */
 const detail = (...parts) => {
   const text = parts.filter(Boolean).join(" · ");
@@ -139,7 +142,7 @@ export const topicColumns = (context) => [
 export const readerColumns = [
   { title: "Group", sort: "name", style: "name", cell: (g) => link("group", g.name) },
   { title: "Group type", sort: "type", style: "optional", cell: (g) => g.type },
-  { title: "State", sort: "state", cell: (g) => state(g.state) },
+  { title: "State", sort: "state", cell: (g) => [state(g.state), missed(g)] },
   { title: "Members", sort: "members", style: "number optional", cell: (g) => quietZero(g.members, count) },
   {
     title: "Lag",
@@ -277,7 +280,7 @@ export const offsetColumns = [
     title: "Partition",
     sort: "partition",
     style: "text",
-    cell: (o) => [link("topic", o.topic), `-${o.partition}`, reader(o)],
+    cell: (o) => [link("topic", o.topic), `-${o.partition}`, missed(o), reader(o)],
   },
   { title: "Committed", sort: "committed", style: "number", cell: (o) => count(o.committed) },
   { title: "End", sort: "end", style: "number optional", cell: (o) => (o.reported ? count(o.end) : UNKNOWN) },

@@ -107,6 +107,7 @@ function facts(of) {
     ? [
         `${of.type} group`,
         of.state,
+        ...(of.missed > 0 ? [`${counted(of.missed, "record")} deleted unread`] : []),
         counted(of.members, "member"),
         `coordinated by broker ${of.coordinator}`,
         ...deadLetterFacts(of),
@@ -115,6 +116,7 @@ function facts(of) {
     : [
         counted(of.partitions, "partition"),
         `${of.partial ? "≥ " : ""}${bytes(of.bytes)}`,
+        of.retention,
         `${decimal(of.records)} records/s`,
         `${byteRate(latest(of.bytes_in))} in`,
         `${byteRate(of.bytes_out)} out`,

@@ -79,6 +79,7 @@ export interface Topic extends Remote {
   records: number;
   bytes_in: Series;
   bytes_out: number;
+  retention?: string;
 }
 
 export interface Partition extends Remote {
@@ -108,6 +109,7 @@ export interface Group {
   partitions: number;
   lag: number;
   partial: boolean;
+  missed: number;
   dead_letters?: { topic: string; written: number; dropped: number };
   streams?: { tasks: number; processes: number; not_ready?: string };
 }
@@ -132,6 +134,7 @@ export interface Offset {
   reported: boolean;
   end: number;
   lag: number;
+  missed: number;
   members?: number;
   member?: string;
   client?: string;
