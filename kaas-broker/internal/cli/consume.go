@@ -50,6 +50,9 @@ func (f *consumeFlags) run(p *Process, flags *pflag.FlagSet) error {
 	if f.Since.After(time.Now()) {
 		f.Notice("warning: --since means " + f.Since.UTC().Format(time.RFC3339) + ", which is in the future")
 	}
+	if f.Until.After(time.Now()) {
+		f.Notice("warning: --until means " + f.Until.UTC().Format(time.RFC3339) + ", which is in the future; ending where the partitions end now")
+	}
 	f.Print = func(records []*kgo.Record) error { return f.print(p.Stdout, records) }
 	ctx, stop := p.interruptible()
 	defer stop()

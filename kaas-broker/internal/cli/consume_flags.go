@@ -31,7 +31,7 @@ type consumeFlags struct {
 
 	fromBeginning bool
 	offset        string
-	since         string
+	since, until  string
 	isolation     string
 	idleMillis    int64
 	minMessages   int
@@ -46,6 +46,7 @@ func (f *consumeFlags) add(flags *pflag.FlagSet, p *Process) {
 	flags.BoolVar(&f.fromBeginning, "from-beginning", false, "begin with the first record, instead of the next new one")
 	flags.Int64Var(&f.Last, "last", 0, "begin with the last `N` records of each partition")
 	flags.StringVar(&f.since, "since", "", "begin at `TIME`: an age such as 15m, 2030-01-31 [12:00] [+01:00] (default: UTC), or milliseconds since 1970")
+	flags.StringVar(&f.until, "until", "", "end each partition before its first record at or after `TIME`, written as for --since; implies --until-end")
 	flags.BoolVarP(&f.UntilEnd, "until-end", "e", false, "end where the partitions end now; begins with the first record unless a flag says otherwise")
 	flags.StringVar(&f.isolation, "isolation-level", "", "read at `LEVEL`: read_committed leaves out aborted records (default: isolation.level of --command-config, or read_uncommitted)")
 	flags.IntVarP(&f.MaxMessages, "max-messages", "n", 0, "end after `N` records of all partitions together; 0 is no limit")
@@ -65,6 +66,7 @@ func (f *consumeFlags) add(flags *pflag.FlagSet, p *Process) {
 // check validates the command line, and fills in the fields that follow from it.
 func (f *consumeFlags) check(flags *pflag.FlagSet, args []string) error {
 	f.Idle = time.Duration(f.idleMillis) * time.Millisecond
+	f.UntilEnd = f.UntilEnd || flags.Changed("until")
 	onePartition := flags.Changed("partition")
 	switch {
 	case len(args) > 0:
@@ -76,7 +78,7 @@ func (f *consumeFlags) check(flags *pflag.FlagSet, args []string) error {
 	case f.ShareGroup != "" && f.fromBeginning:
 		return errors.New("--share-group excludes --from-beginning: first run kaas groups reset-offsets GROUP --share --topic TOPIC --to earliest")
 	case f.ShareGroup != "" && (f.Last > 0 || f.since != "" || f.UntilEnd):
-		return errors.New("--share-group excludes --last, --since and --until-end: the broker chooses the records")
+		return errors.New("--share-group excludes --last, --since, --until and --until-end: the broker chooses the records")
 	case f.ShareGroup != "" && f.isolation != "":
 		return errors.New("--share-group excludes --isolation-level: run kaas config set -g GROUP share.isolation.level=LEVEL")
 	case flags.Changed("isolation-level") && f.isolation != readCommitted && f.isolation != readUncommitted:
@@ -96,7 +98,7 @@ func (f *consumeFlags) check(flags *pflag.FlagSet, args []string) error {
 	return cmp.Or(checkTopic(f.Topic), checkTimeout(f.Timeout), checkPartition(flags, f.Partition))
 }
 
-// start parses the start position.
+// start parses the start position, and the time at which to end.
 func (f *consumeFlags) start(flags *pflag.FlagSet) (err error) {
 	given := slices.DeleteFunc([]string{"offset", "from-beginning", "last", "since"}, func(name string) bool {
 		value := flags.Lookup(name).Value.String()
@@ -105,9 +107,18 @@ func (f *consumeFlags) start(flags *pflag.FlagSet) (err error) {
 	if len(given) > 1 {
 		return fmt.Errorf("--%s and --%s exclude each other", given[0], given[1])
 	}
+	now := time.Now()
 	if flags.Changed("since") {
-		if f.Since, err = admin.ParseTime(f.since, time.Now()); err != nil {
+		if f.Since, err = admin.ParseTime(f.since, now); err != nil {
 			return fmt.Errorf("--since %s: %w", f.since, err)
+		}
+	}
+	if flags.Changed("until") {
+		if f.Until, err = admin.ParseTime(f.until, now); err != nil {
+			return fmt.Errorf("--until %s: %w", f.until, err)
+		}
+		if !f.Until.After(f.Since) {
+			return fmt.Errorf("--until %s is not later than --since %s", f.until, f.since)
 		}
 	}
 	switch {
@@ -185,6 +196,8 @@ const consumeHelp = `kaas consume prints the records of a topic, on any Kafka.
 
 In a group, --from-beginning, --last and --since apply only to partitions without a committed offset, and --until-end
 to those of this member. With read_committed, a partition ends before its first open transaction.
+--since and --until choose a range of offsets, so a record whose timestamp is out of order goes with its neighbors.
+A group commits its starting offsets even if it prints nothing.
 In JSON, bytes that are not UTF-8 are in keyBase64 and valueBase64.
 
 Exit codes: 0 ended by a limit, a signal or a closed pipe; 1 the topic, the connection or a record has failed, or fewer
@@ -195,6 +208,7 @@ const consumeExamples = `Print new records until Ctrl-C, or all records, or rece
   kaas consume --topic greetings --until-end
   kaas consume --topic greetings --last 5 --until-end
   kaas consume --topic greetings --since 15m --until-end
+  kaas consume --topic greetings --since 2h --until 1h
 
 Print keys, or all fields:
   kaas consume --topic people --from-beginning --property print.key=true

@@ -29,7 +29,7 @@ func groupsCommand(p *Process) *cobra.Command {
 			})
 		},
 	})
-	cmd.AddCommand(describeGroups(c), resetOffsets(c), deleteGroups(c))
+	cmd.AddCommand(describeGroups(c), resetOffsets(c), deleteOffsets(c), deleteGroups(c))
 	return cmd
 }
 
@@ -40,23 +40,35 @@ func writeGroupList(p *page, groups []admin.ListedGroup) {
 		if !slices.Contains([]string{"", "consumer", g.Type}, g.ProtocolType) { // such as Connect's workers
 			kind += "/" + g.ProtocolType
 		}
-		rows = append(rows, []any{g.Name, g.State, kind, g.Coordinator, g.Lag})
+		rows = append(rows, []any{g.Name, g.State, kind, g.Coordinator, g.Lag, g.Missed})
 	}
-	p.table("GROUP STATE TYPE COORDINATOR LAG", rows)
+	p.table("GROUP STATE TYPE COORDINATOR LAG MISSED", rows)
 }
 
 func describeGroups(c *connection) *cobra.Command {
-	var topic string
+	var (
+		topic  string
+		behind bool
+	)
 	cmd := &cobra.Command{
 		Use: "describe GROUP...", Short: "Show members, committed offsets and lag", SuggestFor: []string{"show", "get", "lag"},
+		Long: `kaas groups describe shows the members, committed offsets and lag of groups.
+
+MISSED is the part of the lag that was deleted before the group read it. Like LAG, it counts offsets, which include
+transaction markers. BEHIND is the age of the next record, by its timestamp. A dash means that a value is unknown.`,
 		Args: someNames("group"), ValidArgsFunction: c.complete((*admin.Client).GroupNames),
 		RunE: func(cmd *cobra.Command, names []string) error {
 			return run(cmd, c, "groups", writeGroups, func(ctx context.Context, client *admin.Client) ([]admin.Group, error) {
-				return client.DescribeGroups(ctx, names, topic), nil
+				groups := client.DescribeGroups(ctx, names, topic)
+				if behind {
+					client.AddBehind(ctx, groups)
+				}
+				return groups, nil
 			})
 		},
 	}
 	cmd.Flags().StringVarP(&topic, "topic", "t", "", "show only the partitions of `TOPIC`")
+	cmd.Flags().BoolVar(&behind, "behind", false, "add the column BEHIND, which fetches from each partition with lag and needs Read on its topic")
 	completeFlag(cmd, "topic", c.complete((*admin.Client).TopicNames))
 	return cmd
 }
@@ -87,13 +99,32 @@ func writeGroups(p *page, groups []admin.Group) {
 		var rows [][]any
 		for _, one := range g.Partitions {
 			member := cmp.Or(one.Member, &admin.Member{})
-			rows = append(rows, []any{one.Topic, one.Partition, one.Committed, one.EndOffset, one.Lag, member.ClientID, member.Host, member.ID})
+			rows = append(rows, []any{one.Topic, one.Partition, one.Committed, one.EndOffset, one.Lag, member.ClientID, member.Host, member.ID, one.Missed})
 		}
-		p.table("TOPIC PARTITION COMMITTED END LAG CLIENT HOST MEMBER", rows)
+		header := "TOPIC PARTITION COMMITTED END LAG CLIENT HOST MEMBER MISSED"
+		if appendBehind(rows, g.Partitions) {
+			header += " BEHIND"
+		}
+		p.table(header, rows)
 		if g.Epoch != nil {
 			writeConsumerMembers(p, g)
 		}
 	}
+}
+
+// appendBehind adds a cell to the row of each partition, if the ages were asked for.
+func appendBehind(rows [][]any, partitions []admin.PartitionLag) bool {
+	for i, one := range partitions {
+		switch {
+		case one.BehindMs == nil:
+			return false
+		case *one.BehindMs < 0:
+			rows[i] = append(rows[i], "")
+		default:
+			rows[i] = append(rows[i], (time.Duration(*one.BehindMs) * time.Millisecond).Round(time.Second))
+		}
+	}
+	return len(partitions) > 0
 }
 
 func deadLetterRows(letters *adminapi.DeadLetters) [][]any {
@@ -114,9 +145,13 @@ func deadLetterRows(letters *adminapi.DeadLetters) [][]any {
 func writeShareGroup(p *page, g *admin.Group) {
 	var partitions, members [][]any
 	for _, one := range g.Partitions {
-		partitions = append(partitions, []any{one.Topic, one.Partition, one.Committed, one.EndOffset, one.Lag})
+		partitions = append(partitions, []any{one.Topic, one.Partition, one.Committed, one.EndOffset, one.Lag, one.Missed})
 	}
-	p.table("TOPIC PARTITION START END LAG", partitions)
+	header := "TOPIC PARTITION START END LAG MISSED"
+	if appendBehind(partitions, g.Partitions) {
+		header += " BEHIND"
+	}
+	p.table(header, partitions)
 	for _, m := range g.Members {
 		members = append(members, []any{m.ID, m.ClientID, m.Host, m.Assignment})
 	}
@@ -143,68 +178,6 @@ func writeConsumerMembers(p *page, g *admin.Group) {
 		p.paragraph()
 		p.table("MEMBER INSTANCE CLIENT TYPE EPOCH LAG ASSIGNMENT TARGET", rows)
 	}
-}
-
-func resetOffsets(c *connection) *cobra.Command {
-	var (
-		topics []string
-		to     string
-		share  bool
-		dryRun bool
-	)
-	cmd := &cobra.Command{
-		Use: "reset-offsets GROUP --to POSITION", Aliases: []string{"reset"}, SuggestFor: []string{"seek"},
-		Short: "Commit new offsets for a group without members",
-		Long: `kaas groups reset-offsets commits new offsets for a group whose consumers have stopped.
-
-POSITION is earliest, latest, an offset, +N or -N from the committed offset, an age such as 90m, or a time such as
-2030-01-31 [12:00] [+01:00] (default: UTC). An offset outside of a partition becomes its start or end, with a warning,
-but is refused if it looks like a time. With --topic, a missing group is created.
-
-A share group counts from its start offset, and gets every record from the new one on, also those it has accepted.`,
-		Example: `Read everything again, or skip one record of one partition:
-  kaas groups reset-offsets billing --to earliest
-  kaas groups reset-offsets billing -t orders:3 --to +1`,
-		Args: oneName("group"), ValidArgsFunction: firstArgument(c.complete((*admin.Client).GroupNames)),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if !cmd.Flags().Changed("to") {
-				return usagef("--to is missing: write --to earliest, latest, an offset, a time or an age")
-			}
-			position, err := admin.ParsePosition(to, time.Now())
-			if err != nil {
-				return usagef("--to %q: %w", to, err)
-			}
-			selected, err := parseSelection(topics)
-			if err != nil {
-				return usageError{err}
-			}
-			return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
-				return client.ResetOffsets(ctx, args[0], selected, position, share, dryRun)
-			})
-		},
-	}
-	cmd.Flags().StringVar(&to, "to", "", "move to `POSITION`")
-	cmd.Flags().StringArrayVarP(&topics, "topic", "t", nil, "reset `TOPIC[:PARTITIONS]` instead of all partitions with a committed offset; may be repeated")
-	cmd.Flags().BoolVar(&share, "share", false, "create a share group if the group does not exist")
-	addDryRun(cmd.Flags(), &dryRun)
-	completeFlag(cmd, "to", words("earliest", "latest"))
-	completeFlag(cmd, "topic", c.complete((*admin.Client).TopicNames))
-	return cmd
-}
-
-func parseSelection(texts []string) (admin.Selection, error) {
-	selected := admin.Selection{}
-	for _, text := range texts {
-		topic, partitions, err := parsePartitions(text)
-		if err != nil {
-			return nil, err
-		}
-		if _, twice := selected[topic]; twice {
-			return nil, fmt.Errorf("topic %s is named twice; list its partitions as in %[1]s:0,3-5", topic)
-		}
-		selected[topic] = partitions
-	}
-	return selected, nil
 }
 
 func deleteGroups(c *connection) *cobra.Command {

@@ -36,7 +36,7 @@ func TestGroupsCoverShareGroups(t *testing.T) {
 	heartbeat(0)
 	sh.Expect("groups list", 0, "workers Stable share 0 2")
 	sh.Expect("groups describe workers", 0, "Members: 1", "Lag: 2", "Group type: share",
-		"START END LAG jobs 0 1 3 2 jobs 1 - 0 -", "ada kgo /127.0.0.1 jobs:0-1")
+		"START END LAG MISSED jobs 0 1 3 2 0 jobs 1 - 0 - -", "ada kgo /127.0.0.1 jobs:0-1")
 	sh.Expect("groups reset-offsets workers --to latest", 1, "the group is Stable (members: 1)")
 	sh.Expect("groups delete workers", 1, "NON_EMPTY_GROUP")
 

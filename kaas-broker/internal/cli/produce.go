@@ -31,6 +31,7 @@ func produceCommand(p *Process) *cobra.Command {
 	}
 	f.add(cmd.Flags(), p)
 	completeOutput(cmd)
+	completeFlag(cmd, "input", words(formatText, formatJSON))
 	completeFlag(cmd, "partitioner", words("java", "librdkafka", "sarama"))
 	completeFlag(cmd, "topic", completeConsole(&f.Cluster, (*admin.Client).TopicNames))
 	return cmd
@@ -69,6 +70,8 @@ func (f *produceFlags) run(p *Process, flags *pflag.FlagSet, values []string) er
 		f.Input = console.Files(f.files, p.Stdin)
 	case len(values) > 0:
 		f.Input = console.Texts(values)
+	case f.JSON:
+		f.Input, fromStdin = console.JSONLines(p.Stdin), true
 	case f.Key != nil && f.Tombstones:
 		f.Input = console.Texts([]string{""})
 	default:

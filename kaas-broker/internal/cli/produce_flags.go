@@ -19,13 +19,14 @@ import (
 type produceFlags struct {
 	console.Production
 
-	headers, properties, files []string
-	key, partitioner, output   string
+	headers, properties, files      []string
+	key, partitioner, input, output string
 }
 
 func (f *produceFlags) add(flags *pflag.FlagSet, p *Process) {
 	flags.StringVarP(&f.Topic, "topic", "t", "", "write to topic `NAME`, which brokers create if auto.create.topics.enable is true")
 	f.ClientConfig = addCluster(flags, p, &f.Servers)
+	flags.StringVar(&f.input, "input", formatText, "read `FORMAT`: text, or json as kaas consume -o json prints it")
 	flags.StringArrayVar(&f.files, "file", nil, "write `FILE`, or - for standard input, unchanged as one record; may be repeated")
 	flags.StringArrayVar(&f.properties, "property", nil, "set `KEY=VALUE`: parse.key=true, key.separator=TEXT (default: a tab); may be repeated")
 	flags.StringVarP(&f.key, "key", "k", "", "give each record the key `KEY`")
@@ -41,7 +42,7 @@ func (f *produceFlags) add(flags *pflag.FlagSet, p *Process) {
 
 // check validates the command line, and fills in the fields that follow from it.
 func (f *produceFlags) check(flags *pflag.FlagSet, values []string) error {
-	if err := cmp.Or(checkTopic(f.Topic), checkTimeout(f.Timeout), checkOutput(f.output), checkPartition(flags, f.Partition)); err != nil {
+	if err := cmp.Or(checkTopic(f.Topic), checkTimeout(f.Timeout), checkOutput(f.output), checkPartition(flags, f.Partition), f.checkInput(flags)); err != nil {
 		return err
 	}
 	if flags.Changed("key") {
@@ -83,6 +84,23 @@ func (f *produceFlags) check(flags *pflag.FlagSet, values []string) error {
 		return errors.New("--property key.separator has no effect without --property parse.key=true")
 	}
 	return checkFiles(f.files)
+}
+
+func (f *produceFlags) checkInput(flags *pflag.FlagSet) error {
+	switch f.JSON = f.input == formatJSON; {
+	case f.input == formatText:
+		return nil
+	case !f.JSON:
+		return fmt.Errorf("--input %s: want text or json", f.input)
+	case len(f.files) > 0:
+		return errors.New("--input json excludes --file, which makes one record of a file: write < FILE")
+	}
+	for _, name := range []string{"key", "property", "tombstone", "empty-as-null"} {
+		if flags.Changed(name) {
+			return fmt.Errorf("--input json excludes --%s: each line has its own key and value", name)
+		}
+	}
+	return nil
 }
 
 // checkFiles finds a mistyped name before any record is written.
@@ -157,6 +175,9 @@ Each record is written once, with acks=all. An empty argument, file or line is a
 Lines end with LF, CRLF or CR, lose their byte order mark, and are converted from UTF-16 and UTF-32.
 A tombstone deletes a key only in its own partition, so name the --partitioner of the client that wrote the key.
 
+With --input json, each line is an object with value or valueBase64, and optionally key or keyBase64, headers and
+timestamp. Its topic, partition and offset are ignored. An invalid line ends the command, after the earlier ones are written.
+
 Exit codes: 0 all records are written; 1 some are not, and the message says how many are; 2 wrong usage.`
 
 const produceExamples = `Write arguments, lines, or one binary message:
@@ -168,6 +189,9 @@ Write keys, and delete them from a compacted topic:
   kaas produce --topic people --property parse.key=true --property key.separator=: ada:countess
   kaas produce --topic people --key ada --tombstone
   kaas produce --topic people --tombstone --partitioner librdkafka < keys.txt
+
+Copy records with their keys, headers and timestamps:
+  kaas consume --topic failed --until-end -o json | kaas produce --topic orders --input json
 
 In a Kubernetes pod:
   kubectl exec -i kaas-0 -- /kaas produce --topic greetings < lines.txt`

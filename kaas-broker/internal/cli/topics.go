@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -45,7 +46,7 @@ func topicVerb(cmd *cobra.Command, complete cobra.CompletionFunc, run func(names
 func listTopics(c *connection) *cobra.Command {
 	var internal, deleted bool
 	cmd := &cobra.Command{
-		Use: "list", Aliases: []string{"ls"}, Short: "List topics (the default)", Args: noArguments, ValidArgsFunction: cobra.NoFileCompletions,
+		Use: "list", Aliases: []string{"ls"}, Short: "List topics and their sizes (the default)", Args: noArguments, ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if deleted {
 				return run(cmd, c, "deletedTopics", writeDeletedTopics, func(ctx context.Context, client *admin.Client) ([]adminapi.DeletedTopic, error) {
@@ -66,10 +67,18 @@ func writeTopicList(p *page, topics []admin.TopicSummary) {
 	var rows [][]any
 	for _, t := range topics {
 		if !p.failed(t.Name, t.Error) {
-			rows = append(rows, []any{t.Name, t.Partitions, t.Replicas})
+			rows = append(rows, []any{t.Name, t.Partitions, t.Replicas, sizeCell(t.Bytes)})
 		}
 	}
-	p.table("TOPIC PARTITIONS REPLICAS", rows)
+	p.table("TOPIC PARTITIONS REPLICAS SIZE", rows)
+}
+
+// sizeCell is one word, so that sort -h can order a table by it.
+func sizeCell(bytes int64) string {
+	if bytes < 0 {
+		return ""
+	}
+	return strings.ReplaceAll(known(bytes), " ", "")
 }
 
 func writeDeletedTopics(p *page, topics []adminapi.DeletedTopic) {
@@ -85,7 +94,7 @@ func writeDeletedTopics(p *page, topics []adminapi.DeletedTopic) {
 }
 
 func describeTopics(c *connection) *cobra.Command {
-	cmd := &cobra.Command{Use: "describe TOPIC...", Short: "Show partitions, leaders, offsets and overrides", SuggestFor: []string{"show", "get"}}
+	cmd := &cobra.Command{Use: "describe TOPIC...", Short: "Show partitions, leaders, offsets, sizes and overrides", SuggestFor: []string{"show", "get"}}
 	return topicVerb(cmd, c.complete((*admin.Client).TopicNames), func(names []string) error {
 		return run(cmd, c, "topics", writeTopics, func(ctx context.Context, client *admin.Client) ([]admin.Topic, error) {
 			return client.DescribeTopics(ctx, names)
@@ -105,12 +114,12 @@ func writeTopics(p *page, topics []admin.Topic) {
 		var rows [][]any
 		for _, one := range t.Partitions {
 			p.failed(fmt.Sprintf("%s-%d", t.Name, one.Partition), one.Error)
-			rows = append(rows, []any{one.Partition, one.Leader, one.LeaderEpoch, one.Replicas, one.ISR, one.StartOffset, one.EndOffset})
+			rows = append(rows, []any{one.Partition, one.Leader, one.LeaderEpoch, one.Replicas, one.ISR, one.StartOffset, one.EndOffset, sizeCell(one.Bytes)})
 		}
 		p.paragraph()
 		p.table("", head)
 		p.paragraph()
-		p.table("PARTITION LEADER EPOCH REPLICAS ISR START END", rows)
+		p.table("PARTITION LEADER EPOCH REPLICAS ISR START END SIZE", rows)
 		writeTiers(p, t.Partitions)
 	}
 }

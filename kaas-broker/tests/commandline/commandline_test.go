@@ -72,7 +72,13 @@ func TestProduceDuringTheFailoverOfAFrozenController(t *testing.T) {
 var step = regexp.MustCompile("(?m)^\\$ kaas (.*)\n((?:[^$`\n].*\n|\n)*)")
 
 func TestManualPage(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join(harness.Root(t), "docs", "operate", "command-line.md"))
+	for _, name := range []string{"command-line.md", "offsets.md"} {
+		t.Run(name, func(t *testing.T) { runManualPage(t, name) })
+	}
+}
+
+func runManualPage(t *testing.T, name string) {
+	page, err := os.ReadFile(filepath.Join(harness.Root(t), "docs", "operate", name))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,9 +16,9 @@ import (
 
 // Kafka cannot validate a deletion, so a dry run asks for the client's authorized operations.
 
-// deniesDelete reads a set of authorized operations. A broker that omits it denies nothing.
-func deniesDelete(operations int32) bool {
-	return operations != math.MinInt32 && operations&(1<<kmsg.ACLOperationDelete) == 0
+// denies reads a set of authorized operations. A broker that omits it denies nothing.
+func denies(operations int32, operation kmsg.ACLOperation) bool {
+	return operations != math.MinInt32 && operations&(1<<operation) == 0
 }
 
 // needsAlter names the missing ACL of a refused change to the cluster.
@@ -32,14 +32,17 @@ func needsAlter(err error) error {
 // MayAlterCluster is the dry run of the ACL check for a change of users, ACLs or brokers. A broker
 // that does not tell the authorized operations denies nothing.
 func MayAlterCluster(ctx context.Context, cluster kmsg.Requestor) error {
-	request := kmsg.NewPtrDescribeClusterRequest()
-	request.IncludeClusterAuthorizedOperations = true
-	if response, err := request.RequestWith(ctx, cluster); err == nil && response.ErrorCode == 0 {
-		if operations := response.ClusterAuthorizedOperations; operations != math.MinInt32 && operations&(1<<kmsg.ACLOperationAlter) == 0 {
-			return needsAlter(kerr.ClusterAuthorizationFailed)
-		}
+	if clusterDenies(ctx, cluster, kmsg.ACLOperationAlter) {
+		return needsAlter(kerr.ClusterAuthorizationFailed)
 	}
 	return nil
+}
+
+func clusterDenies(ctx context.Context, cluster kmsg.Requestor, operation kmsg.ACLOperation) bool {
+	request := kmsg.NewPtrDescribeClusterRequest()
+	request.IncludeClusterAuthorizedOperations = true
+	response, err := request.RequestWith(ctx, cluster)
+	return err == nil && response.ErrorCode == 0 && denies(response.ClusterAuthorizedOperations, operation)
 }
 
 // mayDeleteTopic asks the active controller, which also knows what protects a topic.
@@ -54,7 +57,7 @@ func (c *Client) mayDeleteTopic(ctx context.Context, name string) error {
 		}
 		switch outcome, found, err := adminapi.Get[adminapi.Outcome](&response.UnknownTags); {
 		case !found:
-			return c.aclsAllowDeleteTopic(ctx, name)
+			return c.checkTopicACL(ctx, name, kmsg.ACLOperationDelete, "Delete on the topic (a dry run cannot see Delete on the cluster)")
 		case outcome.ErrorCode == kerr.TopicAuthorizationFailed.Code:
 			return WithMessage(kerr.TopicAuthorizationFailed, "the ACLs do not allow Delete on the topic")
 		default:
@@ -63,15 +66,20 @@ func (c *Client) mayDeleteTopic(ctx context.Context, name string) error {
 	})
 }
 
-func (c *Client) aclsAllowDeleteTopic(ctx context.Context, name string) error {
+// mayReadTopic precedes a change of offsets, which a broker would apply to the other topics.
+func (c *Client) mayReadTopic(ctx context.Context, name string) error {
+	return c.checkTopicACL(ctx, name, kmsg.ACLOperationRead, "Read on the topic")
+}
+
+func (c *Client) checkTopicACL(ctx context.Context, name string, operation kmsg.ACLOperation, what string) error {
 	request := kmsg.NewPtrMetadataRequest()
 	request.Topics, request.IncludeTopicAuthorizedOperations = []kmsg.MetadataRequestTopic{{Topic: &name}}, true
 	response, err := request.RequestWith(ctx, c.raw)
 	if err != nil || len(response.Topics) != 1 {
 		return cmp.Or(err, ErrNoAnswer)
 	}
-	if t := response.Topics[0]; t.ErrorCode == 0 && deniesDelete(t.AuthorizedOperations) {
-		return WithMessage(kerr.TopicAuthorizationFailed, "the ACLs do not allow Delete on the topic (a dry run cannot see Delete on the cluster)")
+	if t := response.Topics[0]; t.ErrorCode == 0 && denies(t.AuthorizedOperations, operation) {
+		return WithMessage(kerr.TopicAuthorizationFailed, "the ACLs do not allow "+what)
 	}
 	return nil
 }
@@ -98,7 +106,7 @@ func (c *Client) mayDeleteGroup(ctx context.Context, described *description) err
 	if err != nil || len(response.Groups) != 1 {
 		return cmp.Or(err, ErrNoAnswer)
 	}
-	if g := response.Groups[0]; g.ErrorCode == 0 && deniesDelete(g.AuthorizedOperations) {
+	if g := response.Groups[0]; g.ErrorCode == 0 && denies(g.AuthorizedOperations, kmsg.ACLOperationDelete) {
 		return denied
 	}
 	return nil

@@ -63,6 +63,21 @@ type PartitionLag struct {
 	Lag       int64   `json:"lag"`
 	Member    *Member `json:"member,omitempty"`
 	Error     string  `json:"error,omitempty"`
+	// Missed counts the offsets that were deleted before the group read them.
+	Missed int64 `json:"missed"`
+	// BehindMs is the age of the next record, and 0 if there is none. Only AddBehind sets it.
+	BehindMs *int64 `json:"behindMs,omitempty"`
+
+	next int64 // the first unread offset that the log still has
+}
+
+// compareWithStart sets the fields that follow from the log start offset.
+func (p *PartitionLag) compareWithStart(starts kadm.ListedOffsets) {
+	start, _ := offsetOf(starts, nil, p.Topic, p.Partition)
+	p.Missed, p.next = -1, max(start, p.Committed)
+	if start >= 0 && p.Committed >= 0 {
+		p.Missed = p.next - p.Committed
+	}
 }
 
 // Types of groups. Brokers that report no type have only classic groups.
@@ -190,7 +205,8 @@ func (c *Client) addLag(ctx context.Context, g *Group, described kadm.DescribedG
 			continue
 		}
 		g.Lag += max(lag.Lag, 0)
-		one := PartitionLag{lag.Topic, lag.Partition, lag.Commit.At, end, lag.Lag, nil, errorText(cmp.Or(err, lag.Err))}
+		one := PartitionLag{Topic: lag.Topic, Partition: lag.Partition, Committed: lag.Commit.At, EndOffset: end, Lag: lag.Lag, Error: errorText(cmp.Or(err, lag.Err))}
+		one.compareWithStart(starts)
 		if owner := owners[topicPartition{lag.Topic, lag.Partition}]; owner != nil {
 			one.Member = &owner.Member
 			owner.Lag += max(lag.Lag, 0)

@@ -13,6 +13,8 @@ type ListedGroup struct {
 
 	// Lag is -1 if the lag of a partition is unknown.
 	Lag int64 `json:"lag"`
+	// Missed counts the offsets that were deleted unread. It is -1 if unknown, as for share groups.
+	Missed int64 `json:"missed"`
 }
 
 // ListGroupsWithLag is ListGroups with each group's lag. It asks for all groups at once, and a
@@ -27,29 +29,30 @@ func (c *Client) ListGroupsWithLag(ctx context.Context) ([]ListedGroup, error) {
 			shared = append(shared, g.Name)
 		}
 	}
-	lags := c.consumerLags(ctx, c.positions(ctx, groups))
+	lags, missed := c.consumerLags(ctx, c.positions(ctx, groups))
 	if len(shared) > 0 {
 		described, _ := c.adm.DescribeShareGroupOffsets(ctx, shared...)
 		for name, g := range described {
 			if g.Err == nil {
 				lags[name] = 0
-				g.Offsets.Each(func(o kadm.ShareOffset) { lags[name] = plusLag(lags[name], max(o.Lag, 0), o.Err == nil) })
+				g.Offsets.Each(func(o kadm.ShareOffset) { lags[name] = plusKnown(lags[name], max(o.Lag, 0), o.Err == nil) })
 			}
 		}
 	}
 	listed := make([]ListedGroup, len(groups))
 	for i, g := range groups {
 		lag, known := lags[g.Name]
-		listed[i] = ListedGroup{g, plusLag(0, lag, known)}
+		deleted, counted := missed[g.Name]
+		listed[i] = ListedGroup{g, plusKnown(0, lag, known), plusKnown(0, deleted, counted)}
 	}
 	return listed, err
 }
 
-func plusLag(sum, lag int64, known bool) int64 {
+func plusKnown(sum, part int64, known bool) int64 {
 	if sum < 0 || !known {
 		return -1
 	}
-	return sum + lag
+	return sum + part
 }
 
 // positions returns the committed offsets of consumer groups, with -1 for an assigned partition that
@@ -94,7 +97,7 @@ func (c *Client) positions(ctx context.Context, groups []GroupSummary) map[strin
 	return positions
 }
 
-func (c *Client) consumerLags(ctx context.Context, positions map[string]kadm.OffsetResponses) map[string]int64 {
+func (c *Client) consumerLags(ctx context.Context, positions map[string]kadm.OffsetResponses) (lags, missed map[string]int64) {
 	var topics []string
 	for _, committed := range positions {
 		topics = append(topics, committed.Partitions().Topics()...)
@@ -108,12 +111,15 @@ func (c *Client) consumerLags(ctx context.Context, positions map[string]kadm.Off
 			ends, _ = c.adm.ListEndOffsets(ctx, topics...)
 		}
 	}
-	lags := map[string]int64{}
+	lags, missed = map[string]int64{}, map[string]int64{}
 	for name, committed := range positions {
-		lags[name] = 0
+		lags[name], missed[name] = 0, 0
 		for _, p := range kadm.CalculateGroupLagWithStartOffsets(kadm.DescribedGroup{State: stateEmpty}, committed, starts, ends).Sorted() {
-			lags[name] = plusLag(lags[name], max(p.Lag, 0), p.Err == nil)
+			lags[name] = plusKnown(lags[name], max(p.Lag, 0), p.Err == nil)
+			if p.Commit.At >= 0 {
+				missed[name] = plusKnown(missed[name], max(p.Start.Offset-p.Commit.At, 0), p.Start.Err == nil)
+			}
 		}
 	}
-	return lags
+	return lags, missed
 }

@@ -15,11 +15,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// Position is where a group's offsets are reset to. Exactly one pointer is set.
+// Position is where a group's offsets are reset to. Exactly one of the first four fields is set.
 type Position struct {
 	offset *int64
 	shift  *int64
 	time   *time.Time
+	saved  map[string]map[int32]int64
 	bound  bool // offset stands for earliest or latest
 	// asTime is what offset would mean as a time; zero if that is implausible.
 	asTime time.Time
@@ -49,12 +50,27 @@ func ParsePosition(text string, now time.Time) (Position, error) {
 	return Position{}, errors.New("want earliest, latest, an offset, +N, -N, a time such as 2030-01-31 or 2030-01-31T12:00:00Z, or an age such as 90m or 1d")
 }
 
+// SavedPosition has an offset for each topic and partition. -1 leaves a partition as it is.
+func SavedPosition(offsets map[string]map[int32]int64) Position { return Position{saved: offsets} }
+
 // Selection maps topics to some of their partitions, or to nil for all.
 type Selection map[string]map[int32]bool
 
+func (s Selection) add(topic string, partition int32) {
+	if s[topic] == nil {
+		s[topic] = map[int32]bool{}
+	}
+	s[topic][partition] = true
+}
+
+func (s Selection) has(topic string, partition int32) bool {
+	partitions, found := s[topic]
+	return found && (partitions == nil || partitions[partition])
+}
+
 // ResetOffsets commits new offsets for an inactive group, within the range of each partition. An
-// empty selection means the partitions with a committed offset. Nothing is committed unless every
-// new offset is known. With share, the group must be a share group, or is created as one.
+// empty selection means the partitions with a committed or saved offset. Nothing is committed
+// unless every new offset is known. With share, the group must be or become a share group.
 func (c *Client) ResetOffsets(ctx context.Context, group string, selected Selection, to Position, share, dryRun bool) ([]Outcome, error) {
 	described, committed, err := c.group(ctx, group)
 	if err == nil && share {
@@ -63,7 +79,12 @@ func (c *Client) ResetOffsets(ctx context.Context, group string, selected Select
 	if err = cmp.Or(err, checkInactive(&described)); err != nil {
 		return nil, fmt.Errorf("%s: %w", group, err)
 	}
-	if len(selected) == 0 {
+	var plan resetPlan
+	if to.saved != nil {
+		if selected, err = c.selectSaved(ctx, to, selected, committed, &plan); err != nil {
+			return nil, fmt.Errorf("%w; nothing was changed", err)
+		}
+	} else if len(selected) == 0 {
 		if selected = committedPartitions(committed); len(selected) == 0 {
 			return nil, fmt.Errorf("group %s has no committed offsets; name a topic with --topic", group)
 		}
@@ -72,7 +93,6 @@ func (c *Client) ResetOffsets(ctx context.Context, group string, selected Select
 	if err != nil {
 		return nil, err
 	}
-	var plan resetPlan
 	for i := range topics {
 		t := &topics[i]
 		if t.err == nil {
@@ -113,20 +133,60 @@ func (c *Client) ResetOffsets(ctx context.Context, group string, selected Select
 func committedPartitions(committed kadm.OffsetResponses) Selection {
 	selected := Selection{}
 	for _, offset := range committed.Sorted() {
-		if selected[offset.Topic] == nil {
-			selected[offset.Topic] = map[int32]bool{}
-		}
-		selected[offset.Topic][offset.Partition] = true
+		selected.add(offset.Topic, offset.Partition)
 	}
 	return selected
 }
 
-// planReset adds the new offsets of one topic to plan.
-func (c *Client) planReset(ctx context.Context, t *Topic, partitions map[int32]bool, to Position, committed kadm.OffsetResponses, plan *resetPlan) error {
+// selectSaved returns the partitions that have a saved offset, among the wanted ones if there are any.
+func (c *Client) selectSaved(ctx context.Context, to Position, wanted Selection, committed kadm.OffsetResponses, plan *resetPlan) (Selection, error) {
+	for topic, partitions := range wanted {
+		if to.saved[topic] == nil {
+			return nil, fmt.Errorf("the file has no offsets of topic %s", topic)
+		}
+		for partition := range partitions {
+			if _, found := to.saved[topic][partition]; !found {
+				return nil, fmt.Errorf("the file has no offset of %s", partitionName(topic, partition))
+			}
+		}
+	}
+	selected := Selection{}
+	for _, topic := range slices.Sorted(maps.Keys(to.saved)) {
+		for _, partition := range slices.Sorted(maps.Keys(to.saved[topic])) {
+			switch old, found := committed.Lookup(topic, partition); {
+			case len(wanted) > 0 && !wanted.has(topic, partition):
+			case to.saved[topic][partition] >= 0:
+				selected.add(topic, partition)
+			case found && old.At >= 0:
+				plan.warnf("%s has no offset in the file, and stays at %d; kaas groups delete-offsets removes it", partitionName(topic, partition), old.At)
+			}
+		}
+		if selected[topic] == nil {
+			continue
+		}
+		if err := c.mayReadTopic(ctx, topic); err != nil {
+			return nil, fmt.Errorf("topic %s: %w", topic, err)
+		}
+	}
+	if len(selected) == 0 {
+		return nil, errors.New("the file has no committed offsets")
+	}
+	return selected, nil
+}
+
+func (t *Topic) checkPartitions(partitions map[int32]bool) error {
 	for index := range partitions {
 		if int(index) >= len(t.Partitions) {
 			return fmt.Errorf("there is no partition %d: the last is %d", index, len(t.Partitions)-1)
 		}
+	}
+	return nil
+}
+
+// planReset adds the new offsets of one topic to plan.
+func (c *Client) planReset(ctx context.Context, t *Topic, partitions map[int32]bool, to Position, committed kadm.OffsetResponses, plan *resetPlan) error {
+	if err := t.checkPartitions(partitions); err != nil {
+		return err
 	}
 	var (
 		atTime  kadm.ListedOffsets
@@ -152,6 +212,8 @@ func (c *Client) planReset(ctx context.Context, t *Topic, partitions map[int32]b
 		case to.offset != nil && *to.offset > p.EndOffset && !to.asTime.IsZero():
 			err = fmt.Errorf("offset %d is above the end, %d, and looks like a time: write --to %s, or --to latest",
 				*to.offset, p.EndOffset, to.asTime.Format(time.RFC3339Nano))
+		case to.saved != nil:
+			offset = to.saved[t.Name][p.Partition]
 		case to.offset != nil:
 			offset = *to.offset
 		case to.time != nil:

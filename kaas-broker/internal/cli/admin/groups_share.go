@@ -94,6 +94,10 @@ func (c *Client) addShareLag(ctx context.Context, g *Group, share *shareGroup, t
 	partitions := partitionSet(all, topic)
 	for _, name := range slices.Sorted(maps.Keys(partitions)) {
 		ends, unknown := c.listOffsets(ctx, name, c.adm.ListEndOffsets)
+		var starts kadm.ListedOffsets
+		if unknown == nil { // or else it would wait for a leader again
+			starts, _ = c.listOffsets(ctx, name, c.adm.ListStartOffsets)
+		}
 		for _, index := range partitions[name] {
 			o, found := share.offsets.Lookup(name, index)
 			if !found {
@@ -103,7 +107,9 @@ func (c *Client) addShareLag(ctx context.Context, g *Group, share *shareGroup, t
 			if isDeleted(err) {
 				continue
 			}
-			g.Partitions = append(g.Partitions, PartitionLag{name, index, o.StartOffset, end, o.Lag, nil, errorText(cmp.Or(o.Err, err))})
+			one := PartitionLag{Topic: name, Partition: index, Committed: o.StartOffset, EndOffset: end, Lag: o.Lag, Error: errorText(cmp.Or(o.Err, err))}
+			one.compareWithStart(starts)
+			g.Partitions = append(g.Partitions, one)
 			g.Lag += max(o.Lag, 0)
 		}
 	}

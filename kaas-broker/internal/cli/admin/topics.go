@@ -22,6 +22,8 @@ type TopicSummary struct {
 	Partitions int    `json:"partitions"`
 	Replicas   int    `json:"replicas"`
 	Error      string `json:"error,omitempty"`
+	// Bytes is the sum of Partition.Bytes, or -1 if one is unknown.
+	Bytes int64 `json:"bytes"`
 }
 
 // Topic is a topic with its partitions.
@@ -47,6 +49,8 @@ type Partition struct {
 	Error       string  `json:"error,omitempty"`
 	// Tiers is set if the topic enables tiered storage.
 	Tiers *PartitionTiers `json:"tiers,omitempty"`
+	// Bytes is the size at the leader, without remote storage. It needs Describe on the cluster.
+	Bytes int64 `json:"bytes"`
 }
 
 // TopicNames lists the topics that the client may describe, in order.
@@ -61,10 +65,15 @@ func (c *Client) ListTopics(ctx context.Context, internal bool) ([]TopicSummary,
 	if err != nil {
 		return nil, fmt.Errorf("list topics: %w", err)
 	}
+	leaders, bytes := map[topicPartition]int32{}, map[string]int64{}
+	topics.EachPartition(func(p kadm.PartitionDetail) { leaders[topicPartition{p.Topic, p.Partition}] = p.Leader })
+	for at, size := range c.partitionSizes(ctx, leaders) {
+		bytes[at.topic] = plusKnown(bytes[at.topic], size, size >= 0)
+	}
 	list := []TopicSummary{}
 	for _, t := range topics.Sorted() {
 		if internal || !t.IsInternal {
-			list = append(list, TopicSummary{t.Topic, t.IsInternal, len(t.Partitions), t.Partitions.NumReplicas(), errorText(t.Err)})
+			list = append(list, TopicSummary{t.Topic, t.IsInternal, len(t.Partitions), t.Partitions.NumReplicas(), errorText(t.Err), bytes[t.Topic]})
 		}
 	}
 	return list, nil
@@ -175,6 +184,7 @@ func (c *Client) DescribeTopics(ctx context.Context, names []string) ([]Topic, e
 		topics[i] = t.Topic
 		topics[i].Error = errorText(t.err)
 	}
+	c.addSizes(ctx, topics)
 	return topics, nil
 }
 

@@ -20,6 +20,8 @@ func BrokerSettings() map[string]string {
 func RunScenarios(t *testing.T, address string) {
 	t.Run("topics", func(t *testing.T) { topics(NewShell(t, address)) })
 	t.Run("groups", func(t *testing.T) { groups(NewShell(t, address)) })
+	t.Run("replay", func(t *testing.T) { replay(NewShell(t, address)) })
+	t.Run("saved offsets", func(t *testing.T) { savedOffsets(NewShell(t, address)) })
 	t.Run("active group", func(t *testing.T) { activeGroup(t, address) })
 	t.Run("console group", func(t *testing.T) { consoleGroup(t, address) })
 	t.Run("small batches", func(t *testing.T) { smallBatches(NewShell(t, address)) })
@@ -42,7 +44,7 @@ func topics(sh *Shell) {
 	sh.Expect("topics create orders -p 2 -c retention.ms=60000000", 0, "orders: created")
 	sh.Expect("topics create -t orders --if-not-exists", 0, "orders: unchanged")
 	sh.Expect("topics create orders sales -o json", 1, `"name": "sales", "action": "created", "done": true`, "orders: TOPIC_ALREADY_EXISTS")
-	sh.Await("topics", 0, "orders 2 1 sales 1 1")
+	sh.Await("topics", 0, "orders 2 1 0B sales 1 1 0B")
 	sh.Expect("produce -t sales one two -o json", 0, `"records": 2`)
 	sh.Expect("consume -t sales --from-beginning --max-messages 1 -o json", 0, `"value":"one"`)
 	sh.Await("topics describe sales -o json", 0, `"startOffset": 0, "endOffset": 2`)
@@ -114,6 +116,7 @@ func activeGroup(t *testing.T, address string) {
 	sh.Await("groups describe live", 0, "State: Stable", "Members: 1", "Group type: classic", "clicks 0 - 1 1 tracker", "!epoch")
 	sh.Expect("groups describe live -o json", 0, `"type": "classic", "lag": 1, "assignment": { "clicks": [ 0 ] } }`, "!epoch")
 	sh.Expect("groups reset-offsets live -t clicks --to latest --dry-run", 1, "stop its consumers first")
+	sh.Expect("groups delete-offsets live -t clicks --dry-run", 1, "GROUP_SUBSCRIBED_TO_TOPIC")
 	sh.Expect("groups delete live", 1, "NON_EMPTY_GROUP")
 }
 

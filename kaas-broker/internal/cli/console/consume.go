@@ -42,6 +42,9 @@ type Consumption struct {
 	Since time.Time
 	// UntilEnd ends the consumption where the partitions ended when it began.
 	UntilEnd bool
+	// Until moves those ends back to each partition's first record at or after a time, unless it
+	// is zero.
+	Until time.Time
 	// ReadCommitted leaves out aborted records, and waits for open transactions.
 	ReadCommitted bool
 	// Group is a consumer group that shares the partitions and commits what is printed; empty:

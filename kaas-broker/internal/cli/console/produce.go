@@ -27,6 +27,8 @@ type Production struct {
 	Partitioner kgo.Partitioner
 	// Input has the records. An error ends the production.
 	Input Input
+	// JSON reads each line as PrintJSON writes it. Of the fields below, only Headers applies.
+	JSON bool
 	// KeySeparator is what stands in each line between key and value. Empty: records have Key.
 	KeySeparator string
 	// Key is that of each record; nil: none.
@@ -137,6 +139,12 @@ func (s *sender) run(ctx context.Context, p *Production) error {
 
 	interrupted := s.sendAll(ctx, sending, fail, p)
 	if err := s.Flush(sending); err != nil {
+		if !errors.Is(context.Cause(sending), errSilent) {
+			// Batches of other partitions may be in flight, and belong into the count.
+			settling, cancel := context.WithTimeout(context.WithoutCancel(ctx), answerTime)
+			defer cancel()
+			_ = s.Flush(settling)
+		}
 		return context.Cause(sending)
 	}
 	if err := context.Cause(sending); err != nil {
@@ -147,7 +155,7 @@ func (s *sender) run(ctx context.Context, p *Production) error {
 
 // sendAll hands all lines to the client, until one of the contexts ends.
 func (s *sender) sendAll(ctx, sending context.Context, fail context.CancelCauseFunc, p *Production) error {
-	number, window := 0, newWindow(ctx, s.admin(), p.Topic)
+	number, window := 0, newWindow(ctx, s.admin(), p)
 	input := startReading(sending, p.Input, window.maxInput)
 	for {
 		select {
@@ -172,17 +180,24 @@ func (s *sender) sendAll(ctx, sending context.Context, fail context.CancelCauseF
 			if err != nil {
 				return err
 			}
-			s.largest = max(s.largest, len(l.text))
+			if record == nil {
+				continue
+			}
+			s.largest = max(s.largest, len(record.Key)+len(record.Value))
 			if window.add(record) && (s.Flush(sending) != nil || sending.Err() != nil) {
 				return nil //nolint:nilerr // run returns the cause
 			}
-			s.Produce(sending, record, s.answered(number, fail))
+			s.Produce(sending, record, s.answered(p, number, fail))
 		}
 	}
 }
 
-func (s *sender) answered(number int, fail context.CancelCauseFunc) func(*kgo.Record, error) {
+func (s *sender) answered(p *Production, number int, fail context.CancelCauseFunc) func(*kgo.Record, error) {
 	return func(record *kgo.Record, err error) {
+		if err != nil && p.JSON {
+			fail(refusedLine(number, err))
+			return
+		}
 		if errors.Is(err, kerr.InvalidRecord) && record.Key == nil { // the client drops the broker's message
 			err = fmt.Errorf("%w (it has no key, which a compacted topic requires: add --key)", err)
 		}

@@ -8,8 +8,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// record makes a record of line number n, counted from 1.
+// record makes a record of line number n, counted from 1. A blank line of JSON gives nil.
 func (p *Production) record(n int, line []byte) (*kgo.Record, error) {
+	if p.JSON {
+		return p.jsonRecord(n, line)
+	}
 	key, value, separated := p.Key, line, true
 	if p.KeySeparator != "" {
 		key, value, separated = bytes.Cut(line, []byte(p.KeySeparator))
@@ -27,6 +30,18 @@ func (p *Production) record(n int, line []byte) (*kgo.Record, error) {
 		value = nil
 	}
 	return &kgo.Record{Key: key, Value: value, Headers: p.Headers, Partition: max(p.Partition, 0)}, nil
+}
+
+func (p *Production) jsonRecord(n int, line []byte) (*kgo.Record, error) {
+	if line = bytes.TrimSpace(line); len(line) == 0 {
+		return nil, nil
+	}
+	record, err := parseJSON(line)
+	if err != nil {
+		return nil, fmt.Errorf("line %d: %w", n, err)
+	}
+	record.Headers, record.Partition = append(record.Headers, p.Headers...), max(p.Partition, 0)
+	return record, nil
 }
 
 // KeyLines drops the blank lines at the end of an input whose lines must have a key: editors and

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -31,13 +32,18 @@ func (c *Consumption) endLister() offsetLister {
 	return (*kadm.Client).ListEndOffsets
 }
 
-// spans returns for each partition where to begin, and where it ends now.
+// timeLister lists the first record at or after a time, or else the high watermark.
+func timeLister(at time.Time) offsetLister {
+	return func(client *kadm.Client, ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
+		return client.ListOffsetsAfterMilli(ctx, max(at.UnixMilli(), 0), topics...) // negative times are commands
+	}
+}
+
+// spans returns for each partition where to begin and where to end.
 func (c *Consumption) spans(ctx context.Context, scout *connection) (map[int32]span, error) {
 	list := (*kadm.Client).ListStartOffsets
 	if !c.Since.IsZero() {
-		list = func(client *kadm.Client, ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
-			return client.ListOffsetsAfterMilli(ctx, max(c.Since.UnixMilli(), 0), topics...) // negative times are commands
-		}
+		list = timeLister(c.Since)
 	} else if c.Start == kgo.NewOffset().AtEnd() {
 		list = (*kadm.Client).ListEndOffsets
 	}
@@ -49,8 +55,17 @@ func (c *Consumption) spans(ctx context.Context, scout *connection) (map[int32]s
 	if err != nil {
 		return nil, err
 	}
+	var limits map[int32]int64
+	if !c.Until.IsZero() {
+		if limits, err = scout.offsets(ctx, timeLister(c.Until)); err != nil {
+			return nil, err
+		}
+	}
 	spans := map[int32]span{}
 	for partition, end := range ends {
+		if limit, found := limits[partition]; found && limit >= 0 {
+			end = min(end, limit)
+		}
 		s := span{max(starts[partition], c.Start.EpochOffset().Offset), end}
 		if c.Last > 0 {
 			if s.start, err = c.startOfLast(ctx, scout, partition, s); err != nil {

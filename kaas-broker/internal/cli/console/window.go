@@ -32,10 +32,10 @@ type window struct {
 }
 
 // newWindow assumes a small limit if this user may not describe the topic's configuration.
-func newWindow(ctx context.Context, client *admin.Client, topic string) *window {
+func newWindow(ctx context.Context, client *admin.Client, p *Production) *window {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	config, err := client.DescribeConfig(ctx, admin.TopicResource(topic), []string{"max.message.bytes", "segment.bytes"})
+	config, err := client.DescribeConfig(ctx, admin.TopicResource(p.Topic), []string{"max.message.bytes", "segment.bytes"})
 	if err != nil {
 		return &window{limit: safeBatchBytes, maxInput: defaultRequestBytes}
 	}
@@ -47,6 +47,9 @@ func newWindow(ctx context.Context, client *admin.Client, topic string) *window 
 		if limit, err := strconv.Atoi(*setting.Value); err == nil {
 			w.limit = min(w.limit, limit)
 			if setting.Key == "max.message.bytes" {
+				if p.JSON {
+					limit = min(limit, maxFrameBytes/jsonExpansion) * jsonExpansion
+				}
 				w.maxInput = min(max(w.maxInput, limit), maxFrameBytes)
 			}
 		}

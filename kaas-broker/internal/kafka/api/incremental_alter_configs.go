@@ -12,8 +12,8 @@ package api
 //   - Group settings, and topic keys that came after Kafka 3.7, need format level 3. They can be
 //     deleted at any level.
 //   - At most 10,000 groups have settings, with ids of at most 512 bytes (POLICY_VIOLATION).
-//   - The group keys streams.* and share.assignment.interval.ms are checked and stored, and have no
-//     effect.
+//   - A few group keys, such as share.assignment.interval.ms, are stored and have no effect. The
+//     reference of the settings marks them.
 //   - A static broker key that came after Kafka 3.7 is accepted without effect, as in Kafka 3.7.
 //   - An unknown operation gets INVALID_REQUEST for its resource (Kafka: UNKNOWN_SERVER_ERROR for
 //     the whole request).

@@ -1,0 +1,136 @@
+package console
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// jsonExpansion is the most characters that JSON needs for a byte, as in \u0000.
+const jsonExpansion = 6
+
+const jsonAdvice = "each line must be one object, as kaas consume -o json and jq -c print it"
+
+// JSONLines is Lines without the warnings about binary data, which is an error in JSON.
+func JSONLines(text io.Reader) Input {
+	return func(limit int, _ func(string)) iter.Seq2[[]byte, error] { return Lines(text)(limit, func(string) {}) }
+}
+
+// pair is the key and value of a record or a header. Raw fields tell a null from a missing field.
+type pair struct {
+	Key         json.RawMessage `json:"key"`
+	KeyBase64   *string         `json:"keyBase64"`
+	Value       json.RawMessage `json:"value"`
+	ValueBase64 *string         `json:"valueBase64"`
+}
+
+// parseJSON reverses PrintJSON, except for the record's topic, partition and offset.
+func parseJSON(line []byte) (*kgo.Record, error) {
+	var m struct {
+		pair
+
+		Topic, Partition, Offset json.RawMessage
+		Timestamp                *int64 `json:"timestamp"`
+		Headers                  []pair `json:"headers"`
+	}
+	err := decodeStrictly(line, &m)
+	if err != nil {
+		return nil, err
+	}
+	record := &kgo.Record{}
+	if record.Key, record.Value, err = m.decode(); err != nil {
+		return nil, err
+	}
+	if m.Timestamp != nil {
+		record.Timestamp = time.UnixMilli(*m.Timestamp)
+	}
+	for i, h := range m.Headers {
+		if h.KeyBase64 != nil {
+			h.Key = nil // PrintJSON writes both
+		}
+		key, value, err := h.decode()
+		if err != nil || key == nil {
+			return nil, fmt.Errorf("header %d: %w", i+1, cmp.Or(err, errors.New("key is missing")))
+		}
+		record.Headers = append(record.Headers, kgo.RecordHeader{Key: string(key), Value: value})
+	}
+	return record, nil
+}
+
+// decodeStrictly refuses what the decoder would drop or replace in silence.
+func decodeStrictly(line []byte, into any) error {
+	if !utf8.Valid(line) {
+		return errors.New("it is not UTF-8; convert text with iconv, and put binary data into keyBase64 or valueBase64")
+	}
+	decoder := json.NewDecoder(bytes.NewReader(line))
+	decoder.DisallowUnknownFields()
+	err := decoder.Decode(into)
+	wrong, isType := errors.AsType[*json.UnmarshalTypeError](err)
+	switch {
+	case isType && wrong.Field == "timestamp":
+		return errors.New("timestamp must be a whole number of milliseconds since 1970")
+	case isType:
+		return fmt.Errorf("unexpected %.80s in %s; %s", wrong.Value, cmp.Or(strings.TrimPrefix(wrong.Field, "pair."), "the line"), jsonAdvice)
+	case err != nil:
+		return fmt.Errorf("%.200s; %s", strings.TrimPrefix(err.Error(), "json: "), jsonAdvice)
+	case len(bytes.TrimSpace(line[decoder.InputOffset():])) > 0:
+		return errors.New("text follows the object; " + jsonAdvice)
+	}
+	return nil
+}
+
+func (p *pair) decode() (key, value []byte, _ error) {
+	if p.Value == nil && p.ValueBase64 == nil { // a tombstone must not be an accident
+		return nil, nil, errors.New(`value is missing; write "value":null for a null`)
+	}
+	key, noKey := fieldBytes("key", p.Key, p.KeyBase64)
+	value, noValue := fieldBytes("value", p.Value, p.ValueBase64)
+	return key, value, cmp.Or(noKey, noValue)
+}
+
+func fieldBytes(name string, raw json.RawMessage, encoded *string) ([]byte, error) {
+	var text *string
+	switch {
+	case raw != nil && json.Unmarshal(raw, &text) != nil:
+		return nil, fmt.Errorf("%s must be a string or null; jq -c '.%[1]s |= tojson' converts it", name)
+	case text != nil && encoded != nil:
+		return nil, fmt.Errorf("%s and %[1]sBase64 exclude each other", name)
+	case encoded != nil:
+		decoded, err := base64.StdEncoding.DecodeString(*encoded)
+		if err != nil {
+			return nil, fmt.Errorf("%sBase64: %w", name, err)
+		}
+		return decoded, nil
+	case text == nil:
+		return nil, nil
+	}
+	const replacement = "\ufffd"
+	if added := strings.Count(*text, replacement) - bytes.Count(raw, []byte(replacement)); added > 0 && added > bytes.Count(bytes.ToLower(raw), []byte(`\ufffd`)) {
+		return nil, fmt.Errorf("%s has an unpaired surrogate; put binary data into %[1]sBase64", name)
+	}
+	return []byte(*text), nil
+}
+
+// refusedLine explains a broker's error. The client does not tell which record of a batch caused it.
+func refusedLine(number int, err error) error {
+	switch {
+	case errors.Is(err, kerr.MessageTooLarge):
+		return fmt.Errorf("line %d: %w; raise the topic's max.message.bytes", number, err)
+	case errors.Is(err, kerr.InvalidRecord):
+		err = fmt.Errorf("%w (a compacted topic requires keys)", err)
+	case errors.Is(err, kerr.InvalidTimestamp):
+		err = fmt.Errorf("%w (see the topic's message.timestamp.before.max.ms and message.timestamp.after.max.ms)", err)
+	}
+	return fmt.Errorf("the batch that begins with line %d: %w", number, err)
+}

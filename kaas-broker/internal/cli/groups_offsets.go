@@ -1,0 +1,147 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/kaas-rs/kaas/kaas-auth/userfile"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/offsetfile"
+)
+
+// resetFlags are the flags of `kaas groups reset-offsets`.
+type resetFlags struct {
+	topics        []string
+	to, file      string
+	share, dryRun bool
+}
+
+func resetOffsets(c *connection) *cobra.Command {
+	var f resetFlags
+	cmd := &cobra.Command{
+		Use: "reset-offsets GROUP (--to POSITION | --from-file FILE)", Aliases: []string{"reset"}, SuggestFor: []string{"seek"},
+		Short: "Commit new offsets for a group without members",
+		Long: `kaas groups reset-offsets commits new offsets for a group whose consumers have stopped.
+
+POSITION is earliest, latest, an offset, +N or -N from the committed offset, an age such as 90m, or a time such as
+2030-01-31 [12:00] [+01:00] (default: UTC). An offset outside of a partition becomes its start or end, with a warning,
+but is refused if it looks like a time. With --topic or --from-file, a missing group is created.
+
+FILE has up to 64 MiB: the output of kaas groups describe -o json, or CSV with [GROUP,]TOPIC,PARTITION,OFFSET as
+kafka-consumer-groups.sh exports it. The CSV may have a header, and semicolons or tabs. The whole file is checked first.
+Only the rows of GROUP and of --topic are used, and all other partitions keep their offsets.
+
+A share group counts from its start offset, and gets every record from the new one on, also those it has accepted.`,
+		Example: `Read everything again, or skip one record of one partition:
+  kaas groups reset-offsets billing --to earliest
+  kaas groups reset-offsets billing -t orders:3 --to +1
+
+Save the offsets, and return to them later:
+  kaas groups describe billing -o json > billing.json
+  kaas groups reset-offsets billing --from-file billing.json`,
+		Args: oneName("group"), ValidArgsFunction: firstArgument(c.complete((*admin.Client).GroupNames)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			selected, err := parseSelection(f.topics)
+			if err != nil {
+				return usageError{err}
+			}
+			position, err := f.position(c.process, cmd.Flags(), args[0])
+			if err != nil {
+				return err
+			}
+			return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
+				return client.ResetOffsets(ctx, args[0], selected, position, f.share, f.dryRun)
+			})
+		},
+	}
+	cmd.Flags().StringVar(&f.to, "to", "", "move to `POSITION`")
+	cmd.Flags().StringVar(&f.file, "from-file", "", "move to the offsets in `FILE`, or - for standard input")
+	cmd.Flags().StringArrayVarP(&f.topics, "topic", "t", nil, "reset `TOPIC[:PARTITIONS]` instead of all partitions with a committed offset; may be repeated")
+	cmd.Flags().BoolVar(&f.share, "share", false, "create a share group if the group does not exist")
+	addDryRun(cmd.Flags(), &f.dryRun)
+	completeFlag(cmd, "to", words("earliest", "latest"))
+	completeFlag(cmd, "topic", c.complete((*admin.Client).TopicNames))
+	return cmd
+}
+
+func (f *resetFlags) position(p *Process, flags *pflag.FlagSet, group string) (position admin.Position, err error) {
+	switch {
+	case flags.Changed("to") && flags.Changed("from-file"):
+		return position, usagef("--to and --from-file exclude each other")
+	case flags.Changed("to"):
+		if position, err = admin.ParsePosition(f.to, time.Now()); err != nil {
+			return position, usagef("--to %q: %w", f.to, err)
+		}
+		return position, nil
+	case f.file == "":
+		return position, usagef("--to is missing: write --to earliest, latest, an offset, a time or an age, or --from-file FILE")
+	}
+	ctx, stop := p.interruptible()
+	defer stop()
+	data, err := userfile.Await(ctx, func() ([]byte, error) {
+		if f.file == "-" {
+			return userfile.ReadAll(p.Stdin, offsetfile.MaxBytes)
+		}
+		return userfile.Read(f.file, offsetfile.MaxBytes)
+	})
+	if err != nil {
+		return position, fmt.Errorf("--from-file: %w", err)
+	}
+	saved, err := offsetfile.Parse(data, group)
+	if err != nil {
+		return position, fmt.Errorf("--from-file %s: %w; nothing was changed", f.file, err)
+	}
+	f.share = f.share || saved.Share
+	return admin.SavedPosition(saved.Offsets), nil
+}
+
+func deleteOffsets(c *connection) *cobra.Command {
+	var (
+		topics []string
+		dryRun bool
+	)
+	cmd := &cobra.Command{
+		Use: "delete-offsets GROUP --topic TOPIC", Short: "Delete a group's offsets in a topic that it no longer reads",
+		Long: `kaas groups delete-offsets deletes a group's offsets in some topics, so that these no longer count as lag.
+
+The group's consumers may keep running, unless they subscribe to one of these topics. A share group must have no members.
+With ACLs, the command needs Delete on the group and Read on the topics.`,
+		Args: oneName("group"), ValidArgsFunction: firstArgument(c.complete((*admin.Client).GroupNames)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			selected, err := parseSelection(topics)
+			if len(topics) == 0 {
+				err = errors.New("--topic is missing; kaas groups delete deletes all offsets of a group")
+			}
+			if err != nil {
+				return usageError{err}
+			}
+			return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
+				return client.DeleteOffsets(ctx, args[0], selected, dryRun)
+			})
+		},
+	}
+	cmd.Flags().StringArrayVarP(&topics, "topic", "t", nil, "delete the offsets of `TOPIC[:PARTITIONS]`; may be repeated")
+	addDryRun(cmd.Flags(), &dryRun)
+	completeFlag(cmd, "topic", c.complete((*admin.Client).TopicNames))
+	return cmd
+}
+
+func parseSelection(texts []string) (admin.Selection, error) {
+	selected := admin.Selection{}
+	for _, text := range texts {
+		topic, partitions, err := parsePartitions(text)
+		if err != nil {
+			return nil, err
+		}
+		if _, twice := selected[topic]; twice {
+			return nil, fmt.Errorf("topic %s is named twice; list its partitions as in %[1]s:0,3-5", topic)
+		}
+		selected[topic] = partitions
+	}
+	return selected, nil
+}

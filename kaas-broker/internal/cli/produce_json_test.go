@@ -1,0 +1,45 @@
+package cli_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
+)
+
+func TestProduceStopsAtAnInvalidLineOfJSON(t *testing.T) {
+	t.Parallel()
+	sh := clitest.NewShell(t, brokertest.Start(t).Addr())
+	sh.Expect("topics create t -c max.message.bytes=1000", 0)
+	cases := [][2]string{
+		{`{`, "jq -c"},
+		{`[]`, "unexpected array in the line"},
+		{`null`, "value is missing"},
+		{`{"key":"k"}`, "value is missing"},
+		{`{"kye":"k","value":""}`, `unknown field "kye"`},
+		{`{"value":{"a":1}}`, "tojson"},
+		{`{"value":""}{"value":""}`, "text follows"},
+		{`{"value":"a","valueBase64":"YQ=="}`, "exclude each other"},
+		{`{"valueBase64":"?"}`, "valueBase64: illegal"},
+		{"{\"value\":\"\xe9\"}", "not UTF-8"},
+		{`{"value":"\udc80"}`, "unpaired surrogate"},
+		{`{"value":"","timestamp":"today"}`, "milliseconds since 1970"},
+		{`{"value":"","headers":[{"value":""}]}`, "header 1: key is missing"},
+		{`{"value":"` + strings.Repeat("x", 1000) + `"}`, "max.message.bytes"},
+	}
+	for _, tc := range cases {
+		sh.Stdin = "{\"value\":\"before\"}\r\n\r\n" + tc[0] + "\n{\"value\":\"after\"}"
+		sh.Expect("produce -t t --input json", 1, "line 3: ", tc[1], "; 1 record written")
+	}
+	expectValues(t, sh, "-e", strings.TrimSpace(strings.Repeat("before ", len(cases))))
+}
+
+func TestProduceJSONWithFlags(t *testing.T) {
+	t.Parallel()
+	sh := clitest.NewShell(t, brokertest.Start(t).Addr())
+	sh.Expect("topics create t -p 2", 0)
+	const header = `{"key":"\ufffd","keyBase64":"/w==","value":null}`
+	sh.Expect(`produce -t t -p 1 -H try=2 --input json {"partition":9,"timestamp":0,"value":"","headers":[`+header+`]}`, 0)
+	sh.Expect("consume -t t -e -o json", 0, `"partition":1,"offset":0,"timestamp":0,"key":null,"value":"","headers":[`+header+`,{"key":"try","value":"2"}]`)
+}
