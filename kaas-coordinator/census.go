@@ -27,6 +27,8 @@ type Census struct {
 	// LocalPartitions and RemotePartitions count the assigned partitions of the consumer groups whose
 	// assignor considers racks, by whether their leader is in their member's rack.
 	LocalPartitions, RemotePartitions int
+	// ActiveGroups are the ids of the groups in Offsets that are active (see OmittedActiveGroups).
+	ActiveGroups []string
 }
 
 // GroupOffset is what a group has committed for one partition. For a share group it is the end
@@ -103,6 +105,9 @@ func (c *Coordinator) addGroup(census *Census, g *rankedGroup, maxOffsets int) {
 		census.OmittedOffsets += count
 	} else {
 		census.Offsets = append(census.Offsets, offsets...)
+		if g.rank < rankIdle && len(offsets) > 0 {
+			census.ActiveGroups = append(census.ActiveGroups, g.id)
+		}
 	}
 }
 

@@ -45,6 +45,9 @@ func TestActiveGroupsComeFirst(t *testing.T) {
 			if got := p.Census(i + 1).Offsets[i].Group; got != want || summaries[i].ID != want {
 				t.Errorf("place %d has %s and %s, want %s", i, got, summaries[i].ID, want)
 			}
+			if got := p.Census(i + 1).ActiveGroups; len(got) != min(i+1, 2) || i < 2 && got[i] != want {
+				t.Errorf("a limit of %d lists the active groups %v", i+1, got)
+			}
 			if got := p.OmittedActiveGroups(i); got != max(2-i, 0) {
 				t.Errorf("a limit of %d omits %d active groups", i, got)
 			}

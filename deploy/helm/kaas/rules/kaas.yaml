@@ -223,6 +223,20 @@ groups:
         annotations:
           summary: 'Group {{ $labels.group }} has not read from {{ $labels.topic }}, partition {{ $labels.partition }}, for half an hour'
           runbook_url: docs/runbook.md#kaasgroupstuck
+      - alert: KaasGroupMissedRecords
+        # An older log start is compared, because Kafka Streams purges right after a commit, which
+        # another broker may report later. A single offset may be a transaction marker.
+        expr: |-
+          max by (job, namespace, group, topic) (
+            min by (job, namespace, topic, partition) (min_over_time(kaas_partition_log_start[3m]))
+            - on (job, namespace, topic, partition) group_right () (kaas:group_offset:max >= 0)
+            and on (job, namespace, group) (kaas_group_active or kaas:group_offset:max != kaas:group_offset:max offset 6h)
+          ) > 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Records of {{ $labels.topic }} were deleted before group {{ $labels.group }} read them'
+          runbook_url: docs/runbook.md#kaasgroupmissedrecords
       - alert: KaasGroupMetricsOmitted
         expr: max by (job, namespace) (kaas_problems{kind="GroupMetricsOmitted"}) > 0
         for: 15m

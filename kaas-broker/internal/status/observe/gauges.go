@@ -26,6 +26,7 @@ type Gauges struct {
 	remoteSize, copyLag, copyAge, remoteOwner            metric.Int64Observable
 	logStart, highWatermark, size                        metric.Int64Observable
 	records, received, sent, decoded, reencoded          metric.Int64Observable
+	activeGroup                                          metric.Int64Observable
 	groups, groupOffset, omittedOffsets, transactions    metric.Int64Observable
 	storedOffsets, members, sharePartitions              metric.Int64Observable
 	transactionalIDs, coordinatorMemory, users, acls     metric.Int64Observable

@@ -19,6 +19,7 @@ func (g *Gauges) createCoordinator(meter metric.Meter) ([]metric.Observable, err
 		{&g.rackPartitions, "kaas.consumer.rack.partitions", "{partition}", "Assigned partitions of the rack-aware groups of the consumer protocol that this broker coordinates, by whether their leader is in their member's rack."},
 		{&g.streamsGroups, "kaas.streams.groups", "{group}", "Streams groups (KIP-1071) that this broker coordinates, by state."},
 		{&g.groupOffset, "kaas.group.offset", "{offset}", "Committed offset, by group, topic and partition. For a share group: the first undelivered offset minus the unfinished records."},
+		{&g.activeGroup, "kaas.group.active", "{group}", "1 for each group of kaas.group.offset that has members, or a standalone consumer that has committed within ten minutes."},
 		{&g.omittedOffsets, "kaas.group.offsets.omitted", "{offset}", "Committed offsets that kaas.group.offset leaves out because there are too many."},
 		{&g.transactions, "kaas.transactions.open", "{transaction}", "Transactions that have not completed, by state: Ongoing, PrepareCommit or PrepareAbort."},
 		{&g.storedOffsets, "kaas.group.offsets.stored", "{offset}", "Committed offsets that this broker coordinates, including those of soft-deleted topics."},
@@ -54,6 +55,9 @@ func (g *Gauges) observeCoordinator(o metric.Observer) {
 		o.ObserveInt64(g.groupOffset, at.Offset, attributes(
 			attribute.String("group", at.Group), attribute.String("topic", at.Topic), attribute.Int("partition", int(at.Partition.Partition)),
 		))
+	}
+	for _, id := range census.ActiveGroups {
+		o.ObserveInt64(g.activeGroup, 1, attributes(attribute.String("group", id)))
 	}
 	o.ObserveInt64(g.omittedOffsets, int64(census.OmittedOffsets))
 	o.ObserveInt64(g.members, int64(census.Members))

@@ -195,6 +195,10 @@
       attributes: [group, topic, partition]
       advice: >-
         See [Consumer lag](#consumer-lag).
+    - name: kaas.group.active
+      attributes: [group]
+      advice: >-
+        See [KaasGroupMissedRecords](../runbook.md#kaasgroupmissedrecords).
     - name: kaas.group.offsets.omitted
       advice: >-
         See [KaasGroupMetricsOmitted](../runbook.md#kaasgroupmetricsomitted).

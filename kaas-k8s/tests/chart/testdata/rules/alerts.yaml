@@ -74,6 +74,7 @@ tests:
       - {series: 'leader_election_master_status{namespace="gone", instance="a", name="kaas-operator"}', values: '1x420'}
       - {series: 'leader_election_master_status{namespace="kafka", instance="a", name="kaas-operator"}', values: '1x600'}
       - {series: 'controller_runtime_reconcile_errors_total{namespace="kafka", instance="a"}', values: '0x420 1+1x100'}
+      - {series: 'kaas_partition_log_start{job="kaas", namespace="kafka", pod="kaas-0", topic="orders", partition="0"}', values: '0x460 4400x60'}
       # Nobody has used this group for days.
       - {series: 'kaas_group_offset{job="kaas", namespace="kafka", pod="kaas-0", group="forgotten", topic="orders", partition="0"}', values: '1x600'}
     promql_expr_test:
@@ -97,6 +98,7 @@ tests:
           - {labels: '{alertname="KaasServerErrors"}', value: 1}
           - {labels: '{alertname="KaasPanic"}', value: 1}
           - {labels: '{alertname="KaasGroupStuck"}', value: 1}
+          - {labels: '{alertname="KaasGroupMissedRecords"}', value: 1}
           - {labels: '{alertname="KaasTransactionHangs"}', value: 1}
           - {labels: '{alertname="KaasRecordsRewritten"}', value: 1}
           - {labels: '{alertname="KaasOperatorDown"}', value: 1}
@@ -116,6 +118,23 @@ tests:
             exp_annotations:
               summary: Group billing has not read from orders, partition 0, for half an hour
               runbook_url: docs/runbook.md#kaasgroupstuck
+
+  # Retention passes several groups. Kafka Streams purges up to a commit that is scraped a minute later.
+  - interval: 1m
+    input_series:
+      - {series: 'kaas_partition_log_start{pod="kaas-0", topic="orders", partition="0"}', values: '0x5 90x10'}
+      - {series: 'kaas_partition_log_start{pod="kaas-0", topic="app-repartition", partition="0"}', values: '100+100x15'}
+      - {series: 'kaas_group_offset{pod="kaas-1", group="stuck", topic="orders", partition="0"}', values: '10x15'}
+      - {series: 'kaas_group_offset{pod="kaas-1", group="forgotten", topic="orders", partition="0"}', values: '10x15'}
+      - {series: 'kaas_group_offset{pod="kaas-1", group="app", topic="orders", partition="0"}', values: '89x15'}
+      - {series: 'kaas_group_offset{pod="kaas-1", group="app", topic="app-repartition", partition="0"}', values: '0+100x15'}
+      - {series: 'kaas_group_active{pod="kaas-1", group="stuck"}', values: '1x15'}
+      - {series: 'kaas_group_active{pod="kaas-1", group="app"}', values: '1x15'}
+    promql_expr_test:
+      - expr: count by (group, topic) (ALERTS{alertstate="firing", alertname="KaasGroupMissedRecords"})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{group="stuck", topic="orders"}', value: 1}
 
   # Problems of an old cluster: two that last, of which one comes and goes, and two that pass.
   - interval: 1m
