@@ -39,6 +39,9 @@ func newLedger(members, pools int) *ledger {
 
 // share returns the member's share of the pool, which it creates on first use.
 func (l *ledger) share(member, pool int32) *share {
+	if held := l.holdings[member]; len(held) == 1 && held[0].pool == pool { // most groups have one pool
+		return held[0]
+	}
 	key := [2]int32{member, pool}
 	s := l.shares[key]
 	if s == nil {
