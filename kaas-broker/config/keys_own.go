@@ -118,7 +118,7 @@ var ownKeys = append([]Key{
 	served(keyShutdownTimeout, configdef.TypeInt, "80000", static, configdef.AtLeast(1000),
 		"Longest time of a graceful shutdown. A broker of a cluster hands its partitions to the others until 10 s before it, and for at least half of it. Keep it below the time after which the process is killed."),
 	served(keySameRack, configdef.TypeBoolean, "false", static, nil,
-		"Lists only brokers of the leader's rack as a partition's replicas, so that classic groups with client.rack read in their own rack (KIP-881). A list can then be shorter than min.insync.replicas. Set it on all brokers."),
+		"Lists only brokers of the leader's rack as a partition's replicas, and gives the uniform assignor the leaders' racks, so that groups with client.rack read in their own rack (KIP-881). A list can then be shorter than min.insync.replicas. Set it on all brokers."),
 	served(keyFsyncDeadline, configdef.TypeLong, "30000", static, configdef.AtLeast(0),
 		"Timeout of a file operation. After it, the operation counts as failed and its partition is taken over again. 0 disables the timeout."),
 	served(keyLeftovers, configdef.TypeLong, "3600000", static, configdef.AtLeast(30000),
