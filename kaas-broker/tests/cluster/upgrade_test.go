@@ -21,7 +21,7 @@ import (
 // TestRollingUpgradeAndRollback replaces the brokers of a release with this build, one by one, raises
 // and lowers the format level, and then goes back. Every client makes progress after each step. The
 // rollback has the same order as the upgrade, so each version serves as controller of brokers of the
-// other. A release that supports level 3 or 4 goes back at that level, with journals in use.
+// other. A release that supports level 3 or more goes back at its highest, with journals in use.
 func TestRollingUpgradeAndRollback(t *testing.T) {
 	testtier.NightlyWithRace(t)
 	harness.NeedKaas(t)
@@ -35,7 +35,7 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 			c := harness.StartCluster(t, 3, harness.Options{Binary: released, Overrides: map[string]string{
 				"group.initial.rebalance.delay.ms": "0", "log.segment.bytes": "1000000",
 			}})
-			l := &faultRun{t: t, cluster: c, settle: func() { c.Settle(t) }, olderBrokers: true}
+			l := &faultRun{t: t, cluster: c, settle: func() { c.Settle(t) }, olderBrokers: !release.HasLevel5()}
 			rollback := fault{name: "rolling rollback", planned: true, happen: func() { c.RollTo(t, released, l.goOn) }}
 			l.schedule = append(l.stepsBeforeRollback(release, current), rollback)
 			l.play(0)
@@ -44,6 +44,16 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 }
 
 func (l *faultRun) stepsBeforeRollback(release harness.Release, current string) []fault {
+	if release.HasLevel5() { // there is no higher level to raise the cluster to
+		return []fault{
+			{name: "rolling upgrade", planned: true, happen: func() { l.cluster.RollTo(l.t, current, l.goOn) }},
+			{name: "format level lowered and raised", planned: true, happen: func() {
+				l.mustSetLevel(featureDowngrade, 4)
+				l.mustSetLevel(featureUpgrade, 5)
+				l.awaitJournals()
+			}},
+		}
+	}
 	released := release.Binary(l.t)
 	upgrade := fault{name: "rolling upgrade", planned: true, happen: func() { l.upgrade(current) }}
 	if release.HasLevel3() {
@@ -80,7 +90,7 @@ func (l *faultRun) upgrade(binary string) {
 
 func (l *faultRun) raise(released string) {
 	l.mustSetLevel(featureUpgrade, 5)
-	l.await("topics and slots use journals", func() bool { return l.journals(".") > 0 && l.journals("__cluster") > 0 })
+	l.awaitJournals()
 	for _, mode := range [][]string{{"--node-id", "9", "--peer-listener", "0"}, nil} {
 		start := harness.Command{Program: released, Arguments: append(mode,
 			"--data-dir", l.cluster.Brokers[0].Dir(), "--listeners", "PLAINTEXT://127.0.0.1:0", "--health-addr", "off")}
@@ -95,6 +105,10 @@ func (l *faultRun) lower() {
 	if left := l.journals(".") + l.journals("__cluster"); left > 0 {
 		l.t.Fatalf("%d journals are left", left)
 	}
+}
+
+func (l *faultRun) awaitJournals() {
+	l.await("topics and slots use journals", func() bool { return l.journals(".") > 0 && l.journals("__cluster") > 0 })
 }
 
 func (l *faultRun) journals(below string) int {

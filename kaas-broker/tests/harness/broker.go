@@ -34,7 +34,7 @@ type Options struct {
 	Address string
 	// Dir is the data directory; empty means a new one that is removed after the test.
 	Dir string
-	// Rollback keeps kaas at format level 4, so that a release can open its directory.
+	// Rollback keeps kaas at format level 4, so that v0.0.4 to v0.0.7 can open its directory.
 	Rollback bool
 	// Overrides are settings under Kafka's own names.
 	Overrides map[string]string

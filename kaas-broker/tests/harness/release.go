@@ -39,6 +39,12 @@ func (r Release) HasSnapshots() bool {
 	return r.HasLevel4() && r != "7ef385cbf5bbe45439239934dd87487e942c71df" && r != "eedccd71b38d7942a43ac630e98d4ecc0c485025"
 }
 
+// HasLevel5 reports whether the release supports format level 5, for streams groups, as all since
+// v0.0.8 do.
+func (r Release) HasLevel5() bool {
+	return r.HasSnapshots() && r != "a48f640677731b9d018241c6d899f103ef9f4ca9" && r != "a9c7a3a1d24fdeb4725cc5a6addd048e58ee1e52"
+}
+
 // NightlyUnlessLast leaves a slow test of an earlier release to the nightly tier.
 func (r Release) NightlyUnlessLast(t testing.TB) {
 	t.Helper()

@@ -35,7 +35,7 @@ func TestReleaseOpensADirectoryAfterACrashUnderLoad(t *testing.T) {
 func crashUnderLoad(t *testing.T, release harness.Release, partitions int) {
 	const topic, records = "load", 4000
 	released := release.Binary(t)
-	b := harness.Start(t, harness.Options{Dir: t.TempDir(), Rollback: release.HasLevel4()})
+	b := harness.Start(t, harness.Options{Dir: t.TempDir(), Rollback: release.HasLevel4() && !release.HasLevel5()})
 	c := connect(t, b.Bootstrap(), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0),
 		kgo.ProducerBatchMaxBytes(1024), kgo.MaxBufferedRecords(100))
 	if !release.HasLevel4() {

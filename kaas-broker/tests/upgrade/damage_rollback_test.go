@@ -18,7 +18,7 @@ func TestReleaseServesAPartitionWithKnownDamage(t *testing.T) {
 		}
 		t.Run(release.String(), func(t *testing.T) {
 			dir := t.TempDir()
-			broker := harness.Start(t, harness.Options{Rollback: true, Dir: dir})
+			broker := harness.Start(t, harness.Options{Rollback: !release.HasLevel5(), Dir: dir})
 			kaas := func(line string, status int, want string) {
 				t.Helper()
 				result := harness.Command{Program: harness.Binary(t), Arguments: append(strings.Fields(line), "-b", broker.Bootstrap())}.Try(t)

@@ -8,7 +8,8 @@
 //
 // The users, passwords and the brokers' key in a fixture exist for this test only.
 //
-// After adding a line to releases.txt, record the missing fixture and check it in:
+// After adding a line to releases.txt, record the missing fixture and check it in. That needs
+// Linux, root and FUSE:
 //
 //	KAAS_RECORD=1 go test -count 1 -run TestRecord ./upgrade
 //

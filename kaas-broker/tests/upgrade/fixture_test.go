@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"bytes"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -19,8 +20,10 @@ type fixture struct {
 	Producers map[string]*producer `json:"producers"`
 	Member    member               `json:"member"`
 	// Consumer is the member of the group with the consumer protocol.
-	Consumer member      `json:"consumer,omitzero"`
-	Seen     observation `json:"seen"`
+	Consumer member `json:"consumer,omitzero"`
+	// Streams is the member of the streams group.
+	Streams member      `json:"streams,omitzero"`
+	Seen    observation `json:"seen"`
 }
 
 func (f *fixture) path(suffix string) string {
@@ -66,7 +69,12 @@ func TestRecord(t *testing.T) {
 
 func (f *fixture) record(t *testing.T) {
 	dir := t.TempDir()
-	f.fill(t, f.Release.Binary(t), dir)
+	// Brokers buffer journaled records, and write .lengths files, only on a file server.
+	mount, _ := launchFiler(t, dir, buildFiler(t))
+	f.fill(t, f.Release.Binary(t), mount)
+	if _, content := journaledSegment(t, dir); bytes.Contains(content, []byte("second")) {
+		t.Errorf("the last record of %s is in its segment, so the fixture would need no journal replay", journaled)
+	}
 	if t.Failed() {
 		return
 	}
@@ -91,7 +99,7 @@ func (f *fixture) fill(t *testing.T, binary, dir string) (cluster *harness.Clust
 	for _, n := range f.nodes(t, dir) {
 		cluster.Brokers = append(cluster.Brokers, harness.Start(t, harness.Options{
 			Binary: binary, Dir: filepath.Join(dir, dataVolume), Listeners: n.listeners, Flags: n.flags, Decodes: harness.ForcedSites(),
-			Rollback: binary == harness.Binary(t),
+			Rollback: !f.Release.HasLevel5() && binary == harness.Binary(t),
 		}))
 	}
 	settle := func() *client {
@@ -121,15 +129,18 @@ func (f *fixture) fill(t *testing.T, binary, dir string) (cluster *harness.Clust
 		w.useLevel4()
 	}
 	w.afterRestart()
+	if f.Release.HasLevel5() {
+		w.useLevel5()
+	}
 	if f.Release.HasLevel3() {
 		w.useLevel3()
 	}
 	f.Seen = w.observe(f)
+	if f.Release.HasLevel3() {
+		w.fillJournal()
+	}
 	for _, b := range cluster.Brokers {
 		b.Kill(t)
-	}
-	if f.Release.HasLevel3() {
-		loseUnsyncedPages(t, dir)
 	}
 	return cluster, source
 }

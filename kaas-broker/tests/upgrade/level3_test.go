@@ -15,7 +15,7 @@ import (
 // The fixtures contain these names, so they cannot change.
 var (
 	accounts  = partition{"ledger", 0}    // has the transactions of the second protocol
-	journaled = partition{"journaled", 0} // its records are only in a journal
+	journaled = partition{"journaled", 0} // its last record is only in a journal
 )
 
 // secondProtocol is a producer with an open transaction at the kill.
@@ -37,21 +37,34 @@ func (w *workload) useLevel3() {
 	// This group has no offset, so only its coordinator's memory has it.
 	w.do(&kmsg.DeleteGroupsRequest{Groups: []string{pipelineGroup + "aborted"}})
 	w.createTopic(journaled.topic, 1, nil)
+}
+
+// fillJournal comes right before the kill, because a checkpoint syncs a partition after 5 idle
+// seconds, and a whole observation can take longer.
+func (w *workload) fillJournal() {
 	for _, record := range []string{"first=in the journal", "second=in the journal"} {
 		w.produce(w.batch(journaled, nil, record))
 	}
+	w.observeAgain(w.fixture.Seen, journaled)
 }
 
-// loseUnsyncedPages turns the kill into a power cut for one partition: its segment was never synced.
+// loseUnsyncedPages turns the kill into a power cut for one partition on a local disk, where its
+// segment was never synced.
 func loseUnsyncedPages(t *testing.T, dir string) {
+	t.Helper()
+	path, content := journaledSegment(t, dir)
+	must(t, os.WriteFile(path, bytes.Repeat([]byte{0}, len(content)), 0o600))
+}
+
+func journaledSegment(t *testing.T, dir string) (path string, content []byte) {
 	t.Helper()
 	segments, err := filepath.Glob(filepath.Join(dir, "*", journaled.topic, "*", "0", "*.log"))
 	if err != nil || len(segments) != 1 {
 		t.Fatalf("segments of %s: %q, %v", journaled, segments, err)
 	}
-	content, err := os.ReadFile(segments[0])
+	content, err = os.ReadFile(segments[0])
 	must(t, err)
-	must(t, os.WriteFile(segments[0], bytes.Repeat([]byte{0}, len(content)), 0o600))
+	return segments[0], content
 }
 
 func (f *fixture) continueLevel3(c *client) {

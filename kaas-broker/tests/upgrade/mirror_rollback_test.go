@@ -16,14 +16,15 @@ func TestReleaseContinuesAMirror(t *testing.T) {
 	harness.NeedKaas(t)
 	for _, release := range harness.Releases(t) {
 		if release.HasLevel4() {
-			t.Run(release.String(), func(t *testing.T) { continueMirrorAs(t, release.Binary(t)) })
+			t.Run(release.String(), func(t *testing.T) { continueMirrorAs(t, release) })
 		}
 	}
 }
 
-func continueMirrorAs(t *testing.T, released string) {
+func continueMirrorAs(t *testing.T, release harness.Release) {
+	released := release.Binary(t)
 	old := harness.Start(t, harness.Options{Overrides: map[string]string{"log.retention.hours": "720"}})
-	target := harness.Start(t, harness.Options{Rollback: true, Dir: t.TempDir()})
+	target := harness.Start(t, harness.Options{Rollback: !release.HasLevel5(), Dir: t.TempDir()})
 	expect := func(at *harness.Broker, line, want string) {
 		t.Helper()
 		harness.Eventually(t, timeout, func() error {

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
@@ -39,11 +38,7 @@ func inOwnNamespaces(t *testing.T) bool {
 			t.Skip(err)
 		}
 	}
-	filer := filepath.Join(t.TempDir(), "filer")
-	harness.Command{
-		Program: "go", Arguments: []string{"build", "-o", filer, "."}, Dir: filepath.Join(harness.Root(t), "rigs", "filer"),
-		Env: []string{"GOWORK=off"}, Timeout: 20 * time.Minute,
-	}.Run(t)
+	filer := buildFiler(t)
 	_, subtests, _ := strings.Cut(flag.Lookup("test.run").Value.String(), "/")
 	// The clusters mostly wait, so more of them run at once than there are processors.
 	child := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.parallel=4", "-test.run=^"+t.Name()+"$/"+subtests)
@@ -93,17 +88,7 @@ func startMixedCluster(t *testing.T, binaries [3]string, mounted bool) *mixedClu
 
 // mount runs the filer in the broker's Unix group, because FUSE refuses processes of any other.
 func (m *mixedCluster) mount(dir string, group int) (point string) {
-	point, mounted := m.t.TempDir(), make(chan string, 1)
-	m.t.Cleanup(func() { _ = syscall.Unmount(point, syscall.MNT_DETACH) })
-	filer := harness.Command{Program: "setpriv", Arguments: []string{
-		"--regid", strconv.Itoa(group), "--clear-groups", os.Getenv(filerVariable), "-profile", "count", dir, point,
-	}}
-	m.filer = harness.Launch(m.t, filer, func(line string) { mounted <- line })
-	select {
-	case <-mounted:
-	case <-time.After(timeout):
-		m.t.Fatalf("the filer has not mounted %s", point)
-	}
+	point, m.filer = launchFiler(m.t, dir, "setpriv", "--regid", strconv.Itoa(group), "--clear-groups", os.Getenv(filerVariable))
 	return point
 }
 

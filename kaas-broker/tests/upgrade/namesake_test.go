@@ -16,16 +16,16 @@ func TestNamesakeIsReplacedInAMixedCluster(t *testing.T) {
 	harness.NeedKaas(t)
 	for _, release := range harness.Releases(t) {
 		if release.HasSnapshots() {
-			t.Run(release.String(), func(t *testing.T) { replaceBeside(t, release.Binary(t)) })
+			t.Run(release.String(), func(t *testing.T) { replaceBeside(t, release) })
 		}
 	}
 }
 
-func replaceBeside(t *testing.T, released string) {
+func replaceBeside(t *testing.T, release harness.Release) {
 	var cluster harness.Cluster
 	dir := t.TempDir()
-	for _, binary := range []string{harness.Binary(t), released} {
-		cluster.Add(t, harness.Options{Rollback: true, Dir: dir, Binary: binary, Overrides: map[string]string{"kaas.topic.soft.delete.ms": "3600000"}})
+	for _, binary := range []string{harness.Binary(t), release.Binary(t)} {
+		cluster.Add(t, harness.Options{Rollback: !release.HasLevel5(), Dir: dir, Binary: binary, Overrides: map[string]string{"kaas.topic.soft.delete.ms": "3600000"}})
 		cluster.Settle(t)
 	}
 	cluster.AwaitBalance(t)

@@ -19,11 +19,14 @@ type section struct {
 	name string
 	// read may use the earlier sections of the recorded observation.
 	read func(c *client, recorded observation) lines
+	// ofPartition is set if the section has the lines of each partition, by topic name.
+	ofPartition func(*client, partition) lines
 	// merged sections combine responses of several brokers, which miss what is changing its leader.
 	merged        bool
 	clusterOnly   bool
 	level3Only    bool
 	level4Only    bool
+	level5Only    bool
 	snapshotsOnly bool
 }
 
@@ -35,11 +38,11 @@ const (
 var sections = []section{
 	{name: "topics", read: (*client).topics},
 	{name: "topic configs", read: (*client).topicConfigs},
-	{name: "offsets", read: eachPartition((*client).offsets)},
-	{name: "records", read: eachPartition((*client).records)},
-	{name: "committed records", read: eachPartition((*client).committedRecords)},
-	{name: "record lookups", read: eachPartition((*client).lookups)},
-	{name: "producers", read: eachPartition((*client).producers)},
+	partitionSection("offsets", (*client).offsets),
+	partitionSection("records", (*client).records),
+	partitionSection("committed records", (*client).committedRecords),
+	partitionSection("record lookups", (*client).lookups),
+	partitionSection("producers", (*client).producers),
 	{name: groupsSection, read: (*client).groups, merged: true},
 	{name: "group members", read: (*client).members},
 	{name: "group offsets", read: (*client).groupOffsets},
@@ -56,13 +59,14 @@ var sections = []section{
 	{name: "mirror", read: (*client).mirror, level4Only: true, merged: true},
 	{name: "share group", read: (*client).shareGroup, level4Only: true, merged: true},
 	{name: "snapshots", read: (*client).snapshots, snapshotsOnly: true, merged: true},
+	{name: "streams group", read: (*client).streamsGroup, level5Only: true},
 }
 
 func (c *client) observe(f *fixture) observation {
 	seen := observation{}
 	for _, s := range sections {
 		if s.clusterOnly && !f.isCluster() || s.level3Only && !f.Release.HasLevel3() || s.level4Only && !f.Release.HasLevel4() ||
-			s.snapshotsOnly && !f.Release.HasSnapshots() {
+			s.snapshotsOnly && !f.Release.HasSnapshots() || s.level5Only && !f.Release.HasLevel5() {
 			continue
 		}
 		if seen[s.name] = s.read(c, seen); len(seen[s.name]) == 0 {
@@ -70,6 +74,22 @@ func (c *client) observe(f *fixture) observation {
 		}
 	}
 	return seen
+}
+
+// observeAgain replaces the lines of one partition.
+func (c *client) observeAgain(seen observation, p partition) {
+	prefix := p.String() + " "
+	for _, s := range sections {
+		if s.ofPartition == nil {
+			continue
+		}
+		all := slices.DeleteFunc(seen[s.name], func(line string) bool { return strings.HasPrefix(line, prefix) })
+		at, _ := slices.BinarySearch(all, prefix)
+		for i, line := range s.ofPartition(c, p) {
+			all = slices.Insert(all, at+i, prefix+line)
+		}
+		seen[s.name] = all
+	}
 }
 
 // compare fails the test unless the client sees what was recorded.
@@ -149,6 +169,10 @@ func (c *client) configs(kind kmsg.ConfigResourceType, name string, source kmsg.
 		}
 	}
 	return found.sorted()
+}
+
+func partitionSection(name string, read func(*client, partition) lines) section {
+	return section{name: name, read: eachPartition(read), ofPartition: read}
 }
 
 func eachPartition(read func(*client, partition) lines) func(*client, observation) lines {

@@ -8,8 +8,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
-// A release reads the latest write of an offset. It keeps those of other topic ids until it
-// commits.
+// A release reads the latest write of an offset. Before v0.0.8, it keeps those of other topic ids
+// only until it commits.
 func TestReleaseServesOffsetsOfARecreatedTopic(t *testing.T) {
 	harness.NeedKaas(t)
 	for _, release := range harness.Releases(t) {
@@ -18,7 +18,7 @@ func TestReleaseServesOffsetsOfARecreatedTopic(t *testing.T) {
 		}
 		t.Run(release.String(), func(t *testing.T) {
 			release.NightlyUnlessLast(t)
-			broker := harness.Start(t, harness.Options{Rollback: true, Dir: t.TempDir(), Overrides: map[string]string{"kaas.topic.soft.delete.ms": "3600000"}})
+			broker := harness.Start(t, harness.Options{Rollback: !release.HasLevel5(), Dir: t.TempDir(), Overrides: map[string]string{"kaas.topic.soft.delete.ms": "3600000"}})
 			c, orders, standalone := connect(t, broker.Bootstrap()), partition{"orders", 0}, member{Generation: -1}
 			kaas := func(line string) {
 				t.Helper()
@@ -55,7 +55,11 @@ func TestReleaseServesOffsetsOfARecreatedTopic(t *testing.T) {
 			expect(20, 21)
 			kaas("topics delete orders")
 			kaas("topics restore orders --id=" + base64.RawURLEncoding.EncodeToString(first[:]))
-			expect(10, -1)
+			if release.HasLevel5() {
+				expect(10, 10)
+			} else {
+				expect(10, -1)
+			}
 		})
 	}
 }

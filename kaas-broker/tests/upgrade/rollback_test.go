@@ -21,7 +21,7 @@ const (
 )
 
 // This build runs the workload of the fixtures and is killed. The release continues its clients.
-func TestReleaseOpensADirectoryAtLevel4(t *testing.T) {
+func TestReleaseOpensADirectoryAtItsHighestLevel(t *testing.T) {
 	harness.NeedKaas(t)
 	for _, release := range harness.Releases(t) {
 		if !release.HasLevel4() {
@@ -29,8 +29,9 @@ func TestReleaseOpensADirectoryAtLevel4(t *testing.T) {
 		}
 		t.Run(release.String(), func(t *testing.T) {
 			release.NightlyUnlessLast(t)
-			f, released := &fixture{Release: release}, release.Binary(t)
-			cluster, source := f.fill(t, harness.Binary(t), t.TempDir())
+			f, released, dir := &fixture{Release: release}, release.Binary(t), t.TempDir()
+			cluster, source := f.fill(t, harness.Binary(t), dir)
+			loseUnsyncedPages(t, dir)
 			source.Resume(t)
 			for _, b := range cluster.Brokers {
 				b.SetBinary(released)

@@ -76,7 +76,7 @@ func TestReleaseIgnoresTheMarksOfExpiry(t *testing.T) {
 		}
 		t.Run(release.String(), func(t *testing.T) {
 			dir := t.TempDir()
-			broker := harness.Start(t, harness.Options{Rollback: true, Dir: dir, Overrides: map[string]string{
+			broker := harness.Start(t, harness.Options{Rollback: !release.HasLevel5(), Dir: dir, Overrides: map[string]string{
 				"kaas.topic.soft.delete.ms": "3600000", "transactional.id.expiration.ms": "1000", // for a record each second
 			}})
 			kaas := func(line, want string) {

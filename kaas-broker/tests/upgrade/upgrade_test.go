@@ -85,6 +85,9 @@ func (f *fixture) continueClients(c *client) {
 	if f.Release.HasSnapshots() {
 		f.continueSnapshots(c)
 	}
+	if f.Release.HasLevel5() {
+		f.continueLevel5(c)
+	}
 }
 
 func (f *fixture) continueProducer(c *client) {

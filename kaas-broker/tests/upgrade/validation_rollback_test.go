@@ -15,7 +15,7 @@ func TestReleaseServesATopicWithRecordValidation(t *testing.T) {
 			continue
 		}
 		t.Run(release.String(), func(t *testing.T) {
-			broker := harness.Start(t, harness.Options{Rollback: true, Dir: t.TempDir()})
+			broker := harness.Start(t, harness.Options{Rollback: !release.HasLevel5(), Dir: t.TempDir()})
 			kaas := func(line, want string) {
 				t.Helper()
 				result := harness.Command{Program: harness.Binary(t), Arguments: append(strings.Fields(line), "-b", broker.Bootstrap())}.Try(t)
