@@ -10,6 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 )
 
@@ -34,6 +35,7 @@ type commit struct {
 	journal *ownJournal  // that the partition is bound to, if it is open
 	began   time.Time
 	entry   *journal.Commit // of a journaled commit; nil if the journal has refused the group
+	turn    *pace.Commit    // while it is in the volume's window
 
 	// Guarded by Partition.mu.
 	ended  bool // the second stage is over
@@ -42,14 +44,18 @@ type commit struct {
 
 // store is the first stage of a commit. The order is the promise: written, synced with everything
 // before it, checked, and only then published and acknowledged.
-func (c *committer) store(next *commit) error {
+func (c *committer) store(next *commit) (err error) {
+	defer func() {
+		if next.entry == nil { // otherwise the journal has yet to send the bytes
+			c.leaveWindow(next, err == nil && next.kind != journaled)
+		}
+	}()
+	if err := c.enterWindow(next); err != nil {
+		return err
+	}
 	if next.kind == journaled {
 		return c.storeJournaled(next)
 	}
-	return c.storeLimited(next)
-}
-
-func (c *committer) storeDirect(next *commit) error {
 	return c.withPermit(c.watch, func() error {
 		if err := c.writeDirect(next); err != nil || next.kind == withoutSync {
 			return err

@@ -206,6 +206,7 @@ func (c *committer) finish(stored *commit) (writer bool) {
 	mu.Unlock()
 
 	durable, err := c.confirm(stored)
+	c.leaveWindow(stored, durable)
 	if err != nil {
 		if logdir.IsFull(err) {
 			c.p.volume.NoteRefusal(err)

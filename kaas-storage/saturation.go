@@ -22,7 +22,7 @@ const (
 // SetIOLimits shares the bandwidth of the engine's volumes. Zero or less disables a limit, which is
 // the default.
 //
-// On a file server, commits above 64 KiB wait in memory while the server needs longer than
+// On a file server, commits above 8 KiB wait in memory while the server needs longer than
 // commitQueue for those in flight, so that small calls stay fast. compactionBytesPerSecond limits
 // the reads and writes of all compactions together, except those of TakeOptions.Essential
 // partitions [log.cleaner.io.max.bytes.per.second].

@@ -142,13 +142,17 @@ func (s *busyShare) distinctKeys(bytes int64) *storage.Partition {
 }
 
 // flood appends large batches to 20 partitions until ctx ends.
-func (s *busyShare) flood(ctx context.Context, rate float64) (logs []*storage.Partition) {
-	for i := range 20 {
+func (s *busyShare) flood(ctx context.Context, rate float64) []*storage.Partition {
+	return s.floodWith(ctx, rate, 20, 256<<10)
+}
+
+func (s *busyShare) floodWith(ctx context.Context, rate float64, partitions, batchBytes int) (logs []*storage.Partition) {
+	for i := range partitions {
 		logs = append(logs, s.create(fmt.Sprint("flood", i)))
 	}
 	s.measure(rate)
 	for _, p := range logs {
-		b := records(s.t, strings.Repeat("f", 256<<10), 1, 1)
+		b := records(s.t, strings.Repeat("f", batchBytes), 1, 1)
 		s.flows.Go(func() {
 			for ctx.Err() == nil {
 				if ticket, err := p.Append(b, storage.AppendOptions{}); err != nil || ticket.WaitDurable(ctx) != nil {

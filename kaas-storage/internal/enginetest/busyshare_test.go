@@ -175,6 +175,33 @@ func TestFloodQueuesInTheEngine(t *testing.T) {
 	})
 }
 
+func TestFloodOfSmallBatchesQueuesInTheEngine(t *testing.T) {
+	for _, size := range []int{16 << 10, 48 << 10} {
+		playBusyShare(t, func(t *testing.T, s *busyShare) {
+			must(t, s.volume.AllowJournals(true))
+			s.engine.EnableJournal("a")
+			s.floodWith(t.Context(), 1e6, 200, size)
+			time.Sleep(10 * time.Second)
+			if longest, carried := s.measure(0); longest > 700*time.Millisecond || carried < 9e6 {
+				t.Errorf("%d bytes in batches of %d have delayed other calls for %v", carried, size, longest)
+			}
+		})
+	}
+}
+
+func TestPiecesStartSmallAfterIdleTime(t *testing.T) {
+	playBusyShare(t, func(t *testing.T, s *busyShare) {
+		p := s.distinctKeys(2 << 20)
+		must(t, p.Compact(t.Context()))
+		advance(5 * time.Second)
+		s.measure(5e6)
+		must(t, p.Compact(t.Context()))
+		if longest, carried := s.measure(0); longest >= 100*time.Millisecond || carried < 3<<20 {
+			t.Errorf("%d bytes have delayed other calls for %v", carried, longest)
+		}
+	})
+}
+
 func TestQueuedCommitsTimeOutOnlyWhileTheVolumeHangs(t *testing.T) {
 	playBusyShare(t, func(t *testing.T, s *busyShare) {
 		logs := s.flood(t.Context(), 1e6)

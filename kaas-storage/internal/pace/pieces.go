@@ -14,6 +14,8 @@ const (
 	// pieceDelay, or twice as long, is how long a piece may delay other calls. The controller counts
 	// a wait of 100 ms against a broker.
 	pieceDelay = 25 * time.Millisecond
+	// pieceExpiry is the idle time after which the bandwidth may have changed.
+	pieceExpiry = 2 * time.Second
 )
 
 // Pieces chooses how many bytes background work transfers at once. All calls of a node wait in one
@@ -22,7 +24,8 @@ type Pieces struct {
 	mu       sync.Mutex
 	size     int64
 	shortest time.Duration
-	probe    bool // the next piece measures shortest
+	last     time.Time // of a transfer
+	probe    bool      // the next piece measures shortest
 }
 
 // Size returns the bytes of the next piece.
@@ -32,6 +35,9 @@ func (p *Pieces) Size() int64 {
 	if p.probe {
 		return probePiece
 	}
+	if time.Since(p.last) > pieceExpiry {
+		p.size = min(p.size, firstPiece)
+	}
 	return cmp.Or(p.size, firstPiece)
 }
 
@@ -39,6 +45,7 @@ func (p *Pieces) Size() int64 {
 func (p *Pieces) Done(bytes int64, took time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.last = time.Now()
 	if p.probe = p.size == 0; p.probe {
 		p.size, p.shortest = firstPiece, took
 		return

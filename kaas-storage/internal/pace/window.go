@@ -12,7 +12,7 @@ const (
 	// minWindow is added to each broker's limit, which evens out their shares of the bandwidth.
 	minWindow = 256 << 10
 	// The rate in bytes a second before any commit, and the seconds of evidence that it stands for.
-	assumedRate, assumedSeconds = 15 << 20, 0.1
+	assumedRate, assumedSeconds = 3 << 20, 0.1
 	// hungAfter is when a commit stops counting, so that one file that hangs blocks no other.
 	hungAfter = 5 * time.Second
 )
