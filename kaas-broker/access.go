@@ -24,8 +24,7 @@ func (b *Broker) openAccess(context.Context) error {
 // applySettings hands changed dynamic settings to the parts that use them.
 func (b *Broker) applySettings(values config.Values) {
 	b.follower.Refresh() // topics inherit their defaults
-	compaction := values.Storage()
-	b.engine.SetCompaction(compaction.CompactionInterval, compaction.CompactionMemory)
+	b.limitStorage(values)
 	tiering := values.RemoteStorage()
 	b.engine.SetRemoteLimits(tiering.Copiers, tiering.CopyBytesPerSecond)
 	b.groups.SetTransactions(transactionOptions(values.Transactions()))

@@ -81,6 +81,8 @@ type Broker struct {
 	// Storage and the data plane.
 	stores      *stores.Stores
 	engine      *storage.Engine
+	enginePeers engineCluster
+	cleanerRate atomic.Int64 // that was logged last
 	remote      remoteTier
 	partitions  *ownership.Manager
 	groups      *coordinator.Coordinator
@@ -144,6 +146,7 @@ func Open(ctx context.Context, o Options) (*Broker, error) {
 			return nil, errors.Join(err, b.Close())
 		}
 	}
+	b.enginePeers.joined.Store(b)
 	return b, nil
 }
 

@@ -9,7 +9,7 @@ import (
 
 // openCounters is the first step of Open, because other parts count events and list problems.
 func (b *Broker) openCounters(context.Context) (err error) {
-	b.observed = &observe.Broker{Problems: problems.NewBoard(b.config.BrokerID), Waits: new(observe.RequestWaits)}
+	b.observed = &observe.Broker{Problems: problems.NewBoard(b.config.BrokerID), Waits: &observe.RequestWaits{Excused: b.waitsForBandwidth}}
 	b.counters, err = observe.NewCounters(b.options.MeterProvider)
 	return err
 }

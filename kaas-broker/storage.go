@@ -57,25 +57,26 @@ func (b *Broker) openEngine() error {
 	}
 	caches := b.cacheSizes()
 	var err error
-	compaction := b.settings.Values().Storage()
 	b.engine, err = storage.NewEngine(storage.Options{
-		Clock:              clock.New(b.options.now),
-		Logger:             b.log,
-		MeterProvider:      b.options.MeterProvider,
-		Tripwires:          b.decodeCounters,
-		IODeadline:         deadline,
-		RetentionInterval:  retention,
-		MaxProducers:       rememberedProducers(limits.Memory()),
-		CompactionInterval: compaction.CompactionInterval,
-		CompactionMemory:   compaction.CompactionMemory,
-		CommitInterval:     b.config.Storage.CommitInterval,
-		Journal:            storage.JournalOptions{BufferBytes: caches.JournalBuffer},
-		TailCacheBytes:     caches.Tail,
-		CheckpointAfter:    checkpointAfter,
-		CheckpointEarly:    true,
-		MaxOpenPartitions:  b.fileBudget().OpenPartitions(),
-		Remote:             b.remoteOptions(caches.Remote),
+		Clock:             clock.New(b.options.now),
+		Logger:            b.log,
+		MeterProvider:     b.options.MeterProvider,
+		Tripwires:         b.decodeCounters,
+		IODeadline:        deadline,
+		RetentionInterval: retention,
+		MaxProducers:      rememberedProducers(limits.Memory()),
+		Cluster:           &b.enginePeers,
+		CommitInterval:    b.config.Storage.CommitInterval,
+		Journal:           storage.JournalOptions{BufferBytes: caches.JournalBuffer},
+		TailCacheBytes:    caches.Tail,
+		CheckpointAfter:   checkpointAfter,
+		CheckpointEarly:   true,
+		MaxOpenPartitions: b.fileBudget().OpenPartitions(),
+		Remote:            b.remoteOptions(caches.Remote),
 	})
+	if err == nil {
+		b.limitStorage(b.settings.Values())
+	}
 	return err
 }
 

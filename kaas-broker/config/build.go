@@ -284,7 +284,20 @@ func (b *builder) storage() Storage {
 		JournalBufferBytes: b.values.value(keyJournalBuffer).Int64(),
 		TailCacheBytes:     b.values.value(keyTailCacheBytes).Int64(),
 		MemoryBytes:        b.values.value(keyMemoryBytes).Int64(),
+		CommitQueue:        b.milliseconds(keyCommitQueue),
+
+		CompactionMemorySet:      b.values.setAnywhere("log.cleaner.dedupe.buffer.size"),
+		CompactionBytesPerSecond: b.compactionRate(),
 	}
+}
+
+// compactionRate refuses no value, because v0.0.8 stored any. The minimum keeps a forgotten one from
+// stopping compaction.
+func (b *builder) compactionRate() int64 {
+	if rate := b.values.value("log.cleaner.io.max.bytes.per.second").Float64(); rate > 0 && rate < math.MaxInt64 {
+		return max(int64(rate), 1<<20)
+	}
+	return 0
 }
 
 // compactionInterval is at least a millisecond where compaction is on: for the engine 0 is a

@@ -203,6 +203,13 @@ type Storage struct {
 	CompactionInterval time.Duration
 	// CompactionMemory is how many bytes one compaction may take for the keys.
 	CompactionMemory int
+	// CompactionMemorySet is false for the default, which a broker with much memory raises.
+	CompactionMemorySet bool
+	// CompactionBytesPerSecond limits the reads and writes of compaction; 0 means no limit.
+	CompactionBytesPerSecond int64
+	// CommitQueue bounds the time that a file server needs for the large commits in flight; 0 means
+	// no bound.
+	CommitQueue time.Duration
 	// FsyncDeadline ends the epoch of a partition whose file operation takes longer; 0 waits for
 	// ever.
 	FsyncDeadline time.Duration

@@ -43,6 +43,7 @@ const (
 	keySameRack        = "kaas.replicas.same.rack"
 	keyFsyncDeadline   = "kaas.fsync.max.latency.ms"
 	keyLeftovers       = "kaas.leftover.retention.ms"
+	keyCommitQueue     = "kaas.commit.queue.ms"
 	keyReserveBytes    = "kaas.storage.reserve.bytes"
 	keyMinFreeBytes    = "kaas.storage.min.free.bytes"
 	keyMinFreePercent  = "kaas.storage.min.free.percent"
@@ -124,7 +125,7 @@ var ownKeys = append([]Key{
 	served(keyLeftovers, configdef.TypeLong, "3600000", static, configdef.AtLeast(30000),
 		"How long the active controller waits for late writes before it removes abandoned temporary files, and the metadata and remote objects of a deleted topic. What a frozen broker writes to that topic later is never removed."),
 	served(keyReserveBytes, configdef.TypeLong, "16777216", static, configdef.AtLeast(0),
-		"Size of a reserve file that is deleted when a volume is full, so that the broker can still restart."),
+		"Size of a reserve file that is deleted when a volume is full, so that the broker can still restart. On a file server, a reserve of 4 MiB or more grows by kaas.journal.buffer.bytes for each broker."),
 	served(keyMinFreeBytes, configdef.TypeLong, "0", static, configdef.AtLeast(0),
 		"Free space on a volume below which producers are refused. Consumers keep working and commit offsets, and transactions can end. kaas always leaves the space that it needs itself."),
 	served(keyMinFreePercent, configdef.TypeInt, "0", static, configdef.Between(0, 90),
@@ -147,6 +148,8 @@ var ownKeys = append([]Key{
 		"Commits small appends to many partitions with one write to a journal. It needs format level 2 or higher."),
 	served(keyJournalBuffer, configdef.TypeLong, "33554432", static, configdef.AtLeast(0),
 		"Memory in which journaled records wait for up to a minute before they go to their segments on a file server. It shortens the failover after a broker is killed. 0 disables the buffer."),
+	served(keyCommitQueue, configdef.TypeInt, "250", dynamic, configdef.Between(0, 60000),
+		"How long a file server may need for a broker's large commits in flight. Further ones wait in the broker, so that heartbeats and small commits pass them. Raise it if an fsync takes longer even with little traffic. 0 disables the limit."),
 	served(keyCommitInterval, configdef.TypeInt, "0", static, configdef.Between(0, 1000),
 		"Minimum time between two commits of small appends. It adds up to that much latency, and saves calls to the file server."),
 	served(keyTailCacheBytes, configdef.TypeLong, "33554432", static, configdef.AtLeast(0),

@@ -64,7 +64,7 @@ func TestDefaults(t *testing.T) {
 	}
 	if c.Storage != (config.Storage{
 		RetentionInterval: 5 * time.Minute, CompactionInterval: 15 * time.Second, CompactionMemory: 16 << 20, FsyncDeadline: 30 * time.Second, ReserveBytes: 16 << 20,
-		LeftoverRetention: time.Hour,
+		LeftoverRetention: time.Hour, CommitQueue: 250 * time.Millisecond,
 		FilesPerPartition: 7, TailCacheBytes: 32 << 20, JournalBufferBytes: 32 << 20,
 		ClaimCheck: "auto", Links: "auto",
 	}) {

@@ -128,7 +128,7 @@ func (v Values) Describe(names []string) []configdef.Entry {
 		switch {
 		case key.Name == keyAllowUnruled && v.Set(key.Name) && asked(key.Name), // for kaas mirror check
 			strings.HasPrefix(key.Name, "kaas.") && asked(key.Name),
-			(key.Name == keyVolumes || key.Name == keyValidation || key.Name == keyFaultHistory) && v.setAnywhere(key.Name):
+			slices.Contains([]string{keyVolumes, keyValidation, keyFaultHistory, keyCommitQueue}, key.Name) && v.setAnywhere(key.Name):
 			keys = append(keys, key)
 		}
 	}

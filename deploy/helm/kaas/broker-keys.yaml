@@ -131,6 +131,7 @@ keys:
   - kaas.cluster.id
   - kaas.cluster.node.id
   - kaas.commit.interval.ms
+  - kaas.commit.queue.ms
   - kaas.data.dir
   - kaas.debug.pprof
   - kaas.failover.notices

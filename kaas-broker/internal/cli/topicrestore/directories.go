@@ -89,6 +89,7 @@ func (c copier) file(ctx context.Context, name string) (err error) {
 	if err != nil {
 		return err
 	}
+	copied = vfs.SyncInPieces(copied)
 	defer func() { err = errors.Join(err, copied.Close()) }()
 	buffer := make([]byte, min(size, copyBytes))
 	for at := int64(0); at < size && ctx.Err() == nil; {

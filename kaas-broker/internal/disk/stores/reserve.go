@@ -27,6 +27,7 @@ func (s *Stores) retryWhenFull(data, cluster vfs.FS) retrier {
 func removeReserve(volume vfs.FS) {
 	if root, err := volume.OpenDir("."); err == nil {
 		_ = root.Remove(reserveName) // if it stays, the write fails again
+		_ = root.Remove(reserveName + "+buffers")
 		_ = root.Close()
 	}
 }

@@ -212,7 +212,7 @@ func (f *filler) place(ctx context.Context, from, to vfs.Dir, file snapshots.Fil
 	if err != nil {
 		return err
 	}
-	if err = errors.Join(f.copyFile(ctx, vfs.Direct(source), target), target.Close()); err == nil {
+	if err = errors.Join(f.copyFile(ctx, vfs.Direct(source), vfs.SyncInPieces(target)), target.Close()); err == nil {
 		err = to.Rename(f.temporary, name)
 	}
 	if err != nil {

@@ -22,11 +22,17 @@ func (b *Broker) deadMount() error {
 
 // mountProblems end when the mount has recovered, although the broker stays a standby for longer.
 func (b *Broker) mountProblems() (f findings) {
+	saturated := map[string]string{}
+	for _, v := range b.Stores.Online() {
+		_, saturated[v.ID()] = v.Saturation()
+	}
 	for _, v := range b.Stores.Volumes.States() {
 		switch {
 		// The restart of a file server causes single errors.
 		case v.Probe.Failing && v.Probe.Streak >= evidence.Tolerated/2 && (v.State != fitness.Dead || v.Recurs):
 			f.volumef(declare.WritesFailing, v.Name, "writes to volume %s fail: %v", v.Name, v.Cause)
+		case saturated[v.Name] != "":
+			f.volumef(declare.CommitsSlow, v.Name, "volume %s is saturated: broker %d transfers %s", b.volumeName(v.Name), b.Config.BrokerID, saturated[v.Name])
 		case v.State == fitness.Slow || v.State == fitness.Hanging:
 			f.volumef(declare.CommitsSlow, v.Name, "volume %s is slow on broker %d: %v", b.volumeName(v.Name), b.Config.BrokerID, v.Cause)
 		}

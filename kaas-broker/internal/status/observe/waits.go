@@ -20,6 +20,9 @@ const longWait = 4 * time.Second
 // RequestWaits notices requests that wait for seconds, whatever the cause. Throttled clients do not
 // count, because they wait between their requests. The zero value is ready to use.
 type RequestWaits struct {
+	// Excused, if not nil, reports whether waits have a cause that is listed as a warning.
+	Excused func() bool
+
 	mu      sync.Mutex
 	overdue int
 	since   time.Time // from when the overdue requests have waited
@@ -100,7 +103,11 @@ func (w *RequestWaits) end() {
 
 // measureLocked joins a wait with that of its retry, which is noticed only when it is overdue too.
 func (w *RequestWaits) measureLocked() {
-	if w.overdue > 0 {
+	switch {
+	case w.overdue <= 0:
+	case w.Excused != nil && w.Excused():
+		w.since = time.Now()
+	default:
 		w.meter.AddWithin(w.since, longWait+evidence.Round)
 	}
 }

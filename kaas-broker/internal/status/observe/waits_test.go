@@ -80,6 +80,22 @@ func TestRetriesDuringOneOutageEndWithIt(t *testing.T) {
 	})
 }
 
+func TestWaitsForASaturatedVolumeAreNoError(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, serve := waiting(t, &kmsg.ProduceRequest{}, 0, 0, 5*time.Second)
+		for _, saturated := range []bool{true, false} {
+			w.Excused = func() bool { return saturated }
+			for range 3 {
+				serve()
+				time.Sleep(10 * time.Second)
+			}
+			if listed := len(w.problems()) > 0; listed == saturated {
+				t.Errorf("saturated: %t, listed: %t", saturated, listed)
+			}
+		}
+	})
+}
+
 func waiting(t *testing.T, request kmsg.Request, start, queued, finish time.Duration) (_ *RequestWaits, serve func()) {
 	apis := []protocol.API{{Key: request.Key(), Start: func(context.Context, *protocol.Request) protocol.FinishFunc {
 		time.Sleep(start)

@@ -295,6 +295,15 @@
       advice: >-
         Near the [limit](limits.md#topics-and-storage), look for clients that create a
         producer for each record.
+    - name: kaas.storage.volume.bytes
+      attributes: [volume, kind]
+      advice: >-
+        Compare the sum of all brokers with the [share's bandwidth](../operate/busy-share.md).
+    - name: kaas.storage.volume.wait
+      attributes: [volume, kind]
+      advice: >-
+        Steady growth for `produce` means that the volume is saturated.
+    - name: kaas.storage.tails.size
     - name: kaas.storage.journal.size
       attributes: [volume]
       advice: >-
