@@ -17,6 +17,11 @@ resticPrefix for restic's variables.
 {{- $volumes = append $volumes (dict "name" .name "persistentVolumeClaim" (dict "claimName" .claim)) -}}
 {{- if ne .mode "ReadWriteMany" }}{{ $_ := set $affinity "podAffinity" (include "kaas.besideBrokers" $root | fromYaml) }}{{ end -}}
 {{- end -}}
+{{- /* A node's calls to a file server share one queue, in which a backup would delay a broker's heartbeats. */ -}}
+{{- if not $affinity.podAffinity -}}
+{{- $brokers := first (include "kaas.besideBrokers" $root | fromYaml).requiredDuringSchedulingIgnoredDuringExecution -}}
+{{- $_ := set $affinity "podAntiAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $brokers))) -}}
+{{- end -}}
 {{- $main := include "kaas.restic" (list $root $pod.name $pod.args (concat $mounts $client.mounts (default list $pod.mounts))) | fromYaml -}}
 {{- with $prefix := $pod.resticPrefix -}}
 {{- range $main.env }}{{ $_ := set . "name" (print $prefix .name) }}{{ end -}}
@@ -43,9 +48,7 @@ spec:
   {{ $key }}: {{ toJson . }}
   {{- end }}
   {{- end }}
-  {{- with $affinity }}
-  affinity: {{ toJson . }}
-  {{- end }}
+  affinity: {{ toJson $affinity }}
   initContainers:
     - name: programs
       image: {{ include "kaas.image" $root }}

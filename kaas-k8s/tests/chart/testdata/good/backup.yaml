@@ -4,7 +4,8 @@
 # expect CronJob/kaas-backup {{ with .spec.jobTemplate.spec.template.spec }}{{ range .initContainers }}{{ .command }}{{ end }} {{ range .containers }}{{ .command }}{{ end }}{{ end }} = [/kaas-operator copy-programs /tmp/programs] [/tmp/programs/kaas]
 # expect ConfigMap/kaas-backup {{ range $key, $_ := .data }}{{ $key }};{{ end }} = adopt;adopt-force;
 # expect CronJob/kaas-backup {{ .spec.schedule }} {{ .spec.concurrencyPolicy }} {{ .spec.suspend }} = 0 2 * * * Forbid <no value>
-# expect CronJob/kaas-backup {{ with .spec.jobTemplate.spec.template.spec }}{{ .serviceAccountName }} {{ .automountServiceAccountToken }} {{ .affinity }}{{ end }} = kaas-backup false <no value>
+# expect CronJob/kaas-backup {{ with .spec.jobTemplate.spec.template.spec }}{{ .serviceAccountName }} {{ .automountServiceAccountToken }} {{ .affinity.podAffinity }}{{ end }} = kaas-backup false <no value>
+# expect CronJob/kaas-backup {{ range .spec.jobTemplate.spec.template.spec.affinity.podAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution }}{{ .podAffinityTerm.topologyKey }} {{ index .podAffinityTerm.labelSelector.matchLabels "app.kubernetes.io/name" }}{{ end }} = kubernetes.io/hostname kaas
 # expect CronJob/kaas-backup {{ with .spec.jobTemplate.spec.template.spec }}{{ range .volumes }}{{ .name }} {{ end }}{{ end }} = data cluster vol-bulk resources token client certificate restic-tmp
 # expect Role/kaas-backup {{ range .rules }}{{ .resources }}{{ .verbs }} {{ end }} = [kafkausers kafkatopics kafkamirrors][list] [secrets][list]
 # expect PrometheusRule/kaas {{ range (index .spec.groups 1).rules }}{{ if eq .alert "KaasBackupOld" }}{{ printf "%.90s" .expr }}{{ end }}{{ end }} = (max by (job, namespace) (kaas_controller{namespace="kafka", pod=~"kaas-[0-9]+"}) unless o
