@@ -54,8 +54,8 @@ func describeGroups(c *connection) *cobra.Command {
 		Use: "describe GROUP...", Short: "Show members, committed offsets and lag", SuggestFor: []string{"show", "get", "lag"},
 		Long: `kaas groups describe shows the members, committed offsets and lag of groups.
 
-MISSED is the part of the lag that was deleted before the group read it. Like LAG, it counts offsets, which include
-transaction markers. BEHIND is the age of the next record, by its timestamp. A dash means that a value is unknown.`,
+MISSED counts the offsets that were deleted before the group read them, including those of transaction markers.
+BEHIND is the age of the next record, by its timestamp. A dash means that a value is unknown.`,
 		Args: someNames("group"), ValidArgsFunction: c.complete((*admin.Client).GroupNames),
 		RunE: func(cmd *cobra.Command, names []string) error {
 			return run(cmd, c, "groups", writeGroups, func(ctx context.Context, client *admin.Client) ([]admin.Group, error) {

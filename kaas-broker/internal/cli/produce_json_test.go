@@ -33,6 +33,9 @@ func TestProduceStopsAtAnInvalidLineOfJSON(t *testing.T) {
 		sh.Expect("produce -t t --input json", 1, "line 3: ", tc[1], "; 1 record written")
 	}
 	expectValues(t, sh, "-e", strings.TrimSpace(strings.Repeat("before ", len(cases))))
+
+	sh.Expect("topics create table -c cleanup.policy=compact", 0)
+	sh.Expect(`produce -t table --input json {"key":"k","value":""} {"value":""}`, 1, "line 2: it has no key", "; 1 record written")
 }
 
 func TestProduceJSONWithFlags(t *testing.T) {

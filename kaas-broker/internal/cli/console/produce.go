@@ -183,6 +183,9 @@ func (s *sender) sendAll(ctx, sending context.Context, fail context.CancelCauseF
 			if record == nil {
 				continue
 			}
+			if p.JSON && window.compacted && record.Key == nil {
+				return fmt.Errorf("line %d: it has no key, which a compacted topic requires", number)
+			}
 			s.largest = max(s.largest, len(record.Key)+len(record.Value))
 			if window.add(record) && (s.Flush(sending) != nil || sending.Err() != nil) {
 				return nil //nolint:nilerr // run returns the cause

@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"strconv"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -29,13 +30,15 @@ type window struct {
 	// maxInput only bounds the memory for an endless input. The broker refuses a record that is too
 	// large, because the topic's limit may change.
 	maxInput int
+	// compacted topics refuse a whole batch for one record without a key.
+	compacted bool
 }
 
 // newWindow assumes a small limit if this user may not describe the topic's configuration.
 func newWindow(ctx context.Context, client *admin.Client, p *Production) *window {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	config, err := client.DescribeConfig(ctx, admin.TopicResource(p.Topic), []string{"max.message.bytes", "segment.bytes"})
+	config, err := client.DescribeConfig(ctx, admin.TopicResource(p.Topic), []string{"max.message.bytes", "segment.bytes", "cleanup.policy"})
 	if err != nil {
 		return &window{limit: safeBatchBytes, maxInput: defaultRequestBytes}
 	}
@@ -44,7 +47,9 @@ func newWindow(ctx context.Context, client *admin.Client, p *Production) *window
 		if setting.Value == nil {
 			continue
 		}
-		if limit, err := strconv.Atoi(*setting.Value); err == nil {
+		if setting.Key == "cleanup.policy" {
+			w.compacted = strings.Contains(*setting.Value, "compact")
+		} else if limit, err := strconv.Atoi(*setting.Value); err == nil {
 			w.limit = min(w.limit, limit)
 			if setting.Key == "max.message.bytes" {
 				if p.JSON {
