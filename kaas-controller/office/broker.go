@@ -155,6 +155,9 @@ func (o *Office) judge(b *broker) (assignment.BrokerState, string) {
 		if b.said.Evidence != nil && b.said.Evidence.MountLost {
 			return assignment.Draining, "it has lost a mount"
 		}
+		if b.said.Evidence != nil && b.said.Evidence.DirectoryUnreadable {
+			return assignment.Draining, "it cannot read the cluster directory in time"
+		}
 		return assignment.Draining, "it is shutting down"
 	default:
 		return assignment.Alive, "it has joined"

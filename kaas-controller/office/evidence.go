@@ -48,6 +48,9 @@ type Evidence struct {
 	Links map[int32]time.Duration
 	// MountLost means that Report.Draining is set only because a mount has stopped working.
 	MountLost bool
+	// DirectoryUnreadable means that Report.Draining is set because the broker cannot read the cluster
+	// directory in time. It changes only the reason that operators see.
+	DirectoryUnreadable bool
 	// Observed is for how long the broker has been measuring; 0 if that is unknown.
 	Observed time.Duration
 	// Recent has the losses of each volume, also an offline one, and under "" those of the timer.

@@ -28,6 +28,7 @@ func encodeEvidence(e *office.Evidence) *controllerv1.Evidence {
 		return nil
 	}
 	m := &controllerv1.Evidence{PausedMs: e.Paused.Milliseconds(), LinksMs: map[int32]int64{}, MountLost: e.MountLost}
+	m.DirectoryUnreadable = e.DirectoryUnreadable
 	for node, lost := range e.Links {
 		m.LinksMs[node] = lost.Milliseconds()
 	}
@@ -43,6 +44,7 @@ func decodeEvidence(m *controllerv1.Evidence) *office.Evidence {
 		return nil
 	}
 	e := &office.Evidence{Paused: time.Duration(m.GetPausedMs()) * time.Millisecond, Links: map[int32]time.Duration{}, MountLost: m.GetMountLost()}
+	e.DirectoryUnreadable = m.GetDirectoryUnreadable()
 	for node, lost := range m.GetLinksMs() {
 		e.Links[node] = time.Duration(lost) * time.Millisecond
 	}

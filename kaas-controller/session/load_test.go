@@ -44,7 +44,7 @@ func TestReportsWithLoadTakeUnder500BytesASecond(t *testing.T) {
 				Standby: assignment.Drained, Load: &office.Load{Total: 1<<30 + round},
 				Probes: []office.Probe{{Volume: assignment.DefaultVolume, Latency: time.Millisecond, Failing: true, Streak: time.Hour, Lost: time.Minute}},
 				Evidence: &office.Evidence{
-					Paused: time.Second, Links: map[int32]time.Duration{2: time.Minute}, MountLost: true,
+					Paused: time.Second, Links: map[int32]time.Duration{2: time.Minute}, MountLost: true, DirectoryUnreadable: true,
 					Observed: time.Hour, Recent: map[string][]time.Duration{"": {0}, "bulk": {time.Second, time.Minute}},
 				},
 			}

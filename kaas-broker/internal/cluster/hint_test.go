@@ -5,15 +5,19 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 )
 
 func TestBrokerWithAHangingMountFollowsTheNextController(t *testing.T) {
-	play(t, testcluster.Options{Seed: 1, Brokers: 3}, func(s *scene) {
+	var log auditLog
+	adjust := func(_ *testcluster.Process, o *broker.Options) { o.Logger = zerolog.New(&log) }
+	play(t, testcluster.Options{Seed: 1, Brokers: 3, Adjust: adjust}, func(s *scene) {
 		sick := s.controller
 		heal := s.Inject(s.Process(sick).Mount(testcluster.Data).Hang)
 		time.Sleep(12 * time.Second)
@@ -32,6 +36,9 @@ func TestBrokerWithAHangingMountFollowsTheNextController(t *testing.T) {
 				}
 			}
 			time.Sleep(500 * time.Millisecond)
+		}
+		if wrong, right := log.count("shutting down"), log.count(`"to":"draining"`, "it cannot read the cluster directory"); wrong > 0 || right == 0 {
+			s.t.Errorf("%d log lines name a shutdown, and %d the cluster directory", wrong, right)
 		}
 		if !testtier.Short() {
 			heal()

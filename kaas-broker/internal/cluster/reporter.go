@@ -25,11 +25,13 @@ func (r *reporter) report() office.Report {
 		r.pacer.wait(plane.Partitions.TakingOver)
 	}
 	states := o.Stores.Volumes.States()
-	fit, leaving := fitness.Judge(states), r.draining.Load() || m.hint.inUse()
+	stopping := r.draining.Load()
+	fit, leaving := fitness.Judge(states), stopping || m.hint.inUse()
 	losses := &office.Evidence{
 		Paused: m.pauses.Read().Lost, Links: map[int32]time.Duration{}, MountLost: fit.Fault != nil && !leaving,
-		Observed: min(o.Stores.Volumes.Observed(), time.Since(m.started)),
-		Recent:   map[string][]time.Duration{"": evidence.Recent(0, &m.pauses)},
+		DirectoryUnreadable: leaving && !stopping,
+		Observed:            min(o.Stores.Volumes.Observed(), time.Since(m.started)),
+		Recent:              map[string][]time.Duration{"": evidence.Recent(0, &m.pauses)},
 	}
 	for _, v := range states {
 		losses.Recent[v.Name] = v.Recent

@@ -674,14 +674,15 @@ func (x *Report) GetSizes() []*PartitionSize {
 
 // Evidence is how much of the last five minutes a broker has lost, apart from its volumes.
 type Evidence struct {
-	state         protoimpl.MessageState   `protogen:"open.v1"`
-	PausedMs      int64                    `protobuf:"varint,1,opt,name=paused_ms,json=pausedMs,proto3" json:"paused_ms,omitempty"`                                                                         // by its own timer
-	LinksMs       map[int32]int64          `protobuf:"bytes,2,rep,name=links_ms,json=linksMs,proto3" json:"links_ms,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // by its connections to these brokers
-	MountLost     bool                     `protobuf:"varint,3,opt,name=mount_lost,json=mountLost,proto3" json:"mount_lost,omitempty"`                                                                      // it is draining only because a mount has stopped working
-	ObservedMs    int64                    `protobuf:"varint,4,opt,name=observed_ms,json=observedMs,proto3" json:"observed_ms,omitempty"`                                                                   // for how long it has been measuring
-	Recent        map[string]*RecentLosses `protobuf:"bytes,5,rep,name=recent,proto3" json:"recent,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`                    // by volume; the empty name is its timer
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state               protoimpl.MessageState   `protogen:"open.v1"`
+	PausedMs            int64                    `protobuf:"varint,1,opt,name=paused_ms,json=pausedMs,proto3" json:"paused_ms,omitempty"`                                                                         // by its own timer
+	LinksMs             map[int32]int64          `protobuf:"bytes,2,rep,name=links_ms,json=linksMs,proto3" json:"links_ms,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // by its connections to these brokers
+	MountLost           bool                     `protobuf:"varint,3,opt,name=mount_lost,json=mountLost,proto3" json:"mount_lost,omitempty"`                                                                      // it is draining only because a mount has stopped working
+	ObservedMs          int64                    `protobuf:"varint,4,opt,name=observed_ms,json=observedMs,proto3" json:"observed_ms,omitempty"`                                                                   // for how long it has been measuring
+	Recent              map[string]*RecentLosses `protobuf:"bytes,5,rep,name=recent,proto3" json:"recent,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`                    // by volume; the empty name is its timer
+	DirectoryUnreadable bool                     `protobuf:"varint,6,opt,name=directory_unreadable,json=directoryUnreadable,proto3" json:"directory_unreadable,omitempty"`                                        // it is draining because it cannot read the cluster directory in time
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *Evidence) Reset() {
@@ -747,6 +748,13 @@ func (x *Evidence) GetRecent() map[string]*RecentLosses {
 		return x.Recent
 	}
 	return nil
+}
+
+func (x *Evidence) GetDirectoryUnreadable() bool {
+	if x != nil {
+		return x.DirectoryUnreadable
+	}
+	return false
 }
 
 // RecentLosses has the time lost in the last 10 seconds, the last 20 seconds, and so on.
@@ -2705,7 +2713,7 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"\x06probes\x18\v \x03(\v2\x19.kaas.controller.v1.ProbeR\x06probes\x12,\n" +
 	"\x04load\x18\f \x01(\v2\x18.kaas.controller.v1.LoadR\x04load\x128\n" +
 	"\bevidence\x18\r \x01(\v2\x1c.kaas.controller.v1.EvidenceR\bevidence\x127\n" +
-	"\x05sizes\x18\x14 \x03(\v2!.kaas.controller.v1.PartitionSizeR\x05sizes\"\x88\x03\n" +
+	"\x05sizes\x18\x14 \x03(\v2!.kaas.controller.v1.PartitionSizeR\x05sizes\"\xbb\x03\n" +
 	"\bEvidence\x12\x1b\n" +
 	"\tpaused_ms\x18\x01 \x01(\x03R\bpausedMs\x12D\n" +
 	"\blinks_ms\x18\x02 \x03(\v2).kaas.controller.v1.Evidence.LinksMsEntryR\alinksMs\x12\x1d\n" +
@@ -2713,7 +2721,8 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"mount_lost\x18\x03 \x01(\bR\tmountLost\x12\x1f\n" +
 	"\vobserved_ms\x18\x04 \x01(\x03R\n" +
 	"observedMs\x12@\n" +
-	"\x06recent\x18\x05 \x03(\v2(.kaas.controller.v1.Evidence.RecentEntryR\x06recent\x1a:\n" +
+	"\x06recent\x18\x05 \x03(\v2(.kaas.controller.v1.Evidence.RecentEntryR\x06recent\x121\n" +
+	"\x14directory_unreadable\x18\x06 \x01(\bR\x13directoryUnreadable\x1a:\n" +
 	"\fLinksMsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x05R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a[\n" +
