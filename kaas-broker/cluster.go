@@ -33,6 +33,7 @@ func (b *Broker) openCluster(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	b.policies.Follow(b.settings.WarnOfIgnored(b.log))
 	b.policies.Follow(b.format.Announce)
 	if err := b.format.Start(ctx, b.cluster.JournalOwner()); err != nil {
 		return b.stores.ClusterDirError(err)
