@@ -97,7 +97,7 @@ func Copies(v *storage.Volume, t Topic) ([]Copy, error) {
 func MakeCopy(v *storage.Volume, t Topic, partition int32, copyOf storage.Epoch) (vfs.Dir, error) {
 	name := Copy{partition, copyOf}.name()
 	var made vfs.Dir
-	err := makeNames(v.FS(), []string{t.parent()})
+	err := makeName(v.FS(), t.parent())
 	if err == nil {
 		var dir vfs.Dir
 		dir, err = makeTopic(v.FS(), t, func(dir vfs.Dir) error {

@@ -47,7 +47,8 @@ func Create(ctx context.Context, v *storage.Volume, t Topic, from int32, floor s
 
 // CreateAll is Create for many topics and selected partitions, since a topic may span several
 // volumes. It creates the directories concurrently, and siblings share one sync of their parent.
-// There is one result for each topic, and one failure does not stop the others.
+// There is one result for each topic, and one failure does not stop the others. It is vfs.ErrName
+// if the volume ignores case, and has the name in another spelling.
 func CreateAll(ctx context.Context, v *storage.Volume, all []Growth, floor storage.Epoch) []error {
 	if err := context.Cause(ctx); err != nil {
 		return slices.Repeat([]error{fmt.Errorf("create topics: %w", err)}, len(all))
@@ -61,12 +62,13 @@ func CreateAll(ctx context.Context, v *storage.Volume, all []Growth, floor stora
 			names = append(names, all[i].parent())
 		}
 	}
-	if err := makeNames(v.FS(), names); err != nil {
+	refused, err := makeNames(v.FS(), names)
+	if err != nil {
 		return slices.Repeat([]error{fmt.Errorf("create topics: %w", err)}, len(all))
 	}
 	c := creator{floor: floor, writers: make(chan struct{}, parallel)}
 	sideBySide(len(all), func(i int) {
-		if errs[i] == nil {
+		if errs[i] = cmp.Or(errs[i], refused[all[i].parent()]); errs[i] == nil {
 			errs[i] = c.create(ctx, v.FS(), all[i])
 		}
 		if errs[i] != nil {
@@ -105,18 +107,26 @@ func sideBySide(n int, do func(i int)) {
 	_ = group.Wait()
 }
 
-func makeNames(files vfs.FS, names []string) error {
+func makeNames(files vfs.FS, names []string) (refused map[string]error, _ error) {
 	root, err := files.OpenDir(".")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer func() { _ = root.Close() }()
+	refused = map[string]error{}
 	for _, name := range names {
-		if err := root.Mkdir(name); err != nil && !errors.Is(err, fs.ErrExist) {
-			return err
+		if err := root.Mkdir(name); errors.Is(err, vfs.ErrName) {
+			refused[name] = err
+		} else if err != nil && !errors.Is(err, fs.ErrExist) {
+			return nil, err
 		}
 	}
-	return root.Sync()
+	return refused, root.Sync()
+}
+
+func makeName(files vfs.FS, name string) error {
+	refused, err := makeNames(files, []string{name})
+	return cmp.Or(err, refused[name])
 }
 
 // creator makes the partitions of one call of CreateAll.
@@ -193,7 +203,7 @@ func makeTopic(files vfs.FS, t Topic, fill func(vfs.Dir) error) (vfs.Dir, error)
 		if !isMissing(err) || attempt == makeAttempts {
 			return nil, err
 		}
-		if err := makeNames(files, []string{t.parent()}); err != nil {
+		if err := makeName(files, t.parent()); err != nil {
 			return nil, err
 		}
 	}

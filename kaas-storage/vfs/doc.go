@@ -7,7 +7,8 @@
 //
 // There are five file systems:
 //
-//   - [OS] is the real one, on Linux.
+//   - [OS] is the real one, on Linux and macOS. The build tag kaas_portable selects the backend of
+//     macOS on Linux, for tests.
 //   - [Mem] keeps everything in memory, within a budget of bytes.
 //   - [Fault] wraps another one and calls a hook around every operation, which
 //     may fail it, shorten it or hold it.

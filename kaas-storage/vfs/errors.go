@@ -23,7 +23,7 @@ var (
 	ErrMountLost = errors.New("the volume is no longer mounted, or its mount is dead")
 	// ErrNotEmpty is the removal of a directory that has entries.
 	ErrNotEmpty error = syscall.ENOTEMPTY
-	// ErrUnsupported is the real file system on a system other than Linux.
+	// ErrUnsupported is the real file system on a system other than Linux, except for APFS on macOS.
 	ErrUnsupported = errors.New("durable storage needs Linux")
 	// ErrLimit is a file larger than its reader allows.
 	ErrLimit = errors.New("file is larger than allowed")

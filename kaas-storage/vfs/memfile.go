@@ -19,6 +19,7 @@ type memFile struct {
 	handles  int
 	modified time.Time
 	shadow   *shadowFile
+	lockedBy *memFileHandle // see TryLock; it may be closed
 }
 
 func (f *memFile) entry(name string) Entry {

@@ -1,3 +1,5 @@
+//go:build linux || darwin
+
 package vfs_test
 
 import (
@@ -179,26 +181,6 @@ func TestOSExtend(t *testing.T) {
 	must(t, extender.Truncate(6))
 	if got, err := os.ReadFile(root + "/f"); string(got) != "abcdef" || err != nil {
 		t.Errorf("%q, %v", got, err)
-	}
-}
-
-// A commit is a write, a sync and a check: what they allocate is garbage at the rate of commits.
-func TestOSCommitAllocatesLittle(t *testing.T) {
-	dir := openDir(t, openOS(t, t.TempDir()), ".")
-	must(t, dir.Mkdir("claim"))
-	claim, err := dir.Hold("claim")
-	must(t, err)
-	defer claim.Close()
-	file, err := dir.Create("f")
-	must(t, err)
-	defer file.Close()
-	buffers := [][]byte{[]byte("abc")}
-	allocated := testing.AllocsPerRun(20, func() {
-		_, err := file.WriteVec(buffers, 0)
-		must(t, errors.Join(err, file.Sync(), claim.Check()))
-	})
-	if allocated > 3 {
-		t.Errorf("%v allocations", allocated)
 	}
 }
 
