@@ -30,6 +30,9 @@ type Options struct {
 	// Level is the format level of a new directory; 0 means BaseLevel. An existing one keeps its
 	// own.
 	Level Level
+	// MaxLevel is the highest format level that the caller supports; 0 means the result of MaxLevel.
+	// A directory above it is refused with storage.ErrFutureVersion.
+	MaxLevel Level
 	// MustExist refuses a directory without a cluster id with ErrMissing, and leaves it empty.
 	MustExist bool
 	// Restore also opens a directory that is refused with ErrSnapshot, and implies MustExist. Set it
@@ -43,6 +46,8 @@ type Options struct {
 	Logger zerolog.Logger
 }
 
+func (o Options) maxLevel() Level { return min(cmp.Or(o.MaxLevel, MaxLevel()), latestLevel) }
+
 // Dir is an opened cluster directory.
 type Dir struct {
 	fs           vfs.FS
@@ -50,6 +55,7 @@ type Dir struct {
 	unguarded    vfs.Dir // the same handle as root
 	allowUnsafe  bool
 	restore      bool
+	maxLevel     Level
 	floor        counter
 	producers    counter
 	incarnations counter
@@ -81,7 +87,7 @@ func Open(ctx context.Context, fs vfs.FS, o Options) (*Dir, error) {
 	if o.CheckInterval <= 0 {
 		o.CheckInterval = time.Second
 	}
-	d := &Dir{fs: fs, interval: o.CheckInterval, logger: o.Logger, allowUnsafe: o.AllowUnsafe, restore: o.Restore}
+	d := &Dir{fs: fs, interval: o.CheckInterval, logger: o.Logger, allowUnsafe: o.AllowUnsafe, restore: o.Restore, maxLevel: o.maxLevel()}
 	if err := d.open(ctx, o); err != nil {
 		_ = d.Close()
 		return nil, fmt.Errorf("open: %w", err) // callers know the path of a directory that may be a root here

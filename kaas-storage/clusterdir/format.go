@@ -1,12 +1,14 @@
 package clusterdir
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
 	"strings"
 
+	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -32,11 +34,15 @@ const (
 	StreamsLevel Level = 5
 	// HighestLevel is the highest level of release v0.0.3.
 	//
-	// Deprecated: Use MaxLevel, which rises with new releases.
+	// Deprecated: Name the level that your program supports; see Options.MaxLevel.
 	HighestLevel = CoordinatorLevel
 )
 
-// MaxLevel returns the highest level that this release supports.
+// latestLevel is the highest level that this package knows.
+const latestLevel = StreamsLevel
+
+// MaxLevel returns the default of Options.MaxLevel. It never rises: most formats of a level belong to
+// the broker, which does not learn them from an upgrade of this module.
 func MaxLevel() Level { return StreamsLevel }
 
 // Format is a cluster's format level, and the progress of a change to it. All three levels are
@@ -68,6 +74,14 @@ func (f Format) valid() bool {
 	return ordered && 0 <= f.From && f.From < f.Level && f.Epoch >= 0
 }
 
+func (f Format) checkSupported(highest Level) error {
+	if f.Ceiling > highest {
+		return fmt.Errorf("%s has format level %d, this software supports up to %d; lower it with the later release first: %w",
+			IdentityName, f.Ceiling, highest, storage.ErrFutureVersion)
+	}
+	return nil
+}
+
 // ErrFormatChanged means that SetFormat was given the successor of an outdated format.
 var ErrFormatChanged = errors.New("the format level was changed meanwhile")
 
@@ -81,7 +95,7 @@ func (d *Dir) Format() (Format, error) {
 		return Format{}, fmt.Errorf("list the cluster directory: %w", err)
 	}
 	content, err := usableIdentity(d.root, d.restore)
-	return content.format(), err
+	return content.format(), cmp.Or(err, content.format().checkSupported(d.maxLevel))
 }
 
 // SetFormat durably replaces the format whose epoch is one below that of next. check must return
@@ -92,7 +106,7 @@ func (d *Dir) Format() (Format, error) {
 // is checked after the temporary file exists, and the next holder removes that file, so a late
 // rename fails. Name as identity? The temporary name is random.
 func (d *Dir) SetFormat(next Format, check func() error) error {
-	if !next.valid() || next.Ceiling > MaxLevel() {
+	if !next.valid() || next.Ceiling > d.maxLevel {
 		return fmt.Errorf("set the format level: %+v is not supported", next)
 	}
 	d.formatMutex.Lock()

@@ -120,3 +120,27 @@ func TestMoveKeepsTheLevelAndFencesJournals(t *testing.T) {
 		}
 	})
 }
+
+// Released brokers offer this level to their clusters, also with a later version of this module.
+func TestMaxLevelNeverRises(t *testing.T) {
+	if got := clusterdir.MaxLevel(); got != 5 {
+		t.Errorf("MaxLevel is %d: raise latestLevel instead", got)
+	}
+}
+
+func TestCallerLimitsTheLevel(t *testing.T) {
+	fs, limited := vfs.NewMem(0), clusterdir.Options{MaxLevel: clusterdir.BaseLevel}
+	if _, err := clusterdir.Open(t.Context(), fs, clusterdir.Options{Level: 2, MaxLevel: 1}); !errors.Is(err, clusterdir.ErrFormat) {
+		t.Errorf("a new directory above the limit: %v", err)
+	}
+	dir, claimed := open(t, fs, limited), func() error { return nil }
+	if dir.SetFormat(raising, claimed) == nil {
+		t.Error("the level was raised above the limit")
+	}
+	must(t, open(t, fs, clusterdir.Options{}).SetFormat(raising, claimed))
+	_, readErr := dir.Format()
+	_, openErr := clusterdir.Open(t.Context(), fs, limited)
+	if !errors.Is(readErr, storage.ErrFutureVersion) || !errors.Is(openErr, storage.ErrFutureVersion) {
+		t.Errorf("Format: %v; Open: %v", readErr, openErr)
+	}
+}

@@ -94,8 +94,7 @@ func clusterIdentity(ctx context.Context, root vfs.Dir, o Options) (string, erro
 	if o.MustExist || o.Restore {
 		create, replace = refuseIdentity, refuseIdentity
 	}
-	content, err := usableIdentity(root, o.Restore)
-	id := content.ClusterID
+	id, err := readIdentity(root, o)
 	if errors.Is(err, fs.ErrNotExist) {
 		id, err = beginIdentity(root, o, create)
 	}
@@ -103,7 +102,7 @@ func clusterIdentity(ctx context.Context, root vfs.Dir, o Options) (string, erro
 		if retry.Sleep(ctx, identityBackoff) != nil {
 			return "", ctx.Err()
 		}
-		id, err = readIdentity(root)
+		id, err = readIdentity(root, o)
 	}
 	if errors.Is(err, errUnfinished) {
 		id, err = beginIdentity(root, o, replace)
@@ -124,10 +123,10 @@ func clusterIdentity(ctx context.Context, root vfs.Dir, o Options) (string, erro
 // errUnfinished means that the identity file was created, but is not filled yet.
 var errUnfinished = errors.New("cluster id is not written yet")
 
-// readIdentity returns the cluster id of a directory that brokers may use.
-func readIdentity(root vfs.Dir) (string, error) {
-	content, err := usableIdentity(root, false)
-	return content.ClusterID, err
+// readIdentity returns the cluster id of a directory that the caller of Open may use.
+func readIdentity(root vfs.Dir, o Options) (string, error) {
+	content, err := usableIdentity(root, o.Restore)
+	return content.ClusterID, cmp.Or(err, content.format().checkSupported(o.maxLevel()))
 }
 
 func usableIdentity(root vfs.Dir, restore bool) (identity, error) {
@@ -170,9 +169,8 @@ func parseIdentity(data []byte) (identity, error) {
 			IdentityName, content.Version, levelVersion, storage.ErrFutureVersion)
 	}
 	format := content.format()
-	if format.Ceiling > MaxLevel() {
-		return identity{}, fmt.Errorf("%s has format level %d, this software supports up to %d; lower it with the later release first: %w",
-			IdentityName, format.Ceiling, MaxLevel(), storage.ErrFutureVersion)
+	if err := format.checkSupported(latestLevel); err != nil {
+		return identity{}, err
 	}
 	if !format.valid() || (format.Ceiling > BaseLevel) != (content.Version == levelVersion) {
 		return identity{}, fmt.Errorf("%w: %s has version %d and format %+v; %s", ErrFormat, IdentityName, content.Version, format, identityAdvice)
@@ -194,7 +192,7 @@ func createIdentity(root vfs.Dir, o Options) (string, error) {
 	}
 	err = writeNew(root, IdentityName, data)
 	if errors.Is(err, fs.ErrExist) {
-		return readIdentity(root)
+		return readIdentity(root, o)
 	}
 	if err == nil {
 		err = root.Sync()
@@ -202,7 +200,7 @@ func createIdentity(root vfs.Dir, o Options) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("write %s: %w", IdentityName, err)
 	}
-	return readIdentity(root)
+	return readIdentity(root, o)
 }
 
 // writeNew creates a file exclusively and syncs it.
@@ -229,7 +227,7 @@ func beginIdentity(root vfs.Dir, o Options, begin func(vfs.Dir, Options) (string
 	if !slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name == floorName || epochFile.MatchString(e.Name) }) {
 		return begin(root, o)
 	}
-	id, err := readIdentity(root) // another process may have finished it in between
+	id, err := readIdentity(root, o) // another process may have finished it in between
 	if errors.Is(err, errUnfinished) || errors.Is(err, fs.ErrNotExist) {
 		return "", fmt.Errorf("%w: %s is missing or cut off; %s", ErrFormat, IdentityName, identityAdvice)
 	}
@@ -244,11 +242,11 @@ func replaceIdentity(root vfs.Dir, o Options) (string, error) {
 	if err := vfs.WriteFileAtomic(root, IdentityName, data); err != nil {
 		return "", fmt.Errorf("replace unfinished %s: %w", IdentityName, err)
 	}
-	return readIdentity(root)
+	return readIdentity(root, o)
 }
 
 // RebuildIdentity writes a missing or damaged cluster.json again, for a cluster whose brokers are
-// stopped, and reports whether it did. The format level is the highest, because the volumes may need
+// stopped, and reports whether it did. The format level is MaxLevel, because the volumes may need
 // it. Unlike in a new directory, lost counters resume above their earlier values.
 //
 // Atomic? Yes, a rename. Idempotent? Yes, a readable file is kept. One writer? Any number, which write
@@ -278,7 +276,7 @@ func newIdentity(o Options) ([]byte, error) {
 		return nil, fmt.Errorf("%w: %q is no cluster id", ErrFormat, wanted)
 	}
 	content := identity{ClusterID: wanted}
-	if o.Level > MaxLevel() {
+	if o.Level > o.maxLevel() {
 		return nil, fmt.Errorf("%w: format level %d is not supported", ErrFormat, o.Level)
 	} else if o.Level > BaseLevel {
 		content.Format = FormatAt(o.Level)
