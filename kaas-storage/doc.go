@@ -9,10 +9,12 @@
 //	orders, err := storage.OpenLog(ctx, disk, "orders", storage.WithRetention(24*time.Hour, 1<<30))
 //	offset, err := orders.Append(ctx, storage.Record{Value: []byte("two apples")})
 //	for record, err := range orders.ReadContext(ctx, offset) { ... }
-//	err = orders.Close(ctx)
+//	err = orders.Close(context.WithoutCancel(ctx))
 //
-// [Log.Follow] waits for new records, [Log.Trim] removes old ones, and [Log.Snapshot] stores a copy.
-// The options are [WithRetention], [WithConfig], [WithOptions], [WithRepair] and [WithRemotePrefix].
+// [Log.AppendAt] is a conditional append, [Log.Get] reads one record, [Log.Follow] waits for new ones,
+// [Log.Trim] removes old ones, and [Log.Snapshot] stores a copy. The options are [WithLock],
+// [WithRetention], [WithCompaction], [WithCheckpointInterval], [WithConfig], [WithOptions],
+// [WithRepair] and [WithRemotePrefix].
 //
 // # Reading without writing
 //
@@ -23,6 +25,8 @@
 //	orders, err := storage.OpenReader(disk, "orders")
 //	bounds, err := orders.Bounds()
 //	for record, err := range orders.Read(ctx, bounds.Start) { ... }
+//
+// [Reader.Follow] waits for the records of another process.
 //
 // # Several logs
 //

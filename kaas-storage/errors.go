@@ -22,6 +22,13 @@ var (
 	ErrStorageFull = logdir.ErrStorageFull
 	// ErrOffsetOutOfRange: the offset is below the log start or above the log end.
 	ErrOffsetOutOfRange = logdir.ErrOffsetOutOfRange
+	// ErrNoRecord: the offset of Log.Get is in a gap that compaction or a repair has left, or is that
+	// of a transaction marker.
+	ErrNoRecord = errors.New("no record has this offset")
+	// ErrConflict: Log.AppendAt has written nothing, because the log does not end at its offset.
+	ErrConflict = errors.New("the log does not end at the expected offset")
+	// ErrLocked: another writer holds the lock of WithLock.
+	ErrLocked = errors.New("another writer has locked the log")
 	// ErrRewritten: a repair or a restore has replaced the last record that a Reader has returned, or
 	// the log was removed and created again. Open a new Reader to start over.
 	ErrRewritten = logdir.ErrRewritten

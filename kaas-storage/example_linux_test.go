@@ -31,7 +31,7 @@ func ExampleOpenLog_disk() {
 		}
 		offset, err := log.Append(ctx, storage.Record{Value: []byte("an apple")})
 		fmt.Println(offset, err)
-		if err := log.Close(ctx); err != nil {
+		if err := log.Close(context.WithoutCancel(ctx)); err != nil {
 			fmt.Println(err)
 		}
 	}

@@ -18,7 +18,7 @@ func ExampleOpenLog() {
 		fmt.Println(err)
 		return
 	}
-	defer log.Close(ctx)
+	defer log.Close(context.WithoutCancel(ctx))
 	first, err := log.Append(ctx, storage.Record{Key: []byte("42"), Value: []byte("two apples")}, storage.Record{Value: []byte("a pear")})
 	if err != nil {
 		fmt.Println(err)
@@ -44,7 +44,7 @@ func ExampleOpenReader() {
 		fmt.Println(err)
 		return
 	}
-	defer log.Close(ctx)
+	defer log.Close(context.WithoutCancel(ctx))
 	if _, err = log.Append(ctx, storage.Record{Value: []byte("two apples")}); err == nil {
 		err = log.Snapshot(ctx, "monday")
 	}
@@ -77,7 +77,7 @@ func ExampleWithRetention() {
 		fmt.Println(err)
 		return
 	}
-	defer log.Close(ctx)
+	defer log.Close(context.WithoutCancel(ctx))
 	fmt.Println(log.Partition().Config().RetentionAge)
 	// Output: 24h0m0s
 }
@@ -89,7 +89,7 @@ func ExampleLog_Follow() {
 		fmt.Println(err)
 		return
 	}
-	defer log.Close(ctx)
+	defer log.Close(context.WithoutCancel(ctx))
 	go func() {
 		for _, value := range []string{"one", "two", "three"} {
 			if _, err := log.Append(ctx, storage.Record{Value: []byte(value)}); err != nil {
@@ -179,7 +179,7 @@ func ExampleEngine_OpenLog() {
 			if err != nil {
 				return err
 			}
-			defer log.Close(ctx)
+			defer log.Close(context.WithoutCancel(ctx))
 			offset, err := log.Append(ctx, storage.Record{Value: []byte("first")})
 			if err != nil {
 				return err

@@ -21,13 +21,13 @@ import (
 // OpenLog opens it as an independent log. Do not change its files by other means.
 //
 // The directory appears complete or not at all. A crash may leave ".NAME.RANDOM.tmp" beside it,
-// which can be removed.
+// which can be removed. After ErrStalled, the snapshot may still appear.
 //
 // Errors: fs.ErrExist, vfs.ErrName, ErrStorageFull, *StorageError (also where the file system has no
 // hard links), errors.ErrUnsupported for a log that uses a remote store, that of ctx, or the reason
 // why the log has ended.
 func (l *Log) Snapshot(ctx context.Context, dir string) error {
-	if err := l.snapshot(ctx, dir); err != nil {
+	if err := unlessHung(ctx, func() error { return l.snapshot(ctx, dir) }); err != nil {
 		return fmt.Errorf("snapshot %s: %w", dir, err)
 	}
 	return nil

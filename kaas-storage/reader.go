@@ -1,13 +1,16 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"iter"
 	"sync/atomic"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/reader"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -17,11 +20,12 @@ import (
 // It returns only committed records below the log's recovery point, which every later writer has at
 // the same offsets. It omits aborted transactions, and stops at the first open one.
 //
-// A closed log and a snapshot are read to their end. While a log is being written, its recovery point
-// moves after 16 MiB, or after 5 s without an append (up to two minutes on a broker's file server).
-// So a slow, steady writer can keep its records from a Reader for any length of time, and so can one
-// that has crashed. A transaction that is open in a snapshot never ends, so a job that needs every
-// record must check Bounds there too. For live records, use Log.Follow or a broker.
+// A closed log and a snapshot are read to their end. While a log is being written, each checkpoint
+// moves its recovery point: see WithCheckpointInterval. A writer without that interval, such as a
+// broker, makes one after 16 MiB, or after 5 s without an append (up to two minutes on a file
+// server), so it can hide a slow, steady stream for any length of time. The last records of a writer
+// that has crashed stay hidden until the next writer's checkpoint. A transaction that is open in a
+// snapshot never ends, so a job that needs every record must check Bounds there too.
 type Reader struct {
 	path   string
 	log    *reader.Reader
@@ -77,23 +81,48 @@ func (r *Reader) Bounds() (ReaderBounds, error) {
 // that, it yields nothing. An error ends the iteration. The caller may retain the records.
 //
 // It continues by offset while a writer compacts, trims or takes over the log. So a slow reader can
-// miss a tombstone. ctx is checked before each read of a file.
+// miss a tombstone. ctx is checked before each read of a file, and a read that hangs is abandoned a
+// second after ctx has ended.
 //
 // Errors: ErrOffsetOutOfRange below the log start, also if retention overtakes the iteration;
 // ErrRemote below ReaderBounds.LocalStart; that of ctx; those of Bounds.
 func (r *Reader) Read(ctx context.Context, from int64) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
-		if err := r.read(ctx, from, yield); err != nil && !errors.Is(err, errStopped) {
+		if _, err := r.read(ctx, from, yield); err != nil && !errors.Is(err, errStopped) {
 			yield(Record{}, r.wrap(err))
 		}
 	}
 }
 
-func (r *Reader) read(ctx context.Context, from int64, yield func(Record, error) bool) error {
-	if r.closed.Load() {
-		return ErrClosed
+// defaultPollInterval is that of Reader.Follow.
+const defaultPollInterval = 100 * time.Millisecond
+
+// Follow is like Read, but at or above the end it waits, and looks for new records at an interval.
+// Zero or less means 100 ms. It continues while writers crash and take over, and always ends with
+// one of the errors of Read. How soon a record appears depends on WithCheckpointInterval.
+func (r *Reader) Follow(ctx context.Context, from int64, every time.Duration) iter.Seq2[Record, error] {
+	if every <= 0 {
+		every = defaultPollInterval
 	}
-	return r.log.Read(ctx, from, func(run *reader.Run) error {
+	return func(yield func(Record, error) bool) {
+		next, err := r.read(ctx, from, yield)
+		for err == nil {
+			_ = retry.Sleep(ctx, every) // read reports the end of ctx
+			next, err = r.read(ctx, next, yield)
+		}
+		if !errors.Is(err, errStopped) {
+			yield(Record{}, r.wrap(err))
+		}
+	}
+}
+
+// read returns the offset to go on at, which is also above trailing markers and aborted records.
+func (r *Reader) read(ctx context.Context, from int64, yield func(Record, error) bool) (next int64, err error) {
+	if r.closed.Load() {
+		return from, ErrClosed
+	}
+	next = from
+	err = r.visitRuns(ctx, from, func(run *reader.Run) error {
 		if r.closed.Load() {
 			return ErrClosed
 		}
@@ -102,8 +131,47 @@ func (r *Reader) read(ctx context.Context, from int64, yield func(Record, error)
 				return undecodable(err, b, placeOf(run.Segment.Path(), position))
 			}
 		}
+		next = run.End()
 		return nil
 	})
+	return next, err
+}
+
+// visitRuns makes the file calls on a goroutine that it can abandon. visit runs the body of the
+// caller's loop, so it stays on the caller's goroutine.
+func (r *Reader) visitRuns(ctx context.Context, from int64, visit func(*reader.Run) error) error {
+	if ctx.Done() == nil {
+		return r.log.Read(ctx, from, visit)
+	}
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+	runs, visited, done := make(chan *reader.Run), make(chan error), make(chan error, 1)
+	defer close(visited) // visit may panic
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		done <- r.log.Read(ctx, from, func(run *reader.Run) error {
+			select {
+			case runs <- run:
+				return <-visited
+			case <-ctx.Done():
+				return context.Cause(ctx)
+			}
+		})
+	}()
+	var stopped error
+	for {
+		select {
+		case run := <-runs:
+			stopped = visit(run)
+			visited <- stopped
+		case err := <-done:
+			return err
+		case <-ctx.Done():
+			return cmp.Or(stopped, unlessHung(ctx, func() error { return <-done }))
+		}
+	}
 }
 
 func (r *Reader) wrap(err error) error { return fmt.Errorf("read log %s: %w", r.path, withRemedy(err)) }

@@ -20,7 +20,7 @@ func ExampleWithRemotePrefix() {
 		fmt.Println(err)
 		return
 	}
-	defer log.Close(ctx)
+	defer log.Close(context.WithoutCancel(ctx))
 	for _, value := range []string{"two apples", "a pear"} {
 		if _, err := log.Append(ctx, storage.Record{Value: []byte(value)}); err != nil {
 			fmt.Println(err)

@@ -5,7 +5,6 @@ package main
 import (
 	"bufio"
 	"context"
-	"crypto/rand"
 	"errors"
 	"flag"
 	"fmt"
@@ -42,29 +41,20 @@ func run(ctx context.Context, dir string, names []string, in io.Reader, out io.W
 	if err != nil {
 		return err
 	}
-	if err := volume.AllowJournals(true); err != nil {
-		return err
-	}
 	// By default, a commit that has no other to share the write with bypasses the journal.
 	engine, err := storage.NewEngine(storage.Options{Journal: storage.JournalOptions{Always: true}})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, engine.Close()) }()
-	self := rand.Text() // each process needs a new name
-	engine.EnableJournal(self)
 
 	logs := make([]*storage.Log, len(names))
 	for i, name := range names {
-		if logs[i], err = engine.OpenLog(ctx, volume, name); err != nil {
+		if logs[i], err = engine.OpenLog(ctx, volume, name, storage.WithJournal()); err != nil {
 			return err
 		}
 		// Closing spares the next start the replay; what was acknowledged is safe without it.
-		defer func() { err = errors.Join(err, logs[i].Close(ctx)) }()
-	}
-	// Opening has replayed the journals of earlier processes, so they can go.
-	if _, err := engine.SweepJournals(ctx, volume, "", func(owner string) bool { return owner != self }); err != nil {
-		return err
+		defer func() { err = errors.Join(err, logs[i].Close(context.WithoutCancel(ctx))) }()
 	}
 	if err := appendLines(ctx, logs, in); err != nil {
 		return err

@@ -44,7 +44,7 @@ func newCanceledScene(t *testing.T, disk vfs.FS) *canceledScene {
 	s.engine, err = storage.NewEngine(storage.Options{})
 	must(t, err)
 	t.Cleanup(func() { s.engine.Close() })
-	s.log, err = s.engine.OpenLog(t.Context(), s.volume, "log", storage.WithConfig(storage.Config{Compact: true, SegmentBytes: 14}))
+	s.log, err = s.engine.OpenLog(t.Context(), s.volume, "log", storage.WithConfig(storage.Config{SegmentBytes: 14}), storage.WithCompaction())
 	must(t, err)
 	for range 3 {
 		_, err = s.log.Append(t.Context(), storage.Record{Key: []byte("k")})
@@ -69,6 +69,10 @@ func TestCanceledContextChangesNoFile(t *testing.T) {
 		"Engine.OpenLog": func(s scene) error { return second(s.engine.OpenLog(ctx, s.volume, "log")) },
 		"WithJournal":    func(s scene) error { return second(s.engine.OpenLog(ctx, s.volume, "new", storage.WithJournal())) },
 		"Append":         func(s scene) error { return second(s.log.Append(ctx, storage.Record{Key: []byte("k")})) },
+		"AppendAt":       func(s scene) error { return s.log.AppendAt(ctx, 0, storage.Record{Key: []byte("k")}) },
+		"Sync":           func(s scene) error { return s.log.Sync(ctx) },
+		"Get":            func(s scene) error { return second(s.log.Get(ctx, 0)) },
+		"WithLock":       func(s scene) error { return second(storage.OpenLog(ctx, s.disk, "new", storage.WithLock())) },
 		"Trim":           func(s scene) error { return s.log.Trim(ctx, 1) },
 		"Snapshot":       func(s scene) error { return s.log.Snapshot(ctx, "snapshots/a") },
 		"Close":          func(s scene) error { return s.log.Close(ctx) },

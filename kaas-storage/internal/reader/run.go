@@ -26,6 +26,9 @@ type Run struct {
 	visited  int64                        // last offset of the last batch that Committed has yielded, or -1
 }
 
+// End returns the offset after the last batch.
+func (r *Run) End() int64 { return r.end }
+
 // Committed yields the batches with their positions in the file, except for the records of aborted
 // transactions. The first batch may begin below the offset that was asked for.
 func (r *Run) Committed(yield func(position int64, b batch.Batch) bool) {

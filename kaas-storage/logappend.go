@@ -1,0 +1,95 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
+)
+
+// Append writes the records atomically, at consecutive offsets, and returns the first offset. When
+// it succeeds they are on disk and survive a crash of the machine. Concurrent appends share a sync.
+//
+// Only with Config.FlushMessages above 1 does it succeed before the sync. A crash of the machine can
+// then lose up to a second or 64 MiB of records, unless Sync or Close has succeeded since.
+//
+// If ctx has already ended, nothing is written. After any other error the records may have been:
+// canceling ctx does not cancel a write that has begun, and a disk can fail after it. A retry can
+// therefore create duplicates, which AppendAt prevents. A disk error or ErrFenced ends the log:
+// close it and open it again to continue.
+//
+// With Config.Compact, a record without a key is [batch.ErrInvalidRecord], and nothing is written.
+func (l *Log) Append(ctx context.Context, records ...Record) (first int64, err error) {
+	return l.appendAt(ctx, anyOffset, records, AppendOptions{})
+}
+
+// AppendAt appends the records only if the log ends at offset, which the first of them then gets.
+// Otherwise it writes nothing, and returns ErrConflict as soon as Bounds and Read show the records
+// that came first. The other errors are those of Append, and ErrOffsetOutOfRange below 0.
+//
+// At most one call succeeds for an offset, among all goroutines and all writers that the log ever
+// has. To guarantee that, it syncs regardless of Config.FlushMessages. A retry cannot create a
+// duplicate: if it gets ErrConflict, Get shows whether the first attempt was written.
+func (l *Log) AppendAt(ctx context.Context, offset int64, records ...Record) error {
+	if offset < 0 {
+		return fmt.Errorf("append at offset %d: %w", offset, ErrOffsetOutOfRange)
+	}
+	_, err := l.appendAt(ctx, offset, records, AppendOptions{Sync: true})
+	return err
+}
+
+// Sync returns when all records that were appended before the call are on disk. Only a log with
+// Config.FlushMessages above 1 needs it.
+//
+// Errors: that of ctx, ErrClosed, or another reason why the log has ended.
+func (l *Log) Sync(ctx context.Context) error {
+	err := context.Cause(ctx)
+	if err == nil {
+		err = l.partition.committer.syncTo(ctx, l.partition.logEnd.Load())
+	}
+	if err != nil {
+		return fmt.Errorf("sync: %w", err)
+	}
+	return nil
+}
+
+func (l *Log) appendAt(ctx context.Context, offset int64, records []Record, o AppendOptions) (int64, error) {
+	if err := context.Cause(ctx); err != nil {
+		return 0, fmt.Errorf("append: %w", err)
+	}
+	b, err := l.encode(records)
+	if err != nil {
+		return 0, fmt.Errorf("append: %w", err)
+	}
+	ticket, err := l.partition.appendAt(offset, b, o)
+	if err != nil {
+		return 0, cmp.Or(ticket.WaitDurable(ctx), err) // the winner of a conflict can still fail
+	}
+	defer l.noteAppend(len(b))
+	return ticket.Result().BaseOffset, ticket.WaitDurable(ctx)
+}
+
+// recordOverhead estimates the bytes that a record takes besides its key and value.
+const recordOverhead = 16
+
+func (l *Log) encode(records []Record) (batch.Batch, error) {
+	size := 0
+	for i := range records {
+		size += len(records[i].Key) + len(records[i].Value) + recordOverhead
+	}
+	builder := batch.NewBuilder()
+	builder.Grow(size)
+	now, compacted := time.Now(), l.partition.config.Load().Compact
+	for i, r := range records {
+		if compacted && r.Key == nil {
+			return nil, fmt.Errorf("%w: record %d has no key, so compaction would drop it", batch.ErrInvalidRecord, i)
+		}
+		if r.Timestamp.IsZero() {
+			r.Timestamp = now
+		}
+		builder.Add(r.Timestamp.UnixMilli(), r.Key, r.Value, r.Headers...)
+	}
+	return builder.Build()
+}
