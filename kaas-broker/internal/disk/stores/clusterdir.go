@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/formats"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/dirlock"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
@@ -136,7 +137,7 @@ func openClusterDir(ctx context.Context, o Options, data, cluster vfs.FS, path s
 	}
 	dir, err := clusterdir.Open(ctx, cluster, clusterdir.Options{
 		Path: path, ClusterID: c.ClusterID, MustExist: stamped, Restore: o.Restore, AllowUnsafe: c.Storage.AllowUnsafe, Logger: o.Logger,
-		Level: cmp.Or(clusterdir.Level(c.Storage.FormatLevel), clusterdir.MaxLevel()),
+		Level: cmp.Or(clusterdir.Level(c.Storage.FormatLevel), formats.MaxLevel), MaxLevel: formats.MaxLevel,
 	})
 	switch {
 	case errors.Is(err, clusterdir.ErrMissing):

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/formats"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -41,7 +42,7 @@ func (h *Handlers) Features() (features []protocol.Feature, epoch int64) {
 	// The finalized level rises when every broker has applied a raise, and the writable one drops
 	// when a lowering begins.
 	return append(kafkaFeatures(min(level, h.Format.Writable())), protocol.Feature{
-		Name: formatlevel.Feature, Lowest: int16(clusterdir.BaseLevel), Highest: int16(clusterdir.MaxLevel()), Level: int16(level),
+		Name: formatlevel.Feature, Lowest: int16(clusterdir.BaseLevel), Highest: int16(formats.MaxLevel), Level: int16(level),
 	}), epoch
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/formats"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-codec"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -45,7 +46,7 @@ func TestOlderControllersDecodeForwardedRequests(t *testing.T) {
 
 // codec.Latest is checked against the versions of Apache Kafka 4.4.0.
 func TestHighestLevelOffersTheLatestVersions(t *testing.T) {
-	table := tableAt(clusterdir.MaxLevel())
+	table := tableAt(formats.MaxLevel)
 	for _, spec := range codec.Latest().Specs() {
 		switch route := table.Find(spec.Key); {
 		case slices.Contains([]kmsg.Key{kmsg.SASLHandshake, kmsg.ApiVersions, kmsg.SASLAuthenticate}, kmsg.Key(spec.Key)):

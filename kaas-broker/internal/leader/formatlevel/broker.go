@@ -11,6 +11,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/formats"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/journals"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -115,7 +116,7 @@ func (b *Broker) Announce(p *policy.Policy) {
 
 // Run applies announced levels until ctx ends.
 func (b *Broker) Run(ctx context.Context) error {
-	if format := b.Format(); format.Target < clusterdir.MaxLevel() && b.options.Configured == 0 {
+	if format := b.Format(); format.Target < formats.MaxLevel && b.options.Configured == 0 {
 		b.options.Logger.Info().Int16("format_level", int16(format.Level)).Msg(raiseAdvice(format.Level))
 	}
 	backoff := retry.Backoff{Initial: firstBackoff, Max: maxBackoff}
@@ -264,7 +265,7 @@ func (b *Broker) Note() string {
 		return fmt.Sprintf("the format level is being changed to %d; the active controller shows what that waits for", format.Target)
 	case configured != 0 && configured != format.Level:
 		return fmt.Sprintf("%s is %d here, which takes effect when the active controller has that setting too", Feature, configured)
-	case configured == 0 && format.Level < clusterdir.MaxLevel():
+	case configured == 0 && format.Level < formats.MaxLevel:
 		return raiseAdvice(format.Level)
 	}
 	return ""
@@ -282,7 +283,7 @@ func raiseAdvice(level clusterdir.Level) string {
 		disabled = "the journal, " + disabled
 	}
 	return fmt.Sprintf("format level %d disables %s; when all brokers are upgraded and no rollback is planned, raise it with "+
-		"kaas format-level set %[4]d or with the setting %[3]s=%[4]d", level, disabled, Feature, clusterdir.MaxLevel())
+		"kaas format-level set %[4]d or with the setting %[3]s=%[4]d", level, disabled, Feature, formats.MaxLevel)
 }
 
 func signal(wake chan<- struct{}) {

@@ -11,6 +11,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/formats"
 	peerv1 "github.com/kaas-rs/kaas/kaas-broker/internal/base/proto/kaas/peer/v1"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -55,7 +56,7 @@ func (b *Broker) describe() *peerv1.DescribeFormatResponse {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return &peerv1.DescribeFormatResponse{
-		HighestLevel: int32(clusterdir.MaxLevel()), ConfiguredLevel: int32(b.options.Configured), AppliedEpoch: b.applied,
+		HighestLevel: int32(formats.MaxLevel), ConfiguredLevel: int32(b.options.Configured), AppliedEpoch: b.applied,
 	}
 }
 

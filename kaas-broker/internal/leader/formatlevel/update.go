@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/formats"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
@@ -161,8 +162,8 @@ func (c *controller) accept(ctx context.Context, r request) acceptance {
 
 func (c *controller) validate(ctx context.Context, change Change) error {
 	switch present := finalized(c.format); {
-	case change.Level < clusterdir.BaseLevel || change.Level > clusterdir.MaxLevel():
-		return fmt.Errorf("the active controller supports levels %d to %d", clusterdir.BaseLevel, clusterdir.MaxLevel())
+	case change.Level < clusterdir.BaseLevel || change.Level > formats.MaxLevel:
+		return fmt.Errorf("the active controller supports levels %d to %d", clusterdir.BaseLevel, formats.MaxLevel)
 	case change.Level < present && !change.Downgrade:
 		return fmt.Errorf("it is %d, and only a downgrade lowers it", present)
 	case change.Level > present && change.Downgrade:

@@ -3,11 +3,13 @@ package metastore
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // NewTopic is a topic to be made.
@@ -179,6 +181,9 @@ func (s *Store) makeDirectories(ctx context.Context, rows []*assignment.Topic) m
 		}
 	}
 	for i, err := range s.build(ctx, all) {
+		if errors.Is(err, vfs.ErrName) {
+			err = fmt.Errorf("%w: the volume ignores case, and has %s in another spelling", ErrCollision, rows[i].Name)
+		}
 		if err != nil {
 			failed[rows[i].ID] = err
 		}

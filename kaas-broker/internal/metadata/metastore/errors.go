@@ -36,7 +36,7 @@ var (
 	// ErrCordoned: the volume takes no further partitions.
 	ErrCordoned = errors.New("volume is cordoned")
 	// ErrCollision is a catalog.ErrInvalidName: the name differs from an existing topic's only in
-	// dots and underscores.
+	// dots and underscores, or in case if its volume ignores that.
 	ErrCollision = fmt.Errorf("%w: it collides with another topic's", catalog.ErrInvalidName)
 	// ErrNoController: no broker in the cluster can change topics now (NOT_CONTROLLER, after the
 	// client's time).

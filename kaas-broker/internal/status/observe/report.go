@@ -4,10 +4,10 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/health"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/formats"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 // Report describes the broker for /healthz. It takes no lock that is held during a file operation.
@@ -92,7 +92,7 @@ func reportSession(r *health.Report, s cluster.Session) {
 
 func (b *Broker) reportFormat(r *health.Report) {
 	level, _ := b.Format.Finalized()
-	r.FormatLevel, r.FormatLevelSupported, r.FormatLevelNote = int(level), int(clusterdir.MaxLevel()), b.Format.Note()
+	r.FormatLevel, r.FormatLevelSupported, r.FormatLevelNote = int(level), int(formats.MaxLevel), b.Format.Note()
 }
 
 func (b *Broker) volumesUnsafe() []health.UnsafeVolume {
