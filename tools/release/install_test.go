@@ -11,17 +11,23 @@ import (
 	"testing"
 )
 
-// cloneHead clones HEAD of this repository without tags. It moves the pins in the clone, so that a
-// change passes without `make pin`.
+// cloneHead clones HEAD of this repository. It moves the pins in the clone, so that a change passes
+// without `make pin`.
 func cloneHead(t *testing.T) shell {
+	s := cloneOf(t, "--tags") // a pinned commit may require them
+	must(t, pin(t.Context(), open(t, s), t.Output()))
+	return s
+}
+
+// cloneOf clones HEAD with --tags or --no-tags.
+func cloneOf(t *testing.T, tags string) shell {
 	if testing.Short() {
 		t.Skip("compiles every module")
 	}
 	useOwnGitIdentity(t)
 	s := shell{dir: t.TempDir()}
 	root := shell{dir: "."}.run(t, "git rev-parse --show-toplevel")
-	s.run(t, fmt.Sprintf("git init -q && git fetch -q --no-tags %q HEAD && git checkout -q -B main FETCH_HEAD", root))
-	must(t, pin(t.Context(), open(t, s), t.Output()))
+	s.run(t, fmt.Sprintf("git init -q && git fetch -q %s %q HEAD && git checkout -q -B main FETCH_HEAD", tags, root))
 	return s
 }
 

@@ -22,7 +22,7 @@ func main() {
 }
 
 func run(ctx context.Context, args []string, out io.Writer) error {
-	commands := map[string]func(context.Context, *repository, io.Writer) error{
+	commands := map[string]step{
 		"pin": pin, "check-pins": checkPins, "release": release,
 	}
 	if len(args) != 1 || commands[args[0]] == nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -21,7 +22,7 @@ func pin(ctx context.Context, r *repository, out io.Writer) error {
 	}
 	if len(stale) > 0 {
 		for _, dir := range r.modules() {
-			if err := r.requireHead(ctx, dir); err != nil {
+			if err := r.require(dir, func(sibling string) (string, error) { return r.versionAtHead(ctx, sibling) }); err != nil {
 				return err
 			}
 		}
@@ -99,7 +100,8 @@ func (r *repository) isCurrent(ctx context.Context, dir, version string) (bool, 
 	return !changed, err
 }
 
-func (r *repository) requireHead(ctx context.Context, dir string) error {
+// require sets the versions at which a module requires its siblings.
+func (r *repository) require(dir string, versionOf func(sibling string) (string, error)) error {
 	file, err := r.goMod(dir)
 	if err != nil {
 		return err
@@ -109,7 +111,7 @@ func (r *repository) requireHead(ctx context.Context, dir string) error {
 		if !ok {
 			continue
 		}
-		version, err := r.versionAtHead(ctx, sibling)
+		version, err := versionOf(sibling)
 		if err != nil {
 			return err
 		}
@@ -148,24 +150,35 @@ func (r *repository) highestTag(ctx context.Context, dir, relation string) (stri
 	return highest, err
 }
 
-// tidyPrograms updates the modules that have no replace directives, which are those with a go.work
-// of their own. Their go.sum needs the checksums of commits that may not be pushed yet.
-func (r *repository) tidyPrograms(ctx context.Context) error {
+// programs returns the modules that have no replace directives, but a go.work of their own.
+func (r *repository) programs() []string {
+	return slices.DeleteFunc(r.modules(), func(dir string) bool {
+		_, err := os.Stat(r.path(dir, "go.work"))
+		return err != nil
+	})
+}
+
+// tidyPrograms gives their go.sum the checksums of commits that may not be pushed yet. The modules
+// in due count as tagged at HEAD.
+func (r *repository) tidyPrograms(ctx context.Context, due ...string) error {
+	if len(r.programs()) == 0 {
+		return nil
+	}
 	scratch, err := os.MkdirTemp("", "kaas-pin-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(scratch)
-	var env []string
-	for _, dir := range r.modules() {
-		if _, err := os.Stat(r.path(dir, "go.work")); err != nil {
-			continue
+	env, err := localOrigin(ctx, r.root, scratch)
+	if err != nil {
+		return err
+	}
+	for _, dir := range due {
+		if _, err := r.git(ctx, "--git-dir", filepath.Join(scratch, "origin.git"), "update-ref", "refs/tags/"+r.tag(dir), "main"); err != nil {
+			return err
 		}
-		if env == nil {
-			if env, err = localOrigin(ctx, r.root, scratch); err != nil {
-				return err
-			}
-		}
+	}
+	for _, dir := range r.programs() {
 		if _, err := execute(ctx, r.path(dir), append(env, "GOWORK=off"), "go", "mod", "tidy"); err != nil {
 			return err
 		}

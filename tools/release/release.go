@@ -14,22 +14,25 @@ import (
 	"golang.org/x/mod/modfile"
 )
 
-// release checks the repository, fills dist/ and creates the missing tags. The tags come last, so
-// a failed build leaves none. It pushes nothing, and can be repeated at the same commit.
+// release checks the repository, makes the modules require each other's tags, fills dist/ and creates
+// the missing tags. A failed build leaves neither a commit nor a tag. It pushes nothing, and can be
+// repeated at the released commit.
 func release(ctx context.Context, r *repository, out io.Writer) error {
+	return releaseWith(ctx, r, buildDist, out)
+}
+
+type step func(context.Context, *repository, io.Writer) error
+
+func releaseWith(ctx context.Context, r *repository, build step, out io.Writer) error {
 	due, err := r.check(ctx)
 	if err != nil {
 		return err
 	}
-	if slices.Contains(due, product) {
-		if err := buildDist(ctx, r, out); err != nil {
-			return err
-		}
-	} else {
-		fmt.Fprintf(out, "dist/ is not built: %s is at an earlier commit\n", r.tag(product))
+	if err := r.prepare(ctx, due, build, out); err != nil {
+		return errors.Join(err, r.undo(context.WithoutCancel(ctx)))
 	}
 	for _, dir := range due {
-		if !r.isAncestor(ctx, "refs/tags/"+r.tag(dir)) {
+		if !r.isTagged(ctx, dir) {
 			if _, err := r.git(ctx, "tag", r.tag(dir)); err != nil {
 				return err
 			}
@@ -40,9 +43,37 @@ func release(ctx context.Context, r *repository, out io.Writer) error {
 	return nil
 }
 
+func (r *repository) prepare(ctx context.Context, due []string, build step, out io.Writer) error {
+	if err := r.requireTags(ctx, due); err != nil {
+		return err
+	}
+	if !slices.Contains(due, product) {
+		fmt.Fprintf(out, "dist/ is not built: %s is at an earlier commit\n", r.tag(product))
+		return nil
+	}
+	released, err := openRepository(ctx, r.root)
+	if err != nil {
+		return err
+	}
+	return build(ctx, released, out)
+}
+
+// undo takes back requireTags, and keeps any other file that was edited during the build.
+func (r *repository) undo(ctx context.Context) error {
+	if _, err := r.git(ctx, "reset", r.commit); err != nil {
+		return err
+	}
+	files := []string{"checkout", "--", "*/go.mod"}
+	for _, dir := range r.programs() {
+		files = append(files, dir+"/go.sum")
+	}
+	_, err := r.git(ctx, files...)
+	return err
+}
+
 // check returns the modules that HEAD releases, or all reasons why HEAD cannot be released.
 func (r *repository) check(ctx context.Context) (due []string, err error) {
-	problems := []error{r.checkWorkspace(), r.checkChart(), checkPins(ctx, r, io.Discard)}
+	problems := []error{r.checkWorkspace(), r.checkChart()}
 	for _, dir := range r.modules() {
 		isDue, err := r.checkTag(ctx, dir)
 		problems = append(problems, err, r.checkChangelog(dir, isDue))

@@ -36,6 +36,7 @@ func open(t *testing.T, s shell) *repository {
 
 func TestReleaseIsRefused(t *testing.T) {
 	const commit = " && git add . && git commit -qm change"
+	const state = "git tag && git rev-parse HEAD && git status --porcelain"
 	for name, test := range map[string]struct{ change, want string }{
 		"uncommitted file":       {"touch new", "commit or remove"},
 		"invalid version":        {"sed -i.old s/v0.1.0/0.1/ versions.yaml" + commit, "write one such as v1.2.3"},
@@ -44,15 +45,15 @@ func TestReleaseIsRefused(t *testing.T) {
 		"no entries":             {"echo '## v0.1.0' >lib/CHANGELOG.md" + commit, `no entries under a heading "## v0.1.0"`},
 		"unreleased entries":     {`printf '## Unreleased\n- b\n## v0.1.0\n- a\n' >lib/CHANGELOG.md` + commit, `under "Unreleased"`},
 		"other chart version":    {"echo version: 0.1.0 >" + chartDir + "/Chart.yaml" + commit, "appVersion to 0.2.0"},
-		"stale pin":              {"echo // >>lib/lib.go" + commit, "code of lib: run make pin"},
-		"rewritten history":      {"git checkout -q --orphan other && git commit -qm squashed", "run make pin"},
+		"tag at a pinned commit": {"git tag lib/v0.1.0", "does not require the modules' tags"},
+		"failed build":           {"true", "scripts/addresses.sh"},
 		"change without version": {"git tag lib/v0.1.0 && echo // >>lib/lib.go" + commit, "lib has changed since lib/v0.1.0"},
 		"nothing new":            {"git tag lib/v0.1.0 && git tag " + product + "/v0.2.0 && touch note" + commit, "raise one"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := smallRepository(t)
 			s.run(t, test.change)
-			tags := s.run(t, "git tag")
+			tags := s.run(t, state)
 			r, err := openRepository(t.Context(), s.dir)
 			if err == nil {
 				err = release(t.Context(), r, io.Discard)
@@ -61,8 +62,8 @@ func TestReleaseIsRefused(t *testing.T) {
 				t.Fatal("released")
 			}
 			contains(t, err.Error(), test.want)
-			if after := s.run(t, "git tag"); after != tags {
-				t.Errorf("a refused release left the tags %q", after)
+			if after := s.run(t, state); after != tags {
+				t.Errorf("a refused release left %q", after)
 			}
 		})
 	}
@@ -83,18 +84,27 @@ func TestLibraryIsReleasedAlone(t *testing.T) {
 			t.Errorf("HEAD has the tags %q", tags)
 		}
 	}
+	contains(t, s.read(t, product+"/go.mod"), "lib v0.1.1\n")
+	must(t, checkPins(t.Context(), open(t, s), io.Discard))
 }
 
 func TestCheckPins(t *testing.T) {
-	s := smallRepository(t)
-	t.Chdir(s.dir)
-	must(t, run(t.Context(), []string{"check-pins"}, io.Discard))
-	s.run(t, "echo // >>lib/lib.go && git commit -qam change")
-	err := run(t.Context(), []string{"check-pins"}, io.Discard)
-	if err == nil {
-		t.Fatal("a stale pin was accepted")
+	for name, change := range map[string]string{
+		"changed code":      "echo // >>lib/lib.go && git commit -qam change",
+		"rewritten history": "git checkout -q --orphan other && git commit -qm squashed",
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := smallRepository(t)
+			t.Chdir(s.dir)
+			must(t, run(t.Context(), []string{"check-pins"}, io.Discard))
+			s.run(t, change)
+			err := run(t.Context(), []string{"check-pins"}, io.Discard)
+			if err == nil {
+				t.Fatal("a stale pin was accepted")
+			}
+			contains(t, err.Error(), "code of lib: run make pin")
+		})
 	}
-	contains(t, err.Error(), "code of lib: run make pin")
 }
 
 func TestPinIgnoresTestsAndDocs(t *testing.T) {

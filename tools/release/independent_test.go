@@ -1,0 +1,61 @@
+package main
+
+import (
+	"context"
+	"io"
+	"maps"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func withoutDist(context.Context, *repository, io.Writer) error { return nil }
+
+func TestStorageIsReleasedAndUpgradedAlone(t *testing.T) {
+	const storage, fixed = "kaas-storage", "v0.999.1"
+	clone := cloneOf(t, "--no-tags")
+	for range 2 { // the workflow repeats it
+		must(t, releaseWith(t.Context(), open(t, clone), withoutDist, t.Output()))
+	}
+	r := open(t, clone)
+	s := shell{dir: t.TempDir(), env: user(t, clone)}
+	s.run(t, "go mod init example.com/use && go get "+pathPrefix+product+"@"+r.versions[product])
+	want := ownModules(t, s)
+	for dir, version := range want {
+		if version != r.versions[dir] {
+			t.Errorf("the release selects %s %s", dir, version)
+		}
+	}
+
+	// The new library also knows a format level that the released broker lacks.
+	replace := func(name, pattern, with string) {
+		text := clone.read(t, name)
+		changed := regexp.MustCompile(pattern).ReplaceAllString(text, with)
+		if changed == text {
+			t.Fatalf("%s does not match %s", name, pattern)
+		}
+		clone.write(t, name, changed)
+	}
+	replace(storage+"/clusterdir/format.go", `(const latestLevel =|func MaxLevel\(\) Level \{ return) \w+`, "$1 Level(99)")
+	replace("versions.yaml", storage+`: v.*`, storage+": "+fixed)
+	replace(storage+"/CHANGELOG.md", `\A.*\n`, "$0\n## "+fixed+"\n\n- A fix.\n")
+	clone.run(t, "git commit -qam fix")
+	must(t, pin(t.Context(), open(t, clone), t.Output()))
+	must(t, release(t.Context(), open(t, clone), t.Output()))
+	must(t, checkPins(t.Context(), open(t, clone), t.Output()))
+	if tags := clone.run(t, "git tag --points-at HEAD"); tags != storage+"/"+fixed {
+		t.Fatalf("the fix has the tags %q", tags)
+	}
+	// As for go install, the program's go.sum must have the checksums of the real tags.
+	shell{dir: r.path(product), env: s.env}.run(t, "GOWORK=off go list -deps . >/dev/null")
+
+	s.run(t, "go get "+pathPrefix+storage+"@latest && go build -mod=mod -ldflags='-s -w' -o kaas "+pathPrefix+product)
+	if want[storage] = fixed; !maps.Equal(ownModules(t, s), want) {
+		t.Errorf("the upgrade selects %v, want %v", ownModules(t, s), want)
+	}
+	servesRecords(t, s.dir)
+	identity := s.read(t, "data/__cluster/cluster.json")
+	if contains(t, identity, `"level":`); strings.Contains(identity, `"level":99`) {
+		t.Errorf("the broker has taken the library's format level: %s", identity)
+	}
+}
