@@ -1,4 +1,4 @@
-# Everything that a contributor types. `make help` lists it.
+# Everything that a contributor types. `make help-all` lists it.
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 
@@ -22,7 +22,9 @@ TIMED   := scripts/timed.sh
 
 # The modules that `make test`, `make lint` and `make fuzz` check, for example MODULES=kaas-storage; all unless set.
 MODULES ?=
-# The suite that `make test` runs; `make help` lists them.
+# The targets that `make module` runs.
+CHECKS ?= check-modules lint-modules suite-unit suite-race fuzz
+# The suite that `make test` runs; `make help-all` lists them.
 SUITE ?= $(if $(RACE),race,unit)
 # Which of its tests run: quick, change, nightly or soak. See CONTRIBUTING.md.
 TIER ?= $(OLD_TIER)
@@ -103,7 +105,7 @@ precommit: check-tier tools ## Prepares a change: generates, formats, lints and 
 	@scripts/precommit.sh
 
 .PHONY: test
-test: check-tier suite-$(SUITE) ## Runs the quick unit tests; TIER=change adds slower ones, SUITE=NAME runs a suite below
+test: check-tier suite-$(SUITE) ## Runs the quick unit tests; TIER=change adds slower ones, SUITE=NAME runs another suite
 
 .PHONY: build
 build: ## Builds bin/kaas and bin/kaas-log
@@ -149,9 +151,16 @@ format: tools ## Formats all Go files
 clean: ## Removes what was built and installed here
 	rm -rf bin $(CACHE)
 
+LIST_TARGETS = awk -F ':.*\#\# ' '/^\#\#@/ {printf "%s%s\n", gap, substr($$0, 5); gap = "\n"} /^[a-z-]+:.*\#\# / {sub(/^suite-/, "", $$1); printf "  %-20s %s\n", $$1, $$2}' Makefile
+
 .PHONY: help
-help: ## Lists the targets
-	@awk -F ':.*## ' '/^##@/ {printf "%s%s\n", gap, substr($$0, 5); gap = "\n"} /^[a-z-]+:.*## / {sub(/^suite-/, "", $$1); printf "  %-20s %s\n", $$1, $$2}' Makefile
+help: ## Lists the targets for every day
+	@$(LIST_TARGETS) | sed -n '1,/^$$/p'
+	@echo 'make help-all lists all targets and test suites.'
+
+.PHONY: help-all
+help-all: ## Lists all targets and test suites
+	@$(LIST_TARGETS)
 
 ##@ Suites of `make test SUITE=NAME`
 
@@ -160,12 +169,18 @@ SUITES := $(shell sed -n 's/^suite-\([a-z-]*\):.* \#\# .*/\1/p' Makefile)
 
 suite-unit: dependencies ## The unit tests; MODULES=kaas-storage selects
 	scripts/each-module.sh $(if $(filter-out quick,$(TIER))$(MODULES),units,core) test
-	$(if $(filter kaas-broker,$(or $(MODULES),kaas-broker)),$(GO) test -run 'NothingIsLeftOut|Shrink' ./kaas-broker/tests/operations)
+	$(if $(filter kaas-broker,$(or $(filter off,$(GOWORK)),$(MODULES),kaas-broker)),$(GO) test -run 'NothingIsLeftOut|Shrink' ./kaas-broker/tests/operations)
 	$(if $(filter-out quick,$(TIER))$(MODULES),,@echo "TIER=change also tests whole brokers, the command line, and these modules:" $$(scripts/modules.sh large))
 
 suite-race: dependencies ## The unit tests with the race detector, which needs a C compiler
 	@scripts/dependencies.sh gcc=build-essential
 	scripts/each-module.sh $(if $(WHOLE),units,portable) race
+
+suite-portable: ## The storage backend of macOS, also on Linux; TIER=nightly adds the tutorial
+	TIER=$(if $(WHOLE),nightly,change) $(GO) test -tags kaas_portable -run 'Portable|^TestOS|OnDisk|Processes|ClaimRemoved|TestLock' \
+		./kaas-storage/vfs ./kaas-storage/internal/enginetest
+	$(if $(WHOLE),$(GO) build -tags kaas_portable -o bin/portable/ ./kaas-broker/cmd/kaas)
+	$(if $(WHOLE),KAAS_BIN=$(ROOT)/bin/portable/kaas $(GO) test -count 1 -run TestTutorialPage ./kaas-broker/tests/readme)
 
 # These tests often wait for timeouts, so more packages run than there are cores. upgrade waits
 # longest, and starts first.
@@ -266,6 +281,11 @@ $(SUITES:%=test-%): test-%: check-tier suite-% ;
 
 ##@ Other tests
 
+.PHONY: module
+module: check-tier ## Runs the CI job of MODULES=kaas-storage: builds, lints and tests it without the workspace
+	@[[ -n '$(MODULES)' ]] || { echo 'set MODULES to one or more of:' $$(scripts/modules.sh all) >&2; exit 2; }
+	GOWORK=off $(MAKE) --keep-going $(CHECKS)
+
 .PHONY: kafka-tools
 kafka-tools: check-tier kafka-jars build ## Runs Kafka's shell tools against bin/kaas or BOOTSTRAP=HOST:PORT; TOOL and KAFKA_VERSION select one
 	@status=0; for version in $(TOOL_VERSIONS); do \
@@ -328,6 +348,11 @@ bench-gluster: build ## Runs the short workloads of bench on GlusterFS, as root
 	@scripts/dependencies.sh java=default-jre-headless mvn=maven
 	cd kaas-broker/tests && GOWORK=auto go build -o ../../bin/bench ./bench
 	scripts/bench-gluster.sh $(BENCH)
+
+.PHONY: bench-log
+bench-log: ## Compares kaas-storage with raft-wal and tidwall/wal, and prints its README's table; 90 seconds
+	@$(GO) build -C rigs/logbench -o ../../bin/logbench .
+	@GOGC=100 bin/logbench -dir bin $(BENCH)
 
 .PHONY: bench-cluster
 bench-cluster: build client-suites ## Measures restarts, failover and throughput of three brokers of kaas and of Apache Kafka
@@ -455,7 +480,7 @@ check-pins: $(RELEASE) ## Fails if go install would build older code than that o
 	$(RELEASE) check-pins
 
 .PHONY: release
-release: $(RELEASE) ## Checks versions and changelogs, fills dist/ and creates the tags; pushes nothing
+release: $(RELEASE) ## Makes the modules require each other by tag, fills dist/ and creates the tags; pushes nothing
 	$(RELEASE) release
 
 .PHONY: fixtures

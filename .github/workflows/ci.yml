@@ -27,7 +27,7 @@ jobs:
         module: ${{ fromJSON(needs.modules.outputs.list) }}
     uses: ./.github/workflows/stages.yml
     with:
-      stages: lint unit race fuzz
+      stages: module
       modules: ${{ matrix.module }}
   repository:
     strategy:
@@ -35,6 +35,7 @@ jobs:
       matrix:
         include:
           - stages: static
+          - stages: portable
           - stages: simulation
           - stages: clients
           - stages: apache
