@@ -18,7 +18,7 @@ func sell(ctx context.Context, disk vfs.FS) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, log.Close(ctx)) }()
+	defer func() { err = errors.Join(err, log.Close(context.WithoutCancel(ctx))) }()
 	offset, err := log.Append(ctx, storage.Record{Value: []byte("two apples")})
 	if err != nil {
 		return err // the record may have been written all the same
@@ -42,6 +42,45 @@ func ExampleLog_Trim() {
 	// Output:
 	// 0: two apples
 	// 1: two apples
+}
+
+// sellOnce is the code of README.md.
+func sellOnce(ctx context.Context, log *storage.Log, seat string) error {
+	next, _ := log.Bounds()
+	for {
+		for event, err := range log.ReadContext(ctx, next) {
+			if err != nil {
+				return err
+			}
+			if string(event.Key) == seat {
+				return fmt.Errorf("seat %s is sold", seat)
+			}
+			next = event.Offset + 1
+		}
+		err := log.AppendAt(ctx, next, storage.Record{Key: []byte(seat), Value: []byte("sold")})
+		if !errors.Is(err, storage.ErrConflict) { // otherwise read what came first
+			return err
+		}
+	}
+}
+
+func ExampleLog_AppendAt() {
+	ctx := context.Background()
+	log, err := storage.OpenLog(ctx, vfs.NewMem(64<<20), "tickets")
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	defer log.Close(context.WithoutCancel(ctx))
+	results := make(chan error)
+	for range 2 {
+		go func() { results <- sellOnce(ctx, log, "12A") }()
+	}
+	fmt.Println(<-results)
+	fmt.Println(<-results)
+	// Unordered output:
+	// <nil>
+	// seat 12A is sold
 }
 
 // list is the code of README.md.
@@ -86,7 +125,7 @@ func ExampleLog_Snapshot() {
 		fmt.Println(err)
 		return
 	}
-	defer log.Close(ctx)
+	defer log.Close(context.WithoutCancel(ctx))
 	if _, err := log.Append(ctx, storage.Record{Value: []byte("two apples")}); err != nil {
 		fmt.Println(err)
 		return
@@ -108,7 +147,7 @@ func backUp(ctx context.Context, disk vfs.FS, log *storage.Log) error {
 	}
 	start, end := monday.Bounds()
 	fmt.Printf("the snapshot has the offsets from %d to %d\n", start, end)
-	return monday.Close(ctx)
+	return monday.Close(context.WithoutCancel(ctx))
 }
 
 func TestReadmeHasTheCodeThatRuns(t *testing.T) {
@@ -117,7 +156,7 @@ func TestReadmeHasTheCodeThatRuns(t *testing.T) {
 	if err := errors.Join(readmeErr, err); err != nil {
 		t.Fatal(err)
 	}
-	for _, function := range []string{"func sell(", "func list(", "func backUp("} {
+	for _, function := range []string{"func sell(", "func sellOnce(", "func list(", "func backUp("} {
 		_, code, _ := strings.Cut(string(readme), function)
 		code, _, found := strings.Cut(code, "```")
 		if !found || !strings.Contains(string(source), code) {
