@@ -2,6 +2,7 @@ package config
 
 import (
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/formats"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
@@ -142,7 +143,7 @@ var ownKeys = append([]Key{
 		"Lets the files' group read and write the data and read the keys, so that another user in that group can run the broker. The Helm chart sets it."),
 	served(keyMoveBytes, configdef.TypeLong, "0", static, configdef.AtLeast(0),
 		"Copy rate limit for each partition that moves to another volume. 0 means no limit. Two partitions move to a volume at a time."),
-	served(keyFormatLevel, configdef.TypeInt, "0", static, configdef.Between(0, int64(clusterdir.MaxLevel())),
+	served(keyFormatLevel, configdef.TypeInt, "0", static, configdef.Between(0, int64(formats.MaxLevel)),
 		"Format level to raise or lower the cluster to: 1 allows a rollback to releases without the journal, 2 allows the journal, 3 also the consumer group protocol, the second transaction protocol and group settings, 4 also mirrors, tiered storage and share groups, and 5 also streams groups. With 0, a new directory starts at the highest level, and kaas format-level changes it."),
 	served(keyJournal, configdef.TypeBoolean, "true", static, nil,
 		"Commits small appends to many partitions with one write to a journal. It needs format level 2 or higher."),
