@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 	raftwal "github.com/hashicorp/raft-wal"
+	"github.com/hashicorp/raft-wal/metadb"
 	tidwall "github.com/tidwall/wal"
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
@@ -73,17 +74,19 @@ func (l kaasLog) close(ctx context.Context) error {
 // The other libraries take consecutive indexes from their caller, which therefore needs a mutex.
 type raftLog struct {
 	log  *raftwal.WAL
+	meta *metadb.BoltMetaDB // WAL.Close leaves it locked
 	mu   sync.Mutex
 	last uint64
 }
 
 func openRaft(_ context.Context, dir string) (appendLog, error) {
-	log, err := raftwal.Open(dir)
+	meta := new(metadb.BoltMetaDB)
+	log, err := raftwal.Open(dir, raftwal.WithMetaStore(meta))
 	if err != nil {
 		return nil, err
 	}
 	last, err := log.LastIndex()
-	return &raftLog{log: log, last: last}, err
+	return &raftLog{log: log, meta: meta, last: last}, err
 }
 
 func (l *raftLog) add(_ context.Context, value []byte, count int) error {
@@ -104,7 +107,8 @@ func (l *raftLog) get(_ context.Context, offset int64) ([]byte, error) {
 }
 
 func (l *raftLog) scan(ctx context.Context) (int, error) { return getEach(ctx, l, l.last) }
-func (l *raftLog) close(context.Context) error           { return l.log.Close() }
+
+func (l *raftLog) close(context.Context) error { return errors.Join(l.log.Close(), l.meta.Close()) }
 
 type tidwallLog struct {
 	log   *tidwall.Log
