@@ -1,6 +1,7 @@
 package command
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -58,6 +59,17 @@ func TestGroupAccess(t *testing.T) {
 	produce(t, newClient(t, shared.address), "payments", "two")
 	shared.stop(t)
 	checkModes(t, dir, 0o770, 0o660, 0o640)
+
+	marker := filepath.Join(dir, fmt.Sprint(".kaas-shared.1.", os.Geteuid()))
+	if _, err := os.Stat(marker); err != nil {
+		t.Errorf("the next start would walk the volume again: %v", err)
+	}
+	private = start(t, member...)
+	produce(t, newClient(t, private.address), "orders", "three")
+	private.stop(t)
+	if _, err := os.Stat(marker); err == nil {
+		t.Error("the new private files would never be shared")
+	}
 }
 
 func TestAnotherUserOfTheGroup(t *testing.T) {

@@ -20,18 +20,19 @@ const SnapshotsDir = ".kaas-snapshots"
 
 // ShareVolume gives the group access to the private files that this user has created on a volume,
 // and returns their number. Files that are not kaas's stay as they are. The error is the first of
-// the failures; it does not stop the rest.
+// the failures; it does not stop the rest. After one complete walk by a broker, it reads only the
+// volume's root.
 //
-// Atomic? Each chmod is. Repeatable? Yes, and every start repeats it, because an older release may
-// have run since. Other writers? They only create and remove files, and a mode changes no content.
-// Names again? A new file of the same name gets the mode that it should have anyway.
-func ShareVolume(ctx context.Context, dir string) (changed int, err error) {
-	return share(ctx, dir, isOnVolume)
+// Atomic? Each chmod is. Repeatable? Yes. Other writers? They only create and remove files, and a
+// mode changes no content. Names again? A new file of the same name gets the mode that it should
+// have anyway.
+func ShareVolume(ctx context.Context, dir string, node int32) (changed int, err error) {
+	return shareOnce(ctx, dir, node, isOnVolume)
 }
 
 // ShareClusterDir is ShareVolume for a cluster directory outside the data directory.
-func ShareClusterDir(ctx context.Context, dir string) (changed int, err error) {
-	return share(ctx, dir, func(_ fs.FS, entry fs.DirEntry) bool {
+func ShareClusterDir(ctx context.Context, dir string, node int32) (changed int, err error) {
+	return shareOnce(ctx, dir, node, func(_ fs.FS, entry fs.DirEntry) bool {
 		name := entry.Name()
 		if entry.IsDir() {
 			return !isForeign(name)
@@ -58,18 +59,13 @@ func isOnVolume(root fs.FS, entry fs.DirEntry) bool {
 	return err == nil && !slices.ContainsFunc(ids, func(id fs.DirEntry) bool { return uuid.Validate(id.Name()) != nil })
 }
 
-func share(ctx context.Context, dir string, isOurs func(fs.FS, fs.DirEntry) bool) (changed int, failure error) {
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		return 0, err
-	}
-	defer root.Close()
+func share(ctx context.Context, root *os.Root, isOurs func(fs.FS, fs.DirEntry) bool) (changed int, failure error) {
 	note := func(err error) {
 		if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ESTALE) { // removed by a broker
 			failure = cmp.Or(failure, err)
 		}
 	}
-	err = fs.WalkDir(root.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
+	err := fs.WalkDir(root.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			note(err)
@@ -89,24 +85,28 @@ func share(ctx context.Context, dir string, isOurs func(fs.FS, fs.DirEntry) bool
 	return changed, cmp.Or(err, failure)
 }
 
-// shareEntry changes only the modes that a broker without group access gives.
 func shareEntry(root *os.Root, name string, entry fs.DirEntry) (changed bool, err error) {
-	info, err := entry.Info()
-	if err != nil {
+	mode, err := modeToShare(entry)
+	if mode == 0 {
 		return false, err
-	}
-	if uid, _ := Owner(info); uid != os.Geteuid() {
-		return false, nil
-	}
-	var mode fs.FileMode
-	switch {
-	case info.IsDir() && info.Mode().Perm() == privateDir:
-		mode = info.Mode() | sharedDir // keeps the setgid bit of fsGroup
-	case info.Mode() == privateFile:
-		mode = sharedMode(entry.Name())
-	default:
-		return false, nil
 	}
 	err = root.Chmod(name, mode)
 	return err == nil, err
+}
+
+// modeToShare is 0 unless the entry is this user's, with a mode that a broker without group access
+// gives.
+func modeToShare(entry fs.DirEntry) (fs.FileMode, error) {
+	info, err := entry.Info()
+	if err != nil {
+		return 0, err
+	}
+	switch uid, _ := Owner(info); {
+	case uid != os.Geteuid():
+	case info.IsDir() && info.Mode().Perm() == privateDir:
+		return info.Mode() | sharedDir, nil // keeps the setgid bit of fsGroup
+	case info.Mode() == privateFile:
+		return sharedMode(entry.Name()), nil
+	}
+	return 0, nil
 }

@@ -39,7 +39,7 @@ func TestOnlyOwnFilesAreShared(t *testing.T) {
 	want["orders"], want["tls"] = fs.ModeDir|fs.ModeSetgid|0o770, fs.ModeDir|0o700
 	want[".kaas-snapshots"], want[".kaas-snapshots/a"] = fs.ModeDir|0o770, fs.ModeDir|0o700
 
-	if changed, err := filemodes.ShareVolume(t.Context(), dir); err != nil || changed == 0 {
+	if changed, err := filemodes.ShareVolume(t.Context(), dir, 1); err != nil || changed == 0 {
 		t.Fatalf("changed %d: %v", changed, err)
 	}
 	for name, mode := range want {
@@ -51,7 +51,7 @@ func TestOnlyOwnFilesAreShared(t *testing.T) {
 			t.Errorf("%s has mode %v, want %v", name, info.Mode(), mode)
 		}
 	}
-	if changed, err := filemodes.ShareVolume(t.Context(), dir); err != nil || changed != 0 {
+	if changed, err := filemodes.ShareVolume(t.Context(), dir, 1); err != nil || changed != 0 {
 		t.Errorf("the second time changed %d: %v", changed, err)
 	}
 }

@@ -20,11 +20,16 @@ func fileModes(c *config.Config) vfs.Modes {
 	return vfs.Modes{}
 }
 
-// shareFiles gives the group access to the files that were created without it. Nothing waits for
-// that, not even the end of the broker: a volume may hang.
+// shareFiles gives the group access to the files that were created without it, or notes that this
+// process creates such files. Nothing waits for that, not even the end of the broker: a volume may
+// hang.
 func (o Options) shareFiles(ctx context.Context) error {
-	share := func(dir string, walk func(context.Context, string) (int, error)) {
-		changed, err := walk(ctx, dir)
+	share := func(dir string, walk func(context.Context, string, int32) (int, error)) {
+		if !o.Config.Storage.GroupAccess {
+			_ = filemodes.Unmark(dir, o.Config.BrokerID) // a volume that refuses this takes no files either
+			return
+		}
+		changed, err := walk(ctx, dir, o.Config.BrokerID)
 		switch {
 		case ctx.Err() != nil:
 		case err != nil:

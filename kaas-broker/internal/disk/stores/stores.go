@@ -206,7 +206,7 @@ func (s *Stores) Online() []*storage.Volume {
 func (s *Stores) Start() map[string]func(context.Context) error {
 	s.fileSystems.mounts.beginLogging()
 	tasks := map[string]func(context.Context) error{"volumes": s.Volumes.Run}
-	if c := s.options.Config; c.Mode != config.ModeDev && c.Storage.GroupAccess && s.options.Memory == nil {
+	if c := s.options.Config; c.Mode != config.ModeDev && s.options.Memory == nil {
 		tasks["file modes"] = s.options.shareFiles
 	}
 	return tasks
