@@ -24,7 +24,7 @@ const publishedManual = "https://example.com/acme/kaas/blob/main/docs"
 // TestReleaseOfACleanClone copies dist/ to KAAS_DIST, if that is set, for
 // scripts/test-packaged-chart.sh.
 func TestReleaseOfACleanClone(t *testing.T) {
-	clone := cloneOf(t, "--no-tags")
+	clone := unreleasedCopy(t)
 	publishFrom(t, "REPOSITORY_URL=https://example.com/acme/kaas REGISTRY=localhost/acme")
 	clone.run(t, "make release")
 	contains(t, clone.run(t, "tar -xzOf dist/kaas-*.tgz kaas/values.yaml"), "repository: localhost/acme/kaas", publishedManual)

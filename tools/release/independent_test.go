@@ -11,12 +11,31 @@ import (
 
 func withoutDist(context.Context, *repository, io.Writer) error { return nil }
 
+func TestProgramHasTheChecksumsOfItsTags(t *testing.T) {
+	const script = "scripts/local-origin.sh"
+	s := smallRepository(t)
+	s.write(t, script, shell{dir: "../.."}.read(t, script))
+	s.write(t, product+"/main.go", "package main\nimport _ \""+pathPrefix+"lib\"\nfunc main() {}\n")
+	s.run(t, "chmod +x "+script+" && touch "+product+"/go.{work,sum} && git add . && git commit -qm program")
+	releaseAfter := func(change string) (head string) {
+		s.run(t, change)
+		must(t, releaseWith(t.Context(), open(t, s), withoutDist, io.Discard))
+		env, err := localOrigin(t.Context(), s.dir, t.TempDir())
+		must(t, err)
+		contains(t, shell{dir: s.dir, env: env}.run(t, "GOWORK=off go list -C "+product+" -deps -f '{{.Module}}'"), "lib v0.1.0\n")
+		return s.run(t, "git rev-parse HEAD")
+	}
+	// The workflow may have only the program's tag.
+	if first := releaseAfter("true"); first != releaseAfter("git tag -d lib/v0.1.0") {
+		t.Error("the repetition has made a commit")
+	}
+	releaseAfter("git tag | xargs git tag -d && echo // >>lib/lib.go && git commit -qam 'before the push'")
+}
+
 func TestStorageIsReleasedAndUpgradedAlone(t *testing.T) {
 	const storage, fixed = "kaas-storage", "v0.999.1"
-	clone := cloneOf(t, "--no-tags")
-	for range 2 { // the workflow repeats it
-		must(t, releaseWith(t.Context(), open(t, clone), withoutDist, t.Output()))
-	}
+	clone := unreleasedCopy(t)
+	must(t, releaseWith(t.Context(), open(t, clone), withoutDist, t.Output()))
 	r := open(t, clone)
 	s := shell{dir: t.TempDir(), env: user(t, clone)}
 	s.run(t, "go mod init example.com/use && go get "+pathPrefix+product+"@"+r.versions[product])
@@ -40,14 +59,11 @@ func TestStorageIsReleasedAndUpgradedAlone(t *testing.T) {
 	replace("versions.yaml", storage+`: v.*`, storage+": "+fixed)
 	replace(storage+"/CHANGELOG.md", `\A.*\n`, "$0\n## "+fixed+"\n\n- A fix.\n")
 	clone.run(t, "git commit -qam fix")
-	must(t, pin(t.Context(), open(t, clone), t.Output()))
 	must(t, release(t.Context(), open(t, clone), t.Output()))
 	must(t, checkPins(t.Context(), open(t, clone), t.Output()))
 	if tags := clone.run(t, "git tag --points-at HEAD"); tags != storage+"/"+fixed {
 		t.Fatalf("the fix has the tags %q", tags)
 	}
-	// As for go install, the program's go.sum must have the checksums of the real tags.
-	shell{dir: r.path(product), env: s.env}.run(t, "GOWORK=off go list -deps . >/dev/null")
 
 	s.run(t, "go get "+pathPrefix+storage+"@latest && go build -mod=mod -ldflags='-s -w' -o kaas "+pathPrefix+product)
 	if want[storage] = fixed; !maps.Equal(ownModules(t, s), want) {

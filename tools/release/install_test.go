@@ -14,20 +14,26 @@ import (
 // cloneHead clones HEAD of this repository. It moves the pins in the clone, so that a change passes
 // without `make pin`.
 func cloneHead(t *testing.T) shell {
-	s := cloneOf(t, "--tags") // a pinned commit may require them
+	// With its tags, because a pinned commit may require them.
+	s := newRepository(t, "git fetch -q --tags %q HEAD && git checkout -q -B main FETCH_HEAD")
 	must(t, pin(t.Context(), open(t, s), t.Output()))
 	return s
 }
 
-// cloneOf clones HEAD with --tags or --no-tags.
-func cloneOf(t *testing.T, tags string) shell {
+// unreleasedCopy has the files of HEAD, without its history and its tags.
+func unreleasedCopy(t *testing.T) shell {
+	return newRepository(t, "git -C %q archive HEAD | tar -x && git add -f . && git commit -qm first")
+}
+
+// newRepository runs a script in an empty repository. Its one verb gets the root of this one.
+func newRepository(t *testing.T, fill string) shell {
 	if testing.Short() {
 		t.Skip("compiles every module")
 	}
 	useOwnGitIdentity(t)
 	s := shell{dir: t.TempDir()}
 	root := shell{dir: "."}.run(t, "git rev-parse --show-toplevel")
-	s.run(t, fmt.Sprintf("git init -q && git fetch -q %s %q HEAD && git checkout -q -B main FETCH_HEAD", tags, root))
+	s.run(t, "git init -q -b main && "+fmt.Sprintf(fill, root))
 	return s
 }
 
