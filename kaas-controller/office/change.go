@@ -42,7 +42,7 @@ func (o *Office) difference(a *assignment.Assignment, all []table) change {
 		b := o.brokers[id]
 		if _, known := a.Broker(id); known || b.leads() {
 			b.Failures, b.Quarantines = b.backoff.count, 0
-			brokers = append(brokers, b.Broker)
+			brokers = append(brokers, b.entry())
 		}
 	}
 	if !slices.EqualFunc(a.Brokers, brokers, sameBroker) {

@@ -25,14 +25,14 @@ func hasSettled(row assignment.Broker) bool {
 	return row.State == assignment.Alive && row.Standby == ""
 }
 
-// markSettling records the wait of a broker whose session has ended right after its first report.
-// Without a standby reason, the next controller would take it as settled.
-func (o *Office) markSettling() {
-	for _, b := range o.brokers {
-		if !b.available() && b.settling() && hasSettled(b.Broker) {
-			b.Standby, o.changed = assignment.Settling, true
-		}
+// entry is the broker as the assignment shows it. A new process counts as settling until it has
+// reported otherwise, or the next controller would take it as settled.
+func (b *broker) entry() assignment.Broker {
+	row := b.Broker
+	if hasSettled(row) && !b.settled && (!b.reported || b.settling()) {
+		row.Standby = assignment.Settling
 	}
+	return row
 }
 
 // endSettling ends the wait of all settling brokers in one step, once they must lead. Otherwise the

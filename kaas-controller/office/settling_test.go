@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 func TestSettlingBrokersLeadTogetherOnceTheyMust(t *testing.T) {
@@ -64,5 +65,20 @@ func TestBrokerSettlesIfItsFirstSessionEndsAtOnce(t *testing.T) {
 		time.Sleep(100 * time.Millisecond)
 		f.failOver()
 		f.expectNoMoves(30 * time.Second)
+	})
+}
+
+func TestUnfencedReplacementSettlesIfTheControllerStopsBeforeItsReport(t *testing.T) {
+	playFleet(t, "aaa", func(t *testing.T, f *fleet) {
+		replacement := f.start(2, "a")
+		replacement.Standby, replacement.incarnation = assignment.Settling, 7
+		if _, err := f.office.Join(office.Hello{Node: 2, Incarnation: 7, Rack: "a"}); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(100 * time.Millisecond)
+		f.failOver()
+		f.run(10 * time.Second)
+		f.create(1, 12, "")
+		f.expectAfter(10*time.Second, 6, 6, 0)
 	})
 }

@@ -91,7 +91,6 @@ func (o *Office) eligible(volume string) (ids []int32) {
 
 // updateStandbys decides which brokers are standbys. One that is not available keeps its reason.
 func (o *Office) updateStandbys(now time.Time) {
-	o.markSettling()
 	o.endSettling(now)
 	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(o.brokers)), func(id int32) bool { return !o.brokers[id].available() })
 	suspects, needed := findSuspects(o.evidenceOf(ids, now)), o.needsStandbys()
