@@ -86,3 +86,20 @@ func TestSlowSyncsOfPartitionsMakeAVolumeSlow(t *testing.T) {
 		}
 	}
 }
+
+func TestLatencyOfAThrottledProbeDoesNotAddToItsWaits(t *testing.T) {
+	for latency, adds := range map[time.Duration]bool{90 * time.Millisecond: false, 110 * time.Millisecond: true} {
+		synctest.Test(t, func(t *testing.T) {
+			var h fitness.History
+			var steady office.Probe
+			for range 7 {
+				steady = write(&h, latency, nil)
+			}
+			h.Waited(2 * time.Second)
+			h.Waited(0)
+			if lost := write(&h, latency, nil).Lost; (lost > steady.Lost) != adds {
+				t.Errorf("writes of %v lose %v, and with one pause %v", latency, steady.Lost, lost)
+			}
+		})
+	}
+}
