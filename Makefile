@@ -507,6 +507,12 @@ dependencies: ## Installs what the unit tests need, or names it
 client-suites: python-clients $(NODE)/.complete $(JAVA)/.complete $(WATCH) ## Installs the clients that the clients suite runs
 	@scripts/dependencies.sh go=golang git=git kcat=kcat restic=restic curl=curl jq=jq ss=iproute2 setpriv=util-linux chromium=chromium java=default-jre-headless mvn=maven
 
+.PHONY: canary-clients
+canary-clients: python-clients ## Installs the further clients of the failover benchmarks, which need Node.js 22.22
+	@scripts/venv.sh .cache/clients/canary-python <kaas-broker/tests/internal/canary/testdata/requirements.txt
+	mkdir -p .cache/clients/canary-node && cp kaas-broker/tests/internal/canary/testdata/package.json .cache/clients/canary-node/
+	cd .cache/clients/canary-node && npm install --silent --no-audit --no-fund --no-package-lock
+
 .PHONY: kubernetes-rig
 kubernetes-rig: ## Installs the programs that the kubernetes suite runs
 	@scripts/test-kubernetes.sh build

@@ -1,9 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -14,37 +16,58 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/canary"
 )
 
-// The workloads in which a broker of an old cluster is killed, frozen or restarted while
+// The workloads in which a broker of an old cluster is drained, killed, frozen or restarted while
 // applications run. kaas is on the filer, and Apache Kafka, which needs replicas for a failover, on
 // the local disk.
 const (
-	workCrash       = "crash"
-	workCreateIdle  = "crash-create"
-	workCrashIdle   = "crash-idle"
-	workCrashFrozen = "crash-frozen"
-	workRestart     = "restart"
+	workCrash               = "crash"
+	workCreateIdle          = "crash-create"
+	workCrashIdle           = "crash-idle"
+	workCrashFrozen         = "crash-frozen"
+	workRestart             = "restart"
+	workCrashController     = "crash-controller"
+	workCrashControllerIdle = "crash-controller-idle"
+	workDrain               = "drain"
+	workDrainSlow           = "drain-slow"
 
 	busyPartitions = 30
 	busyRate       = 300
-	crashIdleTopic = "idle"
+	crashIdleTopic = canary.IdleTopic
+	// failoverKafka is the Apache Kafka of these workloads.
+	failoverKafka = "4.4.0"
 )
+
+// partitionsEach keeps the busy partitions of many clients near those of three.
+func partitionsEach(clients int) int {
+	return min(busyPartitions, clusterSize*max(2, busyPartitions/max(clients, 1)))
+}
 
 func crashStages(filer []string) []stage {
 	return []stage{
 		{clusterSize, filer, []workload{
-			{name: workCrash, title: "one of three brokers killed, 30 partitions and 300 records/s for each client", run: runCrash},
+			{name: workDrain, title: "one broker's leaderships move away and back, under the load of `crash`", run: runDrain},
+			{name: workCrash, title: "one of three brokers killed, up to 30 partitions with 10 records/s each for each client", run: runCrash},
+			{name: workCrashController, title: "`crash` of the active controller", run: runCrash},
 			{name: workRestart, title: "a rolling restart under the load of `crash`", run: runRestart},
 		}},
 		{clusterSize, filer, []workload{
 			{name: workCreateIdle, title: "a new topic of idle partitions, until each has 1 kB", run: runCreateIdle},
 			{name: workCrashIdle, title: "`crash`, 15 s after each of those partitions got a second record", run: runCrashIdle},
+			{name: workCrashControllerIdle, title: "`crash-idle` of the active controller", run: runCrashIdle},
 		}},
 		{clusterSize, filer, []workload{{name: workCrashFrozen, title: "`crash`, but the broker is frozen", run: runCrashFrozen}}},
+		{clusterSize, []string{"-profile", "slow", "-passthrough"}, []workload{
+			{name: workDrainSlow, title: "`drain` with writes of 100 ms", run: runDrain, kaasOnly: true},
+		}},
 	}
 }
 
 func stopsBrokers(workload string) bool {
-	return strings.HasPrefix(workload, workCrash) || workload == workRestart
+	return strings.HasPrefix(workload, workCrash) || isPlanned(workload)
+}
+
+func isPlanned(workload string) bool {
+	return workload == workRestart || workload == workDrain || workload == workDrainSlow
 }
 
 func runCreateIdle(ctx context.Context, b *testbed, m *measurement) error {
@@ -91,34 +114,39 @@ func runCrashIdle(ctx context.Context, b *testbed, m *measurement) error {
 	return runCrash(ctx, b, m)
 }
 
-// runRestart first starts the broker that a crash has killed.
 func runRestart(ctx context.Context, b *testbed, m *measurement) error {
+	return b.plannedChange(ctx, m, (*restartRun).restartEach)
+}
+
+func runDrain(ctx context.Context, b *testbed, m *measurement) error {
+	return b.plannedChange(ctx, m, (*restartRun).moveAwayAndBack)
+}
+
+func (b *testbed) plannedChange(ctx context.Context, m *measurement, change func(*restartRun, context.Context) error) error {
 	run, err := b.useApplications(ctx)
-	for _, s := range b.cluster.brokers {
-		if err == nil && !s.running {
-			err = errors.Join(s.launch(), run.rebalanced(ctx))
-		}
-	}
 	if err == nil {
 		_, err = run.observe(ctx) // only the waits from here on count
 	}
 	if err != nil {
 		return err
 	}
-	m.Partitions = busyPartitions * len(run.topics)
-	if err := b.measure(ctx, m, func() error { return run.restartEach(ctx) }); err != nil {
+	m.Partitions = partitionsEach(len(run.topics)) * len(run.topics)
+	if err := b.measure(ctx, m, func() error { return change(run, ctx) }); err != nil {
 		return err
 	}
 	return b.noteWaits(ctx, m, syscall.SIGTERM)
 }
 
-// useApplications starts the clients, unless an earlier workload has.
+// useApplications starts the clients. If an earlier workload has, it starts the broker that was
+// killed instead.
 func (b *testbed) useApplications(ctx context.Context) (*restartRun, error) {
 	if b.applications != nil {
-		return b.applications, nil
+		return b.applications, b.applications.revive(ctx)
 	}
 	b.applications = &restartRun{clusterRun: clusterRun{cluster: b.cluster, topics: b.flags.clients}}
-	err := b.applications.start(ctx, canary.Options{Root: b.flags.root, Partitions: busyPartitions, Interval: time.Second * busyPartitions / busyRate})
+	err := b.applications.start(ctx, canary.Options{
+		Root: b.flags.root, Partitions: partitionsEach(len(b.flags.clients)), Interval: time.Second * busyPartitions / busyRate,
+	})
 	if err == nil {
 		_, err = b.applications.observe(ctx) // the clients' start does not count
 	}
@@ -146,23 +174,30 @@ func (b *testbed) noteWaits(ctx context.Context, m *measurement, signal syscall.
 	observations, err := b.applications.observe(ctx)
 	m.Waits = map[string]longestWaits{}
 	for i, observed := range observations {
-		m.Waits[b.flags.clients[i]] = longestWaits{observed.Acknowledged.Seconds(), observed.Read.Seconds(), len(observed.Errors)}
+		client, first := b.flags.clients[i], cmp.Or(observed.Errors...)
+		m.Waits[client] = longestWaits{observed.Acknowledged.Seconds(), observed.Read.Seconds(), len(observed.Errors), first}
+		b.sayf("    %s: acknowledged %v, read %v, %d errors", client, observed.Acknowledged, observed.Read, len(observed.Errors))
+		for _, kind := range []string{"unsent", "failed", "acked", "read"} {
+			if at := slices.IndexFunc(observed.Errors, func(line string) bool { return strings.HasPrefix(line, kind) }); at >= 0 {
+				b.sayf("      %s", observed.Errors[at])
+			}
+		}
 		// A consumer whose coordinator is frozen may lose its session, and read records again.
-		if len(observed.Errors) > 0 && signal != syscall.SIGSTOP {
-			err = errors.Join(err, fmt.Errorf("%s: %d errors, the first: %s", b.flags.clients[i], len(observed.Errors), observed.Errors[0]))
+		if first != "" && signal != syscall.SIGSTOP && !b.kind.kafka && !slices.Contains(canary.OtherLibraries(), client) {
+			err = errors.Join(err, fmt.Errorf("%s: %d errors, the first: %s", client, len(observed.Errors), first))
 		}
 	}
 	return err
 }
 
-// failUnderLoad kills or freezes a broker that is not the controller. The file calls of the load,
+// failUnderLoad kills or freezes the workload's broker. The file calls of the load,
 // which it measures before, do not count for the failover.
 func (b *testbed) failUnderLoad(ctx context.Context, run *restartRun, m *measurement, signal syscall.Signal) error {
 	var load measurement
 	if err := errors.Join(sleep(ctx, b.flags.duration), b.measure(ctx, &load, func() error { return sleep(ctx, b.flags.duration/2) })); err != nil {
 		return err
 	}
-	victim, err := run.victim(false)
+	victim, err := run.victim(strings.HasPrefix(m.Workload, workCrashController))
 	if err != nil {
 		return err
 	}
@@ -199,24 +234,29 @@ func (s *server) awaitServed(ctx context.Context, victim int) error {
 	}
 }
 
-// unserved counts the partitions that have the victim as their leader, or none. It asks for all
-// topics, because kaas would take a named one over sooner.
+// unserved counts the partitions that have the victim as their leader, or none. Metadata would name
+// the next leader too early.
 func (s *server) unserved(victim int) (count int, err error) {
 	err = s.try(func(w *wire) error {
-		request := kmsg.NewPtrMetadataRequest()
-		request.Version = metadataVersion
-		response, err := w.ask(request)
-		if err != nil {
-			return err
-		}
-		for _, topic := range response.(*kmsg.MetadataResponse).Topics {
-			for _, p := range topic.Partitions {
-				if p.ErrorCode != 0 || int(p.Leader) == victim {
-					count++
+		request := kmsg.NewPtrDescribeTopicPartitionsRequest()
+		for {
+			response, err := w.ask(request)
+			if err != nil {
+				return err
+			}
+			page := response.(*kmsg.DescribeTopicPartitionsResponse)
+			for _, topic := range page.Topics {
+				for _, p := range topic.Partitions {
+					if p.LeaderID < 0 || int(p.LeaderID) == victim {
+						count++
+					}
 				}
 			}
+			if page.NextCursor == nil {
+				return nil
+			}
+			request.Cursor = &kmsg.DescribeTopicPartitionsRequestCursor{Topic: page.NextCursor.Topic, Partition: page.NextCursor.Partition}
 		}
-		return nil
 	})
 	return count, err
 }
@@ -226,6 +266,7 @@ type longestWaits struct {
 	Acknowledgment float64 `json:"acknowledgment"`
 	Consumer       float64 `json:"consumer"`
 	Errors         int     `json:"errors,omitempty"` // including records that were read again
+	FirstError     string  `json:"first_error,omitempty"`
 }
 
 func producerWait(client string) figure {
@@ -234,6 +275,10 @@ func producerWait(client string) figure {
 
 func consumerWait(client string) figure {
 	return func(m *measurement) float64 { return m.Waits[client].Consumer }
+}
+
+func clientErrors(client string) figure {
+	return func(m *measurement) float64 { return float64(m.Waits[client].Errors) }
 }
 
 func callsPerPartition(m *measurement) float64 {
@@ -246,17 +291,14 @@ func crashFigures(workload string) []titledFigure {
 		figures[0].title = "until every partition has its records, s"
 		return figures
 	}
-	if workload == workRestart {
+	if isPlanned(workload) {
 		figures = nil // its time and calls are mostly those of the pauses
 	}
-	for _, client := range canary.Libraries() {
+	for _, client := range canary.Clients() {
 		figures = append(figures,
 			titledFigure{client + ", longest wait for an acknowledgment, s", producerWait(client)},
-			titledFigure{client + ", longest wait of a consumer, s", consumerWait(client)})
-		if workload == workCrashFrozen {
-			failures := func(m *measurement) float64 { return float64(m.Waits[client].Errors) }
-			figures = append(figures, titledFigure{client + ", errors and repeated records", failures})
-		}
+			titledFigure{client + ", longest wait of a consumer, s", consumerWait(client)},
+			titledFigure{client + ", errors and repeated records", clientErrors(client)})
 	}
 	return figures
 }

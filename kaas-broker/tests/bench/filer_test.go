@@ -18,7 +18,7 @@ func TestFilerPlan(t *testing.T) {
 		"-filer -works failover":                                          "kaas failover",
 		"-filer -works local -contestants kaas-direct":                    "kaas-direct local",
 		"-filer -works crash -contestants kaas,kafka-cache -clients java": "kaas crash; kafka-cache crash",
-		"-filer -clients sarama":                                          `invalid value "sarama" for flag -clients`,
+		"-filer -clients pulsar":                                          `invalid value "pulsar" for flag -clients`,
 		"-filer -works slow":                                              "-works slow: choose from one, many",
 		"-filer -contestants pulsar":                                      "-contestants pulsar: choose from kaas,",
 		"-filer -works idle -contestants kaas-interval":                   "none of these",

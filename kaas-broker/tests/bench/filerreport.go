@@ -66,6 +66,11 @@ func (r *filerReport) markdown() string {
 	if slices.ContainsFunc(r.Measurements, func(m *measurement) bool { return m.Overload != nil }) {
 		text += "\n## A saturated file server\n\n" + r.overloadTable().String()
 	}
+	for _, other := range []string{nameBaseline, nameKafkaCache} {
+		if slices.ContainsFunc(r.Measurements, func(m *measurement) bool { return m.Server == other && stopsBrokers(m.Workload) }) {
+			text += "\n## Longest waits in seconds, with " + other + " in parentheses\n\n" + r.waitsTable(nameKaas, other).String()
+		}
+	}
 	if len(r.Failures) > 0 {
 		text += "\n## What failed\n\n- " + strings.Join(r.Failures, "\n- ") + "\n"
 	}
@@ -107,12 +112,13 @@ type titledFigure struct {
 }
 
 func comparedFigures(workload string) []titledFigure {
+	if stopsBrokers(workload) {
+		return crashFigures(workload)
+	}
 	calls := titledFigure{"calls/s", (*measurement).callsPerSecond}
 	switch workload {
 	case workCreate, workFailover, workFailoverBusy:
 		return []titledFigure{{"s", seconds}, {"calls", func(m *measurement) float64 { return float64(m.Calls["all"]) }}}
-	case workCrash, workCreateIdle, workCrashIdle, workCrashFrozen, workRestart:
-		return crashFigures(workload)
 	case workJava:
 		return []titledFigure{{"floor, ms", floor}, {"records/s", recordsPerSecond}, {"share of the limit", shareOfLimit}, calls}
 	case workClusterProduce, workClusterProduce + tlsSuffix, workClusterConsume, workClusterConsume + tlsSuffix:
@@ -237,10 +243,11 @@ func (r *filerReport) method() string {
   records are counted by the consumer, after the warm-up.
 - In a failover the killed broker is not the controller. %d of its partitions get requests, and the
   slowest counts. All are led again when the health endpoints of the other brokers say so.
-- In the ~crash~ workloads Apache Kafka is on the local disk, with three replicas. Each client has its
+- In the ~crash~ workloads Apache Kafka `+failoverKafka+` is on the local disk, with three replicas. Each client has its
   library's default backoffs, and a classic consumer group. All of ~-clients~ run at once. A partition
-  is served when Metadata names its new leader. The calls exclude those of the clients' load.
-- Those workloads and ~restart~ run on an old cluster, which README.md describes. ~kaas-young~ starts
+  is served when DescribeTopicPartitions names its new leader.
+  The calls exclude those of the clients' load.
+- Those workloads, ~drain~ and ~restart~ run on an old cluster, which README.md describes. ~kaas-young~ starts
   empty, and ~kaas-10x~ has ten times the scale. Apache Kafka gets only the segments.
 - ~saturate~ has no consumer, and a linger of %v. Its latency is mostly the wait in the producers'
   buffers of %d records each. Its throughput includes the filer's processor cost.

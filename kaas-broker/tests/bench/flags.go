@@ -128,8 +128,9 @@ func (f *flags) defineFilerFlags(set *flag.FlagSet) {
 	set.Float64Var(&f.speed, "speed", 0, "`MB/s` of the file server with -busy and in overloads; loads and data grow with it (default: 20, or the workload's)")
 	set.Float64Var(&f.size, "size", 1, "`FACTOR` for the data that -busy and overloads start with")
 	f.clients = canary.Libraries()
-	set.Func("clients", "with -filer, the `LIST` of clients in the crash workloads (default "+strings.Join(f.clients, ",")+")", func(list string) (err error) {
-		f.clients, err = selected("-clients", list, canary.Libraries(), func(name string) string { return name })
+	set.Func("clients", "with -filer, the `LIST` of clients in crashes, drains and restarts; all is every library (default "+strings.Join(f.clients, ",")+")", func(list string) (err error) {
+		list = strings.Replace(list, "all", strings.Join(append(canary.Libraries(), canary.OtherLibraries()...), ","), 1)
+		f.clients, err = selected("-clients", list, canary.Clients(), func(name string) string { return name })
 		return err
 	})
 }

@@ -22,7 +22,7 @@ const (
 
 // oldCluster describes the cluster of a contestant's applications. A scale of 0 means a new one.
 func (f *flags) oldCluster(contestant string, topics []string, partitions int) oldcluster.Spec {
-	spec := oldcluster.Spec{Seed: 1, Scale: f.scale, Topics: topics, Partitions: partitions}
+	spec := oldcluster.Spec{Seed: 1, Scale: f.scale, Topics: topics, Partitions: min(partitions, partitionsEach(len(topics)))}
 	if f.baseline != "" {
 		spec.Level = 4 // the highest that v0.0.7 opens
 	}
@@ -49,6 +49,12 @@ func (r *benchmark) startOld(ctx context.Context, c *cluster, dataDir string, sp
 			return err
 		}
 		return c.awaitBalance(ctx, spec.Topics)
+	}
+	for _, s := range c.brokers {
+		if apache, is := s.launcher.(apacheLauncher); is {
+			apache.version = failoverKafka
+			s.launcher = apache
+		}
 	}
 	if err := c.start(ctx); err != nil {
 		return err

@@ -35,22 +35,15 @@ func TestPerformancePage(t *testing.T) {
 }
 
 func TestPerformancePageOfFailovers(t *testing.T) {
-	var run filerReport
-	readRun(t, "failover.json", &run)
-	page := newTable("workload", "what", "kaas", "Kafka")
-	for _, workload := range []string{workCrash, workCrashIdle, workCrashFrozen, workCreateIdle} {
-		for _, line := range crashFigures(workload) {
-			cells := []string{"`" + workload + "`", line.title}
-			for _, server := range []string{nameKaas, nameKafkaCache} {
-				value, _ := run.median(workload, server, line.of)
-				cells = append(cells, nonzero(value))
-			}
-			if cells[2] != absent {
-				page.add(cells...)
-			}
-		}
+	files, err := filepath.Glob(filepath.Join(docsDir, "benchmarks", "failover*.json"))
+	if err != nil || len(files) == 0 {
+		t.Fatal(files, err)
 	}
-	checkResults(t, map[string]string{"benchmarks/failover.json": page.String()})
+	for _, file := range files {
+		var run filerReport
+		readRun(t, filepath.Base(file), &run)
+		checkResults(t, map[string]string{"benchmarks/" + filepath.Base(file): run.waitsTable(nameKaas, nameKafkaCache).String()})
+	}
 }
 
 // checkResults is checkTables for docs/performance.md, where a line below each table names its

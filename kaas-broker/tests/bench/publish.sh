@@ -7,6 +7,7 @@ cd "$(dirname "$0")/../../.."
 runs=.cache/bench/$(git rev-parse --short HEAD)
 works='1 producer|one record|offered|end to end|fetch,|commits of|transactions|recovery'
 servers=kaas,kafka-fsync,kafka-cache
+events=drain,crash,crash-controller,restart
 replicated=$(echo cluster-{produce,consume,steady}{,-tls} | tr ' ' ,)
 
 # measure TARGET ROUNDS FLAGS
@@ -17,12 +18,17 @@ measure() {
   echo "$part took $((SECONDS - began)) s"
 }
 
-(($#)) || set -- backlog compressed failover filer filer-limits glusterfs glusterfs-tail kafka4 local-disk mirror old overload replicated restarts sessions share site streams tiering wide
+(($#)) || set -- backlog compressed failover failover-busy failover-clients filer filer-limits glusterfs glusterfs-tail kafka4 local-disk mirror old overload replicated restarts sessions share site streams tiering wide
 for part; do
   case $part in
   backlog) measure bench 3 -backlog ;;
   compressed) measure bench 3 "-contestants kaas,kafka-cache -works compressed" ;;
-  failover) measure bench-filer 1 "-half-kafka -contestants kaas,kafka-cache -works crash,crash-create,crash-idle,crash-frozen" ;;
+  failover) measure bench-filer 1 "-half-kafka -contestants kaas,kafka-cache -works $events,crash-idle,crash-controller-idle,crash-frozen" ;;
+  failover-busy) measure bench-filer 1 "-busy -half-kafka -contestants kaas,kafka-cache -works $events" ;;
+  failover-clients)
+    make canary-clients
+    measure bench-filer 1 "-scale 0 -duration 4s -clients all -contestants kaas,kafka-cache -works $events,drain-slow"
+    ;;
   filer) measure bench-filer 3 "-contestants $servers -works one,many,java,java-tuned" ;;
   filer-limits) measure bench-filer 3 "-contestants $servers -works create,idle,sparse,busy,failover,saturate" ;;
   glusterfs) measure bench-gluster 3 "-duration 10s -works '$works'" ;;
@@ -41,7 +47,7 @@ for part; do
   streams) measure bench 3 "-works streams" ;;
   tiering) ROUNDS=1 measure bench 1 -tiering ;;
   *)
-    echo "usage: publish.sh [backlog|compressed|failover|filer|filer-limits|glusterfs|glusterfs-tail|kafka4|local-disk|mirror|old|overload|replicated|restarts|sessions|share|site|streams|tiering|wide]..." >&2
+    echo "usage: publish.sh [backlog|compressed|failover|failover-busy|failover-clients|filer|filer-limits|glusterfs|glusterfs-tail|kafka4|local-disk|mirror|old|overload|replicated|restarts|sessions|share|site|streams|tiering|wide]..." >&2
     exit 2
     ;;
   esac

@@ -1,6 +1,7 @@
 // Package canary measures what applications notice of changes to a cluster. An application
 // is an idempotent producer and a classic group with one consumer, on a topic of its own, with the
-// default timeouts and backoffs of its client library.
+// default timeouts and backoffs of its client library. The producers of OtherLibraries have only
+// their defaults, so most are not idempotent.
 //
 // Record N of each partition has the value "N SENT". Applications report these lines, with times in
 // Unix milliseconds:
@@ -17,6 +18,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 )
@@ -37,6 +39,45 @@ const (
 // Libraries lists the client libraries.
 func Libraries() []string { return []string{Java, Librdkafka, Franz} }
 
+// Libraries whose producers may give a record up, or repeat it. They know no Workload and no TLS.
+const (
+	saramaGo     = "sarama"
+	kafkaGo      = "kafka-go"
+	kafkaJS      = "kafkajs"
+	platformatic = "platformatic"
+	aiokafka     = "aiokafka"
+	kafkaPython  = "kafka-python"
+)
+
+// OtherLibraries lists those that need make canary-clients, or that run only on request.
+func OtherLibraries() []string {
+	return []string{saramaGo, kafkaGo, kafkaJS, platformatic, aiokafka, kafkaPython}
+}
+
+// Suffixes for the names of Libraries.
+const (
+	short = "-short" // as with Options.ShortProducerTimeouts
+	wide  = "-wide"  // its consumer also subscribes to IdleTopic
+)
+
+// IdleTopic must exist before a wide consumer starts. Its records are not checked.
+const IdleTopic = "idle"
+
+// Clients lists all values for Options.Libraries.
+func Clients() []string {
+	all := append(Libraries(), OtherLibraries()...)
+	for _, suffix := range []string{short, wide} {
+		for _, library := range Libraries() {
+			all = append(all, library+suffix)
+		}
+	}
+	return all
+}
+
+func libraryOf(client string) string {
+	return strings.TrimSuffix(strings.TrimSuffix(client, short), wide)
+}
+
 // Observation is what an application noticed in a span of time.
 type Observation struct {
 	// Acknowledged and Read are the longest times from sending a record.
@@ -53,6 +94,7 @@ type Application struct {
 	Library    string
 	Topic      string // also its group
 	workload   Workload
+	topics     []string // of its consumer
 	partitions int
 	interval   time.Duration
 	starts     map[int32]int64 // the offset of record 0, by partition
@@ -105,7 +147,11 @@ func (a *Application) record(line string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	advance := func(p *progress, longest *time.Duration) {
-		if !a.follows(p, partition, offset, number) {
+		other := slices.Contains(OtherLibraries(), a.Library)
+		if other { // only the consumer's offsets must follow each other
+			number = offset - a.starts[int32(partition)]
+		}
+		if (!other || p == &a.read) && !a.follows(p, partition, offset, number) {
 			a.observed.Errors = append(a.observed.Errors, fmt.Sprintf("%s, want record %d", line, p.next[partition]))
 		}
 		p.next[partition], p.sent[partition] = number+1, sent

@@ -58,30 +58,21 @@ func (o Options) producerOptions() []kgo.Opt {
 
 // Start runs an application for each library until stop is called.
 func Start(ctx context.Context, o Options) (applications []*Application, stop func()) {
-	sources := filepath.Join(o.Root, "kaas-broker", "tests", "internal", "canary", "testdata")
-	commands := map[string][]string{
-		Java: {
-			"java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dlog4j2.level=off",
-			"-cp", filepath.Join(o.KafkaHome, "libs", "*"), filepath.Join(sources, "Canary.java"),
-		},
-		Librdkafka: {filepath.Join(o.Root, ".cache", "clients", "python", "bin", "python"), filepath.Join(sources, "canary.py")},
-	}
 	if o.Libraries == nil {
 		o.Libraries = Libraries()
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	for _, library := range o.Libraries {
-		a := newApplication(library, cmp.Or(o.Partitions, Partitions), cmp.Or(o.Interval, Interval))
-		a.Topic, a.workload, a.starts = o.Prefix+library, o.Workload, o.Starts[library]
+	for _, client := range o.Libraries {
+		a := newApplication(libraryOf(client), cmp.Or(o.Partitions, Partitions), cmp.Or(o.Interval, Interval))
+		a.Topic, a.workload, a.starts = o.Prefix+client, o.Workload, o.Starts[client]
+		if a.topics = []string{a.Topic}; strings.HasSuffix(client, wide) {
+			a.topics = append(a.topics, IdleTopic)
+		}
+		own := o
+		own.ShortProducerTimeouts = o.ShortProducerTimeouts || strings.HasSuffix(client, short)
 		applications = append(applications, a)
-		running.Go(func() {
-			if library == Franz {
-				a.fail(a.runFranz(ctx, o))
-			} else {
-				a.fail(a.runProcess(ctx, commands[library], o))
-			}
-		})
+		running.Go(func() { a.fail(a.run(ctx, own)) })
 	}
 	return applications, func() {
 		cancel()
@@ -89,13 +80,40 @@ func Start(ctx context.Context, o Options) (applications []*Application, stop fu
 	}
 }
 
+func (a *Application) run(ctx context.Context, o Options) error {
+	source := func(name string) string {
+		return filepath.Join(o.Root, "kaas-broker", "tests", "internal", "canary", "testdata", name)
+	}
+	installed := func(path string) string { return filepath.Join(o.Root, ".cache", "clients", path) }
+	switch a.Library {
+	case Franz:
+		return a.runFranz(ctx, o)
+	case saramaGo:
+		return a.runSarama(ctx, strings.Split(o.Bootstrap, ","))
+	case kafkaGo:
+		return a.runKafkaGo(ctx, strings.Split(o.Bootstrap, ","))
+	case Java:
+		return a.runProcess(ctx, o, "java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dlog4j2.level=off",
+			"-cp", filepath.Join(o.KafkaHome, "libs", "*"), source("Canary.java"))
+	case Librdkafka:
+		return a.runProcess(ctx, o, installed("python/bin/python"), source("canary.py"))
+	case aiokafka, kafkaPython:
+		return a.runProcess(ctx, o, installed("canary-python/bin/python"), source("pure_python.py"), a.Library)
+	case kafkaJS, platformatic:
+		return a.runProcess(ctx, o, "node", source("canary.js"), installed("canary-node"), a.Library)
+	default:
+		return fmt.Errorf("unknown library %q", a.Library)
+	}
+}
+
 func (a *Application) fail(err error) { a.record(fmt.Sprint("failed ", err)) }
 
-func (a *Application) runProcess(ctx context.Context, command []string, o Options) error {
+func (a *Application) runProcess(ctx context.Context, o Options, command ...string) error {
 	command = append(command, o.Bootstrap, a.Topic, strconv.Itoa(a.partitions), strconv.FormatInt(a.interval.Milliseconds(), 10))
 	command = append(command, o.producerProperties(a.Library)...)
 	process := exec.CommandContext(ctx, command[0], command[1:]...)
-	process.Env = append(process.Environ(), "CANARY_WORKLOAD="+string(o.Workload), "CANARY_TRUSTED_PEM="+o.TrustedPEM)
+	process.Env = append(process.Environ(), "CANARY_WORKLOAD="+string(o.Workload), "CANARY_TRUSTED_PEM="+o.TrustedPEM,
+		"CANARY_TOPICS="+strings.Join(a.topics, ","))
 	var stderr strings.Builder
 	process.Stderr = &stderr
 	stdout, err := process.StdoutPipe()
@@ -161,7 +179,7 @@ func (a *Application) runFranz(ctx context.Context, o Options) error {
 func (a *Application) report(event string, r *kgo.Record, err error) {
 	if err != nil {
 		a.record(fmt.Sprint("unsent ", err))
-		return
+	} else if r.Topic == a.Topic {
+		a.record(fmt.Sprintf("%s %d %d %s %d", event, r.Partition, r.Offset, r.Value, time.Now().UnixMilli()))
 	}
-	a.record(fmt.Sprintf("%s %d %d %s %d", event, r.Partition, r.Offset, r.Value, time.Now().UnixMilli()))
 }

@@ -49,7 +49,7 @@ func (a *Application) franzClients(ctx context.Context, o Options) (producer, co
 	}
 	producing := append(o.producerOptions(), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	consuming := append([]kgo.Opt{
-		kgo.WithContext(ctx), kgo.ConsumerGroup(a.Topic), kgo.ConsumeTopics(a.Topic),
+		kgo.WithContext(ctx), kgo.ConsumerGroup(a.Topic), kgo.ConsumeTopics(a.topics...),
 		kgo.OnPartitionsAssigned(func(context.Context, *kgo.Client, map[string][]int32) { a.record("assigned") }),
 	}, common...)
 	switch o.Workload {

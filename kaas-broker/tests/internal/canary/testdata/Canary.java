@@ -76,10 +76,10 @@ public class Canary implements ConsumerRebalanceListener {
             settings.putAll(Map.of("isolation.level", "read_committed", "enable.auto.commit", false));
         }
         var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
-        consumer.subscribe(List.of(topic), new Canary());
+        consumer.subscribe(List.of(System.getenv().getOrDefault("CANARY_TOPICS", topic).split(",")), new Canary());
         while (true) {
             var records = consumer.poll(Duration.ofMillis(100));
-            records.forEach(r -> report("read", r.partition(), r.offset(), r.value()));
+            records.records(topic).forEach(r -> report("read", r.partition(), r.offset(), r.value()));
             if (TRANSACTIONS && !records.isEmpty()) {
                 try {
                     consumer.commitSync();

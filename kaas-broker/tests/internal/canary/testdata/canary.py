@@ -27,13 +27,13 @@ def write(line):
 def report(event, error, message):
     if error:
         write(f"unsent {error}" if event == "acked" else f"failed {error}")
-    else:
+    elif message.topic() == TOPIC:
         write(f"{event} {message.partition()} {message.offset()} {message.value().decode()} {now()}")
 
 
 def consume():
     consumer = Consumer({**CONNECTION, "group.id": TOPIC, "auto.offset.reset": "earliest", "enable.auto.commit": not TRANSACTIONS})
-    consumer.subscribe([TOPIC], on_assign=lambda *_: write("assigned"))
+    consumer.subscribe(os.environ.get("CANARY_TOPICS", TOPIC).split(","), on_assign=lambda *_: write("assigned"))
     while True:
         message = consumer.poll(1)
         if message is not None:
