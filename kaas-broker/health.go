@@ -5,8 +5,13 @@ import (
 	"net"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/health"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/statuspage"
 )
+
+// ErrSettling is the error of Ready for a healthy broker that leads nothing yet, because DNS caches
+// may have its previous address. It lasts for kaas.address.settle.ms, and only while others serve.
+var ErrSettling = cluster.ErrSettling
 
 func (b *Broker) openHealth(ctx context.Context) error {
 	b.statusPage = &statuspage.Page{Off: b.config.Health.Address == "" || !b.config.Health.StatusPage, Problems: b.observed.Problems}
@@ -40,7 +45,7 @@ func (b *Broker) Report() health.Report { return b.observed.Report() }
 // broker's: an upgrade must not go on to the next one. What is damaged, or lies on an offline
 // volume, does not count, as no broker may be able to serve it. In a cluster this one must have
 // joined once, and the controller must not have fenced it; that there is no controller later does
-// not keep it from serving.
+// not keep it from serving. A restarted broker returns ErrSettling while it waits for DNS caches.
 //
 // It also asks the broker something, as a client would, and returns within two seconds, whatever
 // hangs.

@@ -124,11 +124,11 @@ var errUnknownEverywhere = errors.New("no such topic")
 
 // leaders returns the leaders of a topic's partitions if all running brokers agree on them.
 func (c *Cluster) leaders(ctx context.Context, topic string) (map[int32]*Broker, error) {
-	views, err := c.metadata(ctx, topic)
+	views, err := c.describe(ctx, topic)
 	if err != nil {
 		return nil, err
 	}
-	known := func(view *kmsg.MetadataResponse) bool {
+	known := func(view *kmsg.DescribeTopicPartitionsResponse) bool {
 		return view.Topics[0].ErrorCode != kerr.UnknownTopicOrPartition.Code
 	}
 	if !slices.ContainsFunc(views, known) {
@@ -140,24 +140,48 @@ func (c *Cluster) leaders(ctx context.Context, topic string) (map[int32]*Broker,
 			return nil, err
 		}
 		for _, p := range view.Topics[0].Partitions {
-			if p.ErrorCode != 0 || c.Broker(p.Leader).running.Load() == nil {
+			if p.ErrorCode != 0 || c.Broker(p.LeaderID).running.Load() == nil {
 				return nil, fmt.Errorf("partition %d has no running leader", p.Partition)
 			}
-			if other := leaders[p.Partition]; other != nil && other.id != p.Leader {
+			if other := leaders[p.Partition]; other != nil && other.id != p.LeaderID {
 				return nil, fmt.Errorf("the brokers disagree on the leader of partition %d", p.Partition)
 			}
-			leaders[p.Partition] = c.Broker(p.Leader)
+			leaders[p.Partition] = c.Broker(p.LeaderID)
 		}
 	}
 	return leaders, nil
 }
 
+// describe returns a topic as each running broker knows it. Metadata would name a leader that does
+// not serve yet.
+func (c *Cluster) describe(ctx context.Context, topic string) ([]*kmsg.DescribeTopicPartitionsResponse, error) {
+	var pages []*kmsg.DescribeTopicPartitionsResponse
+	for _, b := range c.brokers {
+		request := kmsg.NewPtrDescribeTopicPartitionsRequest()
+		request.Topics = []kmsg.DescribeTopicPartitionsRequestTopic{{Topic: topic}}
+		for r := b.running.Load(); r != nil; {
+			page := &kmsg.DescribeTopicPartitionsResponse{}
+			if err := r.request(ctx, request, page); err != nil {
+				return nil, err
+			}
+			if pages = append(pages, page); page.NextCursor == nil {
+				break
+			}
+			request.Cursor = &kmsg.DescribeTopicPartitionsRequestCursor{Topic: topic, Partition: page.NextCursor.Partition}
+		}
+	}
+	if len(pages) == 0 {
+		return nil, errStopped
+	}
+	return pages, nil
+}
+
 // metadata returns the responses of all running brokers.
-func (c *Cluster) metadata(ctx context.Context, topics ...string) ([]*kmsg.MetadataResponse, error) {
+func (c *Cluster) metadata(ctx context.Context) ([]*kmsg.MetadataResponse, error) {
 	var views []*kmsg.MetadataResponse
 	for _, b := range c.brokers {
 		if r := b.running.Load(); r != nil {
-			view, err := r.metadata(ctx, topics...)
+			view, err := r.metadata(ctx)
 			if err != nil {
 				return nil, fmt.Errorf("broker %d: %w", b.id, err)
 			}

@@ -50,7 +50,7 @@ func TestDefaults(t *testing.T) {
 	if c.Health != (config.Health{Address: "127.0.0.1:8080", MayMove: true, StatusPage: true}) {
 		t.Errorf("health %+v", c.Health)
 	}
-	if c.Shutdown != (config.Shutdown{Timeout: 80 * time.Second, Linger: time.Second}) || c.SameRackReplicas {
+	if c.Shutdown != (config.Shutdown{Timeout: 80 * time.Second, Linger: 2 * time.Second}) || c.SameRackReplicas {
 		t.Errorf("shutdown %+v, replicas in the same rack %t", c.Shutdown, c.SameRackReplicas)
 	}
 	if c.Log != (config.Log{Level: "info", Format: "auto"}) {

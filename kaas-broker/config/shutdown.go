@@ -12,5 +12,5 @@ type Shutdown struct {
 }
 
 func (b *builder) shutdown() Shutdown {
-	return Shutdown{Timeout: b.milliseconds(keyShutdownTimeout), Linger: time.Second}
+	return Shutdown{Timeout: b.milliseconds(keyShutdownTimeout), Linger: 2 * time.Second}
 }

@@ -149,7 +149,7 @@ func (p *pod) beside(ctx context.Context, b *broker.Broker) {
 	readiness.Run(ctx, readiness.Options{
 		Client: p.api, Namespace: p.Namespace, Pod: p.Name, Logger: p.log,
 		Ready: func() error {
-			err := p.pacer.Check(ctx, b.Ready())
+			err := p.paced(ctx, b.Ready())
 			if err == nil && !served { // a second cluster must not take over this one's clients
 				err = namespace.Refusal()
 			}
@@ -165,4 +165,14 @@ func (p *pod) leaseOf(clusterID string) *lease.Lease {
 		p.lease = lease.New(lease.Options{Client: p.api, Namespace: p.Namespace, ClusterID: clusterID, Logger: p.log})
 	})
 	return p.lease
+}
+
+// paced lets the delay of a rolling update pass while the broker waits for DNS caches, so that the
+// two do not add up.
+func (p *pod) paced(ctx context.Context, ready error) error {
+	if errors.Is(ready, broker.ErrSettling) {
+		_ = p.pacer.Check(ctx, nil)
+		return ready
+	}
+	return p.pacer.Check(ctx, ready)
 }

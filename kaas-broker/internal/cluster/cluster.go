@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"net"
 	"net/http"
 	"time"
@@ -114,6 +115,8 @@ type State interface {
 
 	// Ready returns nil if the cluster lets this broker lead partitions.
 	Ready() error
+	// Settling reports whether this broker waits for DNS caches while others serve in its place.
+	Settling(context.Context) bool
 	// AwaitUnfenced waits while a broker that has just started is missing from its own Metadata.
 	AwaitUnfenced(context.Context)
 	// Assigned counts the partitions and coordinator slots that this broker should lead.
@@ -139,10 +142,8 @@ type State interface {
 	Session() (Session, bool)
 	// BrokenLinks lists the brokers to which the link keeps failing.
 	BrokenLinks() []int32
-	// Silent probes brokers, and returns those that have just stopped answering.
-	Silent(ctx context.Context, nodes []int32) []int32
-	// CrashedAt returns when a broker was last fenced with its port closed, or the zero time.
-	CrashedAt(node int32) time.Time
+	// Failures are those of the other brokers. It is nil for a single broker.
+	Failures() api.Failures
 	// DropsOut reports whether this broker keeps freezing, or losing its links to several others.
 	DropsOut() bool
 	// Neighbors connects to the other live brokers, if there can be any.
@@ -234,5 +235,9 @@ func (p ledPartitions) Partition(id uuid.UUID, index int32) (*storage.Partition,
 	if !known {
 		return nil, peer.ErrNotHere
 	}
-	return plane.Partitions.Partition(topic, index)
+	partition, err := plane.Partitions.Partition(topic, index)
+	if errors.Is(err, ownership.ErrTakingOver) { // the producer waits for its transaction marker
+		plane.Partitions.MarkBusy(topic, index)
+	}
+	return partition, err
 }

@@ -71,7 +71,7 @@ func (m *Member) enter(ctx context.Context) error {
 	m.tasks.start("session", m.session.Run)
 	m.tasks.start("assignment", m.placement.Run)
 	m.tasks.start("links", infallible(m.peers.links.Run))
-	m.tasks.start("crashes", infallible(m.watchCrashes))
+	m.tasks.start("failures", infallible(func(ctx context.Context) { m.failures.watch(ctx, m.placement) }))
 	m.tasks.start("pauses", infallible(m.pauses.WatchTimer))
 	m.tasks.start("controller hints", infallible(m.hint.follow))
 	m.tasks.start("stalls", infallible(m.outages.watch))

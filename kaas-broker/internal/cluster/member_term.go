@@ -93,7 +93,7 @@ func (b *clusterBrokers) Open(assignments *assignment.Ledger, policies *policy.L
 	b.assignments = assignments
 	b.office = office.New(office.Options{
 		Node: o.Config.BrokerID, Ledger: assignments, Check: b.CheckClaim, Signs: b.heartbeats, Dead: dead,
-		Settled: b.elected.Settled, Refuses: b.self.peers.refusalProbe(), Arrived: arrived,
+		Settled: b.elected.Settled, Refuses: b.self.peers.refuses, Arrived: arrived,
 		Sizes:   b.self.controller.ReportSizes,
 		MinLoad: o.Config.Balance.MinLoad, ReportOnly: b.reportOnly, Logger: o.Logger,
 	})

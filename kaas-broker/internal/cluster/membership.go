@@ -3,7 +3,6 @@ package cluster
 import (
 	"net"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -41,16 +40,17 @@ type membership struct {
 	controller *control.Controller
 	office     activeOffice
 	peers      *peerClient
+	failures   *failures
 	clients    clientActivity
 	reporter   *reporter
 	trials     *trial.Prover
 	handover   *handover
 	tasks      *taskGroup
 
-	pauses   evidence.Meter            // of this process
-	crashes  sync.Map                  // node id to time.Time, see watchCrashes
-	joined   atomic.Bool               // an assignment has named this process
-	lastRead atomic.Pointer[time.Time] // when the last successful readMetadata began
+	pauses    evidence.Meter            // of this process
+	joined    atomic.Bool               // an assignment has named this process
+	warmStart atomic.Bool               // a serving broker has answered while this one was settling
+	lastRead  atomic.Pointer[time.Time] // when the last successful readMetadata began
 }
 
 // connect creates the parts. They refer to each other, and none runs yet.
@@ -59,6 +59,7 @@ func (m *membership) connect() {
 	controllerChanged := make(chan struct{}, 1)
 	m.hint = &controllerHint{membership: m, changed: controllerChanged}
 	m.peers = &peerClient{dial: o.Dial}
+	m.failures = newFailures(m.peers)
 	m.reporter = &reporter{membership: m, changed: make(chan struct{}, 1)}
 	m.handover = &handover{membership: m, resign: make(chan error)}
 	m.trials = o.Stores.NewProver(m.trialPeers)
@@ -101,11 +102,13 @@ func (m *membership) connect() {
 	m.election.Watch(controllerChanged)
 }
 
-// followAssignment updates the racks first, so that no group sees a new topic without them.
+// followAssignment updates the catalog last, so that no request sees a new topic without its racks
+// and its assigned brokers.
 func (m *membership) followAssignment(a *assignment.Assignment) {
 	if m.options.Config.SameRackReplicas {
 		m.racks.Apply(a)
 	}
+	m.view.Follow(a)
 	m.options.Follower.Apply(a)
 }
 

@@ -118,17 +118,12 @@ func (p *peerClient) ping(ctx context.Context, node int32, address string) error
 	return err
 }
 
-// refusalProbe returns office.Options.Refuses for the network of dial; nil for TCP, its default.
-func (p *peerClient) refusalProbe() func(context.Context, string) bool {
-	if p.dial == nil {
-		return nil
+// refuses reports whether a peer port is closed.
+func (p *peerClient) refuses(ctx context.Context, address string) bool {
+	conn, err := p.connect(ctx, "tcp", address)
+	if err != nil {
+		return errors.Is(err, syscall.ECONNREFUSED)
 	}
-	return func(ctx context.Context, address string) bool {
-		conn, err := p.dial(ctx, "tcp", address)
-		if err != nil {
-			return errors.Is(err, syscall.ECONNREFUSED)
-		}
-		_ = conn.Close()
-		return false
-	}
+	_ = conn.Close()
+	return false
 }

@@ -75,11 +75,6 @@ func (m *membership) BrokenLinks() (nodes []int32) {
 	return nodes
 }
 
-// Silent implements State.
-func (m *membership) Silent(ctx context.Context, nodes []int32) []int32 {
-	return m.peers.links.Silent(ctx, nodes)
-}
-
 // DropsOut implements State. Only the controller can tell whether the links fail at this end.
 func (m *membership) DropsOut() bool {
 	self, _ := m.Assignment().Broker(m.options.Config.BrokerID)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -36,8 +37,34 @@ func restartedInPlace(previous assignment.Broker, peerAddress string) bool {
 	return err == nil && previous.Peer == peerAddress && crashed && previous.Standby != assignment.Settling
 }
 
+// ErrSettling keeps a broker from being ready, so that a disruption budget protects the others
+// until it can take their partitions.
+var ErrSettling = errors.New("the broker waits until DNS caches have its new address (kaas.address.settle.ms)")
+
+// Settling implements State. A graver standby reason may hide assignment.Settling.
+func (m *membership) Settling(ctx context.Context) bool {
+	a := m.Assignment()
+	self, _ := a.Broker(m.options.Config.BrokerID)
+	serves := func(b assignment.Broker) bool {
+		return b.State == assignment.Alive && (b.Standby == "" || b.Standby == assignment.OutsideRacks)
+	}
+	if !m.reporter.settling.Load() || serves(self) || !slices.ContainsFunc(a.Brokers, serves) {
+		return false
+	}
+	// In a cold start, the assignment lists previous processes as alive until they are fenced.
+	if !m.warmStart.Load() {
+		neighbors, _ := m.Neighbors(ctx)
+		for _, n := range neighbors.Others {
+			if b, _ := m.Assignment().Broker(n.Node); n.Err == nil && serves(b) {
+				m.warmStart.Store(true)
+			}
+		}
+	}
+	return m.warmStart.Load()
+}
+
 // settle ends the standby after kaas.address.settle.ms, or when the controller has overruled it.
-// That takes two checks, because the assignment can name a process before its first report.
+// That takes two checks, because an older controller shows no reason before the first report.
 func (m *membership) settle(ctx context.Context) {
 	ctx, cancel := context.WithDeadline(ctx, m.started.Add(m.options.Config.Balance.AddressSettle))
 	defer cancel()

@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
@@ -29,7 +31,7 @@ func (s *scene) restart(nodes ...int) {
 }
 
 // expectSettling checks that exactly these nodes are standbys, lead nothing, and are missing in
-// Metadata. All brokers must be ready.
+// Metadata. Only the others are ready.
 func (s *scene) expectSettling(nodes ...int) {
 	s.t.Helper()
 	client := s.client()
@@ -45,7 +47,9 @@ func (s *scene) expectSettling(nodes ...int) {
 		if b.Standby != want || listed != (want == "") || s.leads(node) != listed {
 			s.t.Fatalf("broker %d has the standby reason %q, want %q; listed: %t, leaders: %v", node, b.Standby, want, listed, s.leaders())
 		}
-		s.must(s.Process(node).Broker().Ready())
+		if err := s.Process(node).Broker().Ready(); listed && err != nil || !listed && !errors.Is(err, cluster.ErrSettling) {
+			s.t.Fatalf("broker %d has the standby reason %q, and the readiness %v", node, b.Standby, err)
+		}
 	}
 }
 
@@ -129,6 +133,24 @@ func TestWhichBrokersSettle(t *testing.T) {
 				s.expectSettling(test.settling...)
 				s.expectHealthy()
 			})
+		})
+	}
+}
+
+func TestSettlingDoesNotDelayTheReadinessOfAColdStart(t *testing.T) {
+	for _, brokers := range []int{1, 3} {
+		playSettling(t, brokers, func(s *scene) {
+			for node := 1; node <= brokers; node++ {
+				s.must(s.Process(node).Stop())
+			}
+			s.StartBroker(1) // the last broker to stop may still be listed as alive
+			for range 200 {
+				time.Sleep(50 * time.Millisecond)
+				if b := s.Process(1).Broker(); b != nil && errors.Is(b.Ready(), cluster.ErrSettling) {
+					s.t.Fatalf("the first of %d brokers waits: %+v", brokers, s.assignment().Brokers)
+				}
+			}
+			s.must(s.Process(1).Broker().Ready())
 		})
 	}
 }

@@ -73,9 +73,9 @@ func (*singleState) Session() (Session, bool) { return Session{}, false }
 
 func (*singleState) BrokenLinks() []int32 { return nil }
 
-func (*singleState) Silent(context.Context, []int32) []int32 { return nil }
+func (*singleState) Failures() api.Failures { return nil }
 
-func (*singleState) CrashedAt(int32) time.Time { return time.Time{} }
+func (*singleState) Settling(context.Context) bool { return false }
 
 func (*singleState) DropsOut() bool { return false }
 

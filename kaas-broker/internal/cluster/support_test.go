@@ -39,13 +39,12 @@ func play(t *testing.T, o testcluster.Options, test func(s *scene)) {
 		time.Sleep(8 * time.Second)
 		s.must(s.Process(1).Broker().CreateTopic(t.Context(), "orders", partitions, nil))
 		time.Sleep(7 * time.Second)
-		s.controller = s.Controller()
+		s.controller, s.seed = s.Controller(), 1
 		for node := 1; node <= o.Brokers; node++ {
 			if node != s.controller {
-				s.others = append(s.others, node)
+				s.others, s.seed = append(s.others, node), node
 			}
 		}
-		s.seed = s.others[len(s.others)-1]
 		test(s)
 	})
 }

@@ -42,6 +42,11 @@ func (l *longestWait) note(r *kgo.Record) {
 // The clients have franz-go's defaults. The idle topic sorts first, and its takeovers need two seconds
 // of the budget.
 func TestBusyPartitionsDoNotWaitForIdleOnesInAFailover(t *testing.T) {
+	t.Run("a broker", func(t *testing.T) { failOverBusyPartitions(t, 1, 500*time.Millisecond) })
+	t.Run("the controller", func(t *testing.T) { failOverBusyPartitions(t, 0, 3*time.Second) })
+}
+
+func failOverBusyPartitions(t *testing.T, afterController int, fenceLimit time.Duration) {
 	const idle, busy = 300, 6
 	synctest.Test(t, func(t *testing.T) {
 		c := testcluster.Start(t, testcluster.Options{Seed: 1, Brokers: 3})
@@ -101,19 +106,23 @@ func TestBusyPartitionsDoNotWaitForIdleOnesInAFailover(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		victim := c.Controller()%3 + 1
+		victim := (c.Controller()+afterController-1)%3 + 1
+		survivor := (victim+1)%3 + 1
 		c.Process(victim).Kill()
-		consuming.Go(func() { expectNewLeaders(t, observer.Broker(c.Controller()), "orders", int32(victim)) })
+		killed := time.Now()
+		var fenced time.Duration
 		consuming.Go(func() {
-			time.Sleep(100 * time.Millisecond) // librdkafka's requests wait only after the fence
-			expectNewLeaders(t, librdkafka.Broker(c.Controller()), "orders", int32(victim))
+			expectNewLeaders(t, observer.Broker(survivor), "orders", int32(victim))
+			fenced = time.Since(killed) // only franz-go's request is held until then
+			expectNewLeaders(t, librdkafka.Broker(survivor), "orders", int32(victim))
 		})
 		produceFor(7 * time.Second)
 		time.Sleep(5 * time.Second)
 		stop()
 		consuming.Wait()
 		wrote, read := time.Duration(acknowledged.Load()), time.Duration(consumed.Load())
-		if t.Logf("acknowledged after %v, consumed after %v", wrote, read); wrote > 1500*time.Millisecond || read > wrote+time.Second || unread.Load() != 0 {
+		t.Logf("fenced after %v, acknowledged after %v, consumed after %v", fenced, wrote, read)
+		if fenced > fenceLimit || wrote > fenced+800*time.Millisecond || read > wrote+time.Second || unread.Load() != 0 {
 			t.Errorf("the clients have waited too long, or %d records are unread", unread.Load())
 		}
 	})

@@ -96,6 +96,8 @@ func play(t Verdict, seed uint64, brokers int, schedule Schedule) *run {
 	work.Go(func() { users.change(working) })
 	leaver := newLeaver(r)
 	work.Go(func() { leaver.change(working) })
+	epochs := newEpochWatcher(r)
+	work.Go(func() { epochs.watch(working) })
 	groups := startGroups(r, append(changingGroups(working, r), newFixedGroup(r))...)
 	work.Go(groups.configure)
 	watching.Go(func() { r.observe(observing) })
@@ -122,6 +124,7 @@ func play(t Verdict, seed uint64, brokers int, schedule Schedule) *run {
 	topics.judge()
 	users.judge()
 	leaver.judge()
+	epochs.judge()
 	r.counts.groups = groups.judge()
 	r.counts.records, r.counts.topics, r.counts.passwords = r.records.Acks(), topics.made, users.changes
 	r.cluster.ExpectNoProblems()

@@ -17,7 +17,7 @@ type job struct {
 	offset           int64
 }
 
-// tenure is a partition's leader, as Metadata has named it.
+// tenure is a partition's leader, as DescribeTopicPartitions has named it.
 type tenure struct {
 	address string
 	epoch   int32

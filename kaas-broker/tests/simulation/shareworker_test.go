@@ -45,9 +45,16 @@ func (w *shareWorker) findLeader() bool {
 	if err != nil {
 		return false
 	}
-	for _, row := range response.Topics[0].Partitions {
+	// Metadata may predict a leader and its epoch, but the ledger needs the true ones.
+	describe := kmsg.NewPtrDescribeTopicPartitionsRequest()
+	describe.Topics = []kmsg.DescribeTopicPartitionsRequestTopic{{Topic: steady}}
+	described, err := exchange[*kmsg.DescribeTopicPartitionsResponse](w.connection, describe, time.Second)
+	if err != nil {
+		return false
+	}
+	for _, row := range described.Topics[0].Partitions {
 		for _, broker := range response.Brokers {
-			if row.Partition == w.partition && row.Leader == broker.NodeID {
+			if row.Partition == w.partition && row.LeaderID == broker.NodeID {
 				w.leader = tenure{fmt.Sprintf("%s:%d", broker.Host, broker.Port), row.LeaderEpoch}
 				return true
 			}

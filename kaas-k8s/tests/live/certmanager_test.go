@@ -20,7 +20,7 @@ import (
 
 const certManagerValues = `
 storage: {accessMode: ReadWriteOnce}
-broker: {replicaCount: 2, minReadySeconds: 0}
+broker: {replicaCount: 2, minReadySeconds: 0, config: {kaas.address.settle.ms: 0}}
 operator: {clusterCa: {existingSecret: servers}, clientsCa: {existingSecret: people}}
 listeners:
   - {name: plain, port: 9092}

@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TestRestartsBehindDNSCache replaces the pods at the chart's own pace, and then all at once. The
-// waits depend on the machine, so they are only logged.
+// TestRestartsBehindDNSCache replaces the pods at the chart's own pace, then as fast as the
+// disruption budget allows, and then all at once. The waits depend on the machine, so they are only logged.
 func TestRestartsBehindDNSCache(t *testing.T) {
 	needRig(t, "resolves the names of pods")
 	if os.Getenv("KAAS_LIVE_NODE_SCRIPT") == "" {
@@ -38,6 +38,15 @@ func TestRestartsBehindDNSCache(t *testing.T) {
 		n.servesEveryPartition(l)
 		t.Logf("%s is replaced: the longest wait was %s", b.pod, l.waits.take())
 	}
+	n.evict("kaas-2")
+	n.evict("kaas-1")
+	if !slices.ContainsFunc(n.metadata().Brokers, func(b kmsg.MetadataResponseBroker) bool { return b.NodeID == 2 }) {
+		t.Error("the budget let a second broker go while the first still waited for DNS caches")
+	}
+	n.evict("kaas-0")
+	n.awaitLeaders("[1 2]")
+	n.servesEveryPartition(l)
+	t.Logf("evictions: the longest wait was %s", l.waits.take())
 	l.end()
 
 	n.kubectl("delete", "pods", "--selector", "app.kubernetes.io/component=broker")
@@ -46,6 +55,16 @@ func TestRestartsBehindDNSCache(t *testing.T) {
 	t.Logf("cold start: all brokers lead after %s", time.Since(began).Round(time.Second))
 	n.read("orders")
 	t.Logf("cold start: all records are read after %s", time.Since(began).Round(time.Second))
+}
+
+// evict retries as kubectl drain does.
+func (n *namespace) evict(pod string) {
+	n.t.Helper()
+	eviction := n.tempFile(fmt.Appendf(nil, `{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": %q}}`, pod))
+	n.eventually(pod+" is evicted", func() bool {
+		_, err := n.tryKubectl("create", "--raw", "/api/v1/namespaces/"+n.name+"/pods/"+pod+"/eviction", "-f", eviction)
+		return err == nil
+	})
 }
 
 // followReplacement checks that clients learn of a new pod only once its name gives its address,

@@ -13,7 +13,7 @@ import (
 
 const gatewayValues = `
 storage: {accessMode: ReadWriteOnce}
-broker: {replicaCount: 2, minReadySeconds: 0}
+broker: {replicaCount: 2, minReadySeconds: 0, config: {kaas.address.settle.ms: 0}}
 listeners:
   - {name: inside, port: 9092}
   - name: passed

@@ -16,7 +16,7 @@ import (
 
 // The first listener is for the release's own pods and a standby's brokers, and the second for one team.
 const policyValues = `
-broker: {replicaCount: 2, minReadySeconds: 1}
+broker: {replicaCount: 2, minReadySeconds: 1, config: {kaas.address.settle.ms: 0}}
 authorization: {type: simple, superUsers: ["User:ANONYMOUS"]}
 teams: [{namespace: admitted}, {namespace: refused}]
 listeners:

@@ -107,6 +107,7 @@ func hurry(t *testing.T, values string) {
 		t.Fatal(err)
 	}
 	changed := strings.Replace(string(text), "minReadySeconds: 60", "minReadySeconds: 1", 1)
+	changed = strings.Replace(changed, "\n  config: {}", "\n  config: {kaas.address.settle.ms: 0}", 1)
 	if err := os.WriteFile(values, []byte(changed), 0o600); err != nil {
 		t.Fatal(err)
 	}

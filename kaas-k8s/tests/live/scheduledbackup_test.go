@@ -110,7 +110,7 @@ func (n *namespace) openResticPage() *resticPage {
 	p.dir, p.commands = openPage(n.t, scheduledBackup...)
 	for name, text := range map[string]string{
 		"restic.env": fmt.Sprintf("RESTIC_REPOSITORY=%s\nRESTIC_PASSWORD=for-this-test\n", p.repository),
-		"values.yaml": `broker: {replicaCount: 2, minReadySeconds: 1}
+		"values.yaml": `broker: {replicaCount: 2, minReadySeconds: 1, config: {kaas.address.settle.ms: 0}}
 storage: {controlPlane: {enabled: true}, pool: [{name: bulk, size: 1Gi}]}
 authorization: {type: simple, superUsers: ["User:ANONYMOUS"]}
 listeners:

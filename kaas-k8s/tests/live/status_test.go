@@ -62,7 +62,7 @@ broker:
   rack: {topologyKey: topology.kubernetes.io/zone}
   initContainers: [{name: first, image: "`+image+`", args: [--version]}]
 `, "helm", "upgrade", "--install", release, os.Getenv("KAAS_LIVE_CHART"), "--namespace", n.name, "--values", "-",
-			"--set-string", imageValues(image), "--set", sharedStorage(), "--set", smallRequests, "--set", value); err != nil {
+			"--set-string", imageValues(image), "--set", sharedStorage(), "--set", smallRequests, "--set", noSettling, "--set", value); err != nil {
 			t.Fatal(err)
 		}
 	}

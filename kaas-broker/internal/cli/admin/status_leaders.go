@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// handoverTimeout is how long brokers hold clients' requests during a move.
+// handoverTimeout is for brokers up to v0.0.8, whose Metadata shows no leader during a move.
 const handoverTimeout = 2 * time.Second
 
 // awaitHandovers fills in the partitions that get a leader within handoverTimeout. Each planned move

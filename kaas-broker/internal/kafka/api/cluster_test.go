@@ -103,7 +103,7 @@ func TestPartitionsOfACluster(t *testing.T) {
 		{"led elsewhere", api.Leadership{Leader: second, Epoch: 3, Assigned: second}, reportedPartition{0, second, 3, there, there, none}},
 		{"about to move", api.Leadership{Leader: second, Epoch: 3, Assigned: third}, reportedPartition{0, second, 3, there, there, none}},
 		{"between two leaders", api.Leadership{Leader: -1, Epoch: 3, Assigned: second}, reportedPartition{5, -1, 3, there, none, there}},
-		{"never led", api.Leadership{Leader: -1, Epoch: -1, Assigned: -1}, reportedPartition{5, -1, -1, here, none, here}},
+		{"never led", api.Leadership{Leader: -1, Epoch: -1, Assigned: -1}, reportedPartition{5, -1, -1, here, none, none}},
 		{"a leader without the listener", api.Leadership{Leader: unreachable, Epoch: 3, Assigned: unreachable}, reportedPartition{72, -1, 3, []int32{unreachable}, none, []int32{unreachable}}},
 		{"a leader that is fenced", api.Leadership{Leader: dead, Epoch: 3, Assigned: dead}, reportedPartition{5, -1, 3, []int32{dead}, none, []int32{dead}}},
 		{"a leader that is not there", api.Leadership{Leader: 99, Epoch: 3, Assigned: 99}, reportedPartition{5, -1, 3, []int32{99}, none, []int32{99}}},

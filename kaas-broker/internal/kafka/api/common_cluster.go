@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -33,8 +34,6 @@ type Broker struct {
 	NodeID int32
 	Rack   string // empty: none
 	Fenced bool   // it is dead, or cut off, and serves no clients
-	// Draining says that it is shutting down, and sends its clients to the new leaders itself.
-	Draining bool
 	// Advertised is where clients of the named listener reach the broker. The port is -1 when it
 	// has no such listener.
 	Advertised func(listener string) (host string, port int32)
@@ -45,8 +44,13 @@ type Leadership struct {
 	Leader   int32 // node id; NoBroker while no broker leads
 	Epoch    int32 // the leader's, or the last one's: never above the true one; -1 if unknown
 	Assigned int32 // the intended leader; NoBroker while that is not decided
-	Busy     bool  // its leader has failed, and Assigned takes it over first
+	// Lost is when this broker saw the leadership of Epoch end, or zero. It is set beside a Leader
+	// only if a new controller has revived that leadership, because its fence was never stored.
+	Lost time.Time
 }
+
+// justLost reports whether the next leader still holds the partition's requests.
+func (l Leadership) justLost() bool { return l.Leader == NoBroker && time.Since(l.Lost) < maxHold }
 
 // endpoint returns a broker's address on a listener, or false if it lacks that listener. The rows
 // of other APIs have the same fields and are converted from it.

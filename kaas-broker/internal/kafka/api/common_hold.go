@@ -1,13 +1,17 @@
 package api
 
-// When a partition moves, its old leader sends clients to the new one (KIP-951), which is still
-// opening it. An error would cost them a backoff or a metadata refresh, both far longer than the
-// takeover. So the new leader holds their requests.
+// When a partition loses its leader, Metadata and leader hints (KIP-951) send clients to the next
+// one, which is still opening it. An error would cost them a backoff or a metadata refresh, both far
+// longer than the takeover, and some give up after three. So the next leader holds their requests.
 
 import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/metric"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/worktime"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
@@ -17,8 +21,16 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-// maxHold is the longest that takeovers delay a request.
-const maxHold = 2 * time.Second
+const (
+	// maxHold is how long Metadata names the next leader, and how long that broker holds requests.
+	maxHold = 3 * time.Second
+	// briefHold is how long a takeover delays other records where its partition cannot be left out.
+	// The alternative is an error, after which clients back off.
+	briefHold = 500 * time.Millisecond
+	// coordinatorHold counts for each request. A shared deadline would use up the retries sooner.
+	coordinatorHold = 2 * time.Second
+	holdRecheck     = 10 * time.Millisecond
+)
 
 // awaitUnfenced holds a request for the list of brokers, which may still be empty or outdated.
 func (h *Handlers) awaitUnfenced(ctx context.Context) {
@@ -33,35 +45,44 @@ func (h *Handlers) awaitUnfenced(ctx context.Context) {
 // because their records or other groups may share the connection.
 func (h *Handlers) awaitCoordinator(ctx context.Context, r *protocol.Request, group string) {
 	takingOver := func() bool { return h.Groups.Status(group) != nil && h.Cluster.Coordinator(group) == h.Broker.NodeID }
-	if takingOver() && dropsAbsentBrokers(r.Conn) {
-		holdWhile(ctx, r, takingOver)
+	if takingOver() && profileOf(r.Conn).awaitsCoordinator {
+		h.holdWhile(ctx, r, coordinatorHold, takingOver)
 	}
 }
 
-// holdWhile holds a request until maxHold after its arrival at most.
-func holdWhile(ctx context.Context, r *protocol.Request, pending func() bool) {
-	defer worktime.Pause(ctx)()
-	ctx, cancel := context.WithDeadline(ctx, r.Received.Add(maxHold))
-	defer cancel()
-	for pending() {
-		if retry.Sleep(ctx, metadataHoldRecheck) != nil {
-			return
-		}
+// holdWhile holds a request until limit after its arrival at most.
+func (h *Handlers) holdWhile(ctx context.Context, r *protocol.Request, limit time.Duration, pending func() bool) {
+	if !pending() {
+		return
 	}
+	h.hold(ctx, r.Header.Key, r.Received.Add(limit), func(ctx context.Context) {
+		for waiting := true; waiting; {
+			waiting = retry.Sleep(ctx, holdRecheck) == nil && pending()
+		}
+	})
 }
 
 // awaitPartition is partition, but holds the request during a takeover.
 func (h *Handlers) awaitPartition(ctx context.Context, r *protocol.Request, topic *catalog.Topic, index int32) (*storage.Partition, error) {
 	p, err := h.partition(topic, index)
-	if until, held := holdDeadline(err, r.Received, maxHold); held {
-		return h.hold(ctx, topic, index, until)
+	// A consumer validates all its moved partitions before it fetches, and retries without a limit.
+	// Its idle partitions must not delay the busy ones. A producer may make one busy meanwhile.
+	brief := func() bool {
+		takeover, is := errors.AsType[*ownership.TakeoverError](err)
+		return is && takeover.Throttled && r.Header.Key == kmsg.OffsetForLeaderEpoch.Int16()
+	}
+	if until, held := holdDeadline(err, r.Received, briefHold); held && brief() {
+		p, err = h.holdForTakeover(ctx, r.Header.Key, topic, index, until)
+	}
+	if until, held := holdDeadline(err, r.Received, maxHold); held && !brief() {
+		p, err = h.holdForTakeover(ctx, r.Header.Key, topic, index, until)
 	}
 	return p, err
 }
 
 // holdDeadline reports whether, and until when, a request waits for a partition that returned err.
 //
-// The limit counts from the start of the takeover, or from the request's arrival if that is earlier.
+// The limit counts from the loss of the leader, or from the request's arrival if that is earlier.
 // A connection's requests wait one after the other, so with a limit of its own for each the delays
 // would add up, and a takeover that hangs would slow the other partitions for as long as it lasts.
 func holdDeadline(err error, received time.Time, limit time.Duration) (until time.Time, held bool) {
@@ -73,14 +94,52 @@ func holdDeadline(err error, received time.Time, limit time.Duration) (until tim
 	if received.Before(takeover.Since) {
 		until = received.Add(limit)
 	}
-	return until, true
+	return until, time.Now().Before(until)
 }
 
-func (h *Handlers) hold(ctx context.Context, topic *catalog.Topic, index int32, until time.Time) (*storage.Partition, error) {
-	defer worktime.Pause(ctx)()
-	ctx, cancel := context.WithDeadline(ctx, until)
-	defer cancel()
+func (h *Handlers) holdForTakeover(ctx context.Context, key int16, topic *catalog.Topic, index int32, until time.Time) (*storage.Partition, error) {
 	// Await's error may wrap the deadline, which must not reach the client as REQUEST_TIMED_OUT.
-	_, _ = h.Partitions.Await(ctx, topic, index)
+	h.hold(ctx, key, until, func(ctx context.Context) { _, _ = h.Partitions.Await(ctx, topic, index) })
 	return h.Partitions.Partition(topic, index)
+}
+
+// hold runs wait with a deadline, and measures it.
+func (h *Handlers) hold(ctx context.Context, key int16, until time.Time, wait func(context.Context)) {
+	began := time.Now()
+	if !began.Before(until) {
+		return
+	}
+	defer worktime.Pause(ctx)()
+	limited, cancel := context.WithDeadline(ctx, until)
+	defer cancel()
+	wait(limited)
+	outcome := "ended"
+	if !time.Now().Before(until) {
+		outcome = "expired"
+	} else if ctx.Err() != nil {
+		return // the client is gone, or its fetch has found other records
+	}
+	h.Holds.Record(ctx, time.Since(began).Seconds(),
+		metric.WithAttributes(attribute.String("api", kmsg.NameForKey(key)), attribute.String("outcome", outcome)))
+}
+
+// takeover is a watchable partition that this broker is taking over.
+type takeover struct {
+	handlers *Handlers
+	key      int16 // of the request
+	topic    *catalog.Topic
+	index    int32
+	until    time.Time
+}
+
+func (t takeover) Watch(changed chan<- struct{}) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() {
+		_, _ = t.handlers.holdForTakeover(ctx, t.key, t.topic, t.index, t.until) // the next pass gets the result
+		select {
+		case changed <- struct{}{}:
+		case <-ctx.Done():
+		}
+	}()
+	return cancel
 }

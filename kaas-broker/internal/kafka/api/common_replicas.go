@@ -25,8 +25,24 @@ type placement struct {
 	replicas, isr, offline []int32
 }
 
-func (v *clusterView) placement(topic *catalog.Topic, partition int32) placement {
-	led := v.cluster.Leader(topic, partition)
+// predicted is a leadership as Metadata shows it: for maxHold, the assigned broker already leads.
+// The epoch stays raised afterwards, or clients would discard the offline state as older.
+func (v *clusterView) predicted(led Leadership, client clientProfile) Leadership {
+	switch {
+	case led.Lost.IsZero():
+	case led.Leader == NoBroker:
+		if _, code := v.replica(led.Assigned); code == 0 && led.justLost() {
+			led.Leader = led.Assigned
+		}
+		led.Epoch++
+	case client.forgetsEpoch:
+		// The predicted epoch has not come. The client ignores a lower one, but accepts none.
+		led.Epoch = -1
+	}
+	return led
+}
+
+func (v *clusterView) placement(topic *catalog.Topic, partition int32, led Leadership) placement {
 	p := placement{code: kerr.LeaderNotAvailable.Code, leader: NoBroker, epoch: led.Epoch}
 	first := led.Assigned
 	if led.Leader != NoBroker {
@@ -39,6 +55,8 @@ func (v *clusterView) placement(topic *catalog.Topic, partition int32) placement
 	p.replicas, online = v.replicas(first, topic.Replicas[partition], replicaCount(topic, partition, len(v.nodes)))
 	if p.code == 0 {
 		p.leader, p.isr, p.offline = first, p.replicas[:online], p.replicas[online:]
+	} else if led.Leader == NoBroker && led.Assigned == NoBroker {
+		p.offline = p.replicas[online:] // the first is only a stand-in
 	} else if len(p.replicas) > 0 {
 		p.offline = append(p.replicas[:1:1], p.replicas[online:]...)
 	}

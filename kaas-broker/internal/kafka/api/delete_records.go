@@ -55,7 +55,7 @@ func (h *Handlers) deleteRecords(ctx context.Context, r *protocol.Request, reque
 	}
 	inParallel(len(deletions), func(i int) {
 		d := deletions[i]
-		low, err := h.deleteBefore(limited, d.topic, d.row.Partition, d.offset)
+		low, err := h.deleteBefore(limited, r, d.topic, d.row.Partition, d.offset)
 		d.row.LowWatermark, d.row.ErrorCode = low, codeOf(err)
 	})
 	return response, ctx.Err()
@@ -84,11 +84,11 @@ func onlyOnce(request *kmsg.DeleteRecordsRequest) {
 }
 
 // deleteBefore moves a partition's log start and returns it, -1 with an error.
-func (h *Handlers) deleteBefore(ctx context.Context, topic *catalog.Topic, index int32, offset int64) (int64, error) {
+func (h *Handlers) deleteBefore(ctx context.Context, r *protocol.Request, topic *catalog.Topic, index int32, offset int64) (int64, error) {
 	if topic.Internal {
 		return -1, kerr.InvalidTopicException
 	}
-	p, err := h.partition(topic, index)
+	p, err := h.awaitPartition(ctx, r, topic, index)
 	if err != nil {
 		return -1, err
 	}

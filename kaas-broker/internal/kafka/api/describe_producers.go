@@ -54,7 +54,7 @@ func (h *Handlers) describeProducers(ctx context.Context, r *protocol.Request, r
 func (h *Handlers) producersOf(
 	ctx context.Context, r *protocol.Request, budget *responseBudget, topic *catalog.Topic, row *kmsg.DescribeProducersResponseTopicPartition,
 ) error {
-	p, err := h.partition(topic, row.Partition)
+	p, err := h.awaitPartition(ctx, r, topic, row.Partition)
 	if err != nil {
 		return err
 	}

@@ -107,7 +107,7 @@ func (h *Handlers) described(conn *protocol.Conn, brokers *clusterView, topic *c
 	row.AuthorizedOperations = h.authorizedOperations(conn, auth.Topic, topic.Name)
 	for index := first; index < end; index++ {
 		partition := kmsg.NewDescribeTopicPartitionsResponseTopicPartition()
-		placed := brokers.placement(topic, index)
+		placed := brokers.placement(topic, index, brokers.cluster.Leader(topic, index))
 		partition.Partition, partition.ErrorCode = index, placed.code
 		partition.LeaderID, partition.LeaderEpoch = placed.leader, placed.epoch
 		partition.Replicas, partition.ISR, partition.OfflineReplicas = placed.replicas, placed.isr, placed.offline

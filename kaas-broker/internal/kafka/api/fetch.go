@@ -11,7 +11,7 @@ package api
 // been replaced, or a fenced leader would return nothing forever. A partition whose check hangs for
 // 2 s gets NOT_LEADER_OR_FOLLOWER.
 //
-// A partition that this broker is taking over holds a response without records for up to 2 s. An
+// A partition that this broker is taking over holds a response without records for up to 3 s. An
 // incremental response with records leaves it out, and a full one waits for it for up to 0.5 s.
 //
 // Records that must come from a file server are loaded for all partitions at once. The response waits
@@ -35,6 +35,8 @@ package api
 //   - After another broker has failed, a consumer gets a retriable error once, for one partition,
 //     so that it refreshes its metadata (Kafka: no error). Java and librdkafka 2.11.1 or later get
 //     REPLICA_NOT_AVAILABLE, and franz-go LEADER_NOT_AVAILABLE.
+//   - For @platformatic/kafka, a full response omits the partitions that have moved or are being
+//     taken over, and then waits at most 0.5 s (Kafka: NOT_LEADER_OR_FOLLOWER).
 //   - A session of eight or more partitions reports a new log start or ACL of an idle partition up
 //     to a second later, unless the response has no records.
 //   - OFFSET_OUT_OF_RANGE comes with the real log start and high watermark (Kafka 3.7: -1).
@@ -81,6 +83,8 @@ type fetchCall struct {
 	pooled   *[]fetchRow // returns them to fetchRows
 	maxBytes int
 	minBytes int
+
+	omitsMoved bool // see omits
 
 	poll     longPoll
 	snapshot *catalog.Snapshot // of the last pass; nil before the first
@@ -152,6 +156,7 @@ func (c *fetchCall) begin() error {
 	if c.request.Version >= fetchWithLimit {
 		c.maxBytes = min(c.maxBytes, max(int(c.request.MaxBytes), 0))
 	}
+	c.omitsMoved = !c.session.Incremental() && isFullFetchOfPlatformatic(c.conn, c.request)
 	c.minBytes = min(int(c.request.MinBytes), c.maxBytes)
 	c.poll = c.handlers.newLongPoll(c.conn.Draining(), c.maxBytes, time.Duration(c.request.MaxWaitMillis)*time.Millisecond)
 	c.poll.woken, c.poll.unparkAll = c.session.Woken(), c.unparkAll

@@ -79,7 +79,7 @@ func (c *fetchCall) fill(response *kmsg.FetchResponse, results []fetchsession.Re
 	var last *fetchsession.Key
 	first := 0 // of the topic's partitions
 	for i := range wanted {
-		if results != nil && results[i].Skip {
+		if c.rows[i].omitted || results != nil && results[i].Skip {
 			continue
 		}
 		key := &wanted[i].Key
@@ -127,7 +127,7 @@ func (c *fetchCall) count(results []fetchsession.Result) (kept, topics int) {
 	var last *fetchsession.Key
 	wanted := c.session.Wanted()
 	for i := range wanted {
-		if results != nil && results[i].Skip {
+		if c.rows[i].omitted || results != nil && results[i].Skip {
 			continue
 		}
 		kept++

@@ -9,9 +9,9 @@ import (
 
 func TestFailoverNotices(t *testing.T) {
 	for name, test := range map[string]struct {
-		software, version             string
-		noSession, draining, disabled bool
-		want                          error
+		software, version   string
+		noSession, disabled bool
+		want                error
 	}{
 		"franz-go":                   {software: "kgo", want: kerr.LeaderNotAvailable},
 		"franz-go without a session": {software: "kgo", noSession: true},
@@ -23,13 +23,16 @@ func TestFailoverNotices(t *testing.T) {
 		"Python":                     {software: "confluent-kafka-python", version: "2.3.0-rdkafka-2.16.0", want: kerr.ReplicaNotAvailable},
 		"Python, old librdkafka":     {software: "confluent-kafka-python", version: "2.16.0-rdkafka-2.3.0"},
 		"unknown library":            {software: "sarama", version: "3.0.0"},
-		"planned stop":               {software: "apache-kafka-java", draining: true},
+		"JavaScript":                 {software: "confluent-kafka-javascript", version: "1.11.1-librdkafka-2.16.1", want: kerr.ReplicaNotAvailable},
+		"Karafka":                    {software: "karafka", version: "v2.5.2-rdkafka-ruby-v0.23.1-librdkafka-v2.12.1", want: kerr.ReplicaNotAvailable},
+		"Karafka, old librdkafka":    {software: "karafka", version: "v2.12.0-rdkafka-ruby-v3.0.0-librdkafka-v2.8.0"},
 		"switched off":               {software: "kgo", disabled: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			brokers := newCluster()
-			brokers.brokers[1].Draining = test.draining
 			b := newBench(t, brokers.use, func(s *setup) { s.config.Fetch.NoFailoverNotices = test.disabled })
+			failed := &failures{fences: 1}
+			b.handlers.Failures = failed
 			b.conn.SetClientSoftware(test.software, test.version)
 			c := newSessionConsumer(b, b.topic("t", 10))
 			c.offsets[9] = 100 // this partition's own error must reach the client
@@ -51,8 +54,7 @@ func TestFailoverNotices(t *testing.T) {
 			}
 			expect("at first", nil)
 			expect("before the failure", nil)
-			brokers.brokers = slices.Clone(brokers.brokers)
-			brokers.brokers[1].Fenced = true
+			failed.fences++
 			b.write("t", 8, "a")
 			expect("after the failure", test.want)
 			expect("after the notice", nil)

@@ -79,6 +79,13 @@ func (h *Handlers) newLongPoll(draining <-chan struct{}, maxBytes int, maxWait t
 	}
 }
 
+// shorten lowers the request's maximum wait.
+func (p *longPoll) shorten(maxWait time.Duration) {
+	if p.deadline.Sub(p.began) > maxWait {
+		p.deadline = p.began.Add(maxWait)
+	}
+}
+
 // run repeats pass until the response is due. A pass follows every wait, also the last one, because
 // retention deletes records without waking the poll.
 func (p *longPoll) run(ctx context.Context, partitions int, pass passFunc, claims claimsFunc) {

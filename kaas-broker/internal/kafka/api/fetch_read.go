@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/fetchsession"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -30,6 +31,7 @@ type fetchRow struct {
 	diverging  divergence
 	aborted    []kmsg.FetchResponseTopicPartitionAbortedTransaction
 	takeover   error // of a partition that is still being taken over, and has no err yet
+	omitted    bool  // see fetchCall.omits
 	wrongEpoch bool  // err refuses the client's leader epoch, which only the current leader may do
 	stranger   bool  // unknown to this broker from the start of the request on
 }
@@ -59,12 +61,7 @@ func (r *fetchRow) release() {
 	r.section, r.size, r.full = nil, 0, false
 }
 
-const (
-	damageBackoff = 250 * time.Millisecond
-	// briefHold is how long a takeover delays other records where its partition cannot be left out.
-	// The alternative is an error, after which clients back off.
-	briefHold = 500 * time.Millisecond
-)
+const damageBackoff = 250 * time.Millisecond
 
 // pass is a passFunc. It reads in the order of the response, within its limit.
 func (c *fetchCall) pass(ctx context.Context) (result passResult) {
@@ -83,8 +80,10 @@ func (c *fetchCall) pass(ctx context.Context) (result passResult) {
 		earlier := row.err
 		*row = fetchRow{bounds: unknownBounds, stranger: row.stranger}
 		err := c.readOne(ctx, i, snapshot, total)
-		if until, held := holdDeadline(err, c.asked.Received, maxHold); held && time.Now().Before(until) {
-			c.poll.watch(i, takeover{c.handlers, row.topic, c.session.Wanted()[i].Partition, until})
+		if row.omitted = c.omits(err); row.omitted {
+			c.poll.shorten(briefHold)
+		} else if until, held := holdDeadline(err, c.asked.Received, maxHold); held {
+			c.poll.watch(i, takeover{c.handlers, keyFetch, row.topic, c.session.Wanted()[i].Partition, until})
 			if row.takeover = err; until.After(result.held) {
 				result.held = until
 			}
@@ -94,8 +93,8 @@ func (c *fetchCall) pass(ctx context.Context) (result passResult) {
 		row.stranger = (row.stranger || c.snapshot == nil) && row.unknown()
 		if row.stranger {
 			strangers++
-		} else if row.err != nil && isDamage(row.err) && c.poll.deadline.Sub(c.poll.began) > damageBackoff {
-			c.poll.deadline = c.poll.began.Add(damageBackoff)
+		} else if row.err != nil && isDamage(row.err) {
+			c.poll.shorten(damageBackoff)
 		}
 		total += row.size
 		result.enough, result.urgent = result.enough || row.full, result.urgent || row.urgent()
@@ -109,24 +108,11 @@ func (c *fetchCall) pass(ctx context.Context) (result passResult) {
 	return result
 }
 
-// takeover is a watchable partition that this broker is taking over.
-type takeover struct {
-	handlers *Handlers
-	topic    *catalog.Topic
-	index    int32
-	until    time.Time
-}
-
-func (t takeover) Watch(changed chan<- struct{}) (stop func()) {
-	ctx, cancel := context.WithCancel(context.Background())
-	go func() {
-		_, _ = t.handlers.hold(ctx, t.topic, t.index, t.until) // the next pass gets the result
-		select {
-		case changed <- struct{}{}:
-		case <-ctx.Done():
-		}
-	}()
-	return cancel
+// omits reports whether a full response leaves out a partition that has moved. After an error,
+// @platformatic/kafka repeats the same partitions at the same broker, and then ends its stream. Any
+// success makes it regroup them. Incremental responses keep the error, which refreshes its metadata.
+func (c *fetchCall) omits(err error) bool {
+	return c.omitsMoved && (errors.Is(err, ownership.ErrElsewhere) || errors.Is(err, ownership.ErrTakingOver))
 }
 
 // settle records the error of a read. Records that are still being loaded are not an error,

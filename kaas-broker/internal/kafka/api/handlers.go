@@ -169,10 +169,13 @@ type Deps struct {
 	// Leaderless is called with a topic that a client has asked about by name or id, and of which a
 	// partition has no leader. It must not block. May be nil.
 	Leaderless func(*catalog.Topic)
-	// Silent probes brokers, and returns those that have just stopped answering. May be nil.
-	Silent func(ctx context.Context, nodes []int32) []int32
-	// CrashedAt returns when a broker was last fenced with its port closed. May be nil.
-	CrashedAt func(node int32) time.Time
+	// MarkBusy is called with a partition for whose takeover a producer waits. It must not block.
+	// May be nil.
+	MarkBusy func(*catalog.Topic, int32)
+	// Failures are those of the other brokers; nil: there are no others.
+	Failures Failures
+	// Holds measures how long leader changes hold requests, in seconds; nil measures nothing.
+	Holds metric.Float64Histogram
 	// Now is the wall clock for record timestamps; nil is time.Now.
 	Now func() time.Time
 	// ExpiryClock is the clock by which producers expire; nil is time.Now.
@@ -218,6 +221,9 @@ func New(d Deps) *Handlers {
 	}
 	if d.Reasons == nil {
 		d.Reasons = noop.Int64Counter{}
+	}
+	if d.Holds == nil {
+		d.Holds = noop.Float64Histogram{}
 	}
 	if d.Traffic == nil {
 		d.Traffic = traffic.New()

@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -11,10 +12,16 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/metric"
+	"go.opentelemetry.io/otel/metric/noop"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -41,6 +48,16 @@ func duringTakeover(t *testing.T, d time.Duration, test func(b *bench, moving *c
 	})
 }
 
+type holdOutcomes struct {
+	noop.Float64Histogram
+	recorded chan string
+}
+
+func (h *holdOutcomes) Record(_ context.Context, _ float64, options ...metric.RecordOption) {
+	attributes := metric.NewRecordConfig(options).Attributes()
+	h.recorded <- attributes.Encoded(attribute.DefaultEncoder())
+}
+
 func TestRequestsAreHeldDuringATakeover(t *testing.T) {
 	for name, send := range map[string]func(*bench, *catalog.Topic) int16{
 		"Produce": func(b *bench, _ *catalog.Topic) int16 { return b.produce("moving", 0, records(b.t, "a")).ErrorCode },
@@ -52,6 +69,16 @@ func TestRequestsAreHeldDuringATakeover(t *testing.T) {
 				Topic: "moving", Partitions: []kmsg.ListOffsetsRequestTopicPartition{{CurrentLeaderEpoch: -1, Timestamp: -1}},
 			}}}).Topics[0].Partitions[0].ErrorCode
 		},
+		"DeleteRecords": func(b *bench, _ *catalog.Topic) int16 {
+			return ask[*kmsg.DeleteRecordsResponse](b, &kmsg.DeleteRecordsRequest{TimeoutMillis: 30_000, Topics: []kmsg.DeleteRecordsRequestTopic{{
+				Topic: "moving", Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{}},
+			}}}).Topics[0].Partitions[0].ErrorCode
+		},
+		"DescribeProducers": func(b *bench, _ *catalog.Topic) int16 {
+			return ask[*kmsg.DescribeProducersResponse](b, &kmsg.DescribeProducersRequest{Topics: []kmsg.DescribeProducersRequestTopic{{
+				Topic: "moving", Partitions: []int32{0},
+			}}}).Topics[0].Partitions[0].ErrorCode
+		},
 		"OffsetForLeaderEpoch": func(b *bench, _ *catalog.Topic) int16 {
 			return ask[*kmsg.OffsetForLeaderEpochResponse](b, &kmsg.OffsetForLeaderEpochRequest{Version: 4, ReplicaID: -1, Topics: []kmsg.OffsetForLeaderEpochRequestTopic{{
 				Topic: "moving", Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{{CurrentLeaderEpoch: -1}},
@@ -60,8 +87,13 @@ func TestRequestsAreHeldDuringATakeover(t *testing.T) {
 	} {
 		for takeover, want := range map[time.Duration]int16{time.Second: 0, 9 * time.Second: kerr.NotLeaderForPartition.Code} {
 			duringTakeover(t, takeover, func(b *bench, moving *catalog.Topic, began time.Time) {
+				holds := &holdOutcomes{recorded: make(chan string, 1)}
+				b.handlers.Holds = holds
 				code := send(b, moving)
-				if took := time.Since(began).Round(100 * time.Millisecond); code != want || took != min(takeover, 2*time.Second) {
+				if got := <-holds.recorded; got != "api="+name+",outcome="+map[bool]string{true: "ended", false: "expired"}[want == 0] {
+					b.t.Errorf("%s during a takeover of %v is measured as %s", name, takeover, got)
+				}
+				if took := time.Since(began).Round(100 * time.Millisecond); code != want || took != min(takeover, 3*time.Second) {
 					b.t.Errorf("%s during a takeover of %v: error %d after %v", name, takeover, code, took)
 				}
 			})
@@ -78,8 +110,8 @@ func TestHoldsOfAConnectionDoNotAddUp(t *testing.T) {
 				b.t.Errorf("batch %d of the open partition: %+v", i, row)
 			}
 		}
-		if took := time.Since(began).Round(100 * time.Millisecond); took != 2*time.Second {
-			b.t.Errorf("the last acknowledgement came after %v, want 2s", took)
+		if took := time.Since(began).Round(100 * time.Millisecond); took != 3*time.Second {
+			b.t.Errorf("the last acknowledgement came after %v, want 3s", took)
 		}
 	})
 }
@@ -129,7 +161,7 @@ func (b *bench) expectOrderAfterRefusals(refusal int16, open func()) {
 }
 
 func TestNoBatchPassesOneWhoseHoldExpired(t *testing.T) {
-	duringTakeover(t, 3*time.Second, func(b *bench, moving *catalog.Topic, _ time.Time) {
+	duringTakeover(t, 4*time.Second, func(b *bench, moving *catalog.Topic, _ time.Time) {
 		b.expectOrderAfterRefusals(kerr.NotLeaderForPartition.Code, func() { b.partition(moving, 0) })
 	})
 }
@@ -150,5 +182,50 @@ func TestNoBatchPassesOneThatMetAFailedTakeover(t *testing.T) {
 			healed.Store(true)
 			time.Sleep(5 * time.Second)
 		})
+	})
+}
+
+// throttled makes all partitions idle ones of a failover, for one second.
+type throttled struct {
+	api.Partitions
+	since time.Time
+}
+
+func (p throttled) Partition(topic *catalog.Topic, index int32) (*storage.Partition, error) {
+	if time.Since(p.since) < time.Second {
+		return nil, &ownership.TakeoverError{Since: p.since, Throttled: true}
+	}
+	return p.Partitions.Partition(topic, index)
+}
+
+func (p throttled) Await(ctx context.Context, topic *catalog.Topic, index int32) (*storage.Partition, error) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(time.Second - time.Since(p.since)):
+	}
+	return p.Partition(topic, index)
+}
+
+func TestIdlePartitionHoldsAValidationOnlyBriefly(t *testing.T) {
+	withQueue(t, func(q *queueBench) {
+		began := time.Now()
+		q.handlers.Partitions = throttled{q.handlers.Partitions, began}
+		row := ask[*kmsg.OffsetForLeaderEpochResponse](q.bench, &kmsg.OffsetForLeaderEpochRequest{Version: 4, Topics: []kmsg.OffsetForLeaderEpochRequestTopic{{
+			Topic: "jobs", Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{{CurrentLeaderEpoch: -1}},
+		}}}).Topics[0].Partitions[0]
+		if took := time.Since(began); row.ErrorCode != kerr.NotLeaderForPartition.Code || took != time.Second/2 {
+			q.t.Errorf("%+v after %v", row, took)
+		}
+	})
+}
+
+func TestShareFetchWaitsForATakeover(t *testing.T) {
+	withQueue(t, func(q *queueBench) {
+		q.add("abc")
+		q.handlers.Partitions = throttled{q.handlers.Partitions, time.Now()}
+		w := q.worker("a")
+		w.fetches("")
+		w.MaxWaitMillis = 5000
+		w.fetches("0-2#1 abc")
 	})
 }

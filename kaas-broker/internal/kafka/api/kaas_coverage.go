@@ -29,7 +29,7 @@ func (h *Handlers) listCovered(ctx context.Context, r *protocol.Request, request
 	tagged := adminapi.Has(request)
 	if !tagged {
 		// librdkafka does not retry COORDINATOR_LOAD_IN_PROGRESS in a list.
-		holdWhile(ctx, r, func() bool { return !h.Coverage.Complete(h.Coverage.Served()) })
+		h.holdWhile(ctx, r, coordinatorHold, func() bool { return !h.Coverage.Complete(h.Coverage.Served()) })
 	}
 	coverage := h.Coverage.Served()
 	list()

@@ -3,7 +3,7 @@ package api
 // Metadata, key 3, v0-v13.
 //
 // Brokers are listed with their address on the client's listener, and include the controller and
-// every leader. A partition without a leader has LEADER_NOT_AVAILABLE and the last leader epoch, so
+// every leader. A partition without a leader has LEADER_NOT_AVAILABLE and still a leader epoch, so
 // that clients discard older metadata. Leader epochs only grow, even when a topic is deleted and
 // recreated. A leader without the client's listener gives LISTENER_NOT_FOUND from v6, and
 // LEADER_NOT_AVAILABLE before. The top-level error code of v13 (KIP-1102) is always 0, as in Kafka.
@@ -15,11 +15,12 @@ package api
 //     UNKNOWN_TOPIC_OR_PARTITION at first).
 //   - If auto-creation fails, the error says why (Kafka: UNKNOWN_TOPIC_OR_PARTITION forever, even
 //     for a colliding name).
-//   - If a leader has just failed, franz-go is answered once its busy partitions have new leaders,
-//     or after 2 s (Kafka: at once). It would not ask again for 5 s. For 1 s after a crash, idle
-//     ones count too.
-//   - For librdkafka, a crashed broker stays listed for 3 s after it is fenced, and meanwhile
-//     the response waits up to 1 s for the busy partitions.
+//   - For 3 s after a partition has lost its leader, its assigned broker is named without an error,
+//     and with the next epoch. That broker holds requests until it serves. DescribeTopicPartitions
+//     shows no leader meanwhile.
+//   - If a leader has stopped answering, franz-go is answered once its partitions are reassigned, or
+//     4 s after the failure (Kafka: at once). It would not ask again for 5 s.
+//   - For librdkafka, a crashed broker stays listed for 3 s after it is fenced.
 //   - Replicas and ISR are the leader and brokers that can take over. They hold no copies.
 //   - v0 lists an offline replica, as later versions do (Kafka: REPLICA_NOT_AVAILABLE).
 //   - A topic with neither name nor id gets INVALID_REQUEST (Kafka: UNKNOWN_SERVER_ERROR).
@@ -47,7 +48,7 @@ const metadataKnowsListeners int16 = 6
 
 // metadataRetriesWithoutLeader is the first version whose clients all wait for a partition with the
 // leader -1. kafka-go, which asks up to v8, ignores the partition's error code and fails the write
-// at once. Kafka with replicas never shows -1 during a failover, but here every takeover does. So
+// at once. Kafka with replicas never shows -1 during a failover, but here a slow takeover does. So
 // older versions name a broker, whose NOT_LEADER_OR_FOLLOWER makes the client try again. Newer
 // versions keep -1, by which Kafka's tools find unavailable partitions.
 const metadataRetriesWithoutLeader int16 = 9
@@ -58,6 +59,7 @@ type metadataCall struct {
 	conn    *protocol.Conn
 	request *kmsg.MetadataRequest
 	brokers *clusterView
+	client  clientProfile
 }
 
 func (h *Handlers) metadata(ctx context.Context, r *protocol.Request, request *kmsg.MetadataRequest) (kmsg.Response, error) {
@@ -66,10 +68,16 @@ func (h *Handlers) metadata(ctx context.Context, r *protocol.Request, request *k
 	if err := countAnswer(ctx, r, h.metadataBytes(request)); err != nil {
 		return nil, err
 	}
-	h.awaitLeaders(ctx, r.Conn, request.Topics)
-	call := metadataCall{h, r.Conn, request, h.viewFor(r.Conn.Listener(), request.Version >= metadataKnowsListeners)}
+	client := profileOf(r.Conn)
+	if client.awaitsSuccessors {
+		h.awaitSuccessors(ctx, r, request.Topics)
+	}
+	call := metadataCall{h, r.Conn, request, h.viewFor(r.Conn.Listener(), request.Version >= metadataKnowsListeners), client}
 	cluster := h.Broker.ClusterID
-	response.ClusterID, response.ControllerID, response.Brokers = &cluster, call.brokers.controller(), h.withCrashed(r.Conn, call.brokers.endpoints)
+	response.ClusterID, response.ControllerID, response.Brokers = &cluster, call.brokers.controller(), call.brokers.endpoints
+	if client.listsCrashed {
+		response.Brokers = h.withCrashed(r.Conn, response.Brokers)
+	}
 	switch {
 	case request.Topics == nil:
 		call.addAll(response)
@@ -214,14 +222,15 @@ func (c *metadataCall) topic(topic *catalog.Topic) kmsg.MetadataResponseTopic {
 	for index := range topic.Partitions {
 		partition := &row.Partitions[index]
 		partition.Default()
-		placed := c.brokers.placement(topic, index)
+		led := c.Cluster.Leader(topic, index)
+		placed := c.brokers.placement(topic, index, c.brokers.predicted(led, c.client))
 		partition.Partition, partition.ErrorCode = index, placed.code
 		partition.Leader, partition.LeaderEpoch = placed.leader, placed.epoch
 		if placed.code == kerr.LeaderNotAvailable.Code && c.request.Version < metadataRetriesWithoutLeader {
 			partition.Leader = c.brokers.likelyLeader(placed)
 		}
 		partition.Replicas, partition.ISR, partition.OfflineReplicas = placed.replicas, placed.isr, placed.offline
-		leaderless = leaderless || placed.code == kerr.LeaderNotAvailable.Code
+		leaderless = leaderless || led.Leader == NoBroker
 	}
 	if leaderless && c.request.Topics != nil && c.Leaderless != nil {
 		c.Leaderless(topic)

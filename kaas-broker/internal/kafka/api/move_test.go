@@ -61,7 +61,7 @@ func TestPartitionThatMoves(t *testing.T) {
 		b.write("t", 0, "a")
 		taken := int32(b.steal(topic, 0).Epoch())
 		refused("moved, but not reported", second, first+1)
-		expect("moved, but not reported", 5, -1, first)
+		expect("moved, but not reported", 0, second, first+1)
 		tell(second, second, taken)
 		expect("moved", 0, second, taken)
 		refused("moved", second, taken)

@@ -19,10 +19,17 @@ import (
 // connection's reader, so no later batch can pass a held one. Half of the request's timeout is left
 // for the commit.
 func (c *produceCall) awaitTakeovers(ctx context.Context, received time.Time, timeout time.Duration) {
+	// All are promoted before the first wait, so that their takeovers run together.
+	for i := range c.appends {
+		if _, held := holdDeadline(c.appends[i].err, received, maxHold); held && c.handlers.MarkBusy != nil {
+			c.handlers.MarkBusy(c.appends[i].topic, c.appends[i].sent.Partition)
+		}
+	}
 	for i := range c.appends {
 		pending := &c.appends[i]
-		if until, held := holdDeadline(pending.err, received, min(maxHold, timeout/2)); held {
-			partition, err := c.handlers.hold(ctx, pending.topic, pending.sent.Partition, until)
+		// Even after the deadline: the partition may have opened during the wait for another one.
+		if until, _ := holdDeadline(pending.err, received, min(maxHold, timeout/2)); !until.IsZero() {
+			partition, err := c.handlers.holdForTakeover(ctx, c.request.Key(), pending.topic, pending.sent.Partition, until)
 			pending.found(partition, err, c.handlers.Limits)
 		}
 	}

@@ -80,7 +80,7 @@ func TestReplicaListsFollowTheLeader(t *testing.T) {
 		{api.Leadership{Leader: nodeID, Assigned: nodeID}, "replicas [7 9] isr [7 9] offline []"},
 		{api.Leadership{Leader: api.NoBroker, Assigned: third}, "replicas [9 8] isr [] offline [9]"},
 		{api.Leadership{Leader: dead, Assigned: dead}, "replicas [10 9] isr [] offline [10]"},
-		{api.Leadership{Leader: api.NoBroker, Assigned: api.NoBroker}, "replicas [7 9] isr [] offline [7]"},
+		{api.Leadership{Leader: api.NoBroker, Assigned: api.NoBroker}, "replicas [7 9] isr [] offline []"},
 	} {
 		c.leaders["t-0"] = step.led
 		if got := replicasOf(t, b, "t", 0); got != step.want {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/sharesession"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/sharepartition"
@@ -65,6 +66,11 @@ func (p *sharePoll) pass(ctx context.Context) (result passResult) {
 		}
 		if errors.Is(t.err, sharepartition.ErrPending) {
 			t.err, result.loading = nil, true
+		}
+		if until, held := holdDeadline(t.err, p.longPoll.began, maxHold); held {
+			topic, _ := snapshot.ByID(t.TopicID)
+			p.longPoll.watch(i, takeover{p.handlers, kmsg.ShareFetch.Int16(), topic, t.Index, until})
+			t.err = nil
 		}
 		switch codeOf(t.err) {
 		case kerr.NotLeaderForPartition.Code:

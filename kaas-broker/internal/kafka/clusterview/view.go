@@ -30,8 +30,10 @@ type Options struct {
 
 // View implements api.Cluster. It is safe for concurrent use.
 type View struct {
-	options Options
-	members atomic.Pointer[members]
+	options  Options
+	members  atomic.Pointer[members]
+	incoming atomic.Pointer[assignment.Assignment] // the last one of Follow
+	losses   losses
 }
 
 var _ api.Cluster = (*View)(nil)
@@ -44,7 +46,9 @@ type members struct {
 }
 
 // New returns the view of one broker.
-func New(o Options) *View { return &View{options: o} }
+func New(o Options) *View {
+	return &View{options: o, losses: losses{of: map[assignment.Key]loss{}}}
+}
 
 // Brokers are all brokers of the assignment.
 func (v *View) Brokers() []api.Broker { return v.membersOf(v.options.Assignment()).brokers }
@@ -56,14 +60,35 @@ func (v *View) Controller() int32 { return v.options.Assignment().Controller }
 func (v *View) Leader(topic *catalog.Topic, partition int32) api.Leadership {
 	a := v.options.Assignment()
 	t, known := a.Topic(topic.ID)
+	if next := v.incoming.Load(); next != nil && (!known || t.State != assignment.Live || int(partition) >= len(t.Partitions)) {
+		a = next // the catalog shows a new partition a moment before the assignment does
+		t, known = a.Topic(topic.ID)
+	}
 	if !known || partition < 0 || int(partition) >= len(t.Partitions) {
 		return api.Leadership{Leader: api.NoBroker, Epoch: -1, Assigned: api.NoBroker}
 	}
-	led := v.leadership(a, topic.ID, partition, &t.Partitions[partition])
+	row, k := &t.Partitions[partition], assignment.Key{Topic: topic.ID, Partition: partition}
+	led := v.leadership(a, topic.ID, partition, row)
 	if t.State != assignment.Live {
 		led.Leader = api.NoBroker
+		return led
 	}
+	if led.Leader == api.NoBroker && v.endedHere(k, row) {
+		v.losses.note(a, k, led.Epoch)
+	}
+	led.Lost = v.losses.when(a, k, led)
 	return led
+}
+
+// endedHere reports whether this process has ended a leadership that the controller does not know
+// to be over. A broker forgets a partition when it releases it.
+func (v *View) endedHere(k assignment.Key, row *assignment.Partition) bool {
+	self := v.options.Node
+	if row.Assigned != self {
+		return row.Leader == self
+	}
+	epoch, _ := v.options.Own(k.Topic, k.Partition)
+	return epoch > row.Epoch || epoch == row.Epoch && row.Leader == self
 }
 
 // Coordinator returns the leader of the slot of a group or transactional id. While the slot moves,
@@ -91,7 +116,7 @@ func (v *View) lives(a *assignment.Assignment, node int32) bool {
 // the epoch, so the higher epoch is the newer. The local state is looked up only if the assignment
 // names this broker for the partition, because most partitions belong to other brokers.
 func (v *View) leadership(a *assignment.Assignment, topic uuid.UUID, partition int32, row *assignment.Partition) api.Leadership {
-	led := api.Leadership{Leader: row.Leader, Epoch: row.Epoch, Assigned: row.Assigned, Busy: row.Load > 0}
+	led := api.Leadership{Leader: row.Leader, Epoch: row.Epoch, Assigned: row.Assigned}
 	if self := v.options.Node; row.Leader == self || row.Assigned == self {
 		epoch, leads := v.options.Own(topic, partition)
 		switch {
@@ -116,7 +141,7 @@ func (v *View) membersOf(a *assignment.Assignment) *members {
 	for i := range a.Brokers {
 		b := &a.Brokers[i]
 		m.brokers[i] = api.Broker{NodeID: b.ID, Rack: b.Rack, Advertised: advertised(b.Listeners)}
-		m.brokers[i].Fenced, m.brokers[i].Draining = b.State == assignment.Fenced, b.State == assignment.Draining
+		m.brokers[i].Fenced = b.State == assignment.Fenced
 		if b.ID == v.options.Node {
 			m.brokers[i].Advertised = v.options.Advertised
 		}

@@ -77,7 +77,8 @@ func TestLeader(t *testing.T) {
 			softDeleted.ID, softDeleted.Name, softDeleted.State = uuid.New(), "kept", assignment.Kept
 			a := assignment.With(assignment.Assignment{Controller: other, Brokers: brokers(), Slots: []assignment.Partition{test.row}}, []*assignment.Topic{topic, softDeleted})
 			view := viewOf(a, test.own)
-			if got := view.Leader(&catalog.Topic{ID: topic.ID}, 0); got != test.want {
+			got := view.Leader(&catalog.Topic{ID: topic.ID}, 0)
+			if test.want.Lost = got.Lost; got != test.want { // see TestWhenALeaderWasLost
 				t.Errorf("leadership %+v, want %+v", got, test.want)
 			}
 			if got := view.Leader(&catalog.Topic{ID: softDeleted.ID}, 0); got.Leader != none || got.Epoch != test.want.Epoch {

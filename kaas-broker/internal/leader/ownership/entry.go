@@ -17,8 +17,8 @@ import (
 type entry struct {
 	key   assignment.Key // never changes
 	label string         // never changes
-	since time.Time      // when it was assigned to this broker; never changes
 
+	since      time.Time // when it was assigned to this broker, or released to it; zero once it is open
 	place      place
 	home       assignment.Home    // where to look for it: the latest reported home, see later
 	followed   bool               // another directory redirected to home, after its leader was asked to leave
@@ -33,6 +33,7 @@ type entry struct {
 	wanted     bool    // it is assigned to this broker
 	inherited  bool    // another broker served it until this one asked for it
 	repairing  bool    // a call of Repair is under way
+	read       bool    // it is in its queue's list of reads
 	gone       bool
 	changed    chan struct{} // closed and replaced at each change
 	state      queueState
@@ -60,8 +61,9 @@ type taking struct {
 	timeout  *time.Timer // renewed by progress; nil for a repair
 	progress Progress
 
-	busy    bool // before its leader failed
+	busy    bool // before its leader failed, or a producer waits for it
 	planned bool // its leader is asked to hand it over
+	asking  bool // that leader has not answered yet
 }
 
 func newEntry(k assignment.Key, label string, at place) *entry {

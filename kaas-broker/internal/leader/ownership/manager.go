@@ -28,10 +28,13 @@ var (
 	ErrUnknownPartition = errors.New("unknown partition")
 )
 
-// TakeoverError is ErrTakingOver with the time at which the takeover was queued.
+// TakeoverError is ErrTakingOver with what decides how long a request should wait.
 type TakeoverError struct {
 	Partition string
-	Since     time.Time
+	// Since is when the former leader released the partition, or else when the takeover was queued.
+	Since time.Time
+	// Throttled says that it is an idle partition of a failover, which follows the busy ones.
+	Throttled bool
 }
 
 func (e *TakeoverError) Error() string { return e.Partition + ": " + ErrTakingOver.Error() }
@@ -210,8 +213,8 @@ func (m *Manager) adoptLocked(topic *catalog.Topic) {
 }
 
 // Partition returns an open partition without waiting. After its leadership has ended it can still
-// be read below its watermark. A call for a partition that waits for its takeover moves it to the
-// front.
+// be read below its watermark. A call for a partition that waits for its takeover moves it ahead
+// of the other idle ones.
 //
 // Errors: *TakeoverError, ErrElsewhere, ErrUnavailable (wrapping the cause), ErrUnknownPartition,
 // and storage.ErrClosed after Shutdown.
@@ -225,8 +228,8 @@ func (m *Manager) Partition(topic *catalog.Topic, index int32) (*storage.Partiti
 	return m.serveLocked(e)
 }
 
-// Await is Partition, but waits while the partition is being taken over for the first time. It
-// returns after the first failure.
+// Await is Partition, but waits while the partition is being taken over. It returns after the first
+// failure.
 func (m *Manager) Await(ctx context.Context, topic *catalog.Topic, index int32) (*storage.Partition, error) {
 	for {
 		m.mu.Lock()
@@ -285,17 +288,31 @@ func (m *Manager) entryLocked(topic *catalog.Topic, index int32) (*entry, error)
 }
 
 func (m *Manager) serveLocked(e *entry) (*storage.Partition, error) {
-	if e.state == queuedNormal || e.rarelyUsed() {
-		m.enqueueLocked(e, true)
-	}
+	m.noteReadLocked(e)
 	switch {
+	case m.options.Plan != nil && e.reopening():
+		return nil, m.takeoverErrorLocked(e)
 	case e.partition != nil && !errors.Is(e.failure, volumes.ErrRefused):
 		return e.partition, nil // after its leadership has ended, it reports that itself and still serves reads
 	case e.failure != nil:
 		return nil, fmt.Errorf("%s: %w: %w", e.label, ErrUnavailable, e.failure)
 	default:
-		return nil, &TakeoverError{Partition: e.label, Since: e.since}
+		return nil, m.takeoverErrorLocked(e)
 	}
+}
+
+// reopening reports whether this broker has closed the partition in order to take it over again, as
+// at the end of a move to another volume.
+func (e *entry) reopening() bool {
+	return e.attempts == 0 && errors.Is(e.failure, storage.ErrClosed)
+}
+
+func (m *Manager) takeoverErrorLocked(e *entry) error {
+	// Clients arrive when the former leader stops serving, which is before it answers.
+	if e.since.IsZero() || e.taking != nil && e.taking.asking {
+		e.since = time.Now()
+	}
+	return &TakeoverError{Partition: e.label, Since: e.since, Throttled: m.queueLocked(e).throttle.limit > 0 && e.idle()}
 }
 
 func configureLocked(e *entry, at place) {

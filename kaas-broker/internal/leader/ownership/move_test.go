@@ -192,6 +192,28 @@ func TestMoveUnderLoad(t *testing.T) {
 	})
 }
 
+func TestRequestsOfAClusterWaitForTheEndOfAMove(t *testing.T) {
+	p := &plan{mine: map[assignment.Key]bool{}, leaderless: true}
+	bubble(t, ownership.Options{Plan: p}, func(b *bench) {
+		topic := failOver(b, p, 1)
+		must(t, b.produce(topic))
+		time.Sleep(time.Minute)
+		at := b.others["bulk"].stepwise()
+		topic = b.send(topic, "bulk")
+		for range 3 {
+			step := <-at.reached
+			_, err := b.Partition(topic, 0)
+			takeover, held := errors.AsType[*ownership.TakeoverError](err)
+			if held != (step == claiming) || held && time.Since(takeover.Since) > time.Second {
+				t.Errorf("%s: %#v", step, err)
+			}
+			at.proceed <- struct{}{}
+		}
+		b.led(topic, 0)
+		must(t, b.produce(topic))
+	})
+}
+
 // The old directory redirects new leaders, until the catalog does.
 func TestOldDirectoryStaysUntilTheCatalogShowsTheNewOne(t *testing.T) {
 	var b *bench

@@ -117,7 +117,7 @@ func (m *Manager) awaitedTakeovers() (done []chan struct{}) {
 func (m *Manager) vacate(ctx context.Context, e *entry) {
 	m.mu.Lock()
 	t := e.taking
-	t.planned = true
+	t.planned, t.asking = true, true
 	m.mu.Unlock()
 	asked := m.options.Plan.Vacate(ctx, e.key)
 	if asked {
@@ -125,7 +125,10 @@ func (m *Manager) vacate(ctx context.Context, e *entry) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	t.planned, e.inherited = asked, e.inherited || asked
+	t.planned, t.asking, e.inherited = asked, false, e.inherited || asked
+	if asked {
+		e.since = time.Now()
+	}
 }
 
 func (m *Manager) noteLeaderChange() {

@@ -18,7 +18,8 @@ type Plan interface {
 	Shall(k assignment.Key) bool
 	// Epoch is the newest known leader epoch of a partition or slot. It never blocks.
 	Epoch(k assignment.Key) int32
-	// Load is a partition's load before its leader failed, or 0. It never blocks.
+	// Load is a partition's load before its leader failed, or 0. It is negative if the loads were
+	// lost with the active controller. It never blocks.
 	Load(k assignment.Key) int64
 	// Outdated reports whether clients may have been told that a leadership has ended. It never
 	// blocks.

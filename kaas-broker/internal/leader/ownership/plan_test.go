@@ -26,6 +26,7 @@ type plan struct {
 	refused    bool  // by CheckAssigned
 	moved      bool  // CheckAssigned finds out that another broker shall lead by now
 	vacated    []assignment.Key
+	handover   time.Duration   // how long Vacate takes
 	leaderless bool            // Vacate finds no leader to ask
 	loads      map[int32]int64 // by partition number
 	watchers   []chan<- struct{}
@@ -55,6 +56,7 @@ func (p *plan) Watch(ch chan<- struct{}) (stop func()) {
 }
 
 func (p *plan) Vacate(_ context.Context, k assignment.Key) bool {
+	time.Sleep(p.handover)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.vacated = append(p.vacated, k)

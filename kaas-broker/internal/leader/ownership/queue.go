@@ -8,6 +8,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
 // queueState says whether an entry waits for a takeover, and where.
@@ -19,20 +20,25 @@ const (
 	queuedUrgent
 )
 
-// queue orders the takeovers on one volume: first slots and partitions that a request waits for,
-// then those that were busy before a failover, then the topics that clients have asked about,
-// round-robin, then the rest. An entry that moves to another list stays in the old one too, and is
-// skipped there.
+// queue orders the takeovers on one volume:
+//
+//  1. slots, and partitions that a producer waits for;
+//  2. those that were busy before a failover;
+//  3. from here on under the throttle: the other partitions of the waiting producers' topics;
+//  4. those that other requests wait for, of which one wide consumer can name thousands;
+//  5. those that were rarely used, the topics that clients have asked about, and the rest.
+//
+// An entry that moves to another list stays in the old one too, and is skipped there.
 type queue struct {
-	volume         string
-	urgent, normal []*entry
-	byTopic        map[uuid.UUID][]*entry // the entries of normal again
-	preferred      []uuid.UUID            // topics of byTopic, the next one first
-	running        int                    // workers
-	busy           []*entry               // in the state queuedUrgent, the highest load first
-	takingBusy     int                    // takeovers under way of those with at least steadyLoad
-	busyBegan      time.Time              // of the last of them
-	throttle       throttle               // of all others, from then until the queue is empty
+	volume                string
+	urgent, reads, normal []*entry
+	byTopic               map[uuid.UUID][]*entry // the entries of normal again
+	written, preferred    []uuid.UUID            // topics of byTopic, the next one first
+	running               int                    // workers
+	busy                  []*entry               // in the state queuedUrgent, the highest load first
+	takingBusy            int                    // takeovers under way of those with at least steadyLoad
+	busyBegan             time.Time              // of the last of them
+	throttle              throttle               // of all others, from then until the queue is empty
 }
 
 const (
@@ -67,43 +73,107 @@ func (q *queue) push(e *entry, urgent bool) {
 	}
 }
 
-// pop returns the next entry or nil; without background, only an urgent or steadily used one.
+// pop returns the next entry or nil; without background, only one that clients wait for.
 func (q *queue) pop(background bool) *entry {
-	var e *entry
-	if e, q.urgent = dequeue(q.urgent, queuedUrgent); e != nil {
+	if e := dequeue(&q.urgent); e != nil {
 		return e
 	}
-	e, rest := dequeue(q.busy, queuedUrgent)
-	if e != nil && e.rarelyUsed() && !background {
-		e.state = queuedUrgent
+	if e := peek(&q.busy); e != nil && !e.rarelyUsed() {
+		return dequeue(&q.busy)
+	}
+	if q.throttle.full() {
 		return nil
 	}
-	if q.busy = rest; e != nil || !background {
+	if e := q.popTopics(&q.written); e != nil || q.reserved() {
 		return e
 	}
-	for len(q.preferred) > 0 {
-		topic := q.preferred[0]
-		q.preferred = q.preferred[1:]
-		if e, q.byTopic[topic] = dequeue(q.byTopic[topic], queuedNormal); e != nil {
-			q.preferred = append(q.preferred, topic)
-			return e
-		}
+	if e := dequeue(&q.reads); e != nil || !background {
+		return e
 	}
-	if e, q.normal = dequeue(q.normal, queuedNormal); e == nil {
+	if e := dequeue(&q.busy); e != nil {
+		return e
+	}
+	if e := q.popTopics(&q.preferred); e != nil {
+		return e
+	}
+	e := dequeue(&q.normal)
+	if e == nil {
 		clear(q.byTopic)
 	}
 	return e
 }
 
-// dequeue takes the first entry that is still in the given state off a list.
-func dequeue(list []*entry, state queueState) (first *entry, rest []*entry) {
-	for i, e := range list {
-		if e.state == state {
-			e.state = queuedNowhere
-			return e, list[i+1:]
+// popTopics takes entries from these topics round-robin.
+func (q *queue) popTopics(topics *[]uuid.UUID) *entry {
+	for len(*topics) > 0 {
+		topic := (*topics)[0]
+		list := q.byTopic[topic]
+		e := dequeue(&list)
+		if *topics, q.byTopic[topic] = (*topics)[1:], list; e != nil {
+			*topics = append(*topics, topic)
+			return e
 		}
 	}
-	return nil, nil
+	return nil
+}
+
+func (q *queue) addTopic(topics *[]uuid.UUID, topic uuid.UUID) {
+	if len(q.byTopic[topic]) > 0 && !slices.Contains(*topics, topic) {
+		*topics = append(*topics, topic)
+	}
+}
+
+// peek returns the first entry of a list that is still queued, and drops those before it.
+func peek(list *[]*entry) *entry {
+	for i, e := range *list {
+		if e.state != queuedNowhere {
+			*list = (*list)[i:]
+			return e
+		}
+	}
+	*list = nil
+	return nil
+}
+
+func dequeue(list *[]*entry) *entry {
+	e := peek(list)
+	if e != nil {
+		e.state, *list = queuedNowhere, (*list)[1:]
+	}
+	return e
+}
+
+// noteReadLocked moves a queued partition that a request has asked for ahead of the idle ones.
+func (m *Manager) noteReadLocked(e *entry) {
+	if (e.state == queuedNormal || e.rarelyUsed()) && !e.read && !m.closed {
+		q := m.queueLocked(e)
+		e.read, q.reads = true, append(q.reads, e)
+		m.startWorkerLocked(q, true)
+	}
+}
+
+// MarkBusy gives priority to a partition for whose takeover a producer waits. Its topic follows,
+// because the held request hides the producer's next ones.
+func (m *Manager) MarkBusy(topic *catalog.Topic, index int32) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	e := m.entries[assignment.Key{Topic: topic.ID, Partition: index}]
+	if e == nil || e.partition != nil || !e.idle() {
+		return
+	}
+	q := m.queueLocked(e)
+	q.addTopic(&q.written, topic.ID)
+	if e.taking != nil {
+		e.taking.busy = true
+	} else if e.state != queuedNowhere {
+		m.enqueueLocked(e, true)
+		e.load = steadyLoad
+	}
+}
+
+// idle reports whether no producer is known to wait for the takeover.
+func (e *entry) idle() bool {
+	return e.load < steadyLoad && (e.taking == nil || !e.taking.busy && !e.taking.planned)
 }
 
 // Prefer moves the partitions of a topic ahead of other topics in the queue of takeovers. Most
@@ -112,9 +182,7 @@ func (m *Manager) Prefer(topic *catalog.Topic) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, q := range m.queues {
-		if len(q.byTopic[topic.ID]) > 0 && !slices.Contains(q.preferred, topic.ID) {
-			q.preferred = append(q.preferred, topic.ID)
-		}
+		q.addTopic(&q.preferred, topic.ID)
 	}
 }
 

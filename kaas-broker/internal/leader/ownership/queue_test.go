@@ -1,6 +1,7 @@
 package ownership_test
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -88,7 +90,7 @@ func TestPreferredTopicsTakeTurns(t *testing.T) {
 const steady = 64 << 10
 
 // failOver assigns all partitions of a topic at once.
-func failOver(b *bench, p *plan, partitions int32) {
+func failOver(b *bench, p *plan, partitions int32) *catalog.Topic {
 	topic := b.publish("t", partitions)
 	synctest.Wait()
 	p.mu.Lock()
@@ -97,6 +99,7 @@ func failOver(b *bench, p *plan, partitions int32) {
 	}
 	p.mu.Unlock()
 	p.assign(key(topic, 0), true)
+	return topic
 }
 
 func TestBusiestPartitionsAreTakenFirst(t *testing.T) {
@@ -194,4 +197,64 @@ func TestFailoverKeepsTheFileServersQueueShort(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestProducersAndTheirTopicsGoBeforeReads(t *testing.T) {
+	bubble(t, ownership.Options{Parallel: 1}, func(b *bench) {
+		held := holdTakeovers(b)
+		idle := b.publish("idle", 3)
+		synctest.Wait()
+		busy := b.publish("busy", 2)
+		synctest.Wait()
+		b.expect(idle, 2, ownership.ErrTakingOver)
+		b.MarkBusy(busy, 1)
+		close(held.gate)
+		if got, want := held.begun(), []string{"idle0", "busy1", "busy0", "idle2", "idle1"}; !slices.Equal(got, want) {
+			t.Errorf("order %v, want %v", got, want)
+		}
+	})
+}
+
+func (b *bench) takeoverError(topic *catalog.Topic, index int32) *ownership.TakeoverError {
+	b.t.Helper()
+	_, err := b.Partition(topic, index)
+	takeover, is := errors.AsType[*ownership.TakeoverError](err)
+	if !is {
+		b.t.Fatalf("partition %d: %v", index, err)
+	}
+	return takeover
+}
+
+func TestReadsStayUnderTheThrottleWhenLoadsAreUnknown(t *testing.T) {
+	p := &plan{mine: map[assignment.Key]bool{}, loads: map[int32]int64{0: -1}, leaderless: true}
+	bubble(t, ownership.Options{Plan: p}, func(b *bench) {
+		held := holdTakeovers(b)
+		defer close(held.gate)
+		topic := failOver(b, p, 100)
+		b.MarkBusy(topic, 99)
+		time.Sleep(100 * time.Millisecond)
+		for index := range topic.Partitions {
+			if got := b.takeoverError(topic, index).Throttled; got != (index != 99) {
+				t.Errorf("partition %d is throttled: %t", index, got)
+			}
+		}
+		time.Sleep(100 * time.Millisecond)
+		if got := held.begun(); len(got) != 7 || got[6] != "t99" {
+			t.Errorf("%v have begun, want six idle ones and the producer's", got)
+		}
+	})
+}
+
+func TestHoldOfAPlannedMoveCountsFromTheRelease(t *testing.T) {
+	p := &plan{mine: map[assignment.Key]bool{}, handover: 3500 * time.Millisecond}
+	bubble(t, ownership.Options{Plan: p}, func(b *bench) {
+		defer close(holdTakeovers(b).gate)
+		topic, began := failOver(b, p, 1), time.Now()
+		for _, want := range []time.Duration{3 * time.Second, p.handover} {
+			time.Sleep(3 * time.Second)
+			if got := b.takeoverError(topic, 0).Since.Sub(began); got != want {
+				t.Errorf("after %v it counts from %v, want %v", time.Since(began), got, want)
+			}
+		}
+	})
 }

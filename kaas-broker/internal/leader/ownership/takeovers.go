@@ -31,7 +31,11 @@ func (m *Manager) enqueueLocked(e *entry, urgent bool) {
 	}
 	q := m.queueLocked(e)
 	q.push(e, urgent)
-	if q.running < m.options.Background || e.state == queuedUrgent && q.running < m.options.Parallel {
+	m.startWorkerLocked(q, e.state == queuedUrgent)
+}
+
+func (m *Manager) startWorkerLocked(q *queue, awaited bool) {
+	if q.running < m.options.Background || awaited && q.running < m.options.Parallel {
 		q.running++
 		m.work.Go(func() { m.takeQueued(q) })
 	}
@@ -43,7 +47,7 @@ func (m *Manager) takeQueued(q *queue) {
 	defer m.mu.Unlock()
 	for {
 		background, reserved := q.running <= m.options.Background, q.reserved() || q.throttle.full()
-		switch e := m.nextLocked(q, background && !reserved); {
+		switch e := m.nextLocked(q, background); {
 		case e != nil:
 			m.takeUnlocking(q, e)
 		case background && reserved && !m.closed:
@@ -62,7 +66,10 @@ func (m *Manager) takeQueued(q *queue) {
 // takeUnlocking releases the mutex during the takeover.
 func (m *Manager) takeUnlocking(q *queue, e *entry) {
 	busy := e.load >= steadyLoad
-	if e.load = 0; busy {
+	if e.load < 0 { // leaves room for the partitions that producers will ask for
+		q.throttle.limit = max(q.throttle.limit, minThrottled)
+	}
+	if e.load, e.read = 0, false; busy {
 		q.busyBegan, q.throttle.limit = time.Now(), minThrottled
 		q.takingBusy++
 		m.noteLeaderChange()
@@ -231,6 +238,7 @@ func (m *Manager) discard(p *storage.Partition) {
 func (m *Manager) openedLocked(ctx context.Context, e *entry, t *leadership, p *storage.Partition) {
 	t.epoch.Store(int32(p.Epoch()))
 	old := e.partition
+	e.since = time.Time{}
 	e.partition, e.leadership, e.failure, e.attempts, e.followed = p, t, nil, 0, false
 	configureLocked(e, e.place) // which may have changed meanwhile
 	if old != nil {

@@ -28,6 +28,8 @@ const (
 	// share a slow file server, and each one that is cut short costs a recovery, which slows the
 	// others further.
 	drainReleaseTimeout = 4 * time.Second
+	// firstFences is how long a new controller takes to fence the brokers that failed with the last.
+	firstFences = 5 * time.Second
 )
 
 // ErrNotAssigned means that the controller wants another broker to lead the partition.
@@ -60,10 +62,17 @@ type Placement struct {
 	options Options
 	current atomic.Pointer[assignment.Assignment]
 	fenced  atomic.Pointer[assignment.Assignment] // the last in which this broker was fenced, or nil
+	elected atomic.Pointer[election]              // the last that this broker saw, or nil
 
 	mu       sync.Mutex // held while an assignment is applied
 	watchers map[*watcher]struct{}
 	changed  chan struct{} // closed and replaced at each change
+}
+
+// election is a change of the active controller.
+type election struct {
+	at     time.Time
+	before *assignment.Assignment
 }
 
 type watcher struct{ notify chan<- struct{} }
@@ -87,6 +96,9 @@ func (p *Placement) Apply(a *assignment.Assignment) {
 	}
 	if self, known := a.Broker(p.options.Node); !known || self.State == assignment.Fenced {
 		p.fenced.Store(a)
+	}
+	if before := p.Current(); before.Epoch != a.Epoch {
+		p.elected.Store(&election{time.Now(), before})
 	}
 	p.options.Apply(a)
 	p.current.Store(a)
@@ -204,9 +216,15 @@ func (p *Placement) Epoch(k assignment.Key) int32 {
 	return row.Epoch
 }
 
-// Load is a partition's load before its leader failed, or 0.
+// Load is a partition's load before its leader failed, or 0. It is -1 in the failover of the active
+// controller, because only that broker knew the loads.
 func (p *Placement) Load(k assignment.Key) int64 {
 	row, _ := Row(p.Current(), k)
+	if e := p.elected.Load(); e != nil && row.Load == 0 && row.Leader == assignment.NoBroker && time.Since(e.at) < firstFences {
+		if was, known := Row(e.before, k); known && was.Assigned != row.Assigned {
+			return -1
+		}
+	}
 	return row.Load
 }
 

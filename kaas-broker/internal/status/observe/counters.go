@@ -25,8 +25,9 @@ func meterOf(provider metric.MeterProvider) metric.Meter {
 // Counters count events of transactions and groups. The protocol server and the log engine
 // have instruments of their own.
 type Counters struct {
-	// Verifications and Reasons are those of api.Deps.
+	// Verifications, Reasons and Holds are those of api.Deps.
 	Verifications, Reasons metric.Int64Counter
+	Holds                  metric.Float64Histogram
 	// ShareRecords is for sharepartition.Options, and ShareSessions for sharesession.New.
 	ShareRecords  metric.Int64Counter
 	ShareSessions metric.Int64UpDownCounter
@@ -41,7 +42,7 @@ type Counters struct {
 func NewCounters(provider metric.MeterProvider) (*Counters, error) {
 	meter := meterOf(provider)
 	m := &Counters{commits: outcome("commit"), aborts: outcome("abort")}
-	var errs [7]error
+	var errs [8]error
 	m.Verifications, errs[0] = meter.Int64Counter("kaas.transactions.verifications", metric.WithUnit("{partition}"),
 		metric.WithDescription("Partitions verified with the coordinator before the first records of a transaction, by result."))
 	m.markers, errs[1] = meter.Int64Counter("kaas.transactions.markers", metric.WithUnit("{marker}"),
@@ -56,6 +57,9 @@ func NewCounters(provider metric.MeterProvider) (*Counters, error) {
 		metric.WithDescription("Open share sessions. The limit is group.share.max.share.sessions."))
 	m.DeadLetters, errs[6] = meter.Int64Counter("kaas.share.dead.letters", metric.WithUnit("{record}"),
 		metric.WithDescription("Records for dead-letter topics, by outcome: written, or dropped because the topic could not take them."))
+	m.Holds, errs[7] = meter.Float64Histogram("kaas.request.hold.duration", metric.WithUnit("s"),
+		metric.WithExplicitBucketBoundaries(0.05, 0.1, 0.25, 0.5, 1, 2, 4),
+		metric.WithDescription("Waits of requests for a partition's next leader or a coordinator, by API and outcome: ended or expired."))
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, fmt.Errorf("metrics: %w", err)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-codec"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -91,6 +92,9 @@ func (r *Readiness) check(ctx context.Context) error {
 	damaged := slices.DeleteFunc(h.Damaged, func(d ownership.Damage) bool { return !d.Offline })
 	if failed := slices.Concat(h.Failed, h.Slots.Failed); len(failed)-h.Offline-len(damaged) > working {
 		return fmt.Errorf("%w, %d of them: %s", errFailing, len(failed), failed[0].Reason)
+	}
+	if r.broker.Cluster.Settling(ctx) { // last: this error says that nothing else is wrong
+		return cluster.ErrSettling
 	}
 	return nil
 }

@@ -99,6 +99,11 @@
       advice: >-
         Fetch and JoinGroup wait on purpose. If Produce is slow but `kaas.storage.commit.duration`
         is low, clients read slowly or CPU is short.
+    - name: kaas.request.hold.duration
+      attributes: [api, outcome]
+      advice: >-
+        `expired` for Produce: takeovers are too slow, and
+        [clients must retry](../operate/cluster.md#clients-during-a-failover).
     - name: kaas.request.errors
       attributes: [api, reason]
       advice: >-
