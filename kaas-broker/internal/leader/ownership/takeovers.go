@@ -173,6 +173,11 @@ func (m *Manager) checkAssigned(k assignment.Key, at place, home assignment.Home
 	if err == nil && m.options.Admit != nil {
 		err = m.options.Admit()
 	}
+	if damageOf(err) != nil {
+		// The corrupt file is the assignment or the policy. With its type, the error would mark this
+		// partition as damaged, and keep its transactions from committing.
+		return errors.New(err.Error())
+	}
 	if err != nil {
 		return err
 	}
