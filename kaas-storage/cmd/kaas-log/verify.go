@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/printable"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -32,6 +33,8 @@ was never acknowledged, and the next owner leaves it out. So is a journal whose
 last file ends in a torn entry. A whole batch with a wrong checksum is damage.
 A partition that is bound to a journal is read together with it, as a takeover
 does. "kaas repair-partition" repairs a damaged partition.
+
+What an interrupted snapshot, clone, move or deletion has left is skipped.
 
 Exit status: 0 all is sound, 1 something is damaged, 2 it could not be read.
 `
@@ -65,6 +68,12 @@ func verify(args []string, s streams) error {
 	defer disk.Close()
 	var verdicts []verdict
 	if err := eachLog(disk, root, ".", func(at string, dir vfs.Dir, check verifier) error {
+		if check == nil {
+			if !*asJSON {
+				fmt.Fprintln(s.out, "skipped ", printable.Text(filepath.Join(root, at)), "(unfinished work, which brokers discard)")
+			}
+			return nil
+		}
 		absolute, err := filepath.Abs(filepath.Join(root, at))
 		if err != nil {
 			return err
@@ -177,7 +186,7 @@ func (v *verdict) verifyLog(inspection *storage.Inspection, path string) error {
 type verifier func(dir vfs.Dir, path string) (verdict, error)
 
 // eachLog visits the partitions and journals on disk, which is rooted at root, in order of their
-// paths.
+// paths. Unfinished work has no verifier.
 func eachLog(disk vfs.FS, root, at string, visit func(at string, dir vfs.Dir, check verifier) error) error {
 	dir, err := disk.OpenDir(at)
 	if err != nil {
@@ -188,16 +197,19 @@ func eachLog(disk vfs.FS, root, at string, visit func(at string, dir vfs.Dir, ch
 	if err != nil {
 		return err
 	}
+	names, err := logdir.List(dir)
+	if err != nil {
+		return err
+	}
+	if absolute, err := filepath.Abs(filepath.Join(root, at)); err == nil && at != "." && isUnfinished(absolute, names) {
+		return visit(at, dir, nil)
+	}
 	// A cluster directory has claims, as a partition has, and a topic may have the name of any
 	// file.
 	if slices.ContainsFunc(entries, marksRoot) {
 		return eachLogBelow(disk, root, at, entries, visit)
 	}
-	epoch, err := storage.HighestEpoch(dir)
-	if err != nil {
-		return err
-	}
-	if epoch != storage.NoEpoch {
+	if names.Highest != storage.NoEpoch {
 		return visit(at, dir, verifyPartition)
 	}
 	switch found, err := isJournal(dir, filepath.Join(root, at)); {
