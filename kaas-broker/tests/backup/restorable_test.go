@@ -70,6 +70,37 @@ func TestABackupFindsALostFileOfTheRepository(t *testing.T) {
 	c.expect(c.restoreLatest(b.Dir()), consume+"1", 0, "one")
 }
 
+func TestARetryRemembersAnAlteredPack(t *testing.T) {
+	testtier.Nightly(t)
+	t.Parallel()
+	repository := t.TempDir()
+	c, b := newConsole(t, repository), harness.Start(t, harness.Options{})
+	c.expect(b, "produce -t orders one", 0)
+	shared := filepath.Join(t.TempDir(), "shared")
+	must(t, os.WriteFile(shared, random(100_000), 0o600))
+	c.restic("backup --host other " + shared)
+	packs, _ := filepath.Glob(filepath.Join(repository, "data/*/*"))
+	line := create + " --include " + shared
+	c.expect(b, line, 0)
+	var altered string
+	for _, pack := range packs {
+		if data, err := os.ReadFile(pack); err == nil && len(data) > 50_000 {
+			data[1000], altered = ^data[1000], pack
+			must(t, os.Remove(pack))
+			must(t, os.WriteFile(pack, data, 0o600))
+		}
+	}
+	c.expect(b, line, 1, "cannot be restored")
+	b.Stop(t)
+	b.Resume(t)
+	c.expect(b, line+" --read-back 0", 1, "cannot be restored") // like a sample that misses the pack
+	c.expect(b, "status", 0, "restic check has found errors")
+	must(t, os.Remove(altered))
+	c.restic("rebuild-index")
+	c.expect(b, line, 0)
+	c.expect(c.restoreLatest(b.Dir()), consume+"1", 0, "one")
+}
+
 func random(size int) []byte {
 	data := make([]byte, size)
 	rand.NewChaCha8([32]byte{}).Read(data)

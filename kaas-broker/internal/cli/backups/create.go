@@ -147,6 +147,7 @@ func (r *run) takeSteps(ctx, held context.Context) (summary string, _ error) {
 		{"saving the snapshot", r.save},
 		{"verifying the backup", r.verifyBackup},
 		{"publishing the backup", func(held context.Context) error { return r.publish(ctx, held) }},
+		{"reading all of the repository, which was damaged", r.recheck},
 		{"removing old backups", r.removeOld},
 	} {
 		r.activity = step.activity

@@ -49,6 +49,8 @@ func TestOnlyTheOwnerBacksUp(t *testing.T) {
 			s.t.Errorf("adopting another cluster's backup: %v", err)
 		}
 		adopt(true, true, admin.Adopted)
+		s.restart()
+		s.expectProblem("is of cluster lost")
 		s.fail("is of cluster lost", "foreign")
 		adopt(true, false, admin.Adopted)
 		adopt(false, false, admin.Unchanged)
@@ -304,7 +306,7 @@ func TestARunThatHasLostItsLeaseStops(t *testing.T) {
 func TestADamagedRepositoryIsNotPrunedAndGetsOnlyRestorableBackups(t *testing.T) {
 	play(t, single, func(s *site) {
 		s.succeed()
-		codes := map[string]int{"check": 1, "dump": 1}
+		codes := map[string]int{"check": 1, "check all": 1, "dump": 1}
 		s.during = func(_ context.Context, command string) int { return codes[command] }
 		s.fail("restic check has found errors", "1")
 		delete(codes, "dump")
@@ -312,4 +314,73 @@ func TestADamagedRepositoryIsNotPrunedAndGetsOnlyRestorableBackups(t *testing.T)
 		clear(codes)
 		s.succeed()
 	})
+}
+
+func TestAFindingLastsUntilAllDataIsRead(t *testing.T) {
+	const found = "restic check has found errors"
+	for name, between := range map[string]func(*site){
+		"a retry": func(*site) {},
+		"a restart": func(s *site) {
+			s.restart()
+			s.expectProblem(found)
+		},
+		"another failure": func(s *site) {
+			s.on("cat", func(context.Context) int { return 12 })
+			s.fail("password is wrong", "1")
+		},
+		"a repair": func(s *site) {
+			dir, err := s.Volume(testcluster.Data).Direct.OpenDir("__cluster")
+			s.must(err)
+			defer dir.Close()
+			_, err = backupstate.Clear(dir)
+			s.must(err)
+			_, err = backups.Adopt(s.t.Context(), s.admin, s.series(), true, false)
+			s.must(err)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			play(t, single, func(s *site) {
+				s.succeed()
+				s.failIn("check", "check all", "dump")
+				s.fail(found, "1")
+				between(s)
+				s.failIn("check all", "dump") // the sample misses the damage
+				s.fail(found, "1")
+				s.failIn("check all") // only the old backup has it
+				s.fail(found, "1", "4")
+				s.failIn()
+				s.succeed()
+				s.failIn("check all", "dump") // neither runs any more
+				s.succeed()
+			})
+		})
+	}
+}
+
+func TestAFindingOutlastsItsRun(t *testing.T) {
+	play(t, single, func(s *site) {
+		s.succeed()
+		ctx, cancel := context.WithCancel(s.t.Context())
+		s.on("check", func(context.Context) int { cancel(); return 1 })
+		if _, err := s.create(ctx); !errors.Is(err, context.Canceled) {
+			s.t.Fatalf("got %v", err)
+		}
+		s.failIn("check all", "dump")
+		s.fail("restic check has found errors", "1")
+	})
+}
+
+func (r *repository) failIn(commands ...string) {
+	codes := map[string]int{}
+	for _, command := range commands {
+		codes[command] = 1
+	}
+	r.during = func(_ context.Context, command string) int { return codes[command] }
+}
+
+func (s *site) restart() {
+	s.Process(1).Kill()
+	time.Sleep(time.Second)
+	s.Revive()
+	time.Sleep(30 * time.Second)
 }

@@ -15,10 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 )
 
-var (
-	errSnapshotChanged   = errors.New("the snapshot was replaced, deleted or damaged while restic read it")
-	errRepositoryDamaged = errors.New("restic check has found errors in the repository")
-)
+var errSnapshotChanged = errors.New("the snapshot was replaced, deleted or damaged while restic read it")
 
 func (r *run) unverifiedHost() string { return r.Host + restic.UnverifiedSuffix }
 
@@ -81,29 +78,6 @@ func asChanged(err error) error {
 		return fmt.Errorf("%w: %w", errSnapshotChanged, err)
 	}
 	return err
-}
-
-// checkRestorable is needed because restic backup trusts the repository's index.
-func (r *run) checkRestorable(ctx context.Context) error {
-	defer r.Progress(r.activity)()
-	args := []string{"check", "--quiet", "--no-lock"} // its lock would exclude all other hosts
-	if r.ReadBack > 0 {
-		args = append(args, fmt.Sprintf("--read-data-subset=%dK", max(r.ReadBack>>10, 1)))
-	}
-	err := r.Restic.Run(ctx, nil, args...)
-	if resticSays(err, "does not exist", "not found", "no such file") { // another host may be pruning
-		err = r.runLocking(ctx, nil, slices.Delete(args, 2, 3)...)
-	}
-	if exit, is := errors.AsType[*restic.ExitError](err); !is || exit.Code != 1 || exit.Locked() {
-		return err
-	}
-	r.damage = fmt.Errorf(`%w. Run "restic repair index" (before 0.16: rebuild-index), back up again, `+
-		"and forget the backups that stay damaged; or use a new repository: %w", errRepositoryDamaged, err)
-	// Damage of old backups must not prevent new ones.
-	if err := r.Restic.Run(ctx, nil, "dump", "--quiet", "--no-lock", "--no-cache", r.unverified.ID, "/"); err != nil {
-		return fmt.Errorf("the new backup cannot be restored, and %w", r.damage)
-	}
-	return nil
 }
 
 // publish adds the verified backup to the series, and has the controller record it. Only restic

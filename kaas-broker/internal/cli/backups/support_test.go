@@ -34,6 +34,9 @@ type repository struct {
 
 func (r *repository) run(ctx context.Context, run restic.Invocation) (code int, _ error) {
 	began, command := time.Now(), run.Args[0]
+	if slices.Contains(run.Args, "--read-data") {
+		command = "check all"
+	}
 	if r.during != nil {
 		code = r.during(ctx, command)
 	}
@@ -121,7 +124,7 @@ func (s *site) must(err error) {
 
 func (s *site) create(ctx context.Context) (backups.Result, error) {
 	return backups.Create(ctx, s.admin, backups.Options{
-		Series: s.series(), Snapshot: "backup", TimeLimit: time.Hour, Keep: []string{"--keep-last=1"}, Include: s.include,
+		Series: s.series(), Snapshot: "backup", TimeLimit: time.Hour, Keep: []string{"--keep-last=1"}, Include: s.include, ReadBack: 1,
 		Verify:   func(context.Context, adminapi.Snapshot, bool) error { return nil },
 		Progress: func(string) func() { return func() {} },
 	})

@@ -135,7 +135,8 @@ func (s *Scrub) Finish(findings []Finding) error {
 			}
 		}
 	}
-	if root := s.live[s.snapshot.Inventory.Volumes[0].Name]; root != nil && s.last != "" {
+	// Without its report, only the position brings the next run back to a damaged segment.
+	if root := s.live[s.snapshot.Inventory.Volumes[0].Name]; root != nil && s.last != "" && cmp.Or(errs...) == nil {
 		data, err := json.Marshal(position{s.last})
 		errs = append(errs, err, within(root, DirName, func(all vfs.Dir) error { return vfs.WriteFileAtomic(all, positionName, data) }))
 	}
