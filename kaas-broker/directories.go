@@ -68,5 +68,5 @@ func repairVolumes(ctx context.Context, o Options, mode RemoteRepair, choices re
 }
 
 func (o *Options) stores() stores.Options {
-	return stores.Options{Config: o.Config, Memory: o.Memory, OpenVolume: o.OpenVolume, WrapFS: o.WrapFS, Logger: o.Logger}
+	return stores.Options{Config: o.Config, Memory: o.Memory, OpenVolume: o.OpenVolume, WrapFS: o.WrapFS, Logger: o.Logger, TakeOverFrom: o.TakeOverFrom}
 }

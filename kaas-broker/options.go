@@ -60,9 +60,12 @@ type Options struct {
 	// is called every second. It returns what else is pending, such as a load balancer, or "".
 	OutsideListeners map[string]func() string
 	// Deployment names the installation that this broker belongs to, such as NAMESPACE/RELEASE, in
-	// at most 150 bytes. While a broker of another deployment uses the directories, Open changes
-	// nothing, and its error wraps clusterdir.ErrInUse. Empty: any broker may share them.
+	// at most 150 bytes. While a broker of another deployment uses the directories, the error of
+	// Open wraps clusterdir.ErrInUse. That refusal is stored, and lasts after the other deployment
+	// has stopped. Empty: any broker may share them.
 	Deployment string
+	// TakeOverFrom ends that refusal if it names the other deployment, and none of its brokers runs.
+	TakeOverFrom string
 	// Elected is called each time this broker becomes the active controller, and runs beside the
 	// controller until ctx ends. nil: only clients change topics.
 	Elected func(ctx context.Context, term *Term)

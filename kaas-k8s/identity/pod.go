@@ -25,6 +25,7 @@ const (
 	variableGate      = "KAAS_READINESS_GATE"
 	variableRack      = "KAAS_RACK_LABEL"
 	variableMirrors   = "KAAS_MIRROR_SECRETS"
+	variableTakeOver  = "KAAS_TAKE_OVER_FROM"
 	variableNodeName  = "NODE_NAME"
 
 	variableArgoCD  = "KAAS_ARGOCD_APPLICATION"
@@ -65,6 +66,8 @@ type Pod struct {
 	RackLabel, NodeName string
 	// MirrorSecrets are the Secrets that a KafkaMirror may name, separated by commas.
 	MirrorSecrets string
+	// TakeOverFrom is NAMESPACE/RELEASE of the release whose volumes this one may use after a refusal.
+	TakeOverFrom string
 }
 
 // ArgoCD is what resources of topics that clients make say to Argo CD.
@@ -100,7 +103,7 @@ func Read(environ []string) (*Pod, []string, error) {
 		},
 	}
 	pod.AddressesFile, pod.OutsideListeners = lookup(environ, variableAddresses), lookup(environ, variableOutside)
-	pod.MirrorSecrets = lookup(environ, variableMirrors)
+	pod.MirrorSecrets, pod.TakeOverFrom = lookup(environ, variableMirrors), lookup(environ, variableTakeOver)
 	pod.NoReadinessGate = lookup(environ, variableGate) == "false"
 	pod.RackLabel, pod.NodeName = lookup(environ, variableRack), lookup(environ, variableNodeName)
 	if pod.RackLabel != "" && pod.NodeName == "" {

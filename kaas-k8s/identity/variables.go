@@ -12,7 +12,7 @@ import (
 var own = []string{
 	variableCluster, variableService, variableKeep, variableOperator, variableAddresses, variableOutside,
 	variableArgoCD, variableCompare, variableSync, variableGitWins, variableRestrict,
-	variableGate, variableRack, variableMirrors, variableArgoLabel, variableArgoInstallation,
+	variableGate, variableRack, variableMirrors, variableArgoLabel, variableArgoInstallation, variableTakeOver,
 }
 
 // numbered are variables in which ports may depend on the pod.

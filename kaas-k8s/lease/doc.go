@@ -7,8 +7,8 @@
 //
 // Of two clusters in one namespace, which would both follow the same KafkaTopic resources, the
 // Lease belongs to the one that was there first. It has the cluster's id in an annotation. The
-// other one takes it when it has not been renewed for three reads, 5 s apart. No clocks are
-// compared.
+// other one takes it when it has not been renewed for three reads, 5 s apart, unless it has seen
+// the first one running: see Options.StatefulSet. No clocks are compared.
 //
 // A Lease may be used concurrently.
 //

@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -37,12 +38,14 @@ var (
 	ErrUnread = errors.New("the Lease " + Name + " was not read yet")
 )
 
-// Options describe a Lease. All but Logger are required.
+// Options describe a Lease. All but Logger and StatefulSet are required.
 type Options struct {
 	Client    client.Client
 	Namespace string
 	ClusterID string
 	Logger    zerolog.Logger
+	// StatefulSet has this cluster's pods. With it, a refusal lasts until the Lease is deleted.
+	StatefulSet string
 }
 
 // Lease is the Lease of a namespace, as the brokers of one cluster see it. Make it with New.
@@ -98,7 +101,9 @@ func (l *Lease) await(ctx context.Context, seen *sight) error {
 		}
 		lease, err := l.read(ctx)
 		if l.tell(err); err == nil {
-			err = l.judge(lease, seen)
+			if err = l.judge(lease, seen); err != nil {
+				l.storeRefusal(ctx, lease, seen)
+			}
 			l.refuse(err)
 		}
 		if err == nil {
@@ -108,17 +113,22 @@ func (l *Lease) await(ctx context.Context, seen *sight) error {
 	}
 }
 
-// judge returns an ErrTaken if the Lease belongs to another cluster that still seems alive.
+// judge returns an ErrTaken if the Lease belongs to another cluster that still seems alive, or
+// has refused this one.
 func (l *Lease) judge(lease *coordinationv1.Lease, seen *sight) error {
-	if lease == nil || lease.Annotations[ClusterIDAnnotation] == l.options.ClusterID || seen.isAbandoned(lease) {
+	if lease == nil || lease.Annotations[ClusterIDAnnotation] == l.options.ClusterID || seen.isAbandoned(lease) && !l.isRefused(lease) {
 		return nil
 	}
 	holder := "unknown"
 	if lease.Spec.HolderIdentity != nil {
 		holder = *lease.Spec.HolderIdentity
 	}
-	return fmt.Errorf("%w: the Lease %s of namespace %s belongs to cluster %s, whose controller is %s. Install each release into a namespace of its own. If that cluster is gone, this ends in %v",
-		ErrTaken, Name, l.options.Namespace, lease.Annotations[ClusterIDAnnotation], holder, renewals*renewal)
+	remedy := fmt.Sprint("this ends in ", renewals*renewal)
+	if l.isRefused(lease) {
+		remedy = "delete the Lease"
+	}
+	return fmt.Errorf("%w: the Lease %s of namespace %s belongs to cluster %s, whose controller is %s. Install each release into a namespace of its own. If that cluster is gone, %s",
+		ErrTaken, Name, l.options.Namespace, lease.Annotations[ClusterIDAnnotation], holder, remedy)
 }
 
 // refuse keeps why the namespace cannot be used, and logs when that changes.
@@ -172,6 +182,7 @@ func waitInterval(ctx context.Context) bool {
 type sight struct {
 	version string
 	still   int
+	renewed *metav1.MicroTime
 }
 
 // isAbandoned takes one read, and reports whether the Lease is no longer renewed.

@@ -196,3 +196,40 @@ func TestSecondCluster(t *testing.T) {
 		}
 	})
 }
+
+func TestRefusedReleaseWaitsForTheDeletionOfTheLease(t *testing.T) {
+	for name, c := range map[string]struct {
+		set              string
+		overlap, refused bool
+	}{
+		"a second release":              {"kaas-2", true, true},
+		"a successor":                   {"other", false, false},
+		"the release on another volume": {"kaas", true, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				a := newAPI(t)
+				start := func() *term {
+					defer time.Sleep(time.Minute)
+					return hold(lease.New(lease.Options{Client: a, Namespace: "data", ClusterID: "two", StatefulSet: c.set}), c.set+"-0_1", 1)
+				}
+				first := hold(a.of("one"), "kaas-0_3", 7)
+				if time.Sleep(time.Second); c.overlap {
+					start().end()
+				}
+				first.end()
+				second := start()
+				defer second.end()
+				if second.works.Load() == c.refused {
+					t.Fatalf("while the first release is down, the second works: %t", c.refused)
+				}
+				stored := &coordinationv1.Lease{}
+				stored.Namespace, stored.Name = "data", lease.Name
+				err := a.Delete(t.Context(), stored)
+				if time.Sleep(time.Minute); err != nil || !second.works.Load() {
+					t.Errorf("it does not work after the deletion of the Lease: %v", err)
+				}
+			})
+		})
+	}
+}

@@ -40,6 +40,9 @@ storage:
   # Claims that this upgrade may replace with others, such as a copy. Helm refuses to replace any other
   # claim of the installed release.
   replaceClaims: []
+  # A release that has found its directory in use by another one stays refused. To let it start after
+  # the other one is uninstalled, set this to that one's NAMESPACE/RELEASE.
+  takeOverFrom: ""
   # Mount path of the data volume in the brokers' pods.
   mountPath: /data
   # Annotations of every claim that the chart creates, such as those of a backup tool.

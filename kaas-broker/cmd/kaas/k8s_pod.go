@@ -72,7 +72,7 @@ func withGroupAccess(environ []string) []string {
 // for hours.
 func (p *pod) prepare(_ context.Context, o *broker.Options) error {
 	p.log, p.version = o.Logger, o.Version
-	o.Deployment = p.Namespace + "/" + p.Cluster
+	o.Deployment, o.TakeOverFrom = p.Namespace+"/"+p.Cluster, p.TakeOverFrom
 	if p.rackErr != nil {
 		p.log.Warn().Err(p.rackErr).Msg("the broker has no rack until it restarts")
 	}
@@ -162,7 +162,7 @@ func (p *pod) beside(ctx context.Context, b *broker.Broker) {
 // leaseOf returns the Lease of this pod's cluster.
 func (p *pod) leaseOf(clusterID string) *lease.Lease {
 	p.once.Do(func() {
-		p.lease = lease.New(lease.Options{Client: p.api, Namespace: p.Namespace, ClusterID: clusterID, Logger: p.log})
+		p.lease = lease.New(lease.Options{Client: p.api, Namespace: p.Namespace, ClusterID: clusterID, StatefulSet: p.Set, Logger: p.log})
 	})
 	return p.lease
 }

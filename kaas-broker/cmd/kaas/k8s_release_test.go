@@ -14,7 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
-func TestASecondReleaseIsRefusedWhileTheFirstRuns(t *testing.T) {
+func TestASecondReleaseStaysRefused(t *testing.T) {
 	t.Setenv("KUBERNETES_SERVICE_HOST", "") // the refusal needs no API server
 	dir := t.TempDir()
 	must := func(err error) {
@@ -23,10 +23,11 @@ func TestASecondReleaseIsRefusedWhileTheFirstRuns(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	takeOverFrom := ""
 	open := func(namespace, name string) (*broker.Broker, error) {
 		p, o := new(pod), broker.Options{}
 		environ, err := p.identify([]string{
-			"POD_NAME=" + name, "POD_NAMESPACE=" + namespace, "KAAS_DATA_DIR=" + dir,
+			"POD_NAME=" + name, "POD_NAMESPACE=" + namespace, "KAAS_DATA_DIR=" + dir, "KAAS_TAKE_OVER_FROM=" + takeOverFrom,
 			"KAAS_LISTENERS=PLAINTEXT://127.0.0.1:0", "KAAS_PEER_LISTENER=127.0.0.1:0", "KAAS_HEALTH_ADDR=off",
 		})
 		must(err)
@@ -57,6 +58,10 @@ func TestASecondReleaseIsRefusedWhileTheFirstRuns(t *testing.T) {
 	peer, err := open("production", "kaas-1")
 	must(err)
 	must(errors.Join(peer.Close(), first.Close()))
+	if _, err := open("staging", "kaas-0"); !errors.Is(err, clusterdir.ErrInUse) {
+		t.Fatalf("while production is down: %v", err)
+	}
+	takeOverFrom = "production/kaas"
 	_, err = open("staging", "kaas-0")
 	must(err)
 }

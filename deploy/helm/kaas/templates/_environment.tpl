@@ -96,6 +96,10 @@
   value: ":8080"
 - name: KAAS_KEEP_DELETED
   value: {{ .Values.topics.keepDeleted | quote }}
+{{- with .Values.storage.takeOverFrom }}
+- name: KAAS_TAKE_OVER_FROM
+  value: {{ quote . }}
+{{- end }}
 {{- if .Values.topics.gitWins }}
 - name: KAAS_GIT_WINS
   value: "true"

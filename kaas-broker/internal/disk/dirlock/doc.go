@@ -5,8 +5,10 @@
 //	.kaas-locks/shared.HOLDER.TOKEN.COUNT      a broker, or a command that may run beside brokers
 //	.kaas-locks/exclusive.HOLDER.TOKEN.COUNT   an offline command
 //	.kaas-locks/fenced.TOKEN                   the last offline command that has begun its changes
+//	.kaas-locks/.refused.DEPLOYMENT            names the deployment that this one has found running
 //
-// Each is an empty file. A process creates its own before it lists the others, so of two that start
+// The first three are empty files.
+// A process creates its own before it lists the others, so of two that start
 // together at least one sees the other. It renames its file as a heartbeat, which needs no space.
 //
 // A holder is alive if its heartbeat continues, or if its file has an advisory lock, which a frozen

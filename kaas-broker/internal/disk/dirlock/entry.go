@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -34,6 +35,7 @@ type entry struct {
 type listing struct {
 	holders []name
 	fences  []string
+	refused bool // it has a refusal of this holder's deployment
 }
 
 // within runs work in the lock's directory. It opens that anew, because the last holder removes it.
@@ -54,6 +56,8 @@ func (e *entry) list() (l listing, _ error) {
 				l.holders = append(l.holders, n)
 			} else if strings.HasPrefix(f.Name, fencePrefix) {
 				l.fences = append(l.fences, f.Name)
+			} else if f.Name == e.refusalName() {
+				l.refused = true
 			}
 		}
 		return err
@@ -223,10 +227,7 @@ func (e *entry) remove(match func(name) bool) error {
 }
 
 func (e *entry) describe(err error) error {
-	if err == nil {
-		return nil
-	}
-	if _, is := errors.AsType[*inUseError](err); is {
+	if err == nil || errors.Is(err, clusterdir.ErrInUse) {
 		return err
 	}
 	return fmt.Errorf("%s %s: lock: %w", cmp.Or(e.Kind, "directory"), e.Path, err)

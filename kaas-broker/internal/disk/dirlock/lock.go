@@ -48,18 +48,24 @@ type Lock struct {
 
 // Shared takes the lock for a process that may run beside brokers. It also succeeds on a full volume.
 // The holder's name has no dot. The error wraps clusterdir.ErrInUse while an offline command or
-// another deployment runs: see InDeployment.
+// another deployment runs: see InDeployment. A deployment that was refused for the latter stays so.
 func Shared(ctx context.Context, holder string, dirs ...Directory) (*Lock, error) {
-	return acquire(ctx, name{mode: shared, holder: holder}, dirs)
+	return TakeOver(ctx, holder, "", dirs...)
+}
+
+// TakeOver is Shared, and also ends the refusal that the holder's deployment has got while the
+// deployment from was running. That one must have stopped.
+func TakeOver(ctx context.Context, holder, from string, dirs ...Directory) (*Lock, error) {
+	return acquire(ctx, name{mode: shared, holder: holder}, from, dirs)
 }
 
 // Exclusive takes the lock for an offline command, which must call Fence before its first change. The
 // error wraps clusterdir.ErrInUse while any other process has the lock.
 func Exclusive(ctx context.Context, command string, dirs ...Directory) (*Lock, error) {
-	return acquire(ctx, name{mode: exclusive, holder: command}, dirs)
+	return acquire(ctx, name{mode: exclusive, holder: command}, "", dirs)
 }
 
-func acquire(ctx context.Context, own name, dirs []Directory) (_ *Lock, err error) {
+func acquire(ctx context.Context, own name, takeOverFrom string, dirs []Directory) (_ *Lock, err error) {
 	own.token = rand.Text()
 	l := new(Lock)
 	l.lost, l.lose = context.WithCancelCause(context.Background())
@@ -71,7 +77,7 @@ func acquire(ctx context.Context, own name, dirs []Directory) (_ *Lock, err erro
 	// The file of a broker that will be refused could make the running deployment refuse its own.
 	_, deployment := own.split()
 	if deployment != "" {
-		err = l.awaitSilence(ctx)
+		err = l.admit(ctx, takeOverFrom)
 	}
 	for _, e := range l.entries {
 		if err == nil {

@@ -205,7 +205,7 @@ func TestDeploymentsExcludeEachOther(t *testing.T) {
 					}
 					cutOff.Store(true)
 				}
-				second := hold(t, dirlock.Shared, c.second, disk)
+				second := hold(t, dirlock.Shared, c.second, disk) // the refusal could not be stored
 				cutOff.Store(false)
 				if err := first.Check(); errors.Is(err, dirlock.ErrLost) != (name == "another deployment") {
 					t.Errorf("the first holder gets %v", err)

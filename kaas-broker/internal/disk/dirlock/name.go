@@ -42,7 +42,11 @@ func InDeployment(holder, deployment string) string {
 	if deployment == "" {
 		return holder
 	}
-	return holder + "@" + strings.ReplaceAll(url.QueryEscape(deployment), ".", "%2E")
+	return holder + "@" + escape(deployment)
+}
+
+func escape(deployment string) string {
+	return strings.ReplaceAll(url.QueryEscape(deployment), ".", "%2E")
 }
 
 // split is the inverse of InDeployment.

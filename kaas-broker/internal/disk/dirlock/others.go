@@ -29,6 +29,13 @@ type inUseError struct {
 
 func (*inUseError) Unwrap() error { return clusterdir.ErrInUse }
 
+// deployment is that of the holder, if it names one.
+func (e *inUseError) deployment() string {
+	n, _ := parseName(path.Base(e.file))
+	_, deployment := n.split()
+	return deployment
+}
+
 func (e *inUseError) Error() string {
 	who, advice := "a broker", "stop all brokers first"
 	if n, is := parseName(path.Base(e.file)); is {
@@ -39,7 +46,7 @@ func (e *inUseError) Error() string {
 		if !strings.HasPrefix(who, "broker") {
 			who, advice = "kaas "+who, "wait until it has ended"
 		} else if e.refused.isForeign(n) {
-			advice = "two Helm releases cannot share a directory; give this one its own volumes, or uninstall the other first"
+			advice = adviseRelease(deployment)
 		}
 	}
 	if e.locked {

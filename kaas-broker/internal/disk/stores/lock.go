@@ -33,7 +33,7 @@ func (s *Stores) lockAsBroker(ctx context.Context, data, cluster vfs.FS, path st
 	if err != nil {
 		return errors.Join(fmt.Errorf("data directory %s: %w", c.DataDir, err), clusterRoot.Close())
 	}
-	s.lock, err = dirlock.Shared(ctx, dirlock.InDeployment(fmt.Sprint("broker_", c.BrokerID), s.options.Deployment),
+	s.lock, err = dirlock.TakeOver(ctx, dirlock.InDeployment(fmt.Sprint("broker_", c.BrokerID), s.options.Deployment), s.options.TakeOverFrom,
 		dirlock.Directory{Kind: "cluster directory", Path: c.ClusterDir, Root: clusterRoot},
 		dirlock.Directory{Kind: "data directory", Path: c.DataDir, Root: dataRoot})
 	return err

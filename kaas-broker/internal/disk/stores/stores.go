@@ -21,13 +21,14 @@ import (
 
 // Options describe the directories. Config is required; the rest is documented in broker.Options.
 type Options struct {
-	Config     *config.Config
-	Deployment string
-	Memory     vfs.FS
-	OpenVolume func(config.Volume) (vfs.FS, error)
-	WrapFS     func(vfs.FS) vfs.FS
-	Reclaimer  vfs.Reclaimer
-	Logger     zerolog.Logger
+	Config       *config.Config
+	Deployment   string
+	TakeOverFrom string
+	Memory       vfs.FS
+	OpenVolume   func(config.Volume) (vfs.FS, error)
+	WrapFS       func(vfs.FS) vfs.FS
+	Reclaimer    vfs.Reclaimer
+	Logger       zerolog.Logger
 	// OpenFS opens the configured paths that Memory and OpenVolume do not provide.
 	OpenFS Opener
 	// Lock is that of an offline command, see Exclusively. Without it, Open locks as a broker.
