@@ -88,6 +88,8 @@ const (
 	CleanupPaused ProblemKind = "CleanupPaused"
 	// RecordsExpiring means that a soft-deleted topic will expire while another topic has its name.
 	RecordsExpiring ProblemKind = "RecordsExpiring"
+	// RecordsMissing means that a KafkaTopic was restored or copied without the records of its topic.
+	RecordsMissing ProblemKind = "RecordsMissing"
 	// FileRemoved means that another program has removed a segment, which its leader could restore.
 	FileRemoved ProblemKind = "FileRemoved"
 	// ConnectionsRefused means that an address exceeds its connection limit or quota.
@@ -198,6 +200,7 @@ var problemClasses = [...]ProblemClass{
 	{MoveFailing, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{CleanupPaused, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{RecordsExpiring, SeverityWarning, ScopeCluster, "KaasProblem"},
+	{RecordsMissing, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{FileRemoved, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{ConnectionsRefused, SeverityWarning, ScopeBroker, "KaasProblem"},
 	{CertificateExpiring, SeverityWarning, ScopeBroker, "KaasCertificateExpiring"},

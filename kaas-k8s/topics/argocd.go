@@ -60,10 +60,14 @@ func (a *ArgoCD) metadata(o *v1alpha1.KafkaTopic) (labels, annotations map[strin
 	return labels, all
 }
 
-// annotate adds Argo CD's label and annotations to those resources of a topic that lack them.
+// annotate adds Argo CD's label and annotations, and the served topic id, to those resources of a
+// topic that lack them.
 func (r *reconciler) annotate(ctx context.Context, s *situation) error {
 	for i, o := range s.resources {
 		labels, annotations := r.options.ArgoCD.metadata(o)
+		if s.live != nil && followed(s.live) == o.UID && len(s.lost) == 0 {
+			annotations = withServed(annotations, o, s)
+		}
 		if maps.Equal(labels, o.Labels) && maps.Equal(annotations, o.Annotations) {
 			continue
 		}

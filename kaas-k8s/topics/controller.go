@@ -72,6 +72,8 @@ type Options struct {
 	Logger   zerolog.Logger
 	// Pruning finds the fields that an older CRD drops, which then remove nothing. May be nil.
 	Pruning *pruning.Detector
+	// Report gets the current declare.RecordsMissing problems every few seconds. May be nil.
+	Report func([]decl.Problem)
 }
 
 // Controller keeps topics and resources in sync while this process is the cluster's controller.
@@ -110,6 +112,9 @@ func (c *Controller) Run(ctx context.Context, term Term) {
 	var work sync.WaitGroup
 	for _, r := range all {
 		work.Go(func() { r.run(ctx) })
+	}
+	if o.Report != nil {
+		work.Go(func() { c.reportMissingRecords(ctx, all) })
 	}
 	work.Wait()
 }

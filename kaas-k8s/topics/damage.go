@@ -101,7 +101,7 @@ func faultsOf(problems []decl.Problem, topics []*assignment.Topic) map[uuid.UUID
 func affectedBy(p decl.Problem, topics []*assignment.Topic) (affected []*assignment.Topic) {
 	var affects func(*assignment.Topic) bool
 	switch p.Kind {
-	case decl.PartitionDamaged, decl.PartitionFailed, decl.RecordsExpiring: // see damageMessages, outages and expiries
+	case decl.PartitionDamaged, decl.PartitionFailed, decl.RecordsExpiring, decl.RecordsMissing: // each has its own path
 		return nil
 	case decl.TieringStopped:
 		affects = func(t *assignment.Topic) bool {

@@ -75,9 +75,9 @@ func warnOfExpiry(status *v1alpha1.KafkaTopicStatus, o *v1alpha1.KafkaTopic, s *
 	}
 }
 
-// announceExpiry writes an event if the condition is new in a resource's status.
-func (r *reconciler) announceExpiry(ctx context.Context, before, stored *v1alpha1.KafkaTopic) {
-	if f := shownIn(stored, conditionExpiring); f.text != "" && f != shownIn(before, conditionExpiring) {
+// announceCondition writes an event if a condition is new in a resource's status.
+func (r *reconciler) announceCondition(ctx context.Context, before, stored *v1alpha1.KafkaTopic, condition string) {
+	if f := shownIn(stored, condition); f.text != "" && f != shownIn(before, condition) {
 		r.tell(ctx, before, corev1.EventTypeWarning, f.why, f.text)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/google/uuid"
+	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
@@ -45,6 +46,9 @@ func (r *reconciler) missingData() (topics []string) {
 func lacksData(o *v1alpha1.KafkaTopic, live *assignment.Topic, byID func(uuid.UUID) (*assignment.Topic, bool)) bool {
 	if o.Status.TopicID == "" || live != nil && followed(live) == o.UID || o.Annotations[StartEmptyAnnotation] == "true" {
 		return false
+	}
+	if hasServed(o, live) && meta.IsStatusConditionTrue(o.Status.Conditions, conditionRecordsMissing) {
+		return false // the right volume is back, and the status is of the topic that stood in
 	}
 	id, _ := uuid.Parse(o.Status.TopicID) // no topic has the zero id
 	_, known := byID(id)

@@ -73,6 +73,7 @@ func (r *reconciler) show(ctx context.Context, s *situation, outcome step) error
 			warnOfSpace(&changed.Status, o, s.damage.byTopic[s.live.ID])
 		}
 		warnOfExpiry(&changed.Status, o, s)
+		warnOfMissingRecords(&changed.Status, o, s)
 		if reflect.DeepEqual(o.Status, changed.Status) {
 			continue
 		}
@@ -81,7 +82,8 @@ func (r *reconciler) show(ctx context.Context, s *situation, outcome step) error
 			return fmt.Errorf("write status: %w", err)
 		}
 		_ = r.view.Update(changed)
-		r.announceExpiry(ctx, o, changed)
+		r.announceCondition(ctx, o, changed, conditionExpiring)
+		r.announceCondition(ctx, o, changed, conditionRecordsMissing)
 		if i == 0 && outcome.do == refuse {
 			r.tell(ctx, o, corev1.EventTypeWarning, outcome.reason, outcome.message)
 		} else if s.live != nil {

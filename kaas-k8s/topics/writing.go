@@ -57,6 +57,7 @@ func (r *reconciler) newResource(s *situation, row *assignment.Topic, former *v1
 	if o.Spec.TopicName = s.topic; o.Name == s.topic {
 		o.Spec.TopicName = ""
 	}
+	o.Annotations = withServed(o.Annotations, o, s)
 	setSpec(o, row)
 	return o
 }

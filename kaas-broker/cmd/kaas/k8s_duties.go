@@ -41,6 +41,7 @@ func (p *pod) duties() []func(context.Context, *broker.Term) {
 func (p *pod) followTopics(ctx context.Context, term *broker.Term) {
 	o := topics.Options{Client: p.api, Namespace: p.Namespace, Cluster: p.Cluster, KeepDeleted: p.KeepDeleted, GitWins: p.GitWins, Logger: p.log}
 	o.Problems, o.Pruning = p.problems, p.pruning
+	o.Report = func(missing []declare.Problem) { p.setProblems("topics", missing) }
 	if argo := topics.ArgoCD(p.ArgoCD); argo.Application != "" {
 		o.ArgoCD = &argo
 	}

@@ -142,7 +142,7 @@ func TestTeamHasItsOwn(t *testing.T) {
 		c.expectReady("shop", "orders", "Served")
 		c.expectReady("shop", "shop.app", "Applied")
 		c.expectACLs("applied", "shop.app ALL shop.", "shop.app READ shop.app", "shop.app WRITE shop.t")
-		if o := c.in("shop").topics.Find("shop.by-client"); o == nil || len(o.Annotations) > 0 || c.in(home).topics.Writes() > 0 {
+		if o := c.in("shop").topics.Find("shop.by-client"); o == nil || len(o.Annotations) != 1 || o.Annotations["served.kaas.rs/"+o.Status.TopicID] == "" || c.in(home).topics.Writes() > 0 {
 			c.t.Errorf("the client's topic has the resource %v, and %d writes beside the brokers", o, c.in(home).topics.Writes())
 		}
 		if c.create("shop.more", 1) == nil || c.createsAutomatically("shop.more") || c.create("billing.fast", 1, "kaas.volumes", "premium") == nil {

@@ -38,7 +38,7 @@ func TestTopicsOfClientsAreNotPruned(t *testing.T) {
 				if got := c.api.Find("orders").Annotations[syncOptions]; got != test.want {
 					c.t.Errorf("%q, want %q", got, test.want)
 				}
-				if got := c.api.Find("in-git").Annotations; len(got) != 0 {
+				if got := c.api.Find("in-git").Annotations; len(got) != 1 || got["served.kaas.rs/"+c.topic("in-git").ID.String()] == "" {
 					c.t.Errorf("a resource from git has %v", got)
 				}
 			})

@@ -122,7 +122,9 @@ func merge(config map[string]string, former, now *assignment.Declaration) map[st
 		}
 	}
 	for key := range former.Config {
-		if _, stays := now.Config[key]; !stays {
+		// Another object may be from a backup that is older than the pause, so it confirms nothing.
+		unconfirmed := key == topicconfig.CleanupPaused && former.UID != now.UID && topicconfig.IsCleanupPaused(config)
+		if _, stays := now.Config[key]; !stays && !unconfirmed {
 			delete(merged, key)
 		}
 	}
