@@ -12,9 +12,12 @@ func (t *Term) sweepLeftovers(ctx context.Context) {
 	if t.Config.Mode == config.ModeDev || retention <= 0 {
 		return
 	}
-	registered := func(node int32) bool {
-		_, listed := t.Assignment().Broker(node)
-		return listed || node == t.Config.BrokerID // a single broker is not listed
+	registered := func() []int32 {
+		nodes := []int32{t.Config.BrokerID} // a single broker is not listed
+		for _, b := range t.Assignment().Brokers {
+			nodes = append(nodes, b.ID)
+		}
+		return nodes
 	}
 	leftovers.Sweeper{Roots: t.leftoverRoots, Registered: registered, Retention: retention, Logger: t.Logger}.Run(ctx)
 }

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"path"
 	"regexp"
+	"slices"
 	"strconv"
 	"time"
 
@@ -20,8 +21,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// maxInterval is longer than a file server's client caches the time of a file.
-const maxInterval = 2 * time.Minute
+const (
+	// maxInterval is longer than a file server's client caches the time of a file.
+	maxInterval = 2 * time.Minute
+	// promptInterval follows an unregistration. It is longer than a broker's heartbeat intervals.
+	promptInterval = 8 * time.Second
+)
 
 // These match paths below a root. Other programs' files stay, and no topic's directory matches.
 var (
@@ -39,8 +44,8 @@ type Root struct {
 // Sweeper runs on the active controller. All fields but Logger are required.
 type Sweeper struct {
 	Roots func() []Root
-	// Registered reports whether the cluster lists a broker, dead or alive.
-	Registered func(node int32) bool
+	// Registered returns the brokers that the cluster lists, dead or alive.
+	Registered func() []int32
 	// Retention is the age at which a temporary file is removed.
 	Retention time.Duration
 	Logger    zerolog.Logger
@@ -55,7 +60,18 @@ type sighting struct {
 // Run sweeps until ctx ends. A volume that hangs delays it.
 func (s Sweeper) Run(ctx context.Context) {
 	seen := map[Root]map[sighting]bool{}
-	for retry.Sleep(ctx, min(s.Retention, maxInterval)) == nil {
+	interval := min(s.Retention, maxInterval)
+	for due, listed := time.Now().Add(interval), s.Registered(); retry.Sleep(ctx, time.Second) == nil; {
+		former := listed
+		listed = s.Registered()
+		switch {
+		case slices.ContainsFunc(former, func(node int32) bool { return !slices.Contains(listed, node) }):
+			due, seen = time.Now().Add(promptInterval), nil
+		case time.Now().Before(due):
+			continue
+		default:
+			due = time.Now().Add(interval)
+		}
 		before := seen
 		seen = map[Root]map[sighting]bool{}
 		for _, root := range s.Roots() {
@@ -108,7 +124,7 @@ func (p pass) isOfRemovedBroker(dir vfs.Dir, name string) bool {
 	if match == nil {
 		return false
 	}
-	if node, err := strconv.ParseInt(match[1], 10, 32); err != nil || p.Registered(int32(node)) {
+	if node, err := strconv.ParseInt(match[1], 10, 32); err != nil || slices.Contains(p.Registered(), int32(node)) {
 		return false
 	}
 	file, err := dir.Stat(path.Base(name))

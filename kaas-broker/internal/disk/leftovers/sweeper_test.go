@@ -57,7 +57,7 @@ func TestSweeper(t *testing.T) {
 		defer cancel()
 		go leftovers.Sweeper{
 			Roots:      func() []leftovers.Root { return []leftovers.Root{{Volume: volume}} },
-			Registered: func(node int32) bool { return node == 1 }, Retention: retention,
+			Registered: func() []int32 { return []int32{1} }, Retention: retention,
 		}.Run(ctx)
 		for began := time.Now(); time.Since(began) <= retention; time.Sleep(time.Minute) {
 			synctest.Wait()
