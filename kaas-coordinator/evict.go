@@ -5,22 +5,29 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
-	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 )
 
 // EvictMembers removes the members that may be assigned a topic's name, from those groups of a slot
 // that have an offset for the topic's id. A consumer keeps its position when the name passes to
 // another topic, and would skip records or commit over that offset. An evicted one joins again, and
-// fetches the offset.
+// fetches the offset. For a group that HoldMembers still holds, it only ends that hold.
 //
 // Errors: ErrLoading, ErrNotCoordinator, and ctx's.
 func (c *Coordinator) EvictMembers(ctx context.Context, number int, topic string, topicID uuid.UUID) error {
+	return c.eachGroupOf(ctx, number, topic, topicID, func(_ *leadership, e *entry) {
+		if !e.holds.release(topic) && e.size() > 0 {
+			e.evict(topic)
+		}
+	})
+}
+
+// eachGroupOf visits the groups with an offset for a topic, under the slot's lock.
+func (c *Coordinator) eachGroupOf(ctx context.Context, number int, topic string, topicID uuid.UUID, visit func(*leadership, *entry)) error {
 	arrived := time.Now()
 	led, err := c.findSlot(number)
 	if err != nil {
@@ -28,17 +35,10 @@ func (c *Coordinator) EvictMembers(ctx context.Context, number int, topic string
 	}
 	return led.settled(ctx, arrived, func() {
 		for _, e := range led.groups {
-			if e.size() > 0 && hasOffset(e.offsets, topic, topicID) {
-				e.evict(topic)
+			if len(e.offsets.OfTopic(topic, topicID)) > 0 {
+				visit(led, e)
 			}
 		}
-	})
-}
-
-func hasOffset(offsets *offset.Offsets, topic string, id uuid.UUID) bool {
-	return slices.ContainsFunc(offsets.Partitions(), func(at offset.Partition) bool {
-		_, found := offsets.Get(at, id)
-		return found && at.Topic == topic
 	})
 }
 

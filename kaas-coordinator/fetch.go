@@ -3,6 +3,7 @@ package coordinator
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -33,16 +34,26 @@ type FetchedOffset struct {
 
 // Fetch is an OffsetFetch request for one group, in the order of the request, or sorted when all
 // are asked for. A group that is not there has no offsets. Offsets that were committed to
-// another topic of the same name are none.
+// another topic of the same name are none. See HoldMembers for a topic that is being restored.
 //
 // Errors: ErrLoading, also when it is unknown whether a topic is gone, ErrNotCoordinator,
 // group.ErrUnknownMember, group.ErrIllegalGeneration, consumer.ErrStaleEpoch, and ctx's.
 func (c *Coordinator) Fetch(ctx context.Context, id string, r FetchRequest) ([]FetchedOffset, error) {
-	id = normal(id)
+	for arrived := time.Now(); ; {
+		fetched, err := c.tryFetch(ctx, normal(id), r)
+		if !errors.Is(err, errHeld) || !awaitRelease(ctx, arrived) {
+			return fetched, err
+		}
+	}
+}
+
+func (c *Coordinator) tryFetch(ctx context.Context, id string, r FetchRequest) ([]FetchedOffset, error) {
 	var stored []found
 	var refusal error
 	err := c.settled(ctx, id, time.Now(), func(led *leadership) {
-		if e := led.groups[id]; e != nil && r.Member != nil {
+		if e := led.groups[id]; e != nil && e.holds.hasAny(r.Partitions) {
+			refusal = errHeld
+		} else if e != nil && r.Member != nil {
 			refusal = e.checkFetch(*r.Member)
 		}
 		if refusal == nil {
