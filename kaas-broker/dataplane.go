@@ -52,7 +52,7 @@ func (b *Broker) coordinatorOptions() coordinator.Options {
 	o := coordinator.Options{
 		Source: b.partitions,
 		Slots:  b.stores.Slots.Count(),
-		Topics: b.catalog,
+		Topics: b.catalog, SoftDeleted: b.follower.SoftDeleted,
 		Groups: group.Config{
 			MinSessionTimeout:     c.MinSessionTimeout,
 			MaxSessionTimeout:     c.MaxSessionTimeout,

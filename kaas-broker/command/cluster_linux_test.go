@@ -102,8 +102,10 @@ func TestDataDirectoryThatIsNotMounted(t *testing.T) {
 	first := start(t, "--data-dir", dir, "--cluster-dir", cluster, "--node-id", "1")
 	produce(t, newClient(t, first.address), "orders", "before")
 	for missing, state := range map[string]string{t.TempDir(): " is empty", filepath.Join(t.TempDir(), "below"): " is missing"} {
-		launch(t, single(missing, "--cluster-dir", cluster, "--node-id", "2")...).
-			exits(t, exitFailed, "data directory "+missing+state, "cluster directory "+cluster, "mounted")
+		for range 2 { // the first start must leave nothing that lets a retry pass
+			launch(t, single(missing, "--cluster-dir", cluster, "--node-id", "2")...).
+				exits(t, exitFailed, "data directory "+missing+state, "cluster directory "+cluster, "mounted")
+		}
 	}
 	start(t, "--data-dir", dir, "--cluster-dir", cluster, "--node-id", "2").stop(t)
 }

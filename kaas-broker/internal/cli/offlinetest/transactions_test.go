@@ -52,8 +52,10 @@ func TestBrokersRefuseAClusterDirectoryThatARepairHasBypassed(t *testing.T) {
 			unmounted := *s
 			unmounted.machine = testcluster.Machine{"/data": s.machine["/data"], "/other": vfs.NewMem(0)}
 			unmounted.expect(rebuild+flag, 0, "aborted the transaction")
-			if err := s.StartBroker(1).AwaitOpen(s.t.Context()); !errors.Is(err, assignment.ErrOutdated) {
-				s.t.Fatalf("the start of a broker: %v", err)
+			for range 2 {
+				if err := s.StartBroker(1).AwaitOpen(s.t.Context()); !errors.Is(err, assignment.ErrOutdated) {
+					s.t.Fatalf("the start of a broker: %v", err)
+				}
 			}
 			s.expect(repair+" --cluster-dir /cluster", 0)
 		})

@@ -27,6 +27,14 @@ func (r returns) Fence(ctx context.Context, t *assignment.Topic, partition int32
 	return end, nil
 }
 
+func (r returns) HoldMembers(ctx context.Context, name string, id uuid.UUID) (stop func()) {
+	stop, err := r.term.positions().Hold(ctx, name, id)
+	if err != nil && ctx.Err() == nil {
+		r.term.Logger.Warn().Err(err).Str("topic", name).Msg("consumers may read finished records of this topic again")
+	}
+	return stop
+}
+
 func (r returns) EvictMembers(ctx context.Context, name string, id uuid.UUID) {
 	if err := r.term.positions().Evict(ctx, name, id); err != nil {
 		r.term.Logger.Warn().Err(err).Str("topic", name).Msg("consumers may keep their position in an earlier topic of this name; restart them")

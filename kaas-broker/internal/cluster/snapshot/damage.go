@@ -8,6 +8,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -31,6 +32,9 @@ func (m *Manager) checkDamage(ctx context.Context) error {
 			keep := m.cloneID != uuid.Nil || m.known == nil || len(m.known.Snapshots) > 0
 			m.mu.Unlock()
 			for _, d := range reports {
+				if row, known := m.Assignments.Current().Topic(d.TopicID); known && row.State == assignment.Kept {
+					continue // it shows again after an undeletion
+				}
 				if m.mayBeLive(d) {
 					present = append(present, d)
 				} else if !keep && m.Stores.Claim.Check() == nil { // a replaced controller lacks new topics
@@ -91,7 +95,7 @@ func (m *Manager) openPartition(topic uuid.UUID, index int32) (vfs.Dir, error) {
 		return m.Stores.Slots.OpenSlot(int(index))
 	}
 	row, known := m.Assignments.Current().Topic(topic)
-	if !known || !row.HoldsName() || index < 0 || int(index) >= len(row.Partitions) {
+	if !known || row.State == assignment.Deleting || index < 0 || int(index) >= len(row.Partitions) {
 		return nil, errNoPartition
 	}
 	home := row.Partitions[index].Home()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/latemarkers"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
@@ -45,6 +46,19 @@ func (u *Unbinder) Borrow(ctx context.Context, t *assignment.Topic, index int32,
 			return fmt.Errorf("%w: %w", ErrLost, err)
 		}
 		return err
+	})
+}
+
+// StoreMarker keeps a marker for a partition that Borrow cannot take over. It does nothing if the
+// directory is lost. It fails if the topic has been restored, whose leader may have missed the file.
+func (u *Unbinder) StoreMarker(ctx context.Context, t *assignment.Topic, index int32, m storage.MarkerAppend) error {
+	if index < 0 || int(index) >= len(t.Partitions) {
+		return nil
+	}
+	return bounded(ctx, func(ctx context.Context) error {
+		p := partition{key: assignment.Key{Topic: t.ID, Partition: index}, topic: t, row: t.Partitions[index]}
+		err := u.unbind(ctx, p, func(_ partition, dir vfs.Dir) (bool, error) { return false, latemarkers.Store(dir, m) })
+		return errors.Join(err, u.Check(), u.unchanged(p))
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/latemarkers"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
@@ -200,7 +201,7 @@ func (u *Unbinder) unbindIn(ctx context.Context, p partition, home assignment.Ho
 	if needed, err := needsTakeover(p, dir); err != nil || !needed {
 		return errors.Join(err, dir.Close())
 	}
-	taken, err := u.Store.Engine.Take(ctx, dir, o)
+	taken, err := latemarkers.Take(ctx, u.Store.Engine, dir, o, func() (vfs.Dir, error) { return o.Volume.OpenDir(location) })
 	if _, damaged := errors.AsType[*storage.CorruptionError](err); damaged && isUnbound(o.Volume, location) {
 		return nil // no release can take it, so it must not stand in the way of a rollback
 	} else if err != nil {

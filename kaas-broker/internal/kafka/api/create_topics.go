@@ -24,6 +24,7 @@ import (
 	"cmp"
 	"context"
 	"strings"
+	"time"
 
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -54,7 +55,11 @@ func (h *Handlers) createTopics(ctx context.Context, r *protocol.Request, reques
 	h.answerClone(ctx, r, request, &response.UnknownTags)
 	for _, c := range creations {
 		if c.err == nil && !request.ValidateOnly {
-			h.awaitServed(ctx, c.topic, 0, client.until)
+			until := client.until
+			if c.restore != uuid.Nil && time.Until(until) > leaderWait { // a damaged partition gets no leader
+				until = time.Now().Add(leaderWait)
+			}
+			h.awaitServed(ctx, c.topic, 0, until)
 		}
 		response.Topics = append(response.Topics, h.createdTopic(ctx, r.Conn, c))
 	}

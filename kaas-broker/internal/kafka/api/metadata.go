@@ -146,7 +146,7 @@ func refuseMetadata(request *kmsg.MetadataRequest, response *kmsg.MetadataRespon
 
 // addAll lists every topic that the client may describe.
 func (c *metadataCall) addAll(response *kmsg.MetadataResponse) {
-	topics := c.Catalog.Snapshot().Topics()
+	topics := c.Catalog.Snapshot().Advertised().Topics()
 	response.Topics = make([]kmsg.MetadataResponseTopic, 0, len(topics))
 	for _, topic := range topics {
 		if c.seesTopic(c.conn, topic.Name) {
@@ -181,7 +181,7 @@ func (c *metadataCall) addNamed(ctx context.Context, response *kmsg.MetadataResp
 }
 
 func (c *metadataCall) topicByID(id uuid.UUID) kmsg.MetadataResponseTopic {
-	topic, known := c.Catalog.Snapshot().ByID(id)
+	topic, known := c.Catalog.Snapshot().Advertised().ByID(id)
 	row := kmsg.NewMetadataResponseTopic()
 	row.TopicID = id
 	switch {
@@ -201,7 +201,7 @@ func (c *metadataCall) topicByName(ctx context.Context, client requestDeadline, 
 			c.Logger.Warn().Str("topic", name).Msg("a client has asked for the topic of committed offsets, which is written only with kaas.offsets.topic.enable=true")
 		})
 	}
-	topic, err := c.topicFor(c.conn, c.Catalog.Snapshot(), auth.Describe, name)
+	topic, err := c.topicFor(c.conn, c.Catalog.Snapshot().Advertised(), auth.Describe, name)
 	if errors.Is(err, kerr.UnknownTopicOrPartition) {
 		topic, err = c.missingTopic(ctx, c.conn, client, name, c.request.AllowAutoTopicCreation)
 	}

@@ -103,10 +103,10 @@ func (d *Deleted) mark(ctx context.Context, m coordinator.Marker, at coordinator
 		return wait(ctx)
 	})
 	if errors.Is(err, journals.ErrLost) {
-		// A deleted topic cannot be repaired, so the producer would be blocked until it expires.
+		// A deleted topic cannot be repaired, so a retry would block the producer until it expires.
 		d.Logger.Warn().Err(err).Str("transactional_id", m.TransactionalID).Str("topic", at.Topic).Int32("partition", at.Partition).
-			Bool("commit", m.Commit).Msg("transaction marker cannot be written to a soft-deleted topic, and is dropped")
-		return nil
+			Bool("commit", m.Commit).Msg("a soft-deleted partition is damaged, and gets its transaction marker after a repair")
+		return takeovers.StoreMarker(ctx, topic, at.Partition, storageMarker(m))
 	}
 	return err
 }

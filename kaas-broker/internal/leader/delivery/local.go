@@ -58,10 +58,7 @@ func (l Local) mark(m coordinator.Marker, at coordinator.TransactionPartition) (
 func appendMarker(
 	p *storage.Partition, m coordinator.Marker, at coordinator.TransactionPartition, logger zerolog.Logger,
 ) (func(context.Context) error, error) {
-	ticket, err := p.AppendMarker(storage.MarkerAppend{
-		ProducerID: m.ProducerID, Epoch: m.ProducerEpoch,
-		Marker: batch.Marker{Commit: m.Commit, CoordinatorEpoch: m.CoordinatorEpoch, Identity: m.Identity, HasIdentity: true},
-	})
+	ticket, err := p.AppendMarker(storageMarker(m))
 	switch {
 	case err == nil:
 		return ticket.WaitDurable, nil
@@ -74,6 +71,13 @@ func appendMarker(
 		return func(ctx context.Context) error { return awaitWatermark(ctx, p, end) }, nil
 	}
 	return nil, err
+}
+
+func storageMarker(m coordinator.Marker) storage.MarkerAppend {
+	return storage.MarkerAppend{
+		ProducerID: m.ProducerID, Epoch: m.ProducerEpoch,
+		Marker: batch.Marker{Commit: m.Commit, CoordinatorEpoch: m.CoordinatorEpoch, Identity: m.Identity, HasIdentity: true},
+	}
 }
 
 // isOpen reports whether a producer has a transaction open in a partition.

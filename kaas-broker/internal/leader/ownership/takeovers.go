@@ -12,6 +12,7 @@ import (
 	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/latemarkers"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -138,7 +139,7 @@ func (m *Manager) take(ctx context.Context, e *entry, at place, t *leadership, a
 	o.Ended = func(err error) { m.ended(e, at, t, err) }
 	o.Progress = func(measured, total int) { m.noteProgress(e, measured, total) }
 	o.Entitled = func() error { return m.checkAssigned(e.key, at, t.home) }
-	return m.options.Engine.Take(ctx, dir, o)
+	return latemarkers.Take(ctx, m.options.Engine, dir, o, func() (vfs.Dir, error) { return at.open(o.Volume, t.home) })
 }
 
 // openToTake opens a partition's directory, and describes the partition to the engine.

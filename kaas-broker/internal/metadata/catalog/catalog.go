@@ -40,9 +40,16 @@ func (c *Catalog) TopicID(name string) (uuid.UUID, bool) {
 // Update removes topics by name, then puts topics in (replacing their namesakes), in one step, and
 // wakes the watchers. The topics belong to the catalog from then on. It returns what it published.
 func (c *Catalog) Update(put []*Topic, removed []string) *Snapshot {
+	return c.update(put, removed, c.Snapshot().replaced)
+}
+
+func (c *Catalog) update(put []*Topic, removed []string, replaced []*Topic) *Snapshot {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	next := c.current.Load().with(put, removed)
+	if next.replaced = replaced; len(replaced) > 0 {
+		next.advertised = next.with(replaced, nil)
+	}
 	c.current.Store(next)
 	for w := range c.watchers {
 		// A full channel has a wake-up in it already, which its reader will follow by reading the

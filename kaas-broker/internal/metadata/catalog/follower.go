@@ -5,6 +5,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/google/uuid"
+
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
@@ -34,11 +36,15 @@ func (f *Follower) Apply(a *assignment.Assignment) {
 	if a.Compare(f.applied.Version) <= 0 {
 		return
 	}
-	var put []*Topic
+	shown := f.catalog.Snapshot()
+	var put, replaced []*Topic
 	var removed []string
 	named := map[string]bool{}
 	for _, t := range a.Topics() {
 		if t.State != assignment.Live {
+			if topic, was := shown.Advertised().ByID(t.ID); was && t.State == assignment.Making {
+				replaced = append(replaced, topic)
+			}
 			continue
 		}
 		named[t.Name] = true
@@ -52,8 +58,8 @@ func (f *Follower) Apply(a *assignment.Assignment) {
 		}
 	}
 	f.applied = a
-	if len(put) > 0 || len(removed) > 0 {
-		f.catalog.Update(put, removed)
+	if len(put) > 0 || len(removed) > 0 || !slices.Equal(replaced, shown.replaced) {
+		f.catalog.update(put, removed, replaced)
 	}
 }
 
@@ -86,6 +92,17 @@ func (f *Follower) Assignment() *assignment.Assignment {
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
 	return f.applied
+}
+
+// SoftDeleted returns the ids of the deleted topics that can still return.
+func (f *Follower) SoftDeleted() map[uuid.UUID]bool {
+	ids := map[uuid.UUID]bool{}
+	for _, t := range f.Assignment().Topics() {
+		if t.State == assignment.Kept {
+			ids[t.ID] = true
+		}
+	}
+	return ids
 }
 
 // differ reports whether there is a difference beside the leaders.

@@ -14,7 +14,14 @@ type Snapshot struct {
 	byID     map[uuid.UUID]*Topic
 	byFolded map[string]string // name with dots folded (see Fold) -> a topic that has it
 	sorted   []*Topic
+	// replaced are out of service while a restored topic takes their names.
+	replaced   []*Topic
+	advertised *Snapshot // nil without those
 }
+
+// Advertised adds the topics that are being replaced, for Metadata. Clients that are told that a
+// topic does not exist may not ask again for minutes.
+func (s *Snapshot) Advertised() *Snapshot { return cmp.Or(s.advertised, s) }
 
 // Len is the number of topics.
 func (s *Snapshot) Len() int { return len(s.sorted) }

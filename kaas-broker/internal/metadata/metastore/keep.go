@@ -177,7 +177,11 @@ func (s *Store) expireSoftDeleted(ctx context.Context, a *assignment.Assignment,
 				continue
 			}
 			row := t.Clone()
-			if row.KeepFor -= now.Sub(c.since); row.KeepFor <= 0 || early != nil && id == early.ID {
+			row.KeepFor -= now.Sub(c.since)
+			if _, returning := s.builders.active.Load(id); returning { // it may wait for its consumers
+				row.KeepFor = max(row.KeepFor, time.Second)
+			}
+			if row.KeepFor <= 0 || early != nil && id == early.ID {
 				row.State, row.KeepFor = assignment.Deleting, 0
 			}
 			draft.Put(row)

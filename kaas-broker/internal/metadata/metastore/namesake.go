@@ -33,6 +33,9 @@ type Returns interface {
 	// Fence takes over a partition of a topic that is out of service, at minEpoch or above, and
 	// hands it back. It returns the log end offset, to which no earlier leader can add.
 	Fence(ctx context.Context, t *assignment.Topic, partition int32, minEpoch storage.Epoch) (int64, error)
+	// HoldMembers waits until the consumers of a name have given up their positions. They get no
+	// new ones until the caller calls stop, and then EvictMembers.
+	HoldMembers(ctx context.Context, name string, id uuid.UUID) (stop func())
 	// EvictMembers makes the consumers of a name fetch their groups' offsets for the topic with
 	// this id.
 	EvictMembers(ctx context.Context, name string, id uuid.UUID)
@@ -134,6 +137,16 @@ type returning struct {
 // that write. Other writers? The namesake's leaders, which fenceEmpty fences. Names again?
 // Directories have the topic's id.
 func (s *Store) putInService(ctx context.Context, r returning) error {
+	evict := func(context.Context) {}
+	if r.evict && s.options.Returns != nil {
+		// First, so that the namesake stays in service during the wait for heartbeats.
+		stop := s.options.Returns.HoldMembers(ctx, r.name, r.id)
+		evict = func(ctx context.Context) { s.options.Returns.EvictMembers(ctx, r.name, r.id) }
+		defer func() { stop(); evict(context.WithoutCancel(ctx)) }()
+		if err := context.Cause(ctx); err != nil {
+			return err
+		}
+	}
 	if r.namesake != nil {
 		defer s.builders.enter(r.namesake.ID)() // keeps Run from returning it to service
 		defer s.resume(ctx, r.namesake.ID)
@@ -141,20 +154,11 @@ func (s *Store) putInService(ctx context.Context, r returning) error {
 			return err
 		}
 	}
-	// Before the write, so that no member commits an old position by name. After it, for the
-	// members that have joined in between.
-	evict := func(ctx context.Context) {
-		if r.evict && s.options.Returns != nil {
-			s.options.Returns.EvictMembers(ctx, r.name, r.id)
-		}
-	}
-	evict(ctx)
 	if err := s.changeOrResume(ctx, r.put, func(ctx context.Context) { s.notify(); evict(ctx) }); err != nil {
 		return err
 	}
 	s.notify()
 	s.awaitApplied(ctx)
-	evict(context.WithoutCancel(ctx))
 	return nil
 }
 

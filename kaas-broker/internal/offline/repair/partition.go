@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/latemarkers"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
@@ -63,7 +64,8 @@ func (r *repair) take(ctx context.Context, t *topic, index int32) (*storage.Part
 	if err := storage.UndoMove(dir); err != nil {
 		return nil, errors.Join(err, dir.Close())
 	}
-	return r.Engine.Take(ctx, dir, storage.TakeOptions{Label: label, Volume: r.Volumes[home.Volume], Config: config, MinEpoch: highest + epochJump})
+	o := storage.TakeOptions{Label: label, Volume: r.Volumes[home.Volume], Config: config, MinEpoch: highest + epochJump}
+	return latemarkers.Take(ctx, r.Engine, dir, o, func() (vfs.Dir, error) { return r.openPartition(t, index) })
 }
 
 func (r *repair) openPartition(t *topic, index int32) (vfs.Dir, error) {

@@ -1,0 +1,254 @@
+package topicrestore_test
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+const keepForAnHour = "kaas.topic.soft.delete.ms=3600000"
+
+func (s *site) restartAll() {
+	for _, p := range s.Processes() {
+		p.Kill()
+	}
+	time.Sleep(time.Second)
+	s.Revive()
+	time.Sleep(30 * time.Second)
+}
+
+// eachFile visits the entries of the data directory whose paths match, and returns those paths.
+func (s *site) eachFile(pattern string, visit func(dir vfs.Dir, name string)) (paths []string) {
+	match := regexp.MustCompile(pattern)
+	for todo := []string{"."}; len(todo) > 0; todo = todo[1:] {
+		dir, err := s.Volume(testcluster.Data).Direct.OpenDir(todo[0])
+		if err != nil {
+			continue // a heartbeat was renamed
+		}
+		entries, _ := dir.List()
+		for _, e := range entries {
+			at := path.Join(todo[0], e.Name)
+			if e.IsDir {
+				todo = append(todo, at)
+			}
+			if match.MatchString(at) {
+				if paths = append(paths, at); visit != nil {
+					visit(dir, e.Name)
+				}
+			}
+		}
+		dir.Close()
+	}
+	return paths
+}
+
+// flip changes a bit of some files. A second call undoes that.
+func (s *site) flip(pattern string) {
+	flipped := s.eachFile(pattern, func(dir vfs.Dir, name string) {
+		data, err := vfs.ReadFile(dir, name, 1<<20)
+		succeed(s.t, err)
+		data[64] ^= 1
+		succeed(s.t, vfs.WriteFileAtomic(dir, name, data))
+	})
+	if len(flipped) == 0 {
+		s.t.Fatalf("nothing matches %s", pattern)
+	}
+}
+
+func (s *site) begin(producer *kgo.Client, topic, value string) {
+	s.t.Helper()
+	succeed(s.t, producer.BeginTransaction())
+	succeed(s.t, producer.ProduceSync(s.t.Context(), &kgo.Record{Topic: topic, Value: []byte(value)}).FirstErr())
+}
+
+func TestSafeguardsOutlastARetryAndARestart(t *testing.T) {
+	play(t, testcluster.Options{Brokers: 1, Settings: []string{keepForAnHour}}, func(s *site) {
+		s.do("produce -t orders old", "produce -t scrubbed one", "produce -t fetched one", "produce -t offline one",
+			"topics clone orders copy", "topics delete orders", "produce -t orders new")
+		succeed(s.t, s.Process(1).Stop())
+		s.flip(`^(scrubbed|fetched)/.*\.log$`)
+		s.flip(`^offline/.*/manifest\.`)
+		s.restartAll()
+		s.expect("consume -e -t fetched", 1)
+		time.Sleep(15 * time.Second)
+		s.expect("status", 1, "fetched-0", "!scrubbed-0")
+		s.restartAll()
+		s.expect("status", 1, "fetched-0")
+		s.do("snapshots create nightly --allow-incomplete")
+		s.expect("snapshots verify --records /data/.kaas-snapshots/nightly", 1, "scrubbed-0")
+		for _, event := range []func(){func() {}, func() {}, s.restartAll} {
+			event()
+			time.Sleep(time.Minute)
+			s.expect(undelete, 1, "has had records")
+			s.expect("snapshots create other", 1, "offline-0")
+			s.expect("snapshots verify --share 1% /data/.kaas-snapshots/nightly", 1, "scrubbed-0")
+			s.expect("repair-volumes --data-dir /data", 1, "is in use")
+			s.expect("status", 1, "scrubbed-0", "fetched-0", "offline-0", "of topic copy are off", "its earlier records expire")
+		}
+	})
+}
+
+func TestDamagedSoftDeletedTopicGetsItsMarkers(t *testing.T) {
+	const manifests = `^orders/.*/manifest\.`
+	flip := func(s *site) { s.flip(manifests) }
+	remove := func(s *site) {
+		s.eachFile(manifests, func(dir vfs.Dir, name string) { succeed(s.t, dir.Remove(name)) })
+	}
+	repair := func(s *site) { s.do("repair-partition orders 0") }
+	for name, c := range map[string]struct {
+		brokers     int
+		damage, fix func(*site)
+	}{
+		"an altered manifest":         {3, flip, repair},
+		"a lost manifest":             {1, remove, repair},
+		"a manifest that is put back": {1, flip, flip},
+	} {
+		t.Run(name, func(t *testing.T) {
+			play(t, testcluster.Options{Brokers: c.brokers, Single: c.brokers == 1, Settings: []string{keepForAnHour}}, func(s *site) {
+				s.do("topics create orders other -p 1")
+				producers := map[string]*kgo.Client{}
+				for _, id := range []string{"aborted", "timed-out", "committed"} {
+					producers[id] = s.client(kgo.TransactionalID(id), kgo.TransactionTimeout(30*time.Second))
+					s.begin(producers[id], "orders", id)
+				}
+				s.do("topics delete orders")
+				time.Sleep(3 * time.Second)
+				c.damage(s)
+				succeed(s.t, producers["aborted"].EndTransaction(s.t.Context(), kgo.TryAbort))
+				succeed(s.t, producers["committed"].EndTransaction(s.t.Context(), kgo.TryCommit))
+				s.begin(producers["committed"], "other", "the producer continues")
+				time.Sleep(time.Minute)
+				s.restartAll()
+				s.do(undelete)
+				c.fix(s)
+				time.Sleep(time.Minute)
+				s.do("produce -t orders later")
+				s.expectValues("orders", "committed later")
+				if left := s.eachFile(`/marker\.`, nil); len(left) > 0 {
+					s.t.Errorf("%q are left", left)
+				}
+			})
+		})
+	}
+}
+
+func TestTimersSpareASoftDeletedTopic(t *testing.T) {
+	settings := []string{
+		keepForAnHour, "offsets.retention.minutes=2", "offsets.retention.check.interval.ms=5000", "kaas.leftover.retention.ms=30000",
+		"transactional.id.expiration.ms=30000", "transaction.remove.expired.transaction.cleanup.interval.ms=5000",
+		"producer.id.expiration.ms=30000", "log.retention.check.interval.ms=5000",
+	}
+	play(t, testcluster.Options{Brokers: 1, Settings: settings}, func(s *site) {
+		s.do("topics create other", "produce -t orders one two", "groups reset-offsets queue --share -t orders --to 1")
+		groups := []string{"stopped", "classic", "consumer", "namesake"}
+		for _, group := range groups {
+			s.do("groups reset-offsets " + group + " -t orders --to 1")
+		}
+		producer := s.client(kgo.TransactionalID("payments"))
+		s.begin(producer, "orders", "three")
+		s.do("topics delete orders", "topics create orders", "groups reset-offsets namesake -t orders --to 0", "groups reset-offsets unrelated -t other --to 0")
+		succeed(s.t, producer.EndTransaction(s.t.Context(), kgo.TryCommit))
+		s.member("classic", "classic", "other") // as after a pattern has stopped matching
+		s.member("consumer", "consumer", "other")
+		time.Sleep(5 * time.Minute)
+		s.restartAll()
+		s.do(undelete)
+		time.Sleep(30 * time.Second)
+		s.expectValues("orders", "one two three")
+		for _, group := range groups {
+			s.expect("groups describe -o json "+group, 0, `"committedOffset": 1`)
+		}
+		s.expect("groups describe queue", 0, "orders 0 1")
+		s.expect("groups list", 0, "!unrelated")
+		time.Sleep(3 * time.Minute)
+		s.expect("groups list", 0, "!stopped")
+	})
+}
+
+func TestScrubFindingOutlastsASoftDeletion(t *testing.T) {
+	play(t, testcluster.Options{Brokers: 1, Settings: []string{keepForAnHour}}, func(s *site) {
+		s.do("produce -t orders one")
+		succeed(s.t, s.Process(1).Stop())
+		s.flip(`^orders/.*\.log$`)
+		s.restartAll()
+		s.do("snapshots create nightly")
+		s.expect("snapshots verify --records /data/.kaas-snapshots/nightly", 1, "damaged")
+		s.do("snapshots delete nightly", "topics delete orders")
+		s.restartAll()
+		time.Sleep(2 * time.Minute)
+		s.expect("status", 0, "!orders-0")
+		s.do(undelete)
+		time.Sleep(2 * time.Minute)
+		s.expect("status", 1, "orders-0", "damaged")
+	})
+}
+
+func TestTopicDoesNotExpireDuringItsUndeletion(t *testing.T) {
+	play(t, testcluster.Options{Brokers: 1, Settings: []string{"kaas.topic.soft.delete.ms=10000"}}, func(s *site) {
+		s.backUp()
+		s.do("topics delete orders", "topics create orders")
+		s.joinConsumer("billing") // it never joins again, so the undeletion waits
+		s.do(undelete)
+		s.expectValues("orders", "one two")
+	})
+}
+
+func TestMetadataNeverDeniesATopicThatIsReplaced(t *testing.T) {
+	for _, brokers := range []int{1, 3} {
+		t.Run(strconv.Itoa(brokers), func(t *testing.T) {
+			playDeleted(t, brokers, func(s *site) {
+				s.do("topics create orders")
+				namesake := s.describe("orders")
+				s.before(isClaimIn(namesake.ID), func() {
+					time.Sleep(time.Second)
+					all, err := kadm.NewClient(s.client()).ListTopics(s.t.Context())
+					if named := s.describe("orders"); err != nil || !all.Has("orders") || named.Err != nil || len(named.Partitions) != 1 {
+						s.t.Errorf("Metadata has %+v, and lists %v: %v", named, all.Names(), err)
+					}
+				})
+				s.do(undelete)
+				if s.describe("orders").ID == namesake.ID {
+					s.t.Error("Metadata still has the replaced topic")
+				}
+			})
+		})
+	}
+}
+
+func TestUnregisteredBrokerLeavesNoFile(t *testing.T) {
+	for name, restart := range map[string]bool{"at once": false, "after a restart": true} {
+		t.Run(name, func(t *testing.T) {
+			play(t, testcluster.Options{Brokers: 3}, func(s *site) {
+				s.do("topics create orders -p 3", "produce -t orders one")
+				node := s.Controller()
+				id := strconv.Itoa(node)
+				files := `(latency\.|space\.|broker[._-]|controller\.\w+\.)` + id + `\b`
+				s.Process(node).Kill()
+				time.Sleep(30 * time.Second)
+				if left := s.eachFile(files, nil); !slices.ContainsFunc(left, func(name string) bool { return strings.Contains(name, "locks") }) {
+					s.t.Fatalf("the killed broker has only %q", left)
+				}
+				s.do("brokers unregister " + id)
+				if restart {
+					time.Sleep(3 * time.Second)
+					s.Process(s.Controller()).Kill()
+					time.Sleep(5 * time.Minute)
+				}
+				time.Sleep(12 * time.Second)
+				if left := s.eachFile(files, nil); len(left) > 0 {
+					s.t.Errorf("%q are left", left)
+				}
+			})
+		})
+	}
+}
