@@ -13,9 +13,10 @@
 //	copy            A copy keeps everything that the manual does not exclude.
 //	response        Records, offsets and copied topics keep every field of the brokers' responses.
 //	application     The application skips no record, unless a command was told to drop its offsets.
+//	                It fetches between its heartbeats while its topic is replaced, and repeats none.
 //	tasks           A task of a streams group is active once, is once in a process, and moves only in a rebalance.
 //	deadline        Nothing goes before its deadline, and whatever is deleted frees its space in time.
-//	problems        A quiet cluster lists no unexpected problem.
+//	problems        A quiet cluster lists the problems that the manual promises, and no unexpected one.
 //
 // Each script ends by restoring a new snapshot, deleting everything, and waiting. The volumes and the
 // remote store must then hold only what an empty cluster has. Every third one ends instead with a

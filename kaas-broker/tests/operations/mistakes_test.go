@@ -25,6 +25,11 @@ func TestRestoreMistakesAreFound(t *testing.T) {
 			Old:  "return commits.Include(open, p.TopicID, p.Index)",
 			New:  "return false",
 		},
+		"a topic returns before the evicted members": {
+			File: internal + "leader/positions/service.go",
+			Old:  "Waiting: !ready",
+			New:  "Waiting: !ready && false",
+		},
 		"an import drops share groups": {
 			File: internal + "cluster/snapshot/clonegroups.go",
 			Old:  "b.request.Import != nil || b.request.SeedGroups",

@@ -45,8 +45,12 @@ func (w *world) play(l model.Line) error {
 			return nil
 		}
 	}
+	finishMember := w.startMember(l, early)
 	o, interrupted := w.executeWithFault(l)
 	w.markers.release()
+	if err := cmp.Or(finishMember(o), w.checkBackupProblem(l, o)); err != nil {
+		return err
+	}
 	p := w.predictAgain(l, early)
 	if f, broken := errors.AsType[*failure](o.err); broken {
 		return f

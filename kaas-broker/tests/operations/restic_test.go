@@ -64,6 +64,20 @@ func (w *world) restic(_ context.Context, run restic.Invocation) (_ int, err err
 	return 0, err
 }
 
+// checkBackupProblem requires that the status shows a refused backup, and not a successful one.
+func (w *world) checkBackupProblem(l model.Line, o outcome) error {
+	refused := strings.Contains(o.output, "refused, because")
+	if l.Verb != "kaas backups create" || len(l.Fault) > 0 || o.err != nil && !refused {
+		return nil
+	}
+	return w.await(func(here, _ *model.View) *failure {
+		if shown := here.Problems["BackupFailed"]; (shown != "") != refused {
+			return &failure{model.RuleProblems, "problem BackupFailed", fmt.Sprintf("it is %q after:\n%s", shown, o.output)}
+		}
+		return nil
+	})
+}
+
 func (w *world) listBackup(b savedBackup, to io.Writer) {
 	backups := w.machine["/backup"]
 	for _, volume := range w.here.volumes {

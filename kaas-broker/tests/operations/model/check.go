@@ -205,6 +205,11 @@ func (c *checker) checkProblems() {
 		"MirrorOffsetsStale":      paused,
 		"MirrorRecordsLeftBehind": c.Mirror != nil && (len(c.Mirror.promoted) > 0 || slices.ContainsFunc(c.stored(), func(t *Topic) bool { return t.orphaned })),
 	}
+	for _, name := range sorted(c.Topics) {
+		if c.Topics[name].is(cleanupPaused) && c.view.Problems["CleanupPaused"] == "" {
+			c.reportf(RuleProblems, "problem CleanupPaused", "nothing says that the retention of %s is off", name)
+		}
+	}
 	const expiring = "RecordsExpiring"
 	for _, t := range c.Deleted {
 		hidden := c.Topics[t.Name] != nil

@@ -105,7 +105,7 @@ func (s *step) addCopy(from *Cluster, t *Topic, name string) error {
 			}
 		}
 	}
-	s.noteReturn(s.add(s.Cluster, name, t))
+	s.noteReturn(s.add(s.Cluster, name, t), true)
 	return nil
 }
 
@@ -144,11 +144,16 @@ func (s *step) makeRoom(t *Topic, name string) error {
 	return s.needs("topic", name, "delete")
 }
 
-// noteReturn is for a topic that was undeleted or copied.
-func (s *step) noteReturn(t *Topic) {
+// noteReturn is for a topic that was undeleted or copied. replaces means that members may have a
+// position in another topic of its name.
+func (s *step) noteReturn(t *Topic, replaces bool) {
 	t.returned = true
 	for name, g := range s.Groups {
 		g.evicted = !g.Share && g.Topic == t.Name && t.hasPosition(name)
+		certain := slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return p.positions[name] != nil && !p.positions[name].optional })
+		if g.evicted && replaces && certain && g.assigned && g.Protocol != Streams {
+			g.Protocol, g.Topic, g.left, g.evicted = "", "", s.began, false
+		}
 	}
 	s.touch(t)
 }

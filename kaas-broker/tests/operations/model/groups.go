@@ -100,6 +100,7 @@ func (s *step) join() error {
 		return err
 	}
 	g.Protocol, g.Topic = protocol, s.Args[1]
+	g.assigned = protocol == "consumer" && s.Topics[g.Topic] != nil
 	return refuseIf(protocol == "consumer" && s.Level < newerProtocolsLevel, "the consumer protocol needs format level 3")
 }
 
@@ -113,11 +114,22 @@ func (s *step) poll() error {
 		return err
 	}
 	g := s.group(name)
-	g.Protocol, g.Topic = "classic", t.Name
+	g.Protocol, g.Topic, g.assigned = "classic", t.Name, true
 	for _, p := range t.Partitions {
 		p.positions[name] = &position{low: p.end, high: p.end + int64(len(s.Transactions)), time: s.began}
 	}
 	return nil
+}
+
+// ReplacesTopicOf reports whether a step gives the name that a group's member reads to another
+// topic, in whose first partition the group has an offset.
+func (m *Model) ReplacesTopicOf(group string, after *Model) bool {
+	g := m.Here.Groups[group]
+	if g == nil {
+		return false
+	}
+	was, is := m.Here.Topics[g.Topic], after.Here.Topics[g.Topic]
+	return was != nil && is != nil && was.Serial != is.Serial && is.Partitions[0].positions[group] != nil
 }
 
 func (s *step) leave() error {

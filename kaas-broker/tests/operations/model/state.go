@@ -124,7 +124,9 @@ type position struct {
 	low, high int64
 	time      time.Time
 	// implied means that it is only shown, for a partition that was added later and never fetched.
-	implied  bool
+	implied bool
+	// renewed is when its key last had an offset of a soft-deleted topic.
+	renewed  time.Time
 	response Response
 	expiry
 }
@@ -139,6 +141,8 @@ type Group struct {
 	// evicted means that its member may just have been removed, so that it fetches restored
 	// offsets.
 	evicted bool
+	// assigned means that its member has partitions, so that a replacement must evict it.
+	assigned bool
 
 	lastType   string // as of the last check
 	streams    StreamsView

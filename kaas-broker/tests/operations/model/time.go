@@ -14,6 +14,8 @@ const (
 	ownershipTime = 2 * time.Minute
 	// After a longer stop, brokers distrust the date until they have run for an hour, which no script does.
 	maxStop = 24 * time.Hour
+	// sweepDelay is how late a sweep of the offsets may be, with a restart.
+	sweepDelay = 20 * time.Second
 	// keepAdopted is the time that an adoption gives to a soft-deleted topic with remote records.
 	keepAdopted = 7 * 24 * time.Hour
 )
@@ -116,13 +118,19 @@ func (m *Model) age(c *Cluster) {
 			m.ageRecords(c, t, p)
 		}
 		for name, at := range p.positions {
+			if t.deletion != nil { // it returns with about half of its retention, or more
+				at.time = slices.MaxFunc([]time.Time{at.time, m.now.Add(-c.OffsetsRetention/2 - sweepDelay)}, time.Time.Compare)
+			}
+			if slices.ContainsFunc(c.Deleted, func(d *Topic) bool { return d.Name == t.Name && d.hasPosition(name) }) {
+				at.renewed = m.now
+			}
 			g := c.Groups[name]
-			kept := g.Share || g.Topic == t.Name || at.copied && t.follows && (c.Mirror == nil || !c.Mirror.paused)
+			kept := t.deletion != nil || g.Share || g.Topic == t.Name || at.copied && t.follows && (c.Mirror == nil || !c.Mirror.paused)
 			old := !kept && m.since(at.time, g.left) >= c.OffsetsRetention
 			early := !kept && at.copied && m.since(at.time) >= c.OffsetsRetention/2-discoveryTime
 			idle := g.Protocol == "" && len(c.Transactions) == 0 && t.deletion == nil
 			m.expire(&at.expiry, old || early || at.implied || !kept && g.Protocol != "" && m.since(at.time) >= c.OffsetsRetention,
-				old && idle && !m.distrusted && m.since(m.started) > c.OffsetsRetention)
+				old && idle && !m.distrusted && m.since(m.started, at.renewed) > c.OffsetsRetention)
 		}
 	})
 }

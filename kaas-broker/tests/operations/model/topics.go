@@ -186,7 +186,7 @@ func (s *step) restoreTopic() error {
 	if len(candidates) != 1 {
 		return refuseChoice(candidates)
 	}
-	t := candidates[0]
+	t, replaces := candidates[0], s.Topics[s.Args[0]] != nil
 	if err := s.makeRoom(t, t.Name); err != nil {
 		return err
 	}
@@ -197,7 +197,7 @@ func (s *step) restoreTopic() error {
 		t.mirrored, t.orphaned = false, true
 		s.detach(t)
 	}
-	s.noteReturn(t)
+	s.noteReturn(t, replaces)
 	return nil
 }
 
