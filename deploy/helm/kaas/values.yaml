@@ -41,7 +41,7 @@ storage:
   # claim of the installed release.
   replaceClaims: []
   # A release that has found its directory in use by another one stays refused. To let it start after
-  # the other one is uninstalled, set this to that one's NAMESPACE/RELEASE.
+  # the other one is uninstalled, set this to the NAMESPACE/NAME that the broker's log names.
   takeOverFrom: ""
   # Mount path of the data volume in the brokers' pods.
   mountPath: /data
