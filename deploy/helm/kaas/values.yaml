@@ -146,8 +146,8 @@ broker:
     limits:
       memory: 1Gi
 
-  # How long a broker must be ready before a rolling upgrade moves on to the next one. Keep it above
-  # the 35 seconds for which a replaced broker waits for DNS caches (kaas.address.settle.ms).
+  # How long a broker must serve before a rolling upgrade moves on to the next one. It includes the
+  # 35 seconds for which a replaced broker is unready for DNS caches (kaas.address.settle.ms).
   minReadySeconds: 60
   # Time for a broker to hand over its partitions before it is killed. kaas.shutdown.timeout.ms is
   # set to 5 seconds less. A broker exits as soon as it has finished.
