@@ -49,6 +49,9 @@ func (l *leadership) consumerHeartbeat(id string, r *consumergroup.Request) (res
 	if !l.consumers.enabled() {
 		return result, false, ErrFeatureDisabled
 	}
+	if l.holdsHeartbeat(id, r.MemberID, r.Epoch) {
+		return result, false, errHeld
+	}
 	env := l.env(id)
 	g := l.consumerGroup(id)
 	switch {

@@ -3,11 +3,15 @@ package coordinator
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
@@ -29,11 +33,14 @@ type holds struct {
 	// Evicted members return with new ids, so the group's former size shows that they are back.
 	size     int
 	rejoinBy time.Time
+	// joining are the members whose joins are held. former are the ids of the classic members from
+	// before the eviction, whose joins do not show that they have given up a position.
+	joining, former map[string]bool
 }
 
 // HoldMembers prepares the groups of EvictMembers for a topic that is about to get a name. It evicts
-// their members, and Fetch then withholds their offsets for that name. An evicted member reads
-// until its next heartbeat, so ready is false until all have joined again, for 17 s at most.
+// their members, and answers joins, and a Fetch of that name, with ErrLoading. An evicted member
+// reads until its next heartbeat, so ready is false until all try to join, for 17 s at most.
 //
 // Repeat the call at least every 10 s, until the topic has the name. Then call EvictMembers.
 //
@@ -56,16 +63,66 @@ func (l *leadership) hold(e *entry, topic string) (ready bool) {
 		}
 	}
 	h := e.holds
-	if size >= h.size || !now.Before(h.rejoinBy) {
+	if !h.isActive() {
+		h.joining, h.former = map[string]bool{}, map[string]bool{}
+		for _, m := range e.describe().Members {
+			h.former[m.MemberID] = true
+		}
+	}
+	if size+len(h.joining) >= h.size || !now.Before(h.rejoinBy) {
 		h.size = 0
 	}
 	if !h.has(topic) && size > 0 {
 		if e.evict(topic); e.size() < size {
-			h.size, h.rejoinBy = max(h.size, size), now.Add(rejoinTimeout)
+			h.size, h.rejoinBy = max(h.size, size+len(h.joining)), now.Add(rejoinTimeout)
 		}
 	}
 	h.until[topic] = now.Add(holdLease)
 	return h.size == 0
+}
+
+// holdsJoin reports whether a classic join must wait. The group would assign the partitions of the
+// topic that is replaced, and librdkafka does not join again when their number changes. The first
+// join of a dynamic member passes, to get the id by which its retries are counted once.
+func (l *leadership) holdsJoin(id string, r group.JoinRequest) bool {
+	e, member := l.groups[id], r.MemberID
+	if e == nil || !e.holds.isActive() || e.holds.former[member] {
+		return false
+	}
+	if r.InstanceID != nil {
+		member = *r.InstanceID
+	}
+	if member != "" {
+		e.holds.noteJoin(member)
+	}
+	return member != ""
+}
+
+// holdsHeartbeat reports whether a heartbeat could assign the topic that is replaced. Java would
+// keep asking for the offsets of that topic id. An evicted member must get its usual error.
+func (l *leadership) holdsHeartbeat(id, member string, epoch int32) bool {
+	switch e := l.groups[id]; {
+	case e == nil || !e.holds.isActive() || epoch < consumer.JoinEpoch:
+		return false
+	case e.usesEpochs(member):
+		return true
+	case epoch == consumer.JoinEpoch:
+		e.holds.noteJoin(member)
+		return true
+	default:
+		return false
+	}
+}
+
+func (h *holds) noteJoin(member string) {
+	if len(h.joining) < h.size {
+		h.joining[strings.Clone(member)] = true
+	}
+}
+
+// isActive accepts a nil receiver.
+func (h *holds) isActive() bool {
+	return h != nil && slices.ContainsFunc(slices.Collect(maps.Keys(h.until)), h.has)
 }
 
 // has accepts a nil receiver.

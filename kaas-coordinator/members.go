@@ -55,6 +55,9 @@ func (c *Coordinator) join(id string, r group.JoinRequest) (*leadership, pending
 	if led.groups[id] == nil && r.MemberID != "" {
 		return nil, nil, group.ErrUnknownMember
 	}
+	if led.holdsJoin(id, r) {
+		return nil, nil, errHeld
+	}
 	return led, led.group(id).join(r), nil
 }
 

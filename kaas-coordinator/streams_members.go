@@ -49,6 +49,8 @@ func (l *leadership) streamsHeartbeat(id string, r *streamsgroup.Request) (resul
 	switch e, g := l.groups[id], l.streams[id]; {
 	case !l.consumers.features().StreamsGroups:
 		err = ErrFeatureDisabled
+	case l.holdsHeartbeat(id, r.MemberID, r.Epoch):
+		err = errHeld
 	case g != nil:
 		env := l.streamsEnv(id)
 		result, err = g.machine.Heartbeat(env, r)
