@@ -23,10 +23,14 @@ var errInputsGone = errors.New("a file that was being compacted is gone")
 // see Options.CompactionInterval. As in Kafka, the last segment is never compacted.
 //
 // Only one compaction runs on a volume at a time. Canceling ctx stops the compaction. After an
-// error the log is unchanged.
+// error the log is unchanged, except that a compaction that hangs (ErrStalled) may still complete.
 //
 // Errors: that of ctx, the reason why the leadership ended, *StorageError, *CorruptionError.
 func (p *Partition) Compact(ctx context.Context) error {
+	return unlessHung(ctx, func() error { return p.compactNow(ctx) })
+}
+
+func (p *Partition) compactNow(ctx context.Context) error {
 	if err := p.acquire(ctx, p.upkeep.compactions.token); err != nil {
 		return err
 	}

@@ -61,7 +61,7 @@ func (l *Log) compactIfDue(ctx context.Context) error {
 	if due, err := l.compactionDue(); !due || err != nil {
 		return err
 	}
-	if err := p.Compact(ctx); err != nil {
+	if err := p.compactNow(ctx); err != nil {
 		return err
 	}
 	p.mu.Lock()

@@ -86,7 +86,7 @@ func (e *Engine) watchTraffic(v *volume.Volume, s *saturation, failingOver bool)
 	v.Traffic.Pause(s.pause(failingOver, e.options.IODeadline))
 
 	syncs, synced := v.Syncs()
-	if count := time.Duration(syncs - s.syncs); count > 0 && (s.queued > 0 || waiters && synced-s.synced > count*slowSync) {
+	if count := syncs - s.syncs; count > 0 && (s.queued > 0 || waiters && synced-s.synced > time.Duration(count)*slowSync) {
 		s.score = min(s.score+1, saturatedSeconds)
 	} else if s.paused&2 == 0 { // a volume that completes nothing hangs, and is not saturated
 		s.score = max(s.score-3, 0)

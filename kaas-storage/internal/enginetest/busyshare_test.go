@@ -98,6 +98,18 @@ func TestCleanerRateLimit(t *testing.T) {
 	}
 }
 
+func TestCompactReturnsOnAHungVolume(t *testing.T) {
+	playBusyShare(t, func(t *testing.T, s *busyShare) {
+		p := s.distinctKeys(128 << 10)
+		s.inject(func(vfs.Op) error { <-t.Context().Done(); return nil })
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if err := p.Compact(ctx); !errors.Is(err, storage.ErrStalled) {
+			t.Errorf("got %v", err)
+		}
+	})
+}
+
 func TestFailoverCopiesShortTails(t *testing.T) {
 	playBusyShare(t, func(t *testing.T, s *busyShare) {
 		const partitions = 16

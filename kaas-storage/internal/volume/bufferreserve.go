@@ -81,6 +81,7 @@ func (v *Volume) ReserveForBuffers(ctx context.Context, each, brokers int64) err
 	}
 	if logdir.IsFull(err) { // under a quota, whose last space producers need more
 		r.noteRelease()
+		r.checked = time.Now().Add(time.Hour) // each attempt can make their writes fail
 		return errors.Join(err, logdir.RemoveNames(root, []string{bufferReserveName}))
 	}
 	return logdir.NilIfGone(err)
