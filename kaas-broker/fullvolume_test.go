@@ -51,6 +51,7 @@ func TestRevocationsWithoutFreeSpace(t *testing.T) {
 	inBothModes(t, withACLs, func(f *faulty) {
 		controller, last := f.activeController(), f.nodes[len(f.nodes)-1]
 		f.produce(controller)
+		time.Sleep(time.Minute) // a write buffer that finds no space would end its leadership
 		f.declareReader("ada")
 		f.declareReader("bob")
 		f.disturb(exhausted, f.nodes...)

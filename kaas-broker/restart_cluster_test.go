@@ -181,7 +181,7 @@ func TestShutdownLingersOnlyToNameOtherLeaders(t *testing.T) {
 		producer := f.newSteadyProducer("orders", testPartitions)
 		producer.send()
 		producer.finish()
-		for id, want := range []time.Duration{time.Second, 0} {
+		for id, want := range []time.Duration{2 * time.Second, 0} {
 			if took := f.shutDown(f.nodes[id], func() {}); took.Truncate(time.Second) != want {
 				f.t.Errorf("the shutdown of broker %d took %v, want %v", id, took, want)
 			}

@@ -14,11 +14,11 @@ func (n *namespace) evictWithinBudget(l *load) {
 	}
 	// The finalizer delays the pod's replacement for as long as the test needs.
 	n.kubectl("patch", "pod/kaas-0", "--type=merge", "-p", `{"metadata": {"finalizers": ["kaas.rs/test"]}}`)
-	n.eventually("kaas-0 is evicted", func() bool { return allowed("1")() && n.evict("kaas-0", "") == nil })
+	n.eventually("kaas-0 is evicted", func() bool { return allowed("1")() && n.requestEviction("kaas-0", "") == nil })
 	n.eventually("its broker has ended", func() bool { return n.get("pod/kaas-0", "{.status.phase}") != "Running" })
 	l.goesOn()
 	n.eventually("the budget refuses a second eviction", func() bool {
-		err := n.evict("kaas-1", "?dryRun=All")
+		err := n.requestEviction("kaas-1", "?dryRun=All")
 		return err != nil && strings.Contains(err.Error(), "disruption budget")
 	})
 	n.kubectl("patch", "pod/kaas-0", "--type=merge", "-p", `{"metadata": {"finalizers": null}}`)
@@ -26,7 +26,7 @@ func (n *namespace) evictWithinBudget(l *load) {
 	l.goesOn()
 }
 
-func (n *namespace) evict(pod, query string) error {
+func (n *namespace) requestEviction(pod, query string) error {
 	eviction := fmt.Sprintf(`{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": %q}}`, pod)
 	path := fmt.Sprintf("/api/v1/namespaces/%s/pods/%s/eviction%s", n.name, pod, query)
 	_, err := n.run(eviction, "kubectl", "create", "--raw", path, "-f", "-")
