@@ -69,6 +69,7 @@ type Gate struct {
 
 type call struct {
 	cost     int64
+	small    bool // a full window of such calls has no more bytes than minWindow
 	queued   time.Time
 	stalls   int   // Gate.stalls when it began
 	inFlight int64 // Gate.inFlight when it began, with its own cost
@@ -84,7 +85,7 @@ func (g *Gate) Do(priority Priority, bytes int64, read func()) {
 
 // Run is Do for any transfer. Closing canceled ends its wait.
 func (g *Gate) Run(canceled <-chan struct{}, priority Priority, bytes int64, transfer func()) (waited time.Duration, ran bool) {
-	c := &call{cost: max(bytes, minCost), queued: time.Now(), admitted: make(chan struct{})}
+	c := &call{cost: max(bytes, minCost), small: bytes <= minWindow/(maxWindow/minCost), queued: time.Now(), admitted: make(chan struct{})}
 	g.mu.Lock()
 	if g.calls == 0 && c.queued.Sub(g.lastReturn) > maxStallTimeout {
 		g.stallTimeout, g.proven = minStallTimeout, minWindow
@@ -156,8 +157,11 @@ func (g *Gate) admitLocked() {
 		g.yielded = 0
 	}
 	for queue := g.nextLocked(); len(*queue) > 0 && g.calls < maxCalls; queue = g.nextLocked() {
-		c := (*queue)[0]
-		if g.inFlight > 0 && g.inFlight+c.cost > min(maxWindow-g.yielded, g.proven) {
+		c, window := (*queue)[0], maxWindow-g.yielded
+		if !c.small {
+			window = min(window, g.proven)
+		}
+		if g.inFlight > 0 && g.inFlight+c.cost > window {
 			if g.watchdog == nil {
 				g.watchdog = time.AfterFunc(g.stallTimeout, g.stalled)
 			}
