@@ -35,8 +35,8 @@ func TestBehindSkipsReadRecordsAndMarkers(t *testing.T) {
 	b, sh := startForGroups(t)
 	sh.Expect("topics create t", 0)
 	client := producer(t, b, kgo.TransactionalID("tx"))
-	aged := func(hours time.Duration) *kgo.Record {
-		return &kgo.Record{Value: make([]byte, 100_000), Timestamp: time.Now().Add(-hours * time.Hour)}
+	aged := func(hours int) *kgo.Record {
+		return &kgo.Record{Value: make([]byte, 100_000), Timestamp: time.Now().Add(-time.Duration(hours) * time.Hour)}
 	}
 	for _, records := range [][]*kgo.Record{{aged(5), aged(4)}, {aged(3)}} {
 		succeed(t, client.BeginTransaction())

@@ -18,7 +18,7 @@ const (
 // killAt kills a broker that alone receives a share of the bandwidth, in batches of a size. Each of
 // its partitions has received so many bytes before.
 func killAt(share float64, size int, each int64) func(*overloadRun, context.Context) error {
-	return func(r *overloadRun, ctx context.Context) error { //nolint:revive // the form of a method expression
+	return func(r *overloadRun, ctx context.Context) error {
 		victim, f, err := r.feedOneBroker(ctx, size)
 		if err != nil {
 			return err

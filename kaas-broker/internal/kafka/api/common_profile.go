@@ -27,10 +27,10 @@ type clientProfile struct {
 
 // profileOf chooses by the software that the client has named in ApiVersions (KIP-511).
 func profileOf(conn *protocol.Conn) clientProfile {
-	switch software, version := conn.ClientSoftware(); {
-	case software == "apache-kafka-java": // LEADER_NOT_AVAILABLE would make poll throw
+	switch software, version := conn.ClientSoftware(); software {
+	case "apache-kafka-java": // LEADER_NOT_AVAILABLE would make poll throw
 		return clientProfile{notice: kerr.ReplicaNotAvailable, forgetsEpoch: true}
-	case software == "kgo":
+	case "kgo":
 		return clientProfile{notice: kerr.LeaderNotAvailable, noticeNeedsSession: true, awaitsSuccessors: true}
 	default:
 		return librdkafkaProfile(software, version)

@@ -49,7 +49,7 @@ func (s settings) bearer(options settings, dial Dialer) (sasl.Mechanism, error) 
 	var token func(context.Context) (string, error)
 	switch location, err := url.Parse(s[keyTokenURL]); {
 	case s[keyTokenURL] == "" && options[optionToken] != "":
-		token = func(context.Context) (string, error) { return options[optionToken], nil }
+		token = func(ctx context.Context) (string, error) { return options[optionToken], ctx.Err() }
 	case err == nil && location.Scheme == "file" && location.Path != "":
 		token = func(context.Context) (string, error) { return readToken(location.Path) }
 	case isTokenEndpoint(s[keyTokenURL]):

@@ -54,10 +54,10 @@ type groupRow struct {
 	Partitions  int    `json:"partitions"`
 	Lag         int64  `json:"lag"`
 	Partial     bool   `json:"partial"` // the lag of some partitions is unknown
-	Missed      int64  `json:"missed"`
 
 	DeadLetters DeadLetters `json:"dead_letters,omitzero"`
 	Streams     Streams     `json:"streams,omitzero"`
+	Missed      int64       `json:"missed"`
 }
 
 type offsetRow struct {
