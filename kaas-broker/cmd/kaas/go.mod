@@ -3,9 +3,9 @@ module github.com/kaas-rs/kaas/kaas-broker/cmd/kaas
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20270102145146-f4e80eeafdcc
-	github.com/kaas-rs/kaas/kaas-s3 v0.0.0-20270102145146-f4e80eeafdcc
-	github.com/kaas-rs/kaas/kaas-telemetry v0.0.0-20270102145146-f4e80eeafdcc
+	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20270102220618-8d0e407e5165
+	github.com/kaas-rs/kaas/kaas-s3 v0.0.0-20270102220618-8d0e407e5165
+	github.com/kaas-rs/kaas/kaas-telemetry v0.0.0-20270102220618-8d0e407e5165
 	go.opentelemetry.io/otel v1.47.0
 	k8s.io/api v0.37.2
 	k8s.io/apimachinery v0.37.2
@@ -45,7 +45,7 @@ require (
 	github.com/x448/float16 v0.8.4 // indirect
 	go.yaml.in/yaml/v2 v2.4.4 // indirect
 	golang.org/x/oauth2 v0.37.0 // indirect
-	golang.org/x/sync v0.23.0 // indirect
+	golang.org/x/sync v0.25.0 // indirect
 	gopkg.in/evanphx/json-patch.v4 v4.13.0 // indirect
 	gopkg.in/inf.v0 v0.9.1 // indirect
 	k8s.io/kube-openapi v0.0.0-20260721132016-d427ff9ee9ad // indirect
@@ -84,14 +84,14 @@ require (
 	github.com/go-logr/stdr v1.2.2 // indirect
 	github.com/google/uuid v1.6.0 // indirect
 	github.com/grpc-ecosystem/grpc-gateway/v2 v2.30.0 // indirect
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270102145146-f4e80eeafdcc
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270102145146-f4e80eeafdcc // indirect
-	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270102145146-f4e80eeafdcc
-	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270102145146-f4e80eeafdcc // indirect
-	github.com/kaas-rs/kaas/kaas-k8s v0.0.0-20270102145146-f4e80eeafdcc
-	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270102145146-f4e80eeafdcc
-	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270102145146-f4e80eeafdcc // indirect
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270102145146-f4e80eeafdcc
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270102220618-8d0e407e5165
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270102220618-8d0e407e5165 // indirect
+	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270102220618-8d0e407e5165
+	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270102220618-8d0e407e5165 // indirect
+	github.com/kaas-rs/kaas/kaas-k8s v0.0.0-20270102220618-8d0e407e5165
+	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270102220618-8d0e407e5165
+	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270102220618-8d0e407e5165 // indirect
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270102220618-8d0e407e5165
 	github.com/klauspost/compress v1.20.5 // indirect
 	github.com/mattn/go-colorable v0.1.14 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect
@@ -123,16 +123,16 @@ require (
 	go.opentelemetry.io/otel/trace v1.47.0 // indirect
 	go.opentelemetry.io/proto/otlp v1.11.0 // indirect
 	go.yaml.in/yaml/v3 v3.0.6 // indirect
-	golang.org/x/crypto v0.57.0 // indirect
+	golang.org/x/crypto v0.62.0 // indirect
 	golang.org/x/crypto/x509roots/fallback v0.0.0-20261202032733-168022f7de66
-	golang.org/x/net v0.59.0 // indirect
-	golang.org/x/sys v0.50.0 // indirect
-	golang.org/x/term v0.46.0 // indirect
-	golang.org/x/text v0.42.0 // indirect
+	golang.org/x/net v0.65.0 // indirect
+	golang.org/x/sys v0.51.0 // indirect
+	golang.org/x/term v0.49.0 // indirect
+	golang.org/x/text v0.45.0 // indirect
 	golang.org/x/time v0.16.0 // indirect
 	google.golang.org/genproto/googleapis/api v0.0.0-20260928230214-8a89bd6388cc // indirect
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20260928230214-8a89bd6388cc // indirect
-	google.golang.org/grpc v1.83.2 // indirect
+	google.golang.org/grpc v1.86.0 // indirect
 	google.golang.org/protobuf v1.36.12 // indirect
 	software.sslmate.com/src/go-pkcs12 v0.7.4 // indirect
 )
