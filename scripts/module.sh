@@ -26,7 +26,7 @@ esac
 # list_packages sets the array packages. It downloads the module's dependencies.
 list_packages() {
   local package
-  [[ ! -e go.mod ]] || PACKAGES=$(go list -e -find ./... | sed "s#^$(go list -m)#.#")
+  [[ ! -e go.mod ]] || PACKAGES=$(go list -e -find ./... | sed "s#^$(sed -n 's/^module //p' go.mod)#.#")
   packages=()
   for package in $PACKAGES; do packages+=("$package"); done
 }
