@@ -73,7 +73,7 @@ func findSuspects(all []brokerEvidence) map[int32]assignment.Standby {
 		isFound := func(w brokerEvidence) bool { return found[w.id] != "" }
 		rest, lossy = slices.DeleteFunc(rest, isFound), slices.DeleteFunc(lossy, isFound)
 	}
-	for _, id := range endsOfBadLinks(rest) {
+	for _, id := range endsOfBadLinks(rest, max(sharedLinkLoss(rest), lossToLeaving(all))) {
 		suspects[id] = assignment.Unreachable
 	}
 	return suspects
@@ -136,8 +136,7 @@ func (w brokerEvidence) hasObserved(suspect brokerEvidence, l loss, span time.Du
 }
 
 // endsOfBadLinks chooses few brokers without which all links work.
-func endsOfBadLinks(all []brokerEvidence) (ends []int32) {
-	shared := sharedLinkLoss(all)
+func endsOfBadLinks(all []brokerEvidence, shared time.Duration) (ends []int32) {
 	bad := func(w brokerEvidence) (count int) {
 		for _, other := range all {
 			if other.id != w.id && badLink(w, other, shared) {
@@ -171,6 +170,17 @@ func sharedLinkLoss(all []brokerEvidence) time.Duration {
 		}
 	}
 	return least
+}
+
+// lossToLeaving stands in for sharedLinkLoss while a third broker shuts down. It is what both others
+// have lost on their links to that one.
+func lossToLeaving(all []brokerEvidence) (lost time.Duration) {
+	if len(all) == 2 {
+		for id, first := range all[0].links {
+			lost = max(lost, min(first, all[1].links[id]))
+		}
+	}
+	return lost
 }
 
 // badLink excuses a link if the waits of one of its ends explain the loss: a frozen broker answers no
