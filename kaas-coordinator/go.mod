@@ -4,8 +4,8 @@ go 1.26.0
 
 require (
 	github.com/google/uuid v1.6.0
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270102220618-8d0e407e5165
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270102220618-8d0e407e5165
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270102222013-ac7526e287f2
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270102222013-ac7526e287f2
 	github.com/rs/zerolog v1.35.1
 )
 
