@@ -43,7 +43,7 @@ func shortenTails(partitions []*Partition) {
 	total, running := int64(0), 0
 	for _, p := range partitions {
 		p.mu.Lock()
-		if c := p.checkpointer; c.dirty.checkpointed {
+		if c := &p.checkpointer; c.dirty.checkpointed {
 			running++
 		} else if total += c.dirty.bytes; c.dirty.bytes >= max(shortTail, 8*c.stored.bytes) && c.mayStartLocked() {
 			long = append(long, tail{p, c.dirty.bytes})
