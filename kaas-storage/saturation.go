@@ -23,9 +23,9 @@ const (
 // the default.
 //
 // On a file server, commits above 8 KiB wait in memory while the server needs longer than
-// commitQueue for those in flight, so that small calls stay fast. compactionBytesPerSecond limits
-// the reads and writes of all compactions together, except those of TakeOptions.Essential
-// partitions [log.cleaner.io.max.bytes.per.second].
+// commitQueue for those in flight, so that small calls stay fast. The copies of takeovers wait
+// likewise. compactionBytesPerSecond limits the reads and writes of all compactions together, except
+// those of TakeOptions.Essential partitions [log.cleaner.io.max.bytes.per.second].
 func (e *Engine) SetIOLimits(commitQueue time.Duration, compactionBytesPerSecond int64) {
 	e.commitQueue.Store(int64(min(commitQueue, time.Hour)))
 	e.compaction.rate.SetRate(float64(compactionBytesPerSecond))

@@ -111,7 +111,7 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	began, endTakeover := time.Now(), e.journals.beginTakeover()
 	o.Volume.upkeep.takeovers.Add(1)
 	defer o.Volume.upkeep.takeovers.Add(-1)
-	r.Progress = recovery.NewProgress(v)
+	r.Progress, r.CopyQueue = recovery.NewProgress(v), time.Duration(e.commitQueue.Load())
 	dir.OnCall = r.Progress.Step
 	err := e.runTakeover(ctx, &o, r.Progress, func() error {
 		err := v.RetryWhenFull(func() (err error) {

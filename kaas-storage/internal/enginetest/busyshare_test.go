@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -127,6 +128,35 @@ func TestFailoverCopiesShortTails(t *testing.T) {
 		}
 		if _, carried := s.measure(0); carried/2 > 16<<20 || carried/2 < 12<<20 {
 			t.Errorf("the takeovers have read and written %d bytes", carried)
+		}
+	})
+}
+
+func TestConcurrentTakeoversDelayNoHeartbeat(t *testing.T) {
+	playBusyShare(t, func(t *testing.T, s *busyShare) {
+		const partitions, rate = 20, 2e6
+		for i := range partitions {
+			appendDurable(t, s.create(fmt.Sprint(i)), records(t, strings.Repeat("r", 512<<10), 1, 1))
+		}
+		s.restart()
+		s.measure(rate)
+		var takeovers sync.WaitGroup
+		for i := range partitions {
+			takeovers.Go(func() {
+				last := time.Now()
+				note := func(int, int) {
+					if time.Since(last) > 2*time.Second {
+						t.Errorf("takeover %d has shown no progress for %v", i, time.Since(last))
+					}
+					last = time.Now()
+				}
+				s.take(fmt.Sprint(i), note)
+				note(0, 0)
+			})
+		}
+		took := virtualTime(takeovers.Wait)
+		if longest, carried := s.measure(0); longest > 600*time.Millisecond || float64(carried) < 0.9*rate*took.Seconds() || carried < 20<<20 {
+			t.Errorf("%d bytes in %v have delayed other calls for %v", carried, took, longest)
 		}
 	})
 }

@@ -62,19 +62,23 @@ func (p *Pieces) Done(bytes int64, took time.Duration) {
 // A Turn waits until a transfer may begin, and runs it. The nil Turn does not wait.
 type Turn func(bytes int64, transfer func() error) error
 
+// Run calls t, or only transfer if t is nil.
+func (t Turn) Run(bytes int64, transfer func() error) error {
+	if t == nil {
+		return transfer()
+	}
+	return t(bytes, transfer)
+}
+
 func (p *Pieces) transfer(turn Turn, bytes int64, call func() error) error {
-	timed := func() error {
+	return turn.Run(bytes, func() error {
 		began := time.Now()
 		err := call()
 		if err == nil {
 			p.Done(bytes, time.Since(began))
 		}
 		return err
-	}
-	if turn == nil {
-		return timed()
-	}
-	return turn(bytes, timed)
+	})
 }
 
 // Read fills data from a position, with one call of readFull for each piece.

@@ -8,6 +8,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/producers"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -26,6 +27,7 @@ type Tail struct {
 	segments     []*segment.Segment // one's own, none while nothing was copied
 	seen         int64
 	config       SegmentConfig
+	turn         pace.Turn // of the syncs
 }
 
 func newTail(old *manifest.Manifest, epoch logdir.Epoch, config SegmentConfig) Tail {
@@ -89,7 +91,7 @@ func (t *Tail) segmentFor(dir vfs.Dir, run []byte) (*segment.Segment, error) {
 
 // sealSegment makes what was copied into a segment durable, its name excepted.
 func (t *Tail) sealSegment(s *segment.Segment, end int64) error {
-	if err := s.Sync(); err != nil {
+	if err := t.turn.Run(s.Size, s.Sync); err != nil {
 		return err
 	}
 	s.Synced.Store(s.Size)

@@ -10,6 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -21,6 +22,7 @@ type tailWalk struct {
 	old   *manifest.Manifest
 	bases []int64 // of the last epoch's segments, from that of the recovery point on
 	visit func(run []byte) error
+	turn  pace.Turn // of the reads
 
 	end      int64 // offset after the last batch
 	base     int64 // with position: where the old leader wrote the next batch, unless it rolled
@@ -87,7 +89,11 @@ func (w *tailWalk) segment() error {
 	}
 	reader := segment.BatchReader{File: file, Position: min(w.position, size), Size: size, Epoch: w.old.Epoch}
 	for {
-		run, err := reader.Next(w.end)
+		var run []byte
+		err := w.turn.Run(min(size-reader.Position, segment.ReadChunk), func() (err error) {
+			run, err = reader.Next(w.end)
+			return err
+		})
 		if errors.Is(err, segment.ErrEndOfBatches) {
 			var zeros bool // their writer was ahead of its batches
 			zeros, err = segment.OnlyZeros(file, w.position, size)

@@ -33,6 +33,8 @@ type Options struct {
 	Bind func() *manifest.JournalReference
 	// Progress may be nil.
 	Progress *Progress
+	// CopyQueue is how long the copies of all takeovers may occupy a file server; 0 is no limit.
+	CopyQueue time.Duration
 
 	Lazy        bool
 	Repair      bool
@@ -173,6 +175,8 @@ func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 		defer t.progress.Step()
 		return t.Tail.append(dir, run)
 	})
+	walk.turn = t.copyTurn(ctx, &o)
+	t.Tail.turn = walk.turn
 	if err := walk.segments(); err != nil {
 		return err
 	}

@@ -32,7 +32,8 @@ func (w Work) String() string {
 
 // Traffic shares a volume's bandwidth, and counts its use.
 type Traffic struct {
-	Commits                 pace.Window
+	// Takeovers wait in Copies. They hold permits, which a commit in Commits may still need.
+	Commits, Copies         pace.Window
 	ReadPieces, WritePieces pace.Pieces
 
 	pausedUntil atomic.Pointer[time.Time]
