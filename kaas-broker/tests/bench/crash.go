@@ -144,9 +144,12 @@ func (b *testbed) useApplications(ctx context.Context) (*restartRun, error) {
 		return b.applications, b.applications.revive(ctx)
 	}
 	b.applications = &restartRun{clusterRun: clusterRun{cluster: b.cluster, topics: b.flags.clients}}
-	err := b.applications.start(ctx, canary.Options{
-		Root: b.flags.root, Partitions: partitionsEach(len(b.flags.clients)), Interval: time.Second * busyPartitions / busyRate,
-	})
+	interval := time.Second * busyPartitions / busyRate
+	if len(b.flags.clients) > len(canary.Libraries()) {
+		// kafka-go sends one batch at a time, and falls behind for good where Kafka lacks CPU.
+		interval = 250 * time.Millisecond
+	}
+	err := b.applications.start(ctx, canary.Options{Root: b.flags.root, Partitions: partitionsEach(len(b.flags.clients)), Interval: interval})
 	if err == nil {
 		_, err = b.applications.observe(ctx) // the clients' start does not count
 	}
