@@ -102,8 +102,11 @@ func (l *locality) takeLocal() {
 		for t, owners := range l.owners {
 			pool := l.poolOf[t]
 			for partition, m := range owners {
+				if (m != noOwner) != owned {
+					continue
+				}
 				rack := l.leaderRack(t, partition)
-				if (m != noOwner) != owned || rack == noRack || l.isLocal(t, partition) {
+				if rack == noRack || owned && l.memberRacks[m] == rack {
 					continue
 				}
 				s := queues[pool*l.racks+rack].next()
@@ -137,22 +140,31 @@ func (l *locality) rackQueues() []rackQueue {
 
 // rackQueue holds the shares of one pool and rack, which take local partitions in turn. Full shares
 // come last, because they must give up another partition for each.
-type rackQueue struct{ vacant, full []*share }
+type rackQueue struct {
+	vacant, full []*share
+	turn         int // index in the first of these that is not empty
+}
 
 // next returns nil once all shares consist of local partitions.
 func (q *rackQueue) next() *share {
 	for len(q.vacant) > 0 {
-		s := q.vacant[0]
-		if q.vacant = q.vacant[1:]; s.had < s.has {
-			q.vacant = append(q.vacant, s)
+		if q.turn == len(q.vacant) {
+			q.turn, q.vacant = 0, slices.DeleteFunc(q.vacant, func(s *share) bool { return s == nil })
+			continue
+		}
+		s := q.vacant[q.turn]
+		if q.turn++; s.had < s.has {
 			return s
 		}
-		q.full = append(q.full, s)
+		q.full, q.vacant[q.turn-1] = append(q.full, s), nil
 	}
 	for len(q.full) > 0 {
-		s := q.full[0]
-		if q.full = q.full[1:]; s.local < s.has {
-			q.full = append(q.full, s)
+		if q.turn == len(q.full) {
+			q.turn, q.full = 0, slices.DeleteFunc(q.full, func(s *share) bool { return s.local >= s.has })
+			continue
+		}
+		s := q.full[q.turn]
+		if q.turn++; s.local < s.has {
 			return s
 		}
 	}

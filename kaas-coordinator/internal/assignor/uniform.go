@@ -184,21 +184,28 @@ func (p *plan) dealUnowned() {
 
 // assignments reuses those that have not changed, which in a large group are nearly all.
 func (p *plan) assignments() []Assignment {
-	result, changed := make([]Assignment, len(p.members)), make([]bool, len(p.members))
+	result := make([]Assignment, len(p.members))
+	lists := make([][]int32, len(p.members)) // with room for all partitions of a changed member
 	for m, member := range p.members {
-		result[member.position] = member.Current
-		if changed[m] = !p.keepsCurrent(int32(m)); changed[m] {
-			result[member.position] = make(Assignment, len(member.Current))
+		if result[member.position] = member.Current; !p.keepsCurrent(int32(m)) {
+			result[member.position], lists[m] = make(Assignment, len(member.Current)), make([]int32, 0, p.loads[m])
 		}
 	}
+	var changed []int32 // the members that have a list for this topic
 	for t, owners := range p.owners {
-		id := p.topics[t].id
 		for partition, m := range owners {
-			if changed[m] {
-				assignment := result[p.members[m].position]
-				assignment[id] = append(assignment[id], int32(partition))
+			if lists[m] == nil {
+				continue
+			}
+			if lists[m] = append(lists[m], int32(partition)); len(lists[m]) == 1 {
+				changed = append(changed, m)
 			}
 		}
+		for _, m := range changed {
+			result[p.members[m].position][p.topics[t].id] = slices.Clip(lists[m])
+			lists[m] = lists[m][len(lists[m]):]
+		}
+		changed = changed[:0]
 	}
 	return result
 }
