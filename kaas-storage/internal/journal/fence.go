@@ -3,6 +3,7 @@ package journal
 import (
 	"fmt"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -13,6 +14,8 @@ const fenceAttempts = 4
 type Fenced struct {
 	// Scanned, if not nil, is called for each entry that Index reads, from several goroutines.
 	Scanned func(Extent)
+	// Turn limits the reads of Index.
+	Turn pace.Turn
 
 	parent vfs.Dir
 	name   string

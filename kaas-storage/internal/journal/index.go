@@ -63,7 +63,7 @@ func (f *Fenced) Index() (*Index, error) {
 	for i, name := range f.files {
 		x.files[i] = &indexedFile{name: name, least: f.lengths[name]}
 		scans.Go(func() error {
-			errs[i] = f.unlessTrimmed(name, x.files[i].load(f.dir, f.Scanned, i+1 < len(f.files), slices.Contains(witnessed, name)))
+			errs[i] = f.unlessTrimmed(name, x.files[i].load(f, i+1 < len(f.files), slices.Contains(witnessed, name)))
 			return nil
 		})
 	}
@@ -81,7 +81,8 @@ func (f *Fenced) Index() (*Index, error) {
 
 // load indexes a file, also past damage. A finished file was synced before the next one was created,
 // and the first entry of a witnessed one was synced too.
-func (f *indexedFile) load(dir vfs.Dir, scanned func(Extent), finished, witnessed bool) (err error) {
+func (f *indexedFile) load(j *Fenced, finished, witnessed bool) (err error) {
+	dir, scanned := j.dir, j.Scanned
 	if err := f.open(dir); err != nil {
 		return err
 	}
@@ -97,10 +98,10 @@ func (f *indexedFile) load(dir vfs.Dir, scanned func(Extent), finished, witnesse
 		// Takeovers read each entry again, which only the cache does without a call. A checksum
 		// proves an entry wherever it was read. Only the server decides where the file ends, and
 		// whether it has an error.
-		f.checked, _ = scanFrom(f.cached, 0, add)
+		f.checked, _ = scanFrom(f.cached, 0, j.Turn, add)
 	}
 	for position := f.checked; position >= 0; {
-		valid, err := scanFrom(f.handle, position, add)
+		valid, err := scanFrom(f.handle, position, j.Turn, add)
 		short := valid < f.least || witnessed && valid == 0
 		var invalid *Invalid
 		if err == nil {

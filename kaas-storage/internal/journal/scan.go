@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -20,10 +21,10 @@ type Extent struct {
 // after the last valid one. What follows it is a torn write or zeros. Entry.Batches is valid only
 // during the call.
 func Scan(file vfs.File, visit func(Entry, Extent) error) (valid int64, err error) {
-	return scanFrom(file, 0, visit)
+	return scanFrom(file, 0, nil, visit)
 }
 
-func scanFrom(file vfs.File, valid int64, visit func(Entry, Extent) error) (int64, error) {
+func scanFrom(file vfs.File, valid int64, turn pace.Turn, visit func(Entry, Extent) error) (int64, error) {
 	size, err := file.Size()
 	if err != nil {
 		return valid, err
@@ -45,7 +46,7 @@ func scanFrom(file vfs.File, valid int64, visit func(Entry, Extent) error) (int6
 		}
 		kept, want := len(unread), int(min(int64(max(n, scanChunk)), size-valid))
 		buffer = slices.Grow(append(buffer[:0], unread...), want-kept)[:want]
-		if err := readFull(file, buffer[kept:], valid+int64(kept)); err != nil {
+		if err := turn.Run(int64(want-kept), func() error { return readFull(file, buffer[kept:], valid+int64(kept)) }); err != nil {
 			return valid, err
 		}
 		unread = buffer

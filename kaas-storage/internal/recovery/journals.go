@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/claim"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -132,7 +133,7 @@ func FenceJournals(root vfs.Dir) error {
 
 // withIndex fences and indexes a journal, unless that has been done, and calls use. After an error
 // the next call begins anew.
-func (f *ForeignJournals) withIndex(name string, use func(*journal.Index) error) error {
+func (f *ForeignJournals) withIndex(name string, turn pace.Turn, use func(*journal.Index) error) error {
 	f.mu.Lock()
 	shared, known := f.indexes[name]
 	if !known {
@@ -142,7 +143,7 @@ func (f *ForeignJournals) withIndex(name string, use func(*journal.Index) error)
 	shared.users++
 	f.mu.Unlock()
 	if !known {
-		shared.err = f.load(name, shared)
+		shared.err = f.load(name, turn, shared)
 		close(shared.loaded)
 	}
 	<-shared.loaded
@@ -154,12 +155,13 @@ func (f *ForeignJournals) withIndex(name string, use func(*journal.Index) error)
 	return err
 }
 
-func (f *ForeignJournals) load(name string, shared *sharedIndex) error {
+func (f *ForeignJournals) load(name string, turn pace.Turn, shared *sharedIndex) error {
 	fenced, closeFenced, err := f.fence(name)
 	if err != nil {
 		return err
 	}
 	shared.fenced.Store(true)
+	fenced.Turn = turn
 	fenced.Scanned = func(at journal.Extent) {
 		f.Volume.ScannedEntries.Add(1)
 		f.Volume.Traffic.Count(volume.Takeover, int64(at.Size), 0)
@@ -271,7 +273,7 @@ func peekJournal(parent vfs.Dir, name string, use func(*journal.Index) error) er
 // read is withIndex if the journal is to be fenced.
 func (f *ForeignJournals) read(name string, fence bool, use func(*journal.Index) error) error {
 	if fence {
-		return f.withIndex(name, use)
+		return f.withIndex(name, nil, use)
 	}
 	parent, err := f.Volume.OpenDir(f.parentPath())
 	if err != nil {

@@ -76,7 +76,7 @@ func (f *ForeignJournals) needed(ctx context.Context, name string) (needed bool,
 	partitions, known := f.unswept[name]
 	f.mu.Unlock()
 	if !known {
-		err := f.withIndex(name, func(index *journal.Index) (err error) {
+		err := f.withIndex(name, nil, func(index *journal.Index) (err error) {
 			if partitions = index.Partitions(); slices.ContainsFunc(index.Invalid(), journal.Invalid.OfAnyPartition) {
 				// Every partition that is bound to it must find the damage.
 				partitions, err = f.partitionsBelow(".")

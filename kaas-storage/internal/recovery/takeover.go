@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -68,8 +69,9 @@ type Takeover struct {
 	began         time.Time
 
 	journals     *ForeignJournals // nil without a volume
-	ReplayedFrom string           // the journal that the old manifest named
-	Replayed     int64            // records that only that journal had
+	scanTurn     pace.Turn
+	ReplayedFrom string // the journal that the old manifest named
+	Replayed     int64  // records that only that journal had
 	Dropped      []DroppedPart
 	Repaired     *Repair // nil without TakeOptions.Repair
 }
@@ -99,6 +101,7 @@ func Take(ctx context.Context, dir vfs.Dir, o Options) (*Takeover, error) {
 	}
 	c.OnUnnoticed = o.Volume.NoteNotFencing
 	t := &Takeover{Claim: c, began: began, journals: o.Journals, progress: cmp.Or(o.Progress, NewProgress(o.Volume))}
+	t.scanTurn = t.copyTurn(context.WithoutCancel(ctx), &o) // other takeovers share the scan
 	if err := t.begin(ctx, dir, o); err != nil {
 		t.Close()
 		t.removeCopy(dir)
@@ -253,7 +256,7 @@ func (t *Takeover) readJournal(dir vfs.Dir, old *manifest.Manifest) (records jou
 		return records, fmt.Errorf("%s: %w", dir.Path(), ErrNeedsVolume)
 	}
 	t.progress.scanning.Store(true)
-	err = t.journals.withIndex(old.Journal.Name, func(index *journal.Index) (err error) {
+	err = t.journals.withIndex(old.Journal.Name, t.scanTurn, func(index *journal.Index) (err error) {
 		t.progress.Step()
 		records, err = index.Read(old.Journal.Partition, int32(old.Epoch), old.RecoveryPoint)
 		return err
