@@ -178,8 +178,8 @@ func TestJournalIsShortAndItsScanIsProgress(t *testing.T) {
 		note := func(int, int) { last, silent = time.Now(), max(silent, time.Since(last)) }
 		s.take("idle", note)
 		note(0, 0)
-		if _, scanned := s.measure(0); scanned > 20<<20 || scanned < 5<<20 || silent > 3*time.Second {
-			t.Errorf("the takeover has read %d bytes, and shown no progress for %v", scanned, silent)
+		if longest, scanned := s.measure(0); scanned > 20<<20 || scanned < 5<<20 || silent > 3*time.Second || longest > 1500*time.Millisecond {
+			t.Errorf("the takeover has read %d bytes, delayed other calls for %v, and shown no progress for %v", scanned, longest, silent)
 		}
 	})
 }
@@ -283,5 +283,28 @@ func TestFailoverPausesOnlyAFlood(t *testing.T) {
 		if paused < 9 || paused > 10 {
 			t.Errorf("the flood has paused for %d s", paused)
 		}
+	})
+}
+
+func TestQuiesceEmptiesTheQueueOnlyBriefly(t *testing.T) {
+	playBusyShare(t, func(t *testing.T, s *busyShare) {
+		s.flood(t.Context(), 2e6)
+		if queue := s.volume.QueueTime(); queue < 200*time.Millisecond || queue > 500*time.Millisecond {
+			t.Errorf("the queue is estimated at %v", queue)
+		}
+		var held, resumed int64
+		s.volume.Quiesce(t.Context(), func() {
+			s.measure(2e6)
+			time.Sleep(time.Second)
+			_, held = s.measure(2e6)
+			time.Sleep(2 * time.Second)
+			_, resumed = s.measure(2e6)
+		})
+		if held > 32<<10 || resumed < 2e6 {
+			t.Errorf("beside a probe that hangs, %d bytes were sent at first, and then %d", held, resumed)
+		}
+		s.inject(func(vfs.Op) error { <-t.Context().Done(); return nil })
+		time.Sleep(time.Second)
+		s.volume.Quiesce(t.Context(), func() { t.Error("the probe ran although commits hang") })
 	})
 }

@@ -1,6 +1,7 @@
 package pace
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"sync"
@@ -28,6 +29,7 @@ type Window struct {
 	inFlight int64
 	served   int64 // the bytes that a commit would have got by now, if all that wait shared evenly
 	paused   bool
+	holds    int
 
 	bytes, seconds float64 // of rate; they decay only while commits run
 	counted        time.Time
@@ -52,11 +54,7 @@ type Commit struct {
 
 // Limit returns about the bytes that the server completes within queue.
 func (w *Window) Limit(queue time.Duration) int64 {
-	rate := w.rate.Load()
-	if rate == 0 {
-		rate = assumedRate
-	}
-	return minWindow + int64(queue.Seconds()*float64(rate))
+	return minWindow + int64(queue.Seconds()*float64(cmp.Or(w.rate.Load(), assumedRate)))
 }
 
 // Enter queues a commit. It may begin when the channel is closed, or at once if that is nil. Leave
@@ -102,6 +100,21 @@ func (w *Window) Pause(paused bool) {
 	w.admitLocked()
 }
 
+// Hold adds 1 or -1 to a counter. While that is positive, the window acts as during a pause.
+func (w *Window) Hold(delta int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.holds += delta
+	w.admitLocked()
+}
+
+// QueueTime estimates how long the server needs for the commits in flight.
+func (w *Window) QueueTime() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return time.Duration(float64(w.inFlight) / float64(cmp.Or(w.rate.Load(), assumedRate)) * float64(time.Second))
+}
+
 // Waiting reports whether any commit waits.
 func (w *Window) Waiting() bool {
 	w.mu.Lock()
@@ -113,7 +126,7 @@ func (w *Window) admitLocked() {
 	for len(w.waiting) > 0 {
 		next := w.nextLocked()
 		c := w.waiting[next]
-		if w.paused && !c.Urgent.Load() || w.inFlight > 0 && w.inFlight+c.Bytes > w.Limit(c.Queue) {
+		if (w.paused || w.holds > 0) && !c.Urgent.Load() || w.inFlight > 0 && w.inFlight+c.Bytes > w.Limit(c.Queue) {
 			return
 		}
 		w.countTimeLocked()

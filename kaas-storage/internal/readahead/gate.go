@@ -48,6 +48,7 @@ type Gate struct {
 	mu       sync.Mutex
 	waiting  [Ahead + 1][]*call
 	calls    int
+	holds    int
 	inFlight int64 // bytes of the calls that began since the last stall
 	stalls   int
 	watchdog *time.Timer
@@ -121,6 +122,24 @@ func (g *Gate) Run(canceled <-chan struct{}, priority Priority, bytes int64, tra
 	return waited, true
 }
 
+// Hold adds 1 or -1 to a counter. While that is positive, no large call begins.
+func (g *Gate) Hold(delta int) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.holds += delta
+	g.admitLocked()
+}
+
+// QueueTime estimates how long the server needs for the calls in flight.
+func (g *Gate) QueueTime() time.Duration {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.calls == 0 {
+		return 0
+	}
+	return g.alone * time.Duration(max(g.inFlight/minWindow, 1))
+}
+
 // withdraw reports false if the call has been admitted.
 func (g *Gate) withdraw(priority Priority, c *call) bool {
 	g.mu.Lock()
@@ -159,6 +178,9 @@ func (g *Gate) admitLocked() {
 	for queue := g.nextLocked(); len(*queue) > 0 && g.calls < maxCalls; queue = g.nextLocked() {
 		c, window := (*queue)[0], maxWindow-g.yielded
 		if !c.small {
+			if g.holds > 0 {
+				return
+			}
 			window = min(window, g.proven)
 		}
 		if g.inFlight > 0 && g.inFlight+c.cost > window {

@@ -40,6 +40,11 @@ type History struct {
 	lost          time.Time // since when every check finds the mount lost; else zero
 	deadAt        time.Time // when that had last gone on for deadAfter
 	deadBy        error
+
+	// These leave out the wait behind the broker's own transfers, and decide whether it is a suspect.
+	// Other suspects are compared with the whole wait, which a saturated server causes them too.
+	netWrites samples
+	netWaits  evidence.Meter
 }
 
 type errorStreak struct {
@@ -68,6 +73,8 @@ type Check struct {
 	// without one, and Sync is the mean time of the partitions' syncs since the last sample.
 	Sampled       bool
 	Latency, Sync time.Duration
+	// Queued is the part of a sampled Latency that the broker's own transfers have caused.
+	Queued time.Duration
 }
 
 // Checked takes the result of a round.
@@ -92,18 +99,22 @@ func (h *History) Checked(c Check) {
 		return
 	}
 	h.syncs.add(c.Sync)
+	h.netWrites.add(c.Latency - c.Queued)
 	if h.writes.add(c.Latency); c.Latency == 0 {
-		h.writes = nil
+		h.writes, h.netWrites = nil, nil
 	}
 }
 
-// Waited says for how long the call under way has waited, and 0 when it has returned.
-func (h *History) Waited(d time.Duration) {
+// Waited says for how long the call under way has waited, and 0 when it has returned. The
+// broker's own transfers explain a wait of up to queued.
+func (h *History) Waited(d, queued time.Duration) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	// The usual time of a slow volume is no hang. Describe counts it by the median.
 	if h.waited = d; d >= evidence.Late+4*h.writes.median() {
-		h.waits.Add(time.Now().Add(-d))
+		if h.waits.Add(time.Now().Add(-d)); d > queued {
+			h.netWaits.Add(time.Now().Add(-d))
+		}
 	}
 }
 
@@ -193,9 +204,10 @@ func steadyLoss(latency time.Duration) time.Duration {
 
 func (h *History) probeLocked(name string, waits, errs evidence.Reading) office.Probe {
 	latency := h.writes.median()
-	lost := waits.Lost + errs.Lost + steadyLoss(latency)
-	if latency < evidence.Late { // a CPU limit can cause that, so it must not tip the balance
-		lost = max(waits.Lost+errs.Lost, steadyLoss(latency))
+	net, outages := h.netWrites.median(), min(waits.Lost, h.netWaits.Read().Lost)+errs.Lost
+	lost := outages + steadyLoss(net)
+	if net < evidence.Late { // a CPU limit can cause that, so it must not tip the balance
+		lost = max(outages, steadyLoss(net))
 	}
 	p := office.Probe{Volume: name, Lost: min(lost, office.EvidenceWindow)}
 	if h.hangsLocked() {

@@ -95,8 +95,8 @@ func TestLatencyOfAThrottledProbeDoesNotAddToItsWaits(t *testing.T) {
 			for range 7 {
 				steady = write(&h, latency, nil)
 			}
-			h.Waited(2 * time.Second)
-			h.Waited(0)
+			h.Waited(2*time.Second, 0)
+			h.Waited(0, 0)
 			if lost := write(&h, latency, nil).Lost; (lost > steady.Lost) != adds {
 				t.Errorf("writes of %v lose %v, and with one pause %v", latency, steady.Lost, lost)
 			}

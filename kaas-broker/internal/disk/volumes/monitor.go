@@ -32,6 +32,7 @@ type monitor struct {
 	file      probeFile
 	syncs     int64         // of the partitions, at the last sample
 	synced    time.Duration // the time that they took
+	fastest   time.Duration // of the sampled writes
 	warnedAt  time.Time     // when a warning was logged last
 	warned    bool          // since the volume was open
 	failed    bool          // a check has failed since the last successful write
@@ -70,7 +71,7 @@ func (m *monitor) run(ctx context.Context) {
 		if reopen || write || due(checkRounds) {
 			c := m.check(ctx, reopen, write)
 			if c.Sampled = sample; sample {
-				c.Sync = m.meanSync()
+				c.Sync, c.Queued = m.meanSync(), m.queuedPart(ctx, c.Latency)
 			}
 			m.history.Checked(c)
 			m.logDead()
@@ -122,10 +123,11 @@ func (m *monitor) check(ctx context.Context, reopen, write bool) (c fitness.Chec
 // false for many file calls in a row, whose time says little.
 func (m *monitor) call(ctx context.Context, measured bool, do func() error) error {
 	var waited time.Duration
-	defer m.history.Waited(0)
+	queued := min(3*m.queueTime(), maxQueued) // a write with its sync passes the queue repeatedly
+	defer m.history.Waited(0, 0)
 	return vfs.BoundedCall{Slots: m.calls, OverdueAfter: evidence.Late, Overdue: func() (time.Duration, error) {
 		if waited += evidence.Late; measured {
-			m.history.Waited(waited)
+			m.history.Waited(waited, queued)
 		}
 		if m.role == fitness.Other && waited >= hangTimeout {
 			m.replace(nil, errHangs)
