@@ -98,7 +98,7 @@ func (b *clusterBrokers) Open(assignments *assignment.Ledger, policies *policy.L
 		MinLoad: o.Config.Balance.MinLoad, ReportOnly: b.reportOnly, Logger: o.Logger,
 	})
 	b.closeSessions = b.self.sessions.Open(b.office, assignments.Current, policies.Current)
-	b.self.office.current.Store(b.office)
+	b.self.office.current.Store(&termOffice{b.office, assignments})
 }
 
 func (b *clusterBrokers) reportOnly() bool {

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 
@@ -27,11 +28,17 @@ func (o soleOffice) Quorum() (office.Quorum, error) {
 
 func (soleOffice) Assign(context.Context, map[assignment.Key]int32) error { return nil }
 
-func (soleOffice) Remove(int32) error { return office.ErrNeeded }
+func (soleOffice) Remove(context.Context, int32) error { return office.ErrNeeded }
 
 // activeOffice is api.Office for a member. It holds the office.Office of the current term.
 type activeOffice struct {
-	current atomic.Pointer[office.Office] // nil while another broker is the controller
+	current atomic.Pointer[termOffice] // nil while another broker is the controller
+}
+
+type termOffice struct {
+	*office.Office
+
+	ledger *assignment.Ledger
 }
 
 func (a *activeOffice) Quorum() (office.Quorum, error) {
@@ -50,12 +57,24 @@ func (a *activeOffice) Assign(ctx context.Context, leaders map[assignment.Key]in
 	return o.Assign(ctx, leaders)
 }
 
-func (a *activeOffice) Remove(node int32) error {
+func (a *activeOffice) Remove(ctx context.Context, node int32) error {
 	o := a.current.Load()
 	if o == nil {
 		return metastore.ErrNoController
 	}
-	return o.Remove(node)
+	if err := o.Remove(node); err != nil {
+		return err
+	}
+	// The next controller must not list the broker again. An empty choice waits until the assignment
+	// has the removal, and an empty change writes it.
+	if err := o.Assign(ctx, nil); err != nil {
+		return err
+	}
+	_, err := o.ledger.Change(ctx, func(*assignment.Draft) error { return nil })
+	if errors.Is(err, assignment.ErrNotWritten) {
+		return nil // it is in effect, and is written once the volume has space
+	}
+	return err
 }
 
 // peerHeartbeat is when another broker last wrote to the cluster directory, as far as this

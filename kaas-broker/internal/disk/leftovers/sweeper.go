@@ -32,7 +32,7 @@ const (
 var (
 	directories = regexp.MustCompile(`^(signs|\.kaas-(locks|snapshots|trials))$`)
 	temporary   = regexp.MustCompile(`(^|/)(\.[^/]+\.[A-Z2-7]{26,}\.tmp|\.kaas-probe\.[a-z2-7]{26,})$`)
-	ofBroker    = regexp.MustCompile(`^(?:\.kaas-(?:latency|space)\.|signs/broker\.|\.kaas-locks/shared\.broker_)(\d+)([.@]|$)`)
+	ofBroker    = regexp.MustCompile(`^(?:\.kaas-(?:latency|space|shared)\.|signs/broker\.|\.kaas-locks/shared\.broker_)(\d+)([.@]|$)`)
 )
 
 // Root is the root of a volume, or the cluster directory.
@@ -138,7 +138,7 @@ func (p pass) isOfRemovedBroker(dir vfs.Dir, name string) bool {
 
 // remove is one atomic step, and can be repeated. It needs no fencing: the writer of a temporary
 // file only fails at its rename, and a live broker creates its heartbeat and its lock again. Only
-// the names of probes are used again, and those hold no state.
+// the names of probes and of .kaas-shared files are used again, and losing those does no harm.
 func remove(dir vfs.Dir, entry vfs.Entry) (err error) {
 	if entry.IsDir {
 		err = dir.Rmdir(entry.Name)

@@ -36,7 +36,7 @@ func TestSweeper(t *testing.T) {
 		"signs/controller.00000001.12.7./": never,
 		starting:                           never,
 	}
-	for _, pattern := range []string{".kaas-latency.%d", ".kaas-space.%d.0/", "signs/broker.%d.7.00000001.alone/", ".kaas-locks/shared.broker_%d@shop.B.1", ".kaas-locks/shared.broker_%d.A.3"} {
+	for _, pattern := range []string{".kaas-latency.%d", ".kaas-shared.%d.1000", ".kaas-space.%d.0/", "signs/broker.%d.7.00000001.alone/", ".kaas-locks/shared.broker_%d@shop.B.1", ".kaas-locks/shared.broker_%d.A.3"} {
 		removedAfter[fmt.Sprintf(pattern, 1)], removedAfter[fmt.Sprintf(pattern, 12)] = never, soon
 	}
 	synctest.Test(t, func(t *testing.T) {

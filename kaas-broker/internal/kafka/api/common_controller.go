@@ -16,5 +16,5 @@ type Office interface {
 	// Assign gives partitions to brokers that live, and returns when all brokers know it.
 	Assign(ctx context.Context, leaders map[assignment.Key]int32) error
 	// Remove forgets a dead broker that will not come back. office.ErrNeeded: it lives.
-	Remove(node int32) error
+	Remove(ctx context.Context, node int32) error
 }

@@ -33,7 +33,7 @@ func (d *desk) Assign(_ context.Context, leaders map[assignment.Key]int32) error
 	return d.err
 }
 
-func (d *desk) Remove(node int32) error {
+func (d *desk) Remove(_ context.Context, node int32) error {
 	if node != dead {
 		return office.ErrNeeded
 	}

@@ -22,18 +22,20 @@ import (
 
 func (h *Handlers) unregisterBroker(ctx context.Context, r *protocol.Request, request *kmsg.UnregisterBrokerRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.UnregisterBrokerResponse](request)
-	response.ErrorCode, response.ErrorMessage = h.refusalOf(ctx, "broker", h.unregister(r.Conn, request.BrokerID))
+	response.ErrorCode, response.ErrorMessage = h.refusalOf(ctx, "broker", h.unregister(ctx, r.Conn, request.BrokerID))
 	return response, nil
 }
 
-func (h *Handlers) unregister(conn *protocol.Conn, node int32) error {
+func (h *Handlers) unregister(ctx context.Context, conn *protocol.Conn, node int32) error {
 	if !h.mayCluster(conn, auth.Alter) {
 		return kerr.ClusterAuthorizationFailed
 	}
 	if !slices.ContainsFunc(h.Cluster.Brokers(), func(b Broker) bool { return b.NodeID == node }) {
 		return refuse(kerr.BrokerIDNotRegistered, "there is no broker %d", node)
 	}
-	err := h.Office.Remove(node)
+	ctx, cancel := context.WithTimeout(ctx, alterTimeout)
+	defer cancel()
+	err := h.Office.Remove(ctx, node)
 	if errors.Is(err, office.ErrNeeded) {
 		return refuse(kerr.InvalidRequest, "broker %d is running or still leads partitions: stop it first", node)
 	}
