@@ -1,6 +1,7 @@
 package topicrestore_test
 
 import (
+	"errors"
 	"path"
 	"regexp"
 	"slices"
@@ -10,7 +11,9 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -96,6 +99,58 @@ func TestSafeguardsOutlastARetryAndARestart(t *testing.T) {
 			s.expect("status", 1, "scrubbed-0", "fetched-0", "offline-0", "of topic copy are off", "its earlier records expire")
 		}
 	})
+}
+
+func TestDryRunFindingOutlastsARestart(t *testing.T) {
+	const first = `^orders/.*/0{20}\..*\.`
+	zero := func(s *site, pattern string) {
+		s.eachFile(pattern, func(dir vfs.Dir, name string) {
+			file, err := dir.Stat(name)
+			succeed(s.t, err)
+			succeed(s.t, vfs.WriteFileAtomic(dir, name, make([]byte, file.Size)))
+		})
+	}
+	for name, c := range map[string]struct {
+		damage func(*site)
+		commit error
+	}{
+		"a wrong bit":                {func(s *site) { s.flip(first + "log$") }, kerr.ConcurrentTransactions},
+		"a zeroed segment":           {func(s *site) { zero(s, first+"log$") }, kerr.ConcurrentTransactions},
+		"a zeroed transaction index": {func(s *site) { zero(s, first+"txnindex$") }, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			play(t, testcluster.Options{Brokers: 1}, func(s *site) {
+				s.do("topics create orders -p 1")
+				open := s.client(kgo.TransactionalID("open"), kgo.TransactionTimeout(10*time.Minute))
+				aborted := s.client(kgo.TransactionalID("aborted"))
+				s.begin(open, "orders", "open")
+				s.begin(aborted, "orders", "aborted")
+				succeed(s.t, aborted.EndTransaction(s.t.Context(), kgo.TryAbort))
+				for range 2 { // no later leader verifies the first segment
+					s.do("produce -t orders later")
+					succeed(s.t, s.Process(1).Stop())
+					s.restartAll()
+				}
+				c.damage(s)
+				s.expect("repair-partition orders 0 --dry-run", 0, "would be repaired")
+				s.restartAll()
+				s.expect("status", 1, "orders-0 is damaged")
+				if c.commit != nil {
+					id, epoch, err := open.ProducerID(s.t.Context())
+					succeed(s.t, err)
+					commit := kmsg.EndTxnRequest{TransactionalID: "open", ProducerID: id, ProducerEpoch: epoch, Commit: true}
+					response, err := commit.RequestWith(s.t.Context(), open)
+					succeed(s.t, err)
+					if err := kerr.ErrorForCode(response.ErrorCode); !errors.Is(err, c.commit) {
+						s.t.Errorf("the commit gets %v", err)
+					}
+				}
+				s.do("repair-partition orders 0")
+				s.restartAll()
+				s.expect("status", 0, "!damaged")
+			})
+		})
+	}
 }
 
 func TestDamagedSoftDeletedTopicGetsItsMarkers(t *testing.T) {
@@ -240,7 +295,6 @@ func TestUnregisteredBrokerLeavesNoFile(t *testing.T) {
 				}
 				s.do("brokers unregister " + id)
 				if restart {
-					time.Sleep(3 * time.Second)
 					s.Process(s.Controller()).Kill()
 					time.Sleep(5 * time.Minute)
 				}

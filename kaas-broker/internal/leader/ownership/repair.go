@@ -4,13 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
+
+// storeFindingTimeout limits the wait for a snapshot or a move of the partition.
+const storeFindingTimeout = 5 * time.Second
 
 // ErrRepairing means that a repair of the partition is under way.
 var ErrRepairing = errors.New("a repair of the partition is under way")
@@ -28,6 +33,7 @@ func (m *Manager) Repair(ctx context.Context, k assignment.Key, dryRun bool) (ad
 	}
 	defer m.endRepair(e)
 	report, err := m.planRepair(ctx, e, dryRun)
+	m.storeFinding(ctx, e, report.Repair)
 	if fence := m.options.FenceTransactions; err == nil && fence != nil {
 		m.notePlannedLoss(e, report.Repair)
 		report.Unfinished, err = fence(ctx, k, m.withOpenTransactions(e, report.Repair), dryRun || report.MissingBytes > 0)
@@ -59,6 +65,29 @@ func (m *Manager) Repair(ctx context.Context, k assignment.Key, dryRun bool) (ad
 		m.options.Logger.Warn().Ctx(ctx).Str("partition", e.label).Interface("repair", report).Msg("partition was repaired")
 	}
 	return report, nil
+}
+
+// storeFinding lets later leaders report damage that a plan has found, because the repair may not
+// follow. They find a damaged manifest or journal themselves, and other indexes hold no state.
+func (m *Manager) storeFinding(ctx context.Context, e *entry, plan storage.Repair) {
+	m.mu.Lock()
+	p, led := e.partition, e.led()
+	m.mu.Unlock()
+	if !led {
+		return
+	}
+	end := lossEnd(p, plan)
+	i := slices.IndexFunc(plan.Findings, func(f storage.Finding) bool {
+		return path.Ext(f.File) == ".log" && end > 0 || path.Ext(f.File) == ".txnindex"
+	})
+	if i < 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, storeFindingTimeout)
+	defer cancel()
+	if err := p.ReportDamage(ctx, plan.Findings[i], end); err != nil {
+		m.options.Logger.Warn().Ctx(ctx).Err(err).Str("partition", e.label).Msg("damage is not stored yet: a crash would end its report")
+	}
 }
 
 // rewriteSlot saves the state of a slot that the coordinator serves, before the repair drops it from

@@ -31,14 +31,19 @@ func (m *Manager) TransactionDamaged(k assignment.Key, producerID int64) bool {
 func (m *Manager) notePlannedLoss(e *entry, plan storage.Repair) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if e.led() {
+		e.leadership.lossEnd = lossEnd(e.partition, plan)
+	}
+}
+
+func lossEnd(p *storage.Partition, plan storage.Repair) int64 {
 	switch {
-	case !e.led():
 	case plan.EndUnknown:
-		e.leadership.lossEnd = e.partition.Offsets().LogEnd
+		return p.Offsets().LogEnd
 	case len(plan.Lost) > 0:
-		e.leadership.lossEnd = plan.Lost[len(plan.Lost)-1].Last + 1
+		return plan.Lost[len(plan.Lost)-1].Last + 1
 	default:
-		e.leadership.lossEnd = 0
+		return 0
 	}
 }
 
