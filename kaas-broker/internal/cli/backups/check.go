@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restic"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/backupstate"
 )
 
 var errRepositoryDamaged = errors.New("restic check has found errors in the repository")
@@ -23,7 +24,7 @@ const (
 	// unknown means that a finding may be lost.
 	unknown verdict = "unknown"
 	// damaged lasts until a check of all data passes.
-	damaged verdict = "damaged"
+	damaged verdict = backupstate.Damaged
 )
 
 // verdictSeries holds the verdict as its only id, so the brokers of v0.0.8 store it too. The name
@@ -49,7 +50,7 @@ func (r *run) lastVerdict() verdict {
 	switch {
 	case strings.Contains(r.state.Failure, errRepositoryDamaged.Error()): // v0.0.8 stores no verdict
 		return unknown
-	case r.last.IsZero() && r.parent.ID != "" && r.ReadBack > 0: // a restore or a repair has dropped it
+	case r.last.IsZero() && r.parent.ID != "" && r.ReadBack > 0: // a restore has dropped it
 		return unknown
 	default:
 		return sound

@@ -329,14 +329,11 @@ func TestAFindingLastsUntilAllDataIsRead(t *testing.T) {
 			s.fail("password is wrong", "1")
 		},
 		"a repair": func(s *site) {
-			dir, err := s.Volume(testcluster.Data).Direct.OpenDir("__cluster")
-			s.must(err)
-			defer dir.Close()
-			_, err = backupstate.Clear(dir)
-			s.must(err)
-			_, err = backups.Adopt(s.t.Context(), s.admin, s.series(), true, false)
-			s.must(err)
+			s.repairAndAdopt(false)
+			s.restart()
+			s.expectProblem(found)
 		},
+		"a restore": func(s *site) { s.repairAndAdopt(true) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			play(t, single, func(s *site) {
@@ -355,6 +352,31 @@ func TestAFindingLastsUntilAllDataIsRead(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Reading the new backup does not find this damage again.
+func TestAFindingAboutOldBackupsOutlastsARepair(t *testing.T) {
+	play(t, single, func(s *site) {
+		s.succeed()
+		s.failIn("check", "check all")
+		s.fail("restic check has found errors", "1", "2")
+		s.repairAndAdopt(false)
+		s.failIn("check all")
+		s.fail("restic check has found errors", "1", "2", "3")
+	})
+}
+
+func (s *site) repairAndAdopt(restored bool) {
+	dir, err := s.Volume(testcluster.Data).Direct.OpenDir("__cluster")
+	s.must(err)
+	defer dir.Close()
+	if restored {
+		s.must(dir.Remove("backup.json"))
+	}
+	_, err = backupstate.Clear(dir)
+	s.must(err)
+	_, err = backups.Adopt(s.t.Context(), s.admin, s.series(), true, false)
+	s.must(err)
 }
 
 func TestAFindingOutlastsItsRun(t *testing.T) {

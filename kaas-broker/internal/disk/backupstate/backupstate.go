@@ -46,6 +46,9 @@ type State struct {
 	FailedAt time.Time `json:"failedAt,omitzero"`
 }
 
+// Damaged is a verdict on a repository. It is stored as a series whose only id is NAME:VERDICT.
+const Damaged = "damaged"
+
 // Series is the backups of one host in one repository.
 type Series struct {
 	Name string   `json:"name"`
@@ -101,11 +104,18 @@ func Write(cluster vfs.Dir, s State) error {
 }
 
 // Clear makes the cluster disown all backups, and marks it as repaired. It also drops LastBackup, by
-// which a cluster owns the backups that have no tags. A repeated call has the same result.
+// which a cluster owns the backups that have no tags. Findings about repositories stay, with the last
+// failure. A repeated call has the same result.
 func Clear(cluster vfs.Dir) (usedBackups bool, _ error) {
+	cleared := State{Repaired: true}
 	if _, err := cluster.Stat(fileName); !errors.Is(err, fs.ErrNotExist) {
 		s, _ := Read(cluster) // an unreadable file is replaced too
-		usedBackups = !reflect.DeepEqual(s, State{Repaired: true})
+		cleared.Disowned = !reflect.DeepEqual(s, cleared)
+		for _, series := range s.Series {
+			if slices.Contains(series.Own, series.Name+":"+Damaged) {
+				cleared.Series, cleared.Failure, cleared.FailedAt = append(cleared.Series, series), s.Failure, s.FailedAt
+			}
+		}
 	}
-	return usedBackups, Write(cluster, State{Repaired: true, Disowned: usedBackups})
+	return cleared.Disowned, Write(cluster, cleared)
 }
