@@ -168,6 +168,11 @@ func TestMirrorCountsMissedRecords(t *testing.T) {
 		expect(true)
 		m.awaitProblem(declare.MirrorRecordsMissed)
 		m.restart()
+		expect(true)
+		m.awaitProblem(declare.MirrorRecordsMissed)
+		m.kill(m.at)
+		time.Sleep(time.Hour)
+		m.at = m.startAs(0)
 		expect(false)
 	})
 }

@@ -261,6 +261,7 @@ func (p *Partition) NoteMissed(sourceStart int64) {
 	state := &p.mirror.state
 	if from := max(p.logEnd.Load(), state.MissedEnd); state.Phase == manifest.PhaseCopying && checkGap(from, sourceStart) == nil {
 		state.Missed, state.MissedEnd = state.Missed+sourceStart-from, sourceStart
+		state.MissedAt = time.Now().UnixMilli()
 	}
 }
 

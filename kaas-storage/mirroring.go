@@ -30,6 +30,8 @@ type MirrorState struct {
 	CaughtUp time.Time `json:"caughtUp"`
 	// Missed counts the offsets that were reported with Partition.NoteMissed.
 	Missed int64 `json:"missed,omitzero"`
+	// MissedAt is when Missed last grew, or zero if that is unknown.
+	MissedAt time.Time `json:"missedAt,omitzero"`
 }
 
 func describeMirror(m *manifest.Mirror) MirrorState {
@@ -39,6 +41,9 @@ func describeMirror(m *manifest.Mirror) MirrorState {
 	}
 	if m.LastEnd > 0 {
 		state.LastEpoch = m.LastEpoch
+	}
+	if m.MissedAt != 0 {
+		state.MissedAt = time.UnixMilli(m.MissedAt)
 	}
 	if m.CaughtUp != 0 {
 		state.CaughtUp = time.UnixMilli(m.CaughtUp)

@@ -128,7 +128,7 @@ type MirrorTopic struct {
 	RecordsLeftBehind int64 `json:"recordsLeftBehind"`
 	// RecordsMissed were deleted on the source before they were copied.
 	RecordsMissed int64 `json:"recordsMissed,omitzero"`
-	// MissedRecently is set for an hour after this controller has seen RecordsMissed grow.
+	// MissedRecently is set for an hour after RecordsMissed has grown.
 	MissedRecently bool `json:"missedRecently,omitzero"`
 }
 

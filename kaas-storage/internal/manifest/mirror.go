@@ -25,6 +25,7 @@ type Mirror struct {
 	// Missed counts offsets below MissedEnd. Earlier releases drop both.
 	Missed    int64 `json:"missed,omitempty"`
 	MissedEnd int64 `json:"missedEnd,omitempty"`
+	MissedAt  int64 `json:"missedAt,omitempty"` // ms since 1970; v0.0.8 drops it
 }
 
 // Following reports whether producers are refused.

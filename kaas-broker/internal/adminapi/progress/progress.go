@@ -24,6 +24,8 @@ type Partition struct {
 	Behind time.Duration
 	// Missed counts the offsets that the source deleted before they were copied.
 	Missed int64
+	// MissedAtMillis is the Unix time at which Missed last grew, or 0 if that is unknown.
+	MissedAtMillis int64
 
 	// Verified means that the divergence check has passed, and that no fetch has failed since.
 	Verified bool

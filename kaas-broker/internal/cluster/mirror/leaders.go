@@ -31,7 +31,7 @@ type report struct {
 	// goal is the first high watermark of the source that was reported, or -1. The initial copy ends
 	// there.
 	goal int64
-	// missedAt is when Missed was last seen to grow.
+	// missedAt is when Missed last grew.
 	missedAt time.Time
 }
 
@@ -74,7 +74,9 @@ func (m *mirror) measure(ctx context.Context) map[assignment.Key]progress.Partit
 				if p.Behind < 0 && known { // a new leader does not know it yet
 					p.Behind = max(last.Behind, 0) + asked.Sub(last.at)
 				}
-				if known && p.Missed > last.Missed {
+				if p.MissedAtMillis > 0 {
+					last.missedAt = time.UnixMilli(p.MissedAtMillis)
+				} else if known && p.Missed > last.Missed { // v0.0.8 stores no time
 					last.missedAt = asked
 				}
 				reports[key] = report{p, asked, last.goal, last.missedAt}

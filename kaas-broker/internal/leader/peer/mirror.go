@@ -52,7 +52,7 @@ func (s mirrorServer) MirrorProgress(ctx context.Context, r *peerv1.MirrorProgre
 			TopicId: idText(p.Topic), Partition: p.Partition, Following: p.Following, PromotedOffset: p.PromotedOffset,
 			LogStart: p.LogStart, LastStable: p.LastStable, HighWatermark: p.HighWatermark,
 			SourceHighWatermark: p.SourceHighWatermark, Behind: durationpb.New(p.Behind), Missed: p.Missed,
-			Verified: p.Verified, Failure: validText(p.Failure), Waiting: validText(p.Waiting),
+			Verified: p.Verified, Failure: validText(p.Failure), Waiting: validText(p.Waiting), MissedAtMillis: p.MissedAtMillis,
 		})
 	}
 	return response, nil
@@ -73,7 +73,7 @@ func (r remote) MirrorProgress(ctx context.Context, mirror string) ([]progress.P
 			Topic: id, Partition: p.GetPartition(), Following: p.GetFollowing(), PromotedOffset: p.GetPromotedOffset(),
 			LogStart: p.GetLogStart(), LastStable: p.GetLastStable(), HighWatermark: p.GetHighWatermark(),
 			SourceHighWatermark: p.GetSourceHighWatermark(), Behind: p.GetBehind().AsDuration(), Missed: p.GetMissed(),
-			Verified: p.GetVerified(), Failure: p.GetFailure(), Waiting: p.GetWaiting(),
+			Verified: p.GetVerified(), Failure: p.GetFailure(), Waiting: p.GetWaiting(), MissedAtMillis: p.GetMissedAtMillis(),
 		}
 	}
 	return partitions, nil

@@ -146,6 +146,7 @@ func (p *partition) progress() progress.Partition {
 	report := progress.Partition{
 		Topic: p.id, Partition: p.index, Following: stored.Following, SourceHighWatermark: p.sourceEnd.offset,
 		LogStart: offsets.LogStart, LastStable: offsets.LastStable, HighWatermark: offsets.HighWatermark, Missed: stored.Missed,
+		MissedAtMillis: max(stored.MissedAt.UnixMilli(), 0),
 	}
 	if !stored.Following {
 		report.PromotedOffset = stored.End

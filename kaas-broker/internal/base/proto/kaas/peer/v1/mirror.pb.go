@@ -127,6 +127,7 @@ type PartitionProgress struct {
 	Failure             string                 `protobuf:"bytes,11,opt,name=failure,proto3" json:"failure,omitempty"`
 	Waiting             string                 `protobuf:"bytes,12,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	Missed              int64                  `protobuf:"varint,13,opt,name=missed,proto3" json:"missed,omitempty"`
+	MissedAtMillis      int64                  `protobuf:"varint,14,opt,name=missed_at_millis,json=missedAtMillis,proto3" json:"missed_at_millis,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -248,6 +249,13 @@ func (x *PartitionProgress) GetWaiting() string {
 func (x *PartitionProgress) GetMissed() int64 {
 	if x != nil {
 		return x.Missed
+	}
+	return 0
+}
+
+func (x *PartitionProgress) GetMissedAtMillis() int64 {
+	if x != nil {
+		return x.MissedAtMillis
 	}
 	return 0
 }
@@ -831,7 +839,7 @@ const file_kaas_peer_v1_mirror_proto_rawDesc = "" +
 	"\x16MirrorProgressResponse\x12?\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\v2\x1f.kaas.peer.v1.PartitionProgressR\n" +
-	"partitions\"\xc7\x03\n" +
+	"partitions\"\xf1\x03\n" +
 	"\x11PartitionProgress\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\tR\atopicId\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x1c\n" +
@@ -847,7 +855,8 @@ const file_kaas_peer_v1_mirror_proto_rawDesc = "" +
 	" \x01(\bR\bverified\x12\x18\n" +
 	"\afailure\x18\v \x01(\tR\afailure\x12\x18\n" +
 	"\awaiting\x18\f \x01(\tR\awaiting\x12\x16\n" +
-	"\x06missed\x18\r \x01(\x03R\x06missed\"\x9b\x01\n" +
+	"\x06missed\x18\r \x01(\x03R\x06missed\x12(\n" +
+	"\x10missed_at_millis\x18\x0e \x01(\x03R\x0emissedAtMillis\"\x9b\x01\n" +
 	"\x14ImportOffsetsRequest\x12%\n" +
 	"\x0esnapshot_epoch\x18\x01 \x01(\x05R\rsnapshotEpoch\x12)\n" +
 	"\x10snapshot_counter\x18\x02 \x01(\x03R\x0fsnapshotCounter\x121\n" +
