@@ -84,6 +84,35 @@ func TestCopyOfAVolumeLeavesTheStoreUnchanged(t *testing.T) {
 	})
 }
 
+// A silent original must not look like a store without an owner.
+func TestCopyOfAVolumeStaysRefusedWhileTheOriginalIsDown(t *testing.T) {
+	testtier.Change(t)
+	runDrill(t, func(d *drill) {
+		volume := vfs.NewCrash(0)
+		original := d.start(volume, d.store)
+		original.create("orders", 1)
+		original.tier("orders", 0, "a")
+		copied, before := volume.PowerCut(vfs.SurviveAll), d.segments()
+		second := d.start(copied, d.store)
+		second.deleteRecords("orders", 1)
+		time.Sleep(3 * time.Minute)
+		original.stop()
+		for range 2 {
+			second.stop()
+			if _, err := d.repair(copied, d.store, ""); err == nil || !strings.Contains(err.Error(), "--release-remote") {
+				d.Errorf("a repair without a flag: %v", err)
+			}
+			second = d.start(copied, d.store)
+			time.Sleep(5 * time.Minute)
+			if state := second.broker.Report().RemoteStorage; state != "not_owner" {
+				d.Errorf("the copy's remote storage is %q", state)
+			}
+		}
+		d.expect("the store", d.segments(), before)
+		d.expect("the original", d.start(volume, d.store).read("orders"), []string{"orders-0@0 a"})
+	})
+}
+
 // The volume even becomes the owner of the wrong store, and uploads to it.
 func TestRepairWithAWrongURLLosesNothing(t *testing.T) {
 	testtier.Change(t)

@@ -24,6 +24,7 @@ func TestReleaseIgnoresTheCommitQueueAndTheBufferReserve(t *testing.T) {
 		}
 	}
 	kaas("config set kaas.commit.queue.ms=500", "")
+	kaas("produce -t orders zero", "")
 	broker.Stop(t)
 	// Only a file server gets this file, beside the reserve.
 	reserve := filepath.Join(dir, ".kaas-reserve")
@@ -33,6 +34,7 @@ func TestReleaseIgnoresTheCommitQueueAndTheBufferReserve(t *testing.T) {
 
 	broker.ResumeAs(t, lastWithoutCommitQueue.Binary(t))
 	kaas("produce -t orders one", "")
+	kaas("consume -e -t orders", "zero\none\n")
 	kaas("config set log.cleaner.io.max.bytes.per.second=-1", "")
 	kaas("status", "No problems.")
 	broker.Stop(t)

@@ -24,6 +24,18 @@ func releasedChart(t *testing.T, commit string) string {
 	return dir
 }
 
+// keepsRefusing also covers a restore without status, which no StatefulSet has on this API server.
+func (c cluster) keepsRefusing(t *testing.T) {
+	const namespace, store = "retried", "remoteStorage.url=s3://cold/kaas"
+	c.namespace(t, namespace)
+	c.mustInstall(t, "kaas", namespace, store)
+	for range 2 {
+		c.mustRefuse(t, "claim kaas-data with other", "kaas", namespace, store, "storage.existingClaim=other")
+		c.mustRefuse(t, "would remove the remote store", "kaas", namespace, "broker.replicaCount=1")
+		c.MustKubectl(t, "", "scale", "statefulset/kaas", "--namespace", namespace, "--replicas=0")
+	}
+}
+
 func (c cluster) refusesClaimChange(t *testing.T) {
 	volumes := []string{"storage.controlPlane.enabled=true", "storage.pool[0].name=bulk", "storage.pool[0].size=1Gi"}
 	installed := slices.Concat(volumes, []string{"storage.existingClaim=saved"})

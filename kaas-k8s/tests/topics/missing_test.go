@@ -2,6 +2,7 @@ package topics_test
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -67,6 +68,22 @@ func TestTopicWithMissingDataIsNotCreatedAutomatically(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestMissingDataOutlastsARetryAndARestart(t *testing.T) {
+	api, volume := newAPIServer(), t.TempDir()
+	expectRecordsMissing(t, "at first", api, t.TempDir(), false, func(c *cluster) { c.apply("orders", v1alpha1.KafkaTopicSpec{}) })
+	for start := range 2 {
+		inCluster(t, api, topics.Options{}, func(c *cluster) {
+			for try := range 2 {
+				c.expectMetadata("orders", kerr.UnknownTopicOrPartition, "topic orders: the volume lacks the data")
+				api.Edit("orders", func(o *v1alpha1.KafkaTopic) { o.Spec = retaining(1, fmt.Sprint(1000+2*start+try)) })
+				c.settle()
+				c.expectReady("after another sync", "orders", "False DataMissing")
+			}
+		}, "--data-dir", volume)
+	}
+	expectRecordsMissing(t, "after a restore", withoutStatus(t, api), volume, true, nil)
 }
 
 func TestAutomaticCreationWaitsForTheFirstList(t *testing.T) {
