@@ -61,6 +61,10 @@ type Gate struct {
 	proven int64         // bytes in flight that the server has answered in time
 	alone  time.Duration // of the last read that ran within minWindow
 
+	large     int           // calls in flight that are not small
+	slowest   time.Duration // of the last few of them
+	lastLarge time.Time     // when one returned
+
 	yielded  int64   // bytes by which the window is below maxWindow
 	usual    float64 // moving average of the syncs without reads, in seconds
 	recent   float64 // the same of the last few syncs
@@ -112,6 +116,9 @@ func (g *Gate) Run(canceled <-chan struct{}, priority Priority, bytes int64, tra
 	g.proveLocked(c, bytes, time.Since(began))
 	g.stallTimeout, g.lastReturn = max(g.stallTimeout*7/8, 2*time.Since(began)), time.Now()
 	g.calls, g.used = g.calls-1, true
+	if !c.small {
+		g.large, g.slowest, g.lastLarge = g.large-1, max(g.slowest*7/8, time.Since(began)), time.Now()
+	}
 	if c.stalls == g.stalls {
 		g.inFlight -= c.cost
 	}
@@ -130,14 +137,15 @@ func (g *Gate) Hold(delta int) {
 	g.admitLocked()
 }
 
-// QueueTime estimates how long the server needs for the calls in flight.
+// QueueTime estimates how long the server needs for the large calls in flight. The kernel reads
+// ahead of them, so most return at once, and its own read outlasts the last one.
 func (g *Gate) QueueTime() time.Duration {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.calls == 0 {
+	if g.large == 0 && time.Since(g.lastLarge) >= g.slowest {
 		return 0
 	}
-	return g.alone * time.Duration(max(g.inFlight/minWindow, 1))
+	return g.slowest
 }
 
 // withdraw reports false if the call has been admitted.
@@ -191,6 +199,9 @@ func (g *Gate) admitLocked() {
 		}
 		g.calls, g.inFlight, c.stalls = g.calls+1, g.inFlight+c.cost, g.stalls
 		*queue, c.inFlight = (*queue)[1:], g.inFlight
+		if !c.small {
+			g.large++
+		}
 		close(c.admitted)
 	}
 }
