@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// slowSync is the mean time of syncs from which waiting work shows a lack of bandwidth.
+	// slowSync is the time of a sync or a large read that shows a lack of bandwidth.
 	slowSync = 100 * time.Millisecond
 	// saturatedSeconds is how long that lasts before it is reported. A quiet second undoes three.
 	saturatedSeconds = 30
@@ -74,11 +74,11 @@ func (e *Engine) watchTraffic(v *volume.Volume, s *saturation, failingOver bool)
 		s.explain()
 	}
 	s.updated = time.Now()
-	waiters := false
+	waiters, moved := false, false
 	for work := range volume.KindsOfWork {
 		bytes, waited := v.Traffic.Collect(work)
 		e.metrics.traffic(e.ctx, v, work, bytes, waited)
-		s.bytes[work], waiters = s.bytes[work]+bytes, waiters || waited > 0
+		s.bytes[work], waiters, moved = s.bytes[work]+bytes, waiters || waited > 0, moved || bytes > 0
 	}
 	if s.queued++; !v.Traffic.Commits.Waiting() {
 		s.queued = 0
@@ -86,7 +86,9 @@ func (e *Engine) watchTraffic(v *volume.Volume, s *saturation, failingOver bool)
 	v.Traffic.Pause(s.pause(failingOver, e.options.IODeadline))
 
 	syncs, synced := v.Syncs()
-	if count := syncs - s.syncs; count > 0 && (s.queued > 0 || waiters && synced-s.synced > time.Duration(count)*slowSync) {
+	count := syncs - s.syncs
+	commitsWait := count > 0 && (s.queued > 0 || waiters && synced-s.synced > time.Duration(count)*slowSync)
+	if commitsWait || moved && v.Reads.QueueTime() > slowSync {
 		s.score = min(s.score+1, saturatedSeconds)
 	} else if s.paused&2 == 0 { // a volume that completes nothing hangs, and is not saturated
 		s.score = max(s.score-3, 0)

@@ -308,3 +308,20 @@ func TestQuiesceEmptiesTheQueueOnlyBriefly(t *testing.T) {
 		s.volume.Quiesce(t.Context(), func() { t.Error("the probe ran although commits hang") })
 	})
 }
+
+func TestSaturationWithoutCommits(t *testing.T) {
+	playBusyShare(t, func(t *testing.T, s *busyShare) {
+		p := s.distinctKeys(8 << 20)
+		s.measure(2e5)
+		s.flows.Go(func() { _ = p.Compact(t.Context()) })
+		time.Sleep(38 * time.Second)
+		if _, cause := s.volume.Saturation(); cause != "0.2 MB/s, 100% of it for compaction" {
+			t.Errorf("the cause is %q", cause)
+		}
+		s.inject(func(vfs.Op) error { <-t.Context().Done(); return nil })
+		time.Sleep(15 * time.Second)
+		if waiting, cause := s.volume.Saturation(); waiting {
+			t.Errorf("a volume that hangs is saturated: %q", cause)
+		}
+	})
+}
