@@ -18,12 +18,12 @@ measure() {
   echo "$part took $((SECONDS - began)) s"
 }
 
-(($#)) || set -- backlog compressed failover failover-busy failover-clients filer filer-limits glusterfs glusterfs-tail kafka4 local-disk mirror old overload replicated restarts sessions share site streams tiering wide
+(($#)) || set -- backlog compressed failover failover-busy failover-clients filer filer-limits glusterfs glusterfs-tail kafka4 local-disk mirror old overload replicated sessions share site streams tiering wide
 for part; do
   case $part in
   backlog) measure bench 3 -backlog ;;
   compressed) measure bench 3 "-contestants kaas,kafka-cache -works compressed" ;;
-  failover) measure bench-filer 1 "-half-kafka -contestants kaas,kafka-cache -works $events,crash-idle,crash-controller-idle,crash-frozen" ;;
+  failover) measure bench-filer 1 "-half-kafka -contestants kaas,kafka-cache -works crash-idle,crash-controller-idle,crash-frozen" ;;
   failover-busy) measure bench-filer 1 "-busy -half-kafka -contestants kaas,kafka-cache -works $events" ;;
   failover-clients)
     make canary-clients
@@ -37,9 +37,9 @@ for part; do
   local-disk) measure bench 3 "-works '$works|changes of'" ;;
   mirror) measure bench 1 -mirror ;;
   old) measure bench-filer 1 "-clients franz-go -contestants kaas,kaas-young,kaas-10x,kafka-cache -works crash,restart" ;;
-  overload) measure bench-filer 1 "-clients franz-go -contestants kaas -works overload" ;;
+  overload) measure bench-filer 1 "-clients franz-go -contestants kaas -works compaction-100,kill-short,kill-long,flood,flood-java" ;;
   replicated) measure bench-filer 1 "-duration 4s -contestants kaas,kafka-cache -works $replicated" ;;
-  restarts) measure bench-cluster 1 "-works restarts" ;;
+  restarts) make bench-cluster BENCH="-works restarts" ;; # no longer on the page
   sessions) measure bench 3 "-contestants kaas,kafka-cache -works 'fetch session'" ;;
   site) measure bench-filer 1 "-contestants kaas,kaas-interval,kaas-interval-100,kaas-interval-500 -works site" ;;
   wide) measure bench 1 "-contestants kaas,kafka-cache -works 'small batches'" ;;
