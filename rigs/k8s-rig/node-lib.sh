@@ -11,6 +11,7 @@ PAUSE_IMAGE=localhost/kaas-rig/pause:1
 select_node() {
 	n=$1
 	node=$NODE$n node_ip=${NODE_IP%.*}.${n:-1} node_pods=198.18.${n:-0}.0/24
+	[ "$IP_FAMILY" = IPv4 ] || node_ip=$NODE_IP node_pods=$POD_CIDR
 	node_dir=$STATE${n:+/node$n} node_cgroup=$CGROUP${n:+/node$n}
 }
 
@@ -56,7 +57,7 @@ write_node_config() {
 		{ "cniVersion": "1.0.0", "name": "rig", "plugins": [
 		  { "type": "bridge", "bridge": "rig0", "isGateway": true, "hairpinMode": true,
 		    "ipam": { "type": "host-local", "ranges": [[{ "subnet": "$node_pods" }]],
-		              "routes": [{ "dst": "0.0.0.0/0" }] } },
+		              "routes": [{ "dst": "$ANY_IP/0" }] } },
 		  { "type": "portmap", "capabilities": { "portMappings": true } } ] }
 	EOF
 	containerd_config >"$node_dir/containerd.toml"
@@ -121,8 +122,12 @@ start_namespaces() {
 		mount --bind "$1/kubelet" /var/lib/kubelet
 		mount --bind "$1/cnistate" /var/lib/cni
 		echo 1 >/proc/sys/net/ipv4/ip_forward
+		if [[ $3 = *:* ]]; then
+			echo 1 >/proc/sys/net/ipv6/conf/all/forwarding
+			echo 0 >/proc/sys/net/ipv6/conf/default/accept_dad
+		fi
 		ip link set lo up
-		ip address add "$3/32" dev lo
+		ip address add "$3" dev lo
 	' setup "$node_dir" "$LOG/var$n" "$node_ip" || {
 		stop "holder$n" KILL
 		die "could not set up the namespaces"
@@ -132,6 +137,16 @@ start_namespaces() {
 start_containerd() { start "containerd$n" "${NS[@]}" "$BIN/containerd" --config "$node_dir/containerd.toml"; }
 
 await_containerd() { wait_for 60 "containerd$n" "${NS[@]}" "${CTR[@]}" version; }
+
+# start_csi: gives the node its own mount of the volumes, and the plugin that passes them to pods.
+start_csi() {
+	local export=/run/export
+	pid_of "filer$n" >/dev/null || "${NS[@]}" umount --lazy $export 2>/dev/null || true
+	"${NS[@]}" mkdir -p $export
+	start "filer$n" "${NS[@]}" "$BIN/filer" -profile count -cache 0 -all-users "$STATE/volumes" $export
+	wait_for 60 "filer$n" "${NS[@]}" mountpoint $export
+	start "csi-node$n" "${NS[@]}" "$BIN/csi-node" "$CSI_DRIVER" "$node" $export
+}
 
 # start_kubelet ZONE: starts the kubelet and kube-proxy.
 start_kubelet() {
@@ -147,4 +162,6 @@ start_kubelet() {
 
 await_node() {
 	wait_for 120 "kubelet$n" kubectl_at "$STATE/pki/admin.kubeconfig" wait --for=condition=Ready --timeout=1s "node/$node"
+	wait_for 120 "csi-node$n" kubectl_at "$STATE/pki/admin.kubeconfig" wait --timeout=1s \
+		--for="jsonpath={.spec.drivers[0].name}=$CSI_DRIVER" "csinode/$node"
 }

@@ -12,6 +12,7 @@ usage="usage: node.sh add|cut-off|reconnect|power-off|power-on N, with N from 2 
 [[ $# = 2 && $1 =~ ^(add|cut-off|reconnect|power-off|power-on)$ && $2 = [2-9] ]] || die "$usage"
 lock
 in_rig
+[ "$(cat "$STATE/complete")" != IPv6 ] || die "an IPv6 cluster has only one node"
 first=("${NS[@]}")
 select_node "$2"
 cable=node$n
@@ -52,6 +53,7 @@ power_on() {
 	start_containerd
 	await_containerd
 	copy_images
+	start_csi
 	start_kubelet "rig-$n"
 	await_node
 }
