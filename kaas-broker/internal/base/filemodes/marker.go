@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 )
 
 // markerName names an empty file which says that a broker has shared its user's files on a volume,
@@ -25,6 +26,13 @@ func Unmark(dir string, node int32) error {
 		return err
 	}
 	return nil
+}
+
+// ChangedSince reports whether another program has set the owner or mode of a volume's files since
+// a time. The broker's marker shows that, because kaas neither links it nor changes it later.
+func ChangedSince(dir string, node int32, since time.Time) bool {
+	info, err := os.Stat(filepath.Join(dir, markerName(node)))
+	return err == nil && changeTime(info).After(since) && changeTime(info).Sub(info.ModTime()) > time.Second
 }
 
 func shareOnce(ctx context.Context, dir string, node int32, isOurs func(fs.FS, fs.DirEntry) bool) (changed int, err error) {

@@ -46,7 +46,7 @@ func (c *Collector) addStorage(ctx context.Context, r *adminapi.Checkup) {
 			}
 			separate = !shared
 		}
-		notes = fsGroupNotes(tokenDir, mounts)
+		notes = fsGroupNotes(tokenDir, c.Config.BrokerID, mounts)
 		exposed, err = exposedFiles(c.Config.ClusterDir)
 		return err
 	})
