@@ -151,7 +151,7 @@ format: tools ## Formats all Go files
 clean: ## Removes what was built and installed here
 	rm -rf bin $(CACHE)
 
-LIST_TARGETS = awk -F ':.*\#\# ' '/^\#\#@/ {printf "%s%s\n", gap, substr($$0, 5); gap = "\n"} /^[a-z-]+:.*\#\# / {sub(/^suite-/, "", $$1); printf "  %-20s %s\n", $$1, $$2}' Makefile
+LIST_TARGETS = awk -F ':.*\#\# ' '/^\#\#@/ {printf "%s%s\n", gap, substr($$0, 5); gap = "\n"} /^[a-z0-9-]+:.*\#\# / {sub(/^suite-/, "", $$1); printf "  %-20s %s\n", $$1, $$2}' Makefile
 
 .PHONY: help
 help: ## Lists the targets for every day
@@ -164,7 +164,7 @@ help-all: ## Lists all targets and test suites
 
 ##@ Suites of `make test SUITE=NAME`
 
-SUITES := $(shell sed -n 's/^suite-\([a-z-]*\):.* \#\# .*/\1/p' Makefile)
+SUITES := $(shell sed -n 's/^suite-\([a-z0-9-]*\):.* \#\# .*/\1/p' Makefile)
 .PHONY: $(SUITES:%=suite-%) $(SUITES:%=test-%)
 
 suite-unit: dependencies ## The unit tests; MODULES=kaas-storage selects
@@ -219,8 +219,11 @@ suite-chart: ## Renders the Helm chart with valid and invalid values, and tests 
 suite-kubernetes: $(KAFKA)/.complete $(if $(WHOLE),$(JAVA)/.complete) ## Installs the chart on Kubernetes and injects failures; KUBECONFIG selects your own cluster
 	@KAFKA_HOME=$(ROOT)/$(KAFKA) scripts/test-kubernetes.sh
 
-suite-kubernetes-nodes: ## Cuts off, powers off and drains nodes of rigs/k8s-rig under three brokers
-	@scripts/test-kubernetes.sh nodes
+suite-kubernetes-nodes: $(KAFKAS)/4.3.1/.complete ## Cuts off, powers off and drains nodes of rigs/k8s-rig under three brokers
+	@KAFKA_HOME=$(ROOT)/$(KAFKAS)/4.3.1 scripts/test-kubernetes.sh nodes
+
+suite-kubernetes-ipv6: ## Installs the chart on an IPv6-only node of rigs/k8s-rig
+	@scripts/test-kubernetes.sh ipv6
 
 suite-kubernetes-upgrade: ## Upgrades the last release on rigs/k8s-rig and rolls it back, under load
 	@scripts/test-kubernetes.sh upgrade

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // TestRestartsBehindDNSCache replaces the pods at the chart's own pace, then as fast as the
@@ -20,6 +22,9 @@ func TestRestartsBehindDNSCache(t *testing.T) {
 	needRig(t, "resolves the names of pods")
 	if os.Getenv("KAAS_LIVE_NODE_SCRIPT") == "" {
 		t.Skip("takes minutes and needs the rig's DNS cache: `make test SUITE=kubernetes-nodes` runs it, as does the nightly stage")
+	}
+	if os.Getenv("KAFKA_HOME") == "" {
+		t.Fatal("KAFKA_HOME is not set: `make test SUITE=kubernetes-nodes` installs Apache Kafka's tools")
 	}
 	n := newNamespace(t, "dns-cache")
 	n.install(sharedStorage(), "broker.replicaCount=3,broker.resources.requests.cpu=250m")
@@ -38,6 +43,9 @@ func TestRestartsBehindDNSCache(t *testing.T) {
 		n.servesEveryPartition(l)
 		t.Logf("%s is replaced: the longest wait was %s", b.pod, l.waits.take())
 	}
+	n.apply(strings.Replace(orders, "orders", "java", 1))
+	n.ready("java")
+	endJava := n.startJavaProducer("java")
 	n.evict("kaas-2")
 	n.evict("kaas-1")
 	if !slices.ContainsFunc(n.metadata().Brokers, func(b kmsg.MetadataResponseBroker) bool { return b.NodeID == 2 }) {
@@ -46,15 +54,31 @@ func TestRestartsBehindDNSCache(t *testing.T) {
 	n.evict("kaas-0")
 	n.awaitLeaders("[1 2]")
 	n.servesEveryPartition(l)
-	t.Logf("evictions: the longest wait was %s", l.waits.take())
+	t.Logf("evictions: the longest wait was %s, and %s for Java's producer", l.waits.take(), endJava())
 	l.end()
 
 	n.kubectl("delete", "pods", "--selector", "app.kubernetes.io/component=broker")
 	began := time.Now()
+	n.allReady(3)
+	t.Logf("cold start: all pods are ready after %s", time.Since(began).Round(time.Second))
 	n.awaitLeaders("[0 1 2]")
 	t.Logf("cold start: all brokers lead after %s", time.Since(began).Round(time.Second))
 	n.read("orders")
 	t.Logf("cold start: all records are read after %s", time.Since(began).Round(time.Second))
+}
+
+// TestSingleBrokerDoesNotSettle would time out if the only broker waited for DNS caches.
+func TestSingleBrokerDoesNotSettle(t *testing.T) {
+	testtier.Nightly(t)
+	inParallel(t)
+	n := newNamespace(t, "single")
+	n.install(`broker.config.kaas\.address\.settle\.ms=900000`, "broker.minReadySeconds=0,operator.enabled=false")
+	n.apply(orders)
+	n.ready("orders")
+	n.kubectl("delete", "pod/kaas-0")
+	began := time.Now()
+	n.allReady(1)
+	t.Logf("the new pod is ready after %s", time.Since(began).Round(time.Second))
 }
 
 // evict retries as kubectl drain does.

@@ -11,6 +11,7 @@
 //	KAAS_LIVE_APISERVER      process id of the rig's API server; set only in the rig's network
 //	KAAS_LIVE_ADDONS         folders with the programs of add-ons, separated as in PATH
 //	KAAS_LIVE_NODE_SCRIPT    the rig's node.sh; without it the tests of node failures and DNS caches are skipped
+//	KAAS_RIG_IP_FAMILY       IPv6 if the rig has no IPv4; otherwise the test of that is skipped
 //	KAAS_KEEP_KUBERNETES     1 leaves the tests' namespaces and CRDs in the cluster
 //	TIER                     soak: outages last as long as in real life, and tests run that take minutes
 //

@@ -29,6 +29,11 @@ func TestNodeFailures(t *testing.T) {
 		// By default, Kubernetes evicts the pods of a lost node after five minutes.
 		"broker.tolerations[0].key=node.kubernetes.io/unreachable,broker.tolerations[0].operator=Exists",
 		"broker.tolerations[0].effect=NoExecute,broker.tolerations[0].tolerationSeconds=1")
+	n.helmTest()
+	if nodes := strings.Fields(n.kubectl("get", "pods", "-l", "job-name=kaas-test", "-o", "jsonpath={.items[*].spec.nodeName}")); len(slices.Compact(nodes)) != 2 {
+		t.Errorf("the storage check has run on %q, and not between the mounts of two nodes", nodes)
+	}
+	n.kubectl("delete", "job/kaas-test", "pod/kaas-test", "kafkatopic/kaas-helm-test", "--ignore-not-found")
 	n.apply(orders)
 	n.ready("orders")
 	l := n.startLoad(t, "orders")

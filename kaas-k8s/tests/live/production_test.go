@@ -19,21 +19,24 @@ func TestProductionValues(t *testing.T) {
 	n := newNamespace(t, "production")
 	n.installStandInCRD("monitoring.coreos.com", "PodMonitor", "Namespaced", "v1", "")
 	n.installStandInCRD("monitoring.coreos.com", "PrometheusRule", "Namespaced", "v1", "")
+	n.applyExampleClass("nfs-csi")
 	page := n.openResticPage()
+	page.values = smallRequests                                        // the page names the class
 	page.commands = commandsOfPages(t, checkout(t), production...)[1:] // the namespace exists
 	for i, c := range page.commands {
-		if strings.HasPrefix(c.text, "helm install") { // the rig has one machine, one disk, and no Prometheus
+		if strings.HasPrefix(c.text, "helm install") { // the rig has one machine, one disk behind FUSE, and no Prometheus
 			for n, check := range []string{"backup", "brokers", "file-system", "space", "metrics"} {
 				page.commands[i].text += fmt.Sprintf(" --set 'test.doctor.accept[%d]=%s'", n+1, check) // after the page's own
 			}
 		}
 	}
 	t.Cleanup(func() {
-		if log, _ := n.tryKubectl("logs", "kaas-test"); t.Failed() || !strings.Contains(log, "0 failed, 0 not checked") {
+		if log, _ := n.tryKubectl("logs", "kaas-test"); t.Failed() || !strings.Contains(log, "0 failed, 0 not checked") || strings.Contains(log, "fsGroup") {
 			t.Errorf("kaas doctor has printed:\n%s", log)
 		}
 	})
 	page.followThrough("helm test")
+	n.storageWasCheckedFirst()
 
 	if ready := n.pods(); len(ready) != 3 {
 		t.Errorf("the brokers %q are ready", ready)

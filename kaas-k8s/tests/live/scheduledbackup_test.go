@@ -97,16 +97,17 @@ type resticPage struct {
 
 	dir, repository string
 	commands        []command
+	values          string // for each helm install and upgrade
 }
 
 // openResticPage writes the files that the page expects. The repository is a volume of another
 // namespace, and has the same path on the node and in the pods.
 func (n *namespace) openResticPage() *resticPage {
 	n.t.Helper()
-	store := &snapshotter{namespace: newNamespace(n.t, n.name+"-repository")}
+	store := newNamespace(n.t, n.name+"-repository")
 	store.apply("{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: repository}, " +
-		"spec: {accessModes: [ReadWriteMany], resources: {requests: {storage: 1Gi}}}}")
-	p := &resticPage{namespace: n, repository: store.folderOf("repository")}
+		"spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}")
+	p := &resticPage{namespace: n, repository: store.folderOf("repository"), values: smallRequests + "," + sharedStorage()}
 	p.dir, p.commands = openPage(n.t, scheduledBackup...)
 	for name, text := range map[string]string{
 		"restic.env": fmt.Sprintf("RESTIC_REPOSITORY=%s\nRESTIC_PASSWORD=for-this-test\n", p.repository),
@@ -174,8 +175,8 @@ func (p *resticPage) enter(text string) {
 	case strings.HasPrefix(text, "helm test "):
 	case strings.HasPrefix(text, "helm "):
 		helm, _, _ := strings.Cut(text, " | ")
-		text = fmt.Sprintf("%s --values rig.yaml --set-string %q --set %q --set %q%s",
-			helm, imageValues(os.Getenv("KAAS_LIVE_IMAGE")), smallRequests, sharedStorage(), text[len(helm):])
+		text = fmt.Sprintf("%s --values rig.yaml --set-string %q --set %q%s",
+			helm, imageValues(os.Getenv("KAAS_LIVE_IMAGE")), p.values, text[len(helm):])
 	case strings.HasSuffix(text, " init"): // the pods have another user
 		text += fmt.Sprintf(" && chmod -R a+rwX %q", p.repository)
 	}
@@ -217,7 +218,7 @@ spec:
 	if err := n.credentialsOf("shop").produce("shop"); err != nil {
 		t.Fatal(err)
 	}
-	cold := (&snapshotter{namespace: n}).folderOf("cold")
+	cold := n.folderOf("cold")
 	n.eventually("the record is in the remote store", func() bool {
 		objects, _ := filepath.Glob(filepath.Join(cold, "*", "shop", "*", "0", "*"))
 		return len(objects) > 0

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// snapshotter stands in for the snapshot controller and a CSI driver, on the rig's hostPath volumes.
+// snapshotter stands in for the snapshot controller and a CSI driver, in the rig's volume folders.
 // A snapshot's handle is the folder with its copy.
 type snapshotter struct {
 	*namespace
@@ -52,11 +52,11 @@ func (n *namespace) newSnapshotter() *snapshotter {
 }
 
 // folderOf waits until a claim is bound, and returns its volume's folder.
-func (s *snapshotter) folderOf(claim string) (folder string) {
-	s.t.Helper()
-	s.eventually("the claim "+claim+" is bound", func() bool {
-		if volume := s.get("pvc/"+claim, "{.spec.volumeName}"); volume != "" {
-			folder = s.get("pv/"+volume, "{.spec.hostPath.path}")
+func (n *namespace) folderOf(claim string) (folder string) {
+	n.t.Helper()
+	n.eventually("the claim "+claim+" is bound", func() bool {
+		if volume := n.get("pvc/"+claim, "{.spec.volumeName}"); volume != "" {
+			folder = n.get("pv/"+volume, "{.spec.hostPath.path}{.spec.csi.volumeHandle}")
 		}
 		return folder != ""
 	})

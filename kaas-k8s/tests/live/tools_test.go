@@ -41,13 +41,17 @@ func (n *namespace) useKafkaTools() {
 
 func (n *namespace) kafkaTool(class string, arguments ...string) string {
 	n.t.Helper()
-	// The JVM would print its own warnings among the tool's output.
-	java := []string{"-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xlog:disable", "-cp", filepath.Join(os.Getenv("KAFKA_HOME"), "libs", "*"), class}
-	out, err := n.run("", "java", append(java, arguments...)...)
+	out, err := n.run("", "java", javaArguments(class, arguments...)...)
 	if err != nil {
 		n.t.Fatalf("%v\n%s", err, out)
 	}
 	return out
+}
+
+func javaArguments(class string, arguments ...string) []string {
+	// The JVM would print its own warnings among the tool's output.
+	java := []string{"-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xlog:disable", "-cp", filepath.Join(os.Getenv("KAFKA_HOME"), "libs", "*"), class}
+	return append(java, arguments...)
 }
 
 func (n *namespace) tempFile(content []byte) string {
