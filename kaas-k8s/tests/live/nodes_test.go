@@ -80,7 +80,9 @@ func (n *namespace) cutOffAndForce(l *load, lost broker) {
 
 	n.followRunbook("--force", lost)
 	n.eventually("the old broker is fenced, and exits", func() bool { return syscall.Kill(process, 0) != nil })
-	// Its kubelet restarts it, so the two fence each other until the node is back.
+	// Its kubelet restarts it, so the two fence each other until the node is back. The new pod is
+	// ready only once the old one's restart backoff exceeds the time for DNS caches.
+	n.kubectl("wait", "--for=condition=Ready", "pod/"+lost.pod, "--timeout=5m")
 	n.isReplaced(lost)
 	n.servesEveryPartition(l)
 	n.onNode("reconnect", lost.node)
