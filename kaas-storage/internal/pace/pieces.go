@@ -26,6 +26,9 @@ type Pieces struct {
 	shortest time.Duration
 	last     time.Time // of a transfer
 	probe    bool      // the next piece measures shortest
+
+	// Decaying sums of the last transfers. One fast read proves nothing, if the kernel has read ahead.
+	bytes, delay float64
 }
 
 // Size returns the bytes of the next piece.
@@ -51,11 +54,13 @@ func (p *Pieces) Done(bytes int64, took time.Duration) {
 		return
 	}
 	p.shortest = min(p.shortest, took)
-	switch delay := took - p.shortest; {
+	delay := took - p.shortest
+	p.bytes, p.delay = 0.95*p.bytes+float64(bytes), 0.95*p.delay+float64(delay)
+	switch {
 	case delay > 2*pieceDelay:
 		p.size = max(min(p.size, int64(float64(bytes)*1.5*float64(pieceDelay)/float64(delay))), minPiece)
 	case delay < pieceDelay:
-		p.size = max(p.size, min(2*bytes, maxPiece))
+		p.size = max(p.size, int64(min(float64(2*bytes), maxPiece, p.bytes*1.5*float64(pieceDelay)/max(p.delay, 1))))
 	}
 }
 
