@@ -47,6 +47,7 @@ func (s *source) download(ctx context.Context) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	request.Close = true // after a timeout, HTTP/2 would use the same dead connection again
 	request.Header.Set("Accept", "application/jwk-set+json, application/json")
 	if s.issuer.KeysToken != nil {
 		token, err := s.issuer.KeysToken()

@@ -108,3 +108,31 @@ func TestAuthenticationSurvivesOneFailedFetch(t *testing.T) {
 		}
 	})
 }
+
+// hangingOnce never answers its first request, and takes three seconds for the others.
+type hangingOnce struct {
+	next http.RoundTripper
+	hung bool
+}
+
+func (h *hangingOnce) RoundTrip(request *http.Request) (*http.Response, error) {
+	if !h.hung {
+		h.hung = true
+		<-request.Context().Done()
+		return nil, request.Context().Err()
+	}
+	time.Sleep(3 * time.Second)
+	return h.next.RoundTrip(request)
+}
+
+func TestAuthenticationSurvivesOneTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		key, network := newKey(t, "1"), newIssuers()
+		network.set(here+"/keys", http.StatusOK, setOf(t, key))
+		mechanism, stop := runWith(t, oauth.KeysOptions{Client: &http.Client{Transport: &hangingOnce{next: network}}}, issuer())
+		defer stop()
+		if _, err := authenticate(t, mechanism, sign(t, key, with(nil))); err != nil {
+			t.Error(err)
+		}
+	})
+}

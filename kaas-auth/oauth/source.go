@@ -19,7 +19,7 @@ const (
 	retryAfter       = 10 * time.Second // a failure, when no client waits
 	minFetchInterval = time.Second      // between two fetches, even if clients wait
 	fetchTimeout     = 10 * time.Second
-	keyWaitTimeout   = fetchTimeout + 2*minFetchInterval // of an authentication that waits for a fetch
+	keyWaitTimeout   = 2 * (fetchTimeout + minFetchInterval) // of an authentication: a fetch and its retry
 )
 
 // source has the keys of one issuer.

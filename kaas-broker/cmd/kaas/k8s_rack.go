@@ -42,7 +42,9 @@ func rackVariable(ctx context.Context, api client.Reader, nodeName, label string
 	defer cancel()
 	node := &corev1.Node{}
 	for {
-		err := api.Get(ctx, client.ObjectKey{Name: nodeName}, node)
+		attempt, cancel := context.WithTimeout(ctx, rackTimeout/2) // leaves time for a retry
+		err := api.Get(attempt, client.ObjectKey{Name: nodeName}, node)
+		cancel()
 		if err == nil {
 			break
 		}

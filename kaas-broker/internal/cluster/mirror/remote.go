@@ -24,6 +24,7 @@ import (
 
 const (
 	requestTimeout = 15 * time.Second
+	dialBackoff    = 250 * time.Millisecond
 	// startTimeout is how long a source may list no broker.
 	startTimeout = 5 * time.Second
 	// These keep replies below the size that package source accepts.
@@ -68,6 +69,10 @@ func ask[R kmsg.Response](ctx context.Context, r *remote, request kmsg.Request) 
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	response, err := r.client.Request(ctx, request)
+	// franz-go repeats a failed dial only if it knows another broker.
+	if failure, is := errors.AsType[*net.OpError](err); is && failure.Op == "dial" && !failure.Timeout() && retry.Sleep(ctx, dialBackoff) == nil {
+		response, err = r.client.Request(ctx, request)
+	}
 	typed, matches := response.(R)
 	if err == nil && !matches {
 		err = source.ErrMalformed

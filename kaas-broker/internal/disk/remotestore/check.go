@@ -55,7 +55,7 @@ func CheckURL(ctx context.Context, location string, other Opener) ([]Step, error
 // Check tests what tiered storage relies on, up to the first failure. It writes only below a new
 // prefix, and deletes what it wrote.
 func Check(ctx context.Context, store remote.Store) (passed []Step, err error) {
-	c := &check{store: remote.WithRetries(store), prefix: "kaas-check-" + rand.Text() + "/", sample: make([]byte, sampleBytes)}
+	c := &check{store: WithRetries(store), prefix: "kaas-check-" + rand.Text() + "/", sample: make([]byte, sampleBytes)}
 	_, _ = rand.Read(c.sample) // never fails
 	for _, step := range []struct {
 		name string

@@ -87,3 +87,21 @@ func TestCheckRetries(t *testing.T) {
 		}
 	})
 }
+
+func TestCheckSurvivesOneHungRequest(t *testing.T) {
+	for _, kind := range []remotetest.Kind{remotetest.Put, remotetest.Get, remotetest.List, remotetest.Delete} {
+		synctest.Test(t, func(t *testing.T) {
+			hung := false
+			store := remotetest.NewFault(remote.NewFS(vfs.NewMem(0)), func(ctx context.Context, op remotetest.Op) error {
+				if op.Kind == kind && !hung {
+					hung = true
+					<-ctx.Done()
+				}
+				return ctx.Err()
+			})
+			if _, err := remotestore.Check(t.Context(), store); err != nil {
+				t.Errorf("%s: %v", kind, err)
+			}
+		})
+	}
+}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remotestore"
-	"github.com/kaas-rs/kaas/kaas-storage/remote"
 )
 
 // WithRemote runs work with the store of tiered storage, if one is configured and the mode needs it.
@@ -20,7 +19,7 @@ func WithRemote(ctx context.Context, c *config.Config, mode RemoteMode, open rem
 	if err != nil {
 		return err
 	}
-	r.Store = remote.WithRetries(store)
+	r.Store = remotestore.WithRetries(store)
 	err = work(r)
 	if closer, is := store.(io.Closer); is {
 		err = errors.Join(err, closer.Close())

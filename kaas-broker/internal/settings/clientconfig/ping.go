@@ -21,8 +21,9 @@ func Ping(ctx context.Context, client *kgo.Client) error { return ping(ctx, clie
 
 func ping(ctx context.Context, client *kgo.Client, retriable func(error) bool) error {
 	err := client.Ping(ctx)
-	for range pingRetries {
-		if !retriable(err) || retry.Sleep(ctx, startBackoff) != nil {
+	for retries := range pingRetries {
+		// A third timeout would take the rest of a command's time.
+		if !retriable(err) || retries > 0 && isTimeout(err) || retry.Sleep(ctx, startBackoff) != nil {
 			break
 		}
 		if next := client.Ping(ctx); next == nil || ctx.Err() == nil {
@@ -36,6 +37,11 @@ func isTransient(err error) bool {
 	if lookup, is := errors.AsType[*net.DNSError](err); is {
 		return !lookup.IsNotFound
 	}
-	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
+	return isTimeout(err) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
 		errors.As(err, new(*kgo.ErrFirstReadEOF)) || errors.As(err, new(*os.SyscallError))
+}
+
+func isTimeout(err error) bool {
+	failure, is := errors.AsType[net.Error](err)
+	return is && failure.Timeout()
 }

@@ -20,6 +20,8 @@ const (
 	// Retries back off as with Java's sasl.login.retry.backoff.ms. They end sooner, so that commands
 	// report the endpoint's error instead of their own timeout.
 	tokenRetryBackoff, tokenRetryWindow = 100 * time.Millisecond, 3500 * time.Millisecond
+	// renewalTimeout allows a retry after a timeout, and ends before a mirror's request does.
+	renewalTimeout = 14 * time.Second
 )
 
 // tokenCache shares one token among the connections of a client. It is safe for concurrent use.
@@ -67,11 +69,14 @@ func (c *tokenCache) renew(ctx context.Context) (string, time.Duration, error) {
 	if time.Until(c.expires) >= minValidity || c.err != nil && time.Since(c.renewAt) < time.Minute {
 		return c.fetch(ctx)
 	}
+	ctx, cancel := context.WithTimeout(ctx, renewalTimeout)
+	defer cancel()
 	deadline := time.Now().Add(tokenRetryWindow)
 	for backoff := tokenRetryBackoff; ; backoff *= 2 {
 		token, lifetime, err := c.fetch(ctx)
 		failure, failed := errors.AsType[*TokenError](err)
-		if !failed || failure.Refused || time.Until(deadline) < backoff || retry.Sleep(ctx, backoff) != nil {
+		exhausted := backoff > tokenRetryBackoff && time.Until(deadline) < backoff
+		if !failed || failure.Refused || exhausted || retry.Sleep(ctx, backoff) != nil {
 			return token, lifetime, err
 		}
 	}

@@ -19,13 +19,15 @@ import (
 )
 
 func TestTokenRequestIsRetriedUnlessRefused(t *testing.T) {
-	const disconnect = 0
-	for status, want := range map[int]string{500: "token2", 503: "token2", 429: "token2", disconnect: "token2", 401: "status 401"} {
+	const disconnect, hang = 0, 1
+	for status, want := range map[int]string{500: "token2", 503: "token2", 429: "token2", disconnect: "token2", hang: "token2", 401: "status 401"} {
 		var requests atomic.Int32
 		withTokenEndpoint(t, func(w http.ResponseWriter, _ *http.Request) {
 			switch n := requests.Add(1); {
 			case n > 1:
 				fmt.Fprintf(w, `{"access_token":"token%d"}`, n)
+			case status == hang:
+				time.Sleep(time.Minute)
 			case status == disconnect:
 				panic(http.ErrAbortHandler)
 			default:
@@ -57,7 +59,7 @@ func serveMetadata(conn net.Conn) {
 }
 
 func TestConnectSurvivesOneTransientError(t *testing.T) {
-	for _, fault := range []string{"DNS", "disconnect"} {
+	for _, fault := range []string{"DNS", "disconnect", "dial timeout", "no response"} {
 		synctest.Test(t, func(t *testing.T) {
 			defer time.Sleep(time.Minute) // lets the client's goroutines end
 			began := time.Now()
@@ -66,6 +68,10 @@ func TestConnectSurvivesOneTransientError(t *testing.T) {
 				switch {
 				case time.Since(began) > 0:
 					go serveMetadata(server)
+				case fault == "dial timeout":
+					return nil, &net.OpError{Op: "dial", Err: context.DeadlineExceeded}
+				case fault == "no response":
+					go io.Copy(io.Discard, server)
 				case fault == "DNS":
 					return nil, &net.OpError{Op: "dial", Err: &net.DNSError{IsTemporary: true}}
 				default:
