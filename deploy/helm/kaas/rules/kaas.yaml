@@ -209,15 +209,15 @@ groups:
           runbook_url: docs/runbook.md#kaaspanic
       - alert: KaasGroupStuck
         # The lag must be half an hour old: records may just have arrived in a quiet topic. Many clients
-        # do not commit past the transaction markers at the end of a partition, one for each producer.
+        # do not commit past the transaction markers and aborted records at the end of a partition.
         expr: |-
           (
             kaas:group_lag:records offset 30m
             and kaas:group_offset:max == kaas:group_offset:max offset 30m
             and kaas:group_offset:max != kaas:group_offset:max offset 6h
-            unless kaas:group_lag:records offset 30m
-              <= on (job, namespace) group_left () clamp_max(sum by (job, namespace) (kaas_transactional_ids), 10)
-          ) > 1
+            unless kaas:group_offset:max >= on (job, namespace, topic, partition) group_left ()
+              min by (job, namespace, topic, partition) (min_over_time(kaas_partition_record_end[30m]))
+          ) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -231,6 +231,8 @@ groups:
             min by (job, namespace, topic, partition) (min_over_time(kaas_partition_log_start[3m]))
             - on (job, namespace, topic, partition) group_right () (kaas:group_offset:max >= 0)
             and on (job, namespace, group) (kaas_group_active or kaas:group_offset:max != kaas:group_offset:max offset 6h)
+            unless kaas:group_offset:max >= on (job, namespace, topic, partition) group_left ()
+              max by (job, namespace, topic, partition) (kaas_partition_record_end)
           ) > 1
         for: 1m
         labels: {severity: warning}

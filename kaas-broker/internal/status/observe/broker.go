@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/status/recordend"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
@@ -55,6 +56,8 @@ type Broker struct {
 
 	// Scraped is when the gauges were last read, by a scrape or for a push.
 	Scraped atomic.Pointer[time.Time]
+
+	recordEnds recordend.Tracker
 
 	grace   gracePeriods
 	sampled atomic.Pointer[findings] // see Sample

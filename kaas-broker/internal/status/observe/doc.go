@@ -3,7 +3,7 @@
 //
 // It reads memory only, and takes no lock that is held during a file operation. A file server that
 // hangs must not block the metrics when they are needed most. Only [Broker.Sample] uses the
-// network.
+// network and the volumes.
 //
 // Most tests of this package need a whole broker. Run them in kaas-broker:
 //

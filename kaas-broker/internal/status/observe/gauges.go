@@ -24,7 +24,7 @@ type Gauges struct {
 	volumeUnsafe, moves, moveLeft, calls                 metric.Int64Observable
 	controllerChanges, damaged, revocations, problems    metric.Int64Observable
 	remoteSize, copyLag, copyAge, remoteOwner            metric.Int64Observable
-	logStart, highWatermark, size                        metric.Int64Observable
+	logStart, highWatermark, recordEnd, size             metric.Int64Observable
 	records, received, sent, decoded, reencoded          metric.Int64Observable
 	activeGroup                                          metric.Int64Observable
 	groups, groupOffset, omittedOffsets, transactions    metric.Int64Observable
@@ -99,6 +99,7 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		{&g.remoteOwner, "kaas.storage.remote.owner", "", "1 while this broker may change the remote store. Reported while it leads a tiered partition."},
 		{&g.logStart, "kaas.partition.log_start", "{offset}", "Log start offset of each partition that this broker leads."},
 		{&g.highWatermark, "kaas.partition.high_watermark", "{offset}", "High watermark of each partition that this broker leads."},
+		{&g.recordEnd, "kaas.partition.record_end", "{offset}", "Offset after the last committed record of each quiet partition that ends with transaction markers or aborted records."},
 		{&g.size, "kaas.partition.size", "By", "Local size of each partition that this broker leads."},
 		{&g.snapshots, "kaas.snapshots", "{snapshot}", "Snapshots of the cluster. Reported by the active controller."},
 		{&g.lastBackup, "kaas.backup.last.timestamp", "s", "Unix time of the newest snapshot that was deleted with --backed-up. Reported by the active controller."},
@@ -228,6 +229,9 @@ func (g *Gauges) observeLogs(o metric.Observer) {
 		o.ObserveInt64(g.logStart, bounds.LogStart, of)
 		o.ObserveInt64(g.highWatermark, bounds.HighWatermark, of)
 		o.ObserveInt64(g.size, led.Partition.Size(), of)
+		if end, known := g.broker.recordEnds.End(led.Partition); known {
+			o.ObserveInt64(g.recordEnd, end, of)
+		}
 	}
 }
 

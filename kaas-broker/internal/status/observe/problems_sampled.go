@@ -2,9 +2,11 @@ package observe
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -20,6 +22,9 @@ const (
 // Sample looks for the problems that need a busy lock or a listing, until ctx ends.
 // FindProblems lists the last result, so /healthz waits for none of these.
 func (b *Broker) Sample(ctx context.Context) {
+	var tracking sync.WaitGroup
+	defer tracking.Wait()
+	tracking.Go(func() { b.recordEnds.Run(ctx, b.monitoredPartitions) })
 	s := sampler{Broker: b, listing: make(chan struct{}, 1)}
 	for retry.Sleep(ctx, sampleInterval) == nil {
 		f := append(b.laggingUploads(), b.coordinatorProblems()...)
@@ -29,6 +34,16 @@ func (b *Broker) Sample(ctx context.Context) {
 		b.sampled.Store(&f)
 		s.sampleSnapshots(ctx)
 	}
+}
+
+// monitoredPartitions is empty until the metrics are read for the first time.
+func (b *Broker) monitoredPartitions() (all []*storage.Partition) {
+	if b.Scraped.Load() != nil {
+		for _, led := range b.Partitions.Leading() {
+			all = append(all, led.Partition)
+		}
+	}
+	return all
 }
 
 type sampler struct {

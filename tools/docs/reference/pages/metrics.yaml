@@ -155,6 +155,10 @@
       attributes: [topic, partition]
       advice: >-
         See [Consumer lag](#consumer-lag).
+    - name: kaas.partition.record_end
+      attributes: [topic, partition]
+      advice: >-
+        A group at or above it has read every record, whatever its lag.
     - name: kaas.partition.log_start
       attributes: [topic, partition]
       advice: >-

@@ -6,20 +6,29 @@ tests:
   - interval: 1m
     input_series:
       - {series: 'kaas_controller{job="kaas", namespace="kafka"}', values: '1x480'}
-      - {series: 'kaas_transactional_ids{job="kaas", namespace="kafka", pod="kaas-0"}', values: '2x480'}
-      - {series: 'kaas_transactional_ids{job="kaas", namespace="kafka", pod="kaas-1"}', values: '1x480'}
+      # The last transaction was aborted, and retention deletes it later.
+      - {series: 'kaas_partition_high_watermark{job="kaas", namespace="kafka", topic="aborted", partition="0"}', values: '1+10x400 4500x80'}
+      - {series: 'kaas_partition_log_start{job="kaas", namespace="kafka", topic="aborted", partition="0"}', values: '0x450 4500x30'}
+      - {series: 'kaas_group_offset{job="kaas", namespace="kafka", group="aborted", topic="aborted", partition="0"}', values: '0+10x400 4000x80'}
+      - {series: 'kaas_partition_record_end{job="kaas", namespace="kafka", topic="aborted", partition="0"}', values: '_x402 4000x79'}
       # Three producers have gone quiet, and the group has not committed past their last markers.
       - {series: 'kaas_partition_high_watermark{job="kaas", namespace="kafka", topic="markers", partition="0"}', values: '3+10x400 4003x80'}
       - {series: 'kaas_group_offset{job="kaas", namespace="kafka", group="markers", topic="markers", partition="0"}', values: '0+10x400 4000x80'}
+      - {series: 'kaas_partition_record_end{job="kaas", namespace="kafka", topic="markers", partition="0"}', values: '_x402 4000x79'}
       # A mirrored topic has markers without transactional ids.
       - {series: 'kaas_partition_high_watermark{job="kaas", namespace="copy", topic="mirrored", partition="0"}', values: '1+10x400 4001x80'}
       - {series: 'kaas_group_offset{job="kaas", namespace="copy", group="mirrored", topic="mirrored", partition="0"}', values: '0+10x400 4000x80'}
+      - {series: 'kaas_partition_record_end{job="kaas", namespace="copy", topic="mirrored", partition="0"}', values: '_x402 4000x79'}
       # After a quiet hour, a transaction stays open for 14 minutes.
+      - {series: 'kaas_partition_record_end{job="kaas", namespace="kafka", topic="burst", partition="0"}', values: '_x402 4000x59 stale'}
       - {series: 'kaas_partition_high_watermark{job="kaas", namespace="kafka", topic="burst", partition="0"}', values: '2+10x400 4002x60 5000x20'}
       - {series: 'kaas_group_offset{job="kaas", namespace="kafka", group="burst", topic="burst", partition="0"}', values: '0+10x400 4000x74 4999x6'}
       - {series: 'kaas_partition_high_watermark{job="kaas", namespace="kafka", topic="busy", partition="0"}', values: '9000+9000x480'}
       - {series: 'kaas_group_offset{job="kaas", namespace="kafka", group="busy", topic="busy", partition="0"}', values: '0+8000x480'}
-      # These two are stuck on quiet topics.
+      # These three are stuck on quiet topics.
+      - {series: 'kaas_partition_high_watermark{job="kaas", namespace="kafka", topic="one", partition="0"}', values: '1+10x400 4001x80'}
+      - {series: 'kaas_group_offset{job="kaas", namespace="kafka", group="one", topic="one", partition="0"}', values: '0+10x400 4000x80'}
+      - {series: 'kaas_partition_record_end{job="kaas", namespace="kafka", topic="four", partition="0"}', values: '_x402 4001x79'}
       - {series: 'kaas_partition_high_watermark{job="kaas", namespace="kafka", topic="four", partition="0"}', values: '4+10x400 4004x80'}
       - {series: 'kaas_group_offset{job="kaas", namespace="kafka", group="four", topic="four", partition="0"}', values: '0+10x400 4000x80'}
       - {series: 'kaas_partition_high_watermark{job="kaas", namespace="copy", topic="two", partition="0"}', values: '2+10x400 4002x80'}
@@ -30,3 +39,4 @@ tests:
         exp_samples:
           - {labels: '{alertname="KaasGroupStuck", group="four"}', value: 1}
           - {labels: '{alertname="KaasGroupStuck", group="two"}', value: 1}
+          - {labels: '{alertname="KaasGroupStuck", group="one"}', value: 1}
