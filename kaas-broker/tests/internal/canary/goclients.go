@@ -20,7 +20,10 @@ func (a *Application) sendEach(ctx context.Context, send func(partition int32, v
 		for partition := range int32(a.partitions) {
 			send(partition, value)
 		}
-		<-tick.C
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+		}
 	}
 }
 
