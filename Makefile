@@ -184,7 +184,8 @@ suite-portable: ## The storage backend of macOS, also on Linux; TIER=nightly add
 
 # These tests often wait for timeouts, so more packages run than there are cores. upgrade waits
 # longest, and starts first.
-suite-clients: client-suites build ## Real Kafka clients against bin/kaas
+suite-clients: client-suites $(if $(WHOLE),canary-clients) build ## Real Kafka clients against bin/kaas
+	$(if $(WHOLE),@scripts/dependencies.sh qemu-aarch64=qemu-user && scripts/promtool.sh $(CACHE)/bin prometheus)
 	cd kaas-broker/tests && KAAS_BIN=$${KAAS_BIN:-$(ROOT)/bin/kaas} KAAS_REQUIRE_CLIENTS=1 GOWORK=auto ../../$(TIMED) clients \
 		go test -count 1 -p $$(($$(getconf _NPROCESSORS_ONLN) + $(if $(WHOLE),1,2))) -timeout $(if $(WHOLE),4h,30m) $(CLIENTS) ./upgrade ./...
 
