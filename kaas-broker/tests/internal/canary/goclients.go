@@ -55,7 +55,7 @@ func (a *Application) runSarama(ctx context.Context, brokers []string) error {
 		}
 	})
 	running.Go(func() {
-		for ; ctx.Err() == nil; time.Sleep(a.interval) {
+		for ; ctx.Err() == nil; time.Sleep(Interval) {
 			if err := group.Consume(ctx, a.topics, saramaHandler{a}); err != nil {
 				a.fail(err)
 			}
@@ -92,7 +92,8 @@ func (a *Application) runKafkaGo(ctx context.Context, brokers []string) error {
 	}
 	writer := &kafka.Writer{
 		Addr: kafka.TCP(brokers...), Topic: a.Topic, RequiredAcks: kafka.RequireAll, BatchTimeout: 5 * time.Millisecond, Async: true,
-		Balancer: kafka.BalancerFunc(func(m kafka.Message, _ ...int) int { return m.Partition }),
+		Transport: &kafka.Transport{}, // the default one shares its cached metadata with other writers
+		Balancer:  kafka.BalancerFunc(func(m kafka.Message, _ ...int) int { return m.Partition }),
 		Completion: func(messages []kafka.Message, err error) {
 			for _, m := range messages {
 				report("acked", m, err)
