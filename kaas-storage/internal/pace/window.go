@@ -48,6 +48,7 @@ type Commit struct {
 
 	order          int64
 	counts         bool
+	began          time.Time // its admission
 	admitted       chan struct{}
 	hung, watchdog *time.Timer
 }
@@ -86,10 +87,20 @@ func (w *Window) Leave(c *Commit, stored bool) {
 	}
 	if stored {
 		w.countTimeLocked()
-		w.bytes, w.completed = w.bytes+float64(c.Bytes), time.Now()
+		w.bytes, w.completed = w.bytes+float64(c.Bytes)+w.headroomLocked(c), time.Now()
 		w.rate.Store(max(int64(w.bytes/w.seconds), 1))
 	}
 	w.releaseLocked(c)
+}
+
+// headroomLocked credits a fast commit with further bytes while others wait, so that the limit can
+// double with each round trip. The measured rate alone would hold a burst back for seconds.
+func (w *Window) headroomLocked(c *Commit) float64 {
+	if len(w.waiting) == 0 || w.paused || w.holds > 0 {
+		return 0
+	}
+	spare := min(max(float64(c.Queue)/float64(max(time.Since(c.began), 1))-1, 0), 1)
+	return spare * float64(c.Bytes) * w.seconds / c.Queue.Seconds()
 }
 
 // Pause stops or resumes the admission of commits that are not urgent.
@@ -132,7 +143,7 @@ func (w *Window) admitLocked() {
 		w.countTimeLocked()
 		w.served += c.Bytes / int64(len(w.waiting))
 		w.waiting = slices.Delete(w.waiting, next, next+1)
-		w.inFlight, c.counts = w.inFlight+c.Bytes, true
+		w.inFlight, c.counts, c.began = w.inFlight+c.Bytes, true, time.Now()
 		c.hung = time.AfterFunc(hungAfter, func() {
 			w.mu.Lock()
 			defer w.mu.Unlock()
