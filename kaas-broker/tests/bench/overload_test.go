@@ -3,8 +3,6 @@ package main
 import (
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -12,9 +10,6 @@ import (
 )
 
 func TestPerformancePageOfOverloads(t *testing.T) {
-	if _, err := os.Stat(filepath.Join(docsDir, "benchmarks", "overload.json")); err != nil {
-		t.Skip("publish.sh overload has not run:", err)
-	}
 	var run filerReport
 	readRun(t, "overload.json", &run)
 	page := newTable("workload", "server", "MB/s", "s", "MB moved", "producers' share", "fences, elections, standbys", "small producer's p99, s")

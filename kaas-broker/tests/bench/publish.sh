@@ -23,7 +23,7 @@ for part; do
   case $part in
   backlog) measure bench 3 -backlog ;;
   compressed) measure bench 3 "-contestants kaas,kafka-cache -works compressed" ;;
-  failover) measure bench-filer 1 "-half-kafka -contestants kaas,kafka-cache -works crash-idle,crash-controller-idle,crash-frozen" ;;
+  failover) measure bench-filer 1 "-contestants kaas -works crash-idle,crash-controller-idle,crash-frozen" ;;
   failover-busy) measure bench-filer 1 "-busy -half-kafka -contestants kaas,kafka-cache -works $events" ;;
   failover-clients)
     make canary-clients
@@ -37,7 +37,7 @@ for part; do
   local-disk) measure bench 3 "-works '$works|changes of'" ;;
   mirror) measure bench 1 -mirror ;;
   old) measure bench-filer 1 "-clients franz-go -contestants kaas,kaas-young,kaas-10x,kafka-cache -works crash,restart" ;;
-  overload) measure bench-filer 1 "-clients franz-go -contestants kaas -works compaction-100,kill-short,kill-long,flood,flood-java" ;;
+  overload) measure bench-filer 1 "-clients franz-go -contestants kaas -works flood,flood-java" ;;
   replicated) measure bench-filer 1 "-duration 4s -contestants kaas,kafka-cache -works $replicated" ;;
   restarts) make bench-cluster BENCH="-works restarts" ;; # no longer on the page
   sessions) measure bench 3 "-contestants kaas,kafka-cache -works 'fetch session'" ;;
