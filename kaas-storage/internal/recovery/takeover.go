@@ -178,8 +178,7 @@ func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 		defer t.progress.Step()
 		return t.Tail.append(dir, run)
 	})
-	walk.turn = t.copyTurn(ctx, &o)
-	t.Tail.turn = walk.turn
+	walk.turn, t.Tail.turn = t.copyTurn(ctx, &o), t.copyTurn(ctx, &o)
 	if err := walk.segments(); err != nil {
 		return err
 	}
