@@ -62,7 +62,7 @@ type Gate struct {
 	alone  time.Duration // of the last read that ran within minWindow
 
 	large     int           // calls in flight that are not small
-	slowest   time.Duration // of the last few of them
+	slowest   time.Duration // of the last few of them, capped because a hang is no queue
 	lastLarge time.Time     // when one returned
 
 	yielded  int64   // bytes by which the window is below maxWindow
@@ -117,7 +117,7 @@ func (g *Gate) Run(canceled <-chan struct{}, priority Priority, bytes int64, tra
 	g.stallTimeout, g.lastReturn = max(g.stallTimeout*7/8, 2*time.Since(began)), time.Now()
 	g.calls, g.used = g.calls-1, true
 	if !c.small {
-		g.large, g.slowest, g.lastLarge = g.large-1, max(g.slowest*7/8, time.Since(began)), time.Now()
+		g.large, g.slowest, g.lastLarge = g.large-1, max(g.slowest*7/8, min(time.Since(began), time.Second)), time.Now()
 	}
 	if c.stalls == g.stalls {
 		g.inFlight -= c.cost

@@ -22,3 +22,14 @@ func TestQueueTimeAllowsForTheKernelsReadAhead(t *testing.T) {
 		}
 	})
 }
+
+func TestQueueTimeForgetsAHang(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var g Gate
+		g.Do(Ahead, 256<<10, func() { time.Sleep(time.Minute) })
+		time.Sleep(time.Second)
+		if queue := g.QueueTime(); queue != 0 {
+			t.Errorf("the queue is still estimated at %v", queue)
+		}
+	})
+}
