@@ -4,8 +4,8 @@ go 1.26.0
 
 require (
 	github.com/google/uuid v1.6.0
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270102222013-ac7526e287f2
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270102222013-ac7526e287f2
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270103030705-321f383579ad
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270103030705-321f383579ad
 	github.com/rs/zerolog v1.35.1
 )
 
