@@ -41,13 +41,14 @@ type HeartbeatResult struct {
 	Statuses              []Status
 	Assignment            *Assignment // nil: unchanged
 	EndpointEpoch         int32
-	Endpoints             []EndpointPartitions // one for each member with an endpoint; nil: unchanged
+	Endpoints             []EndpointPartitions // one for each endpoint; nil: unchanged
 	// MissingTopics are the internal topics that the caller should create, with their partition
 	// counts. They come with the status MissingInternalTopics.
 	MissingTopics []InternalTopic
 }
 
-// EndpointPartitions lists the input partitions of one member's tasks.
+// EndpointPartitions lists the input partitions of the tasks of all members with one endpoint.
+// Active includes the tasks that they are about to get, and that are assigned to no other member.
 type EndpointPartitions struct {
 	Endpoint        Endpoint
 	Active, Standby []TopicPartitions

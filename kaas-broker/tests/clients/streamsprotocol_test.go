@@ -112,16 +112,10 @@ type joinedCount struct {
 	version string
 }
 
-const streamsTimeout = 3 * time.Minute
-
-// threads is 1 for Kafka Streams 4.3.1, whose interactive queries know only one thread of each
-// host.
-func (a *joinedCount) threads() int {
-	if a.version == java43 {
-		return 1
-	}
-	return 2
-}
+const (
+	streamsTimeout = 3 * time.Minute
+	streamThreads  = 2
+)
 
 func newJoinedCount(t *testing.T, broker mortal, version string) *joinedCount {
 	a := &joinedCount{newWordCount(t, broker), version}
@@ -148,7 +142,7 @@ func (a *joinedCount) launch(protocol string, port int) *instance {
 	arguments := []string{
 		"joined-count", "input=" + a.topic, "output=" + a.output(), "application.id=" + a.topic, "state.dir=" + a.t.TempDir(),
 		"bootstrap.servers=" + a.broker.Bootstrap(), "group.protocol=" + protocol, fmt.Sprint("application.server=localhost:", port),
-		fmt.Sprint("num.stream.threads=", a.threads()), "processing.guarantee=exactly_once_v2", "producer.transaction.timeout.ms=30000",
+		fmt.Sprint("num.stream.threads=", streamThreads), "processing.guarantee=exactly_once_v2", "producer.transaction.timeout.ms=30000",
 		"reconnect.backoff.max.ms=200",
 	}
 	if protocol == "classic" {
@@ -201,7 +195,7 @@ func (a *joinedCount) awaitTasks(processes int) (tasks string) {
 			a.t.Fatal(err)
 		}
 		active, standby := members.Tasks()
-		if state != "Stable" || len(members) != processes*a.threads() || active != 2*streamsPartitions || standby != (processes-1)*streamsPartitions {
+		if state != "Stable" || len(members) != processes*streamThreads || active != 2*streamsPartitions || standby != (processes-1)*streamsPartitions {
 			return cmp.Or(err, fmt.Errorf("the group is %s: %v", state, members))
 		}
 		tasks = members.String()

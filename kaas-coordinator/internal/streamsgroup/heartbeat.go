@@ -44,11 +44,11 @@ func (m *Machine) Heartbeat(env Env, r *Request) (streams.HeartbeatResult, error
 	if r.joins() || changed || (owned != nil && !owned.equalRoles(after.Assigned)) {
 		result.Assignment = new(m.layout.assignment(after.Assigned))
 	}
-	if !equalOptional(before.Endpoint, after.Endpoint) || (changed && after.Endpoint != nil) {
-		m.header.EndpointEpoch++
-	}
-	if result.EndpointEpoch = m.header.EndpointEpoch; result.EndpointEpoch != r.EndpointEpoch {
-		result.Endpoints = m.endpoints()
+	m.advanceEndpoints()
+	if result.EndpointEpoch = r.EndpointEpoch; r.EndpointEpoch != m.header.EndpointEpoch {
+		if result.Endpoints = m.endpoints(); result.Endpoints != nil {
+			result.EndpointEpoch = m.header.EndpointEpoch
+		}
 	}
 	return result, nil
 }

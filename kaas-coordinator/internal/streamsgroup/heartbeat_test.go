@@ -209,15 +209,6 @@ func TestCommitOfAnOlderEpoch(t *testing.T) {
 	wants(t, commit(c[0].epoch+1, "repartition", moved), consumer.ErrStaleEpoch)
 }
 
-func TestEndpointsAreSentWhenTheyChange(t *testing.T) {
-	r, a := newRig(t, 2), &client{id: "a", endpoint: &streams.Endpoint{Host: "h", Port: 1}}
-	equal(t, r.beat(a).Endpoints, "[{{h 1} [{in [0 1]} {small [0]} {repartition [0 1]}] []}]")
-	r.failover()
-	equal(t, r.beat(a).Endpoints == nil, true)
-	r.setTopics(1, "in", "repartition", "changelog")
-	equal(t, r.beat(a).Endpoints, "[{{h 1} [{in [0]} {small [0]} {repartition [0]}] []}]")
-}
-
 func TestLargeGroupSettlesAndThenWritesNothing(t *testing.T) {
 	r, c := newRig(t, 500), clientsOf(100)
 	r.env.Settings.Standbys = 1

@@ -19,6 +19,7 @@ func (m *Machine) leave(env Env, r *Request) error {
 	} else {
 		m.remove(env, leaving.id, "left")
 	}
+	m.advanceEndpoints()
 	return nil
 }
 
@@ -45,6 +46,7 @@ func (m *Machine) Evict(env Env, topic string) {
 			}
 		}
 	}
+	m.advanceEndpoints()
 }
 
 // remove ends a membership. The next heartbeat of another member computes the new target.

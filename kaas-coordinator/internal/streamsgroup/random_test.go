@@ -129,6 +129,7 @@ func (s *simulation) heartbeat(c *client, lost bool) {
 	default:
 		must(s.t, err)
 		c.receive(result)
+		s.checkEndpoints(c, result)
 	}
 	// No catalog has counts that disagree.
 	if slices.ContainsFunc(result.Statuses, func(s streams.Status) bool { return s.Code == streams.IncorrectlyPartitionedTopics }) {

@@ -175,6 +175,7 @@ type client struct {
 	endpoint      *streams.Endpoint
 	epoch         int32
 	endpointEpoch int32
+	endpoints     []streams.EndpointPartitions
 	running       streams.Assignment
 	next          *streams.Assignment // what it has yet to take
 	reported      bool
@@ -193,6 +194,9 @@ func (c *client) heartbeat() streams.Heartbeat {
 
 func (c *client) receive(result streams.HeartbeatResult) {
 	c.epoch, c.endpointEpoch, c.next, c.reported = result.Epoch, result.EndpointEpoch, cmp.Or(result.Assignment, c.next), true
+	if result.Endpoints != nil {
+		c.endpoints = result.Endpoints
+	}
 }
 
 func (c *client) take() {

@@ -30,6 +30,7 @@ func (m *Machine) Expire(env Env) {
 	} else if !m.delayedUntil.IsZero() && m.Size() > 0 {
 		m.assign(env)
 	}
+	m.advanceEndpoints()
 }
 
 // ShortenSessions takes elapsed off the sessions, but moves none to before earliest.
