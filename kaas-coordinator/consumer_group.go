@@ -37,10 +37,9 @@ func (l *leadership) restoreConsumers(id string, stored *consumergroup.Stored) *
 }
 
 // finish is endEvent, unless the event has left only classic members.
-func (g *consumerGroup) finish(env consumergroup.Env, refusal error, others ...slot.Record) (appended bool, err error) {
+func (g *consumerGroup) finish(env consumergroup.Env, refusal error, others ...slot.Record) error {
 	if refusal == nil && g.machine.WantsDowngrade() {
-		err = g.downgrade(env)
-		return err == nil, err
+		return g.downgrade(env)
 	}
 	return g.endEvent(refusal, others...)
 }
@@ -50,14 +49,13 @@ func (g *consumerGroup) enabled() bool { return g.led.consumers.enabled() }
 func (g *consumerGroup) expireMembers() error {
 	env := g.led.env(g.id)
 	g.machine.Expire(env)
-	_, err := g.finish(env, nil)
-	return err
+	return g.finish(env, nil)
 }
 
 func (g *consumerGroup) topicsDeleted(ids []uuid.UUID) {
 	env := g.led.env(g.id)
 	g.machine.TopicsDeleted(env, ids)
-	_, _ = g.finish(env, nil) // the next heartbeat removes the topics, or reports the error
+	_ = g.finish(env, nil) // the next heartbeat removes the topics, or reports the error
 }
 
 func (g *consumerGroup) groupType() group.Type { return group.Consumer }
@@ -70,7 +68,7 @@ func (g *consumerGroup) join(r group.JoinRequest) pending[group.JoinResult] {
 	env := g.led.env(g.id)
 	r.NewMemberID = newMemberID()
 	result, err := g.machine.Join(env, r)
-	if _, err = g.finish(env, err); errors.Is(err, group.ErrMemberIDRequired) {
+	if err = g.finish(env, err); errors.Is(err, group.ErrMemberIDRequired) {
 		result.Err, result.Generation = err, -1
 	} else if err != nil {
 		result = group.JoinResult{Err: err, Generation: -1}
@@ -89,7 +87,7 @@ func (g *consumerGroup) sync(r group.SyncRequest) pending[group.SyncResult] {
 func (g *consumerGroup) heartbeat(who group.Identity) error {
 	env := g.led.env(g.id)
 	rejoin, err := g.machine.ClassicHeartbeat(env, who)
-	if _, err := g.finish(env, err); err != nil {
+	if err := g.finish(env, err); err != nil {
 		return err
 	}
 	g.confirmTopics(env.Now)
@@ -102,7 +100,7 @@ func (g *consumerGroup) heartbeat(who group.Identity) error {
 func (g *consumerGroup) leave(members []group.LeaveRequest) []error {
 	env := g.led.env(g.id)
 	results := g.machine.Leave(env, members)
-	if _, err := g.finish(env, nil); err != nil {
+	if err := g.finish(env, nil); err != nil {
 		for i := range results {
 			results[i] = cmp.Or(results[i], err)
 		}

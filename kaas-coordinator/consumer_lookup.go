@@ -56,7 +56,7 @@ func (g *consumerGroup) resolveRegex(began consumergroup.Env, memberID string, p
 		env := g.led.env(g.id)
 		rest := lookupRest * env.Now.Sub(began.Now)
 		if err == nil {
-			_, err = g.finish(env, g.machine.Resolved(env, resolution))
+			err = g.finish(env, g.machine.Resolved(env, resolution))
 		}
 		if err == nil {
 			return rest

@@ -3,7 +3,6 @@ package coordinator
 import (
 	"context"
 	"encoding/base64"
-	"time"
 
 	"github.com/google/uuid"
 
@@ -20,7 +19,7 @@ import (
 // group that cannot be converted), those of package consumer, group.ErrUnknownMember,
 // group.ErrFencedInstance, group.ErrGroupMaxSize, group.ErrNotAvailable, and ctx's.
 func (c *Coordinator) ConsumerHeartbeat(ctx context.Context, id string, h consumer.Heartbeat) (consumer.HeartbeatResult, error) {
-	id, arrived := normal(id), time.Now()
+	id = normal(id)
 	r, err := consumergroup.Prepare(id, h, c.consumers.config)
 	if err != nil {
 		return consumer.HeartbeatResult{}, err
@@ -28,39 +27,28 @@ func (c *Coordinator) ConsumerHeartbeat(ctx context.Context, id string, h consum
 	if r.MemberID == "" && r.Epoch == consumer.JoinEpoch {
 		r.MemberID = newMemberID()
 	}
-	led, err := c.enterUnlessStalled(id)
-	if err != nil {
-		return consumer.HeartbeatResult{}, err
-	}
-	result, appended, refusal := led.consumerHeartbeat(id, &r)
-	answer := committed{refusal: refusal, rests: led.Barrier(), appended: appended}
-	led.Unlock()
-	if refusal == nil && result.Assignment == nil {
-		arrived = arrived.Add(-heartbeatGrace)
-	}
-	if _, err := c.settleInTime(ctx, led, answer, arrived); err != nil {
-		return consumer.HeartbeatResult{}, err
-	}
-	return result, nil
+	return runHeartbeat(ctx, c, id, func(led *leadership) (consumer.HeartbeatResult, bool, error) {
+		result, err := led.consumerHeartbeat(id, &r)
+		return result, result.Assignment != nil, err
+	})
 }
 
 // consumerHeartbeat needs the lock.
-func (l *leadership) consumerHeartbeat(id string, r *consumergroup.Request) (result consumer.HeartbeatResult, appended bool, err error) {
+func (l *leadership) consumerHeartbeat(id string, r *consumergroup.Request) (result consumer.HeartbeatResult, err error) {
 	if !l.consumers.enabled() {
-		return result, false, ErrFeatureDisabled
+		return result, ErrFeatureDisabled
 	}
 	if l.holdsHeartbeat(id, r.MemberID, r.Epoch) {
-		return result, false, errHeld
+		return result, errHeld
 	}
 	env := l.env(id)
 	g := l.consumerGroup(id)
 	switch {
 	case g != nil:
 		result, err = g.machine.Heartbeat(env, r)
-		appended, err = g.finish(env, err)
+		err = g.finish(env, err)
 	case r.Epoch == consumer.JoinEpoch && (l.groups[id] == nil || l.groups[id].groupType() == group.Classic):
 		g, result, err = l.createConsumers(env, id, r)
-		appended = err == nil
 	case l.groups[id] == nil && r.Epoch > 0:
 		err = consumergroup.Refuse(ErrGroupNotFound, "Consumer group %s not found.", id)
 	default:
@@ -70,7 +58,7 @@ func (l *leadership) consumerHeartbeat(id string, r *consumergroup.Request) (res
 		g.resolveRegex(env, r.MemberID, r.Principal)
 		g.confirmTopics(env.Now)
 	}
-	return result, appended, err
+	return result, err
 }
 
 // DescribeConsumers is a ConsumerGroupDescribe request for one group.
@@ -78,23 +66,12 @@ func (l *leadership) consumerHeartbeat(id string, r *consumergroup.Request) (res
 // Errors: ErrInvalidGroupID, ErrLoading, ErrNotCoordinator, ErrGroupNotFound (also for a classic
 // group), and ctx's.
 func (c *Coordinator) DescribeConsumers(ctx context.Context, id string) (consumer.Description, error) {
-	id, err := groupID(id)
-	if err != nil {
-		return consumer.Description{}, err
-	}
-	var d consumer.Description
-	var refusal error
-	err = c.settled(ctx, id, time.Now(), func(led *leadership) {
+	return inGroupSlot(ctx, c, id, func(led *leadership, id string) (consumer.Description, error) {
 		if g := led.consumerGroup(id); g != nil {
-			d = g.machine.Describe(c.consumers.config.Topics())
-		} else {
-			refusal = led.notConsumerGroup(id)
+			return g.machine.Describe(c.consumers.config.Topics()), nil
 		}
+		return consumer.Description{}, led.notConsumerGroup(id)
 	})
-	if err != nil {
-		return consumer.Description{}, err
-	}
-	return d, refusal
 }
 
 func (l *leadership) notConsumerGroup(id string) error {

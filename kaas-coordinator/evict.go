@@ -65,7 +65,7 @@ func (g *consumerGroup) evict(topic string) {
 
 func (g *streamsGroup) evict(topic string) {
 	g.machine.Evict(g.led.streamsEnv(g.id), topic)
-	if _, err := g.endEvent(nil); err != nil && !isGone(err) {
+	if err := g.endEvent(nil); err != nil && !isGone(err) {
 		g.led.log.Warn().Err(err).Str("group", g.id).Str("topic", topic).Msg("members could not be evicted")
 	}
 }

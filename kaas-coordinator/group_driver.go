@@ -66,13 +66,13 @@ type groupDriver struct {
 // The batch is atomic, and replaying it again changes nothing. Only the slot's owner appends, and a
 // replaced owner's append never becomes durable. A member id or group id may be used again: removal
 // leaves no key behind.
-func (g *groupDriver) endEvent(refusal error, others ...slot.Record) (appended bool, err error) {
+func (g *groupDriver) endEvent(refusal error, others ...slot.Record) (err error) {
 	if err = refusal; err == nil {
-		appended, err = g.store(others)
+		err = g.store(others)
 	}
 	if err != nil {
 		g.events.Rollback()
-		return false, err
+		return err
 	}
 	if reason := g.events.Reason(); reason != "" {
 		g.led.log.Info().Str("group", g.id).Int32("epoch", g.events.Epoch()).Int("members", g.size()).Str("reason", reason).
@@ -80,21 +80,21 @@ func (g *groupDriver) endEvent(refusal error, others ...slot.Record) (appended b
 	}
 	g.events.Commit()
 	g.track()
-	return appended, nil
+	return nil
 }
 
-func (g *groupDriver) store(others []slot.Record) (appended bool, err error) {
+func (g *groupDriver) store(others []slot.Record) error {
 	if g.events.HasGrown() && !g.led.config.Room.Has(g.events.LargeBytes()-g.counted) {
-		return false, consumergroup.Refuse(group.ErrNotAvailable, "The coordinator has no memory left for large subscriptions.")
+		return consumergroup.Refuse(group.ErrNotAvailable, "The coordinator has no memory left for large subscriptions.")
 	}
 	records, err := g.events.Changes()
 	if err != nil || len(records) == 0 {
-		return false, err
+		return err
 	}
 	if _, err := g.led.slot.Append(append(others, records...)...); err != nil {
-		return false, appendError(err)
+		return appendError(err)
 	}
-	return true, nil
+	return nil
 }
 
 // track brings the memory budget and the timer up to date with the machine.

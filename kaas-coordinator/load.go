@@ -1,9 +1,10 @@
 package coordinator
 
 import (
-	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
@@ -23,6 +24,7 @@ func (c *Coordinator) load(ctx context.Context, p *storage.Partition) (*leadersh
 		totals: &led.offsets, offsets: make(map[string]*offset.Offsets), groups: make(map[string]group.Snapshot),
 		transactions: make(map[string]*transaction), marks: make(map[int64]txn.Mark),
 		consumers: make(map[string]*consumergroup.Stored), shares: make(map[string]*replayedShares),
+		streams: make(map[string]*streamsgroup.Stored),
 	}
 	opened, err := slot.Open(ctx, p, loaded.apply, slot.Options{Logger: c.log, Tripwires: c.options.Tripwires, Owner: slotOwner{led}})
 	if err != nil {
@@ -47,12 +49,12 @@ func (c *Coordinator) restore(led *leadership, loaded *replayed) error {
 	if err := c.dropAfterLoss(led.slot, loaded); err != nil {
 		return err
 	}
-	for id := range loaded.consumers {
-		if err := loaded.checkConsumers(id); err != nil {
+	for _, id := range slices.AppendSeq(slices.Collect(maps.Keys(loaded.consumers)), maps.Keys(loaded.streams)) {
+		if err := loaded.checkGroup(id); err != nil {
 			return err
 		}
 	}
-	if err := cmp.Or(loaded.checkShares(), loaded.checkStreams()); err != nil {
+	if err := loaded.checkShares(); err != nil {
 		return err
 	}
 	led.fill(*loaded, c.options.Clock.Now())
@@ -108,32 +110,42 @@ func (r *replayed) apply(record slot.Record, at int64) error {
 		return r.applyShares(record)
 	default:
 		if record.Key.Kind.IsStreams() {
-			return r.applyStreams(record)
+			return applyStored(r.streams, record)
 		}
-		return r.applyConsumers(record)
+		return applyStored(r.consumers, record)
 	}
 	return nil
 }
 
-// applyConsumers takes a record of a group of the consumer protocol.
-func (r *replayed) applyConsumers(record slot.Record) error {
+// storedGroup is a *consumergroup.Stored or a *streamsgroup.Stored.
+type storedGroup[S any] interface {
+	*S
+	Apply(record slot.Record) error
+	IsEmpty() bool
+}
+
+func applyStored[S any, G storedGroup[S]](groups map[string]G, record slot.Record) error {
 	id := record.Key.ID
-	if r.consumers[id] == nil {
-		r.consumers[id] = new(consumergroup.Stored)
+	if groups[id] == nil {
+		groups[id] = new(S)
 	}
-	err := r.consumers[id].Apply(record)
-	if r.consumers[id].IsEmpty() {
-		delete(r.consumers, id)
+	err := groups[id].Apply(record)
+	if groups[id].IsEmpty() {
+		delete(groups, id)
 	}
 	return err
 }
 
-// checkConsumers refuses a group of the consumer protocol whose records contradict each other.
-func (r *replayed) checkConsumers(id string) error {
-	if _, classic := r.groups[id]; classic {
-		return fmt.Errorf("group %q has records of both protocols: %w", id, slot.ErrCorrupt)
+// checkGroup refuses a consumer group or a streams group whose records contradict each other.
+func (r *replayed) checkGroup(id string) error {
+	if _, classic := r.groups[id]; classic || (r.consumers[id] != nil && r.streams[id] != nil) {
+		return fmt.Errorf("group %q has records of another group type: %w", id, slot.ErrCorrupt)
 	}
-	if err := r.consumers[id].Check(); err != nil {
+	check := r.consumers[id].Check
+	if r.streams[id] != nil {
+		check = r.streams[id].Check
+	}
+	if err := check(); err != nil {
 		return fmt.Errorf("group %q: %w", id, err)
 	}
 	return nil
@@ -187,7 +199,10 @@ func (l *leadership) fill(loaded replayed, today time.Time) {
 	for id, stored := range loaded.consumers {
 		l.groups[id] = &entry{membership: l.restoreConsumers(id, stored), offsets: l.offsets.New(id)}
 	}
-	l.restoreStreams(loaded.streams)
+	l.streams = make(map[string]*streamsGroup, len(loaded.streams))
+	for id, stored := range loaded.streams {
+		l.addStreamsGroup(l.newStreamsGroup(id, streamsgroup.Restore(id, stored, l.streamsEnv(id))))
+	}
 	for id, stored := range loaded.shares {
 		l.addShareGroup(id, sharegroup.Restore(id, stored.members, l.shareEnv(id)), stored.states)
 	}

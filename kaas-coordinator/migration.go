@@ -31,7 +31,7 @@ func (l *leadership) createConsumers(env consumergroup.Env, id string, r *consum
 	}
 	g := l.newConsumerGroup(id, machine)
 	result, err := g.machine.Heartbeat(env, r)
-	if _, err := g.finish(env, err, replaced...); err != nil {
+	if err := g.finish(env, err, replaced...); err != nil {
 		return nil, consumer.HeartbeatResult{}, err
 	}
 	l.install(id, g)

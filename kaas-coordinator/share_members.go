@@ -2,7 +2,6 @@ package coordinator
 
 import (
 	"context"
-	"time"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/consumergroup"
@@ -16,26 +15,15 @@ import (
 // another type), consumer.ErrInvalidRequest, consumer.ErrFencedEpoch, group.ErrUnknownMember,
 // group.ErrGroupMaxSize, group.ErrNotAvailable, and ctx's.
 func (c *Coordinator) ShareHeartbeat(ctx context.Context, id string, h share.Heartbeat) (consumer.HeartbeatResult, error) {
-	id, arrived := normal(id), time.Now()
+	id = normal(id)
 	h, err := sharegroup.Prepare(id, h)
 	if err != nil {
 		return consumer.HeartbeatResult{}, err
 	}
-	led, err := c.enterUnlessStalled(id)
-	if err != nil {
-		return consumer.HeartbeatResult{}, err
-	}
-	next := led.slot.Next()
-	result, refusal := led.shareHeartbeat(id, h)
-	answer := committed{refusal: refusal, rests: led.Barrier(), appended: led.slot.Next() > next}
-	led.Unlock()
-	if refusal == nil { // no partition is exclusive, so an outdated assignment does no harm
-		arrived = arrived.Add(-heartbeatGrace)
-	}
-	if _, err := c.settleInTime(ctx, led, answer, arrived); err != nil {
-		return consumer.HeartbeatResult{}, err
-	}
-	return result, nil
+	return runHeartbeat(ctx, c, id, func(led *leadership) (consumer.HeartbeatResult, bool, error) {
+		result, err := led.shareHeartbeat(id, h)
+		return result, false, err // members share partitions, so an outdated assignment does no harm
+	})
 }
 
 // shareHeartbeat needs the lock.

@@ -42,8 +42,7 @@ func (g *streamsGroup) topicsDeleted(ids []uuid.UUID) { g.machine.TopicsDeleted(
 
 func (g *streamsGroup) expireMembers() error {
 	g.machine.Expire(g.led.streamsEnv(g.id))
-	_, err := g.endEvent(nil)
-	return err
+	return g.endEvent(nil)
 }
 
 func (g *streamsGroup) checkCommit(who group.Identity, transactional bool, offsets []CommitOffset) error {

@@ -23,29 +23,19 @@ import (
 // Errors: those of ConsumerHeartbeat, and streams.ErrInvalidTopology, also when the sources of a
 // running group have grown past 100,000 tasks.
 func (c *Coordinator) StreamsHeartbeat(ctx context.Context, id string, h streams.Heartbeat) (streams.HeartbeatResult, error) {
-	id, arrived := normal(id), time.Now()
+	id = normal(id)
 	r, err := streamsgroup.Prepare(id, h)
 	if err != nil {
 		return streams.HeartbeatResult{}, err
 	}
-	led, err := c.enterUnlessStalled(id)
-	if err != nil {
-		return streams.HeartbeatResult{}, err
-	}
-	result, appended, refusal := led.streamsHeartbeat(id, r)
-	answer := committed{refusal: refusal, rests: led.Barrier(), appended: appended}
-	led.Unlock()
-	if refusal == nil && result.Assignment == nil {
-		arrived = arrived.Add(-heartbeatGrace)
-	}
-	if _, err := c.settleInTime(ctx, led, answer, arrived); err != nil {
-		return streams.HeartbeatResult{}, err
-	}
-	return result, nil
+	return runHeartbeat(ctx, c, id, func(led *leadership) (streams.HeartbeatResult, bool, error) {
+		result, err := led.streamsHeartbeat(id, r)
+		return result, result.Assignment != nil, err
+	})
 }
 
 // streamsHeartbeat needs the lock.
-func (l *leadership) streamsHeartbeat(id string, r *streamsgroup.Request) (result streams.HeartbeatResult, appended bool, err error) {
+func (l *leadership) streamsHeartbeat(id string, r *streamsgroup.Request) (result streams.HeartbeatResult, err error) {
 	switch e, g := l.groups[id], l.streams[id]; {
 	case !l.consumers.features().StreamsGroups:
 		err = ErrFeatureDisabled
@@ -54,18 +44,17 @@ func (l *leadership) streamsHeartbeat(id string, r *streamsgroup.Request) (resul
 	case g != nil:
 		env := l.streamsEnv(id)
 		result, err = g.machine.Heartbeat(env, r)
-		if appended, err = g.endEvent(err); err == nil && r.Epoch >= 0 {
+		if err = g.endEvent(err); err == nil && r.Epoch >= 0 {
 			g.confirmTopics(env.Now)
 		}
 	case r.Epoch == consumer.JoinEpoch && (e == nil || (e.groupType() == group.Classic && e.size() == 0)):
 		result, err = l.createStreams(id, r)
-		appended = err == nil
 	case e == nil && r.Epoch > 0:
 		err = consumergroup.Refuse(ErrGroupNotFound, "Streams group %s not found.", id)
 	default:
 		err = l.notStreamsGroup(id)
 	}
-	return result, appended, err
+	return result, err
 }
 
 // createStreams makes a group for a member that joins, in place of a classic group if there is one.
@@ -79,7 +68,7 @@ func (l *leadership) createStreams(id string, r *streamsgroup.Request) (streams.
 	} else {
 		result.EndpointEpoch = 0 // as in Kafka; the next response repeats the endpoints
 	}
-	if _, err = g.endEvent(err, replaced...); err == nil {
+	if err = g.endEvent(err, replaced...); err == nil {
 		l.addStreamsGroup(g)
 	}
 	return result, err

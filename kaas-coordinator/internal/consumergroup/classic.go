@@ -45,7 +45,7 @@ func (m *Machine) Join(env Env, r group.JoinRequest) (group.JoinResult, error) {
 		m.assign(env)
 	}
 	after := m.reconcile(env, id, resubscribed, m.withIDs(env.Topics, subscription.owned))
-	after.timeouts.join, after.timeouts.sync = time.Time{}, m.watch(env.Now.Add(r.RebalanceTimeout))
+	after.timeouts.join, after.timeouts.sync = time.Time{}, m.Watch(env.Now.Add(r.RebalanceTimeout))
 	m.extendSession(env, after)
 
 	result := group.JoinResult{MemberID: id, Generation: after.Epoch, ProtocolType: ProtocolType, Protocol: after.Classic.Protocols[0].Name}
@@ -199,7 +199,7 @@ func (m *Machine) identifyClassic(who group.Identity) (*member, error) {
 // awaitJoin starts the rebalance timeout of a member that is asked to join again, unless it runs.
 func (m *Machine) awaitJoin(env Env, member *member) {
 	if member.timeouts.join.IsZero() {
-		member.timeouts.join = m.watch(env.Now.Add(member.rebalanceTimeout()))
+		member.timeouts.join = m.Watch(env.Now.Add(member.rebalanceTimeout()))
 	}
 }
 

@@ -37,10 +37,10 @@ type Machine struct {
 	topics  groupstate.Topics       // the subscribed topics that exist, by name
 	matches groupstate.Table[match] // by profile.pattern
 	index
+	groupstate.Timeouts
 
 	// The rest is not stored.
 	assignedAt time.Time            // when the target assignment was computed
-	deadline   time.Time            // no timeout is earlier; zero without members
 	snapshot   consumer.Topics      // that topics was last compared with
 	racks      *consumer.Racks      // that the assignor last ran with; nil makes a trial due
 	nextTrial  time.Time            // see followRacks
@@ -89,9 +89,9 @@ func (m *Machine) Commit() {
 	m.matches.Commit()
 	m.event = event{}
 	if m.Size() == 0 {
-		m.deadline, m.snapshot, m.racks = time.Time{}, nil, nil // an idle group must not pin an old snapshot
+		m.Timeouts, m.snapshot, m.racks = groupstate.Timeouts{}, nil, nil // an idle group must not pin an old snapshot
 	}
-	m.saved = checkpoint{header: m.header, assignedAt: m.assignedAt, deadline: m.deadline, racks: m.racks, bytes: m.bytes}
+	m.saved = checkpoint{header: m.header, assignedAt: m.assignedAt, deadline: m.Deadline(), racks: m.racks, bytes: m.bytes}
 }
 
 // Rollback undoes an event. Sessions that it has extended stay extended: the member is alive.
@@ -104,7 +104,7 @@ func (m *Machine) Rollback() {
 	}
 	m.racks = m.saved.racks
 	m.header, m.assignedAt, m.snapshot, m.event = m.saved.header, m.saved.assignedAt, nil, event{}
-	m.watch(m.saved.deadline)
+	m.Watch(m.saved.deadline)
 }
 
 // Size returns the number of members.

@@ -7,14 +7,14 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/groupstate"
 )
 
 // CheckCommit says whether a client may commit offsets of these partitions, given by topic id. An
 // older member epoch is accepted for partitions that the member has held since then, so a commit
 // does not fail just because it raced with a heartbeat (KIP-1251).
 func (m *Machine) CheckCommit(who group.Identity, transactional bool, partitions iter.Seq2[uuid.UUID, int32]) error {
-	anonymous := who.Generation == -1 && who.MemberID == "" && who.InstanceID == nil
-	if (who.Generation < 0 && m.Size() == 0) || (anonymous && transactional) {
+	if groupstate.NeedsNoMember(who, transactional, m.Size()) {
 		return nil
 	}
 	member, err := m.identify(who.MemberID, nil)

@@ -23,7 +23,7 @@ func (m *Machine) reconcile(env Env, id string, resubscribed bool, owned []consu
 		return current
 	}
 	if next.State == unrevoked && current.Classic == nil {
-		next.revokeBy = m.watch(env.Now.Add(current.rebalanceTimeout()))
+		next.revokeBy = m.Watch(env.Now.Add(current.rebalanceTimeout()))
 	}
 	moved := *current
 	moved.progress = next

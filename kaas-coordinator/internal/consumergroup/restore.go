@@ -86,7 +86,7 @@ func Restore(id string, c Config, s *Stored, env Env) *Machine {
 			restored.target = target.Partitions
 		}
 		if len(restored.Revoking) > 0 && restored.Classic == nil {
-			restored.revokeBy = m.watch(env.Now.Add(restored.rebalanceTimeout()))
+			restored.revokeBy = m.Watch(env.Now.Add(restored.rebalanceTimeout()))
 		}
 		m.extendSession(env, restored)
 		m.members.Set(memberID, restored)

@@ -14,21 +14,17 @@ type timeouts struct {
 	sync    time.Time // of a classic member that has joined
 }
 
-// Deadline returns when Expire is due; zero if never. A heartbeat only moves the member's own
-// deadline, so Expire may find that nothing has expired.
-func (m *Machine) Deadline() time.Time { return m.deadline }
-
 // Expire removes the members whose session or rebalance timeout has passed.
 func (m *Machine) Expire(env Env) {
 	var expired []string
 	why := "missed its rebalance timeout"
-	m.deadline = time.Time{}
+	m.Timeouts = groupstate.Timeouts{}
 	for _, id := range m.members.Names() {
 		member := m.members.Rows[id]
 		t := member.timeouts
 		first := groupstate.Earlier(groupstate.Earlier(t.session, member.revokeBy), groupstate.Earlier(t.join, t.sync))
 		if first.After(env.Now) {
-			m.watch(first)
+			m.Watch(first)
 			continue
 		}
 		if len(expired) == 0 && first.Equal(t.session) {
@@ -43,7 +39,7 @@ func (m *Machine) Expire(env Env) {
 func (m *Machine) ShortenSessions(elapsed time.Duration, earliest time.Time) {
 	for _, member := range m.members.Rows {
 		t := member.timeouts
-		t.session = m.watch(groupstate.Shorten(t.session, elapsed, earliest))
+		t.session = m.Watch(groupstate.Shorten(t.session, elapsed, earliest))
 	}
 }
 
@@ -52,11 +48,5 @@ func (m *Machine) extendSession(env Env, member *member) {
 	if member.Classic != nil {
 		timeout = time.Duration(member.Classic.SessionTimeout) * time.Millisecond
 	}
-	member.timeouts.session = m.watch(env.Now.Add(timeout))
-}
-
-// watch makes Expire due no later than at, which it returns.
-func (m *Machine) watch(at time.Time) time.Time {
-	m.deadline = groupstate.Earlier(m.deadline, at)
-	return at
+	member.timeouts.session = m.Watch(env.Now.Add(timeout))
 }

@@ -62,7 +62,7 @@ func (m *Machine) begin(env Env, r *Request) error {
 	if !m.delayedUntil.After(env.Now) {
 		m.delayedUntil = env.Now.Add(env.Settings.InitialDelay)
 	}
-	m.watch(m.delayedUntil)
+	m.Watch(m.delayedUntil)
 	m.shutdownBy, m.notReadySince = "", time.Time{}
 	// The rows are as old as the last heartbeat, and the application may have been reset since.
 	for name := range m.topics.Rows {

@@ -29,9 +29,9 @@ type Machine struct {
 	members groupstate.Table[member]
 	topics  groupstate.Topics // those of the topology that exist
 	index
+	groupstate.Timeouts
 
 	snapshot   consumer.Topics // that topics was last compared with
-	deadline   time.Time       // no timeout is earlier; zero without members
 	shutdownBy string          // the member that has asked the application to stop
 	reason     string          // why the current event raises the group epoch
 	saved      checkpoint
@@ -83,9 +83,9 @@ func (m *Machine) Commit() {
 	m.topics.Commit()
 	m.reason = ""
 	if m.Size() == 0 {
-		m.deadline, m.snapshot = time.Time{}, nil // an idle group must not pin an old snapshot
+		m.Timeouts, m.snapshot = groupstate.Timeouts{}, nil // an idle group must not pin an old snapshot
 	}
-	m.saved = checkpoint{groupFields: m.groupFields, deadline: m.deadline, bytes: m.bytes()}
+	m.saved = checkpoint{groupFields: m.groupFields, deadline: m.Deadline(), bytes: m.bytes()}
 }
 
 // Rollback undoes an event. Extended sessions and a request to shut down stay.
@@ -93,7 +93,7 @@ func (m *Machine) Rollback() {
 	m.members.Rollback()
 	m.topics.Rollback()
 	m.groupFields, m.snapshot, m.reason = m.saved.groupFields, nil, ""
-	m.watch(m.saved.deadline)
+	m.Watch(m.saved.deadline)
 }
 
 // Size returns the number of members.

@@ -5,14 +5,14 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/groupstate"
 )
 
 // CheckCommit says whether a client may commit offsets of these partitions. An older member epoch
 // is accepted for tasks that have been active on the member since then, so a transaction does not
 // fail just because it raced with a heartbeat.
 func (m *Machine) CheckCommit(who group.Identity, transactional bool, partitions iter.Seq2[string, int32]) error {
-	anonymous := who.Generation == -1 && who.MemberID == "" && who.InstanceID == nil
-	if (who.Generation < 0 && m.Size() == 0) || (anonymous && transactional) {
+	if groupstate.NeedsNoMember(who, transactional, m.Size()) {
 		return nil
 	}
 	member, err := m.identify(who.MemberID, nil)

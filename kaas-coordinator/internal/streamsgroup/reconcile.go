@@ -13,7 +13,7 @@ func (m *Machine) reconcile(env Env, before *member, owned grants) *member {
 	}
 	next := m.revoke(current)
 	if next.mayOwnRevoked(owned) {
-		next.revokeBy = m.watch(env.Now.Add(current.rebalanceTimeout()))
+		next.revokeBy = m.Watch(env.Now.Add(current.rebalanceTimeout()))
 	} else {
 		next = m.grantTarget(current, next.Assigned)
 	}

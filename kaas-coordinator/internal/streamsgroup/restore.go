@@ -93,7 +93,7 @@ func Restore(id string, s *Stored, env Env) *Machine {
 	for memberID, p := range s.profiles {
 		restored := &member{id: memberID, profile: p, progress: s.progress[memberID], target: valueOf(s.targets[memberID]).Tasks, session: new(time.Time)}
 		if len(restored.Revoking) > 0 {
-			restored.revokeBy = m.watch(env.Now.Add(restored.rebalanceTimeout()))
+			restored.revokeBy = m.Watch(env.Now.Add(restored.rebalanceTimeout()))
 		}
 		m.extendSession(env, restored)
 		m.members.Set(memberID, restored)

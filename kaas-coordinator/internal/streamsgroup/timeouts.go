@@ -6,19 +6,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/groupstate"
 )
 
-// Deadline returns when Expire is due; zero if never. A heartbeat only moves the member's own
-// deadline, so Expire may find that nothing has expired.
-func (m *Machine) Deadline() time.Time { return m.deadline }
-
 // Expire is the event that removes the members whose session or rebalance timeout has passed, and
 // ends the initial delay.
 func (m *Machine) Expire(env Env) {
-	m.deadline = time.Time{}
+	m.Timeouts = groupstate.Timeouts{}
 	for _, id := range m.members.Names() {
 		member := m.members.Rows[id]
 		switch first := groupstate.Earlier(*member.session, member.revokeBy); {
 		case first.After(env.Now):
-			m.watch(first)
+			m.Watch(first)
 		case first.Equal(*member.session):
 			m.remove(env, id, "missed its session timeout")
 		default:
@@ -26,7 +22,7 @@ func (m *Machine) Expire(env Env) {
 		}
 	}
 	if m.delayedUntil.After(env.Now) {
-		m.watch(m.delayedUntil)
+		m.Watch(m.delayedUntil)
 	} else if !m.delayedUntil.IsZero() && m.Size() > 0 {
 		m.assign(env)
 	}
@@ -36,16 +32,10 @@ func (m *Machine) Expire(env Env) {
 // ShortenSessions takes elapsed off the sessions, but moves none to before earliest.
 func (m *Machine) ShortenSessions(elapsed time.Duration, earliest time.Time) {
 	for _, member := range m.members.Rows {
-		*member.session = m.watch(groupstate.Shorten(*member.session, elapsed, earliest))
+		*member.session = m.Watch(groupstate.Shorten(*member.session, elapsed, earliest))
 	}
 }
 
 func (m *Machine) extendSession(env Env, member *member) {
-	*member.session = m.watch(env.Now.Add(env.Settings.SessionTimeout))
-}
-
-// watch makes Expire due no later than at, which it returns.
-func (m *Machine) watch(at time.Time) time.Time {
-	m.deadline = groupstate.Earlier(m.deadline, at)
-	return at
+	*member.session = m.Watch(env.Now.Add(env.Settings.SessionTimeout))
 }
