@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -31,7 +30,7 @@ func (k Kind) ReadNewest(dir vfs.Dir, limit int64) (name string, data []byte, er
 			return "", nil, err
 		}
 		data, err := vfs.ReadFile(dir, newest, limit)
-		gone := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE) // the latter on NFS
+		gone := vfs.IsGone(err)
 		if gone && attempt < readAttempts {
 			continue // a later controller has written its own and removed this one
 		}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"sync"
-	"syscall"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -52,10 +51,10 @@ func (s *Subdir) open() error {
 func (s *Subdir) Do(work func(vfs.Dir) error) error {
 	dir := s.current()
 	err := work(dir)
-	if !isGone(err) {
+	if !vfs.IsGone(err) {
 		return err
 	}
-	if _, listed := dir.List(); !isGone(listed) {
+	if _, listed := dir.List(); !vfs.IsGone(listed) {
 		return err
 	}
 	if err := s.recreate(); err != nil {
@@ -101,5 +100,3 @@ func (d *Dir) checkIdentity() error {
 	}
 	return err
 }
-
-func isGone(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE) }

@@ -7,9 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"path"
-	"syscall"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -79,11 +77,6 @@ func (d *directory) wrap(operation, key string, err error) error {
 	return fmt.Errorf("%s %s/%s: %w", operation, d.name, key, err)
 }
 
-// gone reports a removed file or directory. NFS returns ESTALE if another client removed it.
-func gone(err error) bool {
-	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE)
-}
-
 // Put publishes the object with one rename. It can be repeated and needs no fencing, because all
 // writers of a key write the same bytes. A temporary name is never used again.
 func (d *directory) Put(ctx context.Context, key string, body Body) error {
@@ -99,7 +92,7 @@ func (d *directory) Put(ctx context.Context, key string, body Body) error {
 		temporary := temporaryPrefix + rand.Text()
 		dir, file, err := create(fsys, path.Dir(key), temporary)
 		// A Delete removes the directories that it leaves empty, possibly these.
-		for attempt := 0; gone(err) && attempt < 100; attempt++ {
+		for attempt := 0; vfs.IsGone(err) && attempt < 100; attempt++ {
 			dir, file, err = create(fsys, path.Dir(key), temporary)
 		}
 		if err != nil {
@@ -122,7 +115,7 @@ func (d *directory) Put(ctx context.Context, key string, body Body) error {
 // create makes a file, and makes the path to its directory durable.
 func create(fsys vfs.FS, parent, name string) (vfs.Dir, vfs.File, error) {
 	dir, err := fsys.OpenDir(parent)
-	if gone(err) {
+	if vfs.IsGone(err) {
 		if err = fsys.MkdirAll(parent); err == nil {
 			dir, err = fsys.OpenDir(parent)
 		}
@@ -164,12 +157,12 @@ func (d *directory) Delete(ctx context.Context, key string) error {
 	}
 	return d.wrap("delete", key, d.run(ctx, func(fsys vfs.FS) error {
 		err := inParent(fsys, key, func(dir vfs.Dir, name string) error {
-			if err := dir.Remove(name); err != nil && !gone(err) {
+			if err := dir.Remove(name); err != nil && !vfs.IsGone(err) {
 				return err
 			}
 			return dir.Sync()
 		})
-		if err != nil && !gone(err) {
+		if err != nil && !vfs.IsGone(err) {
 			return err
 		}
 		removeEmpty(fsys, path.Dir(key))

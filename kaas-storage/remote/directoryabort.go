@@ -29,7 +29,7 @@ func AbortUploads(ctx context.Context, store Store, prefix string) error {
 
 func removeTemporaries(fsys vfs.FS, parent string) error {
 	dir, names, err := readDir(fsys, parent)
-	if gone(err) {
+	if vfs.IsGone(err) {
 		return nil
 	} else if err != nil {
 		return err
@@ -40,7 +40,7 @@ func removeTemporaries(fsys vfs.FS, parent string) error {
 		if strings.HasSuffix(name, "/") {
 			err = cmp.Or(err, removeTemporaries(fsys, path.Join(parent, name)))
 		} else if strings.HasPrefix(name, temporaryPrefix) && !isIdentity(name) {
-			if failed := dir.Remove(name); !gone(failed) {
+			if failed := dir.Remove(name); !vfs.IsGone(failed) {
 				err = cmp.Or(err, failed)
 			}
 		}

@@ -28,7 +28,7 @@ func (id *identity) check(fsys vfs.FS) error {
 	}
 	return inParent(fsys, *id.name.Load(), func(root vfs.Dir, name string) error {
 		_, err := root.Stat(name)
-		if gone(err) {
+		if vfs.IsGone(err) {
 			return fmt.Errorf("the directory lacks the store's identity file %s: mount it again, or restart if you have replaced the store", name)
 		}
 		return err

@@ -27,7 +27,7 @@ func (d *directory) Get(ctx context.Context, key string, offset, length int64) (
 			r.file, err = dir.Open(name)
 			return err
 		})
-		if gone(err) {
+		if vfs.IsGone(err) {
 			return ErrNotFound
 		} else if err != nil {
 			return err
@@ -123,13 +123,13 @@ type listing struct {
 // mount says so of every name.
 func (l *listing) descend(fsys vfs.FS, prefix string) error {
 	err := l.walk(fsys, prefix)
-	if !gone(err) || prefix == "" {
+	if !vfs.IsGone(err) || prefix == "" {
 		return err
 	}
 	level := "."
 	for element := range strings.SplitSeq(path.Clean(prefix), "/") {
 		dir, _, err := readDir(fsys, level)
-		if gone(err) && level != "." {
+		if vfs.IsGone(err) && level != "." {
 			return nil
 		} else if err != nil {
 			return err
@@ -137,7 +137,7 @@ func (l *listing) descend(fsys vfs.FS, prefix string) error {
 		_ = dir.Close()
 		level = path.Join(level, element)
 	}
-	if err := l.walk(fsys, prefix); !gone(err) {
+	if err := l.walk(fsys, prefix); !vfs.IsGone(err) {
 		return err
 	}
 	return nil
@@ -170,7 +170,7 @@ func (l *listing) walk(fsys vfs.FS, prefix string) error {
 				l.objects = append(l.objects, Object{Key: key, Size: entry.Size})
 			}
 		}
-		if err != nil && !gone(err) {
+		if err != nil && !vfs.IsGone(err) {
 			return err
 		}
 	}

@@ -5,9 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -132,7 +130,7 @@ func take(ctx context.Context, dir vfs.Dir, name string, message any) error {
 			return false, err
 		}
 		data, err := vfs.ReadFile(dir, name, messageLimit)
-		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE) || err == nil && !json.Valid(data) {
+		if vfs.IsGone(err) || err == nil && !json.Valid(data) {
 			return false, nil
 		}
 		if err != nil {

@@ -76,7 +76,7 @@ func listAt[T any](volume dirOpener, path string, list func(vfs.Dir) ([]T, error
 		entries, err = list(dir)
 		_ = dir.Close()
 	}
-	if isMissing(err) {
+	if vfs.IsGone(err) {
 		return nil, nil
 	}
 	return entries, err
@@ -135,7 +135,7 @@ func destroyCopy(ctx context.Context, v *storage.Volume, t Topic, c Copy) error 
 		return err
 	}
 	dir, err := v.OpenDir(t.path())
-	if isMissing(err) {
+	if vfs.IsGone(err) {
 		return nil
 	}
 	if err != nil {
@@ -145,12 +145,12 @@ func destroyCopy(ctx context.Context, v *storage.Volume, t Topic, c Copy) error 
 	if err := destroyPartition(ctx, v, dir, c); err != nil {
 		return err
 	}
-	if left, err := listCopies(dir); isMissing(err) {
+	if left, err := listCopies(dir); vfs.IsGone(err) {
 		return nil
 	} else if err != nil || len(left) > 0 {
 		return err
 	}
-	if err := removeFiles(dir); err != nil && !isMissing(err) {
+	if err := removeFiles(dir); err != nil && !vfs.IsGone(err) {
 		return err
 	}
 	// Another process may just have made the next directory here.
@@ -178,7 +178,7 @@ func lastLed(v dirOpener, t Topic, partition int32, copies []Copy) (last Copy, f
 			continue
 		}
 		dir, err := v.OpenDir(PartitionPath(t, partition, c.Of))
-		if isMissing(err) {
+		if vfs.IsGone(err) {
 			continue
 		}
 		if err != nil {

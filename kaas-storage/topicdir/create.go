@@ -200,7 +200,7 @@ func makeTopic(files vfs.FS, t Topic, fill func(vfs.Dir) error) (vfs.Dir, error)
 			}
 			_ = dir.Close()
 		}
-		if !isMissing(err) || attempt == makeAttempts {
+		if !vfs.IsGone(err) || attempt == makeAttempts {
 			return nil, err
 		}
 		if err := makeName(files, t.parent()); err != nil {

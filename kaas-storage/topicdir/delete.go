@@ -28,7 +28,7 @@ const epochMargin = 8
 // storage.NoEpoch if the topic has no directories there.
 func HighestEpoch(ctx context.Context, v *storage.Volume, t Topic) (storage.Epoch, error) {
 	dir, err := v.OpenDir(t.path())
-	if isMissing(err) {
+	if vfs.IsGone(err) {
 		return storage.NoEpoch, nil
 	}
 	if err != nil {
@@ -36,7 +36,7 @@ func HighestEpoch(ctx context.Context, v *storage.Volume, t Topic) (storage.Epoc
 	}
 	defer func() { _ = dir.Close() }()
 	copies, err := listCopies(dir)
-	if isMissing(err) {
+	if vfs.IsGone(err) {
 		return storage.NoEpoch, nil // another process has just removed it
 	}
 	if err != nil {
@@ -90,12 +90,12 @@ func DropRecords(ctx context.Context, v *storage.Volume, t Topic) error {
 		for _, c := range copies {
 			if failed := cmp.Or(ctx.Err(), err); failed != nil {
 				err = failed
-			} else if failed := inDirectory(dir, c.name(), removeRecords); !isMissing(failed) {
+			} else if failed := inDirectory(dir, c.name(), removeRecords); !vfs.IsGone(failed) {
 				err = failed
 			}
 		}
 	}
-	if err != nil && !isMissing(err) {
+	if err != nil && !vfs.IsGone(err) {
 		return fmt.Errorf("drop records of topic %s: %w", t.Name, err)
 	}
 	return nil
@@ -110,7 +110,7 @@ func removeRecords(partition vfs.Dir) error {
 		if entry.IsDir || strings.HasPrefix(entry.Name, "manifest.") {
 			continue
 		}
-		if err := partition.Remove(entry.Name); err != nil && !isMissing(err) {
+		if err := partition.Remove(entry.Name); err != nil && !vfs.IsGone(err) {
 			return err
 		}
 	}
@@ -122,7 +122,7 @@ func deletePartitions(ctx context.Context, v *storage.Volume, t Topic, raise fun
 		return err
 	}
 	dir, err := v.OpenDir(t.path())
-	if isMissing(err) {
+	if vfs.IsGone(err) {
 		return nil
 	}
 	if err != nil {
@@ -196,7 +196,7 @@ func removeFiles(dir vfs.Dir) error {
 // of the name.
 func deleteLevels(v *storage.Volume, t Topic) error {
 	named, err := v.OpenDir(t.parent())
-	if isMissing(err) {
+	if vfs.IsGone(err) {
 		return nil
 	}
 	if err != nil {
@@ -248,7 +248,7 @@ func highestEpoch(ctx context.Context, topic vfs.Dir, copies []Copy) (storage.Ep
 // highestOf is storage.NoEpoch for a directory that another process has just removed.
 func highestOf(topic vfs.Dir, c Copy) (storage.Epoch, error) {
 	dir, err := topic.OpenDir(c.name())
-	if isMissing(err) {
+	if vfs.IsGone(err) {
 		return storage.NoEpoch, nil
 	}
 	if err != nil {
@@ -256,16 +256,11 @@ func highestOf(topic vfs.Dir, c Copy) (storage.Epoch, error) {
 	}
 	epoch, err := storage.HighestEpoch(dir)
 	_ = dir.Close()
-	if isMissing(err) || errors.Is(err, storage.ErrDeleted) {
+	if vfs.IsGone(err) || errors.Is(err, storage.ErrDeleted) {
 		return storage.NoEpoch, nil
 	}
 	if c.Of > 0 { // a leader of that epoch has made the directory, which may still be empty
 		epoch = max(epoch, c.Of)
 	}
 	return epoch, err
-}
-
-// isMissing: what another machine has removed is a stale handle to those who have it open.
-func isMissing(err error) bool {
-	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE)
 }

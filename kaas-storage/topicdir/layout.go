@@ -53,7 +53,7 @@ func OpenPartition(v *storage.Volume, t Topic, partition int32, copyOf ...storag
 // topic's real number of partitions.
 func Partitions(v *storage.Volume, t Topic) (int32, error) {
 	dir, err := v.OpenDir(t.path())
-	if isMissing(err) {
+	if vfs.IsGone(err) {
 		return 0, nil
 	}
 	if err != nil {
@@ -97,7 +97,7 @@ func Find(v *storage.Volume) (string, error) {
 // directories lists those in a directory of the volume.
 func directories(v *storage.Volume, path string) ([]string, error) {
 	dir, err := v.OpenDir(path)
-	if isMissing(err) || errors.Is(err, fs.ErrPermission) {
+	if vfs.IsGone(err) || errors.Is(err, fs.ErrPermission) {
 		return nil, nil // a directory that this process may not read is not its own
 	}
 	if err != nil {

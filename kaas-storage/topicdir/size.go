@@ -23,7 +23,7 @@ func Size(ctx context.Context, v *storage.Volume, t Topic) (int64, error) {
 // Sizes is like Size, for each partition directory of the topic.
 func Sizes(ctx context.Context, v *storage.Volume, t Topic) (map[Copy]int64, error) {
 	dir, err := v.OpenDir(t.path())
-	if isMissing(err) {
+	if vfs.IsGone(err) {
 		return nil, nil
 	}
 	if err != nil {
@@ -52,7 +52,7 @@ func Sizes(ctx context.Context, v *storage.Volume, t Topic) (map[Copy]int64, err
 
 func sizeOf(topic vfs.Dir, c Copy) (int64, error) {
 	dir, err := topic.OpenDir(c.name())
-	if isMissing(err) {
+	if vfs.IsGone(err) {
 		return 0, nil
 	}
 	if err != nil {
@@ -69,7 +69,7 @@ func sizeOf(topic vfs.Dir, c Copy) (int64, error) {
 			continue
 		}
 		file, err := dir.Stat(entry.Name)
-		if isMissing(err) {
+		if vfs.IsGone(err) {
 			continue // retention or its leader has removed it
 		}
 		if err != nil {

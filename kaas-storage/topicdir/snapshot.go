@@ -36,7 +36,7 @@ type snapshotAlias struct {
 
 func (a snapshotAlias) OpenDir(path string) (vfs.Dir, error) {
 	dir, err := a.FS.OpenDir(path)
-	if isMissing(err) || errors.Is(err, syscall.ENOTDIR) {
+	if vfs.IsGone(err) || errors.Is(err, syscall.ENOTDIR) {
 		return a.FS.OpenDir(strings.Replace(path, Escape(a.topic), EscapeInSnapshot(a.topic), 1))
 	}
 	return dir, err

@@ -3,7 +3,6 @@ package vfs
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"syscall"
 )
 
@@ -92,13 +91,8 @@ func (c ClaimCheck) run(calls claimCalls, path string) error {
 }
 
 func unlinkedIfGone(err error, path string) error {
-	if isGone(err) {
+	if IsGone(err) {
 		return pathError("check", path, "", ErrUnlinked)
 	}
 	return err
-}
-
-// isGone reports a missing name, or a handle that the file server no longer knows.
-func isGone(err error) bool {
-	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE)
 }

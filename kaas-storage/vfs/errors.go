@@ -37,3 +37,7 @@ var (
 func pathError(operation, directory, name string, err error) error {
 	return &fs.PathError{Op: operation, Path: path.Join(directory, name), Err: err}
 }
+
+// IsGone reports whether err says that a file or directory does not exist. On NFS, one that another
+// machine has removed is a stale handle.
+func IsGone(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE) }

@@ -12,7 +12,7 @@ import (
 // not answered from the kernel's cache.
 func CheckMounted(dir Dir, witness string) error {
 	file, err := dir.Open(witness)
-	if isGone(err) {
+	if IsGone(err) {
 		// Another machine may have replaced the file by a rename that this client has not seen yet,
 		// and a listing refreshes the name. The listing proves nothing itself: it may be cached.
 		entries, _ := dir.List()
@@ -29,7 +29,7 @@ func CheckMounted(dir Dir, witness string) error {
 // MountError turns the error of a call on something that must exist into ErrMountLost, if it is one
 // that a dead mount returns. Other errors, and nil, stay as they are.
 func MountError(err error) error {
-	if isGone(err) || errors.Is(err, syscall.ENOTCONN) || errors.Is(err, syscall.ESHUTDOWN) {
+	if IsGone(err) || errors.Is(err, syscall.ENOTCONN) || errors.Is(err, syscall.ESHUTDOWN) {
 		return fmt.Errorf("%w: %s", ErrMountLost, err.Error()) // not wrapped: it must not read as "deleted"
 	}
 	return err
@@ -59,7 +59,7 @@ func Unguarded(claim Claim) Claim {
 type guard func() error
 
 func (mounted guard) confirm(err error) error {
-	if err == nil || !isGone(err) && !errors.Is(err, ErrUnlinked) {
+	if err == nil || !IsGone(err) && !errors.Is(err, ErrUnlinked) {
 		return err
 	}
 	if lost := mounted(); lost != nil {

@@ -48,7 +48,7 @@ func (d *descriptor) linked(operation string) error {
 		return err
 	}
 	gone := find(path.Base(d.path))
-	if !isGone(gone) {
+	if !IsGone(gone) {
 		return gone
 	}
 	siblings, err := d.list("..") // a move renames its claim
@@ -59,7 +59,7 @@ func (d *descriptor) linked(operation string) error {
 		if !sibling.IsDir {
 			continue
 		}
-		if err := find(sibling.Name); !isGone(err) {
+		if err := find(sibling.Name); !IsGone(err) {
 			return err
 		}
 	}

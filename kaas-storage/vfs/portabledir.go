@@ -32,7 +32,7 @@ func checkSpelling(dir Dir, name string, made error) error {
 		if slices.ContainsFunc(entries, func(e Entry) bool { return e.Name == name }) {
 			return made
 		}
-		if _, err := dir.Stat(name); isGone(err) {
+		if _, err := dir.Stat(name); IsGone(err) {
 			return made
 		} else if err != nil {
 			return err
@@ -65,7 +65,7 @@ func (d *osDir) List() ([]Entry, error) {
 	d.handle.count(OpList)
 	entries, err := d.handle.list(".")
 	if err == nil && len(entries) == 0 {
-		if gone := d.handle.linked("list"); isGone(gone) {
+		if gone := d.handle.linked("list"); IsGone(gone) {
 			return nil, gone
 		}
 	}

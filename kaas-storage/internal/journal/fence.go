@@ -60,7 +60,7 @@ func open(parent vfs.Dir, name string, list func(vfs.Dir) ([]string, error)) (*F
 		}
 		_ = dir.Close()
 	}
-	if isGone(err) {
+	if vfs.IsGone(err) {
 		err = confirmGone(parent, name, err)
 	}
 	if err != nil {
@@ -71,7 +71,7 @@ func open(parent vfs.Dir, name string, list func(vfs.Dir) ([]string, error)) (*F
 
 func fence(dir vfs.Dir, removeClaim func(vfs.Dir, string) error) ([]string, error) {
 	for range fenceAttempts {
-		if err := removeClaim(dir, claimName); err != nil && !isGone(err) {
+		if err := removeClaim(dir, claimName); err != nil && !vfs.IsGone(err) {
 			return nil, err
 		}
 		// Also if the claim was gone: the process that removed it may have died before its sync.
@@ -93,14 +93,14 @@ func fence(dir vfs.Dir, removeClaim func(vfs.Dir, string) error) ([]string, erro
 // it; the fenced owner can still create a file, and then it fails and is repeated; the name is
 // never used again.
 func (f *Fenced) Remove() error {
-	if err := f.parent.Remove(f.name + lengthsSuffix); err != nil && !isGone(err) {
+	if err := f.parent.Remove(f.name + lengthsSuffix); err != nil && !vfs.IsGone(err) {
 		return err
 	}
 	if err := f.removeWitness(); err != nil || f.dir == nil {
 		return err
 	}
 	for _, name := range f.files {
-		if err := f.dir.Remove(name); err != nil && !isGone(err) {
+		if err := f.dir.Remove(name); err != nil && !vfs.IsGone(err) {
 			return err
 		}
 	}
@@ -109,7 +109,7 @@ func (f *Fenced) Remove() error {
 
 // RemoveIfEmpty deletes the journal if it has no files, and returns vfs.ErrNotEmpty otherwise.
 func (f *Fenced) RemoveIfEmpty() error {
-	if err := f.parent.Rmdir(f.name); err != nil && !isGone(err) {
+	if err := f.parent.Rmdir(f.name); err != nil && !vfs.IsGone(err) {
 		return err
 	}
 	return f.parent.Sync()
@@ -128,7 +128,7 @@ func (f *Fenced) unlessTrimmed(file string, err error) error {
 	if err == nil {
 		return nil
 	}
-	if err = confirmGone(f.dir, file, err); isGone(err) {
+	if err = confirmGone(f.dir, file, err); vfs.IsGone(err) {
 		return confirmGone(f.parent, f.name, err)
 	}
 	return err

@@ -59,7 +59,7 @@ func readLengths(parent vfs.Dir, journal string) (map[string]int64, error) {
 		_, err = vfs.Direct(file).ReadAt(data, 0)
 		_ = file.Close()
 	}
-	if err != nil && !errors.Is(err, io.EOF) && !isGone(err) {
+	if err != nil && !errors.Is(err, io.EOF) && !vfs.IsGone(err) {
 		return nil, err
 	}
 	for slot := range slices.Chunk(data, slotBytes) {

@@ -2,13 +2,10 @@ package journal
 
 import (
 	"crypto/rand"
-	"errors"
 	"fmt"
-	"io/fs"
 	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -76,11 +73,6 @@ func Files(dir vfs.Dir) (names []string, open bool, err error) {
 		}
 	}
 	return names, open, err
-}
-
-// isGone includes ESTALE, which NFS returns for what another client has removed.
-func isGone(err error) bool {
-	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE)
 }
 
 // confirmGone returns nil if a fresh listing of dir lacks name, and otherwise cause. The error of a

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 const (
@@ -85,7 +87,7 @@ func (w *Writer) trimOldest() bool {
 	if err == nil {
 		err = w.dir.Remove(fileName(file.number))
 	}
-	if err != nil && !isGone(err) {
+	if err != nil && !vfs.IsGone(err) {
 		w.Close(fmt.Errorf("trim journal: %w", err))
 		return false
 	}

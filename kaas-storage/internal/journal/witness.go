@@ -97,7 +97,7 @@ func (o *ownWitness) change(change func(*witness)) error {
 		if next != o.current {
 			err = o.parent.Rename(o.current.String(), next.String())
 		}
-		if err == nil || isGone(err) {
+		if err == nil || vfs.IsGone(err) {
 			err = o.parent.Sync()
 		}
 		// A server crash before the sync undoes the rename, and one that has failed can have happened.
@@ -121,7 +121,7 @@ func (f *Fenced) lostFiles(w witness) ([]string, error) {
 	}
 	if f.dir != nil {
 		present, _, err := Files(f.dir)
-		if err != nil && !isGone(err) {
+		if err != nil && !vfs.IsGone(err) {
 			return nil, err
 		}
 		lost = without(lost, present)
@@ -146,7 +146,7 @@ func (f *Fenced) removeWitness() error {
 		if missed = !found; found {
 			err = f.parent.Rmdir(w.String())
 		}
-		if err != nil && !isGone(err) {
+		if err != nil && !vfs.IsGone(err) {
 			return err
 		}
 		if err := f.parent.Sync(); err != nil {

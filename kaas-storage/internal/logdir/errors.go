@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"path"
 	"syscall"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // The sentinel errors of the internal packages. Package storage exports and documents them.
@@ -95,7 +97,7 @@ func (*VolumeFullError) Unwrap() error { return ErrStorageFull }
 // IsGone reports that a name is not there, or that the directory it was in is not: for the latter
 // NFS answers ESTALE.
 func IsGone(err error) bool {
-	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE)
+	return vfs.IsGone(err)
 }
 
 // NilIfGone returns err, unless IsGone matches it.

@@ -63,7 +63,7 @@ func (e *entry) list() (l listing, _ error) {
 		return err
 	}
 	err := e.within(read)
-	if isGone(err) { // only a listing refreshes what a file server's client knows of a name
+	if vfs.IsGone(err) { // only a listing refreshes what a file server's client knows of a name
 		if _, err = e.Root.List(); err == nil {
 			err = unlessGone(e.within(read))
 		}
@@ -89,7 +89,7 @@ const createTries = 5
 
 func (e *entry) create() (err error) {
 	for range createTries {
-		if err = e.tryCreate(); !isGone(err) {
+		if err = e.tryCreate(); !vfs.IsGone(err) {
 			break
 		}
 		_, _ = e.Root.List() // refreshes the name
@@ -233,12 +233,10 @@ func (e *entry) describe(err error) error {
 	return fmt.Errorf("%s %s: lock: %w", cmp.Or(e.Kind, "directory"), e.Path, err)
 }
 
-func isGone(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE) }
-
 func isFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
 
 func unlessGone(err error) error {
-	if isGone(err) {
+	if vfs.IsGone(err) {
 		return nil
 	}
 	return err

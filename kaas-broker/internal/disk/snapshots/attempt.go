@@ -78,7 +78,7 @@ func (p Partition) adopt(topic vfs.Dir) error {
 	name := path.Base(p.path())
 	if err := topic.Rename(path.Base(p.leadershipPath()), name); err != nil {
 		// A repeated call, or a resent one, finds it done.
-		if _, missing := topic.Stat(name); missing != nil || !isGone(err) {
+		if _, missing := topic.Stat(name); missing != nil || !vfs.IsGone(err) {
 			return fmt.Errorf("finish the snapshot's directory of partition %s: %w", p, err)
 		}
 	}

@@ -33,7 +33,7 @@ func (r Roots) Read(name string, work func(*Snapshot) error) error {
 		listed = read(all, name)
 		return errors.Join(err, listed.Err)
 	})
-	if errors.Is(err, ErrNotFound) || listed.Name == "" && isGone(err) {
+	if errors.Is(err, ErrNotFound) || listed.Name == "" && vfs.IsGone(err) {
 		return fmt.Errorf("%w: %s", ErrNotFound, name)
 	} else if err != nil {
 		return err
@@ -63,7 +63,7 @@ func (r Roots) readVolumes(name string, volumes []Volume, work func(*Snapshot) e
 			}
 			return err
 		})
-		if isGone(err) {
+		if vfs.IsGone(err) {
 			return &MismatchError{"its directory on volume " + v.Name, reasonMissing}
 		} else if err != nil {
 			return err
@@ -112,7 +112,7 @@ func (s *Stage) Close() error { return errors.Join(s.topic.Close(), s.coordinato
 // directory. A file of the snapshot that differs from the inventory is a *MismatchError.
 func (s *Stage) Link(ctx context.Context, snapshot *Snapshot, p Located) (vfs.Dir, error) {
 	dir, err := s.link(ctx, snapshot, p)
-	if _, differs := errors.AsType[*MismatchError](err); differs || isGone(err) {
+	if _, differs := errors.AsType[*MismatchError](err); differs || vfs.IsGone(err) {
 		// A crash of the file server undoes new links, which says nothing about the snapshot.
 		return nil, cmp.Or(snapshot.CheckPartition(p), errors.New("its new links are lost: "+err.Error()))
 	}

@@ -69,7 +69,7 @@ func (r Root) inPublished(name string, work func(vfs.Dir) error) error {
 		}
 		return within(all, name, work)
 	})
-	if isGone(err) {
+	if vfs.IsGone(err) {
 		return fmt.Errorf("%w: %s", ErrNotFound, name)
 	}
 	return err

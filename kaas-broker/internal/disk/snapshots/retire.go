@@ -39,7 +39,7 @@ func (r Root) retire(name string) (retired string, _ error) {
 			retired = removedPrefix + id
 			err = r.renameUnfenced(all, name, retired)
 		}
-		if isGone(err) {
+		if vfs.IsGone(err) {
 			if _, missing := all.Stat(name); missing != nil {
 				return all.Sync() // a file server answers a resent rename with an error
 			}

@@ -165,7 +165,7 @@ func List(root vfs.Dir) (listed []Listed, _ error) {
 
 func read(all vfs.Dir, name string) Listed {
 	dir, err := all.OpenDir(name)
-	if isGone(err) {
+	if vfs.IsGone(err) {
 		err = ErrNotFound
 	}
 	if err != nil {

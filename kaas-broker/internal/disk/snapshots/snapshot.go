@@ -120,7 +120,7 @@ func (s *Snapshot) OpenPartition(p Located) (vfs.Dir, error) {
 // reads no records.
 func (s *Snapshot) CheckPartition(p Located) error {
 	dir, err := s.OpenPartition(p)
-	if isGone(err) {
+	if vfs.IsGone(err) {
 		return &MismatchError{p.path(), reasonMissing}
 	} else if err != nil {
 		return err

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"strings"
 	"sync"
-	"syscall"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -120,10 +119,8 @@ func (w walker) takeHelper() bool {
 	}
 }
 
-func isGone(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE) }
-
 func unlessGone(err error) error {
-	if isGone(err) {
+	if vfs.IsGone(err) {
 		return nil
 	}
 	return err
