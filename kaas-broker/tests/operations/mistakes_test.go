@@ -31,7 +31,7 @@ func TestRestoreMistakesAreFound(t *testing.T) {
 			New:  "Waiting: !ready && false",
 		},
 		"an import drops share groups": {
-			File: internal + "cluster/snapshot/clonegroups.go",
+			File: internal + "cluster/snapshot/clonebuilder.go",
 			Old:  "b.request.Import != nil || b.request.SeedGroups",
 			New:  "b.request.Import == nil && b.request.SeedGroups",
 		},

@@ -170,9 +170,9 @@ func (b *cloneBuilder) take(ctx context.Context, p snapshots.Located, o storage.
 // replaySlots finds the decided commits. They were acknowledged before their markers were written, so
 // aborting every open transaction would tear them.
 func (b *cloneBuilder) replaySlots(ctx context.Context) (slotreplay.Commits, error) {
-	states := make(map[int32]replayed)
+	states := make(map[int32]slotreplay.State)
 	for _, p := range b.source.slots {
-		states[p.Index] = b.newReplayed()
+		states[p.Index] = slotreplay.New()
 	}
 	err := b.each(ctx, "reading the coordinator's decisions", b.source.slots, func(ctx context.Context, p snapshots.Located) error {
 		partition, err := b.take(ctx, p, storage.TakeOptions{Config: slot.Config()})
@@ -180,7 +180,7 @@ func (b *cloneBuilder) replaySlots(ctx context.Context) (slotreplay.Commits, err
 			return err
 		}
 		defer partition.Abandon()
-		log, err := slot.Open(ctx, partition, states[p.Index].apply, slot.Options{TrimBytes: neverTrim})
+		log, err := slot.Open(ctx, partition, states[p.Index].Apply, slot.Options{TrimBytes: neverTrim})
 		if err == nil {
 			log.Close()
 		}
@@ -195,10 +195,11 @@ func (b *cloneBuilder) replaySlots(ctx context.Context) (slotreplay.Commits, err
 	}
 	commits := slotreplay.Commits{}
 	for _, state := range states {
-		commits.Add(state.State)
+		commits.Add(state)
 	}
 	if b.request.Groups {
-		b.result.Groups = b.source.groups(states, commits)
+		// An earlier release's client of a plain clone would take share groups for consumer groups.
+		b.result.Groups = b.source.groups(states, commits, b.request.Import != nil || b.request.SeedGroups)
 	}
 	return commits, nil
 }

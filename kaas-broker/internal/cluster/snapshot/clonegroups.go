@@ -14,52 +14,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/slotreplay"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
-	"github.com/kaas-rs/kaas/kaas-coordinator/share"
-	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
 
 // forgetTimeout is short, because snapshots wait for a sweep.
 const forgetTimeout = 2 * time.Second
 
-// replayed is one coordinator partition of a clone's source.
-type replayed struct {
-	slotreplay.State
-
-	sharesOf string // the topic id whose share groups are wanted, or empty
-	starts   map[slot.Key]shareStart
-}
-
-type shareStart struct {
-	offset            int64
-	initialPartitions int32
-}
-
-func (b *cloneBuilder) newReplayed() replayed {
-	r := replayed{State: slotreplay.New(), starts: map[slot.Key]shareStart{}}
-	// An earlier release's client of a plain clone would take them for consumer groups.
-	if b.request.Groups && (b.request.Import != nil || b.request.SeedGroups) {
-		r.sharesOf = b.source.row.ID.String()
-	}
-	return r
-}
-
-func (r replayed) apply(record slot.Record, at int64) error {
-	switch key := record.Key; {
-	case key.Kind != slot.KindSharePartition:
-		return r.Apply(record, at)
-	case key.Name != r.sharesOf:
-	case record.Value == nil:
-		delete(r.starts, key)
-	default:
-		state, err := share.Decode(key.Kind, record.Value)
-		r.starts[key] = shareStart{state.Start(), state.InitialPartitions}
-		return err
-	}
-	return nil
-}
-
-// groups returns the positions of all groups in the source.
-func (s *source) groups(slots map[int32]replayed, commits slotreplay.Commits) (all []adminapi.GroupOffsets) {
+// groups returns the positions of the groups in the source, with or without share groups.
+func (s *source) groups(slots map[int32]slotreplay.State, commits slotreplay.Commits, withShares bool) (all []adminapi.GroupOffsets) {
 	for _, r := range slots {
 		for group, offsets := range r.Offsets {
 			commits.CompleteStaged(group, offsets)
@@ -74,10 +35,10 @@ func (s *source) groups(slots map[int32]replayed, commits slotreplay.Commits) (a
 			}
 		}
 		shares, initial := map[string][]adminapi.CommittedOffset{}, map[string]int32{}
-		for key, start := range r.starts {
-			if int(key.Partition) < len(s.partitions) {
-				shares[key.ID] = append(shares[key.ID], adminapi.CommittedOffset{Partition: key.Partition, Offset: start.offset, LeaderEpoch: -1})
-				initial[key.ID] = max(initial[key.ID], start.initialPartitions)
+		for key, state := range r.Shares {
+			if withShares && state.TopicID == s.row.ID && int(key.Partition) < len(s.partitions) {
+				shares[key.ID] = append(shares[key.ID], adminapi.CommittedOffset{Partition: key.Partition, Offset: state.Start(), LeaderEpoch: -1})
+				initial[key.ID] = max(initial[key.ID], state.InitialPartitions)
 			}
 		}
 		for group, offsets := range shares {

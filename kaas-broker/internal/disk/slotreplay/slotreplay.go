@@ -1,13 +1,15 @@
-// Package slotreplay reads offsets and transactions from coordinator partitions that no coordinator
-// serves: those of a stopped cluster, or of a snapshot.
+// Package slotreplay reads offsets, transactions and share states from coordinator partitions that
+// no coordinator serves: those of a stopped cluster, or of a snapshot.
 package slotreplay
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
+	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
@@ -17,11 +19,19 @@ import (
 type State struct {
 	Offsets      map[string]*offset.Offsets // by group
 	Transactions map[string]txn.Transaction // by transactional id
+	Shares       map[slot.Key]Share
+}
+
+// Share is what a share group has stored for one partition.
+type Share struct {
+	share.State
+
+	TopicID uuid.UUID
 }
 
 // New returns the state of an empty partition.
 func New() State {
-	return State{make(map[string]*offset.Offsets), make(map[string]txn.Transaction)}
+	return State{make(map[string]*offset.Offsets), make(map[string]txn.Transaction), make(map[slot.Key]Share)}
 }
 
 // Apply is the argument of slot.Open. It ignores the other kinds of records.
@@ -37,8 +47,21 @@ func (s State) Apply(record slot.Record, _ int64) (err error) {
 		delete(s.Transactions, id)
 	case kind == slot.KindTransaction:
 		s.Transactions[id], err = txn.Decode(record.Value)
+	case kind == slot.KindSharePartition && record.Value == nil:
+		delete(s.Shares, record.Key)
+	case kind == slot.KindSharePartition:
+		s.Shares[record.Key], err = decodeShare(record)
 	}
 	return err
+}
+
+func decodeShare(record slot.Record) (Share, error) {
+	topicID, err := uuid.Parse(record.Key.Name)
+	if err != nil {
+		return Share{}, fmt.Errorf("%s: topic id: %w", record.Key.Kind, err)
+	}
+	state, err := share.Decode(record.Key.Kind, record.Value)
+	return Share{state, topicID}, err
 }
 
 // Commits are the transactions whose commit is decided and not complete, by producer id.

@@ -25,16 +25,15 @@ type coordinatorState struct {
 type slotState struct {
 	slotreplay.State
 
-	log    *slot.Slot
-	shares map[slot.Key]shareState
+	log *slot.Slot
 }
 
 func readSlots(ctx context.Context, partitions []*storage.Partition) (*coordinatorState, error) {
 	state := &coordinatorState{commits: slotreplay.Commits{}}
 	for number, p := range partitions {
-		s := &slotState{State: slotreplay.New(), shares: make(map[slot.Key]shareState)}
+		s := &slotState{State: slotreplay.New()}
 		var err error
-		if s.log, err = slot.Open(ctx, p, s.apply, slot.Options{}); err != nil {
+		if s.log, err = slot.Open(ctx, p, s.Apply, slot.Options{}); err != nil {
 			state.close()
 			return nil, fmt.Errorf("read coordinator partition %d: %w", number, adviseRepair(err, declare.CoordinatorTopic, number))
 		}
@@ -48,18 +47,6 @@ func (c *coordinatorState) close() {
 	for _, s := range c.slots {
 		s.log.Close()
 	}
-}
-
-func (s *slotState) apply(record slot.Record, at int64) (err error) {
-	switch kind := record.Key.Kind; {
-	case kind == slot.KindSharePartition && record.Value == nil:
-		delete(s.shares, record.Key)
-	case kind == slot.KindSharePartition:
-		s.shares[record.Key], err = decodeShare(record)
-	default:
-		err = s.Apply(record, at)
-	}
-	return err
 }
 
 // write appends batches, and waits until they are durable.
@@ -117,7 +104,7 @@ func (c *coordinatorState) forgetTransactions(ctx context.Context, match func(tx
 // A consumer beyond the end would reset its position, or skip the next records without an error.
 func (r *repair) repairOffsets(ctx context.Context, state *coordinatorState) error {
 	for _, s := range state.slots {
-		if err := s.write(ctx, slices.Collect(slot.Pieces(r.rewindShares(s.shares)))); err != nil {
+		if err := s.write(ctx, slices.Collect(slot.Pieces(r.rewindShares(s.Shares)))); err != nil {
 			return err
 		}
 		for _, group := range slices.Sorted(maps.Keys(s.Offsets)) {

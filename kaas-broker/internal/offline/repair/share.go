@@ -2,40 +2,22 @@ package repair
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 
-	"github.com/google/uuid"
-
-	"github.com/kaas-rs/kaas/kaas-coordinator/share"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/slotreplay"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 )
-
-// shareState is what a share group has stored for one partition.
-type shareState struct {
-	share.State
-
-	partition partitionID
-}
-
-func decodeShare(record slot.Record) (shareState, error) {
-	topicID, err := uuid.Parse(record.Key.Name)
-	if err != nil {
-		return shareState{}, fmt.Errorf("%s: topic id: %w", record.Key.Kind, err)
-	}
-	state, err := share.Decode(record.Key.Kind, record.Value)
-	return shareState{state, partitionID{topicID, record.Key.Partition}}, err
-}
 
 // shareLeaderEpochs returns each partition's highest leader epoch that has loaded a share state. The
 // coordinator refuses a lower one, and with an equal one the leader cannot detect reused offsets.
 func (c *coordinatorState) shareLeaderEpochs() map[partitionID]storage.Epoch {
 	highest := make(map[partitionID]storage.Epoch)
 	for _, s := range c.slots {
-		for _, state := range s.shares {
-			highest[state.partition] = max(highest[state.partition], storage.Epoch(state.LoadedBy))
+		for key, state := range s.Shares {
+			id := partitionID{state.TopicID, key.Partition}
+			highest[id] = max(highest[id], storage.Epoch(state.LoadedBy))
 		}
 	}
 	return highest
@@ -43,13 +25,13 @@ func (c *coordinatorState) shareLeaderEpochs() map[partitionID]storage.Epoch {
 
 // rewindShares returns the records that cut share states at the log end. A leader cuts a reset only
 // at the first fetch, when new records may already have taken the lost offsets.
-func (r *repair) rewindShares(states map[slot.Key]shareState) (records []slot.Record) {
+func (r *repair) rewindShares(states map[slot.Key]slotreplay.Share) (records []slot.Record) {
 	keys := slices.SortedFunc(maps.Keys(states), func(a, b slot.Key) int {
 		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
 	for _, key := range keys {
 		state := states[key]
-		end, known := r.ends[state.partition]
+		end, known := r.ends[partitionID{state.TopicID, key.Partition}]
 		if !known || state.End <= end {
 			continue
 		}
