@@ -9,8 +9,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/groupoffsets"
 )
 
 // NewTopic says how topics are created. -1 stands for the broker's default.
@@ -192,27 +193,19 @@ func (c *Client) groupsByTopic(ctx context.Context) (map[string][]string, error)
 	ctx, cancel := context.WithTimeout(ctx, c.sideTimeout())
 	defer cancel()
 	groups, failure := c.ListGroups(ctx)
+	names := make([]groupoffsets.Group, len(groups))
+	for i, g := range groups {
+		names[i] = groupoffsets.Group{Name: g.Name, Share: g.IsShare()}
+	}
 	byTopic := map[string][]string{}
-	note := func(group string, committed kadm.OffsetResponses, err error) {
-		failure = cmp.Or(failure, err)
-		for topic := range committed {
-			byTopic[topic] = append(byTopic[topic], group)
+	for g, result := range groupoffsets.Read(ctx, c.raw, names, false) {
+		failure = cmp.Or(failure, result.Err)
+		for _, o := range result.Offsets {
+			byTopic[o.Topic] = append(byTopic[o.Topic], g.Name)
 		}
 	}
-	var others []string
-	for _, g := range groups {
-		if g.Type != typeShare {
-			others = append(others, g.Name)
-			continue
-		}
-		_, starts, err := c.group(ctx, g.Name)
-		note(g.Name, starts, err)
-	}
-	for name, response := range c.adm.FetchManyOffsets(ctx, others...) {
-		note(name, response.Fetched, response.Err)
-	}
-	for _, names := range byTopic {
-		slices.Sort(names)
+	for topic, repeated := range byTopic {
+		byTopic[topic] = unique(repeated)
 	}
 	return byTopic, failure
 }

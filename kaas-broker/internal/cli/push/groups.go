@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/groupoffsets"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 )
 
@@ -100,36 +101,20 @@ func (p *Push) adoptOffsets(g *group, fetched kadm.OffsetResponses) (changed boo
 
 // groupOffsets has an entry for each group.
 func (c *cluster) groupOffsets(ctx context.Context, groups []*group, acl string) kadm.FetchOffsetsResponses {
-	var consumers []string
-	for _, g := range groups {
-		if !g.share {
-			consumers = append(consumers, g.name)
-		}
+	names := make([]groupoffsets.Group, len(groups))
+	for i, g := range groups {
+		names[i] = groupoffsets.Group{Name: g.name, Share: g.share}
 	}
-	all := c.adm.FetchManyOffsets(ctx, consumers...)
-	for _, g := range groups {
-		f, found := all[g.name]
-		if g.share {
-			f = c.shareOffsets(ctx, g.name)
-		} else if !found {
-			f.Err = admin.ErrNoAnswer
+	all := kadm.FetchOffsetsResponses{}
+	for g, result := range groupoffsets.Read(ctx, c.raw, names, false) {
+		fetched := kadm.OffsetResponses{}
+		for _, o := range result.Offsets {
+			at := kadm.Offset{Topic: o.Topic, TopicID: kadm.TopicID(o.TopicID), Partition: o.Partition, At: o.At, LeaderEpoch: o.LeaderEpoch, Metadata: o.Metadata}
+			fetched.Add(kadm.OffsetResponse{Offset: at, Err: o.Err})
 		}
-		if f.Err = cmp.Or(f.Err, f.Fetched.Error()); errors.Is(f.Err, kerr.GroupIDNotFound) {
-			f.Err = nil
-		}
-		f.Err = c.explain(f.Err, acl)
-		all[g.name] = f
+		all[g.Name] = kadm.FetchOffsetsResponse{Fetched: fetched, Err: c.explain(cmp.Or(result.Err, fetched.Error()), acl)}
 	}
 	return all
-}
-
-func (c *cluster) shareOffsets(ctx context.Context, group string) kadm.FetchOffsetsResponse {
-	described, err := c.adm.DescribeShareGroupOffsets(ctx, group)
-	f := kadm.FetchOffsetsResponse{Fetched: kadm.OffsetResponses{}, Err: cmp.Or(unwrapShards(err), described[group].Err)}
-	described[group].Offsets.Each(func(o kadm.ShareOffset) {
-		f.Fetched.Add(kadm.OffsetResponse{Offset: kadm.Offset{Topic: o.Topic, Partition: o.Partition, At: o.StartOffset}, Err: o.Err})
-	})
-	return f
 }
 
 // copyableGroups are the groups whose offsets are known, and of a kind that the target has.

@@ -69,8 +69,7 @@ func ask[R kmsg.Response](ctx context.Context, r *remote, request kmsg.Request) 
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	response, err := r.client.Request(ctx, request)
-	// franz-go repeats a failed dial only if it knows another broker.
-	if failure, is := errors.AsType[*net.OpError](err); is && failure.Op == "dial" && !failure.Timeout() && retry.Sleep(ctx, dialBackoff) == nil {
+	if awaitRedial(ctx, err) {
 		response, err = r.client.Request(ctx, request)
 	}
 	typed, matches := response.(R)
@@ -78,6 +77,13 @@ func ask[R kmsg.Response](ctx context.Context, r *remote, request kmsg.Request) 
 		err = source.ErrMalformed
 	}
 	return typed, err
+}
+
+// awaitRedial backs off after a failed dial, and reports whether to repeat the request. franz-go
+// does so only if it knows another broker.
+func awaitRedial(ctx context.Context, err error) bool {
+	failure, is := errors.AsType[*net.OpError](err)
+	return is && failure.Op == "dial" && !failure.Timeout() && retry.Sleep(ctx, dialBackoff) == nil
 }
 
 // listing has the topics of the source that the mirror's user may see.

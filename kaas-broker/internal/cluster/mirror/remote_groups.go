@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/groupoffsets"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/mirror/source"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
@@ -121,10 +122,13 @@ func (r *remote) offsetsIn(rows []*assignment.Topic, requireStable bool) offsetR
 func (r offsetReader) read(ctx context.Context, groups []*sourceGroup) error {
 	var count int
 	for chunk := range slices.Chunk(groups, groupsPerRequest) {
-		if err := r.readCommitted(ctx, filter(chunk, func(g *sourceGroup) bool { return !g.share })); err != nil {
-			return err
+		err := r.readChunk(ctx, chunk)
+		if awaitRedial(ctx, err) {
+			err = r.readChunk(ctx, chunk)
 		}
-		r.readStarts(ctx, filter(chunk, func(g *sourceGroup) bool { return g.share }))
+		if err != nil {
+			return fmt.Errorf("read group offsets: %w", err)
+		}
 		for _, g := range chunk {
 			if count += len(g.offsets); count > maxOffsets {
 				return fmt.Errorf("the groups have more than %d offsets; select fewer with kaas mirror alter --groups", maxOffsets)
@@ -134,79 +138,38 @@ func (r offsetReader) read(ctx context.Context, groups []*sourceGroup) error {
 	return nil
 }
 
-func (r offsetReader) readCommitted(ctx context.Context, groups []*sourceGroup) error {
-	if len(groups) == 0 {
-		return nil
+// readChunk fails only the group for an error code, and for any error of a share group: a source
+// may list those and lack the request.
+func (r offsetReader) readChunk(ctx context.Context, groups []*sourceGroup) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	names := make([]groupoffsets.Group, len(groups))
+	for i, g := range groups {
+		names[i] = groupoffsets.Group{Name: g.name, Share: g.share}
 	}
-	request := &kmsg.OffsetFetchRequest{RequireStable: r.requireStable}
-	for _, g := range groups {
-		request.Groups = append(request.Groups, kmsg.OffsetFetchRequestGroup{Group: g.name, MemberEpoch: -1})
-	}
-	// An error code concerns only the groups that the response lacks.
-	response, err := ask[*kmsg.OffsetFetchResponse](ctx, r.remote, request)
-	if _, isCode := errors.AsType[*kerr.Error](err); err != nil && (!isCode || response == nil) {
-		return fmt.Errorf("read group offsets: %w", err)
-	}
-	for _, g := range groups {
-		i := slices.IndexFunc(response.Groups, func(row kmsg.OffsetFetchResponseGroup) bool { return row.Group == g.name })
-		if i < 0 {
-			g.err = cmp.Or(err, source.ErrMalformed)
-			continue
+	results := groupoffsets.Read(ctx, r.client, names, r.requireStable)
+	for i, g := range groups {
+		result := results[names[i]]
+		if _, isCode := errors.AsType[*kerr.Error](result.Err); result.Err != nil && !isCode && !g.share {
+			return result.Err
 		}
-		g.err = groupError(response.Groups[i].ErrorCode)
-		for _, t := range response.Groups[i].Topics {
-			name := cmp.Or(t.Topic, r.names[t.TopicID]) // v10 has only ids
-			for _, p := range t.Partitions {
-				r.add(g, offset.Partition{Topic: name, Partition: p.Partition}, p.Offset, *cmp.Or(p.Metadata, new("")), p.ErrorCode)
-			}
+		g.offsets, g.unset, g.err = nil, 0, source.Explain(result.Err)
+		for _, o := range result.Offsets {
+			r.add(g, o)
 		}
 	}
 	return nil
 }
 
-// readStarts reads share groups. It fails only those, because a source may list share groups and
-// lack the request.
-func (r offsetReader) readStarts(ctx context.Context, groups []*sourceGroup) {
-	if len(groups) == 0 {
-		return
-	}
-	request := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
-	for _, g := range groups {
-		request.Groups = append(request.Groups, kmsg.DescribeShareGroupOffsetsRequestGroup{GroupID: g.name})
-	}
-	response, err := ask[*kmsg.DescribeShareGroupOffsetsResponse](ctx, r.remote, request)
-	response = cmp.Or(response, &kmsg.DescribeShareGroupOffsetsResponse{})
-	for _, g := range groups {
-		i := slices.IndexFunc(response.Groups, func(row kmsg.DescribeShareGroupOffsetsResponseGroup) bool { return row.GroupID == g.name })
-		if i < 0 {
-			g.err = fmt.Errorf("request DescribeShareGroupOffsets: %w", cmp.Or(err, source.ErrMalformed))
-			continue
-		}
-		g.err = groupError(response.Groups[i].ErrorCode)
-		for _, t := range response.Groups[i].Topics {
-			for _, p := range t.Partitions {
-				r.add(g, offset.Partition{Topic: t.Topic, Partition: p.Partition}, p.StartOffset, "", p.ErrorCode)
-			}
-		}
-	}
-}
-
-func (r offsetReader) add(g *sourceGroup, at offset.Partition, position int64, metadata string, code int16) {
+func (r offsetReader) add(g *sourceGroup, o groupoffsets.Offset) {
+	at := offset.Partition{Topic: cmp.Or(o.Topic, r.names[o.TopicID]), Partition: o.Partition}
 	switch id, wanted := r.topics[at.Topic]; {
 	case !wanted || at.Partition < 0:
-	case code != 0:
-		g.err = source.ErrorFor(code)
-	case position >= 0:
-		g.offsets = append(g.offsets, coordinator.CommitOffset{Partition: at, TopicID: id, Offset: position, Metadata: metadata})
+	case o.Err != nil:
+		g.err = source.Explain(o.Err)
+	case o.At >= 0:
+		g.offsets = append(g.offsets, coordinator.CommitOffset{Partition: at, TopicID: id, Offset: o.At, Metadata: o.Metadata})
 	case g.share:
 		g.unset++
 	}
-}
-
-// groupError is nil for a group that does not exist, which has no offsets.
-func groupError(code int16) error {
-	if code == kerr.GroupIDNotFound.Code {
-		return nil
-	}
-	return source.ErrorFor(code)
 }
