@@ -11,7 +11,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"strings"
 )
 
 // Change replaces a piece of a source file, which must be in it once.
@@ -43,19 +42,17 @@ var ofRuntime = []Change{
 // further changes, into dir.
 func build(ctx context.Context, dir string, further ...Change) (program string, err error) {
 	program = filepath.Join(dir, "seed.test")
-	output, err := exec.CommandContext(ctx, "go", "env", "GOROOT").Output()
-	if err != nil {
-		return "", fmt.Errorf("go env GOROOT: %w", err)
-	}
-	// Where the next build finds the same files, since what Go has built of others would have to be
-	// built anew.
 	kept := filepath.Join(os.TempDir(), fmt.Sprintf("kaas-bubble-%s-%d", runtime.Version(), os.Getuid()))
 	if err := os.MkdirAll(kept, 0o700); err != nil {
 		return "", err
 	}
+	root, err := toolchain(ctx, kept)
+	if err != nil {
+		return "", err
+	}
 	replaced := map[string]string{}
 	for _, c := range ofRuntime {
-		original := filepath.Join(strings.TrimSpace(string(output)), "src", "runtime", c.File)
+		original := filepath.Join(root, "src", "runtime", c.File)
 		if replaced[original], err = c.make(cmp.Or(replaced[original], original), kept); err != nil {
 			return "", fmt.Errorf("package bubble does not fit %s: %w", runtime.Version(), err)
 		}
@@ -77,8 +74,10 @@ func build(ctx context.Context, dir string, further ...Change) (program string, 
 	if err := write(overlay, text); err != nil {
 		return "", err
 	}
-	command := exec.CommandContext(ctx, "go", "test", "-c", "-vet", "off", "-ldflags=-w", "-tags", "synctests", "-overlay", overlay, "-o", program, ".")
-	command.Env = append(os.Environ(), "GOGC=400") // the compiler is faster with a larger heap
+	command := exec.CommandContext(ctx, filepath.Join(root, "bin", "go"),
+		"test", "-c", "-vet", "off", "-ldflags=-w", "-tags", "synctests", "-overlay", overlay, "-o", program, ".")
+	// The compiler is faster with a larger heap.
+	command.Env = append(os.Environ(), "GOROOT="+root, "GOTOOLCHAIN=local", "GOGC=400")
 	if output, err := command.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("go test -c: %w\n%s", err, output)
 	}
