@@ -28,7 +28,7 @@ CHECKS ?= check-modules lint-modules suite-unit suite-race fuzz
 SUITE ?= $(if $(RACE),race,unit)
 # Which of its tests run: quick, change, nightly or soak. See CONTRIBUTING.md.
 TIER ?= $(OLD_TIER)
-# The branch or commit that `make precommit` compares with; origin/main unless set.
+# The branch or commit that `make precommit`, and the race suite of a change, compare with; origin/main unless set.
 BASE ?=
 # RACE=1 is short for SUITE=race.
 RACE ?=
@@ -174,7 +174,7 @@ suite-unit: dependencies ## The unit tests; MODULES=kaas-storage selects
 
 suite-race: dependencies ## The unit tests with the race detector, which needs a C compiler
 	@scripts/dependencies.sh gcc=build-essential
-	scripts/each-module.sh $(if $(WHOLE),units,portable) race
+	scripts/each-module.sh $(if $(filter-out quick,$(TIER)),units,portable) race
 
 suite-portable: ## The storage backend of macOS, also on Linux; TIER=nightly adds the tutorial
 	TIER=$(if $(WHOLE),nightly,change) $(GO) test -tags kaas_portable -run 'Portable|^TestOS|OnDisk|Processes|ClaimRemoved|TestLock' \

@@ -3,7 +3,7 @@
 #   vet build test race tidy format lint cross fuzz
 # PACKAGES  at the root of the repository, the packages of the workspace for test, race, lint and cross
 # TIER      which tests run: quick (the default, but change for race), change, nightly or soak
-#           change restricts race and fuzz to a fixed set; see each of them below
+#           change restricts race to the quick tests of changed packages, and fuzz to a fixed set
 # FUZZTIME  how long each fuzz target runs: a count (20000x, the default) or a duration (30s)
 # TOOLS     the folder with golangci-lint and gofumpt (default .cache/bin at the root of the repository)
 set -euo pipefail
@@ -70,18 +70,24 @@ test() {
 }
 
 # Races need few schedules, and the race detector makes each ten times as slow. It also multiplies
-# the size of the heap. A change runs the tests whose names say that things happen at the same time.
+# the size of the heap. A change runs the quick tests of its own packages, or of all if git cannot
+# name them.
 race() {
-  local package tested=() names=.
-  [[ -z $sample ]] || names='Concurren|Race|Racing|Parallel|While|During|Beside|AtOnce|Shutdown'
+  local package tested=() tier=${TIER:-change} changed=all
+  # A comment, not a call in each test, so that such a package is not even linked.
+  local slow='//testtier:nightly-with-race'
+  if [[ -n $sample ]]; then
+    tier=quick slow='//testtier:change'
+    changed=$("$root/scripts/changed-packages.sh") || changed=all
+  fi
   for package in "$@"; do
-    # A comment, not a call in each test, so that such a package is not even linked.
-    if [[ -z $whole ]] && grep -qsx '//testtier:nightly-with-race' "$package"/*_test.go; then continue; fi
-    grep -qsE "^func (Test|Fuzz|Example)[[:alnum:]_]*($names)" "$package"/*_test.go || continue
+    [[ $changed == all ]] || grep -qxF "$(path_of "$package")" <<<"$changed" || continue
+    if [[ -z $whole ]] && grep -qsx "$slow" "$package"/*_test.go; then continue; fi
+    compgen -G "$package/*_test.go" >/dev/null || continue
     if has_unit_tests "$package"; then tested+=("$package"); fi
   done
   ((${#tested[@]} > 0)) || return 0
-  TIER=${TIER:-change} CGO_ENABLED=1 GOGC=200 go test -vet off -p 4 -parallel 4 -timeout "$timeout" -race -short -run "$names" "${tested[@]}"
+  TIER=$tier CGO_ENABLED=1 GOGC=200 go test -vet off -p 4 -parallel 4 -timeout "$timeout" -race -short "${tested[@]}"
 }
 
 # A program without replace directives can only be tidied at its pinned commits, by make pin.
