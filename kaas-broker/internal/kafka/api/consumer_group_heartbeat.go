@@ -115,8 +115,14 @@ type regexPrincipal struct {
 	subject    *auth.Subject
 }
 
-// Name implements consumer.Principal.
-func (p *regexPrincipal) Name() string { return p.subject.Principal }
+// Name implements consumer.Principal. ACLs can tell the members of one user apart, by their hosts and
+// their tokens' groups.
+func (p *regexPrincipal) Name() string {
+	if keyed, is := p.authorizer.(interface{ TopicKey(s *auth.Subject) string }); is {
+		return keyed.TopicKey(p.subject)
+	}
+	return p.subject.Principal
+}
 
 // MayDescribe implements consumer.Principal.
 func (p *regexPrincipal) MayDescribe(topic string) bool {

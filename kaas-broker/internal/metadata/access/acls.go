@@ -58,5 +58,8 @@ func (a *ACLs) AuthorizeAny(s *auth.Subject, op auth.Operation, t auth.ResourceT
 	return a.index.Load().AuthorizeAny(s, op, t)
 }
 
+// TopicKey is equal only for subjects that have the same access to all topics.
+func (a *ACLs) TopicKey(s *auth.Subject) string { return a.index.Load().SubjectKey(s, auth.Topic) }
+
 // Version returns a comparable value that changes when other ACLs come into force.
 func (a *ACLs) Version() any { return a.index.Load() }
