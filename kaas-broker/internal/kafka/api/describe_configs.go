@@ -4,7 +4,7 @@ package api
 // documentation from v3).
 //
 // A topic returns Kafka's 31 topic keys. A broker returns Kafka's 285 broker keys and any other
-// dynamic settings. A group returns Kafka 4.3.1's 17 group keys, whether it exists or not. A null
+// dynamic settings. A group returns Kafka 4.4.0's 21 group keys, whether it exists or not. A null
 // or empty list of names means all, and unknown names are left out. The broker "" means the
 // cluster-wide dynamic defaults. As in Kafka, v0 never marks a value as the default.
 //

@@ -13,7 +13,7 @@ func Describe(broker config.Values, own map[string]string) []configdef.Entry {
 		var synonyms []configdef.Synonym
 		if text, set := own[key.Name]; set {
 			synonyms = append(synonyms, configdef.Synonym{Name: key.Name, Value: &text, Source: configdef.SourceDynamicGroup})
-		} else if isNewer(key.Name) {
+		} else if isInternal(key.Name) {
 			continue
 		}
 		if key.Broker != "" {

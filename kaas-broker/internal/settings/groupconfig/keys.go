@@ -76,31 +76,31 @@ var keys = []Key{
 	number(StandbyReplicas, 0, "", "group.streams.max.standby.replicas",
 		"Number of standbys for each stateful task. It replaces the application's num.standby.replicas."),
 	bounded(keyStreamsSessionTimeout, 1, "Time without a heartbeat after which a member is removed from the streams group."),
-}
-
-// newerKeys came with Kafka 4.4. They are described only where they are set.
-var newerKeys = []Key{
-	standalone("consumer.assignor.offload.enable", configdef.TypeBoolean, "true", nil, noOffload),
 	standalone(DeadLetterCopy, configdef.TypeBoolean, "false", nil, "Whether a dead letter has the key and value of its record, and not only headers."),
 	standalone(DeadLetterTopic, configdef.TypeString, "", notInternal,
 		"Topic that gets a dead letter for each record that the share group rejects or delivers too often. Empty means none."),
-	standalone("share.assignor.offload.enable", configdef.TypeBoolean, "true", nil, noOffload),
-	standalone(keyRecoveryLag, configdef.TypeLong, strconv.Itoa(defaultRecoveryLag), configdef.AtLeast(0),
-		"Changelog lag at which a task counts as caught up. It is sent to the members, and does not affect the assignment."),
-	standalone("streams.assignor.name", configdef.TypeString, "", nil, "No effect: the only assignor is sticky."),
-	standalone("streams.assignor.offload.enable", configdef.TypeBoolean, "true", nil, noOffload),
-	standalone("streams.num.warmup.replicas", configdef.TypeInt, "2", configdef.AtLeast(0), "No effect: as in Kafka, the sticky assignor has no warm-up tasks."),
+	standalone("streams.assignor.name", configdef.TypeString, "sticky", nil, "No effect: the only assignor is sticky."),
 	{Broker: "group." + keyRackAwareTags, Definition: configdef.Definition{
 		Name: keyRackAwareTags, Type: configdef.TypeList, Doc: "Client tags that members are warned about if they lack them. They do not affect the assignment.",
 	}},
+}
+
+// internalKeys are described only where they are set, as in Kafka.
+var internalKeys = []Key{
+	standalone("consumer.assignor.offload.enable", configdef.TypeBoolean, "true", nil, noOffload),
+	standalone("share.assignor.offload.enable", configdef.TypeBoolean, "true", nil, noOffload),
+	standalone(keyRecoveryLag, configdef.TypeLong, strconv.Itoa(defaultRecoveryLag), configdef.AtLeast(0),
+		"Changelog lag at which a task counts as caught up. It is sent to the members, and does not affect the assignment."),
+	standalone("streams.assignor.offload.enable", configdef.TypeBoolean, "true", nil, noOffload),
+	standalone("streams.num.warmup.replicas", configdef.TypeInt, "2", configdef.AtLeast(0), "No effect: as in Kafka, the sticky assignor has no warm-up tasks."),
 	standalone(keyTaskOffsetInterval, configdef.TypeInt, strconv.Itoa(defaultTaskOffsetMillis), configdef.AtLeast(1),
 		"Interval at which the members of the streams group report the offsets of their tasks."),
 }
 
-var allKeys = slices.SortedFunc(slices.Values(slices.Concat(keys, newerKeys)), func(a, b Key) int { return strings.Compare(a.Name, b.Name) })
+var allKeys = slices.SortedFunc(slices.Values(slices.Concat(keys, internalKeys)), func(a, b Key) int { return strings.Compare(a.Name, b.Name) })
 
-func isNewer(name string) bool {
-	return slices.ContainsFunc(newerKeys, func(key Key) bool { return key.Name == name })
+func isInternal(name string) bool {
+	return slices.ContainsFunc(internalKeys, func(key Key) bool { return key.Name == name })
 }
 
 // Keys returns the group keys in alphabetical order, a fresh copy.

@@ -33,3 +33,21 @@ func TestStreamsSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestDescribeHasTheDefaultsOfKafka44(t *testing.T) {
+	described := map[string]string{}
+	for _, entry := range groupconfig.Describe(config.Values{}, nil) {
+		described[entry.Name] = *entry.Value
+	}
+	for name, want := range map[string]string{
+		groupconfig.DeadLetterTopic: "", groupconfig.DeadLetterCopy: "false",
+		"streams.assignor.name": "sticky", "streams.rack.aware.assignment.tags": "",
+	} {
+		if got, listed := described[name]; !listed || got != want {
+			t.Errorf("%s: listed %v with %q, want %q", name, listed, got, want)
+		}
+	}
+	if _, listed := described["streams.num.warmup.replicas"]; listed {
+		t.Error("an internal key is listed although it is not set")
+	}
+}
