@@ -367,3 +367,20 @@ func TestRepeatedMarkerWaitsForTheFirst(t *testing.T) {
 		must(t, <-done)
 	})
 }
+
+func TestMemberOfAnUnknownGroupCannotStage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, _ := transacting(t, "tx", "g")
+		producer := p.register("tx")
+		p.begin("tx", "g", producer, partitionOf("t", 0))
+		for exact, want := range map[bool]error{false: group.ErrIllegalGeneration, true: coordinator.ErrGroupNotFound} {
+			_, err := p.StageOffsets(t.Context(), "g", coordinator.StageRequest{
+				TransactionalID: "tx", Producer: producer, Identity: group.Identity{MemberID: "m", Generation: 1},
+				Offsets: []coordinator.CommitOffset{commitOf("in", 0, 5)}, ExactErrors: exact,
+			})
+			if !errors.Is(err, want) {
+				t.Errorf("exact errors %v: got %v, want %v", exact, err, want)
+			}
+		}
+	})
+}
