@@ -132,15 +132,19 @@ func (m *Machine) replace(previous *member, id string) member {
 
 // subscribe stores a member with its new profile, and reports whether its subscription has changed.
 func (m *Machine) subscribe(before member, p *profile) (bool, error) {
-	why := " changed its subscription"
-	if m.members.Rows[before.id] == nil {
+	why, joined := " changed its subscription", m.members.Rows[before.id] == nil
+	if joined {
 		why = " joined"
 	} else if p == before.profile {
 		return false, nil
 	}
-	after := before
+	after, preferred := before, m.preferredAssignor()
 	after.profile = p
 	m.members.Put(after.id, &after)
+	// Static members restart without a new epoch, and would keep the old assignor's result.
+	if !joined && m.preferredAssignor() != preferred {
+		m.invalidate("member " + after.id + " changed the preferred assignor")
+	}
 	if !equalText(before.RackID, p.RackID) || before.Assignor != p.Assignor {
 		m.racks = nil
 	}

@@ -243,3 +243,22 @@ func TestGroupLimits(t *testing.T) {
 	r.refuses(join("y"), group.ErrGroupMaxSize)
 	r.expect(beat("x", 1), "1 unchanged")
 }
+
+func TestChangeOfThePreferredAssignorRebalances(t *testing.T) {
+	for name, restarts := range map[string]bool{"static members restart": true, "members send a heartbeat": false} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			r.expect(static("x", join("x", "a")), "2 a0 a1 a2 a3")
+			r.expect(static("y", join("y")), "2")
+			r.expect(static("z", join("z")), "2")
+			// The second vote makes the majority, and the third changes nothing.
+			for _, step := range []struct{ id, want string }{{"z", "2"}, {"y", "3"}, {"x", "3 a0 a1 a2 a3"}} {
+				h := static(step.id, join(step.id, r.m.members.Rows[step.id].Topics...))
+				if h.Assignor = new("uniform"); !restarts {
+					h.Epoch = 2
+				}
+				r.expect(h, step.want)
+			}
+		})
+	}
+}
