@@ -5,7 +5,8 @@
   <artifactId>kaas-apache-tests</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
-  <!-- Maven only downloads the jars. build.sh compiles the adapter. -->
+  <!-- Maven only downloads the jars. build.sh compiles the adapter. README.md says which release a test is from. -->
+  <modules><module>pom-4.4.xml</module></modules>
   <properties>
     <kafka.version>4.3.1</kafka.version>
     <into>${project.basedir}/target</into>

@@ -25,6 +25,7 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.requests.MetadataResponse;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /** One kaas process, which keeps its ports when it restarts. */
 public final class Broker {
@@ -131,7 +132,7 @@ public final class Broker {
 
     /** Sends a request as a super user, on the adapter's own listener. */
     public <T extends AbstractResponse> T send(AbstractRequest.Builder<?> request, Class<T> response) {
-        try (Socket socket = Wire.connect(settings.port(Settings.ADAPTER), Settings.ADAPTER)) {
+        try (Socket socket = Wire.connect(settings.port(Settings.ADAPTER), new KafkaPrincipal(KafkaPrincipal.USER_TYPE, Settings.ADAPTER))) {
             return response.cast(Wire.exchange(socket, request.build()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.function.Supplier;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.utils.KafkaThread;
 import org.apache.kafka.common.utils.Utils;
 
@@ -13,7 +14,7 @@ import org.apache.kafka.common.utils.Utils;
  * Java class in the broker. The relay authenticates each connection to kaas, and then copies bytes.
  */
 final class Relay {
-    record Route(int clientPort, int brokerPort, Supplier<String> user) {}
+    record Route(int clientPort, int brokerPort, Supplier<KafkaPrincipal> principal) {}
 
     private final Route route;
     private final ServerSocket listener;
@@ -37,7 +38,7 @@ final class Relay {
     }
 
     private void serve(Socket client) throws IOException {
-        try (client; Socket broker = Wire.connect(route.brokerPort(), route.user().get())) {
+        try (client; Socket broker = Wire.connect(route.brokerPort(), route.principal().get())) {
             client.setTcpNoDelay(true);
             untilClosed(() -> {
                 client.getInputStream().transferTo(broker.getOutputStream());

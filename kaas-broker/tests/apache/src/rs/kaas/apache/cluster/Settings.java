@@ -111,20 +111,18 @@ public final class Settings {
         if (builder == null || !protocols.get(listener).equals("PLAINTEXT")) {
             return;
         }
-        Supplier<String> user = () -> buildUser(builder, listener);
-        routes.put(listener, new Relay.Route(port(listener), nextPort(), user));
-        requirePlain(listener, Stream.concat(Stream.of(user.get()), LATER_USERS.stream()));
-        values.put("sasl.mechanism.inter.broker.protocol", "PLAIN");
+        Supplier<KafkaPrincipal> principal = () -> buildPrincipal(builder, listener);
+        routes.put(listener, new Relay.Route(port(listener), nextPort(), principal));
+        requirePlain(listener, Stream.concat(Stream.of(principal.get().getName()), LATER_USERS.stream()));
+        String mechanism = Wire.mechanism(principal.get());
+        values.put(prefix(listener) + "sasl.enabled.mechanisms", mechanism);
+        values.put("sasl.mechanism.inter.broker.protocol", mechanism);
     }
 
-    private static String buildUser(String builder, String listener) {
+    private static KafkaPrincipal buildPrincipal(String builder, String listener) {
         try {
-            KafkaPrincipal principal = Utils.newInstance(builder, KafkaPrincipalBuilder.class)
+            return Utils.newInstance(builder, KafkaPrincipalBuilder.class)
                 .build(new PlaintextAuthenticationContext(InetAddress.getLoopbackAddress(), listener));
-            if (!principal.getPrincipalType().equals(KafkaPrincipal.USER_TYPE)) {
-                throw Invocation.missing("a principal builder for " + principal);
-            }
-            return principal.getName();
         } catch (ClassNotFoundException e) {
             throw new IllegalArgumentException(e);
         }
@@ -195,6 +193,8 @@ public final class Settings {
         all.put("kaas.sasl.plaintext.mechanisms", "PLAIN,OAUTHBEARER");
         if (values.keySet().stream().anyMatch(key -> key.endsWith("jwks.endpoint.url"))) {
             all.put("kaas.sasl.oauthbearer.plaintext.keys", "true");
+        } else if (values.containsValue("OAUTHBEARER")) {
+            all.putAll(Issuer.brokerSettings());
         }
         all.put("kaas.storage.reserve.bytes", "0");
         if (Boolean.parseBoolean(values.get("remote.log.storage.system.enable"))) {

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.requests.AbstractRequest;
@@ -13,6 +14,7 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.SaslAuthenticateRequest;
 import org.apache.kafka.common.requests.SaslAuthenticateResponse;
 import org.apache.kafka.common.requests.SaslHandshakeRequest;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.utils.Utils;
 
 /** Requests on a bare socket. An admin client would add threads and metrics that tests notice. */
@@ -22,19 +24,26 @@ final class Wire {
 
     private Wire() {}
 
-    /** Connects to a local port, and authenticates with SASL/PLAIN. */
-    static Socket connect(int port, String user) throws IOException {
+    /** Connects to a local port, and authenticates a user with PLAIN, or a group with a token. */
+    static Socket connect(int port, KafkaPrincipal principal) throws IOException {
+        String mechanism = mechanism(principal), name = principal.getName();
+        String credentials = mechanism.equals("PLAIN") ? "\0" + name + "\0" + PASSWORD
+            : "n,,\1auth=Bearer " + Issuer.token("member", List.of(name)) + "\1\1";
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
         try {
             socket.setTcpNoDelay(true);
-            exchange(socket, new SaslHandshakeRequest.Builder(new SaslHandshakeRequestData().setMechanism("PLAIN")).build());
-            var token = new SaslAuthenticateRequestData().setAuthBytes(Utils.utf8("\0" + user + "\0" + PASSWORD));
+            exchange(socket, new SaslHandshakeRequest.Builder(new SaslHandshakeRequestData().setMechanism(mechanism)).build());
+            var token = new SaslAuthenticateRequestData().setAuthBytes(Utils.utf8(credentials));
             ((SaslAuthenticateResponse) exchange(socket, new SaslAuthenticateRequest.Builder(token).build())).error().maybeThrow();
             return socket;
         } catch (IOException | RuntimeException e) {
             socket.close();
             throw e;
         }
+    }
+
+    static String mechanism(KafkaPrincipal principal) {
+        return principal.getPrincipalType().equals(KafkaPrincipal.USER_TYPE) ? "PLAIN" : "OAUTHBEARER";
     }
 
     static AbstractResponse exchange(Socket socket, AbstractRequest request) throws IOException {

@@ -7,7 +7,6 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import kafka.log.LogManager;
 import kafka.network.SocketServer;
 import kafka.server.BrokerServer;
 import kafka.server.KafkaApis;
@@ -119,8 +118,8 @@ public final class BrokerView {
         return StandIn.of(ReplicaManager.class, new ReplicasView(broker));
     }
 
-    LogManager logManager() {
-        return StandIn.of(LogManager.class, new ReplicasView(broker));
+    ReplicasView logManager() {
+        return new ReplicasView(broker);
     }
 
     BrokerLifecycleManager lifecycleManager() {

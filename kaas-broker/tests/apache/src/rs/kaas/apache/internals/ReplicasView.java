@@ -1,7 +1,6 @@
 package rs.kaas.apache.internals;
 
 import kafka.cluster.Partition;
-import kafka.log.LogManager;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.coordinator.transaction.TransactionLogConfig;
 import org.apache.kafka.metadata.KRaftMetadataCache;
@@ -39,8 +38,8 @@ record ReplicasView(Broker broker) {
         return future ? Option.empty() : localLog(partition);
     }
 
-    LogManager logManager() {
-        return StandIn.of(LogManager.class, this);
+    ReplicasView logManager() {
+        return this;
     }
 
     MetadataCache metadataCache() {

@@ -4,6 +4,7 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import net.bytebuddy.ByteBuddy;
 import net.bytebuddy.description.method.MethodDescription;
@@ -13,6 +14,8 @@ import net.bytebuddy.implementation.InvocationHandlerAdapter;
 import net.bytebuddy.matcher.ElementMatchers;
 import org.objenesis.ObjenesisHelper;
 import rs.kaas.apache.cluster.Invocation;
+import scala.Option;
+import scala.jdk.javaapi.OptionConverters;
 
 /**
  * Makes objects that have the type of a part of Kafka's broker. A call goes to the method of a view
@@ -30,7 +33,7 @@ final class StandIn {
         InvocationHandler handler = (self, method, arguments) -> {
             try {
                 Method answer = view.getClass().getDeclaredMethod(method.getName(), method.getParameterTypes());
-                return answer.invoke(view, arguments);
+                return convert(answer.invoke(view, arguments), method.getReturnType());
             } catch (NoSuchMethodException e) {
                 throw Invocation.missing(type.getSimpleName() + "." + method.getName());
             } catch (InvocationTargetException e) {
@@ -43,6 +46,14 @@ final class StandIn {
             throw new IllegalStateException(e);
         }
         return standIn;
+    }
+
+    /** Gives a result the type that this release of Kafka declares. Its classes move from Scala to Java. */
+    private static Object convert(Object result, Class<?> type) {
+        if (result instanceof Option<?> option && type == Optional.class) {
+            return OptionConverters.toJava(option);
+        }
+        return result instanceof ReplicasView ? of(type, result) : result;
     }
 
     private static Class<?> subclass(Class<?> type) {

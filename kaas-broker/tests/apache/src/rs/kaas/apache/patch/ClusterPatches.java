@@ -86,11 +86,14 @@ public final class ClusterPatches {
         });
     }
 
-    /** Tests create internal topics to make the coordinators available. */
-    @Replaces({UTILS + "createOffsetsTopicWithAdmin", UTILS + "createTransactionStateTopicWithAdmin"})
-    public static scala.collection.immutable.Map<Object, Object> createInternalTopic() {
-        Cluster.started().forEach(Cluster::awaitBalancedCoordinators);
-        return scala.collection.immutable.Map$.MODULE$.empty();
+    /** Unlike a look at the metadata cache, this also waits for an internal topic that the test creates. */
+    @Replaces(INSTANCE + "waitTopicCreation")
+    public static void awaitCreation(String topic, int partitions) {
+        Poll.until("the topic " + topic, () -> Cluster.started().stream()
+            .flatMap(cluster -> cluster.running().stream())
+            .map(broker -> broker.metadata().data().topics().find(topic))
+            .allMatch(found -> found != null && found.partitions().size() == partitions));
+        awaitConsistentMetadata();
     }
 
     @Replaces(INSTANCE + "createTopic/3")

@@ -5,12 +5,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import net.bytebuddy.implementation.bind.annotation.Argument;
 import net.bytebuddy.implementation.bind.annotation.SuperCall;
-import net.bytebuddy.implementation.bind.annotation.This;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.requests.ApiVersionsResponse;
-import org.apache.kafka.streams.integration.utils.EmbeddedKafkaCluster;
 import rs.kaas.apache.cluster.Cluster;
 import rs.kaas.apache.cluster.Poll;
 
@@ -36,10 +34,14 @@ public final class OmittedChecks {
     @Replaces("org.apache.kafka.clients.consumer.ShareConsumerTest#verifyShareGroupStateTopicRecordsProduced")
     public static void recordsOfInternalTopics() {}
 
-    @Replaces("org.apache.kafka.streams.integration.utils.EmbeddedKafkaCluster#waitForRemainingTopics")
-    public static void existenceOfInternalTopics(@This EmbeddedKafkaCluster cluster, @Argument(1) String[] topics) {
+    @Replaces({
+        "org.apache.kafka.streams.integration.utils.EmbeddedKafkaCluster#waitForRemainingTopics",
+        "org.apache.kafka.tools.ResetIntegrationTest#waitForRemainingTopics",
+    })
+    public static void existenceOfInternalTopics(@Argument(1) String[] topics) {
         Set<String> expected = Stream.of(topics).filter(topic -> !Topic.isInternal(topic)).collect(Collectors.toSet());
-        Poll.until("only the topics " + expected, () -> cluster.getAllTopicsInCluster().equals(expected));
+        Poll.until("only the topics " + expected, () -> Cluster.started().get(0).anyBroker().metadata().data().topics().stream()
+            .map(topic -> topic.name()).collect(Collectors.toSet()).equals(expected));
     }
 
     /** Removes the APIs that kaas does not advertise from the authorizer's tables of requests. */

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 
 /** The file known-failures.txt, whose first lines describe its format. */
 final class KnownFailures {
-    private static final Pattern HEADING = Pattern.compile("(internals|feature|difference|race): .+");
+    private static final Pattern HEADING = Pattern.compile("(internals|feature|difference|wording|race): .+");
 
     private final Map<TestPattern, String> kinds = new LinkedHashMap<>();
 
@@ -43,7 +43,8 @@ final class KnownFailures {
     boolean expects(Result result) {
         return switch (result.outcome()) {
             case PASSED -> kind(result.test()).isEmpty();
-            case FAILED -> kind(result.test()).isPresent();
+            case REWORDED -> kind(result.test()).filter("wording"::equals).isPresent();
+            case FAILED -> kind(result.test()).filter(kind -> !kind.equals("wording")).isPresent();
             case IGNORED -> true;
         };
     }

@@ -17,6 +17,7 @@ import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 import rs.kaas.apache.cluster.Cluster;
 import rs.kaas.apache.cluster.Invocation;
+import rs.kaas.apache.patch.Wording;
 import rs.kaas.apache.runner.Result.Outcome;
 
 /** Combines JUnit's events for the variants of each method of a job into one result. */
@@ -57,6 +58,7 @@ final class Recorder implements TestExecutionListener {
         Invocation.beginVariant(test.getDisplayName());
         if (method == null && method(test.getSource()).isPresent()) {
             Invocation.beginMethod();
+            Wording.beginMethod();
             method = test;
             began = System.nanoTime();
             startsBefore = Cluster.starts();
@@ -97,7 +99,7 @@ final class Recorder implements TestExecutionListener {
         } else if (passed == 0 || Cluster.starts() == startsBefore && Cluster.started().isEmpty()) {
             report(name, Outcome.IGNORED, seconds, passed == 0 ? "disabled" : "no broker");
         } else {
-            report(name, Outcome.PASSED, seconds, "variants: " + passed);
+            report(name, Wording.wasIgnored() ? Outcome.REWORDED : Outcome.PASSED, seconds, "variants: " + passed);
         }
     }
 

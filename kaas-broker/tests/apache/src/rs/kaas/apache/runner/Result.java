@@ -4,6 +4,8 @@ package rs.kaas.apache.runner;
 record Result(Outcome outcome, String test, long seconds, String detail) {
     enum Outcome {
         PASSED,
+        /** The test passed only because the wording of error messages was ignored. */
+        REWORDED,
         FAILED,
         /** Kafka has disabled the test, or it passed without a broker. It is not counted. */
         IGNORED,

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -107,6 +108,8 @@ public final class Suite {
         // A fixed shuffle mixes tests that compute with tests that wait.
         List<Job> order = new ArrayList<>(jobs);
         Collections.shuffle(order, new Random(0));
+        // A worker needs a new JVM for another release.
+        order.sort(Comparator.comparing(Job::release).reversed());
         // The largest classes take over ten minutes, and would otherwise finish alone.
         List<Job> largest = order.stream().sorted(Comparator.comparingInt(job -> -job.methods().size())).limit(workers / 3).toList();
         order.removeAll(largest);
@@ -148,7 +151,7 @@ public final class Suite {
     }
 
     private synchronized void deleteLogsUnlessFailed(Job job) throws IOException {
-        if (job.tests().stream().noneMatch(test -> results.get(test).outcome() == Outcome.FAILED)) {
+        if (job.tests().stream().map(test -> results.get(test).outcome()).noneMatch(Set.of(Outcome.FAILED, Outcome.REWORDED)::contains)) {
             Utils.delete(built.resolve("logs").resolve(job.name()).toFile());
         }
     }
@@ -168,7 +171,7 @@ public final class Suite {
             return "not counted: " + result.detail();
         }
         if (!known.expects(result)) {
-            return result.outcome() == Outcome.PASSED ? "PASSED, but listed in known-failures.txt" : "FAILED";
+            return result.outcome() == Outcome.PASSED ? "PASSED, but listed in known-failures.txt" : result.outcome().name();
         }
         return known.kind(result.test()).map(kind -> "known failure: " + kind).orElse("passed");
     }

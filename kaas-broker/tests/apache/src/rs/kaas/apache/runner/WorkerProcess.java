@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import rs.kaas.apache.runner.Result.Outcome;
 
 /** The suite's handle of a worker. It starts the JVM on demand, and replaces one that hangs or exits. */
@@ -15,6 +16,7 @@ final class WorkerProcess implements AutoCloseable {
 
     private final List<String> command;
     private Process process;
+    private String release;
 
     WorkerProcess(List<String> command) {
         this.command = command;
@@ -22,8 +24,11 @@ final class WorkerProcess implements AutoCloseable {
 
     /** Reports a result for each method of the job. */
     void run(Job job, Consumer<Result> results) throws IOException {
-        if (process == null) {
-            process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        if (process == null || !job.release().equals(release)) {
+            close();
+            release = job.release();
+            process = new ProcessBuilder(Stream.concat(command.stream(), Stream.of(release)).toList())
+                .redirectError(ProcessBuilder.Redirect.INHERIT).start();
         }
         process.outputWriter().append(job.line()).append('\n').flush();
         Set<String> pending = new LinkedHashSet<>(job.tests());

@@ -57,13 +57,15 @@ public final class KafkaClusterTestKit implements AutoCloseable {
     private final Cluster cluster;
     private final Map<Integer, BrokerServer> brokers = new TreeMap<>();
     private final MockFaultHandler faults = new MockFaultHandler("kaas");
+    private SslManager sslManager;
 
     private KafkaClusterTestKit(TestKitNodes nodes, Map<String, Object> shared) {
         this.nodes = nodes;
         int level = formatLevel(nodes.bootstrapMetadata());
         Map<Integer, Map<String, Object>> settings = new TreeMap<>();
+        Map<String, Object> listener = listenerSettings();
         nodes.brokerNodes().forEach((id, node) -> {
-            Map<String, Object> own = listenerSettings();
+            Map<String, Object> own = new HashMap<>(listener);
             own.putAll(shared);
             nodes.controllerNodes().values().stream().filter(controller -> !nodes.isCombined(controller.id()))
                 .forEach(controller -> own.putAll(controller.propertyOverrides()));
@@ -92,7 +94,10 @@ public final class KafkaClusterTestKit implements AutoCloseable {
         settings.put("listeners", name + "://localhost:0");
         settings.put("listener.security.protocol.map", name + ":" + nodes.brokerListenerProtocol());
         settings.put("inter.broker.listener.name", name);
-        if (nodes.brokerListenerProtocol() == SecurityProtocol.SASL_PLAINTEXT) {
+        if (nodes.brokerListenerProtocol() == SecurityProtocol.SSL) {
+            sslManager = new SslManager();
+            settings.putAll(sslManager.createSslConfig());
+        } else if (nodes.brokerListenerProtocol() == SecurityProtocol.SASL_PLAINTEXT) {
             settings.put("sasl.enabled.mechanisms", "PLAIN");
             settings.put("sasl.mechanism.inter.broker.protocol", "PLAIN");
             settings.put("authorizer.class.name", StandardAuthorizer.class.getName());
@@ -150,6 +155,10 @@ public final class KafkaClusterTestKit implements AutoCloseable {
     /** Tests ask a Raft manager only whether a controller is active, which holds once a broker is ready. */
     public Map<Integer, Object> raftManagers() {
         return brokers.keySet().stream().collect(Collectors.toMap(id -> id, id -> ControllerView.raftManager(cluster)));
+    }
+
+    public SslManager sslManager() {
+        return sslManager;
     }
 
     public TestKitNodes nodes() {
