@@ -541,7 +541,7 @@ $(JAVA)/.complete: $(SOURCES)/pom.xml $(wildcard $(SOURCES)/src/main/java/rs/kaa
 	mvn -q -B -f $< -Dinto=$(ROOT)/$(JAVA) compile dependency:copy-dependencies
 	touch $@
 
-$(APACHE)/libraries/.complete: $(ADAPTER)/pom.xml
+$(APACHE)/libraries/.complete: $(ADAPTER)/pom.xml $(ADAPTER)/pom-4.4.xml
 	@scripts/dependencies.sh javac=default-jdk-headless mvn=maven
 	rm -rf $(@D)
 	mvn -q -B -f $< -Dinto=$(ROOT)/$(APACHE) dependency:copy-dependencies
