@@ -1,8 +1,11 @@
 package operations
 
 import (
+	"os"
+	"strings"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
 )
 
@@ -74,4 +77,22 @@ func TestInterruptionMistakesAreFound(t *testing.T) {
 			Old:  "Repeatable: true, // a topic remembers the request that created it",
 		},
 	})
+}
+
+// A model that only allowed these outcomes would pass their scripts without them.
+func TestOutcomeMistakesAreFound(t *testing.T) {
+	testtier.Soak(t)
+	if bubble.Inside(t, playScript) {
+		return
+	}
+	program := bubble.Build(t,
+		bubble.Change{File: internal + "offline/repair/remote_topics.go", Old: "row.KeepFor = max(row.KeepFor, keepUnlisted)"},
+		bubble.Change{File: "../../../kaas-coordinator/evict.go", Old: "g.machine.Evict(g.led.streamsEnv(g.id), topic)"})
+	for name, want := range map[string]string{"soft-deleted-adopted": "soft-deleted orders", "streams-evicted": "active tasks of evicted billing"} {
+		script, err := os.ReadFile("testdata/" + name + ".script")
+		must(t, err)
+		if r := program.Run(t, 1, string(script)); r.Err == nil || !strings.Contains(string(r.Output), want) {
+			t.Errorf("%s does not fail with %q:\n%s", name, want, r.Output)
+		}
+	}
 }

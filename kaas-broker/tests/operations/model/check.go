@@ -160,7 +160,10 @@ func (c *checker) checkGroups() {
 		} else if g.evicted && seen != nil && g.streams.Active > 0 && seen.Streams.Active == 0 {
 			g.streams = seen.Streams // the members without active tasks stay
 		}
-		g.evicted = false
+		if g.losesTasks && seen != nil {
+			c.expect("active tasks of evicted "+name, seen.Streams.Active, 0)
+		}
+		g.evicted, g.losesTasks = false, false
 		switch {
 		case seen != nil:
 			c.expect("group "+name, []bool{seen.Share, seen.HasMembers}, []bool{g.Share, g.Protocol != ""})

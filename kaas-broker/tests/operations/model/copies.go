@@ -151,6 +151,7 @@ func (s *step) noteReturn(t *Topic, replaces bool) {
 	for name, g := range s.Groups {
 		g.evicted = !g.Share && g.Topic == t.Name && t.hasPosition(name)
 		certain := slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return p.positions[name] != nil && !p.positions[name].optional })
+		g.losesTasks = g.evicted && replaces && certain && g.Protocol == Streams
 		if g.evicted && replaces && certain && g.assigned && g.Protocol != Streams {
 			g.Protocol, g.Topic, g.left, g.evicted = "", "", s.began, false
 		}
@@ -249,6 +250,10 @@ func (s *step) repair(c *Cluster) {
 		t.adopted = s.everTiered
 		if t.deletion != nil && t.is(tiered) && p.end > 0 && s.Has("adopt-remote") {
 			t.deletion.mayKeep = keepAdopted
+			// After a restore, the store may have purged what the snapshot remembers.
+			if p.localStart > p.start && !p.trimmed && s.restores == 0 {
+				t.deletion.keep = max(t.deletion.keep, keepAdopted)
+			}
 		}
 		t.mayPause = t.mayPause || t.deletion == nil && t.setting("retention.ms") != "-1" // after a long stop
 		s.touch(t)

@@ -84,7 +84,8 @@ type deletion struct {
 	at     time.Time
 	uptime time.Duration // at that time
 	keep   time.Duration
-	// mayKeep is its time after an adoption of the remote store, if that has objects of the topic.
+	// mayKeep is its time after an adoption of the remote store, which may have objects of the
+	// topic. If it is known to have some, keep has that time too.
 	mayKeep time.Duration
 	expiry
 }
@@ -141,6 +142,8 @@ type Group struct {
 	// evicted means that its member may just have been removed, so that it fetches restored
 	// offsets.
 	evicted bool
+	// losesTasks means that a replacement has just evicted the members with active tasks.
+	losesTasks bool
 	// assigned means that its member has partitions, so that a replacement must evict it.
 	assigned bool
 
