@@ -14,4 +14,7 @@
 //
 // All functions may be called again after an error or a crash, by any process, and finish what was
 // begun. Foreign names (lost+found, .snapshot, .nfs and the like) are left alone.
+//
+// A context ends a function between two file calls, so nothing changes after it has returned. To stop
+// waiting for a mount that hangs, run the function with [vfs.BoundedCall].
 package topicdir
