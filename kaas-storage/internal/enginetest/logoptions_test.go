@@ -37,6 +37,35 @@ func TestGetReadsOneBatch(t *testing.T) {
 	}
 }
 
+func TestReaderBeginsWithOneBatch(t *testing.T) {
+	var bytes, calls atomic.Int64
+	disk := vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+		if op.Kind == vfs.OpReadAt && op.After {
+			bytes.Add(op.Size)
+			calls.Add(1)
+		}
+		return nil
+	})
+	log := openLog(t, disk)
+	for range 1000 {
+		mustAppend(t, log, keyValue("k", strings.Repeat("x", 1000)))
+	}
+	must(t, log.Close(t.Context()))
+	reader, err := storage.OpenReader(disk, "data/orders")
+	must(t, err)
+	bytes.Store(0)
+	for r, err := range reader.Read(t.Context(), 11) {
+		if err != nil || r.Offset != 11 || bytes.Load() > 32<<10 {
+			t.Errorf("got offset %d after reading %d bytes: %v", r.Offset, bytes.Load(), err)
+		}
+		break
+	}
+	calls.Store(0)
+	if must(t, lastError(reader.Read(t.Context(), 0))); calls.Load() > 16 {
+		t.Errorf("1 MB has taken %d reads", calls.Load())
+	}
+}
+
 func TestCloseCompacts(t *testing.T) {
 	for name, c := range map[string]struct{ runs, records, size int }{
 		"many segments": {runs: 100, records: 1},

@@ -128,11 +128,11 @@ func (v *view) readSegment(s *segment.Segment, from, end int64, yield func(*Run,
 		return err
 	}
 	for c.position < s.Size && c.next < c.end {
-		run, transactional, err := c.read()
+		run, transactional, err := c.read(v.readSize)
 		if err != nil {
 			return err
 		}
-		if run == nil {
+		if v.readSize = min(max(4*v.readSize, minRunBytes), maxRunBytes); run == nil {
 			break
 		}
 		if transactional {
@@ -152,8 +152,9 @@ func (v *view) readSegment(s *segment.Segment, from, end int64, yield func(*Run,
 	return nil
 }
 
-// runBytes is the size of a read, unless the next batch is large.
-const runBytes = 256 << 10
+// The first read takes one batch, because many callers want no more. The next ones grow within these
+// sizes, unless the next batch is large.
+const minRunBytes, maxRunBytes = 16 << 10, 256 << 10
 
 // located is cursor.next for a batch whose offsets Segment.Locate has checked.
 const located = -1
@@ -169,10 +170,9 @@ type cursor struct {
 
 // read returns the intact batches that one read brings, or nil if the next one is beyond the end.
 // Damage is reported when it comes first, so that all batches before it are returned.
-func (c *cursor) read() (run *Run, transactional bool, err error) {
+func (c *cursor) read(want int64) (run *Run, transactional bool, err error) {
 	s := c.segment
-	want := int64(runBytes)
-	if c.size > runBytes/4 { // most of a second batch would be read twice
+	if c.size >= want/4 { // most of a second batch would be read twice
 		want = c.size + batch.HeaderSize
 	}
 	data := make([]byte, min(want, s.Size-c.position))
@@ -200,7 +200,7 @@ func (c *cursor) read() (run *Run, transactional bool, err error) {
 	case c.size == 0 || c.position+c.size > s.Size:
 		return nil, false, s.Corrupt(c.position, segment.BrokenBatch)
 	}
-	return c.read() // with the size of the first batch
+	return c.read(want) // with the size of the first batch
 }
 
 // check returns the first batch of data, which is at a position of the file. batch.ErrTruncated means

@@ -23,6 +23,7 @@ type view struct {
 	manifest *manifest.Manifest
 	replaced bool // the listed manifest was replaced while it was read
 	segments []*segment.Segment
+	readSize int64 // of the next run in bytes; see cursor.read
 }
 
 func (v *view) load(filesystem vfs.FS, path string) error {
