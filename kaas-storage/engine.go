@@ -303,10 +303,10 @@ func (e *Engine) sweep(retain bool) {
 		u := its[0].upkeep
 		e.compactIfDue(u.compactions, its)
 		e.watchTraffic(v, &u.saturation, failingOver)
-		if v.FS == nil {
+		if !v.Space.Limited() {
 			continue
 		}
-		if !v.Local && v.Space.TailBytes.Load() > tailBudget {
+		if v.FS != nil && !v.Local && v.Space.TailBytes.Load() > tailBudget {
 			shortenTails(its)
 		}
 		e.reserveForBuffers(v, u, brokers)

@@ -3,10 +3,12 @@ package storage
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
 )
 
 // Append writes the records atomically, at consecutive offsets, and returns the first offset. When
@@ -19,6 +21,9 @@ import (
 // canceling ctx does not cancel a write that has begun, and a disk can fail after it. A retry can
 // therefore create duplicates, which AppendAt prevents. A disk error or ErrFenced ends the log:
 // close it and open it again to continue.
+//
+// Shortly before the disk is full, it fails with ErrStorageFull and writes nothing. The log stays
+// open, so that Trim can free space.
 //
 // With Config.Compact, a record without a key is [batch.ErrInvalidRecord], and nothing is written.
 func (l *Log) Append(ctx context.Context, records ...Record) (first int64, err error) {
@@ -64,11 +69,35 @@ func (l *Log) appendAt(ctx context.Context, offset int64, records []Record, o Ap
 		return 0, fmt.Errorf("append: %w", err)
 	}
 	ticket, err := l.partition.appendAt(offset, b, o)
+	if errors.Is(err, ErrStorageFull) && l.engine != nil && l.partition.volume.Space.Limited() && l.recheckSpace(ctx) == nil {
+		ticket, err = l.partition.appendAt(offset, b, o)
+	}
+	if errors.Is(err, ErrConflict) {
+		// The winner can still fail, and the end of a fenced log is stale.
+		return 0, cmp.Or(ticket.WaitDurable(ctx), l.partition.Confirm(ctx, time.Now()), err)
+	}
 	if err != nil {
-		return 0, cmp.Or(ticket.WaitDurable(ctx), err) // the winner of a conflict can still fail
+		return 0, err
 	}
 	defer l.noteAppend(len(b))
 	return ticket.Result().BaseOffset, ticket.WaitDurable(ctx)
+}
+
+// recheckSpace ends what refuses appends only for a moment: a long tail, trimmed files that are not
+// removed yet, and an old measurement. A broker's clients retry instead.
+func (l *Log) recheckSpace(ctx context.Context) error {
+	p := l.partition
+	err := p.checkpointer.maintain(ctx, func() error {
+		if !p.checkpointer.behindRecoveryPoint() {
+			return nil
+		}
+		return p.checkpointer.checkpoint(ctx, func(*manifest.Manifest) {})
+	})
+	if err != nil {
+		return err
+	}
+	p.remover.wait(ctx, false)
+	return p.engine.blocking(ctx, p.volume, p.volume.Refresh)
 }
 
 // recordOverhead estimates the bytes that a record takes besides its key and value.

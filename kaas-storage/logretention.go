@@ -45,7 +45,7 @@ func (c Config) withRetention(age time.Duration, bytes int64) Config {
 // WithRetention it does nothing, because such programs have always kept their records.
 func (l *Log) applyRetention(ctx context.Context) {
 	if l.retains {
-		l.partition.remover.retainAndWait(ctx)
+		l.partition.remover.wait(ctx, true)
 	}
 }
 

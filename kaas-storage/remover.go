@@ -55,9 +55,10 @@ func (r *remover) startRetentionLocked() bool {
 	return true
 }
 
-// retainAndWait makes a new pass, and waits until its files are unlinked. The pass logs its errors.
-func (r *remover) retainAndWait(ctx context.Context) {
-	for started := false; ctx.Err() == nil; {
+// wait returns when no file is left to unlink. With retain, it first makes a new retention pass,
+// which logs its errors.
+func (r *remover) wait(ctx context.Context, retain bool) {
+	for started := !retain; ctx.Err() == nil; {
 		r.p.mu.Lock()
 		if !started && r.p.err == nil && !r.p.handover {
 			started = r.startRetentionLocked()

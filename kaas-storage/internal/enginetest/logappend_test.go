@@ -145,6 +145,17 @@ func TestFencedLogAcknowledgesNothing(t *testing.T) {
 	}
 }
 
+func TestFencedLogReportsNoConflictWithItsStaleEnd(t *testing.T) {
+	ctx, disk := t.Context(), vfs.NewMem(0)
+	old := openLog(t, disk)
+	defer old.Close(ctx)
+	mustAppend(t, old, keyValue("a", 0))
+	next := openLog(t, disk)
+	defer next.Close(ctx)
+	mustAppend(t, next, keyValue("b", 1))
+	expectError(t, old.AppendAt(ctx, 2, keyValue("c", 2)), storage.ErrFenced)
+}
+
 // counterKey is the key of an offset in a log whose values are their offsets.
 func counterKey(offset int64) string { return fmt.Sprint(offset % 3) }
 

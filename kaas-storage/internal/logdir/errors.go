@@ -89,7 +89,15 @@ type VolumeFullError struct {
 }
 
 func (e *VolumeFullError) Error() string {
-	return fmt.Sprintf("%v: volume %s %s", ErrStorageFull, e.Volume, e.Reason)
+	return fmt.Sprintf("%v: %s %s", ErrStorageFull, VolumeName(e.Volume), e.Reason)
+}
+
+// VolumeName names a volume in a message, also one without an ID.
+func VolumeName(id string) string {
+	if id == "" {
+		return "the volume"
+	}
+	return "volume " + id
 }
 
 func (*VolumeFullError) Unwrap() error { return ErrStorageFull }

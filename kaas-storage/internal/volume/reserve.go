@@ -98,6 +98,9 @@ func (v *Volume) markRefused(cause error) {
 
 // ReleaseReserve frees the whole reserve.
 func (v *Volume) ReleaseReserve() error {
+	if v.FS == nil {
+		return nil
+	}
 	v.buffers.noteRelease()
 	return v.withReserve(func(root vfs.Dir) error {
 		return logdir.RemoveNames(root, []string{reserveName, trialName, bufferReserveName})

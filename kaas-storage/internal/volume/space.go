@@ -27,6 +27,7 @@ const (
 // Space estimates a volume's free space between two measurements, without a file call. Its
 // counters only grow, so a measurement loses no write that is under way.
 type Space struct {
+	disk    vfs.FS // nil while the space counts as unlimited
 	minFree int64
 	percent int
 
@@ -56,13 +57,33 @@ type Measurement struct {
 	InodeMargin int64
 }
 
+// Limited reports whether the free space is measured.
+func (s *Space) Limited() bool { return s.disk != nil }
+
+// LimitTo gives a volume without a file system the free space of a disk, unless that reports none.
+// The volume writes no file of its own there, and so has no reserve. Call it before the first takeover.
+func (v *Volume) LimitTo(disk vfs.FS) {
+	if _, isMount := vfs.Describe(disk); !isMount {
+		return
+	}
+	v.Space.disk = disk
+	if m, err := v.Measure(); err != nil || m.usage.Total == 0 {
+		v.Space.unlimit()
+	}
+}
+
+func (s *Space) unlimit() {
+	s.disk = nil
+	s.last.Store(&Measurement{free: math.MaxInt64, inodes: math.MaxInt64})
+}
+
 // Measure asks the file system for its free space.
 func (v *Volume) Measure() (*Measurement, error) {
 	s := &v.Space
 	s.measuring <- struct{}{}
 	defer func() { <-s.measuring }()
 	m := &Measurement{written: s.Written.Load(), made: s.Made.Load(), inodes: math.MaxInt64}
-	usage, err := v.FS.Usage()
+	usage, err := s.disk.Usage()
 	if err != nil {
 		return nil, &logdir.StorageError{Op: "measure free space", Path: ".", Err: vfs.MountError(err)}
 	}
@@ -84,7 +105,7 @@ func (v *Volume) Measure() (*Measurement, error) {
 func (v *Volume) MeasureDue() bool {
 	m := v.Space.last.Load()
 	bytes, files := v.Space.Written.Load()-m.written, v.Space.Made.Load()-m.made
-	return v.FS != nil && (bytes > max((m.free-m.floor)/8, m.Margin/16) || files > max(m.inodes-m.InodeMargin, 0)/8)
+	return v.Space.Limited() && (bytes > max((m.free-m.floor)/8, m.Margin/16) || files > max(m.inodes-m.InodeMargin, 0)/8)
 }
 
 // Left returns the bytes and inodes that will be free when all that was admitted is written.
@@ -125,6 +146,9 @@ func (v *Volume) Admit(size, tail int64, essential bool) error {
 	// not let a tail outgrow the space for its copy.
 	if queued := v.Space.Admitted.Load() - v.Space.Written.Load(); bytes-2*queued < m.floor-m.Margin/2 || tail > bytes/2 {
 		return v.fullf("has little free space, and earlier writes must finish first")
+	}
+	if v.FS == nil && tail+size+copyOverhead > bytes { // no reserve would hold a takeover's copy
+		return v.fullf("has too little free space to recover an append of %s", printable.Bytes(size))
 	}
 	return nil
 }

@@ -129,8 +129,8 @@ func (v *Volume) takeForCopy(size int64, shares bool) (err error) {
 	free, _, _ := v.Space.Left()
 	v.Space.Admitted.Add(size)
 	if err == nil && !shares && free < size+copyOverhead {
-		err = fmt.Errorf("the takeover needs %s, and volume %s has %s free: %w",
-			printable.Bytes(size+copyOverhead), v.ID, printable.Bytes(max(free, 0)), syscall.ENOSPC)
+		err = fmt.Errorf("the takeover needs %s, and %s has %s free: %w",
+			printable.Bytes(size+copyOverhead), logdir.VolumeName(v.ID), printable.Bytes(max(free, 0)), syscall.ENOSPC)
 	}
 	if err != nil {
 		v.LeaveCopy(size, true)

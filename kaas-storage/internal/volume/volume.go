@@ -5,7 +5,6 @@ package volume
 import (
 	"context"
 	"errors"
-	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -72,8 +71,9 @@ func New(filesystem vfs.FS, id string, permits int) *Volume {
 	}
 	v := &Volume{FS: filesystem, ID: id, Permits: make(chan struct{}, permits), lookups: make(chan struct{}, maxLookups), decodes: make(chan struct{}, maxDecodes)}
 	v.SlowWork = make(chan struct{}, max(permits*3/4, 1))
+	v.Space.unlimit()
+	v.Space.disk = filesystem
 	v.Space.measuring, v.reserve.lock = make(chan struct{}, 1), make(chan struct{}, 1)
-	v.Space.last.Store(&Measurement{free: math.MaxInt64, inodes: math.MaxInt64})
 	v.fencing.probed.Store(filesystem == nil)
 	description, _ := vfs.Describe(filesystem)
 	_, inMemory := filesystem.(*vfs.Mem)
