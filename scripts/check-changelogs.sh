@@ -12,8 +12,7 @@ section() { awk -v version="$1" '/^## / { inside = $2 == version } inside && NF 
 status=0
 for file in $(git ls-tree -r --name-only "$base" | grep 'CHANGELOG\.md$'); do
   for version in $versions; do
-    released=$(git show "$base:$file" | section "$version")
-    if [[ -n $released ]] && ! diff <(echo "$released") <(section "$version" <"$file") >&2; then
+    if ! diff <(git show "$base:$file" | section "$version") <(section "$version" <"$file") >&2; then
       echo "$file: $version is released; put new entries under the heading of the next version" >&2
       status=1
     fi
