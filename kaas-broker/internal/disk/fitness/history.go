@@ -185,7 +185,7 @@ func (h *History) Describe(name string, role Role, offline error) Volume {
 		v.State, v.Cause = Hanging, errHangs
 	case latency >= 2*evidence.Late:
 		v.State, v.Cause = Slow, errSlowWrites
-	case waits.Lost >= evidence.Tolerated:
+	case min(waits.Lost, h.netWaits.Read().Lost) >= evidence.Tolerated:
 		v.State, v.Cause = Hanging, errHangsOften
 	case h.syncs.median() > SlowSync:
 		v.State, v.Cause = Slow, errSlowSyncs

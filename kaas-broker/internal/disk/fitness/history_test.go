@@ -103,3 +103,20 @@ func TestLatencyOfAThrottledProbeDoesNotAddToItsWaits(t *testing.T) {
 		})
 	}
 }
+
+func TestWaitsBehindOwnTransfersAreNoHangs(t *testing.T) {
+	for queued, hanging := range map[time.Duration]bool{0: true, time.Second: false} {
+		synctest.Test(t, func(t *testing.T) {
+			var h fitness.History
+			for range 60 {
+				time.Sleep(time.Second)
+				h.Waited(time.Second, queued)
+				h.Waited(0, 0)
+				write(&h, time.Millisecond, nil)
+			}
+			if v := h.Describe("v", fitness.Data, nil); (v.State == fitness.Hanging) != hanging {
+				t.Errorf("with a queue of %v: %+v", queued, v)
+			}
+		})
+	}
+}
