@@ -64,3 +64,42 @@ func killWithBuffersAndFill(t *testing.T, fs vfs.FS, brokers int, uptime time.Du
 	f.recover()
 	f.expectServed()
 }
+
+func TestBrokersWriteTheBufferReserveOnce(t *testing.T) {
+	const name, size = ".kaas-reserve+buffers", 48 << 20
+	for title, c := range map[string]struct{ brokers, unfinished int64 }{
+		"three start together":           {3, 0},
+		"one continues an earlier write": {1, 1 << 20},
+	} {
+		inBubble(t, title, func(t *testing.T) {
+			brokers := int(c.brokers)
+			fs := vfs.NewMem(1 << 30)
+			root, err := fs.OpenDir(".")
+			must(t, err)
+			defer root.Close()
+			if c.unfinished > 0 {
+				must(t, vfs.WriteFileAtomic(root, name, make([]byte, c.unfinished)))
+			}
+			var written atomic.Int64
+			link := make(chan struct{}, 1)
+			f := newFleet(t, vfs.NewFault(unknownMount{fs}, func(op vfs.Op) error {
+				if op.Kind == vfs.OpWriteAt && !op.After && op.Name == name {
+					written.Add(op.Size)
+					link <- struct{}{}
+					time.Sleep(time.Duration(op.Size) * time.Second / 5e6)
+					<-link
+				}
+				return nil
+			}), storage.VolumeOptions{Reserve: 4 << 20}, brokers, brokers)
+			f.kill()
+			f.journal = withBuffer(size / c.brokers).Journal
+			f.start(brokers)
+			f.recover()
+			advance(time.Minute)
+			entry, err := root.Stat(name)
+			if err != nil || entry.Size != size || written.Load() != size-c.unfinished {
+				t.Errorf("%d bytes were written for a reserve of %d: %v", written.Load(), entry.Size, err)
+			}
+		})
+	}
+}

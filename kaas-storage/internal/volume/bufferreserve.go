@@ -21,7 +21,11 @@ const (
 	// bufferReserveInterval is the time between two checks of the file. For as long after a release,
 	// its space is left to takeovers.
 	bufferReserveInterval = time.Minute
+	// bufferReserveIdle is how long the file must keep its size before another broker continues it.
+	bufferReserveIdle = 5 * time.Second
 )
+
+var errOtherWriter = errors.New("another broker is enlarging the reserve")
 
 // bufferReserve is the part of the reserve that covers the write buffers of all brokers. A buffered
 // record has no space in its segment yet, so the takeover that replays it frees none. A broker
@@ -32,7 +36,20 @@ type bufferReserve struct {
 	size     atomic.Int64
 	brokers  atomic.Int64
 	released atomic.Pointer[time.Time]
-	checked  time.Time // only ReserveForBuffers uses it
+
+	// Only ReserveForBuffers uses the rest.
+	checked time.Time
+	end     *int64    // of the file, as this broker last saw or wrote it; nil before that
+	grown   time.Time // when it last found another end
+}
+
+// hasOtherWriter only saves bandwidth: brokers that continue the file at the same instant may still
+// write the same bytes.
+func (r *bufferReserve) hasOtherWriter(size int64) bool {
+	if r.end == nil || *r.end != size {
+		r.end, r.grown = &size, time.Now()
+	}
+	return time.Since(r.grown) < bufferReserveIdle
 }
 
 func (r *bufferReserve) noteRelease() {
@@ -79,6 +96,10 @@ func (v *Volume) ReserveForBuffers(ctx context.Context, each, brokers int64) err
 			err = v.growBufferReserve(ctx, root, wanted)
 		}
 	}
+	if errors.Is(err, errOtherWriter) {
+		r.checked = time.Time{}
+		return nil
+	}
 	if logdir.IsFull(err) { // under a quota, whose last space producers need more
 		r.noteRelease()
 		r.checked = time.Now().Add(time.Hour) // each attempt can make their writes fail
@@ -89,6 +110,7 @@ func (v *Volume) ReserveForBuffers(ctx context.Context, each, brokers int64) err
 
 func (v *Volume) growBufferReserve(ctx context.Context, root vfs.Dir, wanted int64) error {
 	file, err := root.Create(bufferReserveName)
+	created := err == nil
 	if errors.Is(err, fs.ErrExist) {
 		file, err = root.OpenWrite(bufferReserveName)
 	}
@@ -100,7 +122,11 @@ func (v *Volume) growBufferReserve(ctx context.Context, root vfs.Dir, wanted int
 	if err != nil || from >= wanted {
 		return err
 	}
+	if !created && v.buffers.hasOtherWriter(from) {
+		return errOtherWriter
+	}
 	to := min(from+bufferReserveStep, wanted)
+	v.buffers.end, v.buffers.grown = &to, time.Time{}
 	v.Space.Charge(to - from)
 	return fillRandom(&pace.Writer{File: file, Pieces: &v.Traffic.WritePieces, Turn: v.Background(ctx, Reserve)}, from, to)
 }
