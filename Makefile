@@ -183,11 +183,11 @@ suite-portable: ## The storage backend of macOS, also on Linux; TIER=nightly add
 	$(if $(WHOLE),KAAS_BIN=$(ROOT)/bin/portable/kaas $(GO) test -count 1 -run TestTutorialPage ./kaas-broker/tests/readme)
 
 # These tests often wait for timeouts, so more packages run than there are cores. upgrade waits
-# longest, and starts first.
+# longest, and starts first. With empty caches it also compiles every release.
 suite-clients: client-suites $(if $(WHOLE),canary-clients) build ## Real Kafka clients against bin/kaas
 	$(if $(WHOLE),@scripts/dependencies.sh qemu-aarch64=qemu-user && scripts/promtool.sh $(CACHE)/bin prometheus)
 	cd kaas-broker/tests && KAAS_BIN=$${KAAS_BIN:-$(ROOT)/bin/kaas} KAAS_REQUIRE_CLIENTS=1 GOWORK=auto ../../$(TIMED) clients \
-		go test -count 1 -p $$(($$(getconf _NPROCESSORS_ONLN) + $(if $(WHOLE),1,2))) -timeout $(if $(WHOLE),4h,30m) $(CLIENTS) ./upgrade ./...
+		go test -count 1 -p $$(($$(getconf _NPROCESSORS_ONLN) + $(if $(WHOLE),1,2))) -timeout $(if $(WHOLE),4h,1h) $(CLIENTS) ./upgrade ./...
 
 suite-apache: $(APACHE)/tests.txt build ## Apache Kafka's integration tests against bin/kaas; TESTS=sample or TESTS=CLASS selects
 	@scripts/dependencies.sh ip=iproute2 unshare=util-linux mount=mount hostname=hostname
