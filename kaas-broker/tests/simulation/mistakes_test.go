@@ -91,7 +91,7 @@ func TestGroupMistakesAreFound(t *testing.T) {
 			New:  "range p.Revoking[:0] {",
 		},
 		"a heartbeat is answered before it is durable and the claim is checked": {
-			File: coordinator + "consumers.go",
+			File: coordinator + "heartbeat.go",
 			Old:  "c.settleInTime(ctx, led, answer, arrived); err != nil {",
 			New:  "answer, answer.refusal; err != nil {",
 		},
