@@ -107,8 +107,9 @@ func TestConsumerGroupsTool(t *testing.T) {
 	plan, plans := filepath.Join(t.TempDir(), "plan.csv"), filepath.Join(t.TempDir(), "plans.csv")
 	writeFile(t, plan, "first,0,2\nfirst,1,1\nsecond,0,4\n")
 	writeFile(t, plans, "idle,first,0,5\nidle2,second,0,3\n")
-	newToolbox(t, broker, "kafka.admin.ConsumerGroupCommand", masked(`ADDRESS \(\d+\)`, "ADDRESS (NODE)")).
-		follow("testdata/consumer-groups.txt", g.steps(), "{plan}", plan, "{plans}", plans)
+	tool := newToolbox(t, broker, "kafka.admin.ConsumerGroupCommand", masked(`ADDRESS \(\d+\)`, "ADDRESS (NODE)"))
+	tool.options = []string{"--timeout", "50000"} // a new JVM on a busy machine needs more than the default of 5 s
+	tool.follow("testdata/consumer-groups.txt", g.steps(), "{plan}", plan, "{plans}", plans)
 }
 
 // produce fills two topics with records of known times.

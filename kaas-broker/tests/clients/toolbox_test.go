@@ -17,6 +17,7 @@ type toolbox struct {
 	t       *testing.T
 	broker  *harness.Broker
 	class   string
+	options []string // of every run
 	process *harness.Process
 	lines   chan string
 	// masks replace in each line what differs from run to run.
@@ -49,7 +50,7 @@ func newToolbox(t *testing.T, broker *harness.Broker, class string, masks ...mas
 // run returns what the tool prints, masked and sorted, with the exit status unless that is 0.
 func (b *toolbox) run(arguments ...string) []string {
 	b.t.Helper()
-	b.process.Say(b.t, strings.Join(append([]string{b.class, "--bootstrap-server", b.broker.Bootstrap()}, arguments...), "\t"))
+	b.process.Say(b.t, strings.Join(slices.Concat([]string{b.class, "--bootstrap-server", b.broker.Bootstrap()}, b.options, arguments), "\t"))
 	var printed []string
 	timeout := time.After(time.Minute)
 	for {
