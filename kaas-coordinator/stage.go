@@ -111,7 +111,7 @@ func (c *Coordinator) admitGroup(ctx context.Context, id string, r StageRequest)
 // stage appends what can be taken. The caller holds the lock.
 func (c *Coordinator) stage(led *leadership, id string, r StageRequest, now time.Time) (committed, error) {
 	if refusal := led.checkCommitter(id, CommitRequest{Identity: r.Identity, RequireGroup: r.ExactErrors}); refusal != nil {
-		return committed{refusal: refusal, rests: led.Barrier()}, nil
+		return committed{refusal: refusal, rests: led.Barrier()}, nil //nolint:nilerr // a refusal is settled first
 	}
 	answer, accepted := c.judge(led, id, CommitRequest{Identity: r.Identity, Offsets: r.Offsets, Abandoned: r.Abandoned}, true)
 	if !r.ExactErrors && errors.Is(answer.refusal, consumer.ErrStaleEpoch) {
