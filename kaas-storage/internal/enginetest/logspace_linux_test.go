@@ -42,7 +42,7 @@ func TestLogThatHasFilledItsDiskOpensAndTrims(t *testing.T) {
 					t.Errorf("the log ends at %d after %d records", end, filled/size)
 				}
 				must(t, lastError(log.Read(0)))
-				crashed.Close(ctx) // its open files hold their space
+				crashed.Close(ctx)                              // its open files hold their space
 				if must(t, log.Trim(ctx, end)); kind == "xfs" { // it frees removed files in the background
 					must(t, log.Close(ctx))
 					return
