@@ -22,8 +22,8 @@ import (
 // therefore create duplicates, which AppendAt prevents. A disk error or ErrFenced ends the log:
 // close it and open it again to continue.
 //
-// Shortly before the disk is full, it fails with ErrStorageFull and writes nothing. The log stays
-// open, so that Trim can free space.
+// Shortly before the disk is full, it fails with ErrStorageFull, writes nothing, and leaves the log
+// open for Trim. If the write itself finds no space, as under a quota, that is a disk error.
 //
 // With Config.Compact, a record without a key is [batch.ErrInvalidRecord], and nothing is written.
 func (l *Log) Append(ctx context.Context, records ...Record) (first int64, err error) {
