@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,15 +8,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/launch"
 )
 
-// kafkaVersion is the Apache Kafka that is raced.
-const kafkaVersion = "4.3.1"
+// kafkaVersion is the Apache Kafka that kaas is compared with.
+const kafkaVersion = "4.4.0"
 
 // apacheLauncher runs Apache Kafka by the scripts in rigs/kafka, with the memory and garbage
 // collector of Apache's own launcher.
 type apacheLauncher struct {
 	scripts   string   // folder with start.sh
 	overrides []string // broker properties as key=value
-	version   string   // empty for kafkaVersion
 }
 
 // findScripts returns the folder of start.sh in the repository at root.
@@ -32,6 +30,6 @@ func findScripts(root string) (string, error) {
 func (a apacheLauncher) launch(dir, address string) (*launch.Process, error) {
 	return launch.Apache{
 		Script: filepath.Join(a.scripts, "start.sh"), Dir: dir, Address: address, Settings: a.overrides,
-		Env: []string{"KAFKA_VERSION=" + cmp.Or(a.version, kafkaVersion)},
+		Env: []string{"KAFKA_VERSION=" + kafkaVersion},
 	}.Start()
 }

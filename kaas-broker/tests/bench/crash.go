@@ -33,8 +33,6 @@ const (
 	busyPartitions = 30
 	busyRate       = 300
 	crashIdleTopic = canary.IdleTopic
-	// failoverKafka is the Apache Kafka of these workloads.
-	failoverKafka = "4.4.0"
 )
 
 // partitionsEach keeps the busy partitions of many clients near those of three.

@@ -1,4 +1,4 @@
-// Command bench benchmarks kaas against Apache Kafka 4.3.1 on one machine and writes what it found
+// Command bench benchmarks kaas against Apache Kafka 4.4.0 on one machine and writes what it found
 // to .cache/bench. README.md says how to publish a run, compare two builds, and profile.
 //
 // Three contestants run the same works with the same client in rounds that are interleaved: kaas in

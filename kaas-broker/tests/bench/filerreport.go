@@ -243,7 +243,7 @@ func (r *filerReport) method() string {
   records are counted by the consumer, after the warm-up.
 - In a failover the killed broker is not the controller. %d of its partitions get requests, and the
   slowest counts. All are led again when the health endpoints of the other brokers say so.
-- In the ~crash~ workloads Apache Kafka `+failoverKafka+` is on the local disk, with three replicas. Each client has its
+- In the ~crash~ workloads Apache Kafka is on the local disk, with three replicas. Each client has its
   library's default backoffs, and a classic consumer group. All of ~-clients~ run at once. A partition
   is served when DescribeTopicPartitions names its new leader.
   The calls exclude those of the clients' load.

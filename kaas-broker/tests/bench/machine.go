@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"runtime/debug"
 	"strconv"
 	"strings"
 	"syscall"
@@ -21,6 +22,8 @@ type machine struct {
 	FileSystem string  `json:"file_system"`
 	Go         string  `json:"go"`
 	Java       string  `json:"java"`
+	// Commit is that of the checkout in which the benchmark was built.
+	Commit string `json:"commit,omitempty"`
 	// LoadBefore is the load average of the last minute before the benchmark began.
 	LoadBefore float64 `json:"load_before"`
 }
@@ -34,8 +37,23 @@ func describeMachine(ctx context.Context, dir string) machine {
 		FileSystem: fileSystem(dir),
 		Go:         runtime.Version(),
 		Java:       javaVersion(ctx),
+		Commit:     builtCommit(),
 		LoadBefore: loadAverage(),
 	}
+}
+
+// builtCommit is empty for a build outside of git.
+func builtCommit() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return ""
+	}
+	for _, setting := range info.Settings {
+		if setting.Key == "vcs.revision" {
+			return setting.Value
+		}
+	}
+	return ""
 }
 
 // busy says whether others used the machine, so that the figures are not worth much.

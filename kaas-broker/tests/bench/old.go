@@ -50,12 +50,6 @@ func (r *benchmark) startOld(ctx context.Context, c *cluster, dataDir string, sp
 		}
 		return c.awaitBalance(ctx, spec.Topics)
 	}
-	for _, s := range c.brokers {
-		if apache, is := s.launcher.(apacheLauncher); is {
-			apache.version = failoverKafka
-			s.launcher = apache
-		}
-	}
 	if err := c.start(ctx); err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ for part; do
   backlog) measure bench 3 -backlog ;;
   compressed) measure bench 3 "-contestants kaas,kafka-cache -works compressed" ;;
   failover) measure bench-filer 1 "-contestants kaas -works crash-idle,crash-controller-idle,crash-frozen" ;;
-  failover-busy) measure bench-filer 1 "-busy -half-kafka -contestants kaas,kafka-cache -works $events" ;;
+  failover-busy) measure bench-filer 3 "-busy -half-kafka -contestants kaas,kafka-cache -works $events" ;;
   failover-clients)
     make canary-clients
     measure bench-filer 1 "-scale 0 -duration 4s -clients all -contestants kaas,kafka-cache -works $events,drain-slow"

@@ -9,9 +9,6 @@ import (
 	"time"
 )
 
-// streamsKafkaVersion is the Apache Kafka whose Streams rebalance protocol kaas follows.
-const streamsKafkaVersion = "4.4.0"
-
 // Measurements of a streams group.
 const (
 	streamsJoin         metric = "streams_group_settles_after_join_ms"
@@ -38,8 +35,8 @@ func streamsRows() []row {
 }
 
 func streamsMethod() string {
-	return fmt.Sprintf("- Streams group, beside Apache Kafka %s: %d members with %d tasks and as many standbys. They send rounds of "+
-		"heartbeats without a pause, and the assignment interval is 0. Times and rounds are medians.", streamsKafkaVersion, streamsMembers, streamsTasks)
+	return fmt.Sprintf("- Streams group: %d members with %d tasks and as many standbys. They send rounds of "+
+		"heartbeats without a pause, and the assignment interval is 0. Times and rounds are medians.", streamsMembers, streamsTasks)
 }
 
 // runStreams measures the rebalances and the steady heartbeats of a streams group (KIP-1071).
@@ -47,11 +44,6 @@ func streamsMethod() string {
 // The members do not wait for their heartbeat interval, which would hide the broker's time. An
 // application waits up to one interval for each round.
 func runStreams(ctx context.Context, l *benchRun) (err error) {
-	if kafka, isKafka := l.contestant.launcher.(apacheLauncher); isKafka {
-		defer func(usual launcher) { l.contestant.launcher = usual }(kafka)
-		kafka.version = streamsKafkaVersion
-		l.contestant.launcher = kafka
-	}
 	s, err := l.freshWith(ctx, "streams", "group.streams.num.standby.replicas=1",
 		"group.streams.initial.rebalance.delay.ms=0", "group.streams.assignment.interval.ms=0",
 		"group.streams.session.timeout.ms=600000", "group.streams.max.session.timeout.ms=600000")

@@ -71,7 +71,7 @@ func TestReportIsWritten(t *testing.T) {
 	if err := written.write(dir); err != nil {
 		t.Fatal(err)
 	}
-	text, err := os.ReadFile(filepath.Join(dir, "kafka-4.3.1.md"))
+	text, err := os.ReadFile(filepath.Join(dir, "kafka-4.4.0.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func TestReportIsWritten(t *testing.T) {
 			t.Errorf("no %q in\n%s", want, text)
 		}
 	}
-	raw, err := os.ReadFile(filepath.Join(dir, "kafka-4.3.1.json"))
+	raw, err := os.ReadFile(filepath.Join(dir, "kafka-4.4.0.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
