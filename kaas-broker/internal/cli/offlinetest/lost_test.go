@@ -40,6 +40,32 @@ func TestRestoreOnlyTheClusterDirectory(t *testing.T) {
 	})
 }
 
+func TestAnOutdatedDeletionSparesATopicThatWasRestored(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, testcluster.Options{Brokers: 1})
+		s.start()
+		for _, line := range []string{
+			"produce -t orders one", "produce -t gone old", "topics delete gone", "snapshots create before",
+			"topics delete orders", "snapshots create after",
+		} {
+			s.expect(line, 0)
+		}
+		s.stop()
+		s.empty("/data", ".kaas-snapshots")
+		s.expect("snapshots restore /data/.kaas-snapshots/before --data-dir /data", 0)
+		s.start()
+		s.expect("produce -t orders two", 0)
+		s.stop()
+
+		s.empty("/data/__cluster")
+		s.expect("snapshots restore /data/.kaas-snapshots/after --cluster-dir-only --data-dir /data", 0,
+			"topic orders: is only on the volumes", "!topic gone")
+		s.start()
+		time.Sleep(time.Minute)
+		s.expect("consume -t orders --until-end", 0, "one two")
+	})
+}
+
 func TestARestoreListsItsUsers(t *testing.T) {
 	inBothModes(t, "", func(t *testing.T, s *site) {
 		s.expect("users add bob", 0)

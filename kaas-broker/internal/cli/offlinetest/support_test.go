@@ -3,6 +3,7 @@ package offlinetest
 import (
 	"context"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -99,8 +100,8 @@ func (s *site) producer(options ...kgo.Opt) *kgo.Client {
 	return client
 }
 
-// empty removes all that a directory has.
-func (s *site) empty(path string) {
+// empty removes the entries of a directory.
+func (s *site) empty(path string, except ...string) {
 	s.t.Helper()
 	disk, err := s.machine.OpenFS(path)
 	s.must(err)
@@ -110,6 +111,9 @@ func (s *site) empty(path string) {
 	entries, err := dir.List()
 	s.must(err)
 	for _, e := range entries {
+		if slices.Contains(except, e.Name) {
+			continue
+		}
 		if e.IsDir {
 			s.empty(path + "/" + e.Name)
 			s.must(dir.Rmdir(e.Name))

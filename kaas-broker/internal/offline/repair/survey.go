@@ -46,7 +46,9 @@ func (t *topic) label(index int32) string { return fmt.Sprintf("%s-%d", t.row.Na
 func (r *repair) survey() ([]*topic, error) {
 	byID := make(map[uuid.UUID]*topic)
 	for _, row := range r.listed().Topics() {
-		byID[row.ID] = &topic{row: row.Clone(), dirs: make(map[int32][]directory)}
+		if r.lists(row.ID) {
+			byID[row.ID] = &topic{row: row.Clone(), dirs: make(map[int32][]directory)}
+		}
 	}
 	for name, volume := range r.Volumes {
 		if err := scan(name, volume, byID); err != nil {
@@ -57,8 +59,7 @@ func (r *repair) survey() ([]*topic, error) {
 		return cmp.Or(cmp.Compare(a.row.Name, b.row.Name), slices.Compare(a.row.ID[:], b.row.ID[:]))
 	})
 	topics := slices.DeleteFunc(all, func(t *topic) bool {
-		_, listed := r.listed().Topic(t.row.ID)
-		return t.row.State == assignment.Deleting || !listed && r.partitionsFound(t) == 0
+		return t.row.State == assignment.Deleting || !r.lists(t.row.ID) && r.partitionsFound(t) == 0
 	})
 	for _, t := range topics {
 		if err := r.checkVolumes(t.row); err != nil {
@@ -67,7 +68,7 @@ func (r *repair) survey() ([]*topic, error) {
 	}
 	r.assignNames(topics)
 	for _, t := range topics {
-		_, listed := r.listed().Topic(t.row.ID)
+		listed := r.lists(t.row.ID)
 		if count := r.partitionsFound(t); !listed {
 			r.adopt(t, count)
 		} else if count > len(t.row.Partitions) {
@@ -82,6 +83,13 @@ func (r *repair) survey() ([]*topic, error) {
 		r.reviewDowntime(t)
 	}
 	return topics, nil
+}
+
+// lists ignores a deletion in an outdated assignment. A restore may have brought the topic back
+// since, and finishing the deletion would then destroy live records.
+func (r *repair) lists(id uuid.UUID) bool {
+	row, found := r.listed().Topic(id)
+	return found && (row.State != assignment.Deleting || !r.before.outdated)
 }
 
 // scan adds the directories on a volume to their topics.
