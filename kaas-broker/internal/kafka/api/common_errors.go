@@ -160,6 +160,9 @@ func kafkaError(err error) *kerr.Error {
 	if own := (*kerr.Error)(nil); errors.As(err, &own) {
 		return own
 	}
+	if resigned(err) {
+		return kerr.NotController
+	}
 	for i := range codes {
 		if errors.Is(err, codes[i].err) {
 			return codes[i].code
@@ -175,6 +178,14 @@ func kafkaError(err error) *kerr.Error {
 		return kerr.KafkaStorageError
 	}
 	return kerr.UnknownServerError
+}
+
+// resigned is true for a ledger that was closed, as opposed to one that ended with a second error.
+func resigned(err error) bool {
+	for errors.Unwrap(err) != nil {
+		err = errors.Unwrap(err)
+	}
+	return err == assignment.ErrEnded //nolint:errorlint // errors.Is also finds it beside a cause
 }
 
 func isDamage(err error) bool {

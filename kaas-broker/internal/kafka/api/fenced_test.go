@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
@@ -17,6 +18,17 @@ func TestReplacedBrokerIsRetriable(t *testing.T) {
 	err := fmt.Errorf("create topic orders: %w", clusterdir.ErrFenced)
 	if code := codeOf(err); code != kerr.NotController.Code {
 		t.Errorf("%v, want %v", kerr.ErrorForCode(code), kerr.NotController)
+	}
+}
+
+func TestResignedControllerIsNoStorageError(t *testing.T) {
+	failed := fmt.Errorf("%w: %w", assignment.ErrEnded, syscall.EIO)
+	for cause, want := range map[error]*kerr.Error{assignment.ErrEnded: kerr.NotController, failed: kerr.KafkaStorageError} {
+		for _, err := range []error{cause, fmt.Errorf("restore topic orders: %w", cause)} {
+			if code := codeOf(err); code != want.Code {
+				t.Errorf("%v: %v, want %v", err, kerr.ErrorForCode(code), want)
+			}
+		}
 	}
 }
 
