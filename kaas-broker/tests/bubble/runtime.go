@@ -31,6 +31,8 @@ var ofRuntime = []Change{
 	{"time.go", "t.rand = cheaprand()", "t.rand = rand32()"},
 	// The scheduler polls its global queue at every 61st tick.
 	{"synctest.go", "\tgp.bubble = bubble\n", "\tgp.bubble = bubble\n\tgp.m.p.ptr().schedtick = 0\n"},
+	// A finalizer runs outside of the bubble, and that of franz-go's zstd decoder closes a channel.
+	{"mfinal.go", "func SetFinalizer(obj any, finalizer any) {\n", "func SetFinalizer(obj any, finalizer any) {\n\tif getg().bubble != nil { return }\n"},
 	{"proc.go", "if retake(now) != 0 {", "if now-runtimeInitTime > 60e9 && retake(now) != 0 {"},
 	{
 		"runtime2.go", "var isIdleInSynctest = [len(waitReasonStrings)]bool{\n",
