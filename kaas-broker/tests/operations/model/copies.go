@@ -208,7 +208,7 @@ func (s *step) restoreClusterDir(snapshot *Snapshot) {
 	}
 	s.unspecifiedIf(!s.isPlain() || old.Mirror != nil || old.Level != s.Level || snapshot.restores != s.restores)
 	s.Groups, s.ACLs, s.Passwords, s.Settings = old.Groups, old.ACLs, old.Passwords, old.Settings
-	for _, t := range s.Topics {
+	for _, t := range s.stored() {
 		t.mayPause = true
 		for i, p := range t.Partitions {
 			if clear(p.positions); old.Topics[t.Name] != nil && i < len(old.Topics[t.Name].Partitions) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 var groupRules = map[string]rule{
@@ -63,11 +64,14 @@ func (c *Cluster) hasStaged(group string) bool {
 }
 
 // unstage drops the pending offsets that a later commit or a deletion overrides.
-func (c *Cluster) unstage(group string, p *Partition) {
+func (c *Cluster) unstage(group string, p *Partition) { c.unstageUntil(time.Time{}, group, p) }
+
+// unstageUntil keeps those that were sent after a time, unless that is zero.
+func (c *Cluster) unstageUntil(sent time.Time, group string, p *Partition) {
 	for _, open := range c.Transactions {
 		open.staged = slices.DeleteFunc(open.staged, func(o stagedOffset) bool {
 			t := c.withSerial(o.topic)
-			return o.group == group && t != nil && t.Partitions[o.partition] == p
+			return o.group == group && t != nil && t.Partitions[o.partition] == p && (sent.IsZero() || !o.sent.After(sent))
 		})
 	}
 }

@@ -100,7 +100,7 @@ func (s *step) stage() error {
 		return err
 	}
 	s.mayFailIf(open.optional)
-	open.staged = append(open.staged, stagedOffset{group, t.Serial, s.Number(3), int64(s.Number(4))})
+	open.staged = append(open.staged, stagedOffset{group, t.Serial, s.Number(3), int64(s.Number(4)), s.began})
 	return refuseIf(s.group(group).Share, "it is a share group")
 }
 
@@ -123,13 +123,15 @@ func (m *Model) settle(c *Cluster, id string, commit bool) (topics []*Topic) {
 			topics = append(topics, t)
 		}
 	})
-	for _, o := range c.Transactions[id].staged {
+	open := c.Transactions[id]
+	delete(c.Transactions, id)
+	for _, o := range open.staged {
 		if t := c.withSerial(o.topic); commit && t != nil {
 			c.group(o.group)
-			t.Partitions[o.partition].positions[o.group] = &position{low: o.offset, high: o.offset, time: c.Transactions[id].began(id)}
+			t.Partitions[o.partition].positions[o.group] = &position{low: o.offset, high: o.offset, time: open.began(id)}
+			c.unstageUntil(o.sent, o.group, t.Partitions[o.partition])
 		}
 	}
-	delete(c.Transactions, id)
 	return topics
 }
 

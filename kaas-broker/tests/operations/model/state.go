@@ -163,6 +163,7 @@ type stagedOffset struct {
 	group            string
 	topic, partition int
 	offset           int64
+	sent             time.Time
 }
 
 // Snapshot is a copy of a cluster, which never changes.
