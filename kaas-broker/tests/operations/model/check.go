@@ -153,7 +153,7 @@ func setOf[V any](m map[string]V) map[string]bool {
 func (c *checker) checkGroups() {
 	for _, name := range sorted(c.Groups) {
 		g, seen := c.Groups[name], c.view.Groups[name]
-		hidden := c.hasStaged(name)
+		hidden := c.hasStaged(name, nil)
 		c.eachPartition(func(_ *Topic, p *Partition) { hidden = hidden || p.positions[name] != nil })
 		if g.evicted && seen != nil && !seen.HasMembers {
 			g.Protocol, g.Topic, g.left = "", "", c.began

@@ -149,7 +149,7 @@ func (s *step) makeRoom(t *Topic, name string) error {
 func (s *step) noteReturn(t *Topic, replaces bool) {
 	t.returned = true
 	for name, g := range s.Groups {
-		g.evicted = !g.Share && g.Topic == t.Name && t.hasPosition(name)
+		g.evicted = !g.Share && g.Topic == t.Name && (t.hasPosition(name) || s.hasStaged(name, t))
 		certain := slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return p.positions[name] != nil && !p.positions[name].optional })
 		g.losesTasks = g.evicted && replaces && certain && g.Protocol == Streams
 		if g.evicted && replaces && certain && g.assigned && g.Protocol != Streams {

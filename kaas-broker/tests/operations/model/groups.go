@@ -53,10 +53,10 @@ func (s *step) groupOfType(name string, share bool) (*Group, error) {
 	return g, cmp.Or(refuseIf(share && s.Level < sharesLevel, "share groups need format level 4"), refuseIf(g.Protocol != "", "the group has members"))
 }
 
-// hasStaged reports whether an open transaction has offsets for a group.
-func (c *Cluster) hasStaged(group string) bool {
+// hasStaged reports whether an open transaction has a group's offsets in a topic; nil means any.
+func (c *Cluster) hasStaged(group string, in *Topic) bool {
 	for _, t := range c.Transactions {
-		if slices.ContainsFunc(t.staged, func(o stagedOffset) bool { return o.group == group }) {
+		if slices.ContainsFunc(t.staged, func(o stagedOffset) bool { return o.group == group && (in == nil || o.topic == in.Serial) }) {
 			return true
 		}
 	}
