@@ -219,7 +219,9 @@ func (w *world) finish(l model.Line, p model.Prediction) error {
 	}
 	if !done {
 		o := w.execute(context.Background(), l, false)
-		if o.err != nil && w.predictAgain(l, p).MayFail {
+		// The interrupted attempt may have waited for evicted members, and finished meanwhile.
+		overtaken := strings.Contains(o.output, "already exists")
+		if o.err != nil && !overtaken && w.predictAgain(l, p).MayFail {
 			return w.settle("refusal", w.model)
 		}
 		if err := w.accept(l, w.predictAgain(l, p), true); err != nil {
