@@ -4,8 +4,8 @@ go 1.26.0
 
 require (
 	github.com/google/uuid v1.6.0
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270103115645-8470e9a2ee46
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270103115645-8470e9a2ee46
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270103140542-e6a9ddfd8936
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270103140542-e6a9ddfd8936
 	github.com/rs/zerolog v1.35.1
 )
 
