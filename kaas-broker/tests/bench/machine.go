@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
-	"runtime/debug"
 	"strconv"
 	"strings"
 	"syscall"
@@ -22,7 +21,7 @@ type machine struct {
 	FileSystem string  `json:"file_system"`
 	Go         string  `json:"go"`
 	Java       string  `json:"java"`
-	// Commit is that of the checkout in which the benchmark was built.
+	// Commit is that of the checkout in which the benchmark ran.
 	Commit string `json:"commit,omitempty"`
 	// LoadBefore is the load average of the last minute before the benchmark began.
 	LoadBefore float64 `json:"load_before"`
@@ -37,23 +36,19 @@ func describeMachine(ctx context.Context, dir string) machine {
 		FileSystem: fileSystem(dir),
 		Go:         runtime.Version(),
 		Java:       javaVersion(ctx),
-		Commit:     builtCommit(),
+		Commit:     headCommit(ctx),
 		LoadBefore: loadAverage(),
 	}
 }
 
-// builtCommit is empty for a build outside of git.
-func builtCommit() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
+// headCommit is empty outside of a git checkout. Go's build information is no source, because
+// -buildvcs=false removes it.
+func headCommit(ctx context.Context) string {
+	text, err := exec.CommandContext(ctx, "git", "rev-parse", "HEAD").Output()
+	if err != nil {
 		return ""
 	}
-	for _, setting := range info.Settings {
-		if setting.Key == "vcs.revision" {
-			return setting.Value
-		}
-	}
-	return ""
+	return strings.TrimSpace(string(text))
 }
 
 // busy says whether others used the machine, so that the figures are not worth much.
