@@ -99,6 +99,31 @@ func TestLostSectorsAreACrash(t *testing.T) {
 	})
 }
 
+// These batches were acknowledged, but a torn write that was not leaves the same bytes.
+func TestRepairKeepsTheBatchesAfterZerosInATail(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const spoiled, zeroed = 1, 4
+		b := newBroker(t, newDisk(), false)
+		p := b.create("p")
+		for range 6 {
+			b.produce(p, -1, 30)
+		}
+		want, disk := mustConsume(t, p).values, b.stop(vfs.SurviveAll)
+		spoil(t, disk, spoiled)
+		rewrite(t, disk, onlyLog(t, disk), func(data []byte) []byte {
+			from, to := place(t, data, zeroed)
+			clear(data[from:to])
+			return data
+		})
+		delete(want, spoiled)
+		delete(want, zeroed)
+		p = newBroker(t, disk, false).repair("p")
+		if got := mustConsume(t, p).values; !reflect.DeepEqual(got, want) || len(p.Repaired().Lost) != 2 {
+			t.Errorf("the repair leaves %v, want %v: %+v", got, want, p.Repaired())
+		}
+	})
+}
+
 func TestSegmentsContinueAfterTheJournal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBroker(t, newDisk(), true)
