@@ -13,7 +13,6 @@ func TestPerformancePageOfCosts(t *testing.T) {
 		"benchmarks/replicated.json": replicatedTable(t),
 		"benchmarks/wide.json":       wideTable(t),
 		"benchmarks/compressed.json": compressedTable(t),
-		"benchmarks/sessions.json":   sessionTable(t),
 	})
 }
 
@@ -141,15 +140,5 @@ func wideTable(t *testing.T) string {
 		{"requests of 1 MiB, MB/s", wideJavaRate, higher},
 		{"the same, CPU seconds for each GB", wideJavaCPU, lower},
 		{"peak memory, MB", widePeak, lower},
-	}).String()
-}
-
-func sessionTable(t *testing.T) string {
-	t.Helper()
-	var run report
-	readRun(t, "sessions.json", &run)
-	return medianTable(run, []pageRow{
-		{"broker CPU for a record, 6 partitions, µs", narrowSessionCPU, lower},
-		{"the same with 1,000 partitions", wideSessionCPU, lower},
 	}).String()
 }

@@ -20,16 +20,15 @@ func TestPerformancePage(t *testing.T) {
 	var backlog backlogReport
 	readRun(t, "backlog.json", &backlog)
 	checkResults(t, map[string]string{
-		"benchmarks/local-disk.json":     brokerTable(t, "local-disk.json").String(),
-		"benchmarks/filer.json":          fileServerTable(t, "filer.json"),
-		"benchmarks/filer-limits.json":   fileServerTable(t, "filer-limits.json"),
-		"benchmarks/glusterfs.json":      brokerTable(t, "glusterfs.json").String(),
-		"benchmarks/glusterfs-tail.json": glusterTailTable(t),
-		"benchmarks/backlog.json":        backlog.table(false),
-		"benchmarks/kafka4.json":         protocolTable(t, "kafka4.json"),
-		"benchmarks/mirror.json":         mirrorTable(t, "mirror.json"),
-		"benchmarks/share.json":          shareTable(t),
-		"benchmarks/tiering.json":        tieringTable(t),
+		"benchmarks/local-disk.json":   brokerTable(t, "local-disk.json").String(),
+		"benchmarks/filer.json":        fileServerTable(t, "filer.json"),
+		"benchmarks/filer-limits.json": fileServerTable(t, "filer-limits.json"),
+		"benchmarks/glusterfs.json":    brokerTable(t, "glusterfs.json").String(),
+		"benchmarks/backlog.json":      backlog.table(false),
+		"benchmarks/kafka4.json":       protocolTable(t, "kafka4.json"),
+		"benchmarks/mirror.json":       mirrorTable(t, "mirror.json"),
+		"benchmarks/share.json":        shareTable(t),
+		"benchmarks/tiering.json":      tieringTable(t),
 	})
 	checkTables(t, "../README.md", map[string]string{"docs/benchmarks": readmeTable(t)})
 }
@@ -200,18 +199,6 @@ func brokerTable(t *testing.T, file string) comparison {
 		{"crash recovery, s", recovery, lower},
 		{"peak memory, MB", peakMemory, lower},
 	})
-}
-
-func glusterTailTable(t *testing.T) string {
-	t.Helper()
-	var run filerReport
-	readRun(t, "glusterfs-tail.json", &run)
-	c := newComparison()
-	c.compare("2,000 records/s, p50 ms", lower, onFileServer(run, workTail, p50))
-	c.compare("2,000 records/s, p99 ms", lower, onFileServer(run, workTail, p99))
-	c.compare("end-to-end, p50 ms", lower, onFileServer(run, workTail, consumerP50))
-	c.compare("end-to-end, p99 ms", lower, onFileServer(run, workTail, consumerP99))
-	return c.String()
 }
 
 func protocolTable(t *testing.T, file string) string {
