@@ -98,7 +98,7 @@ func (w *world) checkUnspecified(l model.Line, p model.Prediction, o outcome, in
 		w.use(namesIn(l)...)
 	case l.Actor == model.Offline:
 		return errEnded
-	case l.Verb == "kaas format-level set" && strings.Contains(o.output, "continues in the background"): // no refusal
+	case l.Verb == "kaas format-level set" && changeContinues(o.output): // no refusal
 		w.here.downgrading = true
 		if strings.Contains(o.output, "format level: lowered") {
 			return &failure{"outcome", "output", "it calls an unfinished downgrade done:\n" + o.output}
@@ -113,6 +113,11 @@ func (w *world) checkUnspecified(l model.Line, p model.Prediction, o outcome, in
 		}
 		return nil
 	}), errEnded)
+}
+
+// changeContinues recognizes an accepted change of the format level that has outlasted its request.
+func changeContinues(output string) bool {
+	return strings.Contains(output, "continues in the background") || strings.Contains(output, "the next active controller continues it")
 }
 
 // predictAgain allows for what may have expired while a line was played.
