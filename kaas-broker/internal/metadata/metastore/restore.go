@@ -19,6 +19,8 @@ const (
 	restoreAttempts = 3
 	// raiseTimeout bounds raiseEpochs.
 	raiseTimeout = 10 * time.Second
+	// restoreGracePeriod covers the wait for evicted members, an election and the client's retry.
+	restoreGracePeriod = time.Minute
 )
 
 // Restore brings a soft-deleted topic back into service for its declarer, and can be repeated. It
@@ -74,6 +76,9 @@ func (s *Store) restore(ctx context.Context, row *assignment.Topic, undeclared b
 			return err
 		}
 		if r.undeclared = undeclared; r.evict {
+			if err := s.postponeExpiry(ctx, row.ID); err != nil {
+				return err
+			}
 			if err := s.raiseEpochs(ctx, row, r.namesake); err != nil { // a damaged topic must return to be repaired
 				s.options.Logger.Warn().Err(err).Str("topic", row.Name).Msg("leader epochs may be below those of its namesake; restart clients that stall")
 			}
@@ -103,6 +108,26 @@ func (s *Store) planRestore(ctx context.Context, row *assignment.Topic) (r retur
 		})
 	}
 	return r, err
+}
+
+// postponeExpiry keeps a soft-deleted topic long enough to repeat an interrupted restore.
+//
+// Atomic? Yes, one write of the ledger. Repeatable? Yes, it sets a minimum. Other writers? The
+// controller's claim fences them. Names again? The row has the topic's id.
+func (s *Store) postponeExpiry(ctx context.Context, id uuid.UUID) error {
+	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+		row, found := draft.Topic(id)
+		if !found || row.State != assignment.Kept {
+			return ErrUnknownTopic
+		}
+		if row.KeepFor < restoreGracePeriod {
+			next := row.Clone()
+			next.KeepFor = restoreGracePeriod
+			draft.Put(next)
+		}
+		return nil
+	})
+	return err
 }
 
 // raiseEpochs lifts the leader epochs of a soft-deleted topic above those of its namesakes.
