@@ -18,6 +18,9 @@ func (m *Machine) Heartbeat(env Env, r *Request) (consumer.HeartbeatResult, erro
 		return consumer.HeartbeatResult{}, err
 	}
 	p := r.update(before.profile)
+	if r.Epoch != consumer.JoinEpoch {
+		p = m.keepMatch(env, before.profile, p)
+	}
 	if err := m.checkPattern(before.profile, p, r.regexErr); err != nil {
 		return consumer.HeartbeatResult{}, err
 	}
@@ -148,7 +151,7 @@ func (m *Machine) subscribe(before member, p *profile) (bool, error) {
 	if !equalText(before.RackID, p.RackID) || before.Assignor != p.Assignor {
 		m.racks = nil
 	}
-	names, pattern := !equalNames(before.Topics, p.Topics), before.pattern != p.pattern
+	names, pattern := !equalNames(before.Topics, p.Topics), before.pattern != p.pattern && !m.matchAlike(before.profile, p)
 	// An unresolved expression raises the epoch when it is resolved: once is enough.
 	if names || (pattern && (p.pattern == "" || m.matches.Rows[p.pattern] != nil)) {
 		m.invalidate("member " + after.id + why)

@@ -30,6 +30,10 @@ const minRefreshInterval = time.Second
 // may be behind, and would revoke topics only to grant them again. Fetch checks ACLs itself.
 const restoredMatchLifetime = 10 * time.Second
 
+func (f freshness) isKept(now time.Time) bool {
+	return f.restored && now.Sub(f.at) < restoredMatchLifetime
+}
+
 // Resolution is the work of matching one regular expression against all topics. Run does it without
 // the group, and Machine.Resolved takes the result.
 type Resolution struct {
@@ -52,7 +56,7 @@ func (m *Machine) DueResolution(env Env, memberID string, principal consumer.Pri
 	}
 	if last, resolved := m.freshness[member.pattern]; resolved {
 		age, changed := now.at.Sub(last.at), now.snapshot != last.snapshot || now.acls != last.acls
-		if age < minRefreshInterval || (last.restored && age < restoredMatchLifetime) || (!changed && age < m.config.RegexRefreshInterval) {
+		if age < minRefreshInterval || last.isKept(now.at) || (!changed && age < m.config.RegexRefreshInterval) {
 			return nil
 		}
 	}
@@ -132,6 +136,31 @@ func (m *Machine) changesTarget(r *Resolution, old *match) bool {
 		}
 	}
 	return len(r.topics) > 0
+}
+
+// keepMatch returns the profile to store for a running member. A change of ACLs can rename its
+// principal, which must not revoke its partitions: the old match stands in until the new one is
+// resolved, and a new coordinator keeps the old name for restoredMatchLifetime.
+func (m *Machine) keepMatch(env Env, before, after *profile) *profile {
+	old := m.matches.Rows[before.pattern]
+	switch {
+	case old == nil || before.Regex != after.Regex || before.Principal == after.Principal:
+	case m.freshness[before.pattern].isKept(env.Now):
+		kept := *after
+		if kept.Principal = before.Principal; kept.equal(before) {
+			return before
+		}
+		return kept.sealed()
+	case m.matches.Rows[after.pattern] == nil:
+		m.matches.Put(after.pattern, old)
+	}
+	return after
+}
+
+// matchAlike reports whether two profiles have one regular expression, resolved to the same topics.
+func (m *Machine) matchAlike(a, b *profile) bool {
+	ofA, ofB := m.matches.Rows[a.pattern], m.matches.Rows[b.pattern]
+	return a.Regex == b.Regex && ofA != nil && ofB != nil && slices.Equal(ofA.Topics, ofB.Topics)
 }
 
 // checkPattern refuses a member's regular expression that is invalid or matches too much.

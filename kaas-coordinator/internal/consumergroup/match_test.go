@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/pattern"
 )
 
@@ -57,6 +58,66 @@ func TestRestoredMatchOutlastsACLsThatAreBehind(t *testing.T) {
 	if !r.resolve("x", user{allowed: "a"}) || r.m.Subscribes("b") {
 		t.Fatal("the new coordinator's ACLs were not applied")
 	}
+}
+
+// ACLs can change a principal's name, which includes the networks and groups that they name.
+func TestRenamedPrincipalKeepsItsPartitions(t *testing.T) {
+	as := func(u user, h consumer.Heartbeat) consumer.Heartbeat {
+		h.Principal = u
+		return h
+	}
+	start := func(t *testing.T, x, y user) *rig {
+		t.Helper()
+		r := newRig(t)
+		r.expect(as(x, matching(".", join("x"))), "1")
+		r.expect(as(y, matching(".", join("y"))), "1")
+		r.resolve("x", x)
+		r.resolve("y", y)
+		return r
+	}
+	t.Run("until the new name is resolved", func(t *testing.T) {
+		old, same, fewer := user{"app", "ab"}, user{"app east", "ab"}, user{"app west", "a"}
+		r := start(t, old, old)
+		r.expect(as(old, beat("x", 1)), "2 a0 a1 b0")
+		r.expect(as(old, beat("y", 1)), "2 a2 a3 b1")
+		for _, id := range []string{"x", "y"} {
+			r.expect(as(same, beat(id, 2)), "2 unchanged")
+			if due := r.resolve(id, same); due != (id == "x") {
+				t.Fatalf("the resolution of %s was due: %v", id, due)
+			}
+			r.expect(as(same, beat(id, 2)), "2 unchanged")
+		}
+		r.expect(as(fewer, beat("y", 2)), "2 unchanged")
+		r.resolve("y", fewer)
+		r.expect(as(fewer, beat("y", 2)), "2 a2 a3")
+	})
+	t.Run("while a new coordinator's ACLs may be behind", func(t *testing.T) {
+		east, west, behind := user{"app east", "a"}, user{"app west", "b"}, user{"app", ""}
+		r := start(t, east, west)
+		r.expect(as(east, beat("x", 1)), "3 a0 a1 a2 a3")
+		r.expect(as(west, beat("y", 1)), "3 b0 b1")
+		r.m = r.restored()
+		r.wait(9 * time.Second)
+		for _, id := range []string{"x", "y"} {
+			r.expect(as(behind, beat(id, 3)), "3 unchanged")
+			if r.resolve(id, behind) {
+				t.Fatal("the new coordinator's ACLs were applied at once")
+			}
+		}
+		r.wait(time.Second)
+		r.expect(as(behind, beat("x", 3)), "3 unchanged")
+		r.resolve("x", behind)
+		r.expect(as(behind, beat("x", 3)), "3")
+	})
+	t.Run("but not for the next user of an instance id", func(t *testing.T) {
+		r, first, next := newRig(t), user{"app", "a"}, user{"other", ""}
+		h := matching(".", join("x"))
+		h.InstanceID = new("i")
+		r.expect(as(first, h), "1")
+		r.resolve("x", first)
+		r.expect(as(first, beat("x", 1)), "2 a0 a1 a2 a3")
+		r.expect(as(next, h), "2")
+	})
 }
 
 func TestRegexIsResolvedOnlyAfterAChange(t *testing.T) {
