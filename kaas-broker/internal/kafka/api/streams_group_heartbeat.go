@@ -10,6 +10,8 @@ package api
 // Deviations:
 //   - An empty group accepts another topology (Kafka: INVALID_REQUEST until it is deleted).
 //   - The sticky assignor may place tasks differently.
+//   - Interactive queries get one row for each endpoint (Kafka: for each member).
+//   - Those rows list a task that no member holds under its target (Kafka: omitted).
 //   - A topology is limited to 4 MiB and 100,000 tasks (STREAMS_INVALID_TOPOLOGY).
 //   - Every malformed topology gets that error too (Kafka: UNKNOWN_SERVER_ERROR for some).
 //   - A fixed partition count binds only its own copartition group (Kafka: all without a source).
