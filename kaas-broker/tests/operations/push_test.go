@@ -53,7 +53,8 @@ func (w *world) view(s *site) *model.View {
 	return view
 }
 
-// checkPushed allows for what has expired between the two views of the pushed cluster.
+// checkPushed allows for what has expired between the two views of the pushed cluster, and for
+// records that the end of a transaction has made readable meanwhile.
 func checkPushed(before, after, copied *model.View) error {
 	for name, t := range after.Topics {
 		if copied.Topics[name] == nil || len(copied.Topics[name].Partitions) != len(t.Partitions) {
@@ -61,7 +62,8 @@ func checkPushed(before, after, copied *model.View) error {
 		}
 		for i, p := range t.Partitions {
 			was, got := before.Topics[name].Partitions[i], copied.Topics[name].Partitions[i]
-			if !isSubset(p.Committed, got.Committed) || !isSubset(got.Committed, was.Committed) || got.End != p.End {
+			readable := slices.Concat(was.Committed, p.Committed)
+			if !isSubset(p.Committed, got.Committed) || !isSubset(got.Committed, readable) || got.End != p.End {
 				return fmt.Errorf("%s/%d has %v and ends at %d; on the target, %v and %d", name, i, p.Committed, p.End, got.Committed, got.End)
 			}
 			for group, at := range p.Positions {
