@@ -41,8 +41,12 @@ func (w *world) play(l model.Line) error {
 			return err
 		}
 		w.model.Begin(time.Now())
+		refused := early.Refusal != nil
 		if early = w.model.Predict(l); early.Unplayable {
 			return nil
+		}
+		if refused != (early.Refusal != nil) { // an expiry since the dry run has changed the outcome
+			dry = nil
 		}
 	}
 	finishMember := w.startMember(l, early)
