@@ -50,7 +50,8 @@ func TestOperations(t *testing.T) {
 			t.Errorf("seed %d: %v; shrunk from %d lines:\n%s", r.Seed, r.Err, len(scriptOf(r)), short.Output)
 			shrunk = true
 		case r.Err != nil:
-			t.Errorf("seed %d: %v: %s", r.Seed, r.Err, reported(r, brokenPrefix))
+			// The whole output, because a replay may differ.
+			t.Errorf("seed %d: %v:\n%s", r.Seed, r.Err, r.Output)
 		}
 	}
 	if len(results) >= seedsForCoverage {
