@@ -87,7 +87,25 @@ race() {
     if has_unit_tests "$package"; then tested+=("$package"); fi
   done
   ((${#tested[@]} > 0)) || return 0
-  TIER=$tier CGO_ENABLED=1 GOGC=200 go test -vet off -p 4 -parallel 4 -timeout "$timeout" -race -short "${tested[@]}"
+  local command=(env TIER="$tier" CGO_ENABLED=1 GOGC=200 go test -vet off -p 4 -parallel 4 -timeout "$timeout" -race -short)
+  local log crashed
+  log=$(mktemp)
+  "${command[@]}" "${tested[@]}" | tee "$log" && rm "$log" && return
+  crashed=$(detector_crashes "$log")
+  rm "$log"
+  [[ -n $crashed ]] || return 1
+  echo "the race detector has crashed; repeating on one thread:" "$crashed"
+  xargs "${command[@]}" -cpu 1 <<<"$crashed"
+}
+
+# detector_crashes LOG prints the failed packages if the race detector's own crash is the only
+# failure. Two threads that run timers of one synctest bubble can cause that (golang/go#78156).
+# A fault in Go code would print a panic instead of SIGSEGV.
+detector_crashes() {
+  awk '/^(ThreadSanitizer: CHECK failed|SIGSEGV: )/ { crash = 1 }
+    /WARNING: DATA RACE|^ *--- FAIL/ { other = 1 }
+    /^FAIL\t/ { other = other || !crash; crash = 0; failed = failed $2 "\n" }
+    END { if (!other) printf "%s", failed }' "$1"
 }
 
 # A program without replace directives can only be tidied at its pinned commits, by make pin.
