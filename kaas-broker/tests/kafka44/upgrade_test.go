@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
@@ -67,6 +68,8 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	committer.Finish(t, time.Minute)
 }
 
+// lead moves a topic's partition, and waits until each broker knows the new leader. That leader
+// names itself first, and a broker logs only the first reason for which its letters wait.
 func (s *site) lead(topic string, node int32) {
 	s.t.Helper()
 	var moves kadm.AlterPartitionAssignmentsReq
@@ -75,11 +78,18 @@ func (s *site) lead(topic string, node int32) {
 		if _, err := s.admin.AlterPartitionAssignments(s.t.Context(), moves); err != nil {
 			return err
 		}
-		topics, err := s.admin.ListTopics(s.t.Context(), topic)
-		if leader := topics[topic].Partitions[0].Leader; err == nil && leader != node {
-			err = fmt.Errorf("broker %d leads %s", leader, topic)
+		for _, broker := range s.client.SeedBrokers() {
+			request := kmsg.NewPtrMetadataRequest()
+			request.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
+			response, err := request.RequestWith(s.t.Context(), broker)
+			if err != nil {
+				return err
+			}
+			if partitions := response.Topics[0].Partitions; len(partitions) == 0 || partitions[0].Leader != node {
+				return fmt.Errorf("a broker describes %s as %+v", topic, partitions)
+			}
 		}
-		return err
+		return nil
 	})
 }
 
