@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # publish.sh [PART...]: measures what docs/performance.md shows, copies the data to docs/benchmarks,
 # and regenerates the tables. Needs root, ulimit -n 20000, and for failover-clients Node.js 22.22.
-# Run again on the same commit, it continues where it stopped. ROUNDS replaces the number of rounds
-# of each part.
+# A failed part does not stop the others. Run again on the same commit, it continues where it
+# stopped. ROUNDS replaces the number of rounds of each part.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 runs=.cache/bench/$(git rev-parse --short HEAD)
@@ -13,12 +13,16 @@ replicated=$(echo cluster-{produce,consume,steady}{,-tls} | tr ' ' ,)
 # The README's parts come first. Parts that are not listed leave their report in $runs.
 published=(failover-busy filer backlog glusterfs local-disk
   compressed failover failover-clients filer-limits kafka4 mirror old overload replicated share site tiering wide)
+failed=()
 
 # measure TARGET ROUNDS FLAGS
 measure() {
   local began=$SECONDS
-  make "$1" BENCH="-resume -out $runs/$part -rounds ${ROUNDS:-$2} $3"
-  [[ " ${published[*]} " != *" $part "* ]] || cp "$runs/$part"/*.json "docs/benchmarks/$part.json"
+  if ! make "$1" BENCH="-resume -out $runs/$part -rounds ${ROUNDS:-$2} $3"; then
+    failed+=("$part")
+  elif [[ " ${published[*]} " == *" $part "* ]]; then
+    cp "$runs/$part"/*.json "docs/benchmarks/$part.json"
+  fi
   echo "$part took $((SECONDS - began)) s"
 }
 
@@ -56,4 +60,8 @@ for part; do
     ;;
   esac
 done
+if ((${#failed[@]})); then
+  echo "publish.sh: these parts failed, and keep their earlier data: ${failed[*]}" >&2
+  exit 1
+fi
 make generate-tables
