@@ -25,10 +25,10 @@ func TestPerformancePage(t *testing.T) {
 		"benchmarks/filer-limits.json": fileServerTable(t, "filer-limits.json"),
 		"benchmarks/glusterfs.json":    brokerTable(t, "glusterfs.json").String(),
 		"benchmarks/backlog.json":      backlog.table(false),
-		"benchmarks/kafka4.json":       protocolTable(t, "kafka4.json"),
-		"benchmarks/mirror.json":       mirrorTable(t, "mirror.json"),
 		"benchmarks/share.json":        shareTable(t),
-		"benchmarks/tiering.json":      tieringTable(t),
+	})
+	checkTables(t, "performance.md", map[string]string{
+		"benchmarks": "All tables were measured at " + strings.Join(origins(t), ", or at ") + ".\n",
 	})
 	checkTables(t, "../README.md", map[string]string{"docs/benchmarks": readmeTable(t)})
 }
@@ -45,33 +45,38 @@ func TestPerformancePageOfFailovers(t *testing.T) {
 	}
 }
 
-// checkResults is checkTables for docs/performance.md, where a line below each table names its
-// processor and its data.
+// The page names one commit and one processor, so its tables can be compared with one another.
+func TestPublishedRunsHaveOneOrigin(t *testing.T) {
+	if found := origins(t); len(found) != 1 {
+		t.Errorf("docs/benchmarks has runs of %q; publish.sh without arguments measures them all", found)
+	}
+}
+
+// checkResults is checkTables for docs/performance.md, where a line below each table links its data.
 func checkResults(t *testing.T, tables map[string]string) {
 	t.Helper()
 	for source := range tables {
-		file := filepath.Base(source)
-		tables[source] += fmt.Sprintf("\nMeasured on %s: [%s](%s).\n", processors(t, file), file, source)
+		tables[source] += fmt.Sprintf("\nData: [%s](%s).\n", filepath.Base(source), source)
 	}
 	checkTables(t, "performance.md", tables)
 }
 
-// processors names the processors on which the runs were measured.
-func processors(t *testing.T, files ...string) string {
+// origins lists the commits and processors of all published runs.
+func origins(t *testing.T) (found []string) {
 	t.Helper()
-	var names []string
+	files, err := filepath.Glob(filepath.Join(docsDir, "benchmarks", "*.json"))
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, file := range files {
 		var run struct{ Machine machine }
-		readRun(t, file, &run)
-		name, _, _ := strings.Cut(strings.ReplaceAll(run.Machine.Processor, "(R)", ""), " Processor")
-		if !slices.Contains(names, name) {
-			names = append(names, name)
+		readRun(t, filepath.Base(file), &run)
+		origin := fmt.Sprintf("commit `%.8s` on an %s", run.Machine.Commit, strings.ReplaceAll(run.Machine.Processor, "(R)", ""))
+		if !slices.Contains(found, origin) {
+			found = append(found, origin)
 		}
 	}
-	if len(names) > 1 {
-		return strings.Join(names, " or ") + ", with one processor for each row"
-	}
-	return names[0]
+	return found
 }
 
 // checkTables compares the tables of a page, which are given by their source. With KAAS_RECORD=1 it
@@ -86,7 +91,7 @@ func checkTables(t *testing.T, name string, tables map[string]string) {
 	page := string(text)
 	for source, want := range tables {
 		marker := "<!-- generated from " + source + " -->\n"
-		place := regexp.MustCompile(regexp.QuoteMeta(marker) + `(\n(\|.*\n)+)?(\nMeasured on .*\n)?`)
+		place := regexp.MustCompile(regexp.QuoteMeta(marker) + `(\n(\|.*\n)+)?(\n(Data:|All tables were measured) .*\n)?`)
 		if !place.MatchString(page) {
 			t.Fatalf("%s has no %q", name, marker)
 		}
@@ -193,52 +198,11 @@ func brokerTable(t *testing.T, file string) comparison {
 		{"the same, maximum ms", bareMax, neither},
 		{"end-to-end, p99 ms", endToEndP99, lower},
 		{"offset commits/s", commitRate, higher},
+		{"1,000 groups commit each second, p50 ms", steadyP50, lower},
 		{"transactions/s", transactionRate, higher},
-		{"create 100 topics, s", changesCreate, lower},
-		{"create 5,000 partitions, s", changesWide, lower},
 		{"crash recovery, s", recovery, lower},
 		{"peak memory, MB", peakMemory, lower},
 	})
-}
-
-func protocolTable(t *testing.T, file string) string {
-	t.Helper()
-	var run report
-	readRun(t, file, &run)
-	return medianTable(run, []pageRow{
-		{"group settles after a join, ms", settleJoin, lower},
-		{"group settles after a leave, ms", settleLeave, lower},
-		{"heartbeat, p50 ms", heartbeatP50, lower},
-		{"heartbeat, p99 ms", heartbeatP99, lower},
-		{"broker CPU, % of a core", heartbeatCPU, lower},
-		{"transaction, first protocol, ms", firstProtocol, lower},
-		{"transaction, second protocol, ms", secondProtocol, lower},
-		{"the same, as a multiple of the first", protocolRatio, neither},
-	}).String()
-}
-
-func mirrorTable(t *testing.T, file string) string {
-	t.Helper()
-	var run mirrorReport
-	readRun(t, file, &run)
-	page := newTable("workload", "kaas, 1 partition", "MirrorMaker 2", "kaas, 1,000 partitions", "MirrorMaker 2")
-	many := mirrorRows(manyMirrored)
-	for i, one := range mirrorRows(1) {
-		cells := []string{one.title + ", " + one.unit}
-		for _, m := range []metric{one.metric, many[i].metric} {
-			cells = append(cells, medianText(run.Results, nameKaas, m), medianText(run.Results, nameMirrorMaker, m))
-		}
-		page.add(cells...)
-	}
-	return page.String()
-}
-
-// tieringTable is the report's table without its last column, the targets.
-func tieringTable(t *testing.T) string {
-	t.Helper()
-	var run tieringReport
-	readRun(t, "tiering.json", &run)
-	return regexp.MustCompile(`(?m)[^|\n]+\|$`).ReplaceAllString(run.table(), "")
 }
 
 func shareTable(t *testing.T) string {
@@ -279,14 +243,11 @@ func fileServerTable(t *testing.T, file string) string {
 		{"the same, end-to-end p99 ms", "many", consumerP99, lower},
 		{"the same, file calls/s", "many", (*measurement).callsPerSecond, lower},
 		{"1,000 partitions, 100 records/s, p50 ms", "sparse", p50, lower},
-		{"1,000 partitions, 10,000 records/s, p50 ms", "busy", p50, lower},
 		{"1,000 idle partitions, file calls/s", "idle", (*measurement).callsPerSecond, lower},
-		{"16 partitions, 16 ms writes, MB/s", "saturate", func(m *measurement) float64 { return float64(m.RecordBytes) / 1e6 / m.Seconds }, higher},
 		{"Java producer, 1 partition, records/s", "java", recordsPerSecond, higher},
 		{"the same, share of its limit", "java", shareOfLimit, neither},
 		{"with `batch.size=262144`, records/s", "java-tuned", recordsPerSecond, higher},
 		{"create 1,000 partitions, s", "create", seconds, lower},
-		{"failover of 334 partitions, s", "failover", seconds, lower},
 	} {
 		c.compareIfMeasured(line.title, line.better, onFileServer(run, line.workload, line.figure))
 	}
@@ -300,13 +261,14 @@ func onFileServer(run filerReport, workload string, figure func(*measurement) fl
 	}
 }
 
-// readmeTable has the main wins, and the worst losses of latency and of file calls.
+// readmeTable has the main wins, the worst losses of latency and of file calls, and the failover.
 func readmeTable(t *testing.T) string {
 	t.Helper()
-	var filer filerReport
+	var filer, busy filerReport
 	var disk, gluster, backlog report
 	readRun(t, "backlog.json", &backlog)
 	readRun(t, "filer.json", &filer)
+	readRun(t, "failover-busy.json", &busy)
 	readRun(t, "local-disk.json", &disk)
 	readRun(t, "glusterfs.json", &gluster)
 	c := newComparison()
@@ -318,5 +280,41 @@ func readmeTable(t *testing.T) string {
 	c.compareIn(" ms", "p99 produce latency, local disk", lower, medianOf(disk, offeredP99))
 	c.compareIn(" s", "restart after `kill -9`, local disk", lower, medianOf(disk, recovery))
 	c.compareIn(" MB", "peak memory of a broker, local disk", lower, medianOf(disk, peakMemory))
-	return c.String() + "\nMeasured on " + processors(t, "backlog.json", "filer.json", "local-disk.json", "glusterfs.json") + ".\n"
+	c.add(failoverRow(&busy, "failover of a busy cluster, a broker crashes", workCrash)...)
+	c.add(failoverRow(&busy, "failover of a busy cluster, the active controller crashes", workCrashController)...)
+	return c.String()
+}
+
+// failoverRow has the longest wait of any client, as the median of the rounds and in the slowest.
+func failoverRow(run *filerReport, title, event string) []string {
+	cells := []string{title}
+	for _, server := range []string{nameKaas, nameKafkaFsync, nameKafkaCache} {
+		rounds, measured := summarize(run.values(event, server, func(m *measurement) (longest float64) {
+			for _, waits := range m.Waits {
+				longest = max(longest, waits.Acknowledgment, waits.Consumer)
+			}
+			return longest
+		}))
+		cell := absent
+		if measured {
+			cell = fmt.Sprintf("%.1f s (slowest: %.1f s)", rounds.Median, rounds.Most)
+		}
+		cells = append(cells, cell)
+	}
+	return cells
+}
+
+func TestFailoverRowTakesTheLongestWaitOfEachRound(t *testing.T) {
+	var run filerReport
+	for _, waits := range []map[string]longestWaits{
+		{"a": {Acknowledgment: 9, Consumer: 1}, "b": {Acknowledgment: 1, Consumer: 1}},
+		{"a": {Acknowledgment: 1, Consumer: 1}, "b": {Acknowledgment: 1, Consumer: 4}},
+		{"a": {Acknowledgment: 2, Consumer: 1}, "b": {Acknowledgment: 1, Consumer: 1}},
+	} {
+		run.Measurements = append(run.Measurements, &measurement{Workload: workCrash, Server: nameKaas, Waits: waits})
+	}
+	want := []string{"title", "4.0 s (slowest: 9.0 s)", absent, absent}
+	if got := failoverRow(&run, "title", workCrash); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }

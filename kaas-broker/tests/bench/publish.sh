@@ -12,7 +12,7 @@ events=drain,crash,crash-controller,restart
 replicated=$(echo cluster-{produce,consume,steady}{,-tls} | tr ' ' ,)
 # The README's parts come first. Parts that are not listed leave their report in $runs.
 published=(failover-busy filer backlog glusterfs local-disk
-  compressed failover failover-clients filer-limits kafka4 mirror old overload replicated share site tiering wide)
+  compressed failover filer-limits overload replicated share site wide)
 failed=()
 
 # measure TARGET ROUNDS FLAGS
@@ -37,12 +37,12 @@ for part; do
     make canary-clients
     measure bench-filer 1 "-scale 0 -duration 4s -clients all -contestants kaas,kafka-cache -works $events,drain-slow"
     ;;
-  filer) measure bench-filer 3 "-contestants $servers -works one,many,java,java-tuned" ;;
-  filer-limits) measure bench-filer 1 "-contestants $servers -works create,idle,sparse,busy,failover,saturate" ;;
+  filer) measure bench-filer 3 "-contestants $servers -works one,many" ;;
+  filer-limits) measure bench-filer 1 "-contestants $servers -works create,idle,sparse,java,java-tuned" ;;
   glusterfs) measure bench-gluster 3 "-duration 10s -works '$works'" ;;
   glusterfs-tail) measure bench-gluster 3 "-quick=false -filer -contestants $servers -works tail" ;;
   kafka4) measure bench 1 "-contestants kaas,kafka-cache -works protocol" ;;
-  local-disk) measure bench 3 "-works '$works|changes of'" ;;
+  local-disk) measure bench 3 "-works '$works'" ;;
   mirror) measure bench 1 -mirror ;;
   old) measure bench-filer 1 "-clients franz-go -contestants kaas,kaas-young,kaas-10x,kafka-cache -works crash,restart" ;;
   overload) measure bench-filer 1 "-clients franz-go -contestants kaas -works flood,flood-java" ;;
@@ -51,7 +51,7 @@ for part; do
   sessions) measure bench 3 "-contestants kaas,kafka-cache -works 'fetch session'" ;;
   site) measure bench-filer 1 "-contestants kaas,kaas-interval,kaas-interval-100,kaas-interval-500 -works site" ;;
   wide) measure bench 1 "-contestants kaas,kafka-cache -works 'small batches'" ;;
-  share) measure bench 3 -share ;;
+  share) measure bench 1 -share ;;
   streams) measure bench 3 "-works streams" ;;
   tiering) ROUNDS=1 measure bench 1 -tiering ;;
   *)
