@@ -127,6 +127,10 @@ func (g guard) export(ctx context.Context, dir, to string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return err
 	}
+	// apidiff would report a failed download only as hundreds of type errors.
+	if _, err := inventory.Run(ctx, dir, "go", "list", "-deps", "./..."); err != nil {
+		return err
+	}
 	partial := fmt.Sprintf("%s.%d", to, os.Getpid())
 	// The module's path instead of "." would include the modules nested in it.
 	if _, err := inventory.Run(ctx, dir, g.apidiff, "-m", "-w", partial, "."); err != nil {

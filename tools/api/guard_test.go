@@ -212,6 +212,17 @@ func TestIncompatibleGoChangeNeedsAnException(t *testing.T) {
 	r.expect("go", "kaas-lib: module removed", "stale entry")
 }
 
+func TestFailedDownloadIsNamed(t *testing.T) {
+	r := releaseWith(t, "")
+	t.Setenv("GOPROXY", "off")
+	t.Setenv("GOFLAGS", "-mod=mod") // the module has no go.sum
+	r.change("kaas-lib/go.mod", "go 1.26\n", "go 1.26\n\nrequire example.com/absent v1.0.0\n")
+	r.change("kaas-lib/lib.go", "package lib\n", "package lib\n\nimport _ \"example.com/absent\"\n")
+	if _, err := r.run(t.Context(), "go"); err == nil || !strings.Contains(err.Error(), "GOPROXY=off") {
+		t.Errorf("got %v, want the reason of the failed download", err)
+	}
+}
+
 func TestShallowCloneIsExplained(t *testing.T) {
 	r := newRepository(t)
 	r.commit()
