@@ -2,14 +2,12 @@ package rs.kaas.apache.patch;
 
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 import kafka.api.QuotaTestClients;
 import kafka.server.KRaftQuorumImplementation;
 import kafka.server.KafkaBroker;
 import kafka.server.QuorumTestHarness;
 import kafka.utils.TestInfoUtils;
 import net.bytebuddy.implementation.bind.annotation.Argument;
-import net.bytebuddy.implementation.bind.annotation.SuperCall;
 import net.bytebuddy.implementation.bind.annotation.This;
 import org.apache.kafka.clients.consumer.GroupProtocol;
 import org.apache.kafka.common.Uuid;
@@ -75,15 +73,6 @@ public final class ClusterPatches {
         Poll.until("the deletion of " + topic, () -> Cluster.started().stream()
             .flatMap(cluster -> cluster.running().stream())
             .allMatch(broker -> broker.metadata().data().topics().find(topic) == null));
-    }
-
-    /** The test closes its admin client at once, which can drop the request before it is sent. */
-    @Replaces("org.apache.kafka.tools.GetOffsetShellTest#setupTopics")
-    public static void createNumberedTopics(@SuperCall Runnable create, @Argument(0) Function<Integer, String> name) {
-        Poll.until("the test's topics", () -> {
-            create.run();
-            return Cluster.started().stream().allMatch(cluster -> cluster.anyBroker().metadata().data().topics().find(name.apply(1)) != null);
-        });
     }
 
     /** Unlike a look at the metadata cache, this also waits for an internal topic that the test creates. */

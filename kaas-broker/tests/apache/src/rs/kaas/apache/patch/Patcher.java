@@ -29,7 +29,8 @@ public final class Patcher {
     private static final List<String> FINAL_CLASSES = List.of("org.apache.kafka.raft.KafkaRaftClient");
 
     private static final List<Method> PATCHES =
-        Stream.of(ClusterPatches.class, CoordinatorPatches.class, SecurityPatches.class, OmittedChecks.class, Wording.class)
+        Stream.of(ClientPatches.class, ClusterPatches.class, CoordinatorPatches.class,
+                SecurityPatches.class, OmittedChecks.class, Wording.class)
             .flatMap(type -> Stream.of(type.getMethods())).toList();
 
     private final ByteBuddy byteBuddy = new ByteBuddy().with(TypeValidation.DISABLED).with(MethodGraph.Compiler.ForDeclaredMethods.INSTANCE)
