@@ -131,4 +131,8 @@
 // are never cut. The judge of groups assumes that a member's heartbeats take effect in the order in
 // which it sent them, as the protocol does. Damage spares the coordinator's slots, the cluster
 // directory, and a batch's offset and leader epoch, which no checksum covers.
+//
+// The judge demands order and no duplicates also after a repair, which kaas does not guarantee
+// (docs/reference/recovery.md). Seed 178 of TestCluster can fail for that reason: its repair keeps
+// the intact batches after a torn write, and a producer then resends them.
 package simulation
