@@ -10,7 +10,8 @@ export GOWORK=off
 tools=$PWD/.cache/api/bin
 (cd tools/api && go build -o "$tools/" . tool)
 if (($# == 0)); then
-  (cd tools/api && go test ./...)
+  # CI runs these at low priority, where they can take minutes with empty caches.
+  (cd tools/api && go test -timeout 30m ./...)
 fi
 # A release's API never changes and takes minutes to export, so all clones share it.
 exec "$tools/api" -apidiff "$tools/apidiff" -cache "${XDG_CACHE_HOME:-$HOME/.cache}/kaas-api" "$@"
