@@ -1,20 +1,49 @@
 #!/usr/bin/env bash
 # nfs.sh [FLAG...]: runs the tests that need a file server, with these flags of go test. It brings up a rig of virtual machines for them, and takes it down.
+# These are all tests whose names end in OnNFS or OnNFSRig. It goes on after a package that fails.
+# KAAS_NFS_TESTS    a regular expression that selects some of them; KAAS_NFS_SKIP leaves some out
 # KAAS_NFS_SERVER   nfsd (default), ganesha or ceph; KAAS_NFS_VERS=3 has nfsd serve NFSv3
 # KAAS_NFS_CLIENTS  machines for brokers, at least 2 (default 3)
 # KAAS_NFS_PORT     the first of some 350 ports that the rig takes on this machine (default 27000)
 # rigs/nfs-rig/README.md lists its other settings. Everything that it makes is outside of the repository.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-KAAS_NFS_RIG=$PWD/rigs/nfs-rig
+root=$PWD
+
+# The selected tests, by the folder of their package.
+declare -A tests
+while IFS=: read -r file declaration; do
+  name=${declaration#func }
+  name=${name%(}
+  [[ $name =~ ${KAAS_NFS_TESTS:-.} && ! $name =~ ${KAAS_NFS_SKIP:-^$} ]] || continue
+  tests[${file%/*}]+="|$name"
+done < <(git grep --untracked -oE '^func Test\w*OnNFS(Rig)?\(' -- '*_test.go')
+[[ -n ${tests[*]} ]] || { echo "nfs.sh: no test matches ${KAAS_NFS_TESTS:-}" >&2; exit 2; }
+
+KAAS_NFS_RIG=$root/rigs/nfs-rig
 KAAS_NFS_RUN=$(mktemp -d)
-export KAAS_NFS_RIG KAAS_NFS_RUN KAAS_NFS_PORT=${KAAS_NFS_PORT:-27000}
+export GOWORK=auto CGO_ENABLED=0 KAAS_NFS_RIG KAAS_NFS_RUN KAAS_NFS_PORT=${KAAS_NFS_PORT:-27000}
 # What a mount without options does on Linux. It sees the least of what other machines write.
 export KAAS_NFS_ACREGMIN=${KAAS_NFS_ACREGMIN:-3} KAAS_NFS_ACREGMAX=${KAAS_NFS_ACREGMAX:-60}
 export KAAS_NFS_ACDIRMIN=${KAAS_NFS_ACDIRMIN:-30} KAAS_NFS_ACDIRMAX=${KAAS_NFS_ACDIRMAX:-60}
-trap '"$KAAS_NFS_RIG/rig" down; rm -rf "$KAAS_NFS_RUN"' EXIT
+
+finish() {
+  # A kernel's complaints are only on its console.
+  (($? == 0)) || find "$KAAS_NFS_RUN" -name '*.console' -exec tail -v -n 20 {} +
+  [[ ! -f $KAAS_NFS_RUN/state.json ]] || "$KAAS_NFS_RIG/rig" down
+  rm -rf "$KAAS_NFS_RUN"
+}
+trap finish EXIT
+
+if [[ -z ${KAAS_BIN:-} ]]; then
+  export KAAS_BIN=$KAAS_NFS_RUN/kaas
+  go build -ldflags=-w -o "$KAAS_BIN" ./kaas-broker/cmd/kaas
+fi
 "$KAAS_NFS_RIG/up.sh" "${KAAS_NFS_CLIENTS:-3}"
-(cd kaas-storage/cmd/kaas-log && GOWORK=auto ../../../scripts/timed.sh "substrate on NFS" go test -count 1 -timeout 20m -run OnNFS -v "$@" .)
-(cd kaas-broker/tests && GOWORK=auto ../../scripts/timed.sh "cluster on NFS" go test -count 1 -timeout 2h -run OnNFS -v "$@" ./cluster)
-(cd kaas-broker/tests && GOWORK=auto ../../scripts/timed.sh "takeovers on NFS" go test -count 1 -timeout 1h -run OnNFS -v "$@" ./filesystems)
-(cd kaas-broker/tests && GOWORK=auto ../../scripts/timed.sh "full NFS export" go test -count 1 -timeout 20m -run OnNFS -v "$@" ./fullvolume)
+failed=()
+mapfile -t packages < <(printf '%s\n' "${!tests[@]}" | sort -r)
+for package in "${packages[@]}"; do
+  scripts/timed.sh "$package on the rig" go test -C "$package" -count 1 -timeout 2h -run "^(${tests[$package]#|})\$" -v "$@" . ||
+    failed+=("$package")
+done
+((${#failed[@]} == 0))

@@ -8,10 +8,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
-// expired is longer than the file server of the rig keeps what a silent client has open: its lease
-// of 15 s.
-const expired = 20 * time.Second
-
 // TestClusterOnNFS plays a run with brokers in virtual machines of their own, which share the
 // rig's file server. It has fewer clients than other runs: the machines are emulated.
 func TestClusterOnNFS(t *testing.T) {
@@ -30,7 +26,19 @@ func TestClusterOnNFS(t *testing.T) {
 	}, l.serverFaults(rig)...))
 }
 
-// TestBrokerOnNFS does the same to a single broker, which has no successor.
+// TestLostMachineOnNFS is the sample of TestClusterOnNFS that runs for each change, and on each file
+// server. The active controller also leads partitions, so its loss needs both kinds of takeover.
+func TestLostMachineOnNFS(t *testing.T) {
+	rig := harness.FindRig(t)
+	c := rig.StartCluster(t, 2, harness.Options{Overrides: map[string]string{"group.initial.rebalance.delay.ms": "0"}})
+	l := &faultRun{t: t, cluster: c, settle: func() { c.Settle(t) }}
+	l.playOnRig([]fault{
+		{name: "the controller's machine loses power", happen: func() { l.losePower(c.Controller(t)) }},
+	})
+}
+
+// TestBrokerOnNFS has the faults of TestClusterOnNFS happen to a single broker, which has no
+// successor.
 func TestBrokerOnNFS(t *testing.T) {
 	rig := harness.FindRig(t)
 	b := rig.Start(t, harness.Options{Overrides: map[string]string{"group.initial.rebalance.delay.ms": "0"}})
@@ -98,7 +106,7 @@ func (l *faultRun) loseProcess(b *harness.Broker) {
 func (l *faultRun) loseTime(b *harness.Broker) {
 	l.t.Helper()
 	b.Freeze(l.t)
-	time.Sleep(expired)
+	b.OutlastLease(l.t)
 	l.settle()
 	b.Thaw(l.t)
 	l.restartIfEvicted(b)
@@ -109,7 +117,7 @@ func (l *faultRun) loseTime(b *harness.Broker) {
 func (l *faultRun) loseNetwork(b *harness.Broker) {
 	l.t.Helper()
 	b.Cut(l.t)
-	time.Sleep(expired)
+	b.OutlastLease(l.t)
 	l.settle()
 	b.Join(l.t)
 	l.restartIfEvicted(b)

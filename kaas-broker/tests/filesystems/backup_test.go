@@ -33,9 +33,9 @@ func TestBackupOnNFS(t *testing.T) {
 	}
 	cluster := rig.StartCluster(t, 2, defaultOptions())
 	rig.Install(t, "c3", "restic", harness.Find(t, "restic"))
-	rig.Install(t, "c3", "kaas", harness.Binary(t))
+	rig.InstallKaas(t, 3)
 	run := func(script string) {
-		t.Log(rig.Do(t, "exec", "c3", "--", "env", "RESTIC_REPOSITORY=/tmp/repository", "RESTIC_PASSWORD=test", "HOME=/tmp",
+		t.Log(rig.Do(t, "exec", "-u", "c3", "--", "env", "RESTIC_REPOSITORY=/tmp/repository", "RESTIC_PASSWORD=test", "HOME=/tmp",
 			"DATA="+cluster.Brokers[0].Dir(), "sh", "-ec", "snapshot=$DATA/.kaas-snapshots/nightly; "+script))
 	}
 	backUpAndRestore(t, cluster, func() {

@@ -24,7 +24,7 @@ func configureCeph(t *testing.T, rig *harness.Rig, session, revoke int) {
 // readSegments reads the topic's segments on a machine, as a backup program would.
 func readSegments(t *testing.T, rig *harness.Rig, machine int, dir string) {
 	t.Helper()
-	rig.Do(t, "exec", fmt.Sprint("c", machine), "--", "sh", "-c", "cat "+dir+"/"+topic+"/*/*/*.log >/dev/null")
+	rig.OnClient(t, machine, "cat "+dir+"/"+topic+"/*/*/*.log >/dev/null")
 }
 
 // A frozen CephFS client blocks its files until the MDS evicts it. The test logs how long that
@@ -73,14 +73,14 @@ func TestReaderDuringCephEvictionOnNFSRig(t *testing.T) {
 	options.Dir = old.Dir()
 	l := startLoad(t, 1, old)
 	// Unlike a commit's fdatasync, fsync reports the size. The next records are in the same page.
-	rig.Do(t, "exec", "c1", "--", "sh", "-c", "sync "+options.Dir+"/"+topic+"/*/*/*.log")
+	rig.OnClient(t, 1, "sync "+options.Dir+"/"+topic+"/*/*/*.log")
 	for range 3 {
 		l.awaitAcks(time.Now(), nil)
 	}
 	old.Freeze(t)
 	readSegments(t, rig, 2, options.Dir)
 	pinner := path.Base(options.Dir)
-	rig.Do(t, "spawn", "c2", pinner, "--", "sh", "-c", "probe pin -for 10m "+options.Dir+"/"+topic+"/*/*/*.log")
+	rig.Do(t, "spawn", "-u", "c2", pinner, "--", "sh", "-c", "probe pin -for 10m "+options.Dir+"/"+topic+"/*/*/*.log")
 	testwait.Until(t, timeout, "the segment to be mapped", func() bool { return strings.Contains(rig.Do(t, "logs", "c2", pinner), "pinned") })
 	t.Log(rig.Do(t, "logs", "c2", pinner))
 	leader := rig.StartOn(t, 2, options)

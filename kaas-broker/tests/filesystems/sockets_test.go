@@ -47,7 +47,7 @@ func TestKilledBrokerClosesSocketsOnNFS(t *testing.T) {
 }
 
 func killWithOpenSegments(t *testing.T, rig *harness.Rig, segments int32) (seconds float64, calls int) {
-	shell := func(script string) string { return rig.Do(t, "exec", "c1", "--", "sh", "-c", script) }
+	shell := func(script string) string { return rig.Do(t, "exec", "-u", "c1", "--", "sh", "-c", script) }
 	b := rig.Start(t, defaultOptions())
 	conn, err := rawconn.Dial(b.Bootstrap(), "producer", timeout) // its descriptor is below the segments'
 	if err != nil {

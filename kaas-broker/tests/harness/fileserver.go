@@ -1,9 +1,12 @@
 package harness
 
 import (
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 )
 
 // FileServer is the server of a rig, with the protocol that its clients use.
@@ -51,6 +54,33 @@ func (r *Rig) OnServer(t testing.TB, script string) string {
 	return r.Do(t, "exec", "server", "--", "sh", "-ec", script)
 }
 
+// OnClient runs a shell script in the client machine with this number, and returns its output. It
+// runs as the brokers' user, because the export may squash root.
+func (r *Rig) OnClient(t testing.TB, client int, script string) string {
+	t.Helper()
+	return r.Do(t, "exec", "-u", "c"+strconv.Itoa(client), "--", "sh", "-ec", script)
+}
+
+var leaseSeconds = regexp.MustCompile(`NFS lease (\d+) s`)
+
+// Lease returns how long the NFS server keeps the state of a silent client.
+func (r *Rig) Lease(t testing.TB) time.Duration {
+	t.Helper()
+	seconds, err := strconv.Atoi(leaseSeconds.FindStringSubmatch(r.Do(t, "info"))[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	return time.Duration(seconds) * time.Second
+}
+
+// OutlastLease returns when the lease of the broker's virtual machine has ended, if that machine
+// has just been frozen or cut off.
+func (b *Broker) OutlastLease(t testing.TB) {
+	t.Helper()
+	const margin = 5 * time.Second
+	time.Sleep(b.machine(t).rig.Lease(t) + margin)
+}
+
 // Evicted reports whether CephFS refuses the mount of the broker's virtual machine.
 func (b *Broker) Evicted(t testing.TB) bool {
 	t.Helper()
@@ -81,5 +111,5 @@ func (b *Broker) Remount(t testing.TB) {
 	m := b.machine(t)
 	m.rig.Do(t, "crash", m.name)
 	m.rig.Do(t, "boot", m.name)
-	m.install(t)
+	m.rig.installKaas(t, m.name)
 }

@@ -38,8 +38,8 @@ type Rig struct {
 	binary string // kaas
 }
 
-// machine runs kaas in a virtual machine. A local command forwards its output, and exits when it
-// does.
+// machine runs kaas in a virtual machine, as a user without privileges. A local command forwards
+// its output, and exits when it does.
 type machine struct {
 	*kaas
 	rig   *Rig
@@ -144,7 +144,7 @@ func (r *Rig) run(t testing.TB, client int, options Options) *Broker {
 	maps.Copy(m.options.Overrides, options.Overrides)
 	b.process = m
 	t.Cleanup(func() { b.cleanup(t) })
-	m.install(t)
+	m.rig.installKaas(t, m.name)
 	b.Resume(t)
 	return b
 }
@@ -216,17 +216,23 @@ func (r *Rig) port(t testing.TB, client int) int {
 	return 0
 }
 
-// install copies kaas into the machine, unless that build is there.
-func (m *machine) install(t testing.TB) {
+// InstallKaas copies kaas into /bin of the client machine with this number.
+func (r *Rig) InstallKaas(t testing.TB, client int) {
 	t.Helper()
-	info, err := os.Stat(m.binary)
+	r.installKaas(t, fmt.Sprintf("c%d", client))
+}
+
+// installKaas does nothing if the machine has that build.
+func (r *Rig) installKaas(t testing.TB, machine string) {
+	t.Helper()
+	info, err := os.Stat(r.binary)
 	if err != nil {
 		t.Fatal(err)
 	}
 	build := strconv.FormatInt(info.ModTime().UnixNano(), 10)
-	if installed, _ := m.rig.try("exec", m.name, "--", "cat", "/run/kaas-build"); strings.TrimSpace(installed) != build {
-		m.rig.Do(t, "put", m.name, m.binary, "/bin/kaas")
-		m.rig.Do(t, "exec", m.name, "--", "sh", "-c", "echo "+build+" >/run/kaas-build")
+	if installed, _ := r.try("exec", machine, "--", "cat", "/run/kaas-build"); strings.TrimSpace(installed) != build {
+		r.Do(t, "put", machine, r.binary, "/bin/kaas")
+		r.Do(t, "exec", machine, "--", "sh", "-c", "echo "+build+" >/run/kaas-build")
 	}
 }
 
@@ -234,11 +240,11 @@ func (m *machine) start(t testing.TB) {
 	t.Helper()
 	if m.isOff {
 		m.rig.Do(t, "boot", m.name)
-		m.install(t) // a machine keeps nothing but what is on the file server
+		m.rig.installKaas(t, m.name) // a machine keeps nothing but what is on the file server
 		m.isOff = false
 	}
 	arguments := launch.Kaas{Settings: m.options.settings(), Flags: m.options.Flags}.Arguments()
-	process, err := launch.Start(m.rig.command(append([]string{"exec", m.name, "--", "kaas"}, arguments...)...), m.logFile)
+	process, err := launch.Start(m.rig.command(append([]string{"exec", "-u", m.name, "--", "kaas"}, arguments...)...), m.logFile)
 	// The host's forwarded ports are open before the broker listens in the machine.
 	m.await(t, process, err, time.Second, func() error { return m.askHealth(&struct{}{}) })
 }

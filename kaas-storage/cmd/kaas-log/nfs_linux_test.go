@@ -51,8 +51,8 @@ func TestSubstrateOnNFS(t *testing.T) {
 		r.do("put", machine, binary, "/bin/kaas-log")
 	}
 	name := strings.ToLower(rand.Text()[:8])
-	r.do("spawn", "c1", "holder-"+name, "--", "kaas-log", "substrate", "/data", "--role", "holder", "--peer", name)
-	taker := r.command("exec", "-t", "5m", "c2", "--", "kaas-log", "substrate", "/data", "--role", "taker", "--peer", name, "--freeze", "20s", "--by-hand", "--json")
+	r.do("spawn", "-u", "c1", "holder-"+name, "--", "kaas-log", "substrate", "/data", "--role", "holder", "--peer", name)
+	taker := r.command("exec", "-u", "-t", "5m", "c2", "--", "kaas-log", "substrate", "/data", "--role", "taker", "--peer", name, "--freeze", "20s", "--by-hand", "--json")
 	var out bytes.Buffer
 	taker.Stdout = &out
 	said, err := taker.StderrPipe()

@@ -15,6 +15,7 @@ prepare() {
 	# nfsd derives its largest READ and WRITE from the memory: 1 MiB needs 4 GiB, or this line.
 	echo 1048576 >/proc/fs/nfsd/max_block_size
 	nfsdcld
+	[ "$squash" = true ] || sed -i s/root_squash/no_root_squash/ /etc/exports
 	exportfs -ra
 	if v3; then
 		rpcbind
