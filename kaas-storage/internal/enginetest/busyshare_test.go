@@ -231,6 +231,29 @@ func TestFloodOfSmallBatchesQueuesInTheEngine(t *testing.T) {
 	}
 }
 
+func TestLargeBatchDoesNotStarveInAFloodOfSmallOnes(t *testing.T) {
+	for _, journaled := range []bool{false, true} {
+		playBusyShare(t, func(t *testing.T, s *busyShare) {
+			if journaled {
+				must(t, s.volume.AllowJournals(true))
+				s.engine.EnableJournal("a")
+			}
+			forSmall, forLarge := s.create("small"), s.create("large")
+			s.floodWith(t.Context(), 1e6, 200, 16<<10)
+			appendTo := func(p *storage.Partition, size int) time.Duration {
+				return virtualTime(func() { appendDurable(t, p, records(t, strings.Repeat("r", size), 1, 1)) })
+			}
+			small := appendTo(forSmall, 16<<10)
+			large := appendTo(forLarge, 900<<10)
+			t.Logf("journaled: %t; 16 KiB took %v, and 900 KiB %v", journaled, small, large)
+			if large > 3*small {
+				t.Error("the large batch took more than three times as long")
+			}
+			s.measure(0)
+		})
+	}
+}
+
 func TestPiecesStartSmallAfterIdleTime(t *testing.T) {
 	playBusyShare(t, func(t *testing.T, s *busyShare) {
 		p := s.distinctKeys(2 << 20)

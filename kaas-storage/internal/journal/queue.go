@@ -21,8 +21,11 @@ type entries struct {
 }
 
 // Append copies batches into an entry of the next commit; e.Batches is not used. source must have
-// written them to its segment. It waits while that commit is full. The result is nil if the journal
-// is closed or has reached Options.MaxBytes.
+// written them to its segment. The result is nil if the journal is closed or has reached
+// Options.MaxBytes.
+//
+// It waits while that commit is full, in arrival order. A full commit has at least largeCommit
+// bytes, so the wait is at most one write for each largeCommit bytes that are ahead, and one more.
 func (w *Writer) Append(source Source, e Entry, batches [][]byte) *Commit {
 	size := 0
 	for _, b := range batches {

@@ -2,6 +2,7 @@ package journal
 
 import (
 	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 )
@@ -35,6 +36,25 @@ func TestAppendWaitsWhileTheNextCommitIsFull(t *testing.T) {
 		w.Close(errors.New("closed"))
 		synctest.Wait()
 		expect(appends - 2*fit)
+	})
+}
+
+func TestSmallAppendsDoNotPassALargeOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWriter("journal", nil, nil, Options{MaxBytes: 1 << 30})
+		sizes := []int{3 * maxPending / 8, 3 * maxPending / 8, 3 * maxPending / 8, 100, 16 << 10}
+		commits := make([]*Commit, len(sizes))
+		for i, size := range sizes {
+			go func() { commits[i] = w.Append(nil, Entry{}, [][]byte{make([]byte, size)}) }()
+			synctest.Wait()
+		}
+		w.mu.Lock()
+		first := w.takePendingLocked()
+		w.mu.Unlock()
+		synctest.Wait()
+		if want := []*Commit{first, first, w.pending, w.pending, w.pending}; !slices.Equal(commits, want) {
+			t.Errorf("the appends are in the commits %v, want %v", commits, want)
+		}
 	})
 }
 

@@ -8,6 +8,8 @@ import (
 
 // Limiter is a Bucket whose callers wait, and whose rate can change meanwhile. The zero value has no
 // limit. It is safe for concurrent use.
+//
+// A caller waits until its own tokens and those of earlier callers are earned, and for no later one.
 type Limiter struct {
 	mu        sync.Mutex
 	perSecond float64

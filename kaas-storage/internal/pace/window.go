@@ -21,11 +21,19 @@ const (
 // Window bounds the bytes that large commits have in flight on a file server. The queue then forms
 // here, where heartbeats and small commits can pass it. The zero value is ready, also for concurrent
 // use.
+//
+// Partitions share the bandwidth evenly by bytes, so a small commit passes large ones. With that
+// rule alone, a large commit would wait for its own size times the number of busy partitions. In
+// plain arrival order, a small commit would wait for every large one of a flood.
+//
+// So the bytes that pass a commit never exceed those that were waiting when it arrived. Whatever the
+// sizes and the number of partitions, it waits at most twice as long as in arrival order. Only urgent
+// commits, a pause and Hold add to that.
 type Window struct {
 	rate atomic.Int64 // bytes a second while commits run; 0 before the first
 
 	mu       sync.Mutex
-	waiting  []*Commit
+	waiting  []*Commit // in arrival order
 	inFlight int64
 	served   int64 // the bytes that a commit would have got by now, if all that wait shared evenly
 	paused   bool
@@ -46,7 +54,8 @@ type Commit struct {
 	Stalled  func()
 	Deadline time.Duration
 
-	order          int64
+	order          int64 // Window.served at which an even share would have completed it
+	passable       int64 // the bytes of later commits that may still be admitted before it
 	counts         bool
 	began          time.Time // its admission
 	admitted       chan struct{}
@@ -59,13 +68,17 @@ func (w *Window) Limit(queue time.Duration) int64 {
 }
 
 // Enter queues a commit. It may begin when the channel is closed, or at once if that is nil. Leave
-// must follow in any case. Partitions share the window by bytes, so small commits pass large ones.
+// must follow in any case.
 func (w *Window) Enter(c *Commit) (admitted <-chan struct{}) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	c.order = w.served + c.Bytes
+	for _, earlier := range w.waiting {
+		c.passable += earlier.Bytes
+	}
 	w.waiting = append(w.waiting, c)
-	if w.admitLocked(); !c.counts {
+	w.admitLocked()
+	if !c.counts {
 		c.admitted = make(chan struct{})
 		c.watchdog = time.AfterFunc(c.Deadline, func() { w.watch(c) })
 	}
@@ -142,6 +155,9 @@ func (w *Window) admitLocked() {
 		}
 		w.countTimeLocked()
 		w.served += c.Bytes / int64(len(w.waiting))
+		for _, passed := range w.waiting[:next] {
+			passed.passable -= c.Bytes
+		}
 		w.waiting = slices.Delete(w.waiting, next, next+1)
 		w.inFlight, c.counts, c.began = w.inFlight+c.Bytes, true, time.Now()
 		c.hung = time.AfterFunc(hungAfter, func() {
@@ -155,14 +171,18 @@ func (w *Window) admitLocked() {
 	}
 }
 
+// nextLocked returns the index of the first urgent commit. Without one, it chooses the lowest order
+// among the commits that may pass all earlier ones. The oldest always may.
 func (w *Window) nextLocked() (next int) {
+	passable := int64(math.MaxInt64)
 	for i, c := range w.waiting {
 		if c.Urgent.Load() {
 			return i
 		}
-		if c.order < w.waiting[next].order {
+		if c.Bytes <= passable && c.order < w.waiting[next].order {
 			next = i
 		}
+		passable = min(passable, c.passable)
 	}
 	return next
 }

@@ -41,6 +41,10 @@ const (
 // Gate bounds the background transfers in flight on one volume. A file server has no priorities, so
 // commits go first by keeping its queue short: the window shrinks while syncs take longer than they
 // do without reads, and while its own calls queue up. The zero value is ready to use.
+//
+// Whatever its size, a call waits only for the calls that arrived before it. A read-ahead also waits
+// for the demanded reads that arrive within maxOvertaking after it. Only Hold adds to that. Calls
+// that hang stop counting after maxStallTimeout at most, until maxCalls of them hang.
 type Gate struct {
 	// Count, if not nil, learns of each call of Do.
 	Count func(bytes int64, waited time.Duration)

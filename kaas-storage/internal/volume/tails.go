@@ -77,7 +77,13 @@ const (
 
 // copyGate admits the copies of takeovers against a volume's free space. A crash leaves the copies
 // that are under way, so together they get a quarter of it. A larger one runs alone.
+//
+// Copies begin in arrival order, so one waits at most until all earlier ones have ended. If small
+// copies could pass, they would keep a large one waiting for as long as takeovers arrive.
 type copyGate struct {
+	// front is a lock that serves its waiters in arrival order. Only its owner may add to bytes.
+	front chan struct{}
+
 	mu      sync.Mutex
 	bytes   int64         // of the copies that are under way
 	changed chan struct{} // closed when one ends; nil while no takeover waits
@@ -95,28 +101,54 @@ func (v *Volume) IsScarce(size int64) bool {
 	return size > free/4/defaultPermits || v.reserve.refused.Load()
 }
 
-// EnterCopy takes size bytes of the free space; LeaveCopy must follow.
+// EnterCopy takes size bytes of the free space; LeaveCopy must follow. The caller has a permit.
 func (v *Volume) EnterCopy(ctx context.Context, size int64) error {
+	// Commits must not wait for a permit behind takeovers that wait here.
+	hasPermit := true
+	shares, err := v.awaitCopy(ctx, size, func() {
+		if hasPermit {
+			hasPermit = false
+			v.Leave()
+		}
+	})
+	if !hasPermit {
+		v.Permits <- struct{}{}
+	}
+	if err != nil {
+		return err
+	}
+	return v.takeForCopy(size, shares)
+}
+
+// awaitCopy adds a copy to those under way, and reports whether others may run beside it.
+func (v *Volume) awaitCopy(ctx context.Context, size int64, beforeWait func()) (shares bool, err error) {
 	g := &v.copies
+	select {
+	case g.front <- struct{}{}:
+	default:
+		beforeWait()
+		select {
+		case g.front <- struct{}{}:
+		case <-ctx.Done():
+			return false, context.Cause(ctx)
+		}
+	}
+	defer func() { <-g.front }()
 	for {
 		g.mu.Lock()
 		free, _, _ := v.Space.Left()
-		shares := g.bytes+size <= free/4 && !v.reserve.refused.Load()
+		shares = g.bytes+size <= free/4 && !v.reserve.refused.Load()
 		if shares || g.bytes == 0 {
 			g.bytes += size
 			g.mu.Unlock()
-			return v.takeForCopy(size, shares)
+			return shares, nil
 		}
-		if g.changed == nil {
-			g.changed = make(chan struct{})
-		}
-		changed := g.changed
+		changed := make(chan struct{})
+		g.changed = changed
 		g.mu.Unlock()
-		v.Leave() // commits must not wait for a permit behind takeovers that wait here
-		err := logdir.Await(ctx, changed)
-		v.Permits <- struct{}{}
-		if err != nil {
-			return err
+		beforeWait()
+		if err := logdir.Await(ctx, changed); err != nil {
+			return false, err
 		}
 	}
 }

@@ -63,6 +63,7 @@ func (t *Traffic) Pause(paused bool) {
 }
 
 // Background returns the turn of work that no request waits for. ctx ends a wait for it.
+// It waits like a read-ahead, and for the pauses of failovers, which last at most 11 s of a minute.
 func (v *Volume) Background(ctx context.Context, work Work) pace.Turn {
 	return func(bytes int64, transfer func() error) (err error) {
 		t := &v.Traffic

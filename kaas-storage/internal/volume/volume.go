@@ -24,6 +24,9 @@ type Options struct {
 }
 
 // Volume is the state that all partitions on one file system share. It is safe for concurrent use.
+//
+// Permits, SlowWork, lookups and decodes are semaphores. A channel serves blocked senders in arrival
+// order, so a caller waits only until the work that arrived before it has left a place free.
 type Volume struct {
 	FS      vfs.FS // nil for the volume that stands for unknown ones
 	ID      string
@@ -71,6 +74,7 @@ func New(filesystem vfs.FS, id string, permits int) *Volume {
 	}
 	v := &Volume{FS: filesystem, ID: id, Permits: make(chan struct{}, permits), lookups: make(chan struct{}, maxLookups), decodes: make(chan struct{}, maxDecodes)}
 	v.SlowWork = make(chan struct{}, max(permits*3/4, 1))
+	v.copies.front = make(chan struct{}, 1)
 	v.Space.unlimit()
 	v.Space.disk = filesystem
 	v.Space.measuring, v.reserve.lock = make(chan struct{}, 1), make(chan struct{}, 1)
