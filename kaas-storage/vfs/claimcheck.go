@@ -14,7 +14,8 @@ type ClaimCheck uint8
 const (
 	// CheckAuto stands for the check that the mount needs; see Mount.NeededCheck.
 	CheckAuto ClaimCheck = iota
-	// CheckStatx reads the link count with AT_STATX_FORCE_SYNC.
+	// CheckStatx reads the link count with AT_STATX_FORCE_SYNC. An NFS client that may hold a directory
+	// delegation also lists the claim, and continues as CheckSetattr if that could be cached too.
 	CheckStatx
 	// CheckSetattr first sets the claim's times. No cache can answer a write: the server refuses it
 	// for a removed directory, or returns current attributes with its reply.
@@ -59,7 +60,8 @@ type claimCalls interface {
 //
 // The statx comes last. An NFS server may accept a setattr for a removed directory that it still
 // has in memory; its reply then has a link count of zero, which the client caches. So the statx
-// sees the removal even if it times out and softreval answers it from that cache.
+// sees the removal even if that cache answers it, after a timeout with softreval or under a directory
+// delegation.
 //
 // Four questions: the setattr is one atomic step; it can be repeated; any holder of a handle may
 // make it, because nothing reads a claim's times; and it uses no name.

@@ -13,7 +13,7 @@ const mountinfoPath = "/proc/self/mountinfo"
 
 // osMount is what all handles of one opened file system know about its mount.
 type osMount struct {
-	Description
+	Description // as it was opened; see describe
 
 	key       mountKey
 	forced    ClaimCheck
@@ -22,24 +22,47 @@ type osMount struct {
 	reclaimer Reclaimer
 	readOnly  bool
 	counter   atomic.Pointer[CallCounter]
+	trust     *readTrust // nil except on NFS
 
 	// The system calls whose flags matter only on a file server, so that tests can see them.
 	openat  func(dirfd int, path string, flags int, mode uint32) (int, error)
 	statx   func(dirfd int, path string, flags, mask int, stat *unix.Statx_t) error
 	fadvise func(fd int, offset, length int64, advice int) error
+
+	// The system calls of a check by listing, and of its measurement, so that tests can play a client.
+	cachestat func(fd uint, span *unix.CachestatRange, stat *unix.Cachestat_t, flags uint) error
+	getdents  func(fd int, entries []byte) (int, error)
+	getrusage func(who int, usage *unix.Rusage) error
 }
 
 // describeMount never fails: a mount that cannot be identified gets the strongest check.
 func describeMount(key mountKey, forced ClaimCheck, mountinfo string) *osMount {
-	m := &osMount{key: key, forced: forced, mountinfo: mountinfo, openat: unix.Openat, statx: unix.Statx, fadvise: unix.Fadvise}
+	m := &osMount{
+		key: key, forced: forced, mountinfo: mountinfo,
+		openat: unix.Openat, statx: unix.Statx, fadvise: unix.Fadvise,
+		cachestat: unix.Cachestat, getdents: unix.Getdents, getrusage: unix.Getrusage,
+	}
 	if text, err := os.ReadFile(mountinfo); err == nil {
 		m.Mount = findMount(string(text), key)
 	}
 	if m.Check = forced; forced == CheckAuto {
 		m.Check = m.Mount.NeededCheck()
 	}
+	if m.Mount.nfs() {
+		m.trust = thisKernel.trust(key, m.Mount)
+	}
 	return m
 }
+
+// check returns the chosen check, or a stronger one if the client caches both of its reads.
+func (m *osMount) check() ClaimCheck {
+	if m.trust != nil && m.trust.listingCached.Load() {
+		return max(m.Check, CheckSetattr)
+	}
+	return m.Check
+}
+
+func (m *osMount) describe() Description { return Description{Mount: m.Mount, Check: m.check()} }
 
 // mountKey makes no call to a file server.
 func (d *descriptor) mountKey(operation string) (mountKey, error) {

@@ -27,6 +27,9 @@ func openAs(t *testing.T, root, line string) Dir {
 		t.Fatal(err)
 	}
 	defer fsys.Close()
+	if mount := fsys.(*osFS).root.mount; mount.trust != nil {
+		mount.trust = &readTrust{cacheEvidence: new(cacheEvidence)} // whatever this machine's kernel is
+	}
 	dir, err := fsys.OpenDir(".")
 	if err != nil {
 		t.Fatal(err)

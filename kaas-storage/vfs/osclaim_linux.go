@@ -9,11 +9,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// osClaim is a held directory of the real file system. An O_PATH handle keeps no
-// state on a file server, so nothing delays its removal.
+// osClaim is a held directory of the real file system. Its handle has O_PATH, which keeps no state
+// on any file server. On NFS, where a readable handle keeps none either, a listing replaces it.
 type osClaim struct {
-	handle *descriptor
-	spare  atomic.Pointer[forcedStat] // for the next check: every commit makes one
+	handle   *descriptor
+	spare    atomic.Pointer[forcedStat] // for the next check: every commit makes one
+	listings claimListings
 }
 
 // forcedStat asks for attributes past every cache.
@@ -31,12 +32,31 @@ func newForcedStat(mount *osMount) *forcedStat {
 }
 
 // Description returns the claim's mount and check.
-func (c *osClaim) Description() Description { return c.handle.mount.Description }
+func (c *osClaim) Description() Description { return c.handle.mount.describe() }
 
 // Check implements Claim.
 func (c *osClaim) Check() error {
 	c.handle.count(OpCheck)
-	return c.handle.mount.Check.run(c, c.handle.path)
+	mount := c.handle.mount
+	check := mount.check()
+	if check == CheckStatx && mount.trust != nil && !mount.trust.statxSuffices() {
+		return c.checkByListing()
+	}
+	return check.run(c, c.handle.path)
+}
+
+// checkByListing is CheckStatx on an NFS client that may hold a directory delegation. Both reads must
+// pass: the statx may be cached, and a server that never delegates may list a removed directory.
+func (c *osClaim) checkByListing() error {
+	earlier := c.listings.begun.Load()
+	if err := CheckStatx.run(c, c.handle.path); err != nil {
+		return err
+	}
+	err := c.listings.confirm(c.handle, earlier)
+	if errors.Is(err, errInconclusive) {
+		return CheckSetattr.run(c, c.handle.path)
+	}
+	return err
 }
 
 func (c *osClaim) statx() (links uint32, err error) {

@@ -39,6 +39,8 @@ func (d *descriptor) findMount(ClaimCheck, string) (*osMount, error) {
 	return &osMount{Description: Description{Mount: mount, Check: CheckStatx}, openat: unix.Openat}, nil
 }
 
+func (m *osMount) describe() Description { return m.Description }
+
 func fragmentSize(*unix.Statfs_t) uint64 { return 0 }
 
 // unlink looks first, because macOS answers EPERM for a directory.

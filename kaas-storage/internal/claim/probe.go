@@ -88,7 +88,8 @@ func probe(dir vfs.Dir, name string) error {
 	return nil
 }
 
-// lookLinked makes the check and, by way of the claim, finds the directory that it is in.
+// lookLinked uses the claim as a leader does: it makes the check and, by way of the claim, finds the
+// directory that it is in. Only after that does an NFS client show whether it caches the claim.
 func lookLinked(held vfs.Claim) error {
 	if err := held.Check(); err != nil {
 		return err
@@ -97,6 +98,7 @@ func lookLinked(held vfs.Claim) error {
 	if err != nil {
 		return err
 	}
+	vfs.DetectCaches(held)
 	return parent.Close()
 }
 
