@@ -94,6 +94,7 @@ func (h *holder) do(ctx context.Context, r request) (answer reply, err error) {
 		answer.Side = h.side.info
 	case opProbe:
 		err = storage.CheckFencing(h.dir)
+		answer.Warning = vfs.DelegationWarning(h.side.disk)
 	case opRace:
 		answer.Names, err = raceFor(h.dir, r.Name, r.Count)
 	case opClaim: // as a broker does: it holds only claims that it has made

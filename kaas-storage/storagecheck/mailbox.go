@@ -53,6 +53,7 @@ type reply struct {
 	Unlinked bool             `json:"unlinked,omitempty"` // the error is that the claim is gone
 	Fenced   bool             `json:"fenced,omitempty"`   // the error is a fence
 	Unsafe   bool             `json:"unsafe,omitempty"`   // the error is evidence of a possible loss
+	Warning  string           `json:"warning,omitempty"`  // of directory delegations
 	Took     time.Duration    `json:"took"`
 	Side     sideInfo         `json:"side,omitzero"`
 	Names    []string         `json:"names,omitempty"`

@@ -19,12 +19,26 @@ const (
 	fileSize  = 100_000
 )
 
-func (t *taker) probeHere(context.Context, *step) error { return storage.CheckFencing(t.dir) }
+func (t *taker) probeHere(_ context.Context, s *step) error {
+	err := storage.CheckFencing(t.dir)
+	t.warnOfDelegations(s, vfs.DelegationWarning(t.side.disk))
+	return err
+}
 
 func (t *taker) probeThere(ctx context.Context, s *step) error {
 	answer, err := t.holder.do(ctx, request{Op: opProbe})
 	s.Millis = millis(answer.Took)
+	t.warnOfDelegations(s, answer.Warning)
 	return err
+}
+
+func (t *taker) warnOfDelegations(s *step, warning string) {
+	if warning == "" {
+		return
+	}
+	s.Warning = true
+	s.Detail = "NFS directory delegations are in use"
+	t.report.advise("Warning: " + warning + ".")
 }
 
 // race has both sides make the same directories at the same time. A name that neither gets is

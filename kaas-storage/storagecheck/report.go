@@ -20,6 +20,10 @@ const (
 
 	safeText   = "This volume fences: a leader that was replaced notices it before it acknowledges anything."
 	unsafeText = "Do not keep logs on this volume: acknowledged records could be lost on it."
+
+	delegationsText = "With Linux 6.19 or later, NFS directory delegations can hide that a leader was replaced. " +
+		"Set the sysctl fs.leases-enable=0 on the server, or the parameter directory_delegations=N of the module " +
+		"nfsv4 on every node, and repeat the check (docs/operate/nfs.md#directory-delegations)."
 )
 
 // step is the result of one part of the check.
@@ -124,6 +128,9 @@ func (r *report) judge(stopped error) error {
 	switch {
 	case len(r.Unsafe) > 0 || slices.ContainsFunc(r.Steps, func(s *step) bool { return !s.OK }):
 		r.Verdict, r.Fences, result = verdictUnsafe, false, ErrUnsafe
+		if r.Type == "nfs4" && slices.ContainsFunc(r.Steps, func(s *step) bool { return !s.OK }) {
+			r.advise(delegationsText)
+		}
 		r.advise("docs/operate/file-systems.md lists the file systems and mount options that work.")
 	case stopped != nil:
 		r.Verdict = verdictIncomplete
