@@ -83,8 +83,8 @@ func (f *files) write(at int) error {
 	return f.data.Sync()
 }
 
-// makeClaim ends with a read, a listing and a check, which fill the caches that could hide what the actor
-// does next.
+// makeClaim ends with a read, a listing and a leader's use of its claim, which fill the caches that
+// could hide what the actor does next.
 func (f *files) makeClaim() (violated bool, err error) {
 	if found, err := lists(f.trials, f.name); err != nil || !found {
 		return err == nil, err
@@ -107,7 +107,21 @@ func (f *files) makeClaim() (violated bool, err error) {
 	if _, err := f.dir.List(); err != nil {
 		return false, err
 	}
-	return false, f.claim.Check()
+	return false, f.useClaim()
+}
+
+// useClaim makes every call that a leader makes on its claim, because any of them can change what a
+// client caches. Parent, for example, makes an NFS client ask for a directory delegation.
+func (f *files) useClaim() error {
+	parent, err := f.claim.Parent()
+	if err != nil {
+		return err
+	}
+	if err := parent.Close(); err != nil {
+		return err
+	}
+	vfs.DetectCaches(f.claim)
+	return f.claim.Check()
 }
 
 // fence removes the claim as a new leader does: list, remove, sync.

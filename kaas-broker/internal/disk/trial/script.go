@@ -90,7 +90,8 @@ const (
 	notExclusive = "brokers %d and %d both made the same directory. " +
 		"Use a file system whose mkdir is exclusive between clients, such as NFS 4.1 or CephFS"
 	notNoticed = "broker %d does not notice that broker %d has removed its claim. " +
-		"Mount the file system without attribute and directory caches, and switch its trash off"
+		"Mount the file system without attribute and directory caches, and switch its trash off. " +
+		"On NFS, switch directory delegations off (docs/operate/nfs.md#directory-delegations)"
 	notVisible = "broker %d does not see data that broker %d has synced. " +
 		"Mount the file system with close-to-open consistency, and without a write-back cache"
 )
