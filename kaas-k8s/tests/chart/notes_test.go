@@ -39,11 +39,16 @@ func TestNotes(t *testing.T) {
 				"\nkubectl port-forward -n kafka pod/kaas-0 19092\n",
 				"leaves the records in the volume claim kaas-data",
 			},
-			[]string{"kaas-1", "WARNING"},
+			[]string{"kaas-1", "WARNING", "directory delegations"},
 		},
 		"three brokers": {
 			[]string{"storage.className=nfs-csi", "broker.replicaCount=3"},
 			[]string{"starts with 3 brokers.", "\nkubectl port-forward -n kafka pod/kaas-0 19092 &\n", "\nkubectl port-forward -n kafka pod/kaas-2 19094 &\n"},
+			nil,
+		},
+		"a shared volume": {
+			[]string{"storage.className=nfs-csi", "broker.replicaCount=2"},
+			[]string{"fs.leases-enable=0", "directory_delegations=N"},
 			nil,
 		},
 		"alerts without an operator": {[]string{"observability.alerts.enabled=true"}, []string{"There are no alerts: this cluster has no Prometheus operator."}, nil},

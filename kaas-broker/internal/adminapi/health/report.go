@@ -181,4 +181,6 @@ type FileSystem struct {
 	ClaimCheck string `json:"claim_check"`
 	// Why a cluster could lose records on this file system.
 	Unsafe string `json:"unsafe,omitempty"`
+	// What to change, once this broker has found NFS directory delegations in use.
+	DirectoryDelegations string `json:"directory_delegations,omitempty"`
 }

@@ -2,10 +2,12 @@ package stores
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/rs/zerolog"
 
@@ -22,13 +24,29 @@ var ErrUnsafeStorage = errors.New("unsafe storage")
 // mounts remembers what each volume is mounted on. The zero value is ready to use.
 type mounts struct {
 	mu      sync.Mutex
-	seen    map[mountedVolume]vfs.Description
+	seen    map[mountedVolume]*admitted
 	running bool
 	unsent  []zerolog.Logger // choices that are logged when the broker runs
 }
 
 // mountedVolume has the path too, because a volume may have the name of the cluster directory.
 type mountedVolume struct{ name, path string }
+
+// admitted is a file system that is kept, because probes learn more about its mount.
+type admitted struct {
+	opened vfs.FS
+	warned bool // of directory delegations
+}
+
+// describe makes no file call, and also works after the file system was closed. The description of
+// nil is the zero value.
+func (a *admitted) describe() vfs.Description {
+	if a == nil {
+		return vfs.Description{}
+	}
+	description, _ := vfs.Describe(a.opened)
+	return description
+}
 
 // admit decides whether a file system may be used. Volumes are opened again every few seconds, so
 // it logs only what has changed. A file system in memory has no mount.
@@ -37,7 +55,7 @@ func (m *mounts) admit(o Options, volume, path string, opened vfs.FS) error {
 	if !mounted {
 		return nil
 	}
-	changed := m.remember(mountedVolume{volume, path}, description)
+	changed := m.remember(mountedVolume{volume, path}, opened)
 	unsafe := description.Unsafe()
 	dangerous := description.WeakCheck() || unsafe != "" && o.Config.Mode == config.ModeCluster
 	if dangerous && !o.Config.Storage.AllowUnsafe {
@@ -94,22 +112,57 @@ func refusal(d vfs.Description) error {
 		ErrUnsafeStorage, d.Unsafe(), change)
 }
 
-func (m *mounts) remember(volume mountedVolume, description vfs.Description) (changed bool) {
+func (m *mounts) remember(volume mountedVolume, opened vfs.FS) (changed bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.seen == nil {
-		m.seen = make(map[mountedVolume]vfs.Description)
+		m.seen = make(map[mountedVolume]*admitted)
 	}
-	changed = m.seen[volume] != description
-	m.seen[volume] = description
-	return changed
+	last, next := m.seen[volume], &admitted{opened: opened}
+	m.seen[volume] = next
+	if last == nil || last.describe() != next.describe() {
+		return true
+	}
+	next.warned = last.warned
+	return false
+}
+
+// delegationsInterval is how soon the log shows what a later probe or trial has proven.
+const delegationsInterval = 10 * time.Second
+
+// watchDelegations warns once for each volume on which directory delegations are in use, until ctx
+// ends.
+func (m *mounts) watchDelegations(ctx context.Context, logger zerolog.Logger) error {
+	ticker := time.NewTicker(delegationsInterval)
+	defer ticker.Stop()
+	for {
+		m.warnOfDelegations(logger)
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-ticker.C:
+		}
+	}
+}
+
+func (m *mounts) warnOfDelegations(logger zerolog.Logger) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for volume, a := range m.seen {
+		warning := vfs.DelegationWarning(a.opened)
+		if a.warned || warning == "" {
+			continue
+		}
+		a.warned = true
+		logger.Warn().Str("volume", volume.name).Str("path", volume.path).Msg(warning)
+	}
 }
 
 // same reports whether two admitted directories are on one mount.
 func (m *mounts) same(a, b mountedVolume) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.seen[a] == m.seen[b]
+	return m.seen[a].describe().Mount == m.seen[b].describe().Mount
 }
 
 // FileSystems lists the file systems for /healthz, including refused ones.
@@ -120,16 +173,18 @@ func (s *Stores) MountOf(f health.FileSystem) vfs.Description {
 	m := &s.fileSystems.mounts
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.seen[mountedVolume{f.Volume, f.Path}]
+	return m.seen[mountedVolume{f.Volume, f.Path}].describe()
 }
 
 func (m *mounts) report() []health.FileSystem {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	all := make([]health.FileSystem, 0, len(m.seen))
-	for volume, d := range m.seen {
+	for volume, a := range m.seen {
+		d := a.describe()
 		all = append(all, health.FileSystem{
 			Volume: volume.name, Path: volume.path, Type: d.Mount.Type, ClaimCheck: d.Check.String(), Unsafe: d.Unsafe(),
+			DirectoryDelegations: vfs.DelegationWarning(a.opened),
 		})
 	}
 	slices.SortFunc(all, func(a, b health.FileSystem) int {

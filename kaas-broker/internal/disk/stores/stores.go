@@ -209,6 +209,9 @@ func (s *Stores) Start() map[string]func(context.Context) error {
 	tasks := map[string]func(context.Context) error{"volumes": s.Volumes.Run}
 	if c := s.options.Config; c.Mode != config.ModeDev && s.options.Memory == nil {
 		tasks["file modes"] = s.options.shareFiles
+		tasks["mounts"] = func(ctx context.Context) error {
+			return s.fileSystems.mounts.watchDelegations(ctx, s.options.Logger)
+		}
 	}
 	return tasks
 }

@@ -19,7 +19,11 @@ func (c *Collector) addStorage(ctx context.Context, r *adminapi.Checkup) {
 	c.addVolumes(r)
 	points := map[string]string{} // by path
 	for _, f := range c.Stores.FileSystems() {
-		r.Mounts = append(r.Mounts, describeMount(f.Volume, f.Path, c.Stores.MountOf(f)))
+		mount := describeMount(f.Volume, f.Path, c.Stores.MountOf(f))
+		if f.DirectoryDelegations != "" {
+			mount.Concerns = append(mount.Concerns, f.DirectoryDelegations)
+		}
+		r.Mounts = append(r.Mounts, mount)
 		points[f.Path] = c.Stores.MountOf(f).Mount.Point
 	}
 	if len(points) == 0 { // the files are in memory

@@ -21,7 +21,8 @@ type Gauges struct {
 	controller, partitions, slots, stalled               metric.Int64Observable
 	brokers, topics, allPartitions, leaderless           metric.Int64Observable
 	volumeTotal, volumeUsable, volumeFull, volumeOffline metric.Int64Observable
-	volumeUnsafe, moves, moveLeft, calls                 metric.Int64Observable
+	volumeUnsafe, volumeDelegated                        metric.Int64Observable
+	moves, moveLeft, calls                               metric.Int64Observable
 	controllerChanges, damaged, revocations, problems    metric.Int64Observable
 	remoteSize, copyLag, copyAge, remoteOwner            metric.Int64Observable
 	logStart, highWatermark, recordEnd, size             metric.Int64Observable
@@ -88,6 +89,7 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		{&g.volumeFull, "kaas.log.dir.full", "", "1 while a volume refuses records because it is full."},
 		{&g.volumeOffline, "kaas.log.dir.away", "", "1 while a volume is offline on this broker."},
 		{&g.volumeUnsafe, "kaas.log.dir.unsafe", "", "1 once this broker has found that a volume does not fence."},
+		{&g.volumeDelegated, "kaas.log.dir.delegations", "", "1 once this broker has found NFS directory delegations in use on a volume."},
 		{&g.moves, "kaas.log.dir.moves", "{partition}", "Partitions that this broker is moving to a volume, by state: moving (or queued), or failed."},
 		{&g.moveLeft, "kaas.log.dir.moves.left", "By", "Bytes still to be copied for partitions that are moving to a volume."},
 		{&g.teamUsed, "kaas.team.used", "By", "Bytes that count against a team's maxBytes, in the whole cluster, by the team's prefix. Every broker reports it."},
@@ -220,6 +222,9 @@ func (g *Gauges) observeVolumes(o metric.Observer) {
 		of, usage := attributes(attribute.String("volume", v.ID())), v.Usage()
 		o.ObserveInt64(g.volumeTotal, usage.Total, of)
 		o.ObserveInt64(g.volumeUsable, usage.Free, of)
+	}
+	for _, f := range g.broker.Stores.FileSystems() {
+		o.ObserveInt64(g.volumeDelegated, oneIf(f.DirectoryDelegations != ""), attributes(attribute.String("volume", f.Volume)))
 	}
 }
 

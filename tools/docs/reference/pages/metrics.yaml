@@ -258,6 +258,10 @@
       attributes: [volume]
       advice: >-
         See [KaasVolumeUnsafe](../runbook.md#kaasvolumeunsafe).
+    - name: kaas.log.dir.delegations
+      attributes: [volume]
+      advice: >-
+        A failover can wait for the server's lease. [Switch them off](../operate/nfs.md#directory-delegations).
     - name: kaas.log.dir.moves
       attributes: [volume, state]
       advice: >-
