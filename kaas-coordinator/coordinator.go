@@ -40,6 +40,15 @@ func (s *seat) failing() bool {
 	return s != nil && s.failure != nil && (s.unread == nil || s.unread.Err() == nil)
 }
 
+// setSeat replaces the state of a slot, and returns the former one.
+func (c *Coordinator) setSeat(number int, s *seat) (before *seat) {
+	before = c.seats[number].Swap(s)
+	if c.options.SlotChanged != nil {
+		c.options.SlotChanged()
+	}
+	return before
+}
+
 // New returns a coordinator that leads no slot before Run.
 func New(o Options) *Coordinator {
 	o = o.withDefaults()
@@ -109,14 +118,14 @@ func (c *Coordinator) keep(ctx context.Context, number int) {
 			backoff.Reset()
 			continue
 		}
-		before := c.seats[number].Swap(&seat{failure: err, unread: p})
+		before := c.setSeat(number, &seat{failure: err, unread: p})
 		delay := backoff.Next()
 		if before == nil || before.failure == nil || before.failure.Error() != err.Error() {
 			c.log.Error().Err(err).Int("slot", number).Dur("pause", delay).Msg("coordinator partition could not be opened")
 		}
 		_ = retry.Sleep(ctx, delay)
 	}
-	c.seats[number].Store(nil)
+	c.setSeat(number, nil)
 }
 
 // acquireAndServe returns the acquired partition, and an error if it was not served at all.
@@ -128,10 +137,10 @@ func (c *Coordinator) acquireAndServe(ctx context.Context, number int) (*storage
 	if err := p.Err(); err != nil {
 		return p, fmt.Errorf("acquired %s after its end: %w", p.Label(), err)
 	}
-	defer c.seats[number].Store(nil)
+	defer c.setSeat(number, nil)
 	outage, ledHere := c.Unanswered(number, int32(p.PreviousEpoch()))
 	if !ledHere { // a loading slot accepts heartbeats, which promises whole sessions
-		c.seats[number].Store(&seat{})
+		c.setSeat(number, &seat{})
 	}
 	began := time.Now()
 	led, err := c.load(ctx, p)
@@ -152,7 +161,7 @@ func (c *Coordinator) acquireAndServe(ctx context.Context, number int) (*storage
 	}
 	// New requests are refused from now on; close answers the waiting ones.
 	c.past[number].Store(led.past()) // before the seat goes, so that Unanswered always finds one
-	c.seats[number].Store(nil)
+	c.setSeat(number, nil)
 	led.close()
 	c.past[number].Store(led.past())
 	c.log.Debug().Int("slot", number).AnErr("reason", p.Err()).Msg("coordinator partition is no longer served")
@@ -164,7 +173,7 @@ func (c *Coordinator) acquireAndServe(ctx context.Context, number int) (*storage
 func (c *Coordinator) serve(number int, led *leadership) {
 	led.Lock()
 	defer led.Unlock()
-	c.seats[number].Store(&seat{led: led})
+	c.setSeat(number, &seat{led: led})
 	c.resume(led)
 }
 

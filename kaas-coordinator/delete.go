@@ -53,6 +53,7 @@ func (l *leadership) removeAll(id string, e *entry) error {
 		l.noteChange(slot.Key{Kind: slot.KindGroup, ID: id})
 	}
 	e.close(group.ErrNotAvailable)
+	e.holds.wakeFetches()
 	delete(l.groups, id)
 	return nil
 }

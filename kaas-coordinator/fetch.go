@@ -40,18 +40,21 @@ type FetchedOffset struct {
 // group.ErrUnknownMember, group.ErrIllegalGeneration, consumer.ErrStaleEpoch, and ctx's.
 func (c *Coordinator) Fetch(ctx context.Context, id string, r FetchRequest) ([]FetchedOffset, error) {
 	for arrived := time.Now(); ; {
-		fetched, err := c.tryFetch(ctx, normal(id), r)
-		if !errors.Is(err, errHeld) || !awaitRelease(ctx, arrived) {
+		fetched, hold, err := c.tryFetch(ctx, normal(id), r)
+		if !errors.Is(err, errHeld) || !hold.await(ctx, arrived) {
 			return fetched, err
 		}
 	}
 }
 
-func (c *Coordinator) tryFetch(ctx context.Context, id string, r FetchRequest) ([]FetchedOffset, error) {
+// tryFetch returns a hold with errHeld.
+func (c *Coordinator) tryFetch(ctx context.Context, id string, r FetchRequest) ([]FetchedOffset, *fetchHold, error) {
 	var stored []found
+	var hold *fetchHold
 	var refusal error
 	err := c.settled(ctx, id, time.Now(), func(led *leadership) {
-		if e := led.groups[id]; e != nil && e.holds.hasAny(r.Partitions) {
+		hold = led.holdOfFetch(id, r.Partitions)
+		if e := led.groups[id]; hold != nil {
 			refusal = errHeld
 		} else if e != nil && r.Member != nil {
 			refusal = e.checkFetch(*r.Member)
@@ -61,9 +64,10 @@ func (c *Coordinator) tryFetch(ctx context.Context, id string, r FetchRequest) (
 		}
 	})
 	if err = cmp.Or(err, refusal); err != nil {
-		return nil, err
+		return nil, hold, err
 	}
-	return c.resolve(ctx, stored, r.Partitions == nil)
+	fetched, err := c.resolve(ctx, stored, r.Partitions == nil)
+	return fetched, nil, err
 }
 
 // found is what is stored for a partition.

@@ -13,7 +13,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
-	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 const (
@@ -22,7 +21,7 @@ const (
 	// rejoinTimeout exceeds the longest heartbeat interval that Kafka's defaults allow, 15 s.
 	rejoinTimeout = 17 * time.Second
 	// A held OffsetFetch waits, because some clients have only a few retries.
-	heldFetchTimeout, heldFetchBackoff = 3 * time.Second, 200 * time.Millisecond
+	heldFetchTimeout = 3 * time.Second
 )
 
 var errHeld = fmt.Errorf("%w: the topic is being restored", ErrLoading)
@@ -36,6 +35,8 @@ type holds struct {
 	// joining are the members whose joins are held. former are the ids of the classic members from
 	// before the eviction, whose joins do not show that they have given up a position.
 	joining, former map[string]bool
+	// released is closed to wake the Fetch calls that wait. It is nil until one does.
+	released chan struct{}
 }
 
 // HoldMembers prepares the groups of EvictMembers for a topic that is about to get a name. It evicts
@@ -128,19 +129,58 @@ func (h *holds) isActive() bool {
 // has accepts a nil receiver.
 func (h *holds) has(topic string) bool { return h != nil && time.Now().Before(h.until[topic]) }
 
-func (h *holds) hasAny(partitions []offset.Partition) bool {
-	return h != nil && slices.ContainsFunc(partitions, func(at offset.Partition) bool { return h.has(at.Topic) })
-}
-
 // release reports whether the topic was held. The wait for evicted members stays, for a retry.
 func (h *holds) release(topic string) (held bool) {
 	if held = h.has(topic); h != nil {
 		delete(h.until, topic)
 	}
+	h.wakeFetches()
 	return held
 }
 
-// awaitRelease reports whether a held Fetch should try again.
-func awaitRelease(ctx context.Context, arrived time.Time) bool {
-	return time.Since(arrived) < heldFetchTimeout && retry.Sleep(ctx, heldFetchBackoff) == nil
+// wakeFetches accepts a nil receiver.
+func (h *holds) wakeFetches() {
+	if h != nil && h.released != nil {
+		close(h.released)
+		h.released = nil
+	}
+}
+
+// fetchHold is what a held Fetch waits for.
+type fetchHold struct {
+	released, ended <-chan struct{}
+	expires         time.Time
+}
+
+// holdOfFetch returns nil unless a topic of the partitions is held. It needs the lock.
+func (l *leadership) holdOfFetch(id string, partitions []offset.Partition) *fetchHold {
+	e := l.groups[id]
+	if e == nil || e.holds == nil {
+		return nil
+	}
+	h := e.holds
+	i := slices.IndexFunc(partitions, func(at offset.Partition) bool { return h.has(at.Topic) })
+	if i < 0 {
+		return nil
+	}
+	if h.released == nil {
+		h.released = make(chan struct{})
+	}
+	return &fetchHold{released: h.released, ended: l.ctx.Done(), expires: h.until[partitions[i].Topic]}
+}
+
+// await sleeps until the hold may have ended, and reports whether the Fetch should try again.
+func (h *fetchHold) await(ctx context.Context, arrived time.Time) bool {
+	left := heldFetchTimeout - time.Since(arrived)
+	if left <= 0 {
+		return false
+	}
+	select {
+	case <-h.released:
+	case <-h.ended:
+	case <-time.After(min(left, time.Until(h.expires))):
+	case <-ctx.Done():
+		return false
+	}
+	return true
 }

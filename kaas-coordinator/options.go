@@ -64,6 +64,9 @@ type Options struct {
 	// at an epoch, or 0 if that is unknown; see Coordinator.Unanswered. The slot is not served before
 	// it returns. nil: members get a whole session after each move.
 	Outage func(ctx context.Context, slot int, epoch int32) time.Duration
+	// SlotChanged is called after the results of Coordinator.Status or Coordinator.ServedSlots may have
+	// changed. It may be called under a slot's lock and must not block. It may be nil.
+	SlotChanged func()
 
 	Transactions TransactionOptions
 	ProducerIDs  ProducerIDs // nil: transactional producers cannot register
