@@ -50,6 +50,8 @@ type Links struct {
 	mu     sync.Mutex
 	links  []*link   // in the order in which they are probed
 	probed time.Time // when a peer's probe last arrived
+	// spawn starts a goroutine that Run stops and waits for. It is nil unless Run is running.
+	spawn func(func(context.Context))
 }
 
 // link is the direction from this broker to one peer.
@@ -59,6 +61,9 @@ type link struct {
 	meter    evidence.Meter
 	failures int  // of its last probes, in a row
 	older    bool // the peer has answered without comparesHeader
+
+	pinging  bool        // Links.sharePings is running
+	nextPing *sharedPing // has not begun; nil while no caller of Silent waits for it
 }
 
 // down is not caused by one lost packet.
@@ -87,6 +92,8 @@ func (l *Links) Run(ctx context.Context) {
 	var probes sync.WaitGroup
 	defer l.client.CloseIdleConnections()
 	defer probes.Wait()
+	l.setSpawn(func(work func(context.Context)) { probes.Go(func() { work(ctx) }) })
+	defer l.setSpawn(nil)
 	tick := time.NewTicker(evidence.Round)
 	defer tick.Stop()
 	for {
@@ -99,6 +106,12 @@ func (l *Links) Run(ctx context.Context) {
 			probes.Go(func() { l.probe(ctx, due) })
 		}
 	}
+}
+
+func (l *Links) setSpawn(spawn func(func(context.Context))) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.spawn = spawn
 }
 
 // due returns the links that have lost time, and the next of the others. The number of probes in a

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -36,6 +37,10 @@ type mesh struct {
 
 	links  *peerlink.Links // of the caller
 	client *http.Client
+
+	// The pings and probes that the target has got, and the caller's connections for them.
+	pings, dials atomic.Int64
+	latency      atomic.Int64 // of the target's answers
 }
 
 // playMesh runs a test in which one node, if any, runs a release without this package.
@@ -58,9 +63,12 @@ func playMesh(t *testing.T, older int, test func(t *testing.T, m *mesh)) {
 				t.Fatal(err)
 			}
 			o := optionsOf(node, m.Host(ip(node)), certificates.ClientTLS(trust.Anyone))
+			if node == caller {
+				o.DialTLS = m.countDials(o.DialTLS)
+			}
 			links, mux := peerlink.New(o), http.NewServeMux()
 			if node != older {
-				mux.Handle(peerlink.Path, links)
+				mux.Handle(peerlink.Path, m.countPings(node, links))
 				running.Go(func() { links.Run(ctx) })
 			}
 			if node == caller {
@@ -69,6 +77,25 @@ func playMesh(t *testing.T, older int, test func(t *testing.T, m *mesh)) {
 			running.Go(func() { _ = session.Serve(ctx, listener, mux, certificates.ServerTLS(), zerolog.Nop()) })
 		}
 		test(t, m)
+	})
+}
+
+func (m *mesh) countDials(dial peerlink.DialFunc) peerlink.DialFunc {
+	return func(ctx context.Context, network, to string) (net.Conn, error) {
+		if to == address(target) {
+			m.dials.Add(1)
+		}
+		return dial(ctx, network, to)
+	}
+}
+
+func (m *mesh) countPings(node int, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if node == target {
+			m.pings.Add(1)
+			time.Sleep(time.Duration(m.latency.Load()))
+		}
+		next.ServeHTTP(w, r)
 	})
 }
 
