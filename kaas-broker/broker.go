@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/loglevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/traffic"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/wakeup"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/producerids"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
@@ -77,6 +78,7 @@ type Broker struct {
 	follower *catalog.Follower
 	format   *formatlevel.Broker
 	cluster  cluster.Cluster
+	changes  wakeup.Signal // see api.Deps.Changes
 
 	// Storage and the data plane.
 	stores      *stores.Stores

@@ -71,6 +71,7 @@ func (b *Broker) coordinatorOptions() coordinator.Options {
 		Transactions: transactionOptions(initialTransactions(b.config)),
 		Features:     b.format.CoordinatorFeatures,
 		ProducerIDs:  b.producerIDs,
+		SlotChanged:  b.changes.Notify,
 		Logger:       b.log,
 		Tripwires:    b.decodeCounters,
 		// A machine with a wrong clock would expire offsets that are seconds old, in groups that it

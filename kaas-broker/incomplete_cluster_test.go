@@ -100,8 +100,12 @@ func TestListsAreCompleteOrSayWhyNot(t *testing.T) {
 				test.disturb(f, survivor)
 				f.kill(others[0])
 				time.Sleep(500 * time.Millisecond)
+				began := time.Now()
 				if listed := f.expectLists(survivor, test.want); test.want == nil && listed != groups {
 					f.t.Errorf("%d of %d groups are listed", listed, groups)
+				}
+				if took := time.Since(began); test.want == nil && took >= 2*time.Second {
+					f.t.Errorf("the lists took %v, so the end of the takeover has not woken them", took)
 				}
 				time.Sleep(20 * time.Second)
 				if listed := f.expectLists(survivor, nil); listed != groups {

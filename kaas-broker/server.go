@@ -70,6 +70,7 @@ func (b *Broker) handlerDeps() api.Deps {
 		Office:   b.cluster.Office(),
 		Standbys: b.cluster,
 		Failures: b.cluster.Failures(),
+		Changes:  &b.changes,
 		Mirrors:  b.cluster.Mirrors(),
 
 		Snapshots:     b.cluster.Snapshots(),

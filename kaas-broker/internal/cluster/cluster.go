@@ -10,6 +10,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/wakeup"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/control"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/trial"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
@@ -35,6 +36,8 @@ type Options struct {
 	Outside    *listeners.Outside
 	// Appender writes to the partitions that this broker leads.
 	Appender peer.Appender
+	// Changes is notified after each new assignment, and when a silent broker answers again.
+	Changes *wakeup.Signal
 	// Listen and Dial are for the connections between brokers. nil: TCP.
 	Listen listeners.ListenFunc
 	Dial   func(ctx context.Context, network, address string) (net.Conn, error)

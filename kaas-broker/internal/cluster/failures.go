@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/wakeup"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/placement"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -22,15 +23,16 @@ const (
 
 // failures implements api.Failures.
 type failures struct {
-	peers  *peerClient
-	fences atomic.Int64
+	peers   *peerClient
+	changes *wakeup.Signal
+	fences  atomic.Int64
 
 	mu sync.Mutex
 	of map[int32]api.Failure
 }
 
-func newFailures(peers *peerClient) *failures {
-	return &failures{peers: peers, of: map[int32]api.Failure{}}
+func newFailures(peers *peerClient, changes *wakeup.Signal) *failures {
+	return &failures{peers: peers, changes: changes, of: map[int32]api.Failure{}}
 }
 
 // Failures implements State.
@@ -68,8 +70,12 @@ func (f *failures) update(node int32, edit func(*api.Failure)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	record := f.of[node]
+	wasSilent := !record.Silent.IsZero()
 	edit(&record)
 	f.of[node] = record
+	if wasSilent && record.Silent.IsZero() {
+		f.changes.Notify()
+	}
 }
 
 // watch records each broker that is fenced without a drain, until ctx ends.

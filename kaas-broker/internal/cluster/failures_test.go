@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -47,6 +48,50 @@ func TestLibrdkafkaKeepsACrashedBrokerBriefly(t *testing.T) {
 				if want := [4]int{test.want, 2, 2, 2}; got != want {
 					s.t.Errorf("brokers for librdkafka, an old one, Java, and librdkafka later: %v, want %v", got, want)
 				}
+			})
+		})
+	}
+}
+
+func TestHeldMetadataIsAnsweredOnceTheFailureEnds(t *testing.T) {
+	const wellBeforeTheLimit = 3 * time.Second // a hold ends after 4 s in any case
+	for name, test := range map[string]struct {
+		end   func(s *scene, node int, ask func() []int32)
+		leads bool
+	}{
+		"its partitions are reassigned": {func(s *scene, node int, _ func() []int32) { s.Process(node).Kill() }, false},
+		"it answers a later ping":       {func(_ *scene, _ int, ask func() []int32) { ask() }, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			play(t, testcluster.Options{Brokers: 3}, func(s *scene) {
+				victim := s.others[0]
+				ask := func() (leaders []int32) {
+					client := s.client()
+					defer client.Close()
+					request := kmsg.NewPtrMetadataRequest()
+					request.Topics = []kmsg.MetadataRequestTopic{{Topic: new("orders")}}
+					response, err := request.RequestWith(s.t.Context(), client.SeedBrokers()[0])
+					if err != nil {
+						s.t.Error(err)
+						return nil
+					}
+					for _, partition := range response.Topics[0].Partitions {
+						leaders = append(leaders, partition.Leader)
+					}
+					return leaders
+				}
+				mend := s.Inject(s.CutLinks(func(from, to testcluster.Host) bool { return from.Node == s.seed && to.Node == victim }))
+				time.AfterFunc(time.Second, func() {
+					mend()
+					test.end(s, victim, ask)
+				})
+				began := time.Now()
+				leaders := ask()
+				took := time.Since(began)
+				if took < time.Second || took > wellBeforeTheLimit || slices.Contains(leaders, int32(victim)) != test.leads {
+					s.t.Errorf("%v after the failure of broker %d, the leaders are %v", took, victim, leaders)
+				}
+				time.Sleep(time.Second)
 			})
 		})
 	}

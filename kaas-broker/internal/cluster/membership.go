@@ -59,7 +59,7 @@ func (m *membership) connect() {
 	controllerChanged := make(chan struct{}, 1)
 	m.hint = &controllerHint{membership: m, changed: controllerChanged}
 	m.peers = &peerClient{dial: o.Dial}
-	m.failures = newFailures(m.peers)
+	m.failures = newFailures(m.peers, o.Changes)
 	m.reporter = &reporter{membership: m, changed: make(chan struct{}, 1)}
 	m.handover = &handover{membership: m, resign: make(chan error)}
 	m.trials = o.Stores.NewProver(m.trialPeers)
@@ -80,6 +80,7 @@ func (m *membership) connect() {
 	m.racks = clusterview.NewLeaderRacks()
 	m.placement = placement.New(placement.Options{
 		Node: node, Session: m.session, Read: m.readMetadata, Release: m.peers.release, Apply: m.followAssignment, Logger: o.Logger,
+		Changes: o.Changes,
 	})
 	m.view = clusterview.New(clusterview.Options{
 		Node: node, Advertised: o.Advertised.Lookup, Outside: o.Outside.Has, Assignment: m.placement.Current,

@@ -44,30 +44,74 @@ func (h *Handlers) awaitSuccessors(ctx context.Context, r *protocol.Request, wan
 		return
 	}
 	topics := h.knownTopics(wanted)
-	leaders, _ := h.leadersOf(topics)
+	leaders := h.leadersOf(topics)
 	resume := worktime.Pause(ctx)
 	h.Failures.Ping(ctx, leaders)
 	resume()
-	silent := func(node int32) bool { return time.Since(h.Failures.Of(node).Silent) < maxFenceWait }
-	h.holdWhile(ctx, r, maxFenceWait, func() bool {
-		leaders, unassigned := h.leadersOf(topics)
-		return unassigned || slices.ContainsFunc(leaders, silent)
-	})
+	wait := successorWait{handlers: h, topics: topics}
+	h.holdUntil(ctx, r.Header.Key, r.Received.Add(maxFenceWait), wait.due)
 }
 
-// leadersOf also reports whether a partition has just lost its leader, and has no successor yet.
-func (h *Handlers) leadersOf(topics []*catalog.Topic) (leaders []int32, unassigned bool) {
+// leadersOf returns each broker once that leads a partition of the topics.
+func (h *Handlers) leadersOf(topics []*catalog.Topic) (leaders []int32) {
 	for _, topic := range topics {
 		for partition := range topic.Partitions {
-			if led := h.Cluster.Leader(topic, partition); led.justLost() {
-				_, lives := h.broker(led.Assigned)
-				unassigned = unassigned || !lives
-			} else if led.Leader != NoBroker && !slices.Contains(leaders, led.Leader) {
-				leaders = append(leaders, led.Leader)
+			leader := h.Cluster.Leader(topic, partition).Leader
+			if leader != NoBroker && !slices.Contains(leaders, leader) {
+				leaders = append(leaders, leader)
 			}
 		}
 	}
-	return leaders, unassigned
+	return leaders
+}
+
+// successorWait is what one Metadata request waits for. It remembers the partition that holds the
+// request, so that a change which leaves that partition waiting costs one lookup and not a scan.
+type successorWait struct {
+	handlers *Handlers
+	topics   []*catalog.Topic
+
+	topic     *catalog.Topic // nil until a partition has held the request
+	partition int32
+}
+
+// due returns until when some partition holds the request, or the zero time if none does.
+func (w *successorWait) due() time.Time {
+	h, now := w.handlers, time.Now()
+	if w.topic != nil {
+		if due := h.successorDue(h.Cluster.Leader(w.topic, w.partition)); due.After(now) {
+			return due
+		}
+	}
+	var answering []int32 // Failures.Of takes a lock, so it is asked once for each leader
+	for _, topic := range w.topics {
+		for partition := range topic.Partitions {
+			led := h.Cluster.Leader(topic, partition)
+			if slices.Contains(answering, led.Leader) {
+				continue
+			}
+			if due := h.successorDue(led); due.After(now) {
+				w.topic, w.partition = topic, partition
+				return due
+			}
+			if led.Leader != NoBroker {
+				answering = append(answering, led.Leader)
+			}
+		}
+	}
+	return time.Time{}
+}
+
+// successorDue returns until when a request waits for a partition to be reassigned. That is in the
+// future if its leader is silent, or if it has just lost its leader and has no live successor.
+func (h *Handlers) successorDue(led Leadership) time.Time {
+	if led.Leader != NoBroker {
+		return h.Failures.Of(led.Leader).Silent.Add(maxFenceWait)
+	}
+	if _, lives := h.broker(led.Assigned); lives {
+		return time.Time{}
+	}
+	return led.Lost.Add(maxHold)
 }
 
 // knownTopics returns each topic once, however often a request names it.

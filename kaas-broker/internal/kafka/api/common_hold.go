@@ -18,7 +18,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage"
-	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 const (
@@ -29,7 +28,6 @@ const (
 	briefHold = 500 * time.Millisecond
 	// coordinatorHold counts for each request. A shared deadline would use up the retries sooner.
 	coordinatorHold = 2 * time.Second
-	holdRecheck     = 10 * time.Millisecond
 )
 
 // awaitUnfenced holds a request for the list of brokers, which may still be empty or outdated.
@@ -50,14 +48,40 @@ func (h *Handlers) awaitCoordinator(ctx context.Context, r *protocol.Request, gr
 	}
 }
 
-// holdWhile holds a request until limit after its arrival at most.
+// holdWhile holds a request until limit after its arrival at most. Only a change that Deps.Changes
+// announces may make pending false.
 func (h *Handlers) holdWhile(ctx context.Context, r *protocol.Request, limit time.Duration, pending func() bool) {
-	if !pending() {
+	deadline := r.Received.Add(limit)
+	h.holdUntil(ctx, r.Header.Key, deadline, func() time.Time {
+		if pending() {
+			return deadline
+		}
+		return time.Time{}
+	})
+}
+
+// holdUntil holds a request while the time that due returns is in the future, and until deadline at
+// most. Thousands of requests may be held in a failover, which needs the CPU. So they sleep, and due
+// is called again only at that time, or after a change that Deps.Changes announces.
+func (h *Handlers) holdUntil(ctx context.Context, key int16, deadline time.Time, due func() time.Time) {
+	changed := h.Changes.Next()
+	wait := time.Until(due())
+	if wait <= 0 {
 		return
 	}
-	h.hold(ctx, r.Header.Key, r.Received.Add(limit), func(ctx context.Context) {
-		for waiting := true; waiting; {
-			waiting = retry.Sleep(ctx, holdRecheck) == nil && pending()
+	h.hold(ctx, key, deadline, func(ctx context.Context) {
+		timer := time.NewTimer(wait)
+		defer timer.Stop()
+		for wait > 0 {
+			select {
+			case <-changed:
+			case <-timer.C:
+			case <-ctx.Done():
+				return
+			}
+			changed = h.Changes.Next()
+			wait = time.Until(due())
+			timer.Reset(wait)
 		}
 	})
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/loglevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/traffic"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/wakeup"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/audit"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/fetchsession"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/producerstats"
@@ -107,6 +108,10 @@ type Deps struct {
 	Config       *config.Config
 	// Coverage tells what the lists of groups and transactions leave out; nil: nothing.
 	Coverage Coverage
+	// Changes wakes held requests. It must be notified after each new assignment, when a silent broker
+	// answers again, and when the state of a coordinator partition changes here. Without it, a held
+	// request waits until its limit.
+	Changes *wakeup.Signal
 	// AwaitUnfenced waits briefly while a starting broker would not list itself. It may be nil.
 	AwaitUnfenced func(context.Context)
 	// RefreshCatalog waits until Catalog has all changes of the active controller. It may be nil.

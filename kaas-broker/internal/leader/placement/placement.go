@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/rs/zerolog"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/wakeup"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
@@ -45,7 +46,7 @@ type Session interface {
 	Topic(ctx context.Context, id uuid.UUID) (*assignment.Topic, bool, error)
 }
 
-// Options are what a placement works with. All but Logger are needed.
+// Options are what a placement works with. All but Changes and Logger are needed.
 type Options struct {
 	Node    int32 // of this broker
 	Session Session
@@ -53,8 +54,10 @@ type Options struct {
 	// Release asks the broker at a peer address to hand a partition over.
 	Release func(ctx context.Context, address string, k assignment.Key, epoch int32) error
 	// Apply shows an assignment to the rest of the broker, before Placement publishes it.
-	Apply  func(*assignment.Assignment)
-	Logger zerolog.Logger
+	Apply func(*assignment.Assignment)
+	// Changes is notified once Current returns a new assignment.
+	Changes *wakeup.Signal
+	Logger  zerolog.Logger
 }
 
 // Placement is safe for concurrent use.
@@ -102,6 +105,7 @@ func (p *Placement) Apply(a *assignment.Assignment) {
 	}
 	p.options.Apply(a)
 	p.current.Store(a)
+	p.options.Changes.Notify()
 	close(p.changed)
 	p.changed = make(chan struct{})
 	for w := range p.watchers {
