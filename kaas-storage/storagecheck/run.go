@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -70,6 +71,9 @@ func runBoth(ctx context.Context, o *Options, holder, taker side, out, progress 
 	err := runTaker(takerCtx, o, taker, holder, out, progress)
 	stopHolder()
 	<-done
+	if cause := context.Cause(takerCtx); cause != nil && errors.Is(err, fs.ErrNotExist) {
+		err = cause // a holder that fails removes the directory, and the taker can notice that first
+	}
 	if ctx.Err() != nil {
 		// Both sides have cleaned up concurrently, and each may have written after the other's
 		// cleanup.
