@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remotestore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-storage/storagecheck"
 )
 
@@ -46,7 +47,7 @@ func checkStorageCommand(p *Process) *cobra.Command {
 			case errors.Is(err, remotestore.ErrUnsafe):
 				return err
 			default:
-				p.notice(cmd)(err.Error())
+				p.notice(cmd)(stores.ExplainRemoteIO(err).Error())
 				return exitError(exitIncomplete)
 			}
 		},
