@@ -74,6 +74,8 @@ KAFKA_VERSIONS := 3.7.2 4.3.1 4.4.0
 TOOL_VERSIONS  := $(or $(KAFKA_VERSION),$(KAFKA_VERSIONS))
 # The file systems of the file-systems suite. One that cannot be installed is skipped; JuiceFS needs juicefs on the PATH.
 FILE_SYSTEMS ?= gluster juicefs moosefs ceph seaweedfs passthrough
+# The cells of `make nfs-matrix`, for example CELLS='newest-ceph 6.12-*'; all unless set.
+CELLS ?=
 
 export FUZZTIME TOOLS MODULES TIER BASE
 # Maven runs for seconds, so the JVM's optimizing compiler only costs time.
@@ -302,8 +304,12 @@ fuzz: check-tier ## Runs every fuzz target for FUZZTIME
 	scripts/each-module.sh libraries fuzz
 
 .PHONY: nfs
-nfs: dependencies ## Crashes, freezes and disconnects brokers and their NFS server, in virtual machines; 30 minutes
+nfs: dependencies ## Crashes, freezes and disconnects brokers and their NFS server, in virtual machines; an hour
 	@scripts/nfs.sh
+
+.PHONY: nfs-matrix
+nfs-matrix: dependencies ## Tests each kernel with each file server, in virtual machines; CELLS selects
+	@set -f; $(TIMED) "kernels and file servers" scripts/nfs-matrix.sh $(CELLS)
 
 .PHONY: soak
 soak: client-suites build ## Repeats the failure tests many times; takes a night

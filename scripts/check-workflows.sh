@@ -14,7 +14,7 @@ in_nightly=$(sed -n '/^stage_nightly/,/^}/s/^ *for name in//p' .ci/run)
 in_module='lint unit race fuzz' # see CHECKS in the Makefile
 while read -r stage; do
   ! grep -qw "$stage" <<<"$in_nightly $in_module" || continue
-  grep -qE "stages:[a-z ]* $stage( |\$)" .github/workflows/* || problem "no workflow runs the stage $stage"
+  grep -qE "(stages:[a-z ]*|\.ci/run) $stage( |\$)" .github/workflows/* || problem "no workflow runs the stage $stage"
 done < <(sed -n 's/^stage_\([a-z]*\)().*/\1/p' .ci/run)
 
 # The go lines name the oldest version that works, which lacks all later security fixes.

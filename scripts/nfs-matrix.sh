@@ -66,6 +66,7 @@ for pattern in "$@"; do
 done
 
 rigs/nfs-rig/supported.sh
+[[ ${selected[*]} != *long-others* ]] || scripts/dependencies.sh restic=restic
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 export KAAS_NFS_LOGS=${KAAS_NFS_LOGS:-$PWD/.cache/nfs}

@@ -45,3 +45,5 @@ jobs:
     uses: ./.github/workflows/stages.yml
     with:
       stages: ${{ matrix.stages }}
+  nfs:
+    uses: ./.github/workflows/nfs.yml

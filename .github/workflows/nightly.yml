@@ -12,3 +12,9 @@ jobs:
     with:
       stages: nightly
       minutes: 300
+  # The stage nightly includes this matrix, but cannot run it on Ubuntu.
+  nfs:
+    uses: ./.github/workflows/nfs.yml
+    with:
+      tier: nightly
+      minutes: 180

@@ -1,0 +1,36 @@
+# Runs the stage nfs of .ci/run. Its rig takes packages from Debian, so it runs in a container.
+name: nfs
+on:
+  workflow_call:
+    inputs:
+      tier:
+        description: change for the sample, or nightly for the matrix of kernels and file servers
+        default: change
+        type: string
+      minutes:
+        description: time limit
+        default: 30
+        type: number
+permissions:
+  contents: read
+jobs:
+  run:
+    runs-on: ubuntu-24.04
+    container:
+      image: debian:12
+      options: --init # reaps the virtual machines that tests power off
+    timeout-minutes: ${{ inputs.minutes }}
+    env:
+      TIER: ${{ inputs.tier }}
+    steps:
+      # Without git, the checkout would be no clone.
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v6
+      - uses: actions/setup-go@v6
+        with:
+          go-version: 1.26.x
+          check-latest: true
+          cache-dependency-path: "**/go.sum"
+      - run: |
+          git config --global --add safe.directory "$PWD"
+          .ci/run nfs
