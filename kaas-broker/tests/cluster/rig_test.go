@@ -26,17 +26,6 @@ func TestClusterOnNFS(t *testing.T) {
 	}, l.serverFaults(rig)...))
 }
 
-// TestLostMachineOnNFS is the sample of TestClusterOnNFS that runs for each change, and on each file
-// server. The active controller also leads partitions, so its loss needs both kinds of takeover.
-func TestLostMachineOnNFS(t *testing.T) {
-	rig := harness.FindRig(t)
-	c := rig.StartCluster(t, 2, harness.Options{Overrides: map[string]string{"group.initial.rebalance.delay.ms": "0"}})
-	l := &faultRun{t: t, cluster: c, settle: func() { c.Settle(t) }}
-	l.playOnRig([]fault{
-		{name: "the controller's machine loses power", happen: func() { l.losePower(c.Controller(t)) }},
-	})
-}
-
 // TestBrokerOnNFS has the faults of TestClusterOnNFS happen to a single broker, which has no
 // successor.
 func TestBrokerOnNFS(t *testing.T) {

@@ -1,12 +1,31 @@
 package filesystems
 
 import (
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
+
+// The active controller's machine loses power under load, so the other broker must take over both the
+// cluster directory and partitions. With directory delegations, and on CephFS, it waits for the server.
+func TestLostMachineOnNFS(t *testing.T) {
+	rig := harness.FindRig(t)
+	c := rig.StartCluster(t, 2, defaultOptions())
+	l := startLoad(t, 4, c.Brokers...)
+	lost := c.Controller(t)
+	machine := slices.Index(c.Brokers, lost)
+	survivor := c.Brokers[1-machine]
+	began := time.Now()
+	lost.PowerOff(t)
+	t.Cleanup(func() { rig.Do(t, "boot", fmt.Sprint("c", machine+1)) })
+	l.awaitAcks(time.Now(), lost)
+	l.logOutage(began, lost)
+	l.expectNoLoss(survivor)
+}
 
 // Two single brokers take one directory from each other, after each failure of a machine. They have
 // no heartbeats, so only the volume fences the old one, and a slow host causes no other takeover.

@@ -35,4 +35,5 @@ stop() { end_daemons ceph-mon ceph-osd ceph-mds; }
 mount_data() {
 	modprobe ceph
 	agent cephmount 10.77.0.1:6789:/ /data "$opts"
+	chmod 777 /data
 }
