@@ -42,7 +42,7 @@ func TestFullExportOnNFS(t *testing.T) {
 		c := newClient(t, b.Bootstrap())
 		c.create("orders", 4)
 		must(t, c.write("orders", 2, 64<<10))
-		leave(t, mib)
+		leave(t, 16*mib) // the broker may still be allocating
 		rig.OnServer(t, "rm -f /srv"+b.Dir()+"/.kaas-reserve; sync; ! cat /dev/zero >/srv/filler2")
 		c.writeUntilFull("orders")
 		c.expectRecords("orders")
