@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -29,7 +30,8 @@ func (c *javaCopier) start() {
 	t := c.faultRun.t
 	command := harness.Java(t, harness.Java43, "Copier", "from="+c.from, "to="+c.to, "instances=2",
 		"bootstrap.servers="+c.faultRun.cluster.Bootstrap(), "group.id="+c.to, "group.protocol=consumer",
-		"transaction.timeout.ms="+milliseconds(transactionTimeout), "request.timeout.ms=3000",
+		"transaction.timeout.ms="+milliseconds(harness.ScaleTimeout(transactionTimeout)),
+		"request.timeout.ms="+milliseconds(harness.ScaleTimeout(3*time.Second)),
 		"reconnect.backoff.max.ms=200", "fetch.max.wait.ms=200")
 	c.process = harness.Launch(t, command, func(line string) {
 		var name string
