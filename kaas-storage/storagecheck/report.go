@@ -22,8 +22,8 @@ const (
 	unsafeText = "Do not keep logs on this volume: acknowledged records could be lost on it."
 
 	delegationsText = "With Linux 6.19 or later, NFS directory delegations can hide that a leader was replaced. " +
-		"Set the sysctl fs.leases-enable=0 on the server, or the parameter directory_delegations=N of the module " +
-		"nfsv4 on every node, and repeat the check (docs/operate/nfs.md#directory-delegations)."
+		"Set the sysctl fs.leases-enable=0 on the server, or boot every node with nfsv4.directory_delegations=N, " +
+		"and repeat the check (docs/operate/nfs.md#directory-delegations)."
 )
 
 // step is the result of one part of the check.

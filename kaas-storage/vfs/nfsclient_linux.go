@@ -20,8 +20,8 @@ import (
 // Invariants:
 //   - A forced statx alone is trusted only where the client cannot hold a directory delegation.
 //     Whatever is unknown counts as a delegation.
-//   - Trust is never regained while the process lives. Switching delegations off returns none of
-//     those that the client holds, and a measurement cannot prove that there is no cache.
+//   - Trust is never regained while the process lives. A client may keep its delegations after they
+//     are switched off, and a measurement cannot prove that there is no cache.
 type nfsClient struct {
 	delegations func() *delegationSwitch // opened with the first mount that needs it
 	evidence    sync.Map                 // *cacheEvidence by mountKey
