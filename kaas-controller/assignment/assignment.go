@@ -196,6 +196,9 @@ type Move struct {
 	// CountsFor is set after a move for load. The balancer counts the partition for this broker, so
 	// that evening out the counts does not undo the move. Older releases drop it.
 	CountsFor *int32 `json:"countsFor,omitempty"`
+	// Former is the broker that has lost the partition because it stopped, failed or became a standby.
+	// It gets the partition back if it returns soon after Time. Older releases drop it.
+	Former *int32 `json:"former,omitempty"`
 }
 
 // Clone returns a copy that may be changed.

@@ -125,7 +125,7 @@ func constrainedCluster(r *rand.Rand) balancer.Cluster {
 		for p := range owners {
 			owners[p] = r.Int32N(9) - 1
 			partitions[p] = balancer.Partition{
-				Eligible: volumes[r.IntN(len(volumes))], Pin: sometimes(7), Leader: sometimes(8), CountsFor: sometimes(8),
+				Eligible: volumes[r.IntN(len(volumes))], Pin: sometimes(7), Leader: sometimes(8), CountsFor: sometimes(8), Former: sometimes(8),
 				Weight: 10 * r.Float64(), Sheddable: r.IntN(2) == 0,
 			}
 		}
@@ -142,6 +142,7 @@ func record(c *balancer.Cluster, m balancer.Move) {
 	} else if p.CountsFor == nil {
 		p.CountsFor = &m.From
 	}
+	p.Former = nil
 	c.Topics[m.Topic][m.Partition] = m.To
 }
 

@@ -4,7 +4,7 @@
 // It moves as few partitions as possible, since a new leader has to recover the log, and some
 // clients find a new leader only at their next metadata refresh. In this order, it
 //
-//  1. leaves the partitions of live brokers in place,
+//  1. leaves the partitions of live brokers in place, except those whose former broker is back,
 //  2. places unassigned partitions, and some of those of brokers that are leaving,
 //  3. evens out the brokers, until none has two partitions more than another,
 //  4. evens out each topic in the same way, without undoing 3.

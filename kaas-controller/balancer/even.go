@@ -43,7 +43,7 @@ func (l *layout) evenBrokers() bool {
 		if l.total[from]-l.total[to] < 2 {
 			return true
 		}
-		t, found := l.search(func(t int) bool { return l.count[t][from]-l.count[t][to] >= least })
+		t, found := l.searchAt(from, func(t int) bool { return l.count[t][from]-l.count[t][to] >= least })
 		switch {
 		case found && l.cost(t, from) > l.even:
 			return false
@@ -85,7 +85,19 @@ func (l *layout) evenTopics() {
 // if the move would exceed the limit.
 func (l *layout) partner(t, from, to int) (int, bool) {
 	allowed := l.even - l.cost(t, from)
-	return l.search(func(s int) bool { return l.count[s][to] > l.count[s][from] && l.cost(s, to) <= allowed })
+	return l.searchAt(to, func(s int) bool { return l.count[s][to] > l.count[s][from] && l.cost(s, to) <= allowed })
+}
+
+// searchAt is search for a topic of which a broker gives up a partition. It prefers one of which the
+// broker has a displaced partition.
+func (l *layout) searchAt(b int, fits func(t int) bool) (int, bool) {
+	if len(l.displaced) > 0 {
+		t, found := l.search(func(t int) bool { return fits(t) && len(l.displaced[share{t, b}]) > 0 })
+		if found {
+			return t, true
+		}
+	}
+	return l.search(fits)
 }
 
 // search finds a topic that fits. It resumes where the last search ended, so that repeated searches

@@ -24,15 +24,22 @@ type layout struct {
 	// them costs nothing. moving marks them.
 	free   [][]int
 	moving [][]bool
-	even   int // how many other partitions may still move
-	next   int // where the last search for a topic ended
+	// displaced lists those partitions of count that have a Partition.Former. They are the next choice,
+	// because the others then stay where they were before that broker left.
+	displaced map[share][]int
+	even      int // how many other partitions may still move
+	next      int // where the last search for a topic ended
 }
+
+// share is the partitions that one broker has of one topic.
+type share struct{ topic, broker int }
 
 func newLayout(brokers []int32, c Cluster) *layout {
 	l := &layout{
 		brokers: brokers, total: make([]int, len(brokers)), even: c.Even, racks: newRacks(brokers, c.Racks),
 		owners: make([][]int, len(c.Topics)), moving: make([][]bool, len(c.Topics)),
 		count: table(len(c.Topics), len(brokers)), free: table(len(c.Topics), len(brokers)),
+		displaced: map[share][]int{},
 	}
 	number := numbers(brokers, c)
 	partitions := 0
@@ -147,13 +154,8 @@ func (l *layout) cost(t, from int) int {
 func (l *layout) move(t, from, to int) {
 	l.even -= l.cost(t, from)
 	free := l.free[t][from] > 0
-	for p, owner := range slices.Backward(l.owners[t]) {
-		if owner != from || l.moving[t][p] != free {
-			continue
-		}
-		l.owners[t][p], l.moving[t][p] = to, true
-		break
-	}
+	p := l.take(t, from, free)
+	l.owners[t][p], l.moving[t][p] = to, true
 	if free {
 		l.free[t][from]--
 	}
@@ -162,6 +164,20 @@ func (l *layout) move(t, from, to int) {
 	l.count[t][to]++
 	l.total[from]--
 	l.total[to]++
+}
+
+// take chooses a partition of a topic that a broker gives up, which must exist.
+func (l *layout) take(t, from int, free bool) int {
+	key := share{t, from}
+	if displaced := l.displaced[key]; !free && len(displaced) > 0 {
+		l.displaced[key] = displaced[1:]
+		return displaced[0]
+	}
+	p := len(l.owners[t]) - 1
+	for l.owners[t][p] != from || l.moving[t][p] != free {
+		p--
+	}
+	return p
 }
 
 // moves are the differences between a layout and the cluster that it was made from.

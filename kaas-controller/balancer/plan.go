@@ -47,6 +47,10 @@ type Partition struct {
 	// broker, so that evening out does not undo the move. Every Move ends that, unless its reason is
 	// Overloaded.
 	CountsFor *int32
+	// Former is the broker that has lost it recently. It moves back once that broker can lead it. Until
+	// then, it moves before other partitions for balance. The caller must end Former with a Move while
+	// that broker can lead the partition.
+	Former *int32
 	// Weight is its share of its broker's load, and Sheddable lets it move for load.
 	Weight    float64
 	Sheddable bool
@@ -66,11 +70,13 @@ const (
 	Overloaded Reason = "overloaded"
 	Returned   Reason = "returned" // its broker had too many partitions that count for others
 	Pinned     Reason = "pinned"   // to Partition.Pin
+	Restored   Reason = "restored" // to Partition.Former
 	// Kept leaves the partition with Partition.Leader, or only ends Partition.CountsFor.
 	Kept Reason = "kept"
 )
 
-// Move gives one partition to another broker. From equals To if only Partition.CountsFor ends.
+// Move gives one partition to another broker. From equals To if only Partition.CountsFor or
+// Partition.Former ends.
 type Move struct {
 	Topic, Partition int // where it is in Cluster.Topics
 	From, To         int32

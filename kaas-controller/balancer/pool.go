@@ -49,6 +49,7 @@ func (p *planner) balance(in *pool) {
 	if len(in.brokers) == 0 {
 		return
 	}
+	p.restore(in)
 	c := Cluster{Leaving: p.Leaving, Away: in.away, Drain: p.Drain, Even: p.Even, Racks: p.Racks}
 	if in.separate {
 		c.Racks = nil
@@ -63,6 +64,7 @@ func (p *planner) balance(in *pool) {
 		}
 	}
 	l := newLayout(in.brokers, c)
+	p.markDisplaced(l, in, starts)
 	l.place(c)
 	l.evenBrokersFreely()
 	if l.evenBrokers() {

@@ -22,7 +22,7 @@ func (o *Office) cluster(all []table, now time.Time) balancer.Cluster {
 			if _, known := eligible[volume]; !known {
 				eligible[volume] = o.eligible(volume)
 			}
-			part := balancer.Partition{Eligible: eligible[volume], Leader: &row.Leader, CountsFor: countsFor(*row)}
+			part := balancer.Partition{Eligible: eligible[volume], Leader: &row.Leader, CountsFor: countsFor(*row), Former: formerOwner(*row, now)}
 			if to, found := chosen[t.key(p)]; found && o.keepsPinned(to, volume, part.Eligible, c) {
 				row.Pinned, part.Pin = true, new(to)
 			} else if row.Pinned && o.keepsPinned(row.Assigned, volume, part.Eligible, c) {

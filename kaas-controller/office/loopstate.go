@@ -18,6 +18,8 @@ const (
 	moveTime  = 5 * time.Second // after this, an unfinished move no longer delays others
 	// restartTime is how long a drained broker's partitions wait for it in its rack.
 	restartTime = 2 * time.Minute
+	// returnTime is how long after its last move a partition goes back to a broker that has lost it.
+	returnTime = 10 * time.Minute
 
 	minBatchDelay          = 5 * time.Millisecond
 	batchDelayPerPartition = 2500 * time.Nanosecond

@@ -81,7 +81,8 @@ func (o *Office) findLeaders(all []table) {
 
 // assign asks the balancer for moves, and records them.
 func (o *Office) assign(all []table, now time.Time) {
-	for _, m := range balancer.Plan(o.cluster(all, now)) {
+	c := o.cluster(all, now)
+	for _, m := range balancer.Plan(c) {
 		t := all[m.Topic]
 		row := &t.next[m.Partition]
 		origin := cmp.Or(countsFor(*row), &m.From)
@@ -94,6 +95,12 @@ func (o *Office) assign(all []table, now time.Time) {
 			row.Load = max(row.Load, o.brokers[m.From].loadBeforeFailure(t.key(m.Partition)))
 			o.recordMove(t, m.Partition, o.reason(m, row.Home().Volume), now)
 		}
+		former := o.formerAfter(m, &c)
+		if row.Moved != nil && row.Moved.Former != former {
+			moved := *row.Moved
+			moved.Former = former
+			row.Moved = &moved
+		}
 		switch m.Reason {
 		case balancer.Overloaded, balancer.Returned:
 			o.loop.weights[t.topic][m.Partition].shed = now
@@ -103,6 +110,10 @@ func (o *Office) assign(all []table, now time.Time) {
 			continue
 		case balancer.Evened:
 			o.loop.evenAt = now.Add(evenEvery)
+		case balancer.Restored:
+			if slices.Contains(c.Brokers, m.From) { // a step of rebalancing, and not of a drain
+				o.loop.evenAt = now.Add(evenEvery)
+			}
 		case balancer.DrainedInRack:
 			o.loop.evenAt = now.Add(restartTime)
 		default:
@@ -119,6 +130,30 @@ func countsFor(row assignment.Partition) *int32 {
 		return nil
 	}
 	return row.Moved.CountsFor
+}
+
+// formerOwner returns assignment.Move.Former, unless it has expired. The time of the move may be from
+// the clock of an earlier controller. A wrong one changes only which partitions a broker gets.
+func formerOwner(row assignment.Partition, now time.Time) *int32 {
+	if row.Moved == nil || now.Sub(row.Moved.Time) >= returnTime {
+		return nil
+	}
+	return row.Moved.Former
+}
+
+// formerAfter returns assignment.Move.Former for a partition that moves. The first broker that has lost
+// it keeps that role through further moves, for as long as it cannot lead the partition.
+func (o *Office) formerAfter(m balancer.Move, c *balancer.Cluster) *int32 {
+	before := c.Partitions[m.Topic][m.Partition]
+	eligible := before.Eligible
+	if len(eligible) == 0 { // as in the balancer
+		eligible = c.Brokers
+	}
+	former := cmp.Or(before.Former, &m.From)
+	if o.brokers[*former] == nil || *former == m.To || slices.Contains(eligible, *former) {
+		return nil
+	}
+	return former
 }
 
 func (o *Office) recordMove(t table, p int, reason string, now time.Time) {
@@ -139,6 +174,8 @@ func (o *Office) reason(m balancer.Move, volume string) string {
 		return fmt.Sprintf("broker %d had more load than others", m.From)
 	case m.Reason == balancer.Returned:
 		return fmt.Sprintf("broker %d had too many partitions that had moved for load", m.From)
+	case m.Reason == balancer.Restored:
+		return fmt.Sprintf("broker %d has returned", m.To)
 	case b == nil:
 		return "it had no leader"
 	case b.State != assignment.Alive:
