@@ -106,13 +106,13 @@ func TestMalformedListing(t *testing.T) {
 	for name, length := range map[string]byte{"zero length": 0, "shorter than its header": 19, "longer than the buffer": 25} {
 		t.Run(name, func(t *testing.T) {
 			record[direntLength], record[direntLength+1] = length, 0
-			if _, err := handle.appendEntries(nil, record); !errors.Is(err, unix.EIO) {
+			if err := new(listing).add(handle, record); !errors.Is(err, unix.EIO) {
 				t.Fatal(err)
 			}
 		})
 	}
 	t.Run("cut off", func(t *testing.T) {
-		if _, err := handle.appendEntries(nil, record[:5]); !errors.Is(err, unix.EIO) {
+		if err := new(listing).add(handle, record[:5]); !errors.Is(err, unix.EIO) {
 			t.Fatal(err)
 		}
 	})
