@@ -89,6 +89,9 @@ func TestMutationsAreFound(t *testing.T) {
 	needRepository(t)
 	for _, m := range table {
 		t.Run(m.name, func(t *testing.T) {
+			if m.dir == onRig && os.Getenv("KAAS_NFS_RIG") == "" {
+				t.Skip("set KAAS_NFS_RIG to the folder of a rig whose virtual machines are up")
+			}
 			pattern := "^" + strings.ReplaceAll(m.test, "/", "$/^") + "$"
 			command := exec.CommandContext(t.Context(), "go", "test", "-count", "1", "-vet", "off", "-timeout", "5m",
 				"-overlay", writeOverlay(t, m), "-run", pattern, ".")

@@ -8,7 +8,7 @@ const (
 	recovery = "kaas-storage/internal/recovery/"
 )
 
-var table = slices.Concat(creation, commits, overlap, buffers, unbinding, trimming, takeovers, sweeping, formats, mirrors, tiering, shareGroups, snapshots, lazyTakeovers, readers)
+var table = slices.Concat(creation, commits, overlap, buffers, unbinding, trimming, takeovers, sweeping, formats, mirrors, tiering, shareGroups, snapshots, lazyTakeovers, readers, clients)
 
 func one(name, test, file, old, replacement string) mutation {
 	return mutation{name: name, test: test, edits: []edit{{file, old, replacement}}}
