@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// runHeartbeat runs a heartbeat of a consumer, share or streams group under its slot's lock, and
-// returns when what it has seen is durable. If the result assigns something exclusively, the slot
-// must also have been owned here after the request arrived.
+// runHeartbeat runs a heartbeat of any type of group under its slot's lock, and returns when what
+// it has seen is durable. If the result is an error or assigns something exclusively, the slot must
+// also have been owned here after the request arrived.
 func runHeartbeat[R any](
 	ctx context.Context, c *Coordinator, id string, event func(*leadership) (result R, exclusive bool, err error),
 ) (none R, _ error) {

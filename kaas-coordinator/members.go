@@ -25,9 +25,13 @@ func (c *Coordinator) Join(ctx context.Context, id string, r group.JoinRequest) 
 		result, err = await(ctx, led, parked, r.Kept)
 	}
 	if err != nil {
-		return group.JoinResult{Err: err, MemberID: memberID, Generation: -1}, err
+		return refusedJoin(memberID, err), err
 	}
 	return result, result.Err
+}
+
+func refusedJoin(memberID string, err error) group.JoinResult {
+	return group.JoinResult{Err: err, MemberID: memberID, Generation: -1}
 }
 
 // await gives the request back and waits until its answer is made and certain.
@@ -48,17 +52,25 @@ func (c *Coordinator) join(id string, r group.JoinRequest) (*leadership, pending
 		return nil, nil, err
 	}
 	defer led.Unlock()
-	if err := led.config.CheckSessionTimeout(r.SessionTimeout); err != nil {
-		return nil, nil, err
-	}
-	// A request with a member id must not create a missing group.
-	if led.groups[id] == nil && r.MemberID != "" {
-		return nil, nil, group.ErrUnknownMember
-	}
-	if led.holdsJoin(id, r) {
-		return nil, nil, errHeld
+	if refusal := led.checkJoin(id, r); refusal != nil {
+		return led, answerNow(led, refusedJoin(r.MemberID, refusal)), nil
 	}
 	return led, led.group(id).join(r), nil
+}
+
+// checkJoin refuses a join that must not reach its group. The caller holds the lock.
+func (l *leadership) checkJoin(id string, r group.JoinRequest) error {
+	if err := l.config.CheckSessionTimeout(r.SessionTimeout); err != nil {
+		return err
+	}
+	// A request with a member id must not create a missing group.
+	if l.groups[id] == nil && r.MemberID != "" {
+		return group.ErrUnknownMember
+	}
+	if l.holdsJoin(id, r) {
+		return errHeld
+	}
+	return nil
 }
 
 // Sync is a SyncGroup request. It returns when the leader has assigned, with an error that is also
@@ -92,7 +104,7 @@ func (c *Coordinator) sync(id string, r group.SyncRequest) (*leadership, pending
 	defer led.Unlock()
 	e := led.groups[id]
 	if e == nil {
-		return nil, nil, group.ErrUnknownMember
+		return led, answerNow(led, group.SyncResult{Err: group.ErrUnknownMember}), nil
 	}
 	return led, e.sync(r), nil
 }
@@ -106,22 +118,19 @@ func (c *Coordinator) Heartbeat(ctx context.Context, id string, member group.Ide
 	if err != nil {
 		return err
 	}
-	notBefore := time.Now().Add(-heartbeatGrace)
-	led, err := c.enterUnlessStalled(id)
-	switch {
-	case errors.Is(err, ErrLoading):
+	_, err = runHeartbeat(ctx, c, id, func(led *leadership) (any, bool, error) { return nil, false, led.heartbeat(id, member) })
+	if errors.Is(err, ErrLoading) {
 		return nil
-	case err != nil:
-		return err
 	}
-	answer := committed{refusal: group.ErrUnknownMember}
-	if e := led.groups[id]; e != nil {
-		answer.refusal = e.heartbeat(member)
-	}
-	answer.rests = led.Barrier()
-	led.Unlock()
-	_, err = c.settleInTime(ctx, led, answer, notBefore)
 	return err
+}
+
+// heartbeat needs the lock.
+func (l *leadership) heartbeat(id string, member group.Identity) error {
+	if e := l.groups[id]; e != nil {
+		return e.heartbeat(member)
+	}
+	return group.ErrUnknownMember
 }
 
 // Leave is a LeaveGroup request. The results are one error for each member, nil for those who left.
