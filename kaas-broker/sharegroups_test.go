@@ -5,13 +5,16 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // shareHeartbeat makes billing a share group.
@@ -111,6 +114,34 @@ func TestShareStateAndLagCrossBrokers(t *testing.T) {
 		}
 		if !slices.Equal(got, slices.Repeat([]string{"start 1, lag 2"}, testPartitions)) {
 			f.t.Errorf("described %q", got)
+		}
+	})
+}
+
+// The end of a replaced leader's log would show a lag of 0 while records wait.
+func TestReplacedLeaderGivesNoBoundsForTheLag(t *testing.T) {
+	playFaulty(t, 3, nil, func(f *faulty) {
+		controller, others := f.roles()
+		replaced := others[0]
+		id, _ := controller.catalog.TopicID("orders")
+		var orders []share.Partition
+		for index := range int32(testPartitions) {
+			orders = append(orders, share.Partition{Topic: "orders", TopicID: id, Partition: index})
+		}
+		answered := func() int {
+			bounds, err := replaced.cluster.Shares().Local.LogBounds(f.t.Context(), orders)
+			succeed(f.t, err)
+			return len(bounds)
+		}
+		if answered() == 0 {
+			f.t.Fatal("the broker leads no partition")
+		}
+		f.block(15*time.Second, func(op vfs.Op) bool { return strings.Contains(op.Path+"/", "__cluster/") }, replaced)
+		f.cutOff(replaced)
+		time.Sleep(10 * time.Second)
+		f.expectLed(controller, others[1])
+		if count := answered(); count > 0 {
+			f.t.Errorf("it still answers for %d partitions", count)
 		}
 	})
 }

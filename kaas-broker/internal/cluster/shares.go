@@ -2,11 +2,13 @@ package cluster
 
 import (
 	"context"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/delivery"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/placement"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
+	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
 // Shares implements Requests.
@@ -42,11 +44,28 @@ func (s shareService) WriteShares(ctx context.Context, group string, writes []sh
 	return plane.Groups.WriteShares(ctx, group, writes)
 }
 
-func (s shareService) LogBounds(_ context.Context, partitions []share.Partition) (map[share.Partition]peer.Bounds, error) {
-	led := ledPartitions{s.options.Catalog, s.options.DataPlane}
-	found := make(map[share.Partition]peer.Bounds, len(partitions))
+// maxBoundsCheckWait is below the caller's timeout, so that a claim check that hangs costs only the
+// bounds of its own partition.
+const maxBoundsCheckWait = 2 * time.Second
+
+// LogBounds checks the claims, because the end of a replaced leader's log would hide the lag.
+func (s shareService) LogBounds(ctx context.Context, partitions []share.Partition) (map[share.Partition]peer.Bounds, error) {
+	arrived, led := time.Now(), ledPartitions{s.options.Catalog, s.options.DataPlane}
+	// With a context that has ended, Confirm only starts its check. So all run concurrently.
+	ended, end := context.WithCancel(ctx)
+	end()
+	logs := make(map[share.Partition]*storage.Partition, len(partitions))
 	for _, at := range partitions {
-		if p, err := led.Partition(at.TopicID, at.Partition); err == nil && p.Err() == nil {
+		if p, err := led.Partition(at.TopicID, at.Partition); err == nil {
+			logs[at] = p
+			_ = p.Confirm(ended, arrived)
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, maxBoundsCheckWait)
+	defer cancel()
+	found := make(map[share.Partition]peer.Bounds, len(logs))
+	for at, p := range logs {
+		if p.Confirm(ctx, arrived) == nil {
 			offsets := p.Offsets()
 			found[at] = peer.Bounds{LogStart: offsets.LogStart, HighWatermark: offsets.HighWatermark}
 		}

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -56,22 +55,9 @@ func (h *Handlers) awaitServed(ctx context.Context, topic *catalog.Topic, first 
 	}
 }
 
-// partitionAt is awaitPartition for a client that may name the current leader epoch.
-func (h *Handlers) partitionAt(ctx context.Context, r *protocol.Request, topic *catalog.Topic, index, believed int32) (*storage.Partition, error) {
-	p, err := h.awaitPartition(ctx, r, topic, index)
-	if err != nil {
-		return nil, err
-	}
-	if err = compareLeaderEpoch(p, believed); err != nil {
-		err = cmp.Or(p.Confirm(ctx, r.Received), err)
-	}
-	return p, err
-}
-
 // compareLeaderEpoch compares the epoch that a client believes to be current with the partition's
 // (KIP-320); -1 is not checked. If they differ, a replaced leader cannot tell which is right, and
-// Java consumers retry it forever after UNKNOWN_LEADER_EPOCH. So the caller checks the claim before
-// it reports the error.
+// Java consumers retry it forever after UNKNOWN_LEADER_EPOCH. So neither error is harmless.
 func compareLeaderEpoch(p *storage.Partition, believed int32) error {
 	epoch := int32(p.Epoch())
 	if believed < 0 || believed == epoch {
@@ -91,13 +77,4 @@ func leads(p *storage.Partition) bool {
 	default:
 		return true
 	}
-}
-
-// endedContext makes Confirm start a fence check without waiting for it. A response that involves
-// no append must come from a leader that has not been replaced. For several partitions, the caller
-// starts all checks first, so that they run concurrently, and then waits for each.
-func endedContext(ctx context.Context) context.Context {
-	ended, cancel := context.WithCancel(ctx)
-	cancel()
-	return ended
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-protocol"
+	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
 // deletion is one partition of a request whose records may be deleted.
@@ -88,19 +89,19 @@ func (h *Handlers) deleteBefore(ctx context.Context, r *protocol.Request, topic 
 	if topic.Internal {
 		return -1, kerr.InvalidTopicException
 	}
-	p, err := h.awaitPartition(ctx, r, topic, index)
-	if err != nil {
-		return -1, err
-	}
-	if !topic.Effective.Delete {
-		return -1, kerr.PolicyViolation
-	}
-	if offset == -1 || offset > p.Offsets().HighWatermark { // may include records that acks=1 has answered
-		if err := p.Acknowledged().WaitDurable(ctx); err != nil {
-			return -1, err
+	var start int64
+	err := h.asLeader(ctx, r, topic, index, func(p *storage.Partition) (err error) {
+		if !topic.Effective.Delete {
+			return kerr.PolicyViolation
 		}
-	}
-	start, err := p.DeleteRecords(ctx, offset)
+		if offset == -1 || offset > p.Offsets().HighWatermark { // may include records that acks=1 has answered
+			if err := p.Acknowledged().WaitDurable(ctx); err != nil {
+				return err
+			}
+		}
+		start, err = p.DeleteRecords(ctx, offset)
+		return err
+	})
 	if err != nil {
 		return -1, err
 	}

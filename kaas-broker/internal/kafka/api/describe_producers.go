@@ -20,6 +20,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-protocol"
+	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
 func (h *Handlers) describeProducers(ctx context.Context, r *protocol.Request, request *kmsg.DescribeProducersRequest) (kmsg.Response, error) {
@@ -54,18 +55,15 @@ func (h *Handlers) describeProducers(ctx context.Context, r *protocol.Request, r
 func (h *Handlers) producersOf(
 	ctx context.Context, r *protocol.Request, budget *responseBudget, topic *catalog.Topic, row *kmsg.DescribeProducersResponseTopicPartition,
 ) error {
-	p, err := h.awaitPartition(ctx, r, topic, row.Partition)
+	var producers []storage.ProducerState
+	err := h.asLeader(ctx, r, topic, row.Partition, func(p *storage.Partition) error {
+		if err := budget.left(); err != nil {
+			return err
+		}
+		producers = p.Producers()
+		return budget.take(ctx, rowBytes*len(producers))
+	})
 	if err != nil {
-		return err
-	}
-	if err := budget.left(); err != nil {
-		return err
-	}
-	producers := p.Producers()
-	if err := budget.take(ctx, rowBytes*len(producers)); err != nil {
-		return err
-	}
-	if err := p.Confirm(ctx, r.Received); err != nil {
 		return err
 	}
 	// The log drops expired producers at its next checkpoint, which an idle partition never reaches.

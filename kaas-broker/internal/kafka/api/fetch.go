@@ -8,8 +8,9 @@ package api
 //
 // A long poll waits on watermarks. A log error other than damage ends it at once; an unknown
 // partition neither ends nor prolongs it. Before an empty response, the leader checks that it has not
-// been replaced, or a fenced leader would return nothing forever. A partition whose check hangs for
-// 2 s gets NOT_LEADER_OR_FOLLOWER.
+// been replaced, or a fenced leader would return nothing forever. OFFSET_OUT_OF_RANGE, a diverging
+// epoch and other refusals need a check that began after the request arrived. A partition whose
+// check hangs for 2 s, or for 0.5 s beside records, gets NOT_LEADER_OR_FOLLOWER.
 //
 // A partition that this broker is taking over holds a response without records for up to 3 s. An
 // incremental response with records leaves it out, and a full one waits for it for up to 0.5 s.
@@ -56,7 +57,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/fetchsession"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-protocol"
-	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
 // Versions from which Fetch is different.
@@ -167,12 +167,14 @@ func (c *fetchCall) begin() error {
 }
 
 // claims is a claimsFunc.
-func (c *fetchCall) claims(check func(*storage.Partition) error) {
+func (c *fetchCall) claims(check claimCheck) {
 	for i := range c.rows {
-		if row := &c.rows[i]; row.wrongEpoch || !c.records && row.err == nil && row.partition != nil {
-			if err := check(row.partition); err != nil {
-				row.fail(err)
-			}
+		row := &c.rows[i]
+		if row.partition == nil {
+			continue
+		}
+		if err := check(row.partition, row.answer()); err != nil {
+			row.fail(err)
 		}
 	}
 }

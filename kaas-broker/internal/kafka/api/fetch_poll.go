@@ -24,6 +24,8 @@ const (
 	// maxConfirmWait is how long that response waits while no check ends. A client may leave out
 	// the partitions whose records it still holds, and cannot ask for them meanwhile.
 	maxConfirmWait = 2 * time.Second
+	// maxRefusalWait is how long records wait for the check behind another partition's refusal.
+	maxRefusalWait = 500 * time.Millisecond
 )
 
 // passResult is the state of a response after a pass.
@@ -33,17 +35,13 @@ type passResult struct {
 	urgent  bool      // it has something to report at once
 	loading bool      // a partition's records are being loaded
 	held    time.Time // until when takeovers may hold it
-	claims  bool      // it needs claim checks even with records
+	refuses bool      // a partition has a refusal, which needs a claim check even beside records
 
 	heldRecords time.Time // until when takeovers may hold it although it has records
 }
 
 // passFunc tries each partition once.
 type passFunc func(context.Context) passResult
-
-// claimsFunc calls check for each partition whose result only its current leader may send, and
-// replaces that result if check fails.
-type claimsFunc func(check func(*storage.Partition) error)
 
 // longPoll decides when a response is due.
 type longPoll struct {
@@ -104,8 +102,13 @@ func (p *longPoll) run(ctx context.Context, partitions int, pass passFunc, claim
 		p.changed = nil // nothing waits for a change from here on
 		result = p.read(ctx, pass)
 	}
-	if !result.records || result.claims {
-		p.confirm(ctx, result, pass, claims)
+	if !result.records || result.refuses {
+		result = p.confirm(ctx, result, pass, claims)
+	}
+	// Each refusal beside records now has a recent check, so its volume responds, and the records may
+	// wait for one more. Within maxLoadWait, a slow volume would never reset a busy consumer.
+	if result.records && result.refuses {
+		confirmRefusals(ctx, p.began, time.Now().Add(maxRefusalWait), claims)
 	}
 }
 
@@ -194,13 +197,21 @@ func (p *longPoll) unwatch() {
 	}
 }
 
-// confirm checks the claims concurrently, or a replaced leader would send empty responses forever.
-// While a check hangs, it keeps looking for records of the other partitions.
-func (p *longPoll) confirm(ctx context.Context, result passResult, pass passFunc, claims claimsFunc) {
-	notBefore, immediate := time.Now().Add(-maxConfirmedAge), endedContext(ctx)
+// confirm waits for recent claim checks, or a replaced leader would send empty responses forever.
+// In a response without records, the check of a refusal must have begun during the poll. While a
+// check hangs, it keeps looking for records of the other partitions. It returns the last result.
+func (p *longPoll) confirm(ctx context.Context, result passResult, pass passFunc, claims claimsFunc) passResult {
+	recent, immediate := time.Now().Add(-maxConfirmedAge), endedContext(ctx)
 	// check counts the checks that outlast ctx, and gives their partitions the error unconfirmed.
 	check := func(ctx context.Context, unconfirmed error) (running int) {
-		claims(func(log *storage.Partition) error {
+		claims(func(log *storage.Partition, answer error) error {
+			if isHarmless(answer) || answer == nil && result.records {
+				return nil
+			}
+			notBefore := recent
+			if answer != nil && !result.records {
+				notBefore = p.began
+			}
 			err := log.Confirm(ctx, notBefore)
 			if err != nil && errors.Is(err, context.Cause(ctx)) {
 				running, err = running+1, unconfirmed
@@ -218,7 +229,7 @@ func (p *longPoll) confirm(ctx context.Context, result passResult, pass passFunc
 		resume()
 		cancel()
 		if left == 0 {
-			return
+			return result
 		}
 		if left < max(running, previous) {
 			progress = time.Now()
@@ -226,8 +237,9 @@ func (p *longPoll) confirm(ctx context.Context, result passResult, pass passFunc
 		previous = left
 		if result.records || ctx.Err() != nil || time.Since(progress) >= maxConfirmWait {
 			check(immediate, kerr.NotLeaderForPartition)
-			return
+			return result
 		}
 		result = p.read(ctx, pass)
 	}
+	return result
 }

@@ -21,19 +21,18 @@ import (
 
 // fetchRow is the result of reading one partition.
 type fetchRow struct {
-	topic      *catalog.Topic
-	partition  *storage.Partition
-	err        error
-	section    protocol.Section // nil without records
-	size       int
-	full       bool // waiting will not make the section larger: it has reached a limit, or the end of its segment
-	bounds     storage.Offsets
-	diverging  divergence
-	aborted    []kmsg.FetchResponseTopicPartitionAbortedTransaction
-	takeover   error // of a partition that is still being taken over, and has no err yet
-	omitted    bool  // see fetchCall.omits
-	wrongEpoch bool  // err refuses the client's leader epoch, which only the current leader may do
-	stranger   bool  // unknown to this broker from the start of the request on
+	topic     *catalog.Topic
+	partition *storage.Partition
+	err       error
+	section   protocol.Section // nil without records
+	size      int
+	full      bool // waiting will not make the section larger: it has reached a limit, or the end of its segment
+	bounds    storage.Offsets
+	diverging divergence
+	aborted   []kmsg.FetchResponseTopicPartitionAbortedTransaction
+	takeover  error // of a partition that is still being taken over, and has no err yet
+	omitted   bool  // see fetchCall.omits
+	stranger  bool  // unknown to this broker from the start of the request on
 }
 
 // divergence is where the client's log diverges from this one (KIP-320).
@@ -52,6 +51,15 @@ func (r *fetchRow) fail(err error) {
 	if !errors.Is(err, storage.ErrOffsetOutOfRange) {
 		r.bounds = unknownBounds
 	}
+}
+
+// answer is the row's error, for a claimCheck. A diverging epoch has no error code, but moves a
+// client as OFFSET_OUT_OF_RANGE does.
+func (r *fetchRow) answer() error {
+	if r.err == nil && r.diverging.found {
+		return storage.ErrOffsetOutOfRange
+	}
+	return r.err
 }
 
 func (r *fetchRow) release() {
@@ -98,7 +106,7 @@ func (c *fetchCall) pass(ctx context.Context) (result passResult) {
 		}
 		total += row.size
 		result.enough, result.urgent = result.enough || row.full, result.urgent || row.urgent()
-		result.claims = result.claims || row.wrongEpoch
+		result.refuses = result.refuses || row.partition != nil && isRefusal(row.answer())
 	}
 	if !c.session.Incremental() && !result.held.IsZero() {
 		result.heldRecords = result.held.Add(briefHold - maxHold)
@@ -166,7 +174,6 @@ func (c *fetchCall) readOne(ctx context.Context, i int, snapshot *catalog.Snapsh
 	}
 	c.poll.watch(i, row.partition)
 	if err := compareLeaderEpoch(row.partition, wanted.LeaderEpoch); err != nil {
-		row.wrongEpoch = true
 		return err
 	}
 	row.bounds = row.partition.Offsets()

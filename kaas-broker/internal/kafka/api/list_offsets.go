@@ -182,26 +182,26 @@ func (h *Handlers) beginListOffsets(
 func (h *Handlers) offsetsOf(ctx context.Context, r *protocol.Request, request *kmsg.ListOffsetsRequest, topic *catalog.Topic,
 	wanted *kmsg.ListOffsetsRequestTopicPartition, acknowledged storage.Ticket, row *kmsg.ListOffsetsResponseTopicPartition,
 ) error {
-	p, err := h.partitionAt(ctx, r, topic, wanted.Partition, wanted.CurrentLeaderEpoch)
-	if err == nil && wanted.Timestamp != timeEarliest && wanted.Timestamp != timeEarliestLocal {
-		err = acknowledged.WaitDurable(ctx)
-	}
-	if err != nil {
-		return err
-	}
 	found := *row
-	switch {
-	case request.Version == 0:
-		found.OldStyleOffsets, err = h.boundaries(ctx, p, wanted.Timestamp, int(wanted.MaxNumOffsets))
-	case request.Version >= listOffsetsWithTiered && wanted.Timestamp <= timeLatestTiered:
-		found.Offset, found.LeaderEpoch = tieredOffset(topic, p, wanted.Timestamp, request.IsolationLevel)
-	default:
-		err = h.offsetAt(ctx, p, wanted.Timestamp, request.IsolationLevel, &found)
-	}
-	if err != nil {
+	err := h.asLeader(ctx, r, topic, wanted.Partition, func(p *storage.Partition) error {
+		err := compareLeaderEpoch(p, wanted.CurrentLeaderEpoch)
+		if err == nil && wanted.Timestamp != timeEarliest && wanted.Timestamp != timeEarliestLocal {
+			err = acknowledged.WaitDurable(ctx)
+		}
+		if err != nil {
+			return err
+		}
+		switch {
+		case request.Version == 0:
+			found.OldStyleOffsets, err = h.boundaries(ctx, p, wanted.Timestamp, int(wanted.MaxNumOffsets))
+		case request.Version >= listOffsetsWithTiered && wanted.Timestamp <= timeLatestTiered:
+			found.Offset, found.LeaderEpoch = tieredOffset(topic, p, wanted.Timestamp, request.IsolationLevel)
+		default:
+			err = h.offsetAt(ctx, p, wanted.Timestamp, request.IsolationLevel, &found)
+		}
 		return readError(p, err)
-	}
-	if err := p.Confirm(ctx, r.Received); err != nil {
+	})
+	if err != nil {
 		return err
 	}
 	*row = found

@@ -53,15 +53,16 @@ func (h *Handlers) offsetForLeaderEpoch(ctx context.Context, r *protocol.Request
 func (h *Handlers) endOfEpoch(ctx context.Context, r *protocol.Request, topic *catalog.Topic,
 	wanted *kmsg.OffsetForLeaderEpochRequestTopicPartition, row *kmsg.OffsetForLeaderEpochResponseTopicPartition,
 ) error {
-	p, err := h.partitionAt(ctx, r, topic, wanted.Partition, wanted.CurrentLeaderEpoch)
+	var epoch storage.Epoch
+	var end int64
+	err := h.asLeader(ctx, r, topic, wanted.Partition, func(p *storage.Partition) error {
+		epoch, end = p.OffsetForLeaderEpoch(storage.Epoch(wanted.LeaderEpoch))
+		if wanted.LeaderEpoch == 0 && p.EpochForOffset(p.Offsets().LogStart) != 0 {
+			epoch, end = 0, p.Offsets().HighWatermark
+		}
+		return compareLeaderEpoch(p, wanted.CurrentLeaderEpoch)
+	})
 	if err != nil {
-		return err
-	}
-	epoch, end := p.OffsetForLeaderEpoch(storage.Epoch(wanted.LeaderEpoch))
-	if wanted.LeaderEpoch == 0 && p.EpochForOffset(p.Offsets().LogStart) != 0 {
-		epoch, end = 0, p.Offsets().HighWatermark
-	}
-	if err := p.Confirm(ctx, r.Received); err != nil {
 		return err
 	}
 	row.LeaderEpoch, row.EndOffset = int32(epoch), end

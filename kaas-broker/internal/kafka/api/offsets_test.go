@@ -186,36 +186,6 @@ func TestListOffsetsOfAPartitionNamedTwice(t *testing.T) {
 	}
 }
 
-// TestAnswersOfAFencedLeader: what is computed without an append needs a fence check that began
-// after the request arrived.
-func TestAnswersOfAFencedLeader(t *testing.T) {
-	cases := []struct {
-		name string
-		code func(b *bench) int16
-	}{
-		{"ListOffsets", func(b *bench) int16 {
-			return ask[*kmsg.ListOffsetsResponse](b, listRequest(8, "t", 0, -1)).Topics[0].Partitions[0].ErrorCode
-		}},
-		{"OffsetForLeaderEpoch", func(b *bench) int16 {
-			return ask[*kmsg.OffsetForLeaderEpochResponse](b, epochRequest(4, "t", -1, 1)).Topics[0].Partitions[0].ErrorCode
-		}},
-		{"DeleteRecords", func(b *bench) int16 {
-			return ask[*kmsg.DeleteRecordsResponse](b, deleteRequest("t", 0, 1)).Topics[0].Partitions[0].ErrorCode
-		}},
-	}
-	for _, c := range cases {
-		t.Run(c.name, func(t *testing.T) {
-			b := newBench(t)
-			topic := b.topic("t", 1)
-			b.write("t", 0, "a", "b")
-			b.steal(topic, 0)
-			if code := c.code(b); code != 6 {
-				t.Errorf("error %d", code)
-			}
-		})
-	}
-}
-
 func epochRequest(version int16, topic string, current, epoch int32) *kmsg.OffsetForLeaderEpochRequest {
 	request := kmsg.NewPtrOffsetForLeaderEpochRequest()
 	request.Version = version

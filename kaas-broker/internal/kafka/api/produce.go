@@ -8,8 +8,9 @@ package api
 // acks=-1 waits until the batch is durable and the leader's claim is confirmed, and acks=1 until it
 // is written. acks=0 has no response: any error closes the connection, so that the client refreshes
 // its metadata. timeout_ms bounds the wait, not the append: a batch that was not acknowledged in
-// time may still be in the log. The first batch of a transaction in a partition is accepted once
-// the coordinator confirms that the partition is part of it (KIP-890).
+// time may still be in the log. A refusal waits for a claim check, because a replaced leader has
+// outdated producer state. The first batch of a transaction in a partition is accepted once the
+// coordinator confirms that the partition is part of it (KIP-890).
 //
 // v12 and v13 are offered from format level 3. They add the partition to the transaction
 // themselves, whatever transaction.partition.verification.enable says. v13 names topics by ID

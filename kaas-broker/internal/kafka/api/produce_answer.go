@@ -20,6 +20,9 @@ func (c *produceCall) finish(ctx context.Context) (protocol.Reply, error) {
 			return protocol.Reply{Settle: c.written}, err
 		}
 	}
+	if c.failed && c.request.Acks != acksNone {
+		confirmRefusals(ctx, c.stats.Received, c.deadline, c.claims)
+	}
 	c.conclude(ctx)
 	c.measure()
 	reply := protocol.Reply{Recycle: !c.held}
@@ -32,6 +35,20 @@ func (c *produceCall) finish(ctx context.Context) (protocol.Reply, error) {
 	}
 	reply.Message = &c.response
 	return reply, nil
+}
+
+// claims is a claimsFunc.
+func (c *produceCall) claims(check claimCheck) {
+	for i := range c.appends {
+		pending := &c.appends[i]
+		if pending.partition == nil {
+			continue
+		}
+		if err := check(pending.partition, pending.err); err != nil {
+			*pending.row = newProduceRow(pending.row.Partition)
+			c.fail(pending, err)
+		}
+	}
 }
 
 // written waits until the log has taken the request's bytes, or its leadership has ended: then a

@@ -45,9 +45,17 @@ func (c *shareCall) poll(ctx context.Context, deadline time.Time, fetch sharepar
 	p.longPoll.run(ctx, len(p.targets), p.pass, p.claims)
 	for _, t := range p.targets {
 		if t.err != nil {
-			c.row(t.Partition).fetchErr = shareFetchError(readError(t.log, t.err))
+			c.row(t.Partition).fetchErr = t.answer()
 		}
 	}
+}
+
+// answer is the error that the client gets for the partition.
+func (t *shareTarget) answer() error {
+	if t.err == nil {
+		return nil
+	}
+	return shareFetchError(readError(t.log, t.err))
 }
 
 // pass is a passFunc. A storage error does not end the wait, and nor does an unknown partition beside
@@ -72,6 +80,7 @@ func (p *sharePoll) pass(ctx context.Context) (result passResult) {
 			p.longPoll.watch(i, takeover{p.handlers, kmsg.ShareFetch.Int16(), topic, t.Index, until})
 			t.err = nil
 		}
+		result.refuses = result.refuses || t.log != nil && isRefusal(t.answer())
 		switch codeOf(t.err) {
 		case kerr.NotLeaderForPartition.Code:
 			result.urgent = true
@@ -107,10 +116,14 @@ func (p *sharePoll) acquire(ctx context.Context, snapshot *catalog.Snapshot, i i
 }
 
 // claims is a claimsFunc.
-func (p *sharePoll) claims(check func(*storage.Partition) error) {
+func (p *sharePoll) claims(check claimCheck) {
 	for i := range p.targets {
-		if t := &p.targets[i]; !p.acquired && t.log != nil && t.err == nil {
-			t.err = check(t.log)
+		t := &p.targets[i]
+		if t.log == nil {
+			continue
+		}
+		if err := check(t.log, t.answer()); err != nil {
+			t.err = err
 		}
 	}
 }

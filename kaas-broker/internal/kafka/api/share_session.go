@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 	"github.com/kaas-rs/kaas/kaas-protocol"
+	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
 // acknowledgeTimeout is below the 5 s beyond its maximum wait after which franz-go disconnects.
@@ -36,6 +37,7 @@ type shareCall struct {
 // shareRow is one partition of the response.
 type shareRow struct {
 	batches  []sharepartition.Batch
+	log      *storage.Partition // that the batches were sent to; nil if it was not found
 	ticket   sharepartition.Ticket
 	ackErr   error
 	records  *sharepartition.Records
@@ -85,7 +87,7 @@ func (c *shareCall) source(snapshot *catalog.Snapshot, id sharesession.Partition
 // acknowledge applies the request's acknowledgements, closes the session after its final request,
 // and waits until they are durable.
 func (c *shareCall) acknowledge(ctx context.Context, epoch int32, renews bool) (timedOut bool) {
-	h := c.handlers
+	h, began := c.handlers, time.Now()
 	snapshot := h.Catalog.Snapshot()
 	for _, id := range c.order {
 		row := c.rows[id]
@@ -93,6 +95,7 @@ func (c *shareCall) acknowledge(ctx context.Context, epoch int32, renews bool) (
 			continue
 		}
 		source, err := c.source(snapshot, id)
+		row.log = source.Log
 		if row.ackErr = cmp.Or(sharepartition.Validate(row.batches, renews), err); row.ackErr == nil {
 			row.ticket, row.ackErr = h.SharePartitions.Acknowledge(source, c.key.Member, row.batches)
 		}
@@ -100,8 +103,10 @@ func (c *shareCall) acknowledge(ctx context.Context, epoch int32, renews bool) (
 	if epoch == sharesession.FinalEpoch {
 		h.ShareSessions.Close(c.session)
 	}
+	deadline := began.Add(acknowledgeTimeout)
+	confirmRefusals(ctx, began, deadline, c.acknowledgementClaims)
 	defer worktime.Pause(ctx)()
-	ctx, cancel := context.WithTimeout(ctx, acknowledgeTimeout)
+	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	for _, id := range c.order {
 		if row := c.rows[id]; row.ackErr == nil {
@@ -110,6 +115,19 @@ func (c *shareCall) acknowledge(ctx context.Context, epoch int32, renews bool) (
 		}
 	}
 	return timedOut
+}
+
+// acknowledgementClaims is a claimsFunc.
+func (c *shareCall) acknowledgementClaims(check claimCheck) {
+	for _, id := range c.order {
+		row := c.rows[id]
+		if row.log == nil {
+			continue
+		}
+		if err := check(row.log, row.ackErr); err != nil {
+			row.ackErr = err
+		}
+	}
 }
 
 // leader names the leader to a client that has asked the wrong broker (KIP-951).

@@ -45,7 +45,7 @@ func (h *Handlers) writeTxnMarkers(ctx context.Context, r *protocol.Request, req
 			if allowed {
 				topic, err = findTopic(snapshot, wanted.Topic)
 			}
-			answer.Topics[t].Partitions = h.markTopic(ctx, marker, topic, err, wanted.Partitions)
+			answer.Topics[t].Partitions = h.markTopic(ctx, r, marker, topic, err, wanted.Partitions)
 		}
 	}
 	return response, ctx.Err()
@@ -54,14 +54,14 @@ func (h *Handlers) writeTxnMarkers(ctx context.Context, r *protocol.Request, req
 // markTopic writes a marker to partitions of one topic, once to each, and answers each mention.
 // refused is why there is no topic.
 func (h *Handlers) markTopic(
-	ctx context.Context, marker *kmsg.WriteTxnMarkersRequestMarker, topic *catalog.Topic, refused error, partitions []int32,
+	ctx context.Context, r *protocol.Request, marker *kmsg.WriteTxnMarkersRequestMarker, topic *catalog.Topic, refused error, partitions []int32,
 ) []kmsg.WriteTxnMarkersResponseMarkerTopicPartition {
 	rows := make([]kmsg.WriteTxnMarkersResponseMarkerTopicPartition, len(partitions))
 	distinct := once(partitions)
 	errs := make([]error, len(distinct))
 	inParallel(len(distinct), func(i int) {
 		if errs[i] = refused; refused == nil {
-			errs[i] = h.writeMarker(ctx, marker, topic, distinct[i])
+			errs[i] = h.asLeader(ctx, r, topic, distinct[i], func(p *storage.Partition) error { return writeMarker(ctx, marker, p) })
 		}
 	})
 	codes := make(map[int32]int16, len(distinct))
@@ -74,11 +74,7 @@ func (h *Handlers) markTopic(
 	return rows
 }
 
-func (h *Handlers) writeMarker(ctx context.Context, marker *kmsg.WriteTxnMarkersRequestMarker, topic *catalog.Topic, index int32) error {
-	p, err := h.partition(topic, index)
-	if err != nil {
-		return err
-	}
+func writeMarker(ctx context.Context, marker *kmsg.WriteTxnMarkersRequestMarker, p *storage.Partition) error {
 	ticket, err := p.AppendMarker(storage.MarkerAppend{
 		ProducerID: marker.ProducerID, Epoch: marker.ProducerEpoch, RaisesEpoch: marker.TransactionVersion >= 2,
 		Marker: batch.Marker{Commit: marker.Committed, CoordinatorEpoch: marker.CoordinatorEpoch},
