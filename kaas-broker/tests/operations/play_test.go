@@ -228,8 +228,8 @@ func (w *world) finish(l model.Line, p model.Prediction) error {
 	}
 	if !done {
 		o := w.execute(context.Background(), l, false)
-		// The interrupted attempt may have waited for evicted members, and finished meanwhile.
-		overtaken := strings.Contains(o.output, "already exists")
+		// An interrupted restore may have waited for evicted members, and finished meanwhile.
+		overtaken := l.Verb == "kaas topics restore" && strings.Contains(o.output, "already exists")
 		if o.err != nil && !overtaken && w.predictAgain(l, p).MayFail {
 			return w.settle("refusal", w.model)
 		}
