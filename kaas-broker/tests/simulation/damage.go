@@ -8,6 +8,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -27,7 +28,8 @@ func (p partitionName) String() string { return fmt.Sprintf("%s-%d", p.topic, p.
 type target struct {
 	volume, dir, file string
 	position, size    int
-	node              int // the broker that writes there
+	node              int       // the broker that writes there
+	powerLoss         time.Time // of that broker, before the damage; zero if it was only killed
 
 	// Of a batch:
 	partition partitionName
@@ -55,6 +57,7 @@ func (c *Cluster) damage(t Trouble) {
 	p := c.Process(hit.node)
 	if random.IntN(2) == 0 || hit.inJournal() && random.IntN(2) == 0 { // after a kill, a journal matters only with buffers
 		p.PowerOff()
+		hit.powerLoss = time.Now()
 	} else {
 		p.Kill()
 	}

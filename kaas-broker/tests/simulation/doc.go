@@ -25,6 +25,9 @@
 // disconnects in the middle of its requests. Package exactlyonce runs transactions and a group that
 // copies over the same [Cluster].
 //
+// In half of the seeds, consumers with outdated metadata ask every broker for the newest acknowledged
+// records and for the ends of the partitions, also a leader that is frozen or was replaced.
+//
 // Four consumer groups run beside them, with members that send their own requests. One group never
 // changes. In the others, members of the consumer group protocol (KIP-848) join, leave, vanish,
 // stall, lose responses, revoke late, return as static members, change their subscriptions, follow
@@ -36,6 +39,8 @@
 //   - A record that was acknowledged is at its offset. No record is there twice. Those of a
 //     producer are in its order.
 //   - No client reads two records at one offset, or an offset out of turn.
+//   - No broker answers OFFSET_OUT_OF_RANGE for a record that was acknowledged before the request, or
+//     names a log end below it.
 //   - A committed offset is never lower than one that a client has seen before.
 //   - No partition has two owners in a group. A member owns it from the response that assigns it
 //     until it gives it up, is fenced, or its session or rebalance timeout may have passed.
@@ -60,6 +65,9 @@
 //     only the damaged partition or, for a journal, partitions of topics.
 //   - A record may be missing only if a repair names its offset, and after a wrong bit in a segment
 //     only if it was in that batch. A named offset holds no record, and no offset is used twice.
+//   - A repair keeps the intact batches after a torn write, and their producer resends them
+//     (docs/reference/recovery.md). So a record may be stored again, or overtake earlier ones, if it
+//     was unacknowledged at the power loss before the damage and the repair has kept it behind a gap.
 //   - In package exactlyonce: transactions are there as a whole or not at all, aborted ones are
 //     never read, and the copy has each record once.
 //
@@ -74,6 +82,7 @@
 //   - the check of the claim behind a write: 61 seeds
 //   - the check of the claim after a change of topics, or of users: 1 seed of
 //     TestControllerFreezesDuringAChange
+//   - the claim check before OFFSET_OUT_OF_RANGE: 9 seeds, or 1 of TestWokenLeaderResetsNoConsumer
 //   - the blocking of appends in the last step of a move between volumes: 3
 //   - a broker that comes to a directory that a partition has left goes where it has moved to: 13
 //   - a new leader asks whether it is still assigned (storage.TakeOptions.Entitled): none of
@@ -131,8 +140,4 @@
 // are never cut. The judge of groups assumes that a member's heartbeats take effect in the order in
 // which it sent them, as the protocol does. Damage spares the coordinator's slots, the cluster
 // directory, and a batch's offset and leader epoch, which no checksum covers.
-//
-// The judge demands order and no duplicates also after a repair, which kaas does not guarantee
-// (docs/reference/recovery.md). Seed 178 of TestCluster can fail for that reason: its repair keeps
-// the intact batches after a torn write, and a producer then resends them.
 package simulation

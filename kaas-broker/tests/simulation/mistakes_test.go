@@ -121,6 +121,14 @@ func TestUnassignedTakeoverIsFound(t *testing.T) {
 	}}, playFrozenNewLeader)
 }
 
+func TestWrongResetIsFound(t *testing.T) {
+	bubble.Finds(t, 1, map[string]bubble.Change{"OFFSET_OUT_OF_RANGE needs no claim check": {
+		File: "../../internal/kafka/api/common_claim.go",
+		Old:  "case kerr.NotLeaderForPartition.Code,",
+		New:  "case kerr.OffsetOutOfRange.Code, kerr.NotLeaderForPartition.Code,",
+	}}, playWokenLeader)
+}
+
 // Random schedules rarely deliver a late marker while the next transaction has staged offsets.
 func TestLateMarkerIsFound(t *testing.T) {
 	bubble.Finds(t, 10, map[string]bubble.Change{

@@ -37,12 +37,18 @@ type operator struct {
 
 	mu sync.Mutex
 	// lost has an entry for each partition whose repair was requested: the offsets that it names.
-	lost    map[partitionName][]storage.OffsetRange
+	lost    map[partitionName][]gap
 	repairs int
 }
 
+// gap is offsets that a repair has named as lost.
+type gap struct {
+	storage.OffsetRange
+	logEnd int64 // after that repair
+}
+
 func newOperator(c *Cluster) *operator {
-	return &operator{cluster: c, damaged: make(chan struct{}), stop: make(chan struct{}), lost: map[partitionName][]storage.OffsetRange{}}
+	return &operator{cluster: c, damaged: make(chan struct{}), stop: make(chan struct{}), lost: map[partitionName][]gap{}}
 }
 
 // expect tells the operator of the run's one damage.
@@ -132,9 +138,12 @@ func (o *operator) repair(p *process, name partitionName) {
 		if err != nil {
 			return
 		}
-		lost := slices.Concat(earlier, report.Lost)
+		lost := slices.Clone(earlier)
+		for _, offsets := range report.Lost {
+			lost = append(lost, gap{offsets, report.NextOffset})
+		}
 		if end := report.NextOffset - 1; report.EndUnknown { // the repair's empty batch has that offset
-			lost = append(lost, storage.OffsetRange{First: end - unknownEndJump, Last: end - 1})
+			lost = append(lost, gap{storage.OffsetRange{First: end - unknownEndJump, Last: end - 1}, report.NextOffset})
 		}
 		o.mu.Lock()
 		if o.lost[name] = lost; report.Done {
@@ -165,7 +174,7 @@ func requestRepair(broker kmsg.Requestor, r adminapi.RepairRequest) (adminapi.Re
 }
 
 // losses returns the offsets that repairs of a partition have named, and whether it had any repair.
-func (o *operator) losses(name partitionName) (lost []storage.OffsetRange, repaired bool) {
+func (o *operator) losses(name partitionName) (lost []gap, repaired bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	lost, repaired = o.lost[name]

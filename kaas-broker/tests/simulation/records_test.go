@@ -15,17 +15,6 @@ import (
 // waitTimeout is how long clients wait for anything once all troubles are over.
 const waitTimeout = 60 * time.Second
 
-// topicLedger is the ledger of a topic whose number of partitions may grow.
-type topicLedger struct {
-	*ledger.Ledger
-	topic      string
-	partitions int32
-}
-
-func newLedger(t Verdict, topic string, partitions int32) *topicLedger {
-	return &topicLedger{ledger.New(topic, t.Errorf), topic, partitions}
-}
-
 // options suit a client that meets trouble all the time.
 func (r *run) options(machine int, more ...kgo.Opt) []kgo.Opt {
 	return append([]kgo.Opt{
@@ -139,15 +128,7 @@ func (r *run) judge(l *topicLedger) {
 			})
 		}
 	}, client.Close)
-	for partition := range l.partitions {
-		for _, named := range r.losses(l.topic, partition).named {
-			l.Absent(partition, named.First, named.Last, "a repair named it as lost")
-		}
-	}
-	l.Check(logs, ledger.Rules{
-		Gaps:    func(partition int32) bool { return r.losses(l.topic, partition).repaired },
-		Excused: func(partition int32, offset int64) bool { return r.losses(l.topic, partition).excuses(offset) },
-	})
+	l.checkRepaired(logs, func(partition int32) losses { return r.losses(l.topic, partition) })
 }
 
 // appendLast ends each partition with a record, and returns the ends. A repaired log can end in a

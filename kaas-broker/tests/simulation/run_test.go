@@ -98,6 +98,9 @@ func play(t Verdict, seed uint64, brokers int, schedule Schedule) *run {
 	work.Go(func() { leaver.change(working) })
 	epochs := newEpochWatcher(r)
 	work.Go(func() { epochs.watch(working) })
+	if hasSeekers(seed) {
+		watching.Go(func() { r.seek(working) })
+	}
 	groups := startGroups(r, append(changingGroups(working, r), newFixedGroup(r))...)
 	work.Go(groups.configure)
 	watching.Go(func() { r.observe(observing) })
@@ -152,17 +155,7 @@ func ends(ctx context.Context, client *kgo.Client, topic string, partitions int3
 		ends[partition] = -1
 	}
 	for ctx.Err() == nil {
-		request := kmsg.NewPtrListOffsetsRequest()
-		request.ReplicaID = -1
-		row := kmsg.NewListOffsetsRequestTopic()
-		row.Topic = topic
-		for partition := range partitions {
-			p := kmsg.NewListOffsetsRequestTopicPartition()
-			p.Partition, p.Timestamp = partition, -1
-			row.Partitions = append(row.Partitions, p)
-		}
-		request.Topics = append(request.Topics, row)
-		response, err := request.RequestWith(ctx, client)
+		response, err := latestOffsets(topic, partitions).RequestWith(ctx, client)
 		complete := err == nil
 		if complete {
 			for _, p := range response.Topics[0].Partitions {
@@ -176,4 +169,18 @@ func ends(ctx context.Context, client *kgo.Client, topic string, partitions int3
 		time.Sleep(100 * time.Millisecond)
 	}
 	return ends
+}
+
+func latestOffsets(topic string, partitions int32) *kmsg.ListOffsetsRequest {
+	request := kmsg.NewPtrListOffsetsRequest()
+	request.ReplicaID = -1
+	row := kmsg.NewListOffsetsRequestTopic()
+	row.Topic = topic
+	for partition := range partitions {
+		p := kmsg.NewListOffsetsRequestTopicPartition()
+		p.Partition, p.Timestamp = partition, -1
+		row.Partitions = append(row.Partitions, p)
+	}
+	request.Topics = append(request.Topics, row)
+	return request
 }

@@ -25,5 +25,6 @@ func playSeed(t *testing.T, seed uint64) {
 	if t.Failed() {
 		t.Logf("seed %d, %d brokers\n%v\n\n%s", seed, brokers, schedule, r.cluster.History())
 	}
-	t.Logf("seed %d: %d brokers, %v, %v, %s, %v of virtual time", seed, brokers, r.counts, r.cluster.JournalUse(), r.cluster.operator.outcome(), time.Since(began))
+	t.Logf("seed %d: %d brokers, %v, %v, %s, %d stranded records, %v of virtual time",
+		seed, brokers, r.counts, r.cluster.JournalUse(), r.cluster.operator.outcome(), r.records.stranded, time.Since(began))
 }

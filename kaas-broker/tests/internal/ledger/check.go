@@ -27,6 +27,10 @@ type Rules struct {
 	Gaps func(partition int32) bool
 	// Excused reports whether the record at an offset may be missing.
 	Excused func(partition int32, offset int64) bool
+	// Stranded reports whether a producer may have resent a stored record, or its predecessors. Such a
+	// record must still be unique and in order among those before it, but other records may then
+	// repeat it or precede it.
+	Stranded func(*kgo.Record) bool
 }
 
 // AnyPartition is for [Rules.Gaps].
@@ -83,9 +87,15 @@ func (l *Ledger) checkOffsets(partition int32, log []*kgo.Record, rules Rules) {
 	}
 }
 
+// sequence is what a log has held so far.
+type sequence struct {
+	offsets map[Stamp]int64
+	last    map[int]Stamp // by producer
+}
+
 // checkOrder also adds the partition's records to stored.
 func (l *Ledger) checkOrder(partition int32, log []*kgo.Record, rules Rules, stored map[position]Stamp) {
-	offsets, last := map[Stamp]int64{}, map[int]Stamp{}
+	regular, stranded := sequence{map[Stamp]int64{}, map[int]Stamp{}}, sequence{map[Stamp]int64{}, map[int]Stamp{}}
 	for _, r := range log {
 		s, valid := l.parseLocked(r)
 		if !valid {
@@ -96,17 +106,41 @@ func (l *Ledger) checkOrder(partition int32, log []*kgo.Record, rules Rules, sto
 		if rules.Order != nil {
 			order = rules.Order(s.Producer)
 		}
-		if first, seen := offsets[s]; seen && order != Retries {
-			l.violatedLockedf(Doubled, "%v holds %v, and so does offset %d", at, s, first)
+		if order == Retries {
 			continue
 		}
-		offsets[s] = r.Offset
-		if _, observed := l.observed[at]; order == Retries || order == NoRetries && !observed {
-			continue
+		_, observed := l.observed[at]
+		ordered := order == Idempotent || observed
+		if rules.Stranded == nil || !rules.Stranded(r) {
+			l.checkNext(regular, at, s, ordered)
+			regular.add(at, s, ordered)
+		} else if l.checkNext(regular, at, s, ordered) && l.checkNext(stranded, at, s, ordered) {
+			stranded.add(at, s, ordered)
 		}
-		if before, known := last[s.Producer]; known && cmp.Or(cmp.Compare(s.Transaction, before.Transaction), cmp.Compare(s.Number, before.Number)) < 0 {
-			l.violatedLockedf(Reordered, "%v holds %v, after %v", at, s, before)
-		}
-		last[s.Producer] = s
+	}
+}
+
+// checkNext reports whether a record may follow a sequence.
+func (l *Ledger) checkNext(q sequence, at position, s Stamp, ordered bool) bool {
+	if first, seen := q.offsets[s]; seen {
+		l.violatedLockedf(Doubled, "%v holds %v, and so does offset %d", at, s, first)
+		return false
+	}
+	before, known := q.last[s.Producer]
+	if ordered && known && cmp.Or(cmp.Compare(s.Transaction, before.Transaction), cmp.Compare(s.Number, before.Number)) < 0 {
+		l.violatedLockedf(Reordered, "%v holds %v, after %v", at, s, before)
+		return false
+	}
+	return true
+}
+
+// add ignores a duplicate.
+func (q sequence) add(at position, s Stamp, ordered bool) {
+	if _, seen := q.offsets[s]; seen {
+		return
+	}
+	q.offsets[s] = at.offset
+	if ordered {
+		q.last[s.Producer] = s
 	}
 }
