@@ -46,6 +46,7 @@ type Conn struct {
 	subject       atomic.Pointer[auth.Subject]
 	clientID      atomic.Pointer[string]
 	featuresEpoch atomic.Pointer[int64]
+	accepted      time.Time
 
 	mutex    sync.Mutex
 	expires  time.Time
@@ -66,6 +67,7 @@ type transportInfo struct {
 func NewConn(info ConnInfo) *Conn {
 	info.Subject.Principal = cmp.Or(info.Subject.Principal, info.Principal)
 	c := &Conn{info: transportInfo{info.ID, info.Listener, info.Local, info.Remote, info.TLS, info.Draining}}
+	c.accepted = time.Now()
 	c.setSubject(info.Subject)
 	c.noteClientID(new(info.ClientID))
 	return c
@@ -83,6 +85,9 @@ func (c *Conn) setSubject(s auth.Subject) {
 
 // ID is unique within the process and suitable for logs.
 func (c *Conn) ID() string { return c.info.ID }
+
+// Accepted is when the server accepted the connection, or when NewConn was called.
+func (c *Conn) Accepted() time.Time { return c.accepted }
 
 // Listener is the name of the listener that accepted the connection: answers that name brokers use
 // that listener's advertised address.
