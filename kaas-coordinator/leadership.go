@@ -49,6 +49,8 @@ type leadership struct {
 	marks        map[int64]txn.Mark            // by producer id
 	uptime       uptime
 
+	stagingOrders map[int64]*stagingOrder // by producer id
+
 	ctx        context.Context // ends deliveries and lookups; set by load, ended by close
 	cancel     context.CancelFunc
 	deliveries sync.WaitGroup

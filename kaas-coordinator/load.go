@@ -187,8 +187,10 @@ func (r *replayed) applyMark(producerID int64, value []byte) (err error) {
 func (l *leadership) fill(loaded replayed, today time.Time) {
 	l.transactions, l.marks, l.uptime = loaded.transactions, loaded.marks, loaded.uptime
 	l.open, l.stagedGroups = map[string]*openTransaction{}, map[int64]map[string]struct{}{}
+	l.stagingOrders = map[int64]*stagingOrder{}
 	for id, t := range l.transactions {
 		l.transactionBytes += int64(t.bytes)
+		t.inherited = true
 		// Only the time of day tells its age: one from the future is new, and an overdue one stays
 		// so.
 		l.noteOpen(id, t, slot.Pending{}, time.Now().Add(-max(today.Sub(time.UnixMilli(t.Start)), 0)))

@@ -71,6 +71,7 @@ func (l *leadership) place(m Marker, now time.Time) (rests slot.Pending, whole b
 		}
 		delete(l.stagedGroups, m.ProducerID)
 		l.marks[m.ProducerID] = mark
+		l.forgetRefusedStaging(m.ProducerID)
 	}
 	return rests, whole, nil
 }

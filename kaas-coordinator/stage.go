@@ -34,6 +34,7 @@ type StageRequest struct {
 // commits, save for partitions that a plain commit came to later. It returns when that is durable.
 // The first offsets of a producer are taken only if its transaction, as its coordinator knows it,
 // is open and has the group, or once the group is durably added. The results are as for Commit.
+// For delayed requests, see [WithConnection].
 //
 // Errors: ErrInvalidGroupID, ErrLoading, ErrNotCoordinator, those of package group for commits,
 // ErrInvalidProducerEpoch, ErrInvalidTransactionState, ErrInvalidProducerIDMapping,
@@ -68,7 +69,7 @@ func (c *Coordinator) StageOffsets(ctx context.Context, id string, r StageReques
 			return nil, ErrInvalidTransactionState
 		}
 	}
-	answer, err := c.stage(led, id, r, c.options.Stamp())
+	answer, err := c.stage(ctx, led, id, r, c.options.Stamp())
 	led.Unlock()
 	if err != nil {
 		return nil, err
@@ -109,7 +110,7 @@ func (c *Coordinator) admitGroup(ctx context.Context, id string, r StageRequest)
 }
 
 // stage appends what can be taken. The caller holds the lock.
-func (c *Coordinator) stage(led *leadership, id string, r StageRequest, now time.Time) (committed, error) {
+func (c *Coordinator) stage(ctx context.Context, led *leadership, id string, r StageRequest, now time.Time) (committed, error) {
 	if refusal := led.checkCommitter(id, CommitRequest{Identity: r.Identity, RequireGroup: r.ExactErrors}); refusal != nil {
 		return committed{refusal: refusal, rests: led.Barrier()}, nil //nolint:nilerr // a refusal is settled first
 	}
@@ -119,6 +120,9 @@ func (c *Coordinator) stage(led *leadership, id string, r StageRequest, now time
 	}
 	if len(accepted) == 0 {
 		return answer, nil
+	}
+	if err := led.checkStaging(ctx, r); err != nil {
+		return answer, err
 	}
 	values, records := led.encode(accepted, -1, now, func(at offset.Partition, c offset.Committed) slot.Record {
 		value := c.AppendJSON(make([]byte, 0, usualValue+len(c.Metadata)))

@@ -30,7 +30,7 @@ type TransactionDescription struct {
 // Errors: ErrInvalidTransactionRequest, ErrLoading, ErrNotCoordinator, ErrTransactionalIDNotFound,
 // and ctx's.
 func (c *Coordinator) DescribeTransaction(ctx context.Context, id string) (TransactionDescription, error) {
-	t, err := c.step(ctx, id, func(t txn.Transaction, known bool, _ txn.Moment) txn.Step {
+	t, err := c.step(ctx, id, func(t txn.Transaction, known bool, _ moment) txn.Step {
 		if !known {
 			return txn.Step{Refusal: ErrTransactionalIDNotFound}
 		}

@@ -41,8 +41,14 @@ func (c *Coordinator) awaitMarkers(ctx context.Context, id string) error {
 	return nil
 }
 
+// moment is what a step knows beside its transaction.
+type moment struct {
+	txn.Moment
+	connections *connectionOrder // the step may change it
+}
+
 // change is stepKnown for requests that would change something if no markers were owed.
-func (c *Coordinator) change(ctx context.Context, id string, decide func(txn.Transaction, txn.Moment) txn.Step) error {
+func (c *Coordinator) change(ctx context.Context, id string, decide func(txn.Transaction, moment) txn.Step) error {
 	if id == "" {
 		return ErrInvalidTransactionRequest
 	}
@@ -53,8 +59,8 @@ func (c *Coordinator) change(ctx context.Context, id string, decide func(txn.Tra
 }
 
 // stepKnown is step for a registered transactional id.
-func (c *Coordinator) stepKnown(ctx context.Context, id string, decide func(txn.Transaction, txn.Moment) txn.Step) error {
-	_, err := c.step(ctx, id, func(t txn.Transaction, known bool, at txn.Moment) txn.Step {
+func (c *Coordinator) stepKnown(ctx context.Context, id string, decide func(txn.Transaction, moment) txn.Step) error {
+	_, err := c.step(ctx, id, func(t txn.Transaction, known bool, at moment) txn.Step {
 		if !known {
 			return txn.Step{Refusal: ErrInvalidProducerIDMapping}
 		}
@@ -67,7 +73,7 @@ func (c *Coordinator) stepKnown(ctx context.Context, id string, decide func(txn.
 // the transaction as much as a grant: a coordinator that was replaced would fence the rightful
 // producer.
 func (c *Coordinator) step(
-	ctx context.Context, id string, decide func(t txn.Transaction, known bool, at txn.Moment) txn.Step,
+	ctx context.Context, id string, decide func(t txn.Transaction, known bool, at moment) txn.Step,
 ) (txn.Transaction, error) {
 	id = normal(id)
 	if id == "" {
@@ -79,13 +85,16 @@ func (c *Coordinator) step(
 		return txn.Transaction{}, err
 	}
 	t, rests := led.transaction(id)
-	at := txn.Moment{Now: c.options.Stamp(), Next: led.slot.Next()}
+	at := moment{Moment: txn.Moment{Now: c.options.Stamp(), Next: led.slot.Next()}, connections: led.connections(id)}
 	if known := led.transactions[id]; known != nil {
 		at.Last = known.offset
 	}
 	step := decide(t, t.Producer != txn.NoProducer(), at)
 	if step.Changed {
 		rests, err = c.storeTransaction(led, id, step.Next)
+	}
+	if known := led.transactions[id]; known != nil && known.Producer == t.Producer {
+		known.keepConnections(at.connections)
 	}
 	led.Unlock()
 	switch {
@@ -135,10 +144,11 @@ func (c *Coordinator) appendTransaction(led *leadership, id string, next txn.Tra
 	if err != nil {
 		return slot.Pending{}, appendError(err)
 	}
+	known := newTransaction(id, next, value, offset)
 	if before := led.transactions[id]; before != nil {
 		led.transactionBytes -= int64(before.bytes)
+		known.continueEpoch(before)
 	}
-	known := newTransaction(id, next, value, offset)
 	led.transactions[id] = known
 	led.transactionBytes += int64(known.bytes)
 	led.noteOpen(id, known, rests, time.Now())

@@ -38,22 +38,22 @@ func (c *Coordinator) InitProducerID(ctx context.Context, id string, r InitProdu
 	case r.Timeout <= 0 || r.Timeout > c.transactions.Load().MaxTimeout:
 		return txn.NoProducer(), ErrInvalidTransactionTimeout
 	}
-	return c.stepProducer(ctx, id, func(t txn.Transaction, _ bool, fresh int64, at txn.Moment) txn.Step {
-		return t.Register(txn.Registration{Timeout: r.Timeout, Expected: r.Producer}, fresh, at)
+	return c.stepProducer(ctx, id, func(t txn.Transaction, _ bool, fresh int64, at moment) txn.Step {
+		return t.Register(txn.Registration{Timeout: r.Timeout, Expected: r.Producer}, fresh, at.Moment)
 	})
 }
 
 // stepProducer waits for outstanding markers, makes a step that may need a new producer id, and
 // returns the producer that results from it.
 func (c *Coordinator) stepProducer(
-	ctx context.Context, id string, decide func(t txn.Transaction, known bool, fresh int64, at txn.Moment) txn.Step,
+	ctx context.Context, id string, decide func(t txn.Transaction, known bool, fresh int64, at moment) txn.Step,
 ) (Producer, error) {
 	if err := c.awaitMarkers(ctx, id); err != nil {
 		return txn.NoProducer(), err
 	}
 	fresh := int64(-1)
 	for {
-		t, err := c.step(ctx, id, func(t txn.Transaction, known bool, at txn.Moment) txn.Step {
+		t, err := c.step(ctx, id, func(t txn.Transaction, known bool, at moment) txn.Step {
 			return decide(t, known, fresh, at)
 		})
 		switch {
@@ -95,31 +95,38 @@ func (c *Coordinator) nextProducerID(ctx context.Context) (int64, error) {
 // ErrProducerFenced, ErrConcurrentTransactions, group.ErrNotAvailable when there is no disk space,
 // and ctx's.
 func (c *Coordinator) AddPartitions(ctx context.Context, id string, p Producer, partitions []TransactionPartition) error {
-	return c.change(ctx, id, func(t txn.Transaction, at txn.Moment) txn.Step { return t.Add(p, partitions, nil, at) })
+	return c.change(ctx, id, func(t txn.Transaction, at moment) txn.Step {
+		return at.connections.noteAdd(ctx, t, t.Add(p, partitions, nil, at.Moment))
+	})
 }
 
 // AddOffsets is an AddOffsetsToTxn request: offsets of the group may be committed in the producer's
 // transaction. The rest is as for AddPartitions.
 func (c *Coordinator) AddOffsets(ctx context.Context, id string, p Producer, groupID string) error {
 	groups := []string{normal(groupID)}
-	return c.change(ctx, id, func(t txn.Transaction, at txn.Moment) txn.Step { return t.Add(p, nil, groups, at) })
+	return c.change(ctx, id, func(t txn.Transaction, at moment) txn.Step {
+		return at.connections.noteAdd(ctx, t, t.Add(p, nil, groups, at.Moment))
+	})
 }
 
 // EndTransaction is an EndTxn request. It returns when the decision is durable and this process
 // still owned the slot then: from then on nothing but the decided outcome can come. The markers are
 // placed afterwards; until they are, the next transaction waits a moment and then meets
 // ErrConcurrentTransactions. For a producer that follows the second protocol while that is
-// disabled, see [txn.Transaction.EndDowngraded].
+// disabled, see [txn.Transaction.EndDowngraded]. For delayed requests, see [WithConnection].
 //
 // Errors: ErrInvalidTransactionRequest, ErrLoading, ErrNotCoordinator, ErrInvalidProducerIDMapping,
 // ErrProducerFenced, ErrConcurrentTransactions, ErrInvalidTransactionState, group.ErrNotAvailable
 // when there is no disk space, and ctx's.
 func (c *Coordinator) EndTransaction(ctx context.Context, id string, p Producer, commit bool) error {
-	_, err := c.end(ctx, id, func(t txn.Transaction, fresh int64, at txn.Moment) txn.Step {
+	_, err := c.end(ctx, id, func(t txn.Transaction, fresh int64, at moment) txn.Step {
+		var step txn.Step
 		if c.options.Features().TransactionsV2 {
-			return t.End(p, commit, at)
+			step = t.End(p, commit, at.Moment)
+		} else {
+			step = c.fenceDowngraded(t, commit, t.EndDowngraded(p, commit, fresh, at.Moment))
 		}
-		return c.fenceDowngraded(t, commit, t.EndDowngraded(p, commit, fresh, at))
+		return at.connections.checkEnd(ctx, t, commit, step)
 	})
 	return err
 }
@@ -141,7 +148,7 @@ func (c *Coordinator) VerifyPartitions(ctx context.Context, id string, p Produce
 // transaction is ErrInvalidTransactionState as a whole. The rest is as for VerifyPartitions.
 func (c *Coordinator) VerifyTransaction(ctx context.Context, v Verification) ([]error, error) {
 	var results []error
-	err := c.stepKnown(ctx, v.TransactionalID, func(t txn.Transaction, _ txn.Moment) txn.Step {
+	err := c.stepKnown(ctx, v.TransactionalID, func(t txn.Transaction, _ moment) txn.Step {
 		var refusal error
 		results, refusal = t.Verify(v.Producer, v.Partitions)
 		if refusal == nil && v.Group != "" {

@@ -27,18 +27,18 @@ func (c *Coordinator) AddToTransaction(ctx context.Context, v Verification) (ope
 	if v.Group != "" {
 		groups = []string{normal(v.Group)}
 	}
-	err = c.change(ctx, v.TransactionalID, func(t txn.Transaction, at txn.Moment) txn.Step {
+	err = c.change(ctx, v.TransactionalID, func(t txn.Transaction, at moment) txn.Step {
 		// A producer that already follows the protocol may continue: clients switch late or never.
 		if !t.V2 && !c.options.Features().TransactionsV2 {
 			return txn.Step{Refusal: ErrFeatureDisabled}
 		}
 		// A retry after a timeout waits for the first append, or a slow log would never grant one.
-		if again := t.Add(v.Producer, v.Partitions, groups, at); t.V2 && !again.Changed {
+		if again := t.Add(v.Producer, v.Partitions, groups, at.Moment); t.V2 && !again.Changed {
 			openAt = at.Last
 			return again
 		}
 		openAt = at.Next
-		return t.AddV2(v.Producer, v.Partitions, groups, at)
+		return t.AddV2(v.Producer, v.Partitions, groups, at.Moment)
 	})
 	if err != nil {
 		return -1, err
@@ -52,8 +52,8 @@ func (c *Coordinator) AddToTransaction(ctx context.Context, v Verification) (ope
 //
 // Errors: those of EndTransaction, and ErrFeatureDisabled.
 func (c *Coordinator) EndTransactionV2(ctx context.Context, id string, p Producer, commit bool) (Producer, error) {
-	return c.end(ctx, id, func(t txn.Transaction, fresh int64, at txn.Moment) txn.Step {
-		step := t.EndV2(p, commit, fresh, at)
+	return c.end(ctx, id, func(t txn.Transaction, fresh int64, at moment) txn.Step {
+		step := t.EndV2(p, commit, fresh, at.Moment)
 		if !c.options.Features().TransactionsV2 && (!t.V2 || step.Changed && commitsV2(step.Next)) {
 			return txn.Step{Refusal: ErrFeatureDisabled}
 		}
@@ -91,12 +91,12 @@ func (l *leadership) retireTransactionsV2() error {
 }
 
 // end runs the decision of an EndTxn request and returns the producer that results from it.
-func (c *Coordinator) end(ctx context.Context, id string, decide func(t txn.Transaction, fresh int64, at txn.Moment) txn.Step) (Producer, error) {
+func (c *Coordinator) end(ctx context.Context, id string, decide func(t txn.Transaction, fresh int64, at moment) txn.Step) (Producer, error) {
 	if id == "" {
 		return txn.NoProducer(), ErrInvalidTransactionRequest
 	}
 	deferred := false
-	attempt := func(t txn.Transaction, known bool, fresh int64, at txn.Moment) txn.Step {
+	attempt := func(t txn.Transaction, known bool, fresh int64, at moment) txn.Step {
 		if !known {
 			return txn.Step{Refusal: ErrInvalidProducerIDMapping}
 		}
