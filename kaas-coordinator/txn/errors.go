@@ -14,15 +14,16 @@ var (
 	ErrInvalidState = errors.New("transaction is not in a state for this")
 	// ErrInvalidProducerIDMapping is INVALID_PRODUCER_ID_MAPPING (49): the transactional id is not
 	// known or has another producer id.
-	ErrInvalidProducerIDMapping = errors.New("transactional id does not have this producer id")
+	ErrInvalidProducerIDMapping = errors.New("transactional id has expired, was never initialized, or has another producer id")
 	// ErrInvalidTimeout is INVALID_TRANSACTION_TIMEOUT (50).
 	ErrInvalidTimeout = errors.New("transaction timeout is out of bounds")
 	// ErrConcurrentTransactions is CONCURRENT_TRANSACTIONS (51): the markers of the last
 	// transaction are still being placed. It passes.
 	ErrConcurrentTransactions = errors.New("the last transaction is not complete yet")
-	// ErrProducerFenced is PRODUCER_FENCED (90): another instance of the producer has a higher
-	// epoch.
-	ErrProducerFenced = errors.New("producer was replaced by another with its transactional id")
+	// ErrProducerFenced is PRODUCER_FENCED (90): the transactional id has another epoch. What has
+	// raised it is not stored.
+	ErrProducerFenced = errors.New("producer epoch is not the current one: its transaction has ended, has timed out " +
+		"or was aborted by a repair, or the transactional id was initialized again")
 	// ErrNotFound is TRANSACTIONAL_ID_NOT_FOUND (105).
 	ErrNotFound = errors.New("transactional id is not known")
 	// ErrProducerIDNeeded tells the driver, never a client, to ask again with a new producer id.

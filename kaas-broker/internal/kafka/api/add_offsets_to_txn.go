@@ -25,7 +25,7 @@ func (h *Handlers) addOffsetsToTxn(ctx context.Context, r *protocol.Request, req
 	}
 	if err == nil {
 		producer := coordinator.Producer{ID: request.ProducerID, Epoch: request.ProducerEpoch}
-		err = h.Transactions.AddOffsets(ctx, request.TransactionalID, producer, request.Group)
+		err = h.Transactions.AddOffsets(withConnection(ctx, r), request.TransactionalID, producer, request.Group)
 	}
 	response.ErrorCode = codeOf(fencedFrom(knowsFenced, request.Version, err))
 	return response, ctx.Err()

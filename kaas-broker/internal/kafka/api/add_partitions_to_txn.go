@@ -48,7 +48,7 @@ func (h *Handlers) addPartitionsToTxn(ctx context.Context, r *protocol.Request, 
 	for _, topic := range request.Topics {
 		one.Topics = append(one.Topics, kmsg.AddPartitionsToTxnRequestTransactionTopic(topic))
 	}
-	for _, topic := range h.addToTransaction(ctx, r.Conn, &one, request.Version) {
+	for _, topic := range h.addToTransaction(withConnection(ctx, r), r.Conn, &one, request.Version) {
 		answer := kmsg.AddPartitionsToTxnResponseTopic{Topic: topic.Topic}
 		for _, partition := range topic.Partitions {
 			answer.Partitions = append(answer.Partitions, kmsg.AddPartitionsToTxnResponseTopicPartition(partition))

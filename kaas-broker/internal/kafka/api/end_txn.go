@@ -10,6 +10,10 @@ package api
 // is open.
 //
 // Deviations:
+//   - Below v5, a request that may be a delayed one of an earlier transaction gets
+//     CONCURRENT_TRANSACTIONS, and is served if its connection repeats it (KAFKA-17754). That
+//     applies to connections that are older than the producer's newest, or than the coordinator's
+//     takeover of the open transaction.
 //   - When the epochs are exhausted, the response with the new producer id follows the markers.
 //   - A v5 request with the previous epoch counts as a retry only if the second protocol raised
 //     that epoch, and otherwise gets PRODUCER_FENCED.
@@ -39,7 +43,7 @@ func (h *Handlers) endTxn(ctx context.Context, r *protocol.Request, request *kms
 	case request.Version >= endTxnV2:
 		next, err = h.Transactions.EndTransactionV2(ctx, request.TransactionalID, producer, request.Commit)
 	default:
-		err = h.Transactions.EndTransaction(ctx, request.TransactionalID, producer, request.Commit)
+		err = h.Transactions.EndTransaction(withConnection(ctx, r), request.TransactionalID, producer, request.Commit)
 	}
 	response.ProducerID, response.ProducerEpoch = next.ID, next.Epoch
 	response.ErrorCode = codeOf(fencedFrom(knowsFenced, request.Version, retryIfDisabled(err)))

@@ -27,6 +27,7 @@ package api
 //     requests too.
 //   - A batch with another epoch than the producer's open transaction is verified as well (Kafka
 //     accepts it).
+//   - Below v12, a batch that needs verification is dropped if its connection has closed.
 //   - Below format level 3, a transactional v11 request is always verified, and adds its partition
 //     if the producer still follows the second transaction protocol.
 //   - A compressed batch has at most 19 million records (INVALID_RECORD).
@@ -113,7 +114,7 @@ func (h *Handlers) produce(ctx context.Context, r *protocol.Request, request *km
 	call.awaitTakeovers(ctx, r.Received, timeout)
 	call.describe(ctx)
 	if call.transactional {
-		if err := call.verify(ctx); err != nil {
+		if err := call.verify(ctx, r); err != nil {
 			call.refuse(err)
 		}
 	}

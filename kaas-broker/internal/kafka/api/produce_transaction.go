@@ -1,9 +1,9 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"go.opentelemetry.io/otel/attribute"
@@ -13,6 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
 // magicAt is where every record format has its version.
@@ -24,7 +25,7 @@ func isTransactional(records []byte) bool {
 
 // verify asks about the batches that are not yet known to be part of the transaction they claim.
 // The error is about the request as a whole.
-func (c *produceCall) verify(ctx context.Context) error {
+func (c *produceCall) verify(ctx context.Context, r *protocol.Request) error {
 	id := c.request.TransactionID
 	if id == nil {
 		return kerr.TransactionalIDAuthorizationFailed
@@ -34,11 +35,21 @@ func (c *produceCall) verify(ctx context.Context) error {
 	}
 	how := c.handlers.admissionOf(c.request.Version, produceV2)
 	producer, unknown, err := c.unverified(how)
-	if err == nil && len(unknown) > 0 {
-		c.admit(ctx, how, *id, producer, unknown)
+	if err != nil || len(unknown) == 0 {
+		return err
 	}
-	return err
+	c.admit(ctx, how, *id, producer, unknown)
+	// Without an epoch for each transaction, a batch that the client has given up and aborted would
+	// pass for the first one of the next transaction.
+	if how != admitAdded && abandoned(ctx, r)() {
+		for _, pending := range unknown {
+			pending.err = cmp.Or(pending.err, errBatchAbandoned)
+		}
+	}
+	return nil
 }
+
+var errBatchAbandoned = refuse(kerr.RequestTimedOut, "the client has closed the connection")
 
 // unverified lists the batches of the request's producer for partitions in which it has no
 // transaction open. That is once for each partition and transaction: with what is appended then the
@@ -53,7 +64,7 @@ func (c *produceCall) unverified(how admission) (coordinator.Producer, []*pendin
 			continue
 		}
 		if producer.ID >= 0 && b.ProducerID() != producer.ID {
-			return producer, nil, fmt.Errorf("batches of transactions of more than one producer: %w", kerr.InvalidProducerIDMapping)
+			return producer, nil, refuse(kerr.InvalidProducerIDMapping, "the request has transactional batches of more than one producer id")
 		}
 		producer = coordinator.Producer{ID: b.ProducerID(), Epoch: b.ProducerEpoch()}
 		if pending.err != nil {
@@ -63,7 +74,7 @@ func (c *produceCall) unverified(how admission) (coordinator.Producer, []*pendin
 		switch {
 		case open:
 		case how != admitVerified && pending.isFenced(producer):
-			pending.err = fmt.Errorf("epoch %d has ended: %w", producer.Epoch, kerr.InvalidProducerEpoch)
+			pending.err = verificationError(how, coordinator.ErrProducerFenced)
 		default:
 			pending.verification = &verification
 			unknown = append(unknown, pending)
@@ -134,15 +145,18 @@ func (c *produceCall) noteVerification(ctx context.Context, pending *pendingAppe
 }
 
 // verificationError makes of an answer of the coordinator one that producers know, as Kafka does.
+// The message leaves out the description of the new code, which names another cause.
 func verificationError(how admission, err error) error {
 	switch {
 	case errors.Is(err, coordinator.ErrProducerFenced):
-		return fmt.Errorf("%w: %w", kerr.InvalidProducerEpoch, err)
+		return refuse(kerr.InvalidProducerEpoch, "%v", err)
+	case errors.Is(err, coordinator.ErrInvalidTransactionState):
+		return refuse(kafkaError(how.abortable(err)), "the partition is not in an open transaction: it was not added, or the transaction has ended")
 	case errors.Is(err, coordinator.ErrConcurrentTransactions) && how == admitAdded:
 		return err
 	case errors.Is(err, coordinator.ErrConcurrentTransactions), errors.Is(err, coordinator.ErrLoading), errors.Is(err, coordinator.ErrNotCoordinator),
 		errors.Is(err, coordinator.ErrFeatureDisabled), errors.Is(err, group.ErrNotAvailable):
-		return fmt.Errorf("%w: the transaction could not be verified: %w", kerr.NotEnoughReplicas, err)
+		return refuse(kerr.NotEnoughReplicas, "the transaction could not be verified: %v", err)
 	}
-	return how.abortable(err)
+	return err
 }

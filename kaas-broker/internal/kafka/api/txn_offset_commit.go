@@ -11,7 +11,10 @@ package api
 // staged.
 //
 // Deviations:
-//   - A request whose connection has closed lowers no offset, as in OffsetCommit.
+//   - A request whose connection has closed lowers no offset, as in OffsetCommit. Below v5 it stages
+//     nothing.
+//   - A request that may have been overtaken by its retry gets COORDINATOR_LOAD_IN_PROGRESS, and is
+//     served if its connection repeats it, as in EndTxn.
 //   - Results are in request order (Kafka: errors first), and a repeated partition gets a result
 //     each time.
 //   - The group itself must be part of the transaction (Kafka: any group in the same partition of
@@ -52,7 +55,7 @@ func (h *Handlers) txnOffsetCommit(ctx context.Context, r *protocol.Request, req
 	if len(offsets) == 0 {
 		return response, ctx.Err()
 	}
-	results, err := h.stage(ctx, request.Group, h.admissionOf(request.Version, stageV2), coordinator.StageRequest{
+	results, err := h.stage(withConnection(ctx, r), request.Group, h.admissionOf(request.Version, stageV2), coordinator.StageRequest{
 		TransactionalID: request.TransactionalID,
 		Producer:        coordinator.Producer{ID: request.ProducerID, Epoch: request.ProducerEpoch},
 		Identity:        stagingMember(request),

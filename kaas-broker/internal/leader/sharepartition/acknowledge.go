@@ -55,6 +55,9 @@ func Validate(batches []Batch, renews bool) error {
 
 func (b Batch) renews() bool { return slices.Contains(b.Types, Renew) }
 
+// locksDropped names the causes of a lost lock that leave no trace in a share-partition.
+const locksDropped = "the locks were dropped by a change of the leader or a reset of the group's offsets"
+
 // acknowledge applies all of the batches or none. Finished and waiting records are ignored, because
 // clients repeat acknowledgements that have timed out. renewed has the member, and the expiry of a
 // renewal.
@@ -63,7 +66,7 @@ func (r *ranges) acknowledge(batches []Batch, renewed lock, by rules) (t tally, 
 		if err = ErrInvalidBatch; r.unfinished == 0 { // as in Kafka
 			err = ErrRecordState
 		}
-		return t, fmt.Errorf("%w: offset %d has not been acquired", err, last)
+		return t, fmt.Errorf("%w: offset %d was never acquired, or %s", err, last, locksDropped)
 	}
 	next := r.rewrite(func(s *span) bool {
 		for len(batches) > 0 && batches[0].Last < s.First {
@@ -73,7 +76,8 @@ func (r *ranges) acknowledge(batches []Batch, renewed lock, by rules) (t tally, 
 			return true
 		}
 		if s.member != renewed.member {
-			err = fmt.Errorf("%w: the member does not hold offset %d; its lock may have expired", ErrRecordState, s.First)
+			err = fmt.Errorf("%w: the member does not hold offset %d: it never acquired it, has released it, its lock has expired, or %s",
+				ErrRecordState, s.First, locksDropped)
 		}
 		types := batches[0].Types
 		if len(types) > 1 {
@@ -112,7 +116,7 @@ func (m *Manager) Acknowledge(of Source, member string, batches []Batch) (Ticket
 	}
 	p := m.find(of)
 	if p == nil || p.source.Log != of.Log {
-		return Ticket{}, fmt.Errorf("%w: this leader holds no locks for the group", ErrRecordState)
+		return Ticket{}, fmt.Errorf("%w: the group holds no locks here: it has acquired nothing, they have expired, or %s", ErrRecordState, locksDropped)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
