@@ -37,6 +37,7 @@ func playOverBrokers(t *testing.T, seed uint64) {
 	w := &brokers{t: t, cluster: simulation.New(t, seed, clusterSize)}
 	w.connect = w.cluster.Client(1)
 	r := newRun(t, "", w, seed, 12)
+	r.lateRequests = true
 	r.play()
 	w.cluster.End()
 	if t.Failed() {
@@ -73,6 +74,11 @@ func TestMistakesOverBrokersAreFound(t *testing.T) {
 			File: "../../../kaas-storage/append.go",
 			Old:  "if m.Marker.HasIdentity && m.Marker.Identity <= last.Identity {",
 			New:  "if false {",
+		},
+		"a late EndTxn is served": {
+			File: "../../../kaas-coordinator/late_requests.go",
+			Old:  "case decides && !o.admit(from, commit):",
+			New:  "case false:",
 		},
 		"a batch does not add its partition": {
 			File: "../../../kaas-coordinator/txn/v2.go",

@@ -28,6 +28,7 @@ type client struct {
 	frozen gate
 	random *rand.Rand   // guarded by mu
 	spared *atomic.Bool // ends its bad luck
+	late   *lateNetwork // nil if no request is delayed
 	// alive ends with a crash.
 	alive context.Context //nolint:containedctx // it is the life of the process
 	die   context.CancelFunc
@@ -47,9 +48,12 @@ func newProcess(w world) *client {
 }
 
 // newUnlucky is a process that has bad luck at the end of transactions, until it is spared.
-func newUnlucky(w world, seed uint64, spared *atomic.Bool) *client {
-	c := newProcess(w)
-	c.random, c.spared = rand.New(rand.NewPCG(seed, 0)), spared
+func newUnlucky(r *run, seed uint64) *client {
+	c := newProcess(r.world)
+	c.random, c.spared = rand.New(rand.NewPCG(seed, 0)), &r.healed
+	if r.lateRequests {
+		c.late = &lateNetwork{spared: c.spared, random: rand.New(rand.NewPCG(seed, 1))}
+	}
 	return c
 }
 
@@ -67,6 +71,9 @@ func (c *client) dial(ctx context.Context, _, address string) (net.Conn, error) 
 		return nil, errCut
 	}
 	c.conns = append(c.conns, conn)
+	if c.late != nil {
+		conn = &lateConn{Conn: conn, network: c.late}
+	}
 	return &unlucky{gated{conn, &c.frozen}, c}, nil
 }
 

@@ -12,6 +12,9 @@
 // second, and one changes with each of its processes, as does one member of the group. Aborted
 // transactions of the second protocol are followed by a late batch (protocol_test.go).
 //
+// With several brokers in memory, the network also delays requests of producers until their retry
+// has succeeded, and delivers them during later transactions (late_test.go).
+//
 // When all is quiet (run_test.go, judge_test.go):
 //
 //   - What read_committed shows is exactly the committed input, whole transactions in the order of

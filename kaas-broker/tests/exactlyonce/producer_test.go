@@ -39,7 +39,7 @@ type producer struct {
 func (p *producer) transactionalID() string { return fmt.Sprintf("producer-%d", p.number) }
 
 func (p *producer) open() {
-	inside := newUnlucky(p.run.world, p.random.Uint64(), &p.run.healed)
+	inside := newUnlucky(p.run, p.random.Uint64())
 	p.opened++
 	kafka, err := kgo.NewClient(inside.options(speaking(usesV2(p.number, p.opened), kgo.DefaultProduceTopic(input), kgo.TransactionalID(p.transactionalID()))...)...)
 	if err != nil {

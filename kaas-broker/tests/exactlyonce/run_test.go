@@ -42,8 +42,9 @@ type run struct {
 	name         string // begins every complaint
 	world        world
 	seed         uint64
-	pace         int // bound of the pauses between two steps, in milliseconds
-	transactions int // of each producer
+	pace         int  // bound of the pauses between two steps, in milliseconds
+	transactions int  // of each producer
+	lateRequests bool // the network delays some requests of producers, see lateNetwork
 	ledger       *ledger.Ledger
 	v2           sync.Map // by transaction: whether it follows the second protocol
 	offsets      *offsets

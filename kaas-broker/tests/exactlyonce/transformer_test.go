@@ -27,7 +27,7 @@ type transformer struct {
 }
 
 func (m *transformer) open() {
-	inside := newUnlucky(m.run.world, m.random.Uint64(), &m.run.healed)
+	inside := newUnlucky(m.run, m.random.Uint64())
 	m.opened++
 	session, err := kgo.NewGroupTransactSession(inside.options(speaking(usesV2(m.number+1, m.opened),
 		kgo.DefaultProduceTopic(output), kgo.TransactionalID(fmt.Sprintf("transformer-%d", m.number)),

@@ -1,4 +1,4 @@
-// kafkajs: client.js produce|stream|transact|consume|group|member|admin bootstrap=… topic=… [count=…] [group=…] [compression=…] [idempotent=true] [ca=FILE mechanism=… user=… password=… token=…]
+// kafkajs: client.js produce|stream|transact|steps|consume|group|member|admin bootstrap=… topic=… [count=…] [group=…] [compression=…] [idempotent=true] [ca=FILE mechanism=… user=… password=… token=…]
 'use strict'
 
 const assert = require('node:assert')
@@ -51,6 +51,30 @@ async function transact(kafka, { topic, group }) {
       await transaction.sendOffsets({ consumerGroupId: group, topics: [{ topic, partitions: [{ partition: 0, offset: String(at + 20) }] }] })
       await transaction[end]()
     }
+  }
+  await producer.disconnect()
+}
+
+// A transactor of transactors_test.go.
+async function steps(kafka, { topic }) {
+  const producer = kafka.producer({ transactionalId: topic, maxInFlightRequests: 1, idempotent: true, allowAutoTopicCreation: false })
+  await producer.connect()
+  let transaction
+  for await (const line of readline.createInterface({ input: process.stdin })) {
+    const [verb, word] = line.split(' ')
+    if (verb === 'begin') {
+      transaction = await producer.transaction()
+      // kafkajs drops a record whose partition has moved to a broker that has answered the same send.
+      for (const partition of [0, 1]) {
+        await transaction.send({ topic, messages: [{ partition, value: word }] })
+      }
+    } else if (verb === 'commit') {
+      await transaction.sendOffsets({ consumerGroupId: topic, topics: [{ topic, partitions: [{ partition: 0, offset: word }] }] })
+      await transaction.commit()
+    } else {
+      await transaction.abort()
+    }
+    console.log('done')
   }
   await producer.disconnect()
 }
@@ -171,7 +195,7 @@ function login({ ca, mechanism, user: username, password, token }) {
 async function main([verb, ...words]) {
   const settings = Object.fromEntries(words.map(word => word.split(/=(.*)/s).slice(0, 2)))
   const kafka = new Kafka({ brokers: settings.bootstrap.split(','), clientId: 'kaas-test', logLevel: logLevel.ERROR, retry: { retries: 8 }, ...login(settings) })
-  await { produce, stream, transact, consume, group: consumeInGroup, member: stayInGroup, admin: administer }[verb](kafka, settings)
+  await { produce, stream, transact, steps, consume, group: consumeInGroup, member: stayInGroup, admin: administer }[verb](kafka, settings)
 }
 
 main(process.argv.slice(2)).then(() => process.exit(0), error => {

@@ -1,4 +1,4 @@
-"""confluent-kafka: confluent.py produce|transact|consume|group bootstrap=… topic=… [count=…] [group=…] [compression=…] [pace=seconds between records] [any librdkafka setting]"""
+"""confluent-kafka: confluent.py produce|transact|steps|consume|group bootstrap=… topic=… [count=…] [group=…] [compression=…] [pace=seconds between records] [any librdkafka setting]"""
 
 import sys
 
@@ -40,6 +40,26 @@ def transact(bootstrap, topic, group):
             end(30)
 
 
+def steps(bootstrap, topic):
+    """A transactor of transactors_test.go."""
+    producer = Producer({"bootstrap.servers": bootstrap, "transactional.id": topic})
+    producer.init_transactions(60)
+    metadata = Consumer({"group.id": topic}).consumer_group_metadata()
+    for line in sys.stdin:
+        verb, *words = line.split()
+        if verb == "begin":
+            producer.begin_transaction()
+            for partition in range(2):
+                producer.produce(topic, value=words[0], partition=partition)
+            producer.flush(60)
+        elif verb == "commit":
+            producer.send_offsets_to_transaction([TopicPartition(topic, 0, int(words[0]))], metadata, 60)
+            producer.commit_transaction(60)
+        else:
+            producer.abort_transaction(60)
+        print("done", flush=True)
+
+
 def consume(bootstrap, topic, count, **settings):
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "unused", "enable.auto.commit": False, **settings})
     consumer.assign([TopicPartition(topic, 0, OFFSET_BEGINNING)])
@@ -74,4 +94,4 @@ def group(bootstrap, topic, count, group, **settings):
     consumer.close()
 
 
-{"produce": produce, "transact": transact, "consume": consume, "group": group}[sys.argv[1]](**lines.arguments())
+{"produce": produce, "transact": transact, "steps": steps, "consume": consume, "group": group}[sys.argv[1]](**lines.arguments())
