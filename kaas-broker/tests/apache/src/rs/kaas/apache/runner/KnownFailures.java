@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 
 /** The file known-failures.txt, whose first lines describe its format. */
 final class KnownFailures {
-    private static final Pattern HEADING = Pattern.compile("(internals|feature|difference|wording|race): .+");
+    private static final Pattern HEADING = Pattern.compile("(internals|feature|difference|difference, not run|wording|race): .+");
 
     private final Map<TestPattern, String> kinds = new LinkedHashMap<>();
 
@@ -36,8 +36,9 @@ final class KnownFailures {
         return kinds.entrySet().stream().filter(entry -> entry.getKey().matches(test)).map(Map.Entry::getValue).findFirst();
     }
 
-    boolean hasRace(String test) {
-        return kind(test).filter("race"::equals).isPresent();
+    /** Such a test passes in some runs and fails in others. */
+    boolean isNotRun(String test) {
+        return kind(test).filter(kind -> kind.equals("race") || kind.equals("difference, not run")).isPresent();
     }
 
     boolean expects(Result result) {

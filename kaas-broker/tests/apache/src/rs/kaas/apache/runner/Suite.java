@@ -93,9 +93,9 @@ public final class Suite {
 
     private void runInOrder(List<Job> jobs, int workers) throws IOException, InterruptedException, ExecutionException {
         Predicate<String> timed = matching(entries("timed.txt"));
-        jobs.stream().flatMap(job -> job.tests().stream()).filter(known::hasRace)
-            .forEach(test -> record(new Result(Outcome.IGNORED, test, 0, "has a race")));
-        List<Job> judged = Job.select(jobs, test -> !known.hasRace(test));
+        jobs.stream().flatMap(job -> job.tests().stream()).filter(known::isNotRun)
+            .forEach(test -> record(new Result(Outcome.IGNORED, test, 0, "passes only in some runs")));
+        List<Job> judged = Job.select(jobs, test -> !known.isNotRun(test));
         run(Job.select(judged, timed.negate()), workers);
         run(Job.select(judged, timed), Math.min(workers, TIMED_WORKERS));
     }
