@@ -16,8 +16,8 @@ import (
 // hundred. It costs the server a lookup of each file, so the rest gets it only after a name has been
 // found to be stale.
 
-// keepsLookups reports whether the client may keep lookups although the directory has changed.
-func (m *osMount) keepsLookups() bool { return m.Mount.nfs4() }
+// keepsLookups reports whether the client may have directory delegations.
+func (m *osMount) keepsLookups() bool { return m.trust != nil && !m.trust.statxSuffices() }
 
 // cachedAsOther reports whether the client's cache has a listed name as missing, or as another
 // file. It makes no call to the server.
