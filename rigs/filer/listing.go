@@ -27,6 +27,12 @@ func (l *listings) laterPages(in *fuse.ReadIn) int64 {
 	return (l.bytes[in.Fh]-1)/listingPage - (before-1)/listingPage
 }
 
+// OpenDir asks for the directory's attributes, as close-to-open consistency demands.
+func (c *client) OpenDir(x cancel, in *fuse.OpenIn, out *fuse.OpenOut) fuse.Status {
+	c.ask("getattr")
+	return c.RawFileSystem.OpenDir(x, in, out)
+}
+
 // ReadDir charges the pages one after the other, because each needs the cookie of the last.
 func (c *client) ReadDir(x cancel, in *fuse.ReadIn, out *fuse.DirEntryList) fuse.Status {
 	if in.Offset == 0 {
