@@ -27,5 +27,6 @@
 // released commit to this build and back.
 //
 // TestClusterOnNFS and TestBrokerOnNFS (rig_test.go) have brokers in virtual machines and a real
-// NFS server, and fewer clients: `make nfs`.
+// NFS server, and fewer clients: `make nfs`. So do the tests of a paused leader, of directory
+// delegations, and of retention and compaction (cleanup_on_nfs_test.go).
 package cluster
