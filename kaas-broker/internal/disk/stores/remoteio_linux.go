@@ -15,5 +15,5 @@ func ExplainRemoteIO(err error) error {
 	}
 	return fmt.Errorf("%w; the likely cause is NFS-Ganesha before 9.11 (Longhorn before 1.11.3), "+
 		"which fails when Linux 6.19 or later asks for a directory delegation: upgrade the server, "+
-		"or set directory_delegations=N for the module nfsv4 on every node", err)
+		"or boot every node with nfsv4.directory_delegations=N", err)
 }
