@@ -27,7 +27,7 @@ package api
 //     requests too.
 //   - A batch with another epoch than the producer's open transaction is verified as well (Kafka
 //     accepts it).
-//   - Below v12, a batch that needs verification is dropped if its connection has closed.
+//   - Below v12, a transactional batch is dropped if its connection has closed.
 //   - Below format level 3, a transactional v11 request is always verified, and adds its partition
 //     if the producer still follows the second transaction protocol.
 //   - A compressed batch has at most 19 million records (INVALID_RECORD).

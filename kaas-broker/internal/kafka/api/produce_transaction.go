@@ -35,15 +35,17 @@ func (c *produceCall) verify(ctx context.Context, r *protocol.Request) error {
 	}
 	how := c.handlers.admissionOf(c.request.Version, produceV2)
 	producer, unknown, err := c.unverified(how)
-	if err != nil || len(unknown) == 0 {
+	if err != nil {
 		return err
 	}
-	c.admit(ctx, how, *id, producer, unknown)
+	if len(unknown) > 0 {
+		c.admit(ctx, how, *id, producer, unknown)
+	}
 	// Without an epoch for each transaction, a batch that the client has given up and aborted would
-	// pass for the first one of the next transaction.
+	// pass for one of the next transaction.
 	if how != admitAdded && abandoned(ctx, r)() {
-		for _, pending := range unknown {
-			pending.err = cmp.Or(pending.err, errBatchAbandoned)
+		for i := range c.appends {
+			c.appends[i].err = cmp.Or(c.appends[i].err, errBatchAbandoned)
 		}
 	}
 	return nil

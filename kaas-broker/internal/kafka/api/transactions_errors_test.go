@@ -86,3 +86,18 @@ func TestBatchOfAClosedConnectionBeginsNoTransaction(t *testing.T) {
 		t.Errorf("the next batch: %+v", next)
 	}
 }
+
+// The client had pipelined two batches. After its abort, it uses the first one's sequence again.
+func TestBatchOfAClosedConnectionJoinsNoTransaction(t *testing.T) {
+	w := verifiedWriter(t, func() error { return nil })
+	expectCode(t, "the first batch", w.produce("t", "of the next transaction"), nil)
+
+	ctx, disconnect := context.WithCancel(t.Context())
+	disconnect()
+	request := w.produceRequest("t", "aborted")
+	header, finish := w.b.start(ctx, request)
+	reply, err := finish(t.Context())
+	must(t, err)
+	late := read[*kmsg.ProduceResponse](w.b, header, request, reply).Topics[0].Partitions[0]
+	expectCode(t, "the late batch", late.ErrorCode, kerr.RequestTimedOut)
+}
