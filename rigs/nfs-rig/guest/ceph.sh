@@ -27,7 +27,17 @@ prepare() {
 start() {
 	pidof ceph-mon >/dev/null || daemon ceph-mon -f -i a
 	daemon ceph-osd -f -i 0
-	daemon ceph-mds -f -i a
+	setsid fileserver supervise_mds >>/var/log/ceph-mds.log 2>&1 </dev/null &
+	until pidof ceph-mds >/dev/null; do usleep 100000; done
+}
+
+# The MDS of Ceph 18.2.7 can abort while it evicts a client. systemd and Rook would restart it too.
+supervise_mds() {
+	killed_by_stop=137
+	until packaged ceph-mds -f -i a || [ $? = $killed_by_stop ]; do
+		echo "fileserver: ceph-mds has crashed, and starts again" >/dev/console
+		sleep 1
+	done
 }
 
 stop() { end_daemons ceph-mon ceph-osd ceph-mds; }
