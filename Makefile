@@ -304,7 +304,7 @@ fuzz: check-tier ## Runs every fuzz target for FUZZTIME
 	scripts/each-module.sh libraries fuzz
 
 .PHONY: nfs
-nfs: dependencies ## Crashes, freezes and disconnects brokers and their NFS server, in virtual machines; an hour
+nfs: dependencies ## Crashes, freezes and disconnects brokers and their NFS server, in virtual machines; more than an hour
 	@scripts/nfs.sh
 
 .PHONY: nfs-matrix

@@ -17,4 +17,4 @@ jobs:
     uses: ./.github/workflows/nfs.yml
     with:
       tier: nightly
-      minutes: 180
+      minutes: 300
