@@ -128,12 +128,12 @@ func (r *relay) answer(client, broker net.Conn, asked *sync.Map, late chan<- int
 }
 
 func readSized(conn net.Conn) ([]byte, error) {
-	frame := make([]byte, 4)
-	if _, err := io.ReadFull(conn, frame); err != nil {
+	var size [4]byte
+	if _, err := io.ReadFull(conn, size[:]); err != nil {
 		return nil, err
 	}
-	frame = append(frame, make([]byte, binary.BigEndian.Uint32(frame))...)
-	_, err := io.ReadFull(conn, frame[4:])
+	frame := append(size[:], make([]byte, binary.BigEndian.Uint32(size[:]))...)
+	_, err := io.ReadFull(conn, frame[len(size):])
 	return frame, err
 }
 
