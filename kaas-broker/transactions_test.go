@@ -98,6 +98,12 @@ func TestSlowSyncsOnlyDelay(t *testing.T) {
 					producer := f.transactional("payments")
 					defer producer.Close()
 					began := time.Now()
+					// If the first batches had to retry this, all but one would wait for a mutex of
+					// franz-go, which stops virtual time.
+					eventually("get a producer id", func() error {
+						_, _, err := producer.ProducerID(f.t.Context())
+						return err
+					})
 					f.begin(producer, value)
 					succeed(f.t, producer.EndTransaction(f.t.Context(), kgo.TryCommit))
 					f.t.Log("commit", time.Since(began))
