@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270104013807-cc6971477af3
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270104013807-cc6971477af3
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270104212140-6bbd3d81285f
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270104212140-6bbd3d81285f
 )
 
 require (
