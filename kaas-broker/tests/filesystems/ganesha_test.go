@@ -9,8 +9,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
-const delegationsParameter = "/sys/module/nfsv4/parameters/directory_delegations"
-
 // NFS-Ganesha before 9.11 answers a request for a directory delegation with an illegal operation.
 func TestOldGaneshaOnNFS(t *testing.T) {
 	rig := harness.FindRig(t)
@@ -29,8 +27,8 @@ func TestOldGaneshaOnNFS(t *testing.T) {
 
 	// The remedy needs no new mount.
 	for _, machine := range []string{"c1", "c2"} {
-		rig.Do(t, "exec", machine, "--", "sh", "-c", "echo N >"+delegationsParameter)
-		t.Cleanup(func() { rig.Do(t, "exec", machine, "--", "sh", "-c", "echo Y >"+delegationsParameter) })
+		rig.Do(t, "exec", machine, "--", "sh", "-c", "echo N >"+harness.DelegationsParameter)
+		t.Cleanup(func() { rig.Do(t, "exec", machine, "--", "sh", "-c", "echo Y >"+harness.DelegationsParameter) })
 	}
 	options := defaultOptions()
 	old := rig.Start(t, options)
