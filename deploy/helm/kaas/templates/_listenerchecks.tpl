@@ -29,7 +29,7 @@ labels: {{ $withServices }}
 {{- $service := printf "%s-%s-bootstrap" (include "kaas.fullname" $root) .name -}}
 {{- if not (has .type (list "internal" "cluster-ip" "nodeport" "loadbalancer" "tlsroute" "route")) }}
 {{ $at }}.type {{ quote .type }} is not supported. Use internal, cluster-ip, nodeport, loadbalancer or tlsroute. On OpenShift, use route.
-{{- if eq .type "ingress" }} docs/kubernetes/listeners.md#through-a-proxy shows how to put an Ingress in front of cluster-ip.{{ end }}
+{{- if eq .type "ingress" }} docs/kubernetes/routes.md#through-an-ingress shows how to put an Ingress in front of cluster-ip.{{ end }}
 {{ else if and (eq .type "route") (not .tls) }}
 {{ $at }}: type route needs tls: true, because the router finds a broker by the host name in the TLS handshake.
 {{ else if and .standbyUntilReachable (not .readdressed) }}
