@@ -29,7 +29,7 @@ var repository = map[string]string{
 	"kaas-storage/log.go": "package storage\n",
 }
 
-func problemsWith(t *testing.T, file, text string) []string {
+func problemsWith(t *testing.T, file, text string, released ...releasedLink) []string {
 	t.Helper()
 	files := maps.Clone(repository)
 	files[file] = text
@@ -37,7 +37,7 @@ func problemsWith(t *testing.T, file, text string) []string {
 	for name, text := range files {
 		tree[name] = &fstest.MapFile{Data: []byte(strings.ReplaceAll(text, "~", "`"))}
 	}
-	problems, err := check(tree, append(slices.Collect(maps.Keys(tree)), "deleted.md"))
+	problems, err := check(tree, append(slices.Collect(maps.Keys(tree)), "deleted.md"), released...)
 	if err != nil {
 		t.Fatal(err)
 	}

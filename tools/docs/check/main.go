@@ -1,6 +1,7 @@
 // Command check finds mistakes in the documentation of the repository in the current directory:
-// broken links, paths, commands and identifiers that do not exist, and task pages that are too long.
-// It builds nothing, and takes the names of commands and settings from the generated reference.
+// broken links, also those that releases print; paths, commands and identifiers that do not exist;
+// and task pages that are too long. It builds nothing, and takes the names of commands and settings
+// from the generated reference.
 package main
 
 import (
@@ -34,7 +35,12 @@ func run(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the files of the repository: %w", err)
 	}
-	return check(os.DirFS("."), strings.FieldsFunc(string(out), func(r rune) bool { return r == 0 }))
+	released, err := releasedLinks(ctx)
+	if err != nil {
+		return nil, err
+	}
+	names := strings.FieldsFunc(string(out), func(r rune) bool { return r == 0 })
+	return check(os.DirFS("."), names, released...)
 }
 
 // checker holds a repository and the problems found in it.
@@ -47,7 +53,7 @@ type checker struct {
 }
 
 // check returns the problems in the named files, sorted.
-func check(tree fs.FS, names []string) ([]string, error) {
+func check(tree fs.FS, names []string, released ...releasedLink) ([]string, error) {
 	c := &checker{files: map[string]string{}, paths: map[string]bool{".": true}, pages: map[string]*page{}}
 	if err := c.read(tree, names); err != nil {
 		return nil, err
@@ -74,6 +80,7 @@ func check(tree fs.FS, names []string) ([]string, error) {
 	}
 	c.checkDesigns()
 	c.checkSummary()
+	c.checkReleased(released)
 	slices.Sort(c.problems)
 	return slices.Compact(c.problems), nil
 }
