@@ -7,6 +7,10 @@ import (
 	"strings"
 )
 
+// handlersPage describes each API in full. It is beside the code, because its readers write clients
+// or change the broker.
+const handlersPage = "kaas-broker/internal/kafka/api/README.md"
+
 // api is a Kafka API, with the versions that a running broker advertises.
 type api struct {
 	Key, Min, Max int
@@ -66,15 +70,19 @@ func writeAPIs(p *page, apis []api) {
 		if h.kips != "" {
 			versions += " (" + prose(h.kips) + ")"
 		}
-		served = append(served, []string{strconv.Itoa(a.Key), "[" + h.name + "](#" + strings.ToLower(h.name) + ")", versions})
+		link := "[" + h.name + "](../../" + handlersPage + "#" + strings.ToLower(h.name) + ")"
+		served = append(served, []string{strconv.Itoa(a.Key), link, versions})
 	}
 	p.paragraph("## Supported APIs")
-	p.paragraph("Most [handlers](../../kaas-broker/internal/kafka/api) have a file named after their API.")
 	p.table(served, "Key", "API", "Versions")
 	p.paragraph("## Unsupported APIs")
 	p.paragraph(p.read("tools/docs/reference/pages/apis-unsupported.md"))
 	p.paragraph("With their keys, they are " + strings.Join(others, ", ") + ".")
-	p.paragraph("## Behavior and deviations")
+}
+
+// writeHandlers describes each served API. writeAPIs reports the comments that are missing or wrong.
+func writeHandlers(p *page, apis []api) {
+	heads := readHeads(p)
 	for _, a := range apis {
 		if a.Served {
 			writeHead(p, heads[a.Key])
@@ -83,7 +91,7 @@ func writeAPIs(p *page, apis []api) {
 }
 
 func writeHead(p *page, h head) {
-	p.paragraph("### " + h.name)
+	p.paragraph("## " + h.name)
 	p.paragraphs(h.behavior)
 	if h.deviations == "none." {
 		return

@@ -7,6 +7,13 @@ import (
 	"strings"
 )
 
+// writeHealthPort describes what the health port serves: the metrics, and then the health checks.
+func writeHealthPort(p *page, metrics []instrument) {
+	writeMetrics(p, metrics)
+	p.paragraph(p.read("tools/docs/reference/pages/health.md"))
+	writeHealth(p)
+}
+
 func writeHealth(p *page) {
 	structs := map[string]*ast.StructType{}
 	for _, file := range p.parse("kaas-broker/internal/adminapi/health/*.go") {

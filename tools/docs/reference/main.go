@@ -1,6 +1,6 @@
-// Command reference writes the generated pages of docs/reference for the repository in the current
-// directory. With -check it changes nothing, and fails if a page is stale. In both modes it fails
-// if an item has no description.
+// Command reference writes the generated pages of docs/reference, and the README of the Kafka
+// handlers, for the repository in the current directory. With -check it changes nothing, and fails
+// if a page is stale. In both modes it fails if an item has no description.
 package main
 
 import (
@@ -44,20 +44,20 @@ func run(ctx context.Context, check bool) error {
 	tree := os.DirFS(root)
 	var errs []error
 	for _, generated := range []struct {
-		name  string
-		write func(*page)
+		introduction, file string
+		write              func(*page)
 	}{
-		{"settings", func(p *page) { writeSettings(p, f) }},
-		{"apis", func(p *page) { writeAPIs(p, f.APIs) }},
-		{"commands", func(p *page) { writeCommands(p, f.Command, logTool) }},
-		{"chart", writeChart},
-		{"crds", func(p *page) { writeCRDs(p, f.TopicKeys...) }},
-		{"metrics", func(p *page) { writeMetrics(p, f.Metrics) }},
-		{"health", writeHealth},
+		{"settings", "docs/reference/settings.md", func(p *page) { writeSettings(p, f) }},
+		{"apis", "docs/reference/apis.md", func(p *page) { writeAPIs(p, f.APIs) }},
+		{"handlers", handlersPage, func(p *page) { writeHandlers(p, f.APIs) }},
+		{"commands", "docs/reference/commands.md", func(p *page) { writeCommands(p, f.Command, logTool) }},
+		{"chart", "docs/reference/chart.md", writeChart},
+		{"crds", "docs/reference/crds.md", func(p *page) { writeCRDs(p, f.TopicKeys...) }},
+		{"metrics", "docs/reference/metrics.md", func(p *page) { writeHealthPort(p, f.Metrics) }},
 	} {
-		p := newPage(tree, generated.name)
+		p := newPage(tree, generated.introduction)
 		generated.write(p)
-		errs = append(errs, p.save(filepath.Join("docs", "reference", generated.name+".md"), check))
+		errs = append(errs, p.save(filepath.FromSlash(generated.file), check))
 	}
 	return errors.Join(errs...)
 }

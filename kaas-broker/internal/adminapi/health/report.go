@@ -5,7 +5,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
-// The field comments in this file are published in docs/reference/health.md.
+// The field comments in this file are published in docs/reference/metrics.md.
 
 // Report is the body of /healthz. Pointers are null while there is no measurement.
 type Report struct {
