@@ -43,6 +43,7 @@ type cluster struct {
 	current map[int32]*process // by node id: the last one that was started
 	all     []*process
 	cuts    map[[2]int32]bool
+	rejects map[[2]int32]bool // cuts that refuse connections, and do not drop packets
 	started time.Time
 	terms   []*term
 
@@ -72,7 +73,8 @@ func playSeed(t *testing.T, seed uint64, brokers int32, latency time.Duration, t
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{
 			T: t, server: fileserver.New(fileserver.Policy{}), seed: seed, latency: latency, brokers: brokers, started: time.Now(),
-			current: map[int32]*process{}, cuts: map[[2]int32]bool{}, stopJudging: make(chan struct{}),
+			current: map[int32]*process{}, cuts: map[[2]int32]bool{}, rejects: map[[2]int32]bool{},
+			stopJudging: make(chan struct{}),
 		}
 		judge, err := c.server.Client("judge").Process("judge").OpenDir(".")
 		if err != nil {
@@ -229,6 +231,27 @@ func (c *cluster) cut(a, b int32, stopped bool) {
 	c.cuts[pair(a, b)] = stopped
 }
 
+// reject is cut by a firewall that resets the connections between two brokers, and refuses new ones.
+func (c *cluster) reject(a, b int32, rejected bool) {
+	c.mu.Lock()
+	c.cuts[pair(a, b)] = rejected
+	c.rejects[pair(a, b)] = rejected
+	c.mu.Unlock()
+	if rejected {
+		c.broker(a).resetSessionWith(c.broker(b))
+		c.broker(b).resetSessionWith(c.broker(a))
+	}
+}
+
+// rejectAll is reject for all pairs of brokers.
+func (c *cluster) rejectAll(rejected bool) {
+	for a := range c.brokers {
+		for b := range a {
+			c.reject(a, b, rejected)
+		}
+	}
+}
+
 // isolate stops or restores the network between a broker and all others.
 func (c *cluster) isolate(node int32, stopped bool) {
 	for other := range c.brokers {
@@ -259,7 +282,7 @@ type process struct {
 	failing func(vfs.Op) bool
 	slow    time.Duration
 	heard   time.Time // when the controller's last heartbeat arrived
-	serving bool
+	joined  *term     // whose heartbeat that was
 	unable  bool      // to do the controller's work
 	barred  bool      // from becoming controller
 	wrote   time.Time // when another broker last wrote its heartbeat, by the reports of this term
@@ -382,7 +405,31 @@ func (p *process) reached() bool {
 	return !p.killed && p.frozen == nil
 }
 
-func (p *process) hear(t time.Time) { p.mu.Lock(); p.heard = t; p.mu.Unlock() }
+// hear renews the session with the controller of a term.
+func (p *process) hear(t *term) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.heard = time.Now()
+	p.joined = t
+}
+
+// endSessionWith returns the term of the session that it has ended, or nil if there was none.
+func (p *process) endSessionWith(controller *process) *term {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	ended := p.joined
+	if ended == nil || ended.by != controller || time.Since(p.heard) >= 3*time.Second {
+		return nil
+	}
+	p.heard = time.Time{}
+	return ended
+}
+
+func (p *process) resetSessionWith(controller *process) {
+	if ended := p.endSessionWith(controller); ended != nil {
+		p.election.SessionReset(ended.epoch)
+	}
+}
 
 // works reports whether the process can do the controller's work now.
 func (p *process) works() bool { p.mu.Lock(); defer p.mu.Unlock(); return p.healthy() }
@@ -391,19 +438,16 @@ func (p *process) works() bool { p.mu.Lock(); defer p.mu.Unlock(); return p.heal
 // connections are reset.
 func (p *process) kill() {
 	p.mu.Lock()
-	served := p.serving
 	p.killed = true
 	p.mu.Unlock()
+	for _, other := range p.c.others(p) {
+		other.resetSessionWith(p)
+	}
 	p.thaw()
 	p.hang(false)
 	p.holdClaims(false)
 	p.cancel()
 	<-p.done
-	if served {
-		for _, other := range p.c.others(p) {
-			other.hear(time.Time{})
-		}
-	}
 }
 
 // others are the processes that p can reach.
@@ -432,6 +476,12 @@ func (p *process) ask(ctx context.Context, address string) error {
 	var node int32
 	if _, err := fmt.Sscanf(address, "broker-%d.example:9094", &node); err != nil {
 		return err
+	}
+	p.c.mu.Lock()
+	rejected := p.c.rejects[pair(p.node, node)]
+	p.c.mu.Unlock()
+	if rejected {
+		return fmt.Errorf("dial: %w", syscall.ECONNREFUSED)
 	}
 	for _, other := range p.c.others(p) {
 		if other.node != node {
@@ -472,35 +522,31 @@ func (p *process) serve(ctx context.Context, given election.Term) error {
 	p.c.terms = append(p.c.terms, t)
 	p.c.mu.Unlock()
 	p.mu.Lock()
-	p.serving = true
 	unable := p.unable
 	p.mu.Unlock()
 	if err = errUnable; !unable {
-		err = p.hold(ctx, given)
+		err = p.hold(ctx, given, t)
 	}
-	p.mu.Lock()
-	p.serving = false
-	p.mu.Unlock()
 	p.c.mu.Lock()
 	p.c.Logf("%v: broker %d is no longer controller of epoch %d: %v, %v", p.c.now(), p.node, given.Epoch, err, context.Cause(ctx))
 	t.over = true
 	p.c.mu.Unlock()
 	for _, other := range p.c.others(p) {
-		other.hear(time.Time{})
+		other.endSessionWith(p)
 	}
 	return err
 }
 
 // hold sends heartbeats to the brokers that have found this controller, and resigns when most live
 // brokers do not answer.
-func (p *process) hold(ctx context.Context, given election.Term) error {
+func (p *process) hold(ctx context.Context, given election.Term, t *term) error {
 	heard := map[int32]time.Time{}
 	begun := time.Now()
 	for {
 		if p.reached() {
 			for _, other := range p.c.others(p) {
 				if shown, ok := other.finds(); ok && shown.Epoch == given.Epoch {
-					other.hear(time.Now())
+					other.hear(t)
 					heard[other.node] = time.Now()
 					p.noteHeartbeat(other.election.HeartbeatAge())
 				}

@@ -71,10 +71,14 @@ type Election struct {
 	heartbeats *clusterdir.Subdir
 	vain       int // consecutive short terms that ended in resignation; only attempt uses it
 
+	askNow  chan struct{} // has one element when ask must not wait for its interval
+	listNow chan struct{} // the same for stand
+
 	mu         sync.Mutex
 	controller Controller
 	shown      bool // there is a controller heartbeat
 	refused    storage.Epoch
+	evidence   crashEvidence
 	office     *storage.Epoch // this broker's controller epoch; nil if it is not the controller
 	able       time.Time      // when this broker last finished a fast heartbeat
 	streak     int            // consecutive fast heartbeats
@@ -106,7 +110,8 @@ func New(o Options) *Election {
 	}
 	return &Election{
 		options: o, calls: newCalls(), refused: none, watchers: map[*watcher]struct{}{},
-		self: heartbeat{node: o.Node, incarnation: o.Incarnation},
+		self:   heartbeat{node: o.Node, incarnation: o.Incarnation},
+		askNow: make(chan struct{}, 1), listNow: make(chan struct{}, 1),
 	}
 }
 
@@ -213,9 +218,6 @@ func (e *Election) publish(v view) {
 	}
 	e.controller, e.shown = now, v.shown
 	for w := range e.watchers {
-		select {
-		case w.notify <- struct{}{}:
-		default:
-		}
+		wake(w.notify)
 	}
 }

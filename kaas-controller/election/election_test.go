@@ -41,15 +41,15 @@ func TestTroubles(t *testing.T) {
 		"nothing": {play: func(*cluster) {}},
 		"the controller is killed": {
 			play:  func(c *cluster) { c.elected().kill() },
-			limit: 2500 * time.Millisecond, terms: 1,
+			limit: 100 * time.Millisecond, terms: 1,
 		},
 		"the controller is killed, file calls of 50 ms": {
 			latency: nfs, play: func(c *cluster) { c.elected().kill() },
-			limit: 4 * time.Second, terms: 1,
+			limit: 1500 * time.Millisecond, terms: 1,
 		},
 		"the controller is killed, file calls of 200 ms": {
 			latency: poor, play: func(c *cluster) { c.elected().kill() },
-			limit: 10 * time.Second, terms: 1,
+			limit: 5 * time.Second, terms: 1,
 		},
 		"the controller is killed and comes back": {
 			play: func(c *cluster) {
@@ -58,7 +58,7 @@ func TestTroubles(t *testing.T) {
 				time.Sleep(300 * time.Millisecond)
 				c.start(p.node)
 			},
-			limit: 2500 * time.Millisecond, terms: 1,
+			limit: 100 * time.Millisecond, terms: 1,
 		},
 		"the only broker is killed and comes back": {
 			brokers: 1,
@@ -83,7 +83,7 @@ func TestTroubles(t *testing.T) {
 				time.Sleep(10 * time.Second)
 				former.kill()
 			},
-			limit: 3500 * time.Millisecond, terms: 1,
+			limit: 200 * time.Millisecond, terms: 1,
 		},
 		"all claim at the same time": {
 			brokers: 5,
@@ -212,7 +212,7 @@ func TestTroubles(t *testing.T) {
 					c.Error("a broker that is not eligible became controller")
 				}
 			},
-			limit: 3 * time.Second, terms: 1,
+			limit: 200 * time.Millisecond, terms: 1,
 		},
 		"file calls of all hang for 2 s, ten times": {
 			play: func(c *cluster) {

@@ -14,6 +14,7 @@ const (
 	quick                   = time.Second             // a slower renewal does not count for isAble
 	recent                  = 2500 * time.Millisecond // how long a fast renewal counts for isAble
 	probeInterval           = 500 * time.Millisecond  // between two calls of Options.Ask
+	initialProbeBackoff     = 5 * time.Millisecond    // the same, after the reset of a session
 	askLimit                = time.Second             // the timeout of Options.Ask
 )
 
@@ -56,8 +57,19 @@ func (e *Election) isAble() bool {
 }
 
 // ask polls whether the last known controller is still active, while this broker has no session.
+// After a reset it starts with a short backoff, because the kernel closes the sockets of a killed
+// process in any order, and may close the listener last.
 func (e *Election) ask(ctx context.Context) {
-	for retry.Sleep(ctx, probeInterval) == nil {
+	backoff := retry.Backoff{Initial: initialProbeBackoff, Max: probeInterval}
+	for wait := probeInterval; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-e.askNow:
+			backoff.Reset()
+		case <-time.After(wait):
+		}
+		wait = probeInterval
 		controller, shown := e.Controller()
 		if _, holds := e.InOffice(); holds || !shown || controller.Node == e.options.Node || e.options.InSession() {
 			continue
@@ -65,20 +77,38 @@ func (e *Election) ask(ctx context.Context) {
 		limited, cancel := context.WithTimeout(ctx, askLimit)
 		err := e.options.Ask(limited, controller.Address)
 		cancel()
-		refused := none
-		if errors.Is(err, ErrNotController) || errors.Is(err, syscall.ECONNREFUSED) {
-			refused = controller.Epoch
+		e.noteAnswer(controller, err)
+		if e.expectsFailover() {
+			wait = backoff.Next()
 		}
-		e.mu.Lock()
-		e.refused = refused
-		e.mu.Unlock()
 	}
 }
 
-// isRefused reports whether the last answer from the controller's address showed that it is no
-// longer active.
-func (e *Election) isRefused(controller heartbeat) bool {
+// noteAnswer records the result of Options.Ask.
+func (e *Election) noteAnswer(controller Controller, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.refused == controller.epoch
+	closed := errors.Is(err, syscall.ECONNREFUSED)
+	e.refused = none
+	if closed || errors.Is(err, ErrNotController) {
+		e.refused = controller.Epoch
+	}
+	if !closed {
+		return
+	}
+	crashed := e.evidence.noteRefusal(controller, e.lives.list(), time.Now())
+	if crashed {
+		wake(e.listNow)
+	}
+}
+
+// probeOf returns what the network has shown of a controller.
+func (e *Election) probeOf(controller heartbeat) probe {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	p := probe{refused: e.refused == controller.epoch}
+	if e.evidence.crash.epoch == controller.epoch {
+		p.crashed = e.evidence.crash.at
+	}
+	return p
 }

@@ -70,7 +70,7 @@ func (c *cluster) trouble(random *rand.Rand) {
 			do()
 		})
 	}
-	switch random.IntN(8) {
+	switch random.IntN(9) {
 	case 0:
 		p.kill()
 		after("killed", func() { c.restart(p) })
@@ -95,6 +95,9 @@ func (c *cluster) trouble(random *rand.Rand) {
 	case 7:
 		c.each(func(p *process) { p.fill(true) })
 		after("the volume is full", func() { c.each(func(p *process) { p.fill(false) }) })
+	case 8:
+		c.reject(node, other, true)
+		after("rejected by "+strconv.Itoa(int(other)), func() { c.reject(node, other, false) })
 	}
 }
 

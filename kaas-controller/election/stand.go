@@ -13,12 +13,13 @@ import (
 )
 
 const (
-	pollInterval = 500 * time.Millisecond // between two listings of the directory
-	lookLimit    = 5 * time.Second        // the timeout of a listing
-	startTimeout = 30 * time.Second       // the timeout of the first file call
-	claimTimeout = 30 * time.Second       // the timeout of a claim
-	standBack    = 3 * time.Second        // the initial backoff after resigning or a failed claim
-	longTerm     = 10 * time.Second       // resigning from a shorter term increases the backoff
+	pollInterval         = 500 * time.Millisecond // between two listings of the directory
+	failoverPollInterval = 20 * time.Millisecond  // the same, while a failover is expected
+	lookLimit            = 5 * time.Second        // the timeout of a listing
+	startTimeout         = 30 * time.Second       // the timeout of the first file call
+	claimTimeout         = 30 * time.Second       // the timeout of a claim
+	standBack            = 3 * time.Second        // the initial backoff after resigning or a failed claim
+	longTerm             = 10 * time.Second       // resigning from a shorter term increases the backoff
 )
 
 // candidate is the state that a broker keeps between two listings of the directory.
@@ -50,13 +51,14 @@ func (e *Election) stand(ctx context.Context) error {
 			return ErrReplaced
 		default:
 			e.publish(v)
-			wait = e.consider(ctx, c, v)
+			wait = min(e.consider(ctx, c, v), e.listingInterval(v))
 			e.clean(ctx, removals, v)
 		}
 		timer := time.NewTimer(wait)
 		select {
 		case <-ctx.Done():
 		case <-timer.C:
+		case <-e.listNow:
 		case back := <-c.over:
 			c.giveWay(nil)
 			c.giveWay, c.notBefore = nil, time.Now().Add(back)
@@ -64,6 +66,16 @@ func (e *Election) stand(ctx context.Context) error {
 		timer.Stop()
 	}
 	return nil
+}
+
+// listingInterval is short from the reset of a session until the next session, because every broker,
+// even the successor itself, finds the new controller by a listing. On a slow volume, the listings
+// leave half of the time to the claim.
+func (e *Election) listingInterval(last view) time.Duration {
+	if e.expectsFailover() && !e.options.InSession() {
+		return max(failoverPollInterval, last.took)
+	}
+	return pollInterval
 }
 
 // consider begins an attempt if it is time for one, and returns when to look again.
@@ -79,7 +91,7 @@ func (e *Election) consider(ctx context.Context, c *candidate, v view) time.Dura
 		return pollInterval
 	}
 	lastInLine := e.options.LastInLine != nil && e.options.LastInLine()
-	remaining := max(c.office.remaining(e.self, e.isRefused(v.controller), lastInLine, e.Lives()), time.Until(c.notBefore))
+	remaining := max(c.office.remaining(e.self, e.probeOf(v.controller), lastInLine, e.Lives()), time.Until(c.notBefore))
 	if remaining > 0 || !c.office.again {
 		return min(max(remaining, 0), pollInterval)
 	}

@@ -32,6 +32,10 @@ type ClientOptions struct {
 	// receives after that has changed.
 	Controller        func() (Controller, bool)
 	ControllerChanged <-chan struct{}
+	// Reset is called when a session has broken, as it does when the controller's process dies. It is
+	// not called after a timeout, or when the controller has ended its term. It must not block, and
+	// may be nil.
+	Reset func(Controller)
 	// Server is this broker's own. While this broker is the active controller, the session needs no
 	// network. nil: the controller is always another process.
 	Server *Server
@@ -83,6 +87,9 @@ func NewClient(o ClientOptions) *Client {
 	if o.Decide == nil {
 		o.Decide = func(*policy.Policy) {}
 	}
+	if o.Reset == nil {
+		o.Reset = func(Controller) {}
+	}
 	return &Client{options: o, created: time.Now(), hello: o.Hello, notify: make(chan struct{}, 1), changed: make(chan struct{})}
 }
 
@@ -108,6 +115,7 @@ func (c *Client) Run(ctx context.Context) error {
 				return err
 			}
 			if errors.Is(err, errMoved) || errors.Is(err, errReaddressed) {
+				backoff.Reset()
 				continue
 			}
 			switch {
@@ -116,6 +124,9 @@ func (c *Client) Run(ctx context.Context) error {
 			case joined:
 				backoff.Reset()
 				missing.ended(controller, err)
+				if !Unanswered(err) && !errors.Is(err, office.ErrEnded) {
+					c.options.Reset(controller)
+				}
 			default:
 				missing.lasts(controller, err)
 			}

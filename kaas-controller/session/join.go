@@ -37,9 +37,10 @@ func (c *Client) join(ctx context.Context, controller Controller) (joined bool, 
 		}
 	})
 	if controller.Node == hello.Node && c.options.Server != nil {
+		c.options.Server.awaitOpen(ctx)
 		d, err := c.options.Server.present()
 		if err != nil {
-			return false, err // Server.Open is about to be called
+			return false, err
 		}
 		return c.joinHere(ctx, &work, d, hello)
 	}

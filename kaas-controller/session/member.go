@@ -35,6 +35,7 @@ func (s service) Session(ctx context.Context, stream *stream) error {
 	var clock echo
 	clock.set(first)
 	hello := decodeHello(first.GetHello())
+	s.awaitOpen(ctx)
 	d, err := s.activeFor(ctx, hello.Node)
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"sync"
+	"time"
 
 	"connectrpc.com/connect"
 	"github.com/google/uuid"
@@ -51,7 +52,8 @@ type Server struct {
 	options ServerOptions
 
 	mu     sync.Mutex
-	active *activeState // nil while this broker is not the controller
+	active *activeState  // nil while this broker is not the controller
+	opened chan struct{} // closed and replaced by Open
 }
 
 // activeState is the state that the server needs while this broker is the active controller.
@@ -72,7 +74,7 @@ func NewServer(o ServerOptions) *Server {
 	if o.InOffice == nil {
 		o.InOffice = func() bool { return false }
 	}
-	return &Server{options: o}
+	return &Server{options: o, opened: make(chan struct{})}
 }
 
 // Open lets brokers join the controller o. current returns the newest assignment, and decided the
@@ -83,6 +85,8 @@ func (s *Server) Open(o Office, current func() *assignment.Assignment, decided f
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.active = opened
+	close(s.opened)
+	s.opened = make(chan struct{})
 	return func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -143,6 +147,22 @@ func (s *Server) present() (*activeState, error) {
 		return nil, encodeError(fmt.Errorf("%w; ask node %d at %s", office.ErrEnded, c.Node, c.Address))
 	}
 	return nil, encodeError(office.ErrEnded)
+}
+
+// awaitOpen waits for Open while this broker is elected and still reads the assignment, for a second
+// at most. Brokers see its heartbeat before that, and their backoff would prolong the failover.
+func (s *Server) awaitOpen(ctx context.Context) {
+	s.mu.Lock()
+	active, opened := s.active, s.opened
+	s.mu.Unlock()
+	if active != nil || !s.options.InOffice() {
+		return
+	}
+	select {
+	case <-opened:
+	case <-ctx.Done():
+	case <-time.After(beat):
+	}
 }
 
 // Confirm implements the service.

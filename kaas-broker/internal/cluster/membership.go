@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/election"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/session"
+	storage "github.com/kaas-rs/kaas/kaas-storage"
 )
 
 // membership holds the parts that connect a Member to its cluster, and implements State from them.
@@ -72,7 +73,7 @@ func (m *membership) connect() {
 	})
 	m.session = session.NewClient(session.ClientOptions{
 		Hello:      office.Hello{Node: node, Incarnation: m.incarnation, Rack: o.Config.Rack, Listeners: o.Advertised.Endpoints(), Peer: m.address},
-		Controller: m.activeController, ControllerChanged: controllerChanged, Server: m.sessions,
+		Controller: m.activeController, ControllerChanged: controllerChanged, Reset: m.sessionReset, Server: m.sessions,
 		Apply: m.applyAssignment, Decide: o.Policies.Apply, Usage: o.Limits.Apply,
 		Report: m.reporter.report, ReportChanged: m.reporter.changed,
 		TLS: m.peers.clientTLS, Dial: m.peers.connect, Logger: o.Logger,
@@ -101,6 +102,14 @@ func (m *membership) connect() {
 		Logger:        o.Logger,
 	})
 	m.election.Watch(controllerChanged)
+}
+
+// sessionReset starts an election, unless the controller was shutting down. Its port then closes
+// before its last write, and it removes its heartbeat afterwards.
+func (m *membership) sessionReset(controller session.Controller) {
+	if b, _ := m.Assignment().Broker(controller.Node); b.State != assignment.Draining {
+		m.election.SessionReset(storage.Epoch(controller.Epoch))
+	}
 }
 
 // followAssignment updates the catalog last, so that no request sees a new topic without its racks
