@@ -7,12 +7,8 @@ import (
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 )
 
-const (
-	// resetWindow is for how long after the reset of its session a broker expects a failover.
-	resetWindow = 3 * time.Second
-	// distrustTime is for how long a refusal by a live process discredits later refusals.
-	distrustTime = time.Hour
-)
+// resetWindow is for how long after the reset of its session a broker expects a failover.
+const resetWindow = 3 * time.Second
 
 // crashEvidence decides whether the active controller has crashed, so that its successor need not
 // wait for a timeout. Its inputs are the reset of this broker's session, and the refusals of the
@@ -25,7 +21,7 @@ const (
 //   - A refusal counts only just after the reset of a session with the same controller. A broker
 //     that cannot join a controller therefore never replaces it while its heartbeat continues.
 //   - A refusal does not count while the process of the previous refusal is alive. A firewall that
-//     comes and goes therefore misleads each broker at most once in distrustTime.
+//     comes and goes therefore misleads each broker at most once.
 //
 // No safety depends on this, because the claim fences a controller that is replaced by mistake. The
 // zero value has seen nothing.
@@ -33,7 +29,6 @@ type crashEvidence struct {
 	reset   event
 	crash   event
 	refuser Controller // whose port has last refused a connection
-	refused time.Time
 }
 
 // event is something that has happened to the controller of an epoch. The zero value is none.
@@ -53,10 +48,8 @@ func (c *crashEvidence) noteRefusal(controller Controller, brokers []Life, now t
 	refuserLives := slices.ContainsFunc(brokers, func(b Life) bool {
 		return b.Node == c.refuser.Node && b.Incarnation == c.refuser.Incarnation && !b.Still
 	})
-	distrusted := refuserLives && now.Sub(c.refused) < distrustTime
 	c.refuser = controller
-	c.refused = now
-	if distrusted || c.reset.epoch != controller.Epoch || !c.expectsFailover(now) {
+	if refuserLives || c.reset.epoch != controller.Epoch || !c.expectsFailover(now) {
 		return false
 	}
 	c.crash = event{controller.Epoch, now}
