@@ -2,6 +2,7 @@
 # Backs up a release of the chart: a CSI snapshot of each volume, and a folder with the manifests that
 # restore it. docs/operate/backup.md has the whole procedure.
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 
 if (($# < 3 || $# > 4)); then
   echo "usage: $0 NAMESPACE VOLUME-SNAPSHOT-CLASS NEW-FOLDER [RELEASE]" >&2
@@ -32,7 +33,7 @@ larger() {
 
 # snapshot takes one of a claim, and prints the objects that bring the claim back.
 snapshot() {
-  local claim=$1 name=$1-$stamp content driver handle request needed
+  local claim=$1 name=$1-$stamp content driver handle request needed quote="'"
   kube create --filename - >&2 <<END
 apiVersion: snapshot.storage.k8s.io/v1
 kind: VolumeSnapshot
@@ -56,7 +57,7 @@ metadata: {name: "$namespace-$name", labels: {kaas.rs/restores: "$namespace"}}
 spec:
   deletionPolicy: Retain
   driver: "$driver"
-  source: {snapshotHandle: '${handle//\'/\'\'}'}
+  source: {snapshotHandle: '${handle//$quote/$quote$quote}'}
   volumeSnapshotRef: {namespace: "$namespace", name: "$name-restore"}
 ---
 apiVersion: snapshot.storage.k8s.io/v1
@@ -76,12 +77,14 @@ END
 
 # team prints a team's users and topics, after the operator's Secrets and those that the users name.
 team() {
-  local user='.items[*].spec.authentication' names secrets
+  local user='.items[*].spec.authentication' names secret secrets=()
   names=$(kubectl --namespace "$1" get kafkausers.kaas.rs \
     -o "jsonpath={$user.password.name} {$user.password.valueFrom.secretKeyRef.name} {$user.certificateRef.name} ")
   names+=" $(kubectl --namespace "$1" get secrets --selector app.kubernetes.io/managed-by=kaas-operator -o 'jsonpath={.items[*].metadata.name}')"
   # A team chooses these names, so only valid ones become arguments.
-  mapfile -t secrets < <(tr ' ' '\n' <<<"$names" | LC_ALL=C grep -Ex '[a-z0-9][-a-z0-9.]*' | sort -u)
+  while read -r secret; do
+    secrets+=("$secret")
+  done < <(tr ' ' '\n' <<<"$names" | LC_ALL=C grep -Ex '[a-z0-9][-a-z0-9.]*' | sort -u)
   ((${#secrets[@]} == 0)) || kubectl --namespace "$1" get secrets "${secrets[@]}" --ignore-not-found -o json
   kubectl --namespace "$1" get kafkausers.kaas.rs,kafkatopics.kaas.rs --ignore-not-found -o json
 }

@@ -4,6 +4,7 @@
 # REPOSITORY_URL  its web address (default: the repository of the running GitHub workflow)
 # REGISTRY        where the image and the chart go (default on GitHub: the owner's packages)
 set -euo pipefail
+source "$(dirname "$0")/require-bash.sh" 4.4
 url=${REPOSITORY_URL:-${GITHUB_REPOSITORY:+${GITHUB_SERVER_URL:-https://github.com}/$GITHUB_REPOSITORY}}
 url=${url%/}
 url=${url%.git}

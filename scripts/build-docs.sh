@@ -3,6 +3,7 @@
 # REPOSITORY_URL  where links to source files lead; without it they are plain text
 # SITE_URL        where the site will be published, for its sitemap and its page for errors
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 cd "$(dirname "$0")/.."
 mermaid=11.17.2
 mermaid_sha256=6ad2f42c3fc26bbf9e45cbb6d11898972573ea52b33a5f4ff51952899f950ffd

@@ -6,6 +6,7 @@
 # VERSION, COMMIT  what kaas --version prints
 # MANUAL_URL       the default of KAAS_MANUAL_URL
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 cd "$(dirname "$0")/.."
 out=$1
 stamp=github.com/kaas-rs/kaas/kaas-broker/command

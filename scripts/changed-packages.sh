@@ -3,6 +3,7 @@
 # /kaas-codec/batch. It fails if it cannot tell, as in a shallow clone.
 # BASE  the branch or commit that the change is compared with (default: origin/main, else main)
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 cd "$(dirname "$0")/.."
 
 changed() { git diff --name-only --no-renames "$base" && git ls-files --others --exclude-standard; }

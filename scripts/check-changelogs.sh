@@ -2,6 +2,7 @@
 # check-changelogs.sh: fails if the section of a release in a CHANGELOG.md has changed since the last
 # commit to releases.txt. Link targets may change, because pages move.
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 cd "$(dirname "$0")/.."
 base=$(git log -1 --format=%H -- releases.txt)
 versions=$(git show "$base:releases.txt" | awk '/^[0-9a-f]/ { print $2 }')

@@ -5,6 +5,7 @@
 #   - a module whose tests use brokertest would get Kubernetes, the exporters of metrics and traces,
 #     cobra or kadm into its go.mod
 set -euo pipefail
+source "$(dirname "$0")/require-bash.sh" 4.4
 cd "$(dirname "$0")/.."
 root=$PWD
 kubernetes='k8s\.io/|github\.com/kaas-rs/kaas/kaas-k8s'

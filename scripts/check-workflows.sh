@@ -2,6 +2,7 @@
 # check-workflows.sh: fails when a module is not in versions.yaml, which gives each its job, when no
 # workflow runs a stage of .ci/run, or when a workflow does not take the newest patch of Go.
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 cd "$(dirname "$0")/.."
 status=0
 problem() { echo "$*" >&2 && status=1; }

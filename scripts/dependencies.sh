@@ -2,6 +2,7 @@
 # dependencies.sh COMMAND=PACKAGE...: makes sure that each command is there. As root it installs the
 # missing Debian packages, else it names them.
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 missing=()
 for pair in "$@"; do
   command -v "${pair%%=*}" >/dev/null || missing+=("${pair#*=}")

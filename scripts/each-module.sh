@@ -4,6 +4,7 @@
 # MODULES  restricts the set to these folders
 # GOWORK   off checks each module alone, without the workspace
 set -uo pipefail
+# This script also runs in bash 3.2, which macOS has.
 cd "$(dirname "$0")/.." || exit 2
 scripts=$PWD/scripts set=$1
 shift

@@ -2,10 +2,11 @@
 # generate-crds.sh [check]: makes the deep copies of the types in kaas-k8s/api, and their resource definitions for kubectl and for the chart. With check it changes nothing and fails when they are stale.
 # TOOLS  the folder for controller-gen (default .cache/bin at the root of the repository)
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 cd "$(dirname "$0")/.."
 tools=${TOOLS:-$PWD/.cache/bin}
 scripts/dependencies.sh go=golang
-(cd tools/controller-gen && GOWORK=off go build -o "$tools/" tool)
+(cd tools/controller-gen && GOWORK=off go build -o "$tools/" tool) || exit
 
 into=$(mktemp -d)
 trap 'rm -rf "$into"' EXIT
@@ -29,7 +30,7 @@ place "$into/units" kaas-k8s/api/internal/units/setting.go
 go run -C kaas-broker ./internal/settings/topicconfig/crdschema >"$into/schema"
 place "$into/schema" kaas-k8s/api/v1alpha1/zz_generated.topicconfig.go
 
-generate() { (cd kaas-k8s/api && GOWORK=off "$tools/controller-gen" paths=./v1alpha1 "$@"); }
+generate() { (cd kaas-k8s/api && GOWORK=off "$tools/controller-gen" paths=./v1alpha1 "$@") || exit; }
 generate object "output:object:dir=$into/object"
 # The first tag puts the schema of spec.config in the place of its Go type; see topicconfig_schema.go. The second leaves out
 # the deep copies, which need that type. The one quota that is no whole number needs the permission for floating point.

@@ -2,6 +2,7 @@
 # generate-testtier.sh [check]: copies the broker's package testtier into the other modules that have
 # slow tests, or with "check" fails if a copy is stale.
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 cd "$(dirname "$0")/.."
 original=kaas-broker/internal/base/testtier/testtier.go
 text() { printf '// Code generated from %s. DO NOT EDIT.\n\n' "$original" && cat "$original"; }

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # go-version.sh: makes sure that the Go that is installed can build the modules, and says what to do where it cannot.
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 root=$(cd "$(dirname "$0")/.." && pwd)
 wanted=$(sed -n 's/^go \([0-9.]*\)$/\1/p' "$root/go.work")
 command -v go >/dev/null || {

@@ -4,6 +4,7 @@
 # no other build has: a node would keep its old image of the same name.
 # LOAD=kind or LOAD=minikube hands it to that cluster.
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 cd "$(dirname "$0")/.."
 PATH=$PATH:$PWD/.cache/bin # where kind.sh installs kind
 

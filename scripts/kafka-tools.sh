@@ -9,6 +9,7 @@
 # UPDATE            1 writes the baseline anew
 # JOBS              how many tools run beside each other (default: one more than there are processors)
 set -euo pipefail
+source "$(dirname "$0")/require-bash.sh" 5.1
 root=$(cd "$(dirname "$0")/.." && pwd)
 scripts=$root/scripts/kafka-tools baseline=$root/scripts/.parity-baseline.txt
 

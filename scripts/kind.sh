@@ -2,6 +2,7 @@
 # kind.sh up|load ARCHIVE|down: a Kubernetes cluster in Docker or Podman, for machines on which
 # rigs/k8s-rig cannot run. "up" prints the path of its kubeconfig, and "load" imports an OCI archive.
 set -euo pipefail
+source "$(dirname "$0")/require-bash.sh" 4.4
 root=$(cd "$(dirname "$0")/.." && pwd)
 tools=$root/.cache/bin
 kubeconfig=$root/.cache/kubernetes/kind.kubeconfig

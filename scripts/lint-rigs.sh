@@ -2,6 +2,7 @@
 # lint-rigs.sh: checks the formatting of the Go code in rigs, and lints it. `make tools` builds the
 # linters, and TOOLS names their folder (default .cache/bin).
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 root=$(cd "$(dirname "$0")/.." && pwd)
 # The rigs run on Linux only.
 export GOOS=linux

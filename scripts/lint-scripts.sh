@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # lint-scripts.sh: runs shellcheck on the shell scripts of scripts, .ci, deploy and rigs, and ruff
 # and mypy on the Python of rigs and tools/docs. It installs these linters if they are missing.
+# It also runs check-bash.sh.
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 cd "$(dirname "$0")/.."
 # mypy needs the types of the packages that tools/docs imports.
 linters=(ruff==0.17.5 mypy==2.4.1 mkdocs==1.6.1 types-Markdown==3.11.4.20261217)
@@ -22,6 +24,7 @@ while IFS= read -rd '' file; do
 done < <(git ls-files -z --cached --others --exclude-standard scripts .ci deploy rigs tools/docs kaas-broker/tests/apache)
 
 status=0
+scripts/check-bash.sh || status=1
 shellcheck --external-sources --source-path SCRIPTDIR "${shell[@]}" || status=1
 "$venv/bin/ruff" check --quiet --no-cache "${python[@]}" || status=1
 "$venv/bin/ruff" format --quiet --no-cache --diff "${python[@]}" || status=1

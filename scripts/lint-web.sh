@@ -2,6 +2,7 @@
 # lint-web.sh [--write]: checks the status page's JavaScript with tsc, by its JSDoc types, and lints
 # its JavaScript and CSS with Biome. --write formats them first. It installs both if they are missing.
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 cd "$(dirname "$0")/.."
 linters=(typescript@5.9.3 @biomejs/biome@2.3.8)
 prefix=$PWD/.cache/web-linters

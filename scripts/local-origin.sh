@@ -2,6 +2,7 @@
 # local-origin.sh DIR: prints, as NAME=VALUE lines, an environment in which the go command gets kaas
 # from this clone, for `make pin`. HEAD is the branch main there. DIR is an empty directory.
 set -euo pipefail
+source "$(dirname "$0")/require-bash.sh" 4.4
 dir=$(cd "$1" && pwd)
 cd "$(dirname "$0")/.."
 if [[ $(git rev-parse --is-shallow-repository) == true ]]; then

@@ -7,6 +7,7 @@
 # FUZZTIME  how long each fuzz target runs: a count (20000x, the default) or a duration (30s)
 # TOOLS     the folder with golangci-lint and gofumpt (default .cache/bin at the root of the repository)
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 root=$(cd "$(dirname "$0")/.." && pwd)
 tools=${TOOLS:-$root/.cache/bin}
 # An installable program cannot have replace directives. Its own go.work points at the working tree.

@@ -10,24 +10,24 @@
 #   portable   the libraries but kaas-k8s, the examples and kaas-log: their tests compile for macOS and Windows
 #   affected   those that hold a file named on standard input, and those that require one of them
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 cd "$(dirname "$0")/.."
 all() {
   sed -n '/^modules:/,/^[^ ]/s/^  \([^:]*\): v.*/\1/p' versions.yaml
 }
 
 affected() {
-  local file folder module
-  local -A changed=()
+  local file folder module changed=' '
   while read -r file; do
     [[ $file != *.md ]] || continue
     folder=$(dirname "$file")
     until [[ $folder == . || -e $folder/go.mod ]]; do folder=$(dirname "$folder"); done
-    changed[$folder]=1
+    changed+="$folder "
   done
   for module in $(all); do
     # go.mod lists indirect requirements, too.
     for folder in "$module" $(sed -n 's#^.*github.com/kaas-rs/kaas/\([^ ]*\) v.*#\1#p' "$module/go.mod"); do
-      [[ -z ${changed[$folder]:-} ]] || { echo "$module" && break; }
+      [[ $changed != *" $folder "* ]] || { echo "$module" && break; }
     done
   done
 }

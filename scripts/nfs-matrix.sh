@@ -6,6 +6,7 @@
 # KAAS_NFS_PORT  the first port; each job takes 400 (default 27000)
 # KAAS_NFS_LOGS  the folder for the output of each cell (default .cache/nfs)
 set -euo pipefail
+source "$(dirname "$0")/require-bash.sh" 4.4
 cd "$(dirname "$0")/.."
 
 sample='^Test(PausedLeader|LostMachine|CheckStorage)OnNFS'

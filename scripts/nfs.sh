@@ -7,6 +7,7 @@
 # KAAS_NFS_PORT     the first of some 350 ports that the rig takes on this machine (default 27000)
 # rigs/nfs-rig/README.md lists its other settings. Everything that it makes is outside of the repository.
 set -euo pipefail
+source "$(dirname "$0")/require-bash.sh" 4.4
 cd "$(dirname "$0")/.."
 root=$PWD
 

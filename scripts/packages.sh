@@ -4,6 +4,7 @@
 #   holding               those that hold a file named on standard input; for a go.mod, all of its module
 #   importing PACKAGE...  these, and those whose code or tests depend on one of them
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 cd "$(dirname "$0")/.."
 export GOWORK=$PWD/go.work
 

@@ -3,6 +3,7 @@
 # depend on them. `make precommit` builds the linters first.
 # BASE  the branch or commit that the change is compared with (default: origin/main, else main)
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 cd "$(dirname "$0")/.."
 base=${BASE:-$(git rev-parse --quiet --verify origin/main || echo main)}
 base=$(git merge-base "$base" HEAD)
@@ -36,12 +37,12 @@ if touches "$declaring" || edits '[Mm]etric|\b[Mm]eter|"(kaas[._]|(KAAS|KAFKA|OT
   output=$(make --jobs 2 reference update-api) || { echo "$output" && exit 1; }
 fi
 
-changed | while read -r file; do
+while read -r file; do
   if [[ $file == *.go && $file != */testdata/* && -f $file ]]; then "$TOOLS/gofumpt" -w "$file"; fi
-done
+done < <(changed)
 
 steps=(check-docs)
-if touches '^(scripts|rigs|tools|deploy)/.*\.(sh|py|go)$|^\.ci/|/statuspage/assets/'; then steps+=(lint-support); fi
+if touches '^(scripts|rigs|tools|deploy)/.*\.(py|go)$|\.sh$|^\.ci/|/statuspage/assets/'; then steps+=(lint-support); fi
 if touches '^\.(github|ci)/|^versions\.yaml'; then steps+=(check-workflows); fi
 # The list of settings is generated, and generate-chart has checked it.
 if changed | grep -v '/broker-keys\.yaml$' | grep '^deploy/helm/' >/dev/null; then steps+=(suite-chart); fi
@@ -56,11 +57,15 @@ check() {
   return "$status"
 }
 
-# The checks use the processor time that the tests leave. The trap lets Ctrl-C reach them.
+# The checks use the processor time that the tests leave. In bash 3.2, Ctrl-C cannot reach a
+# background job, so they get a process group that the trap ends.
 log=$(mktemp) tested=$(mktemp)
 trap 'rm -f "$log" "$tested"' EXIT
-(trap - INT && check) >"$log" 2>&1 &
+set -m
+check </dev/null >"$log" 2>&1 &
 checks=$! status=0
+set +m
+trap 'kill -- "-$checks" 2>/dev/null || true; exit 130' INT TERM HUP
 if [[ -n $packages ]]; then
   affected=$(xargs scripts/packages.sh importing <<<"$packages")
   # These tests start a Kubernetes API server.

@@ -4,6 +4,7 @@
 # The package is not installed: that would start a Prometheus. Without apt-get it does nothing, and
 # the tests that want promtool are skipped.
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 mkdir -p "$1"
 program=${2:-promtool}
 target=$(cd "$1" && pwd)/$program

@@ -8,6 +8,7 @@
 # NICENESS  the niceness of the busy loops (default 0)
 # MODULES   the folders of the modules to test, for example "kaas-storage"
 set -euo pipefail
+source "$(dirname "$0")/require-bash.sh" 4.4
 cd "$(dirname "$0")/.."
 processors=$(getconf _NPROCESSORS_ONLN) runs=${RUNS:-20} out=$PWD/.cache/stress
 export out GOGC=${GOGC:-400}

@@ -2,6 +2,7 @@
 # test-image.sh: builds the image from the Dockerfile and with `make image`, each with and without
 # BuildKit, and runs its programs.
 set -euo pipefail
+source "$(dirname "$0")/require-bash.sh" 4.4
 cd "$(dirname "$0")/.."
 commit=$(git rev-parse HEAD)
 

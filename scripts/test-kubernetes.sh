@@ -10,6 +10,7 @@
 # TIER                  nightly adds tests, also with real add-ons; soak adds an upgrade and long outages
 # KAAS_PREVIOUS         the git ref that the upgrade starts from (default: the last release)
 set -euo pipefail
+source "$(dirname "$0")/require-bash.sh" 4.4
 # Relative paths are the caller's.
 [[ -z ${KAAS_LIVE_CHART:-} ]] || KAAS_LIVE_CHART=$(cd "$KAAS_LIVE_CHART" && pwd)
 caller=$PWD

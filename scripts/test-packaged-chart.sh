@@ -3,6 +3,7 @@
 # has put into the folder DIST on rigs/k8s-rig, or without cgroup v1 on kind, and produces and
 # consumes a record there.
 set -euo pipefail
+source "$(dirname "$0")/require-bash.sh" 4.4
 dist=$(cd "$1" && pwd)
 cd "$(dirname "$0")/.."
 rig=$PWD/rigs/k8s-rig

@@ -2,6 +2,7 @@
 # timed.sh NAME COMMAND...: runs the command, says how long it took, and returns its exit status.
 # KAAS_TIMINGS  a file that collects one line for each step: seconds, exit status, name
 set -uo pipefail
+# This script also runs in bash 3.2, which macOS has.
 name=$1
 shift
 printf '\n==> %s\n' "$name"

@@ -3,6 +3,7 @@
 # checkout, and adds what its code imports. It can be repeated, also after the checkout has moved.
 # It writes replace directives, because `go mod tidy` ignores a go.work.
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 root=$(cd "$(dirname "$0")/.." && pwd)
 if (($# > 0)); then
   sed -n '2,3s/^# //p' "$0" >&2

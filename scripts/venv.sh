@@ -2,6 +2,7 @@
 # venv.sh LINK <REQUIREMENTS: makes LINK point to a Python environment with these requirements.
 # All clones share the environments in ~/.cache/kaas-python, because pip is slow even with its cache.
 set -euo pipefail
+# This script also runs in bash 3.2, which macOS has.
 link=${1:?usage: venv.sh LINK <REQUIREMENTS}
 link=$(dirname "$link")/$(basename "$link") # with a trailing slash, rm would follow the link
 if [[ -e $link && ! -L $link && ! -f $link/pyvenv.cfg ]]; then

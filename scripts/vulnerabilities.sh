@@ -3,6 +3,7 @@
 # cannot be reached it skips and says so, or with "required" fails.
 # TOOLS  the folder with govulncheck (default .cache/bin)
 set -uo pipefail
+source "$(dirname "$0")/require-bash.sh" 4.4
 cd "$(dirname "$0")/.." || exit 2
 tools=${TOOLS:-$PWD/.cache/bin}
 unreachable='fetching vulnerabilit|dial tcp|no such host|proxyconnect|connection refused|Forbidden'

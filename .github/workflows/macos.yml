@@ -3,7 +3,7 @@ name: macos
 on:
   push:
     branches: [main]
-    paths: ["kaas-storage/**", .github/workflows/macos.yml]
+    paths: ["kaas-storage/**", scripts/cluster.sh, .github/workflows/macos.yml]
   schedule:
     - cron: "13 3 * * 1"
   workflow_dispatch:
@@ -35,3 +35,15 @@ jobs:
           start
           bin/kaas consume --topic greetings --from-beginning --max-messages 1 | grep -x hello
           kill $!
+          wait
+      - name: make cluster works with the bash of macOS, and leaves no broker
+        run: |
+          make cluster DIR="$RUNNER_TEMP/cluster" &
+          for port in 9092 9192 9292; do
+            until nc -z 127.0.0.1 "$port"; do kill -0 $!; sleep 1; done
+          done
+          kill $!
+          wait
+          for port in 9092 9192 9292; do
+            if nc -z 127.0.0.1 "$port"; then exit 1; fi
+          done

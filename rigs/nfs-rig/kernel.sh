@@ -1,10 +1,11 @@
-#!/bin/bash
+#!/usr/bin/env bash
 # kernel.sh NAME: fetches one of Debian's kernels unless it is cached, and prints its directory, which
 # holds vmlinuz and modules.cpio. The caller holds the lock of $KAAS_NFS_HOME. NAME is one of:
 #   newest     the newest kernel of Debian 13 and its backports
 #   6.12       their newest kernel of that series
 #   linux-...  a metapackage that the host's apt knows
 set -euo pipefail
+source "$(dirname "$0")/../../scripts/require-bash.sh" 4.4
 here=$(cd "$(dirname "$0")" && pwd)
 home=${KAAS_NFS_HOME:-$HOME/.cache/kaas-nfs}
 # shellcheck source=rigs/nfs-rig/debian.sh

@@ -1,8 +1,9 @@
-#!/bin/bash
+#!/usr/bin/env bash
 # server-disk.sh ganesha|ceph: unpacks a file server's packages from Debian 13 into a disk image unless
 # it is cached, and prints its path. The server's VM runs them there; nothing is installed on the host.
 # The caller holds the lock of $KAAS_NFS_HOME. KAAS_NFS_BACKPORTS=0 ignores newer packages of the backports.
 set -euo pipefail
+source "$(dirname "$0")/../../scripts/require-bash.sh" 4.4
 here=$(cd "$(dirname "$0")" && pwd)
 home=${KAAS_NFS_HOME:-$HOME/.cache/kaas-nfs}
 # shellcheck source=rigs/nfs-rig/debian.sh

@@ -3,6 +3,7 @@
 # bucket, and runs COMMAND. Then it stops the server and removes its data. Without COMMAND it only
 # installs. COMMAND gets the bucket's URL in KAAS_TEST_S3_URL, and credentials in AWS_*.
 set -euo pipefail
+source "$(dirname "$0")/../../scripts/require-bash.sh" 4.4
 here=$(cd "$(dirname "$0")" && pwd)
 if [[ ! -f $here/servers/${1:-}.sh ]]; then
   sed -n '2,4s/^# //p' "$0" >&2

@@ -22,6 +22,7 @@
 # A script runs on an existing cluster only if it has the line "# existing cluster: yes". It must then change nothing but
 # topics and groups named $me..., and guard all else with test_broker. Any other script gives its reason in that line.
 set -uo pipefail
+source "$(dirname "${BASH_SOURCE[0]}")/../require-bash.sh" 4.4
 : "${TARGET:?run scripts/kafka-tools.sh instead}"
 # shellcheck source=scripts/kafka-tools/java.sh
 source "${BASH_SOURCE[0]%/*}/java.sh"

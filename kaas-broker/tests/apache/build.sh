@@ -2,6 +2,7 @@
 # build.sh DIRECTORY: compiles the adapter against the jars in DIRECTORY/libraries, patches Kafka's
 # test helpers, and lists the tests.
 set -euo pipefail
+source "$(dirname "$0")/../../../scripts/require-bash.sh" 4.4
 shopt -s globstar
 here=$(cd "$(dirname "$0")" && pwd)
 cd "$1"

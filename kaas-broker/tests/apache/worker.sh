@@ -3,6 +3,7 @@
 # DIRECTORY. Kafka's tests connect to fixed ports and invented host names, so the JVM gets a network
 # with only loopback. Its brokers and temporary files end with its namespaces.
 set -euo pipefail
+source "$(dirname "$0")/../../../scripts/require-bash.sh" 4.4
 here=$(cd "$(dirname "$0")" && pwd)
 if [[ $1 != --isolated ]]; then
   user=()

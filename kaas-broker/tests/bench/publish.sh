@@ -4,6 +4,7 @@
 # A failed part does not stop the others. Run again on the same commit, it continues where it
 # stopped. ROUNDS replaces the number of rounds of each part.
 set -euo pipefail
+source "$(dirname "$0")/../../../scripts/require-bash.sh" 4.4
 cd "$(dirname "$0")/../../.."
 runs=.cache/bench/$(git rev-parse --short HEAD)
 works='1 producer|one record|offered|end to end|fetch,|commits of|transactions|recovery'

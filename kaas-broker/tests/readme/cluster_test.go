@@ -2,8 +2,11 @@ package readme
 
 import (
 	"net"
+	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
@@ -30,5 +33,28 @@ func TestClusterNeedsItsPorts(t *testing.T) {
 		if result.Status == 0 || !strings.Contains(result.Errors, want) || result.Output != "" {
 			t.Errorf("PORT=%s: status %d\n%s%s", port, result.Status, result.Output, result.Errors)
 		}
+	}
+}
+
+func TestFailedClusterScriptLeavesNoBroker(t *testing.T) {
+	needPorts(t, "docs/operate/cluster.md")
+	dir := t.TempDir()
+	// The script fails after it has started broker 2, because it cannot write that process id.
+	const prepare = `mkdir -p bin/broker-2.pid && ln -s "$0/scripts" scripts &&
+printf '#!/bin/sh\nexec sleep 300\n' >bin/kaas && chmod +x bin/kaas && exec scripts/cluster.sh >output 2>&1`
+	result := harness.Command{Program: "sh", Arguments: []string{"-c", prepare, harness.Root(t)}, Dir: dir}.Try(t)
+	if result.Status == 0 {
+		t.Error("the script has not failed")
+	}
+	text, err := os.ReadFile(filepath.Join(dir, "bin", "broker-1.pid"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if syscall.Kill(pid, 0) == nil {
+		t.Errorf("broker 1 still runs as process %d", pid)
 	}
 }

@@ -2,6 +2,7 @@
 # generate.sh: writes the golden messages and batches anew with the classes of Apache Kafka. `make golden` calls it.
 # INTO  the folder for what Maven builds (default target beside this script)
 set -euo pipefail
+source "$(dirname "$0")/../../../scripts/require-bash.sh" 4.4
 here=$(cd "$(dirname "$0")" && pwd)
 into=${INTO:-$here/target}
 golden=$here/../golden

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Writes the test stores in this folder with keytool and openssl 3. The keys protect nothing.
 set -euo pipefail
+source "$(dirname "$0")/../../../../../scripts/require-bash.sh" 4.4
 cd "$(dirname "$0")"
 rm -f ./*.jks ./*.p12 ./*.pem ./*.jceks
 work=$(mktemp -d)
