@@ -103,7 +103,7 @@
       attributes: [api, outcome]
       advice: >-
         `expired` for Produce: takeovers are too slow, and
-        [clients must retry](../operate/cluster.md#clients-during-a-failover).
+        [clients must retry](../operate/failover.md#clients-during-a-failover).
     - name: kaas.request.errors
       attributes: [api, reason]
       advice: >-
@@ -311,7 +311,7 @@
     - name: kaas.storage.volume.bytes
       attributes: [volume, kind]
       advice: >-
-        Compare the sum of all brokers with the [share's bandwidth](../operate/busy-share.md).
+        Compare the sum of all brokers with the [file server's bandwidth](../operate/fitness.md#a-saturated-file-server).
     - name: kaas.storage.volume.wait
       attributes: [volume, kind]
       advice: >-
