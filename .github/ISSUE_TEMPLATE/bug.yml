@@ -14,7 +14,7 @@ body:
       label: Report
       description: >-
         Attach the archive of `kaas doctor --report report.tar.gz`, or say why you cannot.
-        `docs/operate/bug-reports.md` has the
+        `docs/operate/troubleshooting.md#report-a-bug` has the
         command for Kubernetes. The archive has no records or credentials, but it names hosts, topics,
         groups and users: read it before you publish it.
     validations:

@@ -10,7 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 )
 
-// image makes kaas behave as the Kafka image that it replaces. See docs/start/container.md.
+// image makes kaas behave as the Kafka image that it replaces. See docs/start/install.md.
 type image struct {
 	variables *kafkaVariables
 	// file is the properties file that is mounted where a Kafka image reads one, or empty.

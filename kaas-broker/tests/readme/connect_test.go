@@ -13,7 +13,7 @@ func TestRecipeConnect(t *testing.T) {
 	needJVMs(t)
 	harness.Find(t, "curl")
 	kaas := startSecuredKaas(t, authorizing())
-	r := openRecipe(t, "connect.md", "localhost:9092", kaas.sasl, "localhost:8083", harness.FreeAddress(t))
+	r := openRecipe(t, "connect.md#Kafka Connect", "localhost:9092", kaas.sasl, "localhost:8083", harness.FreeAddress(t))
 	r.write("admin.properties", kaas.admin)
 	r.run("users add", "chmod", "for p in", "plugin.path", "> in.txt")
 	worker := r.start("connect-distributed.sh")

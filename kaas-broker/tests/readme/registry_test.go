@@ -29,7 +29,7 @@ func TestRecipeSchemaRegistry(t *testing.T) {
 	kaas := harness.StartCluster(t, 2, harness.Options{Decodes: []string{"timestamp-bounds"}}) // a default of Kafka 4
 	address, management := harness.FreeAddress(t), harness.FreeAddress(t)
 	port := func(address string) string { return address[strings.LastIndex(address, ":")+1:] }
-	r := openPage(t, "migrate/schema-registry.md", "localhost:9092", kaas.Bootstrap(), "8081", port(address), "8082", port(management))
+	r := openPage(t, "migrate/connect.md#Schema registry", "localhost:9092", kaas.Bootstrap(), "8081", port(address), "8082", port(management))
 	r.path = java + ":" + r.path
 	r.env = append(r.env, "KAAS_BOOTSTRAP_SERVER="+kaas.Bootstrap())
 	r.run("mvn", "pip install")

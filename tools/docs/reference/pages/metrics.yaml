@@ -380,7 +380,7 @@
     - name: kaas.otlp.export.failures
       attributes: [signal]
       advice: >-
-        Rising: see [Nothing arrives](../operate/opentelemetry.md#nothing-arrives).
+        Rising: see [OpenTelemetry](../operate/monitoring.md#opentelemetry).
 - title: Tiered storage
   metrics:
     - name: kaas.storage.remote.owner
