@@ -1,6 +1,6 @@
 # The version of every module of the workspace, dependencies first. A tag is `<module>/<version>`,
 # for example `kaas-storage/v0.1.0`. The archives, the image and the chart have the version of
-# kaas-broker/cmd/kaas. docs/project/releasing.md says how to release.
+# kaas-broker/cmd/kaas. tools/release/README.md says how to release.
 modules:
   kaas-codec: v0.1.0
   kaas-auth: v0.1.0

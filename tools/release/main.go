@@ -1,5 +1,5 @@
 // Command release pins the versions that the modules of kaas require of each other, and makes
-// releases. Run it through `make pin` and `make release`; docs/project/releasing.md describes both.
+// releases. Run it through `make pin` and `make release`; tools/release/README.md describes both.
 package main
 
 import (

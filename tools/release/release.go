@@ -39,7 +39,7 @@ func releaseWith(ctx context.Context, r *repository, build step, out io.Writer) 
 		}
 		fmt.Fprintln(out, "tag", r.tag(dir))
 	}
-	fmt.Fprintln(out, "nothing is published until the tags are pushed: see docs/project/releasing.md")
+	fmt.Fprintln(out, "nothing is published until the tags are pushed: see tools/release/README.md")
 	return nil
 }
 

@@ -124,7 +124,7 @@ func classify(t *testing.T, i image) map[string][]string {
 		rest = others
 	}
 	if len(rest) > 0 {
-		t.Fatalf("add the kinds of these files to kinds_test.go and to docs/reference/files.md: %q", rest)
+		t.Fatalf("add the kinds of these files to kinds_test.go and to kaas-broker/FILES.md: %q", rest)
 	}
 	return found
 }
