@@ -261,60 +261,18 @@ func onFileServer(run filerReport, workload string, figure func(*measurement) fl
 	}
 }
 
-// readmeTable has the main wins, the worst losses of latency and of file calls, and the failover.
+// readmeTable has the worst loss of latency, and three wins that need no further conditions.
 func readmeTable(t *testing.T) string {
 	t.Helper()
-	var filer, busy filerReport
-	var disk, gluster, backlog report
+	var filer filerReport
+	var disk, backlog report
 	readRun(t, "backlog.json", &backlog)
 	readRun(t, "filer.json", &filer)
-	readRun(t, "failover-busy.json", &busy)
 	readRun(t, "local-disk.json", &disk)
-	readRun(t, "glusterfs.json", &gluster)
 	c := newComparison()
 	c.compareIn(" ms", "median produce latency, 1 partition, simulated file server", lower, onFileServer(filer, "one", p50))
-	c.compareIn(" ms", "median produce latency, 300 partitions, simulated file server", lower, onFileServer(filer, "many", p50))
-	c.compareIn(" calls/s", "load on the simulated file server, 300 partitions", lower, onFileServer(filer, "many", (*measurement).callsPerSecond))
 	c.compareIn(" MB/s", "reading a backlog, 100 partitions, simulated file server", higher, medianOf(backlog, backlogWide+backlogRate))
-	c.compareIn(" ms", "p99 produce latency, GlusterFS", lower, medianOf(gluster, offeredP99))
-	c.compareIn(" ms", "p99 produce latency, local disk", lower, medianOf(disk, offeredP99))
 	c.compareIn(" s", "restart after `kill -9`, local disk", lower, medianOf(disk, recovery))
 	c.compareIn(" MB", "peak memory of a broker, local disk", lower, medianOf(disk, peakMemory))
-	c.add(failoverRow(&busy, "failover of a busy cluster, a broker crashes", workCrash)...)
-	c.add(failoverRow(&busy, "failover of a busy cluster, the active controller crashes", workCrashController)...)
 	return c.String()
-}
-
-// failoverRow has the longest wait of any client, as the median of the rounds and in the slowest.
-func failoverRow(run *filerReport, title, event string) []string {
-	cells := []string{title}
-	for _, server := range []string{nameKaas, nameKafkaFsync, nameKafkaCache} {
-		rounds, measured := summarize(run.values(event, server, func(m *measurement) (longest float64) {
-			for _, waits := range m.Waits {
-				longest = max(longest, waits.Acknowledgment, waits.Consumer)
-			}
-			return longest
-		}))
-		cell := absent
-		if measured {
-			cell = fmt.Sprintf("%.1f s (slowest: %.1f s)", rounds.Median, rounds.Most)
-		}
-		cells = append(cells, cell)
-	}
-	return cells
-}
-
-func TestFailoverRowTakesTheLongestWaitOfEachRound(t *testing.T) {
-	var run filerReport
-	for _, waits := range []map[string]longestWaits{
-		{"a": {Acknowledgment: 9, Consumer: 1}, "b": {Acknowledgment: 1, Consumer: 1}},
-		{"a": {Acknowledgment: 1, Consumer: 1}, "b": {Acknowledgment: 1, Consumer: 4}},
-		{"a": {Acknowledgment: 2, Consumer: 1}, "b": {Acknowledgment: 1, Consumer: 1}},
-	} {
-		run.Measurements = append(run.Measurements, &measurement{Workload: workCrash, Server: nameKaas, Waits: waits})
-	}
-	want := []string{"title", "4.0 s (slowest: 9.0 s)", absent, absent}
-	if got := failoverRow(&run, "title", workCrash); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
 }
