@@ -66,12 +66,8 @@ func writeAPIs(p *page, apis []api) {
 		case h.deviations == "":
 			p.failf(`%s lacks "Deviations:" with a list or "none."`, h.file)
 		}
-		versions := a.versions()
-		if h.kips != "" {
-			versions += " (" + prose(h.kips) + ")"
-		}
 		link := "[" + h.name + "](../../" + handlersPage + "#" + strings.ToLower(h.name) + ")"
-		served = append(served, []string{strconv.Itoa(a.Key), link, versions})
+		served = append(served, []string{strconv.Itoa(a.Key), link, a.versions()})
 	}
 	p.paragraph("## Supported APIs")
 	p.table(served, "Key", "API", "Versions")
@@ -92,6 +88,11 @@ func writeHandlers(p *page, apis []api) {
 
 func writeHead(p *page, h head) {
 	p.paragraph("## " + h.name)
+	versions := h.versions
+	if h.kips != "" {
+		versions += " (" + prose(h.kips) + ")"
+	}
+	p.paragraph("Versions: " + versions + ".")
 	p.paragraphs(h.behavior)
 	if h.deviations == "none." {
 		return
