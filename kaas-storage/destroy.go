@@ -25,7 +25,7 @@ import (
 //
 // A partition that is bound to a journal needs Volume.DestroyPartition.
 func DestroyPartition(ctx context.Context, parent vfs.Dir, name string) error {
-	return destroyPartition(ctx, nil, parent, name)
+	return destroyPartition(ctx, nil, parent, name, nil)
 }
 
 // DestroyPartition is like the package's DestroyPartition, for a partition that may be bound to a
@@ -34,15 +34,16 @@ func (v *Volume) DestroyPartition(ctx context.Context, parent vfs.Dir, name stri
 	if v == nil {
 		return DestroyPartition(ctx, parent, name)
 	}
-	return destroyPartition(ctx, v.core, parent, name)
+	return destroyPartition(ctx, v.core, parent, name, nil)
 }
 
-func destroyPartition(ctx context.Context, v *volume.Volume, parent vfs.Dir, name string) error {
+// destroyPartition calls prepare, which may be nil, before each attempt changes the directory.
+func destroyPartition(ctx context.Context, v *volume.Volume, parent vfs.Dir, name string, prepare func(vfs.Dir) error) error {
 	if err := context.Cause(ctx); err != nil {
 		return fmt.Errorf("delete partition: %w", err)
 	}
 	for try := 1; ; try++ {
-		err := destroyOnce(v, parent, name)
+		err := destroyOnce(v, parent, name, prepare)
 		again := errors.Is(err, vfs.ErrNotEmpty) || errors.Is(err, fs.ErrExist) || errors.Is(err, ErrDeleted) || logdir.IsGone(err)
 		if !again || try == destroyTries {
 			return err
@@ -57,13 +58,18 @@ func destroyPartition(ctx context.Context, v *volume.Volume, parent vfs.Dir, nam
 const destroyTries = 16
 
 // destroyOnce fails when another process removes the directory, or adds to it, meanwhile.
-func destroyOnce(v *volume.Volume, parent vfs.Dir, name string) error {
+func destroyOnce(v *volume.Volume, parent vfs.Dir, name string, prepare func(vfs.Dir) error) error {
 	dir, err := parent.OpenDir(name)
 	if logdir.IsGone(err) {
 		return syncRemoval(parent) // the process that removed it may not have synced yet
 	}
 	if err != nil {
 		return &StorageError{Op: "open", Path: parent.Path() + "/" + name, Err: err}
+	}
+	if prepare != nil {
+		if err := prepare(dir); err != nil {
+			return errors.Join(err, dir.Close())
+		}
 	}
 	err = emptyPartition(v, dir)
 	if closed := dir.Close(); err == nil && closed != nil {

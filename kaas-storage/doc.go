@@ -11,10 +11,11 @@
 //	for record, err := range orders.ReadContext(ctx, offset) { ... }
 //	err = orders.Close(context.WithoutCancel(ctx))
 //
-// [Log.AppendAt] is a conditional append, [Log.Get] reads one record, [Log.Follow] waits for new ones,
-// [Log.Trim] removes old ones, and [Log.Snapshot] stores a copy. The options are [WithLock],
-// [WithRetention], [WithCompaction], [WithCheckpointInterval], [WithConfig], [WithOptions],
-// [WithRepair] and [WithRemotePrefix].
+// [Log.AppendAt] is a conditional append. [Log.Get] reads one record, [Log.OffsetAt] finds one by time,
+// and [Log.Follow] and [Log.Wait] wait for new ones. [Log.Size] measures the log, [Log.Trim] removes
+// old records, [Log.Snapshot] stores a copy, and [RemoveLog] deletes the log. The options are
+// [WithLock], [WithRetention], [WithCompaction], [WithCheckpointInterval], [WithConfig],
+// [WithOptions], [WithRepair] and [WithRemotePrefix].
 //
 // # Reading without writing
 //

@@ -58,7 +58,7 @@ var (
 	// ErrNoManifest: the directory was never prepared as a partition, or lost its manifests. It is
 	// never taken over.
 	ErrNoManifest = logdir.ErrNoManifest
-	// ErrDeleted: the partition is being deleted.
+	// ErrDeleted: the partition or log is being deleted.
 	ErrDeleted = logdir.ErrDeleted
 	// ErrMoved: the partition has left this directory for another volume; see MovedError.
 	ErrMoved = logdir.ErrMoved

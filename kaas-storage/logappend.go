@@ -26,6 +26,7 @@ import (
 // open for Trim. If the write itself finds no space, as under a quota, that is a disk error.
 //
 // With Config.Compact, a record without a key is [batch.ErrInvalidRecord], and nothing is written.
+// A call without records fails too.
 func (l *Log) Append(ctx context.Context, records ...Record) (first int64, err error) {
 	return l.appendAt(ctx, anyOffset, records, AppendOptions{})
 }
@@ -103,7 +104,16 @@ func (l *Log) recheckSpace(ctx context.Context) error {
 // recordOverhead estimates the bytes that a record takes besides its key and value.
 const recordOverhead = 16
 
+// noRecordsError matches batch.ErrMalformed, which released versions return for an empty append.
+type noRecordsError struct{}
+
+func (noRecordsError) Error() string { return "no records" }
+func (noRecordsError) Unwrap() error { return batch.ErrMalformed }
+
 func (l *Log) encode(records []Record) (batch.Batch, error) {
+	if len(records) == 0 {
+		return nil, noRecordsError{}
+	}
 	size := 0
 	for i := range records {
 		size += len(records[i].Key) + len(records[i].Value) + recordOverhead

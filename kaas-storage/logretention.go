@@ -13,8 +13,9 @@ const (
 	minRetentionSegmentAge = time.Second
 )
 
-// WithRetention deletes the oldest records once they are older than age, or while the log is larger
-// than bytes. A limit of 0 or less means none. It replaces the retention of WithConfig, in any order.
+// WithRetention deletes the oldest records once they are older than age, or while the log has at
+// least bytes without them. So a busy log takes bytes, and up to about a quarter more. A limit of 0
+// or less means none. It replaces the retention of WithConfig, in any order.
 //
 // Retention deletes whole segments. So this option also shortens them to an eighth of each limit,
 // unless WithConfig has changed SegmentBytes or SegmentAge.

@@ -83,6 +83,90 @@ func ExampleLog_AppendAt() {
 	// seat 12A is sold
 }
 
+// forward is the code of README.md.
+func forward(ctx context.Context, log *storage.Log, send func([]storage.Record) error) error {
+	const maxBatch = 1000
+	for {
+		start, _ := log.Bounds()
+		if err := log.Wait(ctx, start); err != nil {
+			return err
+		}
+		_, end := log.Bounds()
+		end = min(end, start+maxBatch)
+		var batch []storage.Record
+		for record, err := range log.ReadContext(ctx, start) {
+			if err != nil {
+				return err
+			}
+			if record.Offset >= end {
+				break
+			}
+			batch = append(batch, record)
+		}
+		if err := send(batch); err != nil {
+			return err
+		}
+		if err := log.Trim(ctx, end); err != nil { // after a crash before this, the batch is sent again
+			return err
+		}
+	}
+}
+
+func ExampleLog_Wait() {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	log, err := storage.OpenLog(ctx, vfs.NewMem(64<<20), "samples")
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	defer log.Close(context.WithoutCancel(ctx))
+	sent := make(chan int)
+	ended := make(chan error)
+	go func() {
+		ended <- forward(ctx, log, func(batch []storage.Record) error {
+			sent <- len(batch)
+			return nil
+		})
+	}()
+	if _, err := log.Append(ctx, make([]storage.Record, 1200)...); err != nil {
+		fmt.Println(err)
+		return
+	}
+	fmt.Println(<-sent, <-sent)
+	cancel()
+	fmt.Println(errors.Is(<-ended, context.Canceled))
+	// Output:
+	// 1000 200
+	// true
+}
+
+// replaceWith is the code of README.md.
+func replaceWith(ctx context.Context, log *storage.Log, state []byte, pending ...storage.Record) error {
+	snapshot := storage.Record{Key: []byte("snapshot"), Value: state}
+	first, err := log.Append(ctx, append([]storage.Record{snapshot}, pending...)...)
+	if err != nil {
+		return err
+	}
+	return log.Trim(ctx, first) // after a crash before this, the replay also meets the older records
+}
+
+func TestReadmeReplacesRecordsWithTheirState(t *testing.T) {
+	ctx := t.Context()
+	log, err := storage.OpenLog(ctx, vfs.NewMem(64<<20), "raft")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close(ctx)
+	_, err = log.Append(ctx, storage.Record{Value: []byte("a")}, storage.Record{Value: []byte("b")})
+	if err := errors.Join(err, replaceWith(ctx, log, []byte("after a"), storage.Record{Value: []byte("b")})); err != nil {
+		t.Fatal(err)
+	}
+	if start, end := log.Bounds(); start != 2 || end != 4 {
+		t.Errorf("the log has the offsets from %d to %d", start, end)
+	}
+}
+
 // list is the code of README.md.
 func list(ctx context.Context, disk vfs.FS) error {
 	reader, err := storage.OpenReader(disk, "orders")
@@ -156,7 +240,7 @@ func TestReadmeHasTheCodeThatRuns(t *testing.T) {
 	if err := errors.Join(readmeErr, err); err != nil {
 		t.Fatal(err)
 	}
-	for _, function := range []string{"func sell(", "func sellOnce(", "func list(", "func backUp("} {
+	for _, function := range []string{"func sell(", "func sellOnce(", "func forward(", "func replaceWith(", "func list(", "func backUp("} {
 		_, code, _ := strings.Cut(string(readme), function)
 		code, _, found := strings.Cut(code, "```")
 		if !found || !strings.Contains(string(source), code) {

@@ -39,6 +39,9 @@ func CheckFencing(dir vfs.Dir) error {
 	return verdict
 }
 
+// IsProbe reports whether CheckFencing or FileSystemTime has made the entry.
+func IsProbe(entry vfs.Entry) bool { return entry.IsDir && strings.HasPrefix(entry.Name, probePrefix) }
+
 func probeName() string { return probePrefix + strings.ToLower(rand.Text()) }
 
 // FileSystemTime is the time of day by the file system's own clock, which a new directory has.
@@ -119,7 +122,7 @@ func removeOldProbes(dir vfs.Dir, own string) error {
 		return err
 	}
 	for _, entry := range entries {
-		if !entry.IsDir || !strings.HasPrefix(entry.Name, probePrefix) || entry.Name == own {
+		if !IsProbe(entry) || entry.Name == own {
 			continue
 		}
 		old, err := dir.Stat(entry.Name)

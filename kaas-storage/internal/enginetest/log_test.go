@@ -57,8 +57,54 @@ func TestLogKeepsRecords(t *testing.T) {
 			t.Errorf("read above the end: %v", err)
 		}
 	}
-	if _, err := log.Append(context.Background()); err == nil {
-		t.Error("no error for no records")
+	if _, err := log.Append(context.Background()); !errors.Is(err, batch.ErrMalformed) || err.Error() != "append: no records" {
+		t.Errorf("append without records: %v", err)
+	}
+}
+
+func TestOffsetAt(t *testing.T) {
+	ctx, disk, noon := t.Context(), vfs.NewMem(0), time.UnixMilli(1234567890123)
+	at := func(seconds int) time.Time { return noon.Add(time.Duration(seconds) * time.Second) }
+	log := openLog(t, disk, storage.WithConfig(storage.Config{SegmentBytes: 14}))
+	expect := func(when time.Time, want int64) {
+		t.Helper()
+		if got, err := log.OffsetAt(ctx, when); got != want || err != nil {
+			t.Errorf("offset at %v is %d, want %d; error %v", when.Sub(noon), got, want, err)
+		}
+	}
+	expect(noon, 0)
+	mustAppend(t, log, storage.Record{Timestamp: at(10)}, storage.Record{Timestamp: at(20).Add(time.Microsecond)})
+	mustAppend(t, log, storage.Record{Timestamp: at(15)}, storage.Record{Timestamp: at(30)})
+	for range 2 {
+		expect(time.Time{}, 0)
+		expect(at(10), 0)
+		expect(at(15), 1)
+		expect(at(20).Add(time.Microsecond), 1)
+		expect(at(21), 3)
+		expect(at(31), 4)
+		must(t, log.Close(ctx))
+		expectError(t, errorOf(log.OffsetAt(ctx, noon)), storage.ErrClosed)
+		log = openLog(t, disk)
+	}
+	defer log.Close(ctx)
+	must(t, log.Trim(ctx, 1))
+	expect(noon, 1)
+	must(t, log.Trim(ctx, 4))
+	expect(noon, 4)
+}
+
+func TestSizeCountsWholeSegments(t *testing.T) {
+	log := openLog(t, vfs.NewMem(0), storage.WithConfig(storage.Config{SegmentBytes: 14}))
+	defer log.Close(t.Context())
+	empty := log.Size()
+	record := storage.Record{Value: make([]byte, 1000)}
+	mustAppend(t, log, record, record)
+	segment := log.Size()
+	mustAppend(t, log, record, record)
+	both := log.Size()
+	must(t, log.Trim(t.Context(), 3))
+	if empty != 0 || segment < 2000 || segment > 2200 || both != 2*segment || log.Size() != segment {
+		t.Errorf("sizes are %d, %d and %d, and %d after Trim", empty, segment, both, log.Size())
 	}
 }
 

@@ -93,6 +93,12 @@ func TestCallsEndWithTheirContextWhileTheMountHangs(t *testing.T) {
 			s.opened, err = s.engine.OpenLog(ctx, s.volume, "new", storage.WithJournal())
 			return err
 		},
+		"Wait": func(ctx context.Context, s scene) error {
+			go func() { _, _ = s.log.Append(ctx, keyValue("k", 0)) }()
+			return s.log.Wait(ctx, 4)
+		},
+		"OffsetAt":      func(ctx context.Context, s scene) error { return errorOf(s.log.OffsetAt(ctx, time.Time{})) },
+		"RemoveLog":     func(ctx context.Context, s scene) error { return storage.RemoveLog(ctx, s.disk, "data/orders") },
 		"Append":        func(ctx context.Context, s scene) error { return errorOf(s.log.Append(ctx, keyValue("k", 0))) },
 		"AppendAt":      func(ctx context.Context, s scene) error { return s.log.AppendAt(ctx, 4, keyValue("k", 0)) },
 		"Sync":          func(ctx context.Context, s scene) error { return s.log.Sync(ctx) },

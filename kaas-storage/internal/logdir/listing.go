@@ -98,6 +98,15 @@ func (n *Listing) addDirectory(name string) {
 	}
 }
 
+// IsOfLog reports whether an entry is a claim, a manifest, a segment's file, or bytes that a
+// recovery has saved from one of those files. The files may be unfinished.
+func IsOfLog(entry vfs.Entry) bool {
+	var n Listing
+	n.add(entry)
+	listed := len(n.Claims)+len(n.Manifests)+len(n.Segments)+len(n.Temporaries) > 0
+	return listed || !entry.IsDir && savedName.MatchString(entry.Name)
+}
+
 // HighestClaim is the number of the highest claim, 0 when there is none.
 func (n *Listing) HighestClaim() uint32 {
 	if len(n.Claims) == 0 {

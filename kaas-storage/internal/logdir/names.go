@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"regexp"
 	"strconv"
 	"strings"
 )
@@ -31,6 +32,10 @@ const (
 	TimeSuffix     = ".timeindex"
 	AbortedSuffix  = ".txnindex"
 )
+
+// savedName matches the copies that a recovery makes of a segment or a manifest, and their
+// temporary files.
+var savedName = regexp.MustCompile(`^\.?(\d{20}|manifest)\.[0-9a-f]{8}\..*saved(\..*tmp)?$`)
 
 // ClaimName is the name of a claim's directory.
 func ClaimName(number uint32) string { return fmt.Sprintf("%s%08x", claimPrefix, number) }
