@@ -61,7 +61,7 @@ func TestStatusPageOfACluster(t *testing.T) {
 	b.see("#brokers tbody", `controller`)
 	b.await(element("#mirrors")+".offsetHeight", `^0$`)
 	b.await(`[...document.querySelectorAll("#brokers td:nth-child(4)")].map((leads) => leads.innerText)`, `^2,2,2$`)
-	b.see("#brokers .note", `^Load is .* 64 KiB`)
+	b.see("#brokers .note", `^Load is the broker's share `)
 	b.see("#volumes tbody", `default 6 partitions.* \d+% .* free of`)
 	b.see("#topics tbody", `^orders 6 [1-9][\d.,]* k?B `)
 	b.see("#groups tbody", `^`+regexp.QuoteMeta(markup)+` classic Empty 0 42$`)
@@ -128,6 +128,11 @@ func TestStatusPageOfACluster(t *testing.T) {
 			time.Sleep(50 * time.Millisecond)
 		}
 	})
+	// Only partition 0 is written, so its leader has all of the load.
+	b.await(`[...document.querySelectorAll("#brokers td:nth-child(5)")].map((load) => load.innerText)`, `(^|,)(100|[5-9]\d)%`)
+	b.open(url + "#topic=orders")
+	b.see("#details-table tbody", `^0 \d default [^%]* [\d.]*[1-9][\d.]* 100% [\d.]+ k?B 1 [^%]*$`)
+	b.click("#details form button")
 	others[1].Kill(t)
 	b.see("#problems", `Error Broker \d is fenced: (it closed|its heartbeats have|it was the controller)`)
 	b.see("#problems", `docs/runbook\.md#kaasbrokergone`)
@@ -213,6 +218,8 @@ func TestStatusPageCanBeTurnedOff(t *testing.T) {
 type largeCluster struct{}
 
 func (largeCluster) Counters() statuspage.Counters { return statuspage.Counters{} }
+
+func (largeCluster) Ends() map[statuspage.PartitionID]int64 { return nil }
 
 func (largeCluster) Brokers() (int32, []assignment.Broker) { return 0, nil }
 

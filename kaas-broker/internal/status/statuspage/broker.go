@@ -44,6 +44,16 @@ func (b Broker) Counters() Counters {
 	return c
 }
 
+// Ends implements Source.
+func (b Broker) Ends() map[PartitionID]int64 {
+	leading := b.Partitions.Leading()
+	ends := make(map[PartitionID]int64, len(leading))
+	for _, led := range leading {
+		ends[PartitionID{led.Topic, led.Index}] = led.Partition.Offsets().HighWatermark
+	}
+	return ends
+}
+
 func (b Broker) topicExists(name string) bool {
 	_, known := b.Catalog.Snapshot().ByName(name)
 	return known
@@ -83,7 +93,8 @@ func (b Broker) Part() *Part {
 	for _, led := range b.Partitions.Leading() {
 		offsets, tiers := led.Partition.Offsets(), led.Partition.Tiers()
 		p.Logs[led.Topic] = append(p.Logs[led.Topic], Log{
-			led.Index, offsets.LogStart, offsets.HighWatermark, tiers.LocalBytes, Remote{tiers.RemoteBytes, tiers.CopyLagBytes},
+			Partition: led.Index, Start: offsets.LogStart, End: offsets.HighWatermark,
+			Bytes: tiers.LocalBytes, Remote: Remote{tiers.RemoteBytes, tiers.CopyLagBytes},
 		})
 	}
 	for _, g := range groups {

@@ -29,6 +29,7 @@ var partitionColumns = columns[partitionRow]{
 		"start":     by(func(r partitionRow) int64 { return r.Start }),
 		"end":       by(func(r partitionRow) int64 { return r.End }),
 		"bytes":     by(func(r partitionRow) int64 { return r.Bytes }),
+		"records":   by(func(r partitionRow) float64 { return r.RecordsShare }),
 	},
 }
 

@@ -6,8 +6,8 @@
 //
 // Parts are read from memory, so the page works while the file server hangs. Parts and snapshots
 // are built on demand and cached, so the number of viewers does not change their cost. The only
-// background work is for the charts: each broker samples the counters of all brokers, so that their
-// history outlasts any one of them.
+// background work is for rates and charts: each broker samples the ends of its partitions, and the
+// counters of all brokers, so that their history outlasts any one of them.
 //
 // The browser's side is in the directory assets, and is served as it is written.
 package statuspage

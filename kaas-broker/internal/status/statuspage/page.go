@@ -58,6 +58,7 @@ func (p *Page) Run(ctx context.Context, source Source, peers func() *http.Client
 	local := newCache(func() *Part {
 		part := source.Part()
 		part.History, part.Sampled = samples.own.history(), true
+		samples.partitions.fill(part.Logs)
 		return part
 	})
 	// A snapshot is shared, so the request that happens to build it must not cancel it.

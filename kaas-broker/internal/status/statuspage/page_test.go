@@ -40,7 +40,7 @@ func TestEveryBrokerShowsTheWholeCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := ordersCluster()
 		// Broker 2 still reports a partition that it has lost, and knows of one that is new.
-		c.brokers[2].part.Logs["orders"] = []Log{{2, 0, 100, 1000, Remote{}}, {0, 0, 95, 950, Remote{}}, {3, 0, 1, 1, Remote{}}}
+		c.brokers[2].part.Logs["orders"] = []Log{{Partition: 2, End: 100, Bytes: 1000}, {End: 95, Bytes: 950}, {Partition: 3, End: 1, Bytes: 1}}
 		c.start(t)
 		for i, b := range c.brokers {
 			b.count(Counters{

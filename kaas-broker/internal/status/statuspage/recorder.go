@@ -23,6 +23,8 @@ type recorder struct {
 
 	cluster sampler
 	own     sampler // for the pages of v0.0.5 and earlier, which add up the brokers' own histories
+
+	partitions partitionRates
 }
 
 func (r *recorder) reading() reading {
@@ -34,6 +36,7 @@ func (r *recorder) reading() reading {
 func (r *recorder) sample(ctx context.Context) {
 	now, own := time.Now(), r.reading()
 	r.own.record(now, own)
+	r.partitions.record(now, r.source.Ends())
 	client := r.peers()
 	_, brokers := r.source.Brokers()
 	if client == nil {

@@ -24,8 +24,10 @@ type sample struct {
 	Elapsed time.Duration
 }
 
-func (s *sample) rate(count int64) float64 {
-	return math.Round(100*float64(count)/s.Elapsed.Seconds()) / 100
+func (s *sample) rate(count int64) float64 { return perSecond(count, s.Elapsed) }
+
+func perSecond(count int64, elapsed time.Duration) float64 {
+	return math.Round(100*float64(count)/elapsed.Seconds()) / 100
 }
 
 // add adds one of several equal shares of a broker's growth.

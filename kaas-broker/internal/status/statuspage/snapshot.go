@@ -43,6 +43,9 @@ type partitionRow struct {
 	End       int64  `json:"end"`
 	Bytes     int64  `json:"bytes"`
 	Remote
+
+	Records      *float64 `json:"records"`       // a second; nil if unknown
+	RecordsShare float64  `json:"records_share"` // of the topic's known rates, from 0 to 1
 }
 
 type groupRow struct {
@@ -117,11 +120,29 @@ func (c *cluster) partitions() map[string][]partitionRow {
 			for _, log := range logs {
 				if row := partitionAt(all[topic], log.Partition); row != nil && log.End >= row.End {
 					row.Reported, row.Start, row.End, row.Bytes, row.Remote = true, log.Start, log.End, log.Bytes, log.Remote
+					row.Records = log.Records
 				}
 			}
 		}
 	}
+	for _, rows := range all {
+		setRecordsShares(rows)
+	}
 	return all
+}
+
+func setRecordsShares(rows []partitionRow) {
+	var total float64
+	for _, row := range rows {
+		if row.Records != nil {
+			total += *row.Records
+		}
+	}
+	for i, row := range rows {
+		if row.Records != nil && total > 0 {
+			rows[i].RecordsShare = *row.Records / total
+		}
+	}
 }
 
 // partitionAt returns nil for a partition that the local metadata does not have yet.

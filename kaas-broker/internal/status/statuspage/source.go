@@ -10,10 +10,12 @@ import (
 
 // Source is the local broker. Its methods never wait for storage or for the network.
 type Source interface {
-	// Counters and Brokers are called for every sample, with or without viewers, and must be cheap.
+	// Counters, Ends and Brokers are called for every sample, with or without viewers, and must be cheap.
 	Counters() Counters
+	// Ends returns a new map with the high watermark of each partition that this broker leads.
+	Ends() map[PartitionID]int64
 	Brokers() (self int32, all []assignment.Broker)
-	// Part describes this broker, except for the fields that are computed from Counters.
+	// Part describes this broker, except for the fields that are computed from samples.
 	Part() *Part
 	// Metadata describes the cluster as this broker knows it.
 	Metadata() Metadata
@@ -106,6 +108,8 @@ type Log struct {
 	End       int64 `json:"end,omitzero"`   // the high watermark
 	Bytes     int64 `json:"bytes,omitzero"` // on the volume
 	Remote
+	// Records is the rate a second. It is nil from a new leader, and from an older release.
+	Records *float64 `json:"records,omitempty"`
 }
 
 // Remote is what tiered storage has copied, and has yet to copy.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -26,6 +27,7 @@ type fakeBroker struct {
 
 	mu       sync.Mutex
 	counters Counters
+	ends     map[PartitionID]int64
 	stop     context.CancelFunc
 }
 
@@ -43,7 +45,27 @@ func (b *fakeBroker) Metadata() Metadata { return b.cluster.Metadata }
 
 func (b *fakeBroker) Part() *Part {
 	b.parts.Add(1)
-	return new(b.part)
+	part := b.part
+	part.Logs = map[string][]Log{}
+	for topic, logs := range b.part.Logs {
+		part.Logs[topic] = slices.Clone(logs)
+	}
+	return &part
+}
+
+func (b *fakeBroker) Ends() map[PartitionID]int64 {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.ends
+}
+
+func (b *fakeBroker) setEnds(topic string, ends map[int32]int64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.ends = map[PartitionID]int64{}
+	for index, end := range ends {
+		b.ends[PartitionID{topic, index}] = end
+	}
 }
 
 func (b *fakeBroker) Counters() Counters {

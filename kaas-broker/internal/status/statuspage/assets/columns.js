@@ -2,7 +2,7 @@
 
 import { bar, latest, sparkline } from "./charts.js";
 import { html } from "./dom.js";
-import { byteRate, bytes, count, counted, decimal, duration, latency, UNKNOWN } from "./format.js";
+import { byteRate, bytes, count, counted, decimal, duration, latency, percent, UNKNOWN } from "./format.js";
 
 /** @import { Broker, Column, Group, Member, MirrorTopic, Move, Offset, Partition, Remote, Setting, Snapshot, Topic, Volume } from "./types.js" */
 
@@ -11,6 +11,7 @@ import { byteRate, bytes, count, counted, decimal, duration, latency, UNKNOWN } 
  * @typedef {object} Context
  * @property {number} samples How many samples the width of a chart stands for.
  * @property {number} now The broker's time, in milliseconds.
+ * @property {number} load The sum of the brokers' loads.
  * @property {Map<string, number[]>} lags The recent lag of the visible groups.
  */
 
@@ -82,8 +83,8 @@ export const brokerColumns = (context) => [
   {
     title: "Load",
     style: "number optional",
-    note: "is what the controller balances: In plus Out, plus 64 KiB for the CPU cost of each append and fetch.",
-    cell: (b) => (b.load === null ? UNKNOWN : quietZero(b.load, byteRate)),
+    note: "is the broker's share of the cluster's bytes and requests, which the controller balances.",
+    cell: (b) => (b.load === null ? UNKNOWN : quietZero(b.load && b.load / context.load, percent)),
   },
   { title: "Out", style: "number optional", cell: (b) => (b.reported ? quietZero(b.bytes_out, byteRate) : UNKNOWN) },
   { title: "In", style: "number", cell: (b) => (b.reported ? quietZero(latest(b.bytes_in), byteRate) : UNKNOWN) },
@@ -228,7 +229,18 @@ export const partitionColumns = [
   { title: "Leader", sort: "leader", cell: (p) => (p.leader < 0 ? tag("none", "critical") : String(p.leader)) },
   { title: "Volume", sort: "volume", style: "optional", cell: (p) => p.volume },
   { title: "Start", sort: "start", style: "number optional", cell: (p) => (p.reported ? count(p.start) : UNKNOWN) },
-  { title: "End", sort: "end", style: "number", cell: (p) => (p.reported ? count(p.end) : UNKNOWN) },
+  { title: "End", sort: "end", style: "number optional", cell: (p) => (p.reported ? count(p.end) : UNKNOWN) },
+  {
+    title: "Records/s",
+    sort: "records",
+    style: "number",
+    cell: (p) => (p.records === null ? UNKNOWN : quietZero(p.records, decimal)),
+  },
+  {
+    title: "Of the topic",
+    style: "optional",
+    cell: (p) => (p.records ? [bar(p.records_share, "accent"), percent(p.records_share)] : ""),
+  },
   { title: "Size", sort: "bytes", style: "number", cell: (p) => (p.reported ? sizes(bytes(p.bytes), p) : UNKNOWN) },
 ];
 

@@ -43,6 +43,11 @@ export function byteRate(n) {
   return `${bytes(n)}/s`;
 }
 
+/** @param {number} share From 0 to 1. */
+export function percent(share) {
+  return share > 0 && share < 0.01 ? "<1%" : `${count(100 * share)}%`;
+}
+
 /** @param {number} ms The mean of a sample, which is 0 if there was nothing to measure. */
 export function latency(ms) {
   if (ms === 0) return UNKNOWN;

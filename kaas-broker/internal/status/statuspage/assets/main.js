@@ -22,7 +22,7 @@ const LAG_SAMPLES = 120;
 const SEVERITIES = { critical: "Critical", error: "Error", warning: "Warning" };
 
 /** @type {Context} */
-const context = { samples: 0, now: 0, lags: new Map() };
+const context = { samples: 0, now: 0, load: 0, lags: new Map() };
 let lagsSampledAt = 0;
 let paused = false;
 
@@ -146,6 +146,7 @@ function showOverview(o) {
   const samples = o.records?.length ?? 0;
   context.samples = samples;
   context.now = Date.parse(o.time);
+  context.load = o.brokers.reduce((sum, b) => sum + (b.load ?? 0), 0);
   showProblems(o);
   const totals = [counted(o.topics, "topic"), counted(o.partitions, "partition"), counted(o.groups, "group")];
   const backup = o.last_backup ? [`last backup ${duration(context.now - Date.parse(o.last_backup))} ago`] : [];

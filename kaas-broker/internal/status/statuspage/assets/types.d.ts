@@ -90,6 +90,8 @@ export interface Partition extends Remote {
   start: number;
   end: number;
   bytes: number;
+  records: number | null;
+  records_share: number;
 }
 
 export interface Setting {
