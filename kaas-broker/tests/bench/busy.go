@@ -22,9 +22,11 @@ import (
 // usualSpeed is the bandwidth of the file server, in MB/s.
 const usualSpeed = 20
 
-// The background load takes half of the bandwidth, because small batches are written twice.
+// The background load takes half of the bandwidth, because small and default batches are written twice.
 const (
-	largeShare      = 0.15
+	hugeShare       = 0.03
+	largeShare      = 0.10
+	defaultShare    = 0.01
 	smallShare      = 0.05
 	replayShare     = 0.05
 	compactionShare = 0.20
@@ -52,6 +54,7 @@ type busyCluster struct {
 	small        *feed
 	transactions *canary.Application
 	produced     produced
+	connected    *connectedClients // nil without them
 
 	feeds   []*feed
 	stops   []func()
@@ -183,7 +186,9 @@ func (c *busyCluster) startBackground(ctx context.Context) error {
 		each, share      float64
 	}{
 		{"small", 30 * clusterSize, smallBatch, fillBytes / 30.0, smallShare},
+		{"default", 10 * clusterSize, defaultBatch, defaultBatch, defaultShare},
 		{"large", 10 * clusterSize, largeBatch, fullTail, largeShare},
+		{"huge", clusterSize, hugeBatch, hugeBatch, hugeShare},
 	} {
 		f, err := c.consumedFeed(ctx, load.name, load.partitions, load.size)
 		if err != nil {
@@ -193,6 +198,9 @@ func (c *busyCluster) startBackground(ctx context.Context) error {
 			return err
 		}
 		f.start(ctx, load.share*c.bandwidth)
+	}
+	if err := c.connectClients(ctx, busyPrefix+"small"); err != nil {
+		return err
 	}
 	if err := c.produceMissingTopics(ctx); err != nil {
 		return err

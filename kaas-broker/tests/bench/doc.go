@@ -31,7 +31,7 @@
 //   - traffic.go, steady.go, saturate.go, perftest.go, takeover.go, crash.go: their load
 //   - meter.go, journals.go, filertarget.go, filerreport.go: their figures, targets and report
 //   - old.go: the old cluster, on which brokers are killed and restarted
-//   - busy.go, feed.go: the busy cluster, and its producers
+//   - busy.go, feed.go, connected.go: the busy cluster, its producers and its idle clients
 //   - overload*.go, incidents.go: the workloads that saturate its file server, and their figures
 //   - baseline.go: two builds of kaas, request by request
 //   - disk.go, beside.go, loopback.go, thread.go, machine.go: the physical limits

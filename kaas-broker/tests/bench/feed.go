@@ -14,8 +14,10 @@ import (
 
 // A feed's record stands for a whole batch, which saves the client's processor time.
 const (
-	largeBatch = 128 << 10 // is committed directly
-	smallBatch = 8 << 10   // goes through the journal
+	hugeBatch    = 900 << 10 // is near the default limit of a request
+	largeBatch   = 128 << 10 // is committed directly
+	defaultBatch = 16 << 10  // is the default of the Java producer
+	smallBatch   = 8 << 10   // goes through the journal
 )
 
 // feed is an idempotent producer with the Java client's buffer, request size and timeout. It sends
@@ -45,9 +47,10 @@ func firstPartitions(count int) (partitions []int32) {
 }
 
 // newFeed returns a feed that ends with the cluster's clients.
-func (c *busyCluster) newFeed(topic string, partitions []int32, size int) (*feed, error) {
-	producer, err := c.newClient(append(producerOptions("", true, 0), kgo.MaxBufferedBytes(32<<20), kgo.BrokerMaxWriteBytes(1<<20),
-		kgo.ProduceRequestTimeout(20*time.Second), kgo.UnknownTopicRetries(-1))...)
+func (c *busyCluster) newFeed(topic string, partitions []int32, size int, more ...kgo.Opt) (*feed, error) {
+	options := append(producerOptions("", true, 0), kgo.MaxBufferedBytes(32<<20), kgo.BrokerMaxWriteBytes(1<<20),
+		kgo.ProduceRequestTimeout(20*time.Second), kgo.UnknownTopicRetries(-1))
+	producer, err := c.newClient(append(options, more...)...)
 	if err != nil {
 		return nil, err
 	}

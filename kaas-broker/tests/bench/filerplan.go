@@ -26,6 +26,7 @@ const (
 	workJavaTuned    = "java-tuned"
 	workTail         = "tail"
 	workSaturate     = "saturate"
+	workSaturateSlow = "saturate-slow"
 )
 
 const thousand = 1000
@@ -74,6 +75,9 @@ func stages() []stage {
 		{clusterSize, slowWrites, []workload{
 			{workSaturate, "5 producers at full speed, 1,000-byte records, 16 partitions, writes of 16 ms", runSaturate, false},
 		}},
+		{clusterSize, []string{"-profile", "slow"}, []workload{
+			{workSaturateSlow, "`saturate` with writes of 100 ms", runSaturate, true},
+		}},
 	}, slices.Concat(crashStages(cloud), overloadStages(cloud))...)
 }
 
@@ -106,6 +110,9 @@ func (f *flags) plan() ([]lineup, error) {
 	wanted := func(name string) bool {
 		if overloadNamed(name) != nil {
 			return f.works != "" && (slices.Contains(works, name) || slices.Contains(works, workOverload))
+		}
+		if name == workSaturateSlow && f.works == "" {
+			return false
 		}
 		return slices.Contains(works, name)
 	}
@@ -217,6 +224,7 @@ func (l lineup) run(ctx context.Context, f *flags, r *benchmark, written *filerR
 		if err := w.run(ctx, b, m); err != nil {
 			return fmt.Errorf("%s: %w", w.name, err)
 		}
+		b.noteRefreshes(m)
 		written.Measurements = append(written.Measurements, m)
 		r.sayf("  %s", m.summary())
 	}

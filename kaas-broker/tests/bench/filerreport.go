@@ -123,7 +123,7 @@ func comparedFigures(workload string) []titledFigure {
 		return []titledFigure{{"floor, ms", floor}, {"records/s", recordsPerSecond}, {"share of the limit", shareOfLimit}, calls}
 	case workClusterProduce, workClusterProduce + tlsSuffix, workClusterConsume, workClusterConsume + tlsSuffix:
 		return []titledFigure{{"MB/s", recordMegabytes}, {"brokers' CPU, s per GB", cpuPerGigabyte}, {"bytes stored per byte", storedPerByte}}
-	case workSaturate, workJavaTuned:
+	case workSaturate, workSaturateSlow, workJavaTuned:
 		return []titledFigure{{"records/s", recordsPerSecond}, calls}
 	}
 	return []titledFigure{
@@ -220,7 +220,7 @@ func (m *measurement) summary() string {
 func (r *filerReport) method() string {
 	text := fmt.Sprintf(`- Three brokers have one mount each of ~filer -profile cloud~: 1 ms for a read, 3 ms for a durable
   write, 6 ms for a change of a name, 3,000 calls a second in all. That is an assumed file share.
-  Except in ~saturate~ and ~site~ the filer runs with ~-passthrough~, which counts appended bytes only and
+  Except in ~saturate~, ~saturate-slow~ and ~site~ the filer runs with ~-passthrough~, which counts appended bytes only and
   misses the syncs of Apache Kafka's memory-mapped indexes.
 - kaas runs with ~%s~ and ~%s~.
   That is the claim check of an NFS mount, which the filer models. An unknown FUSE file system

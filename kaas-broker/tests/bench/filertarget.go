@@ -75,6 +75,10 @@ func filerTargets() []filerTarget {
 		{workload: workCreate, server: nameKaas, what: "s", figure: seconds, limit: 8},
 		{workload: workLocal, server: nameKaas, what: "p50, ms", figure: p50, limit: 1, refWorkload: workLocal, refServer: nameKafkaCache},
 		{workload: workSaturate, server: nameKaas, what: "bytes written per record byte", figure: amplification, limit: 1.1},
+		{
+			workload: workSaturateSlow, server: nameKaas, what: "records/s", figure: recordsPerSecond, limit: 0.95, lower: true,
+			refWorkload: workSaturateSlow, refServer: nameBaseline,
+		},
 	}, slices.Concat(crashTargets(), overloadTargets())...)
 }
 

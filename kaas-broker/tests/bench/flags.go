@@ -32,6 +32,7 @@ type flags struct {
 	logs        string
 	clients     []string
 	busy        bool
+	connected   int
 	speed, size float64
 }
 
@@ -100,6 +101,10 @@ func (f *flags) check() (err error) {
 		err = errors.New("-duration must be at least 1s")
 	case !f.filer && (f.busy || f.speed != 0 || f.size != 1):
 		err = errors.New("-busy, -speed and -size need -filer")
+	case f.connected < 0:
+		err = errors.New("-connected must not be negative")
+	case !f.filer && f.connected != usualConnected:
+		err = errors.New("-connected needs -filer")
 	case !(f.speed >= 0 && f.size > 0):
 		err = errors.New("-speed and -size must be positive")
 	}
@@ -125,6 +130,7 @@ func (f *flags) defineFilerFlags(set *flag.FlagSet) {
 		return nil
 	})
 	set.BoolVar(&f.busy, "busy", false, "with -filer, run crashes, restarts and overloads in the busy cluster")
+	set.IntVar(&f.connected, "connected", usualConnected, "`NUMBER` of idle clients in the busy cluster, which all refresh their metadata in a failover")
 	set.Float64Var(&f.speed, "speed", 0, "`MB/s` of the file server with -busy and in overloads; loads and data grow with it (default: 20, or the workload's)")
 	set.Float64Var(&f.size, "size", 1, "`FACTOR` for the data that -busy and overloads start with")
 	f.clients = canary.Libraries()
@@ -258,6 +264,7 @@ func (f *flags) command() string {
 	add(f.halfKafka, "-half-kafka")
 	add(f.scale != 1 && (f.filer || f.cluster), fmt.Sprint("-scale ", f.scale))
 	add(f.busy, "-busy")
+	add(f.connected != usualConnected && f.filer, fmt.Sprint("-connected ", f.connected))
 	add(f.speed != 0, fmt.Sprint("-speed ", f.speed))
 	add(f.size != 1 && f.filer, fmt.Sprint("-size ", f.size))
 	add(f.idle, "-idle")

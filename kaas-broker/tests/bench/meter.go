@@ -31,6 +31,8 @@ type measurement struct {
 	WaitingSeconds float64 `json:"waiting_seconds,omitempty"`
 	// Waits are those of each client after a crash.
 	Waits map[string]longestWaits `json:"longest_waits_s,omitempty"`
+	// Refreshes are those of the busy cluster's connected clients.
+	Refreshes *refreshFigures `json:"metadata_refreshes,omitempty"`
 	// LoadCalls is how many of the calls during a failover the clients would have caused without it.
 	LoadCalls float64 `json:"load_calls,omitempty"`
 	// Calls are by kind, with "all"; nil on the local disk.

@@ -47,6 +47,7 @@ func overloads() []overload {
 		{name: "flood", title: "flood of large batches", run: (*run).flood},
 		{name: "flood-5", title: "flood of large batches", run: (*run).flood, speed: 5},
 		{name: "flood-java", title: "flood of default Java producers with keys", run: (*run).floodFromJava},
+		{name: workFloodMixed, title: "batches of 900 KiB beside a flood of 16 KiB in 600 partitions", run: (*run).floodMixed, speed: 10},
 		{name: "flood-hang", title: "a mount hangs in a flood", run: (*run).floodAndHang},
 		{name: "flood-controller", title: "the controller is killed in a flood", run: (*run).floodAndKillController},
 		{name: "flood-controller-5", title: "the controller is killed in a flood", run: (*run).floodAndKillController, speed: 5},
@@ -87,6 +88,9 @@ type overloadFigures struct {
 	LongestWait        float64 `json:"small_producer_longest_s"`
 	LongestTransaction float64 `json:"transaction_longest_s"` // until its records were consumed
 	ClientErrors       int     `json:"client_errors"`
+	// In flood-mixed, these are the seconds of the flood's median request and of the slowest huge batch.
+	FloodRequest float64 `json:"flood_request_p50_s,omitempty"`
+	LongestHuge  float64 `json:"huge_batch_longest_s,omitempty"`
 }
 
 type overloadRun struct {

@@ -72,6 +72,8 @@ func overloadTargets() (targets []filerTarget) {
 	scanned := func(m *measurement) float64 { return float64(slices.Max(m.ReadBytes)) / (1 << 20) }
 	timeouts := func(m *measurement) float64 { return float64(m.Overload.HeartbeatTimeouts) }
 	left := func(m *measurement) float64 { return m.Overload.LeftSeconds }
+	starved := func(m *measurement) float64 { return m.Overload.LongestHuge / m.Overload.FloodRequest }
+	add(filerTarget{what: "slowest huge batch : the flood's median request", figure: starved, limit: 3}, workFloodMixed)
 	add(filerTarget{what: "times written", figure: copies, limit: 1.1}, "compaction-100")
 	add(filerTarget{what: "small producer's longest wait, s", figure: longest, limit: 1}, "compaction-100")
 	add(filerTarget{what: "small producer's p99, ms", figure: p99, limit: 2000}, "compaction compaction-5 move upload")
