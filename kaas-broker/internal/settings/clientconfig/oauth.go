@@ -98,12 +98,10 @@ func (s settings) tokenEndpoint(host string, options settings, dial Dialer) (*to
 	}
 	config := &clientcredentials.Config{
 		TokenURL: s[keyTokenURL], AuthStyle: oauth2.AuthStyleInHeader,
-		ClientID:     cmp.Or(s[keyClientID], strings.TrimSpace(options["clientId"])),
-		ClientSecret: cmp.Or(s[keyClientSecret], strings.TrimSpace(options["clientSecret"])),
-		Scopes:       strings.Fields(cmp.Or(s[keyScope], options["scope"])),
-	}
-	if audience := options[optionAudience]; audience != "" {
-		config.EndpointParams = url.Values{"audience": {audience}}
+		ClientID:       cmp.Or(s[keyClientID], strings.TrimSpace(options["clientId"])),
+		ClientSecret:   cmp.Or(s[keyClientSecret], strings.TrimSpace(options["clientSecret"])),
+		Scopes:         strings.Fields(cmp.Or(s[keyScope], options["scope"])),
+		EndpointParams: strimziParameters(options),
 	}
 	if config.ClientID == "" || config.ClientSecret == "" {
 		return nil, fmt.Errorf("a token endpoint needs %s and %s, or clientId and clientSecret in %s", keyClientID, keyClientSecret, keyJAAS)
@@ -116,7 +114,11 @@ func (s settings) tokenEndpoint(host string, options settings, dial Dialer) (*to
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", keyJAAS, err)
 	}
-	return &tokenEndpoint{host: host, config: config, urlEncode: encode == "true", transport: tokenTransport(encryption, dial)}, nil
+	accept, err := includesAcceptHeader(options)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", keyJAAS, err)
+	}
+	return &tokenEndpoint{host: host, config: config, urlEncode: encode == "true", acceptHeader: accept, transport: tokenTransport(encryption, dial)}, nil
 }
 
 // checkGrant refuses the properties with which Java would get its token in another way.

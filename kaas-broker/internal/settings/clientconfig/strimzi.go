@@ -15,12 +15,22 @@ import (
 
 const strimziHandler = "io.strimzi.kafka.oauth.client.JaasClientOauthLoginCallbackHandler"
 
-// JAAS options of Strimzi's OAuth client. Kafka has no equivalent of the last two.
+// JAAS options of Strimzi's OAuth client that are translated to Kafka's names.
 const (
-	optionEndpoint  = "oauth.token.endpoint.uri"
-	optionTokenFile = "oauth.access.token.location"
-	optionToken     = "oauth.access.token"
-	optionAudience  = "oauth.audience"
+	optionEndpoint     = "oauth.token.endpoint.uri"
+	optionTokenFile    = "oauth.access.token.location"
+	optionClientID     = "oauth.client.id"
+	optionClientSecret = "oauth.client.secret"
+	optionScope        = "oauth.scope"
+)
+
+// These options keep their names, because Kafka has no equivalent. Strimzi's remaining options do
+// not change a request: they set timeouts, retries and metrics, or how its client reads a token.
+const (
+	optionToken        = "oauth.access.token"
+	optionAudience     = "oauth.audience"
+	optionGrantType    = "oauth.client.credentials.grant.type"
+	optionAcceptHeader = "oauth.include.accept.header"
 )
 
 // translateStrimzi rewrites the options of Strimzi's OAuth client to Kafka's names, so that all
@@ -39,8 +49,12 @@ func (s settings) translateStrimzi() error {
 		return fmt.Errorf("%s: %w", keyJAAS, err)
 	}
 	delete(options, optionEndpoint)
-	kafkaName := strings.NewReplacer("oauth.client.id", "clientId", "oauth.client.secret", "clientSecret",
-		"oauth.scope", "scope", "oauth.ssl.", "ssl.", "oauth.sasl.extension.", "extension_")
+	s.followStrimziPrecedence(options)
+	if isTokenEndpoint(location) && strings.TrimSpace(s[keyURLEncode]) == "" {
+		s[keyURLEncode] = "true" // Strimzi always encodes the credentials, and Kafka only on request.
+	}
+	kafkaName := strings.NewReplacer(optionClientID, "clientId", optionClientSecret, "clientSecret",
+		optionScope, "scope", "oauth.ssl.", "ssl.", "oauth.sasl.extension.", "extension_")
 	for _, name := range slices.Sorted(maps.Keys(options)) {
 		settings(options).rename(name, kafkaName.Replace(name))
 	}
@@ -51,8 +65,21 @@ func (s settings) translateStrimzi() error {
 	return nil
 }
 
+// followStrimziPrecedence removes the settings that would win under Kafka's names, but that
+// Strimzi's client does not read.
+func (s settings) followStrimziPrecedence(options settings) {
+	for option, key := range map[string]string{optionClientID: keyClientID, optionClientSecret: keyClientSecret, optionScope: keyScope} {
+		if options[option] != "" {
+			delete(s, key)
+		}
+	}
+	if strings.EqualFold(options["oauth.ssl.truststore.type"], "PEM") && options["oauth.ssl.truststore.certificates"] != "" {
+		delete(options, "oauth.ssl.truststore.location")
+	}
+}
+
 // strimziTokenURL is empty if the options hold the token itself. As in Strimzi, a token wins over
-// credentials.
+// credentials, and a secret over an assertion.
 func strimziTokenURL(options settings) (string, error) {
 	if file := options[optionTokenFile]; file != "" {
 		path, err := filepath.Abs(file)
@@ -61,14 +88,18 @@ func strimziTokenURL(options settings) (string, error) {
 	if options[optionToken] != "" {
 		return "", nil
 	}
-	for _, grant := range []string{"oauth.refresh.token", "oauth.client.assertion", "oauth.password.grant.username"} {
+	unsupported := []string{"oauth.refresh.token", "oauth.password.grant.username"}
+	if options[optionClientSecret] == "" {
+		unsupported = append(unsupported, "oauth.client.assertion")
+	}
+	for _, grant := range unsupported {
 		if cmp.Or(options[grant], options[grant+".location"]) != "" {
 			return "", errors.New(grant + ": kaas requests tokens only with a client id and secret; remove the option")
 		}
 	}
-	for _, name := range []string{optionEndpoint, "oauth.client.id", "oauth.client.secret"} {
+	for _, name := range []string{optionEndpoint, optionClientID, optionClientSecret} {
 		if strings.TrimSpace(options[name]) == "" {
-			return "", errors.New("it lacks " + name)
+			return "", errors.New("it lacks " + name + "; kaas does not read Strimzi's OAUTH_ variables")
 		}
 	}
 	endpoint := strings.TrimSpace(options[optionEndpoint])
@@ -76,4 +107,27 @@ func strimziTokenURL(options settings) (string, error) {
 		return "", errors.New(optionEndpoint + ": want https://HOST/PATH without a user")
 	}
 	return endpoint, nil
+}
+
+// strimziParameters returns what the options add to the body of a token request, or replace in it.
+func strimziParameters(options settings) url.Values {
+	parameters := url.Values{}
+	for option, name := range map[string]string{optionAudience: "audience", optionGrantType: "grant_type"} {
+		if value := options[option]; value != "" {
+			parameters.Set(name, value)
+		}
+	}
+	return parameters
+}
+
+// includesAcceptHeader takes all of Strimzi's spellings of a boolean.
+func includesAcceptHeader(options settings) (bool, error) {
+	switch strings.ToLower(options[optionAcceptHeader]) {
+	case "", "true", "yes", "y", "1":
+		return true, nil
+	case "false", "no", "n", "0":
+		return false, nil
+	default:
+		return false, errors.New(optionAcceptHeader + ": want true or false")
+	}
 }

@@ -47,12 +47,16 @@ func TestOAuthOptionsOfStrimzi(t *testing.T) {
 		fmt.Fprintf(w, `{"access_token":"%s|%s|%s|%s"}`, id, secret, r.PostFormValue("scope"), r.PostFormValue("audience"))
 	}))
 	defer server.Close()
-	ca := write(t, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
+	certificate := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))
+	ca := write(t, certificate)
 	credentials := strimziClient + fmt.Sprintf(`oauth.token.endpoint.uri=%q oauth.ssl.truststore.location=%q oauth.ssl.truststore.type="PEM" `+
 		`oauth.scope="a b" oauth.audience="kafka" oauth.sasl.extension.pool="p1" oauth.username.claim="name";`, server.URL, filepath.ToSlash(ca))
-	const issued = "Bearer shop|s3cr+t|a b|kafka\x01pool=p1"
+	inlineCA := `oauth.ssl.truststore.certificates="` + strings.ReplaceAll(certificate, "\n", `\\n`) + `" ` +
+		strings.Replace(credentials, filepath.ToSlash(ca), "absent.pem", 1)
+	const issued = "Bearer shop|s3cr%2Bt|a b|kafka\x01pool=p1"
 	for options, want := range map[string]string{
 		credentials:                   issued,
+		inlineCA:                      issued,
 		`oauth.access.token="given";`: "Bearer given",
 		fmt.Sprintf("oauth.access.token.location=%q;", filepath.ToSlash(write(t, "saved\r\n"))): "Bearer saved",
 	} {
@@ -86,9 +90,11 @@ func TestOAuthErrorsNameTheCause(t *testing.T) {
 		strings.Replace(java, "=OAUTHBEARER", "=oauthbearer", 1):             "want PLAIN, SCRAM",
 		strimziHead + ";":             "lacks oauth.token.endpoint.uri",
 		strimziHead + strimziEndpoint: "lacks oauth.client.id",
-		strimziHead + strimziClient + `oauth.token.endpoint.uri="id.test"`:                    "oauth.token.endpoint.uri: want https",
-		strimziHead + strimziEndpoint + strimziClient + `oauth.refresh.token="s3cr"`:          "oauth.refresh.token",
-		strimziHead + strimziEndpoint + strimziClient + `oauth.password.grant.username="ada"`: "oauth.password.grant.username",
+		strimziHead + strimziClient + `oauth.token.endpoint.uri="id.test"`:                              "oauth.token.endpoint.uri: want https",
+		strimziHead + strimziEndpoint + `oauth.client.id="shop" oauth.client.assertion.location="s3cr"`: "oauth.client.assertion",
+		strimziHead + strimziEndpoint + strimziClient + `oauth.include.accept.header="s3cr"`:            "oauth.include.accept.header: want true or false",
+		strimziHead + strimziEndpoint + strimziClient + `oauth.refresh.token="s3cr"`:                    "oauth.refresh.token",
+		strimziHead + strimziEndpoint + strimziClient + `oauth.password.grant.username="ada"`:           "oauth.password.grant.username",
 	} {
 		_, command := (&clientconfig.File{Path: write(t, text)}).Options(t.Context())
 		_, mirror := clientconfig.ParseInline(text)
@@ -110,5 +116,38 @@ func TestStrimziOptionsReadNothingOfABroker(t *testing.T) {
 		if _, err := clientconfig.ParseInline(strimziHead + strimziEndpoint + strimziClient + option); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", option, err, want)
 		}
+	}
+}
+
+// The expected requests are those of Strimzi's OAuthAuthenticator.
+func TestTokenRequestOfAStrimziFile(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		id, secret, _ := r.BasicAuth()
+		fmt.Fprintf(w, `{"access_token":"%s|%s|%s|%s|"}`, id, secret, r.PostFormValue("grant_type"), r.Header.Get("Accept"))
+	}))
+	defer server.Close()
+	head := strimziHead + fmt.Sprintf("oauth.token.endpoint.uri=%q ", server.URL)
+	for name, test := range map[string]struct{ rest, want string }{
+		"encoded credentials": {
+			`oauth.client.id="a:b" oauth.client.secret="+%/ *~é";`, "a%3Ab|%2B%25%2F+*%7E%C3%A9|client_credentials|application/json|",
+		},
+		"grant type":           {strimziClient + `oauth.client.credentials.grant.type="urn:own";`, "|urn:own|"},
+		"no Accept header":     {strimziClient + `oauth.include.accept.header="No";`, "|client_credentials||"},
+		"secret and assertion": {strimziClient + `oauth.client.assertion="unused";`, "shop|s3cr%2Bt|"},
+		"Kafka's client id":    {strimziClient + ";\nsasl.oauthbearer.client.credentials.client.id=other", "Bearer shop|"},
+		"encoding turned off":  {strimziClient + ";\nsasl.oauthbearer.header.urlencode=false", "shop|s3cr+t|"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := commandMessage(t, head+test.rest); !strings.Contains(got, test.want) {
+				t.Errorf("a command sends %q, want %q", got, test.want)
+			}
+			in, err := clientconfig.ParseInline(clientconfig.ForStorage(head + test.rest))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := firstMessage(t.Context(), in); !strings.Contains(got, test.want) {
+				t.Errorf("a mirror sends %q, want %q", got, test.want)
+			}
+		})
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -43,10 +44,11 @@ func (e *TokenError) Error() string {
 
 // tokenEndpoint requests tokens with client credentials (RFC 6749, section 4.4).
 type tokenEndpoint struct {
-	host      string
-	config    *clientcredentials.Config
-	urlEncode bool
-	transport *http.Transport
+	host         string
+	config       *clientcredentials.Config
+	urlEncode    bool
+	acceptHeader bool
+	transport    *http.Transport
 }
 
 // dialError is safe to show.
@@ -87,15 +89,25 @@ func (e *tokenEndpoint) fetch(ctx context.Context) (string, time.Duration, error
 // URL-encode the credentials, and reads JSON whatever its content type.
 func (e *tokenEndpoint) RoundTrip(request *http.Request) (*http.Response, error) {
 	request = request.Clone(request.Context())
-	request.Header.Set("Accept", "application/json")
-	if !e.urlEncode {
-		request.SetBasicAuth(e.config.ClientID, e.config.ClientSecret)
+	if e.acceptHeader {
+		request.Header.Set("Accept", "application/json")
 	}
+	id, secret := e.config.ClientID, e.config.ClientSecret
+	if e.urlEncode {
+		id, secret = javaURLEncode(id), javaURLEncode(secret)
+	}
+	request.SetBasicAuth(id, secret)
 	response, err := e.transport.RoundTrip(request)
 	if err == nil {
 		response.Header.Set("Content-Type", "application/json")
 	}
 	return response, err
+}
+
+// javaURLEncode follows Java's URLEncoder, which differs from Go in two characters. That matters to
+// an endpoint that does not decode the credentials.
+func javaURLEncode(text string) string {
+	return strings.NewReplacer("%2A", "*", "~", "%7E").Replace(url.QueryEscape(text))
 }
 
 // lifetimeOf prefers the claims of a JWT if they end sooner than expires_in, because brokers go by
