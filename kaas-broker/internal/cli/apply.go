@@ -44,6 +44,7 @@ func (f *applyFlags) run(p *Process) (err error) {
 	} else {
 		err = printJSON(p.Stdout, result)
 	}
+	p.warn(p.command, result.Losses())
 	switch {
 	case err != nil:
 		return fmt.Errorf("print the result: %w", err)

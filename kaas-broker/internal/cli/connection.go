@@ -99,9 +99,7 @@ func printResult[T any](cmd *cobra.Command, c *connection, key string, write fun
 	default:
 		err = printJSON(c.process.Stdout, map[string]T{key: result})
 	}
-	for _, warning := range text.warnings {
-		c.process.notice(cmd)("warning: " + warning)
-	}
+	c.process.warn(cmd, text.warnings)
 	for _, failure := range text.failures {
 		c.process.notice(cmd)(failure)
 	}

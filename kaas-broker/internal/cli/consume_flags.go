@@ -55,6 +55,7 @@ func (f *consumeFlags) add(flags *pflag.FlagSet, p *Process) {
 	flags.StringVarP(&f.Group, "group", "g", "", "join group `NAME`, and continue at its committed offsets")
 	flags.StringVar(&f.ShareGroup, "share-group", "", "join share group `NAME`, and accept the printed records")
 	flags.Int32VarP(&f.Partition, "partition", "p", console.AllPartitions, "read only partition `N`")
+	flags.StringArrayVarP(&f.Keys, "key", "k", nil, "print only the records with the key `KEY`, from all partitions; may be repeated")
 	flags.StringVar(&f.offset, "offset", "", "begin the partition at `OFFSET`: a number, earliest or latest")
 	flags.StringVarP(&f.format, "output", "o", formatText, "print `FORMAT`: text, json (an object in each line), or raw (only the bytes of the values)")
 	flags.StringVar(&f.format, "format", formatText, "the same as --output `FORMAT`")
@@ -71,6 +72,8 @@ func (f *consumeFlags) check(flags *pflag.FlagSet, args []string) error {
 	switch {
 	case len(args) > 0:
 		return fmt.Errorf("unexpected argument %q: the topic is named with --topic", args[0])
+	case len(f.Keys) > 0 && f.Group+f.ShareGroup != "":
+		return errors.New("--key excludes --group and --share-group: the group would skip the records of all other keys")
 	case onePartition && f.Group != "":
 		return errors.New("--group and --partition exclude each other: a group chooses partitions itself")
 	case f.ShareGroup != "" && (f.Group != "" || onePartition || f.offset != ""):
@@ -209,6 +212,10 @@ const consumeExamples = `Print new records until Ctrl-C, or all records, or rece
   kaas consume --topic greetings --last 5 --until-end
   kaas consume --topic greetings --since 15m --until-end
   kaas consume --topic greetings --since 2h --until 1h
+
+Look up a key: all of its records with their partitions, or its last one in each partition:
+  kaas consume --topic people --key ada --until-end --property print.partition=true
+  kaas consume --topic people --key ada --until-end --last 1
 
 Print keys, or all fields:
   kaas consume --topic people --from-beginning --property print.key=true

@@ -30,9 +30,9 @@ func TestUnsafeLoweringNamesWhatItDeletes(t *testing.T) {
 		}
 		groups = append(groups, "share group: "+request.GroupID+", removed")
 	}
-	sh.Expect("format-level set 3 --unsafe --dry-run", 0, append(groups, "!billing", "!zstd", "!warning")...)
+	sh.Expect("format-level set 3 --unsafe --dry-run", 0, append(groups, "!billing", "!zstd", "warning: the downgrade deletes 50 share groups", "!more share", "!earlier release")...)
 	all := append(groups, "consumer.session.timeout.ms of group billing: 50000, removed",
-		"compression.zstd.level of topic jobs: 5, removed", "!retention.ms", "!warning")
+		"compression.zstd.level of topic jobs: 5, removed", "!retention.ms", "warning: the downgrade deletes settings of 1 topic", "!more share", "!earlier release")
 	sh.Expect("format-level set 2 --unsafe --dry-run", 0, all...)
 	sh.Expect("format-level set 2 --unsafe --dry-run -o json", 0, `"key": "share group", "from": "workers-7", "to": null`)
 	sh.Expect("format-level set 2 --unsafe", 0, all...)
@@ -46,7 +46,7 @@ func TestDryRunOfATopicsDeletion(t *testing.T) {
 	sh.Expect("produce -t other one", 0)
 	sh.Await("groups reset-offsets billing -t orders --to 1", 0)
 	sh.Await("groups reset-offsets audit -t other --to 1", 0)
-	sh.Expect("topics delete orders --dry-run", 0, "records: 2, removed", "offsets of group: billing, removed", "!audit", "!warning")
+	sh.Expect("topics delete orders --dry-run", 0, "records: 2, removed", "offsets of group: billing, removed", "!audit", "!more groups")
 	sh.Expect("topics list", 0, "orders")
 
 	sh = clitest.NewShell(t, brokertest.Start(t, brokertest.Config("delete.topic.enable", "false")).Addr())

@@ -17,6 +17,7 @@ import (
 const (
 	formatText = "text"
 	formatJSON = "json"
+	formatYAML = "yaml"
 )
 
 const (

@@ -61,6 +61,7 @@ func freeSpaceCommand(p *Process) *cobra.Command {
 			defer stop()
 			err = f.run(ctx, c, p.OpenFS, &text)
 			_, unwritten := io.WriteString(p.Stdout, text.text.String())
+			p.warn(cmd, text.warnings)
 			return cmp.Or(err, unwritten)
 		},
 	}
@@ -194,6 +195,13 @@ func (f *freeSpaceFlags) deleteTopic(ctx context.Context, c *config.Config, dire
 		return err
 	} else {
 		text.linef("Deleted topic %s with id %s, and freed %v.", t.Name, admin.FormatTopicID(t.ID), known(t.Exclusive))
+	}
+	if t.State != assignment.Deleting {
+		warning := "the deletion removes all records of " + t.Name + " for good"
+		if topicconfig.Tiered(t.Config) {
+			warning += ", also those in remote storage"
+		}
+		text.warnings = append(text.warnings, warning)
 	}
 	switch {
 	case t.State == assignment.Deleting:

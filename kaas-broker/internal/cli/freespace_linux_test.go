@@ -67,6 +67,7 @@ func TestFreeSpaceDeletesOnlyWhatIsMeant(t *testing.T) {
 		"forced":         {"--delete-topic ledger --force", exitOK, 2, "Deleted topic ledger"},
 		"tiered":         {"--delete-topic archive", exitFailed, none, "records in remote storage"},
 		"forced tiered":  {"--delete-topic archive --force", exitOK, 4, "Deleted topic archive"},
+		"tiered dry run": {"--delete-topic archive --force --dry-run", exitOK, none, "for good, also those in remote storage"},
 		"missing volume": {"--delete-topic videos", exitFailed, none, "--log-dirs"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -21,15 +21,26 @@ func groupsCommand(p *Process) *cobra.Command {
   kaas groups reset-offsets billing --to 1h --dry-run`,
 	}
 	c := newConnection(cmd, p)
-	defaultVerb(cmd, &cobra.Command{
+	defaultVerb(cmd, listGroups(c))
+	cmd.AddCommand(describeGroups(c), resetOffsets(c), deleteOffsets(c), removeMembers(c), deleteGroups(c))
+	return cmd
+}
+
+func listGroups(c *connection) *cobra.Command {
+	var topic string
+	cmd := &cobra.Command{
 		Use: "list", Aliases: []string{"ls"}, Short: "List groups and their lag (the default)", Args: noArguments, ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if topic == "" && cmd.Flags().Changed("topic") {
+				return usagef("--topic is empty")
+			}
 			return run(cmd, c, "groups", writeGroupList, func(ctx context.Context, client *admin.Client) ([]admin.ListedGroup, error) {
-				return client.ListGroupsWithLag(ctx)
+				return client.ListGroupsWithLag(ctx, topic)
 			})
 		},
-	})
-	cmd.AddCommand(describeGroups(c), resetOffsets(c), deleteOffsets(c), deleteGroups(c))
+	}
+	cmd.Flags().StringVarP(&topic, "topic", "t", "", "list the groups that read `TOPIC`, with their lag in it; a group whose offsets cannot be read is listed too")
+	completeFlag(cmd, "topic", c.complete((*admin.Client).TopicNames))
 	return cmd
 }
 
@@ -55,7 +66,8 @@ func describeGroups(c *connection) *cobra.Command {
 		Long: `kaas groups describe shows the members, committed offsets and lag of groups.
 
 MISSED counts the offsets that were deleted before the group read them, including those of transaction markers.
-BEHIND is the age of the next record, by its timestamp. A dash means that a value is unknown.`,
+BEHIND is the age of the next record, by its timestamp. A dash means that a value is unknown.
+RACK is the member's client.rack. With the consumer protocol, Java sends it only from version 4.1.`,
 		Args: someNames("group"), ValidArgsFunction: c.complete((*admin.Client).GroupNames),
 		RunE: func(cmd *cobra.Command, names []string) error {
 			return run(cmd, c, "groups", writeGroups, func(ctx context.Context, client *admin.Client) ([]admin.Group, error) {
@@ -105,10 +117,20 @@ func writeGroups(p *page, groups []admin.Group) {
 		if appendBehind(rows, g.Partitions) {
 			header += " BEHIND"
 		}
+		if g.Epoch == nil && len(g.Members) > 0 { // a classic group has no table of members
+			header += " RACK"
+			appendRacks(rows, g.Partitions)
+		}
 		p.table(header, rows)
 		if g.Epoch != nil {
 			writeConsumerMembers(p, g)
 		}
+	}
+}
+
+func appendRacks(rows [][]any, partitions []admin.PartitionLag) {
+	for i, one := range partitions {
+		rows[i] = append(rows[i], cmp.Or(one.Member, &admin.Member{}).Rack)
 	}
 }
 
@@ -153,11 +175,11 @@ func writeShareGroup(p *page, g *admin.Group) {
 	}
 	p.table(header, partitions)
 	for _, m := range g.Members {
-		members = append(members, []any{m.ID, m.ClientID, m.Host, m.Assignment})
+		members = append(members, []any{m.ID, m.ClientID, m.Host, m.Assignment, m.Rack})
 	}
 	if len(members) > 0 {
 		p.paragraph()
-		p.table("MEMBER CLIENT HOST ASSIGNMENT", members)
+		p.table("MEMBER CLIENT HOST ASSIGNMENT RACK", members)
 	}
 }
 
@@ -172,11 +194,11 @@ func writeConsumerMembers(p *page, g *admin.Group) {
 	}
 	var rows [][]any
 	for _, m := range g.Members {
-		rows = append(rows, []any{m.ID, *cmp.Or(m.InstanceID, new("")), m.ClientID, m.Type, *m.Epoch, m.Lag, m.Assignment, m.TargetAssignment})
+		rows = append(rows, []any{m.ID, *cmp.Or(m.InstanceID, new("")), m.ClientID, m.Type, *m.Epoch, m.Lag, m.Assignment, m.TargetAssignment, m.Rack})
 	}
 	if len(rows) > 0 {
 		p.paragraph()
-		p.table("MEMBER INSTANCE CLIENT TYPE EPOCH LAG ASSIGNMENT TARGET", rows)
+		p.table("MEMBER INSTANCE CLIENT TYPE EPOCH LAG ASSIGNMENT TARGET RACK", rows)
 	}
 }
 

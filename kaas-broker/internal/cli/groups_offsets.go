@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,21 +17,21 @@ import (
 
 // resetFlags are the flags of `kaas groups reset-offsets`.
 type resetFlags struct {
-	topics        []string
-	to, file      string
-	share, dryRun bool
+	topics            []string
+	to, file, toGroup string
+	share, dryRun     bool
 }
 
 func resetOffsets(c *connection) *cobra.Command {
 	var f resetFlags
 	cmd := &cobra.Command{
-		Use: "reset-offsets GROUP (--to POSITION | --from-file FILE)", Aliases: []string{"reset"}, SuggestFor: []string{"seek"},
+		Use: "reset-offsets GROUP (--to POSITION | --to-group GROUP | --from-file FILE)", Aliases: []string{"reset"}, SuggestFor: []string{"seek"},
 		Short: "Commit new offsets for a group without members",
 		Long: `kaas groups reset-offsets commits new offsets for a group whose consumers have stopped.
 
 POSITION is earliest, latest, an offset, +N or -N from the committed offset, an age such as 90m, or a time such as
 2030-01-31 [12:00] [+01:00] (default: UTC). An offset outside of a partition becomes its start or end, with a warning,
-but is refused if it looks like a time. With --topic or --from-file, a missing group is created.
+but is refused if it looks like a time. With --topic, --to-group or --from-file, a missing group is created.
 
 FILE has up to 64 MiB: the output of kaas groups describe -o json, or CSV with [GROUP,]TOPIC,PARTITION,OFFSET as
 kafka-consumer-groups.sh exports it. The CSV may have a header, and semicolons or tabs. The whole file is checked first.
@@ -40,6 +41,9 @@ A share group counts from its start offset, and gets every record from the new o
 		Example: `Read everything again, or skip one record of one partition:
   kaas groups reset-offsets billing --to earliest
   kaas groups reset-offsets billing -t orders:3 --to +1
+
+Start a new group where another one is:
+  kaas groups reset-offsets billing-v2 --to-group billing
 
 Save the offsets, and return to them later:
   kaas groups describe billing -o json > billing.json
@@ -55,31 +59,45 @@ Save the offsets, and return to them later:
 				return err
 			}
 			return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
+				if f.toGroup != "" {
+					if position, err = client.GroupPosition(ctx, f.toGroup); err != nil {
+						return nil, err
+					}
+				}
 				return client.ResetOffsets(ctx, args[0], selected, position, f.share, f.dryRun)
 			})
 		},
 	}
 	cmd.Flags().StringVar(&f.to, "to", "", "move to `POSITION`")
+	cmd.Flags().StringVar(&f.toGroup, "to-group", "", "move to the committed offsets of `GROUP`, which may have members")
 	cmd.Flags().StringVar(&f.file, "from-file", "", "move to the offsets in `FILE`, or - for standard input")
 	cmd.Flags().StringArrayVarP(&f.topics, "topic", "t", nil, "reset `TOPIC[:PARTITIONS]` instead of all partitions with a committed offset; may be repeated")
 	cmd.Flags().BoolVar(&f.share, "share", false, "create a share group if the group does not exist")
 	addDryRun(cmd.Flags(), &f.dryRun)
+	completeFlag(cmd, "to-group", c.complete((*admin.Client).GroupNames))
 	completeFlag(cmd, "to", words("earliest", "latest"))
 	completeFlag(cmd, "topic", c.complete((*admin.Client).TopicNames))
 	return cmd
 }
 
+// position is the zero value with --to-group, whose offsets are read later.
 func (f *resetFlags) position(p *Process, flags *pflag.FlagSet, group string) (position admin.Position, err error) {
 	switch {
 	case flags.Changed("to") && flags.Changed("from-file"):
 		return position, usagef("--to and --from-file exclude each other")
+	case flags.Changed("to-group") && (flags.Changed("to") || flags.Changed("from-file")):
+		return position, usagef("--to-group excludes --to and --from-file")
+	case flags.Changed("to-group") && (f.toGroup == "" || f.toGroup == group):
+		return position, usagef("--to-group needs the id of another group")
+	case flags.Changed("to-group"):
+		return position, nil
 	case flags.Changed("to"):
 		if position, err = admin.ParsePosition(f.to, time.Now()); err != nil {
 			return position, usagef("--to %q: %w", f.to, err)
 		}
 		return position, nil
 	case f.file == "":
-		return position, usagef("--to is missing: write --to earliest, latest, an offset, a time or an age, or --from-file FILE")
+		return position, usagef("--to is missing: write --to earliest, latest, an offset, a time or an age, --to-group GROUP or --from-file FILE")
 	}
 	ctx, stop := p.interruptible()
 	defer stop()
@@ -95,6 +113,9 @@ func (f *resetFlags) position(p *Process, flags *pflag.FlagSet, group string) (p
 	saved, err := offsetfile.Parse(data, group)
 	if err != nil {
 		return position, fmt.Errorf("--from-file %s: %w; nothing was changed", f.file, err)
+	}
+	if len(saved.Others) > 0 {
+		p.notice(p.command)(fmt.Sprintf("warning: the file's offsets of other groups are not used: %.200s", strings.Join(saved.Others, ", ")))
 	}
 	f.share = f.share || saved.Share
 	return admin.SavedPosition(saved.Offsets), nil

@@ -28,10 +28,10 @@ func writeStreamsTasks(p *page, g *admin.Group) {
 	p.table("SUBTOPOLOGY TASKS INPUTS CHANGELOGS", subtopologies)
 	for _, m := range g.Members {
 		s := m.Streams
-		members = append(members, []any{m.ID, *cmp.Or(m.InstanceID, new("")), s.Process, *m.Epoch, m.Lag, s.Active, s.Standby, s.TargetActive, s.TargetStandby})
+		members = append(members, []any{m.ID, *cmp.Or(m.InstanceID, new("")), s.Process, *m.Epoch, m.Lag, s.Active, s.Standby, s.TargetActive, s.TargetStandby, m.Rack})
 	}
 	if len(members) > 0 {
 		p.paragraph()
-		p.table("MEMBER INSTANCE PROCESS EPOCH LAG ACTIVE STANDBY TARGET-ACTIVE TARGET-STANDBY", members)
+		p.table("MEMBER INSTANCE PROCESS EPOCH LAG ACTIVE STANDBY TARGET-ACTIVE TARGET-STANDBY RACK", members)
 	}
 }

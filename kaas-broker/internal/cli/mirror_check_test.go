@@ -79,6 +79,6 @@ func TestMirrorResyncAll(t *testing.T) {
 	sh.Await("mirror resync old --all", 1, listed, "clicks: the source has all its records", "--yes", "!fresh", "!mine")
 	sh.Await("mirror resync old --all --dry-run -o json", 0, `"from": 0, "to": 2`, `!"done": true`)
 	sh.Expect("topics list --deleted", 0, "!orders")
-	sh.Expect("mirror resync old --all --yes", 0, listed, "clicks: resynced", "orders: resynced")
+	sh.Expect("mirror resync old --all --yes", 0, listed, "clicks: resynced", "orders: resynced", "warning: the resync soft-deletes records of orders", "!records of clicks")
 	sh.Expect("mirror resync old --all", 0, "no topic here needs a resync")
 }

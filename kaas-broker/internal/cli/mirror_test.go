@@ -43,7 +43,7 @@ func TestMirror(t *testing.T) {
 	sh.Expect("mirror resync old --empty", 0, "clicks: resynced", "!audit")
 	sh.Expect("mirror resync old audit --dry-run", 0, "would be resynced", "records: 1, removed")
 	sh.Expect("topics list --deleted", 0, "clicks", "!audit")
-	sh.Expect("mirror resync old audit", 0, "audit: resynced")
+	sh.Expect("mirror resync old audit", 0, "audit: resynced", "warning: the resync soft-deletes 1 record of audit")
 	sh.Expect("mirror alter old --max-bytes-per-second 5000000"+file, 0, "0 -> 5000000", "source: (hidden)")
 	sh.Expect("mirror pause old", 0, "old: paused")
 	sh.Expect("mirror list", 0, "old paused 3")
@@ -55,7 +55,7 @@ func TestMirror(t *testing.T) {
 	sh.Expect("mirror promote old orders --cancel", 0, "promotion of orders: canceled")
 	sh.Await("mirror promote old orders --force --dry-run", 0, "would be promoted by force", "last known lag: 0 records",
 		"received since is unknown", "not asked for new topics and partitions")
-	sh.Expect("mirror promote old orders --force -o json", 0, `"done": true`, `"lagRecords": 0`)
+	sh.Expect("mirror promote old orders --force -o json", 0, `"done": true`, `"lagRecords": 0`, "warning: orders lacks the records")
 	sh.Expect("produce -t orders three", 0)
 	sh.Expect("mirror promote old --all --force", 0, "audit: promoted by force", "orders: unchanged")
 	sh.Expect("mirror describe old --watch", 0, "old (promoted)", "!left behind")

@@ -102,9 +102,4 @@ func (f *produceFlags) run(p *Process, flags *pflag.FlagSet, values []string) er
 	return nil
 }
 
-func counted(count int, noun string) string {
-	if count == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", count, noun)
-}
+func counted(count int, noun string) string { return admin.Counted(count, noun) }

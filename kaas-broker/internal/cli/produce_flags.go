@@ -173,7 +173,7 @@ const produceHelp = `kaas produce writes each argument, file or line of standard
 
 Each record is written once, with acks=all. An empty argument, file or line is an empty value, not a tombstone.
 Lines end with LF, CRLF or CR, lose their byte order mark, and are converted from UTF-16 and UTF-32.
-A tombstone deletes a key only in its own partition, so name the --partitioner of the client that wrote the key.
+A tombstone deletes a key only in its own partition, which kaas consume --key finds, and --partition chooses.
 
 With --input json, each line is an object with value or valueBase64, and optionally key or keyBase64, headers and
 timestamp. Its topic, partition and offset are ignored. An invalid line ends the command, after the earlier ones are written.
@@ -187,7 +187,7 @@ const produceExamples = `Write arguments, lines, or one binary message:
 
 Write keys, and delete them from a compacted topic:
   kaas produce --topic people --property parse.key=true --property key.separator=: ada:countess
-  kaas produce --topic people --key ada --tombstone
+  kaas produce --topic people --key ada --tombstone --partition 2
   kaas produce --topic people --tombstone --partitioner librdkafka < keys.txt
 
 Copy records with their keys, headers and timestamps:

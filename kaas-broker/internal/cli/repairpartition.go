@@ -74,6 +74,7 @@ func writeRepairs(p *page, all admin.Repairs) {
 		}
 		if t.Done {
 			p.linef("%s-%d: aborted the hanging transaction of %s", t.Topic, t.Partition, describeTransaction(t))
+			p.warnings = append(p.warnings, fmt.Sprintf("%s-%d loses the records of a hanging transaction", t.Topic, t.Partition))
 			continue
 		}
 		p.linef("%s-%d: no coordinator lists the open transaction of %s", t.Topic, t.Partition, describeTransaction(t))
@@ -93,6 +94,7 @@ func writeRepair(p *page, name string, r admin.Repair) {
 	default:
 		p.linef("%s: would be repaired (dry run)", name)
 	}
+	warnOfRepair(p, name, r)
 	rows := [][]any{{"Directory:", r.Directory + " (volume " + r.Volume + ")"}}
 	for _, f := range r.Findings {
 		if f.Offset >= 0 {
@@ -129,6 +131,22 @@ func writeRepair(p *page, name string, r admin.Repair) {
 		rows = append(rows, []any{"Saved bytes:", file})
 	}
 	p.table("", append(rows, []any{"Next step:", nextStep(r, r.Loses() || len(r.Aborted) > 0)}))
+}
+
+func warnOfRepair(p *page, name string, r admin.Repair) {
+	var lost int64
+	for _, offsets := range r.Lost {
+		lost += offsets.Last - offsets.First + 1
+	}
+	if lost > 0 {
+		p.warnings = append(p.warnings, name+" loses the records of "+admin.Counted(lost, "offset"))
+	}
+	if r.EndUnknown {
+		p.warnings = append(p.warnings, name+" may lose records after its last intact one")
+	}
+	if len(r.Aborted) > 0 {
+		p.warnings = append(p.warnings, "the repair of "+name+" aborts "+counted(len(r.Aborted), "transaction"))
+	}
 }
 
 func describeTransaction(t admin.RepairedTransaction) string {

@@ -95,7 +95,7 @@ func TestRepairALostDirectory(t *testing.T) {
 	directory := filepath.Dir(s.files(segments)[0])
 	s.must(os.RemoveAll(directory))
 	s.start()
-	s.Expect("repair-partition orders 0 --dry-run", 0, "the directory is missing", "the offsets jump")
+	s.Expect("repair-partition orders 0 --dry-run", 0, "the directory is missing", "the offsets jump", "warning: orders-0 may lose records")
 	if _, err := os.Stat(directory); err == nil {
 		t.Error("the dry run has made the directory")
 	}
@@ -114,7 +114,7 @@ func TestRepairATailThatIsCutShortUnderItsLeader(t *testing.T) {
 	s := newSite(t, 1, noJournal)
 	s.produce(s.producer, 0, "order", 5, 0)
 	s.must(os.Truncate(s.files(segments)[0], 100))
-	s.Expect("repair-partition orders 0 --dry-run", 0, "Lost offsets: 1 to 4")
+	s.Expect("repair-partition orders 0 --dry-run", 0, "Lost offsets: 1 to 4", "warning: orders-0 loses the records of 4 offsets")
 	s.expectKept(s.repair("orders 0").Partitions[0], func(offset int64) bool { return offset > 0 && offset < 5 })
 }
 

@@ -62,6 +62,9 @@ func repairVolumesCommand(p *Process) *cobra.Command {
 			}
 			ctx, stop := p.interruptible()
 			defer stop()
+			var losses []string
+			choices.Loss = func(line string) { losses = append(losses, line) }
+			defer func() { p.warn(cmd, losses) }()
 			err = repair.WithRemote(ctx, c, mode, p.OpenRemoteStore, func(remote repair.Remote) error {
 				choices.Remote = remote
 				return repair.Volumes(ctx, stores.Options{Config: c, Logger: log, OpenFS: p.OpenFS}, choices,

@@ -56,7 +56,7 @@ func TestAdviceOnALostClusterDirectory(t *testing.T) {
 	s.must(os.RemoveAll(filepath.Join(s.dir, "__cluster")))
 
 	s.Expect(s.repairVolumesLine()+" --rebuild-assignment", 1, "run kaas repair-volumes --rebuild-cluster-dir")
-	s.Expect(s.repairVolumesLine()+" --rebuild-cluster-dir", 0, "cluster id "+id, "users and ACLs: are LOST",
+	s.Expect(s.repairVolumesLine()+" --rebuild-cluster-dir", 0, "cluster id "+id, "warning: users and ACLs: are LOST",
 		"WARNING: the cluster directory is now "+filepath.Join(s.dir, "__cluster"),
 		"coordinator partitions [0 1 2 3]", "topic orders: retention and compaction are OFF")
 	s.start()

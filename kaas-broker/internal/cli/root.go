@@ -153,6 +153,13 @@ func (p *Process) notice(cmd *cobra.Command) func(text string) {
 	return func(text string) { fmt.Fprintf(p.Stderr, "%s: %s\n", cmd.CommandPath(), printable.Text(text)) }
 }
 
+// warn prints warnings to standard error. They do not change the exit code.
+func (p *Process) warn(cmd *cobra.Command, warnings []string) {
+	for _, warning := range warnings {
+		p.notice(cmd)("warning: " + warning)
+	}
+}
+
 // variable is the value of an environment variable, empty if it is not set.
 func (p *Process) variable(name string) (value string) {
 	for _, entry := range p.Environ {

@@ -27,6 +27,7 @@ func TestSnapshotNamesTopicsWithRemoteRecords(t *testing.T) {
 			}
 			sh.Expect("topics delete-records trimmed --before end", 0)
 
+			sh.Expect("snapshots create first --dry-run", 0, "warning: snapshot first would lack the records of tiered topics")
 			want = append(want, "not in the snapshot: orders", "!trimmed")
 			sh.Expect("snapshots create first", 0, want...)
 			sh.Expect("snapshots verify "+strings.Join(createSnapshot(sh, "second"), " "), 0, want...)

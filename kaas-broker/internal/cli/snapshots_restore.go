@@ -61,6 +61,9 @@ func snapshotsRestoreCommand(p *Process) *cobra.Command {
 			}
 			o.Stores = stores.Options{Config: c, Logger: log, OpenFS: p.OpenFS}
 			o.Report = func(line string) { fmt.Fprintln(p.Stdout, printable.Text(line)) }
+			var losses []string
+			o.Loss = func(line string) { losses = append(losses, line) }
+			defer func() { p.warn(cmd, losses) }()
 			o.Progress = func(state func() string) func() { return p.showState(cmd, state) }
 			ctx, stop := p.interruptible()
 			defer stop()

@@ -94,12 +94,33 @@ func writeDeletedTopics(p *page, topics []adminapi.DeletedTopic) {
 }
 
 func describeTopics(c *connection) *cobra.Command {
-	cmd := &cobra.Command{Use: "describe TOPIC...", Short: "Show partitions, leaders, offsets, sizes and overrides", SuggestFor: []string{"show", "get"}}
-	return topicVerb(cmd, c.complete((*admin.Client).TopicNames), func(names []string) error {
+	cmd := &cobra.Command{
+		Use: "describe TOPIC...", Short: "Show partitions, leaders, offsets, sizes and overrides", SuggestFor: []string{"show", "get", "export"},
+		Long: `kaas topics describe shows the partitions, leaders, offsets, sizes and overrides of topics.
+
+With -o yaml it prints manifests for kaas apply, and without a TOPIC those of all topics but the internal ones.`,
+	}
+	cmd.Flags().StringVarP(&c.output, "output", "o", formatText, "print `FORMAT`: text, json or yaml")
+	completeFlag(cmd, "output", words(formatText, formatJSON, formatYAML))
+	topicVerb(cmd, c.complete((*admin.Client).TopicNames), func(names []string) error {
+		if c.output == formatYAML {
+			return printManifests(cmd, c, names)
+		}
+		if checkOutput(c.output) != nil {
+			return usagef("--output %s: want text, json or yaml", c.output)
+		}
 		return run(cmd, c, "topics", writeTopics, func(ctx context.Context, client *admin.Client) ([]admin.Topic, error) {
 			return client.DescribeTopics(ctx, names)
 		})
 	})
+	describeNamed := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if c.output == formatYAML && len(args) == 0 && !cmd.Flags().Changed("topic") {
+			return printManifests(cmd, c, nil)
+		}
+		return describeNamed(cmd, args)
+	}
+	return cmd
 }
 
 func writeTopics(p *page, topics []admin.Topic) {

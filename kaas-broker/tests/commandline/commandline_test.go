@@ -72,7 +72,7 @@ func TestProduceDuringTheFailoverOfAFrozenController(t *testing.T) {
 var step = regexp.MustCompile("(?m)^\\$ kaas (.*)\n((?:[^$`\n].*\n|\n)*)")
 
 func TestManualPage(t *testing.T) {
-	for _, name := range []string{"command-line.md", "offsets.md"} {
+	for _, name := range []string{"command-line.md", "offsets.md", "topics.md"} {
 		t.Run(name, func(t *testing.T) { runManualPage(t, name) })
 	}
 }
@@ -82,7 +82,7 @@ func runManualPage(t *testing.T, name string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	steps := step.FindAllStringSubmatch(string(page), -1)
+	steps := step.FindAllStringSubmatch(strings.ReplaceAll(string(page), "\n    ", "\n"), -1) // also blocks in lists
 	if len(steps) == 0 {
 		t.Fatal("the page has no commands")
 	}

@@ -85,9 +85,13 @@ func (c *Client) checkTopicACL(ctx context.Context, name string, operation kmsg.
 }
 
 func (c *Client) mayDeleteGroup(ctx context.Context, described *description) error {
-	denied := WithMessage(kerr.GroupAuthorizationFailed, "the ACLs do not allow Delete on the group")
+	return c.checkGroupACL(ctx, described, kmsg.ACLOperationDelete, "Delete")
+}
+
+func (c *Client) checkGroupACL(ctx context.Context, described *description, operation kmsg.ACLOperation, name string) error {
+	denied := WithMessage(kerr.GroupAuthorizationFailed, "the ACLs do not allow "+name+" on the group")
 	check := func(operations []kmsg.ACLOperation) error {
-		if len(operations) > 0 && !slices.Contains(operations, kmsg.ACLOperationDelete) {
+		if len(operations) > 0 && !slices.Contains(operations, operation) {
 			return denied
 		}
 		return nil
@@ -106,7 +110,7 @@ func (c *Client) mayDeleteGroup(ctx context.Context, described *description) err
 	if err != nil || len(response.Groups) != 1 {
 		return cmp.Or(err, ErrNoAnswer)
 	}
-	if g := response.Groups[0]; g.ErrorCode == 0 && denies(g.AuthorizedOperations, kmsg.ACLOperationDelete) {
+	if g := response.Groups[0]; g.ErrorCode == 0 && denies(g.AuthorizedOperations, operation) {
 		return denied
 	}
 	return nil

@@ -36,6 +36,7 @@ const (
 	Created      Action = "created"
 	Altered      Action = "altered"
 	Deleted      Action = "deleted"
+	Removed      Action = "removed"
 	Restored     Action = "restored"
 	Aborted      Action = "aborted"
 	Paused       Action = "paused"
@@ -72,10 +73,15 @@ type Change struct {
 	To   *string `json:"to"`
 }
 
-// finish records the answer to the change, or to its validation.
+func (o *Outcome) warnf(format string, args ...any) {
+	o.Warnings = append(o.Warnings, fmt.Sprintf(format, args...))
+}
+
+// finish records the answer to the change, or to its validation. A refused change loses nothing, so
+// it keeps no warning.
 func (o *Outcome) finish(dryRun bool, err error) {
 	if o.Error = errorText(err); err != nil {
-		o.Changes = nil
+		o.Changes, o.Warnings = nil, nil
 	}
 	o.Done = err == nil && !dryRun && o.Action != Unchanged
 }

@@ -228,6 +228,23 @@ func (e ConfigEdit) applyTo(before map[string]string) map[string]string {
 
 // AlterConfig changes a resource in one request. In a dry run the broker only validates it.
 func (c *Client) AlterConfig(ctx context.Context, r Resource, edit ConfigEdit, dryRun bool) Outcome {
+	var warnings []string
+	switch r.kind {
+	case kmsg.ConfigResourceTypeTopic:
+		warnings = c.LossWarnings(ctx, map[string]TopicEdit{r.name: {ConfigEdit: edit}})[r.name]
+	case kmsg.ConfigResourceTypeBroker:
+		warnings = c.inheritedLossWarnings(ctx, r, edit)
+	default: // no setting of a group or a logger deletes records
+	}
+	o := c.editConfig(ctx, r, edit, dryRun)
+	if o.Error == "" {
+		o.Warnings = warnings
+	}
+	return o
+}
+
+// editConfig is AlterConfig without the warnings.
+func (c *Client) editConfig(ctx context.Context, r Resource, edit ConfigEdit, dryRun bool) Outcome {
 	o := Outcome{Name: r.String(), Action: Unchanged}
 	if len(edit.Set)+len(edit.Unset) == 0 {
 		return o
@@ -236,19 +253,12 @@ func (c *Client) AlterConfig(ctx context.Context, r Resource, edit ConfigEdit, d
 	if err == nil {
 		err = c.checkKnown(ctx, r, before, withoutTopicKeys(r, edit.Unset))
 	}
-	var warnings []string
-	if old := overrides(before); err == nil && r.kind == kmsg.ConfigResourceTypeTopic {
-		warnings = c.RemoteDeletionWarnings(ctx, r.name, old, edit.applyTo(old))
-	}
 	if err == nil {
 		// The request is sent even if nothing seems to change: a broker's view may be behind.
 		err = c.alterConfig(ctx, r, edit, dryRun)
 	}
 	if o.Changes = edit.changes(r, before); len(o.Changes) > 0 || err != nil {
 		o.Action = Altered
-	}
-	if err == nil {
-		o.Warnings = warnings
 	}
 	o.finish(dryRun, err)
 	return o

@@ -141,6 +141,9 @@ func (o *Outcome) addLosses(l adminapi.Losses, shareGroups []string) {
 	if unnamed := l.ShareGroupCount - len(shareGroups); unnamed > 0 {
 		o.Changes = append(o.Changes, Change{Key: "further share groups", From: text(unnamed)})
 	}
+	if count := max(l.ShareGroupCount, len(shareGroups)); count > 0 {
+		o.warnf("the downgrade deletes %s with their offsets", Counted(count, "share group"))
+	}
 	o.addRemovedSettings("group", l.GroupSettings)
 	o.addRemovedSettings("topic", l.TopicSettings)
 	if l.LockedOut != "" {
@@ -155,6 +158,9 @@ func (o *Outcome) addLosses(l adminapi.Losses, shareGroups []string) {
 }
 
 func (o *Outcome) addRemovedSettings(kind string, settings map[string]map[string]string) {
+	if len(settings) > 0 {
+		o.warnf("the downgrade deletes settings of %s", Counted(len(settings), kind))
+	}
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
 		for _, key := range slices.Sorted(maps.Keys(settings[name])) {
 			o.Changes = append(o.Changes, Change{Key: fmt.Sprintf("%s of %s %s", key, kind, name), From: new(settings[name][key])})

@@ -50,6 +50,8 @@ type Member struct {
 	InstanceID *string `json:"instanceId,omitempty"`
 	ClientID   string  `json:"clientId"`
 	Host       string  `json:"host"`
+	// Rack is the member's client.rack, or empty if it has sent none.
+	Rack string `json:"rack,omitempty"`
 }
 
 // PartitionLag is how far a group is behind in a partition. -1 stands for an unknown number.
@@ -336,7 +338,12 @@ func checkInactive(g *description) error {
 	if g.State == stateEmpty || g.State == stateDead {
 		return nil
 	}
-	return WithMessage(kerr.NonEmptyGroup, fmt.Sprintf("the group is %s (members: %d); stop its consumers first", g.State, len(g.members(""))))
+	members := g.members("")
+	message := fmt.Sprintf("the group is %s (members: %d); stop its consumers first", g.State, len(members))
+	if slices.ContainsFunc(members, func(m GroupMember) bool { return m.InstanceID != nil }) {
+		message += "; a static member then stays until its session timeout, or until kaas groups remove-member"
+	}
+	return WithMessage(kerr.NonEmptyGroup, message)
 }
 
 // DeleteGroups deletes inactive groups with their committed offsets.

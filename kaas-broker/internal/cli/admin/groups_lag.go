@@ -19,33 +19,70 @@ type ListedGroup struct {
 
 // ListGroupsWithLag is ListGroups with each group's lag. It asks for all groups at once, and a
 // failure only leaves their lag unknown.
-func (c *Client) ListGroupsWithLag(ctx context.Context) ([]ListedGroup, error) {
+//
+// With a topic, it lists the groups that have an offset or an assigned partition in it, with their
+// lag there. It also keeps the groups whose offsets cannot be read, because they may have one.
+func (c *Client) ListGroupsWithLag(ctx context.Context, topic string) ([]ListedGroup, error) {
+	if err := c.checkTopic(ctx, topic); err != nil {
+		return nil, err
+	}
 	groups, err := c.ListGroups(ctx)
 	ctx, cancel := context.WithTimeout(ctx, min(c.sideTimeout(), leaderTimeout))
 	defer cancel()
-	var shared []string
-	for _, g := range groups {
-		if g.IsShare() {
-			shared = append(shared, g.Name)
+	positions := c.positions(ctx, groups)
+	unrelated := map[string]bool{}
+	if topic != "" {
+		for name, committed := range positions {
+			committed.KeepFunc(func(o kadm.OffsetResponse) bool { return o.Topic == topic })
+			unrelated[name] = len(committed[topic]) == 0
 		}
 	}
-	lags, missed := c.consumerLags(ctx, c.positions(ctx, groups))
-	if len(shared) > 0 {
-		described, _ := c.adm.DescribeShareGroupOffsets(ctx, shared...)
-		for name, g := range described {
-			if g.Err == nil {
-				lags[name] = 0
-				g.Offsets.Each(func(o kadm.ShareOffset) { lags[name] = plusKnown(lags[name], max(o.Lag, 0), o.Err == nil) })
+	lags, missed := c.consumerLags(ctx, positions)
+	for name, offsets := range c.shareOffsets(ctx, groups) {
+		lags[name] = 0
+		offsets.Each(func(o kadm.ShareOffset) {
+			if topic == "" || o.Topic == topic {
+				lags[name] = plusKnown(lags[name], max(o.Lag, 0), o.Err == nil)
 			}
+		})
+		unrelated[name] = topic != "" && len(offsets[topic]) == 0
+	}
+	if topic != "" {
+		for _, name := range c.groupsAssigned(ctx, topic) { // a share group has no offset before its first fetch
+			unrelated[name] = false
 		}
 	}
-	listed := make([]ListedGroup, len(groups))
-	for i, g := range groups {
+	listed := []ListedGroup{}
+	for _, g := range groups {
+		if unrelated[g.Name] {
+			continue
+		}
 		lag, known := lags[g.Name]
 		deleted, counted := missed[g.Name]
-		listed[i] = ListedGroup{g, plusKnown(0, lag, known), plusKnown(0, deleted, counted)}
+		listed = append(listed, ListedGroup{g, plusKnown(0, lag, known), plusKnown(0, deleted, counted)})
 	}
 	return listed, err
+}
+
+// shareOffsets leaves out the groups that cannot be read.
+func (c *Client) shareOffsets(ctx context.Context, groups []GroupSummary) map[string]kadm.ShareOffsets {
+	var names []string
+	for _, g := range groups {
+		if g.IsShare() {
+			names = append(names, g.Name)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	offsets := map[string]kadm.ShareOffsets{}
+	described, _ := c.adm.DescribeShareGroupOffsets(ctx, names...)
+	for name, g := range described {
+		if g.Err == nil {
+			offsets[name] = g.Offsets
+		}
+	}
+	return offsets
 }
 
 func plusKnown(sum, part int64, known bool) int64 {

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -41,7 +42,7 @@ func (d *description) members(topic string) []GroupMember {
 		m := &d.Members[i]
 		alone := kadm.DescribedGroup{Members: d.Members[i : i+1]}
 		members = append(members, GroupMember{
-			Member: Member{m.MemberID, m.InstanceID, m.ClientID, m.ClientHost},
+			Member: Member{m.MemberID, m.InstanceID, m.ClientID, m.ClientHost, classicRack(m)},
 			Type:   typeClassic, Assignment: partitionSet(alone.AssignedPartitions(), topic),
 		})
 	}
@@ -53,9 +54,19 @@ func (d *description) members(topic string) []GroupMember {
 	return members
 }
 
+// classicRack reads the rack from a consumer's subscription (KIP-881).
+func classicRack(m *kadm.DescribedGroupMember) string {
+	if subscription, is := m.Join.AsConsumer(); is {
+		return rackOf(subscription.Rack)
+	}
+	return ""
+}
+
+func rackOf(id *string) string { return *cmp.Or(id, new("")) }
+
 func consumerMember(m *kadm.ConsumerGroupMember, topic string) GroupMember {
 	member := GroupMember{
-		Member:     Member{m.MemberID, m.InstanceID, m.ClientID, m.ClientHost},
+		Member:     Member{m.MemberID, m.InstanceID, m.ClientID, m.ClientHost, rackOf(m.RackID)},
 		Assignment: partitionSet(m.Assignment, topic), TargetAssignment: partitionSet(m.TargetAssignment, topic),
 		Epoch: &m.MemberEpoch, SubscribedTopics: m.SubscribedTopics,
 	}

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
 )
 
 // Position is where a group's offsets are reset to. Exactly one of the first four fields is set.
@@ -21,7 +23,9 @@ type Position struct {
 	shift  *int64
 	time   *time.Time
 	saved  map[string]map[int32]int64
-	bound  bool // offset stands for earliest or latest
+	origin string // of saved, for messages
+	share  bool   // saved is from a share group, so a new group becomes one too
+	bound  bool   // offset stands for earliest or latest
 	// asTime is what offset would mean as a time; zero if that is implausible.
 	asTime time.Time
 }
@@ -51,7 +55,28 @@ func ParsePosition(text string, now time.Time) (Position, error) {
 }
 
 // SavedPosition has an offset for each topic and partition. -1 leaves a partition as it is.
-func SavedPosition(offsets map[string]map[int32]int64) Position { return Position{saved: offsets} }
+func SavedPosition(offsets map[string]map[int32]int64) Position {
+	return Position{saved: offsets, origin: "the file"}
+}
+
+// GroupPosition returns the committed offsets of a group.
+func (c *Client) GroupPosition(ctx context.Context, group string) (Position, error) {
+	described, committed, err := c.group(ctx, group)
+	if err == nil && described.State == stateDead {
+		err = c.noSuchGroup(ctx, group)
+	}
+	if err = cmp.Or(err, committed.Error()); err != nil {
+		return Position{}, fmt.Errorf("%s: %w", group, err)
+	}
+	saved := map[string]map[int32]int64{}
+	for _, offset := range committed.Sorted() {
+		if saved[offset.Topic] == nil {
+			saved[offset.Topic] = map[int32]int64{}
+		}
+		saved[offset.Topic][offset.Partition] = offset.At
+	}
+	return Position{saved: saved, origin: "group " + group, share: described.share != nil}, nil
+}
 
 // Selection maps topics to some of their partitions, or to nil for all.
 type Selection map[string]map[int32]bool
@@ -73,6 +98,7 @@ func (s Selection) has(topic string, partition int32) bool {
 // unless every new offset is known. With share, the group must be or become a share group.
 func (c *Client) ResetOffsets(ctx context.Context, group string, selected Selection, to Position, share, dryRun bool) ([]Outcome, error) {
 	described, committed, err := c.group(ctx, group)
+	share = share || to.share && described.State == stateDead
 	if err == nil && share {
 		err = c.checkMayBeShare(ctx, &described)
 	}
@@ -85,6 +111,7 @@ func (c *Client) ResetOffsets(ctx context.Context, group string, selected Select
 			return nil, fmt.Errorf("%w; nothing was changed", err)
 		}
 	} else if len(selected) == 0 {
+		plan.onlyCommitted = true
 		if selected = committedPartitions(committed); len(selected) == 0 {
 			return nil, fmt.Errorf("group %s has no committed offsets; name a topic with --topic", group)
 		}
@@ -142,23 +169,20 @@ func committedPartitions(committed kadm.OffsetResponses) Selection {
 func (c *Client) selectSaved(ctx context.Context, to Position, wanted Selection, committed kadm.OffsetResponses, plan *resetPlan) (Selection, error) {
 	for topic, partitions := range wanted {
 		if to.saved[topic] == nil {
-			return nil, fmt.Errorf("the file has no offsets of topic %s", topic)
+			return nil, fmt.Errorf("%s has no offsets of topic %s", to.origin, topic)
 		}
 		for partition := range partitions {
 			if _, found := to.saved[topic][partition]; !found {
-				return nil, fmt.Errorf("the file has no offset of %s", partitionName(topic, partition))
+				return nil, fmt.Errorf("%s has no offset of %s", to.origin, partitionName(topic, partition))
 			}
 		}
 	}
+	wants := func(topic string, partition int32) bool { return len(wanted) == 0 || wanted.has(topic, partition) }
 	selected := Selection{}
 	for _, topic := range slices.Sorted(maps.Keys(to.saved)) {
 		for _, partition := range slices.Sorted(maps.Keys(to.saved[topic])) {
-			switch old, found := committed.Lookup(topic, partition); {
-			case len(wanted) > 0 && !wanted.has(topic, partition):
-			case to.saved[topic][partition] >= 0:
+			if wants(topic, partition) && to.saved[topic][partition] >= 0 {
 				selected.add(topic, partition)
-			case found && old.At >= 0:
-				plan.warnf("%s has no offset in the file, and stays at %d; kaas groups delete-offsets removes it", partitionName(topic, partition), old.At)
 			}
 		}
 		if selected[topic] == nil {
@@ -169,7 +193,12 @@ func (c *Client) selectSaved(ctx context.Context, to Position, wanted Selection,
 		}
 	}
 	if len(selected) == 0 {
-		return nil, errors.New("the file has no committed offsets")
+		return nil, errors.New(to.origin + " has no committed offsets")
+	}
+	for _, old := range committed.Sorted() {
+		if old.At >= 0 && to.saved[old.Topic] != nil && wants(old.Topic, old.Partition) && !selected.has(old.Topic, old.Partition) {
+			plan.warnf("%s has no offset in %s, and stays at %d; kaas groups delete-offsets removes it", partitionName(old.Topic, old.Partition), to.origin, old.At)
+		}
 	}
 	return selected, nil
 }
@@ -193,9 +222,7 @@ func (c *Client) planReset(ctx context.Context, t *Topic, partitions map[int32]b
 		timeErr error
 	)
 	if to.time != nil {
-		atTime, timeErr = c.listOffsets(ctx, t.Name, func(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
-			return c.adm.ListOffsetsAfterMilli(ctx, max(to.time.UnixMilli(), 0), topics...) // negative times are commands
-		})
+		atTime, timeErr = c.offsetsAt(ctx, t.Name, *to.time)
 	}
 	c.addOffsets(ctx, t)
 	for _, p := range t.Partitions {
@@ -237,12 +264,36 @@ func (c *Client) planReset(ctx context.Context, t *Topic, partitions map[int32]b
 			plan.warnf("%s: offset %d is below the start of the log, and becomes %d", name, offset, p.StartOffset)
 		}
 	}
+	plan.warnOfUnread(t, committed)
 	return nil
 }
 
 type resetPlan struct {
 	offsets  kadm.Offsets
 	warnings []string
+	// onlyCommitted means that the user has named no topic, and may expect all partitions to be reset.
+	onlyCommitted bool
+}
+
+// warnOfUnread names the records of a topic that the group skips, or may skip.
+func (p *resetPlan) warnOfUnread(t *Topic, committed kadm.OffsetResponses) {
+	var skipped int64
+	left := display.PartitionSet{}
+	for _, one := range t.Partitions {
+		old, hadOffset := committed.Lookup(t.Name, one.Partition)
+		switch next, reset := p.offsets.Lookup(t.Name, one.Partition); {
+		case reset && hadOffset && old.At >= 0:
+			skipped += max(next.At-max(old.At, one.StartOffset), 0)
+		case !reset && p.onlyCommitted && one.EndOffset > one.StartOffset:
+			left[t.Name] = append(left[t.Name], one.Partition)
+		}
+	}
+	if skipped > 0 {
+		p.warnf("the group skips %s of %s", Counted(skipped, "unread record"), t.Name)
+	}
+	if len(left) > 0 {
+		p.warnf("the partitions %s have no committed offset, and are not reset; --topic %s includes them", left, t.Name)
+	}
 }
 
 func (p *resetPlan) warnf(format string, args ...any) {

@@ -79,7 +79,7 @@ func (g *shareGroup) members(topic string) []GroupMember {
 	members := make([]GroupMember, len(g.Members))
 	for i, m := range g.Members {
 		members[i] = GroupMember{
-			Member: Member{ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost}, Type: typeShare,
+			Member: Member{ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost, Rack: rackOf(m.RackID)}, Type: typeShare,
 			Assignment: partitionSet(m.Assignment, topic), Epoch: &m.MemberEpoch, SubscribedTopics: m.SubscribedTopicNames,
 		}
 	}

@@ -175,7 +175,7 @@ func (g *streamsGroup) members(topic string) []GroupMember {
 	for i := range g.Members {
 		m := &g.Members[i]
 		members[i] = GroupMember{
-			Member: Member{m.MemberID, m.InstanceID, m.ClientID, m.ClientHost}, Type: typeStreams, Epoch: &m.MemberEpoch,
+			Member: Member{m.MemberID, m.InstanceID, m.ClientID, m.ClientHost, rackOf(m.RackID)}, Type: typeStreams, Epoch: &m.MemberEpoch,
 			Assignment:       partitionSet(g.inputsOf(m.Assignment.ActiveTasks), topic),
 			TargetAssignment: partitionSet(g.inputsOf(m.TargetAssignment.ActiveTasks), topic),
 			Streams: &StreamsMember{

@@ -202,14 +202,20 @@ func (c *Client) ResyncTopics(ctx context.Context, name string, names []string, 
 	if err != nil {
 		return nil, err
 	}
+	counting, cancel := withPartOf(ctx, checkTimeout)
+	defer cancel()
 	ids, outcomes := make([]string, len(topics)), make([]Outcome, len(topics))
 	for i, t := range topics {
 		if t.ID == uuid.Nil {
 			return nil, fmt.Errorf("there is no topic %s here to replace: %s", t.Name, cmp.Or(t.Note, string(t.State)))
 		}
 		ids[i], outcomes[i] = t.ID.String(), Outcome{Name: t.Name, Action: Resynced, Done: !dryRun}
+		held := c.takeStock(counting, t.Name)
+		if !held.isEmpty() {
+			outcomes[i].warnf("the resync soft-deletes %s, of which only those that the source has come back", held.all())
+		}
 		if dryRun {
-			outcomes[i].Changes = c.contentsOf(ctx, t.Name)
+			outcomes[i].Changes = held.removal()
 		}
 	}
 	return outcomes, c.setMirror(ctx, name, map[string]string{adminapi.KeyResync: strings.Join(ids, ",")}, dryRun)
@@ -252,11 +258,12 @@ func (c *Client) planResyncEmpty(ctx context.Context, s *adminapi.MirrorStatus) 
 		if t.State != adminapi.StateBlocked || t.ID == uuid.Nil {
 			continue
 		}
-		o := Outcome{Name: t.Name, Action: Resynced, Changes: c.contentsOf(ctx, t.Name)}
-		switch i := slices.IndexFunc(o.Changes, func(c Change) bool { return c.Key == keyRecords }); {
-		case i < 0:
-			o.Warnings = []string{t.Name + " is replaced only if it is empty, and its records cannot be counted"}
-		case *o.Changes[i].From != "0":
+		held := c.takeStock(ctx, t.Name)
+		o := Outcome{Name: t.Name, Action: Resynced, Changes: held.removal()}
+		switch {
+		case held.err != nil:
+			o.warnf("%s is replaced only if it is empty, and its records cannot be counted", t.Name)
+		case held.records > 0:
 			continue
 		}
 		outcomes = append(outcomes, o)
@@ -269,13 +276,4 @@ func orNoneEmpty(mirror string, outcomes []Outcome) []Outcome {
 		return []Outcome{{Name: mirror, Action: Unchanged, Warnings: []string{"no blocked topic is empty; name the topics to replace"}}}
 	}
 	return outcomes
-}
-
-// contentsOf is contents, or nil for a topic that the client cannot describe.
-func (c *Client) contentsOf(ctx context.Context, topic string) []Change {
-	t, err := c.topicWith(ctx, topic, nil)
-	if err != nil {
-		return nil
-	}
-	return c.contents(ctx, &t)
 }

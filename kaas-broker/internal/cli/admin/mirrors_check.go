@@ -73,6 +73,9 @@ func (c *Client) PlanResync(ctx context.Context, name string) ([]Resync, error) 
 func (c *Client) ResyncPlanned(ctx context.Context, name string, plan []Resync, dryRun bool) {
 	for i := range plan {
 		if r := &plan[i]; r.Error == "" {
+			if len(r.LocalRecords) > 0 {
+				r.warnf("the resync soft-deletes records of %s that the source may lack, in %s", r.Name, Counted(len(r.LocalRecords), "partition"))
+			}
 			r.finish(dryRun, c.setMirror(ctx, name, map[string]string{adminapi.KeyResync: r.ID.String()}, dryRun))
 		}
 	}

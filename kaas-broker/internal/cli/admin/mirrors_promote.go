@@ -166,6 +166,11 @@ func (p Promotion) results(before, after []adminapi.MirrorTopic) []PromotedTopic
 		default:
 			r.PromotedGroups, r.Unverified = t.PromotedGroups, t.NoSourceID
 		}
+		if r.LastKnown != nil && r.LastKnown.LagRecords > 0 {
+			r.warnf("%s lacks at least %s of the source", t.Name, Counted(r.LastKnown.LagRecords, "record"))
+		} else if r.LastKnown != nil {
+			r.warnf("%s lacks the records that the source has received since the last copy, if any", t.Name)
+		}
 		if t.MissingPartitions > 0 {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("%s lacks %d of the source's partitions, with all their records", t.Name, t.MissingPartitions))
 		}

@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -100,8 +102,32 @@ func (c *Client) ChangeSnapshot(ctx context.Context, change adminapi.SnapshotCha
 			}
 		}
 	}
+	if err == nil && change.Create != nil {
+		c.warnOfGaps(ctx, &outcome, change.Create.AllowIncomplete)
+	}
 	outcome.finish(change.DryRun, err)
 	return outcome
+}
+
+// warnOfGaps predicts what a snapshot would lack. A real one reports that itself.
+func (c *Client) warnOfGaps(ctx context.Context, o *Outcome, allowIncomplete bool) {
+	ctx, cancel := withPartOf(ctx, countTimeout)
+	defer cancel()
+	if allowIncomplete {
+		topics, _ := c.adm.ListTopicsWithInternal(ctx)
+		var offline []string
+		topics.EachPartition(func(p kadm.PartitionDetail) {
+			if p.Leader < 0 {
+				offline = append(offline, partitionName(p.Topic, p.Partition))
+			}
+		})
+		if len(offline) > 0 {
+			o.warnf("%s would be incomplete: these partitions are offline: %s", o.Name, strings.Join(unique(offline), ", "))
+		}
+	}
+	if _, tiered, _ := c.RemoteDeleteDelay(ctx); tiered {
+		o.warnf("%s would lack the records of tiered topics that are only in remote storage", o.Name)
+	}
 }
 
 // relay reaches the active controller through one broker, for as long as that answers. Metadata may

@@ -12,7 +12,6 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 )
 
 // PartitionTiers describes a partition of a tiered topic. -1 stands for an unknown number. Only kaas
@@ -55,14 +54,11 @@ func (c *Client) addTiers(ctx context.Context, t *Topic) {
 	}
 }
 
-// RemoteDeletionWarnings names the records that a topic loses if its own settings change from before to
-// after. Call it before the change. Brokers that do not answer only leave offsets unnamed.
-func (c *Client) RemoteDeletionWarnings(ctx context.Context, topic string, before, after map[string]string) []string {
-	if !topicconfig.Tiered(before) || topicconfig.Tiered(after) {
-		return nil
-	}
-	ctx, cancel := withPartOf(ctx, checkTimeout)
-	defer cancel()
+// RemoteDeletion begins the warning of a change that disables tiered storage.
+const RemoteDeletion = "disabling tiered storage deletes"
+
+// remoteDeletionWarning leaves offsets unnamed if their brokers do not answer.
+func (c *Client) remoteDeletionWarning(ctx context.Context, topic string) string {
 	starts, _ := c.adm.ListStartOffsets(ctx, topic)
 	locals, localErr := c.adm.ListLocalLogStartOffsets(ctx, topic)
 	var ranges []string
@@ -72,11 +68,11 @@ func (c *Client) RemoteDeletionWarnings(ctx context.Context, topic string, befor
 			ranges = append(ranges, fmt.Sprintf("offsets %d to %d of partition %d", start.Offset, local-1, partition))
 		}
 	}
-	warning := fmt.Sprintf("disabling tiered storage deletes all records of %s that are only in remote storage", topic)
+	warning := fmt.Sprintf("%s all records of %s that are only in remote storage", RemoteDeletion, topic)
 	if len(ranges) > 0 {
 		warning += ": " + strings.Join(ranges, ", ")
 	}
-	return []string{warning}
+	return warning
 }
 
 // tieredStatus returns nil if no broker reports a tiered partition.

@@ -188,6 +188,30 @@ func (c *Client) DescribeTopics(ctx context.Context, names []string) ([]Topic, e
 	return topics, nil
 }
 
+// DescribeSettings describes topics with their overrides, and without offsets and sizes. No names mean
+// all topics but the internal ones. A topic whose overrides the client may not read has an Error.
+func (c *Client) DescribeSettings(ctx context.Context, names []string) ([]Topic, error) {
+	if len(names) == 0 {
+		all, err := c.adm.ListTopics(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("list topics: %w", err)
+		}
+		names = all.Names()
+	}
+	found, err := c.lookUp(ctx, names)
+	topics := make([]Topic, len(found))
+	for i, t := range found {
+		if t.err == nil {
+			var settings []Setting
+			settings, t.err = c.settings(ctx, TopicResource(t.Name))
+			t.Config = overrides(settings)
+		}
+		topics[i] = t.Topic
+		topics[i].Error = errorText(t.err)
+	}
+	return topics, err
+}
+
 func (c *Client) addOffsets(ctx context.Context, t *Topic) {
 	starts, startErr := c.listOffsets(ctx, t.Name, c.adm.ListStartOffsets)
 	ends, endErr := c.listOffsets(ctx, t.Name, c.adm.ListEndOffsets)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -25,6 +26,9 @@ func (c *Client) DeleteRecords(ctx context.Context, topic string, partitions []i
 		return nil, fmt.Errorf("%s has %d partitions, each with its own offsets: choose one with --partition", topic, len(t.Partitions))
 	}
 	c.addOffsets(ctx, &t)
+	counting, cancel := withPartOf(ctx, countTimeout)
+	readers, _ := c.groupsByTopic(counting) // the warning is true without the groups that are missing
+	cancel()
 	var outcomes []Outcome
 	for _, p := range t.Partitions {
 		// The end is sent as a number, so that a retry does not delete newer records.
@@ -35,6 +39,7 @@ func (c *Client) DeleteRecords(ctx context.Context, topic string, partitions []i
 		o := Outcome{Name: fmt.Sprint(topic, "-", p.Partition), Action: Unchanged}
 		if start > p.StartOffset {
 			o.Action, o.Changes = Trimmed, []Change{{Key: "start offset", From: text(p.StartOffset), To: text(start)}}
+			o.Warnings = []string{trimWarning(o.Name, p, start, readers[topic])}
 		}
 		switch {
 		case p.Error != "":
@@ -50,6 +55,17 @@ func (c *Client) DeleteRecords(ctx context.Context, topic string, partitions []i
 		outcomes = append(outcomes, o)
 	}
 	return outcomes, nil
+}
+
+// trimWarning counts the records before a new start offset, and those that groups have not read.
+func trimWarning(name string, p Partition, start int64, readers groupOffsets) string {
+	warning := name + " loses " + Counted(start-p.StartOffset, "record")
+	for _, group := range slices.Sorted(maps.Keys(readers)) {
+		if next, reads := readers[group][p.Partition]; reads && next >= 0 && next < start {
+			warning += fmt.Sprintf("; group %s has not read %d of them", group, start-max(next, p.StartOffset))
+		}
+	}
+	return warning
 }
 
 // topicWith returns a topic with only these partitions, which must exist, or with all.

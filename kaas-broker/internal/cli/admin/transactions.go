@@ -13,6 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
+
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 )
 
@@ -121,6 +123,9 @@ func (c *Client) AbortTransactions(ctx context.Context, ids []string, dryRun boo
 		case !dryRun:
 			err = c.fence(ctx, &t)
 		}
+		if o.Action == Aborted {
+			o.warnf("the abort discards the records and offsets of the open transaction of %s, in: %s", id, display.PartitionSet(t.Partitions))
+		}
 		o.finish(dryRun, err)
 		outcomes = append(outcomes, o)
 	}
@@ -153,6 +158,7 @@ type OpenTransaction struct {
 // AbortHanging writes an abort marker for a transaction that no coordinator will end (KIP-664).
 func (c *Client) AbortHanging(ctx context.Context, t OpenTransaction, dryRun bool) Outcome {
 	o := Outcome{Name: fmt.Sprintf("transaction at offset %d of %s-%d", t.StartOffset, t.Topic, t.Partition), Action: Aborted}
+	o.warnf("the abort discards the records of the %s", o.Name)
 	p, err := c.hangingProducer(ctx, t)
 	if err == nil && !dryRun {
 		err = c.writeAbortMarker(ctx, p, p.ProducerEpoch, max(p.CoordinatorEpoch, 0))

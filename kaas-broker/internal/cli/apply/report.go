@@ -8,6 +8,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/manifest"
 )
 
@@ -76,7 +77,12 @@ func (c *Change) print(table io.Writer) {
 		printRow(table, "  "+s.Key, value)
 	}
 	printEach(table, "note", c.Notes)
-	printEach(table, "warning", c.Warnings)
+	for _, warning := range c.Warnings {
+		// All warnings go to standard error. This one also keeps its row, which scripts may read.
+		if strings.HasPrefix(warning, admin.RemoteDeletion) {
+			printRow(table, "  warning", warning)
+		}
+	}
 	printEach(table, "error", c.Errors)
 }
 

@@ -18,6 +18,8 @@ type Result struct {
 	// Error is why the cluster could not be asked.
 	Error string `json:"error,omitempty"`
 
+	// skipped names the input that has no effect.
+	skipped []string
 	// begun is set before the first change.
 	begun bool
 }
@@ -54,7 +56,7 @@ type Change struct {
 	Config []Setting `json:"config,omitempty"`
 	// Notes tell what of the manifest has no effect.
 	Notes []string `json:"notes,omitempty"`
-	// Warnings name the records that the change deletes.
+	// Warnings name the records that the change deletes or splits.
 	Warnings []string `json:"warnings,omitempty"`
 	// Errors are why the topic cannot be what its manifest says.
 	Errors []string `json:"errors,omitempty"`

@@ -44,6 +44,7 @@ func Run(ctx context.Context, o Options) Result {
 	if result.Problems = read.problems; len(read.problems) > 0 {
 		return result
 	}
+	result.skipped = read.objects.Skipped
 	if err := result.run(ctx, o, read.objects); err != nil {
 		result.Error = err.Error()
 	}
@@ -64,9 +65,7 @@ func (r *Result) run(ctx context.Context, o Options, objects manifest.Objects) e
 	}
 	r.Users = lookAtUsers(ctx, client, objects.Users)
 	request(ctx, asking, r.Topics, true)
-	for i := range r.Topics {
-		r.Topics[i].warn(ctx, asking)
-	}
+	warnOfLosses(ctx, asking, r.Topics)
 	if r.refused() || o.DryRun {
 		return nil
 	}
@@ -81,21 +80,4 @@ func (r *Result) run(ctx context.Context, o Options, objects manifest.Objects) e
 		r.Users[i].execute(ctx, steps)
 	}
 	return steps.Unconfirmed
-}
-
-// warn names the records that an accepted change deletes.
-func (c *Change) warn(ctx context.Context, cluster *admin.Client) {
-	if len(c.Errors) > 0 {
-		return
-	}
-	before, after := map[string]string{}, map[string]string{}
-	for _, s := range c.Config {
-		if s.From != nil {
-			before[s.Key] = *s.From
-		}
-		if s.To != nil {
-			after[s.Key] = *s.To
-		}
-	}
-	c.Warnings = cluster.RemoteDeletionWarnings(ctx, c.Topic, before, after)
 }

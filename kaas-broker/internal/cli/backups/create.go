@@ -116,7 +116,11 @@ func Check(ctx context.Context, cluster *admin.Client, o Options) (admin.Outcome
 	if _, refused := errors.AsType[refusalError](err); refused {
 		err = fmt.Errorf("refused, because %w", err)
 	}
-	return admin.Outcome{Name: "backup of host " + o.Host, Action: admin.Created}, err
+	outcome := admin.Outcome{Name: "backup of host " + o.Host, Action: admin.Created}
+	if err == nil {
+		outcome.Warnings, err = r.predictLosses(ctx)
+	}
+	return outcome, err
 }
 
 func cleanUp(ctx context.Context, request func(context.Context) error) error {

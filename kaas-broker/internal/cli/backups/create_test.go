@@ -81,6 +81,17 @@ func TestCheckPredictsARefusalAndStoresNothing(t *testing.T) {
 	})
 }
 
+func TestCheckWarnsOfRemovals(t *testing.T) {
+	play(t, single, func(s *site) {
+		s.succeed()
+		o := backups.Options{Series: s.series(), Keep: []string{"--keep-last=1"}, Progress: func(string) func() { return func() {} }}
+		outcome, err := backups.Check(s.t.Context(), s.admin, o)
+		if err != nil || len(outcome.Warnings) != 1 || !strings.Contains(outcome.Warnings[0], "of 1 backup in the repository") {
+			s.t.Errorf("got %+v, %v", outcome, err)
+		}
+	})
+}
+
 func TestAnEmptyClusterWithTheSameIDAdoptsOnlyByForce(t *testing.T) {
 	play(t, single, func(s *site) {
 		s.addForeign(s.clusterID(), time.Now())

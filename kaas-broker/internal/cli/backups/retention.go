@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
@@ -48,6 +49,23 @@ func (r *run) removeOld(ctx context.Context) error {
 	r.result = Result{ID: kept[saved].ID, Host: r.Host, Snapshot: r.taken, Kept: len(kept), Removed: max(len(before)-len(kept), 0)}
 	r.warnings = append(r.warnings, r.checkRemoteDelay(ctx, kept[0])...)
 	return nil
+}
+
+// predictLosses gives the warnings of a dry run. It cannot count the backups that would be removed,
+// because those depend on the new one.
+func (r *run) predictLosses(ctx context.Context) (warnings []string, _ error) {
+	existing, err := r.Restic.Backups(ctx, r.Host)
+	if err != nil {
+		return nil, err
+	}
+	oldest := restic.Backup{Time: time.Now()}
+	if len(existing) > 0 && len(r.Keep) > 0 {
+		warnings = append(warnings, fmt.Sprintf("of %s in the repository, those would be removed that none of these flags keeps: %s",
+			admin.Counted(len(existing), "backup"), strings.Join(r.Keep, " ")))
+	} else if len(existing) > 0 {
+		oldest = existing[0]
+	}
+	return append(warnings, r.checkRemoteDelay(ctx, oldest)...), nil
 }
 
 var errRestoring = errors.New("no old backup was removed, because kaas topics restore may be reading one")

@@ -86,7 +86,7 @@ func groups(sh *Shell) {
 	sh.Expect("groups reset-offsets billing --to 2999-01-01 --dry-run", 0, "1 -> 5")
 	sh.Expect("groups reset-offsets billing --to 6 --dry-run", 0, "1 -> 5", "warning: invoices-0: offset 6 is above the end")
 	sh.Expect("groups reset-offsets billing --to -2 --dry-run -o json", 0, `"warnings"`, "warning: invoices-0: offset -1 is below the start")
-	sh.Expect("groups reset-offsets billing --to latest --dry-run", 0, "!warning")
+	sh.Expect("groups reset-offsets billing --to latest --dry-run", 0, "warning: the group skips 4 unread records", "!above the end")
 	for _, stamp := range []string{"1767225600000", "1767225600", "1767225600000000", "20260101000000", "20260101"} {
 		sh.Expect("groups reset-offsets billing --to "+stamp, 1, "--to 2026-01-01T00:00:00Z", "nothing was changed")
 	}
@@ -132,12 +132,12 @@ func transactions(t *testing.T, address string) {
 		t.Fatal(err)
 	}
 	sh.Expect("transactions abort -t payments --partition 0 --start-offset 0", 1, `"pay-1"; abort that id instead`)
-	sh.Expect("transactions abort pay-1 --dry-run", 0, "would be aborted")
+	sh.Expect("transactions abort pay-1 --dry-run", 0, "would be aborted", "warning: the abort discards", "payments:0")
 	sh.Expect("transactions list --open", 0, "pay-1 Ongoing")
 	sh.Expect("transactions describe pay-1 pay-2", 1, "Timeout: 10m0s", "Partitions: payments:0", "pay-2: TRANSACTIONAL_ID_NOT_FOUND")
 	sh.Expect("transactions abort pay-1", 0, "pay-1: aborted")
 	sh.Expect("transactions list --open", 0, "!pay-1")
-	sh.Expect("transactions abort pay-1", 0, "pay-1: unchanged")
+	sh.Expect("transactions abort pay-1", 0, "pay-1: unchanged", "!warning")
 	if err := producer.EndTransaction(t.Context(), kgo.TryCommit); err == nil {
 		t.Error("the producer committed an aborted transaction")
 	}

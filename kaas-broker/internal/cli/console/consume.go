@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -53,6 +54,9 @@ type Consumption struct {
 	// ShareGroup is a share group whose members divide the records; printed ones are accepted. It
 	// excludes the fields from Partition to Group.
 	ShareGroup string
+	// Keys limits the printed records to those with one of these keys, unless it is empty. It excludes
+	// Group and ShareGroup, which would lose the other records.
+	Keys []string
 	// MaxMessages is the most records to consume, or 0 for no limit.
 	MaxMessages int
 	// Idle ends the consumption when no record has come for so long; 0: never.
@@ -206,6 +210,10 @@ func (c *Consumption) options(spans map[int32]span) []kgo.Opt {
 	return append(options, kgo.ConsumeTopics(c.Topic), kgo.ConsumeStartOffset(c.Start))
 }
 
+func (c *Consumption) selects(record *kgo.Record) bool {
+	return len(c.Keys) == 0 || record.Key != nil && slices.Contains(c.Keys, string(record.Key))
+}
+
 // reader has its own client, because a client starts to consume as soon as it is created.
 type reader struct {
 	*connection
@@ -341,7 +349,7 @@ func (r *reader) choose(fetches kgo.Fetches) (shown, passed []*kgo.Record) {
 	fetches.EachRecord(func(record *kgo.Record) {
 		switch {
 		case cut[record.Partition], !r.ends.advance(record.Partition, record.Offset):
-		case record.Attrs.IsControl():
+		case record.Attrs.IsControl(), !r.consumption.selects(record):
 			passed = append(passed, record)
 		case limit > 0 && r.count+len(shown) >= limit:
 			cut[record.Partition] = true

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -35,7 +36,8 @@ type pair struct {
 	ValueBase64 *string         `json:"valueBase64"`
 }
 
-// parseJSON reverses PrintJSON, except for the record's topic, partition and offset.
+// parseJSON reverses PrintJSON, except for the record's topic and offset. Its partition is only a
+// hint, and AllPartitions unless the line has a number.
 func parseJSON(line []byte) (*kgo.Record, error) {
 	var m struct {
 		pair
@@ -48,7 +50,10 @@ func parseJSON(line []byte) (*kgo.Record, error) {
 	if err != nil {
 		return nil, err
 	}
-	record := &kgo.Record{}
+	record := &kgo.Record{Partition: AllPartitions}
+	if partition, err := strconv.ParseUint(string(m.Partition), 10, 31); err == nil {
+		record.Partition = int32(partition)
+	}
 	if record.Key, record.Value, err = m.decode(); err != nil {
 		return nil, err
 	}

@@ -46,7 +46,8 @@ type Production struct {
 // ErrInterrupted.
 func Produce(ctx context.Context, p *Production) (acknowledged int, err error) {
 	p.chooseServer(ctx)
-	if err := p.awaitTopic(ctx); err != nil {
+	partitions, err := p.awaitTopic(ctx)
+	if err != nil {
 		return 0, err
 	}
 	var s sender
@@ -64,7 +65,9 @@ func Produce(ctx context.Context, p *Production) (acknowledged int, err error) {
 	}
 	defer c.Close()
 	s.connection = c
+	s.losses = newLosses(ctx, c.admin(), p, partitions)
 	err = s.run(ctx, p)
+	s.losses.warn(s.notice)
 	if errors.Is(err, errSilent) {
 		if s.largest > defaultRequestBytes-safeBatchBytes { // a broker closes the connection
 			err = fmt.Errorf("%w: a record has %d bytes, which may exceed their socket.request.max.bytes", err, s.largest)
@@ -77,15 +80,16 @@ func Produce(ctx context.Context, p *Production) (acknowledged int, err error) {
 }
 
 // awaitTopic has its own client. The producer's requests would queue behind the probes of a frozen
-// broker, for 10 s each.
-func (p *Production) awaitTopic(ctx context.Context) error {
+// broker, for 10 s each. It returns the number of partitions that records can go to.
+func (p *Production) awaitTopic(ctx context.Context) (partitions int, _ error) {
 	scout, err := p.connect(ctx, p.Topic, p.Partition)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer scout.Close()
 	scout.needsTopic = p.Partition > 0
-	return scout.await(ctx, true)
+	err = scout.await(ctx, true)
+	return len(scout.metadata.Partitions), err
 }
 
 // explain checks a failing topic again, to find the cause of an error.
@@ -120,6 +124,7 @@ type sender struct {
 	acknowledged atomic.Int64
 	largest      int // of the records, in bytes
 	retries      retryLog
+	losses       *losses
 	noticing     sync.Mutex
 }
 
@@ -190,12 +195,12 @@ func (s *sender) sendAll(ctx, sending context.Context, fail context.CancelCauseF
 			if window.add(record) && (s.Flush(sending) != nil || sending.Err() != nil) {
 				return nil //nolint:nilerr // run returns the cause
 			}
-			s.Produce(sending, record, s.answered(p, number, fail))
+			s.Produce(sending, record, s.answered(p, number, intent{record.Partition, record.Timestamp}, fail))
 		}
 	}
 }
 
-func (s *sender) answered(p *Production, number int, fail context.CancelCauseFunc) func(*kgo.Record, error) {
+func (s *sender) answered(p *Production, number int, wanted intent, fail context.CancelCauseFunc) func(*kgo.Record, error) {
 	return func(record *kgo.Record, err error) {
 		if err != nil && p.JSON {
 			fail(refusedLine(number, err))
@@ -212,5 +217,6 @@ func (s *sender) answered(p *Production, number int, fail context.CancelCauseFun
 			return
 		}
 		s.acknowledged.Add(1)
+		s.losses.count(record, wanted)
 	}
 }

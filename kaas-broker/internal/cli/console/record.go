@@ -29,7 +29,7 @@ func (p *Production) record(n int, line []byte) (*kgo.Record, error) {
 	case len(value) == 0 && (p.Tombstones || p.EmptyAsNull):
 		value = nil
 	}
-	return &kgo.Record{Key: key, Value: value, Headers: p.Headers, Partition: max(p.Partition, 0)}, nil
+	return &kgo.Record{Key: key, Value: value, Headers: p.Headers, Partition: p.Partition}, nil
 }
 
 func (p *Production) jsonRecord(n int, line []byte) (*kgo.Record, error) {
@@ -40,7 +40,10 @@ func (p *Production) jsonRecord(n int, line []byte) (*kgo.Record, error) {
 	if err != nil {
 		return nil, fmt.Errorf("line %d: %w", n, err)
 	}
-	record.Headers, record.Partition = append(record.Headers, p.Headers...), max(p.Partition, 0)
+	record.Headers = append(record.Headers, p.Headers...)
+	if p.Partition != AllPartitions {
+		record.Partition = p.Partition
+	}
 	return record, nil
 }
 

@@ -150,7 +150,7 @@ func (c *Consumption) scan(ctx context.Context, scout *connection, partition int
 			}
 			fetched, next, err := c.fetch(ctx, scout, partition, s.start)
 			for _, record := range fetched {
-				if record.Offset < s.end {
+				if record.Offset < s.end && c.selects(record) {
 					found = append(found, record.Offset)
 				}
 			}

@@ -90,7 +90,7 @@ func TestReplaceALostVolume(t *testing.T) {
 			s.expect(line, 1, "--lost-volume bulk")
 			s.expect(line+" --lost-volume default", 2, "needs the name")
 			s.expect(line+" --lost-volume blk", 1, "--lost-volume blk: the cluster has no such volume")
-			s.expect(line+" --lost-volume bulk --lost-volume=fast", 0, "bulk-0: is on no volume, and starts EMPTY", "!fast-0")
+			s.expect(line+" --lost-volume bulk --lost-volume=fast", 0, "bulk-0: is on no volume, and starts EMPTY", "warning: partition bulk-0", "!fast-0")
 			s.start()
 			s.expect("produce -t bulk new", 0)
 			s.expect("consume -t bulk --until-end", 0, "new", "!old")
@@ -127,7 +127,7 @@ func TestAnEmptyPartitionOfAReplacedTopicIsNamedByItsID(t *testing.T) {
 		s.empty("/data/__cluster")
 		const restore = "snapshots restore /data/.kaas-snapshots/nightly --cluster-dir-only --data-dir /data"
 		s.expect(restore+" --lost-volume typo", 1, "--lost-volume typo: the cluster has no such volume")
-		s.expect(restore, 0, "partition re-0 of the soft-deleted topic with id ", "starts EMPTY", "!partition re-0: is on no volume")
+		s.expect(restore, 0, "warning: partition re-0 of the soft-deleted topic with id ", "starts EMPTY", "!partition re-0: is on no volume")
 	})
 }
 

@@ -27,6 +27,8 @@ type Group struct {
 	// Offsets are by topic and partition. -1 means that the partition had no committed offset.
 	Offsets map[string]map[int32]int64
 	Share   bool
+	// Others are the names of the file's other groups, in order.
+	Others []string
 }
 
 // Parse checks a whole file, and returns the offsets of one group. CSV without a column for the
@@ -51,6 +53,7 @@ func Parse(data []byte, group string) (*Group, error) {
 	case all[group] == nil:
 		return nil, fmt.Errorf("the file has no offsets of group %s, only of %.200s", group, strings.Join(slices.Sorted(maps.Keys(all)), ", "))
 	}
+	all[group].Others = slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { return name == group })
 	return all[group], nil
 }
 

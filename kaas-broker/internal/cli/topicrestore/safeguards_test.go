@@ -87,6 +87,7 @@ func TestSafeguardsOutlastARetryAndARestart(t *testing.T) {
 		s.expect("status", 1, "fetched-0", "!scrubbed-0")
 		s.restartAll()
 		s.expect("status", 1, "fetched-0")
+		s.expect("snapshots create nightly --allow-incomplete --dry-run", 0, "warning: snapshot nightly would be incomplete", "offline-0")
 		s.do("snapshots create nightly --allow-incomplete")
 		s.expect("snapshots verify --records /data/.kaas-snapshots/nightly", 1, "scrubbed-0")
 		for _, event := range []func(){func() {}, func() {}, s.restartAll} {

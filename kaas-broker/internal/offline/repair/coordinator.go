@@ -129,7 +129,7 @@ func (r *repair) rewind(group string, offsets *offset.Offsets) (records []slot.R
 			if !known || committed.Offset <= end {
 				continue
 			}
-			r.reportf("group %s: offset of %s-%d moved back from %d to the log end, %d", group, at.Topic, at.Partition, committed.Offset, end)
+			r.reportLossf("group %s: offset of %s-%d moved back from %d to the log end, %d", group, at.Topic, at.Partition, committed.Offset, end)
 			committed.Offset, committed.LeaderEpoch = end, -1
 			offsets.Replace(at, committed)
 			records = append(records, offsets.Record(group, at))

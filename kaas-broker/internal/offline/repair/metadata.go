@@ -114,7 +114,7 @@ func (r *repair) replaceLostPolicy(ctx context.Context, s *stores.Stores) error 
 	if data, err = policy.New().Encode(); err != nil {
 		return err
 	}
-	r.reportf("users and ACLs: are LOST, with the quotas, dynamic settings and mirrors; create them again before clients connect")
+	r.reportLossf("users and ACLs: are LOST, with the quotas, dynamic settings and mirrors; create them again before clients connect")
 	return vfs.WriteFileAtomic(root, files.Name(int32(s.Claim.Epoch())), data)
 }
 

@@ -21,14 +21,14 @@ func (r *repair) repairMirror(t *topic) {
 		mirror.State = assignment.Promoted
 		r.reportf("topic %s: was promoted between the snapshots, and no longer follows the mirror %s", t.row.Name, mirror.Name)
 	case following && !mirror.Follows():
-		r.reportf("topic %s: partitions that still followed a mirror are promoted, and may lack the source's last records", t.row.Name)
+		r.reportLossf("topic %s: partitions that still followed a mirror are promoted, and may lack the source's last records", t.row.Name)
 	}
 }
 
 // settleTransactions leaves no transaction open, unless its marker will come from a mirror's source.
 func (r *repair) settleTransactions(ctx context.Context, p *storage.Partition, t *topic, index int32, state *coordinatorState) error {
 	report := func(open storage.ProducerState) {
-		r.reportf("partition %s: aborted the transaction that was open from offset %d (producer %d)", p.Label(), open.TransactionStart, open.ID)
+		r.reportLossf("partition %s: aborted the transaction that was open from offset %d (producer %d)", p.Label(), open.TransactionStart, open.ID)
 	}
 	if p.Following() && !t.row.Mirror.Follows() {
 		for _, producer := range p.Producers() {

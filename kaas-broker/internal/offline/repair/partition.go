@@ -104,9 +104,9 @@ func (r *repair) locate(ctx context.Context, t *topic, index int32, label string
 	switch recovers := r.Remote.Mode == Recover; {
 	case recovers && t.stored[index], t.row.State == assignment.Making:
 	case recovers && topicconfig.Tiered(t.row.Config):
-		r.reportf("partition %s: is on no volume and not in remote storage, and starts EMPTY; records that were not uploaded are lost", label)
+		r.reportLossf("partition %s: is on no volume and not in remote storage, and starts EMPTY; records that were not uploaded are lost", label)
 	default:
-		r.reportf("partition %s: is on no volume, and starts EMPTY at offset 0; "+
+		r.reportLossf("partition %s: is on no volume, and starts EMPTY at offset 0; "+
 			"its files or its volume were lost, or it was created, deleted or moved between the snapshots", label)
 	}
 	return home, nil

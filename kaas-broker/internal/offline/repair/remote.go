@@ -120,16 +120,16 @@ func (r *repair) applyRemote(_ context.Context, t *topic, index int32) error {
 func (r *repair) reportRecovery(plan *storage.RemoteRestore, label, path string) {
 	switch last := plan.RemoteEnd - 1; {
 	case plan.Rebuilds:
-		r.reportf("partition %s: recovered offsets %d to %d from remote storage; later records, if any, were not uploaded and are lost",
+		r.reportLossf("partition %s: recovered offsets %d to %d from remote storage; later records, if any, were not uploaded and are lost",
 			label, plan.LogStart, last)
 	case plan.Obstacle != "" && r.Remote.Mode == Recover:
-		r.reportf("partition %s: is NOT recovered up to offset %d, because %s", label, last, plan.Obstacle)
+		r.reportLossf("partition %s: is NOT recovered up to offset %d, because %s", label, last, plan.Obstacle)
 		r.requiref("partition %s: to prefer the remote records, move its directory %s off the volume and run --recover-remote; "+
 			"to prefer the volume's, run --adopt-remote", label, path)
 	case plan.Obstacle != "":
-		r.reportf("partition %s: keeps the volume's records, and is NOT recovered up to offset %d, because %s", label, last, plan.Obstacle)
+		r.reportLossf("partition %s: keeps the volume's records, and is NOT recovered up to offset %d, because %s", label, last, plan.Obstacle)
 	case plan.RemoteEnd > 0:
-		r.reportf("partition %s: remote storage has later records, up to offset %d, whose offsets will be used again", label, last)
+		r.reportLossf("partition %s: remote storage has later records, up to offset %d, whose offsets will be used again", label, last)
 		r.advisef(recoverAdvice)
 	}
 	if len(plan.Saved) > 0 {
@@ -140,14 +140,14 @@ func (r *repair) reportRecovery(plan *storage.RemoteRestore, label, path string)
 
 func (r *repair) reportMissing(plan *storage.RemoteRestore, label string) {
 	if plan.Expired > 0 && !plan.Rebuilds {
-		r.reportf("partition %s: the log start moves to %d, past remote segments that have expired", label, plan.LogStart)
+		r.reportLossf("partition %s: the log start moves to %d, past remote segments that have expired", label, plan.LogStart)
 	}
 	if plan.Skipped > 0 {
-		r.reportf("partition %s: offsets %d to %d have expired or are LOST in remote storage, so the log starts after them",
+		r.reportLossf("partition %s: offsets %d to %d have expired or are LOST in remote storage, so the log starts after them",
 			label, plan.LogStart-plan.Skipped, plan.LogStart-1)
 	}
 	for _, gap := range plan.Missing {
-		r.reportf("partition %s: offsets %d to %d are MISSING in remote storage, and reads of them fail", label, gap[0], gap[1]-1)
+		r.reportLossf("partition %s: offsets %d to %d are MISSING in remote storage, and reads of them fail", label, gap[0], gap[1]-1)
 	}
 }
 

@@ -174,7 +174,7 @@ func (r *repair) addTopic(s *storedTopic, names map[string]*topic) *topic {
 	}
 	switch {
 	case other != nil: // as a soft-deleted topic it would expire, with its objects
-		r.reportf("topic %s: with id %s is NOT recovered, because another topic has its name; its objects stay in remote storage", s.name, s.id)
+		r.reportLossf("topic %s: with id %s is NOT recovered, because another topic has its name; its objects stay in remote storage", s.name, s.id)
 		// If the other topic has later objects, this one is its deleted predecessor.
 		if r.Remote.Mode == Recover && other.stored == nil {
 			r.requiref(replace+"; to keep the other topic, run --adopt-remote", s.name, s.id)
@@ -183,7 +183,7 @@ func (r *repair) addTopic(s *storedTopic, names map[string]*topic) *topic {
 		}
 		return nil
 	case r.Remote.Mode != Recover:
-		r.reportf("topic %s: with id %s is only in remote storage, and stays there", s.name, s.id)
+		r.reportLossf("topic %s: with id %s is only in remote storage, and stays there", s.name, s.id)
 		r.advisef(recoverAdvice)
 		return nil
 	}

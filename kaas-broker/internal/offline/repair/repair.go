@@ -65,6 +65,8 @@ type Options struct {
 	Config func(overrides map[string]string) (storage.Config, error)
 	// Report gets one line for each change that an operator should know, never two at once.
 	Report func(line string)
+	// Loss also gets those lines of Report that tell of lost data. It may be nil.
+	Loss func(line string)
 	// Summary gets what is left to do, and the caller finishes it. If it is nil, Run uses its own.
 	Summary *Summary
 	// Members are the volumes as configured. Without them, topics may use any volume.
@@ -196,10 +198,23 @@ func needsPartitionRepair(err error) bool {
 }
 
 func (r *repair) reportf(format string, arguments ...any) {
+	r.report(fmt.Sprintf(format, arguments...), false)
+}
+
+// reportLossf is reportf for data that is lost, skipped or unreadable.
+func (r *repair) reportLossf(format string, arguments ...any) {
+	r.report(fmt.Sprintf(format, arguments...), true)
+}
+
+func (r *repair) report(line string, loss bool) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	if line := fmt.Sprintf(format, arguments...); !r.reported[line] {
-		r.reported[line] = true
-		r.Report(line)
+	if r.reported[line] {
+		return
+	}
+	r.reported[line] = true
+	r.Report(line)
+	if loss && r.Loss != nil {
+		r.Loss(line)
 	}
 }

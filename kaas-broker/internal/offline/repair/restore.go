@@ -70,7 +70,7 @@ func (r *repair) prepareRestored(draft *assignment.Draft) {
 		switch row.State {
 		case assignment.Kept:
 			draft.Remove(row.ID)
-			r.reportf("topic %s: was soft-deleted, and is not in the snapshot", row.Name)
+			r.reportLossf("topic %s: was soft-deleted, and is not in the snapshot", row.Name)
 		case assignment.Live:
 			paused := row.Clone()
 			paused.Config = make(map[string]string)

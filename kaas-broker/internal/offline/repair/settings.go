@@ -67,7 +67,7 @@ func (r *repair) reviewSettings(t *topic, listed bool) error {
 	if untrusted && len(copies) > 0 && !topicconfig.IsCleanupPaused(t.row.Config) {
 		t.row.Config = copies[0]
 	} else if !listed {
-		r.reportf("topic %s: its .config.json is missing or damaged, so its settings are unknown", t.row.Name)
+		r.reportLossf("topic %s: its .config.json is missing or damaged, so its settings are unknown", t.row.Name)
 	}
 	contradicted := slices.ContainsFunc(copies, func(other map[string]string) bool { return mayDeleteMore(t.row.Config, other) })
 	mayDelete := !topicconfig.IsCleanupPaused(t.row.Config) || t.row.PausedBeforeDeletion

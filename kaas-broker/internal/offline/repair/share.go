@@ -35,7 +35,7 @@ func (r *repair) rewindShares(states map[slot.Key]slotreplay.Share) (records []s
 		if !known || state.End <= end {
 			continue
 		}
-		r.reportf("share group %s: offset of %s-%d moved back from %d to the log end, %d", key.ID, key.Topic, key.Partition, state.End, end)
+		r.reportLossf("share group %s: offset of %s-%d moved back from %d to the log end, %d", key.ID, key.Topic, key.Partition, state.End, end)
 		state.Progress = state.Cut(end)
 		records = append(records, slot.Record{Key: key, Value: state.AppendJSON(nil)})
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -31,6 +32,8 @@ type Choices struct {
 	LostVolumes []string
 	// Restore is set if the repair is the last step of a snapshot's restore.
 	Restore *Restore
+	// Loss is that of Options.
+	Loss func(line string)
 }
 
 // Volumes locks and claims the directories of a stopped cluster, and repairs them. report gets a
@@ -50,7 +53,7 @@ func runLocked(ctx context.Context, o stores.Options, choices Choices, report fu
 	remote := choices.Remote
 	o.Repair, o.Restore = true, choices.Restore != nil
 	if choices.RebuildClusterDir {
-		o.Rebuild = report
+		o.Rebuild = choices.reportingLosses(report)
 	}
 	s, err := openUnclaimed(ctx, o)
 	if err != nil {
@@ -62,7 +65,7 @@ func runLocked(ctx context.Context, o stores.Options, choices Choices, report fu
 		return err
 	}
 	r := newRepair(Options{
-		Report: report, ClusterID: s.Cluster.ClusterID(), Remote: remote, Summary: new(Summary), Members: s.Volumes.Members(),
+		Report: report, Loss: choices.Loss, ClusterID: s.Cluster.ClusterID(), Remote: remote, Summary: new(Summary), Members: s.Volumes.Members(),
 		Config: func(overrides map[string]string) (storage.Config, error) {
 			effective, err := topicconfig.Resolve(o.Config.Values, overrides)
 			return effective.Storage(), err
@@ -106,6 +109,16 @@ func runLocked(ctx context.Context, o stores.Options, choices Choices, report fu
 		return err
 	}
 	return r.Summary.Finish(report)
+}
+
+// reportingLosses returns a function that passes each line to report, and then to Loss.
+func (c Choices) reportingLosses(report func(line string)) func(line string) {
+	return func(line string) {
+		report(line)
+		if c.Loss != nil {
+			c.Loss(strings.TrimPrefix(line, "WARNING: "))
+		}
+	}
 }
 
 // openUnclaimed opens the directories of a cluster or a single broker. Only the latter's mode would

@@ -50,6 +50,8 @@ type Options struct {
 	LostVolumes []string
 	// Report gets each line that the operator should read.
 	Report func(line string)
+	// Loss also gets those lines that tell of lost data. It may be nil.
+	Loss func(line string)
 	// Progress shows the state of a slow step. Report is not called before stop has returned.
 	Progress func(state func() string) (stop func())
 }
@@ -168,11 +170,11 @@ func (r *restore) finish(ctx context.Context) error {
 		return slices.ContainsFunc(r.snapshot.Inventory.Volumes, func(v snapshots.Volume) bool { return v.Name == name })
 	}
 	for _, f := range r.findings {
-		r.Report(f.String())
+		r.reportLoss(f.String())
 		last.Steps = append(last.Steps, fmt.Sprintf("partition %s is damaged; when the brokers run, repair it with: kaas repair-partition -- %s %d",
 			f.Partition, f.Partition.Topic, f.Partition.Index))
 	}
-	choices := repair.Choices{Remote: r.Remote, Restore: last, RebuildAssignment: r.ClusterDirOnly, LostVolumes: r.LostVolumes}
+	choices := repair.Choices{Remote: r.Remote, Restore: last, RebuildAssignment: r.ClusterDirOnly, LostVolumes: r.LostVolumes, Loss: r.Loss}
 	if err := repair.Volumes(ctx, r.Stores, choices, r.Report); err != nil {
 		return err
 	}
@@ -242,9 +244,16 @@ func (r *restore) warn() {
 		return r.ClusterDirOnly && !strings.HasPrefix(name, snapshots.CoordinatorTopic+"-")
 	})
 	if len(missing) > 0 {
-		r.Report(fmt.Sprintf("the snapshot lacks the partitions %s, which start EMPTY; transactions may be torn", strings.Join(missing, ", ")))
+		r.reportLoss(fmt.Sprintf("the snapshot lacks the partitions %s, which start EMPTY; transactions may be torn", strings.Join(missing, ", ")))
 	}
 	if r.isTiered() && !r.ClusterDirOnly {
-		r.Report("remote storage: a snapshot has no remote records; those that the store has deleted since are gone")
+		r.reportLoss("remote storage: a snapshot has no remote records; those that the store has deleted since are gone")
+	}
+}
+
+func (r *restore) reportLoss(line string) {
+	r.Report(line)
+	if r.Loss != nil {
+		r.Loss(line)
 	}
 }

@@ -16,6 +16,7 @@ import (
 type reader struct {
 	place    Place
 	problems []Problem
+	skipped  []string // see Objects
 }
 
 func (r *reader) at(node *yaml.Node) Place {

@@ -18,10 +18,13 @@ func Load(paths []string, input io.Reader) (Objects, []Problem) {
 	var objects Objects
 	var problems []Problem
 	for _, path := range paths {
-		files, err := filesOf(path)
+		files, folders, err := filesOf(path)
 		if err != nil {
 			problems = append(problems, Problem{Place: Place{File: path}, Message: err.Error()})
 			continue
+		}
+		for _, folder := range folders {
+			objects.Skipped = append(objects.Skipped, "the folder "+folder+" is not read; name it with another -f")
 		}
 		for _, file := range files {
 			found, wrong := load(file, input)
@@ -35,32 +38,35 @@ func Load(paths []string, input io.Reader) (Objects, []Problem) {
 	return objects, append(problems, objects.repeated()...)
 }
 
-// filesOf is a path itself, or the manifests in the folder that it names.
-func filesOf(path string) ([]string, error) {
+// filesOf is a path itself, or the manifests in the folder that it names. It also returns the folders
+// in that one, except for hidden ones such as .git.
+func filesOf(path string) (files, folders []string, _ error) {
 	if path == Input {
-		return []string{path}, nil
+		return []string{path}, nil, nil
 	}
 	info, err := os.Stat(path)
 	if err != nil {
-		return nil, fmt.Errorf("read manifests: %w", err)
+		return nil, nil, fmt.Errorf("read manifests: %w", err)
 	}
 	if !info.IsDir() {
-		return []string{path}, nil
+		return []string{path}, nil, nil
 	}
 	entries, err := os.ReadDir(path)
 	if err != nil {
-		return nil, fmt.Errorf("read manifests: %w", err)
+		return nil, nil, fmt.Errorf("read manifests: %w", err)
 	}
-	var files []string
 	for _, entry := range entries {
-		if !entry.IsDir() && slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(entry.Name()))) {
-			files = append(files, filepath.Join(path, entry.Name()))
+		switch name := entry.Name(); {
+		case entry.IsDir() && !strings.HasPrefix(name, "."):
+			folders = append(folders, filepath.Join(path, name))
+		case !entry.IsDir() && slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(name))):
+			files = append(files, filepath.Join(path, name))
 		}
 	}
 	if len(files) == 0 {
-		return nil, fmt.Errorf("there is no *.yaml, *.yml or *.json in this folder")
+		return nil, nil, fmt.Errorf("there is no *.yaml, *.yml or *.json in this folder")
 	}
-	return files, nil
+	return files, folders, nil
 }
 
 func load(path string, input io.Reader) (Objects, []Problem) {

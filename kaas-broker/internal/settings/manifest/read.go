@@ -15,10 +15,13 @@ import (
 type Objects struct {
 	Topics []Topic
 	Users  []User
+	// Skipped says which parts of the input are in neither list, although a user may expect an effect.
+	Skipped []string
 }
 
 func (o *Objects) add(more Objects) {
 	o.Topics, o.Users = append(o.Topics, more.Topics...), append(o.Users, more.Users...)
+	o.Skipped = append(o.Skipped, more.Skipped...)
 }
 
 // Read reads all documents of a file in YAML or JSON, whose name is for the messages. Empty
@@ -49,6 +52,7 @@ func Read(file string, from io.Reader) (objects Objects, problems []Problem) {
 		}
 		objects.add(r.document(target(root)))
 	}
+	objects.Skipped = r.skipped
 	return objects, r.problems
 }
 
@@ -154,6 +158,13 @@ func (r *reader) object(node *yaml.Node) (objects Objects) {
 		objects.Topics = []Topic{r.topic(node, fields)}
 	}
 	return objects
+}
+
+// skip notes a field that only Kubernetes acts on, if the manifest has it.
+func (r *reader) skip(field string, node *yaml.Node) {
+	if node != nil {
+		r.skipped = append(r.skipped, Problem{Place: r.at(node), Field: field, Message: "it has no effect outside of Kubernetes"}.String())
+	}
 }
 
 func found(version, kind string) string {

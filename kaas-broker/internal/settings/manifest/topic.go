@@ -57,6 +57,7 @@ func (r *reader) topic(object *yaml.Node, fields map[string]*yaml.Node) Topic {
 	t.Partitions = int32(r.count("spec.partitions", spec["partitions"], math.MaxInt32))
 	t.Replicas = int16(r.count("spec.replicas", spec["replicas"], math.MaxInt16))
 	t.Config = r.config(spec["config"])
+	r.skip("spec.readers", spec["readers"])
 	r.storage(spec["storage"], t.Config)
 	return t
 }

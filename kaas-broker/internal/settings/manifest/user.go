@@ -56,6 +56,9 @@ func (r *reader) authentication(node *yaml.Node) (authType string) {
 		return ""
 	}
 	fields := r.fields("spec.authentication", node, []string{"type", "password", "scram", "certificateRef", "validityDays", "renewalDays"})
+	for _, name := range []string{"password", "scram", "certificateRef"} {
+		r.skip("spec.authentication."+name, fields[name])
+	}
 	return r.choice("spec.authentication.type", node, fields["type"], slices.Concat(passwordTypes, certificateTypes), "")
 }
 
