@@ -45,6 +45,9 @@ func TestDeadLeaderOnNFS(t *testing.T) {
 func TestSoftRevalidationOnNFS(t *testing.T) {
 	rig := harness.FindRig(t)
 	rig.Need(t, harness.LinuxNFS4, harness.Ganesha)
+	// The takeover would wait for the old leader's delegations until its lease ends. That client then
+	// hangs in the recovery of its state, and makes no check that could time out.
+	rig.WithholdDelegations(t)
 	// While an earlier mount of the server is in use, Linux shares its connection and bypasses the relay.
 	rig.Do(t, "crash", "c1")
 	rig.Do(t, "boot", "c1")
@@ -63,6 +66,8 @@ func timeOutAfterWrite(t *testing.T, rig *harness.Rig, options harness.Options, 
 	const late = "late-record" // the relay holds the write that contains this
 	name := fmt.Sprintf("soft%d", port)
 	rig.Do(t, "spawn", "server", name, "--", "relay", fmt.Sprintf(":%d", port), late, "/tmp/"+name)
+	// A client that may ask for delegations also lists its claim, and a listing does not hide a timeout.
+	rig.Do(t, "exec", "c1", "--", "sh", "-c", fmt.Sprintf("[ ! -e %[1]s ] || echo N >%[1]s", harness.DelegationsParameter))
 	rig.Do(t, "exec", "c1", "--", "sh", "-c", fmt.Sprintf(
 		"umount -l /data; mkdir /%[1]s && agent nfsmount 10.77.0.1:/ /%[1]s vers=4.1,port=%[2]d,softerr,timeo=20,retrans=1,clientaddr=10.77.0.11", name, port))
 	options.Dir = "/" + name + "/" + name
