@@ -193,3 +193,11 @@ func TestAssumptionLockExcludesOtherMachinesOnNFS(t *testing.T) {
 		s.second.do(func(vfs.Dir) { expectLock(true) })
 	})
 }
+
+// The client caches the server's refusal, and must forget it when the mode changes.
+func TestAssumptionUnfinishedFileOpensOnNFS(t *testing.T) {
+	run(t, fileServers, func(_ *testing.T, s *shared) {
+		s.first.do(func(vfs.Dir) { check(os.WriteFile(s.first.path+"/unfinished", nil, 0)) })
+		s.second.do(func(dir vfs.Dir) { check(must(dir.Open("unfinished")).Close()) })
+	})
+}
