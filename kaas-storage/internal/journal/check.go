@@ -10,6 +10,10 @@ import (
 )
 
 // checks lets all partitions of a journal share its claim checks, including those of its commits.
+//
+// A check proves only that the claim existed at some time after the check began. So a waiter needs
+// a check that began late enough, not one that returned late enough. Checks are numbered as they
+// begin, and may return in any order. At most one runs for waiters, beside those of the commits.
 type checks struct {
 	begun    uint64        // how many have begun
 	passed   uint64        // the number of the latest that succeeded
@@ -32,6 +36,7 @@ func (w *Writer) Confirm(ctx context.Context, notBefore time.Time) error {
 	return w.awaitCheck(ctx, func() bool { return w.checks.passed > 0 && !w.checks.passedAt.Before(notBefore) })
 }
 
+// awaitCheck starts checks until enoughLocked reports true, the writer is closed, or ctx ends.
 func (w *Writer) awaitCheck(ctx context.Context, enoughLocked func() bool) error {
 	for {
 		w.mu.Lock()
@@ -62,12 +67,15 @@ func (w *Writer) checkForWaiters() {
 	w.checks.notify()
 }
 
+// check asks the file system whether the claim still exists, and tells the waiters if it does.
 func (w *Writer) check() error {
 	w.mu.Lock()
 	w.checks.begun++
-	number, began := w.checks.begun, time.Now()
+	number := w.checks.begun
+	began := time.Now()
 	w.mu.Unlock()
-	switch err := w.claim.Check(); {
+	err := w.claim.Check()
+	switch {
 	case errors.Is(err, vfs.ErrUnlinked):
 		return ErrFenced
 	case err != nil:
@@ -77,7 +85,8 @@ func (w *Writer) check() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if number > w.checks.passed {
-		w.checks.passed, w.checks.passedAt = number, began
+		w.checks.passed = number
+		w.checks.passedAt = began
 		w.checks.notify()
 	}
 	return nil

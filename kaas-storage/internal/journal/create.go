@@ -10,9 +10,8 @@ import (
 
 // Create makes a new, durable journal below root. The caller must call Run.
 //
-// Four questions: the rename is the atomic step, so a journal without a claim is always a fenced
-// one; a repeated call makes another journal; others only remove it, starting with its claim; and
-// the random name is never used again.
+// The journal gets its claim under a temporary name, and appears by one rename. So a journal
+// without a claim is always a fenced one. Its random name is never used again.
 func Create(root vfs.Dir, owner string, o Options) (*Writer, error) {
 	if !ValidName(newName(owner, "")) {
 		return nil, fmt.Errorf("journal owner %q must be 1 to 64 letters, digits and hyphens", owner)
@@ -41,7 +40,7 @@ func Create(root vfs.Dir, owner string, o Options) (*Writer, error) {
 		return nil, errors.Join(err, parent.Close())
 	}
 	w := newWriter(name, dir, claim, o)
-	w.witness = ownWitness{parent: parent, lock: make(chan struct{}, 1), current: witness{name, 1, 0}}
+	w.witness = ownWitness{parent: parent, lock: make(chan struct{}, 1), current: emptyWitness(name)}
 	return w, nil
 }
 
@@ -52,8 +51,9 @@ func createIn(parent vfs.Dir, name string) (vfs.Dir, vfs.Claim, error) {
 	if err := parent.Rename(temporaryName(name), name); err != nil {
 		return nil, nil, err
 	}
-	// After the rename, or List would show a finished journal too early. It can do without a witness.
-	_ = parent.Mkdir(witness{name, 1, 0}.String())
+	// The witness follows the rename, or List would show a finished journal too early. The error is
+	// ignored, because a journal works without a witness.
+	_ = parent.Mkdir(emptyWitness(name).String())
 	if err := parent.Sync(); err != nil {
 		return nil, nil, err
 	}
@@ -68,6 +68,7 @@ func createIn(parent vfs.Dir, name string) (vfs.Dir, vfs.Claim, error) {
 	return dir, claim, nil
 }
 
+// prepare creates a directory with a durable claim in it.
 func prepare(parent vfs.Dir, name string) error {
 	if err := parent.Mkdir(name); err != nil {
 		return err

@@ -16,6 +16,8 @@ const (
 	damageWindow = maxPending + 2*maxBodySize
 	// maxChecked bounds the bytes of checksums spent on records that look like an entry.
 	maxChecked = 1 << 30
+	// lengthBits is the width of an entry's length field.
+	lengthBits = 32
 )
 
 // Invalid is a part of a journal file that holds no valid entry.
@@ -45,23 +47,29 @@ func examine(file vfs.File, position int64, synced bool) (invalid *Invalid, next
 	if _, _, err := parseEntry(rest); err == nil {
 		return nil, position, nil
 	}
-	invalid, next = &Invalid{Position: position, Data: torn.TrimZeros(rest)}, -1
+	invalid = &Invalid{Position: position, Data: torn.TrimZeros(rest)}
 	if len(invalid.Data) == 0 {
 		return nil, -1, nil
 	}
 	following, laterCommit := findEntries(rest, len(invalid.Data))
 	whole := wholeSize(rest)
-	if invalid.Damaged = synced || laterCommit || whole > 0 && !mayBeTorn(rest, position, whole); !invalid.Damaged {
+	// A crash tears only the last commit, and only before its sync.
+	invalid.Damaged = synced || laterCommit || (whole > 0 && !mayBeTorn(rest, position, whole))
+	if !invalid.Damaged {
 		return invalid, -1, nil
 	}
 	switch {
 	case whole > 0 && (whole >= len(invalid.Data) || isEntry(rest[whole:])):
-		following, invalid.Entry = whole, salvage(slices.Clone(rest[:whole]))
+		// The damage ends with this entry.
+		following = whole
+		invalid.Entry = salvage(slices.Clone(rest[:whole]))
 	case following == 0 && len(rest) == damageWindow:
 		following = damageWindow - headerSize - maxBodySize // no entry that begins before this is cut off
 	}
+	next = -1
 	if following > 0 {
-		invalid.Data, next = rest[:following], position+int64(following)
+		invalid.Data = rest[:following]
+		next = position + int64(following)
 	}
 	invalid.Data = slices.Clone(invalid.Data) // rest is large
 	return invalid, next, nil
@@ -75,7 +83,8 @@ func isEntry(data []byte) bool {
 // findEntries returns the position of the first valid entry in the used bytes of rest, or 0, and
 // whether one of a later commit follows. A commit begins after the sync of the one before.
 func findEntries(rest []byte, used int) (first int, laterCommit bool) {
-	for at, checked := 1, 0; at+headerSize < used && checked < maxChecked; at++ {
+	checked := 0
+	for at := 1; at+headerSize < used && checked < maxChecked; at++ {
 		if rest[at] != 0 || rest[at+headerSize] != entryVersion {
 			continue // every length begins with a zero byte
 		}
@@ -89,6 +98,7 @@ func findEntries(rest []byte, used int) (first int, laterCommit bool) {
 		if first == 0 {
 			first = at
 		}
+		// This entry's commit began after the first invalid byte.
 		if int64(entry.CommitOffset) < int64(at) {
 			return first, true
 		}
@@ -105,7 +115,7 @@ func wholeSize(rest []byte) int {
 	}
 	fits := func(length uint32) bool { return length >= fixedSize && int64(length) <= int64(len(rest)-headerSize) }
 	length := binary.BigEndian.Uint32(rest)
-	for bit := range 32 {
+	for bit := range lengthBits {
 		if other := length ^ 1<<bit; fits(other) && hasChecksum(rest[:headerSize+other]) {
 			return headerSize + int(other)
 		}
@@ -116,12 +126,14 @@ func wholeSize(rest []byte) int {
 	return 0
 }
 
-func storedChecksum(entry []byte) uint32 { return binary.BigEndian.Uint32(entry[4:]) }
+func storedChecksum(entry []byte) uint32 { return binary.BigEndian.Uint32(entry[checksumAt:]) }
 
 func hasChecksum(entry []byte) bool {
 	return crc32.Checksum(entry[headerSize:], castagnoli) == storedChecksum(entry)
 }
 
+// mayBeTorn reports whether a crash can have left the invalid entry of that size at the start of
+// rest.
 func mayBeTorn(rest []byte, position int64, size int) bool {
 	// The sector before the entry's second one may be lost. The first byte is always zero.
 	if first := torn.ToSector(position); first > 1 && len(torn.TrimZeros(rest[:min(first, size)])) == 0 {
@@ -151,7 +163,8 @@ func salvage(data []byte) *Entry {
 		return nil // the damage is not shown to be in the records
 	}
 	// A lower epoch is a mirrored batch's or is the damage: the batch's checksum cannot tell.
-	if entry.Batches = nil; ordered && sameEpoch {
+	entry.Batches = nil
+	if ordered && sameEpoch {
 		entry.Batches = intact
 	}
 	return &entry
@@ -160,17 +173,19 @@ func salvage(data []byte) *Entry {
 // intactBatches returns the batches with a right checksum, whether the headers of all batches agree
 // with the entry's, and whether all have its very epoch.
 func intactBatches(e Entry, data []byte) (intact []byte, ordered, sameEpoch bool) {
-	next, sameEpoch := int64(-1), true
+	next := int64(-1) // unknown before the first batch
+	sameEpoch = true
 	for len(data) > 0 {
 		b, rest, err := batch.Next(data)
-		if err != nil || b.LeaderEpoch() > e.Epoch || next >= 0 && b.BaseOffset() != next {
+		if err != nil || b.LeaderEpoch() > e.Epoch || (next >= 0 && b.BaseOffset() != next) {
 			return nil, false, false
 		}
 		sameEpoch = sameEpoch && b.LeaderEpoch() == e.Epoch
 		if b.ValidCRC() {
 			intact = append(intact, b...)
 		}
-		next, data = b.LastOffset()+1, rest
+		next = b.LastOffset() + 1
+		data = rest
 	}
 	return intact, next == e.End, sameEpoch
 }

@@ -22,7 +22,15 @@ import (
 const (
 	entryVersion = 1
 	headerSize   = 8
-	fixedSize    = 19
+	fixedSize    = 19 // of the body before the path
+
+	checksumAt = 4 // in the header
+
+	// These are positions in the body.
+	epochAt        = 1
+	endAt          = 5
+	commitOffsetAt = 13
+	pathLengthAt   = 17
 
 	// MaxBatchBytes is the most that one entry holds. It bounds the memory that a damaged length can
 	// claim.
@@ -65,7 +73,7 @@ func appendEntry(out []byte, e Entry, batches [][]byte) []byte {
 	}
 	body := out[start+headerSize:]
 	binary.BigEndian.PutUint32(out[start:], uint32(len(body)))
-	binary.BigEndian.PutUint32(out[start+4:], crc32.Checksum(body, castagnoli))
+	binary.BigEndian.PutUint32(out[start+checksumAt:], crc32.Checksum(body, castagnoli))
 	return out
 }
 
@@ -100,16 +108,16 @@ func parseBody(body []byte) (Entry, error) {
 	case body[0] != entryVersion || len(body) < fixedSize:
 		return Entry{}, errInvalid
 	}
-	pathEnd := fixedSize + int(binary.BigEndian.Uint16(body[17:]))
+	pathEnd := fixedSize + int(binary.BigEndian.Uint16(body[pathLengthAt:]))
 	if pathEnd > len(body) {
 		return Entry{}, errInvalid
 	}
 	return Entry{
 		Partition: string(body[fixedSize:pathEnd]),
-		Epoch:     int32(binary.BigEndian.Uint32(body[1:])),
-		End:       int64(binary.BigEndian.Uint64(body[5:])),
+		Epoch:     int32(binary.BigEndian.Uint32(body[epochAt:])),
+		End:       int64(binary.BigEndian.Uint64(body[endAt:])),
 		Batches:   body[pathEnd:],
 
-		CommitOffset: binary.BigEndian.Uint32(body[13:]),
+		CommitOffset: binary.BigEndian.Uint32(body[commitOffsetAt:]),
 	}, nil
 }

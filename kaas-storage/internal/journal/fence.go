@@ -28,8 +28,7 @@ type Fenced struct {
 // Fence durably removes the claim of a journal, with removeClaim. A journal that a fresh listing
 // lacks has been removed, and is empty. parent must stay open as long as the result.
 //
-// Four questions: rmdir is the atomic step; it can be repeated; any process may do it; and the claim
-// is never made again.
+// Any process may fence a journal, any number of times, because its claim is never made again.
 func Fence(parent vfs.Dir, name string, removeClaim func(dir vfs.Dir, name string) error) (*Fenced, error) {
 	return open(parent, name, func(dir vfs.Dir) ([]string, error) { return fence(dir, removeClaim) })
 }
@@ -69,6 +68,7 @@ func open(parent vfs.Dir, name string, list func(vfs.Dir) ([]string, error)) (*F
 	return f, nil
 }
 
+// fence removes the claim until a listing after a sync lacks it, and returns that listing's files.
 func fence(dir vfs.Dir, removeClaim func(vfs.Dir, string) error) ([]string, error) {
 	for range fenceAttempts {
 		if err := removeClaim(dir, claimName); err != nil && !vfs.IsGone(err) {
@@ -89,9 +89,8 @@ func fence(dir vfs.Dir, removeClaim func(vfs.Dir, string) error) ([]string, erro
 
 // Remove deletes the journal. The caller knows that no takeover needs its entries.
 //
-// Four questions: it is not atomic, and each file is unneeded on its own; any process can finish
-// it; the fenced owner can still create a file, and then it fails and is repeated; the name is
-// never used again.
+// The removal is not atomic, but any process can finish it. The fenced owner can still create a
+// file meanwhile. The error is then vfs.ErrNotEmpty, and the caller tries again later.
 func (f *Fenced) Remove() error {
 	if err := f.parent.Remove(f.name + lengthsSuffix); err != nil && !vfs.IsGone(err) {
 		return err

@@ -32,12 +32,13 @@ type indexedFile struct {
 	invalid []Invalid
 }
 
+// indexedEntry locates one entry in its file.
 type indexedEntry struct {
 	position int64
-	end      int64
+	end      int64 // offset after its last record
 	size     int32
 	epoch    int32
-	damaged  *Invalid
+	damaged  *Invalid // nil for an intact entry
 }
 
 // Index reads the whole journal. Close the result before f.
@@ -63,7 +64,9 @@ func (f *Fenced) Index() (*Index, error) {
 	for i, name := range f.files {
 		x.files[i] = &indexedFile{name: name, least: f.lengths[name]}
 		scans.Go(func() error {
-			errs[i] = f.unlessTrimmed(name, x.files[i].load(f, i+1 < len(f.files), slices.Contains(witnessed, name)))
+			finished := i+1 < len(f.files)
+			err := x.files[i].load(f, finished, slices.Contains(witnessed, name))
+			errs[i] = f.unlessTrimmed(name, err)
 			return nil
 		})
 	}
@@ -86,9 +89,11 @@ func (f *indexedFile) load(j *Fenced, finished, witnessed bool) (err error) {
 	if err := f.open(dir); err != nil {
 		return err
 	}
-	entries, all := make(map[string][]indexedEntry), []Invalid(nil)
+	entries := make(map[string][]indexedEntry)
+	var all []Invalid
 	add := func(e Entry, at Extent) error {
-		entries[e.Partition] = append(entries[e.Partition], indexedEntry{at.Position, e.End, at.Size, e.Epoch, nil})
+		indexed := indexedEntry{position: at.Position, end: e.End, size: at.Size, epoch: e.Epoch}
+		entries[e.Partition] = append(entries[e.Partition], indexed)
 		if scanned != nil {
 			scanned(at)
 		}
@@ -102,7 +107,7 @@ func (f *indexedFile) load(j *Fenced, finished, witnessed bool) (err error) {
 	}
 	for position := f.checked; position >= 0; {
 		valid, err := scanFrom(f.handle, position, j.Turn, add)
-		short := valid < f.least || witnessed && valid == 0
+		short := valid < f.least || (witnessed && valid == 0) // bytes that were synced are missing
 		var invalid *Invalid
 		if err == nil {
 			invalid, position, err = examine(f.handle, valid, finished || short)
@@ -119,10 +124,12 @@ func (f *indexedFile) load(j *Fenced, finished, witnessed bool) (err error) {
 		invalid.File = f.name
 		all = append(all, *invalid)
 		if e := invalid.Entry; e != nil {
-			entries[e.Partition] = append(entries[e.Partition], indexedEntry{valid, e.End, 0, e.Epoch, invalid})
+			indexed := indexedEntry{position: valid, end: e.End, epoch: e.Epoch, damaged: invalid}
+			entries[e.Partition] = append(entries[e.Partition], indexed)
 		}
 	}
-	f.entries, f.invalid = entries, all
+	f.entries = entries
+	f.invalid = all
 	return nil
 }
 
@@ -131,13 +138,16 @@ func (f *indexedFile) open(dir vfs.Dir) error {
 	if err != nil {
 		return err
 	}
-	if f.handle = vfs.Direct(file); vfs.CacheOf(file) == nil {
+	f.handle = vfs.Direct(file)
+	if vfs.CacheOf(file) == nil {
 		return nil
 	}
-	if file, err = dir.Open(f.name); err == nil {
-		f.cached = file
+	cached, err := dir.Open(f.name)
+	if err != nil {
+		return err
 	}
-	return err
+	f.cached = cached
+	return nil
 }
 
 // Invalid returns the damaged parts of the journal, and a torn write at its end.
@@ -206,19 +216,24 @@ func (x *Index) Read(partition string, epoch int32, from int64) (Records, error)
 	return r, nil
 }
 
+// read adds the file's entries of a partition and epoch to r. Files must be read oldest first.
 func (f *indexedFile) read(r *Records, partition string, epoch int32, from int64) error {
 	var buffer []byte
-	last := int64(math.MinInt64)
+	last := int64(math.MinInt64) // position of the last such entry
 	for _, at := range f.entries[partition] {
 		if at.epoch != epoch {
 			continue
 		}
 		// An entry after the damage shows what is missing: the log must reach its end.
-		if last, r.EndUnknown = at.position, false; at.end <= from {
+		last = at.position
+		r.EndUnknown = false
+		if at.end <= from {
 			continue
 		}
 		if at.damaged != nil {
-			r.Batches, r.End, r.Damage = append(r.Batches, at.damaged.Entry.Batches...), at.end, at.damaged
+			r.Batches = append(r.Batches, at.damaged.Entry.Batches...)
+			r.End = at.end
+			r.Damage = at.damaged
 			continue
 		}
 		buffer = slices.Grow(buffer[:0], int(at.size))[:at.size]
@@ -234,11 +249,13 @@ func (f *indexedFile) read(r *Records, partition string, epoch int32, from int64
 		if err != nil {
 			return fmt.Errorf("journal file %s has changed at byte %d: %w", f.name, at.position, err)
 		}
-		r.Batches, r.End = append(r.Batches, entry.Batches...), at.end
+		r.Batches = append(r.Batches, entry.Batches...)
+		r.End = at.end
 	}
 	for _, invalid := range f.invalid {
 		if invalid.OfAnyPartition() {
-			r.Damage, r.EndUnknown = &invalid, invalid.Position > last
+			r.Damage = &invalid
+			r.EndUnknown = invalid.Position > last
 		}
 	}
 	return nil

@@ -24,13 +24,17 @@ const (
 	lengthsSuffix = ".lengths"
 	lengthSlots   = 16
 	slotBytes     = 20
+
+	// These are positions in a slot.
+	slotLengthAt   = 8
+	slotChecksumAt = 16
 )
 
 // recordLength follows the claim check of c, so those bytes were synced before any fence. Commits
 // call it in order.
 //
-// Four questions: a torn slot fails its checksum; nothing needs repeating; only the owner writes,
-// and a sweeper removes a file that it has created late; the journal's name is never used again.
+// A slot that a crash tears fails its checksum, and is ignored. If a fenced owner creates the file
+// after the journal's removal, a later sweep removes it.
 func (w *Writer) recordLength(c *Commit) error {
 	if !w.options.RecordLengths {
 		return nil
@@ -53,7 +57,7 @@ func (w *Writer) recordLength(c *Commit) error {
 
 // readLengths returns the least length of a journal's files, by name. The map is not nil.
 func readLengths(parent vfs.Dir, journal string) (map[string]int64, error) {
-	data, lengths := make([]byte, lengthSlots*slotBytes), map[string]int64{}
+	data := make([]byte, lengthSlots*slotBytes)
 	file, err := parent.Open(journal + lengthsSuffix)
 	if err == nil {
 		_, err = vfs.Direct(file).ReadAt(data, 0)
@@ -62,10 +66,13 @@ func readLengths(parent vfs.Dir, journal string) (map[string]int64, error) {
 	if err != nil && !errors.Is(err, io.EOF) && !vfs.IsGone(err) {
 		return nil, err
 	}
+	lengths := map[string]int64{}
 	for slot := range slices.Chunk(data, slotBytes) {
-		if crc32.Checksum(slot[:16], castagnoli) == binary.BigEndian.Uint32(slot[16:]) {
-			lengths[fileName(int64(binary.BigEndian.Uint64(slot)))] = int64(binary.BigEndian.Uint64(slot[8:]))
+		if crc32.Checksum(slot[:slotChecksumAt], castagnoli) != binary.BigEndian.Uint32(slot[slotChecksumAt:]) {
+			continue
 		}
+		number := int64(binary.BigEndian.Uint64(slot))
+		lengths[fileName(number)] = int64(binary.BigEndian.Uint64(slot[slotLengthAt:]))
 	}
 	return lengths, nil
 }

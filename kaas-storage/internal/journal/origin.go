@@ -28,8 +28,7 @@ func Origin(name string) string {
 
 // ensureOrigin returns the id of a durable origin file of parent.
 //
-// Four questions: the creation is atomic; it can be repeated; two creators may each make one, and
-// either will do; the random name is never used again.
+// Two processes may each create one at the same time. Both files stay, and either will do.
 func ensureOrigin(parent vfs.Dir) (id string, err error) {
 	if id, err = findOrigin(parent, ""); err != nil {
 		return "", err
@@ -48,7 +47,8 @@ func ensureOrigin(parent vfs.Dir) (id string, err error) {
 		return "", err
 	}
 	// A server crash before the sync can have undone another creator's file.
-	if id, err = findOrigin(parent, id); err == nil && id == "" {
+	id, err = findOrigin(parent, id)
+	if err == nil && id == "" {
 		err = errors.Join(errors.New("the origin file of the journals has vanished"), fs.ErrNotExist)
 	}
 	return id, err

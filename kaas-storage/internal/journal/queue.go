@@ -12,6 +12,9 @@ const (
 	// largeCommit is the size from which a commit does not wait for Options.Interval. No entry counts
 	// for more, so an Append waits only behind such a commit.
 	largeCommit = maxPending / 2
+	// spareFactor is how many times larger than the recent commits a buffer may be, and still be
+	// kept.
+	spareFactor = 4
 )
 
 // entries is the memory of a commit, which later commits reuse.
@@ -31,8 +34,11 @@ func (w *Writer) Append(source Source, e Entry, batches [][]byte) *Commit {
 	for _, b := range batches {
 		size += len(b)
 	}
+	if size > MaxBatchBytes || len(e.Partition) > math.MaxUint16 {
+		return nil
+	}
 	weight := int64(min(headerSize+fixedSize+len(e.Partition)+size, largeCommit))
-	if size > MaxBatchBytes || len(e.Partition) > math.MaxUint16 || w.capacity.Acquire(w.ctx, weight) != nil {
+	if err := w.capacity.Acquire(w.ctx, weight); err != nil {
 		return nil
 	}
 	w.mu.Lock()
@@ -49,7 +55,8 @@ func (w *Writer) Append(source Source, e Entry, batches [][]byte) *Commit {
 	e.CommitOffset = uint32(len(c.data))
 	c.data = appendEntry(c.data, e, batches)
 	c.ends[source] = e.End
-	if c.weight += weight; c.weight >= largeCommit && len(w.large) == 0 {
+	c.weight += weight
+	if c.weight >= largeCommit && len(w.large) == 0 {
 		w.large <- struct{}{}
 	}
 	return c
@@ -94,6 +101,6 @@ func (s *spareEntries) put(used entries) {
 
 // shrink frees what only an earlier burst has needed.
 func (s *spareEntries) shrink() {
-	s.free = slices.DeleteFunc(s.free, func(e entries) bool { return cap(e.data) > 4*s.largest })
+	s.free = slices.DeleteFunc(s.free, func(e entries) bool { return cap(e.data) > spareFactor*s.largest })
 	s.largest = 0
 }

@@ -37,7 +37,8 @@ func scanFrom(file vfs.File, valid int64, turn pace.Turn, visit func(Entry, Exte
 			if err := visit(entry, Extent{valid, int32(n)}); err != nil {
 				return valid, err
 			}
-			unread, valid = unread[n:], valid+int64(n)
+			unread = unread[n:]
+			valid += int64(n)
 			continue
 		case errors.Is(err, ErrFutureVersion):
 			return valid, err

@@ -8,12 +8,21 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// Trimming keeps a journal short without a sync of every segment for every commit. A file is
+// removed only when it is finished, and each of its entries is in a synced segment. Files go oldest
+// first, in one goroutine at a time. The longer the journal is, the more segments are synced at
+// once.
 const (
 	// maxTrimSyncs is how many segments are synced at once when the journal is full.
 	maxTrimSyncs = 32
 	// With Options.TrimEarly, trimming begins at trimPerSource bytes for each partition, so that each
 	// sync of a segment is worth its calls, but not below minTrimBytes.
-	trimPerSource, minTrimBytes = 256 << 10, 16 << 20
+	trimPerSource = 256 << 10
+	minTrimBytes  = 16 << 20
+	// Trimming begins when 1/headroomParts of the limit is left.
+	headroomParts = 4
+	// With Options.TrimEarly, a file is finished at 1/fileParts of the journal's size.
+	fileParts = 4
 )
 
 // liveFile is a file that has not been trimmed.
@@ -62,10 +71,10 @@ func (w *Writer) startTrimLocked() {
 	})
 }
 
-// trimOldest reports whether it has removed a file.
+// trimOldest removes the oldest file if it can, and reports whether it did.
 //
-// Four questions: the unlink is atomic; a server crash that undoes it only brings back duplicates;
-// others only read or remove the file; its number is not used again.
+// The removal needs no sync. If a server crash undoes it, the file only repeats records that the
+// segments have. The witness changes first, so that the missing file does not count as lost.
 func (w *Writer) trimOldest() bool {
 	w.mu.Lock()
 	if len(w.files) == 0 || !w.files[0].finished {
@@ -105,7 +114,7 @@ func (w *Writer) fileBytesLocked() int64 {
 	if !w.options.TrimEarly {
 		return w.options.FileBytes
 	}
-	return min(w.options.FileBytes, max(w.size, minTrimBytes)/4)
+	return min(w.options.FileBytes, max(w.size, minTrimBytes)/fileParts)
 }
 
 // parallelSyncs rises from 1 at three quarters of the limit to maxTrimSyncs at the limit, so that
@@ -115,10 +124,11 @@ func (w *Writer) parallelSyncs() int {
 	defer w.mu.Unlock()
 	limit := w.options.MaxBytes
 	if w.options.TrimEarly {
-		limit = min(limit, max(int64(len(w.sources))*trimPerSource, minTrimBytes)/3*4)
+		begin := max(int64(len(w.sources))*trimPerSource, minTrimBytes)
+		limit = min(limit, begin/(headroomParts-1)*headroomParts)
 	}
-	headroom := max(limit/4, 1)
-	used := w.size - (limit - headroom)
+	headroom := max(limit/headroomParts, 1)
+	used := w.size - (limit - headroom) // of the headroom
 	switch {
 	case w.draining || used >= headroom:
 		return maxTrimSyncs
@@ -130,10 +140,12 @@ func (w *Writer) parallelSyncs() int {
 
 // syncSegments closes the writer if a sync fails: the entries stay for the partition's next leader.
 func (w *Writer) syncSegments(file *liveFile, sources []Source) {
-	done, running := make(chan struct{}), 0
+	done := make(chan struct{})
+	running := 0
 	for _, source := range sources {
-		for ; running >= max(w.parallelSyncs(), 1); running-- {
+		for running >= max(w.parallelSyncs(), 1) {
 			<-done
+			running--
 		}
 		if w.ctx.Err() != nil {
 			break

@@ -29,6 +29,9 @@ type witness struct {
 	first, last int64
 }
 
+// emptyWitness is the witness of a journal without files. The first file has the number 1.
+func emptyWitness(journal string) witness { return witness{journal: journal, first: 1, last: 0} }
+
 func (w witness) String() string {
 	numbers := shift(fmt.Sprintf("%010d%010d", w.first, w.last), 'A'-'0')
 	return strings.Replace(w.journal, ".", ".22222222", 1) + numbers
@@ -72,13 +75,14 @@ func findWitness(parent vfs.Dir, journal string) (w witness, found bool, err err
 			return w, true, nil
 		}
 	}
-	return witness{journal, 1, 0}, false, err
+	return emptyWitness(journal), false, err
 }
 
-// ownWitness is a Writer's. Commits raise its last number, and trimming its first.
+// ownWitness is the witness of a Writer's journal. Commits raise its last number, and trimming its
+// first.
 //
-// Four questions: the rename is atomic; a repeated one changes nothing; a sweeper removes the witness,
-// and a thawed owner then has nothing to rename; the numbers only rise, so no name is used again.
+// The numbers only rise, so no name is used twice. A witness changes only by a rename, so an owner
+// that was frozen cannot bring back one that a sweeper has removed.
 type ownWitness struct {
 	parent vfs.Dir
 
@@ -127,7 +131,8 @@ func (f *Fenced) lostFiles(w witness) ([]string, error) {
 		lost = without(lost, present)
 	}
 	w, _, err := findWitness(f.parent, f.name)
-	return without(lost, without(lost, w.files())), err
+	disowned := without(lost, w.files()) // trimmed or swept meanwhile
+	return without(lost, disowned), err
 }
 
 func without(names, others []string) []string {
@@ -140,10 +145,11 @@ func (f *Fenced) removeWitness() error {
 	missed := false
 	for range 2 * fenceAttempts {
 		w, found, err := findWitness(f.parent, f.name)
-		if err != nil || !found && missed {
+		if err != nil || (!found && missed) {
 			return err
 		}
-		if missed = !found; found {
+		missed = !found
+		if found {
 			err = f.parent.Rmdir(w.String())
 		}
 		if err != nil && !vfs.IsGone(err) {

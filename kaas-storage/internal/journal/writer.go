@@ -51,8 +51,23 @@ type Source interface {
 	SyncTo(ctx context.Context, offset int64) error
 }
 
-// Writer appends to one journal. After the first error it is closed for good: a second sync could
-// report success for bytes that are lost. It is safe for concurrent use.
+// Writer appends to one journal. Its goal is that the small commits of many partitions share one
+// write, one sync and one claim check. Append collects entries in the pending Commit, while Run
+// stores the one before it.
+//
+// Writer keeps these invariants:
+//
+//   - A commit is acknowledged only after its sync, and after a claim check that began after that
+//     sync. So a process that fences the journal and then reads it finds every acknowledged entry.
+//   - Commits are written and synced one at a time, so a crash tears only the last one. A reader
+//     relies on that to tell a crash from damage. Only claim checks overlap with later commits.
+//   - Commits are acknowledged in the order of their positions in the journal.
+//   - A file is finished only when all of its commits are acknowledged, and is removed only when
+//     all of its entries are in synced segments.
+//   - A write, sync or check that fails, or exceeds Options.Deadline, closes the writer for good. A
+//     retry would be wrong, because a second sync can report success for bytes that are lost.
+//
+// A Writer is safe for concurrent use.
 type Writer struct {
 	name    string
 	dir     vfs.Dir
@@ -69,9 +84,10 @@ type Writer struct {
 	capacity *semaphore.Weighted // what the pending commit may still take of maxPending
 	large    chan struct{}       // it has reached largeCommit; filled under mu
 
-	current  *appendFile // Run's own; nil between files
-	number   int64       // of the last file; Run's own
-	checking []*Commit   // synced and perhaps not yet acknowledged, oldest first; Run's own
+	// Only Run uses these.
+	current  *appendFile // nil between files
+	number   int64       // of the last file
+	checking []*Commit   // synced and perhaps not yet acknowledged, oldest first
 
 	mu       sync.Mutex // never held across a file call
 	pending  *Commit    // takes the next Append
@@ -109,7 +125,8 @@ func (c *Commit) Wait() error {
 func newWriter(name string, dir vfs.Dir, claim vfs.Claim, o Options) *Writer {
 	w := &Writer{name: name, dir: dir, claim: claim, options: o, wake: make(chan struct{}, 1)}
 	w.ctx, w.cancel = context.WithCancelCause(context.Background())
-	w.capacity, w.large = semaphore.NewWeighted(maxPending), make(chan struct{}, 1)
+	w.capacity = semaphore.NewWeighted(maxPending)
+	w.large = make(chan struct{}, 1)
 	w.sources = map[Source]int64{}
 	w.checks.progress = make(chan struct{})
 	return w
@@ -145,11 +162,14 @@ func (w *Writer) Run() {
 	defer w.release()
 	watchdog := time.AfterFunc(w.options.Deadline, func() { w.Close(ErrStalled) })
 	defer watchdog.Stop()
+	watchdog.Stop() // it runs only during a pass of the loop
 	var last time.Time
-	for watchdog.Stop(); w.awaitWork(last); watchdog.Stop() {
+	for w.awaitWork(last) {
 		watchdog.Reset(w.options.Deadline)
 		w.mu.Lock()
-		c, draining, fileBytes := w.takePendingLocked(), w.draining, w.fileBytesLocked()
+		c := w.takePendingLocked()
+		draining := w.draining
+		fileBytes := w.fileBytesLocked()
 		w.mu.Unlock()
 		if c != nil {
 			last = time.Now()
@@ -158,13 +178,16 @@ func (w *Writer) Run() {
 				return
 			}
 		}
-		if w.current != nil && (draining || w.current.size >= fileBytes) && w.awaitChecks(0) {
+		finish := w.current != nil && (draining || w.current.size >= fileBytes)
+		if finish && w.awaitChecks(0) {
 			w.finishFile()
 		}
+		watchdog.Stop()
 	}
 }
 
-// awaitWork returns false once the writer is closed.
+// awaitWork waits until there is work, Options.Interval has passed unless the commit is large, and
+// few enough earlier commits wait for their checks. It returns false once the writer is closed.
 func (w *Writer) awaitWork(lastCommit time.Time) bool {
 	select {
 	case <-w.wake:
@@ -210,6 +233,7 @@ func (w *Writer) commit(c *Commit) error {
 	if n := len(w.checking); n > 0 {
 		previous = w.checking[n-1]
 	}
+	// The first commit of a file never overlaps, because the witness must follow its check.
 	if !first && w.mayOverlap() {
 		w.checking = append(w.checking, c)
 		w.helpers.Go(func() { w.watched(func() error { return w.acknowledge(c, previous) }) })
@@ -218,17 +242,20 @@ func (w *Writer) commit(c *Commit) error {
 	if err := w.acknowledge(c, previous); err != nil || !first {
 		return err
 	}
-	// A failure only leaves a loss of the file undetected.
+	// The witness now says that the file has acknowledged entries. If that fails, the only harm is
+	// that a loss of the file would go undetected.
 	_ = w.witness.change(func(next *witness) { next.last = w.number })
 	return nil
 }
 
+// store writes and syncs c, and releases its memory for a later commit.
 func (w *Writer) store(c *Commit) error {
 	w.account(c)
 	if err := w.current.append(c.data); err != nil {
 		return fmt.Errorf("write journal: %w", err)
 	}
-	c.file, c.end = w.number, w.current.size
+	c.file = w.number
+	c.end = w.current.size
 	began := time.Now()
 	if err := w.current.Sync(); err != nil {
 		return fmt.Errorf("sync journal: %w", err)
@@ -241,8 +268,8 @@ func (w *Writer) store(c *Commit) error {
 	return nil
 }
 
-// acknowledge follows the sync of c. Checks can return in any order, so it waits for the previous
-// commit, if there is one.
+// acknowledge checks the claim after the sync of c, and then wakes the waiters of c. Checks can
+// return in any order, so it also waits for the previous commit, if there is one.
 func (w *Writer) acknowledge(c, previous *Commit) error {
 	err := w.check()
 	if err == nil && previous != nil {
@@ -312,6 +339,7 @@ func (w *Writer) finishFile() {
 	w.startTrimLocked()
 }
 
+// release closes every handle, after the last file call has returned.
 func (w *Writer) release() {
 	// Run starts helpers itself, and others only under the mutex while the writer is open.
 	w.helpers.Wait()
