@@ -14,21 +14,35 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Claim is the right to lead one partition at one epoch: an empty directory, made with mkdir and
-// held by a handle. It is a directory because removing a file that another process of the same NFS
-// client has open only renames it, and because an open directory has no state on the server that
-// could outlive a dead client.
+// Claim is the right to lead one partition at one epoch. It is an empty directory, which its leader
+// keeps open. Its goal is that a replaced leader acknowledges nothing more, even if it is frozen or
+// cut off and never learns of its successor. That needs no clock, only these invariants:
+//
+//   - No epoch is led twice. A new claim is above every name in the partition's directory, and the
+//     highest epoch always keeps a name there.
+//   - A new leader durably removes all lower claims before it reads the log.
+//   - A leader acknowledges only after a Check that follows its sync. So either the check fails, or
+//     the records were durable before its successor began to read.
+//   - Check uses the open handle and not the name, so a claim that is made again under the same
+//     name does not revive a fenced leader.
+//
+// "Acknowledge" means here to report records as durable. A partition that is bound to a journal
+// checks the journal's claim instead, so its successor fences that journal too.
+//
+// A claim cannot be a file. Removing a file that another process of the same NFS client has open
+// only renames it. An open directory also has no state on the server that could outlive a dead
+// client.
 type Claim struct {
-	dir   vfs.Dir
-	Epoch logdir.Epoch
-	held  vfs.Claim
+	dir    vfs.Dir
+	Epoch  logdir.Epoch
+	handle vfs.Claim
 	// OnUnnoticed decides whether a takeover continues after ErrRemovalUnnoticed. If it is nil, the
 	// takeover fails.
 	OnUnnoticed func(error) error
 	// FollowsLeader says that the leader of the epoch just below has not handed over.
 	FollowsLeader bool
 	// predecessors is the listing before the claim was made, if it shows every claim that can
-	// still lead; see followsLeader. Settle uses it once.
+	// still lead; see followsLeader. FencePredecessor uses it once.
 	predecessors      *logdir.Listing
 	fencedPredecessor bool // the claims of that listing are removed
 }
@@ -37,7 +51,7 @@ type Claim struct {
 // ErrFenced if it was removed. Any other error means that it could not be checked, and then nothing
 // may be acknowledged.
 func (c *Claim) Check() error {
-	err := c.held.Check()
+	err := c.handle.Check()
 	switch {
 	case err == nil:
 		return nil
@@ -73,7 +87,7 @@ func (c *Claim) Release() error {
 }
 
 // Close closes the handle, and leaves the claim in place.
-func (c *Claim) Close() { _ = c.held.Close() }
+func (c *Claim) Close() { _ = c.handle.Close() }
 
 // Make is step 1 of a takeover. It claims an epoch above every epoch in any name. If a name were
 // lost, two leaders could share an epoch and its file names, so the highest name of a directory is
@@ -99,11 +113,15 @@ func Make(dir vfs.Dir, atLeast logdir.Epoch, repair bool) (*Claim, error) {
 		if err != nil {
 			return nil, &logdir.StorageError{Op: "make claim", Path: dir.Path(), Err: err}
 		}
-		c, err := holdClaim(dir, epoch)
-		if err == nil && followsLeader(names, epoch) {
-			c.predecessors, c.FollowsLeader = names, true
+		c, err := openClaim(dir, epoch)
+		if err != nil {
+			return nil, err
 		}
-		return c, err
+		if followsLeader(names, epoch) {
+			c.predecessors = names
+			c.FollowsLeader = true
+		}
+		return c, nil
 	}
 	return nil, fmt.Errorf("%s: no epoch is left", dir.Path())
 }
@@ -117,19 +135,19 @@ func followsLeader(n *logdir.Listing, epoch logdir.Epoch) bool {
 	return slices.Contains(n.Manifests, last) && slices.Contains(n.Claims, logdir.ClaimNumber(last))
 }
 
-// holdClaim holds the claim that was just made, and makes it durable before anything is removed or
-// written in its name: if a server crash undid the mkdir after lower claims had gone, the highest
-// epoch would be gone with it, and another takeover would get an epoch, and file names, that are in
-// use.
-func holdClaim(dir vfs.Dir, epoch logdir.Epoch) (*Claim, error) {
-	held, err := dir.Hold(logdir.ClaimName(logdir.ClaimNumber(epoch)))
+// openClaim opens the claim that was just made, and syncs it before anything is removed or written
+// under its epoch. Otherwise a server crash could undo the mkdir after the lower claims had gone.
+// The highest epoch would vanish, and another takeover would get an epoch and file names that are
+// in use.
+func openClaim(dir vfs.Dir, epoch logdir.Epoch) (*Claim, error) {
+	handle, err := dir.Hold(logdir.ClaimName(logdir.ClaimNumber(epoch)))
 	if logdir.IsGone(err) {
 		return nil, fmt.Errorf("claim of epoch %d of %s was removed at once: %w", epoch, dir.Path(), logdir.ErrFenced)
 	}
 	if err != nil {
 		return nil, &logdir.StorageError{Op: "hold claim", Path: dir.Path(), Err: err}
 	}
-	c := &Claim{dir: dir, Epoch: epoch, held: held}
+	c := &Claim{dir: dir, Epoch: epoch, handle: handle}
 	if err := dir.Sync(); err != nil {
 		c.Close()
 		return nil, &logdir.StorageError{Op: "sync directory", Path: dir.Path(), Err: err}
@@ -137,30 +155,29 @@ func holdClaim(dir vfs.Dir, epoch logdir.Epoch) (*Claim, error) {
 	return c, nil
 }
 
-// Settle is step 2 of a takeover: it removes every lower claim and returns the listing in which
-// this one is the only claim and the highest name. The rules, with their reasons:
-//   - give way only to a higher name: two new leaders that gave way to each other would leave the
-//     partition without a leader;
-//   - never back off to a lower one: its leader may have been removed by us, and would be
-//     resurrected;
-//   - list again after removing: a new leader that listed before our mkdir may have claimed in
-//     between, below or above us;
-//   - list at least twice: a listing is not atomic, and a claim that its leader renames meanwhile,
-//     because it moves the partition, may be in it under neither name. The listing of Make
-//     counts as the first if followsLeader holds: the only claim that can be renamed is then gone
-//     before the next listing begins. Removing it is harmless even if we give way afterwards,
-//     because its manifest keeps its epoch in use;
-//   - sync after removing: a removal that a server crash undoes would revive a fenced leader's
-//     claim;
-//   - check at the end: a claim of the same name may be another leader's, if a server crash undid
-//     our mkdir before it was synced.
-func (c *Claim) Settle() (*logdir.Listing, error) {
+// FenceLowerEpochs is step 2 of a takeover. It removes every lower claim, and returns a listing in
+// which this one is the only claim and the highest name. It follows these rules:
+//
+//   - It gives way only to a higher name. Two new leaders that gave way to each other would leave
+//     the partition without a leader.
+//   - It never yields to a lower claim, whose leader it may have fenced already.
+//   - It syncs after a removal. A removal that a server crash undoes would revive a fenced leader.
+//   - It lists again after a removal. A new leader that listed before our mkdir may have made a
+//     claim in between, below or above ours.
+//   - It lists at least twice. A listing is not atomic, and a leader that moves the partition
+//     renames its claim, which the listing may then show under neither name. The listing of Make
+//     counts as the first if followsLeader is true of it, because the only claim that can be
+//     renamed is then gone before the next listing begins. That early removal is harmless even if
+//     we give way afterwards, because the predecessor's manifest keeps its epoch in use.
+//   - It checks its own claim at the end. If a server crash undid our mkdir before the sync, the
+//     listed claim of that name may be another leader's.
+func (c *Claim) FenceLowerEpochs() (*logdir.Listing, error) {
 	if err := c.FencePredecessor(); err != nil {
 		return nil, err
 	}
-	listed := c.fencedPredecessor
+	listedBefore := c.fencedPredecessor
 	c.fencedPredecessor = false
-	for again := listed; ; again = true {
+	for {
 		names, err := logdir.List(c.dir)
 		if err != nil {
 			return nil, err
@@ -169,26 +186,28 @@ func (c *Claim) Settle() (*logdir.Listing, error) {
 			return nil, err
 		}
 		alone := len(names.Claims) == 1
-		if alone && again {
+		if alone && listedBefore {
 			return names, c.Check()
 		}
-		if alone {
-			continue
+		if !alone {
+			if err := c.removeLower(names); err != nil {
+				return nil, err
+			}
 		}
-		if err := c.removeLower(names); err != nil {
-			return nil, err
-		}
+		listedBefore = true
 	}
 }
 
-// FencePredecessor is the part of Settle before its listings, for a caller that waits in between.
+// FencePredecessor is the part of FenceLowerEpochs before its listings, for a caller that waits in
+// between.
 func (c *Claim) FencePredecessor() error {
 	first := c.predecessors
 	if first == nil {
 		return nil
 	}
 	err := c.removeLower(first)
-	c.predecessors, c.fencedPredecessor = nil, err == nil
+	c.predecessors = nil
+	c.fencedPredecessor = err == nil
 	return err
 }
 
@@ -208,14 +227,10 @@ func (c *Claim) GiveWay(names *logdir.Listing) error {
 	if err := names.CheckPresent(c.dir); err != nil {
 		return errors.Join(err, c.Release()) // not ErrFenced, which implies another leader
 	}
-	present := false
-	for _, number := range names.Claims {
-		present = present || number == logdir.ClaimNumber(c.Epoch)
-	}
 	if names.Highest > c.Epoch || names.Written >= c.Epoch {
 		return errors.Join(fmt.Errorf("epoch %d of %s gives way to a higher one: %w", c.Epoch, c.dir.Path(), logdir.ErrFenced), c.Release())
 	}
-	if !present {
+	if !slices.Contains(names.Claims, logdir.ClaimNumber(c.Epoch)) {
 		return fmt.Errorf("claim of epoch %d of %s was removed: %w", c.Epoch, c.dir.Path(), logdir.ErrFenced)
 	}
 	return nil
@@ -248,34 +263,35 @@ func (c *Claim) removeLower(names *logdir.Listing) error {
 // if the file system definitely does not fence, and otherwise a *StorageError. The caller syncs dir
 // and lists it again.
 //
-// Four questions: rmdir is the atomic step; it can be repeated; other new leaders may remove the
-// claim too, and its leader may rename it; and because the name may be used again, the verdict is
-// about the handle.
+// Other new leaders may remove the claim at the same time, its leader may rename it, and the name
+// may be made again. So the verdict is about a handle that is opened before the removal, not about
+// the name.
 func Remove(dir vfs.Dir, name string) error {
-	held, err := dir.Hold(name)
+	handle, err := dir.Hold(name)
 	switch {
 	case err == nil:
-		defer held.Close()
+		defer handle.Close()
 	case logdir.IsGone(err):
-		held = nil
+		handle = nil
 	default:
 		return &logdir.StorageError{Op: "hold claim to remove it", Path: dir.Path(), Err: err}
 	}
-	switch err := dir.Rmdir(name); {
+	err = dir.Rmdir(name)
+	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	case err != nil:
 		return &logdir.StorageError{Op: "remove claim", Path: dir.Path(), Err: err}
-	case held == nil:
+	case handle == nil:
 		return nil
 	}
 	// A local file system does not change under a running process. And on an overlay, a claim that
-	// came with the image keeps its link count, although no process can be holding it.
-	if description, known := vfs.Describe(held); known && description.Mount.Local() {
+	// came with the image keeps its link count, although no process can have it open.
+	if description, known := vfs.Describe(handle); known && description.Mount.Local() {
 		return nil
 	}
 	// A dead mount fails the check too. The caller's sync and listing report it.
-	unnoticed, err := removalUnnoticed(dir, name, vfs.Unguarded(held))
+	unnoticed, err := removalUnnoticed(dir, name, vfs.Unguarded(handle))
 	switch {
 	case err != nil:
 		return &logdir.StorageError{Op: "check removed claim", Path: dir.Path(), Err: err}
@@ -285,11 +301,11 @@ func Remove(dir vfs.Dir, name string) error {
 	return nil
 }
 
-// removalUnnoticed reports whether held passes its check although dir no longer has it. The check
+// removalUnnoticed reports whether handle passes its check although dir no longer has it. The check
 // passes with good reason if a server crash has undone the removal, or if the leader had renamed
 // the claim for a move and the directory that was removed was a later one of the same name.
-func removalUnnoticed(dir vfs.Dir, name string, held vfs.Claim) (bool, error) {
-	if passes, err := passesCheck(held); !passes {
+func removalUnnoticed(dir vfs.Dir, name string, handle vfs.Claim) (bool, error) {
+	if passes, err := passesCheck(handle); !passes {
 		return false, err
 	}
 	entries, err := dir.List()
@@ -299,11 +315,11 @@ func removalUnnoticed(dir vfs.Dir, name string, held vfs.Claim) (bool, error) {
 	if slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name == name || strings.HasPrefix(e.Name, logdir.MovedPrefix) }) {
 		return false, nil
 	}
-	return passesCheck(held) // again: another takeover may have removed it before the listing
+	return passesCheck(handle) // again: another takeover may have removed it before the listing
 }
 
-func passesCheck(held vfs.Claim) (bool, error) {
-	err := held.Check()
+func passesCheck(handle vfs.Claim) (bool, error) {
+	err := handle.Check()
 	if errors.Is(err, vfs.ErrUnlinked) {
 		return false, nil
 	}

@@ -44,7 +44,8 @@ func (d *Dir) Description() vfs.Description { return d.mount }
 // process that takes over thousands of partitions at its start cannot keep them all open until they
 // count as idle.
 func (d *Dir) ReopenThrough(c *Claim) {
-	d.claim, d.OnCall = c, nil
+	d.claim = c
+	d.OnCall = nil
 	d.CloseUnused()
 }
 
@@ -61,7 +62,7 @@ func (d *Dir) unsynced() bool { return d.made.Load() != d.synced.Load() }
 
 // OpenHandle reopens the directory after it was closed.
 func (d *Dir) OpenHandle() (vfs.Dir, error) {
-	dir, err := d.claim.held.Parent()
+	dir, err := d.claim.handle.Parent()
 	if errors.Is(err, vfs.ErrUnlinked) {
 		err = fmt.Errorf("epoch %d of %s: %w", d.claim.Epoch, d.path, logdir.ErrFenced)
 		d.OnFenced(err)

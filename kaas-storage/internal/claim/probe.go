@@ -21,12 +21,12 @@ const probePrefix = ".kaas-probe."
 const probeLifetime = time.Hour
 
 // CheckFencing tests in a directory what claims rely on: only one Mkdir of a name succeeds, and a
-// process that holds a directory open notices its removal. It returns ErrNotFencing if the test
+// process that has a directory open notices its removal. It returns ErrNotFencing if the test
 // fails, and a *StorageError if it could not run or clean up; an error can match both. One process
 // cannot test removals by another machine; package storagecheck does that.
 //
-// Four questions: mkdir is the atomic step; a later check removes a probe that a crash has left an
-// hour before; nothing is written under the probe, so no fence is needed; and its name is random.
+// The probe has a random name, so any number of processes can test at once. If a crash leaves it
+// behind, a later call removes it after probeLifetime.
 func CheckFencing(dir vfs.Dir) error {
 	name := probeName()
 	if err := dir.Mkdir(name); err != nil {
@@ -57,7 +57,7 @@ func FileSystemTime(dir vfs.Dir) (time.Time, error) {
 	return made.ModTime, nil
 }
 
-// probe makes, holds and removes a claim.
+// probe makes, opens and removes a claim.
 func probe(dir vfs.Dir, name string) error {
 	if err := removeOldProbes(dir, name); err != nil {
 		return &logdir.StorageError{Op: "remove old probes", Path: dir.Path(), Err: err}
@@ -68,12 +68,12 @@ func probe(dir vfs.Dir, name string) error {
 	case !errors.Is(err, fs.ErrExist):
 		return &logdir.StorageError{Op: "make probe again", Path: dir.Path(), Err: err}
 	}
-	held, err := dir.Hold(name)
+	handle, err := dir.Hold(name)
 	if err != nil {
 		return &logdir.StorageError{Op: "hold probe", Path: dir.Path(), Err: err}
 	}
-	defer held.Close()
-	if err := lookLinked(held); err != nil {
+	defer handle.Close()
+	if err := lookLinked(handle); err != nil {
 		if errors.Is(err, vfs.ErrUnlinked) {
 			return notFencing(dir, "a directory that exists fails the claim check ("+err.Error()+")")
 		}
@@ -82,7 +82,7 @@ func probe(dir vfs.Dir, name string) error {
 	if err := dir.Rmdir(name); err != nil {
 		return &logdir.StorageError{Op: "remove probe", Path: dir.Path(), Err: err}
 	}
-	switch err := held.Check(); {
+	switch err := handle.Check(); {
 	case err == nil:
 		return notFencing(dir, "a removed directory looks unchanged through an open handle")
 	case !errors.Is(err, vfs.ErrUnlinked):
@@ -93,15 +93,15 @@ func probe(dir vfs.Dir, name string) error {
 
 // lookLinked uses the claim as a leader does: it makes the check and, by way of the claim, finds the
 // directory that it is in. Only after that does an NFS client show whether it caches the claim.
-func lookLinked(held vfs.Claim) error {
-	if err := held.Check(); err != nil {
+func lookLinked(handle vfs.Claim) error {
+	if err := handle.Check(); err != nil {
 		return err
 	}
-	parent, err := held.Parent()
+	parent, err := handle.Parent()
 	if err != nil {
 		return err
 	}
-	vfs.DetectCaches(held)
+	vfs.DetectCaches(handle)
 	return parent.Close()
 }
 

@@ -29,7 +29,13 @@ type JournalPlace struct {
 // leader come in waves.
 const IndexLinger = 3 * time.Second
 
-// ForeignJournals fences and reads the journals that earlier leaders have left in one place.
+// ForeignJournals fences and reads the journals that earlier leaders have left in one place. Its
+// goal is that all partitions of a failed leader share one fence and one scan of its journal.
+//
+// A journal is always fenced before it is indexed, so an index has every acknowledged entry and
+// never gets out of date. The first user of an index loads it, and the others wait for that. An
+// index is closed only when it has no user. After an error it is dropped, and the next user loads a
+// new one. ForeignJournals is safe for concurrent use.
 type ForeignJournals struct {
 	JournalPlace
 
@@ -188,6 +194,7 @@ func (f *ForeignJournals) readError(name string, err error) error {
 	return &logdir.StorageError{Op: "read journal", Path: path.Join(f.parentPath(), name), Err: err}
 }
 
+// release ends one use of an index, and closes an index that was dropped after its last use.
 func (f *ForeignJournals) release(name string, shared *sharedIndex, failed bool) {
 	f.mu.Lock()
 	shared.users--
@@ -242,7 +249,8 @@ func (f *ForeignJournals) fencedJournals() (names []string) {
 
 // indexJournal reads a journal of the JournalDir in root, unless it was lost with that directory.
 func indexJournal(opened *journal.Fenced, root, name string) (*journal.Index, error) {
-	switch lost, err := opened.Lost(); {
+	lost, err := opened.Lost()
+	switch {
 	case err != nil:
 		return nil, err
 	case lost:
@@ -286,7 +294,7 @@ func (f *ForeignJournals) read(name string, fence bool, use func(*journal.Index)
 // saveInvalid reports the parts of a journal that cannot be read, and copies them beside it: the
 // sweeper removes the journal. Each part is reported once, by the process that saves it.
 //
-// Four questions: as for FilePart.save.
+// Two processes that save a part at once write the same bytes; see FilePart.save.
 func (f *ForeignJournals) saveInvalid(name string, index *journal.Index) {
 	for _, invalid := range index.Invalid() {
 		saved := SavedName(name+"."+invalid.File, max(invalid.Position, 0))
@@ -296,13 +304,16 @@ func (f *ForeignJournals) saveInvalid(name string, index *journal.Index) {
 			if missing != nil {
 				err = f.Volume.WriteSaved(parent, saved, invalid.Data)
 			}
-			if _ = parent.Close(); missing == nil {
+			_ = parent.Close()
+			if missing == nil {
 				continue
 			}
 		}
-		level, message := zerolog.WarnLevel, "dropped the end of a journal: a write that a crash cut short, or damage that looks like one"
+		level := zerolog.WarnLevel
+		message := "dropped the end of a journal: a write that a crash cut short, or damage that looks like one"
 		if invalid.Damaged {
-			level, message = zerolog.ErrorLevel, "journal is damaged: partitions that may have lost records stay offline until they are repaired"
+			level = zerolog.ErrorLevel
+			message = "journal is damaged: partitions that may have lost records stay offline until they are repaired"
 		}
 		fields := map[string]any{}
 		if len(invalid.Data) > 0 && err == nil {
@@ -336,7 +347,8 @@ func (p JournalPlace) partitionsBelow(at string) (paths []string, err error) {
 		return nil, nilIfForeign(err)
 	}
 	entries, err := dir.List()
-	if _ = dir.Close(); err != nil {
+	_ = dir.Close()
+	if err != nil {
 		return nil, nilIfForeign(err)
 	}
 	for _, entry := range entries {

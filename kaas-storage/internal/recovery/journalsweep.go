@@ -13,6 +13,10 @@ import (
 )
 
 // Sweep removes the journals that no takeover needs; see storage.Engine.SweepJournals.
+//
+// It considers only journals whose owner is dead, or that are fenced already. It fences each one
+// before it reads it, so that no entry can be added after the decision. A journal stays while any
+// partition with entries in it may still be taken over from a manifest that names it.
 func (f *ForeignJournals) Sweep(ctx context.Context, dead func(owner string) bool) (left int, err error) {
 	parent, err := f.Volume.OpenDir(f.parentPath())
 	if err != nil {
@@ -30,7 +34,7 @@ func (f *ForeignJournals) Sweep(ctx context.Context, dead func(owner string) boo
 			return 0, err
 		}
 		removed := false
-		if dead(j.Owner) || !j.Unfinished && isFenced(parent, j.Name) {
+		if dead(j.Owner) || (!j.Unfinished && isFenced(parent, j.Name)) {
 			removed, err = f.sweepOne(ctx, j)
 			errs = append(errs, err)
 		}
@@ -77,7 +81,8 @@ func (f *ForeignJournals) needed(ctx context.Context, name string) (needed bool,
 	f.mu.Unlock()
 	if !known {
 		err := f.withIndex(name, nil, func(index *journal.Index) (err error) {
-			if partitions = index.Partitions(); slices.ContainsFunc(index.Invalid(), journal.Invalid.OfAnyPartition) {
+			partitions = index.Partitions()
+			if slices.ContainsFunc(index.Invalid(), journal.Invalid.OfAnyPartition) {
 				// Every partition that is bound to it must find the damage.
 				partitions, err = f.partitionsBelow(".")
 			}
@@ -91,7 +96,8 @@ func (f *ForeignJournals) needed(ctx context.Context, name string) (needed bool,
 		if err = context.Cause(ctx); err != nil {
 			break
 		}
-		if needed, err = f.neededBy(partitions[0], name); needed || err != nil {
+		needed, err = f.neededBy(partitions[0], name)
+		if needed || err != nil {
 			break
 		}
 	}
@@ -116,6 +122,8 @@ func (f *ForeignJournals) neededBy(partition, name string) (bool, error) {
 	return needed, err
 }
 
+// partitionNeeds reports whether a manifest that a takeover may read, now or after a server crash,
+// names the journal. In doubt it reports true.
 func partitionNeeds(dir vfs.Dir, name string) (bool, error) {
 	names, m, err := manifest.ReadHighest(dir)
 	switch {
@@ -131,11 +139,16 @@ func partitionNeeds(dir vfs.Dir, name string) (bool, error) {
 	if err := dir.Sync(); err != nil {
 		return true, &logdir.StorageError{Op: "sync directory", Path: dir.Path(), Err: err}
 	}
-	if m, err = manifest.Read(dir, m.Epoch); err != nil || m.NamesJournal(name) {
+	m, err = manifest.Read(dir, m.Epoch)
+	if err != nil || m.NamesJournal(name) {
 		return true, err
 	}
-	if names, err = logdir.List(dir); err != nil || names.Highest <= m.Epoch {
-		return err != nil, err
+	names, err = logdir.List(dir)
+	if err != nil {
+		return true, err
+	}
+	if names.Highest <= m.Epoch {
+		return false, nil
 	}
 	// A takeover at a higher epoch may be working from an older manifest, which stays until a leader
 	// has passed its claim check. A listed claim of m's epoch proves nothing: a slow takeover can

@@ -7,35 +7,48 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// mayPostpone reports whether reads can begin before the new manifest is written. Until then the
-// directory is what a failed takeover leaves, and the next leader starts from the previous one's
-// manifest. Its log has all that was served, because:
+// mayPostpone reports whether a takeover may be lazy: it then serves reads before it has written
+// its own manifest. That saves file calls in a failover, when thousands of partitions wait for
+// them. The leader still writes the manifest before it changes the log.
 //
-//   - there is no tail, so each record is below a recovery point, and durable;
-//   - no epoch lies in between, whose frozen takeover could still rename a higher manifest;
-//   - the previous leader can still replace its manifest, but only with one that continues it. A
-//     mirror is excluded, because it can be reset;
-//   - no server crash can bring back a manifest that shows more than this one.
+// The risk is that this leader fails before then. The next one starts from the old manifest again,
+// and must arrive at a log that has everything that this one has served. Each condition below rules
+// out one way in which it might not.
 func (t *Takeover) mayPostpone(dir vfs.Dir, old *manifest.Manifest, walk *tailWalk) bool {
 	switch {
 	case t.Tail.End != old.RecoveryPoint, len(walk.dropped()) > 0:
+		// The log has a tail, which the old leader may not have synced. Only a new manifest makes
+		// the synced copy count. Without a tail, each record is below a recovery point, and so
+		// durable.
 		return false
 	case !t.Claim.FollowsLeader, old.Epoch != t.Claim.Epoch-1:
+		// An epoch may lie in between. If its takeover is only frozen, it can still put a manifest
+		// in place, which the next leader would prefer to the old one. Or the old leader has handed
+		// over, and then an append usually follows at once, so nothing would be saved.
 		return false
 	case old.Mirror.Following():
+		// The fenced leader can still replace its own manifest. That is harmless as long as the new
+		// version continues the log, but a mirror can be reset.
 		return false
 	}
+	// A server crash can bring back an earlier version of the old manifest. That must be either
+	// harmless or impossible.
 	return onlyGrew(old) || isDurable(dir, old)
 }
 
-// onlyGrew reports whether each earlier version of m, with its tail, describes the same log.
+// onlyGrew reports whether the log of m has only been appended to: it shows no sign of retention,
+// compaction, tiering or mirroring. Each earlier version of m, with its tail, then describes the
+// same log.
 func onlyGrew(m *manifest.Manifest) bool {
 	return m.LogStart == 0 && len(m.Compacted) == 0 && m.Remote == nil && m.Mirror == manifest.Mirror{}
 }
 
-// isDurable syncs the name of m, which its writer may have renamed after the syncs of step 2. A
-// server crash before that sync brings the earlier version back, so m is read again. After an error,
-// the takeover writes its manifest, and reports what still fails.
+// isDurable makes sure that m survives a server crash, and reports whether that has succeeded.
+//
+// The fenced leader may have renamed m into place after this takeover's last sync of the directory.
+// So isDurable syncs again. It then reads m again, because a server crash before that sync would
+// have brought the earlier version back. Errors only make it report false: the takeover then writes
+// its manifest at once, and reports what still fails.
 func isDurable(dir vfs.Dir, m *manifest.Manifest) bool {
 	if dir.Sync() != nil {
 		return false
@@ -44,7 +57,7 @@ func isDurable(dir vfs.Dir, m *manifest.Manifest) bool {
 	if err != nil {
 		return false
 	}
-	first, _ := m.Encode() // both were decoded from JSON
+	first, _ := m.Encode() // cannot fail, because both were decoded from JSON
 	second, _ := again.Encode()
 	return bytes.Equal(first, second)
 }

@@ -14,10 +14,11 @@ const (
 	fenceRecheck = 2 * time.Millisecond
 )
 
-// awaitJournalFence can save a large directory the listing of listAfterFence. After a failure, the
-// takeovers of smaller partitions reach the old leader's journal first, and a listing that begins
-// after their fence needs no repetition. It waits no longer than the first listing and the claim
-// took.
+// awaitJournalFence saves a large directory the listing of listAfterFence, if it can.
+//
+// That listing is needless if the old leader's journal was fenced before the listing of step 2.
+// After a failure, the takeovers of smaller partitions reach that journal soon, so this one waits
+// for them. It waits no longer than making the claim took, with its listing, nor than maxFenceWait.
 func (t *Takeover) awaitJournalFence(ctx context.Context) error {
 	if t.journals == nil || t.Claim.ListedFiles() < longListing {
 		return nil
@@ -26,7 +27,8 @@ func (t *Takeover) awaitJournalFence(ctx context.Context) error {
 	if err := t.Claim.FencePredecessor(); err != nil {
 		return err
 	}
-	for end := time.Now().Add(limit); len(t.journals.fencedJournals()) == 0 && time.Now().Before(end); {
+	end := time.Now().Add(limit)
+	for len(t.journals.fencedJournals()) == 0 && time.Now().Before(end) {
 		if err := retry.Sleep(ctx, fenceRecheck); err != nil {
 			return err
 		}

@@ -12,7 +12,7 @@ type Progress struct {
 	volume *volume.Volume
 
 	steps           atomic.Int64
-	waiting         atomic.Bool // for a permit or for space, which other takeovers hold
+	waiting         atomic.Bool // for a permit or for space, which other takeovers are using
 	scanning        atomic.Bool // it reads a journal, or waits for another takeover that does
 	measured, total atomic.Int64
 
@@ -36,9 +36,13 @@ func (p *Progress) Step() {
 
 // Poll reports whether the takeover, or one that it waits for, has advanced since the last call.
 func (p *Progress) Poll() (measured, total int, advanced bool) {
-	own, all, entries := p.steps.Load(), p.volume.TakeoverSteps.Load(), p.volume.ScannedEntries.Load()
+	own := p.steps.Load()
+	all := p.volume.TakeoverSteps.Load()
+	entries := p.volume.ScannedEntries.Load()
 	waiting := p.waiting.Load()
-	advanced = own != p.polledOwn || waiting && all != p.polledAll || (waiting || p.scanning.Load()) && entries != p.polledEntries
+	othersAdvanced := waiting && all != p.polledAll
+	scanAdvanced := (waiting || p.scanning.Load()) && entries != p.polledEntries
+	advanced = own != p.polledOwn || othersAdvanced || scanAdvanced
 	p.polledOwn, p.polledAll, p.polledEntries = own, all, entries
 	return int(p.measured.Load()), int(p.total.Load()), advanced
 }

@@ -63,8 +63,11 @@ func DryRun(ctx context.Context, dir vfs.Dir, o Options) (report *Repair, _ erro
 			return nil, err
 		}
 		before := report
-		plan.report.epoch, plan.report.journaled = plan.old.Epoch, plan.journal.Batches
-		if report = &plan.report; len(report.Findings) == 0 || before != nil && slices.Equal(before.Findings, report.Findings) {
+		report = &plan.report
+		report.epoch = plan.old.Epoch
+		report.journaled = plan.journal.Batches
+		confirmed := before != nil && slices.Equal(before.Findings, report.Findings)
+		if len(report.Findings) == 0 || confirmed {
 			return report, plan.checkSpace(o.Volume)
 		}
 	}
@@ -72,18 +75,29 @@ func DryRun(ctx context.Context, dir vfs.Dir, o Options) (report *Repair, _ erro
 }
 
 // repairPlan is the result of reading a log: which files stay, and what replaces the others.
+//
+// The goal of a repair is a log that can be taken over again, with as little loss as possible.
+// planRepair reads the log and decides everything. Takeover.repair then only carries the plan out,
+// so a dry run and a repair follow the same rules:
+//
+//   - Every intact batch keeps its offset. A damaged one is taken from the journal, if that has it.
+//   - Offsets without an intact batch become a gap. They are reported as lost, unless the remote
+//     store has them.
+//   - No offset is used twice. If the end of the log is unknown, the log continues far above it.
+//   - A transaction stays committed only with evidence; see DecideOutcome.
+//   - Damaged bytes are saved beside the log before their file is replaced.
 type repairPlan struct {
 	report Repair
 
 	dir     vfs.Dir
 	config  SegmentConfig
-	old     *manifest.Manifest // made up if it is lost
-	rebuilt bool               // it is
+	old     *manifest.Manifest // a substitute if rebuilt is set
+	rebuilt bool               // the manifest is lost or damaged
 	names   *logdir.Listing
-	sources []*repairSource
+	sources []*repairSource // ascending by offset
 	journal journal.Records
-	saved   []FilePart
-	next    int64 // offset after the last batch that was accepted
+	saved   []FilePart // damaged bytes that are to be preserved
+	next    int64      // offset after the last batch that was accepted
 	epochs  manifest.LeaderEpochs
 	mirror  manifest.Mirror
 	scanned transactionScan
@@ -94,7 +108,8 @@ type repairPlan struct {
 	finalAborts []int64              // producers whose abort marker has no place before the log end
 }
 
-// planRepair fences the journal if it is given the claim of a takeover that has settled.
+// planRepair reads the whole log, and decides what a repair writes. c is nil for a dry run.
+// Otherwise it has fenced all lower epochs, and planRepair fences the journal too.
 func planRepair(ctx context.Context, dir vfs.Dir, o Options, c *claim.Claim) (*repairPlan, error) {
 	r := &repairPlan{dir: dir, config: o.Config}
 	if err := r.readManifest(); err != nil {
@@ -115,7 +130,8 @@ func planRepair(ctx context.Context, dir vfs.Dir, o Options, c *claim.Claim) (*r
 			return nil, err
 		}
 	}
-	if r.mirror = r.old.Mirror; r.rebuilt && o.Following {
+	r.mirror = r.old.Mirror
+	if r.rebuilt && o.Following {
 		r.mirror.Phase = manifest.PhaseCopying
 	}
 	if r.rebuilt {
@@ -134,8 +150,8 @@ func planRepair(ctx context.Context, dir vfs.Dir, o Options, c *claim.Claim) (*r
 	return r, nil
 }
 
-// findIncomplete relies on the manifest, which has the producers of all batches below the recovery
-// point.
+// findIncomplete lists the open transactions that may have lost records. It can do so only for
+// losses below the recovery point, because the manifest has the producers of all those batches.
 func (r *repairPlan) findIncomplete() {
 	last := int64(-1)
 	for _, lost := range r.report.Lost {
@@ -152,6 +168,9 @@ func (r *repairPlan) findIncomplete() {
 	}
 }
 
+// A repair must leave 1/marginParts of its volume's margin free, as Volume.Spare requires.
+const marginParts = 4
+
 // checkSpace sets MissingBytes, by the limit at which Volume.Spare would stop the repair.
 func (r *repairPlan) checkSpace(v *volume.Volume) error {
 	if v.FS == nil || len(r.report.Findings) == 0 {
@@ -161,7 +180,7 @@ func (r *repairPlan) checkSpace(v *volume.Volume) error {
 		return err
 	}
 	free, _, m := v.Space.Left()
-	needed := m.Margin / 4
+	needed := m.Margin / marginParts
 	for _, part := range r.saved {
 		if part.Size != maxExamined { // the bound for a manifest, not its size
 			needed += part.Size
@@ -178,6 +197,7 @@ func (r *repairPlan) checkSpace(v *volume.Volume) error {
 	return nil
 }
 
+// readManifest sets r.old, to a substitute if the highest manifest is lost or damaged.
 func (r *repairPlan) readManifest() error {
 	names, m, err := manifest.ReadHighest(r.dir)
 	if names != nil {
@@ -186,8 +206,9 @@ func (r *repairPlan) readManifest() error {
 		}
 	}
 	if m != nil {
-		if err = MissedManifest(r.dir, names, m.Epoch); errors.As(err, new(*logdir.CorruptionError)) {
-			m, err = nil, nil
+		err = MissedManifest(r.dir, names, m.Epoch)
+		if errors.As(err, new(*logdir.CorruptionError)) {
+			m, err = nil, nil // m is outdated, and its successor is lost
 		}
 	}
 	damage := (*logdir.CorruptionError)(nil)
@@ -195,12 +216,14 @@ func (r *repairPlan) readManifest() error {
 	case errors.As(err, &damage):
 		r.damagedf(damage.File, -1, "%s; %s", damage.Cause, rebuildNote(names))
 		r.save(FilePart{damage.File, 0, maxExamined})
-		r.old, r.rebuilt = &manifest.Manifest{Epoch: names.Manifests[len(names.Manifests)-1]}, true
+		r.old = &manifest.Manifest{Epoch: names.Manifests[len(names.Manifests)-1]}
+		r.rebuilt = true
 	case err != nil:
 		return err
 	case m == nil:
 		r.damagedf(logdir.ManifestPrefix+"*", -1, "the manifest is missing; %s", rebuildNote(names))
-		r.old, r.rebuilt = &manifest.Manifest{Epoch: max(names.Highest, 0)}, true
+		r.old = &manifest.Manifest{Epoch: max(names.Highest, 0)}
+		r.rebuilt = true
 	default:
 		r.old = m
 	}
@@ -233,8 +256,9 @@ func (r *repairPlan) readJournals(journals *ForeignJournals, path string, fence 
 		err := journals.read(name, fence, func(index *journal.Index) error {
 			epoch := index.LastEpoch(path)
 			records, err := index.Read(path, epoch, 0)
-			if epoch > newest || epoch == newest && records.End > r.journal.End {
-				r.journal, newest = records, epoch
+			if epoch > newest || (epoch == newest && records.End > r.journal.End) {
+				r.journal = records
+				newest = epoch
 			}
 			return err
 		})

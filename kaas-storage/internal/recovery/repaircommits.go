@@ -7,16 +7,24 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/producers"
 )
 
-// producerTrail is the last intact batch of a transactional producer, during a repair.
+// A repair can leave a committed transaction without some of its records. It cannot undo the
+// commit, so it warns the operator: Repair.Committed names the producers of such transactions.
+//
+// The lost batches cannot be read, so nothing says whose they were. Only sequence numbers can clear
+// a producer: if its next batch after a loss continues its sequence, it had no batch among the lost
+// ones. A marker has no sequence number, so a commit that follows a loss directly is always
+// reported.
+
+// producerTrail is what a repair remembers of a transactional producer's last intact batch.
 type producerTrail struct {
-	losses   int // len(Repair.Lost) at that batch
-	epoch    int16
-	sequence int32 // of the next batch
-	broken   bool  // its current transaction may have lost records
+	losses       int // len(Repair.Lost) at that batch
+	epoch        int16
+	nextSequence int32 // that the producer's next batch begins with, if none is lost
+	mayLack      bool  // the producer's current transaction may have lost records
 }
 
-// noteCommit adds to Repair.Committed. After a loss, only an unbroken sequence number proves that
-// none of the lost batches was the producer's.
+// noteCommit follows the producer of a batch, and adds it to Repair.Committed if the batch commits
+// a transaction that may have lost records. It must see each batch of the repaired log, in order.
 func (r *repairPlan) noteCommit(b batch.Batch) {
 	if !b.Transactional() {
 		return
@@ -24,19 +32,26 @@ func (r *repairPlan) noteCommit(b batch.Batch) {
 	if r.trails == nil {
 		r.trails = map[int64]producerTrail{}
 	}
-	t := r.trails[b.ProducerID()]
-	afterLoss := t.losses < len(r.report.Lost)
-	if t.losses = len(r.report.Lost); t.epoch != b.ProducerEpoch() {
-		t.epoch, t.sequence = b.ProducerEpoch(), 0
+	trail := r.trails[b.ProducerID()]
+	afterLoss := trail.losses < len(r.report.Lost)
+	trail.losses = len(r.report.Lost)
+	if trail.epoch != b.ProducerEpoch() {
+		trail.epoch = b.ProducerEpoch()
+		trail.nextSequence = 0 // each producer epoch begins anew
 	}
 	if b.Control() {
-		if marker, _ := producers.MarkerOf(b); marker != nil && marker.Commit && (t.broken || afterLoss) {
+		marker, _ := producers.MarkerOf(b)
+		commits := marker != nil && marker.Commit
+		if commits && (trail.mayLack || afterLoss) {
 			r.report.Committed = append(r.report.Committed, b.ProducerID())
 		}
-		t.broken = false
+		trail.mayLack = false
 	} else {
-		t.broken = t.broken || afterLoss && b.BaseSequence() != t.sequence
-		t.sequence = (b.BaseSequence() + b.LastOffsetDelta() + 1) & math.MaxInt32
+		if afterLoss && b.BaseSequence() != trail.nextSequence {
+			trail.mayLack = true
+		}
+		// Sequence numbers wrap around to 0 after the largest int32.
+		trail.nextSequence = (b.BaseSequence() + b.LastOffsetDelta() + 1) & math.MaxInt32
 	}
-	r.trails[b.ProducerID()] = t
+	r.trails[b.ProducerID()] = trail
 }

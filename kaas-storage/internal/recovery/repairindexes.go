@@ -49,9 +49,10 @@ func (a *indexAudit) pass(b batch.Batch, position int64) {
 	}
 }
 
-// settleIndexes decides whether the source keeps its indexes. A rewrite rebuilds all three.
-func (s *sourceScan) settleIndexes() {
-	source, a := s.source, s.indexes
+// judgeIndexes decides whether the source keeps its indexes. A rewrite rebuilds all three.
+func (s *sourceScan) judgeIndexes() {
+	source := s.source
+	a := s.indexes
 	var wrong []Finding
 	if a != nil && !source.rewrite {
 		a.offsets.finish(&a.verifier)
@@ -63,7 +64,8 @@ func (s *sourceScan) settleIndexes() {
 			a.verifier.damagedf(a.offsets.file, -1, "the index is missing")
 		}
 		wrong = a.findings[:min(len(a.findings), 1)]
-		source.counts.OffsetEntries, source.counts.TimeEntries = int64(len(a.offsets.entries)), int64(len(a.times.entries))
+		source.counts.OffsetEntries = int64(len(a.offsets.entries))
+		source.counts.TimeEntries = int64(len(a.times.entries))
 	}
 	if source.indexAgrees(s.scanned.dense) {
 		source.aborted = slices.Clone(source.stored)
@@ -91,7 +93,11 @@ func (s *repairSource) indexAgrees(dense int64) bool {
 		if !listed {
 			return false
 		}
-		if a := s.stored[i]; a.ProducerID != found.ProducerID || a.FirstOffset > found.FirstOffset || a.FirstOffset < found.FirstOffset && !sparse(a) {
+		a := s.stored[i]
+		if a.ProducerID != found.ProducerID || a.FirstOffset > found.FirstOffset {
+			return false
+		}
+		if a.FirstOffset < found.FirstOffset && !sparse(a) {
 			return false
 		}
 	}
@@ -104,11 +110,13 @@ func (r *repairPlan) finishTransactionIndexes() {
 	earliest := producers.NewTransactions(r.scanned.producers).FirstUnstable()
 	for _, source := range slices.Backward(r.sources) {
 		for i, a := range slices.Backward(source.aborted) {
-			source.aborted[i].LastStable, earliest = min(a.LastStable, earliest), min(a.FirstOffset, earliest)
+			source.aborted[i].LastStable = min(a.LastStable, earliest)
+			earliest = min(a.FirstOffset, earliest)
 		}
 		source.counts.AbortedEntries = int64(len(source.aborted))
 		if !source.rewrite && !slices.Equal(source.aborted, source.stored) {
-			if source.rewrite = true; len(r.report.Findings) == 0 {
+			source.rewrite = true
+			if len(r.report.Findings) == 0 {
 				r.damagedf(r.segmentOf(source).Transactions.Name.String(), -1, indexDisagrees)
 			}
 		}
@@ -119,7 +127,8 @@ func (r *repairPlan) finishTransactionIndexes() {
 func (r *repairPlan) readTransactionIndexes() error {
 	r.scanned = newTransactionScan(r.old.FirstLocal(), r.unfinished)
 	for _, source := range r.sources {
-		if source.trust = segment.ChecksumExpected; source.tail {
+		source.trust = segment.ChecksumExpected // wrong, until it is shown to be sound
+		if source.tail {
 			continue
 		}
 		name := r.segmentOf(source).Transactions.Name.String()
@@ -127,7 +136,8 @@ func (r *repairPlan) readTransactionIndexes() error {
 		if err != nil {
 			return &logdir.StorageError{Op: "read transaction index", Path: r.dir.Path() + "/" + name, Err: err}
 		}
-		sum, count := r.old.Aborted[name], int64(len(entries))
+		sum := r.old.Aborted[name]
+		count := int64(len(entries))
 		sound := count >= sum.Entries && (count == source.counts.AbortedEntries || source.counts.AbortedEntries == unbounded)
 		for _, entry := range entries {
 			a, err := segment.DecodeAborted(entry)

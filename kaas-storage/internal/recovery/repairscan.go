@@ -23,7 +23,11 @@ const (
 	resumeWithoutFiles = 1_000_000_000_000_000
 )
 
-// sourceScan reads one source of a repair.
+// sourceScan reads one source of a repair, from one intact batch to the next.
+//
+// Within the source, repairPlan.next only rises. Each offset that it passes is either accepted with
+// its batch, or given up by skipTo. A source whose batches and indexes are all sound keeps its
+// files, unless it is part of the tail. Any other is marked for a rewrite.
 type sourceScan struct {
 	*repairPlan
 
@@ -47,7 +51,8 @@ func (r *repairPlan) scan(ctx context.Context) error {
 		if err != nil {
 			break
 		}
-		journaled, rest = append(journaled, b), more
+		journaled = append(journaled, b)
+		rest = more
 	}
 	r.epochs = slices.Clone(r.old.LeaderEpochs)
 	for _, source := range r.sources {
@@ -59,7 +64,7 @@ func (r *repairPlan) scan(ctx context.Context) error {
 			return err
 		}
 	}
-	r.settleTransactions()
+	r.decideTransactions()
 	if r.rebuilt && !r.hasRecords && r.next >= resumeWithoutFiles {
 		r.report.EndUnknown = true // an interrupted repair has made the jump, and may not have reported it
 	}
@@ -83,7 +88,8 @@ func (s *sourceScan) run(ctx context.Context) error {
 	if s.indexes, err = s.auditIndexes(); err != nil {
 		return err
 	}
-	source.rewrite = source.tail || file == nil || source.size != unbounded && size < source.size
+	truncated := source.size != unbounded && size < source.size
+	source.rewrite = source.tail || file == nil || truncated
 	position := source.from
 	for source.end == segment.OpenEnd || s.next < source.end {
 		found, b, err := s.file.next(ctx, position, s.next)
@@ -94,7 +100,7 @@ func (s *sourceScan) run(ctx context.Context) error {
 			break
 		}
 		if found > position {
-			b = slices.Clone(b)
+			b = slices.Clone(b) // it points into the reader's window
 			if err := s.bridge(position, found, b.BaseOffset()); err != nil {
 				return err
 			}
@@ -108,7 +114,7 @@ func (s *sourceScan) run(ctx context.Context) error {
 		err = s.endSource(position, size)
 	}
 	source.counts.ValidBytes = position
-	s.settleIndexes()
+	s.judgeIndexes()
 	return err
 }
 
@@ -129,7 +135,8 @@ func (s *sourceScan) endSource(position, size int64) error {
 
 // endLog decides where the log ends, by the rules of tailWalk.finish.
 func (s *sourceScan) endLog(position, size int64) error {
-	name, dead := s.source.name.String(), s.old.RecoveryPoint <= s.old.FirstLocal()
+	name := s.source.name.String()
+	dead := s.old.RecoveryPoint <= s.old.FirstLocal() // no record below the recovery point is needed
 	if size < s.source.from && !dead {
 		s.damagedf(name, size, "the file ends before the recovery point, and may have held later records")
 		s.report.EndUnknown = true
@@ -142,14 +149,19 @@ func (s *sourceScan) endLog(position, size int64) error {
 		}
 	}
 	for b := s.journaledAt(s.next); b != nil; b = s.journaledAt(s.next) {
-		s.accept(b, -1)
-		position, rest = position+int64(len(b)), rest[min(len(b), len(rest)):]
+		s.accept(b, notInFile)
+		position += int64(len(b))
+		rest = rest[min(len(b), len(rest)):]
 	}
-	end, used := max(s.next, s.journal.End, s.old.Synced), int64(len(torn.TrimZeros(rest)))
+	end := max(s.next, s.journal.End, s.old.Synced) // the log is known to have reached this offset
+	used := int64(len(torn.TrimZeros(rest)))        // bytes after the last intact batch
 	damaged, cause := damagedBatch(rest, position, s.next, s.old.Epoch)
 	switch b := batch.Batch(rest); {
 	case cause != "" && used <= damaged && b.Count() > 0 && b.Count() == b.LastOffsetDelta()+1:
-		used, end = damaged, max(end, s.next+int64(b.Count()))
+		// One damaged batch ends the file, and two fields of its header agree on its number of
+		// records.
+		used = damaged
+		end = max(end, s.next+int64(b.Count()))
 	case cause != "", end > s.next && used > 0:
 		s.report.EndUnknown = true
 	case end > s.next && s.old.Synced > s.next:
@@ -158,7 +170,8 @@ func (s *sourceScan) endLog(position, size int64) error {
 	if s.report.EndUnknown {
 		end += resumeAbove
 	}
-	if s.source.end = end; end > s.next {
+	s.source.end = end
+	if end > s.next {
 		return s.bridge(position, position+used, end)
 	}
 	if used > 0 && len(s.report.Findings) > 0 {
@@ -167,6 +180,7 @@ func (s *sourceScan) endLog(position, size int64) error {
 	return nil
 }
 
+// journaledFrom returns the journal's batches that begin at offset or later.
 func (s *sourceScan) journaledFrom(offset int64) []batch.Batch {
 	return s.journaled[sort.Search(len(s.journaled), func(i int) bool { return s.journaled[i].BaseOffset() >= offset }):]
 }
@@ -178,10 +192,13 @@ func (s *sourceScan) journaledAt(offset int64) batch.Batch {
 	return nil
 }
 
-// bridge fills the offsets up to end, for which the file has no intact batch between two positions.
+// bridge advances to the offset end, where the file has no intact batch between the positions from
+// and to. It takes what it can from the journal, or by mending the bytes, and gives up the rest.
 func (s *sourceScan) bridge(from, to, end int64) error {
 	s.source.rewrite = true
-	part, first, lost := FilePart{s.source.name.String(), from, to - from}, s.next, len(s.report.Lost)
+	part := FilePart{s.source.name.String(), from, to - from}
+	first := s.next
+	lost := len(s.report.Lost)
 	var data []byte
 	if part.Size > 0 && part.Size <= maxExamined {
 		var err error
@@ -194,14 +211,14 @@ func (s *sourceScan) bridge(from, to, end int64) error {
 			break
 		}
 		s.skipTo(b.BaseOffset(), true)
-		s.accept(b, -1)
+		s.accept(b, notInFile)
 	}
 	if s.next == end && lost == len(s.report.Lost) && s.source.tail {
-		return nil // as after a power cut
+		return nil // no damage: a power cut can leave such a gap, and the journal has filled it
 	}
 	mended, markerless := mend(data, s.next, end)
 	if mended != nil && s.next == first && !s.file.gaps {
-		s.accept(mended, -1)
+		s.accept(mended, notInFile)
 	}
 	s.skipTo(end, !markerless)
 	switch {
@@ -242,7 +259,7 @@ func mend(data []byte, first, end int64) (mended batch.Batch, markerless bool) {
 	case !found:
 		return nil, false
 	case bit < 0:
-		binary.BigEndian.PutUint32(b[checksumFrom-4:], checksumOf(b))
+		binary.BigEndian.PutUint32(b[checksumAt:], checksumOf(b)) // the wrong bit is in the checksum
 	default:
 		b[checksumFrom+bit/8] ^= 1 << (bit % 8)
 	}
@@ -259,7 +276,7 @@ func (s *sourceScan) skipTo(end int64, mayHoldMarkers bool) {
 	}
 	last := end - 1
 	if s.report.EndUnknown && s.source == s.sources[len(s.sources)-1] && end == s.source.end {
-		last -= resumeAbove
+		last -= resumeAbove // the offsets of the jump are not reported as lost
 	}
 	if first := max(s.next-s.standIns, s.old.FirstLocal()); first <= last {
 		s.report.Lost = append(s.report.Lost, OffsetRange{first, last})
@@ -268,7 +285,9 @@ func (s *sourceScan) skipTo(end int64, mayHoldMarkers bool) {
 		s.restoreAborts(end)
 		s.scanned.noteGap(s.source, s.next, end)
 	}
-	s.next, s.scanned.dense, s.standIns = end, end, 0
+	s.next = end
+	s.scanned.dense = end
+	s.standIns = 0
 }
 
 // restoreAborts puts back the lost markers below end that a verified index lists. Any other index is
@@ -280,12 +299,16 @@ func (s *sourceScan) restoreAborts(end int64) {
 	for _, a := range s.source.stored {
 		if a.LastOffset >= s.next && a.LastOffset < end {
 			s.scanned.noteGap(s.source, s.next, a.LastOffset)
-			s.accept(s.scanned.newMarker(s.scanned.producer(a.ProducerID), a.LastOffset, logdir.NoEpoch, false), -1)
+			s.accept(s.scanned.newMarker(s.scanned.producer(a.ProducerID), a.LastOffset, logdir.NoEpoch, false), notInFile)
 		}
 	}
 }
 
-// accept adds a batch to the repaired log. position is where the source's file has it, or -1.
+// notInFile is the position of a batch that cannot be copied from the source's file as it is.
+const notInFile = -1
+
+// accept adds a batch to the repaired log. position is where the source's file has it, or
+// notInFile.
 func (s *sourceScan) accept(b batch.Batch, position int64) {
 	if position >= 0 {
 		s.indexes.pass(b, position)
@@ -294,7 +317,8 @@ func (s *sourceScan) accept(b batch.Batch, position int64) {
 		if position >= 0 {
 			s.damagedf(s.source.name.String(), position, "the batch at offset %d has leader epoch %d, not %d", b.BaseOffset(), b.LeaderEpoch(), epoch)
 		}
-		b, position = slices.Clone(b), -1
+		b = slices.Clone(b)
+		position = notInFile
 		b.SetLeaderEpoch(int32(epoch))
 	}
 	if marker, _ := producers.MarkerOf(b); s.rebuilt && s.file.gaps && marker != nil && !marker.HasIdentity {
@@ -303,7 +327,8 @@ func (s *sourceScan) accept(b batch.Batch, position int64) {
 		s.standIns = 0
 	}
 	mayChange := s.scanned.noteBatch(s.source, b)
-	s.epochs, s.next = s.epochs.Note(logdir.Epoch(b.LeaderEpoch()), b.BaseOffset()), b.LastOffset()+1
+	s.epochs = s.epochs.Note(logdir.Epoch(b.LeaderEpoch()), b.BaseOffset())
+	s.next = b.LastOffset() + 1
 	s.mirror.Note(b)
 	s.noteCommit(b)
 	s.hasRecords = s.hasRecords || b.Count() > 0
@@ -311,7 +336,7 @@ func (s *sourceScan) accept(b batch.Batch, position int64) {
 	switch n := len(parts); {
 	case position < 0:
 		s.source.put(b)
-	case mayChange:
+	case mayChange: // a part of its own, which placeAborts can replace
 		s.source.parts = append(parts, repairPart{offset: b.BaseOffset(), batch: slices.Clone(b)})
 	case n > 0 && parts[n-1].batch == nil && parts[n-1].position+parts[n-1].size == position:
 		parts[n-1].size += int64(len(b))

@@ -57,9 +57,12 @@ func (r *repairPlan) listSources() {
 		for i, base := range bases {
 			s := &repairSource{name: logdir.SegmentName{Base: base, Epoch: entry.Epoch, Suffix: logdir.LogSuffix}, base: base, end: entry.End, counts: entry.IndexState}
 			if i+1 < len(bases) {
-				s.end, s.counts = bases[i+1], segment.Uncounted()
+				s.end = bases[i+1]
+				s.counts = segment.Uncounted()
 			}
-			if s.end, s.size = m.UntilCompacted(base, s.end), s.counts.ValidBytes; s.end > m.FirstLocal() && !m.Replaced(base) {
+			s.end = m.UntilCompacted(base, s.end)
+			s.size = s.counts.ValidBytes
+			if s.end > m.FirstLocal() && !m.Replaced(base) {
 				found = append(found, s)
 			}
 		}
@@ -71,15 +74,25 @@ func (r *repairPlan) listSources() {
 			name := logdir.SegmentName{Base: next, Epoch: s.name.Epoch, Suffix: logdir.LogSuffix}
 			r.sources = append(r.sources, &repairSource{name: name, base: next, end: s.base, size: unbounded, counts: segment.Uncounted()})
 		}
-		r.sources, next = append(r.sources, s), s.end
+		r.sources = append(r.sources, s)
+		next = s.end
 	}
+	r.listTailSources()
+}
+
+// listTailSources adds what follows the recovery point: the rest of its segment, and the later
+// ones.
+func (r *repairPlan) listTailSources() {
+	m := r.old
 	name := logdir.SegmentName{Base: m.RecoverySegment, Epoch: m.Epoch, Suffix: logdir.LogSuffix}
 	last := &repairSource{name: name, base: m.RecoveryPoint, end: segment.OpenEnd, from: m.Recovery.ValidBytes, size: unbounded, tail: true}
-	for _, name.Base = range r.names.Bases(m.Epoch, m.RecoverySegment+1, unbounded) {
-		if last.end = name.Base; last.end > last.base {
+	for _, base := range r.names.Bases(m.Epoch, m.RecoverySegment+1, unbounded) {
+		last.end = base
+		if last.end > last.base {
 			r.sources = append(r.sources, last)
 		}
-		last = &repairSource{name: name, base: name.Base, end: segment.OpenEnd, size: unbounded, tail: true}
+		name.Base = base
+		last = &repairSource{name: name, base: base, end: segment.OpenEnd, size: unbounded, tail: true}
 	}
 	r.sources = append(r.sources, last)
 }
@@ -112,7 +125,9 @@ func (r *repairPlan) guessSources() {
 	var last *repairSource
 	newest := logdir.NoEpoch
 	for _, name := range logs {
-		if last != nil && name.Base == last.base || name.Generation == 0 && name.Epoch < newest {
+		duplicate := last != nil && name.Base == last.base
+		superseded := name.Generation == 0 && name.Epoch < newest
+		if duplicate || superseded {
 			continue
 		}
 		if name.Generation == 0 {
@@ -133,12 +148,15 @@ func (r *repairPlan) guessSources() {
 			last.end = base
 		}
 		last = &repairSource{name: logdir.SegmentName{Base: base, Suffix: logdir.LogSuffix}, base: base, end: segment.OpenEnd, size: unbounded}
-		r.sources, r.report.EndUnknown = append(r.sources, last), true
+		r.sources = append(r.sources, last)
+		r.report.EndUnknown = true
 	}
-	last.tail, r.old.LogStart = true, r.sources[0].base
+	last.tail = true
+	r.old.LogStart = r.sources[0].base
 	for _, name := range r.names.Segments {
 		if name.Generation == 0 && name.Epoch == newest && name.Base > last.base { // an index has outlived its segment
-			r.old.Synced, r.report.EndUnknown = name.Base, true
+			r.old.Synced = name.Base
+			r.report.EndUnknown = true
 		}
 	}
 }
@@ -168,15 +186,16 @@ func (r *salvageReader) next(ctx context.Context, position, offset int64) (int64
 		if view[segment.MagicAt] != segment.Magic {
 			continue
 		}
-		header, size := batch.Batch(view), segment.BatchSize(view)
+		header := batch.Batch(view)
+		size := segment.BatchSize(view)
 		skipped := header.BaseOffset() - offset
 		switch {
 		case size < batch.HeaderSize, at+size > r.size, header.LastOffsetDelta() < 0, header.Count() < 0:
-			continue
+			continue // no header
 		case skipped < 0, !r.gaps && (skipped > 0) != (at > position):
-			continue
+			continue // without compaction, offsets are missing exactly where bytes were skipped
 		case r.end == segment.OpenEnd && skipped > resumeAbove, r.end != segment.OpenEnd && header.LastOffset() >= r.end:
-			continue
+			continue // beyond the offsets that the file can have
 		}
 		b, err := r.intact(at, size, at > position || skipped > 0)
 		if b != nil || err != nil {
@@ -193,8 +212,10 @@ func (r *salvageReader) intact(position, size int64, afterGap bool) (batch.Batch
 	if err != nil {
 		return nil, err
 	}
-	// In pieces, because a damaged length can claim any amount of memory.
-	stored, last, sum := batch.Batch(header).CRC(), batch.Batch(header).LastOffset(), uint32(0)
+	stored := batch.Batch(header).CRC()
+	last := batch.Batch(header).LastOffset()
+	// The checksum is computed in pieces, because a damaged length can claim any amount of memory.
+	var sum uint32
 	for at := position + checksumFrom; at < position+size; at += segment.ReadChunk {
 		piece, err := r.view(at, min(segment.ReadChunk, position+size-at))
 		if err != nil {
@@ -224,7 +245,8 @@ func (r *salvageReader) view(position, size int64) ([]byte, error) {
 		if int64(cap(r.window)) < want {
 			r.window = make([]byte, want)
 		}
-		r.window, r.at = r.window[:want], position
+		r.window = r.window[:want]
+		r.at = position
 		if n, err := r.file.ReadAt(r.window, position); n < len(r.window) {
 			r.window = r.window[:0]
 			return nil, logdir.OrUnexpectedEOF(err)

@@ -15,6 +15,10 @@ import (
 
 // transactionScan collects evidence about transactions while a repair reads the log. A transaction
 // that is open at a gap may have lost its marker, and the producer's next marker would end it.
+//
+// The goal is that no record counts as committed without evidence. Each gap cuts the open
+// transactions into fragments. After the scan, decideTransactions decides each fragment on its own,
+// and puts new markers at lost offsets, so that no intact batch has to move.
 type transactionScan struct {
 	producers    producers.Table
 	transactions *producers.Transactions
@@ -90,10 +94,13 @@ func (t *transactionScan) noteGap(source *repairSource, first, end int64) {
 		if broken == nil {
 			broken = &brokenTransaction{producerID: open.ProducerID}
 			broken.beginsAt(open.First)
-			t.broken, t.unended[open.ProducerID] = append(t.broken, broken), broken
+			t.broken = append(t.broken, broken)
+			t.unended[open.ProducerID] = broken
 		}
 		if f := broken.growing(); f != nil {
-			f.gap, f.producer, f.evidence.gapsIndexed = first, *t.producer(open.ProducerID).Clone(), true
+			f.gap = first
+			f.producer = *t.producer(open.ProducerID).Clone()
+			f.evidence.gapsIndexed = true // until lacksIndex says otherwise
 		}
 	}
 	if source.trust != segment.ChecksumVerified {
@@ -125,8 +132,11 @@ func (t *transactionScan) noteBatch(source *repairSource, b batch.Batch) bool {
 	return false
 }
 
+// endWith records the marker that follows the fragments. For an abort, a verified index says which
+// records it ends.
 func (b *brokenTransaction) endWith(source *repairSource, control batch.Batch, marker *batch.Marker) {
-	b.marker, b.source = slices.Clone(control), source
+	b.marker = slices.Clone(control)
+	b.source = source
 	switch i, indexed := findAborted(source.stored, control.BaseOffset()); {
 	case marker.Commit:
 	case source.trust != segment.ChecksumVerified:
@@ -141,7 +151,7 @@ func (b *brokenTransaction) endWith(source *repairSource, control batch.Batch, m
 // beginsAt records that the producer's present transaction has its records from first on, across any
 // gaps. -1 means that it has none.
 func (b *brokenTransaction) beginsAt(first int64) {
-	b.fragments = slices.DeleteFunc(b.fragments, func(f *fragment) bool { return f.gap == unbounded || first >= 0 && f.gap > first })
+	b.fragments = slices.DeleteFunc(b.fragments, func(f *fragment) bool { return f.gap == unbounded || (first >= 0 && f.gap > first) })
 	if first >= 0 {
 		b.fragments = append(b.fragments, &fragment{first: first, gap: unbounded})
 	}
@@ -176,9 +186,11 @@ func findAborted(index []segment.AbortedTransaction, marker int64) (int, bool) {
 	return slices.BinarySearchFunc(index, marker, func(a segment.AbortedTransaction, offset int64) int { return cmp.Compare(a.LastOffset, offset) })
 }
 
-// settleTransactions follows the scan. It decides each fragment, and puts a marker between fragments
-// with different outcomes. The batches alone then show every outcome to a later repair.
-func (r *repairPlan) settleTransactions() {
+// decideTransactions follows the scan. It decides each fragment, and puts a marker between
+// fragments with different outcomes. The batches alone then show every outcome to a later repair.
+func (r *repairPlan) decideTransactions() {
+	// Free offsets may be scarce. A commit needs its own marker unless the next fragment commits
+	// too.
 	var required, optional []*fragment
 	for _, b := range r.scanned.broken {
 		b.decide()
@@ -207,19 +219,22 @@ func (r *repairPlan) settleTransactions() {
 	r.finishTransactionIndexes()
 }
 
-// decide also ensures a last fragment that reaches the marker or the log end. Without records, that
-// one begins at unbounded.
+// decide sets the outcome and the limit of each fragment. It first ensures a last fragment that
+// reaches the marker or the log end. Without records, that one begins at unbounded.
 func (b *brokenTransaction) decide() {
 	if b.growing() == nil {
 		b.beginsAt(unbounded)
 	}
-	last, limit := b.growing(), int64(unbounded)
-	if last.evidence.MarkerExpected = b.marker == nil; b.marker != nil {
+	last := b.growing()
+	last.evidence.MarkerExpected = b.marker == nil
+	limit := int64(unbounded)
+	if b.marker != nil {
 		last.evidence.marker, _ = producers.MarkerOf(b.marker)
 		limit = b.marker.BaseOffset()
 	}
 	for _, f := range slices.Backward(b.fragments) {
-		f.outcome, f.limit = DecideOutcome(f.evidence), limit
+		f.outcome = DecideOutcome(f.evidence)
+		f.limit = limit
 		limit = min(limit, f.first)
 	}
 }
@@ -229,7 +244,8 @@ func (r *repairPlan) placeMarker(f *fragment) bool {
 	for _, gap := range r.scanned.gaps {
 		// A segment's indexes hold offsets relative to its base, in 31 bits.
 		if gap.free >= f.gap && gap.free < min(gap.end, f.limit, gap.source.base+math.MaxInt32) {
-			f.marker, f.source = gap.free, gap.source
+			f.marker = gap.free
+			f.source = gap.source
 			gap.free++
 			f.source.put(r.scanned.newMarker(&f.producer, f.marker, max(r.epochs.At(f.marker), 0), f.outcome == OutcomeCommit))
 			return true
@@ -238,21 +254,29 @@ func (r *repairPlan) placeMarker(f *fragment) bool {
 	return false
 }
 
-// placeAborts extends an abort to the next fragment where no offset is free for its marker.
+// placeAborts gives each aborted fragment a marker. Where no offset is free for one, the abort
+// extends to the next fragment.
 func (r *repairPlan) placeAborts(b *brokenTransaction) {
 	for i, next := range b.fragments[1:] {
 		f := b.fragments[i]
-		if !f.outcome.aborts() || f.source != nil || r.placeMarker(f) || next.outcome.aborts() {
+		if !f.outcome.aborts() || f.source != nil {
 			continue
 		}
-		if next.outcome = OutcomeAbortInDoubt; next.source != nil { // replaces its commit marker
+		placed := r.placeMarker(f)
+		if placed || next.outcome.aborts() {
+			continue
+		}
+		next.outcome = OutcomeAbortInDoubt
+		if next.source != nil { // replaces its commit marker
 			next.source.put(r.scanned.newMarker(&next.producer, next.marker, max(r.epochs.At(next.marker), 0), false))
 		}
 	}
 	last := b.growing()
 	switch {
 	case b.marker != nil:
-		if last.marker, last.source = b.marker.BaseOffset(), b.source; last.outcome == OutcomeAbortInDoubt {
+		last.marker = b.marker.BaseOffset()
+		last.source = b.source
+		if last.outcome == OutcomeAbortInDoubt {
 			b.source.put(asAbort(b.marker))
 		}
 	case last.outcome.aborts():
@@ -273,10 +297,13 @@ func asAbort(commit batch.Batch) batch.Batch {
 
 // recordOutcomes updates the transaction indexes, the report and the producer's state.
 func (r *repairPlan) recordOutcomes(b *brokenTransaction) {
-	first, inDoubt := int64(unbounded), false // of the records since the last marker that are not committed
+	// These describe the records since the last marker that are not committed.
+	first := int64(unbounded)
+	inDoubt := false
 	for _, f := range b.fragments {
 		if f.outcome != OutcomeCommit {
-			first, inDoubt = min(first, f.first), inDoubt || f.outcome == OutcomeAbortInDoubt
+			first = min(first, f.first)
+			inDoubt = inDoubt || f.outcome == OutcomeAbortInDoubt
 		}
 		if f.source == nil && f != b.growing() {
 			continue
@@ -290,7 +317,8 @@ func (r *repairPlan) recordOutcomes(b *brokenTransaction) {
 		} else {
 			r.scanned.leaveOpen(b.producerID, first)
 		}
-		first, inDoubt = unbounded, false
+		first = unbounded
+		inDoubt = false
 	}
 }
 
@@ -298,10 +326,13 @@ func (r *repairPlan) recordOutcomes(b *brokenTransaction) {
 func (t *transactionScan) leaveOpen(id, first int64) {
 	p := t.producer(id)
 	state := p.TransactionState()
-	if state.Start = first; first == unbounded {
+	state.Start = first
+	if first == unbounded {
 		state.Start = -1
 	}
-	if p.Transaction, t.producers[id] = &state, p; state == producers.NoTransaction && len(p.Batches) == 0 {
+	p.Transaction = &state
+	t.producers[id] = p
+	if state == producers.NoTransaction && len(p.Batches) == 0 {
 		delete(t.producers, id) // its sequence is unknown, so it may continue with any
 	}
 }
@@ -312,7 +343,8 @@ func (s *repairSource) put(b batch.Batch) {
 	if !found {
 		s.parts = slices.Insert(s.parts, i, repairPart{offset: b.BaseOffset()})
 	}
-	s.parts[i].batch, s.rewrite = b, true
+	s.parts[i].batch = b
+	s.rewrite = true
 }
 
 // setAborted sets the index entry of a marker. One that aborts no records gets none.

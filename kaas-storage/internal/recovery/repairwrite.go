@@ -19,15 +19,16 @@ const RepairGeneration = 1
 // repair finishes the takeover from step 3 on, unless the log is sound. Damaged segments and the tail
 // become compacted files, which may have gaps.
 //
-// Four questions: the manifest of step 5 is the atomic step, and what is written before is garbage
-// without it; a repetition begins anew from the old files, which stay until then; the claim fences
-// other writers; the names have the new epoch.
+// The repair takes effect with the manifest of step 5. Until then its files, which have the new
+// epoch in their names, are garbage, and the old files stay. So an interrupted repair can begin
+// anew.
 func (t *Takeover) repair(ctx context.Context, dir vfs.Dir, o Options) error {
 	r, err := planRepair(ctx, dir, o, t.Claim)
 	if err != nil {
 		return err
 	}
-	if t.Repaired = &r.report; len(r.report.Findings) == 0 {
+	t.Repaired = &r.report
+	if len(r.report.Findings) == 0 {
 		return nil
 	}
 	for _, part := range r.saved {
@@ -37,7 +38,8 @@ func (t *Takeover) repair(ctx context.Context, dir vfs.Dir, o Options) error {
 	}
 	t.space.volume = o.Volume // for removeCopy
 	m := &manifest.Manifest{Epoch: t.Claim.Epoch, LogStart: r.old.LogStart, Remote: r.old.Remote, Modified: r.old.Modified, Aborted: segment.AbortedSums{}}
-	m.OwnFirst, m.LogID = min(m.FirstLocal(), r.sources[0].base), r.old.LogID
+	m.OwnFirst = min(m.FirstLocal(), r.sources[0].base)
+	m.LogID = r.old.LogID
 	for _, source := range r.sources {
 		s := r.segmentOf(source)
 		if source.end <= source.base {
@@ -75,7 +77,10 @@ func placeSource(m *manifest.Manifest, name logdir.SegmentName, source *repairSo
 		m.Chain = append(m.Chain, manifest.ChainEntry{Epoch: name.Epoch, First: m.OwnFirst})
 	}
 	entry := &m.Chain[len(m.Chain)-1]
-	entry.End, entry.LastSegment, entry.IndexState, m.OwnFirst = source.end, source.base, source.counts, source.end
+	entry.End = source.end
+	entry.LastSegment = source.base
+	entry.IndexState = source.counts
+	m.OwnFirst = source.end
 }
 
 // rewrite writes the parts of a source to s, with new indexes, and syncs all but the names.
@@ -105,7 +110,8 @@ func (r *repairPlan) rewrite(ctx context.Context, source *repairSource, s *segme
 		return err
 	}
 	source.counts = s.Index.Counts()
-	source.counts.ValidBytes, source.counts.AbortedEntries = s.Size, s.Aborted.Count()
+	source.counts.ValidBytes = s.Size
+	source.counts.AbortedEntries = s.Aborted.Count()
 	for _, file := range s.Files() {
 		if at, listed := r.names.Find(file.Name); !listed && !file.Missing() {
 			r.names.Segments = slices.Insert(r.names.Segments, at, file.Name)
@@ -160,26 +166,29 @@ func (r *repairPlan) firstOwnOffset() int64 {
 // empty: a consumer in a gap at the end of the log would wait there. The aborts that had no place in a
 // gap follow.
 func (t *Takeover) closeRepaired(dir vfs.Dir, r *repairPlan) error {
-	m, o := t.Manifest, &r.scanned
+	m := t.Manifest
+	scanned := &r.scanned
 	if r.rebuilt {
-		o.producers.ForgetBelow(r.firstOwnOffset())
+		scanned.producers.ForgetBelow(r.firstOwnOffset())
 	}
 	for _, lost := range r.report.Lost {
-		o.producers.MarkLost(lost.First, lost.Last)
+		scanned.producers.MarkLost(lost.First, lost.Last)
 	}
-	t.Tail = newTail(&manifest.Manifest{RecoveryPoint: r.next, LeaderEpochs: r.epochs, Producers: o.producers.Snapshot()}, m.Epoch, r.config)
+	t.Tail = newTail(&manifest.Manifest{RecoveryPoint: r.next, LeaderEpochs: r.epochs, Producers: scanned.producers.Snapshot()}, m.Epoch, r.config)
 	r.mirror.Seal() // these batches take offsets that a mirror's source uses too
-	m.Mirror, t.Tail.Mirror = r.mirror, r.mirror
+	m.Mirror = r.mirror
+	t.Tail.Mirror = r.mirror
 	builder := batch.NewBuilder()
-	builder.BaseOffset, builder.LeaderEpoch = r.next, int32(m.Epoch)
-	builder.Add(o.seen, nil, nil)
+	builder.BaseOffset = r.next
+	builder.LeaderEpoch = int32(m.Epoch)
+	builder.Add(scanned.seen, nil, nil)
 	one, err := builder.Build()
 	if err != nil {
 		return err
 	}
 	run := one.Emptied(nil)
 	for i, id := range r.finalAborts {
-		run = append(run, o.newMarker(o.producer(id), r.next+1+int64(i), m.Epoch, false)...)
+		run = append(run, scanned.newMarker(scanned.producer(id), r.next+1+int64(i), m.Epoch, false)...)
 	}
 	if err := t.Tail.append(dir, run); err != nil {
 		return err
@@ -188,9 +197,13 @@ func (t *Takeover) closeRepaired(dir vfs.Dir, r *repairPlan) error {
 	if err := s.FinishIndexes(t.Tail.End); err != nil {
 		return err
 	}
-	m.RecoveryPoint, m.RecoverySegment, m.Recovery = t.Tail.End, s.Base, s.Index.Counts()
-	m.Recovery.ValidBytes, m.Recovery.AbortedEntries = s.Size, s.Aborted.Count()
-	m.LeaderEpochs, m.Producers = t.Tail.Epochs.Trim(m.LogStart), t.Tail.Producers.Snapshot()
+	m.RecoveryPoint = t.Tail.End
+	m.RecoverySegment = s.Base
+	m.Recovery = s.Index.Counts()
+	m.Recovery.ValidBytes = s.Size
+	m.Recovery.AbortedEntries = s.Aborted.Count()
+	m.LeaderEpochs = t.Tail.Epochs.Trim(m.LogStart)
+	m.Producers = t.Tail.Producers.Snapshot()
 	m.Aborted.Add(t.Tail.segments, t.Tail.End)
 	if err := m.Validate(); err != nil {
 		return &logdir.CorruptionError{Dir: dir.Path(), File: logdir.ManifestName(m.Epoch), Offset: -1, Cause: "cannot be rebuilt: " + err.Error()}

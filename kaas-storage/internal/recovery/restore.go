@@ -85,7 +85,9 @@ func PlanRemoteRestore(ctx context.Context, dir vfs.Dir, o RemoteRestoreOptions)
 		return nil, err
 	}
 	v := m.Tiers()
-	v.InUse, v.LogStart, v.Adopted = true, plan.LogStart, max(v.Adopted, plan.Highest+1)
+	v.InUse = true
+	v.LogStart = plan.LogStart
+	v.Adopted = max(v.Adopted, plan.Highest+1)
 	// The next leader uploads the local records again whose objects are gone.
 	if gaps := m.MissingRemote(segments, v.RemoteEnd(), v.NextUpload()); len(gaps) > 0 {
 		v.Cut(max(gaps[0][0], v.LogStart), segments)
@@ -93,7 +95,8 @@ func PlanRemoteRestore(ctx context.Context, dir vfs.Dir, o RemoteRestoreOptions)
 	m.SetTiers(v)
 	m.LeaderEpochs = m.LeaderEpochs.Trim(m.LogStart)
 	m.PruneFiles()
-	plan.Missing, plan.manifest = m.MissingRemote(segments, m.LogStart, v.RemoteEnd()), m
+	plan.Missing = m.MissingRemote(segments, m.LogStart, v.RemoteEnd())
+	plan.manifest = m
 	return plan, m.Validate()
 }
 
@@ -105,21 +108,30 @@ func (r *RemoteRestore) choose(ctx context.Context, b *remoteRebuild, names *log
 	}
 	local, stored := b.local, b.stored
 	deleted := stored.ExpiredEnd(b.segments)
-	r.Highest, r.LogStart = newest.Epoch, max(local.ExpiredEnd(b.segments), local.FirstStored(b.segments, min(deleted, local.FirstLocal())))
-	if r.Expired = r.LogStart - local.LogStart; !local.Lacks(newest) {
+	r.Highest = newest.Epoch
+	r.LogStart = max(local.ExpiredEnd(b.segments), local.FirstStored(b.segments, min(deleted, local.FirstLocal())))
+	r.Expired = r.LogStart - local.LogStart
+	if !local.Lacks(newest) {
 		return local, nil
 	}
+	// The store has records that the volume lacks, so the stored log may have to replace the local
+	// one.
 	listing := repairPlan{old: local, names: names}
 	listing.listSources()
 	b.files = slices.DeleteFunc(listing.sources, func(s *repairSource) bool { return s.tail || !names.Has(s.name) })
 	uploadedStart := stored.LogStart
 	stored.LogStart = stored.FirstStored(b.segments, newest.End)
 	obstacle, save, err := b.compare(ctx)
-	if r.RemoteEnd, r.Obstacle = newest.End, obstacle; err != nil || obstacle != "" || !b.Rebuild {
+	r.RemoteEnd = newest.End
+	r.Obstacle = obstacle
+	if err != nil || obstacle != "" || !b.Rebuild {
 		return local, err
 	}
-	r.Rebuilds, r.save, r.LogStart = true, save, stored.LogStart
-	r.Expired, r.Skipped = deleted-uploadedStart, max(r.LogStart-max(deleted, local.LogStart), 0)
+	r.Rebuilds = true
+	r.save = save
+	r.LogStart = stored.LogStart
+	r.Expired = deleted - uploadedStart
+	r.Skipped = max(r.LogStart-max(deleted, local.LogStart), 0)
 	stored.Epoch = max(names.Highest, newest.Epoch) + 1
 	index, err := readObjectIndex(ctx, b.Store, b.Prefix, newest)
 	if err != nil {
@@ -137,8 +149,8 @@ func (r *RemoteRestore) choose(ctx context.Context, b *remoteRebuild, names *log
 // next takeover removes the other files that it does not name. Call Partition.SettleTransactions in
 // that leadership.
 //
-// Atomic? Yes, the manifest's rename. Repeatable? Yes. Other writers? None: all brokers are stopped,
-// and the caller's takeover has fenced a frozen one. Names again? The epoch is the caller's own, or new.
+// The plan takes effect with the manifest's rename, and Apply can be repeated after an error. All
+// brokers must be stopped. The caller's takeover has fenced one that is only frozen.
 func (r *RemoteRestore) Apply(dir vfs.Dir) error {
 	for ; r.copied < len(r.save); r.copied++ {
 		if err := saveReplaced(dir, r.save[r.copied]); err != nil {
@@ -198,12 +210,13 @@ func (r *remoteRebuild) compare(ctx context.Context) (obstacle string, save []st
 	if !equal && end > r.local.LogStart {
 		own, stored := r.local.LeaderEpochs.At(end-1), r.stored.LeaderEpochs.At(end-1)
 		// The stored epochs are wrong in a gap that a repair has left, so a batch is better evidence.
-		if own > r.stored.Epoch || last == nil && stored != logdir.NoEpoch && stored != own {
+		if own > r.stored.Epoch || (last == nil && stored != logdir.NoEpoch && stored != own) {
 			return "it was written to after an earlier restore", nil, nil
 		}
 		// A copy of the volume that started without a repair has the same epochs as its original.
 		var covered bool
-		if covered, equal, err = r.findInStore(ctx, last); err != nil || covered && !equal {
+		covered, equal, err = r.findInStore(ctx, last)
+		if err != nil || (covered && !equal) {
 			return fmt.Sprintf("the volume and the store differ at offset %d", end-1), nil, err
 		}
 	}
@@ -236,7 +249,8 @@ func (r *remoteRebuild) findInStore(ctx context.Context, header batch.Batch) (co
 	if len(header) < batch.HeaderSize {
 		return false, false, nil
 	}
-	last, v := header.LastOffset(), r.stored.Tiers()
+	last := header.LastOffset()
+	v := r.stored.Tiers()
 	i := slices.IndexFunc(r.segments, func(s manifest.RemoteSegment) bool { return v.Serves(s.RemoteKey, last) })
 	if i < 0 {
 		return false, false, nil
@@ -249,7 +263,8 @@ func (r *remoteRebuild) findInStore(ctx context.Context, header batch.Batch) (co
 	if len(blocks) == 0 || blocks[0].Size == 0 {
 		return false, false, nil
 	}
-	key, data := r.Prefix+r.segments[i].String(), make([]byte, blocks[0].Size)
+	key := r.Prefix + r.segments[i].String()
+	data := make([]byte, blocks[0].Size)
 	if err := ObjectReader(ctx, r.Store, key)(data, blocks[0].Position); err != nil {
 		return false, false, fmt.Errorf("read %s: %w", key, err)
 	}
@@ -268,8 +283,8 @@ const replacedSuffix = ".replaced.saved"
 
 // saveReplaced copies a segment. A rename would leave the old manifest without its file.
 //
-// Four questions: the rename of the copy is atomic; a repetition starts the copy again; all brokers
-// are stopped; the name is that of a closed segment, whose bytes never change.
+// The copy appears by a rename, so it is complete if it exists. A repetition writes the same bytes,
+// because the segment is closed and all brokers are stopped.
 func saveReplaced(dir vfs.Dir, name string) error {
 	temporary := name + replacedSuffix + ".tmp"
 	err := logdir.NilIfGone(dir.Remove(temporary))
@@ -304,7 +319,9 @@ func copyWithin(dir vfs.Dir, from, to string) error {
 		return err
 	}
 	target = vfs.SyncInPieces(target)
-	if _, err = io.CopyBuffer(io.NewOffsetWriter(target, 0), io.NewSectionReader(source, 0, size), make([]byte, min(size+1, segment.ReadChunk))); err == nil {
+	buffer := make([]byte, min(size+1, segment.ReadChunk)) // CopyBuffer refuses an empty one
+	_, err = io.CopyBuffer(io.NewOffsetWriter(target, 0), io.NewSectionReader(source, 0, size), buffer)
+	if err == nil {
 		err = target.Sync()
 	}
 	return errors.Join(err, target.Close())

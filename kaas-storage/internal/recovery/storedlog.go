@@ -34,7 +34,8 @@ func newestSegment(segments []manifest.RemoteSegment) manifest.RemoteSegment {
 
 // ReadObjectData returns RemoteConfig.Description and the manifest as of the end of a segment.
 func ReadObjectData(ctx context.Context, store remote.Store, prefix string, s manifest.RemoteSegment) (description string, m *manifest.Manifest, err error) {
-	key, recovery := prefix+s.String(), ObjectData{}
+	key := prefix + s.String()
+	var recovery ObjectData
 	data, err := object.ReadRecovery(ObjectReader(ctx, store, key), s.Size)
 	if err == nil {
 		err = json.Unmarshal(data, &recovery)
@@ -142,11 +143,13 @@ func (r *repairPlan) attachStoredLog(ctx context.Context, o Options) error {
 	v.LogStart = max(v.LogStart, min(o.stored.manifest.ExpiredEnd(o.stored.segments), v.LocalStart))
 	// Reads must not begin at missing objects. Retention can have deleted them since the last upload.
 	if first := o.stored.manifest.FirstStored(o.stored.segments, v.LocalStart); v.LogStart < min(first, v.LocalStart) {
-		o.stored.skipped, v.LogStart = []OffsetRange{{v.LogStart, first - 1}}, first
+		o.stored.skipped = []OffsetRange{{v.LogStart, first - 1}}
+		v.LogStart = first
 	}
 	r.sources = slices.DeleteFunc(r.sources, func(s *repairSource) bool { return s.end != segment.OpenEnd && s.end <= v.LogStart })
 	r.old.SetTiers(v)
-	r.old.LeaderEpochs, r.old.Synced = o.stored.manifest.LeaderEpochs.Below(v.LocalStart), max(r.old.Synced, v.NextUpload())
+	r.old.LeaderEpochs = o.stored.manifest.LeaderEpochs.Below(v.LocalStart)
+	r.old.Synced = max(r.old.Synced, v.NextUpload())
 	return nil
 }
 
@@ -154,8 +157,12 @@ func (r *repairPlan) attachStoredLog(ctx context.Context, o Options) error {
 // restore, the newest object can be from a history that was abandoned. Two
 // logs are equal up to a batch that has the same epoch in both.
 func (r *repairPlan) sharedTiers(ctx context.Context, stored *storedLog) (manifest.TierView, error) {
-	m, first := stored.manifest, r.sources[0].base
-	v, equalEnd, differentEnd := m.Tiers(), first, first
+	m := stored.manifest
+	v := m.Tiers()
+	first := r.sources[0].base
+	// These are the ends of the last local batches that agree, and that disagree, with the stored
+	// epochs.
+	equalEnd, differentEnd := first, first
 	err := r.eachIntactBatch(ctx, func(b batch.Batch) {
 		switch epoch, known := logdir.Epoch(b.LeaderEpoch()), m.LeaderEpochs.At(b.LastOffset()); {
 		case b.BaseOffset() >= v.NextUpload(), !segment.HasEpochUpTo(b, r.old.Epoch):
@@ -168,7 +175,8 @@ func (r *repairPlan) sharedTiers(ctx context.Context, stored *storedLog) (manife
 	switch {
 	case differentEnd <= equalEnd:
 	case v.LogStart > first:
-		v.LogStart, v.Runs = first, nil
+		v.LogStart = first
+		v.Runs = nil
 	default:
 		v.Cut(equalEnd, stored.segments)
 	}
@@ -198,7 +206,8 @@ func (s *repairSource) eachIntactBatch(ctx context.Context, dir vfs.Dir, visit f
 	}
 	defer file.Close()
 	reader := salvageReader{file: file, size: size, end: s.end, gaps: s.name.Generation > 0}
-	for position, offset := s.from, s.base; ; {
+	position, offset := s.from, s.base
+	for {
 		found, b, err := reader.next(ctx, position, offset)
 		if err != nil {
 			return &logdir.StorageError{Op: "read segment", Path: dir.Path() + "/" + s.name.String(), Err: err}
@@ -207,7 +216,8 @@ func (s *repairSource) eachIntactBatch(ctx context.Context, dir vfs.Dir, visit f
 			return nil
 		}
 		visit(b)
-		position, offset = found+int64(len(b)), b.LastOffset()+1
+		position = found + int64(len(b))
+		offset = b.LastOffset() + 1
 	}
 }
 

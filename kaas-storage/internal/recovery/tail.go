@@ -14,18 +14,19 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Tail is the end of a log that the last leader may not have made durable: what lies behind its
-// recovery point. A new leader copies it into its own first segment, or a few where offsets are far
-// apart, the very bytes that it verified, and learns producers and leader epochs on the way.
+// Tail is the part of a log after its recovery point, which the last leader may not have made
+// durable. A new leader copies it into its own first segment, or into several if it does not fit
+// one. It writes the very bytes that it has verified, and rebuilds producers and leader epochs from
+// them.
 type Tail struct {
 	epoch        logdir.Epoch
-	End          int64 // offset behind the last valid batch
+	End          int64 // offset after the last valid batch
 	Epochs       manifest.LeaderEpochs
 	Producers    producers.Table
 	Transactions *producers.Transactions
 	Mirror       manifest.Mirror
-	segments     []*segment.Segment // one's own, none while nothing was copied
-	seen         int64
+	segments     []*segment.Segment // of the new epoch; empty while nothing was copied
+	seen         int64              // time of the takeover, in ms since 1970
 	config       SegmentConfig
 	turn         pace.Turn // of the syncs
 }
@@ -133,7 +134,8 @@ func (t *Tail) fits(s *segment.Segment, b batch.Batch) bool {
 	return !aged && s.Fits(int64(len(b)), b.LastOffset(), math.MaxInt32)
 }
 
-// learn takes up what a copied batch says: its place, its epoch, and what it did to its producer.
+// learn applies a copied batch to the indexes, the leader epochs, its producer and the mirror's
+// state.
 func (t *Tail) learn(s *segment.Segment, b batch.Batch) {
 	s.Add(b, t.config.IndexInterval)
 	t.Epochs = t.Epochs.Note(logdir.Epoch(b.LeaderEpoch()), b.BaseOffset())

@@ -14,8 +14,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// checksumFrom is the first byte of a batch that its checksum covers.
-const checksumFrom = 21
+const (
+	// checksumAt is the position of a batch's checksum, and checksumFrom the first byte that it
+	// covers.
+	checksumAt   = 17
+	checksumFrom = 21
+	// lengthBits is the width of a batch's length field.
+	lengthBits = 32
+)
 
 // maxExamined bounds what is read of the bytes after the last valid batch. It is more than the
 // largest request.
@@ -29,11 +35,13 @@ func damagedBatch(rest []byte, position, offset int64, epoch logdir.Epoch) (size
 	}
 	// The header can begin in a sector of its own. Zeros there are no loss if the offset has them too.
 	expected := binary.BigEndian.AppendUint64(nil, uint64(offset))
-	if first := min(torn.ToSector(position), len(rest)); len(torn.TrimZeros(rest[:first])) == 0 &&
-		(first > len(expected) || len(torn.TrimZeros(expected[:first])) > 0) {
+	first := min(torn.ToSector(position), len(rest))
+	beginsWithZeros := len(torn.TrimZeros(rest[:first])) == 0
+	if beginsWithZeros && (first > len(expected) || len(torn.TrimZeros(expected[:first])) > 0) {
 		return 0, ""
 	}
-	b, claimed := batch.Batch(rest), segment.BatchSize(rest)
+	b := batch.Batch(rest)
+	claimed := segment.BatchSize(rest)
 	fits := func(size int64) bool { return size >= batch.HeaderSize && size <= int64(len(rest)) }
 	placed := b.BaseOffset() == offset && b[segment.MagicAt] == segment.Magic
 	if fits(claimed) && b[:claimed].ValidCRC() {
@@ -45,8 +53,11 @@ func damagedBatch(rest []byte, position, offset int64, epoch logdir.Epoch) (size
 	if !placed {
 		return 0, ""
 	}
-	for bit := range 32 {
-		if size := int64(binary.BigEndian.Uint32(rest[segment.LengthAt:])^1<<bit) + segment.LengthOverhead; fits(size) && b[:size].ValidCRC() {
+	// A checksum that is right with one bit of the length changed shows that the batch is complete.
+	length := binary.BigEndian.Uint32(rest[segment.LengthAt:])
+	for bit := range lengthBits {
+		size := int64(length^(1<<bit)) + segment.LengthOverhead
+		if fits(size) && b[:size].ValidCRC() {
 			return size, "has a damaged length"
 		}
 	}
@@ -82,20 +93,30 @@ func MissedManifest(dir vfs.Dir, names *logdir.Listing, highest logdir.Epoch) er
 		if err != nil {
 			return err
 		}
-		headers, appended := segment.NewHeaderReader(file, size), false
-		for position := int64(0); !appended; {
-			b, size, err := headers.Header(position)
-			if err != nil {
-				break // a copy can be torn
-			}
-			// A repair writes an empty batch and markers before its manifest.
-			appended, position = logdir.Epoch(b.LeaderEpoch()) == name.Epoch && b.Count() > 0 && !b.Control(), position+size
-		}
-		if _ = file.Close(); appended {
+		appended := hasOwnRecords(segment.NewHeaderReader(file, size), name.Epoch)
+		_ = file.Close()
+		if appended {
 			return &logdir.CorruptionError{Dir: dir.Path(), File: logdir.ManifestName(name.Epoch), Offset: -1, Cause: "the manifest is missing"}
 		}
 	}
 	return nil
+}
+
+// hasOwnRecords reports whether a segment has records that were appended in its own epoch, not
+// copied.
+func hasOwnRecords(headers *segment.HeaderReader, epoch logdir.Epoch) bool {
+	var position int64
+	for {
+		b, size, err := headers.Header(position)
+		if err != nil {
+			return false // the end of the file, or a torn copy
+		}
+		// A repair writes an empty batch and markers before its manifest.
+		if logdir.Epoch(b.LeaderEpoch()) == epoch && b.Count() > 0 && !b.Control() {
+			return true
+		}
+		position += size
+	}
 }
 
 func readRest(dir vfs.Dir, name logdir.SegmentName, position int64) ([]byte, error) {
@@ -137,11 +158,12 @@ func SavedName(file string, position int64) string {
 
 // save copies the part to a file beside it, unless it holds only zeros, and returns its size.
 //
-// Four questions: the rename is atomic; a repetition writes the same bytes; so does any other
-// leader; the name is that of a place in a file, which is written once.
+// The copy appears by a rename. It is named for a place in a file, which is written only once, so a
+// repetition or another leader writes the same bytes.
 func (p FilePart) save(dir vfs.Dir, v *volume.Volume) (int64, error) {
 	data, err := p.read(dir)
-	if data = torn.TrimZeros(data); len(data) == 0 {
+	data = torn.TrimZeros(data)
+	if len(data) == 0 {
 		return 0, logdir.NilIfGone(err)
 	}
 	if err := v.WriteSaved(dir, SavedName(p.Name, p.Position), data); err != nil {
@@ -162,7 +184,8 @@ type DroppedPart struct {
 func (t *Takeover) saveDropped(dir vfs.Dir, parts []FilePart) {
 	for _, part := range parts {
 		size, err := part.save(dir, t.space.volume)
-		if part.Size = size; size > 0 || err != nil {
+		part.Size = size
+		if size > 0 || err != nil {
 			t.Dropped = append(t.Dropped, DroppedPart{part, err})
 		}
 	}

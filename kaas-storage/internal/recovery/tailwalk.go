@@ -17,6 +17,10 @@ import (
 
 // tailWalk reads the batches after the recovery point, from the last epoch's segments and from its
 // journal. It changes nothing: a takeover copies what it finds, and a verification only looks.
+//
+// Its goal is to find every acknowledged record. It visits batches in order and without a gap, each
+// once, from whichever of the two has the next offset. It ends where neither has. What it leaves
+// out must be explained by a crash, or else the log is damaged; see finish.
 type tailWalk struct {
 	dir   vfs.Dir
 	old   *manifest.Manifest
@@ -55,19 +59,24 @@ func (w *tailWalk) segments() error {
 
 // roll moves on to the segment that begins at the next offset, if there is one.
 func (w *tailWalk) roll() bool {
-	_, found := slices.BinarySearch(w.bases, w.end)
-	if found = found && w.base != w.end; found {
-		w.base, w.position, w.invalid = w.end, 0, true // until it has been read
+	_, listed := slices.BinarySearch(w.bases, w.end)
+	if !listed || w.base == w.end {
+		return false
 	}
-	return found
+	w.base = w.end
+	w.position = 0
+	w.invalid = true // until it has been read
+	return true
 }
 
 // segment walks the current file from the current position on.
 func (w *tailWalk) segment() error {
-	name, durable := w.name(w.base), int64(0)
+	name := w.name(w.base)
+	var durable int64 // bytes that the file must have
 	if w.base == w.old.RecoverySegment {
 		durable = w.old.Recovery.ValidBytes
 	}
+	// A segment that is wholly below the local log start may have been removed.
 	dead := w.base == w.old.RecoverySegment && w.old.RecoveryPoint <= w.old.FirstLocal()
 	w.invalid = false
 	if _, listed := slices.BinarySearch(w.bases, w.base); !listed {
@@ -97,7 +106,8 @@ func (w *tailWalk) segment() error {
 		if errors.Is(err, segment.ErrEndOfBatches) {
 			var zeros bool // their writer was ahead of its batches
 			zeros, err = segment.OnlyZeros(file, w.position, size)
-			if w.invalid = !zeros; err == nil {
+			w.invalid = !zeros
+			if err == nil {
 				return nil
 			}
 		}
@@ -115,7 +125,9 @@ func (w *tailWalk) pass(run []byte) error {
 	for rest := run; len(rest) > 0; {
 		size := segment.BatchSize(rest)
 		w.roll()
-		w.end, w.position, rest = batch.Batch(rest).LastOffset()+1, w.position+size, rest[size:]
+		w.end = batch.Batch(rest).LastOffset() + 1
+		w.position += size
+		rest = rest[size:]
 	}
 	return w.visit(run)
 }
@@ -125,6 +137,7 @@ func (w *tailWalk) pass(run []byte) error {
 // the position after a replayed batch is known without a search.
 func (w *tailWalk) replay(batches []byte) error {
 	for {
+		// Skip the batches that the segments have had.
 		for {
 			b, rest, err := batch.Next(batches)
 			if err != nil || b.LastOffset() >= w.end {
@@ -132,7 +145,8 @@ func (w *tailWalk) replay(batches []byte) error {
 			}
 			batches = rest
 		}
-		reader, before := segment.BatchReader{Unread: batches, Epoch: w.old.Epoch}, w.end
+		before := w.end
+		reader := segment.BatchReader{Unread: batches, Epoch: w.old.Epoch}
 		run, _ := reader.Run(w.end)
 		if len(run) == 0 {
 			return nil
@@ -141,7 +155,8 @@ func (w *tailWalk) replay(batches []byte) error {
 			return err
 		}
 		w.replayed += w.end - before
-		if w.roll() || w.invalid {
+		rolled := w.roll()
+		if rolled || w.invalid {
 			if err := w.segments(); err != nil {
 				return err
 			}
@@ -175,7 +190,7 @@ func (w *tailWalk) finish(journaled journal.Records) error {
 		}
 	}
 	switch {
-	case journaled.EndUnknown || journaled.End > w.end && journaled.Damage != nil:
+	case journaled.EndUnknown, journaled.End > w.end && journaled.Damage != nil:
 		return journalDamage(w.old.Journal.Name, journaled.Damage)
 	case max(journaled.End, w.old.Synced) > w.end:
 		return w.corrupt(w.position, fmt.Sprintf("no valid batch holds offset %d, but the log was durable up to offset %d",

@@ -76,23 +76,26 @@ type Takeover struct {
 	Repaired     *Repair // nil without TakeOptions.Repair
 }
 
-// Take makes this process the leader of a partition, in five steps. Each needs the one before
-// it:
+// Take makes this process the leader of a partition. Its goal is a log that has every record that
+// any earlier leader has acknowledged, and to which none of them can add an acknowledged record. It
+// has five steps, and each relies on the one before:
 //
-//	1 claim      claim.Make: the epoch is new, so no file name of it exists.
-//	             begin: a process that was replaced goes no further.
-//	2 settle     removeLower: no earlier leader's check succeeds any more, so nothing is
-//	             acknowledged behind our back. Whatever was acknowledged was durable before its
-//	             check, so the scan below finds it.
-//	3 scan       Read with handles opened now: older ones may answer from a cache that was
-//	             filled before the last write. A bound partition's journal comes first, see
-//	             readJournal.
-//	4 copy       The old leader may never have made its tail durable, and another client's sync
-//	             does not. Without our own synced copy, a record that we show could vanish when
-//	             the server crashes.
-//	5 manifest   Written, synced, and the claim checked after it. A new leader above us that listed
-//	             before our manifest would scan the old chain. If there is one, the check fails,
-//	             and no request has been served. See mayPostpone for a lazy takeover.
+//  1. Claim. claim.Make takes an epoch above every name in the directory, so no file has it yet. A
+//     process to which the partition is no longer assigned stops here; see begin.
+//  2. Fence. Claim.FenceLowerEpochs removes all lower claims, so no earlier leader passes a check
+//     of its claim again. Whatever it has acknowledged was durable before such a check.
+//  3. Scan. The manifest and the tail are read through new handles, because older ones may answer
+//     from an outdated cache. If the manifest names a journal, that is fenced and read before the
+//     tail; see readJournal.
+//  4. Copy. The old leader may not have synced the end of its tail, and a sync from another machine
+//     does not make up for that. Without a synced copy, a record that this leader serves could
+//     vanish in a server crash.
+//  5. Commit. The new manifest is written and synced, and the claim is checked after that. A higher
+//     leader may have started from the old manifest meanwhile. The check then fails, before any
+//     request is served. A lazy takeover writes the manifest later; see mayPostpone.
+//
+// A takeover may stop at any point. The next one takes a higher epoch, and ignores its files unless
+// its manifest is in place.
 func Take(ctx context.Context, dir vfs.Dir, o Options) (*Takeover, error) {
 	began := time.Now()
 	c, err := claim.Make(dir, o.MinEpoch, o.Repair)
@@ -136,14 +139,15 @@ func (t *Takeover) begin(ctx context.Context, dir vfs.Dir, o Options) error {
 	return t.Claim.Explain(t.succeed(ctx, dir, o))
 }
 
-// succeed runs the steps from the second on.
+// succeed runs the steps 2 to 5.
 func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
-	fenced := t.journals.fencedJournals() // before the listings of Claim.Settle
-	names, err := t.Claim.Settle()
+	fenced := t.journals.fencedJournals() // only a fence before the next listing makes that one complete
+	names, err := t.Claim.FenceLowerEpochs()
 	if err != nil {
 		return err
 	}
 	if o.Repair {
+		// A repair that finds no damage sets no manifest, and the takeover continues as usual.
 		if err := t.repair(ctx, dir, o); err != nil || t.Manifest != nil {
 			return err
 		}
@@ -188,11 +192,13 @@ func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 	if err := t.Tail.seal(dir); err != nil {
 		return err
 	}
-	t.Manifest, t.Previous = manifest.Successor(old, t.Claim.Epoch), old.Epoch
+	t.Manifest = manifest.Successor(old, t.Claim.Epoch)
+	t.Manifest.Synced = t.Tail.End
 	if o.Repair {
 		t.Manifest.Damaged, t.Manifest.Segments = nil, nil // the repair has read the whole log, and found it sound
 	}
-	t.Manifest.Synced, t.Replayed = t.Tail.End, walk.replayed
+	t.Previous = old.Epoch
+	t.Replayed = walk.replayed
 	t.Incomplete = o.Lazy && t.mayPostpone(dir, old, walk)
 	if err := t.commit(ctx, dir, o, names); err != nil {
 		return err
@@ -202,7 +208,7 @@ func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 	return nil
 }
 
-// commit is step 5.
+// commit is step 5: it writes the manifest, unless that is postponed, and then checks the claim.
 func (t *Takeover) commit(ctx context.Context, dir vfs.Dir, o Options, names *logdir.Listing) error {
 	t.Manifest.Journal = o.Bind()
 	if err := t.listSegments(ctx, dir, names); err != nil {
@@ -211,7 +217,8 @@ func (t *Takeover) commit(ctx context.Context, dir vfs.Dir, o Options, names *lo
 	if !t.Incomplete {
 		var err error
 		t.ManifestBytes, err = t.Manifest.Write(dir)
-		if t.space.named = !errors.Is(err, vfs.ErrNotReplaced); err != nil {
+		t.space.named = !errors.Is(err, vfs.ErrNotReplaced) // a write that has failed may have taken effect
+		if err != nil {
 			return err
 		}
 	}
@@ -323,9 +330,9 @@ func (s *copySpace) release() {
 // removeCopy frees what a failed takeover has written, unless its manifest may have landed: then
 // the copy is the log. What stays is garbage to the next leader.
 //
-// Four questions: each unlink is atomic, and can be repeated; the files have this takeover's epoch,
-// which Claim.Settle has shown to be its own, and no other manifest can name them; the claim, or a
-// higher name, keeps the epoch from being used again.
+// It removes only files of this takeover's epoch. Claim.FenceLowerEpochs has shown that epoch to be
+// its own, so no other manifest can name them. The claim, or a higher name, keeps the epoch from
+// being used again.
 func (t *Takeover) removeCopy(dir vfs.Dir) {
 	defer t.space.release()
 	if t.space.volume == nil || t.space.named {
@@ -353,6 +360,9 @@ type DeadTail struct {
 // only if as many leaders have ended before cutting it, so it is checked only when space is short.
 const recentEpochs = 4
 
+// A dead tail below 1/tailParts of the largest possible tail is not worth the calls to cut it.
+const tailParts = 256
+
 // freeReplaced handles the space of the files that the takeover has replaced, after its manifest is
 // synced and checked. If space is scarce, it frees them at once. Otherwise it leaves that to
 // remover.removeInheritedGarbage.
@@ -363,7 +373,7 @@ func (t *Takeover) freeReplaced(dir vfs.Dir, old *manifest.Manifest) {
 	copied := t.Tail.Size()
 	v.Traffic.Count(volume.Takeover, 2*copied, 0)
 	v.Space.Charge(max(copied-t.space.bytes, 0))
-	least := max(min(v.Space.TailLimit(), volume.CheckpointBytes)/256, logdir.FileBlock)
+	least := max(min(v.Space.TailLimit(), volume.CheckpointBytes)/tailParts, logdir.FileBlock)
 	chain := t.Manifest.Chain
 	if !t.space.scarce && !v.Full() {
 		chain = chain[max(len(chain)-recentEpochs, 0):]
@@ -378,17 +388,25 @@ func (t *Takeover) freeReplaced(dir vfs.Dir, old *manifest.Manifest) {
 			t.Dead = append(t.Dead, DeadTail{name.String(), c.ValidBytes, least})
 		}
 	}
-	older := max(len(t.Dead)-recentEpochs, 0)
-	if t.space.scarce && !t.Incomplete && logdir.RemoveNames(dir, t.Garbage) == nil && CutTails(dir, t.Dead[older:]) == nil {
-		t.Garbage, t.Dead = nil, t.Dead[:older]
+	if !t.space.scarce || t.Incomplete {
+		return
 	}
+	// After an error, both lists stay for the remover.
+	if err := logdir.RemoveNames(dir, t.Garbage); err != nil {
+		return
+	}
+	older := max(len(t.Dead)-recentEpochs, 0)
+	if err := CutTails(dir, t.Dead[older:]); err != nil {
+		return
+	}
+	t.Garbage = nil
+	t.Dead = t.Dead[:older]
 }
 
 // CutTails truncates segments to the bytes that are part of the log.
 //
-// Four questions: a truncation is atomic, and can be repeated; every later leader reads this
-// manifest or one that follows it, and no more of the file than it counts; a fenced leader may still
-// write after those bytes, and acknowledges none of it; the name is not used again.
+// That is safe, and can be repeated, because no later leader reads more of a file than this
+// manifest counts. A fenced leader may still write after those bytes, but acknowledges none of it.
 func CutTails(dir vfs.Dir, tails []DeadTail) error {
 	for _, tail := range tails {
 		entry, err := dir.Stat(tail.name)

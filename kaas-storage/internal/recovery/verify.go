@@ -178,7 +178,7 @@ func (v *verifier) wrong(s *segment.Segment, placed segment.PlacedBatch) error {
 	switch {
 	case !b.ValidCRC():
 		return s.Corrupt(placed.Position, "checksum of the batch is wrong")
-	case b.BaseOffset() < v.next || b.BaseOffset() > v.next && !s.Compacted():
+	case b.BaseOffset() < v.next, b.BaseOffset() > v.next && !s.Compacted():
 		return s.Corrupt(placed.Position, fmt.Sprintf("batch begins at offset %d instead of %d", b.BaseOffset(), v.next))
 	case b.LastOffset() >= m.FirstLocal() && b.LastOffset() < m.RecoveryPoint:
 		if known := m.LeaderEpochs.At(b.LastOffset()); known != logdir.Epoch(b.LeaderEpoch()) {
@@ -192,7 +192,7 @@ func (v *verifier) wrong(s *segment.Segment, placed segment.PlacedBatch) error {
 // is valid, and its writer may still be appending to it.
 func (v *verifier) behindRecoveryPoint(s *segment.Segment, position int64) bool {
 	m := v.log.Manifest
-	return s.Epoch == m.Epoch && (s.Base > m.RecoverySegment || s.Base == m.RecoverySegment && position >= m.Recovery.ValidBytes)
+	return s.Epoch == m.Epoch && (s.Base > m.RecoverySegment || (s.Base == m.RecoverySegment && position >= m.Recovery.ValidBytes))
 }
 
 func (v *verifier) tailEnds(file string, position int64, what string) {
@@ -303,7 +303,8 @@ func (v *verifier) openIndexes(s *segment.Segment) (offsets, times *indexCheck, 
 // pass is called for each batch, in order.
 func (c *indexCheck) pass(v *verifier, value int64, relative uint32) {
 	if !c.newest || !c.any || value > c.largest {
-		c.largest, c.any = value, true
+		c.largest = value
+		c.any = true
 	}
 	for c.next < len(c.entries) && c.entries[c.next].relative <= relative {
 		switch e := c.entries[c.next]; {

@@ -131,7 +131,7 @@ var readBeforeFence = []edit{
 
 var takeovers = []mutation{
 	{name: "the manifest is read before the claim is removed", test: "TestManifestIsReadAfterTheClaimIsRemoved", edits: []edit{
-		{recovery + "takeover.go", "	names, err := t.Claim.Settle()\n", "	_, early, _ := manifest.ReadHighest(dir)\n	names, err := t.Claim.Settle()\n"},
+		{recovery + "takeover.go", "	names, err := t.Claim.FenceLowerEpochs()\n", "	_, early, _ := manifest.ReadHighest(dir)\n	names, err := t.Claim.FenceLowerEpochs()\n"},
 		{recovery + "takeover.go", "	var journaled journal.Records\n", "	old = early\n	var journaled journal.Records\n"},
 	}},
 	{name: "the journal is not fenced", test: "TestTakeoverFencesTheJournal/at_once", edits: []edit{
