@@ -52,7 +52,11 @@ func SizeOf(dir vfs.Dir, name SegmentName) (int64, error) {
 // because they are no older than the last write that counts. Any other size comes from the server.
 func StatAtLeast(dir vfs.Dir, name SegmentName, bytes int64) (vfs.Entry, error) {
 	if bytes != math.MaxInt64 {
-		if stat, err := dir.Stat(name.String()); err == nil && stat.Size >= bytes || err != nil && !IsGone(err) {
+		stat, err := dir.Stat(name.String())
+		if err == nil && stat.Size >= bytes {
+			return stat, nil
+		}
+		if err != nil && !IsGone(err) {
 			return stat, err
 		}
 	}

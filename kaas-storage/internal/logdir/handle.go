@@ -10,6 +10,9 @@ import (
 // SharedHandle opens something when it is first needed, shares the handle, and closes it when it
 // has been idle or is to go. It exists because idle partitions keep nothing open but their claim,
 // and because a file must be closed before it is unlinked: NFS only renames what is still open.
+//
+// At most one open is under way, and other users wait for it. The handle is never closed while it
+// has a user. After Retire, no new use begins. A SharedHandle is safe for concurrent use.
 type SharedHandle[H io.Closer] struct {
 	Opened atomic.Bool // there is a handle, for a look without the lock
 
@@ -122,7 +125,8 @@ func (h *SharedHandle[H]) finishLocked() func() {
 	if h.retired == nil || h.users > 0 {
 		return nil
 	}
-	closeHandle, then := h.detachLocked(), h.retired
+	closeHandle := h.detachLocked()
+	then := h.retired
 	return func() {
 		closeHandle()
 		then()
@@ -153,8 +157,8 @@ func (h *SharedHandle[H]) CloseUnless(wantedLocked func() bool) {
 	closeHandle()
 }
 
-// detachLocked returns the closing. It ignores a close error, which says nothing new: what had to
-// be durable was synced, with its own check.
+// detachLocked forgets the handle, and returns a function that closes it. That ignores the error,
+// which says nothing new: whatever had to be durable was synced, and the sync's error was checked.
 func (h *SharedHandle[H]) detachLocked() func() {
 	if !h.Opened.Load() {
 		return func() {}

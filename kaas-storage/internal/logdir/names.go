@@ -18,7 +18,7 @@ type Epoch int32
 // NoEpoch is Kafka's -1: the epoch is unknown, or is not checked.
 const NoEpoch Epoch = -1
 
-// ClaimDeleted is the number of a claim that no leader can hold: the partition is being deleted. It
+// ClaimDeleted is the number of a claim that no leader can have: the partition is being deleted. It
 // is above every epoch, so a new leader that meets it gives way.
 const ClaimDeleted uint32 = 0xffffffff
 
@@ -36,6 +36,12 @@ const (
 // savedName matches the copies that a recovery makes of a segment or a manifest, and their
 // temporary files.
 var savedName = regexp.MustCompile(`^\.?(\d{20}|manifest)\.[0-9a-f]{8}\..*saved(\..*tmp)?$`)
+
+// The numbers in names have fixed widths, so that names sort as their numbers do.
+const (
+	numberDigits = 8  // hexadecimal: an epoch or a generation
+	baseDigits   = 20 // decimal: a segment's first offset
+)
 
 // ClaimName is the name of a claim's directory.
 func ClaimName(number uint32) string { return fmt.Sprintf("%s%08x", claimPrefix, number) }
@@ -60,7 +66,7 @@ func parseNumber(s string) (uint32, bool) {
 			return 0, false
 		}
 	}
-	return n, len(s) == 8
+	return n, len(s) == numberDigits
 }
 
 func parseClaim(name string) (uint32, bool) {
@@ -112,10 +118,10 @@ type SegmentName struct {
 }
 
 func (s SegmentName) String() string {
-	b := appendPadded(make([]byte, 0, 64), uint64(s.Base), 10, 20)
-	b = appendPadded(append(b, '.'), uint64(uint32(s.Epoch)), 16, 8)
+	b := appendPadded(make([]byte, 0, 64), uint64(s.Base), 10, baseDigits)
+	b = appendPadded(append(b, '.'), uint64(uint32(s.Epoch)), 16, numberDigits)
 	if s.Generation > 0 {
-		b = appendPadded(append(b, '.'), uint64(s.Generation), 16, 8)
+		b = appendPadded(append(b, '.'), uint64(s.Generation), 16, numberDigits)
 	}
 	return string(append(b, s.Suffix...))
 }
@@ -144,7 +150,7 @@ func ParseSegment(name string) (SegmentName, bool) {
 		}
 	}
 	base, rest, ok := strings.Cut(stem, ".")
-	if suffix == "" || !ok || len(base) != 20 {
+	if suffix == "" || !ok || len(base) != baseDigits {
 		return SegmentName{}, false
 	}
 	epoch, number, compacted := strings.Cut(rest, ".")

@@ -2,9 +2,10 @@ package logdir
 
 import "sync/atomic"
 
-// Ordered is a number that readers without a lock take beside another one, so that what they see
-// hangs on which of the two they take, and their writer sets, first. Step is called before and
-// after each access, by tests that let everything else happen there; it is nil otherwise.
+// Ordered is an atomic number that is read together with another one, without a lock. Such a pair
+// is consistent only if readers and the writer access the two in the right order. To check that,
+// tests set Step, which is called before and after each access, and run the other side there. It is
+// nil otherwise.
 type Ordered struct {
 	value atomic.Int64
 	Step  func()

@@ -22,6 +22,6 @@ func (m *Manifest) inheritedDamage() []Damage {
 		if !ok || file.Epoch != m.Epoch || file.Generation != 0 {
 			return false
 		}
-		return file.Base > m.RecoverySegment || file.Base == m.RecoverySegment && max(d.Position, 0) >= m.Recovery.ValidBytes
+		return file.Base > m.RecoverySegment || (file.Base == m.RecoverySegment && max(d.Position, 0) >= m.Recovery.ValidBytes)
 	})
 }

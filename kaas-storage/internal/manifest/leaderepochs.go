@@ -43,7 +43,10 @@ func (l LeaderEpochs) Last() logdir.Epoch {
 
 func (l LeaderEpochs) ascending() bool {
 	for i, e := range l {
-		if e.Epoch < 0 || e.First < 0 || i > 0 && (e.Epoch <= l[i-1].Epoch || e.First <= l[i-1].First) {
+		if e.Epoch < 0 || e.First < 0 {
+			return false
+		}
+		if i > 0 && (e.Epoch <= l[i-1].Epoch || e.First <= l[i-1].First) {
 			return false
 		}
 	}

@@ -34,7 +34,8 @@ func (m *Manifest) marshal() ([]byte, error) {
 }
 
 func appendList[T any](b []byte, prefix string, list []T, appendItem func([]byte, *T) []byte) []byte {
-	if b = append(b, prefix...); list == nil {
+	b = append(b, prefix...)
+	if list == nil {
 		return append(b, "null"...)
 	}
 	b = append(b, '[')
@@ -180,14 +181,19 @@ func (s *scanner) skip(text string) bool {
 	return true
 }
 
-func (s *scanner) expect(text string) { s.failed = !s.skip(text) || s.failed }
+// expect skips text, and fails if it is not there.
+func (s *scanner) expect(text string) {
+	found := s.skip(text)
+	s.failed = s.failed || !found
+}
 
 func readList[T any](s *scanner, readItem func(*scanner, *T)) []T {
 	if s.skip("null") {
 		return nil
 	}
 	list := []T{}
-	for s.expect("["); !s.failed && !s.skip("]"); s.expect("}") {
+	s.expect("[")
+	for !s.failed && !s.skip("]") {
 		if len(list) > 0 {
 			s.expect(",")
 		}
@@ -196,6 +202,7 @@ func readList[T any](s *scanner, readItem func(*scanner, *T)) []T {
 		}
 		list = list[:len(list)+1]
 		readItem(s, &list[len(list)-1])
+		s.expect("}")
 	}
 	return list
 }
@@ -204,13 +211,19 @@ func readNumber[T int16 | int32 | uint32 | int64 | logdir.Epoch](s *scanner, pre
 	const maxDigits = 19 // so many can overflow only into the sign
 	s.expect(prefix)
 	negative := s.skip("-")
-	rest, digits, n := s.data[s.at:], 0, int64(0)
+	rest := s.data[s.at:]
+	digits := 0
+	var n int64
 	for ; digits < len(rest) && rest[digits]-'0' <= 9; digits++ {
 		n = 10*n + int64(rest[digits]-'0')
 	}
-	valid := digits > 0 && digits <= maxDigits && n >= 0 && (rest[0] != '0' || digits == 1 && !negative)
+	// JSON forbids leading zeros. "-0" is left to encoding/json too.
+	valid := digits > 0 && digits <= maxDigits && n >= 0 && (rest[0] != '0' || (digits == 1 && !negative))
 	if negative {
 		n = -n
 	}
-	*to, s.at, s.failed = T(n), s.at+digits, s.failed || !valid || int64(T(n)) != n
+	*to = T(n)
+	s.at += digits
+	fits := int64(*to) == n
+	s.failed = s.failed || !valid || !fits
 }

@@ -5,10 +5,21 @@ import (
 	"time"
 )
 
-// maxLogStarts bounds the history. Two entries are not steps of the delay: the newest one that has
-// expired, and the one for the current step.
+// A remote segment can be kept for a delay after the log start has passed it, so that a restored
+// snapshot still finds its segments. The sweeper must then know where the log start was a delay
+// ago. So the manifest has a short history of the log start, RemoteState.LogStarts.
+//
+// The history may err in only one direction: it may say that the log start reached an offset later
+// than it did, but never earlier. Objects are then deleted late, and never early. Dropping an entry
+// errs in that direction, because its offsets then wait for the next entry. That is how the history
+// stays short: time is divided into steps, and only the last entry of each step is kept. An object
+// is thus kept up to about one step longer than the delay.
+
 const (
-	maxLogStarts  = 32
+	// maxLogStarts bounds the entries of the history.
+	maxLogStarts = 32
+	// stepsPerDelay leaves room for two more entries: the newest that is older than the delay, and
+	// the one of the current step.
 	stepsPerDelay = maxLogStarts - 2
 )
 
@@ -30,6 +41,7 @@ func (v TierView) DelayedStart(delay time.Duration, now time.Time) int64 {
 	return 0
 }
 
+// expiredLogStarts counts the entries that are at least delay old. They are the first ones.
 func (v TierView) expiredLogStarts(delay time.Duration, now time.Time) (n int) {
 	for n < len(v.LogStarts) && now.UnixMilli()-v.LogStarts[n].Time >= delay.Milliseconds() {
 		n++
@@ -45,8 +57,9 @@ func (v TierView) LogStartRecorded() bool {
 	return v.LogStarts[len(v.LogStarts)-1].Offset >= v.LogStart
 }
 
-// RecordLogStart adds the current log start to the history. The true time is between earlier and
-// later. Removing an entry is always safe: its offsets then wait for the next one.
+// RecordLogStart adds the current log start to the history. earlier and later are the readings of
+// two clocks, one of which may be wrong. The new entry gets the later time, and old entries age by
+// the earlier one, so that a wrong clock cannot shorten the delay.
 func (v *TierView) RecordLogStart(delay time.Duration, earlier, later time.Time) {
 	if delay <= 0 {
 		v.LogStarts = nil
@@ -55,15 +68,21 @@ func (v *TierView) RecordLogStart(delay time.Duration, earlier, later time.Time)
 	if v.LogStartRecorded() {
 		return
 	}
-	history := slices.Clone(v.LogStarts[max(v.expiredLogStarts(delay, earlier)-1, 0):])
-	entry, step := PastLogStart{v.LogStart, later.UnixMilli()}, delay.Milliseconds()/stepsPerDelay+1
+	// Of the expired entries, DelayedStart needs only the newest. Other views share the slice.
+	needed := max(v.expiredLogStarts(delay, earlier)-1, 0)
+	history := slices.Clone(v.LogStarts[needed:])
+	entry := PastLogStart{Offset: v.LogStart, Time: later.UnixMilli()}
 	if last := len(history) - 1; last >= 0 {
-		entry.Time = max(entry.Time, history[last].Time)
+		entry.Time = max(entry.Time, history[last].Time) // the times ascend even if the clock goes back
+		step := delay.Milliseconds()/stepsPerDelay + 1   // in ms, and never 0
 		if history[last].Time/step == entry.Time/step {
-			history = history[:last]
+			history = history[:last] // the new entry replaces the earlier one of its step
 		}
 	}
-	if history = append(history, entry); len(history) > maxLogStarts { // the delay was raised
+	history = append(history, entry)
+	if len(history) > maxLogStarts {
+		// The delay was raised, so the older entries have shorter steps. The first one stays,
+		// because it may be the expired one that DelayedStart returns.
 		history = slices.Delete(history, 1, 2)
 	}
 	v.LogStarts = history

@@ -41,6 +41,11 @@ type ChainEntry struct {
 
 // Manifest is the authoritative state of one partition. The manifest of the highest epoch is
 // current, whatever other files the directory has.
+//
+// Chain and the own epoch cover every offset from FirstLocal to RecoveryPoint, without a gap. All
+// records below RecoveryPoint are synced. Later ones are the tail, which a takeover must verify. A
+// leader writes only the manifest of its own epoch, so a fenced leader cannot change its
+// successor's.
 type Manifest struct {
 	Epoch    logdir.Epoch `json:"epoch"`
 	LogStart int64        `json:"logStart"`
@@ -187,12 +192,13 @@ func (m *Manifest) validateChain() error {
 			c.ValidBytes <= 0 || !c.Possible() {
 			return fmt.Errorf("impossible chain entry of epoch %d", c.Epoch)
 		}
-		if c.First > next || i > 0 && c.First < next {
+		if c.First > next || (i > 0 && c.First < next) {
 			return fmt.Errorf("chain does not go on at offset %d, but at %d", next, c.First)
 		}
-		next, lastEpoch = c.End, c.Epoch
+		next = c.End
+		lastEpoch = c.Epoch
 	}
-	if m.OwnFirst > next || len(m.Chain) > 0 && m.OwnFirst < next {
+	if m.OwnFirst > next || (len(m.Chain) > 0 && m.OwnFirst < next) {
 		return fmt.Errorf("chain ends at %d, own epoch begins at %d", next, m.OwnFirst)
 	}
 	return nil
@@ -224,14 +230,14 @@ func (m *Manifest) PruneFiles() {
 		m.Chain = nil
 	}
 	m.mergeCompactedEpochs()
-	if m.Segments = m.Segments.From(m.FirstLocal()); m.RecoveryPoint <= m.FirstLocal() {
+	m.Segments = m.Segments.From(m.FirstLocal())
+	if m.RecoveryPoint <= m.FirstLocal() {
 		m.Segments = nil
 	}
 }
 
-// Write puts the manifest under its own epoch's name. Four questions: the rename is the atomic
-// step; writing again is harmless; only the holder of the epoch's claim writes this name; and no
-// later leadership ever has the same epoch.
+// Write durably replaces the manifest of m's epoch, with one rename. It needs no fence: no other
+// leader ever has that epoch, and a successor's manifest has a higher one.
 func (m *Manifest) Write(dir vfs.Dir) (int, error) {
 	data, err := m.Encode()
 	if err != nil {

@@ -41,7 +41,8 @@ func (m *Mirror) Note(b batch.Batch) {
 	case b.Filler():
 		m.FillersEnd = max(m.FillersEnd, end)
 	case m.Phase == PhaseCopying && end > m.LastEnd:
-		m.LastEpoch, m.LastEnd = logdir.Epoch(b.LeaderEpoch()), end
+		m.LastEpoch = logdir.Epoch(b.LeaderEpoch())
+		m.LastEnd = end
 	}
 }
 

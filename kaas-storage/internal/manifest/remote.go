@@ -72,7 +72,7 @@ func ListRemoteSegments(ctx context.Context, store remote.Store, prefix string) 
 // Lacks reports whether a restored log misses records of a remote segment. The markers of an
 // earlier repair can have taken their offsets.
 func (m *Manifest) Lacks(s RemoteSegment) bool {
-	return s.End > m.RecoveryPoint || s.End > m.LogStart && m.LeaderEpochs.At(s.End-1) > s.Epoch
+	return s.End > m.RecoveryPoint || (s.End > m.LogStart && m.LeaderEpochs.At(s.End-1) > s.Epoch)
 }
 
 // FirstStored returns the first offset from the log start on that the store has, or limit.
@@ -99,7 +99,7 @@ func (m *Manifest) ExpiredEnd(segments []RemoteSegment) int64 {
 	return max(m.LogStart, min(segments[oldest].Base, m.FirstLocal()))
 }
 
-// MissingRemote returns the ranges between two offsets that no held segment covers.
+// MissingRemote returns the ranges between two offsets that no segment of the log covers.
 func (m *Manifest) MissingRemote(segments []RemoteSegment, from, to int64) (gaps [][2]int64) {
 	for _, s := range segments {
 		if s.End <= from || s.Base >= to || !m.Holds(s.RemoteKey) {

@@ -23,8 +23,8 @@ type CompactedFile struct {
 	segment.IndexState
 }
 
-// validateCompacted wants the ranges in order, above the log start and below the segment that the
-// recovery point is in: that one is a new leader's to scan.
+// validateCompacted requires the ranges to be in order, above the log start, and below the segment
+// of the recovery point, which a new leader must scan.
 func (m *Manifest) validateCompacted() error {
 	next := int64(0)
 	for _, c := range m.Compacted {
@@ -43,7 +43,8 @@ func (m *Manifest) validateCompacted() error {
 func (m *Manifest) pruneCompacted() {
 	m.Compacted = slices.DeleteFunc(slices.Clone(m.Compacted), func(c CompactedFile) bool { return c.End <= m.FirstLocal() })
 	if len(m.Compacted) == 0 {
-		m.Compacted, m.Cleaned = nil, 0
+		m.Compacted = nil
+		m.Cleaned = 0
 	}
 }
 
@@ -55,7 +56,8 @@ func (m *Manifest) Replace(outputs []CompactedFile, cleaned int64) {
 	for at < len(kept) && kept[at].Base < first {
 		at++
 	}
-	m.Compacted, m.Cleaned = slices.Insert(kept, at, outputs...), cleaned
+	m.Compacted = slices.Insert(kept, at, outputs...)
+	m.Cleaned = cleaned
 }
 
 // Replaced reports whether a compacted file stands for the file that begins at base. Compaction
@@ -65,8 +67,9 @@ func (m *Manifest) Replaced(base int64) bool {
 	return i < len(m.Compacted) && base >= m.Compacted[i].Base
 }
 
-// UntilCompacted is where the next compacted file begins, if that is before end: the file that
-// another one was followed by may be gone.
+// UntilCompacted returns the end of the file that begins at base: end, or the base of the next
+// compacted file if that is lower. The next file of the epoch may be gone, because compaction has
+// replaced it.
 func (m *Manifest) UntilCompacted(base, end int64) int64 {
 	if i := sort.Search(len(m.Compacted), func(i int) bool { return m.Compacted[i].Base > base }); i < len(m.Compacted) {
 		return min(m.Compacted[i].Base, end)
@@ -153,12 +156,12 @@ func (m *Manifest) PlaceWithRows(dir vfs.Dir, names *logdir.Listing, rows segmen
 	return segments, cmp.Or(m.joined(dir, segments), m.keepsAborts(dir, segments, names))
 }
 
-// joined wants every offset from the log start to one's own first in a file: a gap would read as
-// compacted.
+// joined requires a file for every offset from the local start to OwnFirst. A gap would read as if
+// compaction had removed its records.
 func (m *Manifest) joined(dir vfs.Dir, segments []*segment.Segment) error {
 	next := m.FirstLocal()
 	for i, s := range segments {
-		if s.Base > next || i > 0 && s.Base != next {
+		if s.Base > next || (i > 0 && s.Base != next) {
 			return m.missingSegment(dir, next)
 		}
 		next = s.End.Load()
@@ -169,8 +172,9 @@ func (m *Manifest) joined(dir vfs.Dir, segments []*segment.Segment) error {
 	return nil
 }
 
-// missingSegment: one between those that are there shows when it is read, because its neighbor does
-// not reach so far.
+// missingSegment returns the damage of a missing file that should begin at offset. A segment that
+// is missing between two others of its epoch is not found here, but when a read reaches its
+// offsets.
 func (m *Manifest) missingSegment(dir vfs.Dir, offset int64) error {
 	name := logdir.SegmentName{Base: offset, Suffix: logdir.LogSuffix}
 	for _, entry := range m.Chain {
@@ -238,9 +242,9 @@ func (m *Manifest) KeepModified(live []*segment.Segment) {
 	m.Modified = kept
 }
 
-// Garbage lists the files of older epochs that are in no chain: manifests that ours succeeds, tails
-// that we copied, what zombies left. Only epochs below one's own are named: the listing was made
-// before the check that followed our synced manifest.
+// Garbage lists the files of older epochs that are no part of the log: their manifests, the tails
+// that were copied, and what fenced leaders have left. It names only epochs below that of m, and n
+// must have been listed before the claim check that followed the sync of m.
 func (m *Manifest) Garbage(n *logdir.Listing, live []*segment.Segment) []string {
 	keep := make(map[logdir.SegmentName]bool, len(live))
 	for _, s := range live {
@@ -249,7 +253,8 @@ func (m *Manifest) Garbage(n *logdir.Listing, live []*segment.Segment) []string 
 	var names []string
 	for _, s := range n.Segments {
 		log := s
-		if log.Suffix = logdir.LogSuffix; s.Epoch < m.Epoch && !keep[log] {
+		log.Suffix = logdir.LogSuffix // an index is live if its log file is
+		if s.Epoch < m.Epoch && !keep[log] {
 			names = append(names, s.String())
 		}
 	}

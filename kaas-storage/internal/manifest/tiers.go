@@ -61,7 +61,8 @@ func (m *Manifest) Tiers() TierView {
 
 // SetTiers replaces the log start and the remote state.
 func (m *Manifest) SetTiers(v TierView) {
-	m.LogStart, m.Remote = v.LogStart, nil
+	m.LogStart = v.LogStart
+	m.Remote = nil
 	if v.InUse {
 		m.Remote = &v.RemoteState
 	}
@@ -108,7 +109,8 @@ func (v TierView) MaxTimestampBelow(end int64) int64 {
 func (v *TierView) Evict(start, newest int64) {
 	newest = max(newest, v.MaxTimestampBelow(v.RemoteEnd()))
 	v.LocalStart = start
-	v.Evicted, v.EvictedMaxTimestamp = v.RemoteEnd(), newest
+	v.Evicted = v.RemoteEnd()
+	v.EvictedMaxTimestamp = newest
 }
 
 // NextUpload is the tiered end, or the log start if nothing is tiered.
@@ -138,7 +140,8 @@ func (v TierView) Serves(k RemoteKey, offset int64) bool {
 	return len(runs) > 0 && runs[0].ID == k.Run && k.Base <= offset && offset < k.End
 }
 
-// EndOf is where the next segment after a held one begins. That is below k.End if the run was cut.
+// EndOf is where the log continues after one of its segments. That is below k.End if the run was
+// cut.
 func (v TierView) EndOf(k RemoteKey) int64 {
 	return min(k.End, v.RunsFrom(max(k.Base, v.LogStart))[0].End)
 }
@@ -158,7 +161,9 @@ func (v *TierView) Add(k RemoteKey, size int64) {
 		v.Runs = append(v.Runs, RemoteRun{ID: k.Run, First: k.Base})
 	}
 	run := &v.Runs[len(v.Runs)-1]
-	run.End, run.Bytes, run.MaxTimestamp = k.End, k.Position+size, max(run.MaxTimestamp, k.Timestamp)
+	run.End = k.End
+	run.Bytes = k.Position + size
+	run.MaxTimestamp = max(run.MaxTimestamp, k.Timestamp)
 }
 
 // Cut ends the runs at an offset. A key does not say how large its batches are, so the last listed
@@ -169,7 +174,8 @@ func (v *TierView) Cut(end int64, listed []RemoteSegment) {
 		return
 	}
 	run := &v.Runs[len(v.Runs)-1]
-	run.End, run.Bytes = end, 0
+	run.End = end
+	run.Bytes = 0
 	for _, s := range listed {
 		if s.Run == run.ID && s.Base <= end {
 			run.Bytes = max(run.Bytes, s.Position)
@@ -177,11 +183,11 @@ func (v *TierView) Cut(end int64, listed []RemoteSegment) {
 	}
 }
 
-// possible wants each offset that has no local file in a run.
+// possible reports whether the runs are in order, and cover each offset that has no local file.
 func (v TierView) possible(recoveryPoint int64) bool {
 	next := v.LogStart
 	for i, r := range v.Runs {
-		if r.ID == 0 || r.First < 0 || r.First > next || i > 0 && r.First < next || r.End <= next || r.Bytes < 0 {
+		if r.ID == 0 || r.First < 0 || r.First > next || (i > 0 && r.First < next) || r.End <= next || r.Bytes < 0 {
 			return false
 		}
 		next = r.End
@@ -191,17 +197,17 @@ func (v TierView) possible(recoveryPoint int64) bool {
 
 // BeforeTruncated ends consecutive segments before an object that is too small for its batches, as
 // after an interrupted copy of the store.
-func (v TierView) BeforeTruncated(held []RemoteSegment) []RemoteSegment {
-	for i, s := range held {
+func (v TierView) BeforeTruncated(segments []RemoteSegment) []RemoteSegment {
+	for i, s := range segments {
 		end := s.Position
 		if run := v.RunsFrom(s.Base)[0]; s.End == run.End {
 			end = run.Bytes
-		} else if i+1 < len(held) {
-			end = held[i+1].Position
+		} else if i+1 < len(segments) {
+			end = segments[i+1].Position
 		}
 		if s.Size <= end-s.Position {
-			return held[:i]
+			return segments[:i]
 		}
 	}
-	return held
+	return segments
 }

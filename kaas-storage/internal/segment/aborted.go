@@ -31,8 +31,8 @@ const (
 )
 
 // AbortedIndex lists the aborted transactions whose markers are in one segment, ascending by
-// marker. The first ones are in its file, the newest in memory until the recovery point moves. It
-// cannot be done without, as the other indexes can: a reader would take what was aborted for
+// marker. The first ones are in its file, and the newest in memory until the recovery point moves.
+// Unlike the other indexes it is required: without it, a consumer would read aborted records as
 // committed.
 type AbortedIndex struct {
 	mu     sync.Mutex
@@ -187,7 +187,8 @@ func (s *Segment) visitStored(stored, from int64, visit func(AbortedTransaction)
 			return true
 		}
 		b, readErr := read(int64(i), 1)
-		if err = readErr; err != nil {
+		if readErr != nil {
+			err = readErr
 			return true
 		}
 		entry, readErr := s.abortedEntry(b, int64(i))
@@ -276,7 +277,8 @@ func (sums AbortedSums) Expect(s *Segment) error {
 	case x.Stored < sum.Entries:
 		return s.lostAborted(x.Stored*AbortedEntrySize, fmt.Sprintf("%d entries of %d that were durable", x.Stored, sum.Entries))
 	case x.Stored == sum.Entries && sum.Checksum != nil:
-		x.trust, x.checksum = ChecksumExpected, *sum.Checksum
+		x.trust = ChecksumExpected
+		x.checksum = *sum.Checksum
 	case x.Stored > 0:
 		x.trust = ChecksumUnknown
 	}
@@ -297,7 +299,8 @@ func (sums AbortedSums) Names() (names []logdir.SegmentName) {
 func (s *Segment) VerifyAborted() error {
 	x := &s.Aborted
 	x.mu.Lock()
-	trust, expected, data := x.trust, x.checksum, []byte(nil)
+	trust, expected := x.trust, x.checksum
+	var data []byte
 	if trust != ChecksumVerified {
 		data = make([]byte, x.Stored*AbortedEntrySize)
 	}
@@ -314,6 +317,7 @@ func (s *Segment) VerifyAborted() error {
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.trust, x.checksum = ChecksumVerified, found
+	x.trust = ChecksumVerified
+	x.checksum = found
 	return nil
 }

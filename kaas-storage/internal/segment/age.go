@@ -43,7 +43,7 @@ func (s *Segment) EndsBefore(ms int64) (bool, error) {
 	if err != nil {
 		return false, s.WrapError("read time index", err)
 	}
-	older := found && newest.Timestamp < ms || s.Compacted() && s.Committed.Load() == 0
+	older := (found && newest.Timestamp < ms) || (s.Compacted() && s.Committed.Load() == 0)
 	if older && opens {
 		s.Times.CloseUnused()
 	}
@@ -144,7 +144,9 @@ func (s *Segment) confirmNewest(claimed TimeEntry) error {
 		return true
 	})
 	if logdir.AsDamage(err) != nil {
-		newest.Timestamp, err = max(newest.Timestamp, s.Modified.Load()), nil // the rest cannot be read
+		// The rest cannot be read, so the time of the last append stands in for its timestamps.
+		newest.Timestamp = max(newest.Timestamp, s.Modified.Load())
+		err = nil
 	}
 	if err == nil {
 		s.Index.confirm(newest)

@@ -44,7 +44,8 @@ func (r *BatchReader) Next(offset int64) ([]byte, error) {
 	}
 }
 
-// Run takes the valid batches from offset on off what is unread, and tells why it ends.
+// Run removes the valid batches from offset on from Unread, and returns them with the reason why no
+// more follow.
 func (r *BatchReader) Run(offset int64) ([]byte, error) {
 	all := r.Unread
 	for {
@@ -55,7 +56,8 @@ func (r *BatchReader) Run(offset int64) ([]byte, error) {
 		if err != nil {
 			return all[:len(all)-len(r.Unread)], err
 		}
-		r.Unread, offset = rest, b.LastOffset()+1
+		r.Unread = rest
+		offset = b.LastOffset() + 1
 	}
 }
 
@@ -82,8 +84,8 @@ func (r *BatchReader) fill() error {
 	return nil
 }
 
-// HasEpochUpTo checks the one field of a header that neither the checksum nor the batch's place
-// does.
+// HasEpochUpTo checks a batch's leader epoch. Neither the checksum nor the batch's place in the log
+// confirms that field.
 func HasEpochUpTo(b batch.Batch, epoch logdir.Epoch) bool {
 	return b.LeaderEpoch() >= 0 && logdir.Epoch(b.LeaderEpoch()) <= epoch
 }
@@ -115,7 +117,8 @@ func (s *Segment) Walk(file vfs.File, yield func(PlacedBatch, error) bool) {
 			s.walkEnds(file, position, err, yield)
 			return
 		}
-		switch err := reader.fill(); {
+		err = reader.fill()
+		switch {
 		case err == nil:
 		case !errors.Is(err, ErrEndOfBatches):
 			yield(PlacedBatch{Position: position}, s.WrapError("read segment", err))
@@ -139,10 +142,13 @@ func (s *Segment) walkEnds(file vfs.File, position int64, cause error, yield fun
 	}
 }
 
+// zerosChunk is how many bytes OnlyZeros reads at once.
+const zerosChunk = 64 << 10
+
 // OnlyZeros reports whether the file holds only zeros between two positions, as the space that is
 // reserved ahead of its batches does.
 func OnlyZeros(file vfs.File, from, until int64) (bool, error) {
-	buffer := make([]byte, min(max(until-from, 0), 64<<10))
+	buffer := make([]byte, min(max(until-from, 0), zerosChunk))
 	for from < until {
 		piece := buffer[:min(int64(len(buffer)), until-from)]
 		if n, err := file.ReadAt(piece, from); n < len(piece) {

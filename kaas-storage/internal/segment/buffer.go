@@ -9,7 +9,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-const pageBytes = 4 << 10
+const (
+	pageBytes = 4 << 10
+	// crowdedQuarters is how many quarters of the budget are used before large buffers must be
+	// written.
+	crowdedQuarters = 3
+)
 
 var freePages = sync.Pool{New: func() any { return new([pageBytes]byte) }}
 
@@ -22,13 +27,17 @@ type BufferBudget struct {
 // Crowded reports whether a buffer of size bytes should be written instead of growing by more: it
 // needs another page, three quarters of the budget are used, and it is at least of average size.
 func (b *BufferBudget) Crowded(size, more int64) bool {
-	used, own := b.bytes.Load(), inPages(size)
-	return inPages(size+more) > own && used > b.Limit/4*3 && own*b.buffers.Load() >= used
+	used := b.bytes.Load()
+	own := inPages(size)
+	needsPage := inPages(size+more) > own
+	scarce := used > b.Limit/4*crowdedQuarters
+	return needsPage && scarce && own*b.buffers.Load() >= used
 }
 
 // Used returns the bytes of all buffers.
 func (b *BufferBudget) Used() int64 { return b.bytes.Load() }
 
+// take reserves bytes of the budget, and reports whether they were free.
 func (b *BufferBudget) take(bytes int64) bool {
 	if bytes > 0 && b.bytes.Add(bytes) > b.Limit {
 		b.bytes.Add(-bytes)
@@ -58,13 +67,19 @@ type ownLog struct {
 // no file call, and reports false if the budget is used up. Only the committer calls it.
 func (s *Segment) Buffer(budget *BufferBudget, file vfs.File, batches [][]byte, position, size int64) bool {
 	f, own := file.(*ownLog)
-	if before := s.Buffered(); !own || !budget.take(inPages(before+size)-inPages(before)) {
+	if !own {
+		return false
+	}
+	before := s.Buffered()
+	reserved := budget.take(inPages(before+size) - inPages(before))
+	if !reserved {
 		return false
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if len(f.pages) == 0 {
-		f.budget, f.from = budget, position
+		f.budget = budget
+		f.from = position
 		budget.buffers.Add(1)
 	}
 	for _, data := range batches {
@@ -83,7 +98,8 @@ func (f *ownLog) appendLocked(data []byte) {
 		}
 		last := &f.pages[len(f.pages)-1]
 		n := min(len(data), pageBytes-len(*last))
-		*last, data = append(*last, data[:n]...), data[n:]
+		*last = append(*last, data[:n]...)
+		data = data[n:]
 	}
 }
 
@@ -94,9 +110,8 @@ func (s *Segment) Buffered() int64 { return s.buffered.Load() }
 // stays readable, and is never written again: an NFS client may have reported the loss of earlier
 // writes, which it does only once.
 //
-// Four questions: a crash can tear the write, and the journal has its records; it is not repeated;
-// only this leadership writes the file, and after a fence no manifest counts these positions,
-// because they were never synced; the name has the epoch, so it is not used again.
+// A crash can tear the write, but the journal has its records. A late write of a fenced leader is
+// harmless too: these positions were never synced, so no later manifest counts them.
 func (s *Segment) Flush() error {
 	if s.Buffered() == 0 {
 		return nil
@@ -129,7 +144,8 @@ func (f *ownLog) discard() {
 	}
 	f.budget.bytes.Add(-inPages(f.to - f.from))
 	f.budget.buffers.Add(-1)
-	f.pages, f.from = nil, f.to
+	f.pages = nil
+	f.from = f.to
 }
 
 func (f *ownLog) Close() error {

@@ -79,7 +79,8 @@ func (h *File) openInherited(name string) (vfs.File, error) {
 		return file, nil
 	}
 	// Drop also confirms the length. Measuring would cost each partition's first fetch a call.
-	if h.cacheDropped = cache != nil && h.counted > 0 && cache.Drop(h.counted); h.cacheDropped {
+	h.cacheDropped = cache != nil && h.counted > 0 && cache.Drop(h.counted)
+	if h.cacheDropped {
 		h.noteLength(h.counted)
 		return file, nil
 	}
@@ -90,7 +91,8 @@ func (h *File) openInherited(name string) (vfs.File, error) {
 		return nil, err
 	}
 	h.noteLength(size)
-	if h.cacheDropped = cache != nil && cache.Drop(size); h.cacheDropped {
+	h.cacheDropped = cache != nil && cache.Drop(size)
+	if h.cacheDropped {
 		return file, nil
 	}
 	return direct, nil

@@ -53,7 +53,7 @@ func (r *HeaderReader) reset(file io.ReaderAt, limit int64) *HeaderReader {
 	if r.buf == nil {
 		r.buf = make([]byte, 0, headerChunk)
 	}
-	r.file, r.limit, r.buf, r.at = file, limit, r.buf[:0], 0
+	*r = HeaderReader{file: file, limit: limit, buf: r.buf[:0]}
 	return r
 }
 
@@ -108,6 +108,7 @@ func (r *HeaderReader) fill(pos int64) error {
 		}
 		return err
 	}
-	r.buf, r.at = r.buf[:want], pos
+	r.buf = r.buf[:want]
+	r.at = pos
 	return nil
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 )
 
-// IndexState says how far a segment's files counted at one moment. Index entries behind it may be
-// torn by a crash or written by a zombie, and are not read.
+// IndexState says how much of a segment's files was valid at one moment. Later index entries are
+// not read, because a crash may have torn them, or a fenced leader may have written them.
 type IndexState struct {
 	ValidBytes    int64 `json:"validBytes"`
 	OffsetEntries int64 `json:"offsetEntries"`
@@ -68,7 +68,9 @@ func (x *SparseIndex) add(entry OffsetEntry, timestamp, size int64, interval int
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if !x.anyTime || timestamp > x.newest.Timestamp {
-		x.newest, x.anyTime, x.confirmed = TimeEntry{timestamp, entry.Relative}, true, true
+		x.newest = TimeEntry{timestamp, entry.Relative}
+		x.anyTime = true
+		x.confirmed = true
 	}
 	if x.sinceLast > int64(interval) {
 		x.offsets = append(x.offsets, entry)
@@ -80,15 +82,16 @@ func (x *SparseIndex) add(entry OffsetEntry, timestamp, size int64, interval int
 
 // addTimeLocked stores the newest timestamp unless it is there already.
 func (x *SparseIndex) addTimeLocked() {
-	if !x.anyTime || x.anyAdded && x.lastTime >= x.newest.Timestamp {
+	if !x.anyTime || (x.anyAdded && x.lastTime >= x.newest.Timestamp) {
 		return
 	}
 	x.times = append(x.times, x.newest)
-	x.lastTime, x.anyAdded = x.newest.Timestamp, true
+	x.lastTime = x.newest.Timestamp
+	x.anyAdded = true
 }
 
-// Mark adds the largest timestamp as an entry, so that the entries of what was added so far end
-// with it: who reads only them must not take the rest for older than it is.
+// Mark adds an entry for the largest timestamp so far. A reader that has only the entries would
+// otherwise take the batches after the last one for older than they are.
 func (x *SparseIndex) Mark() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -162,7 +165,8 @@ func (x *SparseIndex) measure(handle *File, stored, limit *int64, entries func(b
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if *limit != 0 {
-		*stored, *limit = entries(bytes, most), 0
+		*stored = entries(bytes, most)
+		*limit = 0
 	}
 	return *stored, nil
 }
@@ -202,7 +206,7 @@ func (x *SparseIndex) After(position int64, file *File) (entry OffsetEntry, foun
 		if int64(e.Position) < position {
 			return true
 		}
-		entry, found = e, true // the last that is found so is the first of all
+		entry, found = e, true // the search narrows down, so the last of these is the lowest
 		return false
 	})
 	return entry, found, err
@@ -244,7 +248,8 @@ func (x *SparseIndex) largest(file *File) (TimeEntry, bool, error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if !x.anyTime || entry.Timestamp > x.newest.Timestamp {
-		x.newest, x.anyTime = entry, true
+		x.newest = entry
+		x.anyTime = true
 	}
 	return x.newest, true, nil
 }
@@ -266,7 +271,8 @@ func (x *SparseIndex) unconfirmed() (TimeEntry, bool) {
 func (x *SparseIndex) confirm(newest TimeEntry) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.newest, x.confirmed = newest, true
+	x.newest = newest
+	x.confirmed = true
 }
 
 // DecodeOffsetEntry reads the entry at the start of b.
@@ -305,7 +311,7 @@ const indexBlock = 16 << 10
 
 var indexBlocks = sync.Pool{New: func() any { return new([indexBlock]byte) }}
 
-// searchFile finds the last of count ascending entries for which below holds.
+// searchFile finds the last of count ascending entries for which below is true.
 func searchFile[E any](count, size int64, handle *File, decode func([]byte) E, below func(E) bool) (E, bool, error) {
 	var last E
 	if count == 0 {
@@ -319,20 +325,24 @@ func searchFile[E any](count, size int64, handle *File, decode func([]byte) E, b
 	buf, _ := indexBlocks.Get().(*[indexBlock]byte)
 	defer indexBlocks.Put(buf)
 	var from, to int64           // the entries in buf
-	low, high := int64(0), count // entries before low hold, from high on they do not
+	low, high := int64(0), count // below is true before low, and false from high on
 	for low < high {
 		middle := (low + high) / 2
 		if middle < from || middle >= to {
-			if from, to = low, high; (to-from)*size > indexBlock {
+			// Read the whole remaining range if it fits a block, and otherwise only this entry.
+			from, to = low, high
+			if (to-from)*size > indexBlock {
 				from, to = middle, middle+1
 			}
 			n, err := file.ReadAt(buf[:(to-from)*size], from*size)
-			if to = from + int64(n)/size; middle >= to {
+			to = from + int64(n)/size
+			if middle >= to {
 				return last, false, fmt.Errorf("read index entry %d: %w", middle, logdir.OrUnexpectedEOF(err))
 			}
 		}
 		if e := decode(buf[(middle-from)*size:]); below(e) {
-			last, low = e, middle+1
+			last = e
+			low = middle + 1
 		} else {
 			high = middle
 		}

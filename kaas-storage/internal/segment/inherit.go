@@ -52,7 +52,8 @@ func (s *Segment) adoptRow(row *Row) {
 	s.Log.assumeLength(row.Bytes)
 	s.Modified.Store(row.Modified)
 	if row.Timestamp != nil {
-		s.Index.newest, s.Index.anyTime = TimeEntry{*row.Timestamp, row.Relative}, true
+		s.Index.newest = TimeEntry{*row.Timestamp, row.Relative}
+		s.Index.anyTime = true
 	}
 }
 
@@ -103,7 +104,8 @@ func (s *Segment) InheritAborted(dir vfs.Dir, names *logdir.Listing, counted int
 		if err != nil {
 			return &logdir.StorageError{Op: "measure transaction index", Path: dir.Path(), Err: err}
 		}
-		if found = bytes / AbortedEntrySize; counted == math.MaxInt64 && bytes%AbortedEntrySize != 0 {
+		found = bytes / AbortedEntrySize
+		if counted == math.MaxInt64 && bytes%AbortedEntrySize != 0 {
 			return s.lostAborted(bytes, "file ends inside an entry")
 		}
 	}
@@ -118,6 +120,7 @@ func (s *Segment) InheritAborted(dir vfs.Dir, names *logdir.Listing, counted int
 // indexes count once they are measured.
 func (s *Segment) FileSizes() map[*File]int64 {
 	state := s.Index.Counts()
-	state.ValidBytes, state.AbortedEntries = s.Committed.Load(), s.Aborted.Count()
+	state.ValidBytes = s.Committed.Load()
+	state.AbortedEntries = s.Aborted.Count()
 	return s.SizesAt(state)
 }

@@ -107,7 +107,8 @@ func (s *Segment) CutZeros() error {
 	if err != nil {
 		return s.WrapError("cut zeros off", err)
 	}
-	s.ahead, s.allocated = s.Written, 0
+	s.ahead = s.Written
+	s.allocated = 0
 	return nil
 }
 

@@ -13,9 +13,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Locate finds the first batch that ends at or behind offset: its header's position and its size.
-// io.EOF when readers may see none. A segment that ends behind offset holds such a batch, unless it
-// is compacted, so a walk that finds none has met damage.
+// Locate returns the position and the size of the first batch that ends at or after offset, or
+// io.EOF if readers may see none. A segment that ends after offset has such a batch, unless it is
+// compacted. So a walk that finds none has met damage.
 func (s *Segment) Locate(file vfs.File, offset int64) (position, size int64, err error) {
 	end := s.End.Load()
 	if end <= offset {
@@ -26,7 +26,9 @@ func (s *Segment) Locate(file vfs.File, offset int64) (position, size int64, err
 	if position, err = s.seek(headers, offset); err != nil {
 		return 0, 0, err
 	}
-	for next, known := s.Base, position == 0; ; known = true { // an index entry has no base offset
+	next := s.Base
+	known := position == 0 // next is exact only then, because an index entry has no base offset
+	for {
 		header, size, err := headers.Header(position)
 		switch {
 		case errors.Is(err, io.EOF) && s.Compacted():
@@ -46,7 +48,9 @@ func (s *Segment) Locate(file vfs.File, offset int64) (position, size int64, err
 		case header.LastOffset() >= offset:
 			return position, size, nil
 		}
-		position, next = position+size, header.LastOffset()+1
+		position += size
+		next = header.LastOffset() + 1
+		known = true
 	}
 }
 
@@ -117,9 +121,10 @@ func (s *Segment) Scan(file vfs.File, position int64, visit func(header batch.Ba
 	}
 }
 
-// Readable is how many bytes of the segment may be read below limit. The last stable offset may lie
-// inside of what is committed: there begins the first batch of a transaction, or what was published
-// after the caller looked.
+// Readable returns how many bytes of the segment may be read. With committed, it leaves out the
+// batches from the offset limit on. The last stable offset can be within the committed bytes: at
+// the first batch of an open transaction, or at a batch that was published after the caller read
+// that offset.
 func (s *Segment) Readable(file vfs.File, limit int64, committed bool) (int64, error) {
 	bytes := s.present()
 	if !committed || s.Reaching.Load() <= limit {
@@ -179,10 +184,12 @@ func (s *Segment) SkipChecksBelow(position int64) { s.checks.until.Store(positio
 // CheckSection is given a section's position and size, and the size of its first batch.
 func (s *Segment) CheckSection(file vfs.File, position, size, first int64) error {
 	c := &s.checks
-	if c.position.Swap(position) != position {
+	previous := c.position.Swap(position)
+	if previous != position {
 		c.repeats.Store(0)
 	}
-	if c.repeats.Add(1) == checkedRepeats {
+	repeats := c.repeats.Add(1)
+	if repeats == checkedRepeats {
 		if _, err := s.checkBatches(file, position, first); err != nil {
 			c.repeats.Store(checkedRepeats - 1)
 			return err
@@ -213,7 +220,8 @@ func (s *Segment) checkBatches(file vfs.File, position, size int64) (int64, erro
 		case !b.ValidCRC():
 			return position, s.WrongChecksum(position, b)
 		}
-		position, data = position+int64(len(b)), rest
+		position += int64(len(b))
+		data = rest
 	}
 }
 

@@ -31,7 +31,8 @@ func (s *Segment) Row() Row {
 	s.Index.mu.Lock()
 	defer s.Index.mu.Unlock()
 	if s.Index.anyTime {
-		row.Timestamp, row.Relative = new(s.Index.newest.Timestamp), s.Index.newest.Relative
+		row.Timestamp = new(s.Index.newest.Timestamp)
+		row.Relative = s.Index.newest.Relative
 	}
 	return row
 }

@@ -44,7 +44,7 @@ type Segment struct {
 	Written   int64 // bytes of batches in the file and its write buffer
 	ahead     int64 // end of the zeros after them; below Written if there are none
 	inert     bool  // the file system gains nothing by zeros
-	Pinned    bool  // the log has unsynced bytes, and is held open
+	Pinned    bool  // the log has unsynced bytes, and is kept open
 
 	buffered atomic.Int64 // see Buffered
 	cutEarly atomic.Bool  // see CutEarly
@@ -61,11 +61,14 @@ type Segment struct {
 // to make.
 func New(dir vfs.Dir, base int64, epoch logdir.Epoch, mode FileMode) *Segment {
 	s := &Segment{Base: base, Epoch: epoch}
-	s.Log.dir, s.Log.Name = dir, logdir.SegmentName{Base: base, Epoch: epoch, Suffix: logdir.LogSuffix}
-	s.Offsets.dir, s.Offsets.Name = dir, logdir.SegmentName{Base: base, Epoch: epoch, Suffix: logdir.IndexSuffix}
-	s.Times.dir, s.Times.Name = dir, logdir.SegmentName{Base: base, Epoch: epoch, Suffix: logdir.TimeSuffix}
-	s.Transactions.dir, s.Transactions.Name = dir, logdir.SegmentName{Base: base, Epoch: epoch, Suffix: logdir.AbortedSuffix}
+	s.Log.Name.Suffix = logdir.LogSuffix
+	s.Offsets.Name.Suffix = logdir.IndexSuffix
+	s.Times.Name.Suffix = logdir.TimeSuffix
+	s.Transactions.Name.Suffix = logdir.AbortedSuffix
 	for _, file := range s.Files() {
+		file.dir = dir
+		file.Name.Base = base
+		file.Name.Epoch = epoch
 		file.mode.Store(mode)
 	}
 	s.End.Store(base)
