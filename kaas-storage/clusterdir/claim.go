@@ -16,18 +16,18 @@ const maxEpoch = math.MaxInt32
 
 // claim is the right to run on this directory, until a process removes it.
 type claim struct {
-	epoch storage.Epoch
-	held  vfs.Claim
+	epoch  storage.Epoch
+	handle vfs.Claim
 }
 
 // Claim takes the directory over from its current holder. It returns ErrFenced when another process
 // is taking it at the same time with a higher epoch: of two, the later one wins. A second call
 // takes a higher epoch. storage.ErrRemovalUnnoticed means that the file system does not fence.
 //
-// Atomic? Making the claim's directory is. Idempotent? Yes: the next attempt takes a higher epoch
-// and removes what this one left. One writer? Any number of processes; one claim is left. Name as
-// identity? No: the claim is held by a handle, and a directory of the same name made later is not
-// the same one.
+// Any number of processes may call it at once, and only one claim is left. An interrupted call
+// needs no cleanup, because the next one takes a higher epoch and removes the lower claims. The
+// claim is checked through an open handle, so a later directory of the same name does not revive
+// it.
 func (d *Dir) Claim(ctx context.Context) (storage.Epoch, error) {
 	taken, err := takeClaim(ctx, d.root, d.unseen.Load(), d.removeClaim)
 	if err != nil {
@@ -36,7 +36,7 @@ func (d *Dir) Claim(ctx context.Context) (storage.Epoch, error) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
 	if d.claim != nil {
-		_ = d.claim.held.Close()
+		_ = d.claim.handle.Close()
 	}
 	d.claim = taken
 	d.noteClaim(int64(taken.epoch))
@@ -53,6 +53,7 @@ func (d *Dir) noteClaim(epoch int64) {
 // claimRemover is storage.RemoveClaim, or a variant of it.
 type claimRemover func(dir vfs.Dir, name string) error
 
+// takeClaim makes a claim of at least that epoch, and removes all lower ones.
 func takeClaim(ctx context.Context, dir vfs.Dir, least int64, remove claimRemover) (*claim, error) {
 	if err := context.Cause(ctx); err != nil {
 		return nil, fmt.Errorf("claim cluster directory: %w", err)
@@ -62,23 +63,23 @@ func takeClaim(ctx context.Context, dir vfs.Dir, least int64, remove claimRemove
 	if err != nil {
 		return nil, fmt.Errorf("claim cluster directory: %w", err)
 	}
-	held, err := dir.Hold(claimFormat.name(epoch))
+	handle, err := dir.Hold(claimFormat.name(epoch))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, ErrFenced
 	} else if err != nil {
 		return nil, fmt.Errorf("hold claim on cluster directory: %w", err)
 	}
 	if err := evict(ctx, names, epoch, remove); err != nil {
-		_ = held.Close()
+		_ = handle.Close()
 		return nil, fmt.Errorf("claim cluster directory: %w", err)
 	}
 	// A later process may have removed this claim since it was made; only a check after the last
 	// listing shows that it stands.
-	if err := checkHeld(held); err != nil {
-		_ = held.Close()
+	if err := checkHandle(handle); err != nil {
+		_ = handle.Close()
 		return nil, fmt.Errorf("claim cluster directory: %w", err)
 	}
-	return &claim{epoch: storage.Epoch(epoch), held: held}, nil
+	return &claim{epoch: storage.Epoch(epoch), handle: handle}, nil
 }
 
 // evict removes every lower claim until one's own is the only one and the highest, and gives way
@@ -162,11 +163,12 @@ func (d *Dir) CheckClaim() error {
 	if current == nil {
 		return ErrNotClaimed
 	}
-	return checkHeld(current.held)
+	return checkHandle(current.handle)
 }
 
-func checkHeld(held vfs.Claim) error {
-	err := held.Check()
+// checkHandle returns ErrFenced if the claim has been removed.
+func checkHandle(handle vfs.Claim) error {
+	err := handle.Check()
 	switch {
 	case err == nil:
 		return nil

@@ -77,9 +77,8 @@ type Dir struct {
 // ErrMissing, ErrMoved, ErrSnapshot or ErrForeignCluster if the directory must not be used. The
 // caller still owns fs.
 //
-// Atomic? No: directories, then the id. Idempotent? Yes, a finished step is skipped. One writer?
-// Not needed: creating a directory is idempotent, and the id is created exclusively. Name as
-// identity? The id in the file is the identity.
+// Any number of processes may open a new directory at once, and any can finish what another has
+// begun. Finished steps are skipped, and the cluster id is created exclusively.
 func Open(ctx context.Context, fs vfs.FS, o Options) (*Dir, error) {
 	if o.Path == "" {
 		o.Path = "."
@@ -108,7 +107,8 @@ func (d *Dir) open(ctx context.Context, o Options) error {
 	if d.clusterID, err = clusterIdentity(ctx, d.root, o); err != nil {
 		return err
 	}
-	d.unguarded, d.root = d.root, vfs.Guard(d.root, d.CheckMounted)
+	d.unguarded = d.root
+	d.root = vfs.Guard(d.unguarded, d.CheckMounted)
 	if d.floor.dir, err = d.OpenSubdir(floorName); err != nil {
 		return err
 	}
@@ -116,11 +116,13 @@ func (d *Dir) open(ctx context.Context, o Options) error {
 	if d.producers.dir, err = d.OpenSubdir(producerName); err != nil {
 		return err
 	}
-	d.producers.format, d.producers.resume = blockFormat, d.resumeLost(producerName)
+	d.producers.format = blockFormat
+	d.producers.resume = d.resumeLost(producerName)
 	if d.incarnations.dir, err = d.OpenSubdir(incarnationName); err != nil {
 		return err
 	}
-	d.incarnations.format, d.incarnations.resume = incarnationFormat, d.resumeLost(incarnationName)
+	d.incarnations.format = incarnationFormat
+	d.incarnations.resume = d.resumeLost(incarnationName)
 	return d.root.Sync()
 }
 
@@ -143,7 +145,7 @@ func (d *Dir) Close() error {
 	defer d.mutex.Unlock()
 	var first error
 	if d.claim != nil {
-		first = d.claim.held.Close()
+		first = d.claim.handle.Close()
 		d.claim = nil
 	}
 	for _, dir := range []*Subdir{d.incarnations.dir, d.producers.dir, d.floor.dir} {

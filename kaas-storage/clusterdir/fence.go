@@ -15,7 +15,7 @@ func (d *Dir) ClaimAbove(ctx context.Context, epoch storage.Epoch) (storage.Epoc
 
 // FenceLog takes the claim in a partition's directory over, without opening the log. To the next leader
 // it looks like a takeover that died after its claim. A leader that uses a journal is fenced only
-// together with storage.FenceJournals. The four questions are answered at Dir.Claim.
+// together with storage.FenceJournals. Like Dir.Claim, it can be interrupted and repeated.
 func FenceLog(ctx context.Context, dir vfs.Dir) error {
 	if l, err := (numbers{dir: dir, format: claimFormat}).list(); err != nil || len(l.taken) == 0 {
 		return err // without a claim there is no leader
@@ -24,5 +24,5 @@ func FenceLog(ctx context.Context, dir vfs.Dir) error {
 	if err != nil {
 		return err
 	}
-	return taken.held.Close()
+	return taken.handle.Close()
 }

@@ -20,8 +20,8 @@ func (d *Dir) EpochFloor() (storage.Epoch, error) {
 // goes down. Deleting a topic raises it above the topic's epochs first, so that a later topic of
 // the same name starts above them.
 //
-// Atomic? Making the name is. Idempotent? Yes. One writer? Any number: the floor is the highest
-// name, so a late, lower raise has no effect. Name as identity? The name is the number.
+// Any number of processes may raise it at once. The floor is the highest name, so a late raise to a
+// lower epoch has no effect.
 func (d *Dir) RaiseEpochFloor(epoch storage.Epoch) error {
 	if epoch < 0 {
 		return fmt.Errorf("raise epoch floor to %d: %w", epoch, ErrFormat)

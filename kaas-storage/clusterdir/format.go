@@ -102,9 +102,9 @@ func (d *Dir) Format() (Format, error) {
 // nil only while the caller holds the directory's claim, and FenceFormat must have been called
 // under that claim. After an error either format may be stored.
 //
-// Atomic? Yes, one rename. Idempotent? A repeat fails with ErrFormatChanged. One writer? The claim
-// is checked after the temporary file exists, and the next holder removes that file, so a late
-// rename fails. Name as identity? The temporary name is random.
+// The change is one rename, and a repetition after it fails with ErrFormatChanged. A replaced
+// caller cannot rename late: the claim is checked after the temporary file exists, and the next
+// holder of the claim removes that file.
 func (d *Dir) SetFormat(next Format, check func() error) error {
 	if !next.valid() || next.Ceiling > d.maxLevel {
 		return fmt.Errorf("set the format level: %+v is not supported", next)

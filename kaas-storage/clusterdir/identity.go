@@ -84,11 +84,9 @@ func (i identity) encode() ([]byte, error) {
 // clusterIdentity returns the directory's cluster id and makes one (o.ClusterID, if not empty)
 // when there is none.
 //
-// Atomic? The exclusive creation of the file decides which process makes the id. Idempotent? Yes,
-// an existing id is only read; an empty file, which only a crash during the very first start
-// leaves, is replaced. One writer? The creator; every process returns what the name holds
-// afterwards, so a creator that was overtaken adopts the other's id. Name as identity? The file's
-// content is the identity.
+// The exclusive creation of the file decides which process makes the id. Every process returns what
+// the file says afterwards, so a creator that was overtaken adopts the other's id. An unfinished
+// file, which only a crash during the very first start leaves, is replaced after identityTimeout.
 func clusterIdentity(ctx context.Context, root vfs.Dir, o Options) (string, error) {
 	create, replace := createIdentity, replaceIdentity
 	if o.MustExist || o.Restore {
@@ -163,7 +161,7 @@ func parseIdentity(data []byte) (identity, error) {
 		return identity{}, fmt.Errorf("%w: %s: %w; %s", ErrFormat, IdentityName, err, identityAdvice)
 	}
 	inactive := content.State == stateIncoming || content.State == stateMoved || content.State == stateSnapshot
-	known := content.Version == moveVersion && inactive || content.Version == levelVersion && (inactive || content.State == "")
+	known := (content.Version == moveVersion && inactive) || (content.Version == levelVersion && (inactive || content.State == ""))
 	if content.Version > identityVersion && !known {
 		return identity{}, fmt.Errorf("%s has format version %d, this software knows up to %d: %w",
 			IdentityName, content.Version, levelVersion, storage.ErrFutureVersion)
@@ -249,8 +247,8 @@ func replaceIdentity(root vfs.Dir, o Options) (string, error) {
 // stopped, and reports whether it did. The format level is MaxLevel, because the volumes may need
 // it. Unlike in a new directory, lost counters resume above their earlier values.
 //
-// Atomic? Yes, a rename. Idempotent? Yes, a readable file is kept. One writer? Any number, which write
-// the same bytes. Name as identity? The id is the one that the volumes have.
+// The file appears by a rename, and a readable one is kept, so the call can be repeated. clusterID
+// must be the id that the volumes have.
 func RebuildIdentity(root vfs.Dir, clusterID string) (rebuilt bool, err error) {
 	_, err = loadIdentity(root)
 	if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, errUnfinished) && !errors.Is(err, ErrFormat) {
@@ -298,14 +296,16 @@ func newClusterID() (string, error) {
 	}
 }
 
+const maxClusterIDLength = 128
+
 // ValidClusterID accepts 1 to 128 letters, digits, '-', '_' and '.'. Kafka does not require a UUID
 // either.
 func ValidClusterID(id string) bool {
-	if id == "" || len(id) > 128 {
+	if id == "" || len(id) > maxClusterIDLength {
 		return false
 	}
 	for _, c := range []byte(id) {
-		alphanumeric := c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z'
+		alphanumeric := (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z')
 		if !alphanumeric && c != '-' && c != '_' && c != '.' {
 			return false
 		}

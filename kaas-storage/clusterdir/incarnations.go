@@ -13,9 +13,8 @@ const maxIncarnation = 1e16 - 1
 // the one with the higher number wins. Numbers begin at 1, and are unique across processes and
 // crashes.
 //
-// Atomic? Making the number's name is. Idempotent? A repeated call takes another number. One
-// writer? Any number of brokers. Name as identity? The name is the number; the highest is never
-// removed, so no number is used twice.
+// A number is taken by making a directory of its name, and the highest one is never removed. A
+// repeated call takes another number.
 func (d *Dir) NextIncarnation(ctx context.Context) (int64, error) {
 	if err := ctx.Err(); err != nil {
 		return 0, fmt.Errorf("register this start of the broker: %w", err)

@@ -44,9 +44,6 @@ func (f numberFormat) parseMarker(name string) (int64, bool) {
 // mark creates the marker of a number that has been taken. The number counts without it, so a
 // failure, as on a full volume, is ignored. If the marker existed, another process has taken the
 // number, and its directory was removed.
-//
-// Atomic? The creation is. Idempotent? Yes. One writer? Any number. Name as identity? The name is
-// the number.
 func (n numbers) mark(number int64) (existed bool) {
 	if n.format.claims {
 		return false
@@ -61,8 +58,8 @@ func (n numbers) mark(number int64) (existed bool) {
 // markIntact prepares the counters of a directory that has no cluster id yet. It needs no sync:
 // without the mark a counter only skips numbers.
 //
-// Atomic? Each mkdir is. Idempotent? Yes. One writer? Any number make the same. Name as identity? It
-// is created only before the cluster id, so never in a copy.
+// The mark is made only before the cluster id exists. So a copy that has lost its empty directories
+// never gets it back.
 func markIntact(root vfs.Dir) error {
 	ensure := func(dir vfs.Dir, name string) error {
 		if err := dir.Mkdir(name); !errors.Is(err, fs.ErrExist) {

@@ -29,14 +29,15 @@ const quietPeriod = 5 * time.Second
 //	activate the target            moved   active    the target
 //	remove the source's contents   moved   active    the target
 //
-// Atomic? No, but each change of state is one rename, and the two directories are never both
-// active. Idempotent? Yes: the source stays complete until the target is active, and each attempt
-// copies all of it again. One writer? Brokers that start are refused. A frozen broker acknowledges
-// nothing more, because every claim in the source is taken over, and every journal fenced, before
-// the copy. An earlier Move loses its claim too, and stops at the next file. Its work on the
-// current file is not fenced, so callers must not run two at once. Name as identity? No: both files
+// Each change of state is one rename, and the two directories are never both active. The source
+// stays complete until the target is active, and each attempt copies all of it again. Both files
 // carry a random id of the move, so a retired source is never copied to, or removed for, any other
 // target.
+//
+// Brokers that start meanwhile are refused. A frozen broker acknowledges nothing more, because
+// every claim in the source is taken over, and every journal fenced, before the copy. An earlier
+// Move loses its claim too, and stops at the next file. Its work on the current file is not fenced,
+// so callers must not run two at once.
 func Move(ctx context.Context, from, to vfs.Dir) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
@@ -181,7 +182,7 @@ func (m *move) withClaim(ctx context.Context, root vfs.Dir, work func(check func
 	if err != nil {
 		return err
 	}
-	defer own.held.Close()
+	defer own.handle.Close()
 	if err := fenceFormat(root); err != nil {
 		return err
 	}
@@ -193,7 +194,7 @@ func (m *move) withClaim(ctx context.Context, root vfs.Dir, work func(check func
 	if current.source != m.source || current.target != m.target {
 		return ErrFenced
 	}
-	return work(func() error { return errors.Join(ctx.Err(), checkHeld(own.held)) })
+	return work(func() error { return errors.Join(ctx.Err(), checkHandle(own.handle)) })
 }
 
 // takeClaimsBelow fences the leaders of all logs below root. To the next leader it looks like a

@@ -53,7 +53,12 @@ func (f numberFormat) parse(name string) (int64, bool) {
 // miss so many at once.
 const keepBelow = 4
 
-// numbers is a directory whose entries are numbers that were taken.
+// numbers is a directory whose entries are numbers that were taken. Its goal is that any number of
+// processes take unique numbers without a lock.
+//
+// Only one mkdir of a name succeeds, and the highest name is never removed. Lower names are
+// trimmed, so a successful mkdir alone proves nothing: a number is taken only if a later listing
+// shows no higher one.
 type numbers struct {
 	dir    vfs.Dir
 	format numberFormat
@@ -97,8 +102,7 @@ func (n numbers) highest() (int64, error) {
 
 // takeNext takes a number that was never taken. It is durable when takeNext returns.
 //
-// Atomic? Yes: making the directory is the taking. Idempotent? A number whose process died is lost,
-// never given twice. One writer? Any number of them. Name as identity? The name is the number.
+// If a process dies during the call, its number may be skipped, but none is returned twice.
 func (n numbers) takeNext() (int64, error) {
 	for {
 		l, err := n.list()
@@ -112,9 +116,11 @@ func (n numbers) takeNext() (int64, error) {
 		if number > n.format.max {
 			return 0, ErrExhausted
 		}
-		if err := n.dir.Mkdir(n.format.name(number)); errors.Is(err, fs.ErrExist) {
+		err = n.dir.Mkdir(n.format.name(number))
+		if errors.Is(err, fs.ErrExist) {
 			continue
-		} else if err != nil {
+		}
+		if err != nil {
 			return 0, fmt.Errorf("take a number: %w", err)
 		}
 		// Between the listing and the making, others may have taken this number and higher ones and
@@ -124,7 +130,11 @@ func (n numbers) takeNext() (int64, error) {
 		if err != nil {
 			return 0, err
 		}
-		if seen > number || n.mark(number) {
+		if seen > number {
+			continue
+		}
+		usedBefore := n.mark(number)
+		if usedBefore {
 			continue
 		}
 		if err := n.dir.Sync(); err != nil {

@@ -15,9 +15,7 @@ const maxBlock = math.MaxInt64/producerBlockSize - 1
 // processes and crashes, because the block's name is durable before its ids are returned. Ids of a
 // block that was not used up are lost.
 //
-// Atomic? Making the block's name is. Idempotent? A repeated call takes another block. One writer?
-// Any number of brokers. Name as identity? The name is the block's number; the highest is never
-// removed, so no number comes twice.
+// Any number of brokers may call it at once. A repeated call takes another block.
 func (d *Dir) NextProducerBlock(ctx context.Context) (first, count int64, err error) {
 	if err := ctx.Err(); err != nil {
 		return 0, 0, fmt.Errorf("take a block of producer ids: %w", err)

@@ -22,8 +22,7 @@ func (d *Dir) CheckIdle(ctx context.Context) error {
 // The next block is at least the number of milliseconds since 1970, so that two restores of one
 // backup get different ids too.
 //
-// Atomic? Making the name is. Idempotent? A repeated call skips more. One writer? Any number. Name
-// as identity? The name is the block's number.
+// A repeated call is harmless, and only skips more ids.
 func (d *Dir) SkipProducerIDs(now time.Time) error {
 	highest, err := d.producers.highest()
 	if err == nil {

@@ -51,8 +51,8 @@ func RestoredIdentity(snapshot []byte, clusterID string) ([]byte, error) {
 // FinishRestore lets brokers use a directory that was opened with Options.Restore. The caller must
 // hold the claim.
 //
-// Atomic? Yes, one rename. Idempotent? Yes. One writer? No broker starts before it, and the claim is
-// checked against another restore. Name as identity? The id in the file stays.
+// It is one rename, and can be repeated. No broker starts before it, and the claim is checked
+// first, in case another restore has begun.
 func (d *Dir) FinishRestore() error {
 	d.formatMutex.Lock()
 	defer d.formatMutex.Unlock()

@@ -10,7 +10,8 @@ import (
 )
 
 // Subdir is a directory in the cluster directory that is created again if another program removes
-// it, as a cleanup of empty directories does. It must hold no claim. It is safe for concurrent use.
+// it, as a cleanup of empty directories does. It must contain no claim. It is safe for concurrent
+// use.
 type Subdir struct {
 	cluster *Dir
 	name    string
@@ -21,8 +22,8 @@ type Subdir struct {
 
 // OpenSubdir opens a directory in the cluster directory, and creates it if it is missing.
 //
-// Atomic? The mkdir is. Repeatable? Yes. Other writers? Any number create the same directory. Name
-// again? Yes: a late call through an old handle fails, because that directory is removed.
+// Any number of processes may create it at once. If it is removed and created again, a late call
+// through an old handle fails, and cannot change the new directory.
 func (d *Dir) OpenSubdir(name string) (*Subdir, error) {
 	s := &Subdir{cluster: d, name: name}
 	if err := s.open(); err != nil {

@@ -84,7 +84,8 @@ func copyFile(from, to vfs.Dir, name string) error {
 	if err != nil {
 		return err
 	}
-	if _, err = io.CopyN(io.NewOffsetWriter(target, 0), io.NewSectionReader(source, 0, size), size); err == nil {
+	_, err = io.CopyN(io.NewOffsetWriter(target, 0), io.NewSectionReader(source, 0, size), size)
+	if err == nil {
 		err = target.Sync()
 	}
 	return errors.Join(err, target.Close())

@@ -57,10 +57,9 @@ func lists(dir vfs.Dir, name string) (bool, error) {
 // KnowVolume records that a volume has an identity file. It is durable when the call returns. Call
 // it before anything else is stored on the volume.
 //
-// Atomic? Making the name is. Idempotent? Yes, and a broker that finds the identity file of an
-// unknown volume calls it: a crash may have come between the two. One writer? Any number write the
-// same. Name as identity? The name is the volume's; only an operator removes it, to use the name
-// for a new volume.
+// Any broker may repeat it. One that finds the identity file of an unknown volume must, because a
+// crash may have come between the two. Only an operator removes the record, to use the name for a
+// new volume.
 func (d *Dir) KnowVolume(name string) error {
 	if err := d.root.Mkdir(VolumesName); err != nil && !errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("make directory %s: %w", VolumesName, err)

@@ -27,9 +27,8 @@ type configFile struct {
 // WriteConfig stores the configurations set on a topic, by Kafka's dotted names, in place of all
 // earlier ones.
 //
-// Atomic? Yes, a rename. Idempotent? Yes. One writer? The caller, which owns the metadata, ensures
-// that. Its next comparison repairs a late write by a predecessor. Name as identity? The topic's id
-// is in the path.
+// The file is replaced by a rename. The caller, which owns the metadata, must be the only writer.
+// If a predecessor writes late, the caller's next comparison repairs the file.
 func WriteConfig(v *storage.Volume, t Topic, config map[string]string) error {
 	if config == nil {
 		config = map[string]string{}

@@ -121,8 +121,9 @@ func MakeCopy(v *storage.Volume, t Topic, partition int32, copyOf storage.Epoch)
 // of a failed one. A missing directory is no error. Its parents are removed with the topic's last
 // directory on the volume.
 //
-// Atomic? No. Repeatable? Yes, anyone may finish it. One writer? A claim that no leader can outbid
-// ends it. Names again? Never: the epoch in the name is that of one attempt to move.
+// The removal is not atomic, but any process can finish it. It begins with a claim above every
+// epoch, which fences any leader. No later move uses the name, because its epoch is that of one
+// attempt.
 func DestroyCopy(ctx context.Context, v *storage.Volume, t Topic, c Copy) error {
 	if err := destroyCopy(ctx, v, t, c); err != nil {
 		return fmt.Errorf("remove directory %s of topic %s: %w", c.name(), t.Name, err)
@@ -145,9 +146,11 @@ func destroyCopy(ctx context.Context, v *storage.Volume, t Topic, c Copy) error 
 	if err := destroyPartition(ctx, v, dir, c); err != nil {
 		return err
 	}
-	if left, err := listCopies(dir); vfs.IsGone(err) {
+	left, err := listCopies(dir)
+	if vfs.IsGone(err) {
 		return nil
-	} else if err != nil || len(left) > 0 {
+	}
+	if err != nil || len(left) > 0 {
 		return err
 	}
 	if err := removeFiles(dir); err != nil && !vfs.IsGone(err) {

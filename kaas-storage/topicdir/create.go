@@ -38,9 +38,8 @@ func From(t Topic, partition int32) Growth {
 // parents, and first manifests that carry the epoch floor. When it returns nil everything is
 // durable, and the caller may record the number of partitions.
 //
-// Atomic? No: many directories. Repeatable? Yes; what is there is kept, so an interrupted call is
-// simply made again. One writer? Two callers make the same thing: a first manifest is empty, and
-// its epoch is below every leader's. Names again? The topic's id is in the path.
+// Existing directories are kept, so an interrupted call can be repeated. Two callers at once do no
+// harm: a first manifest describes an empty log, and its epoch is below every leader's.
 func Create(ctx context.Context, v *storage.Volume, t Topic, from int32, floor storage.Epoch) error {
 	return CreateAll(ctx, v, []Growth{From(t, from)}, floor)[0]
 }
@@ -58,7 +57,8 @@ func CreateAll(ctx context.Context, v *storage.Volume, all []Growth, floor stora
 	// below.
 	names := make([]string, 0, len(all))
 	for i := range all {
-		if errs[i] = admit(v, all[i]); errs[i] == nil {
+		errs[i] = admit(v, all[i])
+		if errs[i] == nil {
 			names = append(names, all[i].parent())
 		}
 	}
@@ -68,7 +68,8 @@ func CreateAll(ctx context.Context, v *storage.Volume, all []Growth, floor stora
 	}
 	c := creator{floor: floor, writers: make(chan struct{}, parallel)}
 	sideBySide(len(all), func(i int) {
-		if errs[i] = cmp.Or(errs[i], refused[all[i].parent()]); errs[i] == nil {
+		errs[i] = cmp.Or(errs[i], refused[all[i].parent()])
+		if errs[i] == nil {
 			errs[i] = c.create(ctx, v.FS(), all[i])
 		}
 		if errs[i] != nil {
@@ -158,12 +159,14 @@ func (c creator) fill(ctx context.Context, topic vfs.Dir, g Growth) (names, mani
 	var err error
 	for i, partition := range g.New {
 		name := partitionName(partition)
-		if err = ctx.Err(); err == nil {
+		err = ctx.Err()
+		if err == nil {
 			err = topic.Mkdir(name)
 		}
 		prepare := storage.InitEmptyPartition
 		if errors.Is(err, fs.ErrExist) {
-			prepare, err = storage.InitPartition, nil
+			prepare = storage.InitPartition
+			err = nil
 		}
 		if err != nil {
 			break
@@ -195,7 +198,8 @@ func makeTopic(files vfs.FS, t Topic, fill func(vfs.Dir) error) (vfs.Dir, error)
 	for attempt := 1; ; attempt++ {
 		dir, err := makeID(files, t)
 		if err == nil {
-			if err = fill(dir); err == nil {
+			err = fill(dir)
+			if err == nil {
 				return dir, nil
 			}
 			_ = dir.Close()

@@ -63,8 +63,8 @@ func FloorAfter(highest storage.Epoch) storage.Epoch {
 // are none left. The partitions' leaders are fenced; to avoid that error, abandon the partitions
 // first.
 //
-// Atomic? No. Idempotent? Yes, anyone may finish it. One writer? Each partition is ended by a claim
-// that no leader can outbid. Name as identity? The topic's id is in the path.
+// The deletion is not atomic, but any process can finish it. It cannot touch a later topic of the
+// same name, because the topic's id is in the path.
 func Delete(ctx context.Context, v *storage.Volume, t Topic, raise func(storage.Epoch) error) error {
 	if err := deletePartitions(ctx, v, t, raise); err != nil {
 		return fmt.Errorf("delete topic %s: %w", t.Name, err)
@@ -76,11 +76,10 @@ func Delete(ctx context.Context, v *storage.Volume, t Topic, raise func(storage.
 }
 
 // DropRecords removes the segments and indexes of a topic that is to be deleted, and needs no free
-// space for it. It leaves the claims and manifests, which hold the epochs, so Delete must follow. A
-// file that a leader has open is freed when that leader closes it.
+// space for it. It leaves the claims and manifests, which record the epochs, so Delete must follow.
+// A file that a leader has open is freed when that leader closes it.
 //
-// Atomic? No. Idempotent? Yes. One writer? No leader is fenced, and a takeover finds the log
-// damaged. Name as identity? The topic's id is in the path.
+// It can be repeated. It fences no leader, and a later takeover finds the log damaged.
 func DropRecords(ctx context.Context, v *storage.Volume, t Topic) error {
 	dir, err := v.OpenDir(t.path())
 	if err == nil {
@@ -149,7 +148,8 @@ func deletePartitions(ctx context.Context, v *storage.Volume, t Topic, raise fun
 	}
 	errs := make([]error, len(copies))
 	sideBySide(len(copies), func(i int) {
-		if errs[i] = ctx.Err(); errs[i] == nil {
+		errs[i] = ctx.Err()
+		if errs[i] == nil {
 			errs[i] = destroyPartition(ctx, v, dir, copies[i])
 		}
 	})
@@ -233,9 +233,11 @@ func removeLevel(parent vfs.Dir, name string) error {
 }
 
 func highestEpoch(ctx context.Context, topic vfs.Dir, copies []Copy) (storage.Epoch, error) {
-	epochs, errs := make([]storage.Epoch, len(copies)), make([]error, len(copies))
+	epochs := make([]storage.Epoch, len(copies))
+	errs := make([]error, len(copies))
 	sideBySide(len(copies), func(i int) {
-		if errs[i] = ctx.Err(); errs[i] == nil {
+		errs[i] = ctx.Err()
+		if errs[i] == nil {
 			epochs[i], errs[i] = highestOf(topic, copies[i])
 		}
 	})

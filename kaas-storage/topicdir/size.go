@@ -34,9 +34,11 @@ func Sizes(ctx context.Context, v *storage.Volume, t Topic) (map[Copy]int64, err
 	if err != nil {
 		return nil, fmt.Errorf("measure topic %s: %w", t.Name, err)
 	}
-	sizes, errs := make([]int64, len(copies)), make([]error, len(copies))
+	sizes := make([]int64, len(copies))
+	errs := make([]error, len(copies))
 	sideBySide(len(copies), func(i int) {
-		if errs[i] = ctx.Err(); errs[i] == nil {
+		errs[i] = ctx.Err()
+		if errs[i] == nil {
 			sizes[i], errs[i] = sizeOf(dir, copies[i])
 		}
 	})

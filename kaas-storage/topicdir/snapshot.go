@@ -21,7 +21,8 @@ func EscapeInSnapshot(name string) string {
 func withSnapshots(volumes []vfs.FS, topic string) []vfs.FS {
 	all := make([]vfs.FS, len(volumes))
 	for i, volume := range volumes {
-		if all[i] = volume; EscapeInSnapshot(topic) != Escape(topic) {
+		all[i] = volume
+		if EscapeInSnapshot(topic) != Escape(topic) {
 			all[i] = snapshotAlias{volume, topic}
 		}
 	}
