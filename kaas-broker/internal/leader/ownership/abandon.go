@@ -56,7 +56,8 @@ func (m *Manager) dropLocked(topic *catalog.Topic) {
 			closings = append(closings, e.move.attempt.done)
 		}
 		if p := e.endLocked(ErrUnknownPartition); p != nil {
-			open, closings = append(open, p), append(closings, p.Closed())
+			open = append(open, p)
+			closings = append(closings, p.Closed())
 		}
 	}
 	m.giveUpLocked(topic.ID, open)
@@ -67,8 +68,8 @@ func (m *Manager) dropLocked(topic *catalog.Topic) {
 	}
 }
 
-// depart tells when everything of a topic is closed. A file operation that hangs holds it up until
-// the manager ends.
+// depart closes departed when everything of a topic is closed. A file operation that hangs delays
+// that until the manager ends.
 func (m *Manager) depart(id uuid.UUID, closings []<-chan struct{}, departed chan<- struct{}) {
 	for _, closed := range closings {
 		select {

@@ -26,7 +26,8 @@ func (m *Manager) tellArrivals(ctx context.Context) {
 				failures = 0
 				continue
 			}
-			if failures++; failures == 1 {
+			failures++
+			if failures == 1 {
 				m.options.Logger.Warn().Ctx(ctx).Err(err).Stringer("topic", led.Topic).Int32("partition", led.Partition).
 					Str("volume", led.Home.Volume).Msg("the new volume of a partition could not be recorded, which is tried again; its data is safe")
 			}

@@ -81,7 +81,9 @@ func (e *entry) announceLocked() {
 // endLocked marks the entry as given up and returns what it had open.
 func (e *entry) endLocked(why error) *storage.Partition {
 	p := e.partition
-	e.gone, e.partition, e.failure = true, nil, why
+	e.gone = true
+	e.partition = nil
+	e.failure = why
 	if e.retry != nil {
 		e.retry.Stop()
 	}

@@ -14,7 +14,8 @@ import (
 // epoch in the directory. Nor does a fence on one of the other volumes stop the broker. A process
 // that takes over the cluster directory is noticed in any case.
 func (m *Manager) yields(at place, t *leadership) bool {
-	if m.options.Fenced == nil || t.home.Volume != "" && t.home.Volume != assignment.DefaultVolume {
+	onOtherVolume := t.home.Volume != "" && t.home.Volume != assignment.DefaultVolume
+	if m.options.Fenced == nil || onOtherVolume {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(m.ctx, m.options.TakeoverTimeout)

@@ -16,9 +16,9 @@ func later(known, reported assignment.Home) assignment.Home {
 	return known
 }
 
-// settleLocked notes where the partition lies by now. What waits for its next attempt because it
-// was looked for elsewhere is taken at once.
-func (m *Manager) settleLocked(e *entry, home assignment.Home) {
+// updateHomeLocked notes where the partition lies by now. If its last takeover has failed in
+// another home, the next one is queued at once, without the backoff.
+func (m *Manager) updateHomeLocked(e *entry, home assignment.Home) {
 	before := e.home
 	e.home = later(e.home, home)
 	if e.home != before && e.failure != nil {

@@ -42,9 +42,8 @@ func (m *Manager) planLost(ctx context.Context, home assignment.Home, o storage.
 
 // replaceLost makes an empty directory for the takeover of a repair.
 //
-// Four questions: mkdir is atomic; a repeated repair finds the directory, and skips this step; only
-// a repair can take a directory without a manifest, under its claim; the name is used again, so the
-// repair continues above every offset that the lost log can have had.
+// An interrupted repair leaves a directory without a manifest, which only another repair can take.
+// The name was the lost log's, so the repair continues above every offset that it can have had.
 func (m *Manager) replaceLost(ctx context.Context, k assignment.Key, at place, home assignment.Home) (vfs.Dir, error) {
 	volume, err := at.volume(home)
 	if err != nil {

@@ -97,15 +97,35 @@ type Options struct {
 }
 
 const (
-	// Each takeover in a file call holds a thread. Fewer would save memory, but slow the start of
-	// many partitions, most of all on a distant file server.
+	// Each takeover in a file call occupies a thread. Fewer would save memory, but slow the start
+	// of many partitions, most of all on a distant file server.
 	defaultParallel        = 64
 	defaultTakeoverTimeout = 2 * time.Minute
 	firstRetry             = time.Second
 	lastRetry              = 30 * time.Second
+	// failuresPerLog is how many failed takeovers of a partition in a row share one log line.
+	failuresPerLog = 10
 )
 
-// Manager holds one entry for each partition in the catalog and for each slot.
+// Manager keeps every partition and slot open that is assigned to this broker. Its inputs are the
+// catalog, the plan, the state of the volumes, and the engine's reports that a leadership has
+// ended. After each change it compares the entries with them, and queues the takeovers that are
+// missing.
+//
+// Manager keeps these invariants:
+//
+//   - It never starts a takeover of a partition that it leads or moves, and never two of one
+//     partition. Either would fence its own leadership. A renewal or a repair hands over first.
+//   - A partition whose leadership has ended stays in its entry until the next takeover succeeds,
+//     so that it can still serve reads; see serveLocked.
+//   - A partition that is assigned to another broker is served until that broker asks for it, or
+//     fences it.
+//   - A failed takeover is repeated with a backoff for as long as the partition is assigned here.
+//   - The mutex is never held across a file call or a wait, so a volume that hangs blocks no
+//     request for another one.
+//
+// Safety does not depend on any of this. If two managers believe that they lead a partition, the
+// engine's claims let only one of them acknowledge.
 type Manager struct {
 	options Options
 	ctx     context.Context // of the takeovers; ended by Shutdown
@@ -147,10 +167,18 @@ func New(o Options) *Manager {
 		o.Tracer = noop.Tracer{}
 	}
 	m := &Manager{
-		options: o, entries: make(map[assignment.Key]*entry), topics: make(map[uuid.UUID]*catalog.Topic), departing: make(map[uuid.UUID]chan struct{}),
-		arrived: make(chan struct{}), queues: make(map[string]*queue), lines: make(map[string]*line), orphaned: make(map[uuid.UUID]struct{}),
-		moved: make(chan struct{}, 1), orphansFound: make(chan struct{}, 1), unbinding: make(map[uuid.UUID]chan struct{}),
-		leading: make(chan struct{}, 1),
+		options:      o,
+		entries:      make(map[assignment.Key]*entry),
+		topics:       make(map[uuid.UUID]*catalog.Topic),
+		departing:    make(map[uuid.UUID]chan struct{}),
+		unbinding:    make(map[uuid.UUID]chan struct{}),
+		arrived:      make(chan struct{}),
+		queues:       make(map[string]*queue),
+		lines:        make(map[string]*line),
+		orphaned:     make(map[uuid.UUID]struct{}),
+		moved:        make(chan struct{}, 1),
+		orphansFound: make(chan struct{}, 1),
+		leading:      make(chan struct{}, 1),
 	}
 	m.ctx, m.stop = context.WithCancel(context.Background())
 	return m
@@ -309,7 +337,7 @@ func (e *entry) reopening() bool {
 
 func (m *Manager) takeoverErrorLocked(e *entry) error {
 	// Clients arrive when the former leader stops serving, which is before it answers.
-	if e.since.IsZero() || e.taking != nil && e.taking.asking {
+	if e.since.IsZero() || (e.taking != nil && e.taking.asking) {
 		e.since = time.Now()
 	}
 	return &TakeoverError{Partition: e.label, Since: e.since, Throttled: m.queueLocked(e).throttle.limit > 0 && e.idle()}

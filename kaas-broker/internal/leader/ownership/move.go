@@ -25,9 +25,9 @@ const (
 	lastMoveRetry  = 5 * time.Minute
 )
 
-// move is how far an entry is on its way to another volume. As long as the catalog names a target,
-// the partition waits in line, is moved, backs off after a failure, or nothing of that because it
-// cannot be moved now.
+// move is the state of an entry's move to another volume. While the catalog names a target, the
+// partition is in at most one of three states: it waits in line, an attempt is under way, or it
+// backs off after a failure. It joins the line only while it can be moved; see mayMove.
 type move struct {
 	to       string // the catalog's target; empty: it stays
 	waiting  bool   // in the line of to
@@ -77,7 +77,8 @@ func (m *Manager) Moves() []Move {
 		}
 		one := Move{Topic: k.Topic, Partition: k.Partition, From: e.home.Volume, To: e.move.to, Total: e.partition.Size(), Failure: e.move.failure}
 		if a := e.move.attempt; a != nil {
-			one.Copied, one.Total = a.copied.Load(), max(a.total.Load(), one.Total)
+			one.Copied = a.copied.Load()
+			one.Total = max(a.total.Load(), one.Total)
 		}
 		moves = append(moves, one)
 	}
@@ -195,7 +196,8 @@ func (m *Manager) try(ctx context.Context, a *attempt) error {
 		return err
 	}
 	size := a.partition.Size()
-	if usage := volume.Usage(); volume.Full() || usage.Total > 0 && usage.Free < size {
+	usage := volume.Usage()
+	if volume.Full() || (usage.Total > 0 && usage.Free < size) {
 		return fmt.Errorf("the partition has %s, and volume %s has %s free: %w", display.Bytes(size), a.to, display.Bytes(usage.Free), storage.ErrStorageFull)
 	}
 	if a.leadership.moved {
@@ -219,9 +221,8 @@ func (m *Manager) try(ctx context.Context, a *attempt) error {
 
 // makeCopy makes the directory to move to.
 //
-// Atomic? No: an empty directory has no effect. Repeatable? Each attempt makes another one. One
-// writer? Its name has the epoch of this leadership, and this is its only attempt. Names again? No,
-// see attempt.
+// The directory has no effect until the move is complete. No other attempt uses its name, which has
+// the epoch of this leadership; see attempt.
 func (m *Manager) makeCopy(ctx context.Context, volume *storage.Volume, a *attempt) (vfs.Dir, error) {
 	ctx, cancel := context.WithTimeout(ctx, m.options.TakeoverTimeout)
 	defer cancel()

@@ -32,6 +32,8 @@ const (
 	maxReplayDelay       = 2 * time.Second
 	// requestTime is about how long requests that are under way need to arrive, or to be answered.
 	requestTime = 30 * time.Millisecond
+	// Handovers are paced for the first 1/pacingParts of the time until a shutdown's deadline.
+	pacingParts = 5
 )
 
 func replayLength(p *storage.Partition) int64 {
@@ -44,7 +46,7 @@ func replayLength(p *storage.Partition) int64 {
 func (m *Manager) LimitPacing(deadline time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.pacingEnds = time.Now().Add(time.Until(deadline) / 5)
+	m.pacingEnds = time.Now().Add(time.Until(deadline) / pacingParts)
 }
 
 // awaitHandoverTurn delays the handover of an old partition, which is served meanwhile. A large
@@ -52,7 +54,8 @@ func (m *Manager) LimitPacing(deadline time.Time) {
 func (m *Manager) awaitHandoverTurn(ctx context.Context, k assignment.Key, epoch storage.Epoch) {
 	m.mu.Lock()
 	e := m.ledAtLocked(k, epoch)
-	if e == nil || !m.pacingEnds.IsZero() && !time.Now().Before(m.pacingEnds) {
+	pacingOver := !m.pacingEnds.IsZero() && !time.Now().Before(m.pacingEnds)
+	if e == nil || pacingOver {
 		m.mu.Unlock()
 		return
 	}
@@ -117,7 +120,8 @@ func (m *Manager) awaitedTakeovers() (done []chan struct{}) {
 func (m *Manager) vacate(ctx context.Context, e *entry) {
 	m.mu.Lock()
 	t := e.taking
-	t.planned, t.asking = true, true
+	t.planned = true
+	t.asking = true
 	m.mu.Unlock()
 	asked := m.options.Plan.Vacate(ctx, e.key)
 	if asked {
@@ -125,8 +129,10 @@ func (m *Manager) vacate(ctx context.Context, e *entry) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	t.planned, t.asking, e.inherited = asked, false, e.inherited || asked
+	t.planned = asked
+	t.asking = false
 	if asked {
+		e.inherited = true
 		e.since = time.Now()
 	}
 }

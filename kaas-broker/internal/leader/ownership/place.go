@@ -83,8 +83,8 @@ func (p topicPlace) replace(v *storage.Volume, home assignment.Home) (vfs.Dir, e
 // ensureConfigFile writes the topic's settings on the target of a move, because the source's file is
 // removed with its last partition, and a rebuild needs one. The controller makes up for a failure.
 //
-// Atomic? Yes, a rename. Repeatable? Yes. Other writers? The controller, which writes here after the
-// move. A repair pauses the cleanup in case this write was later. Names again? The path has the id.
+// The controller writes this file too, after the move. In case this write comes later and restores
+// older settings, a repair pauses the cleanup of the topic.
 func (p topicPlace) ensureConfigFile(v *storage.Volume) {
 	if _, err := topicdir.ReadConfig(v, p.directories()); errors.Is(err, fs.ErrNotExist) {
 		_ = topicdir.WriteConfig(v, p.directories(), p.topic.Overrides)

@@ -51,7 +51,8 @@ func (m *Manager) shall(k assignment.Key) bool {
 // steerLocked makes the entry of a partition follow the plan. A partition that this broker leads
 // but that is assigned to another is served until the new leader asks for it or takes it over.
 func (m *Manager) steerLocked(k assignment.Key, label func() string, at place) *entry {
-	shall, e := m.shall(k), m.entries[k]
+	shall := m.shall(k)
+	e := m.entries[k]
 	switch {
 	case e == nil && shall:
 		e = newEntry(k, label(), at)
@@ -70,7 +71,7 @@ func (m *Manager) steerLocked(k assignment.Key, label func() string, at place) *
 		if e.place != at {
 			configureLocked(e, at)
 		}
-		m.settleLocked(e, at.home())
+		m.updateHomeLocked(e, at.home())
 		m.steerMoveLocked(e)
 		m.noteOrphansLocked(e)
 		m.doubtLocked(e)
@@ -110,7 +111,8 @@ func (m *Manager) renewLocked(e *entry) {
 		return
 	}
 	p := e.partition
-	e.failure, e.state = storage.ErrClosed, queuedNowhere
+	e.failure = storage.ErrClosed
+	e.state = queuedNowhere
 	e.announceLocked()
 	ctx, take := m.beginTimedLocked(e)
 	m.work.Go(func() {

@@ -20,7 +20,11 @@ type Progress struct {
 func (m *Manager) beginTimedLocked(e *entry) (context.Context, func(context.Context) (*storage.Partition, error)) {
 	ctx, cancel := context.WithCancelCause(m.ctx)
 	timeout := time.AfterFunc(m.options.TakeoverTimeout, func() { cancel(context.DeadlineExceeded) })
-	take := m.beginTakeoverLocked(e, func() { timeout.Stop(); cancel(nil) }, nil)
+	stop := func() {
+		timeout.Stop()
+		cancel(nil)
+	}
+	take := m.beginTakeoverLocked(e, stop, nil)
 	e.taking.timeout = timeout
 	return ctx, take
 }

@@ -20,7 +20,8 @@ const (
 	queuedUrgent
 )
 
-// queue orders the takeovers on one volume:
+// queue orders the takeovers on one volume. A file server takes only so many calls a second, so the
+// goal is to spend them first on the partitions that clients are waiting for:
 //
 //  1. slots, and partitions that a producer waits for;
 //  2. those that were busy before a failover;
@@ -28,7 +29,11 @@ const (
 //  4. those that other requests wait for, of which one wide consumer can name thousands;
 //  5. those that were rarely used, the topics that clients have asked about, and the rest.
 //
-// An entry that moves to another list stays in the old one too, and is skipped there.
+// Classes 4 and 5 also wait while a steadily used partition is being taken over; see reserved.
+//
+// An entry can be in several lists, because it is not removed from one when it joins another. Only
+// entry.state says whether it is still queued, so it is taken once, and skipped in the other lists.
+// The manager's mutex guards a queue.
 type queue struct {
 	volume                string
 	urgent, reads, normal []*entry
@@ -42,7 +47,7 @@ type queue struct {
 }
 
 const (
-	// maxReserved bounds how long the takeover of a busy partition holds up those of idle ones.
+	// maxReserved bounds how long the takeover of a busy partition delays those of idle ones.
 	maxReserved     = time.Second
 	reservedRecheck = 10 * time.Millisecond
 	// steadyLoad is one append a second. With less, probably no producer is waiting yet.
@@ -55,6 +60,7 @@ func (q *queue) reserved() bool { return q.takingBusy > 0 && time.Since(q.busyBe
 
 func (e *entry) rarelyUsed() bool { return e.load > 0 && e.load < steadyLoad }
 
+// push queues an entry, or moves a queued one ahead if it has become urgent.
 func (q *queue) push(e *entry, urgent bool) {
 	urgent = urgent || e.key.IsSlot()
 	switch {
@@ -73,7 +79,7 @@ func (q *queue) push(e *entry, urgent bool) {
 	}
 }
 
-// pop returns the next entry or nil; without background, only one that clients wait for.
+// pop returns the next entry or nil. Without background, it leaves out the last class.
 func (q *queue) pop(background bool) *entry {
 	if e := dequeue(&q.urgent); e != nil {
 		return e
@@ -84,11 +90,17 @@ func (q *queue) pop(background bool) *entry {
 	if q.throttle.full() {
 		return nil
 	}
-	if e := q.popTopics(&q.written); e != nil || q.reserved() {
+	if e := q.popTopics(&q.written); e != nil {
 		return e
 	}
-	if e := dequeue(&q.reads); e != nil || !background {
+	if q.reserved() {
+		return nil
+	}
+	if e := dequeue(&q.reads); e != nil {
 		return e
+	}
+	if !background {
+		return nil
 	}
 	if e := dequeue(&q.busy); e != nil {
 		return e
@@ -109,7 +121,9 @@ func (q *queue) popTopics(topics *[]uuid.UUID) *entry {
 		topic := (*topics)[0]
 		list := q.byTopic[topic]
 		e := dequeue(&list)
-		if *topics, q.byTopic[topic] = (*topics)[1:], list; e != nil {
+		q.byTopic[topic] = list
+		*topics = (*topics)[1:]
+		if e != nil {
 			*topics = append(*topics, topic)
 			return e
 		}
@@ -135,10 +149,12 @@ func peek(list *[]*entry) *entry {
 	return nil
 }
 
+// dequeue removes and returns the first entry of a list that is still queued, or nil.
 func dequeue(list *[]*entry) *entry {
 	e := peek(list)
 	if e != nil {
-		e.state, *list = queuedNowhere, (*list)[1:]
+		e.state = queuedNowhere
+		*list = (*list)[1:]
 	}
 	return e
 }
@@ -147,7 +163,8 @@ func dequeue(list *[]*entry) *entry {
 func (m *Manager) noteReadLocked(e *entry) {
 	if (e.state == queuedNormal || e.rarelyUsed()) && !e.read && !m.closed {
 		q := m.queueLocked(e)
-		e.read, q.reads = true, append(q.reads, e)
+		e.read = true
+		q.reads = append(q.reads, e)
 		m.startWorkerLocked(q, true)
 	}
 }
@@ -173,7 +190,8 @@ func (m *Manager) MarkBusy(topic *catalog.Topic, index int32) {
 
 // idle reports whether no producer is known to wait for the takeover.
 func (e *entry) idle() bool {
-	return e.load < steadyLoad && (e.taking == nil || !e.taking.busy && !e.taking.planned)
+	awaited := e.taking != nil && (e.taking.busy || e.taking.planned)
+	return e.load < steadyLoad && !awaited
 }
 
 // Prefer moves the partitions of a topic ahead of other topics in the queue of takeovers. Most

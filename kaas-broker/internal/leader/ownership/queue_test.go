@@ -16,15 +16,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// heldTakeovers stops each takeover at its claim until gate is closed, and records their order.
-type heldTakeovers struct {
+// blockedTakeovers stops each takeover at its claim until gate is closed, and records their order.
+type blockedTakeovers struct {
 	gate  chan struct{}
 	mu    sync.Mutex
 	order []string // topic and partition
 }
 
-func holdTakeovers(b *bench) *heldTakeovers {
-	h := &heldTakeovers{gate: make(chan struct{})}
+func blockTakeovers(b *bench) *blockedTakeovers {
+	h := &blockedTakeovers{gate: make(chan struct{})}
 	b.onFile(func(op vfs.Op) error {
 		if partition, yes := claims(op); yes {
 			topic, _, _ := strings.Cut(op.Path, "/")
@@ -38,7 +38,7 @@ func holdTakeovers(b *bench) *heldTakeovers {
 	return h
 }
 
-func (h *heldTakeovers) begun() []string {
+func (h *blockedTakeovers) begun() []string {
 	synctest.Wait()
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -47,20 +47,20 @@ func (h *heldTakeovers) begun() []string {
 
 func TestRequestDoesNotWaitForBackgroundTakeovers(t *testing.T) {
 	bubble(t, ownership.Options{Parallel: 3, Background: 1}, func(b *bench) {
-		held := holdTakeovers(b)
+		blocked := blockTakeovers(b)
 		topic := b.publish("t", 8)
-		if got := held.begun(); !slices.Equal(got, []string{"t0"}) {
+		if got := blocked.begun(); !slices.Equal(got, []string{"t0"}) {
 			t.Errorf("%v have begun without a request", got)
 		}
 		for _, index := range []int32{7, 5, 6} {
 			b.expect(topic, index, ownership.ErrTakingOver)
 			synctest.Wait()
 		}
-		if got, want := held.begun(), []string{"t0", "t7", "t5"}; !slices.Equal(got, want) {
+		if got, want := blocked.begun(), []string{"t0", "t7", "t5"}; !slices.Equal(got, want) {
 			t.Errorf("%v have begun, want %v", got, want)
 		}
-		close(held.gate)
-		if got := held.begun(); len(got) != int(topic.Partitions) {
+		close(blocked.gate)
+		if got := blocked.begun(); len(got) != int(topic.Partitions) {
 			t.Errorf("takeovers in the end: %v", got)
 		}
 	})
@@ -68,7 +68,7 @@ func TestRequestDoesNotWaitForBackgroundTakeovers(t *testing.T) {
 
 func TestPreferredTopicsTakeTurns(t *testing.T) {
 	bubble(t, ownership.Options{Parallel: 1}, func(b *bench) {
-		held := holdTakeovers(b)
+		blocked := blockTakeovers(b)
 		quiet := b.publish("quiet", 3)
 		synctest.Wait()
 		large := b.publish("large", 3)
@@ -78,9 +78,9 @@ func TestPreferredTopicsTakeTurns(t *testing.T) {
 		b.Prefer(large)
 		b.Prefer(small)
 		b.expect(quiet, 2, ownership.ErrTakingOver)
-		close(held.gate)
+		close(blocked.gate)
 		want := []string{"quiet0", "quiet2", "large0", "small0", "large1", "large2", "quiet1"}
-		if got := held.begun(); !slices.Equal(got, want) {
+		if got := blocked.begun(); !slices.Equal(got, want) {
 			t.Errorf("order %v, want %v", got, want)
 		}
 	})
@@ -105,10 +105,10 @@ func failOver(b *bench, p *plan, partitions int32) *catalog.Topic {
 func TestBusiestPartitionsAreTakenFirst(t *testing.T) {
 	p := &plan{mine: map[assignment.Key]bool{}, loads: map[int32]int64{1: 5, 3: 9, 4: 7}}
 	bubble(t, ownership.Options{Plan: p, Parallel: 1}, func(b *bench) {
-		held := holdTakeovers(b)
-		close(held.gate)
+		blocked := blockTakeovers(b)
+		close(blocked.gate)
 		failOver(b, p, 5)
-		if got, want := held.begun(), []string{"t3", "t4", "t1", "t0", "t2"}; !slices.Equal(got, want) {
+		if got, want := blocked.begun(), []string{"t3", "t4", "t1", "t0", "t2"}; !slices.Equal(got, want) {
 			t.Errorf("order %v, want %v", got, want)
 		}
 	})
@@ -117,15 +117,15 @@ func TestBusiestPartitionsAreTakenFirst(t *testing.T) {
 func TestRarelyUsedPartitionsFollowSteadyOnes(t *testing.T) {
 	p := &plan{mine: map[assignment.Key]bool{}, loads: map[int32]int64{1: 6 << 10, 2: steady, 3: 100 << 20}}
 	bubble(t, ownership.Options{Plan: p}, func(b *bench) {
-		held := holdTakeovers(b)
-		defer close(held.gate)
+		blocked := blockTakeovers(b)
+		defer close(blocked.gate)
 		failOver(b, p, 5)
 		time.Sleep(900 * time.Millisecond)
-		if got := slices.Sorted(slices.Values(held.begun())); !slices.Equal(got, []string{"t2", "t3"}) {
+		if got := slices.Sorted(slices.Values(blocked.begun())); !slices.Equal(got, []string{"t2", "t3"}) {
 			t.Errorf("%v have begun, want those with a steady load", got)
 		}
 		time.Sleep(200 * time.Millisecond)
-		if got := held.begun(); !slices.Contains(got, "t1") {
+		if got := blocked.begun(); !slices.Contains(got, "t1") {
 			t.Errorf("only %v have begun beside takeovers that hang", got)
 		}
 	})
@@ -134,15 +134,15 @@ func TestRarelyUsedPartitionsFollowSteadyOnes(t *testing.T) {
 func TestIdlePartitionsWaitASecondForBusyOnes(t *testing.T) {
 	p := &plan{mine: map[assignment.Key]bool{}, loads: map[int32]int64{3: steady}}
 	bubble(t, ownership.Options{Plan: p}, func(b *bench) {
-		held := holdTakeovers(b)
-		defer close(held.gate)
+		blocked := blockTakeovers(b)
+		defer close(blocked.gate)
 		failOver(b, p, 5)
 		time.Sleep(900 * time.Millisecond)
-		if got := held.begun(); !slices.Equal(got, []string{"t3"}) {
+		if got := blocked.begun(); !slices.Equal(got, []string{"t3"}) {
 			t.Errorf("%v have begun, want only the busy one", got)
 		}
 		time.Sleep(200 * time.Millisecond)
-		if got := held.begun(); len(got) != 5 {
+		if got := blocked.begun(); len(got) != 5 {
 			t.Errorf("only %v have begun beside a takeover that hangs", got)
 		}
 	})
@@ -201,15 +201,15 @@ func TestFailoverKeepsTheFileServersQueueShort(t *testing.T) {
 
 func TestProducersAndTheirTopicsGoBeforeReads(t *testing.T) {
 	bubble(t, ownership.Options{Parallel: 1}, func(b *bench) {
-		held := holdTakeovers(b)
+		blocked := blockTakeovers(b)
 		idle := b.publish("idle", 3)
 		synctest.Wait()
 		busy := b.publish("busy", 2)
 		synctest.Wait()
 		b.expect(idle, 2, ownership.ErrTakingOver)
 		b.MarkBusy(busy, 1)
-		close(held.gate)
-		if got, want := held.begun(), []string{"idle0", "busy1", "busy0", "idle2", "idle1"}; !slices.Equal(got, want) {
+		close(blocked.gate)
+		if got, want := blocked.begun(), []string{"idle0", "busy1", "busy0", "idle2", "idle1"}; !slices.Equal(got, want) {
 			t.Errorf("order %v, want %v", got, want)
 		}
 	})
@@ -228,8 +228,8 @@ func (b *bench) takeoverError(topic *catalog.Topic, index int32) *ownership.Take
 func TestReadsStayUnderTheThrottleWhenLoadsAreUnknown(t *testing.T) {
 	p := &plan{mine: map[assignment.Key]bool{}, loads: map[int32]int64{0: -1}, leaderless: true}
 	bubble(t, ownership.Options{Plan: p}, func(b *bench) {
-		held := holdTakeovers(b)
-		defer close(held.gate)
+		blocked := blockTakeovers(b)
+		defer close(blocked.gate)
 		topic := failOver(b, p, 100)
 		b.MarkBusy(topic, 99)
 		time.Sleep(100 * time.Millisecond)
@@ -239,7 +239,7 @@ func TestReadsStayUnderTheThrottleWhenLoadsAreUnknown(t *testing.T) {
 			}
 		}
 		time.Sleep(100 * time.Millisecond)
-		if got := held.begun(); len(got) != 7 || got[6] != "t99" {
+		if got := blocked.begun(); len(got) != 7 || got[6] != "t99" {
 			t.Errorf("%v have begun, want six idle ones and the producer's", got)
 		}
 	})
@@ -248,7 +248,7 @@ func TestReadsStayUnderTheThrottleWhenLoadsAreUnknown(t *testing.T) {
 func TestHoldOfAPlannedMoveCountsFromTheRelease(t *testing.T) {
 	p := &plan{mine: map[assignment.Key]bool{}, handover: 3500 * time.Millisecond}
 	bubble(t, ownership.Options{Plan: p}, func(b *bench) {
-		defer close(holdTakeovers(b).gate)
+		defer close(blockTakeovers(b).gate)
 		topic, began := failOver(b, p, 1), time.Now()
 		for _, want := range []time.Duration{3 * time.Second, p.handover} {
 			time.Sleep(3 * time.Second)

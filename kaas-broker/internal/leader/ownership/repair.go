@@ -38,7 +38,7 @@ func (m *Manager) Repair(ctx context.Context, k assignment.Key, dryRun bool) (ad
 		m.notePlannedLoss(e, report.Repair)
 		report.Unfinished, err = fence(ctx, k, m.withOpenTransactions(e, report.Repair), dryRun || report.MissingBytes > 0)
 	}
-	if err != nil || dryRun || len(report.Findings) == 0 && !m.reportsDamage(e) {
+	if err != nil || dryRun || (len(report.Findings) == 0 && !m.reportsDamage(e)) {
 		return report, err
 	}
 	if report.MissingBytes > 0 {
@@ -54,7 +54,8 @@ func (m *Manager) Repair(ctx context.Context, k assignment.Key, dryRun bool) (ad
 		return adminapi.RepairReport{}, err
 	}
 	planned := report.Findings
-	if report.Repair = *p.Repaired(); len(report.Findings) == 0 {
+	report.Repair = *p.Repaired()
+	if len(report.Findings) == 0 {
 		report.Findings = planned // the rewrite or the handover has removed the damage
 	} else if slices.Contains(planned, lostFinding()) {
 		// The engine has seen the new directory, and its first finding is the missing manifest.
@@ -68,7 +69,7 @@ func (m *Manager) Repair(ctx context.Context, k assignment.Key, dryRun bool) (ad
 }
 
 // storeFinding lets later leaders report damage that a plan has found, because the repair may not
-// follow. They find a damaged manifest or journal themselves, and other indexes hold no state.
+// follow. They find a damaged manifest or journal themselves, and the other indexes have no state.
 func (m *Manager) storeFinding(ctx context.Context, e *entry, plan storage.Repair) {
 	m.mu.Lock()
 	p, led := e.partition, e.led()
@@ -78,7 +79,7 @@ func (m *Manager) storeFinding(ctx context.Context, e *entry, plan storage.Repai
 	}
 	end := lossEnd(p, plan)
 	i := slices.IndexFunc(plan.Findings, func(f storage.Finding) bool {
-		return path.Ext(f.File) == ".log" && end > 0 || path.Ext(f.File) == ".txnindex"
+		return (path.Ext(f.File) == ".log" && end > 0) || path.Ext(f.File) == ".txnindex"
 	})
 	if i < 0 {
 		return
@@ -106,7 +107,8 @@ func (m *Manager) rewriteSlot(ctx context.Context, e *entry) error {
 func (m *Manager) beginRepair(k assignment.Key) (*entry, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	e, slots := m.entries[k], m.options.Slots
+	e := m.entries[k]
+	slots := m.options.Slots
 	switch {
 	case k.IsSlot() && (slots == nil || k.Partition < 0 || int(k.Partition) >= slots.Count):
 		return nil, fmt.Errorf("coordinator partition %d: %w", k.Partition, ErrUnknownPartition)
@@ -141,7 +143,8 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 	defer cancel()
 	defer context.AfterFunc(m.ctx, cancel)()
 	m.mu.Lock()
-	at, home, served := e.place, e.home, int64(0)
+	at, home := e.place, e.home
+	var served int64
 	if e.led() {
 		served = e.partition.Offsets().HighWatermark
 	}
@@ -149,7 +152,8 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 	dir, o, err := openToTake(ctx, e, at, home)
 	lost := false
 	if errors.Is(err, errNoDirectory) {
-		switch err = m.locate(ctx, at, home, err); {
+		err = m.locate(ctx, at, home, err)
+		switch {
 		case !errors.Is(err, errLostDirectory):
 		case dryRun:
 			return m.planLost(ctx, home, o)
@@ -172,7 +176,8 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 	// To the engine a short tail looks like a crash. The handover before the repair records its end.
 	if len(plan.Findings) == 0 && plan.NextOffset < served {
 		plan.Findings = []storage.Finding{{File: "*.log", Offset: -1, What: "the log ends below its high watermark", Damage: true}}
-		plan.Lost, plan.NextOffset = []storage.OffsetRange{{First: plan.NextOffset, Last: served - 1}}, served+1
+		plan.Lost = []storage.OffsetRange{{First: plan.NextOffset, Last: served - 1}}
+		plan.NextOffset = served + 1
 	}
 	report.Repair = *plan
 	return report, nil
@@ -186,7 +191,8 @@ func (m *Manager) takeToRepair(ctx context.Context, e *entry, plan *storage.Repa
 	}
 	var serving *storage.Partition
 	if e.led() {
-		serving, e.failure = e.partition, ErrRepairing
+		serving = e.partition
+		e.failure = ErrRepairing
 		e.announceLocked()
 	}
 	e.state = queuedNowhere

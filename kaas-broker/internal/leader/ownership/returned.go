@@ -8,9 +8,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// followVolumes takes at once what lies on a volume that has come back, has old directories there
-// removed a little later, ends moves to one that is offline, and leaderships on one that is
-// refused.
+// followVolumes reacts to a change of the volumes. For a volume that has come back, it repeats
+// failed takeovers and moves at once, and schedules a sweep. It cancels moves to a volume that is
+// offline, and ends the leaderships on one that is refused.
 func (m *Manager) followVolumes() {
 	usable := make(map[string]*storage.Volume)
 	for _, member := range m.options.Volumes.Members() {

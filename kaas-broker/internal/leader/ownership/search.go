@@ -38,31 +38,36 @@ func (m *Manager) locate(ctx context.Context, at place, home assignment.Home, lo
 // It adds errLostDirectory only if no volume has any directory of the partition. The leader of a new
 // one would remove an older one, which may be the only copy.
 func (m *Manager) search(ctx context.Context, at topicPlace, home assignment.Home, lost error) error {
-	last, nowhere := home, true
+	last := home
+	nowhere := true // every volume so far was searched, and has no directory of the partition
 	for _, member := range m.options.Volumes.Members() {
 		volume, err := m.options.Volumes.Volume(member.Name)
 		if err != nil {
-			lost, nowhere = fmt.Errorf("%w; volume %s cannot be searched", lost, member.Name), false
+			lost = fmt.Errorf("%w; volume %s cannot be searched", lost, member.Name)
+			nowhere = false
 			continue // a later attempt looks there
 		}
 		var c topicdir.Copy
 		var exists, led bool
 		err = aside(ctx, func() error {
 			copies, err := topicdir.Copies(volume, at.directories())
-			if exists = slices.ContainsFunc(copies, func(c topicdir.Copy) bool { return c.Partition == at.index }); exists {
+			exists = slices.ContainsFunc(copies, func(c topicdir.Copy) bool { return c.Partition == at.index })
+			if exists {
 				c, led, err = topicdir.LastLed(volume, at.directories(), at.index)
 			}
 			return err
 		})
 		if err != nil {
-			lost, nowhere = errors.Join(lost, err), false
+			lost = errors.Join(lost, err)
+			nowhere = false
 			continue
 		}
 		if led {
 			last = later(last, assignment.Home{Volume: member.Name, Copy: int32(c.Of)})
 		}
 		if exists && errors.Is(lost, errNoDirectory) {
-			lost, nowhere = fmt.Errorf("%w; volume %s has a directory of the partition: stop all brokers, and run kaas repair-volumes", lost, member.Name), false
+			lost = fmt.Errorf("%w; volume %s has a directory of the partition: stop all brokers, and run kaas repair-volumes", lost, member.Name)
+			nowhere = false
 		}
 	}
 	if nowhere && errors.Is(lost, errNoDirectory) {

@@ -23,7 +23,10 @@ func (m *Manager) Shutdown(ctx context.Context) error {
 		handovers.Go(func() error {
 			if p.Err() != nil {
 				p.Abandon()
-			} else if err := p.Handover(ctx); m.options.Fenced != nil || !errors.Is(err, storage.ErrFenced) {
+				return nil
+			}
+			err := p.Handover(ctx)
+			if m.options.Fenced != nil || !errors.Is(err, storage.ErrFenced) {
 				errs[i] = err
 			}
 			return nil

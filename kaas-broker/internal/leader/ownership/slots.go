@@ -71,7 +71,8 @@ func (m *Manager) Acquire(ctx context.Context, slot int) (*storage.Partition, er
 		led := e.led() && p.Err() == nil // its end may not be known here yet
 		m.mu.Unlock()
 		if led {
-			if m.awaitReplayTurn(ctx, p); p.Err() == nil {
+			m.awaitReplayTurn(ctx, p)
+			if p.Err() == nil {
 				return p, nil
 			}
 		}

@@ -26,7 +26,7 @@ import (
 
 var errDisk = errors.New("disk is broken")
 
-// bench is a manager over files in memory whose operations the test can fail and hold up.
+// bench is a manager over files in memory whose operations the test can fail and delay.
 type bench struct {
 	t       *testing.T
 	disk                     // of the default volume

@@ -26,9 +26,9 @@ const (
 	sweepTimeout = time.Minute
 )
 
-// settled is a partition that this broker leads where the catalog has it. No broker is redirected
-// to another directory of it any more.
-type settled struct {
+// recorded is a partition that this broker leads in the home that the catalog records. No broker is
+// redirected to another directory of it any more.
+type recorded struct {
 	home  assignment.Home
 	epoch storage.Epoch
 }
@@ -37,14 +37,14 @@ type settled struct {
 // with the number of its leader's epoch, and if that move had succeeded, no broker could lead at a
 // higher epoch anywhere but there, or where it moved next. So of the numbers below the present
 // epoch only the home is alive. Later leaders and frozen earlier ones cannot change that.
-func (s settled) isDead(home assignment.Home) bool {
-	return home != s.home && home.Copy < int32(s.epoch) && (home.Copy > 0 || s.home.Copy > 0)
+func (r recorded) isDead(home assignment.Home) bool {
+	return home != r.home && home.Copy < int32(r.epoch) && (home.Copy > 0 || r.home.Copy > 0)
 }
 
 // sweep removes directories that partitions have left, and those of moves that failed.
 //
-// Atomic? No. Repeatable? Yes, by every later leader. One writer? storage.DestroyPartition fences
-// any broker that still leads there. Names again? No two moves of a partition share a number.
+// A dead directory stays dead, and its name is never used again, so any later leader can finish an
+// interrupted removal. storage.DestroyPartition fences a broker that still leads there.
 func (m *Manager) sweep(ctx context.Context) {
 	every := time.NewTicker(sweepEvery)
 	defer every.Stop()
@@ -109,22 +109,22 @@ func (m *Manager) takeOrphaned() []*catalog.Topic {
 	return topics
 }
 
-// settledOf returns the partitions of a topic that this broker leads where the catalog has them.
-func (m *Manager) settledOf(topic *catalog.Topic) map[int32]settled {
+// recordedOf returns the partitions of a topic that this broker leads where the catalog has them.
+func (m *Manager) recordedOf(topic *catalog.Topic) map[int32]recorded {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	all := make(map[int32]settled)
+	all := make(map[int32]recorded)
 	for index := range topic.Partitions {
 		e := m.entries[assignment.Key{Topic: topic.ID, Partition: index}]
 		if e != nil && e.led() && e.place.home() == e.leadership.home {
-			all[index] = settled{e.leadership.home, e.partition.Epoch()}
+			all[index] = recorded{e.leadership.home, e.partition.Epoch()}
 		}
 	}
 	return all
 }
 
 func (m *Manager) sweepTopic(ctx context.Context, topic *catalog.Topic) error {
-	partitions := m.settledOf(topic)
+	partitions := m.recordedOf(topic)
 	if len(partitions) == 0 {
 		return nil
 	}
@@ -141,7 +141,7 @@ func (m *Manager) sweepTopic(ctx context.Context, topic *catalog.Topic) error {
 // clearTarget removes what earlier moves to a volume have left of a partition, so that it does not
 // take the place that this one needs.
 func (m *Manager) clearTarget(ctx context.Context, volume *storage.Volume, a *attempt) {
-	partitions := map[int32]settled{a.place.index: {a.leadership.home, a.partition.Epoch()}}
+	partitions := map[int32]recorded{a.place.index: {a.leadership.home, a.partition.Epoch()}}
 	if err := removeDead(ctx, volume, a.to, a.place.directories(), partitions); err != nil {
 		m.options.Logger.Debug().Ctx(ctx).Err(err).Str("partition", a.entry.label).Msg("what earlier moves have left could not be removed yet")
 	}
@@ -158,7 +158,8 @@ func (m *Manager) discardCopy(a *attempt) {
 	}
 	volume, err := m.options.Volumes.Volume(a.to)
 	if err == nil {
-		partitions := map[int32]settled{a.place.index: {a.leadership.home, a.partition.Epoch() + 1}}
+		// With the next epoch, this leadership's own copy counts as dead too.
+		partitions := map[int32]recorded{a.place.index: {a.leadership.home, a.partition.Epoch() + 1}}
 		err = removeDead(m.ctx, volume, a.to, a.place.directories(), partitions)
 	}
 	if err != nil {
@@ -167,15 +168,15 @@ func (m *Manager) discardCopy(a *attempt) {
 }
 
 // removeDead removes the dead directories of partitions on one volume.
-func removeDead(ctx context.Context, volume *storage.Volume, name string, topic topicdir.Topic, partitions map[int32]settled) error {
+func removeDead(ctx context.Context, volume *storage.Volume, name string, topic topicdir.Topic, partitions map[int32]recorded) error {
 	ctx, cancel := context.WithTimeout(ctx, sweepTimeout)
 	defer cancel()
 	return aside(ctx, func() error {
 		copies, err := topicdir.Copies(volume, topic)
 		errs := []error{err}
 		for _, c := range copies {
-			s, led := partitions[c.Partition]
-			if led && s.isDead(assignment.Home{Volume: name, Copy: int32(c.Of)}) {
+			r, led := partitions[c.Partition]
+			if led && r.isDead(assignment.Home{Volume: name, Copy: int32(c.Of)}) {
 				errs = append(errs, topicdir.DestroyCopy(ctx, volume, topic, c))
 			}
 		}

@@ -35,54 +35,66 @@ func (m *Manager) enqueueLocked(e *entry, urgent bool) {
 	m.startWorkerLocked(q, e.state == queuedUrgent)
 }
 
+// startWorkerLocked keeps the workers beyond Options.Background for takeovers that clients wait
+// for.
 func (m *Manager) startWorkerLocked(q *queue, awaited bool) {
-	if q.running < m.options.Background || awaited && q.running < m.options.Parallel {
+	if q.running < m.options.Background || (awaited && q.running < m.options.Parallel) {
 		q.running++
 		m.work.Go(func() { m.takeQueued(q) })
 	}
 }
 
-// takeQueued runs takeovers until the queue is empty.
+// takeQueued is one worker of a queue. It runs takeovers until the queue has none for it. While a
+// reservation or the throttle keeps entries back, a background worker waits instead of ending,
+// because nothing would start another one for them.
 func (m *Manager) takeQueued(q *queue) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for {
-		background, reserved := q.running <= m.options.Background, q.reserved() || q.throttle.full()
-		switch e := m.nextLocked(q, background); {
+		background := q.running <= m.options.Background
+		deferred := q.reserved() || q.throttle.full()
+		e := m.nextLocked(q, background)
+		switch {
 		case e != nil:
 			m.takeUnlocking(q, e)
-		case background && reserved && !m.closed:
+		case background && deferred && !m.closed:
 			m.mu.Unlock()
 			time.Sleep(reservedRecheck)
 			m.mu.Lock()
 		default:
-			if q.running--; q.running == 0 {
-				q.throttle = throttle{}
+			q.running--
+			if q.running == 0 {
+				q.throttle = throttle{} // the failover is over
 			}
 			return
 		}
 	}
 }
 
-// takeUnlocking releases the mutex during the takeover.
+// takeUnlocking runs one takeover, and counts it for the reservation or the throttle. It is called
+// with the mutex, and releases it during the takeover.
 func (m *Manager) takeUnlocking(q *queue, e *entry) {
 	busy := e.load >= steadyLoad
-	if e.load < 0 { // leaves room for the partitions that producers will ask for
+	if e.load < 0 { // the loads are unknown, so leave room for the partitions that producers will ask for
 		q.throttle.limit = max(q.throttle.limit, minThrottled)
 	}
-	if e.load, e.read = 0, false; busy {
-		q.busyBegan, q.throttle.limit = time.Now(), minThrottled
+	e.load = 0
+	e.read = false
+	if busy {
+		q.busyBegan = time.Now()
+		q.throttle.limit = minThrottled
 		q.takingBusy++
 		m.noteLeaderChange()
 		defer func() { q.takingBusy-- }()
 	} else if !e.key.IsSlot() {
-		defer q.throttle.begin(m.options.Background)()
+		end := q.throttle.begin(m.options.Background)
+		defer end()
 	}
 	ctx, take := m.beginTimedLocked(e)
 	e.taking.busy = busy
 	m.mu.Unlock()
-	defer m.mu.Lock()
-	_, _ = take(ctx) // the entry has the outcome
+	defer m.mu.Lock() // runs before the calls that were deferred above, which need the mutex
+	_, _ = take(ctx)  // the entry has the outcome
 }
 
 // beginTakeoverLocked marks a takeover as under way. The caller runs the returned function without
@@ -90,7 +102,9 @@ func (m *Manager) takeUnlocking(q *queue, e *entry) {
 func (m *Manager) beginTakeoverLocked(e *entry, cancel context.CancelFunc, repair *storage.Repair) func(context.Context) (*storage.Partition, error) {
 	done := make(chan struct{})
 	e.taking = &taking{cancel: cancel, done: done, progress: Progress{Key: e.key, Since: time.Now()}}
-	at, asked, t := e.place, e.followed, &leadership{home: e.home}
+	at := e.place
+	asked := e.followed
+	t := &leadership{home: e.home}
 	return func(ctx context.Context) (*storage.Partition, error) {
 		defer close(done)
 		ctx, span := m.options.Tracer.Start(ctx, "takeover", trace.WithAttributes(attribute.String("kafka.partition", e.label)))
@@ -131,7 +145,8 @@ func (m *Manager) take(ctx context.Context, e *entry, at place, t *leadership, a
 	if err != nil {
 		return nil, err
 	}
-	o.Repair, o.Plan = repair != nil, repair
+	o.Repair = repair != nil
+	o.Plan = repair
 	if o.Repair && m.options.Plan != nil {
 		// Lost files may have had the last epoch, and the controller ignores a leader below it.
 		o.MinEpoch = storage.Epoch(m.options.Plan.Epoch(e.key)) + 1
@@ -152,7 +167,8 @@ func openToTake(ctx context.Context, e *entry, at place, home assignment.Home) (
 	o.Essential = e.key.IsSlot() // consumers need their groups even while a volume is full
 	o.Lazy = !e.key.IsSlot()     // a coordinator acts on the absence of a record
 	if place, is := at.(topicPlace); is {
-		o.Following, o.RemotePrefix = place.topic.Mirror.Follows(), place.remotePrefix()
+		o.Following = place.topic.Mirror.Follows()
+		o.RemotePrefix = place.remotePrefix()
 	}
 	o.JournalRoot, o.Path = at.journal(home)
 	dir, err := openDir(ctx, func() (vfs.Dir, error) { return at.open(volume, home) })
@@ -219,7 +235,8 @@ func (m *Manager) taken(ctx context.Context, e *entry, t *leadership, p *storage
 		m.discard(p)
 		return
 	case err != nil:
-		if !m.followLocked(e, t.home, err) {
+		followed := m.followLocked(e, t.home, err)
+		if !followed {
 			m.failedLocked(ctx, e, err)
 		}
 	default:
@@ -241,11 +258,16 @@ func (m *Manager) discard(p *storage.Partition) {
 	}
 }
 
+// openedLocked records a takeover that has succeeded, and abandons the partition that it replaces.
 func (m *Manager) openedLocked(ctx context.Context, e *entry, t *leadership, p *storage.Partition) {
 	t.epoch.Store(int32(p.Epoch()))
 	old := e.partition
 	e.since = time.Time{}
-	e.partition, e.leadership, e.failure, e.attempts, e.followed = p, t, nil, 0, false
+	e.partition = p
+	e.leadership = t
+	e.failure = nil
+	e.attempts = 0
+	e.followed = false
 	configureLocked(e, e.place) // which may have changed meanwhile
 	if old != nil {
 		old.Abandon()
@@ -255,7 +277,8 @@ func (m *Manager) openedLocked(ctx context.Context, e *entry, t *leadership, p *
 		m.failedLocked(ctx, e, err)
 		return
 	}
-	if m.abandonRefusedLocked(e) { // refused during the takeover
+	refused := m.abandonRefusedLocked(e) // the volume may have been refused during the takeover
+	if refused {
 		return
 	}
 	e.announceLocked()
@@ -266,18 +289,21 @@ func (m *Manager) openedLocked(ctx context.Context, e *entry, t *leadership, p *
 	}
 }
 
+// failedLocked records a failure and schedules the next attempt, unless the partition has been
+// assigned to another broker.
 func (m *Manager) failedLocked(ctx context.Context, e *entry, err error) {
 	// The plan may have changed during the attempt, before the manager has followed it.
 	if !e.wanted || !m.shall(e.key) {
 		m.evictLocked(e)
 		return
 	}
-	e.failure, e.followed = err, false
+	e.failure = err
+	e.followed = false
 	e.attempts++
 	m.reportFailureLocked(e)
 	e.announceLocked()
 	delay := retry.Delay(firstRetry, lastRetry, e.attempts)
-	if e.attempts == 1 || e.attempts%10 == 0 {
+	if e.attempts == 1 || e.attempts%failuresPerLog == 0 {
 		level := zerolog.WarnLevel
 		if errors.Is(err, volumes.ErrOffline) || damageOf(err) != nil {
 			level = zerolog.DebugLevel // the pool, or the list of problems, logs it once

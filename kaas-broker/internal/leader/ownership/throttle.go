@@ -3,17 +3,31 @@ package ownership
 import "time"
 
 const (
+	// minThrottled is the first and the lowest limit of a throttle.
 	minThrottled = 6
 	// toleratedSlowdown is how much longer takeovers may get before more of them only queue up.
 	toleratedSlowdown = 1.5
 )
 
-// throttle limits the background takeovers of a failover. More than the file server can take finish
-// no sooner, but each commit waits behind their calls, and librdkafka, which sends a request for
-// each partition, falls seconds behind. The zero value limits nothing.
+// throttle limits how many takeovers of idle partitions run at once during a failover. Its goal is
+// to keep the file server busy without a queue. More takeovers than the server can take finish no
+// sooner, but each commit waits behind their calls. librdkafka, which sends a request for each
+// partition, then falls seconds behind.
+//
+// Its only input is how long takeovers take. The limit begins at minThrottled, and after each round
+// it becomes
+//
+//	limit * toleratedSlowdown * fastest / mean
+//
+// So it grows while takeovers stay fast, and stops growing where they take toleratedSlowdown times
+// as long as in the fastest round. It never falls below minThrottled. If no takeover ends for
+// maxReserved, the limit is ignored until one does.
+//
+// The zero value limits nothing. The manager's mutex guards a throttle.
 type throttle struct {
-	limit, running int
-	moved          time.Time // when the last one ended, or the first began
+	limit   int // 0 outside of a failover
+	running int
+	moved   time.Time // when the last takeover ended, or the first began
 
 	// A round has as many takeovers as the limit.
 	finished int
@@ -21,29 +35,40 @@ type throttle struct {
 	fastest  time.Duration // the lowest mean of a round since the limit was at its minimum
 }
 
-// full is false after a while, so that takeovers that hang do not block the others.
+// full reports whether the next takeover must wait. It becomes false after maxReserved, so that
+// takeovers that hang do not block the others.
 func (t *throttle) full() bool {
 	return t.limit > 0 && t.running >= t.limit && time.Since(t.moved) < maxReserved
 }
 
-// begin counts a takeover until end is called, and keeps the limit at or below most.
+// begin counts a takeover until end is called. most bounds the growth of the limit.
 func (t *throttle) begin(most int) (end func()) {
 	began := time.Now()
-	if t.running++; t.running == 1 {
+	t.running++
+	if t.running == 1 {
 		t.moved = began
 	}
-	return func() {
-		if t.running, t.moved = t.running-1, time.Now(); t.limit == 0 {
-			return
-		}
-		if t.finished, t.spent = t.finished+1, t.spent+time.Since(began); t.finished < t.limit {
-			return
-		}
-		mean := max(t.spent/time.Duration(t.finished), 1)
-		if t.limit == minThrottled || mean < t.fastest {
-			t.fastest = mean
-		}
-		wanted := float64(t.limit) * toleratedSlowdown * float64(t.fastest) / float64(mean)
-		t.limit, t.finished, t.spent = max(minThrottled, min(int(wanted), most)), 0, 0
+	return func() { t.end(began, most) }
+}
+
+// end counts a takeover as finished, and adjusts the limit if that completes a round.
+func (t *throttle) end(began time.Time, most int) {
+	t.running--
+	t.moved = time.Now()
+	if t.limit == 0 {
+		return
 	}
+	t.finished++
+	t.spent += time.Since(began)
+	if t.finished < t.limit {
+		return
+	}
+	mean := max(t.spent/time.Duration(t.finished), 1)
+	if t.limit == minThrottled || mean < t.fastest {
+		t.fastest = mean
+	}
+	wanted := float64(t.limit) * toleratedSlowdown * float64(t.fastest) / float64(mean)
+	t.limit = max(minThrottled, min(int(wanted), most))
+	t.finished = 0
+	t.spent = 0
 }

@@ -55,7 +55,8 @@ func (m *Manager) withOpenTransactions(e *entry, plan storage.Repair) storage.Re
 	if !e.led() || plan.EndUnknown || len(plan.Lost) == 0 {
 		return plan
 	}
-	plan.Incomplete, plan.IncompleteKnown = nil, true
+	plan.Incomplete = nil
+	plan.IncompleteKnown = true
 	for _, p := range e.partition.Producers() {
 		if p.TransactionStart >= 0 && p.TransactionStart <= plan.Lost[len(plan.Lost)-1].Last {
 			plan.Incomplete = append(plan.Incomplete, p.ID)

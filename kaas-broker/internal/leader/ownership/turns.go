@@ -12,7 +12,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-// handoverQueue holds the handovers that wait for a turn.
+// handoverQueue lets the handovers of large manifests go in turns. Together they would share the
+// CPU, and the clients of each would wait for all of them. A partition is served while it waits
+// here.
+//
+// A turn has at most handoverBudget bytes of manifests, or one larger manifest. One goroutine runs
+// the turns, one after another, for as long as any handover waits. No handover waits longer than
+// maxHandoverDelay; see awaitHandoverTurn.
 type handoverQueue struct {
 	mu      sync.Mutex
 	waiting []*queuedHandover
@@ -72,7 +78,8 @@ func (q *handoverQueue) beginTurn() (turn []*queuedHandover) {
 		if used > 0 && (h.size == 0 || used+h.size > handoverBudget) {
 			return false
 		}
-		used, turn = used+h.size, append(turn, h)
+		used += h.size
+		turn = append(turn, h)
 		close(h.begin)
 		return true
 	})
