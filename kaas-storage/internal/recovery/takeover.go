@@ -192,11 +192,7 @@ func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 	if err := t.Tail.seal(dir); err != nil {
 		return err
 	}
-	t.Manifest = manifest.Successor(old, t.Claim.Epoch)
-	t.Manifest.Synced = t.Tail.End
-	if o.Repair {
-		t.Manifest.Damaged, t.Manifest.Segments = nil, nil // the repair has read the whole log, and found it sound
-	}
+	t.Manifest = t.nextManifest(old, o)
 	t.Previous = old.Epoch
 	t.Replayed = walk.replayed
 	t.Incomplete = o.Lazy && t.mayPostpone(dir, old, walk)
@@ -206,6 +202,17 @@ func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 	t.saveDropped(dir, walk.dropped())
 	t.freeReplaced(dir, old)
 	return nil
+}
+
+// nextManifest returns the new leader's manifest, once the tail is copied and synced.
+func (t *Takeover) nextManifest(old *manifest.Manifest, o Options) *manifest.Manifest {
+	m := manifest.Successor(old, t.Claim.Epoch)
+	m.Synced = t.Tail.End
+	if o.Repair { // it has read the whole log, and found it sound
+		m.Damaged = nil
+		m.Segments = nil
+	}
+	return m
 }
 
 // commit is step 5: it writes the manifest, unless that is postponed, and then checks the claim.
