@@ -1,7 +1,9 @@
 package storage
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"math"
 	"path"
@@ -157,4 +159,27 @@ func (d *damagedFiles) from(offset int64) []manifest.Damage {
 		return d.found[i:]
 	}
 	return nil
+}
+
+// ReportDamage stores a finding of Engine.PlanRepair as if a read had met it: see Damage. end is the
+// offset after the last damaged record, or 0 for the end of the file's segment. After an error,
+// this leader still reports the damage, and its next checkpoint stores it.
+func (p *Partition) ReportDamage(ctx context.Context, f Finding, end int64) error {
+	if end <= 0 {
+		end = p.endOfFile(f.File)
+	}
+	p.damage.add(&CorruptionError{File: f.File, Offset: f.Offset, Cause: f.What}, end)
+	if err := p.checkpointer.maintain(ctx, p.checkpointer.storeDamage); err != nil {
+		return fmt.Errorf("store damage of %s: %w", p.label, err)
+	}
+	return nil
+}
+
+// TransactionDamaged reports whether a producer's open transaction may have records in a segment
+// with known damage: see Damage. Such a transaction must not commit before the repair.
+func (p *Partition) TransactionDamaged(producerID int64) bool {
+	return slices.ContainsFunc(p.knownDamage(), func(d manifest.Damage) bool {
+		state, found := p.Producer(producerID)
+		return found && state.TransactionStart >= 0 && state.TransactionStart < d.End && d.End != math.MaxInt64
+	})
 }

@@ -2,10 +2,13 @@ package storage
 
 import (
 	"cmp"
+	"errors"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 )
 
 const (
@@ -159,4 +162,136 @@ func (r recency) sort() {
 		}
 		return cmp.Compare(a.label, b.label)
 	})
+}
+
+// volumeUpkeep is the state of the engine's background work on one volume.
+type volumeUpkeep struct {
+	compactions *compactions
+	garbage     chan struct{} // holds a token while the garbage of a takeover is removed
+	saturation  saturation
+	relieve     bool // see VolumeOptions.Relieve
+
+	takeovers     atomic.Int32 // under way
+	refreshing    atomic.Bool  // Engine.refresh is running
+	reserving     atomic.Bool  // Engine.reserveForBuffers is running
+	loggedFull    atomic.Bool  // the state that was logged last
+	loggedFailure time.Time    // when a failed refresh was logged last; guarded by refreshing
+}
+
+func newVolumeUpkeep(relieve bool) *volumeUpkeep {
+	return &volumeUpkeep{compactions: newCompactions(), garbage: make(chan struct{}, 1), relieve: relieve}
+}
+
+// logInterval is the least time between two lines of the log about a volume that fails.
+const logInterval = time.Minute
+
+func (e *Engine) refresh(v *volume.Volume, u *volumeUpkeep, partitions []*Partition) {
+	countTails(&v.Space, partitions)
+	if err := errors.Join(v.Refresh(), v.RefreshClock()); err != nil && time.Since(u.loggedFailure) >= logInterval {
+		u.loggedFailure = time.Now()
+		e.options.Logger.Warn().Err(err).Str("volume", v.ID).Msg("free space or time of volume's file system is unknown")
+	}
+	e.logWhetherFull(v, u)
+	if u.relieve {
+		e.relieve(v, partitions)
+	}
+	for _, p := range partitions {
+		p.checkpointer.shortenTail()
+	}
+	endSuspended(v, partitions)
+}
+
+// reserveForBuffers does not begin during takeovers, which may need the space and the bandwidth.
+func (e *Engine) reserveForBuffers(v *volume.Volume, u *volumeUpkeep, brokers int) {
+	if !e.buffersOn(v) || u.takeovers.Load() > 0 || e.journals.currentOwner() == "" {
+		return
+	}
+	e.startUnless(&u.reserving, func() {
+		if err := v.ReserveForBuffers(e.ctx, e.buffers.Limit, int64(brokers)); err != nil && e.ctx.Err() == nil {
+			e.options.Logger.Warn().Err(err).Str("volume", v.ID).Msg("the reserve could not be enlarged, so write buffers stay smaller")
+		}
+	})
+}
+
+// logWhetherFull logs that a volume has become full, and that it has space again: once each, as
+// producers only see errors to retry.
+func (e *Engine) logWhetherFull(v *volume.Volume, u *volumeUpkeep) {
+	err := v.FullError()
+	if full := err != nil; u.loggedFull.Swap(full) == full {
+		return
+	}
+	if err != nil {
+		e.options.Logger.Error().Err(err).Str("volume", v.ID).Int64("wanted_bytes", v.ReopensAt()).
+			Msg("volume is full: writes are refused until it has free space, reads continue")
+		return
+	}
+	e.options.Logger.Info().Str("volume", v.ID).Msg("volume has free space again: writes resume")
+}
+
+// trimAbove is the used share of a memory volume, in quarters, above which closed segments are
+// dropped early.
+const trimAbove = 3
+
+// relieve drops the oldest closed segments of a memory volume while more than three quarters of it
+// are used, and logs each one. It touches only logs with Config.Delete. A volume on disk is never
+// relieved: when it is full, it refuses writes.
+func (e *Engine) relieve(v *volume.Volume, partitions []*Partition) {
+	usage, err := v.FS.Usage()
+	if err != nil {
+		e.options.Logger.Warn().Err(err).Msg("free memory is unknown")
+		return
+	}
+	excess := (usage.Total - usage.Free) - usage.Total/4*trimAbove
+	if excess <= 0 {
+		return
+	}
+	for _, c := range oldestClosed(v, partitions) {
+		if excess <= 0 {
+			return
+		}
+		if p := c.partition; p.Config().Remote.Enabled || p.tier.current().InUse {
+			// A tiered log loses no record: its next pass uploads the file, and then removes it.
+			p.tier.pressure.Store(max(p.tier.pressure.Load(), c.end))
+			if p.config.Load().uploads() && p.tier.ownsStore() && e.RemoteError() == nil {
+				excess -= c.size
+			}
+			continue
+		}
+		if _, err := c.partition.remover.moveLogStart(e.ctx, c.end); err != nil {
+			if !errors.Is(err, ErrClosed) && e.ctx.Err() == nil {
+				e.options.Logger.Warn().Err(err).Str("partition", c.partition.label).Msg("memory could not be relieved")
+			}
+			continue
+		}
+		e.options.Logger.Warn().Str("partition", c.partition.label).Int64("log_start", c.end).Int64("bytes", c.size).
+			Msg("memory is short: oldest closed segment dropped before its retention time")
+		excess -= c.size
+	}
+}
+
+// closedSegment is a candidate to be dropped.
+type closedSegment struct {
+	partition *Partition
+	modified  int64 // ms since 1970
+	end, size int64
+}
+
+// oldestClosed lists the closed segments on the volume by age. Those of one log stay in offset
+// order, because a segment is written after those before it.
+func oldestClosed(v *volume.Volume, partitions []*Partition) []closedSegment {
+	var closed []closedSegment
+	for _, p := range partitions {
+		if p.volume != v || !p.Config().Delete {
+			continue
+		}
+		active := p.writing()
+		for _, s := range *p.segments.Load() {
+			if s == active {
+				break
+			}
+			closed = append(closed, closedSegment{partition: p, modified: s.Modified.Load(), end: s.End.Load(), size: s.Committed.Load()})
+		}
+	}
+	slices.SortStableFunc(closed, func(a, b closedSegment) int { return cmp.Compare(a.modified, b.modified) })
+	return closed
 }

@@ -1,13 +1,18 @@
 package storage
 
 import (
+	"context"
 	"fmt"
+	"math"
 	"math/bits"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 const (
@@ -131,4 +136,143 @@ func (s *saturation) explain() {
 		return
 	}
 	s.since, s.bytes = time.Now(), [volume.KindsOfWork]int64{}
+}
+
+const (
+	// maxQuiesce bounds how long Quiesce holds transfers, also if its caller hangs.
+	maxQuiesce = 1500 * time.Millisecond
+	// emptyQueue is the QueueTime that Quiesce neglects, and its polling interval.
+	emptyQueue = 5 * time.Millisecond
+)
+
+// QueueTime estimates how long a file call would now wait behind this process's own large
+// transfers, as far as Engine.SetIOLimits tracks them. It makes no file call.
+func (v *Volume) QueueTime() time.Duration {
+	if v.core == nil {
+		return 0
+	}
+	return v.core.Traffic.Commits.QueueTime() + v.core.Traffic.Copies.QueueTime() + v.core.Reads.QueueTime()
+}
+
+// Quiesce holds new large transfers, waits for those in flight, and calls probe, which can then
+// tell a slow mount from a busy one. Transfers resume when probe returns, or after 1.5 s. If the
+// wait takes that long, or ctx ends, probe is not called.
+func (v *Volume) Quiesce(ctx context.Context, probe func()) {
+	hold := func(delta int) {
+		if v.core != nil {
+			v.core.Traffic.Commits.Hold(delta)
+			v.core.Traffic.Copies.Hold(delta)
+			v.core.Reads.Hold(delta)
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, maxQuiesce)
+	defer cancel()
+	hold(1)
+	resume := sync.OnceFunc(func() { hold(-1) })
+	defer resume()
+	context.AfterFunc(ctx, resume)
+	for v.QueueTime() > emptyQueue {
+		if retry.Sleep(ctx, emptyQueue) != nil {
+			return
+		}
+	}
+	probe()
+}
+
+// smallCommit is the size in bytes up to which a commit never waits for bandwidth. It is below the
+// default batch of the Java producer, whose floods would otherwise bypass the limit.
+const smallCommit = 8 << 10
+
+// queueTime is positive if the partition's large commits pass the volume's pace.Window.
+func (c *committer) queueTime() time.Duration {
+	if c.p.volume.Local || c.p.essential {
+		return 0
+	}
+	return time.Duration(c.p.engine.commitQueue.Load())
+}
+
+// largestSync bounds the bytes of a group and of a write buffer, because one commit always runs.
+func (c *committer) largestSync() int64 {
+	if queue := c.queueTime(); queue > 0 {
+		return c.p.volume.Traffic.Commits.Limit(queue)
+	}
+	return math.MaxInt64
+}
+
+// enterWindow waits for the volume's limit without a permit, which the commits in flight may need.
+func (c *committer) enterWindow(next *commit) error {
+	queue, bytes := c.queueTime(), c.unsent(next)
+	// The wait for a commit interval would look like a queue.
+	delayed := next.kind == journaled && c.p.engine.options.CommitInterval > 0
+	if queue <= 0 || bytes <= smallCommit || next.kind == withoutSync || delayed {
+		return nil
+	}
+	traffic := &c.p.volume.Traffic
+	next.turn = &pace.Commit{Bytes: bytes, Queue: queue, Urgent: &c.urgent, Deadline: c.watch.Deadline, Stalled: c.watch.Expired}
+	if admitted := traffic.Commits.Enter(next.turn); admitted != nil {
+		select {
+		case <-admitted:
+			traffic.Count(volume.Produce, 0, time.Since(next.began))
+		case <-c.p.ended:
+			return ErrClosed
+		}
+	}
+	return nil
+}
+
+func (c *committer) leaveWindow(done *commit, sent bool) {
+	if done.turn != nil {
+		c.p.volume.Traffic.Commits.Leave(done.turn, sent)
+		done.turn = nil
+	}
+}
+
+// unsent estimates the bytes that the sync of a commit sends.
+func (c *committer) unsent(next *commit) (bytes int64) {
+	if g := next.group; g != nil && !g.inSegment {
+		bytes = g.bytes
+	}
+	if s := c.lastWritten; s != nil && next.kind != journaled {
+		bytes += s.Written - s.Synced.Load()
+	}
+	return bytes
+}
+
+// pacedFile is an input or an output of a compaction, within the cleaner's rate limit. It reads in
+// pieces.
+type pacedFile struct {
+	vfs.File
+
+	pieces *pace.Pieces
+	turn   pace.Turn
+	wait   func(bytes int) error
+}
+
+func (r *compactionRun) paced(ctx context.Context, file vfs.File) pacedFile {
+	p := r.p
+	return pacedFile{file, &p.volume.Traffic.ReadPieces, p.volume.Background(ctx, volume.Compaction), func(bytes int) error {
+		if p.essential {
+			return nil
+		}
+		return p.engine.compaction.rate.Wait(ctx, int64(bytes))
+	}}
+}
+
+func (f pacedFile) ReadAt(data []byte, position int64) (done int, err error) {
+	if err := f.wait(len(data)); err != nil {
+		return 0, err
+	}
+	err = f.pieces.Read(f.turn, data, position, func(piece []byte, at int64) error {
+		n, err := f.File.ReadAt(piece, at)
+		done += n
+		return err
+	})
+	return done, err
+}
+
+func (f pacedFile) WriteAt(data []byte, position int64) (int, error) {
+	if err := f.wait(len(data)); err != nil {
+		return 0, err
+	}
+	return f.File.WriteAt(data, position)
 }

@@ -1,0 +1,167 @@
+package storage
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
+)
+
+// WithCheckpointInterval limits how long a Reader must wait for acknowledged records. If there are
+// new ones, a checkpoint starts that long after the last one has ended. Each takes up to five syncs.
+//
+// Negative means no limit, and zero the default. For OpenLog that is the larger of Options.IdleAfter
+// and Options.CheckpointAfter, normally 5 s. For Engine.OpenLog it is no limit, because its logs
+// may share their syncs in a journal.
+func WithCheckpointInterval(d time.Duration) LogOption {
+	return func(l *logOptions) { l.checkpointInterval = d }
+}
+
+// checkpointTimer starts the checkpoints of WithCheckpointInterval.
+type checkpointTimer struct {
+	interval time.Duration // 0 or less: none
+	since    time.Time     // the end of the last checkpoint, so that a slow disk has time for appends
+	pending  *time.Timer   // nil while there are no new records
+}
+
+func (c *checkpointer) setInterval(interval time.Duration) {
+	c.p.mu.Lock()
+	defer c.p.mu.Unlock()
+	c.timer.interval = interval
+	c.restartTimerLocked()
+}
+
+func (c *checkpointer) restartTimerLocked() {
+	if c.timer.pending != nil {
+		c.timer.pending.Stop()
+	}
+	c.timer.pending, c.timer.since = nil, time.Now()
+	c.scheduleLocked()
+}
+
+// scheduleLocked sets the timer once. The end of the next checkpoint restarts it.
+func (c *checkpointer) scheduleLocked() {
+	t := &c.timer
+	if t.interval <= 0 || t.pending != nil || c.dirty.bytes == 0 {
+		return
+	}
+	t.pending = time.AfterFunc(max(t.interval-time.Since(t.since), time.Until(c.dirty.retryAt)), func() {
+		c.p.mu.Lock()
+		defer c.p.mu.Unlock()
+		if t.pending = nil; c.dirty.bytes > 0 {
+			c.startLocked()
+		}
+	})
+}
+
+const (
+	// largeManifest is the size in bytes above which a small tail is not worth an early checkpoint.
+	largeManifest = 64 << 10
+	// learnedTimestamps is how many time indexes take as many file calls as a checkpoint.
+	learnedTimestamps = 4
+)
+
+// manifestSummary is what decides whether a manifest is worth replacing.
+type manifestSummary struct {
+	bytes     int64
+	producers int
+	untimed   int  // segments whose largest timestamp it lacks
+	outdated  bool // it is to be replaced even without a tail
+}
+
+func summarize(m *manifest.Manifest, bytes int) manifestSummary {
+	summary := manifestSummary{bytes: int64(bytes), producers: len(m.Producers)}
+	for _, row := range m.Segments {
+		if row.Timestamp == nil {
+			summary.untimed++
+		}
+	}
+	return summary
+}
+
+// ManifestSize returns the bytes of the last manifest that this leader has written, or 0. It grows
+// with the segments, epochs and producers, and so does the CPU time of a handover and a takeover.
+func (p *Partition) ManifestSize() int64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.checkpointer.stored.bytes
+}
+
+// outweighsTailLocked reports whether a checkpoint would write more than it saves a takeover.
+func (c *checkpointer) outweighsTailLocked() bool {
+	return c.dirty.bytes > 0 && c.stored.bytes > max(largeManifest, c.dirty.bytes)
+}
+
+// noteOutdated reports whether half of the manifest's producers have expired, or searches have read
+// timestamps that it lacks. If so, an idle partition gets a checkpoint.
+func (c *checkpointer) noteOutdated() bool {
+	untimed := 0
+	for _, s := range *c.p.segments.Load() {
+		if !s.Index.KnowsNewest() {
+			untimed++
+		}
+	}
+	c.p.mu.Lock()
+	defer c.p.mu.Unlock()
+	c.stored.outdated = 2*len(c.p.producers) < c.stored.producers || c.stored.untimed-untimed >= learnedTimestamps
+	return c.stored.outdated
+}
+
+const (
+	// tailBudget is how many bytes a failover of this engine should copy on one file server.
+	tailBudget = 16 << 20
+	// tailCheckpoints is how many checkpoints may run at once to keep that budget.
+	tailCheckpoints = 16
+)
+
+// countTails notes how many partitions the margin and the tails must allow for.
+func countTails(s *volume.Space, partitions []*Partition) {
+	var tails, bytes int64
+	for _, p := range partitions {
+		tail := p.tailBytes()
+		tails, bytes = tails+min(tail, 1), bytes+tail
+	}
+	s.Partitions.Store(int64(len(partitions)))
+	s.Tails.Store(tails)
+	s.TailBytes.Store(bytes)
+}
+
+func (p *Partition) tailBytes() int64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.checkpointer.dirty.bytes
+}
+
+// shortenTails checkpoints the longest tails while their sum exceeds tailBudget. It skips those whose
+// checkpoint would add more than about an eighth to their bytes.
+func shortenTails(partitions []*Partition) {
+	type tail struct {
+		partition *Partition
+		bytes     int64
+	}
+	var long []tail
+	total, running := int64(0), 0
+	for _, p := range partitions {
+		p.mu.Lock()
+		if c := &p.checkpointer; c.dirty.checkpointed {
+			running++
+		} else if total += c.dirty.bytes; c.dirty.bytes >= max(shortTail, 8*c.stored.bytes) && c.mayStartLocked() {
+			long = append(long, tail{p, c.dirty.bytes})
+		}
+		p.mu.Unlock()
+	}
+	slices.SortFunc(long, func(a, b tail) int {
+		return cmp.Or(cmp.Compare(b.bytes, a.bytes), cmp.Compare(a.partition.label, b.partition.label))
+	})
+	for _, t := range long {
+		if total <= tailBudget || running >= tailCheckpoints {
+			return
+		}
+		t.partition.mu.Lock()
+		t.partition.checkpointer.startLocked()
+		t.partition.mu.Unlock()
+		total, running = total-t.bytes, running+1
+	}
+}

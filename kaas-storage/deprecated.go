@@ -1,6 +1,0 @@
-package storage
-
-// ErrMoving is ErrMoved.
-//
-// Deprecated: Use ErrMoved.
-var ErrMoving = ErrMoved
