@@ -2,26 +2,13 @@ package storage
 
 import (
 	"context"
-	"fmt"
 	"math"
-	"math/bits"
-	"slices"
-	"sync"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/bandwidth"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
-	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
-)
-
-const (
-	// slowSync is the time of a sync or a large read that shows a lack of bandwidth.
-	slowSync = 100 * time.Millisecond
-	// saturatedSeconds is how long that lasts before it is reported. A quiet second undoes three.
-	saturatedSeconds = 30
-	// A failover pauses commits that have waited for pauseAfter, for maxPaused of any 60 seconds.
-	pauseAfter, maxPaused = 2, 10
 )
 
 // SetIOLimits shares the bandwidth of the engine's volumes. Zero or less disables a limit, which is
@@ -38,152 +25,36 @@ func (e *Engine) SetIOLimits(commitQueue time.Duration, compactionBytesPerSecond
 
 // Saturation reports whether work is waiting for the volume's bandwidth. After 30 seconds of that,
 // cause gives this process's rate and its largest kind of work. It makes no file call.
-func (v *Volume) Saturation() (waiting bool, cause string) {
-	if v.upkeep == nil {
-		return false, ""
-	}
-	s := &v.upkeep.saturation
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.stale() {
-		return false, ""
-	}
-	return s.score > 0, s.cause
-}
-
-// saturation watches the traffic of one volume. Engine.housekeep updates it once a second.
-type saturation struct {
-	mu      sync.Mutex
-	updated time.Time
-	syncs   int64 // volume.Volume.Syncs at that time
-	synced  time.Duration
-
-	score int // up to saturatedSeconds
-	cause string
-	since time.Time
-	bytes [volume.KindsOfWork]int64 // since then
-
-	queued      int    // seconds in a row in which commits have waited
-	failingOver bool   // at the last update
-	paused      uint64 // a bit for each of the last seconds
-}
-
-// stale is true once the volume has no partitions here, and so gets no updates.
-func (s *saturation) stale() bool { return time.Since(s.updated) > 5*time.Second }
-
-func (e *Engine) watchTraffic(v *volume.Volume, s *saturation, failingOver bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.stale() {
-		s.score, s.queued = 0, 0
-		s.explain()
-	}
-	s.updated = time.Now()
-	waiters, moved := false, false
-	for work := range volume.KindsOfWork {
-		bytes, waited := v.Traffic.Collect(work)
-		e.metrics.traffic(e.ctx, v, work, bytes, waited)
-		s.bytes[work], waiters, moved = s.bytes[work]+bytes, waiters || waited > 0, moved || bytes > 0
-	}
-	if s.queued++; !v.Traffic.Commits.Waiting() {
-		s.queued = 0
-	}
-	v.Traffic.Pause(s.pause(failingOver, e.options.IODeadline))
-
-	syncs, synced := v.Syncs()
-	count := syncs - s.syncs
-	commitsWait := count > 0 && (s.queued > 0 || waiters && synced-s.synced > time.Duration(count)*slowSync)
-	if commitsWait || moved && v.Reads.QueueTime() > slowSync {
-		s.score = min(s.score+1, saturatedSeconds)
-	} else if s.paused&2 == 0 { // a volume that completes nothing hangs, and is not saturated
-		s.score = max(s.score-3, 0)
-	}
-	s.syncs, s.synced = syncs, synced
-	before := s.cause
-	switch s.explain(); {
-	case before == "" && s.cause != "":
-		e.options.Logger.Warn().Str("volume", v.ID).Str("traffic", s.cause).Msg("volume is saturated: commits wait for its bandwidth")
-	case before != "" && s.cause == "":
-		e.options.Logger.Info().Str("volume", v.ID).Msg("volume is no longer saturated")
-	}
-}
-
-// pause decides whether a failover gets the next second. Its calls are serial, and each would wait
-// behind the commits in flight. One second more bridges the gap between election and takeovers.
-func (s *saturation) pause(failingOver bool, deadline time.Duration) bool {
-	needed := failingOver || s.failingOver
-	s.failingOver, s.paused = failingOver, (s.paused<<1)&(1<<60-1)
-	spent := time.Duration(bits.OnesCount64(s.paused)+1) * time.Second
-	if needed && s.queued >= pauseAfter && spent <= min(maxPaused*time.Second, deadline/3) {
-		s.paused |= 1
-	}
-	return s.paused&1 == 1
-}
-
-// explain changes the cause at most twice a minute, because it ends up in Kubernetes resources.
-func (s *saturation) explain() {
-	switch seconds := time.Since(s.since).Seconds(); {
-	case s.score == 0:
-		s.cause = ""
-	case s.score == saturatedSeconds && (s.cause == "" || seconds >= saturatedSeconds):
-		total, largest := int64(0), slices.Max(s.bytes[:])
-		for _, bytes := range s.bytes {
-			total += bytes
-		}
-		s.cause = fmt.Sprintf("%.1f MB/s, %d%% of it for %s", float64(total)/1e6/seconds, 100*largest/max(total, 1),
-			volume.Work(slices.Index(s.bytes[:], largest)))
-	default:
-		return
-	}
-	s.since, s.bytes = time.Now(), [volume.KindsOfWork]int64{}
-}
-
-const (
-	// maxQuiesce bounds how long Quiesce holds transfers, also if its caller hangs.
-	maxQuiesce = 1500 * time.Millisecond
-	// emptyQueue is the QueueTime that Quiesce neglects, and its polling interval.
-	emptyQueue = 5 * time.Millisecond
-)
+func (v *Volume) Saturation() (waiting bool, cause string) { return v.state().Bandwidth.Saturation() }
 
 // QueueTime estimates how long a file call would now wait behind this process's own large
 // transfers, as far as Engine.SetIOLimits tracks them. It makes no file call.
-func (v *Volume) QueueTime() time.Duration {
-	if v.core == nil {
-		return 0
-	}
-	return v.core.Traffic.Commits.QueueTime() + v.core.Traffic.Copies.QueueTime() + v.core.Reads.QueueTime()
-}
+func (v *Volume) QueueTime() time.Duration { return v.state().Bandwidth.QueueTime() }
 
-// Quiesce holds new large transfers, waits for those in flight, and calls probe, which can then
+// Quiesce pauses new large transfers, waits for those in flight, and calls probe, which can then
 // tell a slow mount from a busy one. Transfers resume when probe returns, or after 1.5 s. If the
 // wait takes that long, or ctx ends, probe is not called.
-func (v *Volume) Quiesce(ctx context.Context, probe func()) {
-	hold := func(delta int) {
-		if v.core != nil {
-			v.core.Traffic.Commits.Hold(delta)
-			v.core.Traffic.Copies.Hold(delta)
-			v.core.Reads.Hold(delta)
-		}
+func (v *Volume) Quiesce(ctx context.Context, probe func()) { v.state().Bandwidth.Quiesce(ctx, probe) }
+
+// reviewBandwidth runs once a second for each volume that has partitions here.
+func (e *Engine) reviewBandwidth(v *volume.Volume, failingOver bool) {
+	report := v.Bandwidth.Review(failingOver, e.options.IODeadline)
+	for _, usage := range report.Usage {
+		e.metrics.traffic(e.ctx, v, usage)
 	}
-	ctx, cancel := context.WithTimeout(ctx, maxQuiesce)
-	defer cancel()
-	hold(1)
-	resume := sync.OnceFunc(func() { hold(-1) })
-	defer resume()
-	context.AfterFunc(ctx, resume)
-	for v.QueueTime() > emptyQueue {
-		if retry.Sleep(ctx, emptyQueue) != nil {
-			return
-		}
+	switch {
+	case report.FormerCause == "" && report.Cause != "":
+		e.options.Logger.Warn().Str("volume", v.ID).Str("traffic", report.Cause).Msg("volume is saturated: commits wait for its bandwidth")
+	case report.FormerCause != "" && report.Cause == "":
+		e.options.Logger.Info().Str("volume", v.ID).Msg("volume is no longer saturated")
 	}
-	probe()
 }
 
 // smallCommit is the size in bytes up to which a commit never waits for bandwidth. It is below the
 // default batch of the Java producer, whose floods would otherwise bypass the limit.
 const smallCommit = 8 << 10
 
-// queueTime is positive if the partition's large commits pass the volume's pace.Window.
+// queueTime is positive if the partition's large commits wait for the volume's bandwidth.
 func (c *committer) queueTime() time.Duration {
 	if c.p.volume.Local || c.p.essential {
 		return 0
@@ -194,35 +65,32 @@ func (c *committer) queueTime() time.Duration {
 // largestSync bounds the bytes of a group and of a write buffer, because one commit always runs.
 func (c *committer) largestSync() int64 {
 	if queue := c.queueTime(); queue > 0 {
-		return c.p.volume.Traffic.Commits.Limit(queue)
+		return c.p.volume.Bandwidth.CommitLimit(queue)
 	}
 	return math.MaxInt64
 }
 
-// enterWindow waits for the volume's limit without a permit, which the commits in flight may need.
+// enterWindow waits for the volume's bandwidth. It must not have a permit meanwhile, because the
+// commits in flight may need one to end.
 func (c *committer) enterWindow(next *commit) error {
-	queue, bytes := c.queueTime(), c.unsent(next)
-	// The wait for a commit interval would look like a queue.
+	queue := c.queueTime()
+	bytes := c.unsent(next)
+	// The window would mistake the wait for a commit interval for a queue on the server.
 	delayed := next.kind == journaled && c.p.engine.options.CommitInterval > 0
 	if queue <= 0 || bytes <= smallCommit || next.kind == withoutSync || delayed {
 		return nil
 	}
-	traffic := &c.p.volume.Traffic
-	next.turn = &pace.Commit{Bytes: bytes, Queue: queue, Urgent: &c.urgent, Deadline: c.watch.Deadline, Stalled: c.watch.Expired}
-	if admitted := traffic.Commits.Enter(next.turn); admitted != nil {
-		select {
-		case <-admitted:
-			traffic.Count(volume.Produce, 0, time.Since(next.began))
-		case <-c.p.ended:
-			return ErrClosed
-		}
+	next.turn = &bandwidth.Commit{Bytes: bytes, Queue: queue, Urgent: &c.urgent, Deadline: c.watch.Deadline, Stalled: c.watch.Expired}
+	if !c.p.volume.Bandwidth.BeginCommit(c.p.ended, next.turn) {
+		return ErrClosed
 	}
 	return nil
 }
 
+// leaveWindow does nothing for a commit that has bypassed the window, or has left it already.
 func (c *committer) leaveWindow(done *commit, sent bool) {
 	if done.turn != nil {
-		c.p.volume.Traffic.Commits.Leave(done.turn, sent)
+		c.p.volume.Bandwidth.EndCommit(done.turn, sent)
 		done.turn = nil
 	}
 }
@@ -250,12 +118,14 @@ type pacedFile struct {
 
 func (r *compactionRun) paced(ctx context.Context, file vfs.File) pacedFile {
 	p := r.p
-	return pacedFile{file, &p.volume.Traffic.ReadPieces, p.volume.Background(ctx, volume.Compaction), func(bytes int) error {
+	wait := func(bytes int) error {
 		if p.essential {
 			return nil
 		}
 		return p.engine.compaction.rate.Wait(ctx, int64(bytes))
-	}}
+	}
+	account := p.volume.Bandwidth
+	return pacedFile{File: file, pieces: &account.ReadPieces, turn: account.Background(ctx, bandwidth.Compaction), wait: wait}
 }
 
 func (f pacedFile) ReadAt(data []byte, position int64) (done int, err error) {

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/bandwidth"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
-	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 )
 
 // commitKind is the way in which a commit ends.
@@ -30,8 +30,8 @@ type commit struct {
 	group   *commitGroup // nil if only a sync is due
 	journal *ownJournal  // that the partition is bound to, if it is open
 	began   time.Time
-	entry   *journal.Commit // of a journaled commit; nil if the journal has refused the group
-	turn    *pace.Commit    // while it is in the volume's window
+	entry   *journal.Commit   // of a journaled commit; nil if the journal has refused the group
+	turn    *bandwidth.Commit // while it is in the volume's window
 
 	// Guarded by Partition.mu.
 	ended  bool // the second stage is over

@@ -6,9 +6,9 @@ import (
 	"path"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/bandwidth"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
-	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -109,7 +109,7 @@ func (c *committer) syncWritten() error {
 			return err
 		}
 		s.Unpin()
-		p.volume.Traffic.Count(volume.Produce, s.Written-s.Synced.Load(), 0)
+		p.volume.Bandwidth.Count(bandwidth.Produce, s.Written-s.Synced.Load())
 		s.Synced.Store(s.Written)
 		if s != c.lastWritten {
 			s.Log.CloseUnused() // as in leaveSegment

@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/bandwidth"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/compaction"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
@@ -52,7 +53,7 @@ func (r *compactionRun) filterInto(ctx context.Context, group []*segment.Segment
 		return s.WrapError("make segment", err)
 	}
 	defer s.Log.Release()
-	pieces := &pace.Writer{File: r.paced(ctx, file), Pieces: &r.p.volume.Traffic.WritePieces, Turn: r.p.volume.Background(ctx, volume.Compaction)}
+	pieces := &pace.Writer{File: r.paced(ctx, file), Pieces: &r.p.volume.Bandwidth.WritePieces, Turn: r.p.volume.Bandwidth.Background(ctx, bandwidth.Compaction)}
 	out := segment.Writer{Segment: s, File: pieces, Space: r.p.volume, Essential: r.p.essential, IndexInterval: r.p.Config().IndexInterval}
 	for _, input := range group {
 		err := r.batches(ctx, input, func(b batch.Batch) error { return r.filterBatch(b, &out) })

@@ -302,7 +302,7 @@ func (e *Engine) sweep(retain bool) {
 	for v, its := range partitions.byVolume {
 		u := its[0].upkeep
 		e.compactIfDue(u.compactions, its)
-		e.watchTraffic(v, &u.saturation, failingOver)
+		e.reviewBandwidth(v, failingOver)
 		if !v.Space.Limited() {
 			continue
 		}

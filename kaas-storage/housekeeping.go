@@ -168,8 +168,7 @@ func (r recency) sort() {
 type volumeUpkeep struct {
 	compactions *compactions
 	garbage     chan struct{} // holds a token while the garbage of a takeover is removed
-	saturation  saturation
-	relieve     bool // see VolumeOptions.Relieve
+	relieve     bool          // see VolumeOptions.Relieve
 
 	takeovers     atomic.Int32 // under way
 	refreshing    atomic.Bool  // Engine.refresh is running

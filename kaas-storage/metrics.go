@@ -9,6 +9,7 @@ import (
 	"go.opentelemetry.io/otel/metric"
 	"go.opentelemetry.io/otel/metric/noop"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/bandwidth"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/compaction"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 )
@@ -127,7 +128,7 @@ func (m *metrics) commit(ctx context.Context, kind commitKind, d time.Duration, 
 
 func (m *metrics) sync(ctx context.Context, v *volume.Volume, d time.Duration) {
 	m.syncs.Record(ctx, d.Seconds())
-	v.NoteSync(d)
+	v.Bandwidth.NoteSync(d)
 }
 
 func (m *metrics) check(ctx context.Context, v *volume.Volume, d time.Duration) {
@@ -135,11 +136,11 @@ func (m *metrics) check(ctx context.Context, v *volume.Volume, d time.Duration) 
 	v.Overlap.Checked(d)
 }
 
-func (m *metrics) traffic(ctx context.Context, v *volume.Volume, work volume.Work, bytes int64, waited time.Duration) {
-	if bytes > 0 || waited > 0 {
-		labels := metric.WithAttributes(attribute.String("volume", v.ID), attribute.String("kind", work.String()))
-		m.volumeBytes.Add(ctx, bytes, labels)
-		m.volumeWait.Add(ctx, waited.Seconds(), labels)
+func (m *metrics) traffic(ctx context.Context, v *volume.Volume, usage bandwidth.Usage) {
+	if usage.Bytes > 0 || usage.Waited > 0 {
+		labels := metric.WithAttributes(attribute.String("volume", v.ID), attribute.String("kind", usage.Work.String()))
+		m.volumeBytes.Add(ctx, usage.Bytes, labels)
+		m.volumeWait.Add(ctx, usage.Waited.Seconds(), labels)
 	}
 }
 
@@ -173,7 +174,7 @@ func (o journalObserver) Checked(took time.Duration) {
 
 func (o journalObserver) Resized(delta int64) {
 	o.volume.Space.Journaled.Add(delta)
-	o.volume.Traffic.Count(volume.Journal, max(delta, 0), 0)
+	o.volume.Bandwidth.Count(bandwidth.Journal, max(delta, 0))
 	o.volume.Space.Charge(max(delta, 0)) // Append has counted the segment's bytes
 	o.engine.metrics.journalSize.Add(o.engine.ctx, delta, o.attributes)
 }

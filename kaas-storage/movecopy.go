@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/bandwidth"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
-	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -126,7 +126,7 @@ func (m *mover) read(ctx context.Context, file *segment.File, data []byte, posit
 	if m.paused {
 		return readFull(data, position)
 	}
-	return v.Traffic.ReadPieces.Read(v.Background(ctx, volume.Move), data, position, readFull)
+	return v.Bandwidth.ReadPieces.Read(v.Bandwidth.Background(ctx, bandwidth.Move), data, position, readFull)
 }
 
 // writer returns an open copy for calls that end with ctx. They wait for their turn before they
@@ -136,7 +136,7 @@ func (m *mover) writer(ctx context.Context, c *fileCopy) pace.File {
 	if m.paused {
 		return file
 	}
-	c.pieces.File, c.pieces.Pieces, c.pieces.Turn = file, &m.target.Traffic.WritePieces, m.target.Background(ctx, volume.Move)
+	c.pieces.File, c.pieces.Pieces, c.pieces.Turn = file, &m.target.Bandwidth.WritePieces, m.target.Bandwidth.Background(ctx, bandwidth.Move)
 	return &c.pieces
 }
 

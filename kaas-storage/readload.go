@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/bandwidth"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/readahead"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 )
@@ -112,7 +113,7 @@ type load struct {
 
 func (l *loader) init(p *Partition) {
 	l.p, l.files, l.remote = p, source{l.loadFile, maxFileLoads}, source{p.tier.reader.load, maxRemoteLoads}
-	l.streams = readahead.Streams{Gate: &p.volume.Reads, Budget: &p.engine.readAhead, Go: p.engine.start}
+	l.streams = readahead.Streams{Bandwidth: p.volume.Bandwidth, Budget: &p.engine.readAhead, Go: p.engine.start}
 	l.fresh.Store(p.watermark.Load())
 	for i := range l.watermarks {
 		l.watermarks[i] = l.fresh.Load()
@@ -256,7 +257,7 @@ func (l *loader) loadFile(d *load) (section *Section, err error) {
 	if d.offset <= d.segment.Base && d.options.MaxBytes > 0 {
 		l.streams.Load(d.segment, 0, int64(d.options.MaxBytes)) // saves the read of the first header
 	}
-	l.p.volume.Reads.Do(readahead.Demanded, 0, func() { section, err = l.p.readFiles(d.offset, d.options) })
+	l.p.volume.Bandwidth.Read(bandwidth.Demanded, 0, func() { section, err = l.p.readFiles(d.offset, d.options) })
 	if section == nil {
 		return nil, err
 	}

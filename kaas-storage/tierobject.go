@@ -13,12 +13,12 @@ import (
 	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/bandwidth"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/object"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/producers"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/recovery"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
-	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 )
 
@@ -214,7 +214,7 @@ func (r *uploadReader) fill(size int64) error {
 	part, into := r.part, r.buffer[kept:]
 	r.unread, r.part.from = r.buffer, part.from+size
 	v := r.p.volume
-	return v.Traffic.ReadPieces.Read(v.Background(r.ctx, volume.Upload), into, part.from, func(piece []byte, at int64) error {
+	return v.Bandwidth.ReadPieces.Read(v.Bandwidth.Background(r.ctx, bandwidth.Upload), into, part.from, func(piece []byte, at int64) error {
 		ctx, cancel := context.WithTimeoutCause(r.ctx, r.p.engine.options.IODeadline, ErrStalled)
 		defer cancel()
 		return r.p.engine.blocking(ctx, v, func() error {

@@ -3,6 +3,7 @@ package storage
 import (
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/bandwidth"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/claim"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -48,7 +49,7 @@ type Volume struct {
 // state also serves the zero Volume, which programs use as a placeholder.
 func (v *Volume) state() *volume.Volume {
 	if v.core == nil {
-		return new(volume.Volume)
+		return &volume.Volume{Bandwidth: bandwidth.NewAccount(true)}
 	}
 	return v.core
 }
@@ -81,7 +82,7 @@ func (v *Volume) ID() string { return v.state().ID }
 
 // Syncs returns how many commits have synced records on this volume since it was opened, and the
 // total duration of those syncs.
-func (v *Volume) Syncs() (count int64, took time.Duration) { return v.state().Syncs() }
+func (v *Volume) Syncs() (count int64, took time.Duration) { return v.state().Bandwidth.Syncs() }
 
 // Full reports whether the volume refuses appends; see FullError.
 func (v *Volume) Full() bool { return v.state().Full() }

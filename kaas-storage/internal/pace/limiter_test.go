@@ -9,6 +9,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 )
 
+const shareRate = 10e6 // bytes a second
+
+func transferTime(bytes int64) time.Duration {
+	return time.Duration(float64(bytes) / shareRate * float64(time.Second))
+}
+
 func TestLimiterWaitsOnlyForEarlierCallers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var l pace.Limiter

@@ -4,13 +4,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/bandwidth"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 )
 
 const (
-	// ChunkBytes is the size of one read, and the largest that NFS has. Left to itself, the kernel
-	// reads 128 KiB at a time, and a pod cannot change that.
-	ChunkBytes = 1 << 20
+	// ChunkBytes is the size of one read. Left to itself, the kernel reads 128 KiB at a time, and a
+	// pod cannot change that.
+	ChunkBytes = bandwidth.LargestRead
 	pageBytes  = 4 << 10
 	// maxAhead is how many chunks a stream may have beyond its last section.
 	maxAhead = 16
@@ -56,7 +57,7 @@ func (s *Streams) plan(section extent) (needed []*chunk) {
 	for next.segment == section.segment && next.to < section.to {
 		next = next.following([]*segment.Segment{section.segment})
 		next.to = min(next.to, (section.to+pageBytes-1)&^(pageBytes-1))
-		t.chunks = append(t.chunks, s.start(Demanded, &chunk{extent: next}))
+		t.chunks = append(t.chunks, s.start(bandwidth.Demanded, &chunk{extent: next}))
 	}
 	for _, c := range t.chunks {
 		if c.segment == section.segment && c.from < section.to {
@@ -86,7 +87,7 @@ func (s *Streams) ReadAhead(segments []*segment.Segment, from int64) {
 		if next = next.following(segments); next.segment == nil || !s.Budget.spend(next.to-next.from) {
 			break
 		}
-		t.chunks = append(t.chunks, s.start(Ahead, &chunk{extent: next, spent: next.to - next.from}))
+		t.chunks = append(t.chunks, s.start(bandwidth.Ahead, &chunk{extent: next, spent: next.to - next.from}))
 	}
 }
 
@@ -101,11 +102,11 @@ func (e extent) following(segments []*segment.Segment) extent {
 	return extent{}
 }
 
-func (s *Streams) start(priority Priority, c *chunk) *chunk {
+func (s *Streams) start(priority bandwidth.Priority, c *chunk) *chunk {
 	c.done = make(chan struct{})
 	err := s.Go(func() {
 		defer close(c.done)
-		s.Gate.Do(priority, c.to-c.from, func() { c.segment.Log.Prefetch(c.from, c.to-c.from) })
+		s.Bandwidth.Read(priority, c.to-c.from, func() { c.segment.Log.Prefetch(c.from, c.to-c.from) })
 	})
 	if err != nil {
 		close(c.done)

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/bandwidth"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 )
 
@@ -31,8 +32,8 @@ const (
 
 // Streams recognizes the sequential consumers of one partition by their positions.
 type Streams struct {
-	Gate   *Gate
-	Budget *Budget
+	Bandwidth *bandwidth.Account
+	Budget    *Budget
 	// Go starts a goroutine, unless its owner is closed.
 	Go func(func()) error
 

@@ -2,12 +2,8 @@ package recovery
 
 import (
 	"context"
-	"math"
-	"sync/atomic"
-	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
-	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 )
 
 // smallCopy is the size in bytes up to which a takeover's read or sync never waits for bandwidth.
@@ -19,25 +15,14 @@ func (t *Takeover) copyTurn(ctx context.Context, o *Options) pace.Turn {
 	if o.CopyQueue <= 0 || o.Volume.Local {
 		return nil
 	}
-	traffic := &o.Volume.Traffic
-	return func(bytes int64, transfer func() error) (err error) {
+	return func(bytes int64, transfer func() error) error {
 		if bytes <= smallCopy {
 			return transfer()
 		}
 		// The caller of Take detects a hang, from the lack of progress.
-		turn := &pace.Commit{Bytes: bytes, Queue: o.CopyQueue, Urgent: new(atomic.Bool), Deadline: math.MaxInt64}
-		defer func() { traffic.Copies.Leave(turn, err == nil) }()
-		if began, admitted := time.Now(), traffic.Copies.Enter(turn); admitted != nil {
-			t.progress.waiting.Store(true)
-			select {
-			case <-admitted:
-			case <-ctx.Done():
-				return context.Cause(ctx)
-			}
-			t.progress.waiting.Store(false)
-			traffic.Count(volume.Takeover, 0, time.Since(began))
-		}
-		defer t.progress.Step()
-		return transfer()
+		return o.Volume.Bandwidth.Copy(ctx, bytes, o.CopyQueue, t.progress.waiting.Store, func() error {
+			defer t.progress.Step()
+			return transfer()
+		})
 	}
 }

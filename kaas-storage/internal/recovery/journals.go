@@ -11,6 +11,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/bandwidth"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/claim"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
@@ -170,7 +171,7 @@ func (f *ForeignJournals) load(name string, turn pace.Turn, shared *sharedIndex)
 	fenced.Turn = turn
 	fenced.Scanned = func(at journal.Extent) {
 		f.Volume.ScannedEntries.Add(1)
-		f.Volume.Traffic.Count(volume.Takeover, int64(at.Size), 0)
+		f.Volume.Bandwidth.Count(bandwidth.Takeover, int64(at.Size))
 	}
 	if shared.index, err = indexJournal(fenced, f.Root, name); err != nil {
 		closeFenced()

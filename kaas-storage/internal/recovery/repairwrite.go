@@ -91,7 +91,7 @@ func (r *repairPlan) rewrite(ctx context.Context, source *repairSource, s *segme
 		return s.WrapError("make segment", err)
 	}
 	defer s.Log.Release()
-	pieces := &pace.Writer{File: file, Pieces: &v.Traffic.WritePieces}
+	pieces := &pace.Writer{File: file, Pieces: &v.Bandwidth.WritePieces}
 	out := segment.Writer{Segment: s, File: pieces, Space: v, Essential: true, IndexInterval: r.config.IndexInterval}
 	old := r.segmentOf(source)
 	defer old.Close()

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/bandwidth"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/claim"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
@@ -378,7 +379,7 @@ func (t *Takeover) freeReplaced(dir vfs.Dir, old *manifest.Manifest) {
 	v := t.space.volume
 	v.Space.ChargeFiles(int64(len(t.Tail.segments)))
 	copied := t.Tail.Size()
-	v.Traffic.Count(volume.Takeover, 2*copied, 0)
+	v.Bandwidth.Count(bandwidth.Takeover, 2*copied)
 	v.Space.Charge(max(copied-t.space.bytes, 0))
 	least := max(min(v.Space.TailLimit(), volume.CheckpointBytes)/tailParts, logdir.FileBlock)
 	chain := t.Manifest.Chain

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/bandwidth"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -128,5 +129,5 @@ func (v *Volume) growBufferReserve(ctx context.Context, root vfs.Dir, wanted int
 	to := min(from+bufferReserveStep, wanted)
 	v.buffers.end, v.buffers.grown = &to, time.Time{}
 	v.Space.Charge(to - from)
-	return fillRandom(&pace.Writer{File: file, Pieces: &v.Traffic.WritePieces, Turn: v.Background(ctx, Reserve)}, from, to)
+	return fillRandom(&pace.Writer{File: file, Pieces: &v.Bandwidth.WritePieces, Turn: v.Bandwidth.Background(ctx, bandwidth.Reserve)}, from, to)
 }

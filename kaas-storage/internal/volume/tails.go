@@ -49,7 +49,7 @@ const (
 // checkpointBudget is how many early checkpoints a volume may make. Engine.housekeep owns it.
 type checkpointBudget struct {
 	left  pace.Bucket
-	syncs int64 // Volume.syncs at the last refill
+	syncs int64 // of the volume, at the last refill
 }
 
 // TakeEarlyCheckpoint reports whether the budget allows one more, and counts it.
@@ -57,7 +57,8 @@ func (v *Volume) TakeEarlyCheckpoint() bool {
 	if description, known := vfs.Describe(v.FS); known && description.Mount.Local() {
 		return true
 	}
-	b, syncs := &v.early, v.syncs.Load()
+	b := &v.early
+	syncs, _ := v.Bandwidth.Syncs()
 	b.left.Earn(float64(syncs-b.syncs) / syncsPerEarlyCheckpoint)
 	b.syncs = syncs
 	if b.left.Refill(1/earlyCheckpointInterval.Seconds(), earlyCheckpointBurst) < 1 {

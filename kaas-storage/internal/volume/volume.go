@@ -7,11 +7,10 @@ import (
 	"errors"
 	"sync"
 	"sync/atomic"
-	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/bandwidth"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
-	"github.com/kaas-rs/kaas/kaas-storage/internal/readahead"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -39,18 +38,16 @@ type Volume struct {
 	decodes  chan struct{}
 	clock    *volumeClock // nil where it has none
 
-	Space   Space
-	reserve reserve
-	buffers bufferReserve
-	copies  copyGate
-	early   checkpointBudget
-	Overlap pace.Overlap
-	Reads   readahead.Gate
-	Traffic Traffic
+	Space     Space
+	reserve   reserve
+	buffers   bufferReserve
+	copies    copyGate
+	early     checkpointBudget
+	Overlap   pace.Overlap
+	Bandwidth *bandwidth.Account
 
-	syncs, syncNanos atomic.Int64 // see Syncs
-	TakeoverSteps    atomic.Int64 // of all takeovers; see recovery.Progress
-	ScannedEntries   atomic.Int64 // of journals; likewise
+	TakeoverSteps  atomic.Int64 // of all takeovers; see recovery.Progress
+	ScannedEntries atomic.Int64 // of journals; likewise
 
 	fencing fencingState
 }
@@ -82,7 +79,7 @@ func New(filesystem vfs.FS, id string, permits int) *Volume {
 	description, _ := vfs.Describe(filesystem)
 	_, inMemory := filesystem.(*vfs.Mem)
 	v.Local = inMemory || description.Mount.Local()
-	v.Reads.Count = func(bytes int64, waited time.Duration) { v.Traffic.Count(Fetch, bytes, waited) }
+	v.Bandwidth = bandwidth.NewAccount(v.Local)
 	return v
 }
 
@@ -120,21 +117,6 @@ func Open(filesystem vfs.FS, o Options) (*Volume, error) {
 		return nil, err
 	}
 	return v, nil
-}
-
-// Syncs returns how many commits have synced records on this volume since it was opened, and the
-// total duration of those syncs.
-func (v *Volume) Syncs() (count int64, took time.Duration) {
-	return v.syncs.Load(), time.Duration(v.syncNanos.Load())
-}
-
-// NoteSync counts the sync of a commit.
-func (v *Volume) NoteSync(took time.Duration) {
-	v.syncNanos.Add(int64(took))
-	v.syncs.Add(1)
-	if !v.Local {
-		v.Reads.NoteSync(took)
-	}
 }
 
 // Enter waits for a permit for blocking calls; Leave returns it.

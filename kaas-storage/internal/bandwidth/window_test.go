@@ -1,4 +1,4 @@
-package pace_test
+package bandwidth
 
 import (
 	"context"
@@ -9,18 +9,16 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 )
 
 const (
 	shareRate   = 10e6 // bytes a second
-	commitQueue = 250 * ms
+	commitQueue = 250 * time.Millisecond
 )
 
-// share is a Window in front of a file server that transfers one commit at a time.
+// share is a window in front of a file server that transfers one commit at a time.
 type share struct {
-	window  pace.Window
+	window  *window
 	writers sync.WaitGroup
 
 	mu      sync.Mutex
@@ -35,11 +33,11 @@ func transferTime(bytes int64) time.Duration {
 // commit returns how long a commit took, and how long it would have taken in arrival order.
 func (s *share) commit(bytes int64) (took, inOrder time.Duration) {
 	began := time.Now()
-	c := &pace.Commit{Bytes: bytes, Queue: commitQueue, Urgent: new(atomic.Bool), Deadline: time.Hour}
+	c := &Commit{Bytes: bytes, Queue: commitQueue}
 	s.mu.Lock()
 	s.backlog += bytes
 	inOrder = transferTime(s.backlog)
-	admitted := s.window.Enter(c)
+	admitted := s.window.enter(c)
 	s.mu.Unlock()
 	if admitted != nil {
 		<-admitted
@@ -52,7 +50,7 @@ func (s *share) commit(bytes int64) (took, inOrder time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.backlog -= bytes
-	s.window.Leave(c, true)
+	s.window.leave(c, true)
 	return time.Since(began), inOrder
 }
 
@@ -76,7 +74,7 @@ func TestLargeCommitDoesNotStarveInAFlood(t *testing.T) {
 	for _, partitions := range []int{60, 200, 600, 2000} {
 		t.Run(fmt.Sprint(partitions, " partitions"), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var s share
+				s := share{window: newWindow()}
 				defer s.flood(partitions, func(int) { s.commit(16 << 10) })()
 				time.Sleep(4 * time.Second)
 				small, _ := s.commit(16 << 10)
@@ -94,7 +92,7 @@ func TestCommitsOfMixedSizesTakeAtMostTwiceAsLongAsInArrivalOrder(t *testing.T) 
 	sizes := []int64{9 << 10, 16 << 10, 16 << 10, 16 << 10, 64 << 10, 128 << 10, 900 << 10, 8 << 20}
 	for seed := range uint64(4) {
 		synctest.Test(t, func(t *testing.T) {
-			var s share
+			s := share{window: newWindow()}
 			var late atomic.Int64
 			random := rand.New(rand.NewPCG(seed, 0))
 			sizeOf := make([]int64, 300)
@@ -118,13 +116,38 @@ func TestCommitsOfMixedSizesTakeAtMostTwiceAsLongAsInArrivalOrder(t *testing.T) 
 
 func TestSmallCommitPassesAFloodOfLargeOnes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var s share
+		s := share{window: newWindow()}
 		defer s.flood(100, func(int) { s.commit(900 << 10) })()
 		time.Sleep(20 * time.Second)
 		for range 20 {
 			if took, inOrder := s.commit(16 << 10); took > inOrder/10 {
 				t.Errorf("it took %v, against %v in arrival order", took, inOrder)
 			}
+		}
+	})
+}
+
+func TestWindowOpensQuicklyOnAShareWithLatency(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const partitions, commits, latency = 64, 20, 120 * time.Millisecond
+		w := newWindow()
+		var running sync.WaitGroup
+		began := time.Now()
+		for range partitions {
+			running.Go(func() {
+				for range commits {
+					c := &Commit{Bytes: 512 << 10, Queue: 250 * time.Millisecond}
+					if admitted := w.enter(c); admitted != nil {
+						<-admitted
+					}
+					time.Sleep(latency)
+					w.leave(c, true)
+				}
+			})
+		}
+		running.Wait()
+		if lost := time.Since(began) - commits*latency; lost > 6*latency {
+			t.Errorf("the limit has cost %v", lost)
 		}
 	})
 }

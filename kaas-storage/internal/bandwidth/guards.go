@@ -1,0 +1,101 @@
+package bandwidth
+
+import "time"
+
+const (
+	// syncTolerance is by how much reads may slow down the syncs of commits.
+	syncTolerance = 1.15
+	// commitsIdleAfter is the time without a sync after which reads get the whole gate again.
+	commitsIdleAfter = time.Second
+	// These are about how many syncs the moving averages cover. While reads never stop, the usual time
+	// can only drift.
+	recentSyncs   = 4
+	usualSyncs    = 16
+	driftingSyncs = 1024
+)
+
+// commitGuard is the limit of the gate that protects commits. It compares the syncs beside reads with
+// those without. A sync within syncTolerance raises the limit by minCost, and a slower one halves it.
+// The zero value has the limit maxGate.
+type commitGuard struct {
+	yielded       int64   // bytes by which the limit is below maxGate
+	usual         float64 // moving average of the syncs without reads, in seconds
+	recent        float64 // the same of the last few syncs, with reads or without
+	lastSync      time.Time
+	readSinceSync bool // a call has ended since lastSync
+}
+
+func (g *commitGuard) limit() int64 { return maxGate - g.yielded }
+
+func (g *commitGuard) resetIfIdle(after time.Duration) {
+	if time.Since(g.lastSync) > after {
+		g.yielded = 0
+	}
+}
+
+// noteSync records a commit's sync. reading says that the gate has calls in flight.
+func (g *commitGuard) noteSync(took time.Duration, reading bool) {
+	seconds := took.Seconds()
+	if g.usual == 0 {
+		g.usual = seconds
+		g.recent = seconds
+	}
+	g.recent += (seconds - g.recent) / recentSyncs
+	limit := g.limit()
+	switch {
+	case !reading && !g.readSinceSync:
+		g.usual += (seconds - g.usual) / usualSyncs
+	case min(seconds, g.recent) <= syncTolerance*g.usual:
+		limit += minCost
+	case limit > minGate:
+		limit /= 2
+	default:
+		// Reads cannot yield more, so the commits themselves may have changed.
+		g.usual += (seconds - g.usual) / driftingSyncs
+	}
+	g.yielded = maxGate - min(max(limit, minGate), maxGate)
+	g.lastSync = time.Now()
+	g.readSinceSync = false
+}
+
+const (
+	// toleratedCall is how long a read may take beside others. Heartbeats wait as long, and the
+	// controller counts a wait of 100 ms against a broker.
+	toleratedCall = 75 * time.Millisecond
+	// On a server where one read alone is slow, twice its time is tolerated, up to maxToleratedCall.
+	maxToleratedCall = 500 * time.Millisecond
+	// timedCall is the size from which a call's time depends on its bytes, and not on its round trips.
+	timedCall = minCost / 2
+	// caution divides the growth of the limit once a call takes 1/caution of the tolerated time. Near
+	// the limit, one read that has passed others proves little.
+	caution = 4
+)
+
+// latencyGuard is the limit of the gate that protects heartbeats, also on a broker without commits.
+// After each call it moves towards the bytes in flight that would have taken the tolerated time. It
+// falls there at once, and rises by the call's cost at most, which doubles it in each round trip.
+type latencyGuard struct {
+	limit int64
+	alone time.Duration // of the last read that ran within minGate
+}
+
+// noteCall records a call that has returned. inFlight is that of the gate, just before the return.
+func (g *latencyGuard) noteCall(c *call, took time.Duration, inFlight int64) {
+	target := 2 * c.inFlight
+	growth := c.cost
+	if c.bytes >= timedCall {
+		if max(c.inFlight, inFlight) <= minGate {
+			g.alone = took
+		}
+		tolerated := max(toleratedCall, min(2*g.alone, maxToleratedCall))
+		target = min(target, (c.inFlight*int64(tolerated))/int64(max(took, 1)))
+		if took > tolerated/caution {
+			growth /= caution
+		}
+	}
+	if target < c.inFlight {
+		g.limit = max(min(g.limit, target), minGate)
+	} else {
+		g.limit = max(g.limit, min(target, g.limit+growth))
+	}
+}

@@ -1,0 +1,193 @@
+package bandwidth
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	// slowTransfer is the time of a sync or a large read that shows a lack of bandwidth.
+	slowTransfer = 100 * time.Millisecond
+	// saturatedSeconds is how long that lasts before it is reported.
+	saturatedSeconds = 30
+	// recoveryFactor is how many saturated seconds one quiet second undoes.
+	recoveryFactor = 3
+	// staleAfter is the time without a Review that shows that the volume has no partitions here.
+	staleAfter = 5 * time.Second
+
+	// A failover pauses commits that have waited for pauseAfterSeconds, for at most maxPausedSeconds of
+	// any pauseHistorySeconds.
+	pauseAfterSeconds   = 2
+	maxPausedSeconds    = 10
+	pauseHistorySeconds = 60
+	// deadlineFactor keeps the pauses below a third of the deadline of a commit.
+	deadlineFactor = 3
+)
+
+// saturation is the state of Review, which is a control loop with one step a second. It has two outputs:
+//
+//   - score counts the seconds in which work has lacked bandwidth. The volume is reported as saturated
+//     from when that reaches saturatedSeconds until it is back at zero, so the report does not flap.
+//   - A pause gives a failover the next second. Its budget bounds what producers lose if failovers
+//     never end.
+type saturation struct {
+	mu       sync.Mutex
+	reviewed time.Time
+	syncs    int64 // Account.Syncs at that time
+	synced   time.Duration
+
+	score int
+	cause string
+	since time.Time          // of cause
+	bytes [kindsOfWork]int64 // since then
+
+	queuedSeconds int                       // in a row in which commits have waited
+	failingOver   bool                      // at the last review
+	paused        [pauseHistorySeconds]bool // the second that begins now comes first
+	resume        func()                    // ends the current pause; nil without one
+}
+
+// Usage is what one kind of work has transferred, and how long it has waited in this process.
+type Usage struct {
+	Work   Work
+	Bytes  int64
+	Waited time.Duration
+}
+
+// Report is the result of a Review.
+type Report struct {
+	Usage [kindsOfWork]Usage // since the previous Review
+	// Cause and FormerCause are those of Account.Saturation, after the Review and before it.
+	Cause, FormerCause string
+}
+
+// Saturation reports whether work is waiting for bandwidth. After saturatedSeconds of that, cause
+// gives this process's rate and its largest kind of work.
+func (a *Account) Saturation() (waiting bool, cause string) {
+	s := &a.saturation
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.isStale() {
+		return false, ""
+	}
+	return s.score > 0, s.cause
+}
+
+// Review must be called once a second. It updates Saturation, and pauses for a failover. deadline is
+// that of a commit.
+func (a *Account) Review(failingOver bool, deadline time.Duration) Report {
+	s := &a.saturation
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.isStale() {
+		s.score = 0
+		s.queuedSeconds = 0
+		s.updateCause()
+	}
+	s.reviewed = time.Now()
+	report := Report{Usage: a.collect(), FormerCause: s.cause}
+	for work, usage := range report.Usage {
+		s.bytes[work] += usage.Bytes
+	}
+	if a.commits.hasWaiting() {
+		s.queuedSeconds++
+	} else {
+		s.queuedSeconds = 0
+	}
+
+	wasPaused := s.paused[0]
+	a.renewPause(s.decidePause(failingOver, deadline))
+
+	syncs, synced := a.Syncs()
+	switch {
+	case a.lacksBandwidth(report.Usage[:], syncs-s.syncs, synced-s.synced):
+		s.score = min(s.score+1, saturatedSeconds)
+	case !wasPaused: // a paused second says nothing about the volume
+		s.score = max(s.score-recoveryFactor, 0)
+	}
+	s.syncs, s.synced = syncs, synced
+	s.updateCause()
+	report.Cause = s.cause
+	return report
+}
+
+func (a *Account) collect() (usage [kindsOfWork]Usage) {
+	for work := range kindsOfWork {
+		counter := &a.counters[work]
+		usage[work] = Usage{Work: work, Bytes: counter.bytes.Swap(0), Waited: time.Duration(counter.waited.Swap(0))}
+	}
+	return usage
+}
+
+// lacksBandwidth judges the last second. Each case needs completed work, because a volume that
+// completes nothing hangs, and is not saturated.
+func (a *Account) lacksBandwidth(usage []Usage, syncs int64, synced time.Duration) bool {
+	waited := slices.ContainsFunc(usage, func(u Usage) bool { return u.Waited > 0 })
+	slowSyncs := synced > time.Duration(syncs)*slowTransfer
+	commitsWait := a.saturation.queuedSeconds > 0 || (waited && slowSyncs)
+	if syncs > 0 && commitsWait {
+		return true
+	}
+	moved := slices.ContainsFunc(usage, func(u Usage) bool { return u.Bytes > 0 })
+	return moved && a.reads.queueTime() > slowTransfer
+}
+
+// renewPause begins the next pause before it ends the last one, so that nothing is admitted between.
+func (a *Account) renewPause(paused bool) {
+	s := &a.saturation
+	endLast := s.resume
+	s.resume = nil
+	if paused {
+		s.resume = pause(a.commits, &a.background)
+	}
+	if endLast != nil {
+		endLast()
+	}
+}
+
+func (s *saturation) isStale() bool { return time.Since(s.reviewed) > staleAfter }
+
+// decidePause decides whether a failover gets the next second, and records that.
+func (s *saturation) decidePause(failingOver bool, deadline time.Duration) bool {
+	// One second more bridges the gap between the election and the takeovers.
+	needed := failingOver || s.failingOver
+	s.failingOver = failingOver
+
+	copy(s.paused[1:], s.paused[:])
+	spent := time.Second // the one in question
+	for _, paused := range s.paused[1:] {
+		if paused {
+			spent += time.Second
+		}
+	}
+	budget := min(maxPausedSeconds*time.Second, deadline/deadlineFactor)
+	s.paused[0] = needed && s.queuedSeconds >= pauseAfterSeconds && spent <= budget
+	return s.paused[0]
+}
+
+// updateCause changes the cause at most twice a minute, because it ends up in Kubernetes resources.
+func (s *saturation) updateCause() {
+	seconds := time.Since(s.since).Seconds()
+	switch {
+	case s.score == 0:
+		s.cause = ""
+	case s.score == saturatedSeconds && (s.cause == "" || seconds >= saturatedSeconds):
+		s.cause = s.describeTraffic(seconds)
+	default:
+		return
+	}
+	s.since = time.Now()
+	clear(s.bytes[:])
+}
+
+func (s *saturation) describeTraffic(seconds float64) string {
+	var total int64
+	for _, bytes := range s.bytes {
+		total += bytes
+	}
+	largest := slices.Max(s.bytes[:])
+	work := Work(slices.Index(s.bytes[:], largest))
+	return fmt.Sprintf("%.1f MB/s, %d%% of it for %s", float64(total)/1e6/seconds, 100*largest/max(total, 1), work)
+}
