@@ -37,7 +37,8 @@ func (c *checkpointer) restartTimerLocked() {
 	if c.timer.pending != nil {
 		c.timer.pending.Stop()
 	}
-	c.timer.pending, c.timer.since = nil, time.Now()
+	c.timer.pending = nil
+	c.timer.since = time.Now()
 	c.scheduleLocked()
 }
 
@@ -50,7 +51,8 @@ func (c *checkpointer) scheduleLocked() {
 	t.pending = time.AfterFunc(max(t.interval-time.Since(t.since), time.Until(c.dirty.retryAt)), func() {
 		c.p.mu.Lock()
 		defer c.p.mu.Unlock()
-		if t.pending = nil; c.dirty.bytes > 0 {
+		t.pending = nil
+		if c.dirty.bytes > 0 {
 			c.startLocked()
 		}
 	})
@@ -121,7 +123,8 @@ func countTails(s *volume.Space, partitions []*Partition) {
 	var tails, bytes int64
 	for _, p := range partitions {
 		tail := p.tailBytes()
-		tails, bytes = tails+min(tail, 1), bytes+tail
+		tails += min(tail, 1)
+		bytes += tail
 	}
 	s.Partitions.Store(int64(len(partitions)))
 	s.Tails.Store(tails)
@@ -142,7 +145,8 @@ func shortenTails(partitions []*Partition) {
 		bytes     int64
 	}
 	var long []tail
-	total, running := int64(0), 0
+	total := int64(0)
+	running := 0
 	for _, p := range partitions {
 		p.mu.Lock()
 		if c := &p.checkpointer; c.dirty.checkpointed {
@@ -162,6 +166,7 @@ func shortenTails(partitions []*Partition) {
 		t.partition.mu.Lock()
 		t.partition.checkpointer.startLocked()
 		t.partition.mu.Unlock()
-		total, running = total-t.bytes, running+1
+		total -= t.bytes
+		running++
 	}
 }

@@ -96,7 +96,8 @@ func (c *committer) confirm(stored *commit) (durable bool, err error) {
 }
 
 func (c *committer) checkClaim() error {
-	p, began := c.p, time.Now()
+	p := c.p
+	began := time.Now()
 	if err := p.claim.Check(); err != nil {
 		return err
 	}
@@ -118,7 +119,8 @@ func (c *committer) withPermit(watch *logdir.Watchdog, calls func() error) error
 
 // publishLocked makes the result of a commit visible.
 func (c *committer) publishLocked(done *commit) {
-	p, g := c.p, done.group
+	p := c.p
+	g := done.group
 	if g != nil {
 		c.publishGroupLocked(g)
 		p.engine.metrics.commit(p.engine.ctx, done.kind, time.Since(done.began), g.bytes)
@@ -158,7 +160,8 @@ func (c *committer) publishGroupLocked(g *commitGroup) {
 
 // storeJournaled writes or buffers the group without a sync, and copies it into the journal.
 func (c *committer) storeJournaled(next *commit) error {
-	p, g := c.p, next.group
+	p := c.p
+	g := next.group
 	if err := c.withPermit(c.watch, func() error { return c.writeGroup(g, journaled) }); err != nil {
 		return err
 	}

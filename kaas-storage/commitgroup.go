@@ -51,7 +51,8 @@ func (g *commitGroup) add(b batch.Batch) {
 	g.bytes += int64(len(b))
 	g.records += int64(b.Count())
 	g.end = b.LastOffset() + 1
-	if g.batches++; g.batches == g.expected {
+	g.batches++
+	if g.batches == g.expected {
 		close(g.grown)
 	}
 }

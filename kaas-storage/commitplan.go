@@ -51,7 +51,8 @@ func (e *Engine) mayOverlap(v *volume.Volume) bool {
 
 // syncDueLocked reports whether the commit of g, which may be nil, has to be durable.
 func (c *committer) syncDueLocked(g *commitGroup) bool {
-	u, flush := c.unsynced, c.p.config.Load().FlushMessages
+	u := c.unsynced
+	flush := c.p.config.Load().FlushMessages
 	switch {
 	case g == nil && len(u.segments) == 0:
 		return false
@@ -59,7 +60,8 @@ func (c *committer) syncDueLocked(g *commitGroup) bool {
 	case flush <= 1, g.sync, g.inSegment:
 		return true
 	default:
-		u.bytes, u.records = u.bytes+g.bytes, u.records+g.records
+		u.bytes += g.bytes
+		u.records += g.records
 	}
 	return u.due || len(c.syncWaits) > 0 || u.records >= max(flush, 1) || u.bytes >= maxUnsynced || len(u.segments) >= maxUnsyncedSegments
 }
@@ -67,10 +69,12 @@ func (c *committer) syncDueLocked(g *commitGroup) bool {
 // noteSyncLocked tells pace.Burst how much is queued at the end of a sync. With
 // Config.FlushMessages above 1, producers do not wait for syncs.
 func (c *committer) noteSyncLocked(took time.Duration) {
-	batches, bytes := 0, int64(0)
+	batches := 0
+	bytes := int64(0)
 	if c.p.config.Load().FlushMessages <= 1 {
 		for _, g := range c.groups {
-			batches, bytes = batches+g.batches, bytes+g.bytes
+			batches += g.batches
+			bytes += g.bytes
 		}
 	}
 	c.burst.Synced(took, batches, bytes)
@@ -80,7 +84,8 @@ func (c *committer) noteSyncLocked(took time.Duration) {
 // calls, and else directly.
 func (c *committer) chooseLocked(g *commitGroup) (commitKind, *ownJournal) {
 	// Loaded under the mutex: a rebind that clears it from now on waits for this commit.
-	b, o := c.p.journaling.binding.Load(), &c.p.engine.options
+	b := c.p.journaling.binding.Load()
+	o := &c.p.engine.options
 	if b == nil || b.journal.Err() != nil {
 		return ownClaim, nil
 	}

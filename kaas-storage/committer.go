@@ -131,14 +131,15 @@ func (c *committer) groupOfLocked(offset int64) *commitGroup {
 // openLocked reports whether commits may begin and be published.
 func (c *committer) openLocked() bool { return c.p.err == nil && c.p.suspended.err == nil }
 
-func (c *committer) idleLocked() bool { return !c.openLocked() || !c.writing && len(c.inFlight) == 0 }
+func (c *committer) idleLocked() bool { return !c.openLocked() || (!c.writing && len(c.inFlight) == 0) }
 
 // startLocked starts a writer if a commit can begin. Otherwise the end of a commit in flight does.
 func (c *committer) startLocked() {
 	if c.writing {
 		return
 	}
-	if _, c.writing = c.planLocked(); c.writing {
+	_, c.writing = c.planLocked()
+	if c.writing {
 		c.p.work.Add(1)
 		go c.work()
 	}
@@ -178,7 +179,8 @@ func (c *committer) begin() *commit {
 	c.p.mu.Lock()
 	defer c.p.mu.Unlock()
 	planned, possible := c.planLocked()
-	if c.writing = possible; !possible {
+	c.writing = possible
+	if !possible {
 		return nil
 	}
 	next := new(planned)
@@ -217,9 +219,11 @@ func (c *committer) finish(stored *commit) (writer bool) {
 
 	mu.Lock()
 	defer mu.Unlock()
-	stored.ended, stored.repeat = true, !durable
+	stored.ended = true
+	stored.repeat = !durable
 	c.publishEndedLocked()
-	writer, c.writing = !c.writing, true
+	writer = !c.writing
+	c.writing = true
 	return writer
 }
 
@@ -334,7 +338,8 @@ func (c *committer) scheduleSyncLocked() {
 // awaitInterval lets a small group of an unbound partition grow. For a bound one the journal keeps
 // the interval.
 func (c *committer) awaitInterval() {
-	p, o := c.p, &c.p.engine.options
+	p := c.p
+	o := &c.p.engine.options
 	if o.CommitInterval <= 0 || p.journaling.binding.Load() != nil || p.config.Load().FlushMessages > 1 {
 		return
 	}
@@ -362,7 +367,8 @@ func (c *committer) awaitBurst() {
 		return
 	}
 	grown := make(chan struct{})
-	g.expected, g.grown = batches, grown
+	g.expected = batches
+	g.grown = grown
 	c.p.mu.Unlock()
 	select {
 	case <-grown:

@@ -61,7 +61,8 @@ func (c *committer) writeGroup(g *commitGroup, kind commitKind) error {
 		c.unsynced.segments = append(c.unsynced.segments, g.segment)
 		// Only the handle that wrote is notified of a failed write-back, so it stays open until the
 		// sync. It also holds the write buffer.
-		g.segment.Pinned, pinned = true, true
+		g.segment.Pinned = true
+		pinned = true
 	}
 	return nil
 }
@@ -100,7 +101,8 @@ func (c *committer) leaveSegment(next *segment.Segment) error {
 func (c *committer) syncWritten() error {
 	p := c.p
 	p.mu.Lock()
-	segments, directory := c.unsynced.segments, c.unsynced.directory
+	segments := c.unsynced.segments
+	directory := c.unsynced.directory
 	p.mu.Unlock()
 	began := time.Now()
 	for _, s := range segments {
@@ -136,7 +138,8 @@ func (c *committer) syncWritten() error {
 // storeWhenFull goes on with a commit that has failed with ENOSPC or EDQUOT. A write that was
 // refused is repeated, with the same bytes at the same position; a sync never is.
 func (c *committer) storeWhenFull(failed *commit, err error) error {
-	p, g := c.p, failed.group
+	p := c.p
+	g := failed.group
 	p.volume.NoteRefusal(err)
 	c.confirming.Wait() // the earlier groups are stored, so their producers get no error
 	if !c.mayWriteAgain(g) {
@@ -183,7 +186,8 @@ func (c *committer) mayWriteAgain(g *commitGroup) bool {
 
 // isUnsynced reports whether a read has failed in bytes that were published without a sync.
 func (c *committer) isUnsynced(err error) bool {
-	at, failed := &CorruptionError{Offset: -1}, (*StorageError)(nil)
+	at := &CorruptionError{Offset: -1}
+	failed := (*StorageError)(nil)
 	if !errors.As(err, &at) {
 		if !errors.As(err, &failed) || failed.Op != segment.OpReadLog {
 			return false

@@ -97,7 +97,8 @@ func (c compactionCandidate) overdue(lag time.Duration, now time.Time) (bool, er
 // prepare gathers what the rules need to know.
 func (r *compactionRun) prepare() error {
 	p := r.p
-	first, end := r.inputs[0].Base, r.inputs[len(r.inputs)-1].End.Load()
+	first := r.inputs[0].Base
+	end := r.inputs[len(r.inputs)-1].End.Load()
 	// No reader holds a file of an earlier compaction: then no fetch can ask about records that
 	// the inputs do not have any more.
 	unread := p.lingering.Load() == 0
@@ -162,7 +163,8 @@ func (r *compactionRun) batches(ctx context.Context, s *segment.Segment, visit f
 		return s.WrapError("open segment", err)
 	}
 	defer s.Log.Release()
-	next, end := s.Base, s.End.Load()
+	next := s.Base
+	end := s.End.Load()
 	s.Walk(r.paced(ctx, file), func(placed PlacedBatch, walked error) bool {
 		b := placed.Batch
 		switch {
@@ -170,7 +172,7 @@ func (r *compactionRun) batches(ctx context.Context, s *segment.Segment, visit f
 			err = context.Cause(ctx)
 		case walked != nil:
 			err = walked
-		case b.BaseOffset() < next || b.BaseOffset() > next && !s.Compacted() || b.LastOffset() >= end:
+		case b.BaseOffset() < next || (b.BaseOffset() > next && !s.Compacted()) || b.LastOffset() >= end:
 			err = s.Corrupt(placed.Position, fmt.Sprintf("batch of offsets %d to %d instead of %d", b.BaseOffset(), b.LastOffset(), next))
 		default:
 			next = b.LastOffset() + 1

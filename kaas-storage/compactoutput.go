@@ -42,7 +42,8 @@ func groupSize(inputs []*segment.Segment, limit int64) int {
 
 // filterInto writes one output, syncs it and closes it: it is not read before a manifest names it.
 func (r *compactionRun) filterInto(ctx context.Context, group []*segment.Segment) error {
-	first, last := group[0], group[len(group)-1]
+	first := group[0]
+	last := group[len(group)-1]
 	s := segment.NewCompacted(r.p.dir, first.Base, r.p.claim.Epoch, r.generation, segment.FileMissing)
 	s.Modified.Store(last.Modified.Load())
 	r.outputs = append(r.outputs, s)

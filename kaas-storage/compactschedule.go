@@ -79,7 +79,7 @@ func (e *Engine) compactDue(c *compactions, partitions []*Partition) {
 	}
 	var all []due
 	for _, p := range partitions {
-		if !p.Config().Compact || p.Err() != nil || p.volume.Full() && !p.essential || time.Now().Before(c.failing[p].until) {
+		if !p.Config().Compact || p.Err() != nil || (p.volume.Full() && !p.essential) || time.Now().Before(c.failing[p].until) {
 			continue
 		}
 		candidate, worth, err := p.worthCompacting(p.now())
@@ -137,7 +137,8 @@ func (e *Engine) compactionFailed(p *Partition, err error) {
 	if !again {
 		p.logger().Error().Err(err).Msg("compaction failed; the log is unchanged, and compaction will be retried")
 	}
-	failure.backoff.Initial, failure.backoff.Max = e.compactionInterval(), maxCompactionBackoff
+	failure.backoff.Initial = e.compactionInterval()
+	failure.backoff.Max = maxCompactionBackoff
 	failure.until = time.Now().Add(failure.backoff.Next())
 	p.upkeep.compactions.failing[p] = failure
 }

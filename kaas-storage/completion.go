@@ -35,7 +35,8 @@ func (c *completion) isPending() bool { return c.pending.Load() != nil }
 // await writes the takeover's manifest, unless that is done. An error other than that of ctx has
 // ended the leadership. The four questions are answered at Manifest.Write.
 func (c *completion) await(ctx context.Context) error {
-	pending, p := c.pending.Load(), c.p
+	pending := c.pending.Load()
+	p := c.p
 	if pending == nil {
 		return nil
 	}

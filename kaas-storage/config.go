@@ -140,7 +140,8 @@ func (c Config) withDefaults() Config {
 		c.Remote.LocalRetentionAge = cmp.Or(c.Remote.LocalRetentionAge, d.Remote.LocalRetentionAge)
 		c.Remote.LocalRetentionBytes = cmp.Or(c.Remote.LocalRetentionBytes, d.Remote.LocalRetentionBytes)
 	}
-	c.complete, c.Remote.complete = true, true
+	c.complete = true
+	c.Remote.complete = true
 	return c
 }
 

@@ -33,7 +33,8 @@ func (p *Partition) failedRead(err error) error {
 	if err == nil {
 		return nil // before errors.As, which allocates
 	}
-	damage, unsynced := logdir.AsDamage(err), p.committer.isUnsynced(err)
+	damage := logdir.AsDamage(err)
+	unsynced := p.committer.isUnsynced(err)
 	if damage == nil && !unsynced {
 		return err
 	}

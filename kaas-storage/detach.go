@@ -35,7 +35,8 @@ func (i *Inspection) ReadableWith(listed []RemoteSegment) (start int64, segments
 	v := i.log.Manifest.Tiers()
 	held := slices.DeleteFunc(slices.Clone(listed), func(s RemoteSegment) bool { return !v.Serves(s.RemoteKey, max(s.Base, v.LogStart)) })
 	slices.SortFunc(held, func(a, b RemoteSegment) int { return cmp.Compare(a.Base, b.Base) })
-	start, next := v.LogStart, v.LogStart
+	start := v.LogStart
+	next := v.LogStart
 	for n, s := range held {
 		// Only the position of its direct successor tells how large a segment must be.
 		adjacent := held[n : n+1]
@@ -46,7 +47,8 @@ func (i *Inspection) ReadableWith(listed []RemoteSegment) (start int64, segments
 			continue
 		}
 		if s.Base > next && next < v.RemoteEnd() {
-			start, segments = s.Base, nil
+			start = s.Base
+			segments = nil
 		}
 		segments, next = append(segments, s), v.EndOf(s.RemoteKey)
 	}

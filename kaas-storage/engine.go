@@ -144,7 +144,8 @@ func NewEngine(o Options) (*Engine, error) {
 	}
 	e := &Engine{options: o, metrics: m, partitions: make(map[*Partition]struct{})}
 	e.unnamed = &Volume{volume.New(nil, "", 0), newVolumeUpkeep(false)}
-	e.journals.places, e.journals.takeovers = map[recovery.JournalPlace]*journalSet{}, map[chan struct{}]struct{}{}
+	e.journals.places = map[recovery.JournalPlace]*journalSet{}
+	e.journals.takeovers = map[chan struct{}]struct{}{}
 	e.buffers.Limit = max(o.Journal.BufferBytes, 0)
 	if o.TailCacheBytes > 0 {
 		e.tailCache = tailcache.New(o.TailCacheBytes)
@@ -260,7 +261,8 @@ func (e *Engine) snapshot() *roster {
 	if e.roster == nil {
 		r := &roster{all: make([]*Partition, 0, len(e.partitions)), byVolume: map[*volume.Volume][]*Partition{}}
 		for p := range e.partitions {
-			r.all, r.byVolume[p.volume] = append(r.all, p), append(r.byVolume[p.volume], p)
+			r.all = append(r.all, p)
+			r.byVolume[p.volume] = append(r.byVolume[p.volume], p)
 		}
 		r.recency, e.roster = newRecency(r.all), r
 	}
@@ -294,7 +296,8 @@ func (e *Engine) sweep(retain bool) {
 	}
 	e.tendPartitions(partitions.recency, retain)
 	e.boundProducers(partitions.all)
-	brokers, failingOver := 1, false
+	brokers := 1
+	failingOver := false
 	if cluster := e.options.Cluster; cluster != nil {
 		brokers, failingOver = max(cluster.Brokers(), 1), cluster.FailingOver()
 	}

@@ -22,8 +22,9 @@ const (
 
 // tendPartitions is called once a second. It makes no file call itself.
 func (e *Engine) tendPartitions(partitions recency, retain bool) {
-	open, checkpoints := e.options.MaxOpenPartitions, lateCheckpoints
-	if open > 0 && len(partitions) > open || e.options.CheckpointEarly {
+	open := e.options.MaxOpenPartitions
+	checkpoints := lateCheckpoints
+	if (open > 0 && len(partitions) > open) || e.options.CheckpointEarly {
 		partitions.sort()
 	}
 	// The longest idle first: it is the least likely to get a new tail at once.
@@ -40,13 +41,14 @@ func (e *Engine) tendPartitions(partitions recency, retain bool) {
 func (c *checkpointer) startIfIdle(mayBeLate bool) (late bool) {
 	c.p.mu.Lock()
 	defer c.p.mu.Unlock()
-	o, idleFor := &c.p.engine.options, time.Since(c.dirty.last)
-	if c.dirty.bytes == 0 && !c.stored.outdated || idleFor < o.IdleAfter || !c.mayStartLocked() {
+	o := &c.p.engine.options
+	idleFor := time.Since(c.dirty.last)
+	if (c.dirty.bytes == 0 && !c.stored.outdated) || idleFor < o.IdleAfter || !c.mayStartLocked() {
 		return false
 	}
 	costly := c.outweighsTailLocked()
 	late = (c.dirty.bytes < shortTail || costly) && o.CheckpointAfter > o.IdleAfter
-	if late && !(mayBeLate && (idleFor >= o.CheckpointAfter || o.CheckpointEarly && !costly && c.p.volume.TakeEarlyCheckpoint())) {
+	if late && !(mayBeLate && (idleFor >= o.CheckpointAfter || (o.CheckpointEarly && !costly && c.p.volume.TakeEarlyCheckpoint()))) {
 		return false
 	}
 	c.startLocked()
@@ -111,7 +113,7 @@ func (p *Partition) closeIdle(segments []*segment.Segment, directory bool) {
 // checkActiveIfDueLocked starts a checkpoint if the segment that takes appends has been removed.
 func (c *checkpointer) checkActiveIfDueLocked(idle bool) {
 	// An idle partition leaves this to its checkpoint, unless a large manifest postpones that.
-	if idle && !c.outweighsTailLocked() || c.dirty.verified.IsZero() {
+	if (idle && !c.outweighsTailLocked()) || c.dirty.verified.IsZero() {
 		c.dirty.verified = time.Now()
 	}
 	if time.Since(c.dirty.verified) < removalCheckInterval || c.p.active == nil {

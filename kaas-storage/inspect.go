@@ -95,7 +95,10 @@ func Inspect(dir vfs.Dir) (*Inspection, error) {
 
 func (i *Inspection) describe() {
 	m := i.log.Manifest
-	i.Manifest, i.Epoch, i.LogStart, i.Remote = logdir.ManifestName(m.Epoch), m.Epoch, m.LogStart, m.Remote
+	i.Manifest = logdir.ManifestName(m.Epoch)
+	i.Epoch = m.Epoch
+	i.LogStart = m.LogStart
+	i.Remote = m.Remote
 	if m.Journal != nil {
 		i.Journal = m.Journal.Name
 	}

@@ -87,7 +87,7 @@ func (j *journaling) rebind(ctx context.Context) error {
 //  2. The checkpoint syncs the segments, writes the manifest, and checks the partition's claim.
 //  3. Use the next journal. Because that check succeeded, every later leader reads this manifest.
 func (j *journaling) bind(ctx context.Context, next *ownJournal) error {
-	if b := j.binding.Load(); b != nil && b.journal == next || next == nil && j.p.checkpointer.manifest.Journal == nil {
+	if b := j.binding.Load(); (b != nil && b.journal == next) || (next == nil && j.p.checkpointer.manifest.Journal == nil) {
 		return nil
 	}
 	j.binding.Store(nil)

@@ -89,7 +89,8 @@ func (h *journalSet) usableLocked() *ownJournal {
 
 // backOffLocked lets the first two failures in a row be retried at once.
 func (h *journalSet) backOffLocked() {
-	if h.failures++; h.failures > 2 {
+	h.failures++
+	if h.failures > 2 {
 		h.retryAt = time.Now().Add(retry.Delay(time.Second, maxJournalBackoff, h.failures-2))
 	}
 }
@@ -119,7 +120,8 @@ func (h *journalSet) createAndRun(owner string, created chan struct{}) {
 	e := h.engine
 	j, err := h.create(owner)
 	h.mu.Lock()
-	h.current, h.creating = j, nil
+	h.current = j
+	h.creating = nil
 	if err != nil {
 		h.backOffLocked()
 	} else {
@@ -252,7 +254,7 @@ func (h *journalSet) housekeep(partitions []*Partition) {
 	h.mu.Lock()
 	maps.DeleteFunc(h.quarantined, func(_ string, until time.Time) bool { return time.Now().After(until) })
 	current := h.usableLocked()
-	unretired := len(h.unretired) > 1 || len(h.unretired) == 1 && current == nil
+	unretired := len(h.unretired) > 1 || (len(h.unretired) == 1 && current == nil)
 	h.mu.Unlock()
 	if current != nil {
 		current.Trim(!h.Volume.HasJournalSpace())

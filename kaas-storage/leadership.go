@@ -240,12 +240,15 @@ func (p *Partition) suspend(cause error) bool {
 // endSuspended ends the suspended leaderships for whose takeover the volume has space. On a volume
 // that is still full it does so only where a write waits: if that takeover fails, reads stop.
 func endSuspended(v *volume.Volume, partitions []*Partition) {
-	fits, fails := int64(0), int64(math.MaxInt64)
+	fits := int64(0)
+	fails := int64(math.MaxInt64)
 	for _, p := range partitions {
 		p.mu.Lock()
-		s, size, ended := p.suspended, p.checkpointer.dirty.bytes+volume.MinMargin, p.err != nil
+		s := p.suspended
+		size := p.checkpointer.dirty.bytes + volume.MinMargin
+		ended := p.err != nil
 		p.mu.Unlock()
-		if s.err == nil || ended || v.Full() && !s.urgent || size >= fails {
+		if s.err == nil || ended || (v.Full() && !s.urgent) || size >= fails {
 			continue
 		}
 		if size > fits {

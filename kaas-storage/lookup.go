@@ -143,7 +143,8 @@ func (p *Partition) searchFrom(ctx context.Context, s *segment.Segment, file vfs
 	found := noRecord
 	var failed error
 	err = s.Scan(file, position, func(header batch.Batch, position, size int64) bool {
-		if failed = context.Cause(ctx); failed != nil || header.BaseOffset() >= limit {
+		failed = context.Cause(ctx)
+		if failed != nil || header.BaseOffset() >= limit {
 			return false
 		}
 		if header.MaxTimestamp() >= ms && header.Count() > 0 {
@@ -193,7 +194,8 @@ func (p *Partition) searchRecords(b batch.Batch, ms, limit int64) (TimestampOffs
 		default:
 			return noRecord, err
 		}
-		offset, timestamp := b.BaseOffset()+int64(record.OffsetDelta), b.BaseTimestamp()+record.TimestampDelta
+		offset := b.BaseOffset() + int64(record.OffsetDelta)
+		timestamp := b.BaseTimestamp() + record.TimestampDelta
 		if b.AppendTime() {
 			timestamp = b.MaxTimestamp()
 		}
@@ -215,7 +217,7 @@ func (p *Partition) newestBelow(ctx context.Context, limit int64) (int64, error)
 	for _, s := range *p.segments.Load() {
 		whole := s.Base >= start && s.End.Load() <= limit && s != p.writing()
 		timestamp, err := s.NewestTimestamp()
-		if err == nil && (!whole || !s.Index.KnowsNewest() && s.Committed.Load() > 0) {
+		if err == nil && (!whole || (!s.Index.KnowsNewest() && s.Committed.Load() > 0)) {
 			timestamp, err = s.ScanNewest(ctx, start, limit)
 			p.doneWith(s)
 		}

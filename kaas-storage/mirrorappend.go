@@ -61,7 +61,8 @@ func divergedf(offset int64, format string, values ...any) error {
 // (also during the last step of a move), or why the leadership ended.
 func (p *Partition) AppendMirrored(records []byte) (ticket Ticket, n int, err error) {
 	intact, defect := intactPrefix(records)
-	config, now := p.config.Load(), time.Now()
+	config := p.config.Load()
+	now := time.Now()
 	p.lockForAppend()
 	defer p.mu.Unlock()
 	if err := p.mirror.copyingLocked(); err != nil {
@@ -260,7 +261,8 @@ func (p *Partition) NoteMissed(sourceStart int64) {
 	defer p.mu.Unlock()
 	state := &p.mirror.state
 	if from := max(p.logEnd.Load(), state.MissedEnd); state.Phase == manifest.PhaseCopying && checkGap(from, sourceStart) == nil {
-		state.Missed, state.MissedEnd = state.Missed+sourceStart-from, sourceStart
+		state.Missed = state.Missed + sourceStart - from
+		state.MissedEnd = sourceStart
 		state.MissedAt = time.Now().UnixMilli()
 	}
 }

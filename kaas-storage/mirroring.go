@@ -172,7 +172,8 @@ func (m *mirroring) seal() (aborts []ProducerState, err error) {
 // endProducers queues the abort markers and forgets all producers. What NotVerified has recorded
 // stays: it is about local batches.
 func (m *mirroring) endProducers(aborts []ProducerState) error {
-	config, now := m.p.config.Load(), time.Now()
+	config := m.p.config.Load()
+	now := time.Now()
 	m.p.mu.Lock()
 	defer m.p.mu.Unlock()
 	if err := m.p.mayAppendLocked(int64(len(aborts))*producers.MaxMarkerSize, true); err != nil {

@@ -173,7 +173,8 @@ func (m *mover) copyServed(ctx context.Context) error {
 			return nil
 		}
 		m.hurry = true
-		if behind++; behind > maxBehind {
+		behind++
+		if behind > maxBehind {
 			return errTooFast
 		}
 	}

@@ -193,7 +193,8 @@ func (m *mover) open(ctx context.Context, c *fileCopy) error {
 		}
 	})
 	if err == nil {
-		c.file, c.made = file, true
+		c.file = file
+		c.made = true
 	}
 	return err
 }
@@ -337,7 +338,8 @@ func (m *mover) copySaved(ctx context.Context) error {
 
 func (m *mover) copySavedFile(ctx context.Context, c *fileCopy) error {
 	for n := copyChunk; n == copyChunk; {
-		data, position := make([]byte, copyChunk), c.size
+		data := make([]byte, copyChunk)
+		position := c.size
 		err := m.call(ctx, m.p.volume, func() error { // each call opens the file, because one that hangs is left behind
 			file, err := m.p.dir.Open(c.name)
 			if err != nil {

@@ -147,12 +147,15 @@ func newPartition(e *Engine, dir *claim.Dir, o TakeOptions, t *recovery.Takeover
 	}
 	p.cleaned.Store(t.Manifest.Cleaned)
 	p.damage.found = t.Manifest.Damaged
-	p.mirror.state, p.mirror.storedCaughtUp = t.Tail.Mirror, t.Manifest.Mirror.CaughtUp
+	p.mirror.state = t.Tail.Mirror
+	p.mirror.storedCaughtUp = t.Manifest.Mirror.CaughtUp
 	p.mirror.publish()
 	p.loader.init(p)
 	p.tier.start(p, o.RemotePrefix, t.Manifest)
-	p.journaling.journals, p.journaling.path = journals, o.Path
-	if p.completion.p = p; t.Incomplete {
+	p.journaling.journals = journals
+	p.journaling.path = o.Path
+	p.completion.p = p
+	if t.Incomplete {
 		p.completion.postpone(t.Manifest, bound)
 	} else {
 		p.journaling.use(bound)

@@ -55,7 +55,8 @@ type Verification struct {
 // The result is checked even if Config.VerifyTransactions is off. It admits only sequence 0 from an
 // unknown producer, because each transaction has its own epoch.
 func (v Verification) Added(openAt int64) Verification {
-	v.added, v.openAt = true, openAt
+	v.added = true
+	v.openAt = openAt
 	return v
 }
 
@@ -86,7 +87,7 @@ func (p *Partition) NotVerified(b batch.Batch) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	last, known := p.unverified[b.ProducerID()]
-	if known && (last.epoch > b.ProducerEpoch() || last.epoch == b.ProducerEpoch() && last.sequence <= b.BaseSequence()) {
+	if known && (last.epoch > b.ProducerEpoch() || (last.epoch == b.ProducerEpoch() && last.sequence <= b.BaseSequence())) {
 		return
 	}
 	p.unverified[b.ProducerID()] = unverified{b.ProducerEpoch(), b.BaseSequence(), time.Now()}
@@ -105,7 +106,7 @@ func (p *Partition) verifiedLocked(v Verification, b batch.Batch) bool {
 		return false
 	}
 	known := p.producers[v.producerID]
-	return known == nil || known.TransactionState().Marker < v.began || v.added && known.TransactionState().Identity < v.openAt
+	return known == nil || known.TransactionState().Marker < v.began || (v.added && known.TransactionState().Identity < v.openAt)
 }
 
 // mayJoinLocked holds a new batch of a producer against its transaction. sequence is what its epoch
@@ -159,10 +160,12 @@ const (
 // batches. A partition with fewer than its share forgets none. For the producer it is as if its
 // state had expired: only a retry that comes that late would be taken for a new batch.
 func (e *Engine) boundProducers(partitions []*Partition) {
-	total, most := 0, 0
+	total := 0
+	most := 0
 	for _, p := range partitions {
 		count := p.producerCount()
-		total, most = total+count, max(most, count)
+		total += count
+		most = max(most, count)
 	}
 	if total <= e.options.MaxProducers && most <= maxPartitionProducers {
 		return
@@ -201,7 +204,8 @@ func (p *Partition) expireProducers() {
 }
 
 func (p *Partition) expireProducersLocked(now int64) {
-	age, before := p.Config().ProducerExpiry, len(p.producers)
+	age := p.Config().ProducerExpiry
+	before := len(p.producers)
 	p.transactions.Forget(p.producers.Expire(now, age.Milliseconds()))
 	if left := len(p.producers); left < before && 2*left < max(before, p.checkpointer.stored.producers) {
 		p.producers = maps.Collect(maps.All(p.producers)) // a map never shrinks

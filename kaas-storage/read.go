@@ -70,7 +70,8 @@ func (p *Partition) Read(offset int64, o ReadOptions) (*Section, error) {
 	for {
 		if p.isRemote(offset) {
 			section, next, err := p.tier.reader.read(offset, o)
-			if offset = next; next == 0 {
+			offset = next
+			if next == 0 {
 				return section, err
 			}
 		} else if s := p.loader.coldSegment(offset, o); s != nil {
@@ -95,7 +96,8 @@ func (p *Partition) readFiles(offset int64, o ReadOptions) (*Section, error) {
 			return nil, nil
 		}
 		if section != nil {
-			section.partition, section.from = p, offset
+			section.partition = p
+			section.from = offset
 		}
 		if err == nil {
 			p.noteRead(section)
@@ -205,7 +207,8 @@ func readSegment(s *segment.Segment, offset, limit int64, o ReadOptions) (*Secti
 		s.Log.Release()
 		return nil, err
 	}
-	if left -= position; left <= 0 {
+	left -= position
+	if left <= 0 {
 		s.Log.Release()
 		return nil, nil // compaction has removed every batch from offset to limit
 	}

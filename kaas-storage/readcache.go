@@ -17,7 +17,8 @@ const (
 // cacheWritten copies a group that has been written, before its buffers are reused. Only the
 // committer calls it. The group may never be committed: Segment.Committed hides it, as in the file.
 func (c *committer) cacheWritten(g *commitGroup) {
-	e, s := c.p.engine, g.segment
+	e := c.p.engine
+	s := g.segment
 	if e.tailCache == nil || c.p.toCache.Add(-g.bytes) < 0 || g.bytes > maxCached {
 		return
 	}

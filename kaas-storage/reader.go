@@ -146,7 +146,9 @@ func (r *Reader) visitRuns(ctx context.Context, from int64, visit func(*reader.R
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
-	runs, visited, done := make(chan *reader.Run), make(chan error), make(chan error, 1)
+	runs := make(chan *reader.Run)
+	visited := make(chan error)
+	done := make(chan error, 1)
 	defer close(visited) // visit may panic
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

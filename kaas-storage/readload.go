@@ -38,7 +38,8 @@ func (l *Loads) Started() bool { return len(l.started) > 0 }
 // loads of earlier requests, so a load that hangs delays only one. Call it after each pass over the
 // partitions, even if no load has started.
 func (l *Loads) Wait(ctx context.Context) {
-	if l.bytes = 0; !l.Started() {
+	l.bytes = 0
+	if !l.Started() {
 		return
 	}
 	began := time.Now()
@@ -50,7 +51,8 @@ func (l *Loads) Wait(ctx context.Context) {
 		case <-ctx.Done():
 		}
 	}
-	l.started, l.MaxWait = nil, l.MaxWait-time.Since(began)
+	l.started = nil
+	l.MaxWait -= time.Since(began)
 }
 
 const (
@@ -112,7 +114,9 @@ type load struct {
 }
 
 func (l *loader) init(p *Partition) {
-	l.p, l.files, l.remote = p, source{l.loadFile, maxFileLoads}, source{p.tier.reader.load, maxRemoteLoads}
+	l.p = p
+	l.files = source{l.loadFile, maxFileLoads}
+	l.remote = source{p.tier.reader.load, maxRemoteLoads}
 	l.streams = readahead.Streams{Bandwidth: p.volume.Bandwidth, Budget: &p.engine.readAhead, Go: p.engine.start}
 	l.fresh.Store(p.watermark.Load())
 	for i := range l.watermarks {
@@ -146,7 +150,9 @@ func (l *loader) read(from *source, s *segment.Segment, offset int64, o ReadOpti
 	if o.MaxBytes <= 0 && !o.AtLeastOneBatch {
 		return nil, nil
 	}
-	key, limit, request := loadKey{from, offset, o.Committed}, o.limit(l.p.Offsets()), o.Loads
+	key := loadKey{from, offset, o.Committed}
+	limit := o.limit(l.p.Offsets())
+	request := o.Loads
 	if d := request.taken[l.p]; d != nil && d.loadKey == key {
 		if section, valid := d.result(o, limit); valid {
 			return section, d.err
@@ -171,7 +177,8 @@ func (l *loader) read(from *source, s *segment.Segment, offset int64, o ReadOpti
 	case s != nil && time.Since(d.since) >= l.p.engine.options.IODeadline: // the store has timeouts
 		// An error for each request would make clients retry in a loop. The size must not count
 		// again, because no timer would wake the polls that it blocks.
-		d.since, d.size = time.Now(), 0
+		d.since = time.Now()
+		d.size = 0
 		err := s.WrapError(segment.OpReadLog, ErrStalled)
 		request.take(l.p, &load{loadKey: key, err: err})
 		return nil, err
@@ -185,7 +192,8 @@ func (l *loader) read(from *source, s *segment.Segment, offset int64, o ReadOpti
 		return nil, ErrNotCached
 	}
 	d := &load{loadKey: key, segment: s, options: o, limit: limit, done: make(chan struct{}), since: time.Now()}
-	if d.options.Loads = nil; s != nil {
+	d.options.Loads = nil
+	if s != nil {
 		d.size = max(min(int64(max(o.MaxBytes, minLoadBytes)), s.Committed.Load()), 1)
 	}
 	if err := l.p.engine.start(func() { l.run(d) }); err != nil {
@@ -195,7 +203,8 @@ func (l *loader) read(from *source, s *segment.Segment, offset int64, o ReadOpti
 		l.loads = map[loadKey]*load{}
 	}
 	l.loads[key], from.free = d, from.free-1
-	request.started, request.bytes = append(request.started, d), request.bytes+d.size
+	request.started = append(request.started, d)
+	request.bytes += d.size
 	return nil, ErrNotCached
 }
 
@@ -211,7 +220,10 @@ func (l *loader) run(d *load) {
 	defer time.AfterFunc(slowLoad, l.p.notify).Stop() // a long poll can then start other loads
 	section, err := d.source.load(d)
 	l.mu.Lock()
-	d.section, d.err, d.ended, d.since = section, err, true, time.Now()
+	d.section = section
+	d.err = err
+	d.ended = true
+	d.since = time.Now()
 	d.source.free++
 	if errors.Is(err, ErrNotCached) {
 		delete(l.loads, d.loadKey)
@@ -238,7 +250,8 @@ func (l *loader) coldSegment(offset int64, o ReadOptions) *segment.Segment {
 	if o.Loads == nil || p.volume.Local || offset >= l.fresh.Load() {
 		return nil
 	}
-	bounds, segments := p.Offsets(), segment.From(*p.segments.Load(), offset)
+	bounds := p.Offsets()
+	segments := segment.From(*p.segments.Load(), offset)
 	if offset < bounds.LogStart || offset >= o.limit(bounds) || len(segments) == 0 {
 		return nil
 	}
@@ -279,7 +292,7 @@ func (l *loader) loadFile(d *load) (section *Section, err error) {
 func (d *load) result(o ReadOptions, limit int64) (section *Section, valid bool) {
 	s := d.section
 	if s == nil {
-		return nil, d.err != nil || limit == d.limit && (d.options.AtLeastOneBatch || !o.AtLeastOneBatch && o.MaxBytes <= d.options.MaxBytes)
+		return nil, d.err != nil || (limit == d.limit && (d.options.AtLeastOneBatch || (!o.AtLeastOneBatch && o.MaxBytes <= d.options.MaxBytes)))
 	}
 	size := o.cut(s.size, s.first)
 	if size == 0 || size > s.size {

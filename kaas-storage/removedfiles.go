@@ -61,7 +61,8 @@ func (c *checkpointer) findRemoved(state frozen) (removed []*segment.Segment, fi
 		switch {
 		case s.Base >= state.end:
 		case !names.Has(s.Log.Name) && s.Log.IsRemoved():
-			removed, first = append(removed, s), &s.Log
+			removed = append(removed, s)
+			first = &s.Log
 		case removed == nil && s.Aborted.Count() > 0 && !names.Has(s.Transactions.Name) && s.Transactions.IsRemoved():
 			first = &s.Transactions
 		}

@@ -145,7 +145,8 @@ func removableEnd(segments []*segment.Segment, bytes, limit int64, tooOld func(*
 		if end <= s.Base || end > limit {
 			break
 		}
-		if size -= s.Committed.Load(); bytes < 0 || size < bytes {
+		size -= s.Committed.Load()
+		if bytes < 0 || size < bytes {
 			if expired, err := tooOld(s); err != nil || !expired {
 				return start, err
 			}
@@ -317,7 +318,7 @@ func (r *remover) syncRemovals() {
 	if !r.p.journaling.named.Load() {
 		return
 	}
-	if description, known := vfs.Describe(r.p.volume.FS); known && !description.Mount.Local() || r.p.Err() != nil || r.p.enterVolume() != nil {
+	if description, known := vfs.Describe(r.p.volume.FS); (known && !description.Mount.Local()) || r.p.Err() != nil || r.p.enterVolume() != nil {
 		return
 	}
 	defer r.p.volume.Leave()

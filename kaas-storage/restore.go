@@ -95,7 +95,8 @@ func DescribeRemote(ctx context.Context, store remote.Store, prefix string) (Rem
 //
 // Deprecated: PlanRemoteRestore no longer needs it.
 func (p *Partition) HasUnexpiredFiles() bool {
-	end, expired := p.logEnd.Load(), int64(0)
+	end := p.logEnd.Load()
+	expired := int64(0)
 	now := p.engine.options.Clock.Now() // the clock of a restored volume resumes at its backup
 	err := p.withFiles(func() (err error) {
 		if c := p.Config(); c.Delete {

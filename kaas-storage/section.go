@@ -78,7 +78,8 @@ func (s *Section) ReadAt(p []byte, offset int64) (int, error) {
 	if short {
 		p = p[:s.size-offset]
 	}
-	n, err := len(p), error(nil)
+	n := len(p)
+	err := error(nil)
 	if s.remote != nil {
 		s.remote.copyTo(p, s.offset+offset)
 	} else if len(s.fillers()) > 0 {
@@ -169,7 +170,8 @@ func (s *Section) omitFillers() (next int64, err error) {
 			next = header.LastOffset() + 1
 			return false
 		default:
-			s.skipped, s.cachedEnd = new(append(s.fillers(), s.size)), 0
+			s.skipped = new(append(s.fillers(), s.size))
+			s.cachedEnd = 0
 		}
 		return position+size < end
 	})
@@ -186,7 +188,8 @@ func (s *Section) readAroundFillers(p []byte, offset int64) (n int, err error) {
 	}
 	for _, filler := range s.fillers()[before:until] {
 		copied := copy(p[n:filler-offset], stored)
-		n, stored = n+copied, stored[copied+fillerSize:]
+		n += copied
+		stored = stored[copied+fillerSize:]
 	}
 	return n + copy(p[n:], stored), nil
 }
@@ -239,13 +242,14 @@ func (s *Section) checkHeader(r *segment.HeaderReader, header batch.Batch, posit
 	_, afterFiller := slices.BinarySearch(s.fillers(), position)
 	contiguous := position > 0 && !afterFiller && !s.segment.Compacted()
 	end := max(s.segment.Reaching.Load(), s.segment.End.Load())
-	if base := header.BaseOffset(); base < next || base > next && contiguous || base >= end || header.LastOffset() >= end {
+	if base := header.BaseOffset(); base < next || (base > next && contiguous) || base >= end || header.LastOffset() >= end {
 		return batch.ErrMalformed
 	}
 	if !header.Control() && header.Count() > 0 {
 		return nil
 	}
-	whole, size := r.Buffered(position), segment.BatchSize(header)
+	whole := r.Buffered(position)
+	size := segment.BatchSize(header)
 	if int64(len(whole)) < size {
 		whole = make([]byte, size)
 		if n, err := s.ReadAt(whole, position); n < len(whole) {

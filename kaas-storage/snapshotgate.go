@@ -55,7 +55,8 @@ func (s *pendingSnapshots) join(snapshot *Snapshot) *snapshotPart {
 func (s *pendingSnapshots) leave(part *snapshotPart) {
 	s.p.mu.Lock()
 	defer s.p.mu.Unlock()
-	s.parts, part.note = slices.DeleteFunc(s.parts, func(other *snapshotPart) bool { return other == part }), nil
+	s.parts = slices.DeleteFunc(s.parts, func(other *snapshotPart) bool { return other == part })
+	part.note = nil
 }
 
 // lockForAppend takes mu at a moment when the partition may change.
@@ -104,7 +105,8 @@ func (s *pendingSnapshots) noteLocked() *snapshotNote {
 	if last.Size >= min(maxCopied, p.Config().SegmentBytes/2) {
 		last.Sealed = true
 	}
-	n.last, n.grows = last, !last.Sealed
+	n.last = last
+	n.grows = !last.Sealed
 	n.row = p.lastOwn.row()
 	n.counts, n.aborted = last.Mark(), segment.AbortedSums{}.Add([]*segment.Segment{last}, n.end)
 	return n
@@ -152,7 +154,8 @@ func (part *snapshotPart) begin() error {
 	}
 	p.mu.Unlock()
 	finish := func(result SnapshotPartition, err error) {
-		part.result, part.err = result, err
+		part.result = result
+		part.err = err
 		p.snapshots.leave(part)
 		close(part.done)
 		p.checkpointer.unlock()
@@ -166,7 +169,8 @@ func (part *snapshotPart) begin() error {
 
 // await begins the link unless maintenance has, and returns its error.
 func (part *snapshotPart) await(ctx context.Context) error {
-	p, maintenance := part.p, part.p.checkpointer.maintenance
+	p := part.p
+	maintenance := part.p.checkpointer.maintenance
 	for {
 		var err error
 		select {

@@ -69,11 +69,15 @@ func (s *Snapshot) link(p *Partition, note *snapshotNote) (SnapshotPartition, er
 // tail to scan, and so neither reads nor truncates the bytes that the live log does not share.
 func (l *linker) closedManifest(m manifest.Manifest) *manifest.Manifest {
 	n := l.note
-	m.RecoveryPoint, m.Producers, m.Mirror = n.end, n.producers, n.mirror
-	m.LeaderEpochs, m.Modified = n.epochs.Trim(m.LogStart), make(map[string]int64)
+	m.RecoveryPoint = n.end
+	m.Producers = n.producers
+	m.Mirror = n.mirror
+	m.LeaderEpochs = n.epochs.Trim(m.LogStart)
+	m.Modified = make(map[string]int64)
 	m.Aborted = segment.AbortedSums{}
 	if n.last != nil {
-		m.RecoverySegment, m.Recovery = n.last.Base, n.counts
+		m.RecoverySegment = n.last.Base
+		m.Recovery = n.counts
 	}
 	for i, s := range l.segments {
 		if s == n.last {
@@ -140,7 +144,8 @@ func (l *linker) storeSegment(stalled context.Context, s *segment.Segment) error
 	if err != nil || newest < 0 { // a copy of the snapshot loses the file's time
 		l.manifest.Modified[s.Log.Name.String()] = s.Modified.Load()
 	}
-	sizes, copied := s.FileSizes(), s == l.note.last && l.note.grows
+	sizes := s.FileSizes()
+	copied := s == l.note.last && l.note.grows
 	if s == l.note.last {
 		sizes = s.SizesAt(l.note.counts)
 	}

@@ -93,7 +93,8 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	given := o.Config
 	o = o.withDefaults(e)
 	v := o.Volume.core
-	dir, journals := claim.NewDir(v.Guard(directory)), e.journalsAt(v, o.JournalRoot)
+	dir := claim.NewDir(v.Guard(directory))
+	journals := e.journalsAt(v, o.JournalRoot)
 	r := o.recoveryOptions(journals)
 	if o.Repair {
 		if err := e.findStoredLog(ctx, dir, o, &r); err != nil {
@@ -102,13 +103,15 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	}
 	var bound *ownJournal
 	r.Bind = func() *manifest.JournalReference {
-		if bound = nil; journals.admits(o.Path) {
+		bound = nil
+		if journals.admits(o.Path) {
 			bound = journals.open()
 		}
 		return bound.reference(o.Path)
 	}
 	var t *recovery.Takeover
-	began, endTakeover := time.Now(), e.journals.beginTakeover()
+	began := time.Now()
+	endTakeover := e.journals.beginTakeover()
 	o.Volume.upkeep.takeovers.Add(1)
 	defer o.Volume.upkeep.takeovers.Add(-1)
 	r.Progress, r.CopyQueue = recovery.NewProgress(v), time.Duration(e.commitQueue.Load())
@@ -193,7 +196,8 @@ func (e *Engine) adopt(p *Partition, garbage []string, dead []recovery.DeadTail)
 
 // reportRecovery logs what a takeover has recovered and dropped.
 func (p *Partition) reportRecovery(t *recovery.Takeover) {
-	ctx, metrics := p.engine.ctx, p.engine.metrics
+	ctx := p.engine.ctx
+	metrics := p.engine.metrics
 	if t.Replayed > 0 {
 		metrics.replayed.Add(ctx, t.Replayed)
 		p.logger().Info().Int64("records", t.Replayed).Str("journal", t.ReplayedFrom).Msg("recovered records from the journal")
@@ -226,7 +230,8 @@ func (p *Partition) Repaired() *Repair { return p.repaired }
 func (e *Engine) PlanRepair(ctx context.Context, directory vfs.Dir, o TakeOptions) (*Repair, error) {
 	o = o.withDefaults(e)
 	v := o.Volume.core
-	dir, r := v.Guard(directory), o.recoveryOptions(e.journalsAt(v, o.JournalRoot))
+	dir := v.Guard(directory)
+	r := o.recoveryOptions(e.journalsAt(v, o.JournalRoot))
 	if err := e.findStoredLog(ctx, dir, o, &r); err != nil {
 		return nil, fmt.Errorf("plan repair of %s: %w", o.Label, err)
 	}
@@ -247,10 +252,12 @@ func (e *Engine) PlanRepair(ctx context.Context, directory vfs.Dir, o TakeOption
 // repair, which holds a permit of the volume. After an error it closes dir.
 func (e *Engine) findStoredLog(ctx context.Context, dir vfs.Dir, o TakeOptions, r *recovery.Options) error {
 	store := e.RemoteStore()
-	if r.MayBeTiered = o.RemotePrefix != "" && (store != nil || o.Config.Remote.Enabled); !r.MayBeTiered || store == nil {
+	r.MayBeTiered = o.RemotePrefix != "" && (store != nil || o.Config.Remote.Enabled)
+	if !r.MayBeTiered || store == nil {
 		return nil
 	}
-	lost, closeDir := false, func() { _ = dir.Close() }
+	lost := false
+	closeDir := func() { _ = dir.Close() }
 	err := e.blocking(ctx, r.Volume, func() (err error) {
 		lost, err = recovery.ManifestLost(dir)
 		return err

@@ -43,7 +43,9 @@ type tiering struct {
 
 func (t *tiering) start(p *Partition, prefix string, m *manifest.Manifest) {
 	e := p.engine
-	if t.p, t.prefix = p, prefix; prefix != "" {
+	t.p = p
+	t.prefix = prefix
+	if prefix != "" {
 		t.store = e.RemoteStore()
 	}
 	t.ctx, t.stop = context.WithCancel(e.ctx)
@@ -82,11 +84,13 @@ func (t *tiering) mayCompact() bool { return !t.uploading.Load() && len(t.curren
 
 // startIfDueLocked is called once a second.
 func (t *tiering) startIfDueLocked() {
-	c, interval := t.p.config.Load(), t.p.engine.remote.options.TaskInterval
+	c := t.p.config.Load()
+	interval := t.p.engine.remote.options.TaskInterval
 	if !c.Remote.Enabled && !t.current().InUse {
 		return
 	}
-	if t.noteArrivals(time.Now()); interval < 0 {
+	t.noteArrivals(time.Now())
+	if interval < 0 {
 		return
 	}
 	select {
@@ -109,7 +113,8 @@ func (t *tiering) startIfDueLocked() {
 			t.passError.Store(nil)
 			return
 		}
-		if t.failures++; t.failures >= reportedFailures {
+		t.failures++
+		if t.failures >= reportedFailures {
 			t.passError.Store(&err)
 		}
 		t.nextPass = time.Now().Add(retry.Delay(time.Second, max(interval, 5*time.Second), t.failures))
@@ -161,7 +166,8 @@ func (t *tiering) runPass(ctx context.Context) error {
 		for i, step := range steps {
 			if errs[i] == nil {
 				more, err := step(ctx)
-				again, errs[i] = again || more && err == nil, err
+				again = again || (more && err == nil)
+				errs[i] = err
 			}
 		}
 		leave()
@@ -215,7 +221,9 @@ func (t *tiering) applyDisabling(ctx context.Context) (more bool, err error) {
 	case drops(c) && t.store != nil:
 		t.uploader.abandonRun()
 		err = t.changeTiers(ctx, func(v *manifest.TierView) bool {
-			v.LogStart, v.Runs, v.Repaired = v.FirstLocal(), nil, 0
+			v.LogStart = v.FirstLocal()
+			v.Runs = nil
+			v.Repaired = 0
 			return drops(t.p.Config().Remote) && t.ownsStore()
 		})
 	case !t.warned:

@@ -83,7 +83,8 @@ type remoteTier struct {
 }
 
 func newRemoteTier(o RemoteOptions, m *remoteMetrics) *remoteTier {
-	o.CacheBytes, o.TaskInterval = cmp.Or(max(o.CacheBytes, 0), 128<<20), cmp.Or(o.TaskInterval, 30*time.Second)
+	o.CacheBytes = cmp.Or(max(o.CacheBytes, 0), 128<<20)
+	o.TaskInterval = cmp.Or(o.TaskInterval, 30*time.Second)
 	resized := func(delta int64) { m.cacheSize.Add(context.Background(), delta) }
 	r := &remoteTier{
 		options:         o,
@@ -104,7 +105,8 @@ func (e *Engine) SetRemoteLimits(copiers int, bytesPerSecond int64) {
 	r := e.remote
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.share, r.rate = copierShares/int64(cmp.Or(max(copiers, 0), 10)), float64(bytesPerSecond)
+	r.share = copierShares / int64(cmp.Or(max(copiers, 0), 10))
+	r.rate = float64(bytesPerSecond)
 }
 
 // RemoteStore returns RemoteOptions.Store with the engine's timeouts, retries and metrics, or nil.
@@ -280,7 +282,8 @@ func (r *storeRequest) explain(err error) error {
 func (r *storeRequest) end(err error) error {
 	r.timer.Stop()
 	defer r.cancel(nil)
-	s, outcome := r.store, "ok"
+	s := r.store
+	outcome := "ok"
 	if err = r.explain(err); err != nil {
 		outcome = "failed"
 	}

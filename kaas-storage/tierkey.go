@@ -54,11 +54,15 @@ var errMissingSegment = errors.New("a remote segment is missing")
 // listHeld returns the segment of a tiered offset, and those that follow it without a gap on the
 // same page of a new listing.
 func (t *tiering) listHeld(ctx context.Context, v manifest.TierView, offset int64, pageSize int) (held []RemoteSegment, err error) {
-	store, prefix := t.store, t.prefix
+	store := t.store
+	prefix := t.prefix
 	if store == nil {
 		return nil, errNoStore
 	}
-	after, next, later, gapEnd := t.keysAbove(offset), offset, 0, v.FirstLocal()
+	after := t.keysAbove(offset)
+	next := offset
+	later := 0
+	gapEnd := v.FirstLocal()
 	// Only the last segment of a run that was cut can sort after later segments of the log.
 	for later < remote.PageSize {
 		page, err := store.List(ctx, prefix, after, pageSize)
@@ -70,7 +74,8 @@ func (t *tiering) listHeld(ctx context.Context, v manifest.TierView, offset int6
 			case valid && v.Serves(s.RemoteKey, next):
 				held, next = append(held, s), v.EndOf(s.RemoteKey)
 			case valid && v.Holds(s.RemoteKey):
-				later, gapEnd = later+1, min(gapEnd, s.Base)
+				later++
+				gapEnd = min(gapEnd, s.Base)
 			}
 			after = o.Key
 		}

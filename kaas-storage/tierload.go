@@ -40,7 +40,8 @@ type remoteReader struct {
 }
 
 func (r *remoteReader) open(t *tiering) {
-	r.p, r.tier = t.p, t
+	r.p = t.p
+	r.tier = t
 	shared := t.p.engine.remote
 	r.blocks, r.indexes, r.listings = shared.blocks.NewSet(), shared.metadata.NewSet(), shared.metadata.NewSet()
 }
@@ -84,7 +85,8 @@ func (r *remoteReader) loadBlock(ctx context.Context, offset int64) (*rangecache
 	}
 	load := newBlockLoad(index, index.From(offset)[0])
 	e, created := r.blocks.Load(load.cacheRange())
-	if load.entry = e; created {
+	load.entry = e
+	if created {
 		r.startDownload(s.RemoteKey, []blockLoad{load})
 	}
 	if err := e.AwaitValue(ctx); err != nil {
@@ -204,7 +206,8 @@ func (r *remoteReader) startDownload(k RemoteKey, loads []blockLoad) {
 
 // download finishes each block as it arrives, and returns the others.
 func (r *remoteReader) download(ctx context.Context, key string, loads []blockLoad) (rest []blockLoad, err error) {
-	first, last := loads[0], loads[len(loads)-1]
+	first := loads[0]
+	last := loads[len(loads)-1]
 	if err := first.entry.AwaitMemory(ctx); err != nil {
 		return loads, err
 	}
@@ -279,7 +282,8 @@ func (r *remoteReader) loadAhead(ctx context.Context, offset, bytes, window int6
 		if err != nil {
 			return
 		}
-		if bytes = r.loadBlocksAhead(s.RemoteKey, index, offset, min(v.EndOf(s.RemoteKey), v.RemoteEnd()), bytes); bytes <= 0 {
+		bytes = r.loadBlocksAhead(s.RemoteKey, index, offset, min(v.EndOf(s.RemoteKey), v.RemoteEnd()), bytes)
+		if bytes <= 0 {
 			return
 		}
 	}
@@ -293,7 +297,8 @@ func (r *remoteReader) loadBlocksAhead(key RemoteKey, index *object.Index, from,
 			break
 		}
 		load := newBlockLoad(index, b)
-		if bytes -= b.Size; bytes >= 0 || b.First <= from {
+		bytes -= b.Size
+		if bytes >= 0 || b.First <= from {
 			load.entry = r.blocks.LoadAhead(load.cacheRange())
 		}
 		if load.entry == nil {

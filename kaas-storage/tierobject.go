@@ -50,8 +50,10 @@ func (u *upload) body(batches io.Reader) remote.Body {
 func (up *uploader) build(ctx context.Context, limit int64) (*upload, error) {
 	segments := *up.p.segments.Load() // before the log start, so that no file above that is missing
 	key := up.nextKey(up.tier.current())
-	key.End, key.Timestamp = key.Base, batch.NoTimestamp
-	u, modified := &upload{key: key, index: object.Index{Base: key.Base}, sum: md5.New()}, int64(0)
+	key.End = key.Base
+	key.Timestamp = batch.NoTimestamp
+	u := &upload{key: key, index: object.Index{Base: key.Base}, sum: md5.New()}
+	modified := int64(0)
 	for _, s := range segment.From(segments, key.Base) {
 		end := min(s.End.Load(), limit)
 		if end <= u.key.End {
@@ -61,7 +63,8 @@ func (up *uploader) build(ctx context.Context, limit int64) (*upload, error) {
 		if err != nil && (u.key.End == key.Base || !errors.As(err, new(*CorruptionError))) {
 			return nil, err // otherwise the batches before the damage are uploaded first
 		}
-		if modified = s.Modified.Load(); u.key.End < end || len(u.parts) == maxUploadFiles {
+		modified = s.Modified.Load()
+		if u.key.End < end || len(u.parts) == maxUploadFiles {
 			break
 		}
 	}
@@ -107,7 +110,7 @@ func (up *uploader) addFile(ctx context.Context, u *upload, s *segment.Segment, 
 		switch next := u.key.End; {
 		case err != nil:
 			return err
-		case s.Compacted() && (b == nil || b.BaseOffset() >= end && end < s.End.Load()):
+		case s.Compacted() && (b == nil || (b.BaseOffset() >= end && end < s.End.Load())):
 			u.key.End = end
 			return nil
 		case b == nil, b.LastOffset() < next, b.LastOffset() >= end, b.BaseOffset() > next && !s.Compacted(),
@@ -125,10 +128,11 @@ func (up *uploader) addFile(ctx context.Context, u *upload, s *segment.Segment, 
 
 // add reports false if the upload is full.
 func (u *upload) add(b batch.Batch, s *segment.Segment) bool {
-	if size := u.index.Bytes(); size > 0 && size+int64(len(b)) > maxUploadBytes || u.aborts == object.MaxAborts {
+	if size := u.index.Bytes(); (size > 0 && size+int64(len(b)) > maxUploadBytes) || u.aborts == object.MaxAborts {
 		return false
 	}
-	if u.key.End = b.LastOffset() + 1; b.Filler() {
+	u.key.End = b.LastOffset() + 1
+	if b.Filler() {
 		return true
 	}
 	timestamp := segment.RecordTimestamp(b)
@@ -146,7 +150,8 @@ func (u *upload) add(b batch.Batch, s *segment.Segment) bool {
 
 // partFrom returns the readable batches of s that end above offset.
 func (up *uploader) partFrom(s *segment.Segment, offset int64) (part uploadPart, err error) {
-	if part = (uploadPart{segment: s, to: s.Committed.Load()}); offset <= s.Base {
+	part = (uploadPart{segment: s, to: s.Committed.Load()})
+	if offset <= s.Base {
 		return part, nil
 	}
 	if err := up.p.enterVolume(); err != nil {
@@ -182,7 +187,8 @@ type uploadReader struct {
 func (r *uploadReader) next() (batch.Batch, error) {
 	for {
 		b, rest, err := batch.Next(r.unread)
-		left, missing := r.part.to-r.part.from, int64(1)
+		left := r.part.to - r.part.from
+		missing := int64(1)
 		if len(r.unread) >= batch.HeaderSize {
 			missing = segment.BatchSize(r.unread) - int64(len(r.unread))
 		}
@@ -211,8 +217,10 @@ func (r *uploadReader) fill(size int64) error {
 	}
 	kept := len(r.unread)
 	r.buffer = slices.Grow(append(r.buffer[:0], r.unread...), int(size))[:kept+int(size)]
-	part, into := r.part, r.buffer[kept:]
-	r.unread, r.part.from = r.buffer, part.from+size
+	part := r.part
+	into := r.buffer[kept:]
+	r.unread = r.buffer
+	r.part.from = part.from + size
 	v := r.p.volume
 	return v.Bandwidth.ReadPieces.Read(v.Bandwidth.Background(r.ctx, bandwidth.Upload), into, part.from, func(piece []byte, at int64) error {
 		ctx, cancel := context.WithTimeoutCause(r.ctx, r.p.engine.options.IODeadline, ErrStalled)
@@ -229,7 +237,8 @@ func (r *uploadReader) fill(size int64) error {
 func (r *uploadReader) Read(p []byte) (n int, err error) {
 	for n < len(p) && r.err == nil {
 		if len(r.unsent) == 0 {
-			if r.unsent, r.err = r.next(); r.unsent == nil {
+			r.unsent, r.err = r.next()
+			if r.unsent == nil {
 				return n, cmp.Or(r.err, io.EOF)
 			}
 			if r.unsent.Filler() {
@@ -237,7 +246,8 @@ func (r *uploadReader) Read(p []byte) (n int, err error) {
 			}
 		}
 		copied := copy(p[n:], r.unsent)
-		n, r.unsent = n+copied, r.unsent[copied:]
+		n += copied
+		r.unsent = r.unsent[copied:]
 	}
 	return n, r.err
 }
@@ -247,11 +257,13 @@ func (up *uploader) recoveryData(v manifest.TierView, u *upload) ([]byte, error)
 	end := u.key.End
 	m := &manifest.Manifest{Epoch: up.p.claim.Epoch, OwnFirst: end, RecoveryPoint: end, RecoverySegment: end}
 	m.LeaderEpochs, m.Mirror = up.p.history(end)
-	if m.Mirror.FillersEnd = min(m.Mirror.FillersEnd, end); m.Mirror.LastEnd > end {
+	m.Mirror.FillersEnd = min(m.Mirror.FillersEnd, end)
+	if m.Mirror.LastEnd > end {
 		m.Mirror.LastEpoch, m.Mirror.LastEnd = m.LeaderEpochs.Last(), u.index.End()
 	}
 	v.Add(u.key, u.index.Bytes())
-	v.LocalStart, v.Repaired = end, 0
+	v.LocalStart = end
+	v.Repaired = 0
 	v.LogStarts = nil // a repair may lower the log start, which would make the history wrong
 	m.SetTiers(v)
 	encoded, err := m.Encode()

@@ -30,7 +30,8 @@ type remoteSection struct {
 // ReadWait is Read, but it waits for the remote store instead of returning ErrNotCached. It ignores
 // ReadOptions.Pinned and ReadOptions.Loads.
 func (p *Partition) ReadWait(ctx context.Context, offset int64, o ReadOptions) (*Section, error) {
-	o.Pinned, o.Loads = 0, nil
+	o.Pinned = 0
+	o.Loads = nil
 	if section, err := p.Read(offset, o); !errors.Is(err, ErrNotCached) {
 		return section, err
 	}
@@ -65,7 +66,8 @@ func (r *remoteReader) read(offset int64, o ReadOptions) (section *Section, next
 	// All responses share one limit, or a few stalled consumers would pin the whole cache. Only the first
 	// block of a response is exempt, so that every consumer makes progress.
 	shared := r.p.engine.remote
-	data, pinnable := blockOf(first).from(offset), shared.options.CacheBytes/4-max(o.Pinned, shared.pinned.Load())
+	data := blockOf(first).from(offset)
+	pinnable := shared.options.CacheBytes/4 - max(o.Pinned, shared.pinned.Load())
 	switch {
 	case len(data) == 0:
 		first.Release(false)
@@ -104,7 +106,9 @@ func (r *remoteSection) extend(cached *rangecache.Set, remaining, pinnable int64
 			e.Release(false)
 			break
 		}
-		r.blocks, r.pinned, added = append(r.blocks, e), r.pinned+e.Size, added+size
+		r.blocks = append(r.blocks, e)
+		r.pinned += e.Size
+		added += size
 	}
 	return added
 }
@@ -126,7 +130,8 @@ func (r *remoteSection) copyTo(p []byte, position int64) {
 	for _, e := range r.blocks {
 		data := blockOf(e).data
 		skipped := min(position, int64(len(data)))
-		p, position = p[copy(p, data[skipped:]):], position-skipped
+		p = p[copy(p, data[skipped:]):]
+		position -= skipped
 	}
 }
 

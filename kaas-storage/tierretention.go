@@ -36,14 +36,16 @@ func (r remoteRetention) expired(runs []RemoteRun, position, timestamp int64) bo
 	for _, run := range runs {
 		rest += run.Bytes
 	}
-	age, size := r.config.RetentionAge, r.config.RetentionBytes
-	return r.config.Delete && (size >= 0 && rest >= size || age >= 0 && r.now.UnixMilli()-timestamp > age.Milliseconds())
+	age := r.config.RetentionAge
+	size := r.config.RetentionBytes
+	return r.config.Delete && ((size >= 0 && rest >= size) || (age >= 0 && r.now.UnixMilli()-timestamp > age.Milliseconds()))
 }
 
 // expireRemote applies retention while the oldest records are only in the store. From then on,
 // remover.retain judges the local files.
 func (t *tiering) expireRemote(ctx context.Context) (more bool, err error) {
-	v, config := t.current(), t.p.Config()
+	v := t.current()
+	config := t.p.Config()
 	if len(v.Runs) == 0 {
 		return false, nil
 	}
@@ -72,7 +74,8 @@ func (t *tiering) expireRemote(ctx context.Context) (more bool, err error) {
 
 // firstRetained judges the oldest segments by their keys, one page at most.
 func (t *tiering) firstRetained(ctx context.Context, r remoteRetention) (int64, error) {
-	v, start := r.view, r.view.LogStart
+	v := r.view
+	start := r.view.LogStart
 	keeps := func(s *oldestSegment) bool { return !r.expired(v.RunsFrom(start), s.endPosition, s.Timestamp) }
 	if s := t.oldest.Load(); s != nil && v.Serves(s.RemoteKey, start) && keeps(s) {
 		return start, nil
@@ -165,7 +168,8 @@ func (t *tiering) sealIfOld() {
 
 // localRetentionStart is the end of the last file up to limit that local retention would remove.
 func (t *tiering) localRetentionStart(limit int64) (start int64, err error) {
-	c, now := t.p.Config().Remote, t.p.now()
+	c := t.p.Config().Remote
+	now := t.p.now()
 	if c.LocalRetentionBytes == 0 {
 		c.LocalRetentionBytes = 1 // keeps the active file, or each append would cause an upload
 	}

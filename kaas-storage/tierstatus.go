@@ -32,7 +32,8 @@ func (p *Partition) Tiers() Tiers {
 	v := p.tier.current()
 	t := Tiers{LocalStart: v.FirstLocal(), TieredEnd: -1, LocalBytes: p.Size(), Remote: v.InUse}
 	for _, run := range v.Runs {
-		t.TieredEnd, t.RemoteBytes = run.End, t.RemoteBytes+run.Bytes
+		t.TieredEnd = run.End
+		t.RemoteBytes += run.Bytes
 	}
 	if oldest := p.tier.oldest.Load(); oldest != nil && len(v.Runs) > 0 && oldest.Run == v.Runs[0].ID {
 		t.RemoteBytes -= min(oldest.Position, v.Runs[0].Bytes)
@@ -40,7 +41,8 @@ func (p *Partition) Tiers() Tiers {
 	if p.config.Load().uploads() {
 		at := logPosition{offset: v.NextUpload()}
 		if known := p.tier.boundary.Load(); known != nil {
-			at.segment, at.position = known.segment, known.position
+			at.segment = known.segment
+			at.position = known.position
 		}
 		t.CopyLagBytes = p.tier.bytesFrom(at)
 	}
@@ -89,7 +91,7 @@ func (t *tiering) positionOf(offset int64) (logPosition, error) {
 // untieredBytes is the size of the batches that only the volume has.
 func (t *tiering) untieredBytes(v manifest.TierView) (int64, error) {
 	at := t.boundary.Load()
-	if at == nil || at.offset != v.NextUpload() || len(v.Runs) == 0 && t.p.cleaned.Load() > at.offset {
+	if at == nil || at.offset != v.NextUpload() || (len(v.Runs) == 0 && t.p.cleaned.Load() > at.offset) {
 		found, err := t.positionOf(v.NextUpload())
 		if err != nil {
 			return 0, err
@@ -121,10 +123,11 @@ func (b *backlog) add(uploaded, end int64, at time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.arrivals = slices.DeleteFunc(b.arrivals, func(a arrival) bool { return a.end <= uploaded })
-	if n := len(b.arrivals); end <= uploaded || n > 0 && end <= b.arrivals[n-1].end {
+	if n := len(b.arrivals); end <= uploaded || (n > 0 && end <= b.arrivals[n-1].end) {
 		return
 	}
-	if b.arrivals = append(b.arrivals, arrival{end, at}); len(b.arrivals) <= maxArrivals {
+	b.arrivals = append(b.arrivals, arrival{end, at})
+	if len(b.arrivals) <= maxArrivals {
 		return
 	}
 	span := func(i int) time.Duration { return b.arrivals[i+1].at.Sub(b.arrivals[i-1].at) }

@@ -59,9 +59,10 @@ func (w *sweeper) sweepNext(ctx context.Context) (more bool, err error) {
 		return false, nil
 	}
 	if w.current == nil {
-		final, start := w.doneWithStore(), w.tier.delayedStart(v)
+		final := w.doneWithStore()
+		start := w.tier.delayedStart(v)
 		w.waiting = w.waiting && final && start == w.below
-		full := final && !w.waiting || !time.Now().Before(w.fullAt)
+		full := (final && !w.waiting) || !time.Now().Before(w.fullAt)
 		if full {
 			w.fullAt = time.Now().Add(fullSweepInterval)
 		} else if start == w.below {
@@ -73,7 +74,9 @@ func (w *sweeper) sweepNext(ctx context.Context) (more bool, err error) {
 	if more, err := w.sweepPage(ctx, s); more || err != nil {
 		return more, err
 	}
-	w.current, w.below, w.waiting = nil, s.logStart, s.final && s.spared > 0
+	w.current = nil
+	w.below = s.logStart
+	w.waiting = s.final && s.spared > 0
 	if s.full && s.diverged > 0 {
 		w.p.logger().Warn().Int("objects", s.diverged).Str("prefix", w.tier.prefix).
 			Msg("remote store has records that this log lacks, as after a restore; they stay until the log start passes them")
@@ -117,14 +120,15 @@ func (w *sweeper) sweepPage(ctx context.Context, s *sweep) (more bool, err error
 		err = w.deleteObjects(ctx, garbage)
 	}
 	if err == nil {
-		s.after, s.deleted = page[len(page)-1].Key, s.deleted+len(garbage)
+		s.after = page[len(page)-1].Key
+		s.deleted += len(garbage)
 	}
 	return more, err
 }
 
 // isGarbage needs the maintenance lock.
 func (w *sweeper) isGarbage(k RemoteKey, s *sweep) bool {
-	if pending := w.tier.uploader.pending; k.Epoch > w.p.claim.Epoch || w.p.checkpointer.manifest.Holds(k) || pending != nil && pending.key == k {
+	if pending := w.tier.uploader.pending; k.Epoch > w.p.claim.Epoch || w.p.checkpointer.manifest.Holds(k) || (pending != nil && pending.key == k) {
 		return false
 	}
 	if w.tier.spares(w.p.checkpointer.manifest.Tiers(), k) {

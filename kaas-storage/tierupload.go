@@ -62,7 +62,8 @@ func (up *uploader) uploadNext(ctx context.Context) (more bool, err error) {
 		return continues
 	})
 	if err == nil && continues {
-		up.pending, up.run = nil, u.key.Run
+		up.pending = nil
+		up.run = u.key.Run
 	}
 	return true, err
 }
@@ -82,7 +83,8 @@ func (up *uploader) put(ctx context.Context, u *upload) error {
 	if err == nil {
 		err = up.tier.verifyStore(ctx)
 	}
-	if u.stored = err == nil; u.stored {
+	u.stored = err == nil
+	if u.stored {
 		return nil
 	}
 	if batches.err != nil || errors.Is(err, remote.ErrChecksum) {
@@ -93,7 +95,8 @@ func (up *uploader) put(ctx context.Context, u *upload) error {
 
 // abandonRun makes the next upload begin a new run, so that it gets a key that was never used.
 func (up *uploader) abandonRun() {
-	up.pending, up.run = nil, 0
+	up.pending = nil
+	up.run = 0
 	if at := up.p.engine.remote.afterLatePuts(); at.Before(up.tier.sweeper.fullAt) {
 		up.tier.sweeper.fullAt = at
 	}
@@ -127,7 +130,8 @@ func (up *uploader) prepare(ctx context.Context) (u *upload, err error) {
 // due also gives the manifest its RemoteState when the first records wait. That starts the
 // time of Config.SegmentAge, and makes later leaders look for objects that were never committed.
 func (up *uploader) due(ctx context.Context, bounds Offsets) (bool, error) {
-	v, c := up.tier.current(), up.p.config.Load()
+	v := up.tier.current()
+	c := up.p.config.Load()
 	waiting, err := up.tier.untieredBytes(v)
 	if err != nil || v.NextUpload() >= bounds.LastStable || !up.tier.ownsStore() {
 		return false, err
@@ -137,7 +141,8 @@ func (up *uploader) due(ctx context.Context, bounds Offsets) (bool, error) {
 			v.InUse, v.LastUpload = true, up.p.now().UnixMilli()
 			return up.p.config.Load().uploads()
 		})
-		if v = up.tier.current(); !v.InUse {
+		v = up.tier.current()
+		if !v.InUse {
 			return false, err
 		}
 	}
@@ -168,7 +173,8 @@ func (up *uploader) due(ctx context.Context, bounds Offsets) (bool, error) {
 func (up *uploader) nextKey(v manifest.TierView) RemoteKey {
 	key := RemoteKey{Base: v.NextUpload(), Epoch: up.p.claim.Epoch}
 	if last := v.LastRun(); last.ID == up.run {
-		key.Run, key.Position = last.ID, last.Bytes
+		key.Run = last.ID
+		key.Position = last.Bytes
 	}
 	for key.Run == 0 {
 		var id [8]byte

@@ -17,7 +17,8 @@ func EmptyBucket() Bucket { return Bucket{at: time.Now()} }
 // burst, and negative for a debt.
 func (b *Bucket) Refill(perSecond, burst float64) float64 {
 	now := time.Now()
-	b.tokens, b.at = min(b.tokens+perSecond*now.Sub(b.at).Seconds(), burst), now
+	b.tokens = min(b.tokens+perSecond*now.Sub(b.at).Seconds(), burst)
+	b.at = now
 	return b.tokens
 }
 

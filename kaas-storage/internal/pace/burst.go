@@ -33,7 +33,9 @@ type Burst struct {
 func (b *Burst) Synced(took time.Duration, batches int, bytes int64) {
 	usual := min(took, b.lastSync) // one stall says nothing about the next sync
 	steady := batches == b.lastBatches
-	b.expected, b.lastSync, b.lastBatches = 0, took, batches
+	b.expected = 0
+	b.lastSync = took
+	b.lastBatches = batches
 	switch {
 	case b.skip > 0:
 		b.skip--
@@ -47,9 +49,11 @@ func (b *Burst) Expected() (batches int, deadline time.Time) { return b.expected
 
 // Waited records whether the batches have arrived in time. One timeout starts no backoff.
 func (b *Burst) Waited(arrived bool) {
-	if b.expected = 0; arrived {
+	b.expected = 0
+	if arrived {
 		b.backoff /= 4
 		return
 	}
-	b.skip, b.backoff = b.backoff, min(2*b.backoff+1, maxBackoff)
+	b.skip = b.backoff
+	b.backoff = min(2*b.backoff+1, maxBackoff)
 }

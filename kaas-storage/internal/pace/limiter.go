@@ -33,7 +33,9 @@ func (l *Limiter) SetRate(perSecond float64) {
 // Wait spends tokens, and returns when they are earned or ctx ends.
 func (l *Limiter) Wait(ctx context.Context, tokens int64) error {
 	l.mu.Lock()
-	rate, changed, debt := l.perSecond, l.changed, 0.0
+	rate := l.perSecond
+	changed := l.changed
+	debt := 0.0
 	if rate > 0 {
 		debt = float64(tokens) - l.bucket.Refill(rate, rate)
 		l.bucket.Spend(float64(tokens))

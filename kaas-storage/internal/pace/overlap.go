@@ -45,7 +45,8 @@ func (o *Overlap) Checked(took time.Duration) {
 	if slower := max(took, o.last); o.checks < 2 || slower < o.lowest {
 		o.lowest = slower
 	}
-	o.last, o.checks = took, min(o.checks+1, smoothing)
+	o.last = took
+	o.checks = min(o.checks+1, smoothing)
 	o.average += (min(took, 2*o.limit()) - o.average) / time.Duration(o.checks) // one stall is no queue
 	o.allowed.Store(o.lowest >= remoteCheck && o.average <= o.limit())
 }

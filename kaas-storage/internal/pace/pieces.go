@@ -49,13 +49,16 @@ func (p *Pieces) Done(bytes int64, took time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.last = time.Now()
-	if p.probe = p.size == 0; p.probe {
-		p.size, p.shortest = firstPiece, took
+	p.probe = p.size == 0
+	if p.probe {
+		p.size = firstPiece
+		p.shortest = took
 		return
 	}
 	p.shortest = min(p.shortest, took)
 	delay := took - p.shortest
-	p.bytes, p.delay = 0.95*p.bytes+float64(bytes), 0.95*p.delay+float64(delay)
+	p.bytes = 0.95*p.bytes + float64(bytes)
+	p.delay = 0.95*p.delay + float64(delay)
 	switch {
 	case delay > 2*pieceDelay:
 		p.size = max(min(p.size, int64(float64(bytes)*1.5*float64(pieceDelay)/float64(delay))), minPiece)
@@ -96,7 +99,8 @@ func (p *Pieces) Read(turn Turn, data []byte, position int64, readFull func([]by
 		if err := p.transfer(turn, n, func() error { return readFull(data[:n], position) }); err != nil {
 			return err
 		}
-		data, position = data[n:], position+n
+		data = data[n:]
+		position += n
 	}
 	return nil
 }
@@ -128,7 +132,9 @@ func (w *Writer) WriteAt(data []byte, position int64) (done int, err error) {
 		}
 		var n int
 		n, w.err = w.File.WriteAt(data[done:min(done+int(room), len(data))], position+int64(done))
-		done, w.written, w.unsynced = done+n, w.written+int64(n), w.unsynced+int64(n)
+		done += n
+		w.written += int64(n)
+		w.unsynced += int64(n)
 	}
 	return done, w.err
 }
@@ -140,7 +146,8 @@ func (w *Writer) Sync() error {
 	case w.unsynced == 0: // may ask no server, so its time says nothing
 		w.err = w.File.Sync()
 	default:
-		w.err, w.unsynced = w.Pieces.transfer(w.Turn, w.unsynced, w.File.Sync), 0
+		w.err = w.Pieces.transfer(w.Turn, w.unsynced, w.File.Sync)
+		w.unsynced = 0
 	}
 	return w.err
 }

@@ -29,7 +29,8 @@ func (b *Budget) spend(bytes int64) bool {
 	if b.credit < bytes {
 		return false
 	}
-	b.credit, b.unread = b.credit-bytes, b.unread+bytes
+	b.credit -= bytes
+	b.unread += bytes
 	return true
 }
 

@@ -44,7 +44,8 @@ func (s *Streams) plan(section extent) (needed []*chunk) {
 	// Then this load must hang, and not the next send.
 	if t.repeated && idle >= pausedAfter {
 		s.dropChunksLocked(t)
-		t.chunks, t.advanced = nil, time.Now()
+		t.chunks = nil
+		t.advanced = time.Now()
 	}
 	for len(t.chunks) > 0 && (t.chunks[0].segment != section.segment || t.chunks[0].to <= section.from) {
 		s.Budget.settle(t.chunks[0].spent, false)
@@ -84,7 +85,8 @@ func (s *Streams) ReadAhead(segments []*segment.Segment, from int64) {
 	next := t.chunks[len(t.chunks)-1].extent
 	// The distance grows with the evidence that the consumer goes on.
 	for ahead := int64(len(t.chunks) - t.needed); ahead < maxAhead && ahead*ChunkBytes+ChunkBytes/2 <= t.total; ahead++ {
-		if next = next.following(segments); next.segment == nil || !s.Budget.spend(next.to-next.from) {
+		next = next.following(segments)
+		if next.segment == nil || !s.Budget.spend(next.to-next.from) {
 			break
 		}
 		t.chunks = append(t.chunks, s.start(bandwidth.Ahead, &chunk{extent: next, spent: next.to - next.from}))

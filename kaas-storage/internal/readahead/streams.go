@@ -66,7 +66,8 @@ type stream struct {
 // advanceLocked moves the stream that a section of size bytes continues, or begins a new one. It
 // returns how many of the bytes are new to the stream, and for how long that had not advanced.
 func (s *Streams) advanceLocked(section extent, size int64) (t *stream, gained int64, idle time.Duration) {
-	t, gained = &stream{}, size
+	t = &stream{}
+	gained = size
 	if i := slices.IndexFunc(s.streams, func(t *stream) bool { return section.continues(t.last) }); i >= 0 {
 		t = s.streams[i]
 		s.streams = slices.Delete(s.streams, i, i+1)
@@ -79,10 +80,13 @@ func (s *Streams) advanceLocked(section extent, size int64) (t *stream, gained i
 		s.dropChunksLocked(s.streams[0])
 		s.streams = slices.Delete(s.streams, 0, 1)
 	}
-	s.streams, t.last, idle = append(s.streams, t), section, time.Since(t.advanced)
+	s.streams = append(s.streams, t)
+	t.last = section
+	idle = time.Since(t.advanced)
 	if gained > 0 {
 		t.recent = float64(gained) + t.recent*math.Exp(-idle.Seconds()/recentTime.Seconds())
-		t.total, t.advanced = t.total+gained, time.Now()
+		t.total += gained
+		t.advanced = time.Now()
 	}
 	return t, gained, idle
 }
@@ -106,7 +110,8 @@ func (s *Streams) ReadRemote(from, to, size int64, fill func(offset, window int6
 	if gained == 0 || idle >= pausedAfter {
 		return
 	}
-	if t.window = int64(min(windowFactor*t.recent, maxRemoteWindow)); !s.filling {
+	t.window = int64(min(windowFactor*t.recent, maxRemoteWindow))
+	if !s.filling {
 		s.filling = s.Go(func() {
 			for offset, window := s.takeWindow(); window > 0; offset, window = s.takeWindow() {
 				fill(offset, window)
@@ -119,8 +124,11 @@ func (s *Streams) takeWindow() (offset, window int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	i := slices.IndexFunc(s.streams, func(t *stream) bool { return t.window > 0 })
-	if s.filling = i >= 0; s.filling {
-		offset, window, s.streams[i].window = s.streams[i].last.to, s.streams[i].window, 0
+	s.filling = i >= 0
+	if s.filling {
+		offset = s.streams[i].last.to
+		window = s.streams[i].window
+		s.streams[i].window = 0
 	}
 	return offset, window
 }

@@ -48,7 +48,8 @@ type bufferReserve struct {
 // write the same bytes.
 func (r *bufferReserve) hasOtherWriter(size int64) bool {
 	if r.end == nil || *r.end != size {
-		r.end, r.grown = &size, time.Now()
+		r.end = &size
+		r.grown = time.Now()
 	}
 	return time.Since(r.grown) < bufferReserveIdle
 }
@@ -73,7 +74,7 @@ func (v *Volume) MayBuffer(bytes int64) bool {
 func (v *Volume) ReserveForBuffers(ctx context.Context, each, brokers int64) error {
 	r := &v.buffers
 	joined := r.brokers.Swap(brokers) < brokers
-	if !v.reserveCoversRecords() || v.Full() || r.justReleased() || !joined && time.Since(r.checked) < bufferReserveInterval {
+	if !v.reserveCoversRecords() || v.Full() || r.justReleased() || (!joined && time.Since(r.checked) < bufferReserveInterval) {
 		return nil
 	}
 	r.checked = time.Now()
@@ -127,7 +128,8 @@ func (v *Volume) growBufferReserve(ctx context.Context, root vfs.Dir, wanted int
 		return errOtherWriter
 	}
 	to := min(from+bufferReserveStep, wanted)
-	v.buffers.end, v.buffers.grown = &to, time.Time{}
+	v.buffers.end = &to
+	v.buffers.grown = time.Time{}
 	v.Space.Charge(to - from)
 	return fillRandom(&pace.Writer{File: file, Pieces: &v.Bandwidth.WritePieces, Turn: v.Bandwidth.Background(ctx, bandwidth.Reserve)}, from, to)
 }

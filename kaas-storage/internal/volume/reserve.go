@@ -198,7 +198,8 @@ func (v *Volume) reopen(root vfs.Dir, m *Measurement) error {
 	case err != nil:
 		return err
 	}
-	r.trials, r.unfinished = 0, time.Time{}
+	r.trials = 0
+	r.unfinished = time.Time{}
 	r.refused.Store(false)
 	r.full.Store(nil)
 	_, err = v.Measure()

@@ -104,7 +104,8 @@ func (v *Volume) Measure() (*Measurement, error) {
 // that is far from full never gets here.
 func (v *Volume) MeasureDue() bool {
 	m := v.Space.last.Load()
-	bytes, files := v.Space.Written.Load()-m.written, v.Space.Made.Load()-m.made
+	bytes := v.Space.Written.Load() - m.written
+	files := v.Space.Made.Load() - m.made
 	return v.Space.Limited() && (bytes > max((m.free-m.floor)/8, m.Margin/16) || files > max(m.inodes-m.InodeMargin, 0)/8)
 }
 
@@ -186,7 +187,7 @@ func (v *Volume) shortage(bytes, inodes int64, m *Measurement) error {
 // and does not mark the volume as full. Essential work frees space, and may go below them.
 func (v *Volume) Spare(size int64, essential bool) bool {
 	bytes, _, m := v.Space.Left()
-	fits := v.Fits(size) || essential && bytes-size >= m.Margin/4
+	fits := v.Fits(size) || (essential && bytes-size >= m.Margin/4)
 	if fits {
 		v.Space.Charge(size)
 	}

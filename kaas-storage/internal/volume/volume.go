@@ -74,7 +74,8 @@ func New(filesystem vfs.FS, id string, permits int) *Volume {
 	v.copies.front = make(chan struct{}, 1)
 	v.Space.unlimit()
 	v.Space.disk = filesystem
-	v.Space.measuring, v.reserve.lock = make(chan struct{}, 1), make(chan struct{}, 1)
+	v.Space.measuring = make(chan struct{}, 1)
+	v.reserve.lock = make(chan struct{}, 1)
 	v.fencing.probed.Store(filesystem == nil)
 	description, _ := vfs.Describe(filesystem)
 	_, inMemory := filesystem.(*vfs.Mem)
@@ -95,7 +96,9 @@ func Open(filesystem vfs.FS, o Options) (*Volume, error) {
 		return nil, err
 	}
 	v := New(filesystem, o.ID, o.Permits)
-	v.reserve.size, v.Space.minFree, v.Space.percent = o.Reserve, o.MinFree, o.MinFreePercent
+	v.reserve.size = o.Reserve
+	v.Space.minFree = o.MinFree
+	v.Space.percent = o.MinFreePercent
 	v.fencing.allowUnsafe = o.AllowUnsafe
 	// On a full volume takeovers try it: they need a directory, too.
 	if err := v.CheckFencing(); err != nil && (errors.Is(err, logdir.ErrNotFencing) || !logdir.IsFull(err)) {
