@@ -116,6 +116,8 @@ const (
 	tailBudget = 16 << 20
 	// tailCheckpoints is how many checkpoints may run at once to keep that budget.
 	tailCheckpoints = 16
+	// manifestsPerLongTail is how many times as large as its manifest a tail must be for that.
+	manifestsPerLongTail = 8
 )
 
 // countTails notes how many partitions the margin and the tails must allow for.
@@ -137,8 +139,7 @@ func (p *Partition) tailBytes() int64 {
 	return p.checkpointer.dirty.bytes
 }
 
-// shortenTails checkpoints the longest tails while their sum exceeds tailBudget. It skips those whose
-// checkpoint would add more than about an eighth to their bytes.
+// shortenTails checkpoints the longest tails while their sum exceeds tailBudget.
 func shortenTails(partitions []*Partition) {
 	type tail struct {
 		partition *Partition
@@ -149,10 +150,14 @@ func shortenTails(partitions []*Partition) {
 	running := 0
 	for _, p := range partitions {
 		p.mu.Lock()
-		if c := &p.checkpointer; c.dirty.checkpointed {
+		c := &p.checkpointer
+		if c.dirty.checkpointed {
 			running++
-		} else if total += c.dirty.bytes; c.dirty.bytes >= max(shortTail, 8*c.stored.bytes) && c.mayStartLocked() {
-			long = append(long, tail{p, c.dirty.bytes})
+		} else {
+			total += c.dirty.bytes
+			if c.dirty.bytes >= max(shortTail, manifestsPerLongTail*c.stored.bytes) && c.mayStartLocked() {
+				long = append(long, tail{p, c.dirty.bytes})
+			}
 		}
 		p.mu.Unlock()
 	}

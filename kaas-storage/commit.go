@@ -42,8 +42,10 @@ type commit struct {
 // before it, checked, and only then published and acknowledged.
 func (c *committer) store(next *commit) (err error) {
 	defer func() {
-		if next.entry == nil { // otherwise the journal has yet to send the bytes
-			c.leaveWindow(next, err == nil && next.kind != journaled)
+		// The journal has yet to send an entry's bytes, so its commit stays in the window until finish.
+		if next.entry == nil {
+			synced := err == nil && next.kind != journaled
+			c.leaveWindow(next, synced)
 		}
 	}()
 	if err := c.enterWindow(next); err != nil {
@@ -53,8 +55,11 @@ func (c *committer) store(next *commit) (err error) {
 		return c.storeJournaled(next)
 	}
 	return c.withPermit(c.watch, func() error {
-		if err := c.writeDirect(next); err != nil || next.kind == withoutSync {
+		if err := c.writeDirect(next); err != nil {
 			return err
+		}
+		if next.kind == withoutSync {
+			return nil
 		}
 		return c.syncWritten()
 	})
@@ -73,8 +78,11 @@ func (c *committer) writeDirect(next *commit) error {
 	return nil
 }
 
-// confirm is the second stage of a commit. The journal has its own deadline, and a wait for it holds
-// no permit. If it is closed, the partition's own claim decides.
+// confirm is the second stage of a commit. If durable is false without an error, the journal has not
+// stored the group, and the commit must be repeated directly. If only a check of the journal's claim
+// fails, the partition's own claim decides.
+//
+// The journal has its own deadline, so a wait for it needs no watchdog and no permit.
 func (c *committer) confirm(stored *commit) (durable bool, err error) {
 	switch stored.kind {
 	case withoutSync:
@@ -87,6 +95,7 @@ func (c *committer) confirm(stored *commit) (durable bool, err error) {
 		}
 	case ownClaim:
 	}
+	// Checks overlap with each other and with the writer, so each needs a watchdog of its own.
 	watch := c.spareWatch.Swap(nil)
 	if watch == nil {
 		watch = c.newWatchdog()
@@ -187,6 +196,8 @@ func (s journalSource) SyncTo(ctx context.Context, offset int64) error {
 	return nil
 }
 
+// measureIfDue asks for the free space if much has been written since the last time. Housekeeping does
+// that only once a second, and a fast producer could fill the margin in less.
 func (c *committer) measureIfDue() {
 	v := c.p.volume
 	if !v.MeasureDue() {

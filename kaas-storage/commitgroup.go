@@ -27,12 +27,13 @@ type commitGroup struct {
 
 	writeThrough bool // see AppendOptions
 
-	expected int
-	grown    chan struct{} // if not nil, closed when the group has the expected batches
+	expected int           // the batches that committer.awaitBurst waits for; 0 if it does not
+	grown    chan struct{} // closed when the group has them
 
-	inSegment bool // the committer has written it; its own
-	refused   bool // the last attempt to write it has failed; likewise
-	newFile   bool // an attempt to write it has made the segment's file; likewise
+	// Only the committer's writer changes these.
+	inSegment bool // it is written
+	refused   bool // the last attempt to write it has failed
+	newFile   bool // an attempt to write it has made the segment's file
 
 	written milestone
 	durable milestone
@@ -58,7 +59,10 @@ func (g *commitGroup) add(b batch.Batch) {
 }
 
 // forget gives the batches' bytes back.
-func (g *commitGroup) forget() { g.buffers, g.first = nil, [usualBatches][]byte{} }
+func (g *commitGroup) forget() {
+	g.buffers = nil
+	clear(g.first[:])
+}
 
 // finish wakes all waiters of the group.
 func (g *commitGroup) finish(err error) {

@@ -51,19 +51,22 @@ func (e *Engine) mayOverlap(v *volume.Volume) bool {
 
 // syncDueLocked reports whether the commit of g, which may be nil, has to be durable.
 func (c *committer) syncDueLocked(g *commitGroup) bool {
-	u := c.unsynced
+	u := c.unsynced // a copy, to which g is added
 	flush := c.p.config.Load().FlushMessages
-	switch {
-	case g == nil && len(u.segments) == 0:
+	if g == nil && len(u.segments) == 0 {
 		return false
-	case g == nil:
-	case flush <= 1, g.sync, g.inSegment:
-		return true
-	default:
+	}
+	if g != nil {
+		// A group that is written already has failed in the journal, and was promised a sync.
+		if flush <= 1 || g.sync || g.inSegment {
+			return true
+		}
 		u.bytes += g.bytes
 		u.records += g.records
 	}
-	return u.due || len(c.syncWaits) > 0 || u.records >= max(flush, 1) || u.bytes >= maxUnsynced || len(u.segments) >= maxUnsyncedSegments
+	requested := u.due || len(c.syncWaits) > 0
+	atLimit := u.records >= max(flush, 1) || u.bytes >= maxUnsynced || len(u.segments) >= maxUnsyncedSegments
+	return requested || atLimit
 }
 
 // noteSyncLocked tells pace.Burst how much is queued at the end of a sync. With
@@ -89,6 +92,7 @@ func (c *committer) chooseLocked(g *commitGroup) (commitKind, *ownJournal) {
 	if b == nil || b.journal.Err() != nil {
 		return ownClaim, nil
 	}
+	// The journal saves calls only if other partitions commit at the same time.
 	others := b.journal.committing.Load()
 	if len(c.inFlight) > 0 && c.inFlight[0].journal == b.journal {
 		others--

@@ -17,13 +17,31 @@ import (
 // delayed by a queue that keeps growing.
 const maxGroup = 4 << 20
 
-// committer takes the commit groups of one partition to the disk. A commit has two stages:
+// committer takes the appends of one partition to the disk. Its goal is that no acknowledged record is
+// lost, even if another leader takes over at any moment and this process does not know yet.
 //
-//  1. store: write the group, and sync it or copy it into the journal. One goroutine at a time, the
-//     writer, does that. So no two syncs of a file overlap, and none can consume another's error.
-//  2. confirm: wait for a claim check, or for the journal. The next commit can be stored meanwhile.
+// Appends queue up in groups, and each group is one commit with two stages:
 //
-// Commits are published in order. The goroutines live while there is work.
+//  1. store writes the group, and syncs it or copies it into the journal.
+//  2. confirm waits for a claim check, or for the journal, which makes one. The next commit can be
+//     stored meanwhile.
+//
+// Then the group is published: the high watermark passes it, and its producers wake up.
+//
+// These are the invariants:
+//
+//   - A commit's claim check begins after its sync has ended. A new leader removes the claim before it
+//     reads the log, so it finds every record whose check has passed. With the check first, it could
+//     read the log before the record is there. Only Config.FlushMessages above 1 publishes earlier.
+//   - One goroutine at a time, the writer, is in the first stage. Two syncs of a file never overlap,
+//     because the kernel reports a failed write-back to only one of them.
+//   - Groups are published in the order of their offsets, although checks return in any order.
+//   - If the journal refuses a group or fails, that group and all later ones in flight are committed
+//     again, directly. Any other error fails every group that is not published. A failed sync is never
+//     repeated, because the second one could report success for lost bytes.
+//
+// An idle partition has no goroutine. An append starts a writer, which gives that role up for the
+// second stage, so that another goroutine can store the next group.
 type committer struct {
 	p          *Partition
 	work       func()                          // calls run; made once, because every burst of appends starts it
@@ -131,6 +149,7 @@ func (c *committer) groupOfLocked(offset int64) *commitGroup {
 // openLocked reports whether commits may begin and be published.
 func (c *committer) openLocked() bool { return c.p.err == nil && c.p.suspended.err == nil }
 
+// idleLocked reports whether no commit is under way, or none can be published any more.
 func (c *committer) idleLocked() bool { return !c.openLocked() || (!c.writing && len(c.inFlight) == 0) }
 
 // startLocked starts a writer if a commit can begin. Otherwise the end of a commit in flight does.
@@ -179,8 +198,8 @@ func (c *committer) begin() *commit {
 	c.p.mu.Lock()
 	defer c.p.mu.Unlock()
 	planned, possible := c.planLocked()
-	c.writing = possible
 	if !possible {
+		c.writing = false
 		return nil
 	}
 	next := new(planned)
@@ -189,6 +208,7 @@ func (c *committer) begin() *commit {
 	if next.group != nil {
 		next.group.started = true
 	}
+	// The journal counts partitions, not commits: see chooseLocked.
 	if len(c.inFlight) == 0 && next.journal != nil {
 		next.journal.committing.Add(1)
 	}
@@ -201,6 +221,8 @@ func (c *committer) finish(stored *commit) (writer bool) {
 	mu := &c.p.mu
 	c.confirming.Add(1)
 	defer c.confirming.Done()
+
+	// The next group can be stored while this one waits for its check.
 	mu.Lock()
 	stored.repeat = stored.kind == journaled && stored.entry == nil
 	c.writing = false
@@ -222,9 +244,12 @@ func (c *committer) finish(stored *commit) (writer bool) {
 	stored.ended = true
 	stored.repeat = !durable
 	c.publishEndedLocked()
-	writer = !c.writing
+	if c.writing {
+		return false
+	}
+	// Groups may have waited for this commit, and no other goroutine would look at them.
 	c.writing = true
-	return writer
+	return true
 }
 
 // publishEndedLocked publishes in order, up to the first commit that has not ended or has to be
@@ -234,13 +259,17 @@ func (c *committer) publishEndedLocked() {
 		c.publishLocked(c.inFlight[0])
 		c.dropInFlightLocked(1)
 	}
-	if !slices.ContainsFunc(c.inFlight, func(other *commit) bool { return !other.ended }) {
+	running := slices.ContainsFunc(c.inFlight, func(other *commit) bool { return !other.ended })
+	if !running {
+		// Their groups are still in c.groups, so the writer plans them again.
 		c.dropInFlightLocked(len(c.inFlight))
 	}
 }
 
+// dropInFlightLocked forgets the oldest commits in flight.
 func (c *committer) dropInFlightLocked(count int) {
-	if count > 0 && count == len(c.inFlight) && c.inFlight[0].journal != nil {
+	dropsLast := count > 0 && count == len(c.inFlight)
+	if dropsLast && c.inFlight[0].journal != nil {
 		c.inFlight[0].journal.committing.Add(-1)
 	}
 	c.inFlight = slices.Delete(c.inFlight, 0, count)
@@ -251,7 +280,8 @@ func (c *committer) fail(err error) {
 	if c.p.suspend(err) {
 		return
 	}
-	if err = c.p.claim.Explain(err); logdir.IsGone(err) {
+	err = c.p.claim.Explain(err)
+	if logdir.IsGone(err) {
 		c.p.checkpointer.noteRemovalInCommit()
 	}
 	c.p.fail(err)
@@ -362,7 +392,8 @@ func (c *committer) awaitBurst() {
 	}
 	c.p.mu.Lock()
 	g := c.queuedLocked()
-	if g == nil || g.started || g != c.groups[len(c.groups)-1] || g.batches >= batches {
+	canGrow := g != nil && !g.started && g == c.groups[len(c.groups)-1]
+	if !canGrow || g.batches >= batches {
 		c.p.mu.Unlock()
 		return
 	}

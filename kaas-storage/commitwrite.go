@@ -149,7 +149,8 @@ func (c *committer) storeWhenFull(failed *commit, err error) error {
 		_ = p.volume.ReleaseReserve() // after an error the write fails again
 	}
 	g.refused = false
-	if err = c.store(failed); logdir.IsFull(err) && c.mayWriteAgain(g) {
+	err = c.store(failed)
+	if logdir.IsFull(err) && c.mayWriteAgain(g) {
 		return cmp.Or(c.syncPublished(), err)
 	}
 	return err
@@ -181,7 +182,8 @@ func (c *committer) mayWriteAgain(g *commitGroup) bool {
 	description, known := vfs.Describe(c.p.volume.FS)
 	c.p.mu.Lock()
 	defer c.p.mu.Unlock()
-	return c.openLocked() && (!known || description.Mount.Local() || len(c.unsynced.segments) == 0)
+	earlierWritesAtRisk := known && !description.Mount.Local() && len(c.unsynced.segments) > 0
+	return c.openLocked() && !earlierWritesAtRisk
 }
 
 // isUnsynced reports whether a read has failed in bytes that were published without a sync.

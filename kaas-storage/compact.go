@@ -78,17 +78,13 @@ type uncompacted struct {
 //  4. Only then readers are given the outputs, in one atomic store, and the inputs are unlinked
 //     after their last read.
 //
-// Four questions. The atomic step is the rename of the manifest, for every later leader, and the
-// store of the list of segments, for one's own readers: they never see an input and an output of
-// the same offsets. It is idempotent and driven to its end because everything before the manifest
-// is garbage that the next leader removes, and everything behind it is the removal of what is dead
-// by it: a crash in between leaves names that the next leader finds in no manifest. There is one
-// writer: files carry the epoch of the claim's holder, and the check behind the manifest comes
-// before anything that others could notice. A leader that was fenced before has written files and a
-// manifest that no leader reads, and removes nothing; one that is fenced after has been read by its
-// successor, whose scan follows the removal of the claim. No name is reused: the epoch is this
-// leadership's alone, the generation counts up within it whether or not the compaction before came
-// to its end, and making a file is exclusive.
+// Later leaders see the change with the rename of the manifest, and this leader's readers with the
+// store of step 4. Neither sees an input and an output of the same offsets. A crash at any point leaves
+// only files that no manifest names, which the next leader removes.
+//
+// The outputs are named by this leader's epoch and a new generation, so no name is used twice. A
+// leader that is fenced before its claim check has written only files that nobody reads, and removes
+// nothing. If it is fenced after the check, its successor has read its manifest.
 func (p *Partition) compact(ctx context.Context, c compactionCandidate) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)

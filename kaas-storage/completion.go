@@ -33,7 +33,7 @@ func (c *completion) postpone(m *manifest.Manifest, bound *ownJournal) {
 func (c *completion) isPending() bool { return c.pending.Load() != nil }
 
 // await writes the takeover's manifest, unless that is done. An error other than that of ctx has
-// ended the leadership. The four questions are answered at Manifest.Write.
+// ended the leadership. Manifest.Write explains why the write is safe.
 func (c *completion) await(ctx context.Context) error {
 	pending := c.pending.Load()
 	p := c.p

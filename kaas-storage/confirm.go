@@ -9,7 +9,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 )
 
-// checkGate lets all callers that need a fence check share one.
+// checkGate lets all callers that need a claim check share one. A check proves only that the claim
+// existed at some moment after the check began, so a caller cannot use one that was already running
+// when its request arrived. It waits for that one to end, and shares the next.
 type checkGate struct {
 	mu      sync.Mutex
 	last    time.Time // beginning of the latest check that succeeded

@@ -117,7 +117,7 @@ func (c *checkpointer) lacksDamage() bool {
 // storeDamage adds the known damage to the manifest. The recovery point stays, so that the next
 // leader still verifies the tail. The caller holds maintenance.
 //
-// The four questions are answered at Manifest.Write. After an error either manifest may be on the
+// Manifest.Write explains why the write is safe. After an error either manifest may be on the
 // volume, and both describe the same log. The next checkpoint stores the damage too.
 func (c *checkpointer) storeDamage() error {
 	if ended := c.p.Err(); ended != nil || !c.lacksDamage() {

@@ -33,15 +33,15 @@ func (p *Partition) DetachTiered(ctx context.Context) error { return p.detach(ct
 // It is exported for kaas-broker. Programs that embed a log do not need it.
 func (i *Inspection) ReadableWith(listed []RemoteSegment) (start int64, segments []RemoteSegment) {
 	v := i.log.Manifest.Tiers()
-	held := slices.DeleteFunc(slices.Clone(listed), func(s RemoteSegment) bool { return !v.Serves(s.RemoteKey, max(s.Base, v.LogStart)) })
-	slices.SortFunc(held, func(a, b RemoteSegment) int { return cmp.Compare(a.Base, b.Base) })
-	start := v.LogStart
+	served := slices.DeleteFunc(slices.Clone(listed), func(s RemoteSegment) bool { return !v.Serves(s.RemoteKey, max(s.Base, v.LogStart)) })
+	slices.SortFunc(served, func(a, b RemoteSegment) int { return cmp.Compare(a.Base, b.Base) })
+	start = v.LogStart
 	next := v.LogStart
-	for n, s := range held {
+	for n, s := range served {
 		// Only the position of its direct successor tells how large a segment must be.
-		adjacent := held[n : n+1]
-		if n+1 < len(held) && held[n+1].Run == s.Run && held[n+1].Base == s.End {
-			adjacent = held[n : n+2]
+		adjacent := served[n : n+1]
+		if n+1 < len(served) && served[n+1].Run == s.Run && served[n+1].Base == s.End {
+			adjacent = served[n : n+2]
 		}
 		if len(v.BeforeTruncated(adjacent)) == 0 {
 			continue
@@ -63,7 +63,7 @@ func (p *Partition) detach(ctx context.Context, keepRemote bool) error {
 		if err := p.forgetOriginal(keepRemote); err != nil {
 			return err
 		}
-		// The four questions are answered at Manifest.Write.
+		// Manifest.Write explains why the write is safe.
 		return p.checkpointer.checkpoint(ctx, func(next *manifest.Manifest) {
 			if !keepRemote {
 				next.Remote = nil

@@ -264,7 +264,8 @@ func (e *Engine) snapshot() *roster {
 			r.all = append(r.all, p)
 			r.byVolume[p.volume] = append(r.byVolume[p.volume], p)
 		}
-		r.recency, e.roster = newRecency(r.all), r
+		r.recency = newRecency(r.all)
+		e.roster = r
 	}
 	return e.roster
 }
@@ -299,7 +300,8 @@ func (e *Engine) sweep(retain bool) {
 	brokers := 1
 	failingOver := false
 	if cluster := e.options.Cluster; cluster != nil {
-		brokers, failingOver = max(cluster.Brokers(), 1), cluster.FailingOver()
+		brokers = max(cluster.Brokers(), 1)
+		failingOver = cluster.FailingOver()
 	}
 	// Last, because refresh scans the partitions too, and would take a second core from requests.
 	for v, its := range partitions.byVolume {

@@ -48,8 +48,14 @@ func (c *checkpointer) startIfIdle(mayBeLate bool) (late bool) {
 	}
 	costly := c.outweighsTailLocked()
 	late = (c.dirty.bytes < shortTail || costly) && o.CheckpointAfter > o.IdleAfter
-	if late && !(mayBeLate && (idleFor >= o.CheckpointAfter || (o.CheckpointEarly && !costly && c.p.volume.TakeEarlyCheckpoint()))) {
+	if late && !mayBeLate {
 		return false
+	}
+	if late && idleFor < o.CheckpointAfter {
+		early := o.CheckpointEarly && !costly && c.p.volume.TakeEarlyCheckpoint()
+		if !early {
+			return false
+		}
 	}
 	c.startLocked()
 	return late
@@ -64,15 +70,15 @@ func (p *Partition) housekeep(keepOpen, retain bool) {
 		return
 	}
 	idle := time.Since(p.checkpointer.dirty.last) >= p.engine.options.IdleAfter
-	settled := idle && p.committer.idleLocked() && len(p.committer.unsynced.segments) == 0
+	synced := idle && p.committer.idleLocked() && len(p.committer.unsynced.segments) == 0
 	if idle && !keepOpen && len(p.committer.unsynced.segments) > 0 {
 		p.committer.syncSoonLocked() // the file can be closed only after its sync
 	}
 	quiet := *p.segments.Load()
-	if (keepOpen || !settled) && len(quiet) > 0 && quiet[len(quiet)-1] == p.active {
+	if (keepOpen || !synced) && len(quiet) > 0 && quiet[len(quiet)-1] == p.active {
 		quiet = quiet[:len(quiet)-1]
 	}
-	if directory := settled && p.dir.Opened.Load(); !p.tidying && (directory || anyOpen(quiet)) {
+	if directory := synced && p.dir.Opened.Load(); !p.tidying && (directory || anyOpen(quiet)) {
 		p.tidying = true
 		p.work.Go(func() { p.closeIdle(quiet, directory) })
 	}

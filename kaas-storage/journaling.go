@@ -17,7 +17,12 @@ import (
 // manifest, and commits must still get their share of the file server.
 const parallelRebinds = 8
 
-// journaling is a partition's relation to the journals of its volume.
+// journaling is a partition's relation to the journals of its volume. A partition is bound while its
+// manifest names a journal. Its commits may then be acknowledged after a sync and a claim check of
+// that journal, which many partitions share.
+//
+// That is safe because of one invariant: a partition uses a journal only while every later leader is
+// certain to read a manifest that names it. Such a leader fences the journal, and replays its entries.
 type journaling struct {
 	p        *Partition
 	journals *journalSet // nil without a volume
@@ -87,7 +92,10 @@ func (j *journaling) rebind(ctx context.Context) error {
 //  2. The checkpoint syncs the segments, writes the manifest, and checks the partition's claim.
 //  3. Use the next journal. Because that check succeeded, every later leader reads this manifest.
 func (j *journaling) bind(ctx context.Context, next *ownJournal) error {
-	if b := j.binding.Load(); (b != nil && b.journal == next) || (next == nil && j.p.checkpointer.manifest.Journal == nil) {
+	if b := j.binding.Load(); b != nil && b.journal == next {
+		return nil
+	}
+	if next == nil && j.p.checkpointer.manifest.Journal == nil {
 		return nil
 	}
 	j.binding.Store(nil)

@@ -21,6 +21,8 @@ const (
 	// A journal that is closed before this age counts as a failure in a series.
 	stableJournal     = time.Minute
 	maxJournalBackoff = 30 * time.Second
+	// immediateRetries is how many failures in a row are retried without a backoff.
+	immediateRetries = 2
 	// quarantine is how long a partition stays unbound after its failure has closed a journal.
 	// Otherwise one damaged partition would make all others rebind at each of its retries.
 	quarantine = time.Minute
@@ -33,6 +35,10 @@ var (
 
 // journalSet is the engine's own journals in one place: the one that partitions bind to, and
 // closed ones until they are fenced.
+//
+// At most one journal of a set is open. Any failure closes it for ever, and its partitions commit
+// directly until they are bound to a new one. A closed journal is removed only if no partition needs
+// its entries. Otherwise it stays for the next leaders, and for Engine.SweepJournals.
 type journalSet struct {
 	recovery.JournalPlace
 
@@ -87,11 +93,10 @@ func (h *journalSet) usableLocked() *ownJournal {
 	return h.current
 }
 
-// backOffLocked lets the first two failures in a row be retried at once.
 func (h *journalSet) backOffLocked() {
 	h.failures++
-	if h.failures > 2 {
-		h.retryAt = time.Now().Add(retry.Delay(time.Second, maxJournalBackoff, h.failures-2))
+	if h.failures > immediateRetries {
+		h.retryAt = time.Now().Add(retry.Delay(time.Second, maxJournalBackoff, h.failures-immediateRetries))
 	}
 }
 

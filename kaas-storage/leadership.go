@@ -240,6 +240,7 @@ func (p *Partition) suspend(cause error) bool {
 // endSuspended ends the suspended leaderships for whose takeover the volume has space. On a volume
 // that is still full it does so only where a write waits: if that takeover fails, reads stop.
 func endSuspended(v *volume.Volume, partitions []*Partition) {
+	// A trial write is expensive, so each result also decides for all smaller or all larger sizes.
 	fits := int64(0)
 	fails := int64(math.MaxInt64)
 	for _, p := range partitions {
@@ -248,7 +249,10 @@ func endSuspended(v *volume.Volume, partitions []*Partition) {
 		size := p.checkpointer.dirty.bytes + volume.MinMargin
 		ended := p.err != nil
 		p.mu.Unlock()
-		if s.err == nil || ended || (v.Full() && !s.urgent) || size >= fails {
+		if s.err == nil || ended {
+			continue
+		}
+		if (v.Full() && !s.urgent) || size >= fails {
 			continue
 		}
 		if size > fits {

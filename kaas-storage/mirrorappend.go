@@ -286,7 +286,7 @@ func (m *mirroring) maintain(ctx context.Context, f func() error) error {
 }
 
 // deleteAll drops records and producers in one manifest: the records of a forgotten transaction
-// would read as committed. The four questions are answered at Manifest.Write.
+// would read as committed. Manifest.Write explains why the write is safe.
 func (m *mirroring) deleteAll(ctx context.Context) error {
 	if err := m.p.pause(); err != nil {
 		return err

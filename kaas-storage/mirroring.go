@@ -99,9 +99,8 @@ func (p *Partition) Promote(ctx context.Context) error {
 
 // promote runs with the maintenance lock.
 //
-// Four questions: the last manifest is the atomic step; a repetition aborts only what is still open;
-// the claim is checked after that manifest and before any local append, so every later leader reads
-// it; all names have the leader's epoch.
+// The promotion takes effect with its last manifest, and a repetition aborts only what is still open.
+// The claim is checked after that manifest and before any local append, so every later leader reads it.
 func (m *mirroring) promote(ctx context.Context) error {
 	if !m.p.Following() {
 		return nil
@@ -142,7 +141,7 @@ func (p *Partition) SealMirror(ctx context.Context) error {
 		if _, err := p.mirror.seal(); err != nil {
 			return err
 		}
-		return p.checkpointer.checkpoint(ctx, func(*manifest.Manifest) {}) // the four questions are answered at Manifest.Write
+		return p.checkpointer.checkpoint(ctx, func(*manifest.Manifest) {})
 	})
 	if err != nil {
 		return fmt.Errorf("seal %s: %w", p.label, err)

@@ -77,7 +77,7 @@ func (m *mover) round(ctx context.Context) error {
 		}
 		grows := i+1 == len(segments)
 		for _, file := range s.Files() {
-			if err := m.settle(ctx, file, grows); err != nil {
+			if err := m.syncCopy(ctx, file, grows); err != nil {
 				return err
 			}
 		}
@@ -136,7 +136,9 @@ func (m *mover) writer(ctx context.Context, c *fileCopy) pace.File {
 	if m.paused {
 		return file
 	}
-	c.pieces.File, c.pieces.Pieces, c.pieces.Turn = file, &m.target.Bandwidth.WritePieces, m.target.Bandwidth.Background(ctx, bandwidth.Move)
+	c.pieces.File = file
+	c.pieces.Pieces = &m.target.Bandwidth.WritePieces
+	c.pieces.Turn = m.target.Bandwidth.Background(ctx, bandwidth.Move)
 	return &c.pieces
 }
 
@@ -215,9 +217,9 @@ func (m *mover) sync(ctx context.Context, c *fileCopy) error {
 	return nil
 }
 
-// settle syncs the copy of a file. It closes both unless they still grow, since a log can have any
+// syncCopy syncs the copy of a file. It closes both unless they still grow, since a log can have any
 // number of files.
-func (m *mover) settle(ctx context.Context, file *segment.File, grows bool) error {
+func (m *mover) syncCopy(ctx context.Context, file *segment.File, grows bool) error {
 	c := m.copies[file.Name.String()]
 	if c == nil || c.file == nil {
 		return nil

@@ -273,9 +273,9 @@ func (p *Partition) writing() *segment.Segment {
 // doneWith closes the files of a segment that is inactive and synced.
 func (p *Partition) doneWith(s *segment.Segment) {
 	p.mu.Lock()
-	settled := s != p.active && s.End.Load() <= p.committer.synced
+	complete := s != p.active && s.End.Load() <= p.committer.synced
 	p.mu.Unlock()
-	if settled {
+	if complete {
 		for _, file := range s.Files() {
 			file.CloseUnused()
 		}

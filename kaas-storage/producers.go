@@ -109,7 +109,7 @@ func (p *Partition) verifiedLocked(v Verification, b batch.Batch) bool {
 	return known == nil || known.TransactionState().Marker < v.began || (v.added && known.TransactionState().Identity < v.openAt)
 }
 
-// mayJoinLocked holds a new batch of a producer against its transaction. sequence is what its epoch
+// mayJoinLocked checks a new batch of a producer against its transaction. sequence is what its epoch
 // and sequence came to: a batch that is refused for these gets that error, except that a batch
 // outside of any transaction learns this first, as from Kafka.
 func (p *Partition) mayJoinLocked(b batch.Batch, v Verification, config *Config, sequence error) error {

@@ -202,7 +202,8 @@ func (l *loader) read(from *source, s *segment.Segment, offset int64, o ReadOpti
 	if l.loads == nil {
 		l.loads = map[loadKey]*load{}
 	}
-	l.loads[key], from.free = d, from.free-1
+	l.loads[key] = d
+	from.free--
 	request.started = append(request.started, d)
 	request.bytes += d.size
 	return nil, ErrNotCached
@@ -292,7 +293,8 @@ func (l *loader) loadFile(d *load) (section *Section, err error) {
 func (d *load) result(o ReadOptions, limit int64) (section *Section, valid bool) {
 	s := d.section
 	if s == nil {
-		return nil, d.err != nil || (limit == d.limit && (d.options.AtLeastOneBatch || (!o.AtLeastOneBatch && o.MaxBytes <= d.options.MaxBytes)))
+		asksNoMore := d.options.AtLeastOneBatch || (!o.AtLeastOneBatch && o.MaxBytes <= d.options.MaxBytes)
+		return nil, d.err != nil || (limit == d.limit && asksNoMore)
 	}
 	size := o.cut(s.size, s.first)
 	if size == 0 || size > s.size {

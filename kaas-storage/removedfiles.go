@@ -114,9 +114,9 @@ func (c *checkpointer) restoreRemoved(ctx context.Context, removed []*segment.Se
 // restoreSegment copies a removed log file from its open handle. The copy is named like an
 // unfinished manifest, which the next leader of any release removes.
 //
-// Atomic? Yes, a rename. Repeatable? No: after a crash the next takeover reports the loss. Other
-// writers? None write this name. Name again? Yes, for the same bytes; if a later leader has dropped
-// the file, a late copy is garbage.
+// The copy appears by a rename, under a name that only this leader writes and with the same bytes as
+// before. If a later leader has dropped the file, a late copy is garbage. Nobody can finish the work
+// after a crash, so the next takeover then reports the loss.
 func (c *checkpointer) restoreSegment(watch *logdir.Watchdog, s *segment.Segment) error {
 	source, err := s.Log.Acquire()
 	if err != nil {

@@ -185,8 +185,12 @@ func (r *remover) advanceLogStart(ctx context.Context, offset int64) (int64, err
 	state, suspended := r.p.checkpointer.recoveredState(offset)
 	if suspended == nil {
 		err = r.p.checkpointer.checkpoint(ctx, change)
-	} else if start = min(offset, state.end); start > r.p.logStart.Load() {
-		err = r.p.checkpointer.persistOrFail(state, change)
+	} else {
+		// The recovery point of a suspended partition cannot move, so the log start stops there.
+		start = min(offset, state.end)
+		if start > r.p.logStart.Load() {
+			err = r.p.checkpointer.persistOrFail(state, change)
+		}
 	}
 	if err != nil {
 		return 0, err

@@ -42,8 +42,8 @@ func ReadDirState(dir vfs.Dir) (DirState, error) {
 // UndoMove lets the old directory of a moved partition be taken over again. It is only for restored
 // volumes on which the new directory has never had a leader. Otherwise two logs would exist.
 //
-// Atomic? Yes, one rename. Repeatable? Yes, without a move it only syncs. Other writers? None: all
-// brokers must be stopped. Names again? The claim gets its name back, and its leader has stopped.
+// It is one rename, and a repetition only syncs. Nothing fences other writers, so all brokers must be
+// stopped. That also makes it safe to give the claim its former name back.
 //
 // It is exported for kaas-broker. Programs that embed a log do not need it.
 func UndoMove(dir vfs.Dir) error {

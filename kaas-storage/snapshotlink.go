@@ -33,9 +33,8 @@ type linker struct {
 // link is called with maintenance. A takeover truncates the last segment to the live recovery point,
 // so that must first pass every byte that is linked.
 //
-// Four questions: nothing here is atomic, so the directory counts only after a success; it is not
-// repeated; no other leadership writes to the directory, and the last claim check proves that no
-// later leader had acknowledged or removed anything; the directory's name is not used again.
+// Nothing here is atomic, so the directory counts only after a success, and its name is never used
+// again. The last claim check proves that no later leader had acknowledged or removed anything.
 func (s *Snapshot) link(p *Partition, note *snapshotNote) (SnapshotPartition, error) {
 	if s.options.Dir == nil {
 		return SnapshotPartition{}, errors.New("SnapshotOptions.Dir is nil")

@@ -101,6 +101,7 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 			return nil, fmt.Errorf("take over %s: %w", o.Label, err)
 		}
 	}
+	// A takeover that is repeated on a full volume binds again, and the last result counts.
 	var bound *ownJournal
 	r.Bind = func() *manifest.JournalReference {
 		bound = nil
@@ -114,26 +115,31 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	endTakeover := e.journals.beginTakeover()
 	o.Volume.upkeep.takeovers.Add(1)
 	defer o.Volume.upkeep.takeovers.Add(-1)
-	r.Progress, r.CopyQueue = recovery.NewProgress(v), time.Duration(e.commitQueue.Load())
+	r.Progress = recovery.NewProgress(v)
+	r.CopyQueue = time.Duration(e.commitQueue.Load())
 	dir.OnCall = r.Progress.Step
-	err := e.runTakeover(ctx, &o, r.Progress, func() error {
+	take := func() error {
 		err := v.RetryWhenFull(func() (err error) {
-			if err = v.CheckFencing(); err == nil {
-				t, err = recovery.Take(ctx, dir, r)
+			if err := v.CheckFencing(); err != nil {
+				return err
 			}
+			t, err = recovery.Take(ctx, dir, r)
 			return err
 		})
 		if err == nil {
 			dir.ReopenThrough(t.Claim)
 		}
 		return err
-	}, func() {
+	}
+	// If a file call hangs, Take returns first, and discard runs when that call has ended.
+	discard := func() {
 		if t != nil {
 			t.Close()
 		}
 		_ = dir.Close()
 		endTakeover()
-	})
+	}
+	err := e.runTakeover(ctx, &o, r.Progress, take, discard)
 	if err != nil {
 		return nil, fmt.Errorf("take over %s: %w", o.Label, err)
 	}
@@ -185,7 +191,8 @@ func (e *Engine) adopt(p *Partition, garbage []string, dead []recovery.DeadTail)
 		p.close()
 		return fmt.Errorf("take over %s: engine: %w", p.label, ErrClosed)
 	}
-	e.partitions[p], e.roster = struct{}{}, nil
+	e.partitions[p] = struct{}{}
+	e.roster = nil
 	e.mu.Unlock()
 	if len(garbage)+len(dead) > 0 || p.completion.isPending() {
 		p.committer.needsEvidence.Store(true)

@@ -54,7 +54,8 @@ func (t *tiering) start(p *Partition, prefix string, m *manifest.Manifest) {
 	if m.Remote != nil && m.Remote.LastUpload > 0 { // or frequent takeovers would defer the upload
 		t.noteArrivals(time.UnixMilli(m.Remote.LastUpload))
 	}
-	t.pass, t.nextPass = make(chan struct{}, 1), time.Now().Add(e.remote.options.TaskInterval)
+	t.pass = make(chan struct{}, 1)
+	t.nextPass = time.Now().Add(e.remote.options.TaskInterval)
 	t.uploader = uploader{p: p, tier: t}
 	t.sweeper = sweeper{p: p, tier: t, below: m.LogStart, fullAt: e.remote.afterLatePuts()}
 }
@@ -189,7 +190,7 @@ func (t *tiering) withManifest(ctx context.Context, f func() error) error {
 }
 
 // changeTiers writes the manifest if change returns true, and then removes the files that are no
-// longer needed. The four questions are answered at Manifest.Write and moveLogStart.
+// longer needed. Manifest.Write and moveLogStart explain why that is safe.
 func (t *tiering) changeTiers(ctx context.Context, change func(*manifest.TierView) bool) error {
 	return t.withManifest(ctx, func() error {
 		v := t.current()

@@ -51,9 +51,9 @@ type RemoteRun = manifest.RemoteRun
 // errMissingSegment is a segment that the manifest holds and a listing lacks.
 var errMissingSegment = errors.New("a remote segment is missing")
 
-// listHeld returns the segment of a tiered offset, and those that follow it without a gap on the
+// listServed returns the segment of a tiered offset, and those that follow it without a gap on the
 // same page of a new listing.
-func (t *tiering) listHeld(ctx context.Context, v manifest.TierView, offset int64, pageSize int) (held []RemoteSegment, err error) {
+func (t *tiering) listServed(ctx context.Context, v manifest.TierView, offset int64, pageSize int) (served []RemoteSegment, err error) {
 	store := t.store
 	prefix := t.prefix
 	if store == nil {
@@ -72,23 +72,23 @@ func (t *tiering) listHeld(ctx context.Context, v manifest.TierView, offset int6
 		for _, o := range page {
 			switch s, valid := manifest.ParseListed(prefix, o); {
 			case valid && v.Serves(s.RemoteKey, next):
-				held, next = append(held, s), v.EndOf(s.RemoteKey)
+				served, next = append(served, s), v.EndOf(s.RemoteKey)
 			case valid && v.Holds(s.RemoteKey):
 				later++
 				gapEnd = min(gapEnd, s.Base)
 			}
 			after = o.Key
 		}
-		if whole := v.BeforeTruncated(held); len(whole) > 0 {
+		if whole := v.BeforeTruncated(served); len(whole) > 0 {
 			return whole, nil
 		}
-		if len(held) > 0 || len(page) < pageSize {
+		if len(served) > 0 || len(page) < pageSize {
 			break
 		}
 		pageSize = remote.PageSize
 	}
-	if len(held) > 0 { // it is truncated
-		gapEnd = min(gapEnd, v.EndOf(held[0].RemoteKey))
+	if len(served) > 0 { // it is truncated
+		gapEnd = min(gapEnd, v.EndOf(served[0].RemoteKey))
 	}
 	return nil, fmt.Errorf("%w: no whole object in %s has offset %d; %s", errMissingSegment, prefix, offset, adviseOnGap(v, offset, gapEnd))
 }
@@ -125,17 +125,17 @@ func (t *tiering) nextInRun(ctx context.Context, run RemoteRun, offset int64) (R
 // keysAbove is where a listing of the segments that end above offset begins.
 func (t *tiering) keysAbove(offset int64) string { return fmt.Sprintf("%s%020d", t.prefix, offset+1) }
 
-// heldSegments iterates over the segments of the tiered offsets [from, to), from new listings. It
+// servedSegments iterates over the segments of the tiered offsets [from, to), from new listings. It
 // skips none: a missing one is errMissingSegment, and ends the iteration like any error.
-func (t *tiering) heldSegments(ctx context.Context, v manifest.TierView, from, to int64) iter.Seq2[RemoteSegment, error] {
+func (t *tiering) servedSegments(ctx context.Context, v manifest.TierView, from, to int64) iter.Seq2[RemoteSegment, error] {
 	return func(yield func(RemoteSegment, error) bool) {
 		for offset := from; offset < to; {
-			held, err := t.listHeld(ctx, v, offset, remote.PageSize)
+			served, err := t.listServed(ctx, v, offset, remote.PageSize)
 			if err != nil {
 				yield(RemoteSegment{}, err)
 				return
 			}
-			for _, s := range held {
+			for _, s := range served {
 				if offset >= to || !yield(s, nil) {
 					return
 				}

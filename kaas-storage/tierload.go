@@ -122,12 +122,12 @@ func (r *remoteReader) segmentAt(ctx context.Context, v manifest.TierView, offse
 		return cached[i], nil
 	}
 	return loadMetadata(ctx, r, strconv.FormatInt(offset, 10), func(ctx context.Context) (RemoteSegment, error) {
-		held, err := r.tier.listHeld(ctx, v, offset, cachedPage)
+		served, err := r.tier.listServed(ctx, v, offset, cachedPage)
 		if err != nil {
 			return RemoteSegment{}, err
 		}
-		cache.Add(rangecache.Range{First: held[0].Base, End: held[len(held)-1].End, Size: entryMemory + elementMemory*int64(cap(held))}, held)
-		return held[0], nil
+		cache.Add(rangecache.Range{First: served[0].Base, End: served[len(served)-1].End, Size: entryMemory + elementMemory*int64(cap(served))}, served)
+		return served[0], nil
 	})
 }
 

@@ -208,7 +208,7 @@ func (r *remoteReader) segmentsSince(ctx context.Context, v manifest.TierView, m
 			if run.MaxTimestamp < ms {
 				continue
 			}
-			for s, err := range r.tier.heldSegments(ctx, v, max(run.First, v.LogStart), min(run.End, v.RemoteEnd())) {
+			for s, err := range r.tier.servedSegments(ctx, v, max(run.First, v.LogStart), min(run.End, v.RemoteEnd())) {
 				if (err != nil || s.Timestamp >= ms) && !yield(s, err) {
 					return
 				}

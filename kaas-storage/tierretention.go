@@ -80,20 +80,20 @@ func (t *tiering) firstRetained(ctx context.Context, r remoteRetention) (int64, 
 	if s := t.oldest.Load(); s != nil && v.Serves(s.RemoteKey, start) && keeps(s) {
 		return start, nil
 	}
-	held, err := t.listHeld(ctx, v, start, remote.PageSize)
+	served, err := t.listServed(ctx, v, start, remote.PageSize)
 	if errors.Is(err, errMissingSegment) && !v.NeedsStore() {
 		return start, t.uploadAgain(ctx, start, err)
 	}
 	if errors.Is(err, errMissingSegment) {
 		return t.pastMissing(ctx, r, err)
 	}
-	for i, listed := range held {
+	for i, listed := range served {
 		run := v.RunsFrom(start)[0]
 		s := &oldestSegment{RemoteKey: listed.RemoteKey, endPosition: run.Bytes}
 		switch {
 		case s.End >= run.End:
-		case i+1 < len(held):
-			s.endPosition = held[i+1].Position
+		case i+1 < len(served):
+			s.endPosition = served[i+1].Position
 		case i > 0:
 			return start, nil // the next page says how large it is
 		default:
@@ -135,7 +135,7 @@ func (t *tiering) pastMissing(ctx context.Context, r remoteRetention, missing er
 }
 
 // localRetentionAge is negative for no limit. Without a local limit, retention deletes the files
-// itself. But it goes oldest first, so where a remote segment or a future timestamp holds it back,
+// itself. But it goes oldest first, so where a remote segment or a future timestamp stops it,
 // its age limits the time since the last append.
 func (t *tiering) localRetentionAge() time.Duration {
 	c := t.p.config.Load()
@@ -207,7 +207,7 @@ func (t *tiering) evictLocal(ctx context.Context) (more bool, err error) {
 		return false, err
 	}
 	listed := v.FirstLocal()
-	for s, err := range t.heldSegments(ctx, v, listed, start) {
+	for s, err := range t.servedSegments(ctx, v, listed, start) {
 		if errors.Is(err, errMissingSegment) {
 			return false, t.uploadAgain(ctx, listed, err)
 		}

@@ -32,10 +32,9 @@ type uploader struct {
 
 // uploadNext uploads and commits one segment, if one is due.
 //
-// Four questions: the manifest is the atomic step, and the object is garbage without it; a PUT is
-// repeated with the same bytes; the key has this leader's epoch and a random run, so no other
-// leader writes it; and a key that was abandoned is never used again, because its DELETE may be in
-// flight.
+// The object is garbage until the manifest names it, and a PUT is repeated with the same bytes. Its
+// key has this leader's epoch and a random run, so no other leader writes it. A key that was abandoned
+// is never used again, because its DELETE may be in flight.
 func (up *uploader) uploadNext(ctx context.Context) (more bool, err error) {
 	enabled := up.p.config.Load().uploads()
 	defer func() { up.tier.uploading.Store(up.pending != nil) }()

@@ -9,6 +9,10 @@ const (
 	maxBurstBytes = 256 << 10
 	// maxBackoff bounds the commits that do not wait after a wait has timed out.
 	maxBackoff = 64
+	// backoffDecay divides the backoff after a wait that has succeeded.
+	backoffDecay = 4
+	// waitPercent is the longest wait, as a part of a sync. A whole sync would save nothing.
+	waitPercent = 75
 )
 
 // Burst lets a commit wait for batches that are about to arrive. A client with five requests in flight
@@ -26,7 +30,8 @@ type Burst struct {
 	lastSync    time.Duration
 	lastBatches int
 
-	backoff, skip int
+	skip    int // commits that still do not wait
+	backoff int // skip after the next timeout
 }
 
 // Synced records a sync that has just ended, and the batches that are not yet acknowledged.
@@ -40,7 +45,8 @@ func (b *Burst) Synced(took time.Duration, batches int, bytes int64) {
 	case b.skip > 0:
 		b.skip--
 	case steady && usual >= slowSync && bytes <= maxBurstBytes:
-		b.expected, b.deadline = batches, time.Now().Add(usual*3/4)
+		b.expected = batches
+		b.deadline = time.Now().Add(usual * waitPercent / 100)
 	}
 }
 
@@ -51,7 +57,7 @@ func (b *Burst) Expected() (batches int, deadline time.Time) { return b.expected
 func (b *Burst) Waited(arrived bool) {
 	b.expected = 0
 	if arrived {
-		b.backoff /= 4
+		b.backoff /= backoffDecay
 		return
 	}
 	b.skip = b.backoff

@@ -27,7 +27,9 @@ func (l *Limiter) SetRate(perSecond float64) {
 	if l.changed != nil {
 		close(l.changed)
 	}
-	l.perSecond, l.bucket, l.changed = perSecond, EmptyBucket(), make(chan struct{})
+	l.perSecond = perSecond
+	l.bucket = EmptyBucket()
+	l.changed = make(chan struct{})
 }
 
 // Wait spends tokens, and returns when they are earned or ctx ends.

@@ -16,10 +16,20 @@ const (
 	pieceDelay = 25 * time.Millisecond
 	// pieceExpiry is the idle time after which the bandwidth may have changed.
 	pieceExpiry = 2 * time.Second
+	// targetDelay is the middle between pieceDelay and twice that.
+	targetDelay = 1.5 * float64(pieceDelay)
+	// pieceDecay is the weight that the earlier transfers keep at each new one. It covers about twenty.
+	pieceDecay = 0.95
 )
 
 // Pieces chooses how many bytes background work transfers at once. All calls of a node wait in one
-// queue, so heartbeats wait for each piece. The zero value is ready, also for concurrent use.
+// queue, so heartbeats wait for each piece. But each piece also costs a round trip, so small ones waste
+// a fast server.
+//
+// The goal is a piece that takes between pieceDelay and twice that, beyond the server's latency. The
+// latency is the shortest transfer so far, and the second piece is a tiny probe that measures it. One
+// slow piece shrinks the size at once. Growth at most doubles it, and needs the evidence of the recent
+// transfers together. The zero value is ready, also for concurrent use.
 type Pieces struct {
 	mu       sync.Mutex
 	size     int64
@@ -57,13 +67,15 @@ func (p *Pieces) Done(bytes int64, took time.Duration) {
 	}
 	p.shortest = min(p.shortest, took)
 	delay := took - p.shortest
-	p.bytes = 0.95*p.bytes + float64(bytes)
-	p.delay = 0.95*p.delay + float64(delay)
+	p.bytes = pieceDecay*p.bytes + float64(bytes)
+	p.delay = pieceDecay*p.delay + float64(delay)
 	switch {
 	case delay > 2*pieceDelay:
-		p.size = max(min(p.size, int64(float64(bytes)*1.5*float64(pieceDelay)/float64(delay))), minPiece)
+		fitting := float64(bytes) * targetDelay / float64(delay)
+		p.size = max(min(p.size, int64(fitting)), minPiece)
 	case delay < pieceDelay:
-		p.size = max(p.size, int64(min(float64(2*bytes), maxPiece, p.bytes*1.5*float64(pieceDelay)/max(p.delay, 1))))
+		fitting := p.bytes * targetDelay / max(p.delay, 1)
+		p.size = max(p.size, int64(min(fitting, float64(2*bytes), maxPiece)))
 	}
 }
 

@@ -34,8 +34,8 @@ func (b *Budget) spend(bytes int64) bool {
 	return true
 }
 
-// settle ends a spend.
-func (b *Budget) settle(bytes int64, demanded bool) {
+// release ends a spend. The credit comes back only if a consumer has asked for the bytes.
+func (b *Budget) release(bytes int64, demanded bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.unread -= bytes

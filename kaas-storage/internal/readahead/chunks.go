@@ -20,7 +20,7 @@ const (
 // chunk is one read into the page cache.
 type chunk struct {
 	extent
-	spent int64 // of the budget, and not settled yet
+	spent int64 // of the budget, and not released yet
 	done  chan struct{}
 }
 
@@ -48,7 +48,7 @@ func (s *Streams) plan(section extent) (needed []*chunk) {
 		t.advanced = time.Now()
 	}
 	for len(t.chunks) > 0 && (t.chunks[0].segment != section.segment || t.chunks[0].to <= section.from) {
-		s.Budget.settle(t.chunks[0].spent, false)
+		s.Budget.release(t.chunks[0].spent, false)
 		t.chunks = t.chunks[1:]
 	}
 	next := extent{segment: section.segment, to: section.from &^ (pageBytes - 1)}
@@ -64,7 +64,7 @@ func (s *Streams) plan(section extent) (needed []*chunk) {
 		if c.segment == section.segment && c.from < section.to {
 			needed = append(needed, c)
 			left := min(c.spent, max(c.to-section.to, 0))
-			s.Budget.settle(c.spent-left, true)
+			s.Budget.release(c.spent-left, true)
 			c.spent = left
 		}
 	}
@@ -118,6 +118,6 @@ func (s *Streams) start(priority bandwidth.Priority, c *chunk) *chunk {
 
 func (s *Streams) dropChunksLocked(t *stream) {
 	for _, c := range t.chunks {
-		s.Budget.settle(c.spent, false)
+		s.Budget.release(c.spent, false)
 	}
 }

@@ -32,7 +32,8 @@ var errOtherWriter = errors.New("another broker is enlarging the reserve")
 // record has no space in its segment yet, so the takeover that replays it frees none. A broker
 // buffers only up to its share of the file.
 //
-// Four questions: as for reserve. The file only grows or is removed, so it has no holes.
+// Like the reserve's other files, it is never read, so all brokers may write it without a fence. It
+// only grows or is removed, and thus has no holes.
 type bufferReserve struct {
 	size     atomic.Int64
 	brokers  atomic.Int64

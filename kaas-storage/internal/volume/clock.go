@@ -90,9 +90,8 @@ func (c *volumeClock) ask(root vfs.Dir) error {
 // keep makes the clock file anew for the next start, unless the time is in doubt: a process that is
 // started again and again would believe itself.
 //
-// Four questions: the rename is the atomic step; making the file again is harmless; every process
-// on the volume may do it, and each writes the same, the time that it is; so no fence is needed,
-// and the name is used again.
+// The file is replaced by a rename. Every process on the volume may do that at any time without a
+// fence, because each writes the current time.
 func (c *volumeClock) keep(root vfs.Dir) error {
 	if now := c.now(); c.trusted.Now().Before(now) {
 		return nil

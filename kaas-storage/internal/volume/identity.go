@@ -123,8 +123,8 @@ func (s identity) write(root vfs.Dir) error {
 // AllowJournals writes the volume's identity file in version 2, which releases without the journal
 // refuse, or in version 1.
 //
-// Four questions: the rename is the atomic step; it can be repeated; the caller must be the only
-// process that changes the version; and the name always holds this volume's identity.
+// The file is replaced by a rename, and always has this volume's identity. Nothing fences the caller,
+// so it must be the only process that changes the version.
 func (v *Volume) AllowJournals(allow bool) error {
 	root, err := v.OpenDir(".")
 	if err != nil {

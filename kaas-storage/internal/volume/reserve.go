@@ -33,8 +33,8 @@ const (
 // reserve is the state of a volume that is or may become full, and the file that holds space for
 // that time.
 //
-// Four questions: no step need be atomic, and each can be repeated, because the files are never
-// read; every process on the volume writes and removes them, unfenced; their names are used again.
+// The files are never read, so no step need be atomic. Every process on the volume writes and removes
+// them under the same names, without a fence.
 type reserve struct {
 	size    int64
 	full    atomic.Pointer[error] // why appends are refused

@@ -10,7 +10,7 @@ var snapshots = []mutation{
 	snapshotRule("an expired hold counts", "TestBarrierOfTwoEngines", "snapshot.go", "s.drop(ErrHoldExpired, snapshotHeld)", "_ = s.Release()"),
 	snapshotRule("an append precedes the note", "TestSnapshotSchedules", "snapshotgate.go", "passLocked(!p.paused)", "passLocked(false)"),
 	snapshotRule("maintenance precedes the link", "TestSnapshotSchedules", "snapshotgate.go", "case due != nil:", "case due != nil && gate != nil:"),
-	snapshotRule("a growing segment is linked", "TestSnapshotSchedules", "snapshotgate.go", "last, !last.Sealed", "last, false"),
+	snapshotRule("a growing segment is linked", "TestSnapshotSchedules", "snapshotgate.go", "n.grows = !last.Sealed", "n.grows = false"),
 	snapshotRule("the live recovery point stays", "TestSnapshotSchedules", "snapshotlink.go", "RecoveryPoint < note.end", "RecoveryPoint < note.end && note.grows"),
 	snapshotRule("the claim is not checked", "TestSnapshotPrograms/empty_log", "snapshotlink.go", "return l.p.claim.Check()", "return nil"),
 	snapshotRule("the links are not synced", "TestSnapshotSchedules", "snapshotlink.go", "l.dir.Sync()", "error(nil)"),

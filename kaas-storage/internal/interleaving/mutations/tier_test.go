@@ -8,7 +8,7 @@ var tiering = []mutation{
 	tierRule("unsynced records are uploaded", "sync", "tierupload.go", "up.p.committer.syncTo(ctx, bounds.HighWatermark)", "error(nil)"),
 	tierRule("open transactions are uploaded", "transactions", "tierupload.go", "build(ctx, bounds.LastStable)", "build(ctx, bounds.HighWatermark)"),
 	one("tiering: a failed PUT is committed", "TestTiering/retries", engine+"tierupload.go", "u.stored = err == nil", "u.stored = true").in(interleaving),
-	one("tiering: an abandoned key is used again", "TestTiering/retries", engine+"tierupload.go", "up.pending, up.run = nil, 0", "up.pending = nil").in(interleaving),
+	one("tiering: an abandoned key is used again", "TestTiering/retries", engine+"tierupload.go", "up.run = 0", "").in(interleaving),
 	one("tiering: the sweep ignores the pending key", "TestTiering/retries", engine+"tiersweep.go", "pending.key == k", "false").in(interleaving),
 	tierRule("the sweep ignores the manifest", "reads", "tiersweep.go", "w.p.checkpointer.manifest.Holds(k)", "false"),
 	{name: "tiering: the sweep judges before it lists", test: "TestSweepKeepsAnUploadBetweenItsPages", dir: enginetest, edits: []edit{
