@@ -1,0 +1,173 @@
+package recovery
+
+import (
+	"context"
+	"math"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/bandwidth"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// copySpace is the part of the volume's free space that a takeover has reserved.
+type copySpace struct {
+	volume *volume.Volume // nil until the copy may begin
+	bytes  int64          // that are admitted
+	scarce bool           // the next copy may need the space of the old tail
+	named  bool           // a manifest that names the copy may be on the disk
+}
+
+// admitCopy waits until the tail of the old manifest may be copied. The caller has a permit of v.
+func (t *Takeover) admitCopy(ctx context.Context, dir vfs.Dir, v *volume.Volume, old *manifest.Manifest, names *logdir.Listing, journaled int) error {
+	if v.HasPlenty() {
+		t.space.volume = v
+		return nil
+	}
+	size := max(tailSize(dir, old, names), int64(journaled))
+	if size > 0 {
+		t.progress.waiting.Store(true)
+		if err := v.EnterCopy(ctx, size); err != nil {
+			return err
+		}
+		t.progress.Step()
+	}
+	t.space = copySpace{volume: v, bytes: size, scarce: size > 0 && v.IsScarce(size)}
+	return nil
+}
+
+// tailSize estimates the bytes after the recovery point. The copy reports what cannot be read.
+func tailSize(dir vfs.Dir, old *manifest.Manifest, names *logdir.Listing) (size int64) {
+	for _, base := range names.Bases(old.Epoch, old.RecoverySegment, math.MaxInt64) {
+		entry, _ := dir.Stat(logdir.SegmentName{Base: base, Epoch: old.Epoch, Suffix: logdir.LogSuffix}.String())
+		if base == old.RecoverySegment {
+			entry.Size -= old.Recovery.ValidBytes
+		}
+		size += max(entry.Size, 0)
+	}
+	return size
+}
+
+// release lets the next copy in.
+func (s *copySpace) release() {
+	if s.bytes > 0 {
+		s.volume.LeaveCopy(s.bytes, s.scarce)
+	}
+}
+
+// removeCopy frees what a failed takeover has written, unless its manifest may have landed: then
+// the copy is the log. What stays is garbage to the next leader.
+//
+// It removes only files of this takeover's epoch. Claim.FenceLowerEpochs has shown that epoch to be
+// its own, so no other manifest can name them. The claim, or a higher name, keeps the epoch from
+// being used again.
+func (t *Takeover) removeCopy(dir vfs.Dir) {
+	defer t.space.release()
+	if t.space.volume == nil || t.space.named {
+		return
+	}
+	names, err := logdir.List(dir)
+	if err != nil {
+		return
+	}
+	for _, s := range names.Segments {
+		if s.Epoch == t.Claim.Epoch {
+			_ = dir.Remove(s.String())
+		}
+	}
+}
+
+// DeadTail is the last segment of a closed epoch. Its bytes after the recovery point were copied.
+type DeadTail struct {
+	name  string
+	valid int64 // bytes that are part of the log
+	least int64 // dead bytes from which cutting is worth its calls
+}
+
+// recentEpochs is how many closed epochs a takeover checks for dead tails. An older one has a tail
+// only if as many leaders have ended before cutting it, so it is checked only when space is short.
+const recentEpochs = 4
+
+// A dead tail below 1/tailParts of the largest possible tail is not worth the calls to cut it.
+const tailParts = 256
+
+// freeReplaced handles the space of the files that the takeover has replaced, after its manifest is
+// synced and checked. If space is scarce, it frees them at once. Otherwise it leaves that to
+// remover.removeInheritedGarbage.
+func (t *Takeover) freeReplaced(dir vfs.Dir, old *manifest.Manifest) {
+	defer t.space.release()
+	v := t.space.volume
+	v.Space.ChargeFiles(int64(len(t.Tail.segments)))
+	copied := t.Tail.Size()
+	v.Bandwidth.Count(bandwidth.Takeover, 2*copied)
+	v.Space.Charge(max(copied-t.space.bytes, 0))
+	least := max(min(v.Space.TailLimit(), volume.CheckpointBytes)/tailParts, logdir.FileBlock)
+	chain := t.Manifest.Chain
+	if !t.space.scarce && !v.Full() {
+		chain = chain[max(len(chain)-recentEpochs, 0):]
+	}
+	for _, c := range chain {
+		name := logdir.SegmentName{Base: c.LastSegment, Epoch: c.Epoch, Suffix: logdir.LogSuffix}
+		switch live := segment.From(t.Segments, name.Base); {
+		case len(live) == 0 || live[0].Log.Name != name:
+		case c.Epoch == old.Epoch && c.ValidBytes+copied >= segment.Preallocated: // no size shows those blocks
+			t.Dead = append(t.Dead, DeadTail{name.String(), c.ValidBytes, 0})
+		case copied >= least || !v.HasPlenty():
+			t.Dead = append(t.Dead, DeadTail{name.String(), c.ValidBytes, least})
+		}
+	}
+	if !t.space.scarce || t.Incomplete {
+		return
+	}
+	// After an error, both lists stay for the remover.
+	if err := logdir.RemoveNames(dir, t.Garbage); err != nil {
+		return
+	}
+	older := max(len(t.Dead)-recentEpochs, 0)
+	if err := CutTails(dir, t.Dead[older:]); err != nil {
+		return
+	}
+	t.Garbage = nil
+	t.Dead = t.Dead[:older]
+}
+
+// CutTails truncates segments to the bytes that are part of the log.
+//
+// That is safe, and can be repeated, because no later leader reads more of a file than this
+// manifest counts. A fenced leader may still write after those bytes, but acknowledges none of it.
+func CutTails(dir vfs.Dir, tails []DeadTail) error {
+	for _, tail := range tails {
+		entry, err := dir.Stat(tail.name)
+		if err == nil && entry.Size-tail.valid >= tail.least {
+			err = logdir.Truncate(dir, tail.name, tail.valid)
+		}
+		if err != nil && !logdir.IsGone(err) {
+			return &logdir.StorageError{Op: "cut dead tail", Path: dir.Path() + "/" + tail.name, Err: err}
+		}
+	}
+	return nil
+}
+
+// smallCopy is the size in bytes up to which a takeover's read or sync never waits for bandwidth.
+const smallCopy = 32 << 10
+
+// copyTurn limits the bytes that all takeovers on a file server have in flight. Dozens of tails at
+// once would delay the heartbeats of the surviving brokers.
+func (t *Takeover) copyTurn(ctx context.Context, o *Options) pace.Turn {
+	if o.CopyQueue <= 0 || o.Volume.Local {
+		return nil
+	}
+	return func(bytes int64, transfer func() error) error {
+		if bytes <= smallCopy {
+			return transfer()
+		}
+		// The caller of Take detects a hang, from the lack of progress.
+		return o.Volume.Bandwidth.Copy(ctx, bytes, o.CopyQueue, t.progress.waiting.Store, func() error {
+			defer t.progress.Step()
+			return transfer()
+		})
+	}
+}
