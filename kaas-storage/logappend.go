@@ -120,7 +120,8 @@ func (l *Log) encode(records []Record) (batch.Batch, error) {
 	}
 	builder := batch.NewBuilder()
 	builder.Grow(size)
-	now, compacted := time.Now(), l.partition.config.Load().Compact
+	now := time.Now()
+	compacted := l.partition.config.Load().Compact
 	for i, r := range records {
 		if compacted && r.Key == nil {
 			return nil, fmt.Errorf("%w: record %d has no key, so compaction would drop it", batch.ErrInvalidRecord, i)

@@ -31,15 +31,20 @@ func WithRetention(age time.Duration, bytes int64) LogOption {
 }
 
 func (c Config) withRetention(age time.Duration, bytes int64) Config {
-	c, defaults := c.withDefaults(), DefaultLogConfig()
-	c.Delete, c.RetentionAge, c.RetentionBytes = true, -1, -1
+	c = c.withDefaults()
+	defaults := DefaultLogConfig()
+	c.Delete = true
+	c.RetentionAge = -1
+	c.RetentionBytes = -1
 	if age > 0 {
-		if c.RetentionAge = age; c.SegmentAge == defaults.SegmentAge {
+		c.RetentionAge = age
+		if c.SegmentAge == defaults.SegmentAge {
 			c.SegmentAge = min(c.SegmentAge, max(age/retentionSegments, minRetentionSegmentAge))
 		}
 	}
 	if bytes > 0 {
-		if c.RetentionBytes = bytes; c.SegmentBytes == defaults.SegmentBytes {
+		c.RetentionBytes = bytes
+		if c.SegmentBytes == defaults.SegmentBytes {
 			c.SegmentBytes = min(c.SegmentBytes, max(bytes/retentionSegments, minRetentionSegment))
 		}
 	}
@@ -56,7 +61,8 @@ func (l *Log) applyRetention(ctx context.Context) {
 
 // noteAppend keeps a fast writer from outgrowing the size limit between the engine's passes.
 func (l *Log) noteAppend(bytes int) {
-	p, c := l.partition, l.partition.config.Load()
+	p := l.partition
+	c := l.partition.config.Load()
 	if !l.retains || c.RetentionBytes < 0 || l.appended.Add(int64(bytes)) < c.SegmentBytes {
 		return
 	}
@@ -111,7 +117,8 @@ func WithCompaction() LogOption { return func(l *logOptions) { l.compact = true 
 
 func (c Config) withCompaction() Config {
 	c = c.withDefaults()
-	if c.Compact = true; c.SegmentBytes == DefaultLogConfig().SegmentBytes {
+	c.Compact = true
+	if c.SegmentBytes == DefaultLogConfig().SegmentBytes {
 		c.SegmentBytes = compactionSegment
 	}
 	return c
@@ -166,5 +173,5 @@ func (l *Log) compactionDue() (bool, error) {
 			dirty++
 		}
 	}
-	return dirty >= maxDirtySegments || worth && candidate.dirty >= p.Config().SegmentBytes/2, err
+	return dirty >= maxDirtySegments || (worth && candidate.dirty >= p.Config().SegmentBytes/2), err
 }

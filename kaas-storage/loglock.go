@@ -58,9 +58,8 @@ func (e *Engine) lockLog(ctx context.Context, filesystem vfs.FS, path string) (v
 	return nil, err
 }
 
-// Four questions: the exclusive creation is the atomic step; a repetition opens the file; any writer
-// may create it, because it has no content; and if the name is used again, two writers may each hold
-// a lock, and one fences the other.
+// openWriterLock lets any writer create the file, because it has no content. If it is removed and
+// created again, two writers may each have a lock, and one then fences the other.
 func openWriterLock(filesystem vfs.FS, path string) (vfs.File, error) {
 	dir, err := filesystem.OpenDir(path)
 	if err != nil {

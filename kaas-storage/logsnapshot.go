@@ -33,8 +33,8 @@ func (l *Log) Snapshot(ctx context.Context, dir string) error {
 	return nil
 }
 
-// Four questions: the rename is the atomic step; a repetition finds the name taken or begins anew;
-// the rename replaces no other snapshot, because that is not empty; the temporary name is random.
+// snapshot prepares the directory under a random name, and renames it in one step. That cannot replace
+// another snapshot, whose directory is not empty. So a repetition finds the name taken, or begins anew.
 func (l *Log) snapshot(ctx context.Context, dir string) error {
 	switch {
 	case ctx.Err() != nil:

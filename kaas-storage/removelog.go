@@ -96,7 +96,7 @@ func prepareRemoval(ctx context.Context, dir vfs.Dir) error {
 func belongsToLog(entry vfs.Entry) bool {
 	// NFS and FUSE give these names to removed files that are still open.
 	hidden := strings.HasPrefix(entry.Name, ".nfs") || strings.HasPrefix(entry.Name, ".fuse_hidden")
-	return logdir.IsOfLog(entry) || claim.IsProbe(entry) || !entry.IsDir && (hidden || entry.Name == writerLockName)
+	return logdir.IsOfLog(entry) || claim.IsProbe(entry) || (!entry.IsDir && (hidden || entry.Name == writerLockName))
 }
 
 // checkUnbound fails for a log whose writer only its journal could fence. A damaged manifest passes,

@@ -63,8 +63,8 @@ type claimCalls interface {
 // sees the removal even if that cache answers it, after a timeout with softreval or under a directory
 // delegation.
 //
-// Four questions: the setattr is one atomic step; it can be repeated; any holder of a handle may
-// make it, because nothing reads a claim's times; and it uses no name.
+// Any process that has a handle may make the setattr, also a replaced leader, because nothing reads a
+// claim's times.
 func (c ClaimCheck) run(calls claimCalls, path string) error {
 	if c >= CheckSetattr {
 		err := calls.setattr()

@@ -171,9 +171,8 @@ func (c osCache) explainEmptyRead(off int64) (again bool, err error) {
 // shown. Of the calls that change a kept size, only fallocate cannot change or remove a byte. It
 // sets the modification time, so with OSOptions.ReadOnly the open for it fails.
 //
-// Four questions: fallocate is one step, and can be repeated; it allocates a byte that exists, so no
-// writer needs a fence; it uses no name. An empty file that has blocks gains one zero byte, which
-// every reader takes for the end.
+// The fallocate is for a byte that exists, so it needs no fence and can be repeated. An empty file
+// that has blocks gains one zero byte, which every reader takes for the end.
 func (c osCache) raiseSize(size int64) error {
 	if c.hasSize(size) {
 		return nil

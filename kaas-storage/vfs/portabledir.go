@@ -49,8 +49,8 @@ func (spellingError) Error() string {
 	return "the name exists in another case or Unicode form, which this file system does not distinguish"
 }
 
-// Four questions: the rmdir stays the atomic step; both removals can be repeated; and any process may
-// remove the Finder's file under any name, because nothing here reads it.
+// Rmdir first removes the Finder's file if that is in the way. Any process may do so, because nothing
+// here reads it. The rmdir stays the atomic step.
 func (d *osDir) Rmdir(name string) error {
 	err := d.rmdir(name)
 	if errors.Is(err, ErrNotEmpty) {
