@@ -123,7 +123,7 @@ func TestUnassignedTakeoverIsFound(t *testing.T) {
 
 func TestWrongResetIsFound(t *testing.T) {
 	bubble.Finds(t, 1, map[string]bubble.Change{"OFFSET_OUT_OF_RANGE needs no claim check": {
-		File: "../../internal/kafka/api/common_claim.go",
+		File: "../../internal/kafka/api/claim.go",
 		Old:  "case kerr.NotLeaderForPartition.Code,",
 		New:  "case kerr.OffsetOutOfRange.Code, kerr.NotLeaderForPartition.Code,",
 	}}, playWokenLeader)

@@ -1,17 +1,18 @@
 // Package api answers Kafka requests: one file per API, which opens with the key, the versions and
 // where kaas deviates from Apache Kafka: from 3.7 in the versions that it has, and from 4.3 in
-// newer ones. The files common_* serve several APIs, and kaas_* the requests of package adminapi.
+// newer ones. The files kaas_* serve the requests of package adminapi. What several APIs share is in
+// a file named for it, such as authorizer.go, claim.go and hold.go.
 //
 // [New] takes what the handlers work on ([Deps], small interfaces). [Handlers.Table] has a [Route]
 // for each API: its handler, and whether it runs on the active controller.
 //
-// Who the brokers are, and who leads what, comes from a [Cluster] alone. common_errors.go turns the
+// Who the brokers are, and who leads what, comes from a [Cluster] alone. error_codes.go turns the
 // Go errors of other packages into Kafka error codes; a handler chooses the code for a request that
 // it refuses itself. The package keeps no topics, no partitions and no files; it holds the fetch
 // sessions and bounds how many records are decompressed at a time.
 //
 // Life cycle: New, then any number of requests. Handlers are safe for concurrent use and have
-// nothing to close. Only a measurement of stored sizes (common_stored_size.go) may outlive its
+// nothing to close. Only a measurement of stored sizes (stored_size.go) may outlive its
 // request.
 //
 // Where a handler runs: what the row's Start does runs on the connection's reader, which reads

@@ -158,3 +158,9 @@ func (v *clusterView) replica(node int32) (list []int32, code int16) {
 	}
 	return list, kerr.LeaderNotAvailable.Code
 }
+
+// Identity is who this broker is.
+type Identity struct {
+	ClusterID string
+	NodeID    int32
+}
