@@ -12,7 +12,7 @@ const maxCalls = 16
 
 // calls runs file calls, which may hang forever, under deadlines.
 type calls struct {
-	permits chan struct{} // each call in flight holds one
+	permits chan struct{} // has one element for each call in flight
 }
 
 func newCalls() *calls { return &calls{permits: make(chan struct{}, maxCalls)} }
@@ -45,23 +45,28 @@ func (l *lane) run(ctx context.Context, deadline time.Duration, call func() erro
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, deadline, errHung)
 	defer cancel()
-	began, returned := time.Now(), make(chan struct{})
-	err := vfs.BoundedCall{Slots: l.calls.permits, Discard: func() { close(returned) }}.Run(ctx, call)
-	if l.abandoned = nil; err != nil {
-		l.abandoned, l.began = returned, began
+	began := time.Now()
+	returned := make(chan struct{})
+	bounded := vfs.BoundedCall{Slots: l.calls.permits, Discard: func() { close(returned) }}
+	err := bounded.Run(ctx, call)
+	l.abandoned = nil
+	if err != nil {
+		l.abandoned = returned
+		l.began = began
 	}
 	return err
 }
 
-// limit is run for calls with a value, which is zero after any error.
-func limit[T any](ctx context.Context, l *lane, deadline time.Duration, call func() (T, error)) (T, error) {
-	var value, none T
+// runForValue is lane.run for a call that returns a value. After an error it returns the zero
+// value, because an abandoned call may still write its result.
+func runForValue[T any](ctx context.Context, l *lane, deadline time.Duration, call func() (T, error)) (T, error) {
+	var value, zero T
 	err := l.run(ctx, deadline, func() (err error) {
 		value, err = call()
 		return err
 	})
 	if err != nil {
-		return none, err
+		return zero, err
 	}
 	return value, nil
 }

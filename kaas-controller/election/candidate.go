@@ -15,53 +15,72 @@ import (
 const (
 	pollInterval         = 500 * time.Millisecond // between two listings of the directory
 	failoverPollInterval = 20 * time.Millisecond  // the same, while a failover is expected
-	lookLimit            = 5 * time.Second        // the timeout of a listing
-	startTimeout         = 30 * time.Second       // the timeout of the first file call
-	claimTimeout         = 30 * time.Second       // the timeout of a claim
-	standBack            = 3 * time.Second        // the initial backoff after resigning or a failed claim
-	longTerm             = 10 * time.Second       // resigning from a shorter term increases the backoff
+	listingTimeout       = 5 * time.Second        // also for the removal of an old heartbeat
+	startTimeout         = 30 * time.Second       // of the first file call
+	claimTimeout         = 30 * time.Second
 )
 
-// candidate is the state that a broker keeps between two listings of the directory.
-type candidate struct {
-	office    vacancy
-	notBefore time.Time // the end of its backoff
+const (
+	// initialAttemptBackoff follows a failed claim, and the first resignation.
+	initialAttemptBackoff = 3 * time.Second
+	// maxAttemptBackoff caps the backoff, which doubles with each further resignation.
+	maxAttemptBackoff = 8 * initialAttemptBackoff
+	// longTerm is the length of a term that resets the backoff.
+	longTerm = 10 * time.Second
+	// resignationsPerWarning limits the log of a broker that resigns again and again.
+	resignationsPerWarning = 10
+)
 
-	attempts sync.WaitGroup // one at most
-	over     chan time.Duration
-	giveWay  context.CancelCauseFunc // ends a claim under way; nil without an attempt
+// candidate is the state that campaign keeps between two listings of the directory.
+//
+// An attempt runs on its own goroutine, so that the listings continue during its claim and its
+// term. At most one runs at a time: cancelClaim is set from its start until campaign has received
+// its result from attemptEnded.
+type candidate struct {
+	vacancy   vacancy
+	notBefore time.Time // the end of the backoff after the last attempt
+
+	attempts     sync.WaitGroup
+	attemptEnded chan time.Duration      // delivers the backoff
+	cancelClaim  context.CancelCauseFunc // has no effect on the term that follows a successful claim
 }
 
-// stand lists the directory twice a second. It tries to become the active controller when there is
-// none and it is this broker's turn.
-func (e *Election) stand(ctx context.Context) error {
-	c := &candidate{over: make(chan time.Duration, 1)}
+// campaign lists the directory twice a second. It tries to become the active controller when there
+// is none and it is this broker's turn.
+func (e *Election) campaign(ctx context.Context) error {
+	c := &candidate{attemptEnded: make(chan time.Duration, 1)}
 	defer c.attempts.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	reads, removals := e.calls.newLane(), e.calls.newLane()
+	listings := e.calls.newLane()
+	removals := e.calls.newLane()
 	for ctx.Err() == nil {
-		v, err := limit(ctx, reads, lookLimit, func() (view, error) { return read(e.options.Dir, e.heartbeats) })
+		v, err := runForValue(ctx, listings, listingTimeout, func() (view, error) {
+			return read(e.options.Dir, e.heartbeats)
+		})
 		wait := pollInterval
 		switch {
-		case err != nil && ctx.Err() == nil:
-			e.options.Logger.Warn().Err(err).Msg("the cluster directory could not be read")
 		case err != nil:
+			if ctx.Err() == nil {
+				e.options.Logger.Warn().Err(err).Msg("the cluster directory could not be read")
+			}
 		case v.brokers[e.options.Node].incarnation > e.options.Incarnation:
 			return ErrReplaced
 		default:
 			e.publish(v)
-			wait = min(e.consider(ctx, c, v), e.listingInterval(v))
-			e.clean(ctx, removals, v)
+			untilDue := e.attemptIfDue(ctx, c, v)
+			wait = min(untilDue, e.listingInterval(v))
+			e.removeOldHeartbeats(ctx, removals, v)
 		}
 		timer := time.NewTimer(wait)
 		select {
 		case <-ctx.Done():
 		case <-timer.C:
 		case <-e.listNow:
-		case back := <-c.over:
-			c.giveWay(nil)
-			c.giveWay, c.notBefore = nil, time.Now().Add(back)
+		case backoff := <-c.attemptEnded:
+			c.cancelClaim(nil)
+			c.cancelClaim = nil
+			c.notBefore = time.Now().Add(backoff)
 		}
 		timer.Stop()
 	}
@@ -78,40 +97,55 @@ func (e *Election) listingInterval(last view) time.Duration {
 	return pollInterval
 }
 
-// consider begins an attempt if it is time for one, and returns when to look again.
-func (e *Election) consider(ctx context.Context, c *candidate, v view) time.Duration {
-	alive := c.office.note(v)
-	if c.giveWay != nil {
-		if alive {
-			c.giveWay(errAlive)
+// attemptIfDue records a listing, and starts an attempt if the election timeout and the backoff
+// have passed. It returns the time until the next listing.
+func (e *Election) attemptIfDue(ctx context.Context, c *candidate, v view) time.Duration {
+	controllerAlive := c.vacancy.note(v)
+	if c.cancelClaim != nil {
+		// A claim in progress must not remove the claim of a controller that turns out to be alive.
+		if controllerAlive {
+			c.cancelClaim(errAlive)
 		}
 		return pollInterval
 	}
-	if e.options.InSession() || !e.isAble() || e.options.Eligible != nil && !e.options.Eligible() {
+	if !e.mayClaim() {
 		return pollInterval
 	}
 	lastInLine := e.options.LastInLine != nil && e.options.LastInLine()
-	remaining := max(c.office.remaining(e.self, e.probeOf(v.controller), lastInLine, e.Lives()), time.Until(c.notBefore))
-	if remaining > 0 || !c.office.again {
+	timeoutLeft := c.vacancy.remaining(e.self, e.probeOf(v.controller), lastInLine, e.Lives())
+	remaining := max(timeoutLeft, time.Until(c.notBefore))
+	if remaining > 0 || !c.vacancy.confirmed {
 		return min(max(remaining, 0), pollInterval)
 	}
-	claiming, giveWay := context.WithCancelCause(ctx)
-	c.giveWay = giveWay
-	c.attempts.Go(func() { c.over <- e.attempt(ctx, claiming, v) })
+	claiming, cancelClaim := context.WithCancelCause(ctx)
+	c.cancelClaim = cancelClaim
+	c.attempts.Go(func() { c.attemptEnded <- e.attempt(ctx, claiming, v) })
 	return pollInterval
 }
 
-// clean removes heartbeats that newer ones replace: of earlier processes of this broker, and of
-// earlier controllers if this one is active. They are harmless. One may come back if a call that
-// hung takes effect late.
-func (e *Election) clean(ctx context.Context, removals *lane, v view) {
-	_, holds := e.InOffice()
-	for _, s := range v.former {
-		if s.controller && !holds || !s.controller && s.node != e.options.Node {
+// mayClaim reports whether this broker needs a controller, and could be one. A session proves that
+// the controller is alive, whatever the directory shows.
+func (e *Election) mayClaim() bool {
+	if e.options.InSession() || !e.writesQuickly() {
+		return false
+	}
+	return e.options.Eligible == nil || e.options.Eligible()
+}
+
+// removeOldHeartbeats removes heartbeats that newer ones replace: of earlier processes of this
+// broker, and of earlier controllers if this one is active. They are harmless. One may come back if
+// a call that hung takes effect late.
+func (e *Election) removeOldHeartbeats(ctx context.Context, removals *lane, v view) {
+	_, isController := e.InOffice()
+	for _, old := range v.former {
+		if old.controller && !isController {
 			continue
 		}
-		err := removals.run(ctx, lookLimit, func() error {
-			return e.heartbeats.Do(func(dir vfs.Dir) error { return dir.Rmdir(s.name()) })
+		if !old.controller && old.node != e.options.Node {
+			continue
+		}
+		err := removals.run(ctx, listingTimeout, func() error {
+			return e.heartbeats.Do(func(dir vfs.Dir) error { return dir.Rmdir(old.name()) })
 		})
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			e.options.Logger.Debug().Err(err).Msg("an old heartbeat file could not be removed")
@@ -120,30 +154,35 @@ func (e *Election) clean(ctx context.Context, removals *lane, v view) {
 }
 
 // attempt claims the cluster directory, and serves as controller for as long as it can. It returns
-// the backoff before this broker's next attempt.
+// the backoff before this broker's next attempt. The end of claiming stops only the claim.
 func (e *Election) attempt(ctx, claiming context.Context, before view) time.Duration {
 	logger := e.options.Logger
-	epoch, err := limit(ctx, e.calls.newLane(), claimTimeout, func() (storage.Epoch, error) { return e.options.Dir.Claim(claiming) })
+	epoch, err := runForValue(ctx, e.calls.newLane(), claimTimeout, func() (storage.Epoch, error) {
+		return e.options.Dir.Claim(claiming)
+	})
 	if errors.Is(err, storage.ErrNotFencing) && e.options.Unsafe != nil {
 		e.options.Unsafe(err)
 	}
 	if err != nil {
 		logger.Info().Err(err).Msg("this broker does not become controller")
-		return standBack
+		return initialAttemptBackoff
 	}
+
 	began := time.Now()
-	err = e.hold(ctx, newTerm(epoch, before))
+	err = e.runTerm(ctx, newTerm(epoch, before))
 	logger.Info().Err(err).Int32("epoch", int32(epoch)).Msg("this broker is no longer controller")
-	if !errors.Is(err, errGivenUp) {
-		e.vain = 0
+	if !errors.Is(err, errResigned) {
+		e.resignations = 0
 		return 0
 	}
+
+	// A broker that has resigned backs off, so that the other brokers get their turns.
 	if time.Since(began) >= longTerm {
-		e.vain = 0
+		e.resignations = 0
 	}
-	e.vain++
-	if e.vain == 1 || e.vain%10 == 0 {
-		logger.Warn().Err(err).Int("terms", e.vain).Msg("this broker has resigned as active controller")
+	e.resignations++
+	if e.resignations == 1 || e.resignations%resignationsPerWarning == 0 {
+		logger.Warn().Err(err).Int("terms", e.resignations).Msg("this broker has resigned as active controller")
 	}
-	return retry.Delay(standBack, 8*standBack, e.vain)
+	return retry.Delay(initialAttemptBackoff, maxAttemptBackoff, e.resignations)
 }

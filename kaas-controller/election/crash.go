@@ -49,7 +49,8 @@ func (c *crashEvidence) noteRefusal(controller Controller, brokers []Life, now t
 		return b.Node == c.refuser.Node && b.Incarnation == c.refuser.Incarnation && !b.Still
 	})
 	c.refuser = controller
-	if refuserLives || c.reset.epoch != controller.Epoch || !c.expectsFailover(now) {
+	followsReset := c.reset.epoch == controller.Epoch && c.expectsFailover(now)
+	if refuserLives || !followsReset {
 		return false
 	}
 	c.crash = event{controller.Epoch, now}
@@ -63,7 +64,7 @@ func (e *Election) SessionReset(epoch storage.Epoch) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.evidence.reset = event{epoch, time.Now()}
-	wake(e.askNow)
+	wake(e.probeNow)
 	wake(e.listNow)
 }
 

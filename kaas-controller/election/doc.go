@@ -10,7 +10,7 @@
 // listing shows all brokers. Files would fail just when an election is needed: a file server may
 // block the opening of a dead broker's file until that broker's lease has expired.
 //
-// The broker that holds the claim on the cluster directory (clusterdir.Dir.Claim) is the active
+// The broker that has the claim on the cluster directory (clusterdir.Dir.Claim) is the active
 // controller, and the claim's epoch is the controller epoch. Heartbeats only decide when a broker
 // claims, so a false suspicion costs a controller failover and nothing else.
 //

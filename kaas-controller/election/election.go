@@ -64,34 +64,58 @@ type Controller struct {
 }
 
 // Election is one broker's participation in the controller election. It is safe for concurrent use.
+//
+// Its goal is that a cluster soon replaces a controller that has failed, and keeps one that works.
+// Run has three loops. renewBrokerHeartbeat shows the other brokers that this one is alive.
+// probeController asks over the network whether the controller is still active. campaign lists the
+// directory, and starts an attempt when vacancy says that the election timeout has passed. An
+// attempt is a claim, followed by a term (runTerm) if the claim succeeds.
+//
+// These invariants are always true:
+//
+//   - Safety rests on the claim alone. Two brokers may briefly both believe that they are the
+//     controller, but the earlier one fails its next check of the claim.
+//   - A broker makes one attempt at a time, and each term has a new epoch.
+//   - No loop waits for a file call without a deadline, or with mu held. The methods that read the
+//     state therefore answer even while the volume hangs.
+//   - Every timeout is measured on this broker's clock. Heartbeats carry no time.
 type Election struct {
 	options    Options
 	calls      *calls
 	self       heartbeat // of this broker
 	heartbeats *clusterdir.Subdir
-	vain       int // consecutive short terms that ended in resignation; only attempt uses it
+	// resignations counts the consecutive terms that this broker has resigned from. A long term
+	// restarts the count. Only attempt uses it.
+	resignations int
 
-	askNow  chan struct{} // has one element when ask must not wait for its interval
-	listNow chan struct{} // the same for stand
+	probeNow chan struct{} // has one element when probeController must not wait for its interval
+	listNow  chan struct{} // the same for campaign
 
-	mu         sync.Mutex
-	controller Controller
-	shown      bool // there is a controller heartbeat
-	refused    storage.Epoch
-	evidence   crashEvidence
-	office     *storage.Epoch // this broker's controller epoch; nil if it is not the controller
-	able       time.Time      // when this broker last finished a fast heartbeat
-	streak     int            // consecutive fast heartbeats
-	steady     time.Time      // the value of able when streak was last at least steadyStreak
-	readAt     time.Time      // when the last successful listing began
-	lives      lives
-	watchers   map[*watcher]struct{}
+	mu sync.Mutex
+
+	// The result of the last successful listing.
+	controller    Controller
+	hasController bool      // there is a controller heartbeat
+	readAt        time.Time // when that listing began
+	lives         lives
+
+	// What the network has shown.
+	refusedEpoch storage.Epoch // of the controller that refused the last probe, or noEpoch
+	evidence     crashEvidence
+
+	// How well this broker writes its own heartbeat.
+	lastFastBeat   time.Time // when it last finished a fast one
+	fastBeats      int       // how many in a row were fast
+	lastSteadyBeat time.Time // the value of lastFastBeat when fastBeats was last at least steadyStreak
+
+	ownEpoch *storage.Epoch // this broker's controller epoch; nil if it is not the controller
+	watchers map[*watcher]struct{}
 }
 
 type watcher struct{ notify chan<- struct{} }
 
-// none is the epoch of no controller.
-const none storage.Epoch = -1
+// noEpoch stands for the epoch of a controller or a claim that does not exist.
+const noEpoch storage.Epoch = -1
 
 // New returns an Election, which does nothing until Run is called.
 func New(o Options) *Election {
@@ -109,9 +133,13 @@ func New(o Options) *Election {
 		o.Eligible = no
 	}
 	return &Election{
-		options: o, calls: newCalls(), refused: none, watchers: map[*watcher]struct{}{},
-		self:   heartbeat{node: o.Node, incarnation: o.Incarnation},
-		askNow: make(chan struct{}, 1), listNow: make(chan struct{}, 1),
+		options:      o,
+		calls:        newCalls(),
+		self:         heartbeat{node: o.Node, incarnation: o.Incarnation},
+		probeNow:     make(chan struct{}, 1),
+		listNow:      make(chan struct{}, 1),
+		refusedEpoch: noEpoch,
+		watchers:     map[*watcher]struct{}{},
 	}
 }
 
@@ -132,19 +160,24 @@ func (e *Election) Run(ctx context.Context) error {
 		return fmt.Errorf("take part in the election of a controller: %w", err)
 	}
 	own := &heartbeater{calls: e.calls.newLane(), dir: e.heartbeats, heartbeat: e.self}
-	e.renew(ctx, own) // before the first listing, so that brokers starting together see each other
+	// This precedes the first listing, so that brokers that start together see each other.
+	e.writeBrokerHeartbeat(ctx, own)
+
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	var work sync.WaitGroup
-	work.Go(func() { e.live(running, own) })
-	work.Go(func() { e.ask(running) })
-	err := e.stand(running)
+	work.Go(func() { e.renewBrokerHeartbeat(running, own) })
+	work.Go(func() { e.probeController(running) })
+	err := e.campaign(running)
 	stop()
 	work.Wait()
-	if left := own.remove(ctx); left != nil {
-		e.options.Logger.Warn().Err(left).Msg("this broker's heartbeat file could not be removed")
+
+	if err := own.remove(ctx); err != nil {
+		e.options.Logger.Warn().Err(err).Msg("this broker's heartbeat file could not be removed")
 	}
-	if e.calls.drain(silence) {
+	// The directory stays open if a call that hangs may still use it.
+	idle := e.calls.drain(heartbeatTimeout)
+	if idle {
 		_ = e.heartbeats.Close()
 	}
 	return err
@@ -152,7 +185,9 @@ func (e *Election) Run(ctx context.Context) error {
 
 // open opens the directory of heartbeats, and makes it if this broker is the first.
 func (e *Election) open(ctx context.Context) error {
-	heartbeats, err := limit(ctx, e.calls.newLane(), startTimeout, func() (*clusterdir.Subdir, error) { return e.options.Dir.OpenSubdir(heartbeatsDir) })
+	heartbeats, err := runForValue(ctx, e.calls.newLane(), startTimeout, func() (*clusterdir.Subdir, error) {
+		return e.options.Dir.OpenSubdir(heartbeatsDir)
+	})
 	e.heartbeats = heartbeats
 	return err
 }
@@ -162,7 +197,7 @@ func (e *Election) open(ctx context.Context) error {
 func (e *Election) Controller() (Controller, bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.controller, e.shown
+	return e.controller, e.hasController
 }
 
 // LastRead returns when Controller was last known to be up to date; zero before the first listing.
@@ -177,10 +212,10 @@ func (e *Election) LastRead() time.Time {
 func (e *Election) InOffice() (storage.Epoch, bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.office == nil {
+	if e.ownEpoch == nil {
 		return 0, false
 	}
-	return *e.office, true
+	return *e.ownEpoch, true
 }
 
 // Lives returns all brokers' heartbeats as of the last listing, about a second ago at most, in
@@ -212,11 +247,17 @@ func (e *Election) publish(v view) {
 	defer e.mu.Unlock()
 	e.lives.note(v)
 	e.readAt = v.began
-	now := Controller{Epoch: v.controller.epoch, Node: v.controller.node, Incarnation: v.controller.incarnation, Address: v.controller.detail}
-	if v.shown == e.shown && now == e.controller {
+	listed := Controller{
+		Epoch:       v.controller.epoch,
+		Node:        v.controller.node,
+		Incarnation: v.controller.incarnation,
+		Address:     v.controller.detail,
+	}
+	if v.hasController == e.hasController && listed == e.controller {
 		return
 	}
-	e.controller, e.shown = now, v.shown
+	e.controller = listed
+	e.hasController = v.hasController
 	for w := range e.watchers {
 		wake(w.notify)
 	}

@@ -14,8 +14,8 @@ var (
 
 // Why a term ended.
 var (
-	errSilent  = errors.New("the controller's sign could not be renewed")
-	errGivenUp = errors.New("the active controller resigned")
+	errSilent   = errors.New("the controller's sign could not be renewed")
+	errResigned = errors.New("the active controller resigned")
 )
 
 // errHung means that a file call has timed out. The call continues, and may still take effect.

@@ -58,7 +58,8 @@ func parseHeartbeat(name string) (heartbeat, bool) {
 	var s heartbeat
 	rest, isBroker := strings.CutPrefix(name, brokerPrefix)
 	if !isBroker {
-		if rest, s.controller = strings.CutPrefix(name, controllerPrefix); !s.controller {
+		rest, s.controller = strings.CutPrefix(name, controllerPrefix)
+		if !s.controller {
 			return heartbeat{}, false
 		}
 		var digits string
@@ -69,16 +70,23 @@ func parseHeartbeat(name string) (heartbeat, bool) {
 		}
 		s.epoch = storage.Epoch(epoch)
 	}
-	fields := strings.SplitN(rest, ".", 4)
-	if len(fields) != 4 {
+	const fieldCount = 4 // node, incarnation, count, and a detail that may contain dots
+	fields := strings.SplitN(rest, ".", fieldCount)
+	if len(fields) != fieldCount {
 		return heartbeat{}, false
 	}
 	node, errNode := strconv.ParseInt(fields[0], 10, 32)
 	incarnation, errIncarnation := strconv.ParseInt(fields[1], 10, 64)
 	count, errCount := strconv.ParseUint(fields[2], 16, 32)
-	if errNode != nil || errIncarnation != nil || errCount != nil || node < 0 || incarnation < 0 || s.epoch < 0 {
+	if errNode != nil || errIncarnation != nil || errCount != nil {
 		return heartbeat{}, false
 	}
-	s.node, s.incarnation, s.count, s.detail = int32(node), incarnation, uint32(count), fields[3]
+	if node < 0 || incarnation < 0 || s.epoch < 0 {
+		return heartbeat{}, false
+	}
+	s.node = int32(node)
+	s.incarnation = incarnation
+	s.count = uint32(count)
+	s.detail = fields[3]
 	return s, s.name() == name
 }

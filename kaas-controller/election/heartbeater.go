@@ -24,24 +24,25 @@ type heartbeater struct {
 // beat increments the heartbeat, in one rename. That takes no space, so that a full volume stops no
 // heartbeat.
 //
-// Atomic? Yes, the rename is. Idempotent? After a failure the next beat looks up the current name.
-// One writer? Yes: node and incarnation are in the name, and no process has those of another one.
-// Name as identity? A name repeats only after 2^32 beats of one process.
+// No other process renews this entry, because its name has the node id and the incarnation. A
+// failed rename may still take effect, so the next beat looks up the current name.
 func (p *heartbeater) beat(ctx context.Context, detail string) error {
 	// A beat is not canceled with the context, so that it cannot take effect after the heartbeat's
 	// removal.
 	ctx = context.WithoutCancel(ctx)
-	from, known := p.heartbeat.name(), p.known
+	from := p.heartbeat.name()
+	known := p.known
 	p.heartbeat.count++
 	p.heartbeat.detail = detail
 	p.known = false
-	to, owner := p.heartbeat.name(), p.heartbeat.owner()
-	err := fs.ErrNotExist
+	to := p.heartbeat.name()
+	owner := p.heartbeat.owner()
+	err := fs.ErrNotExist // an unknown name is treated like one that is gone
 	if known {
 		err = p.call(ctx, func(dir vfs.Dir) error { return dir.Rename(from, to) })
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		err = p.call(ctx, func(dir vfs.Dir) error { return showAnew(dir, owner, to) })
+		err = p.call(ctx, func(dir vfs.Dir) error { return renewByListing(dir, owner, to) })
 	}
 	if err != nil {
 		return fmt.Errorf("renew the heartbeat file: %w", err)
@@ -64,37 +65,38 @@ func (p *heartbeater) remove(ctx context.Context) error {
 }
 
 func (p *heartbeater) call(ctx context.Context, work func(vfs.Dir) error) error {
-	return p.calls.run(ctx, silence, func() error { return p.dir.Do(work) })
+	return p.calls.run(ctx, heartbeatTimeout, func() error { return p.dir.Do(work) })
 }
 
-// showAnew creates an owner's heartbeat when its current name, or its existence, is unknown.
-func showAnew(dir vfs.Dir, owner, name string) error {
+// renewByListing gives an owner's heartbeat a name when its current name, or its existence, is
+// unknown. It renames the first entry of that owner and removes the others, or else creates one.
+func renewByListing(dir vfs.Dir, owner, name string) error {
 	entries, err := dir.List()
 	if err != nil {
 		return err
 	}
-	there := false
+	renamed := false
 	for _, entry := range entries {
 		switch {
 		case !strings.HasPrefix(entry.Name, owner):
-		case !there:
+		case !renamed:
 			if err := dir.Rename(entry.Name, name); err != nil {
 				return err
 			}
-			there = true
+			renamed = true
 		default:
 			if err := dir.Rmdir(entry.Name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}
 		}
 	}
-	if there {
+	if renamed {
 		return nil
 	}
 	return dir.Mkdir(name)
 }
 
-// removeHeartbeats removes the heartbeats for which match holds, in one pass.
+// removeHeartbeats removes the heartbeats that match, in one pass.
 func removeHeartbeats(dir vfs.Dir, match func(heartbeat) bool) error {
 	entries, err := dir.List()
 	if err != nil {

@@ -40,24 +40,30 @@ func (l *lives) note(v view) {
 	if l.known == nil {
 		l.known = map[int32]*life{}
 	}
-	maps.DeleteFunc(l.known, func(node int32, _ *life) bool { _, there := v.brokers[node]; return !there })
-	var beaten []int32
+	maps.DeleteFunc(l.known, func(node int32, _ *life) bool {
+		_, listed := v.brokers[node]
+		return !listed
+	})
+	var renewed []int32
 	for node, s := range v.brokers {
 		known, found := l.known[node]
 		switch {
 		case !found || known.heartbeat.incarnation != s.incarnation:
 			l.known[node] = &life{heartbeat: s, changed: v.began, missed: map[int32]int{}}
 		case known.heartbeat != s:
-			known.heartbeat, known.changed = s, v.began
+			known.heartbeat = s
+			known.changed = v.began
 			clear(known.missed)
-			beaten = append(beaten, node)
+			renewed = append(renewed, node)
 		}
 	}
-	for node, other := range l.known {
-		for _, changed := range beaten {
-			if changed != node && !slices.Contains(beaten, node) {
-				other.missed[changed]++
-			}
+	// Each broker that has not renewed its heartbeat falls one behind each broker that has.
+	for node, known := range l.known {
+		if slices.Contains(renewed, node) {
+			continue
+		}
+		for _, other := range renewed {
+			known.missed[other]++
 		}
 	}
 }

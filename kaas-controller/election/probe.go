@@ -12,28 +12,30 @@ import (
 const (
 	probeInterval       = 500 * time.Millisecond // between two calls of Options.Ask
 	initialProbeBackoff = 5 * time.Millisecond   // the same, after the reset of a session
-	askLimit            = time.Second            // the timeout of Options.Ask
+	probeTimeout        = time.Second            // the timeout of Options.Ask
 )
 
-// ask polls whether the last known controller is still active, while this broker has no session.
-// After a reset it starts with a short backoff, because the kernel closes the sockets of a killed
-// process in any order, and may close the listener last.
-func (e *Election) ask(ctx context.Context) {
+// probeController polls whether the last known controller is still active, while this broker has no
+// session. After a reset it starts with a short backoff, because the kernel closes the sockets of a
+// killed process in any order, and may close the listener last.
+func (e *Election) probeController(ctx context.Context) {
 	backoff := retry.Backoff{Initial: initialProbeBackoff, Max: probeInterval}
-	for wait := probeInterval; ; {
+	wait := probeInterval
+	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-e.askNow:
+		case <-e.probeNow:
 			backoff.Reset()
 		case <-time.After(wait):
 		}
 		wait = probeInterval
-		controller, shown := e.Controller()
-		if _, holds := e.InOffice(); holds || !shown || controller.Node == e.options.Node || e.options.InSession() {
+		controller, known := e.Controller()
+		_, isController := e.InOffice()
+		if isController || !known || controller.Node == e.options.Node || e.options.InSession() {
 			continue
 		}
-		limited, cancel := context.WithTimeout(ctx, askLimit)
+		limited, cancel := context.WithTimeout(ctx, probeTimeout)
 		err := e.options.Ask(limited, controller.Address)
 		cancel()
 		e.noteAnswer(controller, err)
@@ -48,9 +50,9 @@ func (e *Election) noteAnswer(controller Controller, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	closed := errors.Is(err, syscall.ECONNREFUSED)
-	e.refused = none
+	e.refusedEpoch = noEpoch
 	if closed || errors.Is(err, ErrNotController) {
-		e.refused = controller.Epoch
+		e.refusedEpoch = controller.Epoch
 	}
 	if !closed {
 		return
@@ -65,7 +67,7 @@ func (e *Election) noteAnswer(controller Controller, err error) {
 func (e *Election) probeOf(controller heartbeat) probe {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	p := probe{refused: e.refused == controller.epoch}
+	p := probe{refused: e.refusedEpoch == controller.epoch}
 	if e.evidence.crash.epoch == controller.epoch {
 		p.crashed = e.evidence.crash.at
 	}

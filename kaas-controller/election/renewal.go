@@ -9,19 +9,24 @@ import (
 
 const (
 	brokerHeartbeatInterval = time.Second             // between two renewals of a broker's heartbeat
-	quick                   = time.Second             // a slower renewal does not count for isAble
-	recent                  = 2500 * time.Millisecond // how long a fast renewal counts for isAble
+	fastBeatLimit           = time.Second             // a renewal that takes longer is not fast
+	fastBeatValidity        = 2500 * time.Millisecond // how long a fast renewal counts for writesQuickly
 )
 
-// live renews this broker's heartbeat every second.
-func (e *Election) live(ctx context.Context, own *heartbeater) {
-	for began := time.Now(); retry.Sleep(ctx, brokerHeartbeatInterval-time.Since(began)) == nil; {
+// renewBrokerHeartbeat writes this broker's heartbeat every second, until ctx ends.
+func (e *Election) renewBrokerHeartbeat(ctx context.Context, own *heartbeater) {
+	began := time.Now()
+	for {
+		if err := retry.Sleep(ctx, brokerHeartbeatInterval-time.Since(began)); err != nil {
+			return
+		}
 		began = time.Now()
-		e.renew(ctx, own)
+		e.writeBrokerHeartbeat(ctx, own)
 	}
 }
 
-func (e *Election) renew(ctx context.Context, own *heartbeater) {
+// writeBrokerHeartbeat renews the heartbeat once, and records whether that was fast.
+func (e *Election) writeBrokerHeartbeat(ctx context.Context, own *heartbeater) {
 	word := aloneWord
 	if e.options.Reached() {
 		word = reachedWord
@@ -33,20 +38,21 @@ func (e *Election) renew(ctx context.Context, own *heartbeater) {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if err != nil || time.Since(began) > quick {
-		e.streak = 0
+	if err != nil || time.Since(began) > fastBeatLimit {
+		e.fastBeats = 0
 		return
 	}
-	e.able = time.Now()
-	if e.streak++; e.streak >= steadyStreak {
-		e.steady = e.able
+	e.lastFastBeat = time.Now()
+	e.fastBeats++
+	if e.fastBeats >= steadyStreak {
+		e.lastSteadyBeat = e.lastFastBeat
 	}
 }
 
-// isAble reports whether this broker has recently written a fast heartbeat. A broker that cannot
-// write to the cluster directory quickly could not serve as controller either.
-func (e *Election) isAble() bool {
+// writesQuickly reports whether this broker has recently written a fast heartbeat. A broker that
+// cannot write to the cluster directory quickly could not serve as controller either.
+func (e *Election) writesQuickly() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return !e.able.IsZero() && time.Since(e.able) <= recent
+	return !e.lastFastBeat.IsZero() && time.Since(e.lastFastBeat) <= fastBeatValidity
 }

@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	// steadyStreak is how many quick heartbeats in a row show that a broker can write. Mounts do not
+	// steadyStreak is how many fast heartbeats in a row show that a broker can write. Mounts do not
 	// recover from a stall at the same instant, so one is not enough.
 	steadyStreak = 3
 	// stallSkew is how far apart the last heartbeats of two brokers can be when a stall hits both.
@@ -22,7 +22,7 @@ const (
 func (e *Election) HeartbeatAge() time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return min(time.Since(e.steady), maxHeartbeatAge)
+	return min(time.Since(e.lastSteadyBeat), maxHeartbeatAge)
 }
 
 // awaitIsolation returns errSilent when the controller has not written its heartbeat for three
@@ -32,20 +32,24 @@ func (e *Election) HeartbeatAge() time.Duration {
 // leave the cluster without a controller. Staying is safe for any length of time: every decision
 // that needs it is still followed by a check of the claim.
 func (e *Election) awaitIsolation(ctx context.Context, renewed <-chan struct{}) error {
-	overdue := time.NewTimer(silence)
+	overdue := time.NewTimer(heartbeatTimeout)
 	defer overdue.Stop()
-	for last, stalled := time.Now(), false; ; {
+	lastRenewal := time.Now()
+	stalled := false
+	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-renewed:
 			if stalled {
-				e.options.Logger.Info().Dur("stalled", time.Since(last)).Msg("the cluster directory takes writes again")
+				e.options.Logger.Info().Dur("stalled", time.Since(lastRenewal)).Msg("the cluster directory takes writes again")
 			}
-			last, stalled = time.Now(), false
-			overdue.Reset(silence)
+			lastRenewal = time.Now()
+			stalled = false
+			overdue.Reset(heartbeatTimeout)
 		case <-overdue.C:
-			if peer := e.options.PeerHeartbeat; peer == nil || peer().After(last.Add(stallSkew)) {
+			peer := e.options.PeerHeartbeat
+			if peer == nil || peer().After(lastRenewal.Add(stallSkew)) {
 				return errSilent
 			}
 			if !stalled {

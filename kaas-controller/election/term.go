@@ -17,8 +17,12 @@ import (
 const (
 	controllerHeartbeatInterval = 500 * time.Millisecond // between two renewals of the controller's heartbeat
 	claimCheckInterval          = time.Second            // between two checks of the claim
-	settling                    = 10 * time.Second       // from the claim until Term.Settled
-	resettling                  = time.Minute            // the same, if no controller was seen
+	gracePeriod                 = 10 * time.Second       // from the claim until Term.Settled
+	longGracePeriod             = time.Minute            // the same, if no controller was seen
+
+	// controllerRetryInterval follows a failed renewal. It differs from the usual interval, or a
+	// periodic fault could meet every heartbeat.
+	controllerRetryInterval = controllerHeartbeatInterval * 4 / 5
 )
 
 // Term is one broker's time as controller, under one epoch. No epoch has two terms.
@@ -38,32 +42,41 @@ type Term struct {
 const NoNode int32 = -1
 
 func newTerm(epoch storage.Epoch, before view) Term {
-	if !before.shown {
-		return Term{Epoch: epoch, Replaced: NoNode, Settled: time.Now().Add(resettling)}
+	if !before.hasController {
+		return Term{Epoch: epoch, Replaced: NoNode, Settled: time.Now().Add(longGracePeriod)}
 	}
-	return Term{Epoch: epoch, Replaced: before.controller.node, Settled: time.Now().Add(settling)}
+	return Term{Epoch: epoch, Replaced: before.controller.node, Settled: time.Now().Add(gracePeriod)}
 }
 
-// hold runs one term, and returns why it ended. It removes the controller heartbeat last, unless
-// the term ended because that could not be renewed. Other brokers must then see a failure, and not
-// a clean shutdown.
-func (e *Election) hold(ctx context.Context, term Term) error {
-	e.setOffice(&term.Epoch)
-	defer e.setOffice(nil)
+// runTerm runs one term, and returns why it ended.
+//
+// Options.Serve runs beside three goroutines: one renews the controller heartbeat, one ends the
+// term if only this broker cannot write (awaitIsolation), and one ends it if the claim or the mount
+// is lost (watchClaim). The first cause that ends the context of Serve is the reason.
+//
+// The controller heartbeat is removed only after all of them have returned, because other brokers
+// claim without a timeout once it is gone. It stays if the term ended because it could not be
+// renewed: other brokers must then see a failure, and not a clean shutdown.
+func (e *Election) runTerm(ctx context.Context, term Term) error {
+	e.setOwnEpoch(&term.Epoch)
+	defer e.setOwnEpoch(nil)
 	e.options.Logger.Info().Int32("epoch", int32(term.Epoch)).Msg("this broker is controller")
 	serving, end := context.WithCancelCause(ctx)
 	defer end(nil)
+
 	own := &heartbeater{calls: e.calls.newLane(), dir: e.heartbeats, heartbeat: e.self}
-	own.heartbeat.controller, own.heartbeat.epoch = true, term.Epoch
+	own.heartbeat.controller = true
+	own.heartbeat.epoch = term.Epoch
 	var work sync.WaitGroup
 	var mount lastSuccess
 	mount.note()
 	renewed := make(chan struct{})
-	work.Go(func() { e.show(serving, own, renewed, &mount) })
+	work.Go(func() { e.renewControllerHeartbeat(serving, own, renewed, &mount) })
 	work.Go(func() { end(e.awaitIsolation(serving, renewed)) })
-	work.Go(func() { e.guard(serving, end, &mount) })
+	work.Go(func() { e.watchClaim(serving, end, &mount) })
+
 	err := e.options.Serve(serving, term)
-	end(errors.Join(errGivenUp, err))
+	end(errors.Join(errResigned, err))
 	work.Wait()
 	reason := context.Cause(serving)
 	if errors.Is(reason, errSilent) {
@@ -72,16 +85,18 @@ func (e *Election) hold(ctx context.Context, term Term) error {
 	return errors.Join(reason, own.remove(ctx))
 }
 
-func (e *Election) setOffice(epoch *storage.Epoch) {
+func (e *Election) setOwnEpoch(epoch *storage.Epoch) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.office = epoch
+	e.ownEpoch = epoch
 }
 
-// show renews the controller's heartbeat twice a second, and sends to renewed after each success.
-func (e *Election) show(ctx context.Context, own *heartbeater, renewed chan<- struct{}, mount *lastSuccess) {
+// renewControllerHeartbeat writes the controller's heartbeat twice a second, and sends to renewed
+// after each success.
+func (e *Election) renewControllerHeartbeat(ctx context.Context, own *heartbeater, renewed chan<- struct{}, mount *lastSuccess) {
 	for {
-		began, interval := time.Now(), controllerHeartbeatInterval
+		began := time.Now()
+		interval := controllerHeartbeatInterval
 		err := own.beat(ctx, e.options.Address)
 		if err == nil {
 			mount.note()
@@ -91,7 +106,7 @@ func (e *Election) show(ctx context.Context, own *heartbeater, renewed chan<- st
 			}
 		} else {
 			e.options.Logger.Warn().Err(err).Msg("other brokers may consider the controller dead")
-			interval -= interval / 5 // or a periodic fault could meet every heartbeat
+			interval = controllerRetryInterval
 		}
 		if retry.Sleep(ctx, interval-time.Since(began)) != nil {
 			return
@@ -105,23 +120,33 @@ type lastSuccess struct{ at atomic.Pointer[time.Time] }
 
 func (s *lastSuccess) note() { s.at.Store(new(time.Now())) }
 
-// guard ends the term when another broker has become the active controller, or only this broker's
-// mount is dead. As in awaitIsolation, a fault of all mounts leaves no successor.
-func (e *Election) guard(ctx context.Context, end context.CancelCauseFunc, mount *lastSuccess) {
-	checks, peer := e.calls.newLane(), e.options.PeerHeartbeat
+// watchClaim ends the term when another broker has become the active controller, or only this
+// broker's mount is dead. As in awaitIsolation, a fault of all mounts leaves no successor.
+func (e *Election) watchClaim(ctx context.Context, end context.CancelCauseFunc, mount *lastSuccess) {
+	checks := e.calls.newLane()
 	for retry.Sleep(ctx, claimCheckInterval) == nil {
-		err := checks.run(ctx, silence, e.options.Dir.CheckClaim)
+		err := checks.run(ctx, heartbeatTimeout, e.options.Dir.CheckClaim)
 		switch {
 		case err == nil:
 			mount.note()
 		case errors.Is(err, clusterdir.ErrFenced), errors.Is(err, clusterdir.ErrNotClaimed):
 			end(fmt.Errorf("another broker has become the active controller: %w", err))
 			return
-		case errors.Is(err, vfs.ErrMountLost) && (peer == nil || peer().IsZero() || peer().After(mount.at.Load().Add(stallSkew))):
+		case errors.Is(err, vfs.ErrMountLost) && e.otherMountsMayWork(mount):
 			end(err)
 			return
 		case ctx.Err() == nil:
 			e.options.Logger.Warn().Err(err).Msg("the controller's claim could not be checked")
 		}
 	}
+}
+
+// otherMountsMayWork reports whether another broker has written clearly later than this broker's
+// mount last worked, or nothing is known of the other brokers.
+func (e *Election) otherMountsMayWork(mount *lastSuccess) bool {
+	peer := e.options.PeerHeartbeat
+	if peer == nil || peer().IsZero() {
+		return true
+	}
+	return peer().After(mount.at.Load().Add(stallSkew))
 }

@@ -8,9 +8,14 @@ import (
 
 // How long the controller must appear absent before a broker claims its role.
 const (
-	silence = 3 * time.Second         // its heartbeat has stopped
-	refusal = 1500 * time.Millisecond // and its address refuses, or denies being the controller
-	turn    = 500 * time.Millisecond  // added for each broker with a lower node id
+	// heartbeatTimeout applies when its heartbeat has stopped. It is also the deadline of the file
+	// calls that write a heartbeat or check the claim.
+	heartbeatTimeout = 3 * time.Second
+	// refusalTimeout applies when its address also refuses connections, or denies being the
+	// controller.
+	refusalTimeout = 1500 * time.Millisecond
+	// turn is added for each broker with a lower node id.
+	turn = 500 * time.Millisecond
 	// crashTurn replaces all three after a crash. It can be shorter than turn, because the reset of
 	// the sessions reaches all brokers at the same moment.
 	crashTurn = 100 * time.Millisecond
@@ -39,17 +44,33 @@ type probe struct {
 	crashed time.Time // when crashEvidence showed its crash; otherwise zero
 }
 
-// vacancy follows the heartbeats of the controller, to tell when its role may be taken. The zero
-// value has seen nothing.
+// vacancy decides when this broker may claim the role of the controller. Its inputs are the
+// listings of the directory (note), and what the network has shown of the controller (probe). The
+// zero value has seen nothing.
+//
+// The goal is that exactly one broker claims, soon after the controller has failed. Brokers cannot
+// agree on that one without a controller, so they take turns in the order of their node ids. A turn
+// is meant to be long enough for the next broker to see the claim, and wait for its first
+// heartbeat.
+//
+// Two rules keep a slow volume from causing elections:
+//
+//   - Unless the controller has crashed, time counts against it only between two listings that show
+//     the same heartbeat and the same highest claim, and then for maxGap at most.
+//   - The turns, and the time that a new claim gets, grow with the duration of a listing.
+//
+// A wrong decision costs a failover but no data, because the higher claim fences the lower one.
 type vacancy struct {
-	seen  bool
-	last  view
-	quiet time.Duration // how long the controller's heartbeat and the claims have been unchanged
-	again bool          // the last listing has confirmed the one before it
-	known storage.Epoch // the highest claim whose holder is not about to write its first heartbeat
+	seen      bool // there has been a listing
+	last      view
+	quiet     time.Duration // how long the controller's heartbeat and the claims have been unchanged
+	confirmed bool          // the last listing has shown no change from the one before it
+	// accounted is the highest claim from which no first heartbeat is expected any more. A higher
+	// one belongs to a candidate that may be about to become the controller.
+	accounted storage.Epoch
 	// overtaken counts the claims in a row that were replaced before their first heartbeat. Each
 	// doubles the time that the next one is given: a claim syncs twice, and where that takes longer
-	// than silence, two brokers would replace each other's claims forever.
+	// than heartbeatTimeout, two brokers would replace each other's claims forever.
 	overtaken int
 	// aliveAfter is when the last listing began after which the controller renewed its heartbeat.
 	aliveAfter time.Time
@@ -62,43 +83,50 @@ func (v *vacancy) note(now view) (alive bool) {
 	before := v.last
 	switch {
 	case !v.seen:
-		v.known = now.claimed // without a heartbeat, the claim is a former controller's
-		if now.shown {
-			v.known = now.controller.epoch
+		v.accounted = now.claimed // without a heartbeat, the claim is a former controller's
+		if now.hasController {
+			v.accounted = now.controller.epoch
 		}
-	case now.shown && (!before.shown || now.controller != before.controller):
+	case now.hasController && (!before.hasController || now.controller != before.controller):
 		alive = true
 		v.aliveAfter = before.began
-		v.known, v.overtaken = max(v.known, now.controller.epoch), 0
-	case now.claimed > before.claimed && before.claimed > v.known:
+		v.accounted = max(v.accounted, now.controller.epoch)
+		v.overtaken = 0
+	case now.claimed > before.claimed && before.claimed > v.accounted:
 		v.overtaken = min(v.overtaken+1, maxOvertaken)
 	}
+
 	if !v.seen || now.claimed != before.claimed {
 		v.claimedAt = now.began
 	}
-	// A claim that has not ended the controller's heartbeat by now is that of a candidate that gave way.
-	if alive && now.began.Sub(v.claimedAt) >= silence {
-		v.known = max(v.known, now.claimed)
+	// A claim that has not ended the controller's heartbeat by now was abandoned by its candidate.
+	if alive && now.began.Sub(v.claimedAt) >= heartbeatTimeout {
+		v.accounted = max(v.accounted, now.claimed)
 	}
-	v.again = v.seen && !alive && now.shown == before.shown && now.claimed == before.claimed
-	if v.again {
+
+	v.confirmed = v.seen && !alive && now.hasController == before.hasController && now.claimed == before.claimed
+	if v.confirmed {
 		v.quiet += min(now.began.Sub(before.began), maxGap)
 	} else {
 		v.quiet = 0
 	}
-	v.seen, v.last = true, now
+	v.seen = true
+	v.last = now
 	return alive
 }
 
 // remaining is the time left of the election timeout. At 0 or less the broker may claim, provided
-// that again is set. lastInLine is Options.LastInLine.
+// that confirmed is set. lastInLine is Options.LastInLine.
 func (v *vacancy) remaining(self heartbeat, probed probe, lastInLine bool, brokers []Life) time.Duration {
 	last := v.last
-	timeout, place := silence, placeOf(self.node, last, brokers)
+	timeout := heartbeatTimeout
+	place := placeOf(self.node, last, brokers)
 	switch {
-	case last.claimed > v.known:
-		timeout = max(silence<<v.overtaken, slowReads*last.took)
-	case !last.shown:
+	case last.claimed > v.accounted:
+		// A candidate has claimed, and needs time for its first heartbeat.
+		timeout = max(heartbeatTimeout<<v.overtaken, slowReads*last.took)
+	case !last.hasController:
+		// The controller has resigned or stopped, or there has never been one.
 		timeout = 0
 		if lastInLine { // one more turn, because brokers do not read at the same moment
 			place += len(brokers) + 1
@@ -106,19 +134,23 @@ func (v *vacancy) remaining(self heartbeat, probed probe, lastInLine bool, broke
 	case probed.crashed.After(v.aliveAfter):
 		// The turns count from the crash, because each broker has seen the last heartbeat at another
 		// time. A listing from before the crash never suffices.
-		return time.Duration(place)*max(crashTurn, crashReads*last.took) - last.began.Sub(probed.crashed)
+		turns := time.Duration(place) * max(crashTurn, crashReads*last.took)
+		return turns - last.began.Sub(probed.crashed)
 	case last.controller.node != self.node:
 		if probed.refused {
-			timeout = refusal
+			timeout = refusalTimeout
 		}
 	case last.controller.incarnation == self.incarnation, len(last.brokers) == 1:
 		// The last controller was this process, which failed to renew its heartbeat, or an earlier
 		// process of the only broker.
-		timeout, place = 0, 0
+		timeout = 0
+		place = 0
 	default:
-		timeout = refusal
+		// The last controller was an earlier process of this broker, which is never probed.
+		timeout = refusalTimeout
 	}
-	return timeout + time.Duration(place)*max(turn, claimReads*last.took) - v.quiet
+	turns := time.Duration(place) * max(turn, claimReads*last.took)
+	return timeout + turns - v.quiet
 }
 
 // placeOf counts the brokers that may claim before this one: those with a lower node id that seem
@@ -126,7 +158,8 @@ func (v *vacancy) remaining(self heartbeat, probed probe, lastInLine bool, broke
 func placeOf(node int32, last view, brokers []Life) int {
 	place := 0
 	for _, other := range brokers {
-		if other.Node < node && !other.Still && (!last.shown || last.controller.node != other.Node) {
+		wasController := last.hasController && last.controller.node == other.Node
+		if other.Node < node && !other.Still && !wasController {
 			place++
 		}
 	}

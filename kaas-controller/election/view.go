@@ -11,13 +11,13 @@ import (
 
 // view is the result of one listing of the directory.
 type view struct {
-	began      time.Time
-	took       time.Duration
-	controller heartbeat // the one of the highest epoch
-	shown      bool      // there is such a heartbeat
-	claimed    storage.Epoch
-	brokers    map[int32]heartbeat // by node, of the highest incarnation
-	former     []heartbeat         // heartbeats that newer ones have replaced
+	began         time.Time
+	took          time.Duration
+	controller    heartbeat           // the one of the highest epoch
+	hasController bool                // there is such a heartbeat
+	claimed       storage.Epoch       // of the highest claim, or noEpoch
+	brokers       map[int32]heartbeat // by node, of the highest incarnation
+	former        []heartbeat         // heartbeats that newer ones have replaced
 }
 
 // read lists the heartbeats and the claims: two calls, however many brokers there are. The claims
@@ -37,8 +37,8 @@ func read(cluster *clusterdir.Dir, heartbeats *clusterdir.Subdir) (view, error) 
 		switch {
 		case !ok:
 		case s.controller:
-			v.controller = v.newest(v.controller, v.shown, s)
-			v.shown = true
+			v.controller = v.newest(v.controller, v.hasController, s)
+			v.hasController = true
 		default:
 			known, found := v.brokers[s.node]
 			v.brokers[s.node] = v.newest(known, found, s)
@@ -49,9 +49,10 @@ func read(cluster *clusterdir.Dir, heartbeats *clusterdir.Subdir) (view, error) 
 		return view{}, err
 	}
 	if !found {
-		claimed = -1
+		claimed = noEpoch
 	}
-	v.claimed, v.took = claimed, time.Since(v.began)
+	v.claimed = claimed
+	v.took = time.Since(v.began)
 	return v, nil
 }
 

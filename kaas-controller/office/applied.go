@@ -12,7 +12,8 @@ import (
 func (o *Office) Applied(ctx context.Context, version assignment.Version) error {
 	for {
 		o.mu.Lock()
-		missing, progress := o.misses(version), o.progress
+		missing := o.isUnapplied(version)
+		progress := o.progress
 		o.mu.Unlock()
 		if !missing {
 			return nil
@@ -27,7 +28,8 @@ func (o *Office) Applied(ctx context.Context, version assignment.Version) error 
 	}
 }
 
-func (o *Office) misses(version assignment.Version) bool {
+// isUnapplied reports whether a broker that Applied waits for has an older version.
+func (o *Office) isUnapplied(version assignment.Version) bool {
 	for _, b := range o.brokers {
 		if b.leads() && b.inSession() && b.said.Applied.Compare(version) < 0 {
 			return true
@@ -36,7 +38,7 @@ func (o *Office) misses(version assignment.Version) bool {
 	return false
 }
 
-// advance wakes the callers that wait in Applied.
+// advance wakes the callers that wait in Applied and Propagated.
 func (o *Office) advance() {
 	close(o.progress)
 	o.progress = make(chan struct{})

@@ -8,13 +8,24 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-// maxBackoff caps the wait. A broker that leads for half as long without a failure has it reset.
-const maxBackoff = time.Hour
+const (
+	// maxBackoff caps the wait.
+	maxBackoff = time.Hour
+	// backoffResetTime is how long a broker must go without a wait or a fault for its count to be
+	// reset.
+	backoffResetTime = maxBackoff / 2
+	// repeatedFailures is the count from which a broker has to wait. A single failure is forgiven.
+	repeatedFailures = 2
+)
 
 // backoff keeps a node id a standby after it has lost its partitions against its will, whatever the
 // cause. It outlasts the process, because a crash loop is one of the causes.
+//
+// The goal is that a broker which keeps failing disturbs clients less and less often. The wait
+// starts when a fault ends, and doubles with count up to maxBackoff. The assignment stores the
+// count, so a controller failover does not reset it.
 type backoff struct {
-	count  int
+	count  int                // of the failures since the last reset
 	reason assignment.Standby // empty unless it is waiting
 	since  time.Time          // when it last came back or was a suspect, or its wait ended
 }
@@ -26,53 +37,65 @@ func inheritBackoff(row assignment.Broker, now time.Time) backoff {
 	case isFault(row.Standby):
 		b.reason = row.Standby
 		if b.count == 0 { // an older release has dropped the count
-			b.count = 2
+			b.count = repeatedFailures
 		}
-	case row.State == assignment.Fenced && b.count > 1:
+	case row.State == assignment.Fenced && b.count >= repeatedFailures:
 		b.reason = assignment.Unstable
 	}
 	return b
 }
 
+// isFault reports whether a standby reason is one that starts a backoff.
 func isFault(reason assignment.Standby) bool {
-	return reason == assignment.Unstable || reason == assignment.Unreachable || reason == assignment.Slow || reason == assignment.WriteErrors
+	return reason == assignment.Unstable || reason == assignment.Unreachable ||
+		reason == assignment.Slow || reason == assignment.WriteErrors
 }
 
 // fenced doubles the wait if the broker has lost partitions. Otherwise the wait only restarts, so
 // that it does not grow far beyond the time between two failures.
 func (b *backoff) fenced(lostPartitions bool) {
-	if lostPartitions || b.count < 2 {
+	if lostPartitions || b.count < repeatedFailures {
 		b.count++
 	}
-	if b.count > 1 {
+	if b.count >= repeatedFailures {
 		b.reason = cmp.Or(b.reason, assignment.Unstable)
 	}
 }
 
 // observe takes the present fault of an available broker, if any. The wait starts when the fault ends.
-// It includes the delay before any rebalancing (calm), and the first wait is only that. It ends at
-// once if the broker is needed.
+// It ends at once if the broker is needed.
 func (b *backoff) observe(fault assignment.Standby, needed bool, now time.Time) {
-	switch waiting := b.reason != ""; {
+	waiting := b.reason != ""
+	switch {
 	case fault != "":
 		if !waiting {
 			b.count++
 		}
-		b.reason, b.since = fault, now
-	case waiting && (needed || now.Sub(b.since) >= retry.Delay(calm, maxBackoff, b.count)-calm):
-		b.reason, b.since = "", now
-	case !waiting && now.Sub(b.since) >= maxBackoff/2:
+		b.reason = fault
+		b.since = now
+	case waiting && (needed || now.Sub(b.since) >= b.wait()):
+		b.reason = ""
+		b.since = now
+	case !waiting && now.Sub(b.since) >= backoffResetTime:
 		b.count = 0
 	}
 }
 
-// countFailure must follow Office.suspect, before the broker's state changes to next.
+// wait is how long the broker stays a standby after its fault. It leaves out rebalanceDelay, which
+// passes anyway before the broker gets partitions, so it is 0 after the first failure.
+func (b *backoff) wait() time.Duration {
+	return retry.Delay(rebalanceDelay, maxBackoff, b.count) - rebalanceDelay
+}
+
+// countFailure updates the backoff of a broker whose state is about to change to next. It must
+// follow setServingDeadline, whose result tells a clean shutdown from a failure.
 func (o *Office) countFailure(b *broker, next assignment.BrokerState, now time.Time) {
 	switch {
 	case b.State == assignment.Fenced:
 		b.backoff.since = now
 	case next != assignment.Fenced:
-	case b.State == assignment.Draining || b.suspectUntil.IsZero(): // a planned stop
+		// A change between alive and draining is no failure.
+	case b.State == assignment.Draining || b.mayServeUntil.IsZero(): // a planned stop
 		b.backoff = backoff{}
 	default:
 		b.backoff.fenced(isNamed(o.options.Ledger.Current(), b.ID))

@@ -10,10 +10,10 @@ import (
 type broker struct {
 	assignment.Broker // its desired entry in the assignment
 
-	session *session  // the newest; nil until the broker has joined this controller
-	left    bool      // that session has ended
-	ask     bool      // it ended by a reset, so the broker's port must be probed
-	heard   time.Time // its last message, or else the start of this term
+	session   *session  // the newest; nil until the broker has joined this controller
+	left      bool      // that session has ended
+	mustProbe bool      // it ended by a reset, so the broker's port must be probed
+	heard     time.Time // its last message, or else the start of this term
 
 	reported bool   // said is valid; until then, the assignment is trusted
 	said     Report // the last report
@@ -22,13 +22,13 @@ type broker struct {
 	why  string // the reason for State
 
 	silent bool // its session has timed out
-	cut    bool // it is silent, but its directory heartbeat continues
+	cutOff bool // it is silent, but its directory heartbeat continues
 	// alikeAt is when clients last reached both it and the controller, or neither.
 	alikeAt time.Time
 
 	fencedIn assignment.Version // the first version that shows it fenced, or zero
 
-	suspectUntil time.Time // while it is fenced, it may still serve clients until then
+	mayServeUntil time.Time // while it is fenced, it may still serve clients until then
 
 	joined     time.Time             // when its process first joined this controller
 	writes     map[string]writeState // by volume
@@ -38,8 +38,9 @@ type broker struct {
 	fault      assignment.Standby // the reason of findSuspects, once that is confirmed
 	backoff    backoff
 	erratic    bool // it has had write errors recently, and is one of balancer.Cluster.Suspects
-	settled    bool // its process must lead, although it reports assignment.Settling
 	load       brokerLoad
+
+	dnsWaitWaived bool // its process must lead, although it reports assignment.Settling
 
 	heartbeats []Heartbeat   // the most recent ones, for operators; no decision uses them
 	changes    []StateChange // likewise

@@ -9,14 +9,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// change holds the decisions that an assignment lacks. It can be applied repeatedly, and to a later
-// assignment, because it sets absolute values and leaves other writers' fields alone.
+// change contains the decisions that an assignment lacks. It can be applied repeatedly, and to a
+// later assignment, because it sets absolute values and leaves other writers' fields alone.
 type change struct {
 	brokers []assignment.Broker // all of them; nil: no change
 	rows    map[uuid.UUID][]row
 }
 
-// row holds the fields of an assignment.Partition that Office decides.
+// row has the fields of an assignment.Partition that Office decides.
 type row struct {
 	partition               int
 	assigned, leader, epoch int32
@@ -33,15 +33,25 @@ func (o *Office) difference(a *assignment.Assignment, all []table) change {
 	for _, t := range all {
 		for p, next := range t.next {
 			if next != t.now[p] {
-				c.rows[t.topic] = append(c.rows[t.topic], row{p, next.Assigned, next.Leader, next.Epoch, next.Moved, next.Pinned, next.Load})
+				c.rows[t.topic] = append(c.rows[t.topic], row{
+					partition: p,
+					assigned:  next.Assigned,
+					leader:    next.Leader,
+					epoch:     next.Epoch,
+					moved:     next.Moved,
+					pinned:    next.Pinned,
+					load:      next.Load,
+				})
 			}
 		}
 	}
 	var brokers []assignment.Broker
 	for _, id := range slices.Sorted(maps.Keys(o.brokers)) {
 		b := o.brokers[id]
+		// A new broker enters the assignment only once it is unfenced.
 		if _, known := a.Broker(id); known || b.leads() {
-			b.Failures, b.Quarantines = b.backoff.count, 0
+			b.Failures = b.backoff.count
+			b.Quarantines = 0 // inheritBackoff has merged this count of older releases into the backoff
 			brokers = append(brokers, b.entry())
 		}
 	}
@@ -79,7 +89,12 @@ func set(partitions []assignment.Partition, rows []row) {
 	for _, r := range rows {
 		if r.partition < len(partitions) {
 			p := &partitions[r.partition]
-			p.Assigned, p.Leader, p.Epoch, p.Moved, p.Pinned, p.Load = r.assigned, r.leader, r.epoch, r.moved, r.pinned, r.load
+			p.Assigned = r.assigned
+			p.Leader = r.leader
+			p.Epoch = r.epoch
+			p.Moved = r.moved
+			p.Pinned = r.pinned
+			p.Load = r.load
 		}
 	}
 }

@@ -22,7 +22,7 @@ func (o *Office) Assign(ctx context.Context, leaders map[Key]int32) error {
 	o.choices = append(o.choices, c)
 	o.changed = true
 	o.mu.Unlock()
-	o.notice()
+	o.wakeLoop()
 	select {
 	case <-c.published:
 		return o.Applied(ctx, o.options.Ledger.Current().Version)

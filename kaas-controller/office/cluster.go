@@ -10,33 +10,53 @@ import (
 
 // cluster collects the balancer's input. The slots are separate, because each move interrupts their
 // groups and transactions, and clients do not choose coordinators by rack.
+//
+// It also takes the administrators' choices, and forgets the moves that have finished.
 func (o *Office) cluster(all []table, now time.Time) balancer.Cluster {
 	c := o.describeBrokers()
-	c.Separate = 1
-	chosen, eligible, leaving := o.takeChoices(), map[string][]int32{}, 0
-	owners, partitions := make([]int32, 0, o.loop.partitions), make([]balancer.Partition, 0, o.loop.partitions)
+	c.Separate = 1 // the first table has the slots
+	chosen := o.takeChoices()
+	eligible := map[string][]int32{} // by volume
+	leaving := 0                     // the partitions that a drain has yet to move
+	// All tables share these two slices, to save two allocations for each topic.
+	owners := make([]int32, 0, o.loop.partitions)
+	partitions := make([]balancer.Partition, 0, o.loop.partitions)
 	for _, t := range all {
+		first := len(owners)
 		for p := range t.next {
 			row := &t.next[p]
 			volume := row.Home().Volume
 			if _, known := eligible[volume]; !known {
 				eligible[volume] = o.eligible(volume)
 			}
-			part := balancer.Partition{Eligible: eligible[volume], Leader: &row.Leader, CountsFor: countsFor(*row), Former: formerOwner(*row, now)}
-			if to, found := chosen[t.key(p)]; found && o.keepsPinned(to, volume, part.Eligible, c) {
-				row.Pinned, part.Pin = true, new(to)
-			} else if row.Pinned && o.keepsPinned(row.Assigned, volume, part.Eligible, c) {
+			part := balancer.Partition{
+				Eligible:  eligible[volume],
+				Leader:    &row.Leader,
+				CountsFor: countsFor(*row),
+				Former:    formerOwner(*row, now),
+			}
+			to, isChosen := chosen[t.key(p)]
+			switch {
+			case isChosen && o.keepsPinned(to, volume, part.Eligible, c):
+				row.Pinned = true
+				part.Pin = new(to)
+			case row.Pinned && o.keepsPinned(row.Assigned, volume, part.Eligible, c):
 				part.Pin = &row.Assigned
-			} else if slices.Contains(c.Leaving, row.Assigned) {
+			case slices.Contains(c.Leaving, row.Assigned):
 				leaving++
+			}
+			// If no broker can use the volume, any broker that may lead is as good as another.
+			if len(part.Eligible) == 0 {
+				part.Eligible = c.Brokers
 			}
 			if row.Leader == row.Assigned {
 				delete(o.loop.moving, t.key(p))
 			}
-			owners, partitions = append(owners, row.Assigned), append(partitions, part)
+			owners = append(owners, row.Assigned)
+			partitions = append(partitions, part)
 		}
-		first := len(owners) - len(t.next)
-		c.Topics, c.Partitions = append(c.Topics, owners[first:]), append(c.Partitions, partitions[first:])
+		c.Topics = append(c.Topics, owners[first:])
+		c.Partitions = append(c.Partitions, partitions[first:])
 	}
 	c.Drain, c.Even = o.loop.limits(now, leaving)
 	if o.loop.overloaded && len(o.loop.moving) == 0 {
@@ -45,6 +65,8 @@ func (o *Office) cluster(all []table, now time.Time) balancer.Cluster {
 	return c
 }
 
+// describeBrokers sorts the brokers into those that may get partitions, those that only keep theirs
+// (Away), and those that are drained (Leaving). A broker in none of the lists loses all at once.
 func (o *Office) describeBrokers() balancer.Cluster {
 	c := balancer.Cluster{Brokers: o.eligible(assignment.DefaultVolume), Racks: map[int32]string{}}
 	for id, b := range o.brokers {
@@ -54,12 +76,15 @@ func (o *Office) describeBrokers() balancer.Cluster {
 		}
 		switch {
 		case !b.leads() || slices.Contains(c.Brokers, id):
+			// It is fenced, or already listed.
 		case b.State == assignment.Alive && !b.available():
 			c.Away = append(c.Away, id)
-		case b.rank() >= rankFailing: // its partitions are offline, so all move at once
-		case b.rank() >= rankRecovered || b.rank() == rankUnstable: // it will not be back soon, and its rack may share the cause
+		case b.rank() >= rankFailing:
+			// Its partitions are offline, so all move at once.
+		case b.rank() >= rankRecovered || b.rank() == rankUnstable:
+			// It will not be back soon, and its rack may share the cause.
 			delete(c.Racks, id)
-			fallthrough
+			c.Leaving = append(c.Leaving, id)
 		default:
 			c.Leaving = append(c.Leaving, id)
 		}
@@ -69,9 +94,16 @@ func (o *Office) describeBrokers() balancer.Cluster {
 
 // keepsPinned reports whether a partition on a volume stays with the broker that it is pinned to.
 func (o *Office) keepsPinned(id int32, volume string, eligible []int32, c balancer.Cluster) bool {
+	if slices.Contains(c.Away, id) {
+		return true
+	}
 	b := o.brokers[id]
-	fit := slices.Contains(c.Brokers, id) || slices.Contains(c.Leaving, id) && b.available() && b.rank() < rankDrained
-	return slices.Contains(c.Away, id) || fit && (b.uses(volume) && !b.writes[volume].blocked || len(eligible) == 0)
+	minorStandby := slices.Contains(c.Leaving, id) && b.available() && b.rank() < rankDrained
+	if !slices.Contains(c.Brokers, id) && !minorStandby {
+		return false
+	}
+	canWrite := b.uses(volume) && !b.writes[volume].blocked
+	return canWrite || len(eligible) == 0
 }
 
 // addLoads lets overloaded brokers shed. It must follow sampleLoads for the same assignment.
@@ -79,17 +111,21 @@ func (o *Office) addLoads(c *balancer.Cluster, all []table, now time.Time) {
 	c.Loads = map[int32]float64{}
 	shedding := map[int32]bool{}
 	for id, b := range o.brokers {
-		if c.Loads[id] = b.load.total; b.load.mustShed(now) {
-			shedding[id], b.load.overSince = true, now
+		c.Loads[id] = b.load.total
+		if b.load.mustShed(now) {
+			shedding[id] = true
+			b.load.overSince = now // it sheds again only after another overloadedAfter
 		}
 	}
 	for i, t := range all {
 		for p, weight := range o.loop.weights[t.topic] {
-			row, part := t.next[p], &c.Partitions[i][p]
+			row := t.next[p]
+			part := &c.Partitions[i][p]
 			if weight.shed.IsZero() && part.CountsFor != nil {
 				weight.shed = row.Moved.Time // under an earlier controller
 			}
-			part.Weight, part.Sheddable = weight.value, shedding[row.Assigned] && now.Sub(weight.shed) >= shedCooldown
+			part.Weight = weight.value
+			part.Sheddable = shedding[row.Assigned] && now.Sub(weight.shed) >= shedCooldown
 		}
 	}
 }

@@ -46,6 +46,10 @@ func (o *Office) expect(node int32, incarnation int64) error {
 }
 
 // checks lets all waiting callers share the next check of the claim.
+//
+// A caller joins only a round that has not begun. A check that is already running may have read the
+// claim before the call, and so proves nothing about the time after it. One goroutine runs the
+// rounds in turn (Office.check), so a caller waits for two checks at most.
 type checks struct {
 	asked chan struct{} // has one element when next is set
 

@@ -1,5 +1,13 @@
 package office
 
+// Failure detection decides which brokers are fenced. Its goal is to fence a dead broker within
+// seconds, and never to fence all others because of a fault of the controller or the file server.
+//
+// It has three inputs: a broker's reports on its session, its heartbeat in the cluster directory,
+// and whether its port refuses connections. A session timeout alone fences no broker, because the
+// fault may be in the controller's own network. A second input must agree, and a directory
+// heartbeat counts as stopped only while another one continues. DESIGN.md has the table of rules.
+
 import (
 	"context"
 	"time"
@@ -16,15 +24,16 @@ const (
 	initialDialBackoff = 5 * time.Millisecond
 )
 
-// dial probes the ports of brokers whose connection was reset. It retries, because the kernel
-// closes the sockets of a killed process in any order, and may close the listener last.
-func (o *Office) dial(ctx context.Context) {
+// probePorts dials the brokers whose connection was reset, in the background. It retries, because
+// the kernel closes the sockets of a killed process in any order, and may close the listener last.
+func (o *Office) probePorts(ctx context.Context) {
 	for _, b := range o.brokers {
-		if !b.ask {
+		if !b.mustProbe {
 			continue
 		}
-		b.ask = false
-		s, address := b.session, b.Peer
+		b.mustProbe = false
+		s := b.session
+		address := b.Peer
 		o.work.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 			defer cancel()
@@ -36,18 +45,18 @@ func (o *Office) dial(ctx context.Context) {
 			}
 			o.mu.Lock()
 			defer o.mu.Unlock()
-			if b.session == s {
+			if b.session == s { // otherwise the broker has joined again meanwhile
 				b.gone = "it closed its connection and refuses new ones"
-				o.notice()
+				o.wakeLoop()
 			}
 		})
 	}
 }
 
-// listenAnew gives every broker a new heartbeat timeout. The controller's process was stalled, so
-// missed heartbeats prove nothing. A fenced broker is left out, or its old report would make it
+// restartTimeouts gives every broker a new session timeout. The controller's process was stalled,
+// so missed heartbeats prove nothing. A fenced broker is left out, or its old report would make it
 // alive again.
-func (o *Office) listenAnew(now time.Time) {
+func (o *Office) restartTimeouts(now time.Time) {
 	for _, b := range o.brokers {
 		if b.leads() {
 			b.heard = now
@@ -55,35 +64,45 @@ func (o *Office) listenAnew(now time.Time) {
 	}
 }
 
-// lookAtBrokers decides which brokers are alive.
-func (o *Office) lookAtBrokers(now time.Time) {
+// updateBrokerStates decides which brokers are alive.
+func (o *Office) updateBrokerStates(now time.Time) {
 	for _, b := range o.brokers {
-		silent := now.Sub(b.heard) >= silence
-		o.changed = o.changed || silent != b.silent
-		b.silent, b.cut = silent, false
+		silent := now.Sub(b.heard) >= sessionTimeout
+		if silent != b.silent {
+			o.changed = true
+		}
+		b.silent = silent
+		b.cutOff = false // judgeSilent sets it again
 		if o.loop.dirHeartbeats.of[b.ID].Reached == o.reached() {
 			b.alikeAt = now
 		}
 		o.noteFence(b)
 		state, why := o.judge(b)
-		if state == b.State {
-			continue
+		if state != b.State {
+			o.changeState(b, state, why, now)
 		}
-		o.options.Logger.Info().Int32("broker", b.ID).Int64("incarnation", b.Incarnation).
-			Str("from", string(b.State)).Str("to", string(state)).Str("reason", why).Msg("a broker's state changes")
-		b.recordChange(state, why, o.loop.dirHeartbeats.of[b.ID], now)
-		o.suspect(b, now)
-		if !b.leftOut() {
-			o.loop.brokersChanged(now, state == assignment.Alive && !b.settling())
-		}
-		o.countFailure(b, state, now)
-		b.State, b.why = state, why
-		o.changed = true
-		o.advance()
 	}
 }
 
-// judge returns the state of a broker, and the reason for it.
+// changeState gives a broker a new state. It sets b.State late, because the steps before that need
+// the old one.
+func (o *Office) changeState(b *broker, state assignment.BrokerState, why string, now time.Time) {
+	o.options.Logger.Info().Int32("broker", b.ID).Int64("incarnation", b.Incarnation).
+		Str("from", string(b.State)).Str("to", string(state)).Str("reason", why).Msg("a broker's state changes")
+	b.recordChange(state, why, o.loop.dirHeartbeats.of[b.ID], now)
+	o.setServingDeadline(b, now)
+	if !b.leftOut() {
+		joined := state == assignment.Alive && !b.waitsForDNS()
+		o.loop.brokersChanged(now, joined)
+	}
+	o.countFailure(b, state, now)
+	b.State = state
+	b.why = why
+	o.changed = true
+	o.advance()
+}
+
+// judge returns the state of a broker, and the reason for it. The first rule that matches decides.
 func (o *Office) judge(b *broker) (assignment.BrokerState, string) {
 	switch {
 	case b.gone != "":
@@ -93,6 +112,7 @@ func (o *Office) judge(b *broker) (assignment.BrokerState, string) {
 	case b.silent:
 		return o.judgeSilent(b)
 	case !b.reported:
+		// Until its first report, the last known state is trusted.
 		return b.State, b.why
 	case b.State == assignment.Fenced && len(b.said.Led) > 0 && !b.knowsOfFence():
 		return b.State, b.why
@@ -111,13 +131,18 @@ func (o *Office) judge(b *broker) (assignment.BrokerState, string) {
 	}
 }
 
+// noteFence maintains b.fencedIn, for knowsOfFence.
 func (o *Office) noteFence(b *broker) {
 	if b.leads() {
 		b.fencedIn = assignment.Version{}
-	} else if a := o.options.Ledger.Current(); b.fencedIn == (assignment.Version{}) {
-		if row, known := a.Broker(b.ID); !known || row.State == assignment.Fenced {
-			b.fencedIn = a.Version
-		}
+		return
+	}
+	a := o.options.Ledger.Current()
+	if b.fencedIn != (assignment.Version{}) {
+		return
+	}
+	if row, known := a.Broker(b.ID); !known || row.State == assignment.Fenced {
+		b.fencedIn = a.Version
 	}
 }
 
@@ -138,9 +163,10 @@ func (o *Office) finishedShutdown(b *broker) bool {
 
 // judgeSilent decides about a broker that has stopped reporting on its session. Its directory
 // heartbeat shows whether it is alive: a controller whose network fails would otherwise take every
-// partition.
+// partition. It sets b.cutOff if the broker is alive and keeps its partitions.
 func (o *Office) judgeSilent(b *broker) (assignment.BrokerState, string) {
-	dirHeartbeat, liveness := o.loop.dirHeartbeats.of[b.ID], o.loop.dirHeartbeats.liveness(b.ID)
+	dirHeartbeat := o.loop.dirHeartbeats.of[b.ID]
+	liveness := o.loop.dirHeartbeats.liveness(b.ID)
 	switch {
 	case b.State == assignment.Fenced:
 		return b.State, b.why
@@ -155,7 +181,7 @@ func (o *Office) judgeSilent(b *broker) (assignment.BrokerState, string) {
 	case o.reached() && o.reachDiffers(b):
 		return assignment.Fenced, "neither the controller nor clients reach it"
 	default:
-		b.cut = true
+		b.cutOff = true
 		return b.State, b.why
 	}
 }
@@ -171,22 +197,27 @@ func (o *Office) reached() bool {
 // a heartbeat.
 func (o *Office) reachDiffers(b *broker) bool { return o.loop.looked.Sub(b.alikeAt) >= beatTime }
 
-// cutOff reports whether this controller should resign. If two brokers cannot reach each other, the
-// other would be no better as controller, unless clients reach only that one.
-func (o *Office) cutOff(now time.Time) bool {
+// shouldResign reports whether this controller is cut off from the cluster. If two brokers cannot
+// reach each other, the other would be no better as controller, unless clients reach only that one.
+func (o *Office) shouldResign(now time.Time) bool {
 	if now.Before(o.options.Settled) {
 		return false
 	}
-	others, cut, lonely := 0, 0, false
+	others, cutOff := 0, 0
+	clientsReachOnlyOther := false
 	for _, b := range o.brokers {
 		if b.ID == o.options.Node || !b.leads() {
 			continue
 		}
 		others++
-		if b.cut {
-			cut++
-			lonely = lonely || !o.reached() && o.reachDiffers(b)
+		if !b.cutOff {
+			continue
+		}
+		cutOff++
+		if !o.reached() && o.reachDiffers(b) {
+			clientsReachOnlyOther = true
 		}
 	}
-	return others > 1 && 2*cut > others || lonely
+	lostMajority := others > 1 && 2*cutOff > others
+	return lostMajority || clientsReachOnlyOther
 }

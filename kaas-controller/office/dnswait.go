@@ -1,5 +1,9 @@
 package office
 
+// After a restart, a broker's name may still resolve to its old address. The broker then asks to be
+// a standby, with the reason assignment.Settling, until DNS caches have expired. The controller
+// waives that wait if no better broker is left.
+
 import (
 	"time"
 
@@ -10,47 +14,49 @@ import (
 // partitions.
 const coldStartTime = 10 * time.Second
 
-// ownStandby is the reason that the broker reports, unless endSettling has overruled it.
+// ownStandby is the reason that the broker reports, unless waiveDNSWaits has overruled it.
 func (b *broker) ownStandby() assignment.Standby {
-	if b.settled && b.said.Standby == assignment.Settling {
+	if b.dnsWaitWaived && b.said.Standby == assignment.Settling {
 		return ""
 	}
 	return b.said.Standby
 }
 
-func (b *broker) settling() bool { return b.ownStandby() == assignment.Settling }
+func (b *broker) waitsForDNS() bool { return b.ownStandby() == assignment.Settling }
 
-// hasSettled carries the result of endSettling over to the next controller.
-func hasSettled(row assignment.Broker) bool {
+// isPastDNSWait reports whether the assignment shows a broker that does not wait. That carries the
+// result of waiveDNSWaits over to the next controller.
+func isPastDNSWait(row assignment.Broker) bool {
 	return row.State == assignment.Alive && row.Standby == ""
 }
 
-// entry is the broker as the assignment shows it. A new process counts as settling until it has
-// reported otherwise, or the next controller would take it as settled.
+// entry is the broker as the assignment shows it. A new process counts as waiting until it has
+// reported otherwise, or the next controller would take its wait as waived.
 func (b *broker) entry() assignment.Broker {
 	row := b.Broker
-	if hasSettled(row) && !b.settled && (!b.reported || b.settling()) {
+	mayBeWaiting := !b.dnsWaitWaived && (!b.reported || b.waitsForDNS())
+	if isPastDNSWait(row) && mayBeWaiting {
 		row.Standby = assignment.Settling
 	}
 	return row
 }
 
-// endSettling ends the wait of all settling brokers in one step, once they must lead. Otherwise the
-// first of them to finish would get every partition.
-func (o *Office) endSettling(now time.Time) {
-	var settling []*broker
-	needed := true
+// waiveDNSWaits ends the wait of all waiting brokers in one step, once they must lead. Otherwise
+// the first of them to finish would get every partition.
+func (o *Office) waiveDNSWaits(now time.Time) {
+	var waiting []*broker
+	needed := true // no live broker is a better leader
 	for _, b := range o.brokers {
-		if b.available() && b.settling() {
-			settling = append(settling, b)
-		} else if b.State == assignment.Alive && b.rank() < rankSettling {
+		if b.available() && b.waitsForDNS() {
+			waiting = append(waiting, b)
+		} else if b.State == assignment.Alive && b.rank() < rankWaitingForDNS {
 			needed = false
 		}
 	}
-	if len(settling) > 0 && needed && o.start(now) {
-		o.loop.coldUntil = now.Add(coldStartTime)
+	if len(waiting) > 0 && needed && o.mayAssign(now) {
+		o.loop.coldStartEnd = now.Add(coldStartTime)
 	}
-	for _, b := range settling {
-		b.settled = now.Before(o.loop.coldUntil)
+	for _, b := range waiting {
+		b.dnsWaitWaived = now.Before(o.loop.coldStartEnd)
 	}
 }

@@ -19,6 +19,8 @@ const (
 
 	// tolerated is the loss that makes no broker a suspect: 2 % of the window.
 	tolerated = EvidenceWindow / 50
+	// negligible is the loss below which the controller does not note that a loss has begun.
+	negligible = tolerated / 2
 	// latencyWeight converts Probe.Latency to a loss, for brokers that report none: 50 ms are tolerated.
 	latencyWeight = 120
 	// peakTime is how long a loss still counts when its broker is compared with a suspect. Brokers do
@@ -86,10 +88,10 @@ func (r *Report) losses() map[subject]loss {
 			estimate.reason = ""
 		}
 		if r.Evidence != nil && (estimate.reason != "" || p.Streak > 0) {
-			all[subject{p.Volume, false}] = loss{time: p.Lost, recent: r.Evidence.Recent[p.Volume], reason: estimate.reason}
+			all[subject{volume: p.Volume}] = loss{time: p.Lost, recent: r.Evidence.Recent[p.Volume], reason: estimate.reason}
 		}
 		estimate.unsure = !p.Failing && p.Streak == 0
-		all[subject{p.Volume, true}] = estimate
+		all[subject{volume: p.Volume, estimated: true}] = estimate
 	}
 	return all
 }
@@ -103,26 +105,31 @@ type peak struct {
 	cleanAt, lossyAt time.Time
 }
 
+// recordLosses stores the losses of a report, and completes them from the peaks of earlier reports.
 func (b *broker) recordLosses(r *Report, now time.Time) {
 	b.losses = r.losses()
 	for s, l := range b.losses {
 		p := b.peaks[s]
 		if now.After(p.until) || l.time >= p.time {
-			p.time, p.until = l.time, now.Add(peakTime)
+			p.time = l.time
+			p.until = now.Add(peakTime)
 		}
-		if l.time >= tolerated/2 {
+		if l.time >= negligible {
 			p.lossyAt = now
 		} else if now.Sub(p.lossyAt) >= EvidenceWindow {
 			p.cleanAt = now
 		}
-		l.fallen, l.age = p.time-l.time, min(now.Sub(p.cleanAt), EvidenceWindow)
-		b.peaks[s], b.losses[s] = p, l
+		l.fallen = p.time - l.time
+		l.age = min(now.Sub(p.cleanAt), EvidenceWindow)
+		b.peaks[s] = p
+		b.losses[s] = l
 	}
 }
 
 // evidenceOf returns the input of findSuspects. A broker that cannot write is better than no other,
 // whatever its past.
 func (o *Office) evidenceOf(ids []int32, now time.Time) (all []brokerEvidence) {
+	// If one broker does not measure its losses, all volumes are compared by estimates.
 	estimated := slices.ContainsFunc(ids, func(id int32) bool { return o.brokers[id].said.Evidence == nil })
 	for _, id := range ids {
 		b := o.brokers[id]
@@ -130,9 +137,14 @@ func (o *Office) evidenceOf(ids []int32, now time.Time) (all []brokerEvidence) {
 			continue
 		}
 		w := brokerEvidence{
-			id: id, controller: id == o.options.Node, standby: b.backoff.reason != "" || b.fault != "", idle: b.said.Standby != "",
-			incarnation: b.Incarnation, observed: now.Sub(b.joined), losses: map[string]loss{},
-			unproven: max(0, EvidenceWindow-now.Sub(b.writes[assignment.DefaultVolume].unblockedAt)),
+			id:          id,
+			controller:  id == o.options.Node,
+			standby:     b.backoff.reason != "" || b.fault != "",
+			idle:        b.said.Standby != "",
+			incarnation: b.Incarnation,
+			observed:    now.Sub(b.joined),
+			losses:      map[string]loss{},
+			unproven:    max(0, EvidenceWindow-now.Sub(b.writes[assignment.DefaultVolume].unblockedAt)),
 		}
 		for s, l := range b.losses {
 			if s.volume == "" || s.estimated == estimated {
@@ -140,7 +152,8 @@ func (o *Office) evidenceOf(ids []int32, now time.Time) (all []brokerEvidence) {
 			}
 		}
 		if e := b.said.Evidence; e != nil {
-			w.links, w.observed = e.Links, cmp.Or(e.Observed, w.observed)
+			w.links = e.Links
+			w.observed = cmp.Or(e.Observed, w.observed)
 		}
 		all = append(all, w)
 	}

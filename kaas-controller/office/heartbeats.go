@@ -100,7 +100,7 @@ func (b *broker) reason() string {
 		return "it is joining for the first time"
 	case b.State == assignment.Fenced:
 		return b.why
-	case b.cut:
+	case b.cutOff:
 		return "its heartbeats have stopped on the network, but continue in the cluster directory"
 	case b.silent:
 		return "its heartbeats have stopped on the network, and the cluster directory is inconclusive"

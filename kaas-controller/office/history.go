@@ -26,7 +26,9 @@ func (o *Office) Moves(key Key) []Move {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if moves := o.history[key]; len(moves) > 0 || key.Partition < 0 || int(key.Partition) >= len(rows) {
+	moves := o.history[key]
+	exists := key.Partition >= 0 && int(key.Partition) < len(rows)
+	if len(moves) > 0 || !exists {
 		return slices.Clone(moves)
 	}
 	return earlier(rows[key.Partition])

@@ -17,8 +17,8 @@ const (
 	loadTimeConstant = 5 * time.Minute
 	overloadFactor   = 1.25 // times the mean load
 	overloadedAfter  = time.Minute
-	// shedCalm is how long the brokers must be unchanged, so that a rolling restart sheds nothing.
-	shedCalm = 2 * time.Minute
+	// shedDelay is how long the brokers must be unchanged, so that a rolling restart sheds nothing.
+	shedDelay = 2 * time.Minute
 	// shedCooldown is how long a partition stays after a move for load.
 	shedCooldown = 10 * time.Minute
 )
@@ -76,6 +76,12 @@ func (b *broker) loadBeforeFailure(k Key) int64 {
 }
 
 // sampleLoads updates the averages once per LoadInterval, and reports whether a broker should shed.
+//
+// The goal is to relieve a broker whose load is lastingly far above the mean, and to move nothing
+// for a burst. Each partition has a moving average over loadTimeConstant, and a broker's load is
+// the sum over its assigned partitions. A broker sheds once that has been above overloadFactor
+// times the mean for overloadedAfter, if all available brokers report their load and none has
+// changed for shedDelay.
 func (o *Office) sampleLoads(a *assignment.Assignment, now time.Time) bool {
 	if o.options.MinLoad <= 0 || now.Sub(o.loop.sampled) < LoadInterval {
 		return false
@@ -98,16 +104,21 @@ func (o *Office) sampleLoads(a *assignment.Assignment, now time.Time) bool {
 		weights[t.ID] = ofTopic
 	}
 	o.loop.weights = weights
-	return o.findOverloaded(now) && complete && now.Sub(o.loop.stableSince) >= shedCalm
+	overloaded := o.findOverloaded(now)
+	return overloaded && complete && now.Sub(o.loop.stableSince) >= shedDelay
 }
 
 // collectLoads returns the listed partitions, and starts each broker's total with its other ones.
 // complete is false if an available broker reports no load, as those of older releases do.
 func (o *Office) collectLoads() (reported map[Key]int64, complete bool) {
-	reported, complete = map[Key]int64{}, true
+	reported = map[Key]int64{}
+	complete = true
 	for _, b := range o.brokers {
 		if !b.available() || b.said.Load == nil {
-			b.load, complete = brokerLoad{}, complete && !b.available()
+			b.load = brokerLoad{}
+			if b.available() {
+				complete = false
+			}
 			continue
 		}
 		unlisted := b.said.Load.Total
@@ -121,6 +132,7 @@ func (o *Office) collectLoads() (reported map[Key]int64, complete bool) {
 	return reported, complete
 }
 
+// findOverloaded updates each broker's overSince, and reports whether one of them must shed.
 func (o *Office) findOverloaded(now time.Time) (found bool) {
 	eligible := slices.DeleteFunc(o.eligible(assignment.DefaultVolume), func(id int32) bool { return o.brokers[id].erratic })
 	mean := 0.0

@@ -36,7 +36,7 @@ type Key = assignment.Key
 // Slot is the key of a slot of the coordinator.
 func Slot(number int32) Key { return assignment.SlotKey(number) }
 
-// Led is a partition whose claim a broker holds.
+// Led is a partition whose claim a broker has.
 type Led struct {
 	Key
 	Epoch int32 // the leader epoch of that claim

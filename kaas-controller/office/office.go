@@ -12,12 +12,28 @@ import (
 var ErrCutOff = errors.New("the controller is cut off from other brokers")
 
 const (
-	silence        = 3 * time.Second        // without a report for this long, a broker may be dead
-	lookEvery      = 250 * time.Millisecond // how often timeouts are checked
+	sessionTimeout = 3 * time.Second        // without a report for this long, a broker may be dead
+	decideInterval = 250 * time.Millisecond // how often timeouts are checked
 	stallThreshold = time.Second            // a loop that slept for longer has missed heartbeats
 )
 
 // Office is the controller of one epoch. Make it with New.
+//
+// Its goal is that every partition has one leader that can serve it, after as few moves as
+// possible. Its inputs are the brokers' reports, their heartbeats in the cluster directory, the
+// choices of administrators, and the assignment. Run turns them into changes of the assignment, by
+// calling decide after each change and at least every decideInterval.
+//
+// These invariants are always true:
+//
+//   - Only Run changes the state of a broker or the leader of a partition. Sessions and other
+//     callers record their inputs under mu, and wake it.
+//   - Each plan starts from the current assignment and the latest reports, so a successor needs no
+//     other state of this Office.
+//   - No partition is assigned until the brokers that were alive have reported or timed out
+//     (mayAssign).
+//   - mu is not held during Ledger.Tell, whose subscribers may call this Office.
+//   - No safety depends on a decision, because the claim on a partition fences its former leader.
 type Office struct {
 	options Options
 	began   time.Time
@@ -29,7 +45,7 @@ type Office struct {
 
 	mu      sync.Mutex
 	brokers map[int32]*broker
-	changed bool // a broker's report or state has changed
+	changed bool // an input of plan has changed since its last call
 	history map[Key][]Move
 	choices []*choice // from administrators; not applied yet
 	// peerWrote is what PeerHeartbeat returns.
@@ -52,10 +68,21 @@ func New(o Options) *Office {
 	}
 	now := time.Now()
 	office := &Office{
-		options: o, began: now,
-		wake: make(chan struct{}, 1), ended: make(chan struct{}), checks: checks{asked: make(chan struct{}, 1)},
-		loop:    loopState{looked: now, evenAt: now.Add(calm), stableSince: now, sampled: now, moving: map[Key]time.Time{}},
-		brokers: map[int32]*broker{}, history: map[Key][]Move{}, changed: true,
+		options: o,
+		began:   now,
+		wake:    make(chan struct{}, 1),
+		ended:   make(chan struct{}),
+		checks:  checks{asked: make(chan struct{}, 1)},
+		loop: loopState{
+			looked:      now,
+			rebalanceAt: now.Add(rebalanceDelay),
+			stableSince: now,
+			sampled:     now,
+			moving:      map[Key]time.Time{},
+		},
+		brokers:  map[int32]*broker{},
+		history:  map[Key][]Move{},
+		changed:  true,
 		progress: make(chan struct{}),
 	}
 	if o.Ledger == nil {
@@ -63,8 +90,13 @@ func New(o Options) *Office {
 		return office
 	}
 	for _, row := range o.Ledger.Current().Brokers {
-		office.brokers[row.ID] = &broker{Broker: row, heard: now, why: "an earlier controller said so", backoff: inheritBackoff(row, now)}
-		office.brokers[row.ID].settled = hasSettled(row)
+		office.brokers[row.ID] = &broker{
+			Broker:        row,
+			heard:         now,
+			why:           "an earlier controller said so",
+			backoff:       inheritBackoff(row, now),
+			dnsWaitWaived: isPastDNSWait(row),
+		}
 	}
 	for _, id := range o.Dead {
 		if b := office.brokers[id]; b != nil && id != o.Node {
@@ -84,8 +116,9 @@ func (o *Office) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer close(o.ended)
-	defer o.options.Ledger.Watch(o.wake)()
-	tick := time.NewTicker(lookEvery)
+	stopWatching := o.options.Ledger.Watch(o.wake)
+	defer stopWatching()
+	tick := time.NewTicker(decideInterval)
 	defer tick.Stop()
 	lost := make(chan error, 1)
 	o.work.Go(func() { lost <- o.check(ctx) })
@@ -109,18 +142,20 @@ func (o *Office) Run(ctx context.Context) error {
 func (o *Office) decide(ctx context.Context, now time.Time) error {
 	o.loop.dirHeartbeats = indexDirHeartbeats(o.options.Signs(), now)
 	o.mu.Lock()
-	o.dial(ctx)
+	o.probePorts(ctx)
 	if now.Sub(o.loop.looked) > stallThreshold {
-		o.listenAnew(now)
+		o.restartTimeouts(now)
 	}
 	o.loop.looked = now
+	// Each of these steps uses the results of the ones before it.
 	o.compareWrites(now)
-	o.lookAtBrokers(now)
+	o.updateBrokerStates(now)
 	o.updateStandbys(now)
-	if o.cutOff(now) {
+	if o.shouldResign(now) {
 		o.mu.Unlock()
 		return ErrCutOff
 	}
+
 	present := o.options.Ledger.Current()
 	o.loop.overloaded = o.sampleLoads(present, now)
 	if !o.changed && present == o.loop.seen && !o.loop.due(now) {
@@ -128,8 +163,10 @@ func (o *Office) decide(ctx context.Context, now time.Time) error {
 		return nil
 	}
 	o.changed = false
-	change, arrived := o.plan(present, now), o.arrivals(present, now)
+	change := o.plan(present, now)
+	arrived := o.arrivals(present, now)
 	o.mu.Unlock() // the ledger notifies subscribers, which may call this Office
+
 	if !change.empty() {
 		o.options.Ledger.Tell(change.apply)
 	}
@@ -141,7 +178,8 @@ func (o *Office) decide(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-func (o *Office) notice() {
+// wakeLoop makes Run decide without waiting for its ticker. It never blocks.
+func (o *Office) wakeLoop() {
 	select {
 	case o.wake <- struct{}{}:
 	default: // Run has not yet seen the last one

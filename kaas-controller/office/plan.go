@@ -15,9 +15,9 @@ import (
 
 // table is the partitions of one topic, or the slots, while they are being decided.
 type table struct {
-	topic uuid.UUID // uuid.Nil: the slots
-	now   []assignment.Partition
-	next  []assignment.Partition
+	topic uuid.UUID              // uuid.Nil: the slots
+	now   []assignment.Partition // as in the assignment; must not be modified
+	next  []assignment.Partition // a copy that receives the decisions
 }
 
 func (t *table) key(p int) Key { return Key{Topic: t.topic, Partition: int32(p)} }
@@ -25,7 +25,8 @@ func (t *table) key(p int) Key { return Key{Topic: t.topic, Partition: int32(p)}
 // tables returns the slots, and then the topics that have leaders. Topics that are out of service
 // have none.
 func tables(a *assignment.Assignment) []table {
-	all := append(make([]table, 0, 1+len(a.Topics())), table{now: a.Slots, next: slices.Clone(a.Slots)})
+	all := make([]table, 0, 1+len(a.Topics()))
+	all = append(all, table{now: a.Slots, next: slices.Clone(a.Slots)})
 	for _, t := range a.Topics() {
 		if t.State == assignment.Making || t.State == assignment.Live {
 			all = append(all, table{topic: t.ID, now: t.Partitions, next: slices.Clone(t.Partitions)})
@@ -42,7 +43,7 @@ func (o *Office) plan(a *assignment.Assignment, now time.Time) change {
 		o.loop.partitions += len(t.next)
 	}
 	o.findLeaders(all)
-	if o.start(now) {
+	if o.mayAssign(now) {
 		o.assign(all, now)
 		o.loop.schedule(now)
 	}
@@ -71,27 +72,39 @@ func (o *Office) findLeaders(all []table) {
 		for p := range t.next {
 			row := &t.next[p]
 			if l, found := leaders[t.key(p)]; found && l.epoch >= row.Epoch {
-				row.Leader, row.Epoch, row.Load = l.node, l.epoch, 0
-			} else if b := o.brokers[row.Leader]; !b.leads() || b.reported {
+				row.Leader = l.node
+				row.Epoch = l.epoch
+				row.Load = 0 // it only orders the takeovers
+				continue
+			}
+			// The recorded leader stays only while it is unfenced and has yet to report.
+			if b := o.brokers[row.Leader]; !b.leads() || b.reported {
 				row.Leader = assignment.NoBroker
 			}
 		}
 	}
 }
 
-// assign asks the balancer for moves, and records them.
+// assign asks the balancer for moves, and records them. A move whose From and To are equal leaves
+// the partition in place, and changes only what the balancer remembers of it.
+//
+// The assignment shares its Moved values with the tables, so they are copied before a change.
 func (o *Office) assign(all []table, now time.Time) {
 	c := o.cluster(all, now)
 	for _, m := range balancer.Plan(c) {
 		t := all[m.Topic]
 		row := &t.next[m.Partition]
+
+		// Every move ends CountsFor. A move for load sets it again below, to the first origin.
 		origin := cmp.Or(countsFor(*row), &m.From)
 		if countsFor(*row) != nil {
 			moved := *row.Moved
-			moved.CountsFor, row.Moved = nil, &moved
+			moved.CountsFor = nil
+			row.Moved = &moved
 		}
 		if m.From != m.To {
-			row.Assigned, row.Pinned = m.To, m.Reason == balancer.Pinned
+			row.Assigned = m.To
+			row.Pinned = m.Reason == balancer.Pinned
 			row.Load = max(row.Load, o.brokers[m.From].loadBeforeFailure(t.key(m.Partition)))
 			o.recordMove(t, m.Partition, o.reason(m, row.Home().Volume), now)
 		}
@@ -101,26 +114,35 @@ func (o *Office) assign(all []table, now time.Time) {
 			moved.Former = former
 			row.Moved = &moved
 		}
-		switch m.Reason {
-		case balancer.Overloaded, balancer.Returned:
+
+		if m.Reason == balancer.Overloaded || m.Reason == balancer.Returned {
 			o.loop.weights[t.topic][m.Partition].shed = now
 			if *origin != m.To {
 				row.Moved.CountsFor = origin
 			}
 			continue
-		case balancer.Evened:
-			o.loop.evenAt = now.Add(evenEvery)
-		case balancer.Restored:
-			if slices.Contains(c.Brokers, m.From) { // a step of rebalancing, and not of a drain
-				o.loop.evenAt = now.Add(evenEvery)
-			}
-		case balancer.DrainedInRack:
-			o.loop.evenAt = now.Add(restartTime)
-		default:
 		}
-		if from := o.brokers[m.From]; from != nil && m.From != m.To { // an unknown share of its unlisted load has moved
-			from.load.unlisted, o.brokers[m.To].load.unlisted = average{}, average{}
+		o.postponeRebalancing(m, &c, now)
+		if from := o.brokers[m.From]; from != nil && m.From != m.To {
+			// An unknown share of the unlisted load has moved, so both averages start again.
+			from.load.unlisted = average{}
+			o.brokers[m.To].load.unlisted = average{}
 		}
+	}
+}
+
+// postponeRebalancing sets the earliest time for the next step of rebalancing, after a move.
+func (o *Office) postponeRebalancing(m balancer.Move, c *balancer.Cluster, now time.Time) {
+	switch m.Reason {
+	case balancer.Evened:
+		o.loop.rebalanceAt = now.Add(rebalanceInterval)
+	case balancer.Restored:
+		if slices.Contains(c.Brokers, m.From) { // a step of rebalancing, and not of a drain
+			o.loop.rebalanceAt = now.Add(rebalanceInterval)
+		}
+	case balancer.DrainedInRack:
+		o.loop.rebalanceAt = now.Add(restartTime)
+	default:
 	}
 }
 
@@ -145,12 +167,8 @@ func formerOwner(row assignment.Partition, now time.Time) *int32 {
 // it keeps that role through further moves, for as long as it cannot lead the partition.
 func (o *Office) formerAfter(m balancer.Move, c *balancer.Cluster) *int32 {
 	before := c.Partitions[m.Topic][m.Partition]
-	eligible := before.Eligible
-	if len(eligible) == 0 { // as in the balancer
-		eligible = c.Brokers
-	}
 	former := cmp.Or(before.Former, &m.From)
-	if o.brokers[*former] == nil || *former == m.To || slices.Contains(eligible, *former) {
+	if o.brokers[*former] == nil || *former == m.To || slices.Contains(before.Eligible, *former) {
 		return nil
 	}
 	return former
@@ -167,7 +185,8 @@ func (o *Office) recordMove(t table, p int, reason string, now time.Time) {
 
 // reason says why a partition on a volume left a broker.
 func (o *Office) reason(m balancer.Move, volume string) string {
-	switch b := o.brokers[m.From]; {
+	b := o.brokers[m.From]
+	switch {
 	case m.Reason == balancer.Pinned:
 		return fmt.Sprintf("an administrator chose broker %d", m.To)
 	case m.Reason == balancer.Overloaded:

@@ -18,10 +18,10 @@ var ErrUnconfirmed = errors.New("the change is stored, but not every broker has 
 const (
 	// confirmTimeout is how long Propagated waits for a broker.
 	confirmTimeout = 5 * time.Second
-	// suspectFor is how long a fenced broker is expected to confirm changes, unless it is known to
+	// mayServeFor is how long a fenced broker is expected to confirm changes, unless it is known to
 	// have stopped. It may only be cut off, and still serve clients. There has to be a bound, because
 	// a machine that has lost its power looks the same.
-	suspectFor = time.Minute
+	mayServeFor = time.Minute
 )
 
 // Propagated is Applied for changes that revoke access: it also asks for the confirmation of
@@ -31,26 +31,29 @@ func (o *Office) Propagated(ctx context.Context, version assignment.Version) err
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
 	stopped := map[string]bool{} // by peer address, for those that were probed
-	tick := time.NewTicker(lookEvery)
+	tick := time.NewTicker(decideInterval)
 	defer tick.Stop()
 	for {
 		o.mu.Lock()
-		late, progress := o.unconfirmed(version), o.progress
+		late := o.unconfirmed(version)
+		progress := o.progress
 		o.mu.Unlock()
 		var nodes []int32
-		hope := false
+		mayConfirm := false // one of those brokers was heard recently, so waiting may help
 		for _, b := range late {
 			if _, probed := stopped[b.Peer]; !probed && !b.leads() {
 				stopped[b.Peer] = o.hasStopped(ctx, b.Peer)
 			}
-			if !stopped[b.Peer] {
-				nodes, hope = append(nodes, b.ID), hope || time.Since(b.heard) < confirmTimeout
+			if stopped[b.Peer] {
+				continue
 			}
+			nodes = append(nodes, b.ID)
+			mayConfirm = mayConfirm || time.Since(b.heard) < confirmTimeout
 		}
 		if len(nodes) == 0 {
 			return nil
 		}
-		if !hope || ctx.Err() != nil || o.hasEnded() {
+		if !mayConfirm || ctx.Err() != nil || o.hasEnded() {
 			return fmt.Errorf("%w: brokers %v may go by the former state until they reach the controller or the cluster directory", ErrUnconfirmed, nodes)
 		}
 		select {
@@ -66,20 +69,23 @@ func (o *Office) unconfirmed(version assignment.Version) []broker {
 	var late []broker
 	for _, id := range slices.Sorted(maps.Keys(o.brokers)) {
 		b := o.brokers[id]
-		if (b.leads() || time.Now().Before(b.suspectUntil)) && b.said.Applied.Compare(version) < 0 {
+		mayServe := b.leads() || time.Now().Before(b.mayServeUntil)
+		if mayServe && b.said.Applied.Compare(version) < 0 {
 			late = append(late, *b)
 		}
 	}
 	return late
 }
 
-// suspect records, before a broker's state changes, how long it may still serve clients once it is
-// fenced.
-func (o *Office) suspect(b *broker, now time.Time) {
-	b.suspectUntil = now.Add(suspectFor)
+// setServingDeadline records, before a broker's state changes, how long it may still serve clients
+// once it is fenced.
+func (o *Office) setServingDeadline(b *broker, now time.Time) {
+	b.mayServeUntil = now.Add(mayServeFor)
 	// It has shut down if it closed its session while draining, or has removed its heartbeat.
-	if !b.silent && o.finishedShutdown(b) || b.silent && o.loop.dirHeartbeats.liveness(b.ID) == gone {
-		b.suspectUntil = time.Time{}
+	closedSession := !b.silent && o.finishedShutdown(b)
+	removedHeartbeat := b.silent && o.loop.dirHeartbeats.liveness(b.ID) == gone
+	if closedSession || removedHeartbeat {
+		b.mayServeUntil = time.Time{}
 	}
 }
 

@@ -25,7 +25,7 @@ func (o *Office) Remove(node int32) error {
 	}
 	delete(o.brokers, node)
 	o.changed = true
-	o.notice()
+	o.wakeLoop()
 	return nil
 }
 

@@ -11,6 +11,9 @@ import (
 )
 
 // session is a Member.
+//
+// A broker has one current session (broker.session), which each Join replaces. Report and Leave do
+// nothing on any other, so a late message from an old connection cannot undo a newer one.
 type session struct {
 	office *Office
 	broker *broker
@@ -35,20 +38,41 @@ func (o *Office) Join(h Hello) (Member, error) {
 	}
 	if h.Incarnation > b.Incarnation {
 		b.end(ErrReplaced)
-		b.reported, b.said, b.losses, b.Standby, b.fault, b.worseSince = false, Report{}, nil, "", "", time.Time{}
-		b.settled = false
+		b.forgetProcess()
 	} else {
 		b.end(ErrRejoined)
 	}
 	if !b.reported {
-		b.joined, b.peaks, b.writes = time.Now(), map[subject]peak{}, map[string]writeState{}
+		b.joined = time.Now()
+		b.peaks = map[subject]peak{}
+		b.writes = map[string]writeState{}
 	}
-	b.Incarnation, b.Rack, b.Listeners, b.Peer = h.Incarnation, h.Rack, slices.Clone(h.Listeners), h.Peer
+	b.Incarnation = h.Incarnation
+	b.Rack = h.Rack
+	b.Listeners = slices.Clone(h.Listeners)
+	b.Peer = h.Peer
+
 	s := &session{office: o, broker: b, ended: make(chan struct{})}
-	b.session, b.heard, b.gone, b.left, b.ask = s, time.Now(), "", false, false
+	b.session = s
+	b.heard = time.Now()
+	b.gone = ""
+	b.left = false
+	b.mustProbe = false
 	o.changed = true
-	o.notice()
+	o.wakeLoop()
 	return s, nil
+}
+
+// forgetProcess drops what the previous process of a broker has reported. The backoff stays,
+// because it belongs to the node id.
+func (b *broker) forgetProcess() {
+	b.reported = false
+	b.said = Report{}
+	b.losses = nil
+	b.Standby = ""
+	b.fault = ""
+	b.worseSince = time.Time{}
+	b.dnsWaitWaived = false
 }
 
 // Report implements Member.
@@ -68,20 +92,31 @@ func (s *session) Report(r Report) {
 	b.recordHeartbeat(r, b.heard)
 	b.recordLosses(&r, b.heard)
 	b.recordWrites(&r, b.heard)
-	if wrote := b.heard.Add(-r.HeartbeatAge); b.ID != s.office.options.Node && wrote.After(s.office.peerWrote) {
+	wrote := b.heard.Add(-r.HeartbeatAge)
+	if b.ID != s.office.options.Node && wrote.After(s.office.peerWrote) {
 		s.office.peerWrote = wrote
 	}
 	if b.said.Applied != r.Applied {
 		defer s.office.advance()
 	}
-	if b.reported && b.said.Draining == r.Draining && b.said.Stalled == r.Stalled && slices.Equal(b.said.Volumes, r.Volumes) &&
-		b.said.Standby == r.Standby && b.said.failing() == r.failing() && slices.Equal(b.said.Led, r.Led) {
-		b.said = r
-		return
+	needsPlan := !b.reported || !b.said.samePlanInputs(&r)
+	b.reported = true
+	b.said = r
+	if needsPlan {
+		s.office.changed = true
+		s.office.wakeLoop()
 	}
-	b.reported, b.said = true, r
-	s.office.changed = true
-	s.office.notice()
+}
+
+// samePlanInputs reports whether two reports agree in the fields whose change needs a new plan at
+// once. Run looks at the other fields on its ticker.
+func (r *Report) samePlanInputs(other *Report) bool {
+	return r.Draining == other.Draining &&
+		r.Stalled == other.Stalled &&
+		slices.Equal(r.Volumes, other.Volumes) &&
+		r.Standby == other.Standby &&
+		r.failing() == other.failing() &&
+		slices.Equal(r.Led, other.Led)
 }
 
 // PeerHeartbeat returns the latest time at which a broker other than the controller wrote to the
@@ -95,8 +130,10 @@ func (o *Office) PeerHeartbeat() time.Time {
 // Next implements Member.
 func (s *session) Next(ctx context.Context, after assignment.Version) (*assignment.Assignment, error) {
 	notify := make(chan struct{}, 1)
-	defer s.office.options.Ledger.Watch(notify)()
+	stopWatching := s.office.options.Ledger.Watch(notify)
+	defer stopWatching()
 	for {
+		// An ended session gets no assignment, even if a newer one is ready.
 		select {
 		case <-s.ended:
 			return nil, s.err
@@ -125,9 +162,10 @@ func (s *session) Leave(reset bool) {
 	if b.session != s || b.left {
 		return
 	}
-	b.left, b.ask = true, reset
+	b.left = true
+	b.mustProbe = reset
 	s.office.advance()
-	s.office.notice()
+	s.office.wakeLoop()
 }
 
 func compareLed(a, b Led) int {

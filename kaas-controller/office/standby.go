@@ -18,7 +18,7 @@ const (
 	rankOrdinary rank = iota
 	rankOutsideRacks
 	rankUnstable
-	rankSettling
+	rankWaitingForDNS
 	rankNoAddress
 	rankDrained   // from here on, pinned partitions leave too
 	rankRecovered // from a fault of its storage, but still in its backoff
@@ -40,7 +40,7 @@ func (b *broker) rank() rank {
 	case assignment.Unstable:
 		return rankUnstable
 	case assignment.Settling:
-		return rankSettling
+		return rankWaitingForDNS
 	case assignment.NoAddress:
 		return rankNoAddress
 	case assignment.Slow, assignment.WriteErrors:
@@ -66,7 +66,7 @@ func (b *broker) available() bool {
 // the broker is too old to probe its volumes.
 func (b *broker) uses(volume string) bool {
 	_, known := b.writes[volume]
-	return b.said.online(volume) || known && len(b.said.Probes) > 0
+	return b.said.online(volume) || (known && len(b.said.Probes) > 0)
 }
 
 // eligible returns the brokers that should lead the partitions of a volume, in order.
@@ -81,7 +81,8 @@ func (o *Office) eligible(volume string) (ids []int32) {
 			continue
 		}
 		if rank < best {
-			ids, best = nil, rank
+			ids = nil
+			best = rank
 		}
 		ids = append(ids, id)
 	}
@@ -90,32 +91,49 @@ func (o *Office) eligible(volume string) (ids []int32) {
 }
 
 // updateStandbys decides which brokers are standbys. One that is not available keeps its reason.
+//
+// The goal is to take partitions from a broker only if another one would serve them better. So a
+// fault is found by comparing brokers, in two ways: compareWrites has compared their present
+// writes, and findSuspects compares their recent history. A confirmed fault starts the broker's
+// backoff, whose reason competes with the one that the broker reports itself. Being a standby only
+// lowers a broker's rank, so it still leads if no better broker is available.
 func (o *Office) updateStandbys(now time.Time) {
-	o.endSettling(now)
-	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(o.brokers)), func(id int32) bool { return !o.brokers[id].available() })
-	suspects, needed := findSuspects(o.evidenceOf(ids, now)), o.needsStandbys()
+	o.waiveDNSWaits(now)
+	ids := slices.Sorted(maps.Keys(o.brokers))
+	ids = slices.DeleteFunc(ids, func(id int32) bool { return !o.brokers[id].available() })
+	suspects := findSuspects(o.evidenceOf(ids, now))
+	needed := o.needsStandbys()
 	reportOnly := o.options.ReportOnly != nil && o.options.ReportOnly()
 	for _, id := range ids {
 		b := o.brokers[id]
-		rank, count, erratic := b.rank(), b.backoff.count, b.erratic
+		oldRank := b.rank()
+		oldCount := b.backoff.count
+		wasErratic := b.erratic
+
 		// A controller that could not write may have made itself a standby without storing that.
-		known := b.backoff.reason != "" || suspects[id] == assignment.WriteErrors && now.Sub(o.began) < confirmTime
-		switch b.confirm(suspects[id], known, now); {
+		maybeUnstored := suspects[id] == assignment.WriteErrors && now.Sub(o.began) < confirmTime
+		known := b.backoff.reason != "" || maybeUnstored
+		b.confirm(suspects[id], known, now)
+		switch {
 		case reportOnly && !b.blocked():
 			b.backoff = backoff{}
-		case b.fault != "" || o.start(now): // a new controller awaits all evidence
+		case b.fault != "" || o.mayAssign(now): // a new controller awaits all evidence
 			b.backoff.observe(b.fault, needed, now)
 		}
-		b.erratic = b.hasNewOutage(now) || b.said.failing() && !reportOnly
+		b.erratic = b.hasNewOutage(now) || (b.said.failing() && !reportOnly)
+
 		if standby := b.standby(); standby != b.Standby {
 			o.options.Logger.Info().Int32("broker", id).Str("from", string(b.Standby)).Str("to", string(standby)).
 				Msg("a broker's standby reason changes")
-			b.Standby, o.changed = standby, true
+			b.Standby = standby
+			o.changed = true
 			if b.backoff.reason == "" {
 				o.loop.brokersChanged(now, standby == "")
 			}
 		}
-		o.changed = o.changed || rank != b.rank() || count != b.backoff.count || erratic != b.erratic
+		if b.rank() != oldRank || b.backoff.count != oldCount || b.erratic != wasErratic {
+			o.changed = true
+		}
 	}
 }
 
@@ -126,7 +144,9 @@ func (o *Office) needsStandbys() (needed bool) {
 		if b.State == assignment.Alive && b.rank() <= rankOutsideRacks {
 			return false
 		}
-		needed = needed || b.leads() && (b.fault != "" || b.blocked())
+		if b.leads() && (b.fault != "" || b.blocked()) {
+			needed = true
+		}
 	}
 	return needed
 }
@@ -154,13 +174,18 @@ func (b *broker) confirm(reason assignment.Standby, known bool, now time.Time) {
 
 // standby returns the graver of the backoff's reason and the broker's own.
 func (b *broker) standby() assignment.Standby {
-	own, reason := b.ownStandby(), b.backoff.reason
-	if isFault(own) { // it counts through the backoff
-		return reason
-	}
-	if reason == "" || reason == assignment.Unstable && own != "" && own != assignment.OutsideRacks ||
-		reason == assignment.Unreachable && own == assignment.Drained {
+	own := b.ownStandby()
+	imposed := b.backoff.reason
+	switch {
+	case isFault(own): // it counts through the backoff
+		return imposed
+	case imposed == "":
 		return own
+	case imposed == assignment.Unstable && own != "" && own != assignment.OutsideRacks:
+		return own
+	case imposed == assignment.Unreachable && own == assignment.Drained:
+		return own
+	default:
+		return imposed
 	}
-	return reason
 }

@@ -10,8 +10,14 @@ import (
 )
 
 const (
-	// clearly is the factor by which a broker must lose less time to be the better one.
-	clearly = 4
+	// betterFactor is the factor by which a broker or a link must lose less time to be the better
+	// one.
+	betterFactor = 4
+	// standbyFactor multiplies the loss of a standby, so that a loss near a threshold does not move
+	// partitions back and forth.
+	standbyFactor = 2
+	// waitFactor is how many times the waits of its ends a link must lose to be blamed itself.
+	waitFactor = 2
 	// minSpan is the shortest time over which brokers are compared.
 	minSpan = 3 * EvidenceStep
 )
@@ -56,7 +62,8 @@ func (l loss) within(span time.Duration) time.Duration {
 // The most recent time is compared first. A suspect is left out of all longer spans,
 // so its good past does not count against brokers that have recovered.
 func findSuspects(all []brokerEvidence) map[int32]assignment.Standby {
-	suspects, rest := map[int32]assignment.Standby{}, slices.Clone(all)
+	suspects := map[int32]assignment.Standby{}
+	rest := slices.Clone(all) // the brokers that are no suspects so far
 	// This shortcut matters, because the function runs after every report.
 	lossy := slices.DeleteFunc(slices.Clone(all), brokerEvidence.tolerable)
 	for span := minSpan; span <= EvidenceWindow && len(lossy) > 0; span += EvidenceStep {
@@ -71,19 +78,20 @@ func findSuspects(all []brokerEvidence) map[int32]assignment.Standby {
 		}
 		maps.Copy(suspects, found)
 		isFound := func(w brokerEvidence) bool { return found[w.id] != "" }
-		rest, lossy = slices.DeleteFunc(rest, isFound), slices.DeleteFunc(lossy, isFound)
+		rest = slices.DeleteFunc(rest, isFound)
+		lossy = slices.DeleteFunc(lossy, isFound)
 	}
-	for _, id := range endsOfBadLinks(rest, max(sharedLinkLoss(rest), lossToLeaving(all))) {
+	shared := max(sharedLinkLoss(rest), lossToLeaving(all))
+	for _, id := range endsOfBadLinks(rest, shared) {
 		suspects[id] = assignment.Unreachable
 	}
 	return suspects
 }
 
-// weigh doubles the loss of a standby, so that a loss near a threshold does not move partitions back and
-// forth.
+// weigh returns how much a loss counts against this broker.
 func (w brokerEvidence) weigh(lost time.Duration) time.Duration {
 	if w.standby {
-		return 2 * lost
+		return standbyFactor * lost
 	}
 	return lost
 }
@@ -103,24 +111,35 @@ func (w brokerEvidence) worseThanAny(all []brokerEvidence, span time.Duration) a
 	var worst loss
 	for subject, own := range w.losses {
 		own.time = min(own.time, own.within(span))
-		better := func(other brokerEvidence) bool {
-			theirs, measured := other.losses[subject]
-			lost := theirs.within(span+EvidenceStep) + theirs.fallen // the reports differ in age
-			if own.reason != assignment.WriteErrors {
-				// A broker without load may be faster for that reason alone. A lack of CPU looks
-				// like a slow volume on one broker, and like pauses on another. Failing writes are
-				// worse than either, even in a single outage.
-				measured = measured && !other.idle && theirs.reason != "" && span <= EvidenceWindow-other.unproven
-				lost = max(lost, other.losses[""].within(span+EvidenceStep))
-			}
-			return measured && !theirs.unsure && other.id != w.id && other.hasObserved(w, own, span) && clearly*lost < w.weigh(own.time)
-		}
+		// The reason breaks ties, so that the order of the map does not decide.
 		higher := cmp.Or(cmp.Compare(own.time, worst.time), cmp.Compare(own.reason, worst.reason)) > 0
-		if higher && w.weigh(own.time) >= tolerated && slices.ContainsFunc(all, better) {
+		isBetter := func(other brokerEvidence) bool { return other.isBetterThan(w, subject, own, span) }
+		if higher && w.weigh(own.time) >= tolerated && slices.ContainsFunc(all, isBetter) {
 			worst = own
 		}
 	}
 	return worst.reason
+}
+
+// isBetterThan reports whether this broker has measured a subject during the last span, and has
+// lost clearly less on it than a suspect, whose loss is theirs.
+func (w brokerEvidence) isBetterThan(suspect brokerEvidence, subject string, theirs loss, span time.Duration) bool {
+	own, measured := w.losses[subject]
+	if !measured || own.unsure || w.id == suspect.id {
+		return false
+	}
+	lost := own.within(span+EvidenceStep) + own.fallen // the reports differ in age
+	// Failing writes are worse than any slowness, even in a single outage, so they need no more
+	// proof.
+	if theirs.reason != assignment.WriteErrors {
+		// A broker without load may be faster for that reason alone.
+		if w.idle || own.reason == "" || span > EvidenceWindow-w.unproven {
+			return false
+		}
+		// A lack of CPU looks like a slow volume on one broker, and like pauses on another.
+		lost = max(lost, w.losses[""].within(span+EvidenceStep))
+	}
+	return w.hasObserved(suspect, theirs, span) && betterFactor*lost < suspect.weigh(theirs.time)
 }
 
 // hasObserved reports whether this broker was measuring during a suspect's loss in the span.
@@ -135,7 +154,9 @@ func (w brokerEvidence) hasObserved(suspect brokerEvidence, l loss, span time.Du
 	}
 }
 
-// endsOfBadLinks chooses few brokers without which all links work.
+// endsOfBadLinks chooses few brokers without which all links work. It repeatedly takes the broker
+// with the most bad links. Of equal ones it prefers a standby, and then one that is not the
+// controller.
 func endsOfBadLinks(all []brokerEvidence, shared time.Duration) (ends []int32) {
 	bad := func(w brokerEvidence) (count int) {
 		for _, other := range all {
@@ -151,10 +172,15 @@ func endsOfBadLinks(all []brokerEvidence, shared time.Duration) (ends []int32) {
 			return ends
 		}
 		end := slices.MaxFunc(all, func(a, b brokerEvidence) int {
-			return cmp.Or(cmp.Compare(bad(a), bad(b)), compareBool(a.standby || a.idle, b.standby || b.idle),
-				compareBool(b.controller, a.controller), cmp.Compare(a.id, b.id))
+			return cmp.Or(
+				cmp.Compare(bad(a), bad(b)),
+				compareBool(a.standby || a.idle, b.standby || b.idle),
+				compareBool(b.controller, a.controller),
+				cmp.Compare(a.id, b.id),
+			)
 		})
-		ends, all = append(ends, end.id), slices.DeleteFunc(all, func(w brokerEvidence) bool { return w.id == end.id })
+		ends = append(ends, end.id)
+		all = slices.DeleteFunc(all, func(w brokerEvidence) bool { return w.id == end.id })
 	}
 }
 
@@ -187,7 +213,8 @@ func lossToLeaving(all []brokerEvidence) (lost time.Duration) {
 // probe.
 func badLink(a, b brokerEvidence, shared time.Duration) bool {
 	lost := max(a.links[b.id], b.links[a.id])
-	return max(a.weigh(lost), b.weigh(lost)) >= max(tolerated, clearly*shared) && lost > 2*max(a.waited(), b.waited())
+	significant := max(a.weigh(lost), b.weigh(lost)) >= max(tolerated, betterFactor*shared)
+	return significant && lost > waitFactor*max(a.waited(), b.waited())
 }
 
 func (w brokerEvidence) waited() time.Duration {

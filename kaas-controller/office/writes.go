@@ -17,6 +17,8 @@ const (
 	// outageGap is the time without a failure that ends an outage. A soft mount reports a hang only
 	// ProbeInterval after its last error.
 	outageGap = ProbeInterval + 2*time.Second
+	// longOutage is the age at which an outage no longer counts as new.
+	longOutage = 2 * peakTime
 )
 
 // writeState says whether a broker can write to a volume now. It ignores earlier outages, and uses
@@ -38,21 +40,23 @@ func (b *broker) recordWrites(r *Report, now time.Time) {
 	unmeasured := func(p Probe) bool { return p.Latency == 0 && p.Streak == 0 }
 	for volume, failed := range b.writeFailures(r) {
 		w, known := b.writes[volume]
-		if now.Sub(w.reportedAt) >= silence && now.After(w.healthySince) {
+		if now.Sub(w.reportedAt) >= sessionTimeout && now.After(w.healthySince) {
 			w.healthySince = now // it may have had failures that it could not report
 		}
 		// Brokers do not see the end of a common fault at the same moment, and a new one needs
 		// time to notice a hang.
-		if failed || !known && slices.ContainsFunc(r.Probes, unmeasured) {
+		if failed || (!known && slices.ContainsFunc(r.Probes, unmeasured)) {
 			w.healthySince = now.Add(ProbeInterval)
 		}
 		if failed {
 			if !w.failing(now) {
 				w.failedSince = now
 			}
-			w.failedAt, w.errors = now, r.failing()
+			w.failedAt = now
+			w.errors = r.failing()
 		}
-		w.reportedAt, w.wasOnline = now, w.wasOnline || r.online(volume)
+		w.reportedAt = now
+		w.wasOnline = w.wasOnline || r.online(volume)
 		b.writes[volume] = w
 	}
 }
@@ -79,7 +83,7 @@ func (b *broker) writeFailures(r *Report) map[string]bool {
 		if p.Volume == clusterVolume {
 			p.Volume = assignment.DefaultVolume
 		}
-		failed[p.Volume] = failed[p.Volume] || p.Failing && !old || hangs
+		failed[p.Volume] = failed[p.Volume] || (p.Failing && !old) || hangs
 	}
 	return failed
 }
@@ -88,31 +92,45 @@ func (r *Report) online(volume string) bool {
 	return volume == assignment.DefaultVolume || slices.Contains(r.Volumes, volume)
 }
 
-// compareWrites blocks a broker on each volume that it cannot write to while another broker can.
+// compareWrites blocks a broker on each volume that it cannot write to while another broker can. It
+// stays blocked until its outage ends, even if the other broker fails too.
 func (o *Office) compareWrites(now time.Time) {
 	for id, b := range o.brokers {
 		for volume, w := range b.writes {
-			if blocked := w.failing(now) && (w.blocked || o.writesDuring(w, volume)); blocked != w.blocked {
-				o.options.Logger.Info().Int32("broker", id).Str("volume", volume).Bool("writable", !blocked).
-					Msg("a broker's access to a volume changes")
-				if w.blocked, o.changed = blocked, true; !blocked {
-					w.unblockedAt = now
-				}
-				b.writes[volume] = w
+			blocked := w.failing(now) && (w.blocked || o.writesDuring(w, volume))
+			if blocked == w.blocked {
+				continue
 			}
+			o.options.Logger.Info().Int32("broker", id).Str("volume", volume).Bool("writable", !blocked).
+				Msg("a broker's access to a volume changes")
+			w.blocked = blocked
+			if !blocked {
+				w.unblockedAt = now
+			}
+			b.writes[volume] = w
+			o.changed = true
 		}
 	}
 }
 
-// writesDuring reports whether some broker has been healthy for writeTimeout of an outage.
+// writesDuring reports whether some broker has been healthy for writeTimeout of an outage. If the
+// volume has never been online for the failing broker, one that has never failed on it suffices.
 func (o *Office) writesDuring(outage writeState, volume string) bool {
 	for _, other := range o.brokers {
-		if w, known := other.writes[volume]; known && other.available() {
-			both := min(outage.failedAt.Sub(outage.failedSince), outage.failedAt.Sub(w.healthySince),
-				w.reportedAt.Sub(outage.failedSince), w.reportedAt.Sub(w.healthySince))
-			if both >= writeTimeout || !outage.wasOnline && w.failedAt.IsZero() {
-				return true
-			}
+		w, known := other.writes[volume]
+		if !known || !other.available() {
+			continue
+		}
+		// The overlap of two periods is the shortest time from the start of either to the end of
+		// either.
+		overlap := min(
+			outage.failedAt.Sub(outage.failedSince),
+			outage.failedAt.Sub(w.healthySince),
+			w.reportedAt.Sub(outage.failedSince),
+			w.reportedAt.Sub(w.healthySince),
+		)
+		if overlap >= writeTimeout || (!outage.wasOnline && w.failedAt.IsZero()) {
+			return true
 		}
 	}
 	return false
@@ -124,7 +142,7 @@ func (b *broker) blocked() bool { return b.writes[assignment.DefaultVolume].bloc
 // hasNewOutage is false for a long outage, or one unmounted volume would stop all balancing.
 func (b *broker) hasNewOutage(now time.Time) bool {
 	for _, w := range b.writes {
-		if now.Sub(w.failedAt) < peakTime && now.Sub(w.failedSince) < 2*peakTime {
+		if now.Sub(w.failedAt) < peakTime && now.Sub(w.failedSince) < longOutage {
 			return true
 		}
 	}
@@ -135,5 +153,6 @@ func (b *broker) hasNewOutage(now time.Time) bool {
 // any other write error.
 func (b *broker) leaving(now time.Time) bool {
 	undecided := b.State == assignment.Alive && b.writes[assignment.DefaultVolume].failing(now) && !b.blocked()
-	return b.said.Draining && !(undecided && b.said.Evidence != nil && b.said.Evidence.MountLost)
+	mountLost := b.said.Evidence != nil && b.said.Evidence.MountLost
+	return b.said.Draining && !(undecided && mountLost)
 }
