@@ -5,8 +5,9 @@ package api
 // give up a batch, or conclude that something does not exist.
 //
 // So an answer about a partition waits for a claim check that began after its request arrived,
-// unless isHarmless lists it. Handlers get that from asLeader. Produce and the fetches have their own
-// rules for success, and pass their errors to confirmRefusals. DESIGN.md lists the answers.
+// unless isHarmless lists it. Handlers get that from asLeader. Produce and the fetches have their
+// own rules for success. Produce passes its errors to confirmRefusals, and the fetches use
+// longPoll.confirm. DESIGN.md lists the answers.
 
 import (
 	"cmp"

@@ -106,7 +106,7 @@ func settingsKey(name string) string {
 	return strconv.Itoa(int(id))
 }
 
-// values are the settings of this broker as they hold now. They are read once for each policy.
+// values are the settings of this broker as they apply now. They are read once for each policy.
 func (h *Handlers) values() config.Values {
 	decided := h.Policies.Current()
 	if last := h.latest.Load(); last != nil && last.policy == decided {

@@ -46,8 +46,8 @@ func (h *Handlers) describeLogDirs(ctx context.Context, r *protocol.Request, req
 	}
 	h.Volumes.AwaitOpening(ctx) // the response could only call them offline
 	dirs := h.logDirs()
-	for _, held := range h.measure(ctx, h.askedFor(request), dirs) {
-		dirs.add(held)
+	for _, reported := range h.measure(ctx, h.askedFor(request), dirs) {
+		dirs.add(reported)
 	}
 	response.Dirs = dirs.rows
 	return response, ctx.Err()
@@ -55,28 +55,28 @@ func (h *Handlers) describeLogDirs(ctx context.Context, r *protocol.Request, req
 
 func (h *Handlers) tierSizes(request *kmsg.DescribeLogDirsRequest) (all []adminapi.TieredPartition) {
 	seen := map[*storage.Partition]bool{}
-	for _, held := range h.askedFor(request) {
-		p, err := h.partition(held.topic, held.index)
+	for _, reported := range h.askedFor(request) {
+		p, err := h.partition(reported.topic, reported.index)
 		if err != nil || seen[p] {
 			continue
 		}
 		seen[p] = true
-		if sizes, tiered := adminapi.TierSizesOf(p, held.topic.Effective.Remote.Enabled); tiered {
-			all = append(all, adminapi.TieredPartition{TierSizes: sizes, Topic: held.topic.Name, Partition: held.index})
+		if sizes, tiered := adminapi.TierSizesOf(p, reported.topic.Effective.Remote.Enabled); tiered {
+			all = append(all, adminapi.TieredPartition{TierSizes: sizes, Topic: reported.topic.Name, Partition: reported.index})
 		}
 	}
 	return all
 }
 
 // askedFor lists the requested partitions that this broker reports.
-func (h *Handlers) askedFor(request *kmsg.DescribeLogDirsRequest) []*heldPartition {
+func (h *Handlers) askedFor(request *kmsg.DescribeLogDirsRequest) []*reportedPartition {
 	snapshot := h.Catalog.Snapshot()
 	copied := h.copied()
-	var all []*heldPartition
+	var all []*reportedPartition
 	list := func(topic *catalog.Topic, partitions []int32) {
 		for _, index := range partitions {
-			if held := h.held(topic, index, copied); held != nil {
-				all = append(all, held)
+			if reported := h.reportPartition(topic, index, copied); reported != nil {
+				all = append(all, reported)
 			}
 		}
 	}

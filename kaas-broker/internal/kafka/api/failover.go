@@ -77,7 +77,8 @@ type successorWait struct {
 
 // due returns until when some partition holds the request, or the zero time if none does.
 func (w *successorWait) due() time.Time {
-	h, now := w.handlers, time.Now()
+	h := w.handlers
+	now := time.Now()
 	if w.topic != nil {
 		if due := h.successorDue(h.Cluster.Leader(w.topic, w.partition)); due.After(now) {
 			return due
@@ -91,7 +92,8 @@ func (w *successorWait) due() time.Time {
 				continue
 			}
 			if due := h.successorDue(led); due.After(now) {
-				w.topic, w.partition = topic, partition
+				w.topic = topic
+				w.partition = partition
 				return due
 			}
 			if led.Leader != NoBroker {
@@ -116,14 +118,16 @@ func (h *Handlers) successorDue(led Leadership) time.Time {
 
 // knownTopics returns each topic once, however often a request names it.
 func (h *Handlers) knownTopics(wanted []kmsg.MetadataRequestTopic) (topics []*catalog.Topic) {
-	snapshot, seen := h.Catalog.Snapshot(), map[*catalog.Topic]bool{}
+	snapshot := h.Catalog.Snapshot()
+	seen := map[*catalog.Topic]bool{}
 	for i := range wanted {
 		topic, known := snapshot.ByID(wanted[i].TopicID)
 		if !known {
 			topic, known = snapshot.ByName(textOf(wanted[i].Topic))
 		}
 		if known && !seen[topic] {
-			seen[topic], topics = true, append(topics, topic)
+			seen[topic] = true
+			topics = append(topics, topic)
 		}
 	}
 	return topics
@@ -134,11 +138,13 @@ func (h *Handlers) knownTopics(wanted []kmsg.MetadataRequestTopic) (topics []*ca
 // A frozen broker is dropped at once, because only that ends the requests that wait for it.
 func (h *Handlers) withCrashed(conn *protocol.Conn, listed []kmsg.MetadataResponseBroker) []kmsg.MetadataResponseBroker {
 	for _, b := range h.Cluster.Brokers() {
-		if h.Failures == nil || !b.Fenced || slices.ContainsFunc(listed, func(l kmsg.MetadataResponseBroker) bool { return l.NodeID == b.NodeID }) {
+		hasItsID := func(l kmsg.MetadataResponseBroker) bool { return l.NodeID == b.NodeID }
+		if h.Failures == nil || !b.Fenced || slices.ContainsFunc(listed, hasItsID) {
 			continue
 		}
 		failure := h.Failures.Of(b.NodeID)
-		if row, reached := b.endpoint(conn.Listener()); reached && failure.Closed && time.Since(failure.Fenced) < crashMemory {
+		row, reached := b.endpoint(conn.Listener())
+		if reached && failure.Closed && time.Since(failure.Fenced) < crashMemory {
 			listed = append(listed, row)
 		}
 	}

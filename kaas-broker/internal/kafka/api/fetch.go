@@ -88,14 +88,14 @@ type fetchCall struct {
 
 	poll     longPoll
 	snapshot *catalog.Snapshot // of the last pass; nil before the first
-	pinned   int64             // bytes of the remote cache that the rows' sections hold
+	pinned   int64             // bytes of the remote cache that the rows' sections pin
 	parked   int               // partitions of the session that have no row
 	records  bool              // a row has some
 
 	one fetchBuffer
 }
 
-// fetchRows holds zeroed rows. They would be most of the garbage that a wide fetch leaves.
+// fetchRows pools zeroed rows. They would be most of the garbage that a wide fetch leaves.
 var fetchRows = sync.Pool{New: func() any { return new([]fetchRow) }}
 
 // fetchBuffer is preallocated memory for the response of one partition.
@@ -127,7 +127,8 @@ func (c *fetchCall) finish(ctx context.Context) (protocol.Reply, error) {
 		return c.refuse(err), nil
 	}
 	defer c.release() // what the reply took over is not released
-	if c.poll.run(ctx, len(c.rows), c.pass, c.claims); ctx.Err() != nil {
+	c.poll.run(ctx, len(c.rows), c.pass, c.claims)
+	if ctx.Err() != nil {
 		return protocol.Reply{}, context.Cause(ctx)
 	}
 	c.failTakeovers()
@@ -141,7 +142,7 @@ func (c *fetchCall) finish(ctx context.Context) (protocol.Reply, error) {
 func (c *fetchCall) failTakeovers() {
 	for i := range c.rows {
 		if row := &c.rows[i]; row.takeover != nil && !c.session.Incremental() {
-			row.settle(row.takeover, nil)
+			row.recordError(row.takeover, nil)
 		}
 	}
 }
@@ -159,7 +160,8 @@ func (c *fetchCall) begin() error {
 	c.omitsMoved = !c.session.Incremental() && isFullFetchOfPlatformatic(c.conn, c.request)
 	c.minBytes = min(int(c.request.MinBytes), c.maxBytes)
 	c.poll = c.handlers.newLongPoll(c.conn.Draining(), c.maxBytes, time.Duration(c.request.MaxWaitMillis)*time.Millisecond)
-	c.poll.woken, c.poll.unparkAll = c.session.Woken(), c.unparkAll
+	c.poll.woken = c.session.Woken()
+	c.poll.unparkAll = c.unparkAll
 	c.pooled = fetchRows.Get().(*[]fetchRow)
 	c.rows = *c.pooled
 	c.unpark(false)
@@ -184,6 +186,7 @@ func (c *fetchCall) release() {
 		c.rows[i].release()
 	}
 	clear(c.rows)
-	*c.pooled, c.rows = c.rows[:0], nil
+	*c.pooled = c.rows[:0]
+	c.rows = nil
 	fetchRows.Put(c.pooled)
 }

@@ -25,7 +25,8 @@ func (n *failoverNotices) due(conn *protocol.Conn, fences int64) bool {
 	if before, _ := stored.(int64); known && before == fences {
 		return false
 	}
-	if n.byConn.Store(conn, fences); !known {
+	n.byConn.Store(conn, fences)
+	if !known {
 		conn.OnClose(func() { n.byConn.Delete(conn) })
 	}
 	return known
@@ -33,11 +34,18 @@ func (n *failoverNotices) due(conn *protocol.Conn, fences int64) bool {
 
 // announceFailover gives one healthy partition a retriable error. The next request reads it again.
 func (c *fetchCall) announceFailover() {
-	h, last := c.handlers, len(c.rows)-1
+	h := c.handlers
+	last := len(c.rows) - 1
 	for last >= 0 && c.rows[last].err != nil {
 		last--
 	}
-	if last < 0 || h.Config.Fetch.NoFailoverNotices || h.Failures == nil || !h.failovers.due(c.conn, h.Failures.Fences()) {
+	if last < 0 || h.Config.Fetch.NoFailoverNotices || h.Failures == nil {
+		return
+	}
+	// This uses up the connection's notice, so it comes only after a partition has been found for
+	// it.
+	due := h.failovers.due(c.conn, h.Failures.Fences())
+	if !due {
 		return
 	}
 	if p := profileOf(c.conn); p.notice != nil && (c.request.SessionID != 0 || !p.noticeNeedsSession) {

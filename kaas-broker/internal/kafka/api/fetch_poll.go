@@ -20,20 +20,29 @@ const (
 
 // passResult is the state of a response after a pass.
 type passResult struct {
-	records bool      // it has some
-	enough  bool      // waiting would not improve it
-	urgent  bool      // it has something to report at once
-	loading bool      // a partition's records are being loaded
-	held    time.Time // until when takeovers may hold it
-	refuses bool      // a partition has a refusal, which needs a claim check even beside records
+	records bool // it has some
+	enough  bool // waiting would not improve it
+	urgent  bool // it has something to report at once
+	loading bool // a partition's records are being loaded
+	refuses bool // a partition has a refusal, which needs a claim check even beside records
 
-	heldRecords time.Time // until when takeovers may hold it although it has records
+	heldUntil        time.Time // until when takeovers may hold it
+	recordsHeldUntil time.Time // until when takeovers may hold it although it has records
 }
 
 // passFunc tries each partition once.
 type passFunc func(context.Context) passResult
 
 // longPoll decides when a response is due.
+//
+// It alternates between a pass over the partitions and a wait for one of them to change. The
+// response is what the last pass has found. These invariants are always true:
+//
+//   - The first pass registers no watch, because it usually finds records. If it does not suffice,
+//     a second pass registers the watches before the first sleep, so that no change is missed.
+//   - A response that has records waits for a slow partition only briefly: for maxLoadWait,
+//     briefHold or maxRefusalWait.
+//   - An empty response, or a refusal that comes from a log, follows a claim check (confirm).
 type longPoll struct {
 	handlers        *Handlers
 	began, deadline time.Time
@@ -44,7 +53,7 @@ type longPoll struct {
 	woken     <-chan struct{}
 	unparkAll func() (added bool)
 
-	changed chan struct{} // nil during the first pass, which usually finds records
+	changed chan struct{} // nil while the passes register no watches
 	watches []watch       // one for each partition
 	timer   *time.Timer
 }
@@ -62,8 +71,11 @@ type watch struct {
 func (h *Handlers) newLongPoll(draining <-chan struct{}, maxBytes int, maxWait time.Duration) longPoll {
 	now := time.Now()
 	return longPoll{
-		handlers: h, began: now, deadline: now.Add(maxWait), draining: draining,
-		loads: storage.Loads{MaxBytes: maxBytes, MaxWait: min(max(maxWait, minLoadWait), maxLoadWait)},
+		handlers: h,
+		began:    now,
+		deadline: now.Add(maxWait),
+		draining: draining,
+		loads:    storage.Loads{MaxBytes: maxBytes, MaxWait: min(max(maxWait, minLoadWait), maxLoadWait)},
 	}
 }
 
@@ -79,27 +91,30 @@ func (p *longPoll) shorten(maxWait time.Duration) {
 func (p *longPoll) run(ctx context.Context, partitions int, pass passFunc, claims claimsFunc) {
 	defer p.unwatch()
 	result := p.read(ctx, pass)
-	for wait := p.remaining(result); wait > 0 && !p.ended(ctx); wait = p.remaining(result) {
+	for {
+		wait := p.remaining(result)
+		if wait <= 0 || p.ended(ctx) {
+			break
+		}
 		if p.changed == nil {
-			p.changed, p.watches, p.timer = make(chan struct{}, 1), make([]watch, partitions), time.NewTimer(wait)
+			// Nothing is watched yet, so the next pass must come before any sleep.
+			p.changed = make(chan struct{}, 1)
+			p.watches = make([]watch, partitions)
+			p.timer = time.NewTimer(wait)
 		} else {
 			p.sleep(ctx, wait)
 		}
 		result = p.read(ctx, pass)
 	}
 	// An empty response speaks for the parked partitions too, so their claims need the check.
-	if !result.records && p.unparkAll != nil && p.unparkAll() {
-		p.changed = nil // nothing waits for a change from here on
-		result = p.read(ctx, pass)
+	if !result.records && p.unparkAll != nil {
+		added := p.unparkAll()
+		if added {
+			p.changed = nil // nothing waits for a change from here on
+			result = p.read(ctx, pass)
+		}
 	}
-	if !result.records || result.refuses {
-		result = p.confirm(ctx, result, pass, claims)
-	}
-	// Each refusal beside records now has a recent check, so its volume responds, and the records may
-	// wait for one more. Within maxLoadWait, a slow volume would never reset a busy consumer.
-	if result.records && result.refuses {
-		confirmRefusals(ctx, p.began, time.Now().Add(maxRefusalWait), claims)
-	}
+	p.confirm(ctx, result, pass, claims)
 }
 
 // read is a pass, and another after the loads that it has started. The byte limits thus apply in
@@ -107,7 +122,8 @@ func (p *longPoll) run(ctx context.Context, partitions int, pass passFunc, claim
 func (p *longPoll) read(ctx context.Context, pass passFunc) passResult {
 	result := pass(ctx)
 	for p.awaitLoads(ctx) {
-		if result = pass(ctx); result.enough || result.urgent {
+		result = pass(ctx)
+		if result.enough || result.urgent {
 			break
 		}
 	}
@@ -134,12 +150,12 @@ func (p *longPoll) remaining(r passResult) (wait time.Duration) {
 		return wait
 	}
 	if r.records {
-		return max(wait, time.Until(r.heldRecords))
+		return max(wait, time.Until(r.recordsHeldUntil))
 	}
 	if r.loading {
 		wait = max(wait, p.handlers.values().RemoteStorage().FetchMaxWait-time.Since(p.began))
 	}
-	return max(wait, time.Until(r.held))
+	return max(wait, time.Until(r.heldUntil))
 }
 
 func (p *longPoll) sleep(ctx context.Context, wait time.Duration) {
@@ -167,10 +183,13 @@ func (p *longPoll) ended(ctx context.Context) bool {
 
 // watch makes the changes of a partition wake the poll. A pass calls it before it looks at the target.
 func (p *longPoll) watch(partition int, target watchable) {
-	for p.changed != nil && len(p.watches) <= partition {
+	if p.changed == nil {
+		return
+	}
+	for len(p.watches) <= partition {
 		p.watches = append(p.watches, watch{})
 	}
-	if p.changed == nil || p.watches[partition].target == target {
+	if p.watches[partition].target == target {
 		return
 	}
 	if stop := p.watches[partition].stop; stop != nil {

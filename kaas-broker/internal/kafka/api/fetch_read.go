@@ -80,7 +80,8 @@ func (c *fetchCall) pass(ctx context.Context) (result passResult) {
 	for i := range c.rows {
 		row := &c.rows[i]
 		if row.partition != nil {
-			if c.poll.watch(i, row.partition); snapshot == c.snapshot && row.stillAtEnd(c.session.Wanted()[i].Offset) {
+			c.poll.watch(i, row.partition)
+			if snapshot == c.snapshot && row.stillAtEnd(c.session.Wanted()[i].Offset) {
 				continue
 			}
 		}
@@ -88,15 +89,18 @@ func (c *fetchCall) pass(ctx context.Context) (result passResult) {
 		earlier := row.err
 		*row = fetchRow{bounds: unknownBounds, stranger: row.stranger}
 		err := c.readOne(ctx, i, snapshot, total)
-		if row.omitted = c.omits(err); row.omitted {
+		row.omitted = c.omits(err)
+		if row.omitted {
 			c.poll.shorten(briefHold)
 		} else if until, held := holdDeadline(err, c.asked.Received, maxHold); held {
 			c.poll.watch(i, takeover{c.handlers, keyFetch, row.topic, c.session.Wanted()[i].Partition, until})
-			if row.takeover = err; until.After(result.held) {
-				result.held = until
+			row.takeover = err
+			if until.After(result.heldUntil) {
+				result.heldUntil = until
 			}
 		} else if err != nil {
-			result.loading = row.settle(err, earlier) || result.loading
+			loading := row.recordError(err, earlier)
+			result.loading = result.loading || loading
 		}
 		row.stranger = (row.stranger || c.snapshot == nil) && row.unknown()
 		if row.stranger {
@@ -105,14 +109,19 @@ func (c *fetchCall) pass(ctx context.Context) (result passResult) {
 			c.poll.shorten(damageBackoff)
 		}
 		total += row.size
-		result.enough, result.urgent = result.enough || row.full, result.urgent || row.urgent()
-		result.refuses = result.refuses || row.partition != nil && isRefusal(row.answer())
+		result.enough = result.enough || row.full
+		result.urgent = result.urgent || row.urgent()
+		result.refuses = result.refuses || (row.partition != nil && isRefusal(row.answer()))
 	}
-	if !c.session.Incremental() && !result.held.IsZero() {
-		result.heldRecords = result.held.Add(briefHold - maxHold)
+	// A full response cannot leave a partition out, so its records wait too, but only for
+	// briefHold.
+	if !c.session.Incremental() && !result.heldUntil.IsZero() {
+		result.recordsHeldUntil = result.heldUntil.Add(briefHold - maxHold)
 	}
-	c.snapshot, c.records = snapshot, total > 0
-	result.records, result.enough = c.records, result.enough || total >= c.minBytes || strangers == len(c.rows)+c.parked
+	c.snapshot = snapshot
+	c.records = total > 0
+	result.records = c.records
+	result.enough = result.enough || total >= c.minBytes || strangers == len(c.rows)+c.parked
 	return result
 }
 
@@ -123,9 +132,9 @@ func (c *fetchCall) omits(err error) bool {
 	return c.omitsMoved && (errors.Is(err, ownership.ErrElsewhere) || errors.Is(err, ownership.ErrTakingOver))
 }
 
-// settle records the error of a read. Records that are still being loaded are not an error,
+// recordError stores the error of a read. Records that are still being loaded are not an error,
 // unless an earlier read of this request found that the download had failed.
-func (r *fetchRow) settle(err, earlier error) (loading bool) {
+func (r *fetchRow) recordError(err, earlier error) (loading bool) {
 	switch {
 	case !errors.Is(err, storage.ErrNotCached):
 	case errors.Is(earlier, storage.ErrRemote):
@@ -141,7 +150,7 @@ func (r *fetchRow) settle(err, earlier error) (loading bool) {
 }
 
 // stillAtEnd reports whether the last read found the consumer at the high watermark, and nothing has
-// changed since. That holds for most partitions of a wide fetch each time one of them wakes it.
+// changed since. That is true of most partitions of a wide fetch each time one of them wakes it.
 func (r *fetchRow) stillAtEnd(offset int64) bool {
 	return r.err == nil && !r.diverging.found && offset == r.bounds.HighWatermark &&
 		r.partition.Offsets() == r.bounds && leads(r.partition)
@@ -150,7 +159,7 @@ func (r *fetchRow) stillAtEnd(offset int64) bool {
 // urgent reports whether the row ends a long poll although it has no records. Lasting errors do not,
 // or clients would retry in a tight loop.
 func (r *fetchRow) urgent() bool {
-	return r.diverging.found || r.err != nil && !r.stranger && !isDamage(r.err) && !errors.Is(r.err, storage.ErrRemote)
+	return r.diverging.found || (r.err != nil && !r.stranger && !isDamage(r.err) && !errors.Is(r.err, storage.ErrRemote))
 }
 
 // unknown reports whether the partition was refused without looking for its log. Such an error does
@@ -249,7 +258,7 @@ func (c *fetchCall) topic(snapshot *catalog.Snapshot, wanted *fetchsession.Wante
 	return topic, nil
 }
 
-// readable reports whether clients of this version can read what the topic holds.
+// readable reports whether clients of this version can read the topic's records.
 func (c *fetchCall) readable(topic *catalog.Topic) error {
 	switch {
 	case c.request.Version < fetchWithZstd && topic.Effective.Compression == batch.Zstd:

@@ -55,7 +55,7 @@ func (h *Handlers) mayGroup(conn *protocol.Conn, operation auth.Operation, id st
 }
 
 // whileServing returns a context that ends with ctx or when the server begins to drain: members
-// that wait for each other would hold the end of the broker up. A waiting member gets
+// that wait for each other would delay the shutdown. A waiting member gets
 // NOT_COORDINATOR, which is the cause of its end.
 func whileServing(ctx context.Context, conn *protocol.Conn) (context.Context, context.CancelFunc) {
 	serving, cancel := context.WithCancelCause(ctx)

@@ -3,6 +3,16 @@ package api
 // When a partition loses its leader, Metadata and leader hints (KIP-951) send clients to the next
 // one, which is still opening it. An error would cost them a backoff or a metadata refresh, both far
 // longer than the takeover, and some give up after three. So the next leader holds their requests.
+//
+// To hold a request means to delay its answer until a new leader or coordinator is ready. Every
+// such wait goes through Handlers.hold, and keeps these invariants:
+//
+//   - It has a deadline. For a takeover, that counts from the loss of the leader (holdDeadline).
+//   - It only delays. The handler looks at the state again afterwards, and answers by that, whether
+//     or not the hold has expired.
+//   - It does not poll, but sleeps until a takeover ends, Deps.Changes announces a change, or a
+//     known time has come.
+//   - Its time does not count against the client's request quota (worktime.Pause).
 
 import (
 	"context"
@@ -42,7 +52,9 @@ func (h *Handlers) awaitUnfenced(ctx context.Context) {
 // notice sends it here early, and it gives up after two retries. Other libraries are not held,
 // because their records or other groups may share the connection.
 func (h *Handlers) awaitCoordinator(ctx context.Context, r *protocol.Request, group string) {
-	takingOver := func() bool { return h.Groups.Status(group) != nil && h.Cluster.Coordinator(group) == h.Broker.NodeID }
+	takingOver := func() bool {
+		return h.Groups.Status(group) != nil && h.Cluster.Coordinator(group) == h.Broker.NodeID
+	}
 	if takingOver() && profileOf(r.Conn).awaitsCoordinator {
 		h.holdWhile(ctx, r, coordinatorHold, takingOver)
 	}
@@ -64,6 +76,7 @@ func (h *Handlers) holdWhile(ctx context.Context, r *protocol.Request, limit tim
 // most. Thousands of requests may be held in a failover, which needs the CPU. So they sleep, and due
 // is called again only at that time, or after a change that Deps.Changes announces.
 func (h *Handlers) holdUntil(ctx context.Context, key int16, deadline time.Time, due func() time.Time) {
+	// The channel is taken before each call of due, so that no change can fall between the two.
 	changed := h.Changes.Next()
 	wait := time.Until(due())
 	if wait <= 0 {
@@ -89,22 +102,26 @@ func (h *Handlers) holdUntil(ctx context.Context, key int16, deadline time.Time,
 // awaitPartition is partition, but holds the request during a takeover.
 func (h *Handlers) awaitPartition(ctx context.Context, r *protocol.Request, topic *catalog.Topic, index int32) (*storage.Partition, error) {
 	p, err := h.partition(topic, index)
-	// A consumer validates all its moved partitions before it fetches, and retries without a limit.
-	// Its idle partitions must not delay the busy ones. A producer may make one busy meanwhile.
-	brief := func() bool {
-		takeover, is := errors.AsType[*ownership.TakeoverError](err)
-		return is && takeover.Throttled && r.Header.Key == kmsg.OffsetForLeaderEpoch.Int16()
-	}
-	if until, held := holdDeadline(err, r.Received, briefHold); held && brief() {
+	if until, held := holdDeadline(err, r.Received, briefHold); held && isHeldBriefly(r, err) {
 		p, err = h.holdForTakeover(ctx, r.Header.Key, topic, index, until)
 	}
-	if until, held := holdDeadline(err, r.Received, maxHold); held && !brief() {
+	// This may follow a brief hold, if a producer has made the partition busy meanwhile.
+	if until, held := holdDeadline(err, r.Received, maxHold); held && !isHeldBriefly(r, err) {
 		p, err = h.holdForTakeover(ctx, r.Header.Key, topic, index, until)
 	}
 	return p, err
 }
 
+// isHeldBriefly reports whether an OffsetForLeaderEpoch request has met the throttled takeover of
+// an idle partition. A consumer validates all its moved partitions before it fetches, and retries
+// without a limit, so its idle partitions must not delay the busy ones.
+func isHeldBriefly(r *protocol.Request, err error) bool {
+	takeover, is := errors.AsType[*ownership.TakeoverError](err)
+	return is && takeover.Throttled && r.Header.Key == kmsg.OffsetForLeaderEpoch.Int16()
+}
+
 // holdDeadline reports whether, and until when, a request waits for a partition that returned err.
+// until is zero unless err is that of a takeover.
 //
 // The limit counts from the loss of the leader, or from the request's arrival if that is earlier.
 // A connection's requests wait one after the other, so with a limit of its own for each the delays
@@ -121,13 +138,16 @@ func holdDeadline(err error, received time.Time, limit time.Duration) (until tim
 	return until, time.Now().Before(until)
 }
 
+// holdForTakeover holds a request until the takeover of a partition ends or the deadline passes,
+// and then looks the partition up again.
 func (h *Handlers) holdForTakeover(ctx context.Context, key int16, topic *catalog.Topic, index int32, until time.Time) (*storage.Partition, error) {
 	// Await's error may wrap the deadline, which must not reach the client as REQUEST_TIMED_OUT.
 	h.hold(ctx, key, until, func(ctx context.Context) { _, _ = h.Partitions.Await(ctx, topic, index) })
 	return h.Partitions.Partition(topic, index)
 }
 
-// hold runs wait with a deadline, and measures it.
+// hold runs wait with a deadline, and records its duration in Deps.Holds. After the deadline it
+// does nothing.
 func (h *Handlers) hold(ctx context.Context, key int16, until time.Time, wait func(context.Context)) {
 	began := time.Now()
 	if !began.Before(until) {
@@ -156,6 +176,8 @@ type takeover struct {
 	until    time.Time
 }
 
+// Watch signals once, when the hold has ended. It waits on its own goroutine, so that the long poll
+// continues to serve the other partitions.
 func (t takeover) Watch(changed chan<- struct{}) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() {

@@ -70,8 +70,8 @@ func (h *Handlers) logDirs() *logDirs {
 	return dirs
 }
 
-// heldPartition is a partition that this broker tells of.
-type heldPartition struct {
+// reportedPartition is a partition that this broker reports in DescribeLogDirs.
+type reportedPartition struct {
 	topic *catalog.Topic
 	index int32
 	size  int64 // bytes; unknownSize until they are measured
@@ -98,21 +98,21 @@ func (h *Handlers) copied() map[assignment.Key]ownership.Move {
 	return all
 }
 
-// held describes a partition, nil if it is for another broker to tell of.
-func (h *Handlers) held(topic *catalog.Topic, index int32, copied map[assignment.Key]ownership.Move) *heldPartition {
+// reportPartition describes a partition, or returns nil if another broker reports it.
+func (h *Handlers) reportPartition(topic *catalog.Topic, index int32, copied map[assignment.Key]ownership.Move) *reportedPartition {
 	if !topic.HasPartition(index) {
 		return nil
 	}
 	if p, err := h.partition(topic, index); err == nil && leads(p) {
-		held := &heldPartition{topic: topic, index: index, size: p.Size()}
-		held.copied = held.size // it has arrived, and the controller does not know yet
+		reported := &reportedPartition{topic: topic, index: index, size: p.Size()}
+		reported.copied = reported.size // it has arrived, and the controller does not know yet
 		if move, moves := copied[assignment.Key{Topic: topic.ID, Partition: index}]; moves {
-			held.copied, held.lag = move.Copied, lagOf(move, p.Offsets().HighWatermark-p.Tiers().LocalStart)
+			reported.copied, reported.lag = move.Copied, lagOf(move, p.Offsets().HighWatermark-p.Tiers().LocalStart)
 		}
-		return held
+		return reported
 	}
 	if h.Cluster.Controller() == h.Broker.NodeID && h.Cluster.Leader(topic, index).Leader == NoBroker {
-		return &heldPartition{topic: topic, index: index, size: unknownSize, lag: unknownLag}
+		return &reportedPartition{topic: topic, index: index, size: unknownSize, lag: unknownLag}
 	}
 	return nil
 }
@@ -126,14 +126,14 @@ func lagOf(m ownership.Move, offsets int64) int64 {
 }
 
 // add writes a partition into the directory where it lies, and into that where it shall lie.
-func (d *logDirs) add(held *heldPartition) {
-	home := held.topic.Home(held.index).Volume
+func (d *logDirs) add(reported *reportedPartition) {
+	home := reported.topic.Home(reported.index).Volume
 	row := kmsg.NewDescribeLogDirsResponseDirTopicPartition()
-	row.Partition, row.Size = held.index, held.size
-	d.addTo(home, held.topic.Name, row)
-	if target := held.topic.Targets[held.index]; target != "" && target != home {
-		row.Size, row.OffsetLag, row.IsFuture = held.copied, held.lag, true
-		d.addTo(target, held.topic.Name, row)
+	row.Partition, row.Size = reported.index, reported.size
+	d.addTo(home, reported.topic.Name, row)
+	if target := reported.topic.Targets[reported.index]; target != "" && target != home {
+		row.Size, row.OffsetLag, row.IsFuture = reported.copied, reported.lag, true
+		d.addTo(target, reported.topic.Name, row)
 	}
 }
 

@@ -78,7 +78,7 @@ type produceCall struct {
 	stats    producerstats.Request
 
 	transactional bool // a batch claims to belong to a transaction
-	held          bool // an append may still read the request's bytes
+	bytesInUse    bool // an append may still read the request's bytes
 	failed        bool // a partition has an error
 
 	response kmsg.ProduceResponse
@@ -92,7 +92,7 @@ type pendingAppend struct {
 	sent  *kmsg.ProduceRequestTopicPartition
 	row   *kmsg.ProduceResponseTopicPartition
 	topic *catalog.Topic // nil if it is unknown, or the client is not authorized
-	// partition is looked up only once, because a verification does not hold for the next
+	// partition is looked up only once, because a verification is not valid for the next
 	// leadership. It is nil if the partition is not writable.
 	partition    *storage.Partition
 	verification *storage.Verification // nil when nothing had to be verified
@@ -235,7 +235,7 @@ func (c *produceCall) appendAll(ctx context.Context) {
 			c.fail(pending, pending.err)
 			continue
 		}
-		c.held = true
+		c.bytesInUse = true
 	}
 }
 

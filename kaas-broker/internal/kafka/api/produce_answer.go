@@ -15,7 +15,7 @@ import (
 
 // finish waits for the appends, one after the other: they are under way together.
 func (c *produceCall) finish(ctx context.Context) (protocol.Reply, error) {
-	if c.held {
+	if c.bytesInUse {
 		if err := c.waitAll(ctx); err != nil {
 			return protocol.Reply{Settle: c.written}, err
 		}
@@ -25,8 +25,8 @@ func (c *produceCall) finish(ctx context.Context) (protocol.Reply, error) {
 	}
 	c.conclude(ctx)
 	c.measure()
-	reply := protocol.Reply{Recycle: !c.held}
-	if c.held {
+	reply := protocol.Reply{Recycle: !c.bytesInUse}
+	if c.bytesInUse {
 		reply.Settle = c.written
 	}
 	if c.request.Acks == acksNone {
@@ -66,7 +66,7 @@ func (c *produceCall) written() (all bool) {
 
 // waitAll fills in the answers. The error is that of ctx: the client has disconnected.
 func (c *produceCall) waitAll(ctx context.Context) error {
-	held := false
+	bytesInUse := false
 	for i := range c.appends {
 		pending := &c.appends[i]
 		if pending.err != nil {
@@ -77,7 +77,7 @@ func (c *produceCall) waitAll(ctx context.Context) error {
 			return context.Cause(ctx)
 		}
 		if err != nil {
-			held = true // it may still be written, or a write of it hang
+			bytesInUse = true // it may still be written, or a write of it hang
 			c.fail(pending, err)
 			continue
 		}
@@ -88,7 +88,7 @@ func (c *produceCall) waitAll(ctx context.Context) error {
 		pending.row.BaseOffset, pending.row.LogStartOffset = result.BaseOffset, result.LogStartOffset
 		pending.row.LogAppendTime = result.AppendTime
 	}
-	c.held = held
+	c.bytesInUse = bytesInUse
 	return nil
 }
 

@@ -21,17 +21,22 @@ import (
 func (c *produceCall) awaitTakeovers(ctx context.Context, received time.Time, timeout time.Duration) {
 	// All are promoted before the first wait, so that their takeovers run together.
 	for i := range c.appends {
-		if _, held := holdDeadline(c.appends[i].err, received, maxHold); held && c.handlers.MarkBusy != nil {
-			c.handlers.MarkBusy(c.appends[i].topic, c.appends[i].sent.Partition)
+		pending := &c.appends[i]
+		if _, held := holdDeadline(pending.err, received, maxHold); held && c.handlers.MarkBusy != nil {
+			c.handlers.MarkBusy(pending.topic, pending.sent.Partition)
 		}
 	}
+	limit := min(maxHold, timeout/2)
 	for i := range c.appends {
 		pending := &c.appends[i]
-		// Even after the deadline: the partition may have opened during the wait for another one.
-		if until, _ := holdDeadline(pending.err, received, min(maxHold, timeout/2)); !until.IsZero() {
-			partition, err := c.handlers.holdForTakeover(ctx, c.request.Key(), pending.topic, pending.sent.Partition, until)
-			pending.found(partition, err, c.handlers.Limits)
+		until, _ := holdDeadline(pending.err, received, limit)
+		if until.IsZero() {
+			continue
 		}
+		// This runs even after the deadline, because the partition may have opened during the wait
+		// for another one.
+		partition, err := c.handlers.holdForTakeover(ctx, c.request.Key(), pending.topic, pending.sent.Partition, until)
+		pending.found(partition, err, c.handlers.Limits)
 	}
 	c.handlers.earlyBatches.keepOrder(c.conn, c.appends)
 }
@@ -63,7 +68,8 @@ func (e *earlyBatches) keepOrder(conn *protocol.Conn, appends []pendingAppend) {
 		pending := &appends[i]
 		isEarly := errors.Is(pending.err, ownership.ErrTakingOver) || errors.Is(pending.err, ownership.ErrElsewhere) ||
 			errors.Is(pending.err, ownership.ErrUnavailable)
-		if !isEarly && (pending.err != nil || len(early) == 0) || !isIdempotent(pending.sent.Records) {
+		mayPass := pending.err == nil && len(early) > 0
+		if (!isEarly && !mayPass) || !isIdempotent(pending.sent.Records) {
 			continue
 		}
 		if early == nil {
@@ -71,12 +77,20 @@ func (e *earlyBatches) keepOrder(conn *protocol.Conn, appends []pendingAppend) {
 			e.byConn.Store(conn, early)
 			conn.OnClose(func() { e.byConn.Delete(conn) })
 		}
-		key, b := assignment.Key{Topic: pending.topic.ID, Partition: pending.sent.Partition}, batch.Batch(pending.sent.Records)
+		key := assignment.Key{Topic: pending.topic.ID, Partition: pending.sent.Partition}
+		b := batch.Batch(pending.sent.Records)
 		passes := early[key].precedes(b)
 		switch {
 		case isEarly && passes:
+			// The first refused batch stays recorded, because the producer must resume with that
+			// one.
 		case isEarly:
-			early[key] = earlyBatch{b.ProducerID(), b.ProducerEpoch(), b.BaseSequence(), time.Now()}
+			early[key] = earlyBatch{
+				producerID: b.ProducerID(),
+				epoch:      b.ProducerEpoch(),
+				sequence:   b.BaseSequence(),
+				refused:    time.Now(),
+			}
 		case passes && !pending.knowsProducer(b):
 			pending.err = fmt.Errorf("%w: an earlier batch must be sent again first", kerr.NotLeaderForPartition)
 		default:
@@ -85,6 +99,7 @@ func (e *earlyBatches) keepOrder(conn *protocol.Conn, appends []pendingAppend) {
 	}
 }
 
+// precedes reports whether b is a later batch of the same producer, and e has not expired.
 func (e earlyBatch) precedes(b batch.Batch) bool {
 	return e.producerID == b.ProducerID() && e.epoch == b.ProducerEpoch() && e.sequence < b.BaseSequence() &&
 		time.Since(e.refused) < earlyBatchRetention

@@ -38,7 +38,8 @@ func (c *shareCall) poll(ctx context.Context, deadline time.Time, fetch sharepar
 	entries, first := c.handlers.ShareSessions.NextFetch(c.session)
 	p := sharePoll{shareCall: c, fetch: fetch, targets: make([]shareTarget, len(entries))}
 	p.longPoll = c.handlers.newLongPoll(c.conn.Draining(), int(fetch.MaxBytes), time.Until(deadline))
-	p.longPoll.stop, p.fetch.Loads = c.session.Done(), &p.longPoll.loads
+	p.longPoll.stop = c.session.Done()
+	p.fetch.Loads = &p.longPoll.loads
 	for i := range p.targets {
 		p.targets[i].Entry = entries[(first+i)%len(entries)]
 	}
@@ -61,7 +62,8 @@ func (t *shareTarget) answer() error {
 // pass is a passFunc. A storage error does not end the wait, and nor does an unknown partition beside
 // known ones: clients would retry in a loop.
 func (p *sharePoll) pass(ctx context.Context) (result passResult) {
-	snapshot, unknown := p.handlers.Catalog.Snapshot(), 0
+	snapshot := p.handlers.Catalog.Snapshot()
+	unknown := 0
 	for i := range p.targets {
 		t := &p.targets[i]
 		if t.served || p.longPoll.ended(ctx) { // the client could no longer acknowledge
@@ -73,14 +75,15 @@ func (p *sharePoll) pass(ctx context.Context) (result passResult) {
 			t.err = p.acquire(ctx, snapshot, i)
 		}
 		if errors.Is(t.err, sharepartition.ErrPending) {
-			t.err, result.loading = nil, true
+			t.err = nil
+			result.loading = true
 		}
 		if until, held := holdDeadline(t.err, p.longPoll.began, maxHold); held {
 			topic, _ := snapshot.ByID(t.TopicID)
 			p.longPoll.watch(i, takeover{p.handlers, kmsg.ShareFetch.Int16(), topic, t.Index, until})
 			t.err = nil
 		}
-		result.refuses = result.refuses || t.log != nil && isRefusal(t.answer())
+		result.refuses = result.refuses || (t.log != nil && isRefusal(t.answer()))
 		switch codeOf(t.err) {
 		case kerr.NotLeaderForPartition.Code:
 			result.urgent = true
@@ -91,14 +94,16 @@ func (p *sharePoll) pass(ctx context.Context) (result passResult) {
 	if p.fetch.Full() {
 		p.fetch.Loads.MaxWait = 0
 	}
-	result.records, result.enough = p.acquired, p.acquired || unknown == len(p.targets)
+	result.records = p.acquired
+	result.enough = p.acquired || unknown == len(p.targets)
 	return result
 }
 
 func (p *sharePoll) acquire(ctx context.Context, snapshot *catalog.Snapshot, i int) error {
 	t := &p.targets[i]
 	source, err := p.source(snapshot, t.Partition)
-	if t.log = source.Log; err != nil {
+	t.log = source.Log
+	if err != nil {
 		return err
 	}
 	partition, err := p.handlers.SharePartitions.Open(source)
@@ -108,7 +113,9 @@ func (p *sharePoll) acquire(ctx context.Context, snapshot *catalog.Snapshot, i i
 	p.longPoll.watch(i, partition)
 	records, err := partition.Acquire(ctx, &p.fetch, t.Added)
 	if records != nil {
-		p.row(t.Partition).records, p.acquired, t.served = records, true, true
+		p.row(t.Partition).records = records
+		p.acquired = true
+		t.served = true
 		p.handlers.Traffic.Of(source.Partition.Topic).Send(records.Size())
 		p.handlers.Traffic.Load.Add(t.TopicID, t.Index, records.Size())
 	}

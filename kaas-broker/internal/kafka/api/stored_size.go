@@ -42,18 +42,18 @@ func (s *surveys) end(volume string) {
 
 // finding is the size of one leaderless partition.
 type finding struct {
-	of   *heldPartition
+	of   *reportedPartition
 	size int64
 }
 
 // measure finds the sizes that are unknown. What cannot be measured, or not in time, has size 0: who
 // empties a volume must see that it is there.
-func (h *Handlers) measure(ctx context.Context, all []*heldPartition, dirs *logDirs) []*heldPartition {
-	unled := map[string][]*heldPartition{}
+func (h *Handlers) measure(ctx context.Context, all []*reportedPartition, dirs *logDirs) []*reportedPartition {
+	unled := map[string][]*reportedPartition{}
 	count := 0
-	for _, held := range all {
-		if home := held.topic.Home(held.index).Volume; held.size == unknownSize && dirs.open[home] != nil {
-			unled[home] = append(unled[home], held)
+	for _, reported := range all {
+		if home := reported.topic.Home(reported.index).Volume; reported.size == unknownSize && dirs.open[home] != nil {
+			unled[home] = append(unled[home], reported)
 			count++
 		}
 	}
@@ -62,7 +62,7 @@ func (h *Handlers) measure(ctx context.Context, all []*heldPartition, dirs *logD
 	}
 	ctx, cancel := context.WithTimeout(ctx, measureTimeout)
 	defer cancel()
-	// The buffer holds every result, so a send cannot block after the reader has left.
+	// The buffer fits every result, so a send cannot block after the reader has left.
 	findings, ends := make(chan finding, count), make(chan struct{}, len(unled))
 	begun := 0
 	for name, partitions := range unled {
@@ -87,19 +87,19 @@ func (h *Handlers) measure(ctx context.Context, all []*heldPartition, dirs *logD
 		found := <-findings
 		found.of.size = found.size
 	}
-	for _, held := range all {
-		held.size = max(held.size, 0)
+	for _, reported := range all {
+		reported.size = max(reported.size, 0)
 	}
 	return all
 }
 
-func survey(ctx context.Context, volume *storage.Volume, partitions []*heldPartition, findings chan<- finding) {
-	for _, held := range partitions {
+func survey(ctx context.Context, volume *storage.Volume, partitions []*reportedPartition, findings chan<- finding) {
+	for _, reported := range partitions {
 		if ctx.Err() != nil {
 			return
 		}
-		if size, err := storedSize(volume, held.topic, held.index); err == nil { // otherwise its new leader reports the error
-			findings <- finding{held, size}
+		if size, err := storedSize(volume, reported.topic, reported.index); err == nil { // otherwise its new leader reports the error
+			findings <- finding{reported, size}
 		}
 	}
 }

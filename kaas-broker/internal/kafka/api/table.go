@@ -160,7 +160,7 @@ func inTurn[M kmsg.Request](handle func(ctx context.Context, r *protocol.Request
 	}
 }
 
-// mismatch is why a connection ends whose request does not hold what its key says.
+// mismatch is why a connection ends whose request does not contain what its key says.
 func mismatch(r *protocol.Request) error {
 	return fmt.Errorf("request of key %d holds a %T", r.Header.Key, r.Message)
 }

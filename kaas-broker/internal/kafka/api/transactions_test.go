@@ -28,12 +28,12 @@ func TestTransactions(t *testing.T) {
 		t.Errorf("while both are open: %+v", row)
 	}
 	expectCode(t, "commit", second.end(3, true), nil)
-	second.settle()
+	second.awaitMarkers()
 	if row := b.fetchCommitted(topic, 0); row.LastStableOffset != 0 || len(row.RecordBatches) != 0 {
 		t.Errorf("while the first is open: %+v", row)
 	}
 	expectCode(t, "abort", first.end(3, false), nil)
-	first.settle()
+	first.awaitMarkers()
 	row := b.fetchCommitted(topic, 0)
 	if got := values(t, row.RecordBatches); row.LastStableOffset != 4 || !slices.Equal(got[:2], []string{"first", "second"}) {
 		t.Errorf("at last: %+v, %q", row, got)

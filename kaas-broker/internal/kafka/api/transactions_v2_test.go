@@ -66,7 +66,7 @@ func TestWritesAddThemselves(t *testing.T) {
 			expectCode(t, "offsets", w.stage(5, "workers", "events", 5), nil)
 			late := *w
 			w.endV2(true)
-			w.settle()
+			w.awaitMarkers()
 			if row := b.fetchCommitted(topic, 0); row.LastStableOffset != 2 || w.epoch != late.epoch+1 {
 				t.Errorf("epoch %d, %+v", w.epoch, row)
 			}
@@ -112,13 +112,13 @@ func TestMarkersDuringAnAdd(t *testing.T) {
 		w, adds := addingBench(t)
 		expectCode(t, "produce", w.produceAt(12), nil)
 		previous := *w
-		adds.before = func() error { previous.endV2(true); previous.settle(); return nil }
+		adds.before = func() error { previous.endV2(true); previous.awaitMarkers(); return nil }
 		w.epoch, w.sequence = w.epoch+1, 0
 		expectCode(t, "produce", w.produceAt(12), nil)
 	})
 	t.Run("of this transaction, in the same epoch", func(t *testing.T) {
 		w, adds := addingBench(t)
-		adds.after = func() error { w.end(4, false); w.settle(); return nil }
+		adds.after = func() error { w.end(4, false); w.awaitMarkers(); return nil }
 		expectCode(t, "produce", w.produceAt(12), kerr.InvalidTxnState)
 	})
 }
@@ -151,14 +151,14 @@ func TestDowngradedProducer(t *testing.T) {
 			expectCode(t, "produce", w.produceAt(11), nil)
 			expectCode(t, "offsets", w.stage(4, "workers", "events", 5), nil)
 			expectCode(t, "commit", w.end(4, true), nil)
-			w.settle()
+			w.awaitMarkers()
 			if row := b.fetchCommitted(topic, 0); row.LastStableOffset != 2 {
 				t.Errorf("after the commit: %+v", row)
 			}
 			expectCode(t, "the group", w.addGroup(4, "workers"), nil)
 			expectCode(t, "the next transaction", w.produceAt(11), nil)
 			expectCode(t, "abort", w.end(4, false), kerr.ProducerFenced)
-			w.settle()
+			w.awaitMarkers()
 			expectCode(t, "after an abort", w.produceAt(11), kerr.InvalidProducerEpoch)
 
 			w = b.writer("w") // a new instance, which follows the first protocol

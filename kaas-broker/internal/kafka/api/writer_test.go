@@ -107,8 +107,8 @@ func (w *writer) produce(topic string, values ...string) int16 {
 	return row.ErrorCode
 }
 
-// settle waits until the markers of the last transaction are placed.
-func (w *writer) settle() {
+// awaitMarkers waits until the markers of the last transaction are placed.
+func (w *writer) awaitMarkers() {
 	w.b.t.Helper()
 	testwait.Until(w.b.t, 10*time.Second, "transaction "+w.name+" completes", func() bool {
 		state := w.b.describeTransaction(w.name).State
