@@ -44,6 +44,8 @@ type Repair struct {
 	// Committed are the committed transactions that may have lost records in this partition.
 	Committed []RepairedTransaction `json:"incomplete,omitempty"`
 
+	// incomplete lists the producers whose open transactions may have lost records. Without
+	// incompleteKnown, that may be any producer.
 	incomplete      []int64
 	incompleteKnown bool
 }
@@ -51,6 +53,7 @@ type Repair struct {
 // Loses reports whether the repair gives up offsets, or may have.
 func (r *Repair) Loses() bool { return r.EndUnknown || len(r.Lost) > 0 }
 
+// note adds err to Errors, unless it is nil.
 func (all *Repairs) note(what string, err error) {
 	if err != nil {
 		all.Errors = append(all.Errors, what+": "+err.Error())
@@ -84,51 +87,79 @@ func (c *Client) RepairDamaged(ctx context.Context, dryRun bool) (Repairs, error
 		}
 	}
 	for _, p := range reported {
-		switch request := (adminapi.RepairRequest{Topic: adminapi.RepairTopic(p), Partition: p.Partition, DryRun: dryRun}); {
-		case p.Kind != declare.PartitionDamaged:
-		case request.Topic == declare.CoordinatorTopic:
+		if p.Kind != declare.PartitionDamaged {
+			continue
+		}
+		request := adminapi.RepairRequest{Topic: adminapi.RepairTopic(p), Partition: p.Partition, DryRun: dryRun}
+		if request.Topic == declare.CoordinatorTopic {
 			coordinators = append(coordinators, request)
-		default:
+		} else {
 			others = append(others, request)
 		}
 	}
-	all := c.repair(ctx, append(coordinators, others...)) // fencing needs the coordinators
+	// Coordinator partitions come first, because fencing the producers of the others needs them.
+	all := c.repair(ctx, append(coordinators, others...))
 	all.Errors = append(all.Errors, unchecked...)
 	return all, nil
 }
 
-// repair fences producers after each partition, because they could commit during the next repair.
+// repair repairs the partitions in turn, and continues after an error.
+//
+// A transaction that has lost records must not commit. So its producer is fenced right after the
+// partition's repair, and not at the end: it could commit during the next repair.
 func (c *Client) repair(ctx context.Context, requests []adminapi.RepairRequest) Repairs {
-	all, coordinator := Repairs{Partitions: []Repair{}}, false
-	fencing, settled := repairFencing{client: c, all: &all}, 0
+	all := Repairs{Partitions: []Repair{}}
+	fencing := repairFencing{client: c, all: &all}
+	handled := 0 // how many of all.Partitions have been passed to fenceBroken
+	coordinatorRepaired := false
 	for _, request := range requests {
 		report, err := c.requestRepair(ctx, request)
-		r := Repair{
-			Topic: request.Topic, Partition: request.Partition, Done: report.Done, Volume: report.Volume, Directory: report.Directory,
-			Findings: report.Findings, Lost: report.Lost, EndUnknown: report.EndUnknown, NextOffset: report.NextOffset, Saved: report.Saved,
-			MissingBytes: report.MissingBytes,
-			Error:        errorText(err),
-			incomplete:   report.Incomplete, incompleteKnown: report.IncompleteKnown,
-		}
+		r := newRepair(request, &report)
+		r.Error = errorText(err)
 		if err != nil && ctx.Err() != nil {
 			r.Error = "stopped waiting for the broker. A repair that has begun continues: its report is in the broker's log"
 		}
-		r.addTransactions(&report)
 		all.Partitions = append(all.Partitions, r)
-		coordinator = coordinator || err == nil && !request.DryRun && request.Topic == declare.CoordinatorTopic
-		if r.Done && !fencing.listFailed { // or each partition would wait for the same coordinator
-			fencing.settle(ctx, all.Partitions[settled:])
-			settled = len(all.Partitions)
+		if err == nil && !request.DryRun && request.Topic == declare.CoordinatorTopic {
+			coordinatorRepaired = true
+		}
+		// Once the transactions could not be listed, the rest is left to the call after the loop.
+		// Otherwise each partition would wait for the same coordinator.
+		if r.Done && !fencing.listFailed {
+			fencing.fenceBroken(ctx, all.Partitions[handled:])
+			handled = len(all.Partitions)
 		}
 	}
-	fencing.settle(ctx, all.Partitions[settled:])
-	if coordinator {
+	fencing.fenceBroken(ctx, all.Partitions[handled:])
+	if coordinatorRepaired {
 		c.abortRetired(ctx, &all)
 	}
 	return all
 }
 
-// requestRepair retries while the partition is between two brokers.
+// newRepair converts the broker's report, which is empty if no broker has answered.
+func newRepair(request adminapi.RepairRequest, report *adminapi.RepairReport) Repair {
+	r := Repair{
+		Topic:           request.Topic,
+		Partition:       request.Partition,
+		Done:            report.Done,
+		Volume:          report.Volume,
+		Directory:       report.Directory,
+		Findings:        report.Findings,
+		Lost:            report.Lost,
+		EndUnknown:      report.EndUnknown,
+		NextOffset:      report.NextOffset,
+		Saved:           report.Saved,
+		MissingBytes:    report.MissingBytes,
+		incomplete:      report.Incomplete,
+		incompleteKnown: report.IncompleteKnown,
+	}
+	r.addTransactions(report)
+	return r
+}
+
+// requestRepair retries while the partition is between two brokers. assignmentTimeout limits only
+// the retries, and not a repair that has begun.
 func (c *Client) requestRepair(ctx context.Context, r adminapi.RepairRequest) (report adminapi.RepairReport, err error) {
 	searching, cancel := context.WithTimeout(ctx, assignmentTimeout)
 	defer cancel()
@@ -159,19 +190,25 @@ func (c *Client) askEachBroker(ctx context.Context, r adminapi.RepairRequest) (a
 			answers <- answer{report, err}
 		}()
 	}
+	// NOT_LEADER_OR_FOLLOWER is the normal answer of all brokers but one. Of the other errors the
+	// first is returned, unless it only says that a broker is too old.
 	var failure error
 	elsewhere := WithMessage(kerr.NotLeaderForPartition, "no broker that answers has the partition; see kaas status")
 	for range brokers {
-		switch a := <-answers; {
+		a := <-answers
+		switch {
 		case a.err == nil:
 			return a.report, nil
-		case !errors.Is(a.err, kerr.NotLeaderForPartition) && (failure == nil || errors.Is(failure, errCannotRepair)):
+		case errors.Is(a.err, kerr.NotLeaderForPartition):
+		case failure == nil || errors.Is(failure, errCannotRepair):
 			failure = a.err
 		}
 	}
 	return adminapi.RepairReport{}, cmp.Or(failure, elsewhere)
 }
 
+// askBroker sends the repair as a tagged field of an ElectLeaders request that names no partition.
+// A broker that does not know the field elects nothing, and answers without it.
 func (c *Client) askBroker(ctx context.Context, id int32, r adminapi.RepairRequest) (adminapi.RepairReport, error) {
 	request := kmsg.NewPtrElectLeadersRequest()
 	request.Topics = []kmsg.ElectLeadersRequestTopic{} // nil would be all topics
@@ -182,7 +219,8 @@ func (c *Client) askBroker(ctx context.Context, id int32, r adminapi.RepairReque
 		return adminapi.RepairReport{}, fmt.Errorf("broker %d: %w", id, err)
 	}
 	answer, found, err := adminapi.Get[adminapi.RepairResponse](&response.UnknownTags)
-	if err = cmp.Or(kerr.ErrorForCode(response.ErrorCode), err); err == nil && !found {
+	err = cmp.Or(kerr.ErrorForCode(response.ErrorCode), err)
+	if err == nil && !found {
 		err = errCannotRepair
 	}
 	return answer.Report, cmp.Or(err, errorOf(answer.ErrorCode, &answer.ErrorMessage))

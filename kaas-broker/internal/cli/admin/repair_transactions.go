@@ -30,8 +30,9 @@ type RepairedTransaction struct {
 }
 
 const (
-	// settleTimeout is longer than the backoff with which a broker reopens a coordinator partition.
-	settleTimeout = 45 * time.Second
+	// fencingTimeout is longer than the backoff with which a broker reopens a coordinator
+	// partition.
+	fencingTimeout = 45 * time.Second
 	// searchTimeout is the part of it for partitions without a leader, which may be damaged too.
 	searchTimeout = 10 * time.Second
 )
@@ -74,12 +75,13 @@ type repairFencing struct {
 	listFailed bool
 }
 
-// settle changes nothing for a dry run.
-func (f *repairFencing) settle(ctx context.Context, repairs []Repair) {
+// fenceBroken adds the transactional ids to the repairs, and fences the producers whose open
+// transactions they have broken. It fences none for a dry run.
+func (f *repairFencing) fenceBroken(ctx context.Context, repairs []Repair) {
 	if !slices.ContainsFunc(repairs, func(r Repair) bool { return (len(r.Aborted) > 0 || r.Loses()) && r.Topic != declare.CoordinatorTopic }) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	ctx, cancel := context.WithTimeout(ctx, fencingTimeout)
 	defer cancel()
 	listed, err := f.client.listForRepair(ctx)
 	f.all.note("find the open transactions, which must not commit if they have lost records", err)
@@ -157,7 +159,7 @@ func (f *repairFencing) fence(ctx context.Context, t *Transaction) bool {
 
 // listForRepair leaves time to act on an incomplete list.
 func (c *Client) listForRepair(ctx context.Context) ([]TransactionSummary, error) {
-	ctx, cancel := withPartOf(ctx, settleTimeout)
+	ctx, cancel := withPartOf(ctx, fencingTimeout)
 	defer cancel()
 	return c.ListTransactions(ctx, false)
 }
@@ -171,7 +173,7 @@ func transactionalID(listed []TransactionSummary, producerID int64) string {
 
 // abortRetired ends the transactions that hang after the repair of a coordinator partition.
 func (c *Client) abortRetired(ctx context.Context, all *Repairs) {
-	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	ctx, cancel := context.WithTimeout(ctx, fencingTimeout)
 	defer cancel()
 	// Before the ids are listed, or a new producer would seem to have none.
 	var open []kadm.DescribedProducer
