@@ -57,7 +57,7 @@ func (r *reconciler) declaredUIDs() map[string]string {
 
 // checkDeletions finds out which deletions are intentional.
 func (r *reconciler) checkDeletions(ctx context.Context) {
-	resources.CheckDeletions(ctx, r.home, r.view.reported, r.view.unchecked, r.view.settle, "ACLs and quotas stay")
+	resources.CheckDeletions(ctx, r.home, r.view.reported, r.view.unchecked, r.view.recordVerdict, "ACLs and quotas stay")
 }
 
 func (r *reconciler) work(ctx context.Context) {

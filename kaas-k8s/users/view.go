@@ -9,9 +9,19 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
 )
 
-// view is what this process knows of the resources, by name: the watch events, and its own writes
-// that the watch has not delivered yet. Its resources are immutable: callers copy one before they
-// change it.
+// view is this process's cache of the KafkaUser resources, by name. It combines the watch events
+// with the responses to its own writes, which the watch has not delivered yet.
+//
+// Its goal is that deleting a KafkaUser revokes that user's access, but deleting the CRD or the
+// namespace revokes nobody's. Both look alike in a watch. So a deletion starts as unchecked, and
+// resources.CheckDeletions gives it a verdict. Only then is the name reported as changed.
+//
+// These invariants are always true:
+//
+//   - A name is in objects or in deletions, and never in both.
+//   - An older version neither replaces a resource nor undoes a deletion. Only Distrust and
+//     revokeAll discard the versions that this compares.
+//   - The cached resources are immutable: callers copy one before they change it.
 type view struct {
 	changed func(name string) // is called with the lock held
 	// declared returns the UIDs of the resources that the cluster follows, by name.
@@ -19,15 +29,16 @@ type view struct {
 
 	mu      sync.Mutex
 	objects map[string]*v1alpha1.KafkaUser
-	// deletions are of resources that were reported as deleted or are missing from a list, and have
-	// no successor.
+	// deletions has the resources that were reported as deleted or are missing from a list, until a
+	// new one has their name.
 	deletions map[string]deletion
-	reported  chan struct{} // of capacity 1: there are new deletions
-	kindGone  bool          // the API server has denied the kind since the last list
+	reported  chan struct{} // has one element when there are new unchecked deletions
+	kindGone  bool          // since the last list, the API server has said that the kind does not exist
 }
 
+// deletion is what is known of a resource that is gone.
 type deletion struct {
-	version string
+	version string // the resource version at which it was gone
 	verdict verdict
 }
 
@@ -35,10 +46,11 @@ type deletion struct {
 type verdict int
 
 const (
+	// unchecked means that it is not known yet whether the deletion was intentional.
 	unchecked verdict = iota
-	// revoked: KafkaUser and the namespace have outlived the resource.
+	// revoked means that it was: the kind and the namespace have outlived the resource.
 	revoked
-	// lost: the resource went with its kind or its namespace, and is written again.
+	// lost means that the resource went with its kind or its namespace, and is written again.
 	lost
 )
 
@@ -49,8 +61,11 @@ var (
 
 func newView(changed func(name string)) *view {
 	return &view{
-		changed: changed, declared: func() map[string]string { return nil }, reported: make(chan struct{}, 1),
-		objects: map[string]*v1alpha1.KafkaUser{}, deletions: map[string]deletion{},
+		changed:   changed,
+		declared:  func() map[string]string { return nil },
+		reported:  make(chan struct{}, 1),
+		objects:   map[string]*v1alpha1.KafkaUser{},
+		deletions: map[string]deletion{},
 	}
 }
 
@@ -100,6 +115,7 @@ func (v *view) Delete(object any) error {
 	return nil
 }
 
+// deleteLocked stores a deletion. An unchecked one wakes the check, and any other the reconciler.
 func (v *view) deleteLocked(name string, d deletion) {
 	delete(v.objects, name)
 	v.deletions[name] = d
@@ -126,36 +142,47 @@ func (v *view) Replace(list []any, version string) error {
 	declared := v.declared()
 	v.mu.Lock()
 	defer v.mu.Unlock()
+
+	// The list should have every cached resource, and every declared one without a known deletion.
 	missing := make(map[string]bool, len(declared))
 	for name := range declared {
-		_, known := v.deletions[name]
-		missing[name] = !known
+		if _, deleted := v.deletions[name]; !deleted {
+			missing[name] = true
+		}
 	}
 	for name := range v.objects {
 		missing[name] = true
 	}
+
 	gone := deletion{version: version}
 	if v.kindGone {
-		gone.verdict, v.kindGone = lost, false
+		gone.verdict = lost
+		v.kindGone = false
 	}
 	for _, object := range list {
-		if o, ok := object.(*v1alpha1.KafkaUser); ok {
-			if declared[o.Name] == string(o.UID) {
-				gone.verdict = unchecked // no resource survives the deletion of its kind
-			}
-			delete(missing, o.Name)
-			v.putLocked(o)
+		o, ok := object.(*v1alpha1.KafkaUser)
+		if !ok {
+			continue
 		}
+		// No resource survives the deletion of its kind, so this one proves that there was none.
+		if declared[o.Name] == string(o.UID) {
+			gone.verdict = unchecked
+		}
+		delete(missing, o.Name)
+		v.putLocked(o)
 	}
-	for name, is := range missing {
-		if o := v.objects[name]; is && (o == nil || !resources.IsNewer(o.ResourceVersion, version)) {
+
+	for name := range missing {
+		cached := v.objects[name]
+		writtenSince := cached != nil && resources.IsNewer(cached.ResourceVersion, version)
+		if !writtenSince {
 			v.deleteLocked(name, gone)
 		}
 	}
 	return nil
 }
 
-// Resync is never asked for.
+// Resync does nothing, because the watch never asks for it.
 func (v *view) Resync() error { return nil }
 
 // Distrust makes every resource that is read next count as newer than the cached one.
@@ -188,7 +215,9 @@ func (v *view) revokeAll() {
 	declared := v.declared()
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	for _, name := range slices.AppendSeq(slices.Collect(maps.Keys(declared)), maps.Keys(v.objects)) {
+	names := slices.Collect(maps.Keys(declared))
+	names = slices.AppendSeq(names, maps.Keys(v.objects))
+	for _, name := range names {
 		v.deleteLocked(name, deletion{verdict: revoked})
 	}
 }
@@ -201,7 +230,7 @@ func (v *view) find(name string) (o *v1alpha1.KafkaUser, gone deletion, deleted 
 	return v.objects[name], gone, deleted
 }
 
-// unchecked are the deletions that have not been verified.
+// unchecked returns the deletions that have no verdict yet.
 func (v *view) unchecked() map[string]deletion {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -210,15 +239,16 @@ func (v *view) unchecked() map[string]deletion {
 	return all
 }
 
-// settle records whether deletions were intentional.
-func (v *view) settle(all map[string]deletion, meant bool) {
+// recordVerdict records whether the deletions that unchecked has returned were intentional.
+func (v *view) recordVerdict(checked map[string]deletion, intentional bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	for name, d := range all {
-		if now, there := v.deletions[name]; !there || now != d {
-			continue // there is a newer one, or a new resource
+	for name, d := range checked {
+		if current, there := v.deletions[name]; !there || current != d {
+			continue // there is a newer deletion, or a new resource
 		}
-		if d.verdict = lost; meant {
+		d.verdict = lost
+		if intentional {
 			d.verdict = revoked
 		}
 		v.deleteLocked(name, d)
