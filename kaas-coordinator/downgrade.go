@@ -83,10 +83,9 @@ func (c *Coordinator) DeleteDisabledShareGroups(ctx context.Context, number int)
 // protocols can open it. Committed offsets and the outcomes of transactions are kept. After nil,
 // this process appends no such record while the protocol stays disabled, and no earlier leader can.
 //
-// Atomic? No: the live records are rewritten first, and one step then moves the log start past the
-// old ones. Repeatable? Yes, also by the next leader. Other writers? They are fenced by this
-// leader's claim, which is checked last. The caller must keep later leaders from enabling the
-// protocol. No name is used.
+// The live records are rewritten first, and one step then moves the log start past the old ones, so
+// any leader can repeat an interrupted call. This leader's claim fences earlier ones, and is
+// checked last. The caller must keep later leaders from enabling the protocol.
 //
 // Errors: ErrFeatureInUse, ErrNotCoordinator, ErrLoading, and those of the log.
 func (c *Coordinator) RetireDisabledFeatures(ctx context.Context, number int) error {

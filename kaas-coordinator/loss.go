@@ -12,8 +12,8 @@ import (
 // gap may have had a later value. Committed offsets, classic groups and share groups just go back.
 // What could hang or commit wrongly is ended before the slot is served.
 //
-// Atomic? No. Repeatable? Yes: each replay finds the gap, and whatever has not been written since.
-// Other writers? The slot's claim fences them. No name is used.
+// That takes several writes under the slot's claim. An interruption does no harm, because each
+// replay finds the gap again, and whatever has not been written since.
 
 // dropAfterLoss removes from a replay, and from the log, what a gap has made unusable: staged offsets
 // whose marker may be lost, which the producer's next commit would commit, and consumer and streams

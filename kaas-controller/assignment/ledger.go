@@ -92,10 +92,8 @@ type change struct {
 // Open reads the newest assignment in the cluster directory, writes it again under its own epoch,
 // and publishes it. The caller still owns dir.
 //
-// Atomic? Yes: the file is renamed into its place. Repeatable? Yes: the next controller reads the
-// newest file. One writer? The name carries the epoch of the claim, and only its holder writes it;
-// a controller that was replaced writes a file that is no longer the newest. Name reused? No: each
-// claim has a higher epoch.
+// The file appears by a rename, and its name has the epoch of the claim. The next controller reads
+// the newest file, so it ignores what a replaced controller writes under a lower epoch.
 func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 	l := &Ledger{
 		options: o, dir: dir, done: make(chan struct{}), watchers: map[*chan<- struct{}]chan<- struct{}{},

@@ -34,11 +34,9 @@ type key struct {
 // it, with the epoch of its claim. After an error it must claim again, because that epoch's file
 // name is used up.
 //
-// Atomic? No: the file is created, then filled, and readers skip it until it is complete. Can it be
-// repeated? By the next controller, under a name of its own; a file left by a crash is never filled
-// and never read. Who else may write? No other process: the name carries the epoch. A controller
-// that was replaced and does not know it adds one more key at worst, and all keys are trusted. May
-// the name be used again? No, because epochs are never reused.
+// Readers skip the file until it is complete, so one that a crash has left is never read. Its name
+// has the epoch, so no other process writes it. A replaced controller adds one more key at worst,
+// and all keys are trusted.
 func MakeKey(root vfs.Dir, epoch storage.Epoch) error {
 	keys, err := readKeys(root, nil)
 	if err != nil || len(keys) > 0 {

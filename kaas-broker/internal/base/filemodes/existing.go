@@ -23,9 +23,8 @@ const SnapshotsDir = ".kaas-snapshots"
 // the failures; it does not stop the rest. After one complete walk by a broker, it reads only the
 // volume's root.
 //
-// Atomic? Each chmod is. Repeatable? Yes. Other writers? They only create and remove files, and a
-// mode changes no content. Names again? A new file of the same name gets the mode that it should
-// have anyway.
+// It is safe beside other writers, and can be repeated: a mode changes no content, and a new file
+// of the same name gets the mode that it should have anyway.
 func ShareVolume(ctx context.Context, dir string, node int32) (changed int, err error) {
 	return shareOnce(ctx, dir, node, isOnVolume)
 }

@@ -15,9 +15,7 @@ import (
 // and has created no private ones since. Each broker has its own, because in a rolling restart the
 // others still create private files after the first one has walked the volume.
 //
-// Atomic? Creating and removing it are. Repeatable? Yes: without it, the next start walks again.
-// Other writers? Only an earlier process of this broker, after its own walk. Names again? Yes, with
-// the same meaning.
+// A missing marker only makes the next start walk the volume again.
 func markerName(node int32) string { return fmt.Sprintf(".kaas-shared.%d.%d", node, os.Geteuid()) }
 
 // Unmark makes a broker walk the volume at its next start with group access.

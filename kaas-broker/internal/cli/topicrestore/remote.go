@@ -152,8 +152,8 @@ func (r *restore) withStore(ctx context.Context, shared bool, clusterID string, 
 // copyRemote reserves a topic id for the request, and copies the remote segments to its prefix.
 // They keep their names, which the manifests hold.
 //
-// Atomic? Nothing counts before the topic has its row. Repeatable? With a new id. Other writers?
-// The controller purges the prefix after the import's removal. Names again? No: the id is random.
+// The copies have no effect until the topic is in the assignment, and each attempt has a new random
+// id. The controller purges an unused prefix after the import's removal.
 func (r *restore) copyRemote(ctx context.Context, t *topic, request *adminapi.ImportedTopic) (err error) {
 	if t.remote, err = r.planRemote(ctx, t); err != nil { // retention may have run during the download
 		return err

@@ -148,8 +148,8 @@ func (o *Options) identify(ctx context.Context, d policy.Mirror) (string, error)
 
 // create defines a mirror. digest is that of its declaration, if it has one.
 //
-// Atomic? No: producer ids are skipped first, which is harmless alone. Repeatable? Yes, with the
-// same options. One writer? The ledger. Names again? After delete, which has released all topics.
+// It skips producer ids before it writes the definition. That step is harmless alone, so an
+// interrupted call can be repeated with the same options.
 func (g *Manager) create(ctx context.Context, name string, keys map[string]string, digest string, validateOnly bool) (err error) {
 	o := &g.options
 	if !validName.MatchString(name) {
@@ -265,9 +265,8 @@ func (m *mirror) changePromotion(ctx context.Context, action string, topics []st
 
 // delete removes a mirror with its credentials, and keeps its topics.
 //
-// Atomic? No: the topics are released first, and the policy still lists them as promoted.
-// Repeatable? Yes. One writer? The ledgers. Names again? Yes: no topic belongs to the name any
-// more.
+// It first releases the topics, which the policy still lists as promoted. An interrupted call can
+// therefore be repeated, and no topic belongs to a later mirror of this name.
 func (g *Manager) delete(ctx context.Context, m *mirror, validateOnly bool) error {
 	if rows := m.following(); len(rows) > 0 {
 		return refuse("topics still follow the source (%[1]s); run kaas mirror promote --all %[2]s, or pause the mirror and delete them", some(namesOf(rows)), m.name)

@@ -104,8 +104,7 @@ func (m *mirror) exclusively(ctx context.Context, change func() error) error {
 
 // edit changes the definition.
 //
-// Atomic? Yes, one write of the policy. Repeatable? Each edit is. One writer? The ledger, which
-// checks the controller's claim. Names again? Yes, once no topic belongs to the earlier mirror.
+// The change is one write of the policy, for which the ledger checks the controller's claim.
 func (m *mirror) edit(ctx context.Context, edit func(*policy.Mirror)) error {
 	return m.changePolicy(ctx, func(next *policy.Policy) error {
 		d, defined := next.Mirrors[m.name]

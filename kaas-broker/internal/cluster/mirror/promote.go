@@ -151,10 +151,9 @@ func (m *mirror) setState(ctx context.Context, rows []*assignment.Topic, state a
 
 // promote makes topics writable.
 //
-// Atomic? For the topics, yes: one write of the assignment. The policy gets their names before, so
-// a promoted topic that is deleted is never copied again. Repeatable? Yes. A planned promotion
-// stays in the policy until the end, and the next controller checks it again. One writer? The
-// ledgers. Names again? Only a resync makes a promoted name follow.
+// One write of the assignment promotes all of them. The policy gets their names before that, so a
+// promoted topic that is deleted is never copied again, except by a resync. A planned promotion
+// stays in the policy until the end, and the next controller checks it again.
 func (m *mirror) promote(ctx context.Context, topics []string, forced bool) error {
 	rows := m.among(topics)
 	err := m.edit(ctx, func(d *policy.Mirror) {

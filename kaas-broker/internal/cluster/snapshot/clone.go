@@ -205,8 +205,8 @@ func (m *Manager) hasEnded(ctx context.Context, id uuid.UUID, claim func() error
 
 // sweepClone removes the remains of a clone that has ended.
 //
-// Atomic? No. Repeatable? Yes: the directory that names the clone goes last. Other writers? A late
-// rename fails after AbortClone. Names again? No.
+// The directory that names the clone is removed last, so an interrupted sweep is repeated. A late
+// rename of the clone fails after AbortClone.
 func (m *Manager) sweepClone(ctx context.Context, root snapshots.Root, id uuid.UUID) error {
 	ended, added, err := m.hasEnded(ctx, id, root.Claim)
 	if !ended {

@@ -129,8 +129,8 @@ func (m *Manager) purge(ctx context.Context) {
 
 // purgeReserved purges a prefix at once, and again after latePuts. Then it forgets the id.
 //
-// Atomic? No. Repeatable? Yes: the reservation goes last. Other writers? See hasEnded: no
-// controller can add the row any more. Names again? No.
+// The reservation is removed last, so an interrupted purge is repeated. No controller can add the
+// topic any more: see hasEnded.
 func (m *Manager) purgeReserved(ctx context.Context, r snapshots.Reservation, purged map[snapshots.Reservation]time.Time) error {
 	first, again := purged[r]
 	if again && time.Since(first) < latePuts {

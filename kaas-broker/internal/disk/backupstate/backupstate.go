@@ -89,9 +89,9 @@ func Read(cluster vfs.Dir) (State, error) {
 
 // Write replaces the file. The caller holds the claim on the cluster directory, and checks it afterwards.
 //
-// Atomic? The file appears by a rename. Repeatable? Yes. Other writers? A replaced controller may write
-// an earlier state. The last backup then looks older than it is, or a run fails visibly because its
-// lease or its ownership is gone. Names again? Yes, with that result.
+// The file appears by a rename, but a replaced controller may still write an earlier state. The
+// last backup then looks older than it is, or a run fails visibly because its lease or its
+// ownership is gone.
 func Write(cluster vfs.Dir, s State) error {
 	data, err := json.Marshal(stored{Version: 1, State: s})
 	if err == nil {

@@ -18,7 +18,6 @@
 // claims stop its writes. The command therefore takes the claims over, and a broker calls
 // [Lock.Check] after each claim that it takes.
 //
-// Atomic? Each creation, rename and removal is. Repeatable? Yes, with a new token. Other writers? Only
-// the holder renames its file, and a removal by the old name fails after a rename. Names again? No,
-// tokens are random. Nothing is synced: a holder creates a lost file again.
+// Tokens are random, and only the holder renames its file, so a removal by the old name fails after
+// a heartbeat. Nothing is synced: a holder creates a lost file again.
 package dirlock

@@ -34,8 +34,8 @@ func adviseRelease(owner string) string {
 // admit is awaitSilence for a broker of a deployment. It stores a refusal, because Kubernetes
 // restarts the broker until the other deployment happens to be down.
 //
-// Atomic? The file appears by a rename. Repeatable? Yes. Other writers? The deployment's other
-// brokers, with the same content. Names again? Yes: a late write only refuses the deployment again.
+// The file appears by a rename. The deployment's other processes write the same content, so a late
+// write only refuses the deployment again.
 func (l *Lock) admit(ctx context.Context, takeOverFrom string) error {
 	err := l.awaitSilence(ctx)
 	inUse, refused := errors.AsType[*inUseError](err)

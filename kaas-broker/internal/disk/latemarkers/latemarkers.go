@@ -4,9 +4,9 @@
 //
 //	marker.LEADER_EPOCH.PRODUCER_ID.PRODUCER_EPOCH.COORDINATOR_EPOCH.IDENTITY.COMMIT
 //
-// Atomic? The name is the whole marker. Repeatable? Yes, a partition ignores a marker that it has.
-// Other writers? A replaced coordinator, with the same decision. Names again? A late file does no
-// harm, because it ends no transaction that began after its leader epoch.
+// The name is the whole marker, and a partition ignores a marker that it already has. A late file
+// from a replaced coordinator does no harm: it has the same decision, and ends no transaction that
+// began after its leader epoch.
 package latemarkers
 
 import (

@@ -157,9 +157,8 @@ func (s Site) inDir(work func(vfs.Dir) error) error {
 
 // publish writes a token to the volume, and then to the store.
 //
-// Atomic? The creation and the PUT each are. Repeatable? Yes, and it syncs again. Other writers? A
-// deposed controller, whose claim check fails; its earlier token is on this volume too. Names again?
-// No, they are random.
+// A repeated call syncs the token again. A replaced controller fails its claim check, and a token
+// that it has published earlier is on this volume too.
 func (s Site) publish(ctx context.Context, t token, checkClaim func() error) error {
 	err := vfs.BoundedCall{}.Run(ctx, func() error {
 		if err := s.create(t); err != nil {
@@ -198,8 +197,7 @@ func (s Site) create(t token) error {
 
 // remove takes tokens off the volume.
 //
-// Atomic? Each removal is. Repeatable? Yes. Other writers? Any: a removal never makes an owner.
-// Names again? No.
+// It needs no fence, because a removal never makes a cluster the owner.
 func (s Site) remove(ctx context.Context, old tokens) error {
 	if len(old) == 0 {
 		return nil

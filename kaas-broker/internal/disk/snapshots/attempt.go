@@ -12,9 +12,9 @@ import (
 
 // Attempt is one volume's directory of a snapshot that is being made. It is safe for concurrent use.
 //
-// Atomic? Nothing in it counts before Roots.Publish. Repeatable? A failed attempt is removed, and the
-// next has another id. Other writers? Each leadership and each broker has its own names, and the
-// inventory has the checksums of the parts. Names again? No: the id is random.
+// Nothing in it counts before Roots.Publish. A failed attempt is removed, and the next has another
+// random id. Each leadership and each broker writes under its own names, and the inventory has the
+// checksums of the parts.
 type Attempt struct{ dir vfs.Dir }
 
 // OpenAttempt opens the directory that Roots.Prepare has made in the root of a volume. It never

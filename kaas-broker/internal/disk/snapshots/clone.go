@@ -83,9 +83,8 @@ func (r Roots) readVolumes(name string, volumes []Volume, work func(*Snapshot) e
 
 // Stage is one volume's directory of a clone that is being made. It is safe for concurrent use.
 //
-// Atomic? Nothing in it counts before the topic has its row. Repeatable? No: the next attempt has
-// another id. Other writers? A successor removes it, and by then no row can follow. Names again? No:
-// the topic's id is random.
+// Nothing in it counts before the topic is in the assignment, and each attempt has a new random
+// topic id. A successor removes an unfinished stage, and by then its topic can no longer be added.
 type Stage struct{ topic, coordinator vfs.Dir }
 
 // StageClone durably creates the directory of the clone with this topic id.
@@ -158,7 +157,8 @@ func linkFiles(ctx context.Context, from, to vfs.Dir, files []File) error {
 
 // PlaceClone durably renames the staged partitions to the directory of the topic.
 //
-// Atomic? One rename on each volume. Repeatable? No. Other writers? See Stage. Names again? No.
+// It makes one rename on each volume, and cannot be repeated. Stage explains why an interruption is
+// safe.
 func (r Root) PlaceClone(t topicdir.Topic) error {
 	named, err := MakePath(r.Dir, topicdir.Escape(t.Name))
 	if err != nil {

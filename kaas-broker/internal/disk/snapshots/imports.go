@@ -29,10 +29,9 @@ func NewImportName() string { return "import-" + strings.ToLower(NewID()) }
 
 // Import is one volume's directory of an import, as the restoring command writes it.
 //
-// Atomic? Nothing in it counts before Commit's rename. Repeatable? No: each run has its own import,
-// because a resumed download could write to files that have become live segments. Other writers?
-// The controller may remove it at any time, which Check notices. Names again? No: the name is
-// random.
+// Nothing in it counts before Commit's rename. Each run has its own import with a random name,
+// because a resumed download could write to files that have become live segments. The controller
+// may remove it at any time, which Check notices.
 type Import struct {
 	Inventory Inventory
 

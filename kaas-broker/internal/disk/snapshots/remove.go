@@ -13,9 +13,9 @@ import (
 // Remove removes a snapshot from all volumes, and needs no free space. It returns ErrNotFound if no
 // volume has it.
 //
-// Atomic? The rename on the first root decides. Repeatable? Sweep finishes it. Other writers? Any
-// number may remove the same files. Names again? Root.retire is fenced, and files are unlinked only
-// below a random name, so a slow removal never reaches a later snapshot.
+// The rename on the first root decides, and Sweep finishes an interrupted removal. Root.retire is
+// fenced, and files are unlinked only below a random name, so a slow removal never reaches a later
+// snapshot of the same name.
 func (r Roots) Remove(ctx context.Context, name string) error {
 	if err := CheckName(name); err != nil {
 		return err
@@ -43,8 +43,7 @@ func (r Roots) Remove(ctx context.Context, name string) error {
 
 // Fence ensures that each attempt but keepID is either published already, or never will be.
 //
-// Atomic? One rename for each attempt. Repeatable? Yes. Other writers? A publication renames the
-// same directory, so one of the two fails. Names again? No: an attempt's id is random.
+// It renames each attempt. A publication renames the same directory, so one of the two fails.
 func (r Roots) Fence(keepID string) error { return r[0].fence(keepID) }
 
 // Sweep removes all attempts but keepID, and what interrupted publications and removals have left.

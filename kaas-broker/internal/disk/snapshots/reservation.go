@@ -35,8 +35,7 @@ func (r Reservation) name() string { return reservedPrefix + r.ID.String() }
 
 // Reserve stores a reservation. It must precede the first upload.
 //
-// Atomic? The file appears by a rename. Repeatable? Yes. Other writers? The controller removes it
-// after the import. Names again? No: the id is random.
+// The file appears by a rename, and the controller removes it after the import.
 func (i *Import) Reserve(topic string, id uuid.UUID) error {
 	r := Reservation{i.Inventory.Name, topic, id}
 	data, err := json.Marshal(r)
@@ -50,8 +49,8 @@ func (i *Import) Reserve(topic string, id uuid.UUID) error {
 // of the first, and the removal of its remains. It returns ErrReservation or, without the import,
 // ErrNotFound.
 //
-// Atomic? The exclusive creation decides. Repeatable? No, on purpose. Other writers? Controllers of
-// any term. Names again? No.
+// An exclusive creation decides, so only one call succeeds, even among controllers of different
+// terms.
 func (r Root) UseReservation(wanted Reservation) error {
 	reserved, _, err := r.Reservations()
 	if err != nil {

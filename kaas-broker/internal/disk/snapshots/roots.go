@@ -49,9 +49,9 @@ func (r Roots) Prepare(id string) error {
 // Publish turns the attempt inventory.ID into a snapshot. If the name is taken, it returns ErrExists
 // or, with replace, retires that snapshot. Call Sweep afterwards, also after an error.
 //
-// Atomic? The rename on the first root decides. Repeatable? No: Sweep removes what a failure leaves.
-// Other writers? A successor renames the attempt on the first root before it touches its files, so
-// that rename either fails or publishes a whole snapshot. Names again? Yes, so readers compare ids.
+// The rename on the first root decides. A successor renames the attempt on that root before it
+// touches its files, so this rename either fails or publishes a whole snapshot. A name can be used
+// again, so readers compare ids.
 func (r Roots) Publish(inventory Inventory, replace bool) error {
 	if err := r.writeInventories(inventory); err != nil {
 		return err

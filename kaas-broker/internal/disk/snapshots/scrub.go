@@ -111,8 +111,8 @@ func (s Segment) isNamedBy(d Damage) bool {
 // Finish stores the result of Verify on the live volumes: a report for each damaged partition, none
 // for a segment that reads well again, and the position of the next run.
 //
-// Atomic? Each file appears by a rename. Repeatable? Yes. Other writers? Another verification, and the
-// last position wins. Names again? Yes: a wrong position only changes the order of the segments.
+// Each file appears by a rename. Of two concurrent verifications the last position wins, and a
+// wrong position only changes the order of the segments.
 func (s *Scrub) Finish(findings []Finding) error {
 	if len(s.live) == 0 {
 		return nil

@@ -68,8 +68,8 @@ func (s *Stores) ClaimForRepair(ctx context.Context) error {
 
 // RecordAssignmentVersion stores a result of assignment.Ledger.Stored.
 //
-// Atomic? Yes, a rename. Repeatable? Yes. Other writers? A replaced controller, whose lower version
-// refuses no valid assignment. Name again? Yes, for the same reason.
+// The file appears by a rename. A late write of a replaced controller does no harm, because its
+// lower version refuses no valid assignment.
 func (s *Stores) RecordAssignmentVersion(ctx context.Context, version assignment.Version) error {
 	record := clusterRecord{Version: version, Slots: int(s.Slots.recorded.Load())}
 	if c := s.options.Config; isSeparate(c) {

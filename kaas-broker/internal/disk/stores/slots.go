@@ -69,9 +69,9 @@ func (s *Slots) Create(count int) (int, error) {
 	}
 	created, err := slot.EnsureSlots(dir, count, floor)
 	if s.rebuild != nil && errors.Is(err, slot.ErrIncomplete) {
-		// Lost slots are created again only if the layout file is missing. Atomic? Yes, one removal.
-		// Repeatable? Yes: after a crash, existing counts the slots. Other writers? The repair's claim
-		// fences them. Name again? Yes, EnsureSlots writes it.
+		// Lost slots are created again only if the layout file is missing. After a crash, existing
+		// counts the slots, and EnsureSlots writes the file again. The repair's claim fences other
+		// writers.
 		if err := dir.Remove(layoutName); err != nil {
 			return 0, fmt.Errorf("remove %s: %w", layoutName, err)
 		}

@@ -50,8 +50,8 @@ func (open Opener) CheckSpace(path string, node int32) error {
 // controller a broker would serve by the stored policy, which may lack revocations. Other errors are
 // left to the steps that follow.
 //
-// Atomic? No, and nothing reads the files. Repeatable? Yes: the next probe of this node removes what
-// a crash has left. One writer? The names carry the node id. Names again? Yes.
+// Nothing reads its files. Their names carry the node id, and the next probe of this node removes
+// what a crash has left.
 func probeSpace(cluster vfs.Dir, node int32) error {
 	name := fmt.Sprintf(".kaas-space.%d", node)
 	var errs []error

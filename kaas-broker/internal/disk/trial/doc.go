@@ -24,11 +24,8 @@
 // Trials have a directory of their own, so that one that waits for a frozen client holds no lock on
 // a directory that partitions need.
 //
-//   - Is it one atomic step? No. Nothing but the trial reads these files, so any part may be left.
-//   - Can it be repeated? A trial is never resumed; the next one has a new name. Both brokers remove
-//     it at its end, or a minute after its start, and any broker removes one that it has seen for
-//     five minutes.
-//   - Who else may write, and what fences them? Only a cleanup. It removes the data file first, and
-//     a violation counts only if that file is still there afterwards.
-//   - May the name be used again? No, it is random.
+// Each trial has a random name and is never resumed, and nothing else reads its files. Both brokers
+// remove it at its end, or a minute after its start, and any broker removes one that it has seen
+// for five minutes. Such a cleanup removes the data file first, and a violation counts only if that
+// file is still there afterwards.
 package trial

@@ -13,8 +13,8 @@ import (
 // probeFile is a file in the root of a volume. It stays open, so a probe takes two file calls. They
 // bypass the log engine's call slots, whose queue would measure the load and not the mount.
 //
-// Is it one atomic step? No, but nothing reads the file. Can it be repeated? Yes. Who else may
-// write? A replaced process with the same node id, which does no harm. May the name be used again? Yes.
+// Nothing reads the file, so a partial write, or one by a replaced process with the same node id,
+// does no harm.
 type probeFile struct {
 	name   string
 	volume *storage.Volume // that file is on

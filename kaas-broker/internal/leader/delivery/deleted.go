@@ -27,10 +27,10 @@ var errStillOpen = errors.New("its topic is still open on this broker")
 // Deleted writes the markers of deleted topics. A soft-deleted topic needs them, because it can be
 // restored. It has no leader, so this broker takes each partition over for the time of the write.
 //
-// Atomic? Yes, one append. Repeatable? Yes, a partition ignores a marker that it has. Other writers?
-// The last leader, other coordinators, and the leader after a restore: the highest claim fences the
-// others. The topic's state is confirmed after the claim is made, so a later restore gets a higher
-// one. Names again? The directory has the topic's id, and an epoch is led only once.
+// A write can be repeated, because a partition ignores a marker that it already has. The last
+// leader, other coordinators and the leader after a restore may write too, and the highest claim
+// fences the others. The topic's state is confirmed after the claim is made, so a later restore
+// gets a higher one.
 type Deleted struct {
 	Store *journals.Store
 	// Current is the newest assignment that this broker has applied.

@@ -30,9 +30,8 @@ type Growth struct {
 // ErrPartitionLimit, ErrGuarded, ErrInvalidVolumeBinding, volumes.ErrOffline, one of the ledger's,
 // or a storage error.
 //
-// Atomic? The partition count in the assignment is, and it is written last. Repeatable? Directories
-// above that count are created again, or kept as they are. One writer? The ledger. Names again? The
-// topic's id is in the path.
+// The partition count in the assignment is written last, and decides. A repeated call creates the
+// directories above that count again, or keeps them as they are.
 func (s *Store) CreatePartitions(ctx context.Context, growths []Growth, validateOnly bool) []Outcome {
 	s.options.Volumes.AwaitOpening(ctx)
 	all := make([]Outcome, len(growths))
@@ -186,8 +185,7 @@ type Alteration struct {
 // would be. Errors are ErrUnknownTopic, ErrInvalidConfig, ErrGuarded, that of Change, or one of the
 // ledger's.
 //
-// Atomic? Yes, one write of the assignment for all. Repeatable? Yes. One writer? The ledger. Names
-// again? The row goes by the topic's id.
+// All changes are one write of the assignment, which finds each topic by its id.
 func (s *Store) AlterConfigs(ctx context.Context, alterations []Alteration, validateOnly bool) []Outcome {
 	all := make([]Outcome, len(alterations))
 	ids := make([]uuid.UUID, len(alterations))

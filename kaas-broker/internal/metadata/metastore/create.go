@@ -38,10 +38,10 @@ type NewTopic struct {
 // error, after which the topic is deleted again. After assignment.ErrUncertain, Run finishes the
 // topics.
 //
-// Atomic? No: rows, directories, rows. Repeatable? The next controller finishes what is "making".
-// One writer? The ledger, which checks the controller's claim; a controller that was replaced in
-// between makes empty directories under an id that its successor finishes or deletes. Names again?
-// Each topic gets a new id.
+// It adds the topics to the assignment in the state "making", creates their directories, and then
+// makes them live. The next controller finishes a topic that is still in that state. A controller
+// that was replaced in between makes only empty directories, under a new id that its successor
+// finishes or deletes.
 func (s *Store) CreateTopics(ctx context.Context, topics []NewTopic, validateOnly bool) []Outcome {
 	s.options.Volumes.AwaitOpening(ctx)
 	all := make([]Outcome, len(topics))

@@ -31,9 +31,8 @@ import (
 // Other errors are those of CreateTopics, CreatePartitions and AlterConfigs. After an error the
 // remembered declaration is the former one, so that the call can be repeated.
 //
-// Atomic? The configuration and the remembered declaration are one write; new partitions come
-// before it. Repeatable? Yes. One writer? The ledger. Names again? The row is found by the topic's
-// name, and changed by its id.
+// New partitions are created first. The configuration and the remembered declaration then change in
+// one write, to the topic with the id that the name had.
 func (s *Store) Declare(ctx context.Context, topic string, d *assignment.Declaration, defaultPartitions int32) (*assignment.Topic, error) {
 	row, found := s.options.Ledger.Current().Named(topic)
 	switch {
@@ -175,8 +174,7 @@ func sameRow(a, b *assignment.Topic) bool {
 
 // Undeclare forgets the declaration of a topic, also of a deleted one: its object is gone.
 //
-// Atomic? Yes. Repeatable? Yes. One writer? The ledger. Names again? The row goes by the topic's
-// id.
+// The change is one write of the assignment.
 func (s *Store) Undeclare(ctx context.Context, id uuid.UUID) error {
 	err := s.change(ctx, func(draft *assignment.Draft) error {
 		if row, found := draft.Topic(id); found && row.Declared != nil {

@@ -15,9 +15,8 @@ import (
 // Run removes their directories. With Options.SoftDelete they are soft-deleted first, as by Keep.
 // Errors are ErrUnknownTopic, ErrGuarded, or one of the ledger's.
 //
-// Atomic? Yes, one write of the assignment for all. Repeatable? Yes: the topic records the
-// request, and any controller finishes the deletion. One writer? The ledger. Names again? An id in
-// the state "deleting" never comes back.
+// All deletions are one write of the assignment. The topic records the request, so any controller
+// finishes the deletion, and an id in the state "deleting" never comes back.
 func (s *Store) DeleteTopics(ctx context.Context, ids []uuid.UUID) []error {
 	return s.deleteTopics(ctx, ids, s.options.SoftDelete)
 }

@@ -14,8 +14,7 @@ import (
 // SetGuard says what clients may not do to a live topic. Errors are ErrUnknownTopic, or one of the
 // ledger's.
 //
-// Atomic? Yes, one write of the assignment. Repeatable? Yes. One writer? The ledger. Names again?
-// The row goes by the topic's id.
+// The change is one write of the assignment.
 func (s *Store) SetGuard(ctx context.Context, id uuid.UUID, guard assignment.Guard) error {
 	var refused error
 	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {

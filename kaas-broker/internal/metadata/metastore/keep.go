@@ -24,9 +24,9 @@ const (
 // which Restore brings it back. The time counts while a controller runs: a cluster that was off for
 // a week has lost nothing. Errors are ErrUnknownTopic, or one of the ledger's.
 //
-// Atomic? Yes, one write of the assignment. Repeatable? Yes; the first call decides the time. One
-// writer? The ledger. Names again? The name is free at once: the directories of a namesake carry
-// another id, and epochs above those of the soft-deleted topic.
+// The change is one write of the assignment, and a repeated call keeps the time of the first. The
+// name is free at once: the directories of a namesake carry another id, and epochs above those of
+// the soft-deleted topic.
 func (s *Store) Keep(ctx context.Context, id uuid.UUID, keepFor time.Duration) error {
 	var refused error
 	err := s.change(ctx, func(draft *assignment.Draft) error {

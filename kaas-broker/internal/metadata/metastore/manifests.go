@@ -31,11 +31,10 @@ on this directory.
 // manifests gets the file too, because that release would hide all of its topics. The caller holds
 // the claim, has written an assignment, and has not yet acknowledged a change of a topic.
 //
-// Atomic? The rename is, and so is writing the file. If v0.0.1 starts between the two, it finds no
-// manifest to apply. Repeatable? Yes: each controller does the steps that are missing. One writer?
-// A fenced controller may still run this, but it writes the same file, and can rename neither that
-// file nor newer manifests over a directory that has entries. Names again? Manifests that appear
-// later get the next unused name.
+// If v0.0.1 starts between the rename and the write, it finds no manifest to apply. Each controller
+// does the steps that are missing, and manifests that appear later get the next unused name. A
+// fenced controller may still run this, but it writes the same file, and can rename neither that
+// file nor newer manifests over a directory that has entries.
 func SetAsideManifests(cluster vfs.Dir, log zerolog.Logger) error {
 	entries, err := cluster.List()
 	if err != nil {

@@ -45,9 +45,8 @@ type MirrorTopic struct {
 // A topic with Replaces takes over the name, the declaration and the guard of that topic. It fails
 // with ErrGuarded if that one is protected from deletion.
 //
-// Atomic? No: floor, rows, directories, rows. The name passes to the new row in one write, so
-// automatic creation cannot take it. Repeatable? Yes: a repeated resync finds the replaced topic out
-// of service, and returns the new one. One writer? The ledger. Names again? Each topic gets a new id.
+// The name passes to the new topic in one write, so automatic creation cannot take it. A repeated
+// resync finds the replaced topic out of service, and returns the new one.
 func (s *Store) CreateMirrored(ctx context.Context, mirror string, topics []MirrorTopic) []Outcome {
 	if len(topics) == 0 {
 		return nil
@@ -159,8 +158,8 @@ func (s *Store) raiseFloorAboveSource(topics []MirrorTopic) []error {
 // ErrNotMirrored unless it follows this mirror and SourceID, or that of CreatePartitions or
 // AlterConfigs. A refused setting does not keep a topic from growing, nor the reverse.
 //
-// Atomic? The settings of all topics are one write, and so are the counts. Repeatable? Yes. One
-// writer? The ledger. Names again? The source's id is compared in each change.
+// The settings of all topics are one write, and the counts are another. Each compares the source's
+// id, so it never changes a topic that follows another source.
 func (s *Store) UpdateMirrored(ctx context.Context, mirror string, topics []MirrorTopic) []error {
 	errs := make([]error, len(topics))
 	var growing []MirrorTopic

@@ -21,8 +21,7 @@ const maxListedTopics = 10
 // SetMirrorState moves topics of a mirror to a state: all of them, or after an error none. Errors
 // are ErrUnknownTopic, ErrNotMirrored, also for leaving the state Promoted, or one of the ledger's.
 //
-// Atomic? Yes, one write of the assignment. Repeatable? Yes. One writer? The ledger. Names again?
-// The rows go by the topics' ids.
+// The change is one write of the assignment.
 func (s *Store) SetMirrorState(ctx context.Context, mirror string, ids []uuid.UUID, to assignment.MirrorState) error {
 	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
 		for _, id := range ids {
@@ -55,8 +54,7 @@ func (s *Store) SetMirrorState(ctx context.Context, mirror string, ids []uuid.UU
 // Soft-deleted topics become promoted, so that they accept writes if they are restored. They keep the
 // mirror's name until then, because their manifests may need the format level.
 //
-// Atomic? Yes, one write of the assignment. Repeatable? Yes. One writer? The ledger, and a promoted
-// manifest never follows again. Names again? The rows go by the topics' ids.
+// The change is one write of the assignment. A promoted manifest never follows again.
 func (s *Store) ForgetMirror(ctx context.Context, mirror string) error {
 	rows := slices.DeleteFunc(slices.Clone(s.options.Ledger.Current().Topics()), func(t *assignment.Topic) bool {
 		return t.Mirror.Name != mirror || !t.HoldsName()

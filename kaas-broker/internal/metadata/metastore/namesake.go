@@ -132,10 +132,9 @@ type returning struct {
 // putInService adds the live row of a topic. That takes over the declaration and the guard of its
 // namesake, which is deleted.
 //
-// Atomic? The name passes in one write. Before it the namesake is "making": it holds the name,
-// takes no records, and a successor of any release returns it to service. Repeatable? Yes, until
-// that write. Other writers? The namesake's leaders, which fenceEmpty fences. Names again?
-// Directories have the topic's id.
+// The name passes in one write, and the call can be repeated until then. Before it the namesake is
+// "making": it keeps the name, takes no records, and a successor of any release returns it to
+// service. fenceEmpty fences its leaders.
 func (s *Store) putInService(ctx context.Context, r returning) error {
 	evict := func(context.Context) {}
 	if r.evict && s.options.Returns != nil {

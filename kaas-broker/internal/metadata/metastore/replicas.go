@@ -18,8 +18,7 @@ type ReplicaList struct {
 // SetReplicas records the lists of a reassignment, so that they read back. It moves no leader, and
 // skips topics that are gone. Errors are those of the ledger.
 //
-// Atomic? Yes, one write of the assignment for all. Repeatable? Yes. One writer? The ledger. Names
-// again? The row goes by the topic's id.
+// All lists change in one write of the assignment.
 func (s *Store) SetReplicas(ctx context.Context, lists []ReplicaList) error {
 	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
 		changed := map[uuid.UUID]*assignment.Topic{}

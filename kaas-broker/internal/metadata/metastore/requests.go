@@ -25,8 +25,8 @@ const (
 // RequestDeletion asks the active controller, or the next one, to delete a topic. The request is an
 // empty file, so it needs neither a claim nor a data block.
 //
-// Atomic? Yes, creating the file is. Repeatable? Yes. One writer? Any number: the name is all that
-// there is. Names again? An id that was deleted never comes back.
+// The name is the whole request, so any number of processes may make it. A late one does no harm,
+// because a deleted id never comes back.
 func RequestDeletion(cluster vfs.Dir, id uuid.UUID) error {
 	file, err := cluster.Create(requestPrefix + id.String())
 	if err == nil {

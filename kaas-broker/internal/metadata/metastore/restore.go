@@ -112,8 +112,7 @@ func (s *Store) planRestore(ctx context.Context, row *assignment.Topic) (r retur
 
 // postponeExpiry keeps a soft-deleted topic long enough to repeat an interrupted restore.
 //
-// Atomic? Yes, one write of the ledger. Repeatable? Yes, it sets a minimum. Other writers? The
-// controller's claim fences them. Names again? The row has the topic's id.
+// It only sets a minimum, in one write of the assignment, so it can be repeated.
 func (s *Store) postponeExpiry(ctx context.Context, id uuid.UUID) error {
 	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
 		row, found := draft.Topic(id)

@@ -23,8 +23,7 @@ type Target struct {
 // for each target: ErrUnknownTopic, ErrUnknownPartition, volumes.ErrUnknown, ErrCordoned, or one of
 // the ledger's.
 //
-// Atomic? Yes, one write of the assignment for all. Repeatable? Yes. One writer? The ledger. Names
-// again? The row goes by the topic's id.
+// All targets change in one write of the assignment.
 func (s *Store) SetTargets(ctx context.Context, targets []Target) []error {
 	errs := make([]error, len(targets))
 	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
@@ -79,8 +78,8 @@ func (s *Store) setTarget(draft *assignment.Draft, changed map[uuid.UUID]*assign
 // not above the recorded one is old news and changes nothing. The error is ErrUnknownTopic,
 // ErrUnknownPartition, or one of the ledger's.
 //
-// Atomic? Yes, one write of the assignment. Repeatable? Yes. One writer? The ledger; of two reports
-// the one with the higher copy counts. Names again? No two moves of a partition share a copy.
+// The change is one write of the assignment. No two moves of a partition share a copy number, so
+// reports may be repeated, and arrive in any order.
 func (s *Store) Arrived(ctx context.Context, topic uuid.UUID, partition int32, home assignment.Home) error {
 	var refused error
 	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {

@@ -105,9 +105,9 @@ func (d *Directories) Topics(wanted func(*assignment.Topic) bool) ([]Topic, erro
 // Delete frees the space of a topic, and requests its deletion. The request comes first, or as soon
 // as an unlinked file has made it possible.
 //
-// Atomic? The request is, and decides. Repeatable? Yes; a crash before the request leaves a topic
-// that lacks files, and the next call finishes. One writer? A leader may still append to the topic,
-// until the controller fences it. Names again? The topic's id is in every path.
+// A crash before the request leaves a topic that lacks files, and the next call finishes the
+// deletion. A leader may still append to the topic until the controller fences it. The topic's id
+// is in every path, so a namesake is not affected.
 func (d *Directories) Delete(ctx context.Context, t Topic) error {
 	if err := d.checkUseful(t); err != nil {
 		return err

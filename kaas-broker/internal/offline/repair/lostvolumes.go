@@ -15,8 +15,8 @@ const lostPrefix = ".lost-"
 // forgetVolumes lets empty directories take the place of lost volumes. A volume that still has its
 // identity file is recorded again when it is opened, and loses nothing.
 //
-// Atomic? Each removal is. Repeatable? Yes, a mark precedes it. Other writers? The lock excludes brokers,
-// which only add the name of a volume that they have open. Name again? Yes, for the replacement.
+// A mark precedes the removals, so an interrupted repair can be repeated. The lock excludes
+// brokers, which only add the name of a volume that they have open.
 func (r *repair) forgetVolumes(s *stores.Stores, lost []string) error {
 	known, err := s.Cluster.KnownVolumes()
 	if err != nil {

@@ -96,8 +96,8 @@ func (m *metadata) readPolicy(root vfs.Dir) error {
 
 // replaceLostPolicy writes an empty policy if the present one is missing, outdated or damaged.
 //
-// Atomic? Each file appears by a rename. Repeatable? Yes, a readable policy is kept. Other writers? The
-// claim fences them. Names again? The policy has the claim's epoch.
+// Each file appears by a rename, and the policy's name has the epoch of the claim, which fences
+// other writers. A repeated call keeps a readable policy.
 func (r *repair) replaceLostPolicy(ctx context.Context, s *stores.Stores) error {
 	if _, err := readMetadata(ctx, s, true); !errors.Is(err, policy.ErrMissing) && !isDamage(err) {
 		return err
@@ -122,8 +122,8 @@ func (r *repair) replaceLostPolicy(ctx context.Context, s *stores.Stores) error 
 // cleanups. The new file no longer shows that the old one was outdated, so an interrupted repair
 // could not add them later.
 //
-// Atomic? Each file appears by a rename. Repeatable? Yes. Other writers? The claim fences them. Names
-// again? The assignment has the claim's epoch, and a repeated copy has the same bytes.
+// Each file appears by a rename, and the assignment's name has the epoch of the claim, which fences
+// other writers. A repeated copy has the same bytes.
 func (r *repair) openLedger(ctx context.Context, s *stores.Stores, o assignment.Options) error {
 	topics, err := r.survey()
 	if err != nil {

@@ -19,9 +19,9 @@
 //	the assignment, groups or clients know later     leader epochs jump
 //	leader epochs than a partition
 //
-// Atomic? No. Repeatable? Yes: the coordinator's decisions are removed last, and every other step
-// finds its work done. Other writers? The lock excludes them, and the claim and the takeovers fence a
-// frozen broker. Names again? No: epochs only rise.
+// An interrupted repair can be repeated: the coordinator's decisions are removed last, and every
+// other step finds its work done. The lock excludes other writers, and the claim and the takeovers
+// fence a frozen broker.
 //
 // Most tests of this package need a whole broker. Run them in kaas-broker:
 //

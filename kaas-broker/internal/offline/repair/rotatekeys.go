@@ -17,10 +17,8 @@ import (
 // the password of Owner:cluster, and the one with which brokers authenticate each other. A dry run
 // ends before the claim.
 //
-// Atomic? No: the assignment, the policy and the peer keys change one by one. Repeatable? Yes, and
-// after an error it must be repeated. Other writers? The lock excludes them, and claims fence a frozen
-// broker. Names again? No: the new files have the claim's epoch, and the next peer key that of the
-// next controller.
+// The assignment, the policy and the peer keys change one by one, so after an error the call must
+// be repeated. The lock excludes other writers, and claims fence a frozen broker.
 func RotateKeys(ctx context.Context, o stores.Options, dryRun bool) error {
 	if err := stores.RefuseUnused(o); err != nil {
 		return err

@@ -36,8 +36,8 @@ func (r *repair) storedSettings(t *topic) (copies []map[string]string, _ error) 
 // storeSettings writes a topic's settings beside its data, where a later rebuild needs them. A
 // restored volume has none, and the controller writes them only in the background.
 //
-// Atomic? Yes, a rename. Repeatable? Yes. Other writers? The lock excludes them, and the next
-// controller corrects a frozen one's late write. Names again? The topic's id is in the path.
+// The file appears by a rename. The lock excludes other writers, and the next controller corrects a
+// late write of a frozen one.
 func (r *repair) storeSettings(t *topic) {
 	written := make(map[string]bool)
 	for _, p := range t.row.Partitions {

@@ -9,10 +9,10 @@
 //	repair, as kaas repair-volumes does
 //	remove the state from cluster.json                is a stopped cluster
 //
-// Atomic? The last step is one rename. Repeatable? Yes, until a broker has started: each file gets its
-// name when it is complete. Other writers? The lock excludes them. The claim fences a frozen restore,
-// whose late files have the same content. Names again? The marks have a random token, so no other
-// directory is ever filled.
+// An interrupted restore can be repeated until a broker has started, because each file gets its
+// name only when it is complete, and the last step is one rename. The lock excludes other writers.
+// The claim fences a frozen restore, whose late files have the same content. The marks have a
+// random token, so no other directory is ever filled.
 package restore
 
 import (
