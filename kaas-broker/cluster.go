@@ -28,7 +28,7 @@ func (b *Broker) openCluster(ctx context.Context) (err error) {
 		Load:     b.traffic.Load.Latest,
 		Follower: b.follower, Advertised: b.advertised, Listen: b.options.Listen, Dial: b.options.Dial, Fenced: b.fenced,
 		StatusService: b.statusPage.PeerHandler, Unstored: reportUnstored(b.observed.Problems), CheckPlatform: b.options.CheckPlatform,
-		Outside: b.outside, Appender: &b.appender, Changes: &b.changes,
+		Outside: b.outside, Appender: &b.appender, Changes: &b.changes, SuccessorPending: b.options.SuccessorPending,
 	})
 	if err != nil {
 		return err

@@ -73,6 +73,12 @@ type Options struct {
 	// Kubernetes API server. Each broker of a cluster calls it every 5 s, with a timeout in ctx. An
 	// active controller whose checks fail resigns if those of another broker succeed. nil: no checks.
 	CheckPlatform func(ctx context.Context) error
+	// SuccessorPending reports whether new clients reach only this broker, and the platform is
+	// starting another one. A stopping broker of a cluster keeps serving while that is so, within its
+	// shutdown timeout. apart is the time between the shutdown of the last other broker and that of
+	// this one, and 0 while another one is alive. ctx has a timeout. nil: a stopping broker waits
+	// only for successors that wait for DNS caches.
+	SuccessorPending func(ctx context.Context, apart time.Duration) bool
 	// MissingData names the topics that are declared for data which the volume lacks. The active
 	// controller reports them, and does not create them automatically; while known is false, it
 	// creates no topic automatically. It must not block. nil: no data is missing.

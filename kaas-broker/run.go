@@ -17,10 +17,14 @@ const (
 	closeReserve = 10 * time.Second // of the shutdown timeout, but at most half of it
 )
 
+// successorShare is the part of the time for the handover in which a broker may wait for a
+// successor. The rest is kept for moving the partitions.
+const successorShare = 0.75
+
 // Run serves until ctx ends, then drains: requests under way are answered, partitions are handed
-// over so that the next start has nothing to scan. It returns nil after a drain, ErrFenced when
-// another process took over, else why the broker could not go on. Everything is closed when it
-// returns.
+// over so that the next start has nothing to scan. The last serving broker of a cluster first waits
+// for a successor that is starting. Run returns nil after a drain, ErrFenced when another process
+// took over, else why the broker could not go on. Everything is closed when it returns.
 func (b *Broker) Run(ctx context.Context) error {
 	// The tasks outlive ctx: draining needs them.
 	serving, stop := context.WithCancelCause(context.WithoutCancel(ctx))
@@ -88,11 +92,15 @@ func (b *Broker) tasks() map[string]func(context.Context) error {
 // drain has other brokers take what this one leads, answers what is under way, then ends the groups
 // and hands over the partitions that are left, those of the coordinator too.
 func (b *Broker) drain(ctx context.Context, endGroups func()) error {
-	b.readiness.Drain()
 	began, timeout := time.Now(), cmp.Or(b.config.Shutdown.Timeout, closeTimeout)
+	handoverTimeout := timeout - min(closeReserve, timeout/2)
 	ctx = context.WithoutCancel(ctx)
-	draining, endDrain := context.WithTimeout(ctx, timeout-min(closeReserve, timeout/2))
+	draining, endDrain := context.WithTimeout(ctx, handoverTimeout)
 	defer endDrain()
+	waiting, endWait := context.WithTimeout(ctx, time.Duration(successorShare*float64(handoverTimeout)))
+	defer endWait()
+	b.cluster.AwaitSuccessor(waiting, b.Ready)
+	b.readiness.Drain()
 	b.cluster.Drain(draining)
 	ctx, cancel := context.WithTimeout(ctx, min(closeTimeout, timeout-time.Since(began)))
 	defer cancel()

@@ -5,9 +5,10 @@
 //
 // Who was removed and comes back, because its pod found no node for long, joins like a new broker.
 //
-// [MarkUnready] takes a fenced broker out of the bootstrap Services.
+// [MarkUnready] takes a fenced broker out of the bootstrap Services. Like [Run], it asks the API
+// server only while there is a fenced broker.
 //
-// The API server is asked only while there is a fenced broker.
+// [Successors] tells a stopping broker whether to serve until another pod is ready.
 //
 // This package is public only for the other modules of kaas.
 package endpoints

@@ -93,7 +93,7 @@ func (o UnreadyOptions) markUnready(ctx context.Context, pod string) error {
 
 // getsClients ignores the condition ready, which is always true in the headless Service.
 func getsClients(c discoveryv1.EndpointConditions) bool {
-	return c.Serving != nil && *c.Serving && (c.Terminating == nil || !*c.Terminating)
+	return isTrue(c.Serving) && !isTrue(c.Terminating)
 }
 
 // patch names the pod's UID, so the API server refuses it for a replacement with the same name.

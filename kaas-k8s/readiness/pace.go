@@ -37,6 +37,9 @@ type Pacer struct {
 	Client client.Reader
 	Set    client.ObjectKey // the StatefulSet
 	Logger zerolog.Logger
+	// NoneReady reports whether all other ready pods are terminating. The StatefulSet counts those
+	// as ready, and their brokers wait for this one. May be nil.
+	NoneReady func(context.Context) bool
 
 	servingSince time.Time
 	aloneSince   time.Time     // zero while another broker is ready
@@ -97,7 +100,7 @@ func (p *Pacer) wanted(ctx context.Context) time.Duration {
 		return 0
 	}
 	switch {
-	case set.Status.ReadyReplicas > 0:
+	case set.Status.ReadyReplicas > 0 && (p.NoneReady == nil || !p.NoneReady(ctx)):
 		p.aloneSince = time.Time{}
 	case p.aloneSince.IsZero():
 		p.aloneSince = time.Now()

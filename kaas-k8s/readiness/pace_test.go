@@ -19,6 +19,7 @@ type rollout struct {
 	client.Reader
 	seconds        string
 	updated, ready int32
+	terminating    bool // all ready pods
 	apiErr         error
 	brokerErr      error
 }
@@ -42,6 +43,7 @@ func TestPacer(t *testing.T) {
 		"the last of an update":      {changes{0: func(r *rollout) { r.updated = 3 }}, 0},
 		"no other broker is ready":   {changes{0: func(r *rollout) { r.ready = 0 }}, 10},
 		"the others fail meanwhile":  {changes{7: func(r *rollout) { r.ready = 0 }}, 17},
+		"the others are stopping":    {changes{7: func(r *rollout) { r.terminating = true }}, 17},
 		"the others take over":       {changes{0: func(r *rollout) { r.ready = 0 }, 4: func(r *rollout) { r.ready = 2 }}, 60},
 		"no annotation":              {changes{0: func(r *rollout) { r.seconds = "" }}, 0},
 		"the delay is shortened":     {changes{7: func(r *rollout) { r.seconds = "20" }}, 20},
@@ -53,7 +55,7 @@ func TestPacer(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := &rollout{seconds: "60", updated: 1, ready: 2}
-				p := &readiness.Pacer{Client: r}
+				p := &readiness.Pacer{Client: r, NoneReady: func(context.Context) bool { return r.terminating }}
 				for second := range test.readyAt + 1 {
 					if change := test.changes[second]; change != nil {
 						change(r)

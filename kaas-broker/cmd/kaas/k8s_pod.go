@@ -20,6 +20,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/crdcheck"
+	"github.com/kaas-rs/kaas/kaas-k8s/endpoints"
 	"github.com/kaas-rs/kaas/kaas-k8s/identity"
 	"github.com/kaas-rs/kaas/kaas-k8s/lease"
 	"github.com/kaas-rs/kaas/kaas-k8s/readiness"
@@ -94,6 +95,10 @@ func (p *pod) prepare(_ context.Context, o *broker.Options) error {
 		return nil
 	}
 	p.api, o.Elected, o.MissingData, o.CheckPlatform = api, p.elected, p.missingData, p.checkAPIServer
+	successors := &endpoints.Successors{
+		Client: api, Set: client.ObjectKey{Namespace: p.Namespace, Name: p.Set}, Service: p.Service, Self: p.Name,
+	}
+	o.SuccessorPending, p.pacer.NoneReady = successors.Pending, successors.NoneReady
 	p.pruning = pruning.New(p.readStored)
 	if p.NoReadinessGate {
 		o.DelayReady = p.pacer.Err

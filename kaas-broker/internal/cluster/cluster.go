@@ -49,6 +49,8 @@ type Options struct {
 	Unstored func(bool)
 	// CheckPlatform is broker.Options.CheckPlatform. May be nil.
 	CheckPlatform func(context.Context) error
+	// SuccessorPending is broker.Options.SuccessorPending. May be nil.
+	SuccessorPending func(ctx context.Context, apart time.Duration) bool
 	// Load returns the latest measurement of this broker's load, or nil.
 	Load func() *office.Load
 	// StatusService returns the handler that gives other brokers this one's part of the status page.
@@ -78,6 +80,9 @@ type Lifecycle interface {
 	Tasks() map[string]func(context.Context) error
 	// Advertise tells the other brokers that Options.Advertised has changed.
 	Advertise()
+	// AwaitSuccessor returns when a shutdown may begin. It waits while this broker is ready, and
+	// the only brokers that could replace it are still starting.
+	AwaitSuccessor(ctx context.Context, ready func() error)
 	// Drain hands this broker's partitions to the others, while it still serves clients.
 	Drain(context.Context)
 	// Close leaves the cluster, and ends the controller's term.

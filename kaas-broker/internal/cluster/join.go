@@ -36,6 +36,7 @@ func join(ctx context.Context, o Options) (*Member, error) {
 		incumbent: newIncumbency(m.IsController, o.Stores.Claim.Check),
 	}
 	m.outages = &slotOutages{membership: m.membership}
+	m.succession = &succession{membership: m.membership}
 	m.tasks = newTaskGroup(ctx)
 	m.tasks.start("directory lock", o.Stores.WatchLock)
 	m.tasks.start("election", m.election.Run)
@@ -76,6 +77,7 @@ func (m *Member) enter(ctx context.Context) error {
 	m.tasks.start("controller hints", infallible(m.hint.follow))
 	m.tasks.start("stalls", infallible(m.outages.watch))
 	m.tasks.start("reach", infallible(m.watchReach))
+	m.tasks.start("succession", infallible(m.succession.watch))
 	if m.reporter.settling.Load() {
 		m.tasks.start("settling", infallible(m.settle))
 	}

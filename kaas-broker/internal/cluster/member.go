@@ -20,8 +20,9 @@ import (
 type Member struct {
 	*membership
 
-	forwarder *forwarder
-	outages   *slotOutages
+	forwarder  *forwarder
+	outages    *slotOutages
+	succession *succession
 }
 
 // JournalOwner implements Lifecycle.

@@ -125,6 +125,13 @@ func TestWhichBrokersSettle(t *testing.T) {
 			time.Sleep(15 * time.Second)
 			s.StartBroker(1)
 		}, []int{1}},
+		"the last leader crashes": {func(s *scene) {
+			s.restart(3, 2)
+			time.Sleep(time.Second)
+			s.Process(1).Kill()
+			time.Sleep(15 * time.Second)
+			s.StartBroker(1)
+		}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			playSettling(t, 3, func(s *scene) {

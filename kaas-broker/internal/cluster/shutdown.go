@@ -20,6 +20,11 @@ const (
 	drainPoll           = 20 * time.Millisecond
 )
 
+// AwaitSuccessor implements Lifecycle.
+func (m *Member) AwaitSuccessor(ctx context.Context, ready func() error) {
+	m.succession.await(ctx, ready)
+}
+
 // Drain implements Lifecycle. The partitions that are left have no leader until this broker has
 // exited and the others have taken them over.
 func (m *Member) Drain(ctx context.Context) {
@@ -74,7 +79,7 @@ func (m *Member) awaitNewLeaders(ctx context.Context, released []office.Led) {
 }
 
 // hasSuccessors reports whether another broker can take this broker's partitions.
-func (m *Member) hasSuccessors() bool {
+func (m *membership) hasSuccessors() bool {
 	return slices.ContainsFunc(m.Assignment().Brokers, func(b assignment.Broker) bool {
 		return b.ID != m.options.Config.BrokerID && b.State == assignment.Alive
 	})

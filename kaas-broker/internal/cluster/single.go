@@ -95,6 +95,9 @@ func (s *Single) Tasks() map[string]func(context.Context) error {
 // Advertise implements Lifecycle. There is no other broker to tell.
 func (*Single) Advertise() {}
 
+// AwaitSuccessor implements Lifecycle. No other broker can start while this one runs.
+func (*Single) AwaitSuccessor(context.Context, func() error) {}
+
 // Drain implements Lifecycle. There is no other broker to take a partition.
 func (*Single) Drain(context.Context) {}
 
