@@ -109,6 +109,9 @@ func Run(args []string, p Process) int {
 	p.refuseBackupInPod(cmd)
 	err := checkDashes(cmd, args)
 	if err == nil {
+		err = p.admitRelease(cmd)
+	}
+	if err == nil {
 		cmd, err = root.ExecuteC()
 	}
 	code := p.report(cmd, err)

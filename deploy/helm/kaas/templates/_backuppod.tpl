@@ -12,7 +12,8 @@ resticPrefix for restic's variables.
 {{- $mounts := list -}}
 {{- $volumes := list -}}
 {{- $affinity := pick (default dict $values.broker.affinity) "nodeAffinity" -}}
-{{- range (include "kaas.volumes" $root | fromYaml).volumes -}}
+{{- $own := (include "kaas.volumes" $root | fromYaml).volumes -}}
+{{- range $own -}}
 {{- $mounts = append $mounts (dict "name" .name "mountPath" .path) -}}
 {{- $volumes = append $volumes (dict "name" .name "persistentVolumeClaim" (dict "claimName" .claim)) -}}
 {{- if ne .mode "ReadWriteMany" }}{{ $_ := set $affinity "podAffinity" (include "kaas.besideBrokers" $root | fromYaml) }}{{ end -}}
@@ -28,7 +29,8 @@ resticPrefix for restic's variables.
 {{- range $main.envFrom }}{{ $_ := set . "prefix" $prefix }}{{ end -}}
 {{- end -}}
 {{- $_ := set $main "command" (list "/tmp/programs/kaas") -}}
-{{- $_ = set $main "env" (concat $main.env (default list $pod.env)) -}}
+{{- $release := include "kaas.releaseVariables" (list $root $own) | fromYamlArray -}}
+{{- $_ = set $main "env" (concat $main.env (default list $pod.env) $release) -}}
 {{- $_ = set $main "envFrom" (concat $main.envFrom (default list $pod.envFrom)) -}}
 {{- $_ = set $main "volumeMounts" (uniq $main.volumeMounts) -}}
 metadata:

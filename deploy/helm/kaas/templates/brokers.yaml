@@ -69,6 +69,7 @@ spec:
       {{- end }}
       {{- with $broker.initContainers }}
       initContainers:
+        {{- include "kaas.releaseCheck" (list $ (include "kaas.volumes" $ | fromYaml).volumes $broker.resources) | nindent 8 }}
         {{- range . }}
         {{- $container := deepCopy . }}
         {{- $_ := set $container "securityContext" (default $broker.containerSecurityContext .securityContext) }}

@@ -37,6 +37,9 @@ spec:
           image: {{ include "kaas.image" . }}
           imagePullPolicy: {{ include "kaas.pullPolicy" .Values.image }}
           args: {{ concat (list "move-cluster-dir" "--wait") $paths | toJson }}
+          env:
+            {{- $volumes := list (dict "path" $storage.mountPath) (dict "path" $storage.controlPlane.mountPath) }}
+            {{- include "kaas.releaseVariables" (list . $volumes) | nindent 12 }}
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             {{- toYaml .Values.broker.containerSecurityContext | nindent 12 }}

@@ -8,6 +8,7 @@
 {{- fail "storage.repair and storage.controlPlane.move exclude each other. Repair the volumes first." }}
 {{- end }}
 {{- $volumes := (include "kaas.volumes" . | fromYaml).volumes }}
+{{- $own := $volumes }}
 {{- $name := "repair" }}
 {{- $args := list "repair-volumes" }}
 {{- $downloads := list }}
@@ -84,6 +85,7 @@ spec:
       {{- end }}
       {{- with $downloads }}
       initContainers:
+        {{- include "kaas.releaseCheck" (list $ $own $.Values.broker.resources) | nindent 8 }}
         {{- toYaml . | nindent 8 }}
       {{- end }}
       containers:
@@ -91,8 +93,9 @@ spec:
           image: {{ include "kaas.image" . }}
           imagePullPolicy: {{ include "kaas.pullPolicy" .Values.image }}
           args: {{ toJson $args }}
-          {{- with and $bucket .Values.broker.extraEnv }}
           env:
+            {{- include "kaas.releaseVariables" (list . $own) | nindent 12 }}
+          {{- with and $bucket .Values.broker.extraEnv }}
             {{- toYaml . | nindent 12 }}
           {{- end }}
           {{- with and $bucket (include "kaas.envFrom" .) }}

@@ -1,6 +1,6 @@
 // Package dirlock makes offline commands and brokers exclude each other. Brokers share the lock of a
 // directory, and an offline command holds it alone. Brokers of two deployments exclude each other
-// too: their HOLDER ends with @DEPLOYMENT.
+// too: their HOLDER ends with @DEPLOYMENT. [Admit] extends that to a deployment's other processes.
 //
 //	.kaas-locks/shared.HOLDER.TOKEN.COUNT      a broker, or a command that may run beside brokers
 //	.kaas-locks/exclusive.HOLDER.TOKEN.COUNT   an offline command

@@ -12,6 +12,7 @@ type mode string
 const (
 	shared    mode = "shared"
 	exclusive mode = "exclusive"
+	visiting  mode = "visiting" // it only checks its deployment, and has no file
 
 	fencePrefix = "fenced."
 )
@@ -57,6 +58,9 @@ func (n name) split() (holder, deployment string) {
 }
 
 func (n name) conflicts(other name) bool {
+	if n.mode == visiting {
+		return n.isForeign(other)
+	}
 	return n.token != other.token && (n.mode == exclusive || other.mode == exclusive || n.isForeign(other))
 }
 

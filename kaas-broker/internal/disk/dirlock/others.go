@@ -85,7 +85,7 @@ func (e *entry) heartbeats() (map[string]string, error) {
 			all[path.Join(DirName, n.String())] = ""
 		}
 	}
-	if err != nil || e.own.mode == shared {
+	if err != nil || e.own.mode != exclusive {
 		return all, err
 	}
 	return all, e.addEarlierReleases(all)

@@ -31,8 +31,20 @@ func adviseRelease(owner string) string {
 		"or uninstall the other and set storage.takeOverFrom=" + cmp.Or(owner, "NAMESPACE/RELEASE")
 }
 
-// admit is awaitSilence for a broker of a deployment. It stores a refusal, because Kubernetes
-// restarts the broker until the other deployment happens to be down.
+// Admit makes the check of TakeOver for any other process of a deployment, and takes no lock. So
+// the deployment's own brokers and commands do not conflict with it. It closes the directories.
+func Admit(ctx context.Context, deployment, takeOverFrom string, dirs ...Directory) error {
+	own := name{mode: visiting, holder: InDeployment(string(visiting), deployment)}
+	l := new(Lock)
+	for _, d := range dirs {
+		defer d.Root.Close()
+		l.entries = append(l.entries, &entry{Directory: d, own: own})
+	}
+	return l.admit(ctx, takeOverFrom)
+}
+
+// admit is awaitSilence for a process of a deployment. It stores a refusal, because Kubernetes
+// restarts a broker until the other deployment happens to be down.
 //
 // The file appears by a rename. The deployment's other processes write the same content, so a late
 // write only refuses the deployment again.

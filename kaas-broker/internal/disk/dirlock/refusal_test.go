@@ -62,3 +62,21 @@ func TestPodThatMeetsItsPredecessorStartsLater(t *testing.T) {
 		hold(t, dirlock.Shared, upgraded, disk)
 	})
 }
+
+func TestAdmitIgnoresItsOwnDeploymentAndTheDead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := vfs.NewMem(0)
+		must(t, dirlock.Admit(t.Context(), "kafka/kaas", "", rootOf(t, disk)))
+		if left := names(t, disk, "."); len(left) > 0 {
+			t.Errorf("an empty volume now has %v", left)
+		}
+		repair := hold(t, dirlock.Exclusive, "repair-volumes", disk)
+		must(t, dirlock.Admit(t.Context(), "kafka/kaas", "", rootOf(t, disk)))
+		repair.Close()
+		view, dead := failing(disk, syscall.EIO, anyCall)
+		hold(t, dirlock.Shared, dirlock.InDeployment("broker_0", "kafka/kaas"), view)
+		must(t, dirlock.Admit(t.Context(), "kafka/kaas", "", rootOf(t, disk)))
+		dead.Store(true) // a copy of the volume looks the same
+		must(t, dirlock.Admit(t.Context(), "drill/kaas", "", rootOf(t, disk)))
+	})
+}

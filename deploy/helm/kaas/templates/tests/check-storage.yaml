@@ -53,6 +53,8 @@ spec:
                 labelSelector:
                   matchLabels:
                     {{- toYaml $labels | nindent 20 }}
+      initContainers:
+        {{- include "kaas.releaseCheck" (list . $shared (include "kaas.testResources" . | fromYaml)) | nindent 8 }}
       containers:
         {{- range $shared }}
         - name: {{ .name }}

@@ -4,7 +4,7 @@
 # expect Service/kaas-brokers {{ range .spec.ports }}{{ .port }} {{ end }} = 9094 9099
 # expect NetworkPolicy/kaas-brokers {{ range (index .spec.ingress 1).ports }}{{ .port }} {{ end }} = 9099 peers
 # expect ClusterRoleBinding/kaas-rack.kafka {{ range .subjects }}{{ .name }}{{ end }} = kaas
-# expect StatefulSet/kaas {{ range .spec.template.spec.initContainers }}{{ .name }}:{{ .securityContext.readOnlyRootFilesystem }} {{ end }} = first:true second:false
+# expect StatefulSet/kaas {{ range .spec.template.spec.initContainers }}{{ .name }}:{{ .securityContext.readOnlyRootFilesystem }} {{ end }} = check-release:true first:true second:false
 # expect PersistentVolumeClaim/kaas-data {{ range .metadata.annotations }}{{ . }} {{ end }} = Prune=false,Delete=false daily keep true
 # expect PersistentVolumeClaim/kaas-cluster {{ range .metadata.annotations }}{{ . }} {{ end }} = Prune=false,Delete=false hourly keep true
 # expect PersistentVolumeClaim/kaas-vol-bulk {{ range .metadata.annotations }}{{ . }} {{ end }} = Delete=false,Prune=false,Replace=false daily keep true

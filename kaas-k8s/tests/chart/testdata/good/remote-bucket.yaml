@@ -2,7 +2,7 @@
 # expect StatefulSet/kaas {{ range (index .spec.template.spec.containers 0).envFrom }}{{ .secretRef.name }};{{ end }} = proxy;bucket;
 # expect Job/kaas-repair {{ range (index .spec.template.spec.containers 0).envFrom }}{{ .secretRef.name }};{{ end }} = proxy;bucket;
 # expect Job/kaas-repair {{ slice (index .spec.template.spec.containers 0).args 3 6 }} = [--remote-storage s3://cold/kaas?region=eu-west-1&path_style=true --adopt-remote]
-# expect Job/kaas-repair {{ with (index .spec.template.spec.containers 0) }}{{ range .env }}{{ .name }};{{ end }}{{ range .volumeMounts }}{{ .name }};{{ end }}{{ end }} = AWS_CA_BUNDLE;data;ca;
+# expect Job/kaas-repair {{ with (index .spec.template.spec.containers 0) }}{{ range .env }}{{ .name }};{{ end }}{{ range .volumeMounts }}{{ .name }};{{ end }}{{ end }} = RELEASE_NAMESPACE;KAAS_RELEASE;KAAS_RELEASE_DIRS;AWS_CA_BUNDLE;data;ca;
 # expect Job/kaas-repair {{ range .spec.template.spec.volumes }}{{ .name }};{{ end }} = data;ca;
 remoteStorage: {url: "s3://cold/kaas?region=eu-west-1&path_style=true", existingSecret: bucket, cacheSize: 2Gi, onRepair: adopt}
 storage: {repair: true}
