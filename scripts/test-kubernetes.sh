@@ -172,7 +172,7 @@ test_on_rig() {
 
 test_nodes() {
   start_rig
-  KAAS_LIVE_NODE_SCRIPT=$rig/node.sh run_on_rig "node failures" -test.run '^Test(RestartsBehindDNSCache|NodeFailures)$' "$@"
+  KAAS_LIVE_NODE_SCRIPT=$rig/node.sh run_on_rig "node failures" -test.run '^Test(.*BehindDNSCache|NodeFailures)$' "$@"
 }
 
 test_upgrade() {
