@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/rs/zerolog"
 
@@ -28,6 +29,10 @@ const (
 // Main runs the program kaas with these arguments, without its own name, and variables in the form
 // of os.Environ. It returns the exit code. platform is what the program runs on; nil: a machine.
 func Main(args, environ []string, stdin io.Reader, stdout, stderr io.Writer, platform *Platform) int {
+	// The chart's init container checks its release with this flag, which every image knows.
+	if slices.Equal(args, []string{"--version"}) {
+		args = []string{"version"}
+	}
 	if cli.Handles(args) {
 		return cli.Run(args, cli.Process{
 			Environ: environ, Stdin: stdin, Stdout: stdout, Stderr: stderr, Version: version(), Commit: stampedCommit,

@@ -25,6 +25,9 @@ func TestRunWithoutBroker(t *testing.T) {
 	}{
 		"help":    {[]string{"--help"}, nil, exitOK, []string{"--data-dir", "--listeners", "--override"}, nil},
 		"version": {[]string{"--version"}, nil, exitOK, []string{"kaas "}, nil},
+		"the chart's check of a release": {
+			[]string{"--version"}, []string{"KAAS_RELEASE=kafka/kaas", "KAAS_RELEASE_DIRS=/no/such/volume"}, exitFailed, nil, []string{"KAAS_RELEASE_DIRS"},
+		},
 		"every problem at once": {
 			[]string{"--listeners", "nonsense", "--override", "log.retention.hurs=1", "--override", "num.partitions=none", "--fly"},
 			[]string{"KAAS_LOG_LEVEL=loud"},

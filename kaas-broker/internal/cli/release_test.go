@@ -17,7 +17,7 @@ func TestCommandsOfASecondReleaseStayRefused(t *testing.T) {
 		config.Input{Args: []string{"--data-dir", data, "--override", "kaas.storage.reserve.bytes=0"}})
 	pod := func(release string, variables ...string) *clitest.Shell {
 		sh := clitest.NewShell(t, "")
-		sh.Environ = append(variables, "KAAS_RELEASE="+release, "KAAS_RELEASE_DIRS="+own+string(filepath.ListSeparator)+data)
+		sh.Environ = append([]string{"KAAS_RELEASE=" + release, "KAAS_RELEASE_DIRS=" + own + string(filepath.ListSeparator) + data}, variables...)
 		return sh
 	}
 	pod("production/kaas").Expect("version", 0)

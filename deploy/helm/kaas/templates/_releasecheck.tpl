@@ -31,7 +31,7 @@ kaas.releaseCheck. VOLUMES are those of kaas.volumes that the pod mounts. Older 
 - name: check-release
   image: {{ include "kaas.image" $root }}
   imagePullPolicy: {{ include "kaas.pullPolicy" $root.Values.image }}
-  args: [version]
+  args: [--version]
   env:
     {{- include "kaas.releaseVariables" (list $root $volumes) | nindent 4 }}
   terminationMessagePolicy: FallbackToLogsOnError
