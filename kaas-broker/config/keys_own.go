@@ -118,7 +118,7 @@ var ownKeys = append([]Key{
 	served(keyLogFormat, configdef.TypeString, "auto", static, configdef.OneOf("auto", "text", "json"),
 		"Format of the log. The value auto means text on a terminal and JSON elsewhere."),
 	served(keyShutdownTimeout, configdef.TypeInt, "80000", static, configdef.AtLeast(1000),
-		"Longest time of a graceful shutdown. A broker of a cluster hands its partitions to the others until 10 s before it, and for at least half of it. Keep it below the time after which the process is killed."),
+		"Longest time of a graceful shutdown. A broker of a cluster hands its partitions to the others until 10 s before it, and for at least half of it. The last serving broker may use three quarters of that time to wait for a starting successor. Keep it below the time after which the process is killed."),
 	served(keySameRack, configdef.TypeBoolean, "false", static, nil,
 		"Lists only brokers of the leader's rack as a partition's replicas, and gives the uniform assignor the leaders' racks, so that groups with client.rack read in their own rack (KIP-881). A list can then be shorter than min.insync.replicas. Set it on all brokers."),
 	served(keyFsyncDeadline, configdef.TypeLong, "30000", static, configdef.AtLeast(0),
