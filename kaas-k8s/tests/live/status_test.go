@@ -70,7 +70,7 @@ broker:
 	n.apply(orders)
 	id := n.ready("orders")
 	n.clusterShows(`True \w+ 2/2 ` + name + `-\d .+ 0 `)
-	if got := n.get("pod/"+name+"-0", "{.status.initContainerStatuses[0].state.terminated.reason}") + " " +
+	if got := n.get("pod/"+name+"-0", "{.status.initContainerStatuses[1].state.terminated.reason}") + " " +
 		n.get("pvc/"+name+"-data", `{.metadata.annotations.example\.com/backup}`); got != "Completed daily" {
 		t.Errorf("init container and annotation: %q", got)
 	}
@@ -106,7 +106,7 @@ broker:
 		}
 		return parsed
 	}
-	started := at("-1", "{.status.initContainerStatuses[0].state.terminated.finishedAt}")
+	started := at("-1", "{.status.initContainerStatuses[1].state.terminated.finishedAt}")
 	if gap := at("-0", "{.metadata.creationTimestamp}").Sub(started); gap < pace {
 		t.Errorf("the second broker was replaced %v after the start of the first, want %v or more", gap, pace)
 	}
