@@ -58,6 +58,9 @@ const (
 	MirrorStopped ProblemKind = "MirrorStopped"
 	// MirrorStalled means that a mirror keeps failing to read its source or to store records.
 	MirrorStalled ProblemKind = "MirrorStalled"
+	// APIServerUnavailable means that a broker cannot reach the Kubernetes API server, or that its
+	// requests are refused.
+	APIServerUnavailable ProblemKind = "APIServerUnavailable"
 	// OtherProblem is described by its message alone.
 	OtherProblem ProblemKind = "Other"
 	// VolumeAlmostFull means that less than a tenth of a volume is free.
@@ -186,6 +189,7 @@ var problemClasses = [...]ProblemClass{
 	{RemoteRequestsFailing, SeverityError, ScopeBroker, "KaasRemoteRequestsFailing"},
 	{MirrorStopped, SeverityError, ScopeCluster, "KaasMirrorTopicsStopped"},
 	{MirrorStalled, SeverityError, ScopeCluster, "KaasMirrorStalled"},
+	{APIServerUnavailable, SeverityError, ScopeBroker, "KaasProblem"},
 	{OtherProblem, SeverityError, ScopeBroker, "KaasProblem"},
 	{VolumeAlmostFull, SeverityWarning, ScopeSubject, "KaasVolumeAlmostFull"},
 	{TeamFull, SeverityWarning, ScopeCluster, "KaasTeamFull"},

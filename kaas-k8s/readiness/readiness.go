@@ -41,13 +41,15 @@ const (
 	lateWrite = 5 * time.Minute
 )
 
-// Options describe a pod. All but Logger are required.
+// Options describe a pod. All but Logger and Updated are required.
 type Options struct {
 	Client    client.Client
 	Namespace string
 	Pod       string
 	Ready     func() error // returns nil if the broker should get traffic; must not hang
 	Logger    zerolog.Logger
+	// Updated gets the result of each attempt to update the condition.
+	Updated func(error)
 }
 
 // Run keeps the condition in sync with Options.Ready until ctx ends. It retries while the API
@@ -100,6 +102,9 @@ func (r *reporter) look(ctx context.Context) {
 		return
 	}
 	err := r.patch(ctx, now)
+	if r.options.Updated != nil && ctx.Err() == nil {
+		r.options.Updated(err)
+	}
 	switch {
 	case err == nil:
 		if r.failures > 0 {

@@ -11,7 +11,6 @@ import (
 	"sync/atomic"
 
 	"github.com/rs/zerolog"
-	coordinationv1 "k8s.io/api/coordination/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
@@ -35,9 +34,10 @@ type pod struct {
 	log zerolog.Logger
 	api client.WithWatch // nil when Kubernetes gives this pod no access
 
-	calls  apiCalls
-	broker atomic.Pointer[broker.Broker]     // nil before beside
-	topics atomic.Pointer[topics.Controller] // of the latest term
+	calls   apiCalls
+	gateErr atomic.Pointer[error]             // of the last update of the readiness gate
+	broker  atomic.Pointer[broker.Broker]     // nil before beside
+	topics  atomic.Pointer[topics.Controller] // of the latest term
 
 	addresses *addresses.File // nil when all listeners advertise the pod's own name
 	teams     teamsFile
@@ -106,11 +106,6 @@ func (p *pod) prepare(_ context.Context, o *broker.Options) error {
 	return nil
 }
 
-// checkAPIServer is broker.Options.CheckPlatform. It reads the Lease, as a new controller does first.
-func (p *pod) checkAPIServer(ctx context.Context) error {
-	return client.IgnoreNotFound(p.api.Get(ctx, client.ObjectKey{Namespace: p.Namespace, Name: lease.Name}, &coordinationv1.Lease{}))
-}
-
 // export starts the exporters with the names of this pod, and measures its calls to the API server.
 func (p *pod) export(ctx context.Context, o *broker.Options) (command.Telemetry, error) {
 	t, err := exportAs(ctx, o, telemetry.Process{Cluster: p.Cluster, Pod: p.Name, Namespace: p.Namespace})
@@ -142,8 +137,10 @@ func (p *pod) beside(ctx context.Context, b *broker.Broker) {
 	}
 	work.Go(func() { p.teams.follow(ctx, b.SetProblems) })
 	if p.api == nil {
+		p.reportAPIServer(errNoToken)
 		return
 	}
+	work.Go(func() { p.watchAPIServer(ctx) })
 	namespace := p.leaseOf(b.ClusterID())
 	work.Go(func() { _ = namespace.Await(ctx) }) // Refusal tells the result
 	work.Go(func() { crdcheck.Run[v1alpha1.KafkaTopic](ctx, p.api, p.Namespace, p.log) })
@@ -153,6 +150,7 @@ func (p *pod) beside(ctx context.Context, b *broker.Broker) {
 	served := false
 	readiness.Run(ctx, readiness.Options{
 		Client: p.api, Namespace: p.Namespace, Pod: p.Name, Logger: p.log,
+		Updated: func(err error) { p.gateErr.Store(&err) },
 		Ready: func() error {
 			err := p.paced(ctx, b.Ready())
 			if err == nil && !served { // a second cluster must not take over this one's clients

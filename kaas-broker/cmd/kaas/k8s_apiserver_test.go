@@ -1,0 +1,84 @@
+//go:build kubernetes
+
+package main
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rs/zerolog"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-controller/memnet"
+	"github.com/kaas-rs/kaas/kaas-k8s/identity"
+)
+
+func TestPodReportsAnUnavailableAPIServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		back := make(chan struct{})
+		var allowed atomic.Bool
+		api := interceptor.NewClient(kubernetes(t, back), interceptor.Funcs{
+			SubResourcePatch: func(ctx context.Context, c client.Client, name string, o client.Object, patch client.Patch, _ ...client.SubResourcePatchOption) error {
+				if !allowed.Load() {
+					return apierrors.NewForbidden(corev1.Resource("pods/status"), o.GetName(), errors.New("no Role"))
+				}
+				return c.SubResource(name).Patch(ctx, o, patch)
+			},
+		})
+		expectAfter := runPod(t, api)
+		expectAfter(10*time.Second, "")
+		expectAfter(20*time.Second, "the Kubernetes API server cannot be reached")
+		close(back)
+		expectAfter(time.Minute, `pods/status "kaas-0" is forbidden`)
+		allowed.Store(true)
+		expectAfter(time.Minute, "")
+	})
+}
+
+func TestPodReportsAMissingToken(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) { runPod(t, nil)(time.Second, "set automountServiceAccountToken") })
+}
+
+// runPod starts a broker in a pod. The result checks its problem of the kind APIServerUnavailable after
+// some virtual time; empty words mean that it has none.
+func runPod(t *testing.T, api client.WithWatch) (expectAfter func(time.Duration, string)) {
+	p := &pod{Pod: &identity.Pod{Name: "kaas-0", Namespace: "data", Cluster: "kaas", Set: "kaas"}, api: api, log: zerolog.Nop()}
+	c, err := config.Load(config.Input{Args: []string{"--listeners", "PLAINTEXT://10.0.0.1:9092", "--health-addr", "off"}})
+	succeed(t, err)
+	b, err := broker.Open(t.Context(), broker.Options{Config: c, Listen: memnet.New().Host("10.0.0.1").Listen})
+	succeed(t, err)
+	var work sync.WaitGroup
+	t.Cleanup(work.Wait)
+	work.Go(func() {
+		if err := b.Run(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
+	work.Go(func() { p.beside(t.Context(), b) })
+	return func(delay time.Duration, words string) {
+		t.Helper()
+		time.Sleep(delay)
+		problems, _ := b.ClusterProblems(t.Context())
+		message := ""
+		for _, problem := range problems {
+			if problem.Kind == declare.APIServerUnavailable {
+				message = problem.Message
+			}
+		}
+		if !strings.Contains(message, words) || words == "" && message != "" {
+			t.Errorf("the problem is %q, want %q", message, words)
+		}
+	}
+}
