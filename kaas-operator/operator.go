@@ -25,6 +25,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/condition"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/objectcache"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/owned"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/secretcopy"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/user"
@@ -33,6 +34,10 @@ import (
 
 // reconcileTimeout frees a worker whose API server has stopped answering.
 const reconcileTimeout = time.Minute
+
+// cacheSyncTimeout allows for a busy API server that sends many foreign objects. A restart would only
+// begin anew.
+const cacheSyncTimeout = 15 * time.Minute
 
 // Options describe an operator. Namespace and Cluster are required.
 type Options struct {
@@ -83,8 +88,9 @@ func Run(ctx context.Context, api *rest.Config, o Options) error {
 
 // addControllers lists all that the leader does.
 func addControllers(ctx context.Context, m manager.Manager, o Options) error {
-	writer := owned.Writer{Client: m.GetClient(), Cluster: o.Cluster}
-	reporter := condition.Reporter{Client: m.GetClient(), Events: m.GetEventRecorder(owned.Operator)}
+	cached := objectcache.WithSecrets(m.GetClient(), m.GetAPIReader())
+	writer := owned.Writer{Client: cached, Cluster: o.Cluster}
+	reporter := condition.Reporter{Client: cached, Events: m.GetEventRecorder(owned.Operator)}
 	detector := newDetector(m.GetAPIReader())
 	users := &user.Reconciler{
 		Writer: writer, Reporter: reporter, Uncached: m.GetAPIReader(),
@@ -98,7 +104,7 @@ func addControllers(ctx context.Context, m manager.Manager, o Options) error {
 		return err
 	}
 	copies := &secretcopy.Reconciler{
-		Writer: owned.Writer{Client: uncached, Cluster: o.Cluster}, Cache: m.GetClient(), Reporter: reporter,
+		Writer: owned.Writer{Client: uncached, Cluster: o.Cluster}, Cache: cached, Reporter: reporter,
 		Namespace: o.Namespace, Allowed: strings.Fields(strings.ReplaceAll(o.SecretNamespaces, ",", " ")), Source: users.Published,
 		Pruning: detector,
 	}
@@ -125,18 +131,16 @@ func newManager(api *rest.Config, o Options) (manager.Manager, error) {
 	// client-go's 5 requests a second are too few for a thousand users. The number of workers bounds
 	// the load instead.
 	api.QPS, api.UserAgent = -1, owned.Operator
+	objects := objectcache.Options(o.Namespace, o.Cluster)
+	objects.ByObject = map[client.Object]cache.ByObject{
+		&corev1.Pod{}: {Label: labels.SelectorFromSet(labels.Set{"app.kubernetes.io/component": "broker"})},
+	}
 	return manager.New(api, manager.Options{
-		Scheme: scheme,
-		Logger: o.Logger,
-		Cache: cache.Options{
-			DefaultNamespaces: map[string]cache.Config{o.Namespace: {}},
-			DefaultTransform:  stripManagedFields,
-			ByObject: map[client.Object]cache.ByObject{
-				&corev1.Pod{}: {Label: labels.SelectorFromSet(labels.Set{"app.kubernetes.io/component": "broker"})},
-			},
-		},
+		Scheme:                        scheme,
+		Logger:                        o.Logger,
+		Cache:                         objects,
 		Client:                        client.Options{FieldOwner: owned.Operator},
-		Controller:                    config.Controller{ReconciliationTimeout: reconcileTimeout},
+		Controller:                    config.Controller{ReconciliationTimeout: reconcileTimeout, CacheSyncTimeout: cacheSyncTimeout},
 		LeaderElection:                true,
 		LeaderElectionID:              owned.Operator,
 		LeaderElectionNamespace:       o.Namespace,

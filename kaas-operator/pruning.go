@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
@@ -21,13 +20,4 @@ func newDetector(uncached client.Reader) *pruning.Detector {
 		}
 		return o, err
 	})
-}
-
-// stripManagedFields saves memory in a cache. The package pruning needs those of our resources.
-func stripManagedFields(o any) (any, error) {
-	switch o.(type) {
-	case *v1alpha1.KafkaUser, *v1alpha1.KafkaCluster:
-		return o, nil
-	}
-	return cache.TransformStripManagedFields()(o)
 }

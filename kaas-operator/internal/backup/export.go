@@ -16,10 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/objectcache"
 )
-
-// pageSize bounds the memory, because a Secret can have 1 MiB.
-const pageSize = 100
 
 // Export writes the users, topics and mirrors of a namespace, and optionally its Secrets, as JSON
 // objects that `kubectl create -f` accepts in another cluster. It returns their number.
@@ -64,7 +62,7 @@ func each(ctx context.Context, from client.Reader, namespace string, kind schema
 	for next := ""; ; {
 		var page unstructured.UnstructuredList
 		page.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
-		if err := from.List(ctx, &page, client.InNamespace(namespace), client.Limit(pageSize), client.Continue(next)); err != nil {
+		if err := from.List(ctx, &page, client.InNamespace(namespace), client.Limit(objectcache.PageSize), client.Continue(next)); err != nil {
 			return err
 		}
 		for i := range page.Items {

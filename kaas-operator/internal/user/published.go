@@ -5,10 +5,12 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/objectcache"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/owned"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/secretcopy"
 )
@@ -16,6 +18,9 @@ import (
 // copyLabel, with the value "true", allows copies of the passwords in a Secret. Without that
 // consent, the author of a user could read any Secret by naming it as the password.
 const copyLabel = v1alpha1.Group + "/copy-password"
+
+// foreignSecrets leaves out the operator's Secrets, which are many, and Helm's, which are large.
+const foreignSecrets = "app.kubernetes.io/managed-by!=" + owned.Operator + ",owner!=helm"
 
 // passwordSource is where a password came from. It is stored with the password, which stays when
 // the spec no longer names its Secret.
@@ -51,7 +56,7 @@ func (r *Reconciler) checkCopyable(ctx context.Context, from client.Reader, data
 	}
 	source, err := r.refreshSource(ctx, from, password, readState(data).PublishedSource)
 	if err == nil && source == nil {
-		source, err = r.findSource(ctx, from, password)
+		source, err = r.findSource(ctx, password)
 	}
 	switch {
 	case err != nil || source.Copyable:
@@ -77,25 +82,34 @@ func (r *Reconciler) refreshSource(ctx context.Context, from client.Reader, pass
 	return sourceOf(secret), nil
 }
 
-// findSource is for the passwords of earlier releases, which stored no source.
-func (r *Reconciler) findSource(ctx context.Context, from client.Reader, password string) (*passwordSource, error) {
-	var secrets corev1.SecretList
-	if err := from.List(ctx, &secrets, client.InNamespace(r.Namespace), client.UnsafeDisableDeepCopy); err != nil {
-		return nil, fmt.Errorf("find the password's Secret: %w", err)
+// findSource is for the passwords of earlier releases, which stored no source. The cache lacks the
+// content of foreign Secrets, so it asks the API server.
+func (r *Reconciler) findSource(ctx context.Context, password string) (*passwordSource, error) {
+	candidates, err := labels.Parse(foreignSecrets)
+	if err != nil {
+		return nil, err
 	}
 	source := &passwordSource{Copyable: looksGenerated(password)}
-	for i := range secrets.Items {
-		secret := &secrets.Items[i]
-		// The cache has no order, and the condition's message must be stable.
-		switch {
-		case !supplies(secret, password):
-		case sourceOf(secret).Copyable:
-			return sourceOf(secret), nil
-		case source.Secret == "" || secret.Name < source.Secret:
-			source = sourceOf(secret)
+	options := &client.ListOptions{Namespace: r.Namespace, LabelSelector: candidates, Limit: objectcache.PageSize}
+	for {
+		var page corev1.SecretList
+		if err := r.Uncached.List(ctx, &page, options); err != nil {
+			return nil, fmt.Errorf("find the password's Secret: %w", err)
+		}
+		for i := range page.Items {
+			switch secret := &page.Items[i]; {
+			case !supplies(secret, password):
+			case sourceOf(secret).Copyable:
+				return sourceOf(secret), nil
+			case source.Secret == "":
+				source = sourceOf(secret)
+			}
+		}
+		options.Continue = page.Continue
+		if options.Continue == "" {
+			return source, nil
 		}
 	}
-	return source, nil
 }
 
 // supplies leaves out the operator's own Secrets, whose labels the author of a user can choose.

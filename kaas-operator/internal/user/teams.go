@@ -24,6 +24,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/teams"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/objectcache"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/owned"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/pki"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/traced"
@@ -48,10 +49,9 @@ func (r *Reconciler) beside() *Reconciler { return cmp.Or(r.home, r) }
 // addTeam gives a team its own cache, queue and workers. The manager does not wait for that cache,
 // because a missing namespace would keep it from starting.
 func (r *Reconciler) addTeam(m manager.Manager, team *teams.Team, verifiersChanged func()) error {
-	objects, err := cache.New(m.GetConfig(), cache.Options{
-		HTTPClient: m.GetHTTPClient(), Scheme: m.GetScheme(), Mapper: m.GetRESTMapper(),
-		DefaultNamespaces: map[string]cache.Config{team.Namespace: {}}, DefaultTransform: namesOfSecrets,
-	})
+	options := objectcache.Options(team.Namespace, r.Cluster)
+	options.HTTPClient, options.Scheme, options.Mapper = m.GetHTTPClient(), m.GetScheme(), m.GetRESTMapper()
+	objects, err := cache.New(m.GetConfig(), options)
 	if err != nil {
 		return err
 	}
@@ -124,12 +124,4 @@ func (r *Reconciler) teamSources(own, home cache.Cache) []source.Source {
 			return nil
 		}),
 	}
-}
-
-// namesOfSecrets keeps a team's Secrets out of the operator's memory: an annotation can hold their data.
-func namesOfSecrets(o any) (any, error) {
-	if secret, is := o.(*metav1.PartialObjectMetadata); is {
-		secret.ObjectMeta = metav1.ObjectMeta{Namespace: secret.Namespace, Name: secret.Name, ResourceVersion: secret.ResourceVersion}
-	}
-	return o, nil
 }
