@@ -21,6 +21,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:printcolumn:name="Format",type=integer,priority=1,JSONPath=`.status.formatLevel`,description="Format level of the cluster's files"
 // +kubebuilder:printcolumn:name="Restorable",type=integer,priority=1,JSONPath=`.status.deletedTopicCount`,description="Deleted topics that can be restored"
 // +kubebuilder:printcolumn:name="Backup",type=date,priority=1,JSONPath=`.status.lastBackupTime`,description="Age of the last backup"
+// +kubebuilder:printcolumn:name="Warnings",type=string,priority=1,JSONPath=`.status.warnings`,description="Conditions that need attention"
 // +kubebuilder:printcolumn:name="Message",type=string,priority=1,JSONPath=`.status.conditions[?(@.type=="Ready")].message`,description="What is missing"
 // +kubebuilder:validation:XValidation:rule="self.spec.listeners.all(l, l.type == 'internal' || size(self.metadata.name) + size(l.name) <= 52)",message="the Service CLUSTER-LISTENER-bootstrap would have more than 63 characters; shorten the name of the listener or of the cluster"
 type KafkaCluster struct {
@@ -30,7 +31,8 @@ type KafkaCluster struct {
 	// The brokers and their listeners.
 	Spec KafkaClusterSpec `json:"spec"`
 	// Whether clients are served, and where they connect. The operator and the
-	// active controller write it.
+	// active controller write it. Until then, Ready is Unknown.
+	// +kubebuilder:default={conditions: {{type: "Ready", status: "Unknown", reason: "NoOperator", lastTransitionTime: "1970-01-01T00:00:00Z", message: "no operator has reported yet. If this lasts, its pod cannot start (image, quota, Pod Security, no node), or cannot reach the Kubernetes API server (egress policy); see kubectl describe replicasets,pods -l app.kubernetes.io/component=operator"}}}
 	Status KafkaClusterStatus `json:"status,omitzero"`
 }
 
@@ -76,10 +78,14 @@ type KafkaClusterStatus struct {
 	// listener has its addresses, routes and certificate. It is Unknown while no
 	// operator runs. Each kind of problem has a condition while it lasts. DataMissing,
 	// VolumeFull, CoordinatorDamaged and TieringStopped make Ready false. CAExpiring
-	// means that a provided CA expires within 28 days, or has expired.
+	// means that a provided CA expires within 28 days, or has expired. Blocked says
+	// why a pod, a Job or a volume of the release does not reach its declared state.
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
+	// Types of the conditions that need attention, for display, such as
+	// BackupFailed,Blocked.
+	Warnings string `json:"warnings,omitempty"`
 	// What clients need to connect, in the order of spec.listeners.
 	// +listType=map
 	// +listMapKey=name

@@ -29,7 +29,7 @@ func (p *pass) resolve(ctx context.Context, e *endpoint, service *corev1.Service
 	a.Host, a.Port = cmp.Or(e.AdvertisedHost, a.Host), cmp.Or(e.AdvertisedPort, a.Port)
 	if e.listener.Type == v1alpha1.ListenerLoadBalancer && len(service.Status.LoadBalancer.Ingress) == 0 {
 		e.pending = "Service " + e.name + " has no load balancer yet"
-		p.problemf(reasonAddressPending, "%s", e.pending)
+		p.problemf(reasonAddressPending, "%s", explained(e.pending, p.whyNoBalancer(ctx, service)))
 	}
 	if e.listener.Type == v1alpha1.ListenerNodePort && !e.isBootstrap() && a.Host == "" {
 		a.Host, err = p.nodeHost(ctx, e)
@@ -38,6 +38,15 @@ func (p *pass) resolve(ctx context.Context, e *endpoint, service *corev1.Service
 		return address{}, fmt.Errorf("%q is no DNS name or IP address; templates know {nodeId} and {nodePodName}", a.Host)
 	}
 	return a, err
+}
+
+// whyNoBalancer reads events only for the Services that the condition's message has room for.
+func (p *pass) whyNoBalancer(ctx context.Context, service *corev1.Service) string {
+	p.waitingBalancers++
+	if p.waitingBalancers > shownPerReason {
+		return ""
+	}
+	return cmp.Or(p.lastWord(ctx, service), "no controller for load balancers has reported on it")
 }
 
 // defaultAddress is what follows from the listener's type. A node port has no host here.

@@ -2,17 +2,13 @@ package cluster
 
 import (
 	"context"
-	"fmt"
-	"maps"
+	"slices"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/condition"
@@ -27,15 +23,10 @@ func (p *pass) checkBackups(ctx context.Context, status *v1alpha1.KafkaClusterSt
 	if shown := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionBackupFailed); shown != nil && shown.Reason != v1alpha1.ReasonBackupJobFailed {
 		return nil
 	}
-	labels := client.MatchingLabels{}
-	maps.Copy(labels, p.cluster.Spec.PodSelector)
-	labels["app.kubernetes.io/component"] = "backup"
-	var jobs batchv1.JobList
-	if err := p.uncached.List(ctx, &jobs, client.InNamespace(p.cluster.Namespace), labels); err != nil {
-		log.FromContext(ctx).V(1).Info("cannot list the Jobs of backups", "error", err.Error()) // an earlier chart's Role does not allow it
+	if !p.jobsKnown {
 		return nil
 	}
-	message := describeBackupJobs(jobs.Items, ptr.Deref(status.LastBackupTime, metav1.Time{}).Time)
+	message := p.describeBackupJobs(ctx, ptr.Deref(status.LastBackupTime, metav1.Time{}).Time)
 	if message == "" {
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionBackupFailed)
 		return nil
@@ -45,31 +36,28 @@ func (p *pass) checkBackups(ctx context.Context, status *v1alpha1.KafkaClusterSt
 
 // describeBackupJobs describes the newest Job that has failed or has not begun, unless a backup has
 // succeeded since.
-func describeBackupJobs(jobs []batchv1.Job, lastBackup time.Time) (message string) {
+func (p *pass) describeBackupJobs(ctx context.Context, lastBackup time.Time) string {
+	jobs := slices.DeleteFunc(slices.Clone(p.jobs.Items), func(job batchv1.Job) bool { return !isBackup(&job) })
 	since := lastBackup
 	for i := range jobs {
 		if done := jobs[i].Status.CompletionTime; done != nil && done.After(since) {
 			since = done.Time
 		}
 	}
+	var newest *batchv1.Job
 	for i := range jobs {
 		job, created := &jobs[i], jobs[i].CreationTimestamp.Time
-		switch {
-		case !created.After(since):
-		case hasFailed(job):
-			since, message = created, fmt.Sprintf("the Job %s has failed; see kubectl logs job/%[1]s --all-containers", job.Name)
-		case time.Since(created) >= backupStartTimeout && ptr.Deref(job.Status.Ready, 0) == 0:
-			since, message = created, fmt.Sprintf("the Job %s has no running pod after ten minutes; see kubectl describe job/%[1]s, and its pods", job.Name)
+		late := time.Since(created) >= backupStartTimeout && ptr.Deref(job.Status.Ready, 0) == 0
+		if created.After(since) && (failureOf(job) != nil || late) {
+			since, newest = created, job
 		}
 	}
-	return message
-}
-
-func hasFailed(job *batchv1.Job) bool {
-	for _, c := range job.Status.Conditions {
-		if c.Type == batchv1.JobFailed && c.Status == corev1.ConditionTrue {
-			return true
-		}
+	switch {
+	case newest == nil:
+		return ""
+	case failureOf(newest) != nil:
+		return p.describeFailedJob(ctx, newest)
 	}
-	return false
+	late := explained("the Job "+newest.Name+" has no running pod after ten minutes", p.diagnoseWaitingJob(ctx, newest).text)
+	return late + "; see kubectl describe job/" + newest.Name + ", and its pods"
 }

@@ -52,13 +52,17 @@ func (p *pass) observeBrokers(status *v1alpha1.KafkaClusterStatus, leaseIsStale 
 	case wanted == 0:
 		p.problems = slices.Insert(p.problems, 0, problem{reasonStopped, "the cluster has 0 brokers, because of broker.replicaCount, storage.repair or storage.controlPlane.move"})
 	case ready == 0 && len(pods) == 0:
-		p.problemf(unready, "there is no broker pod; see kubectl describe statefulset %s", p.cluster.Name)
+		p.problemf(unready, "%s", explained("there is no broker pod", p.notCreated))
+	case ready == 0 && len(p.unready) == 0:
+		p.problemf(unready, "no broker is ready; the active controller has fenced all of them")
 	case ready == 0:
-		p.problemf(unready, "no broker is ready; pod %s: %s", pods[0].Name, whyUnready(&pods[0]))
+		first := slices.MinFunc(p.unready, func(a, b cause) int { return a.due.Compare(b.due) })
+		p.problemf(unready, "no broker is ready; %s", first.text)
 	case leaseIsStale:
-		p.problemf(v1alpha1.ReasonNoController, "no broker has renewed the Lease kaas-controller for 30 s; see the brokers' logs")
+		p.problemf(v1alpha1.ReasonNoController, "no broker has renewed the Lease kaas-controller for 30 s: the brokers cannot reach "+
+			"the Kubernetes API server, or cannot elect a controller on their volume; kaas status in a broker's pod says which")
 	case leaderless > 0:
-		p.problemf(reasonLeaderless, "%d of %d partitions have no leader; see the brokers' logs", leaderless, status.Partitions)
+		p.problemf(reasonLeaderless, "%d of %d partitions have no leader; the other conditions say why", leaderless, status.Partitions)
 	}
 }
 
@@ -96,25 +100,4 @@ func isRunning(pod *corev1.Pod) bool {
 func hasRestarted(pod *corev1.Pod) bool {
 	containers := slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses)
 	return pod.DeletionTimestamp == nil && slices.ContainsFunc(containers, func(c corev1.ContainerStatus) bool { return c.RestartCount > 0 })
-}
-
-// whyUnready is the status of a pod in a few words, much as kubectl get shows it.
-func whyUnready(pod *corev1.Pod) string {
-	if pod.DeletionTimestamp != nil {
-		return "Terminating"
-	}
-	for _, c := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
-		if waiting := c.State.Waiting; waiting != nil {
-			return waiting.Reason
-		}
-		if ended := c.State.Terminated; ended != nil && ended.ExitCode != 0 {
-			return fmt.Sprintf("container %s exited with code %d", c.Name, ended.ExitCode)
-		}
-	}
-	for _, c := range pod.Status.Conditions {
-		if c.Status == corev1.ConditionFalse && (c.Type == corev1.PodScheduled || c.Type == readinessGate) {
-			return c.Message
-		}
-	}
-	return "not ready; see kubectl describe pod"
 }

@@ -21,7 +21,7 @@ const plain = "name: a, port: 9092, type: internal"
 // runBroker creates a broker's pod. It is ready unless its container waits for a reason.
 func (f *fixture) runBroker(name, waiting string) *corev1.Pod {
 	pod := &corev1.Pod{ObjectMeta: named(name)}
-	pod.Labels = map[string]string{"app": "kaas"}
+	pod.Labels = brokerLabels()
 	ready, state := corev1.ConditionTrue, corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}
 	if waiting != "" {
 		ready, state = corev1.ConditionFalse, corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: waiting}}

@@ -13,7 +13,7 @@
 //
 // The pass ends by writing the addresses into the ConfigMap that the brokers mount, and the status.
 // A listener that fails keeps its last addresses and does not hold up the others.
-// brokers.go adds to the status whether the brokers serve.
+// brokers.go adds to the status whether the brokers serve, and blocked.go what Kubernetes cannot do.
 //
 // The kinds of cert-manager, OpenShift and the Gateway API may come and go. They are polled
 // and not watched, because an informer for a missing kind never syncs.

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
@@ -26,8 +28,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-operator/internal/traced"
 )
 
-// Polling finds what no watch reports: optional kinds, Secrets of others, nodes, and certificates
-// that are due.
+// Polling finds what no watch reports: optional kinds, Secrets of others, nodes, events, Jobs, and
+// certificates that are due.
 const (
 	pollWhileReady   = time.Minute
 	pollWhileWaiting = 5 * time.Second
@@ -113,6 +115,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		changed.Status.Listeners = p.run(ctx)
 	}
 	p.releaseReplicas(ctx)
+	p.diagnose(ctx)
 	p.observeBrokers(&changed.Status, r.leaseIsStale.Load())
 	conditions := p.checkAuthorities(ctx, &changed.Status, r.CASecret, r.ClientsCASecret)
 	if p.stale {
@@ -120,13 +123,15 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	}
 	conditions = append(conditions, p.announceSwitch(&changed.Status)...)
 	conditions = append(conditions, p.checkBackups(ctx, &changed.Status)...)
+	conditions = append(conditions, p.checkBlocked(ctx, &changed.Status.Conditions)...)
 	conditions = append(conditions, summarize(changed, p.problems))
+	changed.Status.Warnings = listWarnings(slices.Concat(changed.Status.Conditions, conditions))
 	switch err := r.Reporter.Report(ctx, cluster, changed, &changed.Status.Conditions, conditions...); {
 	case owned.IsStale(err):
 		return reconcile.Result{RequeueAfter: retryStale}, nil
 	case err != nil:
 		return reconcile.Result{}, err
-	case len(p.problems) > 0:
+	case len(p.problems) > 0 || len(p.unready) > 0 || p.lacksPods():
 		return reconcile.Result{RequeueAfter: pollWhileWaiting}, nil
 	default:
 		return reconcile.Result{RequeueAfter: pollWhileReady}, nil
@@ -142,7 +147,14 @@ type pass struct {
 	pods     []corev1.Pod        // sorted by name
 	set      *appsv1.StatefulSet // empty if it is missing or may not be read
 
+	unready    []cause // of the first brokers' pods that are not ready
+	notCreated string  // why the StatefulSet cannot create a missing pod
+	jobs       batchv1.JobList
+	jobsKnown  bool           // false: they could not be read
+	otherPods  corev1.PodList // those of the Jobs and of the operator
+
 	tlsRoutes, openShiftRoutes, certificates optionalKind
+	waitingBalancers                         int // the Services without a load balancer
 
 	exposed     map[string][]*endpoint // by listener, without those that failed
 	caSwitch    time.Time              // when the brokers' certificates move to a new CA; zero: there is none

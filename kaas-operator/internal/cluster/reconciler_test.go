@@ -43,9 +43,9 @@ func TestServices(t *testing.T) {
 		loadBalancerSourceRanges: [192.0.2.0/24], allocateLoadBalancerNodePorts: false,
 		perBrokerAnnotationsTemplate: {dns: "b{nodeId}"}, brokers: [{broker: 0, loadBalancerIP: 192.0.2.9, labels: {tier: x}}]}`)
 	bootstrap, s := get(f, "kaas-a-bootstrap", &corev1.Service{}), get(f, "kaas-a-0", &corev1.Service{})
-	f.equal("bootstrap", []any{bootstrap.Spec.Selector, bootstrap.Spec.PublishNotReadyAddresses}, "[map[app:kaas] false]")
+	f.equal("bootstrap", []any{bootstrap.Spec.Selector, bootstrap.Spec.PublishNotReadyAddresses}, "[map[app:kaas app.kubernetes.io/component:broker] false]")
 	f.equal("broker", []any{s.Spec.Selector, s.Spec.PublishNotReadyAddresses, s.Annotations["dns"], s.Labels["tier"]},
-		"[map[app:kaas statefulset.kubernetes.io/pod-name:kaas-0] true b0 x]")
+		"[map[app:kaas app.kubernetes.io/component:broker statefulset.kubernetes.io/pod-name:kaas-0] true b0 x]")
 	f.equal("load balancer", []any{
 		*s.Spec.LoadBalancerClass, s.Spec.ExternalTrafficPolicy, s.Spec.IPFamilies,
 		s.Spec.LoadBalancerSourceRanges, *s.Spec.AllocateLoadBalancerNodePorts, s.Spec.LoadBalancerIP,

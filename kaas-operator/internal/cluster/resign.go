@@ -11,13 +11,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/condition"
 )
 
 const resignTimeout = 5 * time.Second
 
-// Resign waits until ctx ends, and then changes Ready from True to Unknown, because it would stay
-// True whatever happens to the brokers. For an operator that is killed, the active controller does
-// the same.
+// Resign waits until ctx ends, and then withdraws what only an operator keeps current. Ready changes
+// from True to Unknown, because it would stay True whatever happens to the brokers. For an operator
+// that is killed, the active controller does the same. Blocked and the warnings are removed, because
+// the operator of an earlier release would keep them forever after a rollback.
 func (r *Reconciler) Resign(ctx context.Context, namespace string) {
 	<-ctx.Done()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), resignTimeout)
@@ -25,14 +27,18 @@ func (r *Reconciler) Resign(ctx context.Context, namespace string) {
 	err := retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		read := &v1alpha1.KafkaCluster{}
 		err := r.Uncached.Get(ctx, client.ObjectKey{Namespace: namespace, Name: r.Writer.Cluster}, read)
-		if err != nil || !meta.IsStatusConditionTrue(read.Status.Conditions, v1alpha1.ConditionReady) {
+		if err != nil {
 			return client.IgnoreNotFound(err)
 		}
 		changed := read.DeepCopy()
-		meta.SetStatusCondition(&changed.Status.Conditions, metav1.Condition{
-			Type: v1alpha1.ConditionReady, Status: metav1.ConditionUnknown, ObservedGeneration: read.Generation,
-			Reason: v1alpha1.ReasonNoOperator, Message: "the operator has stopped; the next one updates this status",
-		})
+		changed.Status.Warnings = ""
+		meta.RemoveStatusCondition(&changed.Status.Conditions, condition.Blocked)
+		if meta.IsStatusConditionTrue(read.Status.Conditions, v1alpha1.ConditionReady) {
+			meta.SetStatusCondition(&changed.Status.Conditions, metav1.Condition{
+				Type: v1alpha1.ConditionReady, Status: metav1.ConditionUnknown, ObservedGeneration: read.Generation,
+				Reason: v1alpha1.ReasonNoOperator, Message: "the operator has stopped; the next one updates this status",
+			})
+		}
 		return r.Writer.Client.Status().Patch(ctx, changed, client.MergeFromWithOptions(read, client.MergeFromWithOptimisticLock{}))
 	})
 	if err != nil {

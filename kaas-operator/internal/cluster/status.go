@@ -9,6 +9,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/condition"
@@ -33,7 +34,10 @@ const (
 	reasonFailed             = "ReconcileFailed"
 )
 
-// problem is one reason why the cluster is not ready.
+// shownPerReason keeps many brokers with the same problem from hiding another one.
+const shownPerReason = 2
+
+// problem is one reason why the cluster is not ready, or is blocked.
 type problem struct{ reason, message string }
 
 func (p *pass) problemf(reason, format string, args ...any) {
@@ -58,23 +62,39 @@ func summarize(c *v1alpha1.KafkaCluster, problems []problem) metav1.Condition {
 	return condition.True(conditionStopped, reasonStopped, ready(problems).Message)
 }
 
-// ready has the reason of the first problem. Its message shows two problems of each reason, so that
-// many brokers with the same problem do not hide another one.
+// ready has the reason of the first problem.
 func ready(problems []problem) metav1.Condition {
 	if len(problems) == 0 {
 		return condition.True(v1alpha1.ConditionReady, reasonReady, "brokers serve, and all listeners are set up")
 	}
+	return condition.False(v1alpha1.ConditionReady, problems[0].reason, describeProblems(problems))
+}
+
+func describeProblems(problems []problem) string {
 	var messages []string
 	count := map[string]int{}
 	for _, p := range problems {
-		if count[p.reason]++; count[p.reason] <= 2 {
+		count[p.reason]++
+		if count[p.reason] <= shownPerReason {
 			messages = append(messages, fmt.Sprintf("%.1000s", p.message))
 		}
 	}
 	if more := len(problems) - len(messages); more > 0 {
 		messages = append(messages, fmt.Sprintf("and %d more", more))
 	}
-	return condition.False(v1alpha1.ConditionReady, problems[0].reason, strings.Join(messages, " | "))
+	return strings.Join(messages, " | ")
+}
+
+// listWarnings is status.warnings. A column of kubectl get cannot show several conditions itself.
+func listWarnings(conditions []metav1.Condition) string {
+	kinds := sets.New[string]()
+	for _, c := range conditions {
+		if c.Status == metav1.ConditionTrue {
+			kinds.Insert(c.Type)
+		}
+	}
+	kinds.Delete(v1alpha1.ConditionReady, conditionStopped)
+	return strings.Join(sets.List(kinds), ",")
 }
 
 // listenerStatus lists the addresses that are known.

@@ -47,6 +47,10 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture { return &fixture{API: operatortest.New(t), t: t} }
 
+func brokerLabels() map[string]string {
+	return map[string]string{"app": "kaas", "app.kubernetes.io/component": "broker"}
+}
+
 func named(name string) metav1.ObjectMeta { return metav1.ObjectMeta{Namespace: "ns", Name: name} }
 
 func (f *fixture) must(err error) {
@@ -68,7 +72,7 @@ func (f *fixture) declare(replicas int32, listeners ...string) {
 	f.t.Helper()
 	c := &v1alpha1.KafkaCluster{ObjectMeta: named("kaas")}
 	_, err := controllerutil.CreateOrUpdate(f.t.Context(), f.Admin, c, func() error {
-		c.Spec = v1alpha1.KafkaClusterSpec{Replicas: replicas, PodSelector: map[string]string{"app": "kaas"}}
+		c.Spec = v1alpha1.KafkaClusterSpec{Replicas: replicas, PodSelector: brokerLabels()}
 		return yaml.UnmarshalStrict([]byte("[{"+strings.Join(listeners, "}, {")+"}]"), &c.Spec.Listeners)
 	})
 	f.must(err)

@@ -16,6 +16,7 @@ import (
 
 // The types of the conditions that are warnings while they hold.
 const (
+	Blocked    = "Blocked"
 	CAExpiring = "CAExpiring"
 	CAChanging = "CAChanging"
 )
@@ -62,11 +63,19 @@ func (r Reporter) Report(
 	}
 	for _, c := range transitions {
 		severity := corev1.EventTypeWarning
-		if c.Status == metav1.ConditionTrue && c.Type != CAExpiring && c.Type != CAChanging && c.Type != v1alpha1.ConditionBackupFailed {
+		if c.Status == metav1.ConditionTrue && !isWarning(c.Type) {
 			severity = corev1.EventTypeNormal
 		}
 		// The API server refuses an event whose note is longer than 1 KiB.
 		r.Events.Eventf(changed, nil, severity, c.Reason, c.Type, "%.900s", c.Message)
 	}
 	return nil
+}
+
+func isWarning(conditionType string) bool {
+	switch conditionType {
+	case Blocked, CAExpiring, CAChanging, v1alpha1.ConditionBackupFailed:
+		return true
+	}
+	return false
 }

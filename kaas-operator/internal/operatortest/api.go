@@ -50,6 +50,7 @@ func New(t *testing.T) *API {
 	a.Admin = fake.NewClientBuilder().WithScheme(scheme).
 		// The default tracker keeps managed fields, which is slow.
 		WithObjectTracker(clienttesting.NewObjectTracker(scheme, kubernetes.Codecs.UniversalDecoder())).
+		WithIndex(&corev1.Event{}, "involvedObject.uid", involvedUID).
 		WithStatusSubresource(&v1alpha1.KafkaUser{}, &v1alpha1.KafkaTopic{}, &v1alpha1.KafkaCluster{}).WithReturnManagedFields().Build()
 	a.Client = interceptor.NewClient(a.Admin, interceptor.Funcs{
 		Create: func(ctx context.Context, c client.WithWatch, o client.Object, with ...client.CreateOption) error {
@@ -69,6 +70,13 @@ func New(t *testing.T) *API {
 		},
 	})
 	return a
+}
+
+func involvedUID(o client.Object) []string {
+	if event, is := o.(*corev1.Event); is {
+		return []string{string(event.InvolvedObject.UID)}
+	}
+	return nil
 }
 
 func (a *API) write(do func() error) error {

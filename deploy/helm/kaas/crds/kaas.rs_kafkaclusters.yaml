@@ -65,6 +65,11 @@ spec:
       name: Backup
       priority: 1
       type: date
+    - description: Conditions that need attention
+      jsonPath: .status.warnings
+      name: Warnings
+      priority: 1
+      type: string
     - description: What is missing
       jsonPath: .status.conditions[?(@.type=="Ready")].message
       name: Message
@@ -558,9 +563,19 @@ spec:
             - replicas
             type: object
           status:
+            default:
+              conditions:
+              - lastTransitionTime: "1970-01-01T00:00:00Z"
+                message: no operator has reported yet. If this lasts, its pod cannot
+                  start (image, quota, Pod Security, no node), or cannot reach the
+                  Kubernetes API server (egress policy); see kubectl describe replicasets,pods
+                  -l app.kubernetes.io/component=operator
+                reason: NoOperator
+                status: Unknown
+                type: Ready
             description: |-
               Whether clients are served, and where they connect. The operator and the
-              active controller write it.
+              active controller write it. Until then, Ready is Unknown.
             properties:
               brokers:
                 description: Ready and wanted brokers for display, such as 2/3.
@@ -571,7 +586,8 @@ spec:
                   listener has its addresses, routes and certificate. It is Unknown while no
                   operator runs. Each kind of problem has a condition while it lasts. DataMissing,
                   VolumeFull, CoordinatorDamaged and TieringStopped make Ready false. CAExpiring
-                  means that a provided CA expires within 28 days, or has expired.
+                  means that a provided CA expires within 28 days, or has expired. Blocked says
+                  why a pod, a Job or a volume of the release does not reach its declared state.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -782,6 +798,11 @@ spec:
               version:
                 description: Version of kaas on the active controller, or on the last
                   one.
+                type: string
+              warnings:
+                description: |-
+                  Types of the conditions that need attention, for display, such as
+                  BackupFailed,Blocked.
                 type: string
             type: object
         required:

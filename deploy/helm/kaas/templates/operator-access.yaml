@@ -46,7 +46,17 @@ rules:
     verbs: [list, watch] # which brokers exist, and their nodes for node ports
   - apiGroups: [batch]
     resources: [jobs]
-    verbs: [list] # notice a backup that fails before it reaches the brokers
+    verbs: [list] # notice a Job that fails or does not start
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [list] # quote why a pod, a claim or a load balancer is stuck
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [get] # name the claim that is not bound, or does not grow
+  - apiGroups: [apps]
+    resources: [deployments]
+    resourceNames: [{{ $name | quote }}]
+    verbs: [get] # notice that the next operator's pod cannot be created
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: [{{ include "kaas.fullname" . | quote }}]
