@@ -1,8 +1,9 @@
 # Every value of the chart. `helm install kaas deploy/helm/kaas` works without changing any of them.
 # The comment above each value is published in docs/reference/chart.md.
-
-# Only for the `condition` of a parent chart's dependency. This chart ignores it.
-enabled: true
+#
+# Most installs set only the first sections: image, storage.className and storage.size,
+# broker.replicaCount, listeners, authorization and backup.schedule. The one-time switches for a
+# recovery come last in storage, backup and remoteStorage.
 
 # The container image of the brokers and the operator.
 image:
@@ -15,11 +16,9 @@ image:
   # IfNotPresent, Always or Never. Empty: IfNotPresent, but Never for a checkout's default repository,
   # whose name in the registry belongs to the Rust kaas.
   pullPolicy: ""
+
 # Secrets for a private registry, as [{name: my-registry}].
 imagePullSecrets: []
-# The web address of the manual's folder docs, for the links in alerts, the dashboard, the status page
-# and the doctor. Empty: they give paths in a checkout.
-manualURL: ""
 
 # The shared volume that holds all records. Its claim survives an uninstall, and the next install
 # with the same name uses it again.
@@ -37,27 +36,10 @@ storage:
   checkExpansion: true
   # An existing claim to use instead of creating one.
   existingClaim: ""
-  # Claims that this upgrade may replace with others, such as a copy. Helm refuses to replace any other
-  # claim of the installed release.
-  replaceClaims: []
-  # A release that has found its directory in use by another one stays refused. To let it start after
-  # the other one is uninstalled, set this to the NAMESPACE/NAME that the broker's log names.
-  takeOverFrom: ""
   # Mount path of the data volume in the brokers' pods.
   mountPath: /data
   # Annotations of every claim that the chart creates, such as those of a backup tool.
   annotations: {}
-  # Set this for the first install on restored volumes. No broker starts, and a Job makes the volumes agree.
-  # Then set it to false again. docs/operate/restore.md has the commands.
-  repair: false
-  # With repair: rebuild a damaged or missing list of topics. See docs/operate/damage.md.
-  rebuildAssignment: false
-  # With repair: also replace other lost files of the cluster directory, without their users, ACLs and committed offsets.
-  rebuildClusterDir: false
-  # With repair: the names of volumes in pool that are lost, and are replaced with empty ones.
-  lostVolumes: []
-  # No broker starts, and a Job replaces the cluster's keys. Then set it to false again. See docs/security/authentication.md.
-  rotateKeys: false
   # A separate volume for the cluster directory, so that a full data volume cannot stop the active
   # controller.
   controlPlane:
@@ -97,14 +79,46 @@ storage:
   # and cordoned.
   pool: []
 
+  # One-time switches for a recovery. Leave them alone in a normal install or upgrade.
+
+  # Claims that this upgrade may replace with others, such as a copy. Helm refuses to replace any other
+  # claim of the installed release.
+  replaceClaims: []
+  # A release that has found its directory in use by another one stays refused. To let it start after
+  # the other one is uninstalled, set this to the NAMESPACE/NAME that the broker's log names.
+  takeOverFrom: ""
+  # Set this for the first install on restored volumes. No broker starts, and a Job makes the volumes agree.
+  # Then set it to false again. docs/operate/restore.md has the commands.
+  repair: false
+  # With repair: rebuild a damaged or missing list of topics. See docs/operate/damage.md.
+  rebuildAssignment: false
+  # With repair: also replace other lost files of the cluster directory, without their users, ACLs and committed offsets.
+  rebuildClusterDir: false
+  # With repair: the names of volumes in pool that are lost, and are replaced with empty ones.
+  lostVolumes: []
+  # No broker starts, and a Job replaces the cluster's keys. Then set it to false again. See docs/security/authentication.md.
+  rotateKeys: false
+
 broker:
   # Number of brokers. More than one needs storage.className, or storage.accessMode=ReadWriteOnce
   # for brokers on one node. 0 stops the cluster, and keeps its volumes, Services and addresses.
   # After `kubectl scale`, upgrades keep the scaled number until this value changes.
   replicaCount: 1
+  # Resources of a broker. There is no CPU limit, because a throttled broker misses heartbeats.
+  resources:
+    requests:
+      cpu: 250m
+      memory: 256Mi
+    limits:
+      memory: 1Gi
+  # Any property of a Kafka broker, by Kafka's name. An unknown key is refused.
+  #   config:
+  #     log.retention.hours: 24
+  #     compression.type: zstd
+  config: {}
+
   # The id that a new cluster gets. Brokers refuse a volume with another one. Empty: a random id.
   clusterID: ""
-
   # The port on which brokers reach each other. No listener can have it.
   peerPort: 9094
   rack:
@@ -112,11 +126,6 @@ broker:
     # get a ClusterRole to read nodes. Empty: no rack.
     topologyKey: ""
 
-  # Any property of a Kafka broker, by Kafka's name. An unknown key is refused.
-  #   config:
-  #     log.retention.hours: 24
-  #     compression.type: zstd
-  config: {}
   # This and the following values are shortcuts for broker settings. broker.config overrides them.
   autoCreateTopics:
     # Whether a topic is created when a client asks for it and it does not exist.
@@ -137,14 +146,6 @@ broker:
   # tiered storage and share groups, and 5 also streams groups. With 0 a new cluster gets the highest,
   # and an existing one keeps its own.
   formatLevel: 0
-
-  # Resources of a broker. There is no CPU limit, because a throttled broker misses heartbeats.
-  resources:
-    requests:
-      cpu: 250m
-      memory: 256Mi
-    limits:
-      memory: 1Gi
 
   # How long a broker must serve before a rolling upgrade moves on to the next one. It includes the
   # 35 seconds for which a replaced broker is unready for DNS caches (kaas.address.settle.ms).
@@ -202,6 +203,246 @@ broker:
   # and extraVolumes. One without a securityContext gets containerSecurityContext.
   initContainers: []
 
+# Where clients connect, in Strimzi's form. docs/kubernetes/listeners.md has all fields. Helm replaces a list as
+# a whole, so copy the listeners that you want into your own values.
+listeners:
+  # Without authentication, every client that reaches the port is accepted.
+  - name: plain
+    port: 9092
+    # internal, cluster-ip, nodeport, loadbalancer, tlsroute or route
+    type: internal
+    # With true, the operator's CA signs the brokers' certificate, unless configuration names an
+    # issuerRef of cert-manager or your own brokerCertChainAndKey.
+    tls: false
+  # Clients outside of Kubernetes, through a Gateway that passes TLS through.
+  - name: external
+    enabled: false
+    port: 9093
+    type: tlsroute
+    tls: true
+    authentication: {type: scram-sha-512}
+    configuration:
+      parentRefs: [{name: public, namespace: gateways}]
+      bootstrap: {host: kafka.example.com}
+      hostTemplate: broker-{nodeId}.kafka.example.com
+  - name: authed
+    enabled: false
+    port: 9095
+    type: internal
+    tls: false
+    authentication:
+      # scram-sha-512, scram-sha-256 or plain: a password. oauth: a token. tls: a certificate from
+      # the operator, or from the CA in clientCa: {secretName: my-ca, certificate: ca.crt}.
+      # clientCa.trustOperatorCa: true accepts the certificates of both.
+      type: scram-sha-512
+      # Clients re-authenticate after this time. 0: never.
+      maxSecondsWithoutReauthentication: 0
+  - name: oauth
+    enabled: false
+    port: 9096
+    type: internal
+    tls: true
+    # docs/kubernetes/listeners.md has further fields, which are Strimzi's.
+    authentication:
+      type: oauth
+      validIssuerUri: https://id.example.com
+      jwksEndpointUri: https://id.example.com/keys
+      # Only tokens whose audience is clientId. checkAudience: false accepts any audience.
+      checkAudience: true
+      clientId: kafka
+
+# Authorization with ACLs.
+authorization:
+  # simple enforces ACLs, as Apache Kafka does. Empty: every client may do everything.
+  type: ""
+  # Principals that may do everything regardless of ACLs, such as [User:ada].
+  superUsers: []
+
+# Scheduled backups with restic, on any file system. See docs/operate/backup.md.
+backup:
+  # When a CronJob backs up, in cron's form, such as "0 2 * * *". Empty: no backups.
+  schedule: ""
+  # Time zone of the schedule, such as Europe/Paris. Empty: that of Kubernetes' control plane.
+  timeZone: ""
+  # A Secret with restic's variables: RESTIC_REPOSITORY, RESTIC_PASSWORD, and the credentials of the
+  # repository. Initialize the repository yourself.
+  existingSecret: ""
+  # Name of this cluster's backups in the repository, which restic calls a host. Empty: RELEASE.NAMESPACE.
+  host: ""
+  # Whether a backup has the namespace's Secrets, which the CronJob may then list. Without them, a
+  # restored cluster generates new passwords and CAs.
+  exportSecrets: true
+  # Each backup first reads a part of the records, to find damage.
+  scrub:
+    # Percentage of the records. Successive backups read different ones. 0 checks only the files' sizes.
+    percent: 10
+    # Bytes a second that it may read, such as 50MB or 1GiB. Empty: no limit.
+    rate: 50MB
+    # Size of the random sample that restic reads from the repository, such as 1GiB or "0". Empty: 256MiB.
+    readBack: ""
+  # How many backups restic keeps. If all numbers are 0, it keeps every backup.
+  keep:
+    # Age up to which every backup stays, such as 7d or 0h. Empty: 48h.
+    within: ""
+    # Number of the latest backups.
+    last: 0
+    # Number of hours whose last backup stays.
+    hourly: 0
+    # Number of days whose last backup stays.
+    daily: 7
+    # Number of weeks whose last backup stays.
+    weekly: 4
+    # Number of months whose last backup stays.
+    monthly: 0
+  # A backup that takes longer fails, and its snapshot expires.
+  timeoutSeconds: 86400
+  # The image of restic 0.17 or later. Its entrypoint must be restic, which must also be in its PATH.
+  image:
+    # Registry and name of the image.
+    repository: docker.io/restic/restic
+    # Tag of the image.
+    tag: 0.19.1
+    # Digest of the image, as sha256:…, instead of the tag.
+    digest: ""
+  # Resources of a backup, and of restic in a restore.
+  resources:
+    requests:
+      cpu: 100m
+      memory: 256Mi
+    limits:
+      memory: 1Gi
+  serviceAccount:
+    # Whether the chart creates the ServiceAccount of backups and restores.
+    create: true
+    # Its name. Empty: RELEASE-backup.
+    name: ""
+    # Its annotations, such as a cloud role for the repository.
+    annotations: {}
+  # Additional environment variables of restic, like a container's env.
+  extraEnv: []
+  # Additional volumes of the pods, such as one with a repository or a CA certificate.
+  extraVolumes: []
+  # Additional volume mounts of restic.
+  extraVolumeMounts: []
+
+  # One-time switches for a recovery. Leave them alone in a normal install or upgrade.
+
+  # latest, or the ID of a restic snapshot. Set it for the first install on empty volumes: no broker
+  # starts, and a Job restores that backup. Then clear it again.
+  restore: ""
+  # Further flags of `kaas snapshots restore`, such as [--allow-damage].
+  restoreFlags: []
+  # Arguments of `kaas topics restore`, such as [orders, --groups]. Set it only for `helm template
+  # --show-only templates/restore-topics.yaml`, which prints a Job for `kubectl create`.
+  restoreTopics: []
+
+observability:
+  logs:
+    # Log level: trace, debug, info, warn or error.
+    level: info
+    # Log format: json or text.
+    format: json
+  # Alert rules for the Prometheus operator. docs/runbook.md says what to do about each alert.
+  alerts:
+    # Whether the chart creates a PrometheusRule.
+    enabled: false
+    # Labels by which your Prometheus selects rules, such as {release: kube-prometheus-stack}.
+    labels: {}
+    # Labels of every alert, for Alertmanager's routes, such as {team: streaming}.
+    ruleLabels: {}
+    # Changes to single alerts, by their names in rules/kaas.yaml. threshold replaces the number at
+    # the end of the alert's expression.
+    #   KaasVolumeAlmostFull: {threshold: 0.2, for: 5m, labels: {severity: critical}}
+    #   KaasRecordsRewritten: {enabled: false}
+    rules: {}
+  # PromQL matchers that limit the alerts and the dashboard to this release, such as
+  # 'cluster="eu", job="orders"'. Empty: the job of the PodMonitor or of OTLP, if one of them is
+  # enabled, and else the labels namespace and pod.
+  selectors:
+    # Matchers for the brokers' series.
+    brokers: ""
+    # Matchers for the operator's series.
+    operator: ""
+  # A Grafana dashboard in a ConfigMap.
+  dashboard:
+    # Whether the chart creates the ConfigMap.
+    enabled: false
+    # Labels by which Grafana's sidecar finds it.
+    labels: {grafana_dashboard: "1"}
+  # Metrics are always on /metrics of port 8080, with pod annotations for Prometheus. OTLP also
+  # pushes them, and traces. docs/operate/monitoring.md has examples.
+  otlp:
+    metrics:
+      # OTLP/HTTP URL, such as http://prometheus.monitoring:9090/api/v1/otlp/v1/metrics.
+      endpoint: ""
+      # Time between two pushes.
+      exportInterval: 30s
+    traces:
+      # OTLP/gRPC URL, such as http://tempo.monitoring:4317.
+      endpoint: ""
+      # Share of requests that are traced, from 0 to 1.
+      samplingRatio: 0.1
+  # A PodMonitor for the Prometheus operator, which does not read annotations.
+  podMonitor:
+    # Whether the chart creates it.
+    enabled: false
+    # Labels by which your Prometheus selects monitors, such as {release: kube-prometheus-stack}.
+    labels: {}
+
+# NetworkPolicies for incoming connections. A listener admits its networkPolicyPeers, or all peers if it
+# has none. Only brokers reach the brokers' own port. Policies add up: these also open what a
+# default-deny policy of yours has closed.
+networkPolicy:
+  # Whether the chart creates them. networkPolicyPeers on any listener, or metricsPeers, enable them
+  # too.
+  enabled: false
+  # Who may reach port 8080 of brokers and operator, like `from` of a NetworkPolicy. Empty: all peers, or
+  # with teams the pods of all other namespaces.
+  metricsPeers: []
+
+topics:
+  # How long the records of a topic are kept after its KafkaTopic resource was deleted, in hours (h), minutes
+  # (m) or seconds (s). 0 deletes them at once.
+  keepDeleted: 24h
+  # true: clients cannot alter or delete topics that a manifest declares, and get POLICY_VIOLATION.
+  # false: their changes are written into the KafkaTopic, with an event.
+  gitWins: false
+  # A topic with the annotation kaas.rs/deletion-protection always survives `kubectl delete`. true makes the
+  # command fail, too. It adds a ValidatingAdmissionPolicy, which is cluster-wide and needs Kubernetes 1.30.
+  admissionPolicy: false
+
+users:
+  # false: a KafkaUser gets no ACLs that allow operations on the cluster, and cannot be a super user. It can
+  # still grant access to every topic and group. See docs/kubernetes/users.md.
+  allowClusterAccess: true
+  # Namespaces that a KafkaUser may name in spec.secretNamespaces, to get a copy of its Secret there.
+  # The operator may read and write all Secrets in them. See docs/kubernetes/users.md.
+  secretNamespaces: []
+
+# Namespaces that declare their own topics and users, each inside a prefix. An entry has a namespace, and
+# optionally a prefix (the namespace and a dot), maxPartitions (1000), maxBytes (no limit; a size such as
+# 100Gi) and the quotas that its users share.
+# The operator may read and write all Secrets in these namespaces. Brokers restart when this becomes a list,
+# also an empty one, and not when the list changes. See docs/kubernetes/teams.md.
+teams: null
+
+# Authentication settings of all listeners.
+auth:
+  # With false, no listener authenticates its clients. TLS stays on.
+  enabled: true
+  # true gives scram-sha-512 to every listener that has no authentication.
+  requireSasl: false
+  # Kafka's ssl.principal.mapping.rules, which turn a certificate's subject into a user's name.
+  sslPrincipalMappingRules: ""
+
+# A listener that only `kubectl port-forward` reaches, and that advertises localhost. It asks for a
+# password (SCRAM, no TLS) if the first listener has any authentication.
+portForward:
+  # Whether brokers have this listener.
+  enabled: true
+  # Port of broker 0. Broker 1 has the next port, and so on.
+  port: 19092
+
 # Lets an autoscaler set the number of brokers. broker.replicaCount is then ignored, unless it is 0.
 autoscaling:
   # Whether the chart creates a HorizontalPodAutoscaler. It needs a metrics server.
@@ -217,6 +458,36 @@ autoscaling:
   # Overrides for the HorizontalPodAutoscaler's behavior. Empty: up by two brokers in 5 minutes, and
   # down by one in 10 minutes, after 30 minutes of low load.
   behavior: {}
+
+# Tiered storage keeps old records in a bucket or on a cheaper volume. See docs/operate/tiered-storage.md.
+remoteStorage:
+  # s3://BUCKET/PREFIX?region=REGION, or file:///DIRECTORY. Empty: no tiered storage.
+  url: ""
+  # A Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Restart the brokers after a change.
+  # Empty: the role of the brokers' ServiceAccount.
+  existingSecret: ""
+  # For a file:// URL, a claim that all brokers can mount. It is mounted at the URL's path.
+  existingClaim: ""
+  # Each broker's memory for remote reads, in Mi or Gi. A broker's caches together take at most half of
+  # its memory limit.
+  cacheSize: 128Mi
+
+  # One-time switches for a recovery. Leave them alone in a normal install or upgrade.
+
+  # Helm refuses an upgrade that removes or changes the installed store. To allow one, set this to the
+  # installed URL. storage.replaceClaims allows another existingClaim.
+  replaceUrl: ""
+  # What storage.repair and backup.restore do with the store: release (never change it), adopt (take it
+  # over from the original cluster), or recover (also rebuild partitions from it).
+  onRepair: ""
+
+# Mirrors copy topics from another cluster. See docs/operate/mirrors.md.
+mirrors:
+  # Secrets that a KafkaMirror may name, and that brokers may read. Empty: KafkaMirrors are ignored.
+  secrets: []
+  # IP addresses and networks of the sources, such as 10.20.0.0/16. Empty: none without authorization.type,
+  # and with it all but loopback and link-local addresses.
+  allowedNetworks: []
 
 # The operator creates the Secrets of KafkaUsers, certificates, and the Services of listeners.
 # Brokers and topics work while it is down. It may read and write all Secrets of the namespace.
@@ -281,133 +552,36 @@ operator:
   # Additional environment variables, like a container's env.
   extraEnv: []
 
-topics:
-  # How long the records of a topic are kept after its KafkaTopic resource was deleted, in hours (h), minutes
-  # (m) or seconds (s). 0 deletes them at once.
-  keepDeleted: 24h
-  # true: clients cannot alter or delete topics that a manifest declares, and get POLICY_VIOLATION.
-  # false: their changes are written into the KafkaTopic, with an event.
-  gitWins: false
-  # A topic with the annotation kaas.rs/deletion-protection always survives `kubectl delete`. true makes the
-  # command fail, too. It adds a ValidatingAdmissionPolicy, which is cluster-wide and needs Kubernetes 1.30.
-  admissionPolicy: false
+# Limits evictions of brokers when nodes are drained.
+podDisruptionBudget:
+  # Whether the chart creates a PodDisruptionBudget.
+  enabled: true
+  # How many brokers may be evicted at once: a number or a percentage.
+  maxUnavailable: 1
 
-users:
-  # false: a KafkaUser gets no ACLs that allow operations on the cluster, and cannot be a super user. It can
-  # still grant access to every topic and group. See docs/kubernetes/users.md.
-  allowClusterAccess: true
-  # Namespaces that a KafkaUser may name in spec.secretNamespaces, to get a copy of its Secret there.
-  # The operator may read and write all Secrets in them. See docs/kubernetes/users.md.
-  secretNamespaces: []
+# The bootstrap Service and the brokers' headless Service, which all internal listeners share.
+internalServices:
+  # SingleStack, PreferDualStack or RequireDualStack. Empty: Kubernetes' default.
+  ipFamilyPolicy: ""
+  # IP families in order, such as [IPv6, IPv4]. The first one cannot be changed later.
+  ipFamilies: []
 
-# Namespaces that declare their own topics and users, each inside a prefix. An entry has a namespace, and
-# optionally a prefix (the namespace and a dot), maxPartitions (1000), maxBytes (no limit; a size such as
-# 100Gi) and the quotas that its users share.
-# The operator may read and write all Secrets in these namespaces. Brokers restart when this becomes a list,
-# also an empty one, and not when the list changes. See docs/kubernetes/teams.md.
-teams: null
+# The brokers' ServiceAccount. The operator has its own, operator.serviceAccount.
+serviceAccount:
+  # Whether the chart creates it.
+  create: true
+  # Its name. Empty: the release's name.
+  name: ""
+  # Its annotations.
+  annotations: {}
 
-# Tiered storage keeps old records in a bucket or on a cheaper volume. See docs/operate/tiered-storage.md.
-remoteStorage:
-  # s3://BUCKET/PREFIX?region=REGION, or file:///DIRECTORY. Empty: no tiered storage.
-  url: ""
-  # A Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Restart the brokers after a change.
-  # Empty: the role of the brokers' ServiceAccount.
-  existingSecret: ""
-  # For a file:// URL, a claim that all brokers can mount. It is mounted at the URL's path.
-  existingClaim: ""
-  # Helm refuses an upgrade that removes or changes the installed store. To allow one, set this to the
-  # installed URL. storage.replaceClaims allows another existingClaim.
-  replaceUrl: ""
-  # Each broker's memory for remote reads, in Mi or Gi. A broker's caches together take at most half of
-  # its memory limit.
-  cacheSize: 128Mi
-  # What storage.repair and backup.restore do with the store: release (never change it), adopt (take it
-  # over from the original cluster), or recover (also rebuild partitions from it).
-  onRepair: ""
-
-# Scheduled backups with restic, on any file system. See docs/operate/backup.md.
-backup:
-  # When a CronJob backs up, in cron's form, such as "0 2 * * *". Empty: no backups.
-  schedule: ""
-  # Time zone of the schedule, such as Europe/Paris. Empty: that of Kubernetes' control plane.
-  timeZone: ""
-  # A Secret with restic's variables: RESTIC_REPOSITORY, RESTIC_PASSWORD, and the credentials of the
-  # repository. Initialize the repository yourself.
-  existingSecret: ""
-  # Name of this cluster's backups in the repository, which restic calls a host. Empty: RELEASE.NAMESPACE.
-  host: ""
-  # Whether a backup has the namespace's Secrets, which the CronJob may then list. Without them, a
-  # restored cluster generates new passwords and CAs.
-  exportSecrets: true
-  # Each backup first reads a part of the records, to find damage.
-  scrub:
-    # Percentage of the records. Successive backups read different ones. 0 checks only the files' sizes.
-    percent: 10
-    # Bytes a second that it may read, such as 50MB or 1GiB. Empty: no limit.
-    rate: 50MB
-    # Size of the random sample that restic reads from the repository, such as 1GiB or "0". Empty: 256MiB.
-    readBack: ""
-  # How many backups restic keeps. If all numbers are 0, it keeps every backup.
-  keep:
-    # Age up to which every backup stays, such as 7d or 0h. Empty: 48h.
-    within: ""
-    # Number of the latest backups.
-    last: 0
-    # Number of hours whose last backup stays.
-    hourly: 0
-    # Number of days whose last backup stays.
-    daily: 7
-    # Number of weeks whose last backup stays.
-    weekly: 4
-    # Number of months whose last backup stays.
-    monthly: 0
-  # A backup that takes longer fails, and its snapshot expires.
-  timeoutSeconds: 86400
-  # latest, or the ID of a restic snapshot. Set it for the first install on empty volumes: no broker
-  # starts, and a Job restores that backup. Then clear it again.
-  restore: ""
-  # Further flags of `kaas snapshots restore`, such as [--allow-damage].
-  restoreFlags: []
-  # Arguments of `kaas topics restore`, such as [orders, --groups]. Set it only for `helm template
-  # --show-only templates/restore-topics.yaml`, which prints a Job for `kubectl create`.
-  restoreTopics: []
-  # The image of restic 0.17 or later. Its entrypoint must be restic, which must also be in its PATH.
-  image:
-    # Registry and name of the image.
-    repository: docker.io/restic/restic
-    # Tag of the image.
-    tag: 0.19.1
-    # Digest of the image, as sha256:…, instead of the tag.
-    digest: ""
-  # Resources of a backup, and of restic in a restore.
-  resources:
-    requests:
-      cpu: 100m
-      memory: 256Mi
-    limits:
-      memory: 1Gi
-  serviceAccount:
-    # Whether the chart creates the ServiceAccount of backups and restores.
-    create: true
-    # Its name. Empty: RELEASE-backup.
-    name: ""
-    # Its annotations, such as a cloud role for the repository.
-    annotations: {}
-  # Additional environment variables of restic, like a container's env.
-  extraEnv: []
-  # Additional volumes of the pods, such as one with a repository or a CA certificate.
-  extraVolumes: []
-  # Additional volume mounts of restic.
-  extraVolumeMounts: []
-
-# Mirrors copy topics from another cluster. See docs/operate/mirrors.md.
-mirrors:
-  # Secrets that a KafkaMirror may name, and that brokers may read. Empty: KafkaMirrors are ignored.
-  secrets: []
-  # IP addresses and networks of the sources, such as 10.20.0.0/16. Empty: none without authorization.type,
-  # and with it all but loopback and link-local addresses.
-  allowedNetworks: []
+# The Roles of the brokers and the operator.
+rbac:
+  # Whether the chart creates them. With false, bind equal ones to their ServiceAccounts.
+  create: true
+  # Adds kaas's resources to Kubernetes' roles view, edit and admin, in all namespaces. A user who may edit a
+  # namespace can then write its KafkaTopics and KafkaUsers.
+  createAggregateRoles: false
 
 # Topics that clients create have KafkaTopics that are not in git. Argo CD can show them in the
 # application, without reporting them as out of sync, and without pruning or deleting them.
@@ -426,172 +600,6 @@ admin:
     compareOptions: IgnoreExtraneous
     # Argo CD's sync-options annotation. Empty leaves it out.
     syncOptions: Prune=false,Delete=false
-
-# Where clients connect, in Strimzi's form. docs/kubernetes/listeners.md has all fields. Helm replaces a list as
-# a whole, so copy the listeners that you want into your own values.
-listeners:
-  # Without authentication, every client that reaches the port is accepted.
-  - name: plain
-    port: 9092
-    # internal, cluster-ip, nodeport, loadbalancer, tlsroute or route
-    type: internal
-    # With true, the operator's CA signs the brokers' certificate, unless configuration names an
-    # issuerRef of cert-manager or your own brokerCertChainAndKey.
-    tls: false
-  # Clients outside of Kubernetes, through a Gateway that passes TLS through.
-  - name: external
-    enabled: false
-    port: 9093
-    type: tlsroute
-    tls: true
-    authentication: {type: scram-sha-512}
-    configuration:
-      parentRefs: [{name: public, namespace: gateways}]
-      bootstrap: {host: kafka.example.com}
-      hostTemplate: broker-{nodeId}.kafka.example.com
-  - name: authed
-    enabled: false
-    port: 9095
-    type: internal
-    tls: false
-    authentication:
-      # scram-sha-512, scram-sha-256 or plain: a password. oauth: a token. tls: a certificate from
-      # the operator, or from the CA in clientCa: {secretName: my-ca, certificate: ca.crt}.
-      # clientCa.trustOperatorCa: true accepts the certificates of both.
-      type: scram-sha-512
-      # Clients re-authenticate after this time. 0: never.
-      maxSecondsWithoutReauthentication: 0
-  - name: oauth
-    enabled: false
-    port: 9096
-    type: internal
-    tls: true
-    # docs/kubernetes/listeners.md has further fields, which are Strimzi's.
-    authentication:
-      type: oauth
-      validIssuerUri: https://id.example.com
-      jwksEndpointUri: https://id.example.com/keys
-      # Only tokens whose audience is clientId. checkAudience: false accepts any audience.
-      checkAudience: true
-      clientId: kafka
-
-# The bootstrap Service and the brokers' headless Service, which all internal listeners share.
-internalServices:
-  # SingleStack, PreferDualStack or RequireDualStack. Empty: Kubernetes' default.
-  ipFamilyPolicy: ""
-  # IP families in order, such as [IPv6, IPv4]. The first one cannot be changed later.
-  ipFamilies: []
-
-# Authentication settings of all listeners.
-auth:
-  # With false, no listener authenticates its clients. TLS stays on.
-  enabled: true
-  # true gives scram-sha-512 to every listener that has no authentication.
-  requireSasl: false
-  # Kafka's ssl.principal.mapping.rules, which turn a certificate's subject into a user's name.
-  sslPrincipalMappingRules: ""
-
-# Authorization with ACLs.
-authorization:
-  # simple enforces ACLs, as Apache Kafka does. Empty: every client may do everything.
-  type: ""
-  # Principals that may do everything regardless of ACLs, such as [User:ada].
-  superUsers: []
-
-# A listener that only `kubectl port-forward` reaches, and that advertises localhost. It asks for a
-# password (SCRAM, no TLS) if the first listener has any authentication.
-portForward:
-  # Whether brokers have this listener.
-  enabled: true
-  # Port of broker 0. Broker 1 has the next port, and so on.
-  port: 19092
-
-# NetworkPolicies for incoming connections. A listener admits its networkPolicyPeers, or all peers if it
-# has none. Only brokers reach the brokers' own port. Policies add up: these also open what a
-# default-deny policy of yours has closed.
-networkPolicy:
-  # Whether the chart creates them. networkPolicyPeers on any listener, or metricsPeers, enable them
-  # too.
-  enabled: false
-  # Who may reach port 8080 of brokers and operator, like `from` of a NetworkPolicy. Empty: all peers, or
-  # with teams the pods of all other namespaces.
-  metricsPeers: []
-
-# Limits evictions of brokers when nodes are drained.
-podDisruptionBudget:
-  # Whether the chart creates a PodDisruptionBudget.
-  enabled: true
-  # How many brokers may be evicted at once: a number or a percentage.
-  maxUnavailable: 1
-
-# The brokers' ServiceAccount. The operator has its own, operator.serviceAccount.
-serviceAccount:
-  # Whether the chart creates it.
-  create: true
-  # Its name. Empty: the release's name.
-  name: ""
-  # Its annotations.
-  annotations: {}
-# The Roles of the brokers and the operator.
-rbac:
-  # Whether the chart creates them. With false, bind equal ones to their ServiceAccounts.
-  create: true
-  # Adds kaas's resources to Kubernetes' roles view, edit and admin, in all namespaces. A user who may edit a
-  # namespace can then write its KafkaTopics and KafkaUsers.
-  createAggregateRoles: false
-
-observability:
-  logs:
-    # Log level: trace, debug, info, warn or error.
-    level: info
-    # Log format: json or text.
-    format: json
-  # Alert rules for the Prometheus operator. docs/runbook.md says what to do about each alert.
-  alerts:
-    # Whether the chart creates a PrometheusRule.
-    enabled: false
-    # Labels by which your Prometheus selects rules, such as {release: kube-prometheus-stack}.
-    labels: {}
-    # Labels of every alert, for Alertmanager's routes, such as {team: streaming}.
-    ruleLabels: {}
-    # Changes to single alerts, by their names in rules/kaas.yaml. threshold replaces the number at
-    # the end of the alert's expression.
-    #   KaasVolumeAlmostFull: {threshold: 0.2, for: 5m, labels: {severity: critical}}
-    #   KaasRecordsRewritten: {enabled: false}
-    rules: {}
-  # PromQL matchers that limit the alerts and the dashboard to this release, such as
-  # 'cluster="eu", job="orders"'. Empty: the job of the PodMonitor or of OTLP, if one of them is
-  # enabled, and else the labels namespace and pod.
-  selectors:
-    # Matchers for the brokers' series.
-    brokers: ""
-    # Matchers for the operator's series.
-    operator: ""
-  # A Grafana dashboard in a ConfigMap.
-  dashboard:
-    # Whether the chart creates the ConfigMap.
-    enabled: false
-    # Labels by which Grafana's sidecar finds it.
-    labels: {grafana_dashboard: "1"}
-  # Metrics are always on /metrics of port 8080, with pod annotations for Prometheus. OTLP also
-  # pushes them, and traces. docs/operate/monitoring.md has examples.
-  otlp:
-    metrics:
-      # OTLP/HTTP URL, such as http://prometheus.monitoring:9090/api/v1/otlp/v1/metrics.
-      endpoint: ""
-      # Time between two pushes.
-      exportInterval: 30s
-    traces:
-      # OTLP/gRPC URL, such as http://tempo.monitoring:4317.
-      endpoint: ""
-      # Share of requests that are traced, from 0 to 1.
-      samplingRatio: 0.1
-  # A PodMonitor for the Prometheus operator, which does not read annotations.
-  podMonitor:
-    # Whether the chart creates it.
-    enabled: false
-    # Labels by which your Prometheus selects monitors, such as {release: kube-prometheus-stack}.
-    labels: {}
 
 # The Jobs of backups, restores, storage.repair and storage.controlPlane.move.
 jobs:
@@ -623,15 +631,24 @@ test:
     limits:
       memory: 256Mi
 
+# The web address of the manual's folder docs, for the links in alerts, the dashboard, the status page
+# and the doctor. Empty: they give paths in a checkout.
+manualURL: ""
+
 # The cluster's DNS domain.
 clusterDomain: cluster.local
 
 # Labels of every resource that the chart creates.
 commonLabels: {}
+
 # Annotations of every resource that the chart creates.
 commonAnnotations: {}
 
 # Resources are named kaas or RELEASE-kaas. This replaces "kaas" in that name.
 nameOverride: ""
+
 # Replaces the whole name of the resources.
 fullnameOverride: ""
+
+# Only for the `condition` of a parent chart's dependency. This chart ignores it.
+enabled: true

@@ -38,8 +38,19 @@ func TestNotes(t *testing.T) {
 				"kubectl exec -n kafka kaas-0 -- /kaas produce --bootstrap-server kaas-bootstrap:9092 --topic greetings hello\n",
 				"\nkubectl port-forward -n kafka pod/kaas-0 19092\n",
 				"leaves the records in the volume claim kaas-data",
+				"WARNING: with a single broker", "WARNING: this release takes no backups",
 			},
-			[]string{"kaas-1", "WARNING", "directory delegations"},
+			[]string{"kaas-1", "directory delegations"},
+		},
+		"several brokers and a backup": {
+			[]string{"storage.className=nfs-csi", "broker.replicaCount=2", "backup.schedule=@daily", "backup.existingSecret=restic"},
+			nil,
+			[]string{"WARNING"},
+		},
+		"passwords in an upgrade": {
+			[]string{"auth.requireSasl=true", "--is-upgrade", "--api-versions=kaas.rs/v1alpha1/KafkaCluster"},
+			[]string{"Users and their passwords stay"},
+			[]string{"users add"},
 		},
 		"three brokers": {
 			[]string{"storage.className=nfs-csi", "broker.replicaCount=3"},
@@ -112,14 +123,17 @@ func TestNotes(t *testing.T) {
 			nil,
 			[]string{"WARNING: port 8080", "WARNING: maxBytes"},
 		},
-		"no memory limit":    {[]string{"remoteStorage.url=s3://cold", "remoteStorage.cacheSize=2Gi", "broker.resources.limits=null"}, nil, []string{"WARNING"}},
+		"no memory limit":    {[]string{"remoteStorage.url=s3://cold", "remoteStorage.cacheSize=2Gi", "broker.resources.limits=null"}, nil, []string{"Brokers reduce them"}},
 		"nothing to forward": {[]string{"portForward.enabled=false"}, []string{"kaas-bootstrap.kafka:9092"}, []string{"port-forward"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			arguments := []string{"template", "kaas", chart, "--namespace", "kafka", "--show-only", "templates/notes.yaml"}
 			for _, value := range test.values {
-				arguments = append(arguments, "--set", value)
+				if !strings.HasPrefix(value, "--") {
+					arguments = append(arguments, "--set")
+				}
+				arguments = append(arguments, value)
 			}
 			output, message, ok := runHelm(t, arguments...)
 			if !ok {
