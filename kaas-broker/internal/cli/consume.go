@@ -80,6 +80,9 @@ func (f *consumeFlags) run(p *Process, flags *pflag.FlagSet) error {
 		return err
 	}
 	count, err := console.Consume(ctx, &f.Consumption)
+	if err == nil && count == 0 && len(f.Keys) > 0 && len(f.base64Keys) == 0 {
+		f.Notice("warning: no record has exactly this key; a serializer such as Avro's makes binary keys, which --key-base64 finds")
+	}
 	read := counted(count, "record") + " read from " + f.Topic
 	switch {
 	case errors.Is(err, syscall.EPIPE), err == nil && errors.Is(context.Cause(ctx), syscall.EPIPE): // as after `| head`

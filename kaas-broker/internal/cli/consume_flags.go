@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -37,6 +38,7 @@ type consumeFlags struct {
 	minMessages   int
 	format        string
 	properties    []string
+	base64Keys    []string
 	print         func(out io.Writer, records []*kgo.Record) error
 }
 
@@ -56,6 +58,7 @@ func (f *consumeFlags) add(flags *pflag.FlagSet, p *Process) {
 	flags.StringVar(&f.ShareGroup, "share-group", "", "join share group `NAME`, and accept the printed records")
 	flags.Int32VarP(&f.Partition, "partition", "p", console.AllPartitions, "read only partition `N`")
 	flags.StringArrayVarP(&f.Keys, "key", "k", nil, "print only the records with the key `KEY`, from all partitions; may be repeated")
+	flags.StringArrayVar(&f.base64Keys, "key-base64", nil, "the same as --key for a binary `KEY`, as in keyBase64 of --output json")
 	flags.StringVar(&f.offset, "offset", "", "begin the partition at `OFFSET`: a number, earliest or latest")
 	flags.StringVarP(&f.format, "output", "o", formatText, "print `FORMAT`: text, json (an object in each line), or raw (only the bytes of the values)")
 	flags.StringVar(&f.format, "format", formatText, "the same as --output `FORMAT`")
@@ -68,6 +71,13 @@ func (f *consumeFlags) add(flags *pflag.FlagSet, p *Process) {
 func (f *consumeFlags) check(flags *pflag.FlagSet, args []string) error {
 	f.Idle = time.Duration(f.idleMillis) * time.Millisecond
 	f.UntilEnd = f.UntilEnd || flags.Changed("until")
+	for _, encoded := range f.base64Keys {
+		key, err := base64.StdEncoding.DecodeString(encoded)
+		if err != nil {
+			return fmt.Errorf("--key-base64 %q: %w", encoded, err)
+		}
+		f.Keys = append(f.Keys, string(key))
+	}
 	onePartition := flags.Changed("partition")
 	switch {
 	case len(args) > 0:

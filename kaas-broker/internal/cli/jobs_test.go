@@ -27,6 +27,11 @@ func TestConsumeByKey(t *testing.T) {
 			t.Errorf("%s: %q, want %q", flags, got, want)
 		}
 	}
+	sh.Stdin = `{"keyBase64":"AAAAAAEGYWRh","value":"framed"}`
+	sh.Expect("produce -t avro --input json", 0)
+	sh.Expect("consume -t avro -k ada -e", 0, "0 records", "warning: no record has exactly this key")
+	sh.Expect("consume -t avro --key-base64 AAAAAAEGYWRh -e", 0, "framed", "!warning")
+	sh.Expect("consume -t avro --key-base64 'a!' -e", 2, "illegal base64")
 	sh.Expect("consume -t people -k ada -g billing", 2, "--key excludes --group")
 }
 

@@ -61,7 +61,7 @@ func TestTopicChangesWarnAlike(t *testing.T) {
 		"tombstones":        {"cleanup.policy=compact", "cleanup.policy=compact delete.retention.ms=1", 1, "the tombstones of TOPIC after 1ms"},
 		"split":             {"cleanup.policy=compact", "cleanup.policy=compact", 2, "the keys of the compacted topic TOPIC will be split"},
 		"more-partitions":   {"", "", 2, ""},
-		"paused":            {"kaas.cleanup.paused=true", "kaas.cleanup.paused=true retention.bytes=1", 1, ""},
+		"paused":            {"kaas.cleanup.paused=true", "kaas.cleanup.paused=true retention.bytes=1", 1, "once kaas.cleanup.paused is removed, about 3 records of TOPIC"},
 		"resumed":           {"kaas.cleanup.paused=true", "kaas.cleanup.paused=false", 1, "2 records of TOPIC will expire"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -131,6 +131,10 @@ func TestDeletionsAndResetsCountTheRecords(t *testing.T) {
 		{"groups reset-offsets billing --to earliest", ""},
 		{"topics delete unread", "the deletion removes all 2 records of unread"},
 		{"topics create hasty -c retention.ms=7", "retention.ms is 7ms; days are written as 7d"},
+		{"topics create daily -c retention.ms=86400", "seconds are written as 86400s"},
+		{"topics create brief -c retention.ms=90s", ""},
+		{"topics create tiny -c retention.bytes=10", "gigabytes are written as 10GB"},
+		{"groups delete-offsets billing -t brief", "none of the named offsets in brief"},
 		{"topics create orders --if-not-exists -p 3 -c retention.ms=1d", "keeps its other values of partitions, retention.ms"},
 		{"topics create orders --if-not-exists -p 2", ""},
 	} {

@@ -41,6 +41,11 @@ func (c *Client) DeleteOffsets(ctx context.Context, group string, selected Selec
 		return nil, fmt.Errorf("delete the offsets of %s: %w", group, err)
 	}
 	o := Outcome{Name: group, Action: Unchanged}
+	for _, topic := range slices.Sorted(maps.Keys(selected)) {
+		if len(committed[topic]) == 0 {
+			o.warnf("the group has none of the named offsets in %s", topic)
+		}
+	}
 	for _, offset := range committed.Sorted() {
 		name := partitionName(offset.Topic, offset.Partition)
 		if err := cmp.Or(byTopic[offset.Topic], byPartition[offset.Topic][offset.Partition]); err != nil {

@@ -19,8 +19,8 @@ const (
 	// shortRetention is the retention below which all records count as expiring, also the new ones.
 	// Days, hours or seconds that are taken for milliseconds end up below it.
 	shortRetention = time.Hour
-	// implausibleRetention is the retention below which even an empty topic gets a warning.
-	implausibleRetention = time.Second
+	// implausibleBytes is the retention.bytes below which even an empty topic gets a warning.
+	implausibleBytes = 1 << 10
 )
 
 // transition is a change of one topic.
@@ -35,6 +35,19 @@ func (c *Client) warnOf(ctx context.Context, t transition) (warnings []string) {
 	if t.before.Remote.Enabled && !t.after.Remote.Enabled {
 		warnings = append(warnings, c.remoteDeletionWarning(ctx, t.topic))
 	}
+	if !t.after.CleanupPaused {
+		return append(warnings, c.warnOfCleanup(ctx, t)...)
+	}
+	// A pause only postpones the loss.
+	t.before.CleanupPaused = false
+	t.after.CleanupPaused = false
+	for _, warning := range c.warnOfCleanup(ctx, t) {
+		warnings = append(warnings, "once "+topicconfig.CleanupPaused+" is removed, "+warning)
+	}
+	return warnings
+}
+
+func (c *Client) warnOfCleanup(ctx context.Context, t transition) (warnings []string) {
 	before, after := t.before.Storage(), t.after.Storage() // these take a paused cleanup into account
 	expires := after.Delete && tightens(before.Delete, before.RetentionAge, after.RetentionAge)
 	shrinks := after.Delete && tightens(before.Delete, before.RetentionBytes, after.RetentionBytes)
@@ -42,12 +55,12 @@ func (c *Client) warnOf(ctx context.Context, t transition) (warnings []string) {
 	dropsTombstones := after.Compact && before.Compact && after.DeleteRetention < before.DeleteRetention
 	splits := t.after.Compact && t.partitions > 0
 	if !expires && !shrinks && !compacts && !dropsTombstones && !splits {
-		return warnings
+		return nil
 	}
 	s := c.takeStock(ctx, t.topic)
 	s.sparse, s.tiered = t.before.Compact, t.after.Remote.Enabled
 	if s.isEmpty() {
-		return append(warnings, t.missingUnit()...)
+		return t.missingUnit()
 	}
 	if expires {
 		warnings = append(warnings, c.expiryWarning(ctx, t, s))
@@ -74,13 +87,27 @@ func tightens[N ~int64](applied bool, before, after N) bool {
 	return after >= 0 && (!applied || before < 0 || after < before)
 }
 
-func (t transition) missingUnit() []string {
-	age := t.after.RetentionAge
-	if !t.after.Delete || age <= 0 || age >= implausibleRetention || !tightens(t.before.Delete, t.before.RetentionAge, age) {
+// missingUnit warns of new limits that look as if they were meant in a larger unit.
+func (t transition) missingUnit() (warnings []string) {
+	if !t.after.Delete {
 		return nil
 	}
-	return []string{fmt.Sprintf("records of %s will expire at once, because retention.ms is %s; days are written as %dd",
-		t.topic, AgeText(age), age.Milliseconds())}
+	age := t.after.RetentionAge
+	if age > 0 && tightens(t.before.Delete, t.before.RetentionAge, age) {
+		const format = "records of %s will expire %s, because retention.ms is %s; %s are written as %d%s"
+		switch {
+		case age < time.Second:
+			warnings = append(warnings, fmt.Sprintf(format, t.topic, "at once", AgeText(age), "days", age.Milliseconds(), "d"))
+		case age < shortRetention && age%time.Second != 0: // such as 3600 or 86400
+			warnings = append(warnings, fmt.Sprintf(format, t.topic, "soon", AgeText(age), "seconds", age.Milliseconds(), "s"))
+		}
+	}
+	size := t.after.RetentionBytes
+	if size > 0 && size < implausibleBytes && tightens(t.before.Delete, t.before.RetentionBytes, size) {
+		warnings = append(warnings, fmt.Sprintf("records of %s will be deleted at once, because retention.bytes is %s; gigabytes are written as %dGB",
+			t.topic, display.Bytes(size), size))
+	}
+	return warnings
 }
 
 // expiryWarning is empty if the records only expire earlier than they would have, and none does now.
