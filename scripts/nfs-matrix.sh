@@ -67,7 +67,12 @@ for pattern in "$@"; do
 done
 
 rigs/nfs-rig/supported.sh
-[[ ${selected[*]} != *long-others* ]] || scripts/dependencies.sh restic=restic
+if [[ ${selected[*]} == *long-others* ]]; then
+  scripts/dependencies.sh restic=restic
+  make --silent .cache/clients/java/.complete .cache/kafka-tools/4.3.1/.complete
+fi
+# A missing program must fail its test, because a cell passes despite skipped tests.
+export KAAS_REQUIRE_CLIENTS=1
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 export KAAS_NFS_LOGS=${KAAS_NFS_LOGS:-$PWD/.cache/nfs}
