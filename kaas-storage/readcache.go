@@ -81,6 +81,6 @@ func findCached(s *segment.Segment, offset, limit int64, o ReadOptions) (cachedR
 	if !found || size > maxCached {
 		return cachedRange{}, false
 	}
-	end, complete := cached.Holds(position, size)
+	end, complete := cached.Contains(position, size)
 	return cachedRange{position: position, size: size, first: first, end: end, more: size < until-position}, complete
 }

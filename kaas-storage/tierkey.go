@@ -73,7 +73,7 @@ func (t *tiering) listServed(ctx context.Context, v manifest.TierView, offset in
 			switch s, valid := manifest.ParseListed(prefix, o); {
 			case valid && v.Serves(s.RemoteKey, next):
 				served, next = append(served, s), v.EndOf(s.RemoteKey)
-			case valid && v.Holds(s.RemoteKey):
+			case valid && v.Contains(s.RemoteKey):
 				later++
 				gapEnd = min(gapEnd, s.Base)
 			}

@@ -128,7 +128,7 @@ func (w *sweeper) sweepPage(ctx context.Context, s *sweep) (more bool, err error
 
 // isGarbage needs the maintenance lock.
 func (w *sweeper) isGarbage(k RemoteKey, s *sweep) bool {
-	if pending := w.tier.uploader.pending; k.Epoch > w.p.claim.Epoch || w.p.checkpointer.manifest.Holds(k) || (pending != nil && pending.key == k) {
+	if pending := w.tier.uploader.pending; k.Epoch > w.p.claim.Epoch || w.p.checkpointer.manifest.Contains(k) || (pending != nil && pending.key == k) {
 		return false
 	}
 	if w.tier.spares(w.p.checkpointer.manifest.Tiers(), k) {

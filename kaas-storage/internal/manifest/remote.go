@@ -102,7 +102,7 @@ func (m *Manifest) ExpiredEnd(segments []RemoteSegment) int64 {
 // MissingRemote returns the ranges between two offsets that no segment of the log covers.
 func (m *Manifest) MissingRemote(segments []RemoteSegment, from, to int64) (gaps [][2]int64) {
 	for _, s := range segments {
-		if s.End <= from || s.Base >= to || !m.Holds(s.RemoteKey) {
+		if s.End <= from || s.Base >= to || !m.Contains(s.RemoteKey) {
 			continue
 		}
 		if s.Base > from {

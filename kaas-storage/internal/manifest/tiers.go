@@ -71,8 +71,8 @@ func (m *Manifest) SetTiers(v TierView) {
 // FirstLocal is the first offset that needs a local file.
 func (m *Manifest) FirstLocal() int64 { return m.Tiers().FirstLocal() }
 
-// Holds reports whether the object is part of the log.
-func (m *Manifest) Holds(k RemoteKey) bool { return m.Tiers().Holds(k) }
+// Contains reports whether the object is part of the log.
+func (m *Manifest) Contains(k RemoteKey) bool { return m.Tiers().Contains(k) }
 
 // PruneRuns forgets the runs that end at or below the log start.
 func (m *Manifest) PruneRuns() {
@@ -129,8 +129,8 @@ func (v TierView) RunsFrom(offset int64) []RemoteRun {
 	return v.Runs[sort.Search(len(v.Runs), func(i int) bool { return v.Runs[i].End > offset }):]
 }
 
-// Holds reports whether the object is part of the log.
-func (v TierView) Holds(k RemoteKey) bool {
+// Contains reports whether the object is part of the log.
+func (v TierView) Contains(k RemoteKey) bool {
 	return k.End > v.LogStart && slices.ContainsFunc(v.RunsFrom(k.Base), func(r RemoteRun) bool { return r.ID == k.Run })
 }
 

@@ -43,7 +43,7 @@ func ReadObjectData(ctx context.Context, store remote.Store, prefix string, s ma
 	if err == nil {
 		m, err = manifest.Decode(recovery.Manifest)
 	}
-	if err == nil && (!m.Holds(s.RemoteKey) || m.FirstLocal() != s.End) {
+	if err == nil && (!m.Contains(s.RemoteKey) || m.FirstLocal() != s.End) {
 		err = fmt.Errorf("%w: it belongs to another key", object.ErrDamaged)
 	}
 	if err != nil {

@@ -111,9 +111,9 @@ func (f *File) Find(offset int64) (position, size int64, found bool) {
 	}
 }
 
-// Holds reports whether all of size bytes from position on are cached, and returns an offset that
-// none of their batches reaches.
-func (f *File) Holds(position, size int64) (end int64, held bool) {
+// Contains reports whether all of size bytes from position on are cached, and returns an offset
+// that none of their batches reaches.
+func (f *File) Contains(position, size int64) (end int64, complete bool) {
 	f.cache.mu.RLock()
 	defer f.cache.mu.RUnlock()
 	chunks := f.spanLocked(position, size)

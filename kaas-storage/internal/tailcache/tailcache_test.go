@@ -72,7 +72,7 @@ func (l *log) check(t *testing.T) (held int64) {
 		}
 		held, all = held+size, all && found
 		from := l.positions[offset] + 30
-		end, whole := l.cached.Holds(from, int64(len(l.data))-from)
+		end, whole := l.cached.Contains(from, int64(len(l.data))-from)
 		if whole != all || whole && end != int64(len(l.positions)) {
 			t.Fatalf("from offset %d: held %t up to %d, want %t", offset, whole, end, all)
 		}

@@ -10,11 +10,11 @@ var tiering = []mutation{
 	one("tiering: a failed PUT is committed", "TestTiering/retries", engine+"tierupload.go", "u.stored = err == nil", "u.stored = true").in(interleaving),
 	one("tiering: an abandoned key is used again", "TestTiering/retries", engine+"tierupload.go", "up.run = 0", "").in(interleaving),
 	one("tiering: the sweep ignores the pending key", "TestTiering/retries", engine+"tiersweep.go", "pending.key == k", "false").in(interleaving),
-	tierRule("the sweep ignores the manifest", "reads", "tiersweep.go", "w.p.checkpointer.manifest.Holds(k)", "false"),
+	tierRule("the sweep ignores the manifest", "reads", "tiersweep.go", "w.p.checkpointer.manifest.Contains(k)", "false"),
 	{name: "tiering: the sweep judges before it lists", test: "TestSweepKeepsAnUploadBetweenItsPages", dir: enginetest, edits: []edit{
 		{engine + "tiersweep.go", "type sweep struct {", "type sweep struct {\nearlier manifest.TierView"},
 		{engine + "tiersweep.go", "&sweep{", "&sweep{earlier: v, "},
-		{engine + "tiersweep.go", "w.p.checkpointer.manifest.Holds(k)", "s.earlier.Holds(k)"},
+		{engine + "tiersweep.go", "w.p.checkpointer.manifest.Contains(k)", "s.earlier.Contains(k)"},
 	}},
 	// The check for restored volumes also spares an unknown epoch, so both must go.
 	{name: "tiering: the sweep deletes higher epochs", test: "TestDeposedLeaderKeepsObjectsOfItsSuccessor", dir: enginetest, edits: []edit{
