@@ -20,6 +20,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -58,10 +59,10 @@ func (s *snapshotting) directoriesOf(topic string) (ids []string) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	succeed(s.t, err)
+	must.Succeed(s.t, err)
 	defer dir.Close()
 	entries, err := dir.List()
-	succeed(s.t, err)
+	must.Succeed(s.t, err)
 	for _, entry := range entries {
 		ids = append(ids, entry.Name)
 	}
@@ -70,7 +71,7 @@ func (s *snapshotting) directoriesOf(topic string) (ids []string) {
 
 func (s *snapshotting) write(client *kgo.Client, topic, value string) {
 	s.t.Helper()
-	succeed(s.t, client.ProduceSync(s.t.Context(), &kgo.Record{Topic: topic, Value: []byte(value)}).FirstErr())
+	must.Succeed(s.t, client.ProduceSync(s.t.Context(), &kgo.Record{Topic: topic, Value: []byte(value)}).FirstErr())
 }
 
 // expectValues compares the committed records of partition 0, each as OFFSET=VALUE.
@@ -102,14 +103,14 @@ func TestCloneBringsBackADeletedTopicWithItsGroups(t *testing.T) {
 		s.write(client, "orders", "kept")
 		for _, group := range []string{"billing", "running"} {
 			_, err := kadm.NewClient(client).CommitOffsets(ctx, group, kadm.OffsetsList{{Topic: "orders", At: 1, LeaderEpoch: -1, Metadata: "note"}}.Offsets())
-			succeed(s.t, err)
+			must.Succeed(s.t, err)
 		}
 		s.mustCreate("nightly", adminapi.CreateSnapshot{})
 		s.write(client, "orders", "lost")
 		original := s.expectValues("orders", "0= 1=kept 2=lost")
 		_, err := kadm.NewClient(client).DeleteTopic(ctx, "orders")
-		succeed(s.t, err)
-		succeed(s.t, s.at.CreateTopic(ctx, "other", 1, nil))
+		must.Succeed(s.t, err)
+		must.Succeed(s.t, s.at.CreateTopic(ctx, "other", 1, nil))
 		member := s.client(s.at, kgo.ConsumerGroup("running"), kgo.ConsumeTopics("other"))
 		defer member.Close()
 		time.Sleep(10 * time.Second)
@@ -129,7 +130,7 @@ func TestCloneBringsBackADeletedTopicWithItsGroups(t *testing.T) {
 		s.write(later, "orders", "new")
 		cloned := s.expectValues("orders", "0= 1=kept 2=new")
 		floor, err := s.at.stores.Cluster.EpochFloor()
-		succeed(s.t, err)
+		must.Succeed(s.t, err)
 		if cloned[1].LeaderEpoch != original[1].LeaderEpoch || cloned[2].LeaderEpoch <= max(int32(floor), original[2].LeaderEpoch) {
 			s.t.Errorf("leader epochs %d and %d, floor %d, before %d", cloned[1].LeaderEpoch, cloned[2].LeaderEpoch, floor, original[2].LeaderEpoch)
 		}
@@ -215,7 +216,7 @@ func TestCloneLinksAndReportsProgress(t *testing.T) {
 func TestCloneRefusals(t *testing.T) {
 	playSnapshots(t, 3, nil, func(s *snapshotting) {
 		s.mustCreate("nightly", adminapi.CreateSnapshot{})
-		succeed(s.t, s.at.CreateTopic(s.t.Context(), "new_topic", 1, nil))
+		must.Succeed(s.t, s.at.CreateTopic(s.t.Context(), "new_topic", 1, nil))
 		client := s.client(s.at)
 		defer client.Close()
 		s.write(client, "new_topic", "taken")
@@ -239,11 +240,11 @@ func TestCloneRefusals(t *testing.T) {
 
 		source, _ := s.at.catalog.Snapshot().ByName("orders")
 		dir, err := snapshots.OpenPath(s.root, snapshots.DirName+"/nightly/orders/"+source.ID.String()+"/4")
-		succeed(s.t, err)
+		must.Succeed(s.t, err)
 		defer dir.Close()
 		entries, err := dir.List()
-		succeed(s.t, err)
-		succeed(s.t, errors.Join(dir.Remove(entries[0].Name), dir.Sync()))
+		must.Succeed(s.t, err)
+		must.Succeed(s.t, errors.Join(dir.Remove(entries[0].Name), dir.Sync()))
 		for _, dryRun := range []bool{true, false} {
 			s.refuseClone(adminapi.CloneTopic{Source: "orders", Target: "copy", Snapshot: "nightly", DryRun: dryRun}, "partition orders-4: "+entries[0].Name+" is missing")
 		}
@@ -272,7 +273,7 @@ func TestCloneCountsAgainstTheMutationQuota(t *testing.T) {
 			next.Quotas = []auth.Quota{{Entity: auth.Entity{User: "ANONYMOUS"}, Limits: map[string]float64{auth.ControllerMutationRate: 0.3}}}
 			return nil
 		})
-		succeed(s.t, err)
+		must.Succeed(s.t, err)
 		time.Sleep(time.Second)
 		s.mustClone(adminapi.CloneTopic{Source: "orders", Target: "first"})
 		// On a new connection to the active controller, the request waits for the quota instead.
@@ -295,7 +296,7 @@ func TestCloneNeedsACLs(t *testing.T) {
 		defer client.Close()
 		for _, group := range []string{"mine", "theirs"} {
 			_, err := kadm.NewClient(client).CommitOffsets(s.t.Context(), group, kadm.OffsetsList{{Topic: "orders", At: 1, LeaderEpoch: -1}}.Offsets())
-			succeed(s.t, err)
+			must.Succeed(s.t, err)
 		}
 		s.mustCreate("nightly", adminapi.CreateSnapshot{})
 		controller, _ := s.roles()
@@ -306,7 +307,7 @@ func TestCloneNeedsACLs(t *testing.T) {
 				})
 				return nil
 			})
-			succeed(s.t, err)
+			must.Succeed(s.t, err)
 		}
 		request := &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 30_000}
 		adminapi.Put(&request.UnknownTags, adminapi.CloneTopic{
@@ -314,7 +315,7 @@ func TestCloneNeedsACLs(t *testing.T) {
 		})
 		ask := func() adminapi.CloneState {
 			state, _, err := adminapi.Get[adminapi.CloneState](&s.request(s.at, request).(*kmsg.CreateTopicsResponse).UnknownTags)
-			succeed(s.t, err)
+			must.Succeed(s.t, err)
 			return state
 		}
 		for _, needed := range []struct {

@@ -9,6 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 )
 
 func TestCommitOfLibrdkafkaWaitsForTheNewCoordinator(t *testing.T) {
@@ -35,7 +37,7 @@ func TestCommitOfLibrdkafkaWaitsForTheNewCoordinator(t *testing.T) {
 				defer client.Close()
 				commit := func() error {
 					response, err := request.RequestWith(f.t.Context(), client.SeedBrokers()[0])
-					succeed(f.t, err)
+					must.Succeed(f.t, err)
 					return kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
 				}
 

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -36,7 +37,7 @@ func (f *faulty) route(at *node, request kmsg.Request) kmsg.Response {
 	client := f.client(at, kgo.MaxVersions(kversion.V4_0_0())) // topics still have names
 	defer client.Close()
 	response, err := client.Request(f.t.Context(), request)
-	succeed(f.t, err)
+	must.Succeed(f.t, err)
 	return response
 }
 
@@ -53,7 +54,7 @@ func heartbeatOf(epoch int32) *kmsg.ConsumerGroupHeartbeatRequest {
 func (f *faulty) heartbeat(at *node, epoch int32) int32 {
 	f.t.Helper()
 	response := f.route(at, heartbeatOf(epoch)).(*kmsg.ConsumerGroupHeartbeatResponse)
-	succeed(f.t, kerr.ErrorForCode(response.ErrorCode))
+	must.Succeed(f.t, kerr.ErrorForCode(response.ErrorCode))
 	return response.MemberEpoch
 }
 
@@ -66,7 +67,7 @@ func (f *faulty) consume(at *node) int32 {
 		Group: billing, MemberID: billingMember, Generation: epoch,
 		Topics: []kmsg.OffsetCommitRequestTopic{{Topic: "orders", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: billingOffset}}}},
 	}).(*kmsg.OffsetCommitResponse)
-	succeed(f.t, kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode))
+	must.Succeed(f.t, kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode))
 	if len(f.newRecords(f.coordinatorOf(billing))) == 0 {
 		f.t.Fatal("the group has no record of level 3")
 	}
@@ -84,7 +85,7 @@ func (f *faulty) alterSettings(at *node, op kmsg.IncrementalAlterConfigOp) {
 		}},
 	}}).(*kmsg.IncrementalAlterConfigsResponse)
 	for _, resource := range response.Resources {
-		succeed(f.t, kerr.ErrorForCode(resource.ErrorCode))
+		must.Succeed(f.t, kerr.ErrorForCode(resource.ErrorCode))
 	}
 }
 
@@ -104,22 +105,22 @@ func (f *faulty) newRecords(leader *node) (keys []string) {
 	ctx, cancel := context.WithTimeout(f.t.Context(), time.Second)
 	defer cancel()
 	p, err := leader.partitions.Acquire(ctx, slot.Of(billing, leader.stores.Slots.Count()))
-	succeed(f.t, err)
+	must.Succeed(f.t, err)
 	for at := p.Offsets().LogStart; at < p.Offsets().HighWatermark; {
 		section, err := p.Read(at, storage.ReadOptions{MaxBytes: 1, AtLeastOneBatch: true})
-		succeed(f.t, err)
+		must.Succeed(f.t, err)
 		data := make([]byte, section.Size())
 		_, err = section.ReadAt(data, 0)
 		section.Release()
-		succeed(f.t, err)
+		must.Succeed(f.t, err)
 		b, _, err := batch.Next(data)
-		succeed(f.t, err)
+		must.Succeed(f.t, err)
 		for r, err := range b.Records(nil, batch.SiteCoordinator, 0) {
-			succeed(f.t, err)
+			must.Succeed(f.t, err)
 			var key struct {
 				Kind string `json:"kind"`
 			}
-			succeed(f.t, json.Unmarshal(r.Key, &key))
+			must.Succeed(f.t, json.Unmarshal(r.Key, &key))
 			known := slices.Contains([]string{"offset", "pending", "group", "transaction", "marker"}, key.Kind)
 			if !known || r.Value != nil && !bytes.HasPrefix(r.Value, []byte(`{"version":1,`)) {
 				keys = append(keys, string(r.Key))
@@ -167,7 +168,7 @@ func (f *faulty) expectProtocols(finalized bool, nodes ...*node) (epoch int64) {
 	}
 	for _, n := range nodes {
 		answer, err := f.ask(n, &kmsg.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1", NodeID: -1})
-		succeed(f.t, err)
+		must.Succeed(f.t, err)
 		response, levels := answer.(*kmsg.ApiVersionsResponse), map[string]int16{}
 		for _, feature := range response.FinalizedFeatures {
 			levels[feature.Name] = feature.MaxVersionLevel

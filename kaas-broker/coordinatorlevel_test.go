@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
@@ -31,7 +32,7 @@ func TestLevel3IsRaisedUsedAndLowered(t *testing.T) {
 			inBothModes(t, startingAt(clusterdir.Level(level)), func(f *faulty) {
 				at := f.nodes[len(f.nodes)-1] // in a cluster it forwards
 				before := f.expectProtocols(false, f.nodes...)
-				succeed(f.t, f.updateLevel(at, upgrade, 3, false))
+				must.Succeed(f.t, f.updateLevel(at, upgrade, 3, false))
 				f.expectShown(3, f.nodes...)
 				raised := f.expectProtocols(true, f.nodes...)
 
@@ -43,7 +44,7 @@ func TestLevel3IsRaisedUsedAndLowered(t *testing.T) {
 					f.expectError(err, kerr.InvalidUpdateVersion, `settings ("tuned")`)
 					f.expectError(err, kerr.InvalidUpdateVersion, `("orders"): delete compression.zstd.level`)
 				}
-				succeed(f.t, f.updateLevel(at, unsafeDowngrade, level, true))
+				must.Succeed(f.t, f.updateLevel(at, unsafeDowngrade, level, true))
 				f.heartbeat(at, leaveEpoch)
 				f.expectError(f.updateLevel(at, downgrade, level, false), kerr.InvalidUpdateVersion, `settings ("tuned")`)
 				if epoch := f.expectProtocols(true, f.nodes...); epoch != raised {
@@ -51,13 +52,13 @@ func TestLevel3IsRaisedUsedAndLowered(t *testing.T) {
 				}
 
 				f.alterSettings(at, kmsg.IncrementalAlterConfigOpDelete)
-				succeed(f.t, f.updateLevel(at, downgrade, level, false))
+				must.Succeed(f.t, f.updateLevel(at, downgrade, level, false))
 				f.expectRetired(level, f.nodes...)
 				if lowered := f.expectProtocols(false, f.nodes...); before >= raised || raised >= lowered {
 					f.t.Errorf("the epochs of the features were %d, %d and %d", before, raised, lowered)
 				}
 
-				succeed(f.t, f.updateLevel(at, upgrade, 3, false))
+				must.Succeed(f.t, f.updateLevel(at, upgrade, 3, false))
 				f.consume(at)
 			})
 		})
@@ -89,7 +90,7 @@ func TestUnsafeDowngradeWaitsForMembersToExpire(t *testing.T) {
 func TestUnsafeDowngradeCanBeCalledOff(t *testing.T) {
 	playFaulty(t, 2, nil, func(f *faulty) {
 		f.beginUnsafeDowngrade(f.nodes[1], 1)
-		succeed(f.t, f.updateLevel(f.nodes[1], upgrade, 5, false))
+		must.Succeed(f.t, f.updateLevel(f.nodes[1], upgrade, 5, false))
 		f.expectProtocols(true, f.nodes...)
 		f.consume(f.nodes[1])
 	})
@@ -151,7 +152,7 @@ func TestFrozenSlotLeaderCannotStoreAGroupAfterTheLowering(t *testing.T) {
 		var joined kmsg.Response
 		f.blocked.Go(func() { joined, _ = f.ask(frozen, heartbeatOf(0)) })
 		time.Sleep(20 * time.Second)
-		succeed(f.t, f.updateLevel(others[0], downgrade, 2, false))
+		must.Succeed(f.t, f.updateLevel(others[0], downgrade, 2, false))
 		if level := frozen.format.Writable(); level != 5 {
 			f.t.Errorf("the frozen broker is at level %d", level)
 		}
@@ -218,15 +219,15 @@ func TestFrozenTakeoverOfASlotFailsAfterTheLowering(t *testing.T) {
 	testtier.Change(t)
 	playFaulty(t, 3, nil, func(f *faulty) {
 		engine, err := storage.NewEngine(storage.Options{})
-		succeed(f.t, err)
+		must.Succeed(f.t, err)
 		defer engine.Close()
 		slots := f.nodes[0].stores.Slots
 		dir, err := f.server.Client("frozen").Process("frozen").OpenDir(path.Join(slots.JournalRoot, stores.SlotPath(0)))
-		succeed(f.t, err)
+		must.Succeed(f.t, err)
 		taken, err := engine.Take(f.t.Context(), dir, storage.TakeOptions{
 			Label: "frozen", Config: slot.Config(), Volume: slots.Volume, JournalRoot: slots.JournalRoot, Path: stores.SlotPath(0),
 			Entitled: func() error {
-				succeed(f.t, f.updateLevel(f.nodes[0], downgrade, 2, false))
+				must.Succeed(f.t, f.updateLevel(f.nodes[0], downgrade, 2, false))
 				return nil
 			},
 		})
@@ -265,8 +266,8 @@ func TestTransactionalProducerRenegotiatesAfterARaise(t *testing.T) {
 		at := f.nodes[0]
 		connect := func() net.Conn {
 			conn, err := f.network.Host("10.1.0.1").Dial(f.t.Context(), "tcp", at.Addr("PLAINTEXT").String())
-			succeed(f.t, err)
-			succeed(f.t, exchange(conn, &kmsg.ApiVersionsRequest{}))
+			must.Succeed(f.t, err)
+			must.Succeed(f.t, exchange(conn, &kmsg.ApiVersionsRequest{}))
 			return conn
 		}
 		cases := []struct {
@@ -281,15 +282,15 @@ func TestTransactionalProducerRenegotiatesAfterARaise(t *testing.T) {
 		}
 		for i := range cases {
 			cases[i].conn = connect()
-			succeed(f.t, exchange(cases[i].conn, cases[i].request))
+			must.Succeed(f.t, exchange(cases[i].conn, cases[i].request))
 		}
-		succeed(f.t, f.updateLevel(at, upgrade, 3, false))
+		must.Succeed(f.t, f.updateLevel(at, upgrade, 3, false))
 		for _, c := range cases {
 			if err := exchange(c.conn, c.request); (err != nil) != c.closes {
 				f.t.Errorf("%+v on a connection from before the raise: %v", c.request, err)
 			}
 			fresh := connect()
-			succeed(f.t, exchange(fresh, c.request))
+			must.Succeed(f.t, exchange(fresh, c.request))
 			_, _ = c.conn.Close(), fresh.Close()
 		}
 	})

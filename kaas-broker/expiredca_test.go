@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
@@ -21,7 +22,7 @@ import (
 func issueCertificate(t *testing.T, name string, lifetime time.Duration, issuer *tls.Certificate) *tls.Certificate {
 	t.Helper()
 	public, private, err := ed25519.GenerateKey(rand.Reader)
-	succeed(t, err)
+	must.Succeed(t, err)
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: name}, NotAfter: time.Now().Add(lifetime), IsCA: true, BasicConstraintsValid: true,
 	}
@@ -29,9 +30,9 @@ func issueCertificate(t *testing.T, name string, lifetime time.Duration, issuer 
 		issuer = &tls.Certificate{Leaf: template, PrivateKey: private}
 	}
 	encoded, err := x509.CreateCertificate(rand.Reader, template, issuer.Leaf, public, issuer.PrivateKey)
-	succeed(t, err)
+	must.Succeed(t, err)
 	leaf, err := x509.ParseCertificate(encoded)
-	succeed(t, err)
+	must.Succeed(t, err)
 	return &tls.Certificate{Certificate: [][]byte{encoded}, PrivateKey: private, Leaf: leaf}
 }
 
@@ -46,10 +47,10 @@ func TestExpiredIntermediateIsReportedWhileItsClientsAreRefused(t *testing.T) {
 		}
 		if key != nil {
 			encoded, err := x509.MarshalPKCS8PrivateKey(key)
-			succeed(t, err)
+			must.Succeed(t, err)
 			data = append(data, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: encoded})...)
 		}
-		succeed(t, os.WriteFile(filepath.Join(dir, name), data, 0o600))
+		must.Succeed(t, os.WriteFile(filepath.Join(dir, name), data, 0o600))
 		return filepath.Join(dir, name)
 	}
 	playFaulty(t, 1, func(f *faulty) {
@@ -68,7 +69,7 @@ func TestExpiredIntermediateIsReportedWhileItsClientsAreRefused(t *testing.T) {
 			t.Helper()
 			if client != nil {
 				conn, err := n.host.Dial(t.Context(), "tcp", n.Addr("SSL").String())
-				succeed(t, err)
+				must.Succeed(t, err)
 				_, _ = io.Copy(io.Discard, tls.Client(conn, &tls.Config{
 					InsecureSkipVerify:   true,
 					GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return client, nil },

@@ -19,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -32,19 +33,12 @@ const (
 	unsafeDowngrade int8 = 3
 )
 
-func succeed(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // client talks to a broker from a machine that is never cut off.
 func (f *faulty) client(at *node, options ...kgo.Opt) *kgo.Client {
 	f.t.Helper()
 	client, err := kgo.NewClient(append(options,
 		kgo.SeedBrokers(at.Addr("PLAINTEXT").String()), kgo.Dialer(f.network.Host("10.1.0.1").Dial), kgo.DisableClientMetrics())...)
-	succeed(f.t, err)
+	must.Succeed(f.t, err)
 	return client
 }
 
@@ -87,7 +81,7 @@ func (f *faulty) expectShown(level int16, nodes ...*node) {
 	f.t.Helper()
 	for _, n := range nodes {
 		answer, err := f.ask(n, &kmsg.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1", NodeID: -1})
-		succeed(f.t, err)
+		must.Succeed(f.t, err)
 		features := answer.(*kmsg.ApiVersionsResponse).FinalizedFeatures
 		if !slices.ContainsFunc(features, func(feature kmsg.ApiVersionsResponseFinalizedFeature) bool {
 			return feature.Name == formatlevel.Feature && feature.MaxVersionLevel == level
@@ -108,7 +102,7 @@ func (f *faulty) produce(at *node) {
 	}
 	ctx, cancel := context.WithTimeout(f.t.Context(), time.Minute)
 	defer cancel()
-	succeed(f.t, client.ProduceSync(ctx, records...).FirstErr())
+	must.Succeed(f.t, client.ProduceSync(ctx, records...).FirstErr())
 }
 
 // expectRecords checks that the records of so many calls of produce can be read.
@@ -137,14 +131,14 @@ func (f *faulty) kill(n *node) {
 func (f *faulty) keep(controller *node) {
 	f.t.Helper()
 	term := controller.term.Load()
-	succeed(f.t, term.Keep(f.t.Context(), term.Assignment().Topics()[0].ID, time.Hour))
+	must.Succeed(f.t, term.Keep(f.t.Context(), term.Assignment().Topics()[0].ID, time.Hour))
 }
 
 func (f *faulty) restore(controller *node) {
 	f.t.Helper()
 	term := controller.term.Load()
 	_, err := term.Restore(f.t.Context(), term.Assignment().Topics()[0].ID)
-	succeed(f.t, err)
+	must.Succeed(f.t, err)
 }
 
 // storedState is what a volume holds of journals.
@@ -167,13 +161,13 @@ func storedOn(t *testing.T, volume vfs.FS) (s storedState) {
 		if errors.Is(err, fs.ErrNotExist) {
 			return // a heartbeat
 		}
-		succeed(t, err)
+		must.Succeed(t, err)
 		defer dir.Close()
 		entries, err := dir.List()
-		succeed(t, err)
+		must.Succeed(t, err)
 		if slices.ContainsFunc(entries, func(e vfs.Entry) bool { return strings.HasPrefix(e.Name, "manifest.") }) {
 			journal, err := storage.BoundJournal(dir)
-			succeed(t, err)
+			must.Succeed(t, err)
 			if s.logs++; journal != "" {
 				s.bound++
 			}
@@ -202,11 +196,11 @@ func storedOn(t *testing.T, volume vfs.FS) (s storedState) {
 func versionOf(t *testing.T, dir vfs.Dir, name string) int {
 	t.Helper()
 	data, err := vfs.ReadFile(dir, name, 1<<16)
-	succeed(t, err)
+	must.Succeed(t, err)
 	var file struct {
 		Version int `json:"version"`
 	}
-	succeed(t, json.Unmarshal(data, &file))
+	must.Succeed(t, json.Unmarshal(data, &file))
 	return file.Version
 }
 
@@ -232,8 +226,8 @@ func atBaseLevel(f *faulty) { startingAt(clusterdir.BaseLevel)(f) }
 func startingAt(level clusterdir.Level) func(*faulty) {
 	return func(f *faulty) {
 		dir, err := clusterdir.Open(f.t.Context(), f.server.Client("earlier").Process("earlier"), clusterdir.Options{Path: config.ClusterName, Level: level})
-		succeed(f.t, err)
-		succeed(f.t, dir.Close())
+		must.Succeed(f.t, err)
+		must.Succeed(f.t, dir.Close())
 	}
 }
 

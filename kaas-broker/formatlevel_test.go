@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -29,22 +30,22 @@ func TestLevelIsRaisedAndLowered(t *testing.T) {
 		f.expectError(f.updateLevel(at, downgrade, 0, false), kerr.InvalidUpdateVersion, "supports levels 1 to 5")
 		f.expectError(f.updateLevel(at, downgrade, 2, false), kerr.InvalidUpdateVersion, "only an upgrade")
 		f.expectError(f.updateLevel(at, 4, 2, false), kerr.InvalidUpdateVersion, "upgrade type")
-		succeed(f.t, f.updateLevel(at, upgrade, 2, true))
+		must.Succeed(f.t, f.updateLevel(at, upgrade, 2, true))
 		f.expectLowered()
 		f.expectShown(1, f.nodes...)
 
 		for round := range 2 {
-			succeed(f.t, f.updateLevel(at, upgrade, 2, false))
+			must.Succeed(f.t, f.updateLevel(at, upgrade, 2, false))
 			f.expectShown(2, f.nodes...)
 			time.Sleep(5 * time.Second)
 			f.expectRaised()
 			f.produce(at)
-			succeed(f.t, f.updateLevel(at, upgrade, 2, false))
+			must.Succeed(f.t, f.updateLevel(at, upgrade, 2, false))
 			f.expectError(f.updateLevel(at, upgrade, 1, false), kerr.InvalidUpdateVersion, "only a downgrade")
-			succeed(f.t, f.updateLevel(at, downgrade, 1, true))
+			must.Succeed(f.t, f.updateLevel(at, downgrade, 1, true))
 			f.expectRaised()
 
-			succeed(f.t, f.updateLevel(at, downgrade, 1, false))
+			must.Succeed(f.t, f.updateLevel(at, downgrade, 1, false))
 			f.expectLowered()
 			f.expectShown(1, f.nodes...)
 			f.expectRecords(at, 2+round)
@@ -63,9 +64,9 @@ func TestRaisingNeedsEveryRegisteredBroker(t *testing.T) {
 		}
 		f.expectLowered()
 		_, err := f.ask(controller, &kmsg.UnregisterBrokerRequest{BrokerID: 2})
-		succeed(f.t, err)
+		must.Succeed(f.t, err)
 		time.Sleep(time.Second)
-		succeed(f.t, f.updateLevel(controller, upgrade, 2, false))
+		must.Succeed(f.t, f.updateLevel(controller, upgrade, 2, false))
 	})
 }
 
@@ -108,7 +109,7 @@ func TestLoweringUnbindsWhatADeadBrokerHasLeft(t *testing.T) {
 			f.kill(f.nodes[2])
 			f.keep(controller)
 		}
-		succeed(f.t, f.updateLevel(controller, downgrade, 1, false))
+		must.Succeed(f.t, f.updateLevel(controller, downgrade, 1, false))
 		f.expectLowered()
 		f.restore(controller)
 		f.expectRecords(controller, 1)
@@ -138,7 +139,7 @@ func TestFrozenBrokerCannotBindAfterTheLevelIsLowered(t *testing.T) {
 			}
 			return nil
 		}, frozen)
-		succeed(f.t, f.updateLevel(controller, upgrade, 2, false))
+		must.Succeed(f.t, f.updateLevel(controller, upgrade, 2, false))
 		for began := time.Now(); !reached.Load() && time.Since(began) < time.Minute; {
 			time.Sleep(time.Millisecond)
 		}
@@ -146,7 +147,7 @@ func TestFrozenBrokerCannotBindAfterTheLevelIsLowered(t *testing.T) {
 		f.keep(controller)
 		err := f.updateLevel(controller, downgrade, 1, false)
 		close(thaw)
-		succeed(f.t, err)
+		must.Succeed(f.t, err)
 		time.Sleep(time.Second)
 		f.kill(frozen)
 		if !renamed.Load() {
@@ -247,7 +248,7 @@ func TestUnavailableVolumeDelaysOnlyLowering(t *testing.T) {
 		at := f.nodes[1]
 		setOffline := func(is bool) { offline.Store(is); time.Sleep(time.Minute) }
 		setOffline(true)
-		succeed(f.t, f.updateLevel(at, upgrade, 2, false))
+		must.Succeed(f.t, f.updateLevel(at, upgrade, 2, false))
 		setOffline(false)
 		if s := storedOn(f.t, bulk); s.stamp != 2 || s.bound == 0 || s.bound != s.logs {
 			f.t.Errorf("the volume that came back has %+v", s)
@@ -256,7 +257,7 @@ func TestUnavailableVolumeDelaysOnlyLowering(t *testing.T) {
 		f.expectError(f.updateLevel(at, downgrade, 1, false), kerr.InvalidUpdateVersion, "bulk")
 		f.expectRaised()
 		setOffline(false)
-		succeed(f.t, f.updateLevel(at, downgrade, 1, false))
+		must.Succeed(f.t, f.updateLevel(at, downgrade, 1, false))
 		f.expectLowered()
 		if s := storedOn(f.t, bulk); s.stamp != 1 || s.bound+len(s.journals) > 0 {
 			f.t.Errorf("at level 1 the second volume has %+v", s)

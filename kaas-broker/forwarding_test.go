@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
@@ -17,7 +18,7 @@ func TestForwardedRequestsAreAuthorized(t *testing.T) {
 	}
 	playFaulty(t, 2, enableACLs, func(f *faulty) {
 		_, others := f.roles()
-		succeed(f.t, others[0].CreateTopic(f.t.Context(), "own", 1, nil))
+		must.Succeed(f.t, others[0].CreateTopic(f.t.Context(), "own", 1, nil))
 
 		response := f.request(others[0], &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 5000, Topics: []kmsg.CreateTopicsRequestTopic{
 			{Topic: "forwarded", NumPartitions: 1, ReplicationFactor: 1},
@@ -42,6 +43,6 @@ func TestReplacedControllerForwardsAnAutomaticCreation(t *testing.T) {
 		}
 		time.AfterFunc(time.Millisecond, thaw)
 		response := f.request(former, &kmsg.MetadataRequest{Version: 12, AllowAutoTopicCreation: true, Topics: []kmsg.MetadataRequestTopic{{Topic: new("new")}}})
-		succeed(f.t, kerr.ErrorForCode(response.(*kmsg.MetadataResponse).Topics[0].ErrorCode))
+		must.Succeed(f.t, kerr.ErrorForCode(response.(*kmsg.MetadataResponse).Topics[0].ErrorCode))
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -36,13 +37,13 @@ func (f *faulty) declareReader(name string) {
 	f.t.Helper()
 	spec := `{"authorization":{"type":"simple","acls":[{"resource":{"type":"topic","name":"` + name + `"},"operations":["Read"]}]}}`
 	_, err := f.activeController().term.Load().DeclareUser(f.t.Context(), DeclaredUser{Name: name, UID: name, Spec: json.RawMessage(spec)})
-	succeed(f.t, err)
+	must.Succeed(f.t, err)
 }
 
 func (f *faulty) storedACLs(at *node) int {
 	f.t.Helper()
 	stored, err := policy.Read(at.stores.Cluster.Root())
-	succeed(f.t, err)
+	must.Succeed(f.t, err)
 	return len(stored.Rules)
 }
 
@@ -56,7 +57,7 @@ func TestRevocationsWithoutFreeSpace(t *testing.T) {
 		f.declareReader("bob")
 		f.disturb(exhausted, f.nodes...)
 
-		succeed(f.t, controller.term.Load().UndeclareUser(f.t.Context(), "ada"))
+		must.Succeed(f.t, controller.term.Load().UndeclareUser(f.t.Context(), "ada"))
 		f.expect("bob", f.nodes...)
 		time.Sleep(time.Minute) // the write of the assignment has failed too
 
@@ -64,7 +65,7 @@ func TestRevocationsWithoutFreeSpace(t *testing.T) {
 			ResourceType: kmsg.ACLResourceTypeAny, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
 			Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
 		}}})
-		succeed(f.t, err)
+		must.Succeed(f.t, err)
 		if row := answer.(*kmsg.DeleteACLsResponse).Results[0]; row.ErrorCode != kerr.RequestTimedOut.Code || !strings.Contains(*row.ErrorMessage, "only in memory") {
 			f.t.Errorf("DeleteAcls: %v", kerr.ErrorForCode(row.ErrorCode))
 		}
@@ -94,7 +95,7 @@ func TestRevocationInMemoryOutlivesTheController(t *testing.T) {
 		controller, others := f.roles()
 		f.declareReader("ada")
 		f.disturb(exhausted, f.nodes...)
-		succeed(f.t, controller.term.Load().UndeclareUser(f.t.Context(), "ada"))
+		must.Succeed(f.t, controller.term.Load().UndeclareUser(f.t.Context(), "ada"))
 		f.kill(controller)
 		time.Sleep(time.Minute)
 		f.expect("", others...)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -64,7 +65,7 @@ func TestPlannedChangesCloseNoJournal(t *testing.T) {
 		expectSame("restored")
 		f.expectRecords(controller, 1)
 		topic, _ := controller.catalog.Snapshot().ByName("orders")
-		succeed(f.t, controller.cluster.Topics().DeleteTopics(f.t.Context(), []uuid.UUID{topic.ID})[0])
+		must.Succeed(f.t, controller.cluster.Topics().DeleteTopics(f.t.Context(), []uuid.UUID{topic.ID})[0])
 		expectSame("deleted")
 	})
 }
@@ -105,7 +106,7 @@ func TestCrashLoopLeavesFewJournals(t *testing.T) {
 func TestIdleClusterMakesFewFileCalls(t *testing.T) {
 	testtier.Change(t)
 	playFaulty(t, 3, nil, func(f *faulty) {
-		succeed(f.t, f.nodes[0].CreateTopic(f.t.Context(), "idle", 100, nil))
+		must.Succeed(f.t, f.nodes[0].CreateTopic(f.t.Context(), "idle", 100, nil))
 		time.Sleep(20 * time.Second)
 		var calls atomic.Int64
 		f.disturb(func(op vfs.Op) error {

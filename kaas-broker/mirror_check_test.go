@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
@@ -28,7 +29,7 @@ func (m *mirrored) findings(kind adminapi.FindingKind) string {
 	client := m.client(m.at)
 	defer client.Close()
 	all, err := adminapi.ReadMirror[[]adminapi.Finding](m.t.Context(), client, mirrorName, adminapi.KeyCheck)
-	succeed(m.t, err)
+	must.Succeed(m.t, err)
 	if i := slices.IndexFunc(all, func(f adminapi.Finding) bool { return f.Advice == "" }); i >= 0 {
 		m.t.Errorf("a finding without advice: %+v", all[i])
 	}
@@ -90,7 +91,7 @@ func TestMirrorCheck(t *testing.T) {
 			m.createThere("without-id", nil)
 		}},
 		{adminapi.LeaderEpochs, "about 383 more turns", func(m *mirrored) {
-			succeed(m.t, m.source.stores.Cluster.RaiseEpochFloor(storage.MaxMirroredEpoch/4))
+			must.Succeed(m.t, m.source.stores.Cluster.RaiseEpochFloor(storage.MaxMirroredEpoch/4))
 			m.createThere("aged", nil)
 			m.await(func(s adminapi.MirrorStatus) bool { return strings.Contains(fmt.Sprint(s.Warnings), "leader epoch") })
 		}},
@@ -115,7 +116,7 @@ func TestMirrorCheck(t *testing.T) {
 func TestMirrorCheckIsSilentAboutEpochsAfterAFailback(t *testing.T) {
 	playMirrored(t, 1, func(m *mirrored) {
 		m.create()
-		succeed(m.t, m.source.stores.Cluster.RaiseEpochFloor(storage.MaxMirroredEpoch/100))
+		must.Succeed(m.t, m.source.stores.Cluster.RaiseEpochFloor(storage.MaxMirroredEpoch/100))
 		m.createThere("aged", nil)
 		m.awaitTopic("aged", adminapi.StateMirroring, "")
 		if got := m.findings(adminapi.LeaderEpochs); strings.Contains(got, "turns") {
@@ -128,19 +129,19 @@ func TestMirrorCheckSeesChangesBeforeTheMirrorDoes(t *testing.T) {
 	testtier.Change(t)
 	playMirrored(t, 1, func(m *mirrored) {
 		m.create()
-		succeed(m.t, m.change(adminapi.KeyPaused, "true")) // only the check lists the source now
+		must.Succeed(m.t, m.change(adminapi.KeyPaused, "true")) // only the check lists the source now
 		m.createThere("fresh", nil)
 		m.createThere("orders", nil)
 		m.deleteTopic(m.source, "in")
 		_, err := kadm.NewClient(m.there).UpdatePartitions(m.t.Context(), 2, "out")
-		succeed(m.t, err)
+		must.Succeed(m.t, err)
 		if got := m.findings(adminapi.TopicsPending); !strings.Contains(got, "[fresh out]") {
 			m.t.Errorf("pending topics: %s", got)
 		}
 		if got := m.findings(adminapi.TopicsStopped); !strings.Contains(got, "[in]") || !strings.Contains(got, "[orders]") {
 			m.t.Errorf("stopped topics: %s", got)
 		}
-		succeed(m.t, m.change(adminapi.KeyPaused, "false"))
+		must.Succeed(m.t, m.change(adminapi.KeyPaused, "false"))
 		m.awaitTopic("fresh", adminapi.StateMirroring, "")
 		if got := m.findings(adminapi.TopicsPending); got != "[]" {
 			m.t.Errorf("pending topics after their creation: %s", got)
@@ -173,13 +174,13 @@ func TestMirroredDefaultsOutlastAManifest(t *testing.T) {
 		declareTopic := func(topic, uid string, settings map[string]string, want string) {
 			m.t.Helper()
 			row, err := m.at.term.Load().Declare(m.t.Context(), topic, assignment.Declaration{Name: topic, UID: uid, Config: settings})
-			if succeed(m.t, err); row.Config["retention.ms"] != want {
+			if must.Succeed(m.t, err); row.Config["retention.ms"] != want {
 				m.t.Errorf("%s has %v, want retention.ms=%s", topic, row.Config, want)
 			}
 		}
 		declareTopic("in", "", nil, "3600000") // the resource that kaas writes has all settings
 		m.promoteAll()
-		succeed(m.t, m.change(adminapi.KeyDelete, "true"))
+		must.Succeed(m.t, m.change(adminapi.KeyDelete, "true"))
 		m.restart()
 		time.Sleep(time.Minute) // virtual
 		declareTopic("in", "1", nil, "3600000")
@@ -205,11 +206,11 @@ func TestMirrorPromotionLeavesOutWhatCannotBeStopped(t *testing.T) {
 			}
 			return m.await(func(adminapi.MirrorStatus) bool { return true })
 		}
-		succeed(m.t, m.change(adminapi.KeyPromote, adminapi.AllTopics))
+		must.Succeed(m.t, m.change(adminapi.KeyPromote, adminapi.AllTopics))
 		if s := stayBusy(); !strings.Contains(s.Topics[0].Note, "--exclude-groups") || !strings.Contains(s.Topics[2].Note, "--exclude-topics") {
 			m.t.Fatalf("without exclusions: %+v", s.Topics)
 		}
-		succeed(m.t, m.at.term.Load().DeclareMirror(m.t.Context(), declare.DeclaredMirror{
+		must.Succeed(m.t, m.at.term.Load().DeclareMirror(m.t.Context(), declare.DeclaredMirror{
 			Name: mirrorName, Promote: []string{adminapi.AllTopics}, PromoteExcludeTopics: "o.*", PromoteExcludeGroups: "app",
 		}))
 		m.restart()
@@ -223,7 +224,7 @@ func TestMirrorPromotionLeavesOutWhatCannotBeStopped(t *testing.T) {
 		}
 		m.deleteTopic(m.at, "out")
 		time.Sleep(time.Minute) // the topic must not come back
-		succeed(m.t, m.change(adminapi.KeyDelete, "true"))
+		must.Succeed(m.t, m.change(adminapi.KeyDelete, "true"))
 	})
 }
 
@@ -249,13 +250,13 @@ func TestMirrorListsTheRecordsThatAResyncRemoves(t *testing.T) {
 		}
 		m.create()
 		m.promoteAll()
-		succeed(m.t, m.change(adminapi.KeyDelete, "true"))
-		succeed(m.t, m.tryCreate())
+		must.Succeed(m.t, m.change(adminapi.KeyDelete, "true"))
+		must.Succeed(m.t, m.tryCreate())
 		client := m.client(m.at)
 		defer client.Close()
 		for topic, c := range cases {
 			for range c.here {
-				succeed(m.t, client.ProduceSync(m.t.Context(), &kgo.Record{Topic: topic}).FirstErr())
+				must.Succeed(m.t, client.ProduceSync(m.t.Context(), &kgo.Record{Topic: topic}).FirstErr())
 			}
 			m.write(topic, c.there)
 			m.purge(topic, c.purged)

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
@@ -20,14 +21,14 @@ func (m *mirrored) send(at *node, request kmsg.Request) kmsg.Response {
 	client := m.client(at)
 	defer client.Close()
 	response, err := client.Request(m.t.Context(), request)
-	succeed(m.t, err)
+	must.Succeed(m.t, err)
 	return response
 }
 
 func (m *mirrored) deleteGroup(at *node, group string) {
 	m.t.Helper()
 	response := m.send(at, &kmsg.DeleteGroupsRequest{Groups: []string{group}}).(*kmsg.DeleteGroupsResponse)
-	succeed(m.t, kerr.ErrorForCode(response.Groups[0].ErrorCode))
+	must.Succeed(m.t, kerr.ErrorForCode(response.Groups[0].ErrorCode))
 }
 
 // resetShare sets the start offset of a share group in the topic in.
@@ -36,7 +37,7 @@ func (m *mirrored) resetShare(at *node, group string, start int64) {
 	response := m.send(at, &kmsg.AlterShareGroupOffsetsRequest{GroupID: group, Topics: []kmsg.AlterShareGroupOffsetsRequestTopic{
 		{Topic: "in", Partitions: []kmsg.AlterShareGroupOffsetsRequestTopicPartition{{StartOffset: start}}},
 	}}).(*kmsg.AlterShareGroupOffsetsResponse)
-	succeed(m.t, kerr.ErrorForCode(response.ErrorCode))
+	must.Succeed(m.t, kerr.ErrorForCode(response.ErrorCode))
 }
 
 func (m *mirrored) expectShareStart(group string, want int64) {
@@ -58,7 +59,7 @@ func (m *mirrored) groupsHere() (names []string) {
 
 func (m *mirrored) promoteAll(pairs ...string) adminapi.MirrorStatus {
 	m.t.Helper()
-	succeed(m.t, m.change(append(pairs, adminapi.KeyPromote, adminapi.AllTopics)...))
+	must.Succeed(m.t, m.change(append(pairs, adminapi.KeyPromote, adminapi.AllTopics)...))
 	return m.await(func(s adminapi.MirrorStatus) bool { return s.State == adminapi.StatePromoted })
 }
 
@@ -134,12 +135,12 @@ func TestMirrorRemovesOnlyOffsetsThatAreGone(t *testing.T) {
 				m.resetShare(m.source, "workers", 1)
 				m.create()
 				m.await(func(adminapi.MirrorStatus) bool { return len(m.groupsHere()) == 2 })
-				succeed(m.t, m.change(adminapi.KeyPaused, "true"))
+				must.Succeed(m.t, m.change(adminapi.KeyPaused, "true"))
 				time.Sleep(time.Second)
 				c.change(m)
 				m.resetShare(m.source, "workers", 2)
 				m.restart()
-				succeed(m.t, m.change(adminapi.KeyPaused, "false"))
+				must.Succeed(m.t, m.change(adminapi.KeyPaused, "false"))
 				m.promoteAll()
 				client := m.client(m.at)
 				defer client.Close()
@@ -158,5 +159,5 @@ func (m *mirrored) consumeOut(at *node) {
 	m.t.Helper()
 	member := m.client(at, kgo.ConsumerGroup("app"), kgo.ConsumeTopics("out"))
 	defer member.Close()
-	succeed(m.t, member.CommitRecords(m.t.Context(), member.PollFetches(m.t.Context()).Records()...))
+	must.Succeed(m.t, member.CommitRecords(m.t.Context(), member.PollFetches(m.t.Context()).Records()...))
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
@@ -50,13 +51,13 @@ func TestMirrorFailoverSkipsNoInput(t *testing.T) {
 	playMirrored(t, 1, func(m *mirrored) {
 		m.withLateOutput()
 		m.network.Cut(m.at.host, m.source.host)
-		succeed(m.t, m.change(adminapi.KeyPromote, adminapi.AllTopics))
+		must.Succeed(m.t, m.change(adminapi.KeyPromote, adminapi.AllTopics))
 		time.Sleep(100 * time.Second)
 		if out := m.awaitTopic("out", adminapi.StatePromoting, "--force"); out.LagRecords != 1 || out.LagSeconds < 100 {
 			m.t.Errorf("in an outage: %+v", out)
 		}
 		began := time.Now()
-		succeed(m.t, m.change(adminapi.KeyForcePromote, adminapi.AllTopics))
+		must.Succeed(m.t, m.change(adminapi.KeyForcePromote, adminapi.AllTopics))
 		if m.expectNextOffset("out", 3); time.Since(began) > time.Second {
 			m.t.Error("the forced promotion waited for the source")
 		}
@@ -73,7 +74,7 @@ func TestMirrorFailoverSkipsNoInput(t *testing.T) {
 func TestMirrorCutover(t *testing.T) {
 	playMirrored(t, 1, func(m *mirrored) {
 		m.create()
-		succeed(m.t, m.change(adminapi.KeyPromote, "in,out"))
+		must.Succeed(m.t, m.change(adminapi.KeyPromote, "in,out"))
 		for range 3 {
 			time.Sleep(8 * time.Second)
 			m.write("out", 1)
@@ -81,7 +82,7 @@ func TestMirrorCutover(t *testing.T) {
 		lastWrite := time.Now()
 		m.commit(m.source, 3)
 		_, err := kadm.NewClient(m.there).AlterTopicConfigs(m.t.Context(), []kadm.AlterConfig{{Name: "retention.bytes", Value: new("12345678")}}, "in")
-		succeed(m.t, err)
+		must.Succeed(m.t, err)
 		m.awaitTopic("out", adminapi.StatePromoting, "still being written to (partition 0)")
 		if in := m.awaitTopic("in", adminapi.StatePromoted, ""); in.Groups != 1 || m.topicHere("in").Overrides["retention.bytes"] != "12345678" {
 			m.t.Errorf("promoted %+v with %v", in, m.topicHere("in").Overrides)
@@ -95,14 +96,14 @@ func TestMirrorCutover(t *testing.T) {
 
 		m.deleteTopic(m.at, "out")
 		m.createThere("late", nil)
-		succeed(m.t, m.change(adminapi.KeyPromote, adminapi.AllTopics))
+		must.Succeed(m.t, m.change(adminapi.KeyPromote, adminapi.AllTopics))
 		m.awaitTopic("late", adminapi.StatePromoted, "")
 		m.createThere("too-late", nil)
 		if time.Sleep(35 * time.Second); m.topicHere("out") != nil || m.topicHere("too-late") != nil {
 			m.t.Error("a topic was copied after its promotion, or after that of all topics")
 		}
-		succeed(m.t, m.change(adminapi.KeyDelete, "true"))
-		succeed(m.t, m.tryCreate())
+		must.Succeed(m.t, m.change(adminapi.KeyDelete, "true"))
+		must.Succeed(m.t, m.tryCreate())
 		m.awaitTopic("in", adminapi.StateBlocked, "")
 	})
 }
@@ -111,12 +112,12 @@ func TestMirrorPromotionWaits(t *testing.T) {
 	testtier.Change(t)
 	for note, obstruct := range map[string]func(m *mirrored) (remove func()){
 		"still being copied": func(m *mirrored) func() {
-			succeed(m.t, m.change(adminapi.KeyMaxBytesPerSecond, "1"))
+			must.Succeed(m.t, m.change(adminapi.KeyMaxBytesPerSecond, "1"))
 			for range 4 {
 				time.Sleep(time.Second)
 				m.write("in", 1)
 			}
-			return func() { succeed(m.t, m.change(adminapi.KeyMaxBytesPerSecond, "0")) }
+			return func() { must.Succeed(m.t, m.change(adminapi.KeyMaxBytesPerSecond, "0")) }
 		},
 		"partition 0: the source did not answer": func(m *mirrored) func() {
 			m.holdFetch.Store(true)
@@ -125,8 +126,8 @@ func TestMirrorPromotionWaits(t *testing.T) {
 		},
 		"open transaction at offset 3": func(m *mirrored) func() {
 			producer := m.client(m.source, kgo.TransactionalID("tx"))
-			succeed(m.t, producer.BeginTransaction())
-			succeed(m.t, producer.ProduceSync(m.t.Context(), &kgo.Record{Topic: "in"}).FirstErr())
+			must.Succeed(m.t, producer.BeginTransaction())
+			must.Succeed(m.t, producer.ProduceSync(m.t.Context(), &kgo.Record{Topic: "in"}).FirstErr())
 			producer.Close()
 			return func() {} // it times out
 		},
@@ -138,18 +139,18 @@ func TestMirrorPromotionWaits(t *testing.T) {
 		},
 		"not all topics are copied (orders)": func(m *mirrored) func() {
 			m.createThere("orders", nil)
-			return func() { succeed(m.t, m.change(adminapi.KeyExcludeTopics, "orders")) }
+			return func() { must.Succeed(m.t, m.change(adminapi.KeyExcludeTopics, "orders")) }
 		},
 		"kaas mirror resume": func(m *mirrored) func() {
-			succeed(m.t, m.change(adminapi.KeyPaused, "true"))
-			return func() { succeed(m.t, m.change(adminapi.KeyPaused, "false")) }
+			must.Succeed(m.t, m.change(adminapi.KeyPaused, "true"))
+			return func() { must.Succeed(m.t, m.change(adminapi.KeyPaused, "false")) }
 		},
 	} {
 		t.Run(note, func(t *testing.T) {
 			playMirrored(t, 1, func(m *mirrored) {
 				m.create()
 				remove := obstruct(m)
-				succeed(m.t, m.change(adminapi.KeyPromote, adminapi.AllTopics))
+				must.Succeed(m.t, m.change(adminapi.KeyPromote, adminapi.AllTopics))
 				time.Sleep(12 * time.Second)
 				m.awaitTopic("in", adminapi.StatePromoting, note)
 				m.awaitTopic("out", adminapi.StatePromoting, "")
@@ -175,7 +176,7 @@ func TestMirrorPromotionWaitsForAllCoordinators(t *testing.T) {
 		m.await(func(s adminapi.MirrorStatus) bool {
 			return strings.Contains(s.OffsetsNote, "partition 1; run kaas status on the source")
 		})
-		succeed(m.t, m.change(adminapi.KeyPromote, adminapi.AllTopics))
+		must.Succeed(m.t, m.change(adminapi.KeyPromote, adminapi.AllTopics))
 		time.Sleep(time.Minute)
 		m.awaitTopic("in", adminapi.StatePromoting, "no broker serves coordinator partition 1")
 		m.edit(func(kmsg.Response) {})
@@ -194,7 +195,7 @@ func TestMirrorPromotionNamesGroups(t *testing.T) {
 				list.Groups[0].GroupState = "Stable"
 			}
 		})
-		succeed(m.t, m.change(adminapi.KeyPromote, adminapi.AllTopics))
+		must.Succeed(m.t, m.change(adminapi.KeyPromote, adminapi.AllTopics))
 		in, out, app := m.awaitTopic("in", adminapi.StatePromoted, ""), m.awaitTopic("out", adminapi.StatePromoted, ""), []string{"app"}
 		if !slices.Equal(in.GroupsAhead, app) || !slices.Equal(in.GroupsOnSource, app) || len(out.GroupsAhead)+len(out.GroupsOnSource) > 0 {
 			m.t.Errorf("in has %+v, and out %+v", in.PromotedGroups, out.PromotedGroups)
@@ -208,8 +209,8 @@ func TestMirrorPromotionOutlivesTheController(t *testing.T) {
 		controller, others := m.roles()
 		m.at = others[0]
 		m.create()
-		succeed(m.t, m.change(adminapi.KeyPromote, "in,out"))
-		succeed(m.t, m.change(adminapi.KeyCancelPromote, "out"))
+		must.Succeed(m.t, m.change(adminapi.KeyPromote, "in,out"))
+		must.Succeed(m.t, m.change(adminapi.KeyCancelPromote, "out"))
 		m.kill(controller)
 		m.write("in", 1)
 		m.commit(m.source, 4)
@@ -230,7 +231,7 @@ func TestMirrorFinishesAnInterruptedPromotion(t *testing.T) {
 			playMirrored(t, 1, func(m *mirrored) {
 				m.create()
 				if writes >= 2 {
-					succeed(m.t, m.change(adminapi.KeyForcePromote, adminapi.AllTopics))
+					must.Succeed(m.t, m.change(adminapi.KeyForcePromote, adminapi.AllTopics))
 				}
 				_, err := m.at.cluster.Policies().Change(m.t.Context(), func(next *policy.Policy) error {
 					d := next.Mirrors[mirrorName]
@@ -240,7 +241,7 @@ func TestMirrorFinishesAnInterruptedPromotion(t *testing.T) {
 					next.Mirrors[mirrorName] = d
 					return nil
 				})
-				succeed(m.t, err)
+				must.Succeed(m.t, err)
 				m.kill(m.at)
 				m.at = m.startAs(0)
 				m.await(func(s adminapi.MirrorStatus) bool {

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -23,8 +24,8 @@ func (m *mirrored) purge(topic string, below int64) {
 	var offsets kadm.Offsets
 	offsets.AddOffset(topic, 0, below, -1)
 	deleted, err := kadm.NewClient(m.there).DeleteRecords(m.t.Context(), offsets)
-	succeed(m.t, err)
-	succeed(m.t, deleted.Error())
+	must.Succeed(m.t, err)
+	must.Succeed(m.t, deleted.Error())
 }
 
 func (m *mirrored) restart() {
@@ -44,11 +45,11 @@ func TestMirrorLagCoversTheSourceOrIsUnknown(t *testing.T) {
 	}{
 		"a blocked topic": {adminapi.StateBlocked, adminapi.Unknown, func(m *mirrored) func() {
 			m.createThere("orders", nil)
-			return func() { succeed(m.t, m.change(adminapi.KeyResync, adminapi.EmptyTopics)) }
+			return func() { must.Succeed(m.t, m.change(adminapi.KeyResync, adminapi.EmptyTopics)) }
 		}},
 		"paused": {adminapi.StatePaused, adminapi.Unknown, func(m *mirrored) func() {
-			succeed(m.t, m.change(adminapi.KeyPaused, "true"))
-			return func() { succeed(m.t, m.change(adminapi.KeyPaused, "false")) }
+			must.Succeed(m.t, m.change(adminapi.KeyPaused, "true"))
+			return func() { must.Succeed(m.t, m.change(adminapi.KeyPaused, "false")) }
 		}},
 		"an unreachable source": {adminapi.StateStalled, adminapi.Unknown, func(m *mirrored) func() {
 			m.network.Cut(m.at.host, m.source.host)
@@ -57,7 +58,7 @@ func TestMirrorLagCoversTheSourceOrIsUnknown(t *testing.T) {
 		"a recreated topic": {adminapi.StateFailed, adminapi.Unknown, func(m *mirrored) func() {
 			m.deleteTopic(m.source, "out")
 			m.createThere("out", nil)
-			return func() { succeed(m.t, m.change(adminapi.KeyResync, m.topicHere("out").ID.String())) }
+			return func() { must.Succeed(m.t, m.change(adminapi.KeyResync, m.topicHere("out").ID.String())) }
 		}},
 		"an offline partition of the source": {adminapi.StateStalled, adminapi.Unknown, func(m *mirrored) func() {
 			m.holdFetch.Store(true)
@@ -98,7 +99,7 @@ func TestMirrorLagGrowsForATopicWithoutACopy(t *testing.T) {
 	playMirrored(t, 1, func(m *mirrored) {
 		m.holdFetch.Store(true)
 		m.createThere("orders", nil) // blocked by the topic of this name here
-		succeed(m.t, m.tryCreate())
+		must.Succeed(m.t, m.tryCreate())
 		m.awaitTopic("orders", adminapi.StateBlocked, "")
 		time.Sleep(5 * time.Second)
 		m.server.SetLimits(vfs.Limits{Bytes: 1})
@@ -125,16 +126,16 @@ func TestMirrorCountsPartitionsThatItCannotCreate(t *testing.T) {
 			return nil
 		}, m.at)
 		_, err := kadm.NewClient(m.there).UpdatePartitions(m.t.Context(), 2, "out")
-		succeed(m.t, err)
+		must.Succeed(m.t, err)
 		producer := m.client(m.source, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 		defer producer.Close()
 		for range 20 {
-			succeed(m.t, producer.ProduceSync(m.t.Context(), &kgo.Record{Topic: "out", Partition: 1}).FirstErr())
+			must.Succeed(m.t, producer.ProduceSync(m.t.Context(), &kgo.Record{Topic: "out", Partition: 1}).FirstErr())
 		}
 		m.awaitTopic("out", adminapi.StateBlocked, "the source has 2 partitions")
 		m.await(func(s adminapi.MirrorStatus) bool { return s.State == adminapi.StateBlocked && s.Lag() == 20 })
 		m.awaitProblem(declare.MirrorStopped)
-		succeed(m.t, m.change(adminapi.KeyForcePromote, adminapi.AllTopics))
+		must.Succeed(m.t, m.change(adminapi.KeyForcePromote, adminapi.AllTopics))
 		m.awaitTopic("out", adminapi.StatePromoted, "left behind on the source: 20")
 		m.awaitProblem(declare.MirrorRecordsLeftBehind)
 
@@ -151,13 +152,13 @@ func TestMirrorCountsMissedRecords(t *testing.T) {
 		m.purge("out", 2) // before the mirror, and so no loss
 		m.createThere("unused", nil)
 		m.create()
-		succeed(m.t, m.change(adminapi.KeyPaused, "true"))
+		must.Succeed(m.t, m.change(adminapi.KeyPaused, "true"))
 		time.Sleep(time.Second)
 		m.write("in", 7)
 		m.purge("in", 8)
 		m.write("unused", 4)
 		m.purge("unused", 4)
-		succeed(m.t, m.change(adminapi.KeyPaused, "false"))
+		must.Succeed(m.t, m.change(adminapi.KeyPaused, "false"))
 		expect := func(recently bool) {
 			m.t.Helper()
 			m.await(func(s adminapi.MirrorStatus) bool {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
@@ -59,11 +60,11 @@ func playMirrored(t *testing.T, brokers int, play func(m *mirrored), overrides .
 
 func (m *mirrored) startSource() {
 	c, err := config.Load(config.Input{Args: []string{"--listeners", "PLAINTEXT://10.9.0.1:9092", "--health-addr", "off", "--override", "log.retention.hours=1"}})
-	succeed(m.t, err)
+	must.Succeed(m.t, err)
 	ctx, stop := context.WithCancel(context.Background())
 	m.source = &node{host: m.network.Host("10.9.0.1"), stop: stop}
 	m.source.Broker, err = Open(ctx, Options{Config: c, Listen: m.source.host.Listen, Dial: m.source.host.Dial, WrapAPI: m.intercept})
-	succeed(m.t, err)
+	must.Succeed(m.t, err)
 	m.work.Go(func() { _ = m.source.Run(ctx) })
 }
 
@@ -92,14 +93,14 @@ func (m *mirrored) edit(answer func(kmsg.Response)) { m.editAnswer.Store(&answer
 
 func (m *mirrored) createThere(topic string, settings map[string]string) {
 	m.t.Helper()
-	succeed(m.t, m.source.CreateTopic(m.t.Context(), topic, 1, settings))
+	must.Succeed(m.t, m.source.CreateTopic(m.t.Context(), topic, 1, settings))
 }
 
 // write produces on the source.
 func (m *mirrored) write(topic string, records int) {
 	m.t.Helper()
 	for range records {
-		succeed(m.t, m.there.ProduceSync(m.t.Context(), &kgo.Record{Topic: topic}).FirstErr())
+		must.Succeed(m.t, m.there.ProduceSync(m.t.Context(), &kgo.Record{Topic: topic}).FirstErr())
 	}
 }
 
@@ -123,7 +124,7 @@ func (m *mirrored) commit(at *node, position int64) {
 	defer client.Close()
 	var offsets kadm.Offsets
 	offsets.AddOffset("in", 0, position, -1)
-	succeed(m.t, kadm.NewClient(client).CommitAllOffsets(m.t.Context(), "app", offsets))
+	must.Succeed(m.t, kadm.NewClient(client).CommitAllOffsets(m.t.Context(), "app", offsets))
 }
 
 func (m *mirrored) expectCommitted(want int64) {
@@ -151,7 +152,7 @@ func (m *mirrored) tryCreate(pairs ...string) error {
 
 func (m *mirrored) create(pairs ...string) {
 	m.t.Helper()
-	succeed(m.t, m.tryCreate(pairs...))
+	must.Succeed(m.t, m.tryCreate(pairs...))
 	m.awaitTopic("in", adminapi.StateMirroring, "")
 	m.awaitTopic("out", adminapi.StateMirroring, "")
 }
@@ -201,5 +202,5 @@ func (m *mirrored) topicHere(name string) *catalog.Topic {
 func (m *mirrored) deleteTopic(at *node, name string) {
 	m.t.Helper()
 	topic, _ := at.catalog.Snapshot().ByName(name)
-	succeed(m.t, at.cluster.Topics().DeleteTopics(m.t.Context(), []uuid.UUID{topic.ID})[0])
+	must.Succeed(m.t, at.cluster.Topics().DeleteTopics(m.t.Context(), []uuid.UUID{topic.ID})[0])
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
@@ -47,7 +48,7 @@ func TestMirrorCopiesTopicsAndSettings(t *testing.T) {
 			m.t.Error("created a topic that is excluded or has unknown settings")
 		}
 		_, err := kadm.NewClient(m.there).UpdatePartitions(m.t.Context(), 3, "new")
-		succeed(m.t, err)
+		must.Succeed(m.t, err)
 		m.await(func(s adminapi.MirrorStatus) bool { return s.Synced && m.topicHere("new").Partitions == 3 })
 	})
 }
@@ -66,7 +67,7 @@ func TestMirrorKeepsThePauseOfCleanupUntilItIsDeletedHere(t *testing.T) {
 		defer client.Close()
 		_, err := kadm.NewClient(client).AlterTopicConfigs(m.t.Context(),
 			[]kadm.AlterConfig{{Op: kadm.DeleteConfig, Name: topicconfig.CleanupPaused}}, "restored")
-		succeed(m.t, err)
+		must.Succeed(m.t, err)
 		time.Sleep(time.Minute)
 		if got := m.topicHere("restored").Overrides; topicconfig.IsCleanupPaused(got) {
 			m.t.Errorf("after the deletion: %v", got)
@@ -77,7 +78,7 @@ func TestMirrorKeepsThePauseOfCleanupUntilItIsDeletedHere(t *testing.T) {
 func TestMirrorAvoidsTheEpochsAndProducerIDsOfTheSource(t *testing.T) {
 	playMirrored(t, 1, func(m *mirrored) {
 		const sourceEpoch = 5 << 20
-		succeed(m.t, m.source.stores.Cluster.RaiseEpochFloor(sourceEpoch))
+		must.Succeed(m.t, m.source.stores.Cluster.RaiseEpochFloor(sourceEpoch))
 		m.createThere("aged", nil)
 		m.write("aged", 1)
 		m.expectNextOffset("orders", 0) // takes a block of producer ids
@@ -97,12 +98,12 @@ func TestMirrorAvoidsTheEpochsAndProducerIDsOfTheSource(t *testing.T) {
 
 func TestMirrorResync(t *testing.T) {
 	playMirrored(t, 1, func(m *mirrored) {
-		succeed(m.t, m.at.CreateTopic(m.t.Context(), "in", 2, nil))
+		must.Succeed(m.t, m.at.CreateTopic(m.t.Context(), "in", 2, nil))
 		m.createThere("orders", nil)
 		m.expectNextOffset("orders", 0)
-		succeed(m.t, m.tryCreate())
+		must.Succeed(m.t, m.tryCreate())
 		m.awaitTopic("in", adminapi.StateBlocked, "an empty topic")
-		succeed(m.t, m.change(adminapi.KeyResync, adminapi.EmptyTopics))
+		must.Succeed(m.t, m.change(adminapi.KeyResync, adminapi.EmptyTopics))
 		m.awaitTopic("in", adminapi.StateMirroring, "")
 		m.awaitTopic("orders", adminapi.StateBlocked, "a topic of this name")
 
@@ -114,9 +115,9 @@ func TestMirrorResync(t *testing.T) {
 		if problems := m.at.observed.Problems.List(); len(problems) != 1 || problems[0].Topic != "out" {
 			m.t.Errorf("problems: %v", problems)
 		}
-		succeed(m.t, m.change(adminapi.KeyResync, old))
+		must.Succeed(m.t, m.change(adminapi.KeyResync, old))
 		fresh := m.awaitTopic("out", adminapi.StateMirroring, "").ID
-		succeed(m.t, m.change(adminapi.KeyResync, old))
+		must.Succeed(m.t, m.change(adminapi.KeyResync, old))
 		if deleted, _ := m.at.cluster.Topics().SoftDeleted(); len(deleted) != 2 || m.topicHere("out").ID != fresh {
 			m.t.Errorf("after a repeated resync these are soft-deleted: %v", deleted)
 		}
@@ -139,7 +140,7 @@ func TestMirrorRefusals(t *testing.T) {
 		}
 		dryRun := adminapi.MirrorChangeRequest(mirrorName, map[string]string{adminapi.KeyCreate: "true", adminapi.KeySource: sourceProperties})
 		dryRun.ValidateOnly = true
-		succeed(m.t, adminapi.MirrorChangeResult(m.request(m.at, dryRun).(*kmsg.IncrementalAlterConfigsResponse)))
+		must.Succeed(m.t, adminapi.MirrorChangeResult(m.request(m.at, dryRun).(*kmsg.IncrementalAlterConfigsResponse)))
 		m.expectError(m.change(adminapi.KeyPaused, "true"), kerr.ResourceNotFound, "kaas mirror list")
 
 		ownID := func(r kmsg.Response) {
@@ -161,7 +162,7 @@ func TestMirrorRefusals(t *testing.T) {
 		m.expectError(m.tryCreate(), kerr.InvalidConfig, "still starting")
 		startingFor(2 * time.Second)
 		m.create()
-		succeed(m.t, m.tryCreate())
+		must.Succeed(m.t, m.tryCreate())
 		m.expectError(m.tryCreate(adminapi.KeyTopics, "in"), kerr.DuplicateResource, "kaas mirror alter")
 		m.expectError(m.change(adminapi.KeyForcePromote, "in,orders"), kerr.InvalidConfig, `"orders"`)
 		m.expectError(m.change(adminapi.KeyDelete, "true"), kerr.InvalidConfig, "in, out")
@@ -176,7 +177,7 @@ func TestMirrorNeedsClusterACLs(t *testing.T) {
 		allow := func(operations string) {
 			_, err := controller.term.Load().DeclareUser(m.t.Context(), DeclaredUser{Name: "ada", UID: "1", Spec: fmt.Appendf(nil,
 				`{"authorization":{"type":"simple","acls":[{"resource":{"type":"cluster"},"operations":[%s]}]}}`, operations)})
-			succeed(m.t, err)
+			must.Succeed(m.t, err)
 		}
 		allow(`"AlterConfigs","DescribeConfigs"`)
 		_, err := m.status()
@@ -215,7 +216,7 @@ func TestMirrorSurvivesMalformedResponses(t *testing.T) {
 				r.Topics = []kmsg.ListOffsetsResponseTopic{{Topic: "in", Partitions: []kmsg.ListOffsetsResponseTopicPartition{{Partition: -7}}}}
 			}
 		})
-		succeed(m.t, m.change(adminapi.KeyPromote, adminapi.AllTopics))
+		must.Succeed(m.t, m.change(adminapi.KeyPromote, adminapi.AllTopics))
 		m.awaitTopic("in", adminapi.StatePromoting, "does not report the offsets")
 		m.edit(func(r kmsg.Response) {
 			if metadata, is := r.(*kmsg.MetadataResponse); is {
@@ -242,17 +243,17 @@ func TestDeclaredMirror(t *testing.T) {
 		}
 		apply := func(want adminapi.MirrorState) {
 			m.t.Helper()
-			succeed(m.t, term.DeclareMirror(ctx, d))
+			must.Succeed(m.t, term.DeclareMirror(ctx, d))
 			m.awaitTopic("in", want, "")
 		}
 		d.Topics = ""
 		apply(adminapi.StateMirroring)
-		succeed(m.t, m.change(adminapi.KeyPaused, "true"))
+		must.Succeed(m.t, m.change(adminapi.KeyPaused, "true"))
 		d.Source = nil
 		apply(adminapi.StatePaused)
 		d.Groups, d.Promote = "app", []string{"in"}
 		apply(adminapi.StatePromoting)
-		succeed(m.t, term.UndeclareMirror(ctx, mirrorName))
+		must.Succeed(m.t, term.UndeclareMirror(ctx, mirrorName))
 		m.awaitTopic("in", adminapi.StatePaused, "")
 		apply(adminapi.StatePromoting)
 		d.Promote = nil

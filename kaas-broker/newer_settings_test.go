@@ -7,6 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 )
 
 // alterKey sets one key of each named resource, or deletes it if value is nil. It returns the first
@@ -44,18 +46,18 @@ func TestNewerSettingsNeedFormatLevel3(t *testing.T) {
 		create := func(name string, config map[string]string) error {
 			return f.activeController().CreateTopic(f.t.Context(), name, 1, config)
 		}
-		succeed(f.t, create("plain", nil))
+		must.Succeed(f.t, create("plain", nil))
 		if err := create("tuned", map[string]string{zstd: "9"}); err == nil || !strings.Contains(err.Error(), advice) {
 			f.t.Errorf("a new topic with %s: %v", zstd, err)
 		}
 		f.expectError(f.alterKey(topic, zstd, new("9"), "plain"), kerr.InvalidConfig, advice)
 		f.expectError(f.alterKey(group, session, new("50000"), "g"), kerr.InvalidConfig, advice)
-		succeed(f.t, f.alterKey(group, session, nil, "g"))
-		succeed(f.t, f.alterKey(kmsg.ConfigResourceTypeBroker, zstd, new("9"), "")) // older releases ignore it
+		must.Succeed(f.t, f.alterKey(group, session, nil, "g"))
+		must.Succeed(f.t, f.alterKey(kmsg.ConfigResourceTypeBroker, zstd, new("9"), "")) // older releases ignore it
 
-		succeed(f.t, f.updateLevel(f.activeController(), upgrade, 3, false))
-		succeed(f.t, create("tuned", map[string]string{zstd: "9"}))
-		succeed(f.t, f.alterKey(topic, zstd, new("9"), "plain"))
-		succeed(f.t, f.alterKey(group, session, new("50000"), "g"))
+		must.Succeed(f.t, f.updateLevel(f.activeController(), upgrade, 3, false))
+		must.Succeed(f.t, create("tuned", map[string]string{zstd: "9"}))
+		must.Succeed(f.t, f.alterKey(topic, zstd, new("9"), "plain"))
+		must.Succeed(f.t, f.alterKey(group, session, new("50000"), "g"))
 	})
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-codec"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
@@ -160,7 +161,7 @@ func (r *ruled) request(at *node, request kmsg.Request) kmsg.Response {
 		Header: codec.RequestHeader{Key: request.Key(), Version: request.GetVersion()}, Message: request, Received: time.Now(),
 		Conn: protocol.NewConn(protocol.ConnInfo{Listener: "PLAINTEXT", Subject: administrator}),
 	})(r.t.Context())
-	succeed(r.t, err)
+	must.Succeed(r.t, err)
 	return reply.Message
 }
 
@@ -175,7 +176,7 @@ func (r *ruled) authorizeAdministrator(controller *node) {
 		})
 		return nil
 	})
-	succeed(r.t, err)
+	must.Succeed(r.t, err)
 }
 
 // allow creates an ACL through a broker. It retries while the outcome is unknown because the
@@ -190,7 +191,7 @@ func (r *ruled) allow(at *node, topic string) {
 	for attempt := 0; errors.Is(err, kerr.RequestTimedOut) && attempt < 30; attempt++ {
 		err = kerr.ErrorForCode(r.request(at, request).(*kmsg.CreateACLsResponse).Results[0].ErrorCode)
 	}
-	succeed(r.t, err)
+	must.Succeed(r.t, err)
 }
 
 func (r *ruled) expect(topics string, of ...*node) {

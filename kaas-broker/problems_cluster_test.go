@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
@@ -55,7 +56,7 @@ func TestFullVolumeIsNamedOnce(t *testing.T) {
 		builder := batch.NewBuilder()
 		builder.Add(time.Now().UnixMilli(), nil, []byte("order"))
 		records, err := builder.Build()
-		succeed(f.t, err)
+		must.Succeed(f.t, err)
 		partition := kmsg.ProduceRequestTopicPartition{Partition: f.nodes[1].partitions.Leading()[0].Index, Records: records}
 		response := f.request(f.nodes[1], &kmsg.ProduceRequest{
 			Version: 9, Acks: -1, TimeoutMillis: 1000,

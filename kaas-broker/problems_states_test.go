@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
@@ -79,7 +80,7 @@ func TestConnectionLimitsAreProblems(t *testing.T) {
 		playFaulty(t, 1, func(f *faulty) { f.single, f.overrides = true, []string{setting} }, func(f *faulty) {
 			connect := func() net.Conn {
 				conn, err := f.network.Host("10.0.1.1").Dial(f.t.Context(), "tcp", "10.0.0.1:9092")
-				succeed(f.t, err)
+				must.Succeed(f.t, err)
 				time.Sleep(time.Second)
 				return conn
 			}
@@ -90,7 +91,7 @@ func TestConnectionLimitsAreProblems(t *testing.T) {
 				time.Sleep(6 * time.Second)
 			}
 			f.expectKinds(f.nodes[0], want)
-			succeed(f.t, f.nodes[0].Ready())
+			must.Succeed(f.t, f.nodes[0].Ready())
 			first.Close()
 			time.Sleep(6 * time.Second)
 			f.expectKinds(f.nodes[0])

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
@@ -62,7 +63,7 @@ func TestBrokersStayReadyWhileOneLeaves(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			playFaulty(t, 3, nil, func(f *faulty) {
-				succeed(f.t, f.nodes[0].CreateTopic(f.t.Context(), "wide", 60, nil))
+				must.Succeed(f.t, f.nodes[0].CreateTopic(f.t.Context(), "wide", 60, nil))
 				leaving, others := f.roles()
 				if !test.controller {
 					leaving = others[0]
@@ -90,6 +91,6 @@ func TestRestartedBrokerIsReadyOnceItServes(t *testing.T) {
 				f.expectLed(restarted)
 			}
 		}
-		succeed(f.t, err)
+		must.Succeed(f.t, err)
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
@@ -86,8 +87,8 @@ func (f *faulty) commitOffset(group string, offset int64) {
 		Topic: "orders", TopicID: f.ordersKey().Topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: offset, LeaderEpoch: -1}},
 	}}
 	response, err := request.RequestWith(f.t.Context(), client)
-	succeed(f.t, err)
-	succeed(f.t, kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode))
+	must.Succeed(f.t, err)
+	must.Succeed(f.t, kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode))
 }
 
 func (f *faulty) ordersKey() assignment.Key {
@@ -114,7 +115,7 @@ func TestBrokersRecoverFromTheRemovalOfEmptyDirectories(t *testing.T) {
 			if controller, _ = f.roles(); controller.term.Load().Assignment().Epoch <= epoch {
 				f.t.Errorf("the controller's epoch is not above %d", epoch)
 			}
-			succeed(f.t, f.nodes[0].CreateTopic(f.t.Context(), topic, 1, nil))
+			must.Succeed(f.t, f.nodes[0].CreateTopic(f.t.Context(), topic, 1, nil))
 			f.produce(f.nodes[0])
 			f.commitOffset("billing", 1)
 			for _, n := range f.nodes {
@@ -186,22 +187,22 @@ func TestRepairOfAServedCoordinatorPartitionKeepsItsState(t *testing.T) {
 				time.Sleep(time.Minute)
 				f.eachPath(`__coordinator/.*\.log$`, func(dir vfs.Dir, e vfs.Entry) {
 					content, err := vfs.ReadFile(dir, e.Name, 64<<20)
-					succeed(f.t, err)
+					must.Succeed(f.t, err)
 					file, err := dir.OpenWrite(e.Name)
-					succeed(f.t, err)
-					succeed(f.t, damage(file, int64(bytes.Index(content, []byte("billing")))))
-					succeed(f.t, file.Sync())
-					succeed(f.t, file.Close())
+					must.Succeed(f.t, err)
+					must.Succeed(f.t, damage(file, int64(bytes.Index(content, []byte("billing")))))
+					must.Succeed(f.t, file.Sync())
+					must.Succeed(f.t, file.Close())
 				})
 				f.repairPartition(f.slotKey("billing"))
 
 				request := &kmsg.OffsetFetchRequest{Groups: []kmsg.OffsetFetchRequestGroup{{Group: "billing", MemberEpoch: -1}}}
 				response, err := request.RequestWith(f.t.Context(), producer)
-				succeed(f.t, err)
+				must.Succeed(f.t, err)
 				if topics := response.Groups[0].Topics; len(topics) != 1 || topics[0].Partitions[0].Offset != 7 {
 					f.t.Errorf("offsets after the repair: %+v", response.Groups)
 				}
-				succeed(f.t, producer.EndTransaction(f.t.Context(), true))
+				must.Succeed(f.t, producer.EndTransaction(f.t.Context(), true))
 				if got := f.readCommitted(); !slices.Equal(got, []string{"kept"}) {
 					f.t.Errorf("committed records: %q", got)
 				}

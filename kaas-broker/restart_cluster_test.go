@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -58,10 +59,10 @@ type steadyProducer struct {
 func (f *faulty) newSteadyProducer(topic string, partitions int) *steadyProducer {
 	client, err := kgo.NewClient(kgo.SeedBrokers("10.0.0.1:9092"), kgo.Dialer(f.network.Host("10.0.1.1").Dial),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	succeed(f.t, err)
+	must.Succeed(f.t, err)
 	// Later, goroutines would wait for it at a mutex, which stops virtual time.
 	_, _, err = client.ProducerID(f.t.Context())
-	succeed(f.t, err)
+	must.Succeed(f.t, err)
 	return &steadyProducer{Client: client, t: f.t, topic: topic, next: make([]int64, partitions)}
 }
 
@@ -83,7 +84,7 @@ func (p *steadyProducer) finish() {
 	ctx, cancel := context.WithTimeout(p.t.Context(), time.Minute)
 	defer cancel()
 	defer p.Close()
-	succeed(p.t, p.Flush(ctx))
+	must.Succeed(p.t, p.Flush(ctx))
 }
 
 func TestRollingRestartKeepsAProducerWriting(t *testing.T) {
@@ -126,10 +127,10 @@ func TestShutdownOnASlowFileServerMovesFewPartitionsAtATime(t *testing.T) {
 			}
 			playFaulty(t, 2, nil, func(f *faulty) {
 				all := 2 * test.perBroker
-				succeed(f.t, f.nodes[0].CreateTopic(f.t.Context(), "wide", int32(all-testPartitions), nil))
+				must.Succeed(f.t, f.nodes[0].CreateTopic(f.t.Context(), "wide", int32(all-testPartitions), nil))
 				producer := f.newSteadyProducer("wide", all-testPartitions)
 				producer.send()
-				succeed(f.t, producer.Flush(f.t.Context()))
+				must.Succeed(f.t, producer.Flush(f.t.Context()))
 				stopping, others := f.roles()
 				if !test.controller {
 					stopping = others[0]

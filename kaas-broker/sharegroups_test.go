@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -23,14 +24,14 @@ func (f *faulty) shareHeartbeat(epoch int32) {
 	response, err := f.ask(f.coordinatorOf(billing), &kmsg.ShareGroupHeartbeatRequest{
 		GroupID: billing, MemberID: billingMember, MemberEpoch: epoch, SubscribedTopicNames: []string{"orders"},
 	})
-	succeed(f.t, err)
-	succeed(f.t, kerr.ErrorForCode(response.(*kmsg.ShareGroupHeartbeatResponse).ErrorCode))
+	must.Succeed(f.t, err)
+	must.Succeed(f.t, kerr.ErrorForCode(response.(*kmsg.ShareGroupHeartbeatResponse).ErrorCode))
 }
 
 func (f *faulty) expectShareGroupsOffered(want bool) {
 	f.t.Helper()
 	answer, err := f.ask(f.nodes[0], &kmsg.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1", NodeID: -1})
-	succeed(f.t, err)
+	must.Succeed(f.t, err)
 	response := answer.(*kmsg.ApiVersionsResponse)
 	offered := slices.ContainsFunc(response.ApiKeys, func(api kmsg.ApiVersionsResponseApiKey) bool {
 		return api.ApiKey == kmsg.ShareGroupHeartbeat.Int16()
@@ -57,7 +58,7 @@ func TestLoweringLeavesNoRecordOfShareGroups(t *testing.T) {
 					f.expectError(f.updateLevel(at, downgrade, 3, false), kerr.InvalidUpdateVersion, `share groups exist ("billing")`)
 					f.route(at, &kmsg.DeleteGroupsRequest{Groups: []string{billing}})
 				}
-				succeed(f.t, f.updateLevel(at, kind, 3, false))
+				must.Succeed(f.t, f.updateLevel(at, kind, 3, false))
 				f.expectShareGroupsOffered(false)
 				if keys := f.newRecords(f.coordinatorOf(billing)); len(keys) > 0 {
 					f.t.Errorf("at level 3 the slot has %q", keys)
@@ -105,9 +106,9 @@ func TestShareStateAndLagCrossBrokers(t *testing.T) {
 
 		// A late load for a deleted topic of the same name.
 		_, err := shares.LoadShares(f.t.Context(), billing, []share.Load{{Partition: share.Partition{Topic: "orders", TopicID: [16]byte{1}}}})
-		succeed(f.t, err)
+		must.Succeed(f.t, err)
 		response, err := f.ask(coordinator, &kmsg.DescribeShareGroupOffsetsRequest{Groups: []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: billing}}})
-		succeed(f.t, err)
+		must.Succeed(f.t, err)
 		var got []string
 		for _, p := range response.(*kmsg.DescribeShareGroupOffsetsResponse).Groups[0].Topics[0].Partitions {
 			got = append(got, fmt.Sprintf("start %d, lag %d", p.StartOffset, p.Lag))
@@ -130,7 +131,7 @@ func TestReplacedLeaderGivesNoBoundsForTheLag(t *testing.T) {
 		}
 		answered := func() int {
 			bounds, err := replaced.cluster.Shares().Local.LogBounds(f.t.Context(), orders)
-			succeed(f.t, err)
+			must.Succeed(f.t, err)
 			return len(bounds)
 		}
 		if answered() == 0 {

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 )
@@ -17,7 +18,7 @@ func TestRemoteFailuresUseNoDeliveryAttempt(t *testing.T) {
 		_, err := c.ask(c.nodes[0], &kmsg.AlterShareGroupOffsetsRequest{GroupID: billing, Topics: []kmsg.AlterShareGroupOffsetsRequestTopic{
 			{Topic: "orders", Partitions: []kmsg.AlterShareGroupOffsetsRequestTopicPartition{{StartOffset: 0}}},
 		}})
-		succeed(c.t, err)
+		must.Succeed(c.t, err)
 		id, _ := c.nodes[0].catalog.TopicID("orders")
 		fetch := func() kmsg.ShareFetchResponseTopicPartition {
 			time.Sleep(time.Minute) // earlier downloads end
@@ -25,7 +26,7 @@ func TestRemoteFailuresUseNoDeliveryAttempt(t *testing.T) {
 				GroupID: new(billing), MemberID: new("worker"), MaxBytes: 1 << 20, MaxRecords: 1,
 				Topics: []kmsg.ShareFetchRequestTopic{{TopicID: id, Partitions: []kmsg.ShareFetchRequestTopicPartition{{}}}},
 			})
-			succeed(c.t, err)
+			must.Succeed(c.t, err)
 			return response.(*kmsg.ShareFetchResponse).Topics[0].Partitions[0]
 		}
 		c.store.Set(storeDown)

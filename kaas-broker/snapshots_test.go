@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
@@ -44,7 +45,7 @@ func playSnapshots(t *testing.T, brokers int, prepare func(*faulty), play func(s
 		defer client.Close()
 		var err error
 		s.root, err = f.server.Client("test").Process("test").OpenDir(".")
-		succeed(f.t, err)
+		must.Succeed(f.t, err)
 		defer s.root.Close()
 		for partition := range int32(testPartitions) {
 			f.produceOnce(s.at, partition)
@@ -64,7 +65,7 @@ func (s *snapshotting) create(name string, o adminapi.CreateSnapshot) (adminapi.
 func (s *snapshotting) mustCreate(name string, o adminapi.CreateSnapshot) adminapi.Snapshot {
 	s.t.Helper()
 	created, err := s.create(name, o)
-	succeed(s.t, err)
+	must.Succeed(s.t, err)
 	return created
 }
 
@@ -89,10 +90,10 @@ func (s *snapshotting) expectStored(want ...string) {
 	var names []string
 	dir, err := s.root.OpenDir(snapshots.DirName)
 	if !errors.Is(err, fs.ErrNotExist) {
-		succeed(s.t, err)
+		must.Succeed(s.t, err)
 		defer dir.Close()
 		entries, err := dir.List()
-		succeed(s.t, err)
+		must.Succeed(s.t, err)
 		for _, entry := range entries {
 			names = append(names, entry.Name)
 		}
@@ -199,7 +200,7 @@ func TestSnapshotIsCreatedAgainAfterAKill(t *testing.T) {
 
 func TestSnapshotKeepsATopicThatIsDeletedBeforeItsLinks(t *testing.T) {
 	playSnapshots(t, 1, func(f *faulty) { f.single = true }, func(s *snapshotting) {
-		succeed(s.t, s.at.CreateTopic(s.t.Context(), "wide", 40, nil)) // so that most links have not begun
+		must.Succeed(s.t, s.at.CreateTopic(s.t.Context(), "wide", 40, nil)) // so that most links have not begun
 		client := s.client(s.at)
 		defer client.Close()
 		var deleted time.Time
@@ -276,7 +277,7 @@ func TestSizesOfSnapshotsMayTakeLongerThanARequest(t *testing.T) {
 		s.mustCreate("nightly", adminapi.CreateSnapshot{})
 		s.block(2*time.Minute, func(op vfs.Op) bool { return strings.Contains(op.Path, "nightly/orders") }, s.nodes...)
 		list, err := s.admin.Snapshots(s.t.Context(), adminapi.SnapshotQuery{Sizes: true})
-		if succeed(s.t, err); list.Snapshots[0].ExclusiveBytes == nil || *list.Snapshots[0].ExclusiveBytes == 0 {
+		if must.Succeed(s.t, err); list.Snapshots[0].ExclusiveBytes == nil || *list.Snapshots[0].ExclusiveBytes == 0 {
 			s.t.Errorf("listed %+v", list)
 		}
 	})
@@ -376,12 +377,12 @@ func TestAnIncompleteSnapshotCountsAsNoBackup(t *testing.T) {
 	playSnapshots(t, 1, nil, func(s *snapshotting) {
 		s.mustCreate("nightly", adminapi.CreateSnapshot{})
 		dir, err := snapshots.OpenPath(s.root, snapshots.DirName+"/nightly")
-		succeed(s.t, err)
+		must.Succeed(s.t, err)
 		defer dir.Close()
 		entries, err := dir.List()
-		succeed(s.t, err)
+		must.Succeed(s.t, err)
 		part := entries[slices.IndexFunc(entries, func(e vfs.Entry) bool { return strings.HasPrefix(e.Name, "part.") })].Name
-		succeed(s.t, errors.Join(dir.Remove(part), dir.Sync()))
+		must.Succeed(s.t, errors.Join(dir.Remove(part), dir.Sync()))
 		for _, dryRun := range []bool{true, false} {
 			change := adminapi.SnapshotChange{Name: "nightly", Delete: &adminapi.DeleteSnapshot{BackedUp: true}, DryRun: dryRun}
 			if outcome := s.admin.ChangeSnapshot(s.t.Context(), change, false); !strings.Contains(outcome.Error, "counts as no backup") {
@@ -399,13 +400,13 @@ func TestDamageInASnapshotIsAProblemWhileTheFileIsLive(t *testing.T) {
 		s.mustCreate("nightly", adminapi.CreateSnapshot{})
 		topic, _ := s.at.catalog.Snapshot().ByName("orders")
 		dir, err := topicdir.OpenPartition(s.at.stores.Data, topicdir.Topic{Name: "orders", ID: topic.ID}, 3)
-		succeed(s.t, err)
+		must.Succeed(s.t, err)
 		defer dir.Close()
 		entries, err := dir.List()
-		succeed(s.t, err)
+		must.Succeed(s.t, err)
 		segment := entries[slices.IndexFunc(entries, func(e vfs.Entry) bool { return strings.HasSuffix(e.Name, ".log") })].Name
 		for partition, file := range map[int32]string{3: segment, 4: "gone.log", 99: segment} {
-			succeed(s.t, snapshots.WriteDamage(s.root, snapshots.Damage{Topic: "orders", TopicID: topic.ID, Partition: partition, File: file, Reason: "bad"}))
+			must.Succeed(s.t, snapshots.WriteDamage(s.root, snapshots.Damage{Topic: "orders", TopicID: topic.ID, Partition: partition, File: file, Reason: "bad"}))
 		}
 		problems := func(ctx context.Context) []declare.Problem {
 			time.Sleep(15 * time.Second)
@@ -419,7 +420,7 @@ func TestDamageInASnapshotIsAProblemWhileTheFileIsLive(t *testing.T) {
 		client := s.client(s.at)
 		defer client.Close()
 		_, err = kadm.NewClient(client).DeleteTopic(s.t.Context(), "orders")
-		succeed(s.t, err)
+		must.Succeed(s.t, err)
 		if all := problems(s.t.Context()); len(all) != 0 {
 			s.t.Errorf("problems after the deletion: %+v", all)
 		}

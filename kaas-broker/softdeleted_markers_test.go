@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -27,11 +28,11 @@ func (f *faulty) endTransaction(producer *kgo.Client, outcome kgo.TransactionEnd
 // expectUnblocked commits a transaction in another topic. That needs all markers of the last one.
 func (f *faulty) expectUnblocked(producer *kgo.Client) {
 	f.t.Helper()
-	succeed(f.t, f.nodes[len(f.nodes)-1].CreateTopic(f.t.Context(), "other", 1, nil))
-	succeed(f.t, producer.BeginTransaction())
+	must.Succeed(f.t, f.nodes[len(f.nodes)-1].CreateTopic(f.t.Context(), "other", 1, nil))
+	must.Succeed(f.t, producer.BeginTransaction())
 	ctx, cancel := context.WithTimeout(f.t.Context(), time.Minute)
 	defer cancel()
-	succeed(f.t, producer.ProduceSync(ctx, &kgo.Record{Topic: "other"}).FirstErr())
+	must.Succeed(f.t, producer.ProduceSync(ctx, &kgo.Record{Topic: "other"}).FirstErr())
 	f.endTransaction(producer, kgo.TryCommit)
 }
 
@@ -138,7 +139,7 @@ func TestSoftDeletedTopicExpiresWhileMarkersAreWritten(t *testing.T) {
 		defer producer.Close()
 		f.begin(producer, "expired")
 		term := f.nodes[0].term.Load()
-		succeed(f.t, term.Keep(f.t.Context(), term.Assignment().Topics()[0].ID, time.Second))
+		must.Succeed(f.t, term.Keep(f.t.Context(), term.Assignment().Topics()[0].ID, time.Second))
 		time.Sleep(900 * time.Millisecond)
 		f.slowDownOrders()
 		f.endTransaction(producer, kgo.TryCommit)

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -27,7 +28,7 @@ func (f *faulty) joinStreams(group string, changelogs ...kmsg.TopicInfo) *kmsg.S
 			{SubtopologyID: "0", SourceTopics: []string{"orders"}, StateChangelogTopics: changelogs},
 		}},
 	})
-	succeed(f.t, err)
+	must.Succeed(f.t, err)
 	return response.(*kmsg.StreamsGroupHeartbeatResponse)
 }
 
@@ -56,9 +57,9 @@ func TestLevel5IsRaisedUsedAndLowered(t *testing.T) {
 			f.t.Errorf("a join at level 4 got %+v", r)
 		}
 		f.expectStreamsProblem(advice, true)
-		succeed(f.t, f.updateLevel(at, upgrade, 5, false))
+		must.Succeed(f.t, f.updateLevel(at, upgrade, 5, false))
 		f.expectStreamsProblem(advice, false)
-		succeed(f.t, kerr.ErrorForCode(f.joinStreams(billing).ErrorCode))
+		must.Succeed(f.t, kerr.ErrorForCode(f.joinStreams(billing).ErrorCode))
 
 		f.expectError(f.updateLevel(at, downgrade, 4, false), kerr.InvalidUpdateVersion, `streams groups have members ("billing")`)
 		f.expectError(f.updateLevel(at, unsafeDowngrade, 4, false), kerr.RequestTimedOut, `streams groups to expire ("billing")`)
@@ -75,9 +76,9 @@ func TestLoweringToLevel4KeepsShareGroups(t *testing.T) {
 	playFaulty(t, 1, asSingleBroker, func(f *faulty) {
 		for _, kind := range []int8{downgrade, unsafeDowngrade} {
 			f.shareHeartbeat(0)
-			succeed(f.t, f.updateLevel(f.nodes[0], kind, 4, false))
+			must.Succeed(f.t, f.updateLevel(f.nodes[0], kind, 4, false))
 			f.shareHeartbeat(leaveEpoch)
-			succeed(f.t, f.updateLevel(f.nodes[0], upgrade, 5, false))
+			must.Succeed(f.t, f.updateLevel(f.nodes[0], upgrade, 5, false))
 		}
 	})
 }
@@ -114,9 +115,9 @@ func TestInternalTopicsAreRefusedWithTheirReason(t *testing.T) {
 		expect("shop.", kmsg.TopicInfo{Topic: "shop.counts"})
 		expect("retention.ms", kmsg.TopicInfo{Topic: "invalid", Configs: []kmsg.TopicInfoConfig{{Key: "retention.ms", Value: "long"}}})
 
-		succeed(f.t, controller.CreateTopic(f.t.Context(), "deleted", testPartitions, nil))
+		must.Succeed(f.t, controller.CreateTopic(f.t.Context(), "deleted", testPartitions, nil))
 		id, _ := controller.catalog.TopicID("deleted")
-		succeed(f.t, controller.term.Load().Keep(f.t.Context(), id, time.Hour))
+		must.Succeed(f.t, controller.term.Load().Keep(f.t.Context(), id, time.Hour))
 		time.Sleep(5 * time.Second)
 		expect(adminapi.RestoreTopicKey, kmsg.TopicInfo{Topic: "deleted", Configs: []kmsg.TopicInfoConfig{{Key: adminapi.RestoreTopicKey, Value: id.String()}}})
 

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
@@ -65,9 +66,9 @@ func (c tiered) expectInvalid(settings, text string) {
 func (c tiered) fill() {
 	c.t.Helper()
 	c.produce(c.nodes[0])
-	succeed(c.t, c.declare(enableTiering))
+	must.Succeed(c.t, c.declare(enableTiering))
 	time.Sleep(10 * time.Second)
-	succeed(c.t, c.declare("remote.storage.enable=true"))
+	must.Succeed(c.t, c.declare("remote.storage.enable=true"))
 	time.Sleep(time.Second)
 	c.produce(c.nodes[0])
 	for _, n := range c.nodes {
@@ -93,7 +94,7 @@ func (c tiered) fetch(maxWaitMs int32, offsets ...int64) ([]kmsg.FetchResponseTo
 	}
 	began := time.Now()
 	response, err := c.ask(c.nodes[0], request)
-	succeed(c.t, err)
+	must.Succeed(c.t, err)
 	return response.(*kmsg.FetchResponse).Topics[0].Partitions, time.Since(began).Truncate(100 * time.Millisecond)
 }
 
@@ -139,7 +140,7 @@ func TestRemoteSearchDoesNotFailOtherLookups(t *testing.T) {
 			{Partition: 2, CurrentLeaderEpoch: -1, Timestamp: -3},
 		}}}
 		response, err := c.ask(c.nodes[0], request)
-		succeed(c.t, err)
+		must.Succeed(c.t, err)
 		got := response.(*kmsg.ListOffsetsResponse).Topics[0].Partitions
 		if got[0].ErrorCode != kerr.RequestTimedOut.Code || got[1].Offset != 2 || got[2].Offset != 1 {
 			c.t.Errorf("got %+v", got)
@@ -152,7 +153,7 @@ func TestTieringAndTheFormatLevel(t *testing.T) {
 	playTiered(t, 2, clusterdir.CoordinatorLevel, func(c tiered) {
 		at := c.activeController()
 		c.expectInvalid(enableTiering, "tiered topics need level 4")
-		succeed(c.t, c.updateLevel(at, upgrade, 4, false))
+		must.Succeed(c.t, c.updateLevel(at, upgrade, 4, false))
 		c.fill()
 		c.expectInvalid("", "It is invalid to disable remote storage")
 		c.expectInvalid(enableTiering+" cleanup.policy=compact", "only supports topics with cleanup.policy=delete")
@@ -166,13 +167,13 @@ func TestTieringAndTheFormatLevel(t *testing.T) {
 		c.restore(at)
 
 		c.store.Set(storeDown)
-		succeed(c.t, c.declare(disableTiering))
+		must.Succeed(c.t, c.declare(disableTiering))
 		time.Sleep(5 * time.Second)
 		expectRefused("topics still have remote segments (")
 		c.store.Set(nil)
 		time.Sleep(time.Minute)
 		c.keep(at) // without a leader that confirms, the controller fences its partitions
-		succeed(c.t, c.updateLevel(at, downgrade, 3, false))
+		must.Succeed(c.t, c.updateLevel(at, downgrade, 3, false))
 		c.restore(at)
 		c.expectRecords(at, 1)
 	})

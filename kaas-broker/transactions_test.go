@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -22,14 +23,14 @@ func (f *faulty) transactional(id string) *kgo.Client {
 // begin opens a transaction with one record in each partition of the topic.
 func (f *faulty) begin(producer *kgo.Client, value string) {
 	f.t.Helper()
-	succeed(f.t, producer.BeginTransaction())
+	must.Succeed(f.t, producer.BeginTransaction())
 	var records []*kgo.Record
 	for partition := range int32(testPartitions) {
 		records = append(records, &kgo.Record{Partition: partition, Value: []byte(value)})
 	}
 	ctx, cancel := context.WithTimeout(f.t.Context(), 2*time.Minute)
 	defer cancel()
-	succeed(f.t, producer.ProduceSync(ctx, records...).FirstErr())
+	must.Succeed(f.t, producer.ProduceSync(ctx, records...).FirstErr())
 }
 
 // readCommitted returns the values that a read_committed consumer gets of partition 0.
@@ -52,15 +53,15 @@ func TestConfirmedCommitIsCommittedAfterALowering(t *testing.T) {
 	for name, beforeCommit := range map[string]func(*faulty){
 		"at level 2":    func(*faulty) {},
 		"timed out":     func(*faulty) { time.Sleep(3 * time.Minute) },
-		"after a raise": func(f *faulty) { succeed(f.t, f.updateLevel(f.nodes[0], upgrade, 3, false)) },
+		"after a raise": func(f *faulty) { must.Succeed(f.t, f.updateLevel(f.nodes[0], upgrade, 3, false)) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			playFaulty(t, 2, nil, func(f *faulty) {
 				producer := f.transactional("payments")
 				defer producer.Close()
 				f.begin(producer, "before")
-				succeed(f.t, producer.EndTransaction(f.t.Context(), kgo.TryCommit))
-				succeed(f.t, f.updateLevel(f.nodes[0], downgrade, 2, false))
+				must.Succeed(f.t, producer.EndTransaction(f.t.Context(), kgo.TryCommit))
+				must.Succeed(f.t, f.updateLevel(f.nodes[0], downgrade, 2, false))
 				f.begin(producer, "after")
 				beforeCommit(f)
 				err := producer.EndTransaction(f.t.Context(), kgo.TryCommit)
@@ -105,7 +106,7 @@ func TestSlowSyncsOnlyDelay(t *testing.T) {
 						return err
 					})
 					f.begin(producer, value)
-					succeed(f.t, producer.EndTransaction(f.t.Context(), kgo.TryCommit))
+					must.Succeed(f.t, producer.EndTransaction(f.t.Context(), kgo.TryCommit))
 					f.t.Log("commit", time.Since(began))
 				}
 				commit("first")

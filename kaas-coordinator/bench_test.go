@@ -8,6 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -137,13 +138,13 @@ func fillGroups(t testing.TB, filesystem vfs.FS) []string {
 		s.Lock()
 		_, err := s.Append(recordsOf(t, id)...)
 		s.Unlock()
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	for _, s := range slots {
 		s.Lock()
 		pending := s.Barrier()
 		s.Unlock()
-		must(t, pending.Wait(context.Background()))
+		must.Succeed(t, pending.Wait(context.Background()))
 		s.Close()
 	}
 	return ids
@@ -152,9 +153,9 @@ func fillGroups(t testing.TB, filesystem vfs.FS) []string {
 func openSlot(t testing.TB, p *process, number int) *slot.Slot {
 	t.Helper()
 	partition, err := p.take(context.Background(), number)
-	must(t, err)
+	must.Succeed(t, err)
 	s, err := slot.Open(context.Background(), partition, func(slot.Record, int64) error { return nil }, slot.Options{})
-	must(t, err)
+	must.Succeed(t, err)
 	return s
 }
 
@@ -167,7 +168,7 @@ func recordsOf(t testing.TB, id string) []slot.Record {
 	value, err := group.Snapshot{
 		Version: 1, ProtocolType: "consumer", Protocol: "range", Generation: 3, Leader: member.MemberID, Members: []group.MemberSnapshot{member},
 	}.Encode()
-	must(t, err)
+	must.Succeed(t, err)
 	records := []slot.Record{{Key: slot.GroupKey(id), Value: value}}
 	for partition := range int32(10) {
 		records = append(records, slot.Record{

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 )
 
 // A bound on offsets leaves out whole groups, the same ones each time, and says how many offsets
@@ -17,8 +18,8 @@ func TestCensusIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := start(t, prepared(t), coordinator.Options{Slots: 1}, "a")
 		for _, id := range []string{"c", "a", "b"} {
-			must(t, p.commit(id, commitOf("t", 0, 5)))
-			must(t, p.commit(id, commitOf("t", 1, 6)))
+			must.Succeed(t, p.commit(id, commitOf("t", 0, 5)))
+			must.Succeed(t, p.commit(id, commitOf("t", 1, 6)))
 		}
 		for bound, want := range map[int]int{0: 0, 3: 2, 4: 4, 100: 6} {
 			census := p.Census(bound)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
@@ -82,7 +83,7 @@ func numberFrom(t *testing.T, name string, otherwise uint64) uint64 {
 		return otherwise
 	}
 	n, err := strconv.ParseUint(text, 10, 64)
-	must(t, err)
+	must.Succeed(t, err)
 	return n
 }
 
@@ -292,7 +293,7 @@ func (c *chaos) produce(i int) (h history) {
 }
 
 func (c *chaos) register(i int) (producer coordinator.Producer) {
-	must(c.t, c.try(txnOf(i), func(ctx context.Context, p *process) (err error) {
+	must.Succeed(c.t, c.try(txnOf(i), func(ctx context.Context, p *process) (err error) {
 		producer, err = p.InitProducerID(ctx, txnOf(i), newProducerInit())
 		return err
 	}))
@@ -380,7 +381,7 @@ func (c *chaos) check(i int, h history) {
 		c.t.Errorf("seed %d: producer %d ended %q, in the shared partition %q", c.seed, i, all, inShared)
 	}
 	var fetched []coordinator.FetchedOffset
-	must(c.t, c.try(groupOf(i), func(ctx context.Context, p *process) (err error) {
+	must.Succeed(c.t, c.try(groupOf(i), func(ctx context.Context, p *process) (err error) {
 		fetched, err = p.Fetch(ctx, groupOf(i), coordinator.FetchRequest{RequireStable: true, Partitions: []offset.Partition{at("in", 0)}})
 		return err
 	}))

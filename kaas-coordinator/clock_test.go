@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 	"github.com/kaas-rs/kaas/kaas-storage/clock"
 )
@@ -32,7 +33,7 @@ func TestTransactionsTimeOutWhateverTheWallClockSays(t *testing.T) {
 				if got := p.state("tx").State; got != txn.Ongoing {
 					t.Fatalf("after 45 s it is %v", got)
 				}
-				must(t, p.AddPartitions(context.Background(), "tx", producer, []coordinator.TransactionPartition{partitionOf("t", 1)}))
+				must.Succeed(t, p.AddPartitions(context.Background(), "tx", producer, []coordinator.TransactionPartition{partitionOf("t", 1)}))
 				if leap > 0 {
 					// What is left of the minute cannot be known from a time of day that lies in
 					// the future: it begins anew.
@@ -61,8 +62,8 @@ func TestNothingExpiresByALeapOfTheWallClock(t *testing.T) {
 		p := start(t, prepared(t), options, "tx", "g")
 		producer := p.register("tx")
 		p.begin("tx", "g", producer, partitionOf("t", 0))
-		must(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
-		must(t, p.EndTransaction(context.Background(), "tx", producer, true))
+		must.Succeed(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
+		must.Succeed(t, p.EndTransaction(context.Background(), "tx", producer, true))
 		time.Sleep(time.Second)
 		left := func() (offset int64, ids int) {
 			return p.fetch("g", at("in", 0)).Offset, len(p.list(coordinator.TransactionFilter{}).Transactions)
@@ -90,7 +91,7 @@ func TestOffsetsAreNotOldForAMachineThatIsBehind(t *testing.T) {
 		options.Offsets.Retention = 3 * time.Hour
 		options.Clock = clock.New(func() time.Time { return time.Now().Add(1000 * time.Hour) }) // what the volume says
 		p := start(t, prepared(t), options, "g")
-		must(t, p.commit("g", commitOf("in", 0, 5)))
+		must.Succeed(t, p.commit("g", commitOf("in", 0, 5)))
 		time.Sleep(time.Hour)
 		if offset := p.fetch("g", at("in", 0)).Offset; offset != 5 {
 			t.Errorf("offset %d", offset)

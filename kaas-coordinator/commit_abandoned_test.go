@@ -6,6 +6,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 )
 
 func TestAbandonedCommitLowersNoOffset(t *testing.T) {
@@ -15,9 +16,9 @@ func TestAbandonedCommitLowersNoOffset(t *testing.T) {
 				p, _ := transacting(t, "g", "tx")
 				who, producer, abandoned := standalone(), p.register("tx"), func() bool { return gone }
 				p.begin("tx", "g", producer, partitionOf("t", 0))
-				must(t, p.commit("g", commitOf("t", 0, 9)))
-				must(t, p.stageAs("tx", "g", producer, commitOf("t", 1, 9)))
-				must(t, p.commit("g", commitOf("t", 2, 1)))
+				must.Succeed(t, p.commit("g", commitOf("t", 0, 9)))
+				must.Succeed(t, p.stageAs("tx", "g", producer, commitOf("t", 1, 9)))
+				must.Succeed(t, p.commit("g", commitOf("t", 2, 1)))
 				if kind == "member" {
 					who = p.lone("g", "")
 				}
@@ -30,8 +31,8 @@ func TestAbandonedCommitLowersNoOffset(t *testing.T) {
 				} else {
 					results, err = p.Commit(t.Context(), "g", coordinator.CommitRequest{Identity: who, Offsets: late, Abandoned: abandoned})
 				}
-				must(t, err)
-				must(t, p.EndTransaction(t.Context(), "tx", producer, true))
+				must.Succeed(t, err)
+				must.Succeed(t, p.EndTransaction(t.Context(), "tx", producer, true))
 				synctest.Wait()
 				for i, o := range late {
 					want, refusal := o.Offset, error(nil)

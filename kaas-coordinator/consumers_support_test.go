@@ -13,6 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 )
 
 // partitionCounts is a snapshot of topics.
@@ -90,7 +91,7 @@ func (r *reader) partitions() (all []int32) {
 // expect sends a heartbeat and checks the member's epoch and the number of its partitions.
 func (r *reader) expect(t testing.TB, p *process, epoch int32, partitions int) {
 	t.Helper()
-	must(t, r.beat(t.Context(), p))
+	must.Succeed(t, r.beat(t.Context(), p))
 	if r.epoch != epoch || len(r.partitions()) != partitions {
 		t.Fatalf("%s has epoch %d and partitions %v, want %d and %d of them", r.id, r.epoch, r.partitions(), epoch, partitions)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -34,7 +35,7 @@ func TestConsumersContinueAfterAFailover(t *testing.T) {
 		large := commitOf("t", 0, 1)
 		large.Metadata = strings.Repeat("m", 4000)
 		for range 300 {
-			must(t, first.commitAs("g", x.identity(), large))
+			must.Succeed(t, first.commitAs("g", x.identity(), large))
 		}
 		synctest.Wait()
 		for _, partition := range first.taken {
@@ -102,24 +103,24 @@ func TestConsumersOnAFullVolume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		filesystem := vfs.NewMem(16 << 20)
 		volume, err := storage.OpenVolume(filesystem, storage.VolumeOptions{ClusterID: "c", ID: "v", Reserve: 1 << 20})
-		must(t, err)
+		must.Succeed(t, err)
 		prepare(t, filesystem)
 		options, _ := withConsumers(partitionCounts{"t": 4})
 		p := beginOn(t, filesystem, volume, options, "g")
 		synctest.Wait()
 		_, err = classicReader(t.Context(), p, "g")
-		must(t, err)
+		must.Succeed(t, err)
 		x := &reader{group: "g", id: "x"}
 		whileFull := func(do func()) {
 			free := fill(t, filesystem)
-			must(t, volume.Refresh())
+			must.Succeed(t, volume.Refresh())
 			do()
 			free()
-			must(t, volume.Refresh())
+			must.Succeed(t, volume.Refresh())
 		}
 		whileFull(func() { wants(t, x.beat(t.Context(), p), group.ErrNotAvailable) })
 		expectGroup(t, p, group.Classic, group.Stable, 1)
-		must(t, x.beat(t.Context(), p))
+		must.Succeed(t, x.beat(t.Context(), p))
 		whileFull(func() {
 			wants(t, x.leave(t.Context(), p), group.ErrNotAvailable)
 			time.Sleep(time.Minute)
@@ -138,8 +139,8 @@ func TestOffsetsOfAConsumerGroup(t *testing.T) {
 		p := start(t, prepared(t), options, "g")
 		x := &reader{group: "g", id: "x"}
 		x.expect(t, p, 2, 4)
-		must(t, p.commitAs("g", x.identity(), commitOf("t", 0, 7)))
-		must(t, p.commitAs("g", x.identity(), commitOf("u", 0, 7)))
+		must.Succeed(t, p.commitAs("g", x.identity(), commitOf("t", 0, 7)))
+		must.Succeed(t, p.commitAs("g", x.identity(), commitOf("u", 0, 7)))
 		stale := group.Identity{MemberID: "x", Generation: 1}
 		wants(t, p.commitAs("g", stale, commitOf("t", 0, 1)), consumer.ErrStaleEpoch)
 		_, err := p.Commit(ctx, "g", coordinator.CommitRequest{Identity: x.identity(), ClassicOnly: true})
@@ -147,12 +148,12 @@ func TestOffsetsOfAConsumerGroup(t *testing.T) {
 		_, err = p.Fetch(ctx, "g", coordinator.FetchRequest{Member: &stale})
 		wants(t, err, consumer.ErrStaleEpoch)
 		results, err := p.DeleteOffsets(ctx, "g", []offset.Partition{at("t", 0)})
-		must(t, err)
+		must.Succeed(t, err)
 		wants(t, results[0], coordinator.ErrSubscribed)
 		wants(t, p.Delete(ctx, "g"), coordinator.ErrNonEmptyGroup)
 
 		time.Sleep(30 * time.Second)
-		must(t, x.leave(ctx, p))
+		must.Succeed(t, x.leave(ctx, p))
 		time.Sleep(19 * time.Second) // the retention of t counts from here
 		if subscribed, other := p.fetch("g", at("t", 0)).Offset, p.fetch("g", at("u", 0)).Offset; subscribed != 7 || other != -1 {
 			t.Errorf("offsets are %d and %d", subscribed, other)
@@ -169,22 +170,22 @@ func TestMigrationKeepsMembersAndOffsets(t *testing.T) {
 		options, _ := withConsumers(partitionCounts{"t": 2})
 		p := start(t, filesystem, options, "g")
 		classic, err := classicReader(ctx, p, "g")
-		must(t, err)
+		must.Succeed(t, err)
 		x := &reader{group: "g", id: "x"}
 		x.expect(t, p, 2, 1)
-		must(t, p.commitAs("g", classic, commitOf("t", 0, 7)))
+		must.Succeed(t, p.commitAs("g", classic, commitOf("t", 0, 7)))
 
 		p = start(t, filesystem, options, "g")
 		wants(t, p.Heartbeat(ctx, "g", classic), group.ErrRebalancing)
 		again := joining("")
 		again.MemberID = classic.MemberID
 		joined, err := p.Join(ctx, "g", again)
-		must(t, err)
+		must.Succeed(t, err)
 		classic.Generation = joined.Generation
 		_, err = p.Sync(ctx, "g", group.SyncRequest{Identity: classic})
-		must(t, err)
+		must.Succeed(t, err)
 		expectGroup(t, p, group.Consumer, group.Stable, 2)
-		must(t, x.leave(ctx, p))
+		must.Succeed(t, x.leave(ctx, p))
 		expectGroup(t, p, group.Classic, group.PreparingRebalance, 1)
 
 		// The next coordinator starts the rebalance, too.
@@ -221,7 +222,7 @@ func TestLargeConsumerGroupsShareTheBudget(t *testing.T) {
 		x, y := &reader{group: "g", id: "x"}, &reader{group: "h", id: "y"}
 		x.expect(t, p, 2, 2000)
 		wants(t, y.beat(t.Context(), p), group.ErrNotAvailable)
-		must(t, x.leave(t.Context(), p))
+		must.Succeed(t, x.leave(t.Context(), p))
 		y.expect(t, p, 2, 2000)
 		p.stop()
 		if used := options.Groups.Room.Used(); used != 0 {
@@ -241,7 +242,7 @@ func TestEventLargerThanASegment(t *testing.T) {
 		options, _ := withConsumers(nil)
 		p := start(t, filesystem, options, id)
 		for i := range 270 {
-			must(t, (&reader{group: id, id: fmt.Sprint(i)}).beat(t.Context(), p))
+			must.Succeed(t, (&reader{group: id, id: fmt.Sprint(i)}).beat(t.Context(), p))
 		}
 		time.Sleep(46 * time.Second)
 		expectGroup(t, start(t, filesystem, options, id), group.Consumer, group.Empty, 0)
@@ -262,14 +263,14 @@ func BenchmarkConsumerRebalance(b *testing.B) {
 	}
 	rounds := func(n int) {
 		for i := range n * len(readers) {
-			must(b, readers[i%len(readers)].beat(b.Context(), p))
+			must.Succeed(b, readers[i%len(readers)].beat(b.Context(), p))
 		}
 	}
 	rounds(4)
 	b.ReportAllocs()
 	for b.Loop() {
-		must(b, readers[0].leave(b.Context(), p))
-		must(b, readers[1].beat(b.Context(), p))
+		must.Succeed(b, readers[0].leave(b.Context(), p))
+		must.Succeed(b, readers[1].beat(b.Context(), p))
 		readers[0].epoch, readers[0].owned = 0, nil
 		rounds(3)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -26,15 +27,15 @@ func TestDeliveryIsTriedAgain(t *testing.T) {
 		good, bad := partitionOf("t", 0), partitionOf("t", 1)
 		producer := p.register("tx")
 		p.begin("tx", "g", producer, good)
-		must(t, p.AddPartitions(ctx, "tx", producer, []coordinator.TransactionPartition{bad}))
-		must(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
+		must.Succeed(t, p.AddPartitions(ctx, "tx", producer, []coordinator.TransactionPartition{bad}))
+		must.Succeed(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
 		parts.setBefore(func(_ context.Context, _ coordinator.Marker, at coordinator.TransactionPartition) error {
 			if at == bad {
 				return errUnreachable
 			}
 			return nil
 		})
-		must(t, p.EndTransaction(ctx, "tx", producer, true))
+		must.Succeed(t, p.EndTransaction(ctx, "tx", producer, true))
 		synctest.Wait()
 		if parts.outcomes(good) != "C" || parts.outcomes(bad) != "" || p.fetch("g", at("in", 0)).Offset != 5 {
 			t.Errorf("markers %q and %q", parts.outcomes(good), parts.outcomes(bad))
@@ -56,7 +57,7 @@ func TestDeliveryIsTriedAgain(t *testing.T) {
 		parts.setBefore(nil)
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
-		must(t, p.EndTransaction(ctx, "tx", producer, true))
+		must.Succeed(t, p.EndTransaction(ctx, "tx", producer, true))
 		p.begin("tx", "", producer, good)
 		if parts.outcomes(good) != "C" || parts.outcomes(bad) != "C" || parts.ignored() != 0 {
 			t.Errorf("markers %q and %q, %d late", parts.outcomes(good), parts.outcomes(bad), parts.ignored())
@@ -83,7 +84,7 @@ func TestDeliveryThatHangs(t *testing.T) {
 		for id, at := range map[string]coordinator.TransactionPartition{"tx": stuck, "other": free} {
 			producer := p.register(id)
 			p.begin(id, "", producer, at)
-			must(t, p.EndTransaction(ctx, id, producer, true))
+			must.Succeed(t, p.EndTransaction(ctx, id, producer, true))
 		}
 		synctest.Wait()
 		if got := p.state("other").State; got != txn.CompleteCommit {
@@ -107,7 +108,7 @@ func TestEndWhileDelivering(t *testing.T) {
 		})
 		producer := p.register("tx")
 		p.begin("tx", "", producer, partitionOf("t", 0))
-		must(t, p.EndTransaction(context.Background(), "tx", producer, true))
+		must.Succeed(t, p.EndTransaction(context.Background(), "tx", producer, true))
 		synctest.Wait()
 		began := time.Now()
 		p.stop()
@@ -131,7 +132,7 @@ func TestDeliveryWithoutAnswers(t *testing.T) {
 		p := start(t, prepared(t), coordinator.Options{ProducerIDs: &producerIDs{}, Delivery: delivery}, "tx")
 		producer := p.register("tx")
 		p.begin("tx", "", producer, partitionOf("t", 0))
-		must(t, p.EndTransaction(context.Background(), "tx", producer, true))
+		must.Succeed(t, p.EndTransaction(context.Background(), "tx", producer, true))
 		time.Sleep(time.Second)
 		if got := p.state("tx").State; got != txn.PrepareCommit || delivery.asked.Load() < 2 {
 			t.Errorf("state %v after %d calls", got, delivery.asked.Load())
@@ -146,8 +147,8 @@ func TestTransactionOfNothing(t *testing.T) {
 		ctx := context.Background()
 		producer := p.register("tx")
 		wants(t, p.EndTransaction(ctx, "tx", producer, true), coordinator.ErrInvalidTransactionState)
-		must(t, p.AddPartitions(ctx, "tx", producer, nil))
-		must(t, p.EndTransaction(ctx, "tx", producer, true))
+		must.Succeed(t, p.AddPartitions(ctx, "tx", producer, nil))
+		must.Succeed(t, p.EndTransaction(ctx, "tx", producer, true))
 		synctest.Wait()
 		if got := p.state("tx").State; got != txn.CompleteCommit || parts.asked() != 0 {
 			t.Errorf("state %v after %d calls", got, parts.asked())
@@ -175,13 +176,13 @@ func TestTrimmingKeepsTheIdentity(t *testing.T) {
 		at0 := partitionOf("t", 0)
 		producer := p.register("tx")
 		p.begin("tx", busy, producer, at0)
-		must(t, p.stageAs("tx", busy, producer, commitOf("in", 0, 5)))
+		must.Succeed(t, p.stageAs("tx", busy, producer, commitOf("in", 0, 5)))
 		parts.setBefore(isUnreachable)
-		must(t, p.EndTransaction(ctx, "tx", producer, true))
+		must.Succeed(t, p.EndTransaction(ctx, "tx", producer, true))
 		synctest.Wait()
 		decided := p.taken[slot.Of("tx", slot.DefaultCount)].Offsets().LogEnd
 		for n := range int64(20000) {
-			must(t, p.commit(busy, commitOf("t", 0, n)))
+			must.Succeed(t, p.commit(busy, commitOf("t", 0, n)))
 		}
 		synctest.Wait()
 		if o := p.taken[slot.Of("tx", slot.DefaultCount)].Offsets(); o.LogStart < decided {
@@ -199,12 +200,12 @@ func TestTrimmingKeepsTheIdentity(t *testing.T) {
 		}
 		// The group's slot knows the marker too: what an old leader still sends changes nothing.
 		p.begin("tx", busy, producer, at0)
-		must(t, p.stageAs("tx", busy, producer, commitOf("in", 0, 9)))
-		must(t, p.MarkOffsets(ctx, slot.Of(busy, slot.DefaultCount), markers[0]))
+		must.Succeed(t, p.stageAs("tx", busy, producer, commitOf("in", 0, 9)))
+		must.Succeed(t, p.MarkOffsets(ctx, slot.Of(busy, slot.DefaultCount), markers[0]))
 		if got := p.fetch(busy, at("in", 0)).Offset; got != 5 {
 			t.Errorf("a late marker moved the offset to %d", got)
 		}
-		must(t, p.EndTransaction(ctx, "tx", producer, true))
+		must.Succeed(t, p.EndTransaction(ctx, "tx", producer, true))
 		synctest.Wait()
 		if got := p.fetch(busy, at("in", 0)).Offset; got != 9 || parts.outcomes(at0) != "CC" {
 			t.Errorf("offset %d, markers %s", got, parts.outcomes(at0))
@@ -218,7 +219,7 @@ func TestTransactionsOnAFullVolume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		filesystem := vfs.NewMem(16 << 20)
 		volume, err := storage.OpenVolume(filesystem, storage.VolumeOptions{ClusterID: "c", ID: "v", Reserve: 1 << 20})
-		must(t, err)
+		must.Succeed(t, err)
 		prepare(t, filesystem)
 		options, parts := transactional()
 		p := beginOn(t, filesystem, volume, options, "tx", "decided", "g")
@@ -228,12 +229,12 @@ func TestTransactionsOnAFullVolume(t *testing.T) {
 		producer, other := p.register("tx"), p.register("decided")
 		p.begin("tx", "g", producer, at0)
 		p.begin("decided", "g", other, at0)
-		must(t, p.stageAs("decided", "g", other, commitOf("in", 1, 7)))
+		must.Succeed(t, p.stageAs("decided", "g", other, commitOf("in", 1, 7)))
 		parts.setBefore(isUnreachable)
-		must(t, p.EndTransaction(ctx, "decided", other, true))
+		must.Succeed(t, p.EndTransaction(ctx, "decided", other, true))
 
 		free := fill(t, filesystem)
-		must(t, volume.Refresh())
+		must.Succeed(t, volume.Refresh())
 		parts.setBefore(nil)
 		_, err = p.InitProducerID(ctx, "tx", newProducerInit())
 		wants(t, err, group.ErrNotAvailable)
@@ -250,9 +251,9 @@ func TestTransactionsOnAFullVolume(t *testing.T) {
 		}
 
 		free()
-		must(t, volume.Refresh())
-		must(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
-		must(t, p.EndTransaction(ctx, "tx", producer, true))
+		must.Succeed(t, volume.Refresh())
+		must.Succeed(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
+		must.Succeed(t, p.EndTransaction(ctx, "tx", producer, true))
 		time.Sleep(10 * time.Second)
 		if got := p.state("decided").State; got != txn.CompleteCommit || p.fetch("g", at("in", 0)).Offset != 5 || p.fetch("g", at("in", 1)).Offset != 7 {
 			t.Errorf("with room again it is %v", got)
@@ -297,7 +298,7 @@ func TestNextTransactionWaitsForMarkers(t *testing.T) {
 						producer = p.register("tx")
 					}
 					p.begin("tx", "", producer, at0)
-					must(t, p.EndTransaction(ctx, "tx", producer, true))
+					must.Succeed(t, p.EndTransaction(ctx, "tx", producer, true))
 					began := time.Now()
 					err := ask()
 					if took := time.Since(began); !errors.Is(err, c.want) || took != c.answers {
@@ -322,7 +323,7 @@ func TestWaitForMarkersEnds(t *testing.T) {
 		p := start(t, prepared(t), options, "tx")
 		producer := p.register("tx")
 		p.begin("tx", "", producer, partitionOf("t", 0))
-		must(t, p.EndTransaction(context.Background(), "tx", producer, true))
+		must.Succeed(t, p.EndTransaction(context.Background(), "tx", producer, true))
 		began := time.Now()
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Millisecond)
 		defer cancel()

@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -33,8 +34,8 @@ func (p *process) joinAndCommit() {
 	joined, err := p.ConsumerHeartbeat(context.Background(), retiredGroup, consumer.Heartbeat{
 		MemberID: "member", RebalanceTimeout: time.Minute, Topics: []string{"t"}, Owned: []consumer.TopicPartitions{},
 	})
-	must(p.t, err)
-	must(p.t, p.commitAs(retiredGroup, group.Identity{MemberID: "member", Generation: joined.Epoch}, commitOf("t", 0, 7)))
+	must.Succeed(p.t, err)
+	must.Succeed(p.t, p.commitAs(retiredGroup, group.Identity{MemberID: "member", Generation: joined.Epoch}, commitOf("t", 0, 7)))
 }
 
 // consumerRecords counts the records of the consumer group protocol that a replay of the slot
@@ -49,7 +50,7 @@ func (p *process) consumerRecords() (count int) {
 		}
 		return nil
 	}, slot.Options{})
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	replay.Close()
 	return count
 }
@@ -59,14 +60,14 @@ func TestRetiringWaitsForMembers(t *testing.T) {
 		o, disable := switchable()
 		p := start(t, prepared(t), o, retiredGroup)
 		p.joinAndCommit()
-		must(t, p.RetireDisabledFeatures(t.Context(), retiredSlot))
+		must.Succeed(t, p.RetireDisabledFeatures(t.Context(), retiredSlot))
 		if ids, err := p.ConsumerGroupsInUse(t.Context(), retiredSlot); err != nil || !slices.Equal(ids, []string{retiredGroup}) {
 			t.Fatalf("in use while the protocol is enabled: %q, %v", ids, err)
 		}
 		disable()
 		wants(t, p.RetireDisabledFeatures(t.Context(), retiredSlot), coordinator.ErrFeatureInUse)
 		time.Sleep(time.Minute)
-		must(t, p.RetireDisabledFeatures(t.Context(), retiredSlot))
+		must.Succeed(t, p.RetireDisabledFeatures(t.Context(), retiredSlot))
 		time.Sleep(time.Hour) // no timer of the group is left to append anything
 		if count := p.consumerRecords(); count > 0 {
 			t.Errorf("%d records are left", count)
@@ -84,14 +85,14 @@ func TestRetiringWaitsForTheMarkersOfASecondProtocolCommit(t *testing.T) {
 		o.Features = func() coordinator.Features { return coordinator.Features{TransactionsV2: !disabled.Load()} }
 		p, number := start(t, prepared(t), o, "tx"), slot.Of("tx", slot.DefaultCount)
 		producer := p.register("tx")
-		must(t, p.addV2(producer, partitionOf("t", 0)))
+		must.Succeed(t, p.addV2(producer, partitionOf("t", 0)))
 		partitions.setBefore(isUnreachable)
 		p.endV2(producer, true)
 		disabled.Store(true)
 		wants(t, p.RetireDisabledFeatures(t.Context(), number), coordinator.ErrFeatureInUse)
 		partitions.setBefore(nil)
 		time.Sleep(time.Minute)
-		must(t, p.RetireDisabledFeatures(t.Context(), number))
+		must.Succeed(t, p.RetireDisabledFeatures(t.Context(), number))
 	})
 }
 
@@ -134,7 +135,7 @@ func TestPowerCutAtEveryCallOfRetiring(t *testing.T) {
 				next := start(t, after, o, retiredGroup)
 				if !retired {
 					time.Sleep(time.Minute)
-					must(t, next.RetireDisabledFeatures(t.Context(), retiredSlot))
+					must.Succeed(t, next.RetireDisabledFeatures(t.Context(), retiredSlot))
 				}
 				if count, offset := next.consumerRecords(), next.fetch(retiredGroup, at("t", 0)).Offset; count > 0 || offset != 7 {
 					t.Errorf("step %d, retired %t: %d records are left, and the offset is %d", step, retired, count, offset)

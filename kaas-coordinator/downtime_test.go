@@ -7,6 +7,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/clock"
 )
 
@@ -34,11 +35,11 @@ func TestOnlyUptimeCountsTowardsExpiry(t *testing.T) {
 				options.Offsets.Retention, options.Transactions.IDExpiry, options.Transactions.IDReapInterval = 10*hour, 10*hour, 10*time.Minute
 				p := start(t, filesystem, options, ids...)
 				p.register("tx")
-				must(t, p.commit("standalone", commitOf("t", 0, 5)))
+				must.Succeed(t, p.commit("standalone", commitOf("t", 0, 5)))
 				member := p.lone("left", "")
-				must(t, p.commitAs("left", member, commitOf("t", 0, 5)))
+				must.Succeed(t, p.commitAs("left", member, commitOf("t", 0, 5)))
 				_, err := p.Leave(t.Context(), "left", []group.LeaveRequest{{MemberID: member.MemberID}})
-				must(t, err)
+				must.Succeed(t, err)
 				for range c.runs {
 					time.Sleep(c.run)
 					p.stop()
@@ -72,7 +73,7 @@ func TestClockThatWasAheadAtAStartDoesNotStopExpiry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		filesystem, options := prepared(t), coordinator.Options{Offsets: coordinator.OffsetConfig{Retention: time.Hour}}
 		p := start(t, filesystem, options, "g")
-		must(t, p.commit("g", commitOf("t", 0, 5)))
+		must.Succeed(t, p.commit("g", commitOf("t", 0, 5)))
 		p.stop()
 		wrong := options
 		wrong.Stamp = func() time.Time { return time.Now().AddDate(10, 0, 0) }

@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 )
 
 // receiver notes the changes that it takes, as KIND OFFSET.
@@ -60,7 +61,7 @@ func TestEcho(t *testing.T) {
 			r.taken = nil
 		}
 		p := start(t, volume, coordinator.Options{Echo: r}, "billing")
-		commit := func(position int64) { must(t, p.commit("billing", commitOf("orders", 0, position))) }
+		commit := func(position int64) { must.Succeed(t, p.commit("billing", commitOf("orders", 0, position))) }
 		commit(1)
 		expect("without a destination")
 		r.set(1, false)
@@ -76,7 +77,7 @@ func TestEcho(t *testing.T) {
 		expect("after an hour", "offset 4")
 
 		r.set(1, true)
-		must(t, p.Delete(t.Context(), "billing"))
+		must.Succeed(t, p.Delete(t.Context(), "billing"))
 		commit(5)
 		time.Sleep(2 * time.Second) // a round may have read the offset between the two
 		r.set(1, false)
@@ -86,7 +87,7 @@ func TestEcho(t *testing.T) {
 		p.stop()
 		p = start(t, volume, coordinator.Options{Echo: r}, "billing")
 		expect("after a load", "offset 5")
-		must(t, p.Delete(t.Context(), "billing"))
+		must.Succeed(t, p.Delete(t.Context(), "billing"))
 		expect("after the deletion", "removed 0", "group 0")
 	})
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -31,12 +32,12 @@ func TestRebalanceOfTwo(t *testing.T) {
 		leader := make(chan group.JoinResult, 1)
 		go func() {
 			joined, err := p.Join(ctx, "g", ask)
-			must(t, err)
+			must.Succeed(t, err)
 			leader <- joined
 		}()
 		synctest.Wait()
 		follower, err := p.Join(ctx, "g", joining("i"))
-		must(t, err)
+		must.Succeed(t, err)
 		led := <-leader
 		// The initial delay of 3 s has grown once, for the second member.
 		if took := time.Since(began); took != 6*time.Second {
@@ -49,7 +50,7 @@ func TestRebalanceOfTwo(t *testing.T) {
 		assigned := make(chan group.SyncResult, 1)
 		go func() {
 			result, err := p.Sync(ctx, "g", group.SyncRequest{Identity: group.Identity{MemberID: follower.MemberID, Generation: 1}})
-			must(t, err)
+			must.Succeed(t, err)
 			assigned <- result
 		}()
 		synctest.Wait()
@@ -59,12 +60,12 @@ func TestRebalanceOfTwo(t *testing.T) {
 				{MemberID: first.MemberID, Data: []byte("one")}, {MemberID: follower.MemberID, Data: []byte("two")},
 			},
 		})
-		must(t, err)
+		must.Succeed(t, err)
 		if got := <-assigned; string(own.Assignment) != "one" || string(got.Assignment) != "two" || got.Protocol != "range" {
 			t.Errorf("assigned %q and %q", own.Assignment, got.Assignment)
 		}
 		described, err := p.Describe(ctx, "g")
-		must(t, err)
+		must.Succeed(t, err)
 		if described.State != group.Stable || described.Protocol != "range" || len(described.Members) != 2 ||
 			described.Members[1].ClientHost != "/127.0.0.1" || string(described.Members[1].Assignment) != "two" {
 			t.Errorf("described as %+v", described)
@@ -73,7 +74,7 @@ func TestRebalanceOfTwo(t *testing.T) {
 		// The leader falls silent; the follower hears of it and is alone then.
 		member := group.Identity{MemberID: follower.MemberID, Generation: 1}
 		for range 3 {
-			must(t, p.Heartbeat(ctx, "g", member))
+			must.Succeed(t, p.Heartbeat(ctx, "g", member))
 			time.Sleep(4 * time.Second)
 		}
 		wants(t, p.Heartbeat(ctx, "g", member), group.ErrRebalancing)
@@ -81,7 +82,7 @@ func TestRebalanceOfTwo(t *testing.T) {
 		again := joining("i")
 		again.MemberID = follower.MemberID
 		alone, err := p.Join(ctx, "g", again)
-		must(t, err)
+		must.Succeed(t, err)
 		if alone.Generation != 2 || alone.Leader != follower.MemberID || len(alone.Members) != 1 {
 			t.Errorf("joined as %+v", alone)
 		}
@@ -98,13 +99,13 @@ func TestMembersSurviveAPowerCut(t *testing.T) {
 		after := crash.PowerCut(vfs.SurviveNone)
 		p.stop()
 		p = start(t, after, coordinator.Options{}, "g")
-		must(t, p.Heartbeat(ctx, "g", member))
+		must.Succeed(t, p.Heartbeat(ctx, "g", member))
 		// The static member restarts, too: no rebalance, and its former self is fenced, also after
 		// the next crash.
 		again := joining("i")
 		again.CanSkipAssignment = true
 		joined, err := p.Join(ctx, "g", again)
-		must(t, err)
+		must.Succeed(t, err)
 		if joined.Generation != member.Generation || !joined.SkipAssignment || joined.MemberID == member.MemberID {
 			t.Errorf("joined as %+v", joined)
 		}
@@ -151,7 +152,7 @@ func TestRequestsForGroupsThatAreNotThere(t *testing.T) {
 		wants(t, err, group.ErrInconsistentProtocol)
 		wants(t, p.Heartbeat(ctx, "g", who), group.ErrUnknownMember)
 		left, err := p.Leave(ctx, "g", []group.LeaveRequest{{MemberID: "m"}, {MemberID: "n"}})
-		must(t, err)
+		must.Succeed(t, err)
 		wants(t, left[0], group.ErrUnknownMember)
 		wants(t, left[1], group.ErrUnknownMember)
 		wants(t, p.Delete(ctx, "g"), coordinator.ErrGroupNotFound)
@@ -173,8 +174,8 @@ func TestRequestsForGroupsThatAreNotThere(t *testing.T) {
 		wants(t, err, coordinator.ErrInvalidGroupID)
 		_, err = p.DeleteOffsets(ctx, "", nil)
 		wants(t, err, coordinator.ErrInvalidGroupID)
-		must(t, p.commit("", commitOf("t", 0, 1)))
-		must(t, p.Delete(ctx, ""))
+		must.Succeed(t, p.commit("", commitOf("t", 0, 1)))
+		must.Succeed(t, p.Delete(ctx, ""))
 	})
 }
 
@@ -188,10 +189,10 @@ func TestDeletion(t *testing.T) {
 		_, err := p.Commit(ctx, "g", coordinator.CommitRequest{Identity: member, Retention: -1, Offsets: []coordinator.CommitOffset{
 			commitOf("t", 0, 1), commitOf("other", 0, 2),
 		}})
-		must(t, err)
+		must.Succeed(t, err)
 		wants(t, p.Delete(ctx, "g"), coordinator.ErrNonEmptyGroup)
 		results, err := p.DeleteOffsets(ctx, "g", []offset.Partition{at("t", 0), at("other", 0), at("none", 0)})
-		must(t, err)
+		must.Succeed(t, err)
 		wants(t, results[0], coordinator.ErrSubscribed)
 		wants(t, errors.Join(results[1:]...), nil)
 		if p.fetch("g", at("t", 0)).Offset != 1 || p.fetch("g", at("other", 0)).Offset != -1 {
@@ -200,26 +201,26 @@ func TestDeletion(t *testing.T) {
 		worker := joining("")
 		worker.ProtocolType = "connect"
 		_, err = p.Join(ctx, "workers", worker)
-		must(t, err)
+		must.Succeed(t, err)
 		_, err = p.DeleteOffsets(ctx, "workers", []offset.Partition{at("t", 0)})
 		wants(t, err, coordinator.ErrNonEmptyGroup)
 
 		// The last offset of a group without members takes the group along; naming one twice does
 		// not make it the last.
-		must(t, p.commit("offsets", commitOf("t", 0, 1)))
-		must(t, p.commit("offsets", commitOf("t", 1, 1)))
+		must.Succeed(t, p.commit("offsets", commitOf("t", 0, 1)))
+		must.Succeed(t, p.commit("offsets", commitOf("t", 1, 1)))
 		_, err = p.DeleteOffsets(ctx, "offsets", []offset.Partition{at("t", 0), at("t", 0)})
-		must(t, err)
+		must.Succeed(t, err)
 		if p.fetch("offsets", at("t", 1)).Offset != 1 {
 			t.Error("the other offset is gone")
 		}
 		_, err = p.DeleteOffsets(ctx, "offsets", []offset.Partition{at("t", 1)})
-		must(t, err)
+		must.Succeed(t, err)
 		wants(t, p.Delete(ctx, "offsets"), coordinator.ErrGroupNotFound)
 
 		_, err = p.Leave(ctx, "g", []group.LeaveRequest{{MemberID: member.MemberID}})
-		must(t, err)
-		must(t, p.Delete(ctx, "g"))
+		must.Succeed(t, err)
+		must.Succeed(t, p.Delete(ctx, "g"))
 		wants(t, p.Delete(ctx, "g"), coordinator.ErrGroupNotFound)
 		p.stop()
 		p = start(t, filesystem, coordinator.Options{}, ids...)
@@ -234,9 +235,9 @@ func TestList(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := start(t, prepared(t), coordinator.Options{}, "b", "a")
 		p.lone("b", "")
-		must(t, p.commit("a", commitOf("t", 0, 1)))
+		must.Succeed(t, p.commit("a", commitOf("t", 0, 1)))
 		list, err := p.List(context.Background())
-		must(t, err)
+		must.Succeed(t, err)
 		want := []coordinator.Listed{{ID: "a"}, {ID: "b", ProtocolType: "consumer", State: group.Stable}}
 		if len(list) != 2 || list[0] != want[0] || list[1] != want[1] {
 			t.Errorf("got %+v, want %+v", list, want)

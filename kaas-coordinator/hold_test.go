@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
@@ -26,8 +27,8 @@ func TestHeldFetchWakesWhenItsHoldEnds(t *testing.T) {
 		took time.Duration
 		err  error
 	}{
-		"released":      {0, func(t *testing.T, p *process) { must(t, p.EvictMembers(t.Context(), number, "t", topicID)) }, event, nil},
-		"group deleted": {0, func(t *testing.T, p *process) { must(t, p.Delete(t.Context(), id)) }, event, nil},
+		"released":      {0, func(t *testing.T, p *process) { must.Succeed(t, p.EvictMembers(t.Context(), number, "t", topicID)) }, event, nil},
+		"group deleted": {0, func(t *testing.T, p *process) { must.Succeed(t, p.Delete(t.Context(), id)) }, event, nil},
 		"slot closed":   {0, func(_ *testing.T, p *process) { p.stop() }, event, coordinator.ErrNotCoordinator},
 		"expired":       {lease - event, func(*testing.T, *process) {}, event, nil},
 		"still held":    {0, func(*testing.T, *process) {}, 3 * time.Second, coordinator.ErrLoading},
@@ -37,9 +38,9 @@ func TestHeldFetchWakesWhenItsHoldEnds(t *testing.T) {
 				p := start(t, prepared(t), coordinator.Options{}, id)
 				committed := commitOf("t", 0, 7)
 				committed.TopicID = topicID
-				must(t, p.commit(id, committed))
+				must.Succeed(t, p.commit(id, committed))
 				_, err := p.HoldMembers(t.Context(), number, "t", topicID)
-				must(t, err)
+				must.Succeed(t, err)
 				time.Sleep(c.age)
 				began, took := time.Now(), make(chan time.Duration)
 				go func() {

@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -26,7 +27,7 @@ func (p *process) imports(epoch int32, counter int64, o coordinator.CommitOffset
 	o.LeaderEpoch = 7
 	groups := []coordinator.GroupImport{{Group: "g", Offsets: []coordinator.CommitOffset{o}}}
 	result := p.ImportOffsets(p.t.Context(), offset.Snapshot{Epoch: epoch, Counter: counter}, groups)[0]
-	must(p.t, result.Err)
+	must.Succeed(p.t, result.Err)
 	if got := p.fetch("g", o.Partition); result.Offsets[0] != want || got.Offset != want.Offset || got.LeaderEpoch != -1 {
 		p.t.Fatalf("reported %+v and fetched %+v, want %+v", result, got, want)
 	}
@@ -41,7 +42,7 @@ func TestImportReplacesOnlyEarlierImports(t *testing.T) {
 		p.imports(0, 0, commitOf("t", 0, 10), imported(-1))
 		wants(t, p.Delete(t.Context(), "g"), coordinator.ErrGroupNotFound)
 		p.imports(2, 4, commitOf("t", 1, 10), imported(10))
-		must(t, p.commit("g", commitOf("t", 1, 3)))
+		must.Succeed(t, p.commit("g", commitOf("t", 1, 3)))
 		p.imports(2, 5, commitOf("t", 0, 10), imported(10))
 
 		after := crash.PowerCut(vfs.SurviveNone)
@@ -54,7 +55,7 @@ func TestImportReplacesOnlyEarlierImports(t *testing.T) {
 		p.imports(3, 2, commitOf("t", 0, 9), imported(4))
 		p.imports(3, 4, commitOf("t", 1, 20), localCommit(3))
 
-		must(t, p.Delete(t.Context(), "g"))
+		must.Succeed(t, p.Delete(t.Context(), "g"))
 		p.imports(3, 5, commitOf("t", 1, 20), imported(20))
 	})
 }
@@ -78,9 +79,9 @@ func TestImportYieldsToAnOpenTransaction(t *testing.T) {
 		p.imports(1, 1, commitOf("t", 0, 10), imported(10))
 		producer := p.register("tx")
 		p.begin("tx", "g", producer, partitionOf("out", 0))
-		must(t, p.stageAs("tx", "g", producer, commitOf("t", 0, 15)))
+		must.Succeed(t, p.stageAs("tx", "g", producer, commitOf("t", 0, 15)))
 		p.imports(1, 2, commitOf("t", 0, 20), localCommit(10))
-		must(t, p.EndTransaction(t.Context(), "tx", producer, true))
+		must.Succeed(t, p.EndTransaction(t.Context(), "tx", producer, true))
 		synctest.Wait()
 		p.imports(1, 3, commitOf("t", 0, 20), localCommit(15))
 	})
@@ -107,9 +108,9 @@ func TestImportAfterATopicWasRecreated(t *testing.T) {
 		old, current := commitOf("t", 0, 1), commitOf("t", 0, 2)
 		old.TopicID, current.TopicID = uuid.UUID{1}, uuid.UUID{2}
 		p := start(t, prepared(t), coordinator.Options{Topics: topics{"t": current.TopicID}}, "g")
-		must(t, p.commit("g", old))
+		must.Succeed(t, p.commit("g", old))
 		p.imports(1, 1, current, imported(2))
-		must(t, p.commit("g", current))
+		must.Succeed(t, p.commit("g", current))
 		p.ImportOffsets(t.Context(), offset.Snapshot{Epoch: 1, Counter: 2}, []coordinator.GroupImport{
 			{Group: "g", Offsets: []coordinator.CommitOffset{old}},
 		})
@@ -127,7 +128,7 @@ func TestImportReportsErrorsForEachGroup(t *testing.T) {
 		})
 		wants(t, results[0].Err, coordinator.ErrNotCoordinator)
 		wants(t, results[1].Err, coordinator.ErrMetadataTooLarge)
-		must(t, results[2].Err)
+		must.Succeed(t, results[2].Err)
 		p.imports(0, 0, offsets[0], imported(1))
 	})
 }

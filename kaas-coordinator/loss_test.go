@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -22,22 +23,22 @@ func (p *process) lose(id, text string) {
 	time.Sleep(3 * time.Minute) // for a checkpoint
 	p.stop()
 	dir, err := p.fs.OpenDir("__coordinator/" + slot.DirName(slot.Of(id, slot.DefaultCount)))
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	entries, err := dir.List()
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	name := entries[slices.IndexFunc(entries, func(e vfs.Entry) bool { return strings.HasSuffix(e.Name, ".log") })].Name
 	content, err := vfs.ReadFile(dir, name, 64<<20)
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	file, err := dir.OpenWrite(name)
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	_, err = file.WriteAt([]byte("!"), int64(bytes.LastIndex(content, []byte(text))))
-	must(p.t, err)
-	must(p.t, file.Close())
+	must.Succeed(p.t, err)
+	must.Succeed(p.t, file.Close())
 	engine, err := storage.NewEngine(storage.Options{})
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	defer engine.Close()
 	repaired, err := engine.Take(p.t.Context(), dir, storage.TakeOptions{Config: slot.Config(), Repair: true})
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	if len(repaired.Repaired().Lost) != 1 {
 		p.t.Fatalf("%+v", repaired.Repaired())
 	}
@@ -47,7 +48,7 @@ func (p *process) registerForLong(id string) coordinator.Producer {
 	r := newProducerInit()
 	r.Timeout = 10 * time.Minute
 	producer, err := p.InitProducerID(p.t.Context(), id, r)
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	return producer
 }
 
@@ -55,8 +56,8 @@ func (p *process) registerForLong(id string) coordinator.Producer {
 func (p *process) stable() int64 {
 	p.t.Helper()
 	fetched, err := p.Fetch(p.t.Context(), "g", coordinator.FetchRequest{Partitions: []offset.Partition{at("in", 0)}, RequireStable: true})
-	must(p.t, err)
-	must(p.t, fetched[0].Err)
+	must.Succeed(p.t, err)
+	must.Succeed(p.t, fetched[0].Err)
 	return fetched[0].Offset
 }
 
@@ -66,7 +67,7 @@ func TestAProducerWhoseStateWentBackIsRetired(t *testing.T) {
 		p, in := start(t, prepared(t), o, everySlot()...), partitionOf("t", 0)
 		old := p.registerForLong("tx")
 		p.begin("tx", "g", old, in)
-		must(t, p.stageAs("tx", "g", old, commitOf("in", 0, 5)))
+		must.Succeed(t, p.stageAs("tx", "g", old, commitOf("in", 0, 5)))
 		p.lose("tx", `"groups"`)
 
 		p = start(t, p.fs, o, everySlot()...)
@@ -90,8 +91,8 @@ func TestADecisionBeforeAGapStands(t *testing.T) {
 		old := p.registerForLong("tx")
 		p.begin("tx", "", old, in)
 		parts.setBefore(isUnreachable)
-		must(t, p.EndTransaction(t.Context(), "tx", old, true))
-		must(t, p.commit("tx", commitOf("lost", 0, 1)))
+		must.Succeed(t, p.EndTransaction(t.Context(), "tx", old, true))
+		must.Succeed(t, p.commit("tx", commitOf("lost", 0, 1)))
 		p.lose("tx", "lost")
 
 		parts.setBefore(nil)
@@ -106,11 +107,11 @@ func TestStagedOffsetsWhoseAbortIsLostAreDropped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o, _ := transactional()
 		p := start(t, prepared(t), o, everySlot()...)
-		must(t, p.commit("g", commitOf("in", 0, 1)))
+		must.Succeed(t, p.commit("g", commitOf("in", 0, 1)))
 		producer := p.register("tx")
 		p.begin("tx", "g", producer, partitionOf("t", 0))
-		must(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
-		must(t, p.EndTransaction(t.Context(), "tx", producer, false))
+		must.Succeed(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
+		must.Succeed(t, p.EndTransaction(t.Context(), "tx", producer, false))
 		p.lose("g", `"marker"`)
 
 		for range 2 {
@@ -128,17 +129,17 @@ func TestAConsumerGroupWithLostRecordsJoinsAgain(t *testing.T) {
 		o, _ := withConsumers(partitionCounts{"t": 2})
 		o.Consumers.Settings = func(string) consumer.Settings { return consumer.Settings{SessionTimeout: time.Hour} }
 		p := start(t, prepared(t), o, "g")
-		must(t, p.commit("g", commitOf("in", 0, 1)))
+		must.Succeed(t, p.commit("g", commitOf("in", 0, 1)))
 		first, second := &reader{group: "g", id: "first"}, &reader{group: "g", id: "second"}
-		must(t, first.beat(t.Context(), p))
-		must(t, second.beat(t.Context(), p))
-		must(t, first.beat(t.Context(), p))
+		must.Succeed(t, first.beat(t.Context(), p))
+		must.Succeed(t, second.beat(t.Context(), p))
+		must.Succeed(t, first.beat(t.Context(), p))
 		p.lose("g", `"consumer_topic"`) // with the first member's subscription
 
 		p = start(t, p.fs, o, "g")
 		wants(t, first.beat(t.Context(), p), coordinator.ErrGroupNotFound)
 		first = &reader{group: "g", id: "first"}
-		must(t, first.beat(t.Context(), p))
+		must.Succeed(t, first.beat(t.Context(), p))
 		if len(first.partitions()) != 2 || p.stable() != 1 {
 			t.Errorf("the member has %v, and the offset is %d", first.partitions(), p.stable())
 		}

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 )
 
 func TestMemberIDFitsItsField(t *testing.T) {
@@ -28,7 +29,7 @@ func TestMemberIDFitsItsField(t *testing.T) {
 					t.Errorf("the member id has %d bytes, or is not UTF-8", len(member.MemberID))
 				}
 				p.stop()
-				must(t, start(t, filesystem, coordinator.Options{}, "g").Heartbeat(t.Context(), "g", member))
+				must.Succeed(t, start(t, filesystem, coordinator.Options{}, "g").Heartbeat(t.Context(), "g", member))
 			})
 		})
 	}

@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 )
 
 func TestStaticMemberInheritsNoOtherTopic(t *testing.T) {
@@ -19,7 +20,7 @@ func TestStaticMemberInheritsNoOtherTopic(t *testing.T) {
 					p = start(t, disk, options, "g")
 				}
 				joined, err := p.Join(ctx, "g", joining("instance"))
-				must(t, err)
+				must.Succeed(t, err)
 				synced, err := p.Sync(ctx, "g", group.SyncRequest{
 					Identity:    group.Identity{MemberID: joined.MemberID, Generation: joined.Generation},
 					Assignments: []group.Assignment{{MemberID: joined.MemberID, Data: []byte("new")}},
@@ -56,5 +57,5 @@ func replaceWithClassicMember(t *testing.T, p *process) {
 		t.Fatalf("the predecessor was assigned %v: %v", result.Assignment, err)
 	}
 	_, err = p.Join(t.Context(), "g", joining("instance"))
-	must(t, err)
+	must.Succeed(t, err)
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
@@ -30,9 +31,9 @@ func TestCommittedOffsetsSurviveAPowerCut(t *testing.T) {
 		want := commitOf("t", 3, 42)
 		want.LeaderEpoch, want.Metadata = 7, "é\"\n"
 		for _, id := range ids {
-			must(t, p.commit(id, commitOf("t", 3, 1)))
-			must(t, p.commit(id, want))
-			must(t, p.commit(id, commitOf("t", 4, -9)))
+			must.Succeed(t, p.commit(id, commitOf("t", 3, 1)))
+			must.Succeed(t, p.commit(id, want))
+			must.Succeed(t, p.commit(id, commitOf("t", 4, -9)))
 		}
 		// Everything that was acknowledged is durable: nothing else survives.
 		after := crash.PowerCut(vfs.SurviveNone)
@@ -43,7 +44,7 @@ func TestCommittedOffsetsSurviveAPowerCut(t *testing.T) {
 				t.Errorf("group %q is at %+v", id, got)
 			}
 			all, err := p.Fetch(context.Background(), id, coordinator.FetchRequest{})
-			must(t, err)
+			must.Succeed(t, err)
 			if len(all) != 2 || all[1].Offset != -9 || all[1].LeaderEpoch != -1 {
 				t.Errorf("all of group %q: %+v", id, all)
 			}
@@ -82,7 +83,7 @@ func TestCommitRules(t *testing.T) {
 		wants(t, err, group.ErrIllegalGeneration)
 		member := p.lone("g", "")
 		_, err = try("g", member, commitOf("t", 0, 5))
-		must(t, err)
+		must.Succeed(t, err)
 		_, err = try("g", standalone(), commitOf("t", 0, 6))
 		wants(t, err, group.ErrUnknownMember)
 		_, err = try("g", group.Identity{MemberID: member.MemberID, Generation: 9}, commitOf("t", 0, 6))
@@ -94,20 +95,20 @@ func TestCommitRules(t *testing.T) {
 		large, fits := commitOf("t", 1, 7), commitOf("t", 2, 8)
 		large.Metadata, fits.Metadata = strings.Repeat("m", 4097), strings.Repeat("m", 4096)
 		results, err := try("g", member, large, fits)
-		must(t, err)
+		must.Succeed(t, err)
 		wants(t, results[0], coordinator.ErrMetadataTooLarge)
-		must(t, results[1])
+		must.Succeed(t, results[1])
 		if p.fetch("g", at("t", 1)).Offset != -1 || p.fetch("g", at("t", 2)).Metadata != fits.Metadata {
 			t.Error("metadata that is too large must hold up its own offset only")
 		}
 		results, err = try("g", member, large)
-		must(t, err)
+		must.Succeed(t, err)
 		wants(t, results[0], coordinator.ErrMetadataTooLarge)
 		large.Metadata, fits.Metadata = strings.Repeat("🦊", 2049), strings.Repeat("ü", 4096) // letters count as in Java
 		results, err = try("g", member, large, fits)
-		must(t, err)
+		must.Succeed(t, err)
 		wants(t, results[0], coordinator.ErrMetadataTooLarge)
-		must(t, results[1])
+		must.Succeed(t, results[1])
 	})
 }
 
@@ -125,7 +126,7 @@ func TestOffsetsOfAnotherIncarnation(t *testing.T) {
 			for _, topic := range []string{"t", "u"} {
 				c := commitOf(topic, 0, 5)
 				c.TopicID = catalog[topic]
-				must(t, p.commit(id, c))
+				must.Succeed(t, p.commit(id, c))
 			}
 		}
 		old := catalog["t"]
@@ -141,8 +142,8 @@ func TestOffsetsOfAnotherIncarnation(t *testing.T) {
 			t.Errorf("a topic that is not there is at %d", got.Offset)
 		}
 		// The purge takes the old topic's offsets from every group, for good, and no others.
-		must(t, p.DeleteTopic(context.Background(), "t", old))
-		must(t, p.DeleteTopic(context.Background(), "t", old))
+		must.Succeed(t, p.DeleteTopic(context.Background(), "t", old))
+		must.Succeed(t, p.DeleteTopic(context.Background(), "t", old))
 		p.stop()
 		p = start(t, filesystem, coordinator.Options{}, "g", "h")
 		for _, id := range []string{"g", "h"} {
@@ -171,7 +172,7 @@ func TestOffsetsOfTopicsNotHeardOf(t *testing.T) {
 		}{{"old", catalog["old"]}, {"new", news}, {"again", news}, {"gone", gone}} {
 			c := commitOf(of.topic, 0, int64(i))
 			c.TopicID = of.id
-			must(t, p.commit("g", c))
+			must.Succeed(t, p.commit("g", c))
 		}
 		catalog["again"] = uuid.New() // the one before
 		for topic, want := range map[string]int64{"old": 0, "new": 1, "again": 2, "gone": -1, "none": -1} {
@@ -210,11 +211,11 @@ func TestStagedOffsetsOfTopicsThatAreGone(t *testing.T) {
 			for topic, id := range map[string]uuid.UUID{"here": catalog["here"], "new": uuid.New(), "gone": gone, "again": gone} {
 				c := commitOf(topic, 0, 1)
 				c.TopicID = id
-				must(t, p.commit("g", c))
-				must(t, p.stageAs("tx", "g", producer, c))
+				must.Succeed(t, p.commit("g", c))
+				must.Succeed(t, p.stageAs("tx", "g", producer, c))
 			}
 			all, err := p.Fetch(t.Context(), "g", coordinator.FetchRequest{RequireStable: true})
-			must(t, err)
+			must.Succeed(t, err)
 			var unstable []string
 			for _, f := range all {
 				wants(t, f.Err, coordinator.ErrUnstableOffset)
@@ -236,11 +237,11 @@ func TestExpiry(t *testing.T) {
 		p := start(t, filesystem, coordinator.Options{}, ids...)
 		ctx := context.Background()
 		day := 24 * time.Hour
-		must(t, p.commit("standalone", commitOf("t", 0, 1)))
+		must.Succeed(t, p.commit("standalone", commitOf("t", 0, 1)))
 		_, err := p.Commit(ctx, "short", coordinator.CommitRequest{
 			Identity: standalone(), Offsets: []coordinator.CommitOffset{commitOf("t", 0, 1)}, Retention: day,
 		})
-		must(t, err)
+		must.Succeed(t, err)
 		slow := joining("")
 		slow.SessionTimeout = 30 * time.Minute
 		live, left := p.loneWith("live", slow), p.loneWith("left", slow)
@@ -248,13 +249,13 @@ func TestExpiry(t *testing.T) {
 			_, err := p.Commit(ctx, id, coordinator.CommitRequest{Identity: member, Retention: -1, Offsets: []coordinator.CommitOffset{
 				commitOf("t", 0, 1), commitOf("other", 0, 1),
 			}})
-			must(t, err)
+			must.Succeed(t, err)
 		}
 		stay := func(d time.Duration, leaves bool) {
 			for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(20 * time.Minute) {
-				must(t, p.Heartbeat(ctx, "live", live))
+				must.Succeed(t, p.Heartbeat(ctx, "live", live))
 				if !leaves {
-					must(t, p.Heartbeat(ctx, "left", left))
+					must.Succeed(t, p.Heartbeat(ctx, "left", left))
 				}
 			}
 		}
@@ -269,7 +270,7 @@ func TestExpiry(t *testing.T) {
 		has("standalone", "t", true)
 		// Who leaves now has its seven days from now; the standalone one has had two.
 		_, err = p.Leave(ctx, "left", []group.LeaveRequest{{MemberID: left.MemberID}})
-		must(t, err)
+		must.Succeed(t, err)
 		stay(6*day, true)
 		has("standalone", "t", false)
 		has("live", "t", true) // it is subscribed
@@ -281,7 +282,7 @@ func TestExpiry(t *testing.T) {
 		stay(day+time.Hour, true)
 		has("left", "t", false)
 		list, err := p.List(ctx)
-		must(t, err)
+		must.Succeed(t, err)
 		if len(list) != 1 || list[0].ID != "live" {
 			t.Errorf("left over: %v", list)
 		}
@@ -293,22 +294,22 @@ func TestPendingOffsets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		filesystem := prepared(t)
 		p := start(t, filesystem, coordinator.Options{}, "g")
-		must(t, p.commit("g", commitOf("t", 0, 1)))
+		must.Succeed(t, p.commit("g", commitOf("t", 0, 1)))
 		p.stop()
 
 		writer := begin(t, filesystem, coordinator.Options{})
 		partition, err := writer.take(context.Background(), slot.Of("g", slot.DefaultCount))
-		must(t, err)
+		must.Succeed(t, err)
 		s, err := slot.Open(context.Background(), partition, func(slot.Record, int64) error { return nil }, slot.Options{})
-		must(t, err)
+		must.Succeed(t, err)
 		s.Lock()
 		pending, err := s.Append(
 			slot.Record{Key: slot.PendingKey("g", 7, "t", 0), Value: offset.Committed{Offset: 9, ExpireTime: offset.Never}.AppendJSON(nil)},
 			slot.Record{Key: slot.PendingKey("only", 7, "t", 0), Value: offset.Committed{Offset: 9, ExpireTime: offset.Never}.AppendJSON(nil)},
 		)
 		s.Unlock()
-		must(t, err)
-		must(t, pending.Wait(context.Background()))
+		must.Succeed(t, err)
+		must.Succeed(t, pending.Wait(context.Background()))
 		s.Close()
 		writer.stop()
 
@@ -318,17 +319,17 @@ func TestPendingOffsets(t *testing.T) {
 		}
 		for _, partitions := range [][]offset.Partition{{at("t", 0)}, nil} {
 			got, err := p.Fetch(context.Background(), "g", coordinator.FetchRequest{Partitions: partitions, RequireStable: true})
-			must(t, err)
+			must.Succeed(t, err)
 			if len(got) != 1 || got[0].Offset != -1 {
 				t.Fatalf("got %+v", got)
 			}
 			wants(t, got[0].Err, coordinator.ErrUnstableOffset)
 		}
-		must(t, p.Delete(context.Background(), "g"))
+		must.Succeed(t, p.Delete(context.Background(), "g"))
 		p.stop()
 		p = start(t, filesystem, coordinator.Options{}, "g")
 		got, err := p.Fetch(context.Background(), "g", coordinator.FetchRequest{Partitions: []offset.Partition{at("t", 0)}, RequireStable: true})
-		must(t, err)
+		must.Succeed(t, err)
 		if want := []coordinator.FetchedOffset{{Partition: at("t", 0), Offset: -1, LeaderEpoch: -1}}; !reflect.DeepEqual(got, want) {
 			t.Errorf("after the deletion: %+v", got)
 		}
@@ -352,7 +353,7 @@ func TestCommitsShareASync(t *testing.T) {
 		})
 		prepare(t, fault)
 		p := start(t, fault, coordinator.Options{}, "g")
-		must(t, p.commit("g", commitOf("t", 0, 0)))
+		must.Succeed(t, p.commit("g", commitOf("t", 0, 0)))
 		held.Store(true)
 		syncs.Store(0)
 		done := make(chan error, 50)
@@ -366,7 +367,7 @@ func TestCommitsShareASync(t *testing.T) {
 		held.Store(false)
 		close(release)
 		for range 50 {
-			must(t, <-done)
+			must.Succeed(t, <-done)
 		}
 		if got := syncs.Load(); got != 2 {
 			t.Errorf("50 commits took %d syncs", got)
@@ -388,7 +389,7 @@ func TestCommitsThatBecomeTooLarge(t *testing.T) {
 		many[7].Metadata = strings.Repeat("m", 4097)
 		commit := func(id string) []error {
 			results, err := p.Commit(t.Context(), id, coordinator.CommitRequest{Identity: standalone(), Offsets: many, Retention: -1})
-			must(t, err)
+			must.Succeed(t, err)
 			return results
 		}
 		results := commit(long)
@@ -397,10 +398,10 @@ func TestCommitsThatBecomeTooLarge(t *testing.T) {
 		if got := p.fetch(long, at("t", 0)); got.Offset != -1 {
 			t.Errorf("a refused commit moved the offset to %d", got.Offset)
 		}
-		must(t, commit("g")[0])
+		must.Succeed(t, commit("g")[0])
 		wants(t, commit(escaped)[0], coordinator.ErrCommitTooLarge)
 		many = many[:7]
-		must(t, commit(long)[0])
+		must.Succeed(t, commit(long)[0])
 	})
 }
 
@@ -411,7 +412,7 @@ func TestRemovalOfWhatIsNamedAgain(t *testing.T) {
 		filesystem := prepared(t)
 		p := start(t, filesystem, coordinator.Options{}, long)
 		for i := range int32(100) {
-			must(t, p.commit(long, commitOf("t", i, 1)))
+			must.Succeed(t, p.commit(long, commitOf("t", i, 1)))
 		}
 		size := p.taken[slot.Of(long, slot.DefaultCount)].Size
 		before := size()
@@ -420,11 +421,11 @@ func TestRemovalOfWhatIsNamedAgain(t *testing.T) {
 			named[i] = at("t", int32(i%2))
 		}
 		_, err := p.DeleteOffsets(t.Context(), long, named)
-		must(t, err)
+		must.Succeed(t, err)
 		if grown := size() - before; grown > 100<<10 {
 			t.Errorf("the removal of two offsets took %d bytes", grown)
 		}
-		must(t, p.Delete(t.Context(), long))
+		must.Succeed(t, p.Delete(t.Context(), long))
 		if got := p.fetch(long, at("t", 99)); got.Offset != -1 {
 			t.Errorf("an offset of a removed group is %d", got.Offset)
 		}

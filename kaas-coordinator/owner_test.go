@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -29,9 +30,9 @@ func (p *process) playHistory(seed uint64, steps int) {
 		case 2, 3:
 			producer := p.register(id)
 			p.begin(id, id, producer, partitionOf("t", 0))
-			must(p.t, p.stageAs(id, id, producer, offsetIn(byte(1+random.IntN(3)), step)))
+			must.Succeed(p.t, p.stageAs(id, id, producer, offsetIn(byte(1+random.IntN(3)), step)))
 			if random.IntN(2) == 0 {
-				must(p.t, p.EndTransaction(ctx, id, producer, true))
+				must.Succeed(p.t, p.EndTransaction(ctx, id, producer, true))
 			}
 		default:
 			p.commitPartitions(id, standalone(), 1+random.Int32N(100), step)
@@ -72,7 +73,7 @@ func TestHistoryReplaysAfterACrashInTrimming(t *testing.T) {
 			trimming.Store(true)
 			err := p.Rewrite(t.Context(), 0)
 			if crashed = cut.blown(); !crashed {
-				must(t, err)
+				must.Succeed(t, err)
 			}
 			if got := start(t, crash.PowerCut(vfs.SurviveSeeded(uint64(step))), oneSlot(), "a").dumpHistory(); got != want {
 				t.Fatalf("after a crash at call %d:\n%s\nwant\n%s", step, got, want)
@@ -91,7 +92,7 @@ func TestHistoryReplaysAfterConcurrentTrimming(t *testing.T) {
 			trim.Go(func() { err = p.Rewrite(t.Context(), 0) })
 			p.playHistory(seed, 10)
 			trim.Wait()
-			must(t, err)
+			must.Succeed(t, err)
 			want := p.dumpHistory()
 			p.stop()
 			if p = start(t, p.fs, o, "a"); p.dumpHistory() != want {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -51,7 +52,7 @@ func TestWhileLoading(t *testing.T) {
 		reads := holding(vfs.OpReadAt)
 		fault := vfs.NewFault(prepared(t), reads.hook)
 		p := start(t, fault, coordinator.Options{}, "g")
-		must(t, p.commit("g", commitOf("t", 0, 1)))
+		must.Succeed(t, p.commit("g", commitOf("t", 0, 1)))
 		p.stop()
 		p = beginWith(t, fault, nil, coordinator.Options{}, reads.shut, "g")
 		synctest.Wait()
@@ -83,14 +84,14 @@ func TestRecordsOfALaterVersionAreNotServed(t *testing.T) {
 		filesystem := prepared(t)
 		writer := begin(t, filesystem, coordinator.Options{})
 		partition, err := writer.take(context.Background(), slot.Of("g", slot.DefaultCount))
-		must(t, err)
+		must.Succeed(t, err)
 		s, err := slot.Open(context.Background(), partition, func(slot.Record, int64) error { return nil }, slot.Options{})
-		must(t, err)
+		must.Succeed(t, err)
 		s.Lock()
 		pending, err := s.Append(slot.Record{Key: slot.GroupKey("g"), Value: []byte(`{"version":2}`)})
 		s.Unlock()
-		must(t, err)
-		must(t, pending.Wait(context.Background()))
+		must.Succeed(t, err)
+		must.Succeed(t, pending.Wait(context.Background()))
 		s.Close()
 		writer.stop()
 		p := begin(t, filesystem, coordinator.Options{}, "g")
@@ -112,7 +113,7 @@ func TestFailedReplayIsNoProblemAfterTheSlotHasMoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		filesystem := prepared(t)
 		p := start(t, filesystem, coordinator.Options{}, "g")
-		must(t, p.commit("g", commitOf("t", 0, 1)))
+		must.Succeed(t, p.commit("g", commitOf("t", 0, 1)))
 		p.stop()
 		var failing atomic.Bool
 		fault := vfs.NewFault(filesystem, func(op vfs.Op) error {
@@ -131,7 +132,7 @@ func TestFailedReplayIsNoProblemAfterTheSlotHasMoved(t *testing.T) {
 			t.Errorf("problems of the former leader: %v", problems)
 		}
 		_, err := p.ListTransactions(t.Context(), coordinator.TransactionFilter{})
-		must(t, err)
+		must.Succeed(t, err)
 	})
 }
 
@@ -151,7 +152,7 @@ func TestParkedRequestsOfALostSlot(t *testing.T) {
 		_, err := first.Fetch(context.Background(), "g", coordinator.FetchRequest{})
 		wants(t, err, coordinator.ErrNotCoordinator)
 		wants(t, <-done, coordinator.ErrNotCoordinator)
-		must(t, second.commit("g", commitOf("t", 0, 1)))
+		must.Succeed(t, second.commit("g", commitOf("t", 0, 1)))
 		synctest.Wait()
 		for name, err := range answers(first, "g") {
 			if !errors.Is(err, coordinator.ErrNotCoordinator) {
@@ -171,7 +172,7 @@ func TestEndOfTheContext(t *testing.T) {
 		if !errors.Is(err, context.Canceled) || errors.Is(err, coordinator.ErrNotCoordinator) {
 			t.Errorf("join: %v", err)
 		}
-		must(t, p.Status("g"))
+		must.Succeed(t, p.Status("g"))
 	})
 }
 
@@ -224,7 +225,7 @@ func TestTakeoverWhileCommitsAreInFlight(t *testing.T) {
 		if got < acknowledged[i] || got > acknowledged[i]+1 {
 			t.Errorf("group %s is at %d, acknowledged was %d", id, got, acknowledged[i])
 		}
-		must(t, second.commit(id, commitOf("t", 0, 1000000)))
+		must.Succeed(t, second.commit(id, commitOf("t", 0, 1000000)))
 	}
 }
 
@@ -252,7 +253,7 @@ func TestFailedSync(t *testing.T) {
 		})
 		prepare(t, fault)
 		p := start(t, fault, coordinator.Options{}, "g")
-		must(t, p.commit("g", commitOf("t", 0, 1)))
+		must.Succeed(t, p.commit("g", commitOf("t", 0, 1)))
 		fail.Store(true)
 		err := p.commit("g", commitOf("t", 0, 2))
 		wants(t, err, coordinator.ErrNotCoordinator)
@@ -271,11 +272,11 @@ func TestSlotsAreTrimmed(t *testing.T) {
 		filesystem := prepared(t)
 		p := start(t, filesystem, coordinator.Options{}, "g")
 		member := p.lone("g", "i")
-		must(t, p.commitAs("g", member, commitOf("once", 0, 5)))
+		must.Succeed(t, p.commitAs("g", member, commitOf("once", 0, 5)))
 		for n := range int64(20000) {
-			must(t, p.commitAs("g", member, commitOf("t", 0, n)))
+			must.Succeed(t, p.commitAs("g", member, commitOf("t", 0, n)))
 			if n%1000 == 0 {
-				must(t, p.Heartbeat(context.Background(), "g", member))
+				must.Succeed(t, p.Heartbeat(context.Background(), "g", member))
 			}
 		}
 		synctest.Wait()
@@ -287,7 +288,7 @@ func TestSlotsAreTrimmed(t *testing.T) {
 		if p.fetch("g", at("once", 0)).Offset != 5 || p.fetch("g", at("t", 0)).Offset != 19999 {
 			t.Error("offsets are lost")
 		}
-		must(t, p.Heartbeat(context.Background(), "g", member))
+		must.Succeed(t, p.Heartbeat(context.Background(), "g", member))
 	})
 }
 
@@ -296,17 +297,17 @@ func TestFullVolume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		filesystem := vfs.NewMem(16 << 20)
 		volume, err := storage.OpenVolume(filesystem, storage.VolumeOptions{ClusterID: "c", ID: "v", Reserve: 1 << 20})
-		must(t, err)
+		must.Succeed(t, err)
 		prepare(t, filesystem)
 		p := beginOn(t, filesystem, volume, coordinator.Options{}, "g", "plain")
 		synctest.Wait()
-		must(t, p.commit("plain", commitOf("t", 0, 1)))
+		must.Succeed(t, p.commit("plain", commitOf("t", 0, 1)))
 		ctx := context.Background()
 		joined, err := p.Join(ctx, "g", joining(""))
-		must(t, err)
+		must.Succeed(t, err)
 
 		free := fill(t, filesystem)
-		must(t, volume.Refresh())
+		must.Succeed(t, volume.Refresh())
 		wants(t, p.commit("plain", commitOf("t", 0, 2)), group.ErrNotAvailable)
 		member := group.Identity{MemberID: joined.MemberID, Generation: joined.Generation}
 		_, err = p.Sync(ctx, "g", group.SyncRequest{Identity: member})
@@ -318,15 +319,15 @@ func TestFullVolume(t *testing.T) {
 		wants(t, p.Heartbeat(ctx, "g", member), group.ErrRebalancing)
 
 		free()
-		must(t, volume.Refresh())
-		must(t, p.commit("plain", commitOf("t", 0, 3)))
+		must.Succeed(t, volume.Refresh())
+		must.Succeed(t, p.commit("plain", commitOf("t", 0, 3)))
 		again := joining("")
 		again.MemberID = joined.MemberID
 		joined, err = p.Join(ctx, "g", again)
-		must(t, err)
+		must.Succeed(t, err)
 		member.Generation = joined.Generation
 		_, err = p.Sync(ctx, "g", group.SyncRequest{Identity: member})
-		must(t, err)
+		must.Succeed(t, err)
 	})
 }
 
@@ -334,24 +335,24 @@ func TestFullVolume(t *testing.T) {
 // it back.
 func fill(t testing.TB, filesystem vfs.FS) (free func()) {
 	t.Helper()
-	must(t, filesystem.MkdirAll("ballast"))
+	must.Succeed(t, filesystem.MkdirAll("ballast"))
 	dir, err := filesystem.OpenDir("ballast")
-	must(t, err)
+	must.Succeed(t, err)
 	for n := 0; ; n++ {
 		usage, err := filesystem.Usage()
-		must(t, err)
+		must.Succeed(t, err)
 		if usage.Free < 450<<10 {
 			break
 		}
-		must(t, vfs.WriteFileAtomic(dir, strconv.Itoa(n), make([]byte, 4<<10)))
+		must.Succeed(t, vfs.WriteFileAtomic(dir, strconv.Itoa(n), make([]byte, 4<<10)))
 	}
 	return func() {
 		entries, err := dir.List()
-		must(t, err)
+		must.Succeed(t, err)
 		for _, e := range entries {
-			must(t, dir.Remove(e.Name))
+			must.Succeed(t, dir.Remove(e.Name))
 		}
-		must(t, dir.Close())
+		must.Succeed(t, dir.Close())
 	}
 }
 
@@ -363,12 +364,12 @@ func TestRemovalOnAVolumeThatFills(t *testing.T) {
 		id := strings.Repeat("g", 32<<10-1)
 		filesystem := vfs.NewMem(64 << 20)
 		volume, err := storage.OpenVolume(filesystem, storage.VolumeOptions{ClusterID: "c", ID: "v", Reserve: 1 << 20})
-		must(t, err)
+		must.Succeed(t, err)
 		prepare(t, filesystem)
 		p := beginOn(t, filesystem, volume, coordinator.Options{}, id)
 		synctest.Wait()
 		for i := range int32(offsets) {
-			must(t, p.commit(id, commitOf("t", i, 1)))
+			must.Succeed(t, p.commit(id, commitOf("t", i, 1)))
 		}
 		kept := func() (kept int) {
 			for i := range int32(offsets) {
@@ -380,26 +381,26 @@ func TestRemovalOnAVolumeThatFills(t *testing.T) {
 		}
 		<-time.After(10 * time.Second) // for a checkpoint: a tail that the free space cannot copy stops appends
 		usage, err := filesystem.Usage()
-		must(t, err)
-		must(t, filesystem.MkdirAll("ballast"))
+		must.Succeed(t, err)
+		must.Succeed(t, filesystem.MkdirAll("ballast"))
 		ballast, err := filesystem.OpenDir("ballast")
-		must(t, err)
-		must(t, vfs.WriteFileAtomic(ballast, "ballast", make([]byte, usage.Free-(1<<20)-(1800<<10))))
-		must(t, volume.Refresh())
+		must.Succeed(t, err)
+		must.Succeed(t, vfs.WriteFileAtomic(ballast, "ballast", make([]byte, usage.Free-(1<<20)-(1800<<10))))
+		must.Succeed(t, volume.Refresh())
 		wants(t, p.Delete(t.Context(), id), group.ErrNotAvailable)
 		left := kept()
 		if left == 0 || left == offsets {
 			t.Errorf("%d of %d offsets are left by a removal that found room for some", left, offsets)
 		}
-		must(t, ballast.Remove("ballast"))
-		must(t, volume.Refresh())
+		must.Succeed(t, ballast.Remove("ballast"))
+		must.Succeed(t, volume.Refresh())
 		p.stop()
 		p = beginOn(t, filesystem, volume, coordinator.Options{}, id)
 		synctest.Wait()
 		if again := kept(); again != left {
 			t.Errorf("the log has %d offsets, the memory had %d", again, left)
 		}
-		must(t, p.Delete(t.Context(), id))
+		must.Succeed(t, p.Delete(t.Context(), id))
 		if left := kept(); left != 0 {
 			t.Errorf("%d offsets of a removed group are left", left)
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -119,13 +120,13 @@ func TestTransactionOverTwoCoordinators(t *testing.T) {
 		for n, commit := range []bool{true, false, true} {
 			transactions.begin("tx", "", producer, in)
 			wants(t, groups.stageAs("tx", "g", producer, commitOf("in", 0, int64(n))), coordinator.ErrInvalidTransactionState)
-			must(t, transactions.AddOffsets(ctx, "tx", producer, "g"))
-			must(t, groups.stageAs("tx", "g", producer, commitOf("in", 0, int64(n))))
+			must.Succeed(t, transactions.AddOffsets(ctx, "tx", producer, "g"))
+			must.Succeed(t, groups.stageAs("tx", "g", producer, commitOf("in", 0, int64(n))))
 			results, err := groups.VerifyPartitions(ctx, "tx", producer, []coordinator.TransactionPartition{in, partitionOf("t", 1)})
-			must(t, err)
-			must(t, results[0])
+			must.Succeed(t, err)
+			must.Succeed(t, results[0])
 			wants(t, results[1], coordinator.ErrInvalidTransactionState)
-			must(t, transactions.EndTransaction(ctx, "tx", producer, commit))
+			must.Succeed(t, transactions.EndTransaction(ctx, "tx", producer, commit))
 			synctest.Wait()
 		}
 		if got := groups.fetch("g", at("in", 0)).Offset; got != 2 || s.parts.outcomes(in) != "CAC" {
@@ -170,7 +171,7 @@ func TestVerificationByASilentPeer(t *testing.T) {
 			t.Errorf("the caller's own timeout ended with %v", err)
 		}
 		s.lines.setBefore(nil)
-		must(t, groups.stageAs("tx", "g", producer, commitOf("in", 0, 1)))
+		must.Succeed(t, groups.stageAs("tx", "g", producer, commitOf("in", 0, 1)))
 	})
 }
 
@@ -186,7 +187,7 @@ func TestMarkerOvertakesTheAnswerOfAPeer(t *testing.T) {
 			s.lines.mu.Lock()
 			s.lines.after = nil
 			s.lines.mu.Unlock()
-			must(t, transactions.EndTransaction(context.Background(), "tx", producer, true))
+			must.Succeed(t, transactions.EndTransaction(context.Background(), "tx", producer, true))
 			synctest.Wait()
 		}
 		wants(t, groups.stageAs("tx", "g", producer, commitOf("in", 0, 1)), coordinator.ErrInvalidTransactionState)
@@ -205,12 +206,12 @@ func TestSlotsMoveDuringATransaction(t *testing.T) {
 		ctx := context.Background()
 		producer := transactions.register("tx")
 		transactions.begin("tx", "g", producer, partitionOf("t", 0))
-		must(t, groups.stageAs("tx", "g", producer, commitOf("in", 0, 1)))
+		must.Succeed(t, groups.stageAs("tx", "g", producer, commitOf("in", 0, 1)))
 		groups.stop()
 		moved := s.start("g")
-		must(t, moved.stageAs("tx", "g", producer, commitOf("in", 1, 2)))
+		must.Succeed(t, moved.stageAs("tx", "g", producer, commitOf("in", 1, 2)))
 		s.lines.setBefore(func(context.Context) error { return errUnreachable })
-		must(t, transactions.EndTransaction(ctx, "tx", producer, true))
+		must.Succeed(t, transactions.EndTransaction(ctx, "tx", producer, true))
 		synctest.Wait()
 		if got := transactions.state("tx").State; got != txn.PrepareCommit {
 			t.Errorf("without a marker in the group it is %v", got)
@@ -241,8 +242,8 @@ func TestForgetTopicEverywhere(t *testing.T) {
 		offset := commitOf("t", 0, 1)
 		offset.TopicID = id
 		second := s.start("g")
-		must(t, second.commit("g", offset))
-		must(t, others.commit(rest[0], offset))
+		must.Succeed(t, second.commit("g", offset))
+		must.Succeed(t, others.commit(rest[0], offset))
 		time.Sleep(time.Second)
 		wants(t, first.ForgetTopic(ctx, []int{slot.Of("g", slot.DefaultCount)}, "t", id), coordinator.ErrNotCoordinator)
 		s.lines.setBefore(func(context.Context) error { return errUnreachable })
@@ -251,7 +252,7 @@ func TestForgetTopicEverywhere(t *testing.T) {
 			t.Error("the offset is gone without anybody having been asked")
 		}
 		s.lines.setBefore(nil)
-		must(t, others.DeleteTopic(ctx, "t", id))
+		must.Succeed(t, others.DeleteTopic(ctx, "t", id))
 		if second.fetch("g", at("t", 0)).Offset != -1 || others.fetch(rest[0], at("t", 0)).Offset != -1 {
 			t.Error("offsets are left")
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
@@ -29,16 +30,16 @@ func TestTransactionsTimeOut(t *testing.T) {
 		p.register("idle")
 		producer := p.register("tx")
 		p.begin("tx", "g", producer, at0)
-		must(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
+		must.Succeed(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
 		// The clock runs from the beginning, whatever is added later and whichever process leads.
 		time.Sleep(30 * time.Second)
-		must(t, p.AddPartitions(ctx, "tx", producer, []coordinator.TransactionPartition{partitionOf("t", 1)}))
+		must.Succeed(t, p.AddPartitions(ctx, "tx", producer, []coordinator.TransactionPartition{partitionOf("t", 1)}))
 		p.stop()
 		p = start(t, filesystem, options, "tx", "idle", "g")
 		time.Sleep(29 * time.Second)
 		stable := coordinator.FetchRequest{RequireStable: true, Partitions: []offset.Partition{at("in", 0)}}
 		fetched, err := p.Fetch(ctx, "g", stable)
-		must(t, err)
+		must.Succeed(t, err)
 		wants(t, fetched[0].Err, coordinator.ErrUnstableOffset)
 		if got := p.state("tx").State; got != txn.Ongoing {
 			t.Fatalf("after 59 s it is %v", got)
@@ -51,8 +52,8 @@ func TestTransactionsTimeOut(t *testing.T) {
 			t.Errorf("markers %+v", parts.at(at0))
 		}
 		fetched, err = p.Fetch(ctx, "g", stable)
-		must(t, err)
-		must(t, fetched[0].Err)
+		must.Succeed(t, err)
+		must.Succeed(t, fetched[0].Err)
 		// The producer is fenced, whatever it tries.
 		for name, err := range asked(p, "tx", producer) {
 			if !errors.Is(err, coordinator.ErrProducerFenced) {
@@ -75,7 +76,7 @@ func TestTimeoutsOnAFullVolume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		filesystem := vfs.NewMem(16 << 20)
 		volume, err := storage.OpenVolume(filesystem, storage.VolumeOptions{ClusterID: "c", ID: "v", Reserve: 1 << 20})
-		must(t, err)
+		must.Succeed(t, err)
 		prepare(t, filesystem)
 		options, parts := transactional()
 		log := &strings.Builder{}
@@ -87,7 +88,7 @@ func TestTimeoutsOnAFullVolume(t *testing.T) {
 			p.begin(id, "", p.register(id), partitionOf("t", int32(i)))
 		}
 		free := fill(t, filesystem)
-		must(t, volume.Refresh())
+		must.Succeed(t, volume.Refresh())
 		time.Sleep(10 * time.Minute)
 		if got := p.state("one").State; got != txn.Ongoing {
 			t.Errorf("without room it is %v", got)
@@ -97,7 +98,7 @@ func TestTimeoutsOnAFullVolume(t *testing.T) {
 			t.Errorf("%d lines in the log:\n%s", lines, log)
 		}
 		free()
-		must(t, volume.Refresh())
+		must.Succeed(t, volume.Refresh())
 		time.Sleep(time.Minute)
 		if got := p.state("one").State; got != txn.CompleteAbort || parts.outcomes(partitionOf("t", 0)) != "A" {
 			t.Errorf("with room again it is %v", got)
@@ -114,7 +115,7 @@ func TestDecisionsDoNotTimeOut(t *testing.T) {
 		parts.setBefore(isUnreachable)
 		producer := p.register("tx")
 		p.begin("tx", "", producer, partitionOf("t", 0))
-		must(t, p.EndTransaction(context.Background(), "tx", producer, true))
+		must.Succeed(t, p.EndTransaction(context.Background(), "tx", producer, true))
 		time.Sleep(3 * time.Hour) // longer than ids are kept
 		if got := p.state("tx"); got.State != txn.PrepareCommit || got.Producer != producer {
 			t.Errorf("described as %+v", got)
@@ -145,14 +146,14 @@ func TestIDsExpire(t *testing.T) {
 			r.Timeout = 30 * day
 			var err error
 			producers[id], err = p.InitProducerID(ctx, id, r)
-			must(t, err)
+			must.Succeed(t, err)
 		}
 		p.begin("open", "", producers["open"], at0)
 		p.begin("tx", "", producers["tx"], at0)
-		must(t, p.EndTransaction(ctx, "tx", producers["tx"], true))
+		must.Succeed(t, p.EndTransaction(ctx, "tx", producers["tx"], true))
 		time.Sleep(6 * day)
 		p.begin("used", "", producers["used"], at0)
-		must(t, p.EndTransaction(ctx, "used", producers["used"], false))
+		must.Succeed(t, p.EndTransaction(ctx, "used", producers["used"], false))
 		time.Sleep(day + 2*time.Hour)
 		check := func(p *process) {
 			t.Helper()
@@ -171,7 +172,7 @@ func TestIDsExpire(t *testing.T) {
 		check(p)
 		// An expired producer starts again with a new producer id.
 		again, err := p.InitProducerID(ctx, "tx", coordinator.InitProducer{Timeout: time.Minute, Producer: producers["tx"]})
-		must(t, err)
+		must.Succeed(t, err)
 		if again != (coordinator.Producer{ID: 5}) {
 			t.Errorf("begins anew as %+v", again)
 		}
@@ -184,7 +185,7 @@ func marksIn(t *testing.T, filesystem vfs.FS, number int) int {
 	reader := begin(t, filesystem, coordinator.Options{})
 	defer reader.stop()
 	partition, err := reader.take(context.Background(), number)
-	must(t, err)
+	must.Succeed(t, err)
 	marks := map[int64]bool{}
 	s, err := slot.Open(context.Background(), partition, func(r slot.Record, _ int64) error {
 		if r.Key.Kind == slot.KindMarker && r.Key.ProducerID >= 0 { // not the record of the uptime
@@ -195,7 +196,7 @@ func marksIn(t *testing.T, filesystem vfs.FS, number int) int {
 		}
 		return nil
 	}, slot.Options{})
-	must(t, err)
+	must.Succeed(t, err)
 	s.Close()
 	return len(marks)
 }
@@ -213,20 +214,20 @@ func TestMarkersExpire(t *testing.T) {
 		r := newProducerInit()
 		r.Timeout = 90 * time.Hour
 		producer, err := p.InitProducerID(ctx, "tx", r)
-		must(t, err)
+		must.Succeed(t, err)
 		at0 := partitionOf("t", 0)
 		p.begin("tx", "g", producer, at0)
-		must(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
-		must(t, p.EndTransaction(ctx, "tx", producer, true))
+		must.Succeed(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
+		must.Succeed(t, p.EndTransaction(ctx, "tx", producer, true))
 		p.begin("tx", "g", producer, at0)
-		must(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 6)))
+		must.Succeed(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 6)))
 		time.Sleep(26 * time.Hour)
 		p.stop()
 		if got := marksIn(t, filesystem, slot.Of("g", slot.DefaultCount)); got != 1 {
 			t.Errorf("%d markers while a transaction is open", got)
 		}
 		p = start(t, filesystem, options, "tx", "g")
-		must(t, p.EndTransaction(ctx, "tx", producer, true))
+		must.Succeed(t, p.EndTransaction(ctx, "tx", producer, true))
 		time.Sleep(23 * time.Hour)
 		p.stop()
 		if got := marksIn(t, filesystem, slot.Of("g", slot.DefaultCount)); got != 1 {

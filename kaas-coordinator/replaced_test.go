@@ -9,6 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 )
 
@@ -55,7 +56,7 @@ func TestReplacedCoordinatorDeniesNoGroup(t *testing.T) {
 				first := start(t, filesystem, options, "g")
 				first.fetch("g", at("in", 0))
 				second := start(t, filesystem, options, "g")
-				must(t, second.commit("g", commitOf("in", 0, 1)))
+				must.Succeed(t, second.commit("g", commitOf("in", 0, 1)))
 				time.Sleep(time.Millisecond)
 				wants(t, ask(first, group.Identity{MemberID: "member", Generation: 1}), coordinator.ErrNotCoordinator)
 			})

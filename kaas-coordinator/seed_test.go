@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -21,7 +22,7 @@ func TestSeedIsDurableBesideMembers(t *testing.T) {
 		p.lone("g", "")
 		o := offsetIn(1, 10)
 		o.LeaderEpoch, o.Metadata = 3, "note"
-		must(t, p.seed("g", false, o))
+		must.Succeed(t, p.seed("g", false, o))
 		wants(t, p.seed("h", false, o), coordinator.ErrNotCoordinator)
 		p = start(t, crash.PowerCut(vfs.SurviveNone), coordinator.Options{}, "g")
 		if got := p.fetch("g", o.Partition); got.Offset != 10 || got.LeaderEpoch != 3 || got.Metadata != "note" {
@@ -32,11 +33,11 @@ func TestSeedIsDurableBesideMembers(t *testing.T) {
 
 func TestSeedAddsOnlyMissingOffsets(t *testing.T) {
 	withRecreatedTopic(t, func(t *testing.T, r *recreated) {
-		must(t, r.commit("g", offsetIn(1, 10)))
+		must.Succeed(t, r.commit("g", offsetIn(1, 10)))
 		commit := r.stage(offsetIn(3, 30))
 		for id := range byte(3) {
-			must(t, r.seed("g", false, offsetIn(id+1, 5)))
-			must(t, r.seed("g", false, offsetIn(id+1, 6)))
+			must.Succeed(t, r.seed("g", false, offsetIn(id+1, 5)))
+			must.Succeed(t, r.seed("g", false, offsetIn(id+1, 6)))
 		}
 		r.expect(10, 5, 5)
 		commit()
@@ -50,9 +51,9 @@ func TestSeedOfShareGroups(t *testing.T) {
 		p := start(t, prepared(t), options, everySlot()...)
 		o := coordinator.CommitOffset{Partition: at("t", 0), TopicID: jobs.TopicID, Offset: 10}
 		p.joinShare("a")
-		must(t, p.seed("g", true, o))
+		must.Succeed(t, p.seed("g", true, o))
 		o.Offset++
-		must(t, p.seed("g", true, o))
+		must.Succeed(t, p.seed("g", true, o))
 		if got := p.loadJobs(1, 99); got.Err != nil || got.State.Start() != 10 {
 			t.Errorf("loaded %+v", got)
 		}
@@ -60,15 +61,15 @@ func TestSeedOfShareGroups(t *testing.T) {
 		if stored, _ := p.ShareOffsets(t.Context(), "g"); stored[0].State.InitialPartitions != 7 {
 			t.Errorf("stored %+v", stored)
 		}
-		must(t, p.seed("new-share", true, o))
-		must(t, p.seed("new-classic", false, o))
-		must(t, p.commit("without-id", commitOf("t", 0, 1)))
+		must.Succeed(t, p.seed("new-share", true, o))
+		must.Succeed(t, p.seed("new-classic", false, o))
+		must.Succeed(t, p.commit("without-id", commitOf("t", 0, 1)))
 		wants(t, p.seed("g", false, o), coordinator.ErrGroupNotFound)
 		wants(t, p.seed("new-classic", true, o), coordinator.ErrGroupNotFound)
 		wants(t, p.seed("", true, o), coordinator.ErrInvalidGroupID)
 
 		p.leaveShare("a")
-		must(t, p.DeleteTopic(t.Context(), "", o.TopicID))
+		must.Succeed(t, p.DeleteTopic(t.Context(), "", o.TopicID))
 		if left, err := p.List(t.Context()); err != nil || len(left) != 2 {
 			t.Errorf("an abandoned copy leaves %v, %v, want g and without-id", left, err)
 		}

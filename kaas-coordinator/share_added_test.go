@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 )
 
@@ -13,7 +14,7 @@ func (p *process) loadPartition(index int32) share.Loaded {
 	load := share.Load{Partition: jobs, Start: share.NoStart}
 	load.Partition.Partition = index
 	results, err := p.LoadShares(p.t.Context(), "g", []share.Load{load})
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	return results[0]
 }
 
@@ -26,9 +27,9 @@ func (p *process) withPartitions(count int32) *process {
 
 func TestAddedSharePartitionsStartAtZero(t *testing.T) {
 	inShareGroup(t, func(t *testing.T, p *process) {
-		must(t, p.writeJobs(p.loadJobs(0, 7), 1, 20))
+		must.Succeed(t, p.writeJobs(p.loadJobs(0, 7), 1, 20))
 		p.leaveShare("a")
-		must(t, p.resetJobs(9))
+		must.Succeed(t, p.resetJobs(9))
 		p = p.withPartitions(4)
 		p.expectProgress(share.Progress{End: 9}, share.Progress{}, share.Progress{})
 		p.joinShare("a")
@@ -40,9 +41,9 @@ func TestAddedSharePartitionsStartAtZero(t *testing.T) {
 		wants(t, p.loadPartition(1).Err, share.ErrNoState) // it was there from the start
 
 		p.leaveShare("a")
-		must(t, failureOf(p.DeleteShareOffsets(t.Context(), "g", []string{"t"})))
+		must.Succeed(t, failureOf(p.DeleteShareOffsets(t.Context(), "g", []string{"t"})))
 		p.joinShare("a")
-		must(t, p.loadJobs(0, 7).Err)
+		must.Succeed(t, p.loadJobs(0, 7).Err)
 		wants(t, p.loadPartition(3).Err, share.ErrNoState)
 	})
 }
@@ -51,10 +52,10 @@ func TestAddedSharePartitionsWithoutAStoredCount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := (&process{t: t, fs: prepared(t)}).withPartitions(0) // stores no count, like v0.0.4
 		p.joinShare("a")
-		must(t, p.loadJobs(0, 7).Err)
+		must.Succeed(t, p.loadJobs(0, 7).Err)
 		p = p.withPartitions(3)
-		must(t, p.loadPartition(2).Err)
-		must(t, p.loadPartition(1).Err)
+		must.Succeed(t, p.loadPartition(2).Err)
+		must.Succeed(t, p.loadPartition(1).Err)
 		p.expectProgress(share.Progress{End: 7}, share.Progress{}, share.Progress{})
 	})
 }

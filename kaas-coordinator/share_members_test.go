@@ -10,6 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
@@ -58,7 +59,7 @@ func TestRefusedShareHeartbeats(t *testing.T) {
 		wants(t, failureOf(p.shareBeat("a", -2)), consumer.ErrInvalidRequest)
 		wants(t, failureOf(p.shareBeat(" ", 0, "t")), consumer.ErrInvalidRequest)
 		wants(t, failureOf(p.shareBeat("a", 1)), coordinator.ErrGroupNotFound)
-		must(t, failureOf(p.shareBeat("a", 0, large)))
+		must.Succeed(t, failureOf(p.shareBeat("a", 0, large)))
 		wants(t, failureOf(p.shareBeat("a", 3)), consumer.ErrFencedEpoch)
 		wants(t, failureOf(p.shareBeat("b", 0, large)), group.ErrNotAvailable)
 		wants(t, failureOf(p.shareBeat("b", 2)), group.ErrUnknownMember)
@@ -85,8 +86,8 @@ func TestShareGroupsAndOtherTypesExcludeEachOther(t *testing.T) {
 		p = p.successor()
 		expectGroup(t, p, group.Share, group.Empty, 0)
 
-		must(t, p.Delete(t.Context(), "g"))
-		must(t, p.commit("g", commitOf("t", 0, 1)))
+		must.Succeed(t, p.Delete(t.Context(), "g"))
+		must.Succeed(t, p.commit("g", commitOf("t", 0, 1)))
 		wants(t, failureOf(p.shareBeat("a", 0, "t")), coordinator.ErrGroupNotFound)
 		wants(t, p.resetJobs(0), coordinator.ErrGroupNotFound)
 		wants(t, p.loadJobs(1, 0).Err, share.ErrNotSubscribed)
@@ -100,12 +101,12 @@ func TestDisabledShareGroupsAreDeletedOnlyOnRequest(t *testing.T) {
 		p, number := start(t, prepared(t), o, "g"), slot.Of("g", slot.DefaultCount)
 		p.joinShare("a")
 		loaded := p.loadJobs(1, 0)
-		must(t, p.DeleteDisabledShareGroups(t.Context(), number))
+		must.Succeed(t, p.DeleteDisabledShareGroups(t.Context(), number))
 		disabled.Store(true)
 		wants(t, p.writeJobs(loaded, 1, 20), share.ErrFenced)
 		wants(t, p.RetireDisabledFeatures(t.Context(), number), coordinator.ErrFeatureInUse)
-		must(t, p.DeleteDisabledShareGroups(t.Context(), number))
-		must(t, p.RetireDisabledFeatures(t.Context(), number))
+		must.Succeed(t, p.DeleteDisabledShareGroups(t.Context(), number))
+		must.Succeed(t, p.RetireDisabledFeatures(t.Context(), number))
 		wants(t, failureOf(p.shareBeat("a", 0, "t")), coordinator.ErrFeatureDisabled)
 		wants(t, p.resetJobs(0), coordinator.ErrFeatureDisabled)
 		time.Sleep(time.Minute) // no timer of the group is left to append anything

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -18,13 +19,13 @@ import (
 func TestShareLoadCreatesStateOnceAndOnlyForSubscribers(t *testing.T) {
 	inShareGroup(t, func(t *testing.T, p *process) {
 		wants(t, p.loadJobs(1, share.NoStart).Err, share.ErrNoState)
-		must(t, failureOf(p.shareBeat("a", 0, "other")))
+		must.Succeed(t, failureOf(p.shareBeat("a", 0, "other")))
 		wants(t, p.loadJobs(1, 5).Err, share.ErrNotSubscribed)
 		p.expectProgress()
 		p.joinShare("b")
-		must(t, p.loadJobs(1, 10).Err)
+		must.Succeed(t, p.loadJobs(1, 10).Err)
 		p = p.successor()
-		must(t, p.loadJobs(1, 99).Err)
+		must.Succeed(t, p.loadJobs(1, 99).Err)
 		p.expectProgress(share.Progress{End: 10})
 	})
 }
@@ -33,14 +34,14 @@ func TestShareLoadFencesEarlierLeaders(t *testing.T) {
 	inShareGroup(t, func(t *testing.T, p *process) {
 		replaced, current := p.loadJobs(1, 0), p.loadJobs(2, 0)
 		for range 2 {
-			must(t, p.writeJobs(current, 1, 20))
+			must.Succeed(t, p.writeJobs(current, 1, 20))
 			wants(t, p.writeJobs(replaced, 7, 10), share.ErrFenced)
 			wants(t, p.loadJobs(1, 0).Err, share.ErrFenced)
 			p.expectProgress(progressTo(20))
 			p = p.successor()
 		}
 		p.leaveShare("a")
-		must(t, p.resetJobs(3))
+		must.Succeed(t, p.resetJobs(3))
 		wants(t, p.loadJobs(1, 0).Err, share.ErrFenced)
 	})
 }
@@ -48,11 +49,11 @@ func TestShareLoadFencesEarlierLeaders(t *testing.T) {
 func TestLateShareWritesChangeNothing(t *testing.T) {
 	inShareGroup(t, func(t *testing.T, p *process) {
 		loaded := p.loadJobs(1, 0)
-		must(t, failureOf(p.WriteShares(t.Context(), "g", []share.Write{writeOf(loaded, 2, 20), writeOf(loaded, 1, 10)})))
-		must(t, p.RetireDisabledFeatures(t.Context(), slot.Of("g", slot.DefaultCount))) // trims the log
+		must.Succeed(t, failureOf(p.WriteShares(t.Context(), "g", []share.Write{writeOf(loaded, 2, 20), writeOf(loaded, 1, 10)})))
+		must.Succeed(t, p.RetireDisabledFeatures(t.Context(), slot.Of("g", slot.DefaultCount))) // trims the log
 		p = p.successor()
 		for sequence := range int64(3) {
-			must(t, p.writeJobs(loaded, sequence, 10))
+			must.Succeed(t, p.writeJobs(loaded, sequence, 10))
 		}
 		p.expectProgress(progressTo(20))
 		if offsets := p.Census(10).Offsets; len(offsets) != 1 || offsets[0].Offset != 18 {
@@ -77,12 +78,12 @@ func TestShareAdministrationNeedsAnEmptyGroupAndFencesTheLeader(t *testing.T) {
 				old := p.loadJobs(1, 0)
 				wants(t, c.change(p), coordinator.ErrNonEmptyGroup)
 				p.leaveShare("a")
-				must(t, p.writeJobs(old, 1, 20)) // a consumer acknowledges while it closes
-				must(t, c.change(p))
+				must.Succeed(t, p.writeJobs(old, 1, 20)) // a consumer acknowledges while it closes
+				must.Succeed(t, c.change(p))
 				wants(t, p.writeJobs(old, 0, 0), share.ErrFenced)
 				p = p.successor()
 				p.joinShare("b")
-				must(t, p.loadJobs(1, fresh).Err)
+				must.Succeed(t, p.loadJobs(1, fresh).Err)
 				wants(t, p.writeJobs(old, 2, 30), share.ErrFenced)
 				p.expectProgress(share.Progress{End: c.start})
 			})
@@ -110,7 +111,7 @@ func TestShareCallsWaitUntilTheyAreDurable(t *testing.T) {
 		}
 		syncs.open()
 		for range calls {
-			must(t, <-results)
+			must.Succeed(t, <-results)
 		}
 	})
 }
@@ -119,7 +120,7 @@ func TestReplacedCoordinatorConfirmsNoShareWrite(t *testing.T) {
 	for sequence := range int64(3) { // empty, repeated and new
 		inShareGroup(t, func(t *testing.T, p *process) {
 			loaded := p.loadJobs(1, 0)
-			must(t, p.writeJobs(loaded, 1, 20))
+			must.Succeed(t, p.writeJobs(loaded, 1, 20))
 			p.successor()
 			time.Sleep(time.Millisecond)
 			wants(t, p.writeJobs(loaded, sequence, 20), coordinator.ErrNotCoordinator)
@@ -130,9 +131,9 @@ func TestReplacedCoordinatorConfirmsNoShareWrite(t *testing.T) {
 func TestDeletedTopicLosesItsShareState(t *testing.T) {
 	inShareGroup(t, func(t *testing.T, p *process) {
 		loaded, slots := p.loadJobs(1, 4), []int{slot.Of("g", slot.DefaultCount)}
-		must(t, p.ForgetTopic(t.Context(), slots, "t", uuid.UUID{1}))
+		must.Succeed(t, p.ForgetTopic(t.Context(), slots, "t", uuid.UUID{1}))
 		p.expectProgress(share.Progress{End: 4})
-		must(t, p.ForgetTopic(t.Context(), slots, "t", jobs.TopicID))
+		must.Succeed(t, p.ForgetTopic(t.Context(), slots, "t", jobs.TopicID))
 		wants(t, p.writeJobs(loaded, 1, 20), share.ErrFenced)
 		p.successor().expectProgress()
 	})
@@ -151,7 +152,7 @@ func TestLargeShareResetIsSplitOrRefused(t *testing.T) {
 			return p.ResetShareOffsets(t.Context(), id, starts)
 		}
 		wants(t, reset(300), coordinator.ErrCommitTooLarge)
-		must(t, reset(50))
+		must.Succeed(t, reset(50))
 		if offsets, err := p.ShareOffsets(t.Context(), id); len(offsets) != 50 || offsets[49].State.End != 49 {
 			t.Errorf("%d offsets, %v", len(offsets), err)
 		}
@@ -160,11 +161,11 @@ func TestLargeShareResetIsSplitOrRefused(t *testing.T) {
 
 func TestShareStateGoesBackAfterARepair(t *testing.T) {
 	inShareGroup(t, func(t *testing.T, p *process) {
-		must(t, p.writeJobs(p.loadJobs(1, 0), 1, 20))
+		must.Succeed(t, p.writeJobs(p.loadJobs(1, 0), 1, 20))
 		lost := p.loadJobs(2, 0)
 		p.lose("g", `"share_partition"`)
 		p = p.successor()
-		must(t, p.loadJobs(3, share.NoStart).Err)
+		must.Succeed(t, p.loadJobs(3, share.NoStart).Err)
 		wants(t, p.writeJobs(lost, 1, 30), share.ErrFenced)
 		p.expectProgress(progressTo(20))
 	})
@@ -179,9 +180,9 @@ func TestShareGroupAndClassicGroupAfterALostDeletion(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			o, _ := withShares()
 			p := start(t, prepared(t), o, "g")
-			must(t, create[types[0]](p))
-			must(t, p.Delete(t.Context(), "g"))
-			must(t, create[types[1]](p))
+			must.Succeed(t, create[types[0]](p))
+			must.Succeed(t, p.Delete(t.Context(), "g"))
+			must.Succeed(t, create[types[1]](p))
 			p.lose("g", tombstone)
 			for range 2 {
 				p = p.successor()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 )
 
@@ -47,12 +48,12 @@ func (p *process) shareBeat(member string, epoch int32, topics ...string) (consu
 
 func (p *process) joinShare(member string) {
 	p.t.Helper()
-	must(p.t, failureOf(p.shareBeat(member, consumer.JoinEpoch, "t")))
+	must.Succeed(p.t, failureOf(p.shareBeat(member, consumer.JoinEpoch, "t")))
 }
 
 func (p *process) leaveShare(member string) {
 	p.t.Helper()
-	must(p.t, failureOf(p.shareBeat(member, consumer.LeaveEpoch)))
+	must.Succeed(p.t, failureOf(p.shareBeat(member, consumer.LeaveEpoch)))
 }
 
 func failureOf[T any](_ T, err error) error { return err }
@@ -89,7 +90,7 @@ func (p *process) resetJobs(start int64) error {
 func (p *process) expectProgress(want ...share.Progress) {
 	p.t.Helper()
 	offsets, err := p.ShareOffsets(p.t.Context(), "g")
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	var got []share.Progress
 	for _, o := range offsets {
 		got = append(got, o.State.Progress)

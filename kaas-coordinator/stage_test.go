@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
@@ -49,7 +50,7 @@ func TestWhoStages(t *testing.T) {
 			try(when, "tx", "g", producer, nil)
 		}
 		parts.setBefore(isUnreachable)
-		must(t, p.EndTransaction(ctx, "tx", producer, true))
+		must.Succeed(t, p.EndTransaction(ctx, "tx", producer, true))
 		synctest.Wait()
 		// The group has its marker already, the partition has not.
 		try("decided", "tx", "g", producer, group.ErrNotAvailable)
@@ -97,7 +98,7 @@ func TestMembersStage(t *testing.T) {
 				t.Errorf("%s: %v", c.name, results)
 			}
 		}
-		must(t, p.EndTransaction(ctx, "tx", producer, true))
+		must.Succeed(t, p.EndTransaction(ctx, "tx", producer, true))
 		synctest.Wait()
 		if p.fetch("g", at("in", 0)).Offset != 5 || p.fetch("g", at("in", 1)).Offset != -1 {
 			t.Error("offsets after the commit")
@@ -123,23 +124,23 @@ func TestStagedOffsetsSurviveAPowerCut(t *testing.T) {
 					p = start(t, crash, options, "tx", "g", "h")
 				}
 				for n, topic := range []string{"plain first", "plain last", "untouched"} {
-					must(t, p.commit("g", commitOf(topic, 0, int64(n))))
+					must.Succeed(t, p.commit("g", commitOf(topic, 0, int64(n))))
 				}
 				producer := p.register("tx")
 				p.begin("tx", "g", producer, partitionOf("t", 0))
-				must(t, p.AddOffsets(ctx, "tx", producer, "h"))
-				must(t, p.stageAs("tx", "g", producer, commitOf("plain first", 0, 100)))
-				must(t, p.stageAs("tx", "g", producer, commitOf("plain last", 0, 100)))
-				must(t, p.stageAs("tx", "h", producer, commitOf("in", 0, 100)))
+				must.Succeed(t, p.AddOffsets(ctx, "tx", producer, "h"))
+				must.Succeed(t, p.stageAs("tx", "g", producer, commitOf("plain first", 0, 100)))
+				must.Succeed(t, p.stageAs("tx", "g", producer, commitOf("plain last", 0, 100)))
+				must.Succeed(t, p.stageAs("tx", "h", producer, commitOf("in", 0, 100)))
 				restart()
-				must(t, p.commit("g", commitOf("plain last", 0, 200)))
-				must(t, p.stageAs("tx", "h", producer, commitOf("in", 0, 101))) // the latest counts
+				must.Succeed(t, p.commit("g", commitOf("plain last", 0, 200)))
+				must.Succeed(t, p.stageAs("tx", "h", producer, commitOf("in", 0, 101))) // the latest counts
 				fetched, err := p.Fetch(ctx, "g", coordinator.FetchRequest{RequireStable: true, Partitions: []offset.Partition{at("plain first", 0), at("untouched", 0)}})
-				must(t, err)
+				must.Succeed(t, err)
 				wants(t, fetched[0].Err, coordinator.ErrUnstableOffset)
-				must(t, fetched[1].Err)
+				must.Succeed(t, fetched[1].Err)
 				parts.setBefore(isUnreachable)
-				must(t, p.EndTransaction(ctx, "tx", producer, commit))
+				must.Succeed(t, p.EndTransaction(ctx, "tx", producer, commit))
 				restart()
 				parts.setBefore(nil)
 				time.Sleep(10 * time.Second)
@@ -158,9 +159,9 @@ func TestStagedOffsetsSurviveAPowerCut(t *testing.T) {
 					t.Errorf("h is at %d, want %d", got, inH)
 				}
 				fetched, err = p.Fetch(ctx, "g", coordinator.FetchRequest{RequireStable: true})
-				must(t, err)
+				must.Succeed(t, err)
 				for _, f := range fetched {
-					must(t, f.Err)
+					must.Succeed(t, f.Err)
 				}
 			})
 		})
@@ -177,10 +178,10 @@ func TestGroupDeletionWithStagedOffsets(t *testing.T) {
 		ctx := context.Background()
 		producer := p.register("tx")
 		p.begin("tx", "g", producer, partitionOf("t", 0))
-		must(t, p.commit("g", commitOf("in", 1, 1)))
-		must(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
-		must(t, p.Delete(ctx, "g"))
-		must(t, p.EndTransaction(ctx, "tx", producer, true))
+		must.Succeed(t, p.commit("g", commitOf("in", 1, 1)))
+		must.Succeed(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
+		must.Succeed(t, p.Delete(ctx, "g"))
+		must.Succeed(t, p.EndTransaction(ctx, "tx", producer, true))
 		synctest.Wait()
 		for range 2 {
 			if d, err := p.Describe(ctx, "g"); err != nil || d.State != group.Dead {
@@ -194,10 +195,10 @@ func TestGroupDeletionWithStagedOffsets(t *testing.T) {
 		}
 		// Staged again before the end it counts again.
 		p.begin("tx", "g", producer, partitionOf("t", 0))
-		must(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
-		must(t, p.Delete(ctx, "g"))
-		must(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 6)))
-		must(t, p.EndTransaction(ctx, "tx", producer, true))
+		must.Succeed(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
+		must.Succeed(t, p.Delete(ctx, "g"))
+		must.Succeed(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 6)))
+		must.Succeed(t, p.EndTransaction(ctx, "tx", producer, true))
 		synctest.Wait()
 		if got := p.fetch("g", at("in", 0)).Offset; got != 6 {
 			t.Errorf("offset %d", got)
@@ -221,14 +222,14 @@ func TestMarkerOfManyOffsets(t *testing.T) {
 			ctx := context.Background()
 			producer := p.register("tx")
 			p.begin("tx", "g", producer, partitionOf("t", 0))
-			must(t, p.AddOffsets(ctx, "tx", producer, "h"))
+			must.Succeed(t, p.AddOffsets(ctx, "tx", producer, "h"))
 			for n := range int32(count) {
 				o := commitOf("in", n, int64(n))
 				o.Metadata = strings.Repeat("m", size)
-				must(t, p.stageAs("tx", []string{"g", "h"}[n%2], producer, o))
+				must.Succeed(t, p.stageAs("tx", []string{"g", "h"}[n%2], producer, o))
 			}
 			before := p.taken[slot.Of("g", slot.DefaultCount)].Offsets().LogEnd
-			must(t, p.EndTransaction(ctx, "tx", producer, commit))
+			must.Succeed(t, p.EndTransaction(ctx, "tx", producer, commit))
 			time.Sleep(time.Second)
 			for n, bytes := range batchSizes(t, p.taken[slot.Of("g", slot.DefaultCount)], before) {
 				if bytes > 1<<20+size+10000 {
@@ -242,7 +243,7 @@ func TestMarkerOfManyOffsets(t *testing.T) {
 						want = int64(n)
 					}
 					fetched, err := p.Fetch(ctx, id, coordinator.FetchRequest{RequireStable: true, Partitions: []offset.Partition{at("in", n)}})
-					must(t, err)
+					must.Succeed(t, err)
 					if fetched[0].Err != nil || fetched[0].Offset != want {
 						t.Errorf("restarted %d: partition %d is at %d, %v", restarted, n, fetched[0].Offset, fetched[0].Err)
 					}
@@ -263,13 +264,13 @@ func batchSizes(t *testing.T, p *storage.Partition, from int64) []int {
 	from = max(from, p.Offsets().LogStart)
 	for from < p.Offsets().HighWatermark {
 		section, err := p.Read(from, storage.ReadOptions{MaxBytes: 1, AtLeastOneBatch: true})
-		must(t, err)
+		must.Succeed(t, err)
 		data := make([]byte, section.Size())
 		_, err = section.ReadAt(data, 0)
 		section.Release()
-		must(t, err)
+		must.Succeed(t, err)
 		b, _, err := batch.Next(data)
-		must(t, err)
+		must.Succeed(t, err)
 		sizes, from = append(sizes, len(b)), b.LastOffset()+1
 	}
 	return sizes
@@ -281,8 +282,8 @@ func TestGroupOfAbortedOffsetsOnly(t *testing.T) {
 		p, _ := transacting(t, "tx", "g")
 		producer := p.register("tx")
 		p.begin("tx", "g", producer, partitionOf("t", 0))
-		must(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
-		must(t, p.EndTransaction(context.Background(), "tx", producer, false))
+		must.Succeed(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
+		must.Succeed(t, p.EndTransaction(context.Background(), "tx", producer, false))
 		time.Sleep(11 * time.Minute)
 		if d, err := p.Describe(context.Background(), "g"); err != nil || d.State != group.Dead {
 			t.Errorf("group is %v, %v", d.State, err)
@@ -315,12 +316,12 @@ func TestMarkerOvertakesVerification(t *testing.T) {
 		}
 		// It was verified, but has not heard of it. The decision would hang as the check does: the
 		// marker comes as if from elsewhere.
-		must(t, p.MarkOffsets(context.Background(), slot.Of("g", slot.DefaultCount), coordinator.Marker{ProducerID: producer.ID, Identity: 1000}))
+		must.Succeed(t, p.MarkOffsets(context.Background(), slot.Of("g", slot.DefaultCount), coordinator.Marker{ProducerID: producer.ID, Identity: 1000}))
 		checks.open()
 		wants(t, <-staged, coordinator.ErrInvalidTransactionState)
 		fetched, err := p.Fetch(context.Background(), "g", coordinator.FetchRequest{RequireStable: true, Partitions: []offset.Partition{at("in", 0)}})
-		must(t, err)
-		must(t, fetched[0].Err)
+		must.Succeed(t, err)
+		must.Succeed(t, fetched[0].Err)
 	})
 }
 
@@ -329,15 +330,15 @@ func TestStagingWithoutVerification(t *testing.T) {
 		options, _ := transactional()
 		options.Transactions.SkipVerification = true
 		p := start(t, prepared(t), options, "g")
-		must(t, p.stageAs("elsewhere", "g", coordinator.Producer{ID: 7}, commitOf("in", 0, 5)))
+		must.Succeed(t, p.stageAs("elsewhere", "g", coordinator.Producer{ID: 7}, commitOf("in", 0, 5)))
 		m := coordinator.Marker{ProducerID: 7, Commit: true, Identity: 3}
 		// A repeated marker is answered like the first, and one that is late does nothing.
 		for range 2 {
-			must(t, p.MarkOffsets(context.Background(), slot.Of("g", slot.DefaultCount), m))
+			must.Succeed(t, p.MarkOffsets(context.Background(), slot.Of("g", slot.DefaultCount), m))
 		}
-		must(t, p.stageAs("elsewhere", "g", coordinator.Producer{ID: 7}, commitOf("in", 0, 6)))
+		must.Succeed(t, p.stageAs("elsewhere", "g", coordinator.Producer{ID: 7}, commitOf("in", 0, 6)))
 		m.Identity--
-		must(t, p.MarkOffsets(context.Background(), slot.Of("g", slot.DefaultCount), m))
+		must.Succeed(t, p.MarkOffsets(context.Background(), slot.Of("g", slot.DefaultCount), m))
 		if got := p.fetch("g", at("in", 0)).Offset; got != 5 {
 			t.Errorf("offset %d", got)
 		}
@@ -363,8 +364,8 @@ func TestRepeatedMarkerWaitsForTheFirst(t *testing.T) {
 			t.Error("a marker was answered before its sync")
 		}
 		syncs.open()
-		must(t, <-done)
-		must(t, <-done)
+		must.Succeed(t, <-done)
+		must.Succeed(t, <-done)
 	})
 }
 

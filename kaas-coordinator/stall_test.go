@@ -9,6 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -43,7 +44,7 @@ func TestCommitTimeout(t *testing.T) {
 				}
 				volume.open()
 				synctest.Wait()
-				must(t, request(p))
+				must.Succeed(t, request(p))
 			})
 		})
 	}
@@ -67,7 +68,7 @@ func (h handedSlots) Acquire(ctx context.Context, number int) (*storage.Partitio
 // failTakeover uses up an epoch of a slot without leading it.
 func (p *process) failTakeover(number int) {
 	dir, err := p.fs.OpenDir("__coordinator/" + slot.DirName(number))
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	_, err = p.engine.Take(p.t.Context(), dir, storage.TakeOptions{
 		Volume: p.volume, Config: slot.Config(), Entitled: func() error { return context.Canceled },
 	})
@@ -96,7 +97,7 @@ func TestOutageCountsAgainstClassicSessions(t *testing.T) {
 				owner, source := begin(t, vfs.NewFault(prepared(t), volume.hook), coordinator.Options{}), make(handedSlots)
 				take := func() *storage.Partition {
 					taken, err := owner.take(t.Context(), slot.Of("g", slot.DefaultCount))
-					must(t, err)
+					must.Succeed(t, err)
 					return taken
 				}
 				o := coordinator.Options{Source: source, Offsets: coordinator.OffsetConfig{CommitTimeout: 2 * time.Second}}
@@ -123,9 +124,9 @@ func TestOutageCountsAgainstClassicSessions(t *testing.T) {
 				}
 				source <- take()
 				synctest.Wait()
-				must(t, p.commitAs("g", member, commitOf("t", 0, 1))) // a late retry
+				must.Succeed(t, p.commitAs("g", member, commitOf("t", 0, 1))) // a late retry
 				if test.returns {
-					must(t, p.Heartbeat(t.Context(), "g", member))
+					must.Succeed(t, p.Heartbeat(t.Context(), "g", member))
 				}
 				began := time.Now()
 				p.loneWith("g", join)

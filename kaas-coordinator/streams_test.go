@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
@@ -83,7 +84,7 @@ func (p *process) streamsRecords() (count int) {
 		}
 		return nil
 	}, slot.Options{TrimBytes: math.MaxInt64})
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	replay.Close()
 	return count
 }
@@ -93,7 +94,7 @@ func TestStreamsGroupWithDefaultSettings(t *testing.T) {
 		o, _ := withStreams(partitionCounts{"t": 2})
 		o.Streams = streams.Config{}
 		p, x := start(t, prepared(t), o, "g"), &streamThread{id: "x"}
-		must(t, x.beat(p))
+		must.Succeed(t, x.beat(p))
 		expectGroup(t, p, group.Streams, group.Assigning, 1)
 		time.Sleep(44 * time.Second)
 		expectGroup(t, p, group.Streams, group.Reconciling, 1) // the timer has computed the target
@@ -106,10 +107,10 @@ func TestOnlyAnEmptyGroupMigratesToStreamsAndBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o, _ := withStreams(partitionCounts{"t": 2})
 		p, x, other := start(t, prepared(t), o, "g"), &streamThread{id: "x"}, &reader{group: "g", id: "r"}
-		must(t, p.commitAs("g", p.lone("g", ""), commitOf("in", 0, 7)))
+		must.Succeed(t, p.commitAs("g", p.lone("g", ""), commitOf("in", 0, 7)))
 		wants(t, x.beat(p), coordinator.ErrGroupNotFound)
 		time.Sleep(time.Minute)
-		must(t, x.beat(p))
+		must.Succeed(t, x.beat(p))
 
 		_, err := p.Join(t.Context(), "g", joining(""))
 		wants(t, err, group.ErrInconsistentProtocol)
@@ -120,7 +121,7 @@ func TestOnlyAnEmptyGroupMigratesToStreamsAndBack(t *testing.T) {
 			t.Errorf("listed are %v", listed)
 		}
 
-		must(t, x.leave(p))
+		must.Succeed(t, x.leave(p))
 		wants(t, other.beat(t.Context(), p), coordinator.ErrGroupNotFound)
 		p.lone("g", "")
 		_, err = p.DescribeStreams(t.Context(), "g")
@@ -137,10 +138,10 @@ func TestOffsetsOfAStreamsGroup(t *testing.T) {
 		o, _ := withStreams(partitionCounts{"t": 2})
 		o.Offsets.Retention = time.Hour
 		p, x, ctx := start(t, prepared(t), o, everySlot()...), &streamThread{id: "x"}, t.Context()
-		must(t, x.beat(p))
+		must.Succeed(t, x.beat(p))
 		stale, position := group.Identity{MemberID: "x", Generation: 1}, commitOf("t", 0, 7)
 		position.TopicID = idOfTopic("t")
-		must(t, p.commitAs("g", x.identity(), position))
+		must.Succeed(t, p.commitAs("g", x.identity(), position))
 		wants(t, p.commitAs("g", stale, position), consumer.ErrStaleEpoch)
 		wants(t, p.commit("g", position), group.ErrUnknownMember)
 		_, err := p.Commit(ctx, "g", coordinator.CommitRequest{Identity: x.identity(), ClassicOnly: true})
@@ -154,19 +155,19 @@ func TestOffsetsOfAStreamsGroup(t *testing.T) {
 			_, err = p.StageOffsets(ctx, "g", coordinator.StageRequest{TransactionalID: "tx", Producer: producer, Identity: who, Offsets: []coordinator.CommitOffset{position}})
 			wants(t, err, want)
 		}
-		must(t, p.EndTransaction(ctx, "tx", producer, true))
+		must.Succeed(t, p.EndTransaction(ctx, "tx", producer, true))
 
 		for range 100 {
 			time.Sleep(time.Minute)
-			must(t, x.beat(p))
+			must.Succeed(t, x.beat(p))
 		}
 		results, err := p.DeleteOffsets(ctx, "g", []offset.Partition{at("t", 0)})
-		must(t, err)
+		must.Succeed(t, err)
 		wants(t, results[0], coordinator.ErrSubscribed)
 		if imported := p.ImportOffsets(ctx, offset.Snapshot{}, []coordinator.GroupImport{{Group: "g"}}); !imported[0].HasMembers {
 			t.Errorf("the import found %+v", imported)
 		}
-		must(t, p.EvictMembers(ctx, slot.Of("g", slot.DefaultCount), "t", position.TopicID))
+		must.Succeed(t, p.EvictMembers(ctx, slot.Of("g", slot.DefaultCount), "t", position.TopicID))
 		wants(t, x.beat(p), group.ErrUnknownMember)
 		time.Sleep(30 * time.Minute)
 		expectGroup(t, p, group.Streams, group.Empty, 0)
@@ -180,7 +181,7 @@ func TestStreamsFailoverKeepsTasksUntilADeletionIsConfirmed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o, _ := withStreams(partitionCounts{"t": 2})
 		replaced, x := start(t, prepared(t), o, "g"), &streamThread{id: "x"}
-		must(t, x.beat(replaced))
+		must.Succeed(t, x.beat(replaced))
 		records := replaced.streamsRecords()
 		var gone atomic.Bool
 		o, _ = withStreams(nil)
@@ -188,7 +189,7 @@ func TestStreamsFailoverKeepsTasksUntilADeletionIsConfirmed(t *testing.T) {
 		p := start(t, replaced.fs, o, "g")
 		beats := func() {
 			for range 3 {
-				must(t, x.beat(p))
+				must.Succeed(t, x.beat(p))
 				time.Sleep(5 * time.Second)
 			}
 		}
@@ -227,7 +228,7 @@ func TestStreamsCrashAtEveryCall(t *testing.T) {
 				t.Errorf("step %d: found %q, acknowledged was %q", step, found, after[done])
 			}
 			if again := *x; done == 2 || done == 3 {
-				must(t, again.beat(p))
+				must.Succeed(t, again.beat(p))
 			}
 		}, done == len(steps)
 	})
@@ -237,12 +238,12 @@ func TestStreamsGroupWithLostRecordsJoinsAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o, _ := withStreams(partitionCounts{"t": 2})
 		p, x := start(t, prepared(t), o, "g"), &streamThread{id: "x"}
-		must(t, p.commit("g", commitOf("in", 0, 1)))
-		must(t, x.beat(p))
-		must(t, (&streamThread{id: "y"}).beat(p))
+		must.Succeed(t, p.commit("g", commitOf("in", 0, 1)))
+		must.Succeed(t, x.beat(p))
+		must.Succeed(t, (&streamThread{id: "y"}).beat(p))
 		p.lose("g", `"streams_topology"`)
 		p, x = start(t, p.fs, o, "g"), &streamThread{id: "x"}
-		if must(t, x.beat(p)); x.tasks() != 2 || p.stable() != 1 {
+		if must.Succeed(t, x.beat(p)); x.tasks() != 2 || p.stable() != 1 {
 			t.Errorf("%+v, and the offset is %d", x, p.stable())
 		}
 	})
@@ -252,9 +253,9 @@ func TestRetiringStreamsGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o, disabled := withStreams(partitionCounts{"t": 2})
 		p, x, number := start(t, prepared(t), o, "g"), &streamThread{id: "x"}, slot.Of("g", slot.DefaultCount)
-		must(t, x.beat(p))
-		must(t, p.commitAs("g", x.identity(), commitOf("in", 0, 7)))
-		must(t, p.RetireDisabledFeatures(t.Context(), number))
+		must.Succeed(t, x.beat(p))
+		must.Succeed(t, p.commitAs("g", x.identity(), commitOf("in", 0, 7)))
+		must.Succeed(t, p.RetireDisabledFeatures(t.Context(), number))
 		disabled.Store(true)
 		p = start(t, p.fs, o, "g")
 		if ids, err := p.StreamsGroupsInUse(t.Context(), number); !slices.Equal(ids, []string{"g"}) {
@@ -263,7 +264,7 @@ func TestRetiringStreamsGroups(t *testing.T) {
 		wants(t, x.beat(p), coordinator.ErrFeatureDisabled)
 		wants(t, p.RetireDisabledFeatures(t.Context(), number), coordinator.ErrFeatureInUse)
 		time.Sleep(6 * time.Minute)
-		must(t, p.RetireDisabledFeatures(t.Context(), number))
+		must.Succeed(t, p.RetireDisabledFeatures(t.Context(), number))
 		time.Sleep(time.Hour)
 		p = start(t, p.fs, o, "g")
 		if expectGroup(t, p, group.Classic, group.Empty, 0); p.streamsRecords() > 0 || p.stable() != 7 {
@@ -313,7 +314,7 @@ func TestStreamsTopologyAtTheLimits(t *testing.T) {
 		o, _ := withStreams(partitionCounts{"t": 100, "c": 100})
 		p, x := start(t, prepared(t), o, "g"), &streamThread{id: "x", topology: largeTopology(rest)}
 		wants(t, (&streamThread{id: "x", topology: largeTopology(rest + 1)}).beat(p), streams.ErrInvalidTopology)
-		must(t, x.beat(p))
+		must.Succeed(t, x.beat(p))
 		p.stop()
 
 		o, _ = withStreams(partitionCounts{"t": 101, "c": 101})
@@ -321,12 +322,12 @@ func TestStreamsTopologyAtTheLimits(t *testing.T) {
 		p = start(t, p.fs, o, "g")
 		wants(t, x.beat(p), streams.ErrInvalidTopology)
 		d, err := p.DescribeStreams(t.Context(), "g")
-		must(t, err)
+		must.Succeed(t, err)
 		if x.tasks() != 100_000 || d.Epoch != x.epoch || !reflect.DeepEqual(d.Members[0].Assignment.Active, x.active) || o.Groups.Room.Used() < 4<<20 {
 			t.Errorf("%d tasks at epoch %d take %d bytes", x.tasks(), d.Epoch, o.Groups.Room.Used())
 		}
-		must(t, x.leave(p))
-		if must(t, p.Delete(t.Context(), "g")); o.Groups.Room.Used() != 0 {
+		must.Succeed(t, x.leave(p))
+		if must.Succeed(t, p.Delete(t.Context(), "g")); o.Groups.Room.Used() != 0 {
 			t.Errorf("%d bytes are left", o.Groups.Room.Used())
 		}
 	})

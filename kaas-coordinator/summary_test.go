@@ -7,14 +7,15 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 )
 
 func TestSummariesAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := start(t, prepared(t), coordinator.Options{Slots: 1}, "a")
 		for _, id := range []string{"c", "a", "b"} {
-			must(t, p.commit(id, commitOf("t", 0, 5)))
-			must(t, p.commit(id, commitOf("t", 1, 6)))
+			must.Succeed(t, p.commit(id, commitOf("t", 0, 5)))
+			must.Succeed(t, p.commit(id, commitOf("t", 1, 6)))
 		}
 		for _, test := range []struct{ groups, offsets, want int }{{9, 9, 3}, {2, 9, 2}, {9, 3, 1}, {0, 9, 0}} {
 			groups, omitted := p.Summaries(test.groups, test.offsets)
@@ -47,12 +48,12 @@ func TestSummariesDescribeClassicGroups(t *testing.T) {
 			p, join := start(t, prepared(t), coordinator.Options{Slots: 1}, "a"), joining("")
 			join.ProtocolType = test.protocolType
 			joined, err := p.Join(t.Context(), "g", join)
-			must(t, err)
+			must.Succeed(t, err)
 			_, err = p.Sync(t.Context(), "g", group.SyncRequest{
 				Identity:    group.Identity{MemberID: joined.MemberID, Generation: joined.Generation},
 				Assignments: []group.Assignment{{MemberID: joined.MemberID, Data: test.assignment}},
 			})
-			must(t, err)
+			must.Succeed(t, err)
 			groups, _ := p.Summaries(1, test.limit)
 			got := ""
 			for _, m := range groups[0].ClassicMembers {

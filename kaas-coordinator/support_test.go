@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -38,12 +39,12 @@ type process struct {
 // prepare makes the coordinator directory.
 func prepare(t testing.TB, filesystem vfs.FS) {
 	t.Helper()
-	must(t, filesystem.MkdirAll("__coordinator"))
+	must.Succeed(t, filesystem.MkdirAll("__coordinator"))
 	dir, err := filesystem.OpenDir("__coordinator")
-	must(t, err)
+	must.Succeed(t, err)
 	_, err = slot.EnsureSlots(dir, slot.DefaultCount, 0)
-	must(t, err)
-	must(t, dir.Close())
+	must.Succeed(t, err)
+	must.Succeed(t, dir.Close())
 }
 
 // prepared is a file system in memory with the coordinator directory.
@@ -70,7 +71,7 @@ func beginOn(t testing.TB, filesystem vfs.FS, v *storage.Volume, o coordinator.O
 func beginWith(t testing.TB, filesystem vfs.FS, v *storage.Volume, o coordinator.Options, acquired func(), ids ...string) *process {
 	t.Helper()
 	engine, err := storage.NewEngine(storage.Options{})
-	must(t, err)
+	must.Succeed(t, err)
 	p := &process{t: t, fs: filesystem, volume: v, engine: engine, only: map[int]bool{}, taken: map[int]*storage.Partition{}, acquired: acquired}
 	for _, id := range ids {
 		p.only[slot.Of(id, slot.DefaultCount)] = true
@@ -88,7 +89,7 @@ func beginWith(t testing.TB, filesystem vfs.FS, v *storage.Volume, o coordinator
 	p.stop = sync.OnceFunc(func() {
 		cancel()
 		<-done
-		must(t, engine.Close())
+		must.Succeed(t, engine.Close())
 	})
 	t.Cleanup(func() { p.stop() })
 	return p
@@ -100,7 +101,7 @@ func start(t testing.TB, filesystem vfs.FS, o coordinator.Options, ids ...string
 	p := begin(t, filesystem, o, ids...)
 	synctest.Wait()
 	for _, id := range ids {
-		must(t, p.Status(id))
+		must.Succeed(t, p.Status(id))
 	}
 	return p
 }
@@ -138,13 +139,6 @@ func (p *process) take(ctx context.Context, number int) (*storage.Partition, err
 		p.acquired()
 	}
 	return taken, nil
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func wants(t testing.TB, got, want error) {
@@ -185,7 +179,7 @@ func (p *process) commitAs(id string, who group.Identity, o coordinator.CommitOf
 func (p *process) fetch(id string, of offset.Partition) coordinator.FetchedOffset {
 	p.t.Helper()
 	fetched, err := p.Fetch(context.Background(), id, coordinator.FetchRequest{Partitions: []offset.Partition{of}})
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	return fetched[0]
 }
 
@@ -219,12 +213,12 @@ func (p *process) lone(id, instance string) group.Identity {
 func (p *process) loneWith(id string, r group.JoinRequest) group.Identity {
 	p.t.Helper()
 	joined, err := p.Join(context.Background(), id, r)
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	member := group.Identity{MemberID: joined.MemberID, InstanceID: r.InstanceID, Generation: joined.Generation}
 	_, err = p.Sync(context.Background(), id, group.SyncRequest{
 		Identity: member, Assignments: []group.Assignment{{MemberID: member.MemberID, Data: []byte("all")}},
 	})
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	return member
 }
 

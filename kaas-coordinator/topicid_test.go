@@ -8,6 +8,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
@@ -50,7 +51,7 @@ func (r *recreated) expect(want ...int64) {
 			}
 		}
 		if round == 1 {
-			must(r.t, r.Rewrite(r.t.Context(), slot.Of("g", slot.DefaultCount)))
+			must.Succeed(r.t, r.Rewrite(r.t.Context(), slot.Of("g", slot.DefaultCount)))
 		}
 		r.stop()
 		r.process = start(r.t, r.fs, r.options, everySlot()...)
@@ -60,9 +61,9 @@ func (r *recreated) expect(want ...int64) {
 func (r *recreated) stage(o coordinator.CommitOffset) (commit func()) {
 	producer := r.register("tx")
 	r.begin("tx", "g", producer, partitionOf("t", 0))
-	must(r.t, r.stageAs("tx", "g", producer, o))
+	must.Succeed(r.t, r.stageAs("tx", "g", producer, o))
 	return func() {
-		must(r.t, r.EndTransaction(r.t.Context(), "tx", producer, true))
+		must.Succeed(r.t, r.EndTransaction(r.t.Context(), "tx", producer, true))
 		synctest.Wait()
 	}
 }
@@ -70,16 +71,16 @@ func (r *recreated) stage(o coordinator.CommitOffset) (commit func()) {
 func TestEachTopicIDKeepsItsOffset(t *testing.T) {
 	withRecreatedTopic(t, func(t *testing.T, r *recreated) {
 		for id := range byte(10) {
-			must(t, r.commit("g", offsetIn(id+1, int64(id+1))))
+			must.Succeed(t, r.commit("g", offsetIn(id+1, int64(id+1))))
 		}
-		must(t, r.commit("g", offsetIn(3, 30)))
+		must.Succeed(t, r.commit("g", offsetIn(3, 30)))
 		r.expect(-1, 2, 30, 4, 5, 6, 7, 8, 9, 10)
-		must(t, r.DeleteTopic(t.Context(), "t", uuid.UUID{3}))
-		must(t, r.DeleteTopic(t.Context(), "", uuid.UUID{5}))
+		must.Succeed(t, r.DeleteTopic(t.Context(), "t", uuid.UUID{3}))
+		must.Succeed(t, r.DeleteTopic(t.Context(), "", uuid.UUID{5}))
 		r.use(7)
-		must(t, failureOf(r.DeleteOffsets(t.Context(), "g", []offset.Partition{at("t", 0)})))
+		must.Succeed(t, failureOf(r.DeleteOffsets(t.Context(), "g", []offset.Partition{at("t", 0)})))
 		r.expect(-1, 2, -1, 4, -1, 6, -1, 8, 9, 10)
-		must(t, r.Delete(t.Context(), "g"))
+		must.Succeed(t, r.Delete(t.Context(), "g"))
 		r.expect(-1, -1, -1, -1)
 	})
 }
@@ -87,7 +88,7 @@ func TestEachTopicIDKeepsItsOffset(t *testing.T) {
 func TestFetchOfARecreatedTopicWithAStaleCatalog(t *testing.T) {
 	withRecreatedTopic(t, func(t *testing.T, r *recreated) {
 		for id := range byte(3) {
-			must(t, r.commit("g", offsetIn(id+1, int64(id+1))))
+			must.Succeed(t, r.commit("g", offsetIn(id+1, int64(id+1))))
 		}
 		r.use(2)
 		// A single broker calls every topic gone, and relies on its catalog.
@@ -102,7 +103,7 @@ func TestFetchOfARecreatedTopicWithAStaleCatalog(t *testing.T) {
 func TestTransactionsOfARecreatedTopic(t *testing.T) {
 	withRecreatedTopic(t, func(t *testing.T, r *recreated) {
 		commit := r.stage(offsetIn(1, 10))
-		must(t, r.commit("g", offsetIn(2, 20)))
+		must.Succeed(t, r.commit("g", offsetIn(2, 20)))
 		r.use(2)
 		stable, err := r.Fetch(t.Context(), "g", coordinator.FetchRequest{RequireStable: true})
 		if err != nil || len(stable) != 1 || stable[0].Offset != 20 {
@@ -112,13 +113,13 @@ func TestTransactionsOfARecreatedTopic(t *testing.T) {
 		r.expect(10, 20)
 
 		commit = r.stage(offsetIn(1, 11))
-		must(t, r.commit("g", offsetIn(1, 12)))
-		must(t, r.commit("g", offsetIn(2, 21)))
+		must.Succeed(t, r.commit("g", offsetIn(1, 12)))
+		must.Succeed(t, r.commit("g", offsetIn(2, 21)))
 		commit()
 		r.expect(12, 21)
 
 		commit = r.stage(offsetIn(2, 22))
-		must(t, r.DeleteTopic(t.Context(), "t", uuid.UUID{1}))
+		must.Succeed(t, r.DeleteTopic(t.Context(), "t", uuid.UUID{1}))
 		r.expect(-1, 21)
 		commit()
 		r.expect(-1, 22)
@@ -127,12 +128,12 @@ func TestTransactionsOfARecreatedTopic(t *testing.T) {
 
 func TestImportsOfARecreatedTopic(t *testing.T) {
 	withRecreatedTopic(t, func(t *testing.T, r *recreated) {
-		must(t, r.commit("g", offsetIn(1, 10)))
+		must.Succeed(t, r.commit("g", offsetIn(1, 10)))
 		r.use(2)
 		r.imports(1, 1, offsetIn(2, 20), imported(20))
 		r.expect(10, 20)
 		removal := []coordinator.GroupImport{{Group: "g", Removed: []coordinator.CommitOffset{offsetIn(2, 0)}}}
-		must(t, r.ImportOffsets(t.Context(), offset.Snapshot{Epoch: 2}, removal)[0].Err)
+		must.Succeed(t, r.ImportOffsets(t.Context(), offset.Snapshot{Epoch: 2}, removal)[0].Err)
 		r.expect(10, -1)
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
@@ -143,8 +144,8 @@ func (done attempts) hold(t *testing.T, step int64, p *process, parts *participa
 		t.Errorf("step %d: producer %+v becomes %+v, %v", step, done.producer, producer, err)
 	}
 	p.begin("tx", "g", producer, shared)
-	must(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 100)))
-	must(t, p.EndTransaction(ctx, "tx", producer, true))
+	must.Succeed(t, p.stageAs("tx", "g", producer, commitOf("in", 0, 100)))
+	must.Succeed(t, p.EndTransaction(ctx, "tx", producer, true))
 	synctest.Wait()
 	if p.state("tx").State != txn.CompleteCommit || p.fetch("g", at("in", 0)).Offset != 100 {
 		t.Errorf("step %d: the next transaction is %v", step, p.state("tx").State)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 )
 
 // producerIDs gives out 1, 2, 3 …
@@ -158,7 +159,7 @@ func (p *process) stageAs(txnID, groupID string, producer coordinator.Producer, 
 func (p *process) state(id string) coordinator.TransactionDescription {
 	p.t.Helper()
 	d, err := p.DescribeTransaction(context.Background(), id)
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	return d
 }
 
@@ -174,9 +175,9 @@ func (p *process) begin(id, groupID string, producer coordinator.Producer, at co
 		wants(p.t, err, coordinator.ErrConcurrentTransactions)
 		time.Sleep(20 * time.Millisecond)
 	}
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	if groupID != "" {
-		must(p.t, p.AddOffsets(ctx, id, producer, groupID))
+		must.Succeed(p.t, p.AddOffsets(ctx, id, producer, groupID))
 	}
 }
 

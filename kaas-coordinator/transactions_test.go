@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -28,18 +29,18 @@ func TestTransactions(t *testing.T) {
 		for n, commit := range []bool{true, false, true} {
 			p.begin("tx", "g", producer, at0)
 			results, err := p.VerifyPartitions(ctx, "tx", producer, []coordinator.TransactionPartition{at0, partitionOf("t", 1)})
-			must(t, err)
-			must(t, results[0])
+			must.Succeed(t, err)
+			must.Succeed(t, results[0])
 			wants(t, results[1], coordinator.ErrInvalidTransactionState)
 			position := int64(n + 1)
-			must(t, p.stageAs("tx", "g", producer, commitOf("in", 0, position)))
+			must.Succeed(t, p.stageAs("tx", "g", producer, commitOf("in", 0, position)))
 			if got := p.fetch("g", at("in", 0)).Offset; got >= position {
 				t.Errorf("a staged offset is seen: %d", got)
 			}
 			if got := p.state("tx"); got.State != txn.Ongoing || len(got.Partitions) != 1 || len(got.Groups) != 1 {
 				t.Errorf("described as %+v", got)
 			}
-			must(t, p.EndTransaction(ctx, "tx", producer, commit))
+			must.Succeed(t, p.EndTransaction(ctx, "tx", producer, commit))
 			synctest.Wait()
 			if got := p.fetch("g", at("in", 0)).Offset; (got == position) != commit {
 				t.Errorf("transaction %d: offset %d", n, got)
@@ -100,7 +101,7 @@ func TestRegistrationAbortsWhatIsOpen(t *testing.T) {
 		at0 := partitionOf("t", 0)
 		old := p.register("tx")
 		p.begin("tx", "g", old, at0)
-		must(t, p.stageAs("tx", "g", old, commitOf("in", 0, 5)))
+		must.Succeed(t, p.stageAs("tx", "g", old, commitOf("in", 0, 5)))
 		parts.setBefore(isUnreachable)
 		for range 3 {
 			_, err := p.InitProducerID(ctx, "tx", newProducerInit())
@@ -183,7 +184,7 @@ func TestWhoAsks(t *testing.T) {
 func (p *process) list(f coordinator.TransactionFilter) coordinator.TransactionList {
 	p.t.Helper()
 	list, err := p.ListTransactions(context.Background(), f)
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	return list
 }
 
@@ -201,10 +202,10 @@ func TestListTransactions(t *testing.T) {
 		for _, id := range []string{"a-done", "c-open", "d-prepared"} {
 			p.begin(id, "", producers[id], at0)
 		}
-		must(t, p.EndTransaction(ctx, "a-done", producers["a-done"], true))
+		must.Succeed(t, p.EndTransaction(ctx, "a-done", producers["a-done"], true))
 		synctest.Wait()
 		parts.setBefore(isUnreachable)
-		must(t, p.EndTransaction(ctx, "d-prepared", producers["d-prepared"], false))
+		must.Succeed(t, p.EndTransaction(ctx, "d-prepared", producers["d-prepared"], false))
 		time.Sleep(3 * time.Second)
 		p.begin("b-empty", "", producers["b-empty"], at0)
 		cases := []struct {
@@ -273,7 +274,7 @@ func TestWithoutProducerIDsOrDelivery(t *testing.T) {
 		p = start(t, filesystem, coordinator.Options{ProducerIDs: &producerIDs{}}, "tx")
 		producer := p.register("tx")
 		p.begin("tx", "", producer, partitionOf("t", 0))
-		must(t, p.EndTransaction(context.Background(), "tx", producer, true))
+		must.Succeed(t, p.EndTransaction(context.Background(), "tx", producer, true))
 		time.Sleep(time.Minute)
 		if got := p.state("tx").State; got != txn.PrepareCommit {
 			t.Errorf("state %v", got)
@@ -301,7 +302,7 @@ func TestTransactionalIDs(t *testing.T) {
 		for n, id := range ids {
 			producers[id] = p.register(id)
 			p.begin(id, id, producers[id], partitionOf("t", int32(n)))
-			must(t, p.stageAs(id, id, producers[id], commitOf("in", 0, int64(n))))
+			must.Succeed(t, p.stageAs(id, id, producers[id], commitOf("in", 0, int64(n))))
 		}
 		after := crash.PowerCut(vfs.SurviveNone)
 		p.stop()
@@ -310,7 +311,7 @@ func TestTransactionalIDs(t *testing.T) {
 			if got := p.state(id); got.Producer != producers[id] || len(got.Partitions) != 1 || len(got.Groups) != 1 {
 				t.Errorf("%q is %+v", id, got)
 			}
-			must(t, p.EndTransaction(ctx, id, producers[id], true))
+			must.Succeed(t, p.EndTransaction(ctx, id, producers[id], true))
 			synctest.Wait()
 			if parts.outcomes(partitionOf("t", int32(n))) != "C" || p.fetch(id, at("in", 0)).Offset != int64(n) {
 				t.Errorf("%q was not committed", id)

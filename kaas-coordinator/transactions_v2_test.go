@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 )
@@ -37,7 +38,7 @@ func (p *process) stageV2(producer coordinator.Producer, n int64) error {
 func (p *process) endV2(producer coordinator.Producer, commit bool) coordinator.Producer {
 	p.t.Helper()
 	next, err := p.EndTransactionV2(context.Background(), "tx", producer, commit)
-	must(p.t, err)
+	must.Succeed(p.t, err)
 	return next
 }
 
@@ -69,8 +70,8 @@ func TestTransactionsV2BackToBack(t *testing.T) {
 				s.lines.setBefore(func(context.Context) error { time.Sleep(10 * time.Millisecond); return nil })
 				producer, in := transactions.register("tx"), partitionOf("t", 0)
 				for n, commit := range []bool{true, false, true, false} {
-					must(t, groups.stageV2(producer, int64(n)))
-					must(t, groups.addV2(producer, in))
+					must.Succeed(t, groups.stageV2(producer, int64(n)))
+					must.Succeed(t, groups.addV2(producer, in))
 					producer = transactions.endV2(producer, commit)
 				}
 				time.Sleep(time.Second)
@@ -95,10 +96,10 @@ func TestAnAddSeparatesEarlierMarkersFromLaterOnes(t *testing.T) {
 		s := newSeveralV2(t)
 		p := s.start("tx")
 		producer, in := p.register("tx"), partitionOf("t", 0)
-		must(t, p.addV2(producer, in))
+		must.Succeed(t, p.addV2(producer, in))
 		producer = p.endV2(producer, true)
 		openAt, err := p.AddPartitionsV2(t.Context(), "tx", producer, []coordinator.TransactionPartition{in})
-		must(t, err)
+		must.Succeed(t, err)
 		p.endV2(producer, true)
 		synctest.Wait()
 		if m := s.parts.at(in); m[0].Identity >= openAt || m[1].Identity < openAt {
@@ -140,7 +141,7 @@ func TestMarkersThatHangRefuseAnAdd(t *testing.T) {
 		s := newSeveralV2(t)
 		p := s.start("tx", "g")
 		producer, in := p.register("tx"), partitionOf("t", 0)
-		must(t, p.addV2(producer, in))
+		must.Succeed(t, p.addV2(producer, in))
 		s.parts.setBefore(isUnreachable)
 		producer = p.endV2(producer, true)
 		wants(t, p.addV2(producer, in), coordinator.ErrConcurrentTransactions)
@@ -149,7 +150,7 @@ func TestMarkersThatHangRefuseAnAdd(t *testing.T) {
 		wants(t, err, coordinator.ErrConcurrentTransactions)
 		s.parts.setBefore(nil)
 		time.Sleep(10 * time.Second)
-		must(t, p.addV2(producer, in))
+		must.Succeed(t, p.addV2(producer, in))
 	})
 }
 
@@ -165,17 +166,17 @@ func TestTransactionsV2AreDisabledUnderAProducer(t *testing.T) {
 		wants(t, err, coordinator.ErrFeatureDisabled)
 
 		enabled.Store(true)
-		must(t, p.addV2(producer, in))
+		must.Succeed(t, p.addV2(producer, in))
 		s.parts.setBefore(isUnreachable)
 		producer = p.endV2(producer, true)
 		enabled.Store(false)
 		s.parts.setBefore(nil)
 		time.Sleep(10 * time.Second)
-		must(t, p.addV2(producer, in))
+		must.Succeed(t, p.addV2(producer, in))
 		_, err = p.EndTransactionV2(t.Context(), "tx", producer, true)
 		wants(t, err, coordinator.ErrFeatureDisabled)
-		must(t, p.EndTransaction(t.Context(), "tx", producer, true))
-		must(t, p.addV2(producer, in))
+		must.Succeed(t, p.EndTransaction(t.Context(), "tx", producer, true))
+		must.Succeed(t, p.addV2(producer, in))
 		wants(t, p.EndTransaction(t.Context(), "tx", producer, false), coordinator.ErrProducerFenced)
 		wants(t, p.addV2(producer, in), coordinator.ErrProducerFenced)
 		wants(t, p.addV2(p.register("tx"), in), coordinator.ErrFeatureDisabled)
@@ -195,11 +196,11 @@ func TestAnAbortAfterADowngradedCommit(t *testing.T) {
 		transactions, groups := s.start("tx"), s.start("g")
 		s.lines.setBefore(func(context.Context) error { time.Sleep(10 * time.Millisecond); return nil })
 		producer := transactions.register("tx")
-		must(t, groups.stageV2(producer, 1))
+		must.Succeed(t, groups.stageV2(producer, 1))
 		disabled.Store(true)
-		must(t, transactions.EndTransaction(t.Context(), "tx", producer, true))
+		must.Succeed(t, transactions.EndTransaction(t.Context(), "tx", producer, true))
 
-		must(t, groups.stageV2(producer, 2))
+		must.Succeed(t, groups.stageV2(producer, 2))
 		aborted := transactions.EndTransaction(t.Context(), "tx", producer, false)
 		time.Sleep(time.Second)
 		if got := groups.fetch("g", at("in", 0)).Offset; got != 1 || !errors.Is(aborted, coordinator.ErrProducerFenced) {
@@ -215,7 +216,7 @@ func TestARepeatedAddAppendsNothing(t *testing.T) {
 		producer := p.register("tx")
 		add := func(partition int32) int64 {
 			openAt, err := p.AddPartitionsV2(t.Context(), "tx", producer, []coordinator.TransactionPartition{partitionOf("t", partition)})
-			must(t, err)
+			must.Succeed(t, err)
 			return openAt
 		}
 		first, again := add(0), add(0)
@@ -232,7 +233,7 @@ func TestASuccessorFencesBeforeItIsRegistered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newSeveralV2(t).start("tx")
 		zombie := p.register("tx")
-		must(t, p.addV2(zombie, partitionOf("t", 0)))
+		must.Succeed(t, p.addV2(zombie, partitionOf("t", 0)))
 		_, err := p.InitProducerID(t.Context(), "tx", coordinator.InitProducer{Timeout: time.Minute, Producer: txn.NoProducer()})
 		wants(t, err, coordinator.ErrConcurrentTransactions)
 		synctest.Wait()
@@ -253,7 +254,7 @@ func TestTransactionsV2RunOutOfEpochs(t *testing.T) {
 		for old.Epoch < math.MaxInt16-1 {
 			old = p.endV2(old, false)
 		}
-		must(t, p.addV2(old, in))
+		must.Succeed(t, p.addV2(old, in))
 		fresh := p.endV2(old, true)
 		if m := s.parts.at(in); fresh.ID == old.ID || fresh.Epoch != 0 || len(m) != 1 || m[0].ProducerID != old.ID || m[0].ProducerEpoch != math.MaxInt16 {
 			t.Errorf("%+v became %+v, markers %+v", old, fresh, m)
@@ -263,6 +264,6 @@ func TestTransactionsV2RunOutOfEpochs(t *testing.T) {
 		if again := p.endV2(old, true); again != fresh || p.state("tx").State != txn.CompleteCommit {
 			t.Errorf("the next leader answers %+v, want %+v", again, fresh)
 		}
-		must(t, p.addV2(fresh, in))
+		must.Succeed(t, p.addV2(fresh, in))
 	})
 }

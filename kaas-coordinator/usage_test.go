@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 )
@@ -21,7 +22,7 @@ func (p *process) commitPartitions(id string, who group.Identity, count int32, p
 		o.TopicID = jobs.TopicID
 		r.Offsets = append(r.Offsets, o)
 	}
-	must(p.t, failureOf(p.Commit(p.t.Context(), id, r)))
+	must.Succeed(p.t, failureOf(p.Commit(p.t.Context(), id, r)))
 }
 
 func liveHeap() int64 {
@@ -45,14 +46,14 @@ func TestMemoryOfAccumulatedState(t *testing.T) {
 		"group": {1000, 1, 2500, func(p *process, id string) {
 			member := p.lone(id, "")
 			p.commitPartitions(id, member, 1, 1)
-			must(p.t, failureOf(p.Leave(p.t.Context(), id, []group.LeaveRequest{{MemberID: member.MemberID}})))
+			must.Succeed(p.t, failureOf(p.Leave(p.t.Context(), id, []group.LeaveRequest{{MemberID: member.MemberID}})))
 		}},
 		"share-partition": {50, 100, 800, func(p *process, id string) {
 			starts := map[share.Partition]int64{}
 			for i := range int32(100) {
 				starts[share.Partition{Topic: "t", TopicID: jobs.TopicID, Partition: i}] = 1
 			}
-			must(p.t, p.ResetShareOffsets(p.t.Context(), id, starts))
+			must.Succeed(p.t, p.ResetShareOffsets(p.t.Context(), id, starts))
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -77,9 +78,9 @@ func TestMemoryOfAccumulatedState(t *testing.T) {
 				}
 				time.Sleep(3 * time.Hour)
 				shares, err := p.ShareGroups(t.Context(), 0)
-				must(t, err)
+				must.Succeed(t, err)
 				for _, id := range shares {
-					must(t, p.Delete(t.Context(), id))
+					must.Succeed(t, p.Delete(t.Context(), id))
 				}
 				synctest.Wait()
 				if left := p.Usage(); left.Offsets != 0 || left.TransactionalIDs != 0 || left.MemoryBytes > 1000 || left.MemoryBytes < 0 {

@@ -10,6 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 )
@@ -36,7 +37,7 @@ func TestZeroOptions(t *testing.T) {
 			o.Shares.Settings = func(string) share.Settings { return o.Share }
 			leaveOut(&o)
 			p := start(t, prepared(t), o.Options, "classic", "consumers", "g", "tx")
-			must(t, p.commitAs("classic", p.lone("classic", ""), commitOf("t", 0, 42)))
+			must.Succeed(t, p.commitAs("classic", p.lone("classic", ""), commitOf("t", 0, 42)))
 			if o.Features != nil {
 				expectMembersToStay(t, p)
 			}
@@ -58,9 +59,9 @@ func expectMembersToStay(t *testing.T, p *process) {
 	var shareEpoch int32
 	for range 2 {
 		result, err := p.ConsumerHeartbeat(t.Context(), member.group, member.heartbeat())
-		must(t, err)
+		must.Succeed(t, err)
 		shared, err := p.shareBeat("a", shareEpoch, "t")
-		must(t, err)
+		must.Succeed(t, err)
 		if result.Interval <= 0 || shared.Interval <= 0 {
 			t.Fatalf("heartbeat intervals %v and %v", result.Interval, shared.Interval)
 		}
@@ -105,7 +106,7 @@ func TestStandaloneCommit(t *testing.T) {
 		r := coordinator.StandaloneCommit(map[offset.Partition]int64{at("b", 0): 3, at("a", 1): 2, at("a", 0): 1})
 		p := start(t, prepared(t), coordinator.Options{}, "g")
 		_, err := p.Commit(t.Context(), "g", r)
-		must(t, err)
+		must.Succeed(t, err)
 		time.Sleep(11 * time.Minute)
 		for i, o := range r.Offsets {
 			if got := p.fetch("g", o.Partition); got.Offset != int64(i+1) || got.LeaderEpoch != -1 {

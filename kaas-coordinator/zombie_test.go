@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -74,14 +75,14 @@ func TestFrozenDecision(t *testing.T) {
 		first := start(t, vfs.NewFault(filesystem, frozen.hook), options, "tx", "g")
 		producer := first.register("tx")
 		first.begin("tx", "g", producer, at0)
-		must(t, first.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
+		must.Succeed(t, first.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
 		frozen.shut()
 		ended := make(chan error, 1)
 		go func() { ended <- first.EndTransaction(ctx, "tx", producer, true) }()
 		synctest.Wait()
 
 		second := start(t, filesystem, options, "tx", "g")
-		must(t, second.EndTransaction(ctx, "tx", producer, false))
+		must.Succeed(t, second.EndTransaction(ctx, "tx", producer, false))
 		synctest.Wait()
 		frozen.open()
 		wants(t, <-ended, coordinator.ErrNotCoordinator)
@@ -119,7 +120,7 @@ func TestLateMarkerOfAReplacedLeader(t *testing.T) {
 		}
 		producer := first.register("tx")
 		first.begin("tx", "", producer, at0)
-		must(t, first.EndTransaction(ctx, "tx", producer, true))
+		must.Succeed(t, first.EndTransaction(ctx, "tx", producer, true))
 		synctest.Wait()
 
 		// The second finds the decision, places its own marker and goes on to the next transaction.
@@ -135,7 +136,7 @@ func TestLateMarkerOfAReplacedLeader(t *testing.T) {
 		if parts.outcomes(at0) != "C" || parts.ignored() != 1 {
 			t.Errorf("markers %s, %d late", parts.outcomes(at0), parts.ignored())
 		}
-		must(t, second.EndTransaction(ctx, "tx", producer, false))
+		must.Succeed(t, second.EndTransaction(ctx, "tx", producer, false))
 		synctest.Wait()
 		if got := parts.outcomes(at0); got != "CA" {
 			t.Errorf("markers %s", got)
@@ -145,15 +146,15 @@ func TestLateMarkerOfAReplacedLeader(t *testing.T) {
 		first.stop()
 		options.Transactions.SkipVerification = true
 		late := parts.at(at0)[0]
-		must(t, groups.MarkOffsets(ctx, slot.Of("g", slot.DefaultCount), late))
+		must.Succeed(t, groups.MarkOffsets(ctx, slot.Of("g", slot.DefaultCount), late))
 		groups.stop()
 		groups = start(t, filesystem, options, "g")
-		must(t, groups.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
-		must(t, groups.MarkOffsets(ctx, slot.Of("g", slot.DefaultCount), late))
+		must.Succeed(t, groups.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
+		must.Succeed(t, groups.MarkOffsets(ctx, slot.Of("g", slot.DefaultCount), late))
 		if got := groups.fetch("g", at("in", 0)).Offset; got != -1 {
 			t.Errorf("a late marker committed offset %d", got)
 		}
-		must(t, groups.MarkOffsets(ctx, slot.Of("g", slot.DefaultCount), coordinator.Marker{ProducerID: producer.ID, Identity: late.Identity + 1, Commit: true}))
+		must.Succeed(t, groups.MarkOffsets(ctx, slot.Of("g", slot.DefaultCount), coordinator.Marker{ProducerID: producer.ID, Identity: late.Identity + 1, Commit: true}))
 		if got := groups.fetch("g", at("in", 0)).Offset; got != 5 {
 			t.Errorf("offset %d", got)
 		}
@@ -172,15 +173,15 @@ func TestTakeoverOfADecision(t *testing.T) {
 		first := start(t, filesystem, options, "tx", "g")
 		producer := first.register("tx")
 		first.begin("tx", "g", producer, at0)
-		must(t, first.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
-		must(t, first.EndTransaction(ctx, "tx", producer, true))
+		must.Succeed(t, first.stageAs("tx", "g", producer, commitOf("in", 0, 5)))
+		must.Succeed(t, first.EndTransaction(ctx, "tx", producer, true))
 		synctest.Wait()
 		second := start(t, filesystem, options, "tx", "g")
 		wants(t, second.EndTransaction(ctx, "tx", producer, false), coordinator.ErrInvalidTransactionState)
 		wants(t, second.EndTransaction(ctx, "tx", producer, true), coordinator.ErrConcurrentTransactions)
 		parts.setBefore(nil)
 		time.Sleep(10 * time.Second)
-		must(t, second.EndTransaction(ctx, "tx", producer, true))
+		must.Succeed(t, second.EndTransaction(ctx, "tx", producer, true))
 		if got := second.state("tx").State; got != txn.CompleteCommit || second.fetch("g", at("in", 0)).Offset != 5 {
 			t.Errorf("state %v", got)
 		}

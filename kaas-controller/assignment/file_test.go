@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/must"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -13,11 +14,11 @@ import (
 func TestWrongLetterInATopicName(t *testing.T) {
 	files := vfs.NewMem(0)
 	_, err := open(t, files, assignment.Options{Epoch: 1}).Change(t.Context(), add(topic("orders", 1)))
-	must(t, err)
+	must.Succeed(t, err)
 	dir := root(t, files)
 	data, err := vfs.ReadFile(dir, "assignment.00000001.json", 1<<20)
-	must(t, err)
-	must(t, vfs.WriteFileAtomic(dir, "assignment.00000001.json", bytes.Replace(data, []byte("orders"), []byte("orderr"), 1)))
+	must.Succeed(t, err)
+	must.Succeed(t, vfs.WriteFileAtomic(dir, "assignment.00000001.json", bytes.Replace(data, []byte("orders"), []byte("orderr"), 1)))
 	if _, err := assignment.Read(dir); !errors.As(err, new(*storage.CorruptionError)) {
 		t.Errorf("got %v, want a CorruptionError", err)
 	}
@@ -30,13 +31,13 @@ func TestLostAssignmentIsNotReplacedByAnOlderOrEmptyOne(t *testing.T) {
 			open(t, files, assignment.Options{Epoch: 1})
 		}
 		dir := root(t, files)
-		must(t, vfs.WriteFileAtomic(dir, "users.00000002.json", []byte(`{"version":1}`)))
+		must.Succeed(t, vfs.WriteFileAtomic(dir, "users.00000002.json", []byte(`{"version":1}`)))
 		_, err := assignment.Open(dir, assignment.Options{Epoch: 3})
 		var damage *storage.CorruptionError
 		if !errors.As(err, &damage) {
 			t.Fatalf("with an older file: %t: got %v, want a CorruptionError", older, err)
 		}
-		must(t, vfs.WriteFileAtomic(dir, damage.File, []byte(`{"version":1}`))) // as the message advises
+		must.Succeed(t, vfs.WriteFileAtomic(dir, damage.File, []byte(`{"version":1}`))) // as the message advises
 		open(t, files, assignment.Options{Epoch: 4})
 	}
 }
@@ -54,9 +55,9 @@ func TestVersionFollowsMirrorTopics(t *testing.T) {
 		row = row.Clone()
 		row.Mirror = step.mirror
 		_, err := ledger.Change(t.Context(), func(d *assignment.Draft) error { d.Put(row); return nil })
-		must(t, err)
+		must.Succeed(t, err)
 		data, err := vfs.ReadFile(dir, "assignment.00000001.json", 1<<20)
-		must(t, err)
+		must.Succeed(t, err)
 		if read, err := assignment.Read(dir); err != nil || read.Topics()[0].Mirror != step.mirror || !bytes.HasPrefix(data, []byte(step.prefix)) {
 			t.Errorf("with %+v: %s, %v", step.mirror, data, err)
 		}

@@ -15,21 +15,15 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/must"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func root(t testing.TB, files vfs.FS) vfs.Dir {
 	t.Helper()
 	dir, err := files.OpenDir(".")
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { _ = dir.Close() })
 	return dir
 }
@@ -37,7 +31,7 @@ func root(t testing.TB, files vfs.FS) vfs.Dir {
 func open(t testing.TB, files vfs.FS, o assignment.Options) *assignment.Ledger {
 	t.Helper()
 	l, err := assignment.Open(root(t, files), o)
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(l.Close)
 	return l
 }
@@ -63,13 +57,13 @@ func TestChangesAreOnDiskWhenTheyAreAnnounced(t *testing.T) {
 	l := open(t, files, assignment.Options{Epoch: 3, Controller: 7})
 	refusal := errors.New("refused")
 	_, err := l.Change(t.Context(), add(topic("a", 2)))
-	must(t, err)
+	must.Succeed(t, err)
 	_, err = l.Change(t.Context(), func(d *assignment.Draft) error { d.Put(topic("b", 1)); return refusal })
 	if !errors.Is(err, refusal) {
 		t.Errorf("refusal: %v", err)
 	}
 	read, err := assignment.Read(root(t, files))
-	must(t, err)
+	must.Succeed(t, err)
 	if names(read) != "a " || read.Version != l.Current().Version || read.Epoch != 3 || read.Controller != 7 {
 		t.Errorf("%+v", read)
 	}
@@ -80,7 +74,7 @@ func TestChangesAreOnDiskWhenTheyAreAnnounced(t *testing.T) {
 	later.Close() // when it has removed the older files
 	// The first controller has not noticed yet, and keeps writing.
 	_, err = l.Change(t.Context(), add(topic("late", 1)))
-	must(t, err)
+	must.Succeed(t, err)
 	if read, err = assignment.Read(root(t, files)); err != nil || names(read) != "a " {
 		t.Errorf("%s, %v", names(read), err)
 	}
@@ -91,7 +85,7 @@ func TestReadWhileTheNextControllerBegins(t *testing.T) {
 	for _, gone := range []error{fs.ErrNotExist, syscall.ESTALE} {
 		files := vfs.NewMem(1 << 20)
 		_, err := open(t, files, assignment.Options{Epoch: 1}).Change(t.Context(), add(topic("a", 1)))
-		must(t, err)
+		must.Succeed(t, err)
 		replaced := false
 		reader := vfs.NewFault(files, func(op vfs.Op) error {
 			if replaced || op.Kind == vfs.OpOpenDir || op.Kind == vfs.OpList {
@@ -114,12 +108,12 @@ func TestLeftoversOfEarlierControllersAreRemoved(t *testing.T) {
 	open(t, files, assignment.Options{Epoch: 3})
 	for _, name := range []string{".assignment.00000003.json.ABC234.tmp", ".assignment.00000005.json.ABC234.tmp", ".assignment.note.tmp"} {
 		file, err := dir.Create(name)
-		must(t, err)
-		must(t, file.Close())
+		must.Succeed(t, err)
+		must.Succeed(t, file.Close())
 	}
 	open(t, files, assignment.Options{Epoch: 4}).Close()
 	entries, err := dir.List()
-	must(t, err)
+	must.Succeed(t, err)
 	var left []string
 	for _, entry := range entries {
 		left = append(left, entry.Name)
@@ -179,7 +173,7 @@ func TestWaitingChangesShareAWrite(t *testing.T) {
 		}
 		close(gate)
 		for range count {
-			must(t, <-ended)
+			must.Succeed(t, <-ended)
 		}
 		if len(l.Current().Topics()) != count || renames != 3 {
 			t.Errorf("%d topics after %d writes", len(l.Current().Topics()), renames)
@@ -268,7 +262,7 @@ func TestAnnouncedChangesAreWrittenLater(t *testing.T) {
 		l := open(t, files, assignment.Options{Publish: func(a *assignment.Assignment) { published = append(published, a.Version) }})
 		moved := topic("moved", 1)
 		_, err := l.Change(t.Context(), add(moved))
-		must(t, err)
+		must.Succeed(t, err)
 		hangs = true
 		changed := make(chan error, 1)
 		go func() {
@@ -291,14 +285,14 @@ func TestAnnouncedChangesAreWrittenLater(t *testing.T) {
 			t.Errorf("told %s", names(announced))
 		}
 		close(gate)
-		must(t, <-changed)
+		must.Succeed(t, <-changed)
 		if a := l.Current(); leader(a) != 5 || names(a) != "moved new " {
 			t.Errorf("leader %d of %s", leader(a), names(a))
 		}
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
 		read, err := assignment.Read(root(t, mem))
-		must(t, err)
+		must.Succeed(t, err)
 		if leader(read) != 5 || names(read) != "moved new " {
 			t.Errorf("on disk: leader %d of %s", leader(read), names(read))
 		}
@@ -323,7 +317,7 @@ func TestUnreadableAssignments(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			dir := root(t, vfs.NewMem(1<<20))
-			must(t, vfs.WriteFileAtomic(dir, "assignment.00000001.json", []byte(test.content)))
+			must.Succeed(t, vfs.WriteFileAtomic(dir, "assignment.00000001.json", []byte(test.content)))
 			_, err := assignment.Read(dir)
 			damaged := (*storage.CorruptionError)(nil)
 			if test.future != errors.Is(err, storage.ErrFutureVersion) || test.future == errors.As(err, &damaged) {
@@ -341,7 +335,7 @@ func FuzzRead(f *testing.F) {
 	f.Fuzz(func(t *testing.T, content []byte) {
 		dir := root(t, vfs.NewMem(1<<20))
 		if len(content) > 0 {
-			must(t, vfs.WriteFileAtomic(dir, "assignment.00000001.json", content))
+			must.Succeed(t, vfs.WriteFileAtomic(dir, "assignment.00000001.json", content))
 		}
 		if a, err := assignment.Read(dir); err == nil && a == nil {
 			t.Error("neither an assignment nor an error")
@@ -361,12 +355,12 @@ func BenchmarkChangeOfOneTopicAmongMany(b *testing.B) {
 		}
 		return nil
 	})
-	must(b, err)
+	must.Succeed(b, err)
 	b.ReportAllocs()
 	for b.Loop() {
 		next := many[7].Clone()
 		_, err := l.Change(b.Context(), add(next))
-		must(b, err)
+		must.Succeed(b, err)
 	}
 }
 
@@ -389,11 +383,11 @@ func TestFullOrFailingVolume(t *testing.T) {
 				t.Errorf("the change: %v", err)
 			}
 			time.Sleep(time.Minute)
-			must(t, l.Err())
+			must.Succeed(t, l.Err())
 			full.Store(false)
 			time.Sleep(time.Minute)
 			stored, err := assignment.Read(root(t, files))
-			must(t, err)
+			must.Succeed(t, err)
 			if len(stored.Brokers) != 1 || names(stored)+names(l.Current()) != "" {
 				t.Errorf("brokers %v and topics %q are stored, topics %q published", stored.Brokers, names(stored), names(l.Current()))
 			}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/must"
 	"github.com/kaas-rs/kaas/kaas-controller/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -48,9 +49,9 @@ func TestConcurrentChangesShareAWrite(t *testing.T) {
 			edits = append(edits, allow(fmt.Sprint(i)))
 		}
 		before := l.Current().Generation
-		must(t, errors.Join(together(t.Context(), l, edits...)...))
+		must.Succeed(t, errors.Join(together(t.Context(), l, edits...)...))
 		stored, err := policy.Read(root(t, files))
-		must(t, err)
+		must.Succeed(t, err)
 		if writes := stored.Generation - before; writes != 1 || len(stored.Rules) != len(edits) {
 			t.Errorf("%d writes have stored %q", writes, allowed(stored))
 		}
@@ -92,7 +93,7 @@ func TestFullVolumePublishesNoGrantWithARevocation(t *testing.T) {
 			return nil
 		}), policy.Options{Epoch: 1})
 		_, err := l.Change(t.Context(), allow("eve"))
-		must(t, err)
+		must.Succeed(t, err)
 		full = true
 		errs := together(t.Context(), l, allow("ada"), func(next *policy.Policy) error { next.Rules = slices.Delete(next.Rules, 0, 1); return nil })
 		if !errors.Is(errs[0], policy.ErrNotWritten) || !errors.Is(errs[1], policy.ErrNotStored) || allowed(l.Current()) != "" {

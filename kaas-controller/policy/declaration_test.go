@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/must"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
@@ -45,12 +46,12 @@ func TestOnlyDifferencesOfDeclarationsCount(t *testing.T) {
 			t.Errorf("%s: rules for %s, quotas %v; want %s, %v", step, got, limitsOf(p, "ada"), rules, quotas)
 		}
 	}
-	must(t, p.Declare("a", says(limits{auth.ProduceByteRate: 5, auth.FetchByteRate: 5}, "a", "b")))
+	must.Succeed(t, p.Declare("a", says(limits{auth.ProduceByteRate: 5, auth.FetchByteRate: 5}, "a", "b")))
 	check("first", "bobs a b", limits{auth.ProduceByteRate: 5, auth.FetchByteRate: 5})
 
 	p.Rules = []auth.Rule{readsTopic("bob", "bobs"), readsTopic("ada", "b"), readsTopic("ada", "tool")}
 	p.Quotas[0].Limits = limits{auth.ProduceByteRate: 7, auth.FetchByteRate: 5}
-	must(t, p.Declare("a", says(limits{auth.ProduceByteRate: 5, auth.FetchByteRate: 6}, "a", "c")))
+	must.Succeed(t, p.Declare("a", says(limits{auth.ProduceByteRate: 5, auth.FetchByteRate: 6}, "a", "c")))
 	check("changed", "bobs tool c", limits{auth.ProduceByteRate: 7, auth.FetchByteRate: 6})
 
 	if err := p.Declare("other", says(nil, "x")); !errors.Is(err, policy.ErrDeclaredTwice) {
@@ -59,7 +60,7 @@ func TestOnlyDifferencesOfDeclarationsCount(t *testing.T) {
 	group := says(nil)
 	group.Principal = "Group:ops"
 	group.Rules = []auth.Rule{{Resource: auth.Topic, Name: "ops", Pattern: auth.Literal, Principal: "Group:ops", Host: auth.Wildcard, Operation: auth.Read, Permission: auth.Allow}}
-	must(t, p.Declare("a", group))
+	must.Succeed(t, p.Declare("a", group))
 	check("for another principal", "bobs tool ops", nil)
 	p.Undeclare("a")
 	check("gone", "bobs tool", nil)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/must"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -37,7 +38,7 @@ func TestDeltasAgreeWithTheFile(t *testing.T) {
 		next, err := l.Change(t.Context(), func(next *policy.Policy) (err error) {
 			switch name := fmt.Sprint("user-", random.IntN(4)); random.IntN(7) {
 			case 0, 1:
-				must(t, declareUser(name, step+1)(next))
+				must.Succeed(t, declareUser(name, step+1)(next))
 			case 2, 3:
 				next.Undeclare(name)
 				delete(next.Groups, name)
@@ -55,7 +56,7 @@ func TestDeltasAgreeWithTheFile(t *testing.T) {
 			want, err = next.Encode()
 			return err
 		})
-		must(t, err)
+		must.Succeed(t, err)
 		if got, _ := next.Encode(); !bytes.Equal(got, want) {
 			t.Fatalf("step %d: got %s\nwant %s", step, got, want)
 		}
@@ -63,11 +64,11 @@ func TestDeltasAgreeWithTheFile(t *testing.T) {
 			continue // a slow broker skips versions
 		}
 		delta, err := next.EncodeDelta(sent)
-		must(t, err)
+		must.Succeed(t, err)
 		received, err = received.ApplyDelta(delta)
-		must(t, err)
+		must.Succeed(t, err)
 		stored, err := policy.Read(dir)
-		must(t, err)
+		must.Succeed(t, err)
 		if sent = next; !reflect.DeepEqual(received, stored) || !reflect.DeepEqual(next, stored) {
 			t.Fatalf("step %d: the broker has %+v\nthe controller %+v\nthe file %+v", step, received, next, stored)
 		}
@@ -77,12 +78,12 @@ func TestDeltasAgreeWithTheFile(t *testing.T) {
 func TestDeltaHasOnlyTheChange(t *testing.T) {
 	base := policy.New()
 	for i := range 300 {
-		must(t, declareUser(fmt.Sprint(i), 1)(base))
+		must.Succeed(t, declareUser(fmt.Sprint(i), 1)(base))
 	}
 	next := base.Clone()
 	next.Generation++
 	next.Undeclare("3")
-	must(t, errors.Join(declareUser("5", 2)(next), declareUser("new", 1)(next)))
+	must.Succeed(t, errors.Join(declareUser("5", 2)(next), declareUser("new", 1)(next)))
 	delta, err := next.EncodeDelta(base)
 	if err != nil || len(delta) > 2000 {
 		t.Errorf("%d bytes: %v", len(delta), err)
@@ -114,7 +115,7 @@ func TestEachFieldOfAVerifierIsCompared(t *testing.T) {
 			next.Users["ada"] = map[string]auth.Verifier{auth.ScramSHA512: verifier}
 			return nil
 		})
-		must(t, err)
+		must.Succeed(t, err)
 		if got, _ := next.Verifier("ada", auth.ScramSHA512); !reflect.DeepEqual(got, verifier) {
 			t.Errorf("got %+v, want %+v", got, verifier)
 		}
@@ -125,7 +126,7 @@ func TestEachFieldOfAVerifierIsCompared(t *testing.T) {
 
 func FuzzApplyDelta(f *testing.F) {
 	base := policy.New()
-	must(f, declareUser("ada", 1)(base))
+	must.Succeed(f, declareUser("ada", 1)(base))
 	f.Add([]byte(`{"rules":{"replaced":{"-1":null,"7":{}}},"users":{"removed":["a","b"]},"groups":{"set":{"a":null},"removed":["a"]}}`))
 	f.Fuzz(func(_ *testing.T, data []byte) { _, _ = base.ApplyDelta(data) })
 }
@@ -141,20 +142,20 @@ func BenchmarkOneMoreUser(b *testing.B) {
 	l := open(b, vfs.NewMem(1<<30), policy.Options{})
 	base, err := l.Change(b.Context(), func(next *policy.Policy) error {
 		for range 10_000 {
-			must(b, addUser(next))
+			must.Succeed(b, addUser(next))
 		}
 		return nil
 	})
-	must(b, err)
+	must.Succeed(b, err)
 	b.ReportAllocs()
 	for b.Loop() {
 		next, err := l.Change(b.Context(), addUser)
-		must(b, err)
+		must.Succeed(b, err)
 		for range 2 {
 			delta, err := next.EncodeDelta(base)
-			must(b, err)
+			must.Succeed(b, err)
 			_, err = base.ApplyDelta(delta)
-			must(b, err)
+			must.Succeed(b, err)
 		}
 		base = next
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/must"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -33,7 +34,7 @@ func TestWrongLetterIsDamage(t *testing.T) {
 	p := policy.New().Clone()
 	p.Groups["billing"] = map[string]string{"consumer.session.timeout.ms": "50000"}
 	data, err := p.Encode()
-	must(t, err)
+	must.Succeed(t, err)
 	if read, err := policy.Decode(bytes.Replace(data, []byte("billing"), []byte("billinf"), 1)); err == nil {
 		t.Errorf("read %+v", read)
 	}
@@ -42,15 +43,15 @@ func TestWrongLetterIsDamage(t *testing.T) {
 func TestLostPolicyIsNotReplacedByAnOlderOne(t *testing.T) {
 	dir := root(t, vfs.NewMem(0))
 	older, err := policy.Open(dir, policy.Options{Epoch: 1})
-	must(t, err)
+	must.Succeed(t, err)
 	older.Close()
 	next := policy.Options{Epoch: 3, Known: assignment.Version{Epoch: 2, Generation: 2}}
 	if _, err := policy.Open(dir, next); !errors.Is(err, policy.ErrMissing) {
 		t.Fatalf("got %v, want ErrMissing", err)
 	}
-	must(t, dir.Rename("users.00000001.json", "users.00000002.json")) // as the message advises
+	must.Succeed(t, dir.Rename("users.00000001.json", "users.00000002.json")) // as the message advises
 	l, err := policy.Open(dir, next)
-	must(t, err)
+	must.Succeed(t, err)
 	l.Close()
 }
 
@@ -62,7 +63,7 @@ func TestVersionFollowsMirrors(t *testing.T) {
 	clear(cleared.Mirrors)
 
 	data, err := p.Encode()
-	must(t, err)
+	must.Succeed(t, err)
 	if read, err := policy.Decode(data); err != nil || !bytes.HasPrefix(data, []byte(`{"version":3,`)) || read.Mirrors["old"].Promoted[0] != "orders" {
 		t.Errorf("with a mirror: %s, %v", data, err)
 	}

@@ -16,23 +16,17 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/must"
 	"github.com/kaas-rs/kaas/kaas-controller/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func root(t testing.TB, files vfs.FS) vfs.Dir {
 	t.Helper()
 	dir, err := files.OpenDir(".")
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { _ = dir.Close() })
 	return dir
 }
@@ -40,7 +34,7 @@ func root(t testing.TB, files vfs.FS) vfs.Dir {
 func open(t testing.TB, files vfs.FS, o policy.Options) *policy.Ledger {
 	t.Helper()
 	l, err := policy.Open(root(t, files), o)
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(l.Close)
 	return l
 }
@@ -80,7 +74,7 @@ func TestChangesAreOnDiskWhenTheyAreAnnounced(t *testing.T) {
 		next.Salt = nil // it cannot be revoked
 		return allow("ada")(next)
 	})
-	must(t, err)
+	must.Succeed(t, err)
 	refusal := errors.New("refused")
 	if _, err = l.Change(t.Context(), func(next *policy.Policy) error { return errors.Join(allow("bob")(next), refusal) }); !errors.Is(err, refusal) {
 		t.Errorf("refusal: %v", err)
@@ -90,7 +84,7 @@ func TestChangesAreOnDiskWhenTheyAreAnnounced(t *testing.T) {
 		t.Errorf("without a change: %v, %v; published %v", same, err, published)
 	}
 	read, err := policy.Read(root(t, files))
-	must(t, err)
+	must.Succeed(t, err)
 	if !reflect.DeepEqual(read, l.Current()) || allowed(read) != "ada" || read.Epoch != 3 || string(read.Salt) != string(salt) {
 		t.Errorf("in the file: %+v\ntold: %+v", read, l.Current())
 	}
@@ -102,13 +96,13 @@ func TestReplacedControllerChangesNothing(t *testing.T) {
 	var claim error
 	first := open(t, files, policy.Options{Epoch: 1, Check: func() error { return claim }})
 	_, err := first.Change(t.Context(), allow("ada"))
-	must(t, err)
+	must.Succeed(t, err)
 	second := open(t, files, policy.Options{Epoch: 2, Known: first.Current().Version})
 	if allowed(second.Current()) != "ada" || second.Current().Compare(first.Current().Version) <= 0 {
 		t.Errorf("the next controller has %+v", second.Current())
 	}
 	_, err = second.Change(t.Context(), allow("bob"))
-	must(t, err)
+	must.Succeed(t, err)
 
 	second.Close() // when it has removed the older file
 	// The first one wakes up.
@@ -120,7 +114,7 @@ func TestReplacedControllerChangesNothing(t *testing.T) {
 	}
 	<-first.Done()
 	read, err := policy.Read(root(t, files))
-	must(t, err)
+	must.Succeed(t, err)
 	if allowed(read) != "ada bob" || allowed(first.Current()) != "ada" {
 		t.Errorf("the file allows %q, the replaced controller tells of %q", allowed(read), allowed(first.Current()))
 	}
@@ -134,7 +128,7 @@ func TestPowerCuts(t *testing.T) {
 	look := func(choose vfs.Choice) {
 		cuts++
 		dir, err := disk.PowerCut(choose).OpenDir(".")
-		must(t, err)
+		must.Succeed(t, err)
 		defer dir.Close()
 		next, err := policy.Open(dir, policy.Options{Epoch: 9})
 		if err != nil {
@@ -161,7 +155,7 @@ func TestPowerCuts(t *testing.T) {
 		for _, user := range []string{"ada", "bob"} {
 			asked = strings.TrimSpace(announced + " " + user)
 			_, err := l.Change(t.Context(), allow(user))
-			must(t, err)
+			must.Succeed(t, err)
 			announced = asked
 		}
 	}
@@ -181,7 +175,7 @@ func TestFullVolume(t *testing.T) {
 	})
 	l := open(t, files, policy.Options{Epoch: 1})
 	_, err := l.Change(t.Context(), allow("ada"))
-	must(t, err)
+	must.Succeed(t, err)
 	full = true
 	if _, err := l.Change(t.Context(), allow("bob")); !errors.Is(err, policy.ErrNotWritten) || !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("%v", err)
@@ -191,7 +185,7 @@ func TestFullVolume(t *testing.T) {
 	}
 	full = false
 	_, err = l.Change(t.Context(), allow("eve"))
-	must(t, err)
+	must.Succeed(t, err)
 	if next := open(t, files, policy.Options{Epoch: 3}); allowed(next.Current()) != "ada eve" {
 		t.Errorf("when there is room again: %q", allowed(next.Current()))
 	}
@@ -285,7 +279,7 @@ func TestUnreadablePolicies(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			dir := root(t, vfs.NewMem(1<<20))
-			must(t, vfs.WriteFileAtomic(dir, "users.00000001.json", []byte(test.content)))
+			must.Succeed(t, vfs.WriteFileAtomic(dir, "users.00000001.json", []byte(test.content)))
 			_, err := policy.Read(dir)
 			damaged := (*storage.CorruptionError)(nil)
 			if test.future != errors.Is(err, storage.ErrFutureVersion) || test.future == errors.As(err, &damaged) {
@@ -307,9 +301,9 @@ func TestMissingFile(t *testing.T) {
 	if _, err := policy.Read(dir); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("%v", err)
 	}
-	must(t, vfs.WriteFileAtomic(dir, "users.00000001.json", []byte(`{"version":1}`))) // as a rebuild does
+	must.Succeed(t, vfs.WriteFileAtomic(dir, "users.00000001.json", []byte(`{"version":1}`))) // as a rebuild does
 	l, err := policy.Open(dir, known)
-	must(t, err)
+	must.Succeed(t, err)
 	defer l.Close()
 	if len(l.Current().Salt) == 0 {
 		t.Error("there is no salt")
@@ -325,7 +319,7 @@ func TestOnlyTheUserOfTheProcessReadsTheFile(t *testing.T) {
 	defer files.Close()
 	open(t, files, policy.Options{Epoch: 1})
 	info, err := os.Stat(folder + "/users.00000001.json")
-	must(t, err)
+	must.Succeed(t, err)
 	if info.Mode().Perm() != 0o600 {
 		t.Errorf("%v", info.Mode())
 	}
@@ -341,12 +335,12 @@ func BenchmarkChangeOfOneRuleAmongMany(b *testing.B) {
 		}
 		return nil
 	})
-	must(b, err)
+	must.Succeed(b, err)
 	b.ReportAllocs()
 	n := 0
 	for b.Loop() {
 		n++
 		_, err := l.Change(b.Context(), func(next *policy.Policy) error { next.Rules = next.Rules[1:]; return allow(fmt.Sprint(n))(next) })
-		must(b, err)
+		must.Succeed(b, err)
 	}
 }

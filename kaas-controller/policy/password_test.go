@@ -4,12 +4,13 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/must"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
 func TestDeclaredPassword(t *testing.T) {
 	p := policy.New()
-	declare := func(principal string) { must(t, p.Declare("ada", policy.Declaration{Principal: principal})) }
+	declare := func(principal string) { must.Succeed(t, p.Declare("ada", policy.Declaration{Principal: principal})) }
 	give := func(revision, mechanism string) {
 		p.DeclarePassword("ada", auth.Credential{Revision: revision, Mechanism: mechanism})
 	}

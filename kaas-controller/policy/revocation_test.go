@@ -8,6 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/must"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -36,7 +37,7 @@ func newExhaustible(t *testing.T) *exhaustible {
 		next.Users["ada"] = map[string]auth.Verifier{"SCRAM-SHA-256": {Iterations: 4096}}
 		return err
 	})
-	must(t, err)
+	must.Succeed(t, err)
 	return e
 }
 
@@ -91,7 +92,7 @@ func TestRevocationIsStoredLater(t *testing.T) {
 				t.Error("success on a full volume")
 			}
 			e.write = nil
-			must(t, store(t, e))
+			must.Succeed(t, store(t, e))
 			if users := open(t, e.files, policy.Options{Epoch: 2}).Current().Users; len(users) > 0 {
 				t.Errorf("the next controller has the users %v", users)
 			}
@@ -103,10 +104,10 @@ func TestRevocationIsStoredLater(t *testing.T) {
 func TestOutdatedPolicyIsNotStored(t *testing.T) {
 	e := newExhaustible(t)
 	outdated := e.published
-	must(t, e.change(t, removeUser))
-	must(t, policy.StoreUnsaved(root(t, e.files), 2, outdated))
+	must.Succeed(t, e.change(t, removeUser))
+	must.Succeed(t, policy.StoreUnsaved(root(t, e.files), 2, outdated))
 	stored, err := policy.Read(root(t, e.files))
-	must(t, err)
+	must.Succeed(t, err)
 	if !reflect.DeepEqual(stored, e.published) {
 		t.Errorf("%+v is stored", stored)
 	}

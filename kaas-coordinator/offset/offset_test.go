@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
@@ -18,18 +19,11 @@ func at(topic string, partition int32) offset.Partition {
 	return offset.Partition{Topic: topic, Partition: partition}
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // play applies records as a replay does.
 func play(t testing.TB, o *offset.Offsets, records []slot.Record) {
 	t.Helper()
 	for _, r := range records {
-		must(t, o.Apply(r))
+		must.Succeed(t, o.Apply(r))
 	}
 }
 

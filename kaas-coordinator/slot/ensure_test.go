@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage/jsonsum"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -38,10 +39,10 @@ func TestWrongDigitInTheSlotCount(t *testing.T) {
 		"without a checksum": `{"version":1,"slots":12}`,
 	} {
 		dir, err := vfs.NewMem(0).OpenDir(".")
-		must(t, err)
+		must.Succeed(t, err)
 		_, err = slot.EnsureSlots(dir, 16, 0)
-		must(t, err)
-		must(t, vfs.WriteFileAtomic(dir, "coordinator.json", []byte(text)))
+		must.Succeed(t, err)
+		must.Succeed(t, vfs.WriteFileAtomic(dir, "coordinator.json", []byte(text)))
 		if count, err := slot.EnsureSlots(dir, 16, 0); !errors.Is(err, slot.ErrCorrupt) {
 			t.Errorf("%s: %d slots, %v", name, count, err)
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -49,8 +50,8 @@ func TestRoundTrip(t *testing.T) {
 	s.Lock()
 	pending, err := s.Append(slot.Record{Key: removed}, slot.Record{Key: slot.GroupKey("never")})
 	s.Unlock()
-	must(t, err)
-	must(t, pending.Wait(context.Background()))
+	must.Succeed(t, err)
+	must.Succeed(t, pending.Wait(context.Background()))
 	s.Close()
 	p.Abandon()
 	_, _, found = v.open(slot.Options{})
@@ -73,16 +74,16 @@ func TestRecordsAreReadable(t *testing.T) {
 		put(t, s, key, `{"version":1}`)
 	}
 	section, err := p.Read(0, storage.ReadOptions{MaxBytes: 1 << 20})
-	must(t, err)
+	must.Succeed(t, err)
 	defer section.Release()
 	data := make([]byte, section.Size())
 	_, err = section.ReadAt(data, 0)
-	must(t, err)
+	must.Succeed(t, err)
 	for len(data) > 0 {
 		b, rest, err := batch.Next(data)
-		must(t, err)
+		must.Succeed(t, err)
 		for r, err := range b.Records(nil, batch.SiteTool, 0) {
-			must(t, err)
+			must.Succeed(t, err)
 			if _, known := keys[string(r.Key)]; !known {
 				t.Errorf("key %s", r.Key)
 			}
@@ -116,10 +117,10 @@ func TestRefusesWhatItDoesNotKnow(t *testing.T) {
 			builder := batch.NewBuilder()
 			builder.Add(1, []byte(c.key), []byte(c.value))
 			b, err := builder.Build()
-			must(t, err)
+			must.Succeed(t, err)
 			ticket, err := p.Append(b, storage.AppendOptions{})
-			must(t, err)
-			must(t, ticket.WaitDurable(context.Background()))
+			must.Succeed(t, err)
+			must.Succeed(t, ticket.WaitDurable(context.Background()))
 			s, err := slot.Open(context.Background(), p, c.apply, slot.Options{})
 			if s != nil || !errors.Is(err, c.want) || !strings.Contains(err.Error(), "offset 0") {
 				t.Errorf("got %v", err)
@@ -153,10 +154,10 @@ func TestBarrierWaitsForWhatWasAppended(t *testing.T) {
 	v := newVolume(t, fault)
 	s, _, _ := v.open(slot.Options{})
 	s.Lock()
-	must(t, s.Barrier().Wait(context.Background())) // nothing was appended yet
+	must.Succeed(t, s.Barrier().Wait(context.Background())) // nothing was appended yet
 	hold.Store(true)
 	_, err := s.Append(slot.Record{Key: numbered(1), Value: []byte("{}")})
-	must(t, err)
+	must.Succeed(t, err)
 	barrier := s.Barrier()
 	s.Unlock()
 	<-held
@@ -166,7 +167,7 @@ func TestBarrierWaitsForWhatWasAppended(t *testing.T) {
 		t.Fatalf("barrier before the sync: %v", err)
 	}
 	close(release)
-	must(t, barrier.Wait(context.Background()))
+	must.Succeed(t, barrier.Wait(context.Background()))
 }
 
 func TestSecondLeaderFences(t *testing.T) {
@@ -208,14 +209,14 @@ func TestClosedSlotTakesNothing(t *testing.T) {
 func TestEnsureSlots(t *testing.T) {
 	open := func(t *testing.T, filesystem vfs.FS) vfs.Dir {
 		t.Helper()
-		must(t, filesystem.MkdirAll("c"))
+		must.Succeed(t, filesystem.MkdirAll("c"))
 		dir, err := filesystem.OpenDir("c")
-		must(t, err)
+		must.Succeed(t, err)
 		return dir
 	}
 	stamp := func(t *testing.T, dir vfs.Dir, text string) {
 		t.Helper()
-		must(t, vfs.WriteFileAtomic(dir, "coordinator.json", []byte(text)))
+		must.Succeed(t, vfs.WriteFileAtomic(dir, "coordinator.json", []byte(text)))
 	}
 	t.Run("twice", func(t *testing.T) {
 		dir := open(t, vfs.NewMem(64<<20))
@@ -265,7 +266,7 @@ func TestEnsureSlots(t *testing.T) {
 			if _, err := slot.EnsureSlots(dir, 4, 0); !errors.Is(err, slot.ErrCorrupt) {
 				t.Errorf("a stamp with %d slots: %v", count, err)
 			}
-			must(t, dir.Remove("coordinator.json"))
+			must.Succeed(t, dir.Remove("coordinator.json"))
 		}
 	})
 	t.Run("no JSON", func(t *testing.T) {
@@ -292,9 +293,9 @@ func TestEnsureSlotsAfterACrash(t *testing.T) {
 			}
 			return nil
 		})
-		must(t, filesystem.MkdirAll("__coordinator"))
+		must.Succeed(t, filesystem.MkdirAll("__coordinator"))
 		dir, err := filesystem.OpenDir("__coordinator")
-		must(t, err)
+		must.Succeed(t, err)
 		armed = true
 		_, err = slot.EnsureSlots(dir, slot.DefaultCount, 0)
 		survivors := []vfs.Choice{vfs.SurviveNone, vfs.SurviveAll}
@@ -310,7 +311,7 @@ func TestEnsureSlotsAfterACrash(t *testing.T) {
 			}
 		}
 		if calls < at {
-			must(t, err)
+			must.Succeed(t, err)
 			t.Logf("%d calls", calls)
 			return
 		}
@@ -325,12 +326,12 @@ func FuzzStamp(f *testing.F) {
 	f.Add(`{"version":1,"slots":-1}`)
 	f.Fuzz(func(t *testing.T, text string) {
 		filesystem := vfs.NewMem(64 << 20)
-		must(t, filesystem.MkdirAll("c"))
+		must.Succeed(t, filesystem.MkdirAll("c"))
 		dir, err := filesystem.OpenDir("c")
-		must(t, err)
+		must.Succeed(t, err)
 		_, err = slot.EnsureSlots(dir, 4, 0)
-		must(t, err)
-		must(t, vfs.WriteFileAtomic(dir, "coordinator.json", []byte(text)))
+		must.Succeed(t, err)
+		must.Succeed(t, vfs.WriteFileAtomic(dir, "coordinator.json", []byte(text)))
 		count, err := slot.EnsureSlots(dir, 4, 0)
 		documented := errors.Is(err, slot.ErrIncomplete) || errors.Is(err, slot.ErrCorrupt) || errors.Is(err, storage.ErrFutureVersion) || errors.Is(err, vfs.ErrLimit)
 		if err != nil && !documented || err == nil && (count < 1 || count > 4) {
@@ -354,17 +355,17 @@ func TestRemovalsAreSplit(t *testing.T) {
 	s.Lock()
 	for piece := range slot.Pieces(removals) {
 		_, err := s.Append(piece...)
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	rests := s.Barrier()
 	s.Unlock()
-	must(t, rests.Wait(t.Context()))
+	must.Succeed(t, rests.Wait(t.Context()))
 	for at := int64(0); at < p.Offsets().HighWatermark; {
 		section, err := p.Read(at, storage.ReadOptions{MaxBytes: 1, AtLeastOneBatch: true})
-		must(t, err)
+		must.Succeed(t, err)
 		b := make(batch.Batch, section.Size())
 		_, err = section.ReadAt(b, 0)
-		must(t, err)
+		must.Succeed(t, err)
 		section.Release()
 		if len(b) > 1200<<10 {
 			t.Errorf("the batch at offset %d has %d bytes", at, len(b))

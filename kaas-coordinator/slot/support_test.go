@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -20,27 +21,27 @@ type volume struct {
 
 func newVolume(t testing.TB, filesystem vfs.FS) *volume {
 	t.Helper()
-	must(t, filesystem.MkdirAll("__coordinator"))
+	must.Succeed(t, filesystem.MkdirAll("__coordinator"))
 	dir, err := filesystem.OpenDir("__coordinator")
-	must(t, err)
+	must.Succeed(t, err)
 	_, err = slot.EnsureSlots(dir, slot.DefaultCount, 0)
-	must(t, err)
-	must(t, dir.Close())
+	must.Succeed(t, err)
+	must.Succeed(t, dir.Close())
 	return &volume{t: t, fs: filesystem, engine: newEngine(t)}
 }
 
 func newEngine(t testing.TB) *storage.Engine {
 	t.Helper()
 	engine, err := storage.NewEngine(storage.Options{})
-	must(t, err)
-	t.Cleanup(func() { must(t, engine.Close()) })
+	must.Succeed(t, err)
+	t.Cleanup(func() { must.Succeed(t, engine.Close()) })
 	return engine
 }
 
 func (v *volume) take(number int) *storage.Partition {
 	v.t.Helper()
 	p, err := v.tryTake(number)
-	must(v.t, err)
+	must.Succeed(v.t, err)
 	return p
 }
 
@@ -70,16 +71,9 @@ func (v *volume) open(o slot.Options) (*slot.Slot, *storage.Partition, state) {
 	p := v.take(3)
 	found := state{}
 	s, err := slot.Open(context.Background(), p, found.apply, o)
-	must(v.t, err)
+	must.Succeed(v.t, err)
 	v.t.Cleanup(s.Close)
 	return s, p, found
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // put appends one record for each number, durably.
@@ -88,8 +82,8 @@ func put(t testing.TB, s *slot.Slot, key slot.Key, value string) {
 	s.Lock()
 	pending, err := s.Append(slot.Record{Key: key, Value: []byte(value)})
 	s.Unlock()
-	must(t, err)
-	must(t, pending.Wait(context.Background()))
+	must.Succeed(t, err)
+	must.Succeed(t, pending.Wait(context.Background()))
 }
 
 func valueOf(i int) string { return fmt.Sprintf(`{"version":1,"n":%d}`, i) }

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -31,8 +32,8 @@ func fill(t testing.TB, s *slot.Slot, rounds int) state {
 		s.Lock()
 		pending, err := s.Append(records...)
 		s.Unlock()
-		must(t, err)
-		must(t, pending.Wait(context.Background()))
+		must.Succeed(t, err)
+		must.Succeed(t, pending.Wait(context.Background()))
 	}
 	return want
 }
@@ -42,7 +43,7 @@ func TestTrimKeepsTheState(t *testing.T) {
 	s, p, _ := v.open(slot.Options{TrimBytes: 1 << 40})
 	want := fill(t, s, 10)
 	end := p.Offsets().LogEnd
-	must(t, s.Trim(context.Background()))
+	must.Succeed(t, s.Trim(context.Background()))
 	if start := p.Offsets().LogStart; start != end {
 		t.Fatalf("log starts at %d, want %d", start, end)
 	}
@@ -90,16 +91,16 @@ func TestTrimRacesWithAppends(t *testing.T) {
 			s.Lock()
 			_, err := s.Append(slot.Record{Key: key})
 			s.Unlock()
-			must(t, err)
+			must.Succeed(t, err)
 			delete(want, key)
 			continue
 		}
 		want[key] = valueOf(100000 + i)
 		put(t, s, key, want[key])
 	}
-	must(t, <-done)
+	must.Succeed(t, <-done)
 	s.Close()
-	must(t, p.Handover(context.Background()))
+	must.Succeed(t, p.Handover(context.Background()))
 	_, _, found := v.open(slot.Options{})
 	equal(t, found, want)
 }
@@ -127,7 +128,7 @@ func TestCrashWhileTrimming(t *testing.T) {
 		<-p.Closed()
 		counting.Store(false)
 		if !failed.Load() {
-			must(t, err)
+			must.Succeed(t, err)
 		}
 		for seed := range uint64(3) {
 			after := &volume{t: t, fs: crash.PowerCut(vfs.SurviveSeeded(seed)), engine: v.engine}

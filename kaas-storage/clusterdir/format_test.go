@@ -8,6 +8,7 @@ import (
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -16,7 +17,7 @@ var raising = clusterdir.Format{Level: 1, Target: 2, Ceiling: 2, Epoch: 1}
 func expectFormat(t *testing.T, fs vfs.FS, want clusterdir.Format, version string) {
 	t.Helper()
 	got, err := open(t, fs, clusterdir.Options{Level: clusterdir.MaxLevel()}).Format()
-	must(t, err)
+	must.Succeed(t, err)
 	if got != want {
 		t.Errorf("format %+v, want %+v", got, want)
 	}
@@ -26,7 +27,7 @@ func expectFormat(t *testing.T, fs vfs.FS, want clusterdir.Format, version strin
 func expectVersion(t *testing.T, fs vfs.FS, version string) {
 	t.Helper()
 	data, err := vfs.ReadFile(openDir(t, fs, "."), clusterdir.IdentityName, 1<<10)
-	must(t, err)
+	must.Succeed(t, err)
 	if !strings.HasPrefix(string(data), `{"version":`+version+",") {
 		t.Errorf("want version %s: %s", version, data)
 	}
@@ -37,7 +38,7 @@ func TestVersionFollowsTheCeiling(t *testing.T) {
 	d := open(t, fs, clusterdir.Options{})
 	expectFormat(t, fs, clusterdir.FormatAt(clusterdir.BaseLevel), "1")
 	_, err := d.Claim(t.Context())
-	must(t, err)
+	must.Succeed(t, err)
 	for _, step := range []struct {
 		format  clusterdir.Format
 		version string
@@ -48,7 +49,7 @@ func TestVersionFollowsTheCeiling(t *testing.T) {
 		{clusterdir.Format{Level: 1, Target: 1, Ceiling: 3, Unsafe: true, Epoch: 4}, "3"},
 		{clusterdir.Format{Level: 1, Target: 1, Ceiling: 1, Epoch: 5}, "1"},
 	} {
-		must(t, d.SetFormat(step.format, d.CheckClaim))
+		must.Succeed(t, d.SetFormat(step.format, d.CheckClaim))
 		expectFormat(t, fs.PowerCut(vfs.SurviveNone), step.format, step.version)
 	}
 	if err := d.SetFormat(raising, d.CheckClaim); !errors.Is(err, clusterdir.ErrFormatChanged) {
@@ -88,14 +89,14 @@ func TestReplacedControllerCannotSetTheFormat(t *testing.T) {
 			}
 			if calls++; calls == at+1 {
 				_, err := next.Claim(t.Context())
-				must(t, errors.Join(err, next.FenceFormat()))
+				must.Succeed(t, errors.Join(err, next.FenceFormat()))
 				seen, err = next.Format()
-				must(t, err)
+				must.Succeed(t, err)
 			}
 			return nil
 		}), clusterdir.Options{})
 		_, err := old.Claim(t.Context())
-		must(t, err)
+		must.Succeed(t, err)
 		armed = true
 		_ = old.SetFormat(raising, old.CheckClaim)
 		armed, reached = false, calls > at
@@ -108,10 +109,10 @@ func TestReplacedControllerCannotSetTheFormat(t *testing.T) {
 func TestMoveKeepsTheLevelAndFencesJournals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		from, to := usedDirectory(t), vfs.NewCrash(0)
-		must(t, open(t, from, clusterdir.Options{}).SetFormat(raising, func() error { return nil }))
+		must.Succeed(t, open(t, from, clusterdir.Options{}).SetFormat(raising, func() error { return nil }))
 		const journal = storage.JournalDir + "/1-1.ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-		must(t, from.MkdirAll(journal+"/open"))
-		must(t, vfs.WriteFileAtomic(openDir(t, from, journal), "entries", []byte("offsets")))
+		must.Succeed(t, from.MkdirAll(journal+"/open"))
+		must.Succeed(t, vfs.WriteFileAtomic(openDir(t, from, journal), "entries", []byte("offsets")))
 		mustMove(t, from, to)
 		expectFormat(t, to, raising, "3")
 		expectVersion(t, from, "3") // an earlier release must not take the move back
@@ -137,7 +138,7 @@ func TestCallerLimitsTheLevel(t *testing.T) {
 	if dir.SetFormat(raising, claimed) == nil {
 		t.Error("the level was raised above the limit")
 	}
-	must(t, open(t, fs, clusterdir.Options{}).SetFormat(raising, claimed))
+	must.Succeed(t, open(t, fs, clusterdir.Options{}).SetFormat(raising, claimed))
 	_, readErr := dir.Format()
 	_, openErr := clusterdir.Open(t.Context(), fs, limited)
 	if !errors.Is(readErr, storage.ErrFutureVersion) || !errors.Is(openErr, storage.ErrFutureVersion) {

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -16,17 +17,10 @@ const (
 	slotClaim = "leader.00000003"
 )
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func openDir(t *testing.T, fs vfs.FS, path string) vfs.Dir {
 	t.Helper()
 	dir, err := fs.OpenDir(path)
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { _ = dir.Close() })
 	return dir
 }
@@ -35,9 +29,9 @@ func openDir(t *testing.T, fs vfs.FS, path string) vfs.Dir {
 func usedDirectory(t *testing.T) *vfs.Crash {
 	t.Helper()
 	fs := vfs.NewCrash(0)
-	must(t, open(t, fs, clusterdir.Options{ClusterID: "ours"}).RaiseEpochFloor(7))
-	must(t, fs.MkdirAll(slotPath+"/"+slotClaim))
-	must(t, vfs.WriteFileAtomic(openDir(t, fs, slotPath), "log", []byte("offsets")))
+	must.Succeed(t, open(t, fs, clusterdir.Options{ClusterID: "ours"}).RaiseEpochFloor(7))
+	must.Succeed(t, fs.MkdirAll(slotPath+"/"+slotClaim))
+	must.Succeed(t, vfs.WriteFileAtomic(openDir(t, fs, slotPath), "log", []byte("offsets")))
 	return fs
 }
 
@@ -48,12 +42,12 @@ func usable(t *testing.T, fs vfs.FS) bool {
 	if errors.Is(err, clusterdir.ErrMoved) || errors.Is(err, clusterdir.ErrMissing) {
 		return false
 	}
-	must(t, err)
+	must.Succeed(t, err)
 	defer d.Close()
 	floor, err := d.EpochFloor()
-	must(t, err)
+	must.Succeed(t, err)
 	log, err := vfs.ReadFile(openDir(t, fs, slotPath), "log", 100)
-	must(t, err)
+	must.Succeed(t, err)
 	if floor != 7 || string(log) != "offsets" {
 		t.Fatalf("a usable directory has the floor %d and the log %q", floor, log)
 	}
@@ -79,7 +73,7 @@ func move(t *testing.T, from, to vfs.FS, hook vfs.Hook) error {
 // mustMove moves, and expects the result to survive a power cut.
 func mustMove(t *testing.T, from, to *vfs.Crash) {
 	t.Helper()
-	must(t, move(t, from, to, nil))
+	must.Succeed(t, move(t, from, to, nil))
 	from, to = from.PowerCut(vfs.SurviveNone), to.PowerCut(vfs.SurviveNone)
 	if usable(t, from) || !usable(t, to) || slices.Contains(names(t, from, "."), "slots") {
 		t.Fatalf("after the move the source has %v, the target %v", names(t, from, "."), names(t, to, "."))
@@ -89,7 +83,7 @@ func mustMove(t *testing.T, from, to *vfs.Crash) {
 func TestMoveThereAndBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		first, second := usedDirectory(t), vfs.NewCrash(0)
-		must(t, second.MkdirAll("lost+found"))
+		must.Succeed(t, second.MkdirAll("lost+found"))
 		write(t, second, ".kaas-volume.json", "stamp")
 		mustMove(t, first, second)
 		mustMove(t, first, second)
@@ -170,8 +164,10 @@ func TestMoveNoticesOthers(t *testing.T) {
 	copiesLog := func(op vfs.Op) bool { return op.Kind == vfs.OpCreate && op.Name == "log" }
 	claimsSlot := func(op vfs.Op) bool { return op.Kind == vfs.OpHold && op.Path == slotPath }
 	claims := func(op vfs.Op) bool { return op.Kind == vfs.OpMkdir }
-	evict := func(t *testing.T, from, _ *vfs.Crash) { must(t, openDir(t, from, ".").Rmdir("leader.00000000")) }
-	broker := func(t *testing.T, from, _ *vfs.Crash) { must(t, from.MkdirAll("signs/broker")) }
+	evict := func(t *testing.T, from, _ *vfs.Crash) {
+		must.Succeed(t, openDir(t, from, ".").Rmdir("leader.00000000"))
+	}
+	broker := func(t *testing.T, from, _ *vfs.Crash) { must.Succeed(t, from.MkdirAll("signs/broker")) }
 	for name, test := range map[string]struct {
 		when           func(vfs.Op) bool
 		other          func(t *testing.T, from, to *vfs.Crash)
@@ -206,9 +202,9 @@ func TestMoveFencesAFrozenLeaderBeforeItCopies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		from := usedDirectory(t)
 		claim, err := openDir(t, from, slotPath).Hold(slotClaim)
-		must(t, err)
+		must.Succeed(t, err)
 		defer claim.Close()
-		must(t, move(t, from, vfs.NewMem(0), func(op vfs.Op) error {
+		must.Succeed(t, move(t, from, vfs.NewMem(0), func(op vfs.Op) error {
 			if op.Name == "log" && claim.Check() == nil {
 				return errors.New("the leader can still acknowledge")
 			}

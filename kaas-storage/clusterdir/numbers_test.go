@@ -14,6 +14,7 @@ import (
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -211,7 +212,7 @@ func TestProducerIDsUsed(t *testing.T) {
 			t.Errorf("got %t, %v, want %t", used, err, want)
 		}
 		_, _, err := d.NextProducerBlock(t.Context())
-		must(t, err)
+		must.Succeed(t, err)
 	}
 }
 

@@ -7,17 +7,11 @@ import (
 	"testing"
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func TestLookup(t *testing.T) {
 	disks := []vfs.FS{vfs.NewMem(0), vfs.NewMem(0), vfs.NewMem(0)}
@@ -40,26 +34,26 @@ func TestReaderFollowsMoves(t *testing.T) {
 	disks, topic := []vfs.FS{vfs.NewMem(0), vfs.NewMem(0)}, topicdir.Topic{Name: "t", ID: firstID, Partitions: 1}
 	source := volume(t, disks[0])
 	target, err := storage.OpenVolume(disks[1], storage.VolumeOptions{ClusterID: "cluster", ID: "target"})
-	check(t, err)
+	must.Succeed(t, err)
 	engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1})
-	check(t, err)
+	must.Succeed(t, err)
 	defer engine.Close()
 	lead := func(v *storage.Volume, of storage.Epoch) *storage.Partition {
 		dir, err := topicdir.OpenPartition(v, topic, 0, of)
-		check(t, err)
+		must.Succeed(t, err)
 		p, err := engine.Take(t.Context(), dir, storage.TakeOptions{Volume: v})
-		check(t, err)
+		must.Succeed(t, err)
 		storagetest.Append(t, p, storagetest.Stamped(t, 1000))
 		return p
 	}
 	create(t, source, topic, 0, 0)
-	check(t, lead(source, 0).Handover(t.Context()))
+	must.Succeed(t, lead(source, 0).Handover(t.Context()))
 	reader, err := topicdir.OpenReader(disks, topic, 0)
-	check(t, err)
+	must.Succeed(t, err)
 	expect := func(when string, records int, tail bool) {
 		t.Helper()
 		for _, err := range reader.Read(t.Context(), 0) {
-			check(t, err)
+			must.Succeed(t, err)
 			records--
 		}
 		if bounds, err := reader.Bounds(); records != 0 || err != nil || bounds.Tail != tail {
@@ -68,17 +62,17 @@ func TestReaderFollowsMoves(t *testing.T) {
 	}
 
 	failed, err := topicdir.MakeCopy(target, topic, 0, 1)
-	check(t, err)
-	check(t, errors.Join(storage.InitPartition(failed, 1), failed.Close()))
+	must.Succeed(t, err)
+	must.Succeed(t, errors.Join(storage.InitPartition(failed, 1), failed.Close()))
 	expect("after a failed move", 1, false)
 
 	p := lead(source, 0)
 	dir, err := topicdir.MakeCopy(target, topic, 0, p.Epoch())
-	check(t, err)
-	check(t, p.Move(t.Context(), storage.MoveOptions{Volume: target, Dir: dir}))
+	must.Succeed(t, err)
+	must.Succeed(t, p.Move(t.Context(), storage.MoveOptions{Volume: target, Dir: dir}))
 	expect("before the target has a leader", 1, true)
-	check(t, lead(target, p.Epoch()).Handover(t.Context()))
+	must.Succeed(t, lead(target, p.Epoch()).Handover(t.Context()))
 	expect("after the move", 3, false)
-	check(t, topicdir.DestroyCopy(t.Context(), source, topic, topicdir.Copy{}))
+	must.Succeed(t, topicdir.DestroyCopy(t.Context(), source, topic, topicdir.Copy{}))
 	expect("without the source", 3, false)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -37,7 +38,7 @@ func everyCut(t *testing.T, run func(vfs.FS) error, check func(cut vfs.FS) error
 		}
 		return nil
 	}))
-	must(t, err)
+	must.Succeed(t, err)
 	if cuts < 100 {
 		t.Errorf("only %d cuts", cuts)
 	}

@@ -3,6 +3,7 @@ package vfs_test
 import (
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -43,9 +44,9 @@ func benchmarkReadAt(b *testing.B, fsys vfs.FS) {
 
 func benchmarkCheck(b *testing.B, fsys vfs.FS) {
 	dir := openDir(b, fsys, ".")
-	must(b, dir.Mkdir("leader.00000001"))
+	must.Succeed(b, dir.Mkdir("leader.00000001"))
 	claim, err := dir.Hold("leader.00000001")
-	must(b, err)
+	must.Succeed(b, err)
 	defer claim.Close()
 	b.ReportAllocs()
 	for b.Loop() {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -21,29 +22,29 @@ func TestCallCounterCountsEveryOperation(t *testing.T) {
 		}
 		return nil
 	})
-	use := func(_ any, err error) { t.Helper(); must(t, err) }
+	use := func(_ any, err error) { t.Helper(); must.Succeed(t, err) }
 	use(fsys.Usage())
 	dir, err := fsys.OpenDir(".")
-	must(t, err)
-	must(t, vfs.WriteFileAtomic(dir, "f", []byte("abc")))
+	must.Succeed(t, err)
+	must.Succeed(t, vfs.WriteFileAtomic(dir, "f", []byte("abc")))
 	use(vfs.ReadFile(dir, "f", 3))
 	use(dir.Stat("f"))
 	use(dir.List())
 	file, err := dir.OpenWrite("f")
-	must(t, err)
+	must.Succeed(t, err)
 	use(file.WriteVec([][]byte{{1}, {2}}, 3))
 	if err := file.(vfs.Extender).Extend(5, 1); !errors.Is(err, vfs.ErrNoPreallocation) {
-		must(t, err)
+		must.Succeed(t, err)
 	}
-	must(t, errors.Join(file.(vfs.Extender).Truncate(1), file.Close(), dir.Remove("f"), dir.Mkdir("c")))
+	must.Succeed(t, errors.Join(file.(vfs.Extender).Truncate(1), file.Close(), dir.Remove("f"), dir.Mkdir("c")))
 	child, err := dir.OpenDir("c")
-	must(t, err)
+	must.Succeed(t, err)
 	claim, err := dir.Hold("c")
-	must(t, err)
+	must.Succeed(t, err)
 	parent, err := claim.Parent()
-	must(t, err)
+	must.Succeed(t, err)
 	want[vfs.OpCheck]++ // that of Parent
-	must(t, errors.Join(claim.Check(), claim.Close(), child.Close(), parent.Close(), dir.Rmdir("c"), dir.Close()))
+	must.Succeed(t, errors.Join(claim.Check(), claim.Close(), child.Close(), parent.Close(), dir.Rmdir("c"), dir.Close()))
 
 	for kind := vfs.OpUsage; kind <= vfs.OpCloseFile; kind++ {
 		if got := counter.Count(kind); got != want[kind] || got == 0 && kind != vfs.OpExtend {

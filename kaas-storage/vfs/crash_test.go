@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -14,7 +15,7 @@ import (
 func tree(t testing.TB, dir vfs.Dir, prefix string) []string {
 	t.Helper()
 	entries, err := dir.List()
-	must(t, err)
+	must.Succeed(t, err)
 	var all []string
 	for _, entry := range entries {
 		if !entry.IsDir {
@@ -22,10 +23,10 @@ func tree(t testing.TB, dir vfs.Dir, prefix string) []string {
 			continue
 		}
 		child, err := dir.OpenDir(entry.Name)
-		must(t, err)
+		must.Succeed(t, err)
 		all = append(all, prefix+entry.Name+"/")
 		all = append(all, tree(t, child, prefix+entry.Name+"/")...)
-		must(t, child.Close())
+		must.Succeed(t, child.Close())
 	}
 	return all
 }
@@ -69,98 +70,98 @@ func crashCases() []crashCase {
 			create(t, dir, "f", "abc")
 		}, []string{"", "f=", "f=\x00\x00\x00", "f=\x00\x00c", "f=\x00b", "f=\x00b\x00", "f=\x00bc", "f=a", "f=a\x00\x00", "f=a\x00c", "f=ab", "f=ab\x00", "f=abc"}},
 		{"a synced file without its name", func(t *testing.T, dir vfs.Dir) {
-			must(t, create(t, dir, "f", "abc").Sync())
+			must.Succeed(t, create(t, dir, "f", "abc").Sync())
 		}, []string{"", "f=abc"}},
 		{"a synced name without content", func(t *testing.T, dir vfs.Dir) {
 			create(t, dir, "f", "a")
-			must(t, dir.Sync())
+			must.Succeed(t, dir.Sync())
 		}, []string{"f=", "f=\x00", "f=a"}},
 		{"everything synced", func(t *testing.T, dir vfs.Dir) {
-			must(t, create(t, dir, "f", "a").Sync())
-			must(t, dir.Sync())
+			must.Succeed(t, create(t, dir, "f", "a").Sync())
+			must.Succeed(t, dir.Sync())
 		}, []string{"f=a"}},
 		{"overwritten after the sync", func(t *testing.T, dir vfs.Dir) {
 			file := synced(t, dir, "f", "ab")
 			_, err := file.WriteAt([]byte("c"), 1)
-			must(t, err)
+			must.Succeed(t, err)
 		}, []string{"f=ab", "f=ac"}},
 		{"synced through another handle", func(t *testing.T, dir vfs.Dir) {
 			file := synced(t, dir, "f", "a")
 			_, err := file.WriteAt([]byte("b"), 0)
-			must(t, err)
+			must.Succeed(t, err)
 			other, err := dir.Open("f")
-			must(t, err)
-			must(t, other.Sync())
-			must(t, other.Close())
+			must.Succeed(t, err)
+			must.Succeed(t, other.Sync())
+			must.Succeed(t, other.Close())
 		}, []string{"f=b"}},
 		{"a truncation is whole or not at all", func(t *testing.T, dir vfs.Dir) {
-			must(t, synced(t, dir, "f", "abc").(vfs.Extender).Truncate(1))
+			must.Succeed(t, synced(t, dir, "f", "abc").(vfs.Extender).Truncate(1))
 		}, []string{"f=a", "f=abc"}},
 		{"a synced truncation, and growth over what was cut off", func(t *testing.T, dir vfs.Dir) {
 			file := synced(t, dir, "f", "abc")
-			must(t, file.(vfs.Extender).Truncate(1))
-			must(t, file.Sync())
+			must.Succeed(t, file.(vfs.Extender).Truncate(1))
+			must.Succeed(t, file.Sync())
 			_, err := file.WriteAt([]byte("d"), 3)
-			must(t, err)
+			must.Succeed(t, err)
 		}, []string{"f=a", "f=a\x00\x00\x00", "f=a\x00\x00d"}},
 		{"zeros ahead, and what is written over them when they are synced", func(t *testing.T, dir vfs.Dir) {
 			file := synced(t, dir, "f", "a")
-			must(t, file.(vfs.Extender).Extend(1, 2))
-			must(t, file.Sync())
+			must.Succeed(t, file.(vfs.Extender).Extend(1, 2))
+			must.Succeed(t, file.Sync())
 			_, err := file.WriteAt([]byte("b"), 1)
-			must(t, err)
+			must.Succeed(t, err)
 		}, []string{"f=a\x00\x00", "f=ab\x00"}},
 		{"a rename is whole or not at all", func(t *testing.T, dir vfs.Dir) {
 			synced(t, dir, "new", "n")
 			synced(t, dir, "f", "o")
-			must(t, dir.Rename("new", "f"))
+			must.Succeed(t, dir.Rename("new", "f"))
 		}, []string{"f=n", "f=o new=n"}},
 		{"a rename of an unsynced file", func(t *testing.T, dir vfs.Dir) {
 			synced(t, dir, "f", "o")
-			must(t, create(t, dir, "new", "n").Close())
-			must(t, dir.Rename("new", "f"))
+			must.Succeed(t, create(t, dir, "new", "n").Close())
+			must.Succeed(t, dir.Rename("new", "f"))
 		}, []string{"f=", "f=\x00", "f=n", "f=o", "f=o new=", "f=o new=\x00", "f=o new=n"}},
 		{"two renames give one name", func(t *testing.T, dir vfs.Dir) {
 			synced(t, dir, "a", "x")
-			must(t, dir.Rename("a", "b"))
-			must(t, dir.Rename("b", "c"))
+			must.Succeed(t, dir.Rename("a", "b"))
+			must.Succeed(t, dir.Rename("b", "c"))
 		}, []string{"a=x", "b=x", "c=x"}},
 		{"a rename whose result is removed", func(t *testing.T, dir vfs.Dir) {
 			synced(t, dir, "f", "o")
 			synced(t, dir, "new", "n")
-			must(t, dir.Rename("new", "f"))
-			must(t, dir.Remove("f"))
+			must.Succeed(t, dir.Rename("new", "f"))
+			must.Succeed(t, dir.Remove("f"))
 		}, []string{"", "f=n", "f=o new=n"}},
 		{"a removal", func(t *testing.T, dir vfs.Dir) {
 			synced(t, dir, "f", "a")
-			must(t, dir.Remove("f"))
+			must.Succeed(t, dir.Remove("f"))
 		}, []string{"", "f=a"}},
 		{"a removal of unsynced bytes", func(t *testing.T, dir vfs.Dir) {
 			file := synced(t, dir, "f", "a")
 			_, err := file.WriteAt([]byte("b"), 0)
-			must(t, err)
-			must(t, file.Close())
-			must(t, dir.Remove("f"))
+			must.Succeed(t, err)
+			must.Succeed(t, file.Close())
+			must.Succeed(t, dir.Remove("f"))
 		}, []string{"", "f=a", "f=b"}},
 		{"removed and made anew", func(t *testing.T, dir vfs.Dir) {
 			synced(t, dir, "f", "a")
-			must(t, dir.Remove("f"))
-			must(t, create(t, dir, "f", "b").Sync())
+			must.Succeed(t, dir.Remove("f"))
+			must.Succeed(t, create(t, dir, "f", "b").Sync())
 		}, []string{"", "f=a", "f=b"}},
 		{"a claim", func(t *testing.T, dir vfs.Dir) {
-			must(t, dir.Mkdir("old"))
-			must(t, dir.Sync())
-			must(t, dir.Mkdir("new"))
-			must(t, dir.Rmdir("old"))
+			must.Succeed(t, dir.Mkdir("old"))
+			must.Succeed(t, dir.Sync())
+			must.Succeed(t, dir.Mkdir("new"))
+			must.Succeed(t, dir.Rmdir("old"))
 		}, []string{"", "new/", "new/ old/", "old/"}},
 		{"a directory synced before its parent", func(t *testing.T, dir vfs.Dir) {
-			must(t, dir.Mkdir("d"))
+			must.Succeed(t, dir.Mkdir("d"))
 			synced(t, openChild(t, dir, "d"), "f", "a")
 		}, []string{"", "d/ d/f=a"}},
 		{"a directory synced without its content", func(t *testing.T, dir vfs.Dir) {
-			must(t, dir.Mkdir("d"))
-			must(t, create(t, openChild(t, dir, "d"), "f", "a").Sync())
-			must(t, dir.Sync())
+			must.Succeed(t, dir.Mkdir("d"))
+			must.Succeed(t, create(t, openChild(t, dir, "d"), "f", "a").Sync())
+			must.Succeed(t, dir.Sync())
 		}, []string{"d/", "d/ d/f=a"}},
 	}
 }
@@ -168,7 +169,7 @@ func crashCases() []crashCase {
 func openChild(t testing.TB, dir vfs.Dir, name string) vfs.Dir {
 	t.Helper()
 	child, err := dir.OpenDir(name)
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { child.Close() })
 	return child
 }
@@ -176,8 +177,8 @@ func openChild(t testing.TB, dir vfs.Dir, name string) vfs.Dir {
 func synced(t testing.TB, dir vfs.Dir, name, content string) vfs.File {
 	t.Helper()
 	file := create(t, dir, name, content)
-	must(t, file.Sync())
-	must(t, dir.Sync())
+	must.Succeed(t, file.Sync())
+	must.Succeed(t, dir.Sync())
 	return file
 }
 
@@ -204,12 +205,12 @@ func TestPowerCutOutcomes(t *testing.T) {
 
 func TestPendingDescribesChanges(t *testing.T) {
 	crash := vfs.NewCrash(0)
-	must(t, crash.MkdirAll("d"))
+	must.Succeed(t, crash.MkdirAll("d"))
 	dir := openDir(t, crash, "d")
 	file := create(t, dir, "f", strings.Repeat("x", 2000))
 	_, err := file.WriteAt([]byte("y"), 0)
-	must(t, err)
-	must(t, dir.Rename("f", "g"))
+	must.Succeed(t, err)
+	must.Succeed(t, dir.Rename("f", "g"))
 	want := []string{
 		"0: create d/f [0+0]",
 		"1: grow d/f [0+2000]", "1: write d/f [0+512]", "1: write d/f [512+512]", "1: write d/f [1024+976]",
@@ -219,12 +220,12 @@ func TestPendingDescribesChanges(t *testing.T) {
 	if got := crash.Pending(); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("pending is %v, want %v", got, want)
 	}
-	must(t, file.Sync())
-	must(t, dir.Sync())
-	must(t, dir.Remove("g"))
-	must(t, dir.Sync())
+	must.Succeed(t, file.Sync())
+	must.Succeed(t, dir.Sync())
+	must.Succeed(t, dir.Remove("g"))
+	must.Succeed(t, dir.Sync())
 	_, err = file.WriteAt([]byte("z"), 0)
-	must(t, err)
+	must.Succeed(t, err)
 	if got := crash.Pending(); len(got) != 0 {
 		t.Errorf("a file that is gone for good has pending %v", got)
 	}
@@ -279,26 +280,26 @@ func TestAfterThePowerCut(t *testing.T) {
 	}
 	reopened := openDir(t, cut, ".")
 	file, err := reopened.OpenWrite("f")
-	must(t, err)
+	must.Succeed(t, err)
 	_, err = file.WriteAt([]byte("a"), 10)
-	must(t, err)
+	must.Succeed(t, err)
 	if kinds := fmt.Sprint(cut.Pending()); strings.Contains(kinds, "grow") {
 		t.Errorf("pending is %v", kinds)
 	}
 	_, err = file.WriteAt([]byte("b"), 5000)
-	must(t, err)
+	must.Succeed(t, err)
 	if got := after(t, cut, vfs.SurviveNone); got != "f="+strings.Repeat("a", 5000) {
 		t.Errorf("second cut leaves %.20q", got)
 	}
-	must(t, file.Sync())
+	must.Succeed(t, file.Sync())
 	if got := after(t, cut, vfs.SurviveNone); got != "f="+strings.Repeat("a", 5000)+"b" {
 		t.Errorf("third cut leaves %.20q", got)
 	}
 	if got := len(read(t, dir, "f")); got != 5000 {
 		t.Errorf("the original has %d bytes", got)
 	}
-	must(t, file.Close())
-	must(t, reopened.Remove("f"))
+	must.Succeed(t, file.Close())
+	must.Succeed(t, reopened.Remove("f"))
 	if got := used(t, cut); got != 0 {
 		t.Errorf("%d bytes are used", got)
 	}
@@ -309,7 +310,7 @@ func TestPowerCutKeepsWhatWasWritten(t *testing.T) {
 	file := create(t, openDir(t, crash, "."), "f", "")
 	buffer := []byte("written")
 	_, err := file.WriteAt(buffer, 0)
-	must(t, err)
+	must.Succeed(t, err)
 	copy(buffer, "changed")
 	if got := after(t, crash, vfs.SurviveAll); got != "f=written" {
 		t.Errorf("left is %q", got)

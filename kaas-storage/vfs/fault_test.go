@@ -13,6 +13,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -36,13 +37,13 @@ func (r *recorder) hook(op vfs.Op) error {
 func TestFaultDescribesOperations(t *testing.T) {
 	var seen recorder
 	fsys := vfs.NewFault(vfs.NewMem(0), seen.hook)
-	must(t, fsys.MkdirAll("a"))
+	must.Succeed(t, fsys.MkdirAll("a"))
 	dir, err := fsys.OpenDir("a")
-	must(t, err)
-	must(t, vfs.WriteFileAtomic(dir, "f", []byte("hello")))
+	must.Succeed(t, err)
+	must.Succeed(t, vfs.WriteFileAtomic(dir, "f", []byte("hello")))
 	_, err = vfs.ReadFile(dir, "f", 9)
-	must(t, err)
-	must(t, dir.Close())
+	must.Succeed(t, err)
+	must.Succeed(t, dir.Close())
 	want := []string{
 		"open directory ./", "mkdir ./a", "sync directory ./", "open directory ./a", "close directory ./", "close directory a/",
 		"open directory a/",
@@ -112,8 +113,8 @@ func faultScene(t *testing.T, hook vfs.Hook) (inner *vfs.Crash, dir vfs.Dir) {
 	t.Helper()
 	inner = vfs.NewCrash(0)
 	plain := openDir(t, inner, ".")
-	must(t, plain.Mkdir("dir"))
-	must(t, create(t, plain, "file", "x").Close())
+	must.Succeed(t, plain.Mkdir("dir"))
+	must.Succeed(t, create(t, plain, "file", "x").Close())
 	return inner, openDir(t, vfs.NewFault(inner, hook), ".")
 }
 
@@ -190,12 +191,12 @@ func TestFaultLeavesNoHandleBehind(t *testing.T) {
 		for _, after := range []bool{false, true} {
 			inner := vfs.NewMem(1 << 20)
 			plain := openDir(t, inner, ".")
-			must(t, create(t, plain, "f", "content").Close())
+			must.Succeed(t, create(t, plain, "f", "content").Close())
 			dir := openDir(t, vfs.NewFault(inner, vfs.FailNth(1, on(kind, after), syscall.EIO)), ".")
 			if file, err := dir.Open("f"); err == nil {
 				_ = file.Close()
 			}
-			must(t, plain.Remove("f"))
+			must.Succeed(t, plain.Remove("f"))
 			if got := used(t, inner); got != 0 {
 				t.Errorf("%v after %v: %d bytes are used", kind, after, got)
 			}
@@ -220,7 +221,7 @@ func TestFaultShortWrite(t *testing.T) {
 						return nil
 					}
 					file, err := openDir(t, vfs.NewFault(inner, hook), ".").Create("f")
-					must(t, err)
+					must.Succeed(t, err)
 					written, err := call(file)
 					target := cause
 					if cause == nil {
@@ -268,9 +269,9 @@ func TestFaultBlocks(t *testing.T) {
 		if len(done) != 0 {
 			t.Fatal("the sync did not hang")
 		}
-		must(t, dir.Mkdir("other operations go on"))
+		must.Succeed(t, dir.Mkdir("other operations go on"))
 		close(release)
-		must(t, <-done)
+		must.Succeed(t, <-done)
 	})
 }
 
@@ -285,7 +286,7 @@ func TestWriteFileAtomicFailing(t *testing.T) {
 			}
 			plain := openDir(t, inner, ".")
 			entries, err := plain.List()
-			must(t, err)
+			must.Succeed(t, err)
 			if len(entries) != 2 || read(t, plain, "file") != "x" {
 				t.Errorf("left behind: %v", entries)
 			}
@@ -312,7 +313,7 @@ func TestWriteFileAtomicFailing(t *testing.T) {
 func TestFaultHasNoDescriptor(t *testing.T) {
 	_, dir := faultScene(t, nil)
 	file, err := dir.Open("file")
-	must(t, err)
+	must.Succeed(t, err)
 	defer file.Close()
 	if file.OSFile() != nil || path.Base(file.Name()) != "file" {
 		t.Error("reads could get past the hook")

@@ -4,13 +4,14 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 func TestLockLastsUntilClose(t *testing.T) {
 	disks := map[string]vfs.FS{"memory": vfs.NewFault(vfs.NewMem(0), nil)}
 	if disk, err := vfs.OS(t.TempDir()); !errors.Is(err, vfs.ErrUnsupported) {
-		must(t, err)
+		must.Succeed(t, err)
 		disks["disk"] = disk
 	}
 	for name, disk := range disks {
@@ -22,17 +23,17 @@ func TestLockLastsUntilClose(t *testing.T) {
 				}
 			}
 			dir, err := disk.OpenDir(".")
-			must(t, err)
+			must.Succeed(t, err)
 			first, err := dir.Create("lock")
-			must(t, err)
+			must.Succeed(t, err)
 			second, err := dir.OpenWrite("lock")
-			must(t, err)
+			must.Succeed(t, err)
 			expect(struct{ vfs.File }{first}, false, errors.ErrUnsupported)
 			expect(first, true, nil)
 			expect(second, false, nil)
-			must(t, first.Close())
+			must.Succeed(t, first.Close())
 			expect(second, true, nil)
-			must(t, errors.Join(second.Close(), dir.Close(), disk.Close()))
+			must.Succeed(t, errors.Join(second.Close(), dir.Close(), disk.Close()))
 		})
 	}
 }

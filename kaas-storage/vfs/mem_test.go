@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -29,8 +30,8 @@ func TestMemFull(t *testing.T) {
 	if _, err := file.WriteAt(data[:n], 0); err != nil {
 		t.Errorf("overwriting needs space: %v", err)
 	}
-	must(t, file.Close())
-	must(t, dir.Remove("f"))
+	must.Succeed(t, file.Close())
+	must.Succeed(t, dir.Remove("f"))
 	if got := used(t, fsys); got != 0 {
 		t.Errorf("%d bytes are still used", got)
 	}
@@ -47,8 +48,8 @@ func TestMemFullOfNames(t *testing.T) {
 	if !errors.Is(err, syscall.ENOSPC) || made < 5 {
 		t.Fatalf("%d names, %v", made, err)
 	}
-	must(t, dir.Rmdir("aa"))
-	must(t, dir.Mkdir("zz"))
+	must.Succeed(t, dir.Rmdir("aa"))
+	must.Succeed(t, dir.Mkdir("zz"))
 }
 
 func TestMemFreesWithLastHandle(t *testing.T) {
@@ -63,13 +64,13 @@ func TestMemFreesWithLastHandle(t *testing.T) {
 			dir := openDir(t, fsys, ".")
 			file := create(t, dir, "f", string(make([]byte, 3<<20)))
 			reader, err := dir.Open("f")
-			must(t, err)
-			must(t, remove(dir))
-			must(t, file.Close())
+			must.Succeed(t, err)
+			must.Succeed(t, remove(dir))
+			must.Succeed(t, file.Close())
 			if got := used(t, fsys); got < 3<<20 {
 				t.Errorf("%d bytes used while a handle is open", got)
 			}
-			must(t, reader.Close())
+			must.Succeed(t, reader.Close())
 			if got := used(t, fsys); got != 0 {
 				t.Errorf("%d bytes used after the last close", got)
 			}
@@ -90,7 +91,7 @@ func TestMemCost(t *testing.T) {
 			piece := make([]byte, 10_007)
 			for off := int64(0); off < test.size; off += int64(len(piece)) {
 				_, err := file.WriteAt(piece[:min(int64(len(piece)), test.size-off)], off)
-				must(t, err)
+				must.Succeed(t, err)
 			}
 			if got := used(t, fsys); got < test.size || got > test.most {
 				t.Errorf("%d bytes cost %d", test.size, got)
@@ -115,8 +116,8 @@ func TestMemSparse(t *testing.T) {
 
 func TestMemOutlivesClose(t *testing.T) {
 	fsys := vfs.NewMem(0)
-	must(t, vfs.WriteFileAtomic(openDir(t, fsys, "."), "f", []byte("x")))
-	must(t, fsys.Close())
+	must.Succeed(t, vfs.WriteFileAtomic(openDir(t, fsys, "."), "f", []byte("x")))
+	must.Succeed(t, fsys.Close())
 	if got := read(t, openDir(t, fsys, "."), "f"); got != "x" {
 		t.Errorf("holds %q", got)
 	}

@@ -5,6 +5,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -12,8 +13,8 @@ import (
 // made without syncing it.
 func TestMkdirAllIsDurable(t *testing.T) {
 	crash := vfs.NewCrash(0)
-	must(t, openDir(t, crash, ".").Mkdir("a"))
-	must(t, crash.MkdirAll("a/b/c"))
+	must.Succeed(t, openDir(t, crash, ".").Mkdir("a"))
+	must.Succeed(t, crash.MkdirAll("a/b/c"))
 	if got := after(t, crash, vfs.SurviveNone); got != "a/ a/b/ a/b/c/" {
 		t.Errorf("left is %q", got)
 	}
@@ -26,7 +27,7 @@ func TestMkdirAllFailing(t *testing.T) {
 			if err := fsys.MkdirAll("a/b"); !errors.Is(err, syscall.EIO) {
 				t.Errorf("%v number %d: %v", kind, n, err)
 			}
-			must(t, fsys.MkdirAll("a/b"))
+			must.Succeed(t, fsys.MkdirAll("a/b"))
 		}
 	}
 }

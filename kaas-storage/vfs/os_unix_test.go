@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/vfstest"
 	"golang.org/x/sys/unix"
@@ -44,19 +45,19 @@ func TestTestDirConforms(t *testing.T) {
 	}
 	vfstest.Run(t, func(t *testing.T) vfs.FS {
 		root, err := os.MkdirTemp(parent, "kaas-test-*") //nolint:usetesting // on that file system
-		must(t, err)
-		t.Cleanup(func() { must(t, os.RemoveAll(root)) })
+		must.Succeed(t, err)
+		t.Cleanup(func() { must.Succeed(t, os.RemoveAll(root)) })
 		fsys, err := vfs.OS(root)
-		must(t, err)
+		must.Succeed(t, err)
 		return fsys
 	})
 }
 
 func TestOSRoot(t *testing.T) {
 	root := t.TempDir()
-	must(t, os.Mkdir(root+"/real", 0o700))
-	must(t, os.WriteFile(root+"/real/f", []byte("x"), 0o600))
-	must(t, os.Symlink("real", root+"/link"))
+	must.Succeed(t, os.Mkdir(root+"/real", 0o700))
+	must.Succeed(t, os.WriteFile(root+"/real/f", []byte("x"), 0o600))
+	must.Succeed(t, os.Symlink("real", root+"/link"))
 	if _, err := vfs.OS(root + "/none"); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("missing root: %v", err)
 	}
@@ -67,7 +68,7 @@ func TestOSRoot(t *testing.T) {
 	if got := read(t, openDir(t, fsys, "."), "f"); got != "x" {
 		t.Errorf("through a linked root: %q", got)
 	}
-	must(t, fsys.Close())
+	must.Succeed(t, fsys.Close())
 	if _, err := fsys.OpenDir("."); !errors.Is(err, fs.ErrClosed) {
 		t.Errorf("closed: %v", err)
 	}
@@ -75,10 +76,10 @@ func TestOSRoot(t *testing.T) {
 
 func TestOSFollowsNoLinks(t *testing.T) {
 	root, outside := t.TempDir(), t.TempDir()
-	must(t, os.WriteFile(outside+"/secret", []byte("s"), 0o600))
-	must(t, os.Symlink(outside, root+"/dir"))
-	must(t, os.Symlink(outside+"/secret", root+"/file"))
-	must(t, os.Symlink(outside+"/new", root+"/dangling"))
+	must.Succeed(t, os.WriteFile(outside+"/secret", []byte("s"), 0o600))
+	must.Succeed(t, os.Symlink(outside, root+"/dir"))
+	must.Succeed(t, os.Symlink(outside+"/secret", root+"/file"))
+	must.Succeed(t, os.Symlink(outside+"/new", root+"/dangling"))
 	fsys := openOS(t, root)
 	dir := openDir(t, fsys, ".")
 	for name, call := range map[string]func() error{
@@ -97,7 +98,7 @@ func TestOSFollowsNoLinks(t *testing.T) {
 		}
 	}
 	entry, err := dir.Stat("dir")
-	must(t, err)
+	must.Succeed(t, err)
 	if entry.IsDir {
 		t.Error("a link is reported as a directory")
 	}
@@ -109,19 +110,19 @@ func TestOSFollowsNoLinks(t *testing.T) {
 func TestOSModesAndDescriptors(t *testing.T) {
 	root := t.TempDir()
 	dir := openDir(t, openOS(t, root), ".")
-	must(t, dir.Mkdir("d"))
+	must.Succeed(t, dir.Mkdir("d"))
 	file, err := dir.Create("f")
-	must(t, err)
+	must.Succeed(t, err)
 	defer file.Close()
 	for name, most := range map[string]fs.FileMode{"d": 0o700, "f": 0o600} { // others would read records regardless of ACLs
 		info, err := os.Stat(root + "/" + name)
-		must(t, err)
+		must.Succeed(t, err)
 		if info.Mode().Perm()&^most != 0 || info.Mode().Perm()&0o600 != 0o600 {
 			t.Errorf("%s has mode %v", name, info.Mode())
 		}
 	}
 	flags, err := unix.FcntlInt(file.OSFile().Fd(), unix.F_GETFD, 0)
-	must(t, err)
+	must.Succeed(t, err)
 	if flags&unix.FD_CLOEXEC == 0 {
 		t.Error("the descriptor would be inherited")
 	}
@@ -131,22 +132,22 @@ func TestOSModesAndDescriptors(t *testing.T) {
 func TestOSPreallocate(t *testing.T) {
 	root := t.TempDir()
 	file, err := openDir(t, openOS(t, root), ".").Create("f")
-	must(t, err)
+	must.Succeed(t, err)
 	defer file.Close()
 	_, err = file.WriteAt([]byte("abc"), 0)
-	must(t, err)
+	must.Succeed(t, err)
 	err = file.(vfs.Preallocator).Preallocate(3, 8<<20)
 	if errors.Is(err, vfs.ErrNoPreallocation) {
 		t.Skip(err)
 	}
-	must(t, err)
+	must.Succeed(t, err)
 	var stat unix.Stat_t
-	must(t, unix.Stat(root+"/f", &stat))
+	must.Succeed(t, unix.Stat(root+"/f", &stat))
 	if stat.Size != 3 || stat.Blocks*512 < 8<<20 {
 		t.Errorf("size %d, %d bytes of blocks", stat.Size, stat.Blocks*512)
 	}
 	_, err = file.WriteAt([]byte("def"), 3)
-	must(t, err)
+	must.Succeed(t, err)
 	if got, err := os.ReadFile(root + "/f"); string(got) != "abcdef" || err != nil {
 		t.Errorf("%q, %v", got, err)
 	}
@@ -156,29 +157,29 @@ func TestOSPreallocate(t *testing.T) {
 func TestOSExtend(t *testing.T) {
 	root := t.TempDir()
 	file, err := openDir(t, openOS(t, root), ".").Create("f")
-	must(t, err)
+	must.Succeed(t, err)
 	defer file.Close()
 	_, err = file.WriteAt([]byte("abc"), 0)
-	must(t, err)
+	must.Succeed(t, err)
 	extender := file.(vfs.Extender)
 	const size = 100_000
 	err = extender.Extend(3, size)
 	if errors.Is(err, vfs.ErrNoPreallocation) {
 		t.Skip(err)
 	}
-	must(t, err)
-	must(t, file.Sync())
+	must.Succeed(t, err)
+	must.Succeed(t, file.Sync())
 	var stat unix.Stat_t
-	must(t, unix.Stat(root+"/f", &stat))
+	must.Succeed(t, unix.Stat(root+"/f", &stat))
 	if stat.Size != size+3 || stat.Blocks*512 < size {
 		t.Errorf("size %d, %d bytes of blocks", stat.Size, stat.Blocks*512)
 	}
 	_, err = file.WriteAt([]byte("def"), 3)
-	must(t, err)
+	must.Succeed(t, err)
 	if got, err := os.ReadFile(root + "/f"); string(got) != "abcdef"+strings.Repeat("\x00", size-3) || err != nil {
 		t.Errorf("%d bytes, %v", len(got), err)
 	}
-	must(t, extender.Truncate(6))
+	must.Succeed(t, extender.Truncate(6))
 	if got, err := os.ReadFile(root + "/f"); string(got) != "abcdef" || err != nil {
 		t.Errorf("%q, %v", got, err)
 	}
@@ -188,11 +189,11 @@ func TestOSExtend(t *testing.T) {
 func TestOSHandleIsNotRedirected(t *testing.T) {
 	root := t.TempDir()
 	fsys := openOS(t, root)
-	must(t, fsys.MkdirAll("topic/old"))
+	must.Succeed(t, fsys.MkdirAll("topic/old"))
 	dir := openDir(t, fsys, "topic/old")
-	must(t, os.Rename(root+"/topic", root+"/moved"))
-	must(t, os.MkdirAll(root+"/topic/old", 0o700))
-	must(t, vfs.WriteFileAtomic(dir, "f", []byte("x")))
+	must.Succeed(t, os.Rename(root+"/topic", root+"/moved"))
+	must.Succeed(t, os.MkdirAll(root+"/topic/old", 0o700))
+	must.Succeed(t, vfs.WriteFileAtomic(dir, "f", []byte("x")))
 	if _, err := os.Stat(root + "/moved/old/f"); err != nil {
 		t.Error(err)
 	}

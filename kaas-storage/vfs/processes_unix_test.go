@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"golang.org/x/sys/unix"
 )
@@ -83,10 +84,10 @@ func startProcess(t *testing.T, root string) *process {
 	command := exec.Command(os.Args[0], "-test.run=^TestOtherProcess$")
 	command.Env = append(os.Environ(), processRole+"="+root)
 	in, err := command.StdinPipe()
-	must(t, err)
+	must.Succeed(t, err)
 	out, err := command.StdoutPipe()
-	must(t, err)
-	must(t, command.Start())
+	must.Succeed(t, err)
+	must.Succeed(t, command.Start())
 	t.Cleanup(func() {
 		in.Close()
 		if err := command.Wait(); err != nil {
@@ -120,19 +121,19 @@ func TestClaimRemovedByAnotherProcess(t *testing.T) {
 	}
 	other.do("hold leader.00000001", "<nil>")
 	mine, err := dir.Hold("leader.00000001")
-	must(t, err)
+	must.Succeed(t, err)
 	defer mine.Close()
 	other.do("check", "<nil>")
 
-	must(t, dir.Rmdir("leader.00000001"))
+	must.Succeed(t, dir.Rmdir("leader.00000001"))
 	other.do("check", "unlinked")
-	must(t, dir.Mkdir("leader.00000001"))
+	must.Succeed(t, dir.Mkdir("leader.00000001"))
 	other.do("check", "unlinked")
 
 	again, err := dir.Hold("leader.00000001")
-	must(t, err)
+	must.Succeed(t, err)
 	defer again.Close()
-	must(t, again.Check())
+	must.Succeed(t, again.Check())
 	other.do("rmdir leader.00000001", "<nil>")
 	if err := again.Check(); !errors.Is(err, vfs.ErrUnlinked) {
 		t.Fatal(err)
@@ -146,13 +147,13 @@ func TestClaimRemovedByAnotherProcess(t *testing.T) {
 func TestClaimRemovedByPath(t *testing.T) {
 	root := t.TempDir()
 	fsys := openOS(t, root)
-	must(t, fsys.MkdirAll("a/b/c"))
+	must.Succeed(t, fsys.MkdirAll("a/b/c"))
 	claim, err := openDir(t, fsys, "a/b").Hold("c")
-	must(t, err)
+	must.Succeed(t, err)
 	defer claim.Close()
-	must(t, os.Rename(root+"/a", root+"/x"))
-	must(t, claim.Check())
-	must(t, os.RemoveAll(root+"/x"))
+	must.Succeed(t, os.Rename(root+"/a", root+"/x"))
+	must.Succeed(t, claim.Check())
+	must.Succeed(t, os.RemoveAll(root+"/x"))
 	if err := claim.Check(); !errors.Is(err, vfs.ErrUnlinked) {
 		t.Fatal(err)
 	}
@@ -160,6 +161,6 @@ func TestClaimRemovedByPath(t *testing.T) {
 
 func TestTooManyFiles(t *testing.T) {
 	root := t.TempDir()
-	must(t, os.Mkdir(root+"/d", 0o700))
+	must.Succeed(t, os.Mkdir(root+"/d", 0o700))
 	startProcess(t, root).do("exhaust d", "too many files")
 }

@@ -3,20 +3,14 @@ package vfs_test
 import (
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func openDir(t testing.TB, fsys vfs.FS, path string) vfs.Dir {
 	t.Helper()
 	dir, err := fsys.OpenDir(path)
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { dir.Close() })
 	return dir
 }
@@ -24,7 +18,7 @@ func openDir(t testing.TB, fsys vfs.FS, path string) vfs.Dir {
 func read(t testing.TB, dir vfs.Dir, name string) string {
 	t.Helper()
 	data, err := vfs.ReadFile(dir, name, 1<<30)
-	must(t, err)
+	must.Succeed(t, err)
 	return string(data)
 }
 
@@ -32,16 +26,16 @@ func read(t testing.TB, dir vfs.Dir, name string) string {
 func create(t testing.TB, dir vfs.Dir, name, content string) vfs.File {
 	t.Helper()
 	file, err := dir.Create(name)
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { file.Close() })
 	_, err = file.WriteAt([]byte(content), 0)
-	must(t, err)
+	must.Succeed(t, err)
 	return file
 }
 
 func used(t testing.TB, fsys vfs.FS) int64 {
 	t.Helper()
 	usage, err := fsys.Usage()
-	must(t, err)
+	must.Succeed(t, err)
 	return usage.Total - usage.Free
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -14,18 +15,18 @@ func TestOSZeroOptionsKeepFilesPrivate(t *testing.T) {
 	for _, o := range []vfs.OSOptions{{}, {Check: vfs.CheckSetattr}, {Modes: vfs.Modes{Dir: 0o750}}, {Modes: vfs.Modes{File: shared}}} {
 		root := t.TempDir()
 		disk, err := vfs.OSWith(root, o)
-		must(t, err)
-		must(t, disk.MkdirAll("d"))
+		must.Succeed(t, err)
+		must.Succeed(t, disk.MkdirAll("d"))
 		dir, err := disk.OpenDir("d")
-		must(t, err)
+		must.Succeed(t, err)
 		file, err := dir.Create("f")
-		must(t, err)
-		must(t, file.Close())
-		must(t, dir.Close())
-		must(t, disk.Close())
+		must.Succeed(t, err)
+		must.Succeed(t, file.Close())
+		must.Succeed(t, dir.Close())
+		must.Succeed(t, disk.Close())
 		for name, private := range map[string]bool{"d": o.Modes.Dir == 0, "d/f": o.Modes.File == nil} {
 			info, err := os.Stat(filepath.Join(root, name))
-			must(t, err)
+			must.Succeed(t, err)
 			if mode := info.Mode().Perm(); mode&0o600 != 0o600 || private && mode&0o077 != 0 {
 				t.Errorf("%+v: %s has mode %v", o, name, mode)
 			}

@@ -201,10 +201,3 @@ func TestDrainDryRun(t *testing.T) {
 	sh.Expect("brokers drain 0 --dry-run", 1, "no other broker")
 	sh.Expect("brokers drain 7 --dry-run", 1, "not running")
 }
-
-func succeed(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}

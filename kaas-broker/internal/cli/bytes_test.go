@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 )
 
@@ -32,7 +33,7 @@ func TestFilesAreReadBackByteForByte(t *testing.T) {
 			Value       *string
 			ValueBase64 []byte
 		}
-		succeed(t, json.Unmarshal([]byte(sh.Run("consume -t t -e --last 1 -o json").Stdout), &record))
+		must.Succeed(t, json.Unmarshal([]byte(sh.Run("consume -t t -e --last 1 -o json").Stdout), &record))
 		if record.Value == nil && (record.ValueBase64 == nil || string(record.ValueBase64) != content) || record.Value != nil && *record.Value != content {
 			t.Errorf("wrote %.40q, and JSON differs", content)
 		}
@@ -71,11 +72,11 @@ func TestAnyTimestampIsPrintedAsStored(t *testing.T) {
 		encoded := batch.AppendTo(nil)
 		binary.BigEndian.PutUint32(encoded[17:], crc32.Checksum(encoded[21:], crc32.MakeTable(crc32.Castagnoli)))
 		metadata, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: new("t")}}}).RequestWith(t.Context(), client)
-		succeed(t, err)
+		must.Succeed(t, err)
 		_, err = (&kmsg.ProduceRequest{Acks: -1, Topics: []kmsg.ProduceRequestTopic{{
 			Topic: "t", TopicID: metadata.Topics[0].TopicID, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: encoded}},
 		}}}).RequestWith(t.Context(), client)
-		succeed(t, err)
+		must.Succeed(t, err)
 		sh.Expect("consume -t t -e --last 1 --property print.timestamp=true", 0, fmt.Sprint("CreateTime:", stamp, " null"))
 		sh.Expect("consume -t t -e --last 1 -o json", 0, fmt.Sprint(`"timestamp":`, stamp, ","))
 	}

@@ -16,6 +16,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster/clustertest"
@@ -94,7 +95,7 @@ func TestClientsBesideAFailedBroker(t *testing.T) {
 func TestCutOffAUserWhosePasswordHasLeaked(t *testing.T) {
 	t.Parallel()
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
-	succeed(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { log.Close() })
 	b, _ := serveWith(t, broker.Options{Logger: zerolog.New(log)}, config.Input{Args: []string{
 		"--override", "authorizer.class.name=" + config.StandardAuthorizer, "--override", "super.users=User:ANONYMOUS",
@@ -107,11 +108,11 @@ func TestCutOffAUserWhosePasswordHasLeaked(t *testing.T) {
 	admin.Expect("users add 'the shop' --password-file - --allow 'write topic orders'", 0)
 	shop, err := kgo.NewClient(kgo.SeedBrokers(ada.Address), kgo.DisableIdempotentWrite(), kgo.RecordRetries(1), kgo.ConnIdleTimeout(10*time.Minute),
 		kgo.SASL(scram.Auth{User: "the shop", Pass: admin.Stdin}.AsSha512Mechanism()))
-	succeed(t, err)
+	must.Succeed(t, err)
 	defer shop.Close()
 	produce := func(ctx context.Context) error { return shop.ProduceSync(ctx, &kgo.Record{Topic: "orders"}).FirstErr() }
 	admin.Expect("produce -t orders first", 0)
-	succeed(t, produce(t.Context()))
+	must.Succeed(t, produce(t.Context()))
 
 	ada.Expect("clients", 1, "do not allow DescribeConfigs", "!shop")
 	admin.Expect("acls create ada --allow 'describe-configs cluster'", 0)
@@ -122,7 +123,7 @@ func TestCutOffAUserWhosePasswordHasLeaked(t *testing.T) {
 	admin.Expect("acls create ada --allow 'alter cluster'", 0)
 	ada.Expect("users password 'the shop' -o json", 0, `"connections": `, "the shop still has ", "run kaas "+closeShop)
 	ada.Expect(closeShop+" --dry-run", 0, "would be closed")
-	succeed(t, produce(t.Context()))
+	must.Succeed(t, produce(t.Context()))
 
 	ada.Expect(closeShop, 0, "connections closed")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)

@@ -18,6 +18,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
@@ -149,7 +150,7 @@ func TestFailoverLastsWhileAnyBrokerListsTheStoppedOne(t *testing.T) {
 		versions := kversion.Stable()
 		versions.SetMaxKeyVersion(kmsg.ApiVersions.Int16(), 4)
 		client, err := kgo.NewClient(kgo.SeedBrokers(fmt.Sprint("127.0.0.1:", all[0].Port)), kgo.MaxVersions(versions))
-		succeed(t, err)
+		must.Succeed(t, err)
 		defer client.Close()
 		return route.AllRun(t.Context(), client)
 	}
@@ -166,7 +167,7 @@ func TestConsoleSkipsAFrozenBootstrapServer(t *testing.T) {
 	testtier.Change(t)
 	t.Parallel()
 	frozen, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0") // it accepts nothing
-	succeed(t, err)
+	must.Succeed(t, err)
 	defer frozen.Close()
 	sh := clitest.NewShell(t, frozen.Addr().String()+","+brokertest.Start(t).Addr())
 	// The timeout is below that of one request to the frozen server.
@@ -180,11 +181,11 @@ func TestListsWaitForABrokerThatStopsDuringTheCommand(t *testing.T) {
 	cluster := brokertest.StartCluster(t, 3)
 	controller := cluster.Controller()
 	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.Broker(controller.ID()%3 + 1).Addr()))
-	succeed(t, err)
+	must.Succeed(t, err)
 	defer client.Close()
 	controller.Kill()
 	_, err = admin.New(client, time.Minute).ListGroups(t.Context())
-	succeed(t, err)
+	must.Succeed(t, err)
 }
 
 func TestListsFailWhileACoordinatorPartitionIsOffline(t *testing.T) {

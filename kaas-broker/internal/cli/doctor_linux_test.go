@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 )
 
@@ -22,7 +23,7 @@ func TestDoctorComparesFileSystemsAndNotMounts(t *testing.T) {
 			if err := syscall.Mount(cluster, cluster, "tmpfs", test.flags, ""); err != nil {
 				t.Skipf("needs permission to mount a file system: %v", err)
 			}
-			t.Cleanup(func() { succeed(t, syscall.Unmount(cluster, syscall.MNT_DETACH)) })
+			t.Cleanup(func() { must.Succeed(t, syscall.Unmount(cluster, syscall.MNT_DETACH)) })
 			b, _ := serve(t, nil, config.Input{Args: []string{"--data-dir", data, "--cluster-dir", cluster}})
 			sh := clitest.NewShell(t, b.Addr("PLAINTEXT").String())
 			sh.Await("doctor --accept acks,idempotence,batch-size,quotas,open-files", 1, "0 not checked")

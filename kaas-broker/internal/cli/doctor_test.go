@@ -24,6 +24,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/doctor"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
@@ -39,9 +40,9 @@ func TestDoctorOnASingleBroker(t *testing.T) {
 	sh := clitest.NewShell(t, b.Addr("PLAINTEXT").String())
 	sh.Await("topics create logs -c flush.messages=100 --if-not-exists", 0)
 	client, err := kgo.NewClient(kgo.SeedBrokers(sh.Address), kgo.ClientID("odd\n\x1b[2J"), kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
-	succeed(t, err)
+	must.Succeed(t, err)
 	defer client.Close()
-	succeed(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: "logs"}).FirstErr())
+	must.Succeed(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: "logs"}).FirstErr())
 
 	sh.Await("status", 0, "No problems.")
 	sh.Await("doctor", 1, "Finding: authentication - broker 0: listener PLAINTEXT admits clients without credentials Risk: ",
@@ -54,7 +55,7 @@ func TestDoctorOnASingleBroker(t *testing.T) {
 
 	if runtime.GOOS != "windows" {
 		key := filepath.Join(dir, "__cluster", "peer.00000009.key")
-		succeed(t, errors.Join(os.WriteFile(key, nil, 0o600), os.Chmod(key, 0o644), os.Chmod(filepath.Dir(key), 0o755)))
+		must.Succeed(t, errors.Join(os.WriteFile(key, nil, 0o600), os.Chmod(key, 0o644), os.Chmod(filepath.Dir(key), 0o755)))
 		sh.Expect("doctor", 1, "every user may read peer.00000009.key")
 	}
 }
@@ -65,9 +66,9 @@ func TestDoctorWantsAQuotaThatLimitsProducers(t *testing.T) {
 	sh := clitest.NewShell(t, b.Addr("PLAINTEXT").String())
 	sh.Expect("produce -t logs hello", 0)
 	client, err := kgo.NewClient(kgo.SeedBrokers(sh.Address), kgo.ClientID("second"))
-	succeed(t, err)
+	must.Succeed(t, err)
 	defer client.Close()
-	succeed(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: "logs"}).FirstErr())
+	must.Succeed(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: "logs"}).FirstErr())
 	sh.Await("doctor", 1, "Finding: quotas")
 
 	sh.Expect("quotas set --ip 127.0.0.9 connection_creation_rate=100", 0)
@@ -176,7 +177,7 @@ func TestReportHoldsNoSecret(t *testing.T) {
 	secrets := []string{secret, hex.EncodeToString([]byte(secret)), base64.StdEncoding.EncodeToString([]byte(secret[:6]))}
 	keys, _ := filepath.Glob(filepath.Join(dir, "__cluster", "peer.*.key"))
 	key, err := os.ReadFile(keys[0])
-	succeed(t, err)
+	must.Succeed(t, err)
 	secrets = append(secrets, string(key[len(key)/2:][:16]))
 	for name, text := range files {
 		for _, secret := range secrets {
@@ -194,7 +195,7 @@ func TestReportFile(t *testing.T) {
 	file := filepath.Join(dir, "report.tar.gz")
 	sh.Expect("doctor -o json --report '"+file+"'", 0, `"missing": [`, "the metrics", "!heartbeats")
 	before, err := os.Stat(file)
-	succeed(t, err)
+	must.Succeed(t, err)
 	sh.Expect("doctor --report '"+file+"'", 1, "exists")
 	sh.Expect("doctor --report '"+filepath.Join(dir, "no", "folder")+"'", 1)
 	sh.Expect("doctor --report=", 2, "tar.gz")
@@ -302,18 +303,18 @@ func TestDoctorNamesASlowProducer(t *testing.T) {
 func readReport(t *testing.T, file string) map[string]string {
 	t.Helper()
 	archive, err := os.ReadFile(file)
-	succeed(t, err)
+	must.Succeed(t, err)
 	unzipped, err := gzip.NewReader(bytes.NewReader(archive))
-	succeed(t, err)
+	must.Succeed(t, err)
 	files := map[string]string{}
 	for entries := tar.NewReader(unzipped); ; {
 		header, err := entries.Next()
 		if errors.Is(err, io.EOF) {
 			return files
 		}
-		succeed(t, err)
+		must.Succeed(t, err)
 		text, err := io.ReadAll(entries)
-		succeed(t, err)
+		must.Succeed(t, err)
 		files[strings.TrimPrefix(header.Name, "kaas-report/")] = string(text)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 )
 
@@ -19,14 +20,14 @@ func TestUnsafeLoweringNamesWhatItDeletes(t *testing.T) {
 	sh.Expect("topics create jobs -c compression.zstd.level=5 -c retention.ms=77777777", 0)
 	sh.Expect("config set -g billing consumer.session.timeout.ms=50000", 0)
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()))
-	succeed(t, err)
+	must.Succeed(t, err)
 	defer client.Close()
 	var groups []string
 	for i := range 50 { // more than the coordinator partitions name
 		request := &kmsg.ShareGroupHeartbeatRequest{GroupID: fmt.Sprint("workers-", i), MemberID: "m", SubscribedTopicNames: []string{"jobs"}}
 		for _, request.MemberEpoch = range []int32{0, -1} {
 			_, err := request.RequestWith(t.Context(), client)
-			succeed(t, err)
+			must.Succeed(t, err)
 		}
 		groups = append(groups, "share group: "+request.GroupID+", removed")
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 )
 
 func TestMissingACLsLeaveDashesAndOffsets(t *testing.T) {
@@ -39,9 +40,9 @@ func TestBehindSkipsReadRecordsAndMarkers(t *testing.T) {
 		return &kgo.Record{Value: make([]byte, 100_000), Timestamp: time.Now().Add(-time.Duration(hours) * time.Hour)}
 	}
 	for _, records := range [][]*kgo.Record{{aged(5), aged(4)}, {aged(3)}} {
-		succeed(t, client.BeginTransaction())
-		succeed(t, client.ProduceSync(t.Context(), records...).FirstErr())
-		succeed(t, client.EndTransaction(t.Context(), kgo.TryCommit))
+		must.Succeed(t, client.BeginTransaction())
+		must.Succeed(t, client.ProduceSync(t.Context(), records...).FirstErr())
+		must.Succeed(t, client.EndTransaction(t.Context(), kgo.TryCommit))
 	}
 	sh.Await("topics describe t -o json", 0, `"endOffset": 5`)
 	for offset, want := range map[string]string{"0": "5h", "1": "4h", "2": "3h", "4": "0s", "5": "0s"} {

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 )
 
@@ -80,7 +81,7 @@ func joinAndDie(t *testing.T, client *kgo.Client, protocol string) {
 		}
 	}
 	_, err := client.SeedBrokers()[0].Request(t.Context(), request)
-	succeed(t, err)
+	must.Succeed(t, err)
 }
 
 func TestRemoveMembersAndShowTheirRacks(t *testing.T) {
@@ -90,13 +91,13 @@ func TestRemoveMembersAndShowTheirRacks(t *testing.T) {
 	sh.Expect("produce -t orders a", 0)
 	// A static member does not leave its group when it closes.
 	classic, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.ConsumerGroup("classic"), kgo.ConsumeTopics("orders"), kgo.InstanceID("one"), kgo.Rack("west"))
-	succeed(t, err)
-	succeed(t, classic.PollFetches(t.Context()).Err())
+	must.Succeed(t, err)
+	must.Succeed(t, classic.PollFetches(t.Context()).Err())
 	classic.Close()
 	sh.Expect("groups reset-offsets classic -t orders --to 0", 1, "kaas groups remove-member")
 
 	client, err := kgo.NewClient(kgo.SeedBrokers(address))
-	succeed(t, err)
+	must.Succeed(t, err)
 	defer client.Close()
 	for _, group := range []string{"classic", "consumer", "share", "streams"} {
 		if group != "classic" {

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 )
@@ -33,12 +34,12 @@ func TestLongNamesBreakNoResponse(t *testing.T) {
 	cluster.Broker(1).CreateTopic("orders", 1, nil)
 	for id := range int32(2) {
 		conn, err := rawconn.Dial(cluster.Broker(id+1).Addr(), longest, time.Minute)
-		succeed(t, err)
+		must.Succeed(t, err)
 		defer conn.Close()
 		response, err := conn.Call(&kmsg.UpdateFeaturesRequest{
 			Version: 1, TimeoutMillis: 60_000, FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: longest, MaxVersionLevel: 1, UpgradeType: 1}},
 		}, time.Minute)
-		succeed(t, err)
+		must.Succeed(t, err)
 		if r := response.(*kmsg.UpdateFeaturesResponse).Results; len(r) != 1 || r[0].ErrorCode == 0 || r[0].Feature != longest {
 			t.Errorf("broker %d does not refuse the unknown feature", id+1)
 		}
@@ -47,7 +48,7 @@ func TestLongNamesBreakNoResponse(t *testing.T) {
 			Version: 7, Group: strings.Repeat("\xffg", math.MaxInt16/2), Generation: -1,
 			Topics: []kmsg.OffsetCommitRequestTopic{{Topic: "orders", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{LeaderEpoch: -1}}}},
 		}, time.Minute)
-		succeed(t, err)
+		must.Succeed(t, err)
 	}
 	sh := clitest.NewShell(t, cluster.Broker(1).Addr())
 	sh.Await("groups reset-offsets billing -t orders --to 0", 0)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 )
 
@@ -174,9 +175,9 @@ func TestApplyWarnsOfSkippedInputAndRemovedRights(t *testing.T) {
 	sh := clitest.NewShell(t, brokertest.Start(t).Addr())
 	const head = "apiVersion: kaas.rs/v1alpha1\nmetadata: {name: ada}\n"
 	folder := t.TempDir()
-	succeed(t, os.WriteFile(filepath.Join(folder, "ada.yaml"), []byte(head+"kind: KafkaTopic\n"), 0o600))
+	must.Succeed(t, os.WriteFile(filepath.Join(folder, "ada.yaml"), []byte(head+"kind: KafkaTopic\n"), 0o600))
 	for _, name := range []string{"shop", ".git"} {
-		succeed(t, os.Mkdir(filepath.Join(folder, name), 0o700))
+		must.Succeed(t, os.Mkdir(filepath.Join(folder, name), 0o700))
 	}
 	expectWarning(t, sh.Run("apply -f '"+folder+"'"), "shop is not read")
 	sh.Stdin = head + "kind: KafkaTopic\nspec: {readers: [shop]}\n"

@@ -16,6 +16,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 )
@@ -45,7 +46,7 @@ func (s layout) args() []string {
 
 func (s layout) serve(t *testing.T, terms chan<- *broker.Term) (sh *clitest.Shell, stop func()) {
 	t.Helper()
-	succeed(t, os.MkdirAll(s.bulk, 0o700))
+	must.Succeed(t, os.MkdirAll(s.bulk, 0o700))
 	b, stop := serve(t, terms, config.Input{Args: s.args()})
 	sh = clitest.NewShell(t, b.Addr("PLAINTEXT").String())
 	sh.Await("volumes", 0, "bulk", "!offline")
@@ -70,7 +71,7 @@ func createSnapshot(sh *clitest.Shell, name string) []string {
 func contents(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	all := make(map[string]string)
-	succeed(t, filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
+	must.Succeed(t, filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 		data, _ := os.ReadFile(path)
 		all[path] = string(data)
 		return err
@@ -90,18 +91,18 @@ func matchOne(t *testing.T, pattern string) string {
 func flipByte(t *testing.T, path string, at int64) {
 	t.Helper()
 	file, err := os.OpenFile(path, os.O_RDWR, 0)
-	succeed(t, err)
+	must.Succeed(t, err)
 	defer file.Close()
 	b := make([]byte, 1)
 	_, readErr := file.ReadAt(b, at)
 	_, writeErr := file.WriteAt([]byte{b[0] ^ 1}, at)
-	succeed(t, errors.Join(readErr, writeErr))
+	must.Succeed(t, errors.Join(readErr, writeErr))
 }
 
 func copyDirs(t *testing.T, dirs []string) (copies []string) {
 	for _, dir := range dirs {
 		copies = append(copies, filepath.Join(t.TempDir(), "copy"))
-		succeed(t, os.CopyFS(copies[len(copies)-1], os.DirFS(dir)))
+		must.Succeed(t, os.CopyFS(copies[len(copies)-1], os.DirFS(dir)))
 	}
 	return copies
 }
@@ -202,7 +203,7 @@ func TestRestoreRefusesBadInput(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			sh, in := clitest.NewShell(t, ""), &input{T: t, dirs: copyDirs(t, dirs), target: new(newLayout(t, false))}
-			succeed(t, test.spoil(in))
+			must.Succeed(t, test.spoil(in))
 			before := contents(t, in.target.root)
 			sh.Expect("snapshots restore "+strings.Join(in.dirs, " ")+in.target.flags()+in.flags, 1, test.says)
 			if !maps.Equal(before, contents(t, in.target.root)) {
@@ -264,9 +265,9 @@ func TestSnapshotsInADeeperDirectoryAreNamed(t *testing.T) {
 	sh, _ := live.serve(t, nil)
 	dirs := createSnapshot(sh, "nightly")
 	for _, dir := range dirs {
-		succeed(t, os.CopyFS(fetched+dir, os.DirFS(dir)))
+		must.Succeed(t, os.CopyFS(fetched+dir, os.DirFS(dir)))
 	}
-	succeed(t, os.CopyFS(fetched+live.data+"/.kaas-snapshots/.attempt.x", os.DirFS(dirs[0])))
+	must.Succeed(t, os.CopyFS(fetched+live.data+"/.kaas-snapshots/.attempt.x", os.DirFS(dirs[0])))
 	sh.Expect("snapshots verify "+fetched, 1, fetched+dirs[0], fetched+dirs[1], "!.attempt")
 	sh.Expect("snapshots restore "+fetched+newLayout(t, false).flags(), 1, fetched+dirs[0], fetched+dirs[1])
 	sh.Expect("snapshots verify "+live.data, 1, dirs[0])
@@ -303,9 +304,9 @@ func TestRestoreWhatIsLeftOfADamagedCopy(t *testing.T) {
 	sh, _ := newLayout(t, false).serve(t, nil)
 	fill(sh)
 	dirs, target := copyDirs(t, createSnapshot(sh, "nightly")), newLayout(t, false)
-	succeed(t, os.Remove(matchOne(t, dirs[1]+"/videos/*/*/*.log")))
+	must.Succeed(t, os.Remove(matchOne(t, dirs[1]+"/videos/*/*/*.log")))
 	// A file of an earlier copy to the same place does not count.
-	succeed(t, os.WriteFile(filepath.Join(matchOne(t, dirs[0]+"/orders/*/0"), "manifest.00ffffff"), []byte("{}"), 0o600))
+	must.Succeed(t, os.WriteFile(filepath.Join(matchOne(t, dirs[0]+"/orders/*/0"), "manifest.00ffffff"), []byte("{}"), 0o600))
 	sh.Expect("snapshots restore --allow-damage=false --skip-records=true "+strings.Join(dirs, " ")+target.flags(), 1, "nothing was changed")
 	sh.Expect("snapshots restore --allow-damage "+strings.Join(dirs, " ")+target.flags(), 1,
 		"Left to do: 1. partition videos-0 is damaged", "kaas repair-partition -- videos 0", "are OFF", "brokers can start", "!orders-0")
@@ -415,7 +416,7 @@ func TestDamageInACopiedSegmentIsReportedOnlyIfItIsLive(t *testing.T) {
 	flipByte(t, matchOne(t, live.data+"/both/*/*/*.log"), 65)
 	dirs := createSnapshot(sh, "nightly")
 	flipByte(t, matchOne(t, dirs[0]+"/flipped/*/*/*.log"), 65)
-	succeed(t, os.Truncate(matchOne(t, dirs[0]+"/short/*/*/*.log"), 65))
+	must.Succeed(t, os.Truncate(matchOne(t, dirs[0]+"/short/*/*/*.log"), 65))
 	sh.Expect("snapshots verify --records "+strings.Join(dirs, " "), 1, "both-0", "flipped-0", "short-0")
 	stop()
 	sh, _ = live.serve(t, nil) // a new term looks at the reports at once
@@ -459,7 +460,7 @@ func TestCloneNamesADamagedCoordinatorPartition(t *testing.T) {
 		sh.Expect(fmt.Sprint("groups reset-offsets billing -t orders --to ", i), 0)
 	}
 	segments, err := filepath.Glob(createSnapshot(sh, "nightly")[0] + "/__cluster/__coordinator/*/*.log")
-	succeed(t, err)
+	must.Succeed(t, err)
 	for _, segment := range segments {
 		if info, err := os.Stat(segment); err == nil && info.Size() > 0 {
 			flipByte(t, segment, 70)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 )
 
@@ -28,14 +29,14 @@ func TestOnlyARepairStopsTheExpiryOfADeletedTopic(t *testing.T) {
 
 	// The cluster directory goes back to before the clone was restored and written to.
 	cluster, backup := filepath.Join(dir, "__cluster"), filepath.Join(t.TempDir(), "backup")
-	succeed(t, os.CopyFS(backup, os.DirFS(cluster)))
+	must.Succeed(t, os.CopyFS(backup, os.DirFS(cluster)))
 	sh, stop = start()
 	sh.Await("topics restore copy", 0)
 	sh.Expect("topics alter copy -c retention.ms=-1", 0)
 	sh.Expect("produce -t copy one", 0)
 	stop()
-	succeed(t, os.RemoveAll(cluster))
-	succeed(t, os.Rename(backup, cluster))
+	must.Succeed(t, os.RemoveAll(cluster))
+	must.Succeed(t, os.Rename(backup, cluster))
 	sh.Expect("repair-volumes "+flags, 0, "is soft-deleted, and does not expire")
 	sh, _ = start()
 	sh.Await("topics list --deleted", 0, "copy", "1 paused")

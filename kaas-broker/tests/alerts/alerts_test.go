@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/canary"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 func TestHealthyApplicationsRaiseNoAlert(t *testing.T) {
@@ -23,23 +24,23 @@ func TestHealthyApplicationsRaiseNoAlert(t *testing.T) {
 	c.AwaitBalance(t)
 	p := startPrometheus(t, c)
 	client, err := kgo.NewClient(kgo.SeedBrokers(c.Brokers[0].Bootstrap()), kgo.TransactionalID("test"))
-	must(t, err)
+	must.Succeed(t, err)
 	defer client.Close()
 	for _, group := range startApplications(t, c, kadm.NewClient(client)) {
 		p.await(t, fmt.Sprintf(`kaas_group_offset{group=%q}`, group))
 	}
 	const aborted = "quiet-transactions-"
 	for _, library := range canary.Libraries() {
-		must(t, client.BeginTransaction())
+		must.Succeed(t, client.BeginTransaction())
 		for range 20 {
-			must(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: aborted + library}).FirstErr())
+			must.Succeed(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: aborted + library}).FirstErr())
 		}
-		must(t, client.EndTransaction(t.Context(), kgo.TryAbort))
+		must.Succeed(t, client.EndTransaction(t.Context(), kgo.TryAbort))
 	}
 	// This group misses a single record, and must raise the only alert.
 	var stuck kadm.Offsets
 	stuck.AddOffset(aborted+canary.Franz, 0, 0, -1)
-	must(t, kadm.NewClient(client).CommitAllOffsets(t.Context(), "stuck", stuck))
+	must.Succeed(t, kadm.NewClient(client).CommitAllOffsets(t.Context(), "stuck", stuck))
 	p.await(t, `ALERTS{alertname="KaasGroupStuck", alertstate="firing", group="stuck"}`)
 	p.await(t, `kaas:group_lag:records{group="stuck"} offset 65s`)
 	p.await(t, fmt.Sprintf(`kaas:group_lag:records{group=%q} > 20`, aborted+canary.Librdkafka))
@@ -74,7 +75,7 @@ func startApplications(t *testing.T, c *harness.Cluster, admin *kadm.Client) (gr
 		o.Root, o.KafkaHome = harness.Root(t), filepath.Dir(harness.ShellTools(t, harness.Java44))
 		for _, library := range o.Libraries {
 			_, err := admin.CreateTopic(t.Context(), 1, 3, nil, o.Prefix+library)
-			must(t, err)
+			must.Succeed(t, err)
 			groups = append(groups, o.Prefix+library)
 		}
 		c.Settle(t)
@@ -94,7 +95,7 @@ func checkRules(t *testing.T, p prometheus) {
 			Rules []struct{ Name, Health, LastError string }
 		}
 	}
-	must(t, p.get("rules", &loaded))
+	must.Succeed(t, p.get("rules", &loaded))
 	for _, group := range loaded.Groups {
 		for _, rule := range group.Rules {
 			if rule.Health != "ok" {
@@ -114,7 +115,7 @@ func checkDashboard(t *testing.T, p prometheus) {
 	}
 	for _, match := range queries {
 		var expression string
-		must(t, json.Unmarshal([]byte(match[1]), &expression))
+		must.Succeed(t, json.Unmarshal([]byte(match[1]), &expression))
 		if found, err := p.query(variables.Replace(expression)); err != nil || len(found) == 0 && !optional.MatchString(expression) {
 			t.Errorf("no result for %s: %v", expression, err)
 		}

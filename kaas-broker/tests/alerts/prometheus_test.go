@@ -15,21 +15,15 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // prometheus is the address of a server.
 type prometheus string
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func chartFile(t *testing.T, name string) string {
 	content, err := os.ReadFile(filepath.Join(harness.Root(t), "deploy", "helm", "kaas", name))
-	must(t, err)
+	must.Succeed(t, err)
 	return string(content)
 }
 
@@ -50,12 +44,12 @@ func startPrometheus(t *testing.T, c *harness.Cluster) prometheus {
 		"scrape_configs:\n- job_name: kaas\n  static_configs:\n"
 	for _, b := range c.Brokers {
 		health, err := url.Parse(b.HealthURL(t))
-		must(t, err)
+		must.Succeed(t, err)
 		config += fmt.Sprintf("  - {targets: [%q], labels: {namespace: kafka}}\n", health.Host)
 	}
 	dir, address := t.TempDir(), harness.FreeAddress(t)
-	must(t, os.WriteFile(filepath.Join(dir, "config.yaml"), []byte(config), 0o600))
-	must(t, os.WriteFile(filepath.Join(dir, "rules.yaml"), []byte(fasterRules(t)), 0o600))
+	must.Succeed(t, os.WriteFile(filepath.Join(dir, "config.yaml"), []byte(config), 0o600))
+	must.Succeed(t, os.WriteFile(filepath.Join(dir, "rules.yaml"), []byte(fasterRules(t)), 0o600))
 	harness.Launch(t, harness.Command{Program: program, Arguments: []string{
 		"--config.file", filepath.Join(dir, "config.yaml"), "--storage.tsdb.path", t.TempDir(), "--web.listen-address", address,
 	}}, func(string) {})

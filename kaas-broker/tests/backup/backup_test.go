@@ -20,6 +20,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/restic"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/s3rig"
 )
@@ -28,13 +29,6 @@ const (
 	partitions = 3
 	timeout    = 2 * time.Minute
 )
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func kaas(t testing.TB, line string) string {
 	t.Helper()
@@ -45,7 +39,7 @@ func connect(t testing.TB, bootstrap string, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(strings.Split(bootstrap, ",")...), kgo.MetadataMinAge(100*time.Millisecond),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()))...)
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(client.Close)
 	return client
 }
@@ -93,18 +87,18 @@ func committed(t *testing.T, bootstrap, topic string) (numbers []int) {
 	defer cancel()
 	client := connect(t, bootstrap, kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(100*time.Millisecond))
 	for partition := range int32(partitions) {
-		must(t, client.ProduceSync(ctx, &kgo.Record{Topic: topic, Partition: partition}).FirstErr())
+		must.Succeed(t, client.ProduceSync(ctx, &kgo.Record{Topic: topic, Partition: partition}).FirstErr())
 	}
 	for marks := 0; marks < partitions; {
 		fetches := client.PollFetches(ctx)
-		must(t, fetches.Err())
+		must.Succeed(t, fetches.Err())
 		for _, record := range fetches.Records() {
 			if record.Key == nil {
 				marks++
 				continue
 			}
 			number, err := strconv.Atoi(string(record.Key))
-			must(t, err)
+			must.Succeed(t, err)
 			numbers = append(numbers, number)
 		}
 	}
@@ -134,7 +128,7 @@ func startS3(t *testing.T) string {
 	}
 	t.Cleanup(func() { server.Close() })
 	location, err := url.Parse(server.URL("restic"))
-	must(t, err)
+	must.Succeed(t, err)
 	return "s3:" + location.Query().Get("endpoint") + "/" + location.Host + location.Path
 }
 
@@ -191,7 +185,7 @@ func backupUnderLoad(t *testing.T, repository *restic.Repository) {
 	// The transactional id goes on, with the next number.
 	again := &transfers{client: connect(t, bootstrap, kgo.TransactionalID("transfers"))}
 	again.begun.Store(count)
-	must(t, again.next(t.Context()))
+	must.Succeed(t, again.next(t.Context()))
 	if credits := committed(t, bootstrap, "credits"); !slices.Equal(credits, append(debits, int(count))) {
 		t.Errorf("after one more transaction, the credits of %d debits are %v", count, credits)
 	}
@@ -213,7 +207,7 @@ func TestASecondBackupReadsLittle(t *testing.T) {
 			records = append(records, &kgo.Record{Topic: "events", Partition: i % partitions, Value: make([]byte, 10_000)})
 			_, _ = random.Read(records[i].Value)
 		}
-		must(t, client.ProduceSync(t.Context(), records...).FirstErr())
+		must.Succeed(t, client.ProduceSync(t.Context(), records...).FirstErr())
 	}
 	write(6000)
 	repository.Snapshot(t, broker.Bootstrap())
@@ -247,7 +241,7 @@ func TestAnEarlierReleaseBesideSnapshots(t *testing.T) {
 	kaas(t, "produce -t orders one"+at)
 	client := connect(t, broker.Bootstrap())
 	for range 20 { // enough for the snapshot to link the segment
-		must(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: make([]byte, 100_000)}).FirstErr())
+		must.Succeed(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: make([]byte, 100_000)}).FirstErr())
 	}
 	snapshot := strings.TrimSpace(kaas(t, "snapshots create nightly"+at))
 	kaas(t, "produce -t orders two"+at)
@@ -265,7 +259,7 @@ func TestAnEarlierReleaseBesideSnapshots(t *testing.T) {
 	broker.Stop(t)
 
 	copied := filepath.Join(t.TempDir(), "copy")
-	must(t, os.CopyFS(copied, os.DirFS(snapshot)))
+	must.Succeed(t, os.CopyFS(copied, os.DirFS(snapshot)))
 	start := harness.Command{Program: old, Arguments: []string{"--data-dir", copied, "--listeners", "PLAINTEXT://127.0.0.1:0", "--health-addr", "off"}}
 	if result := start.Try(t); result.Status == 0 || !strings.Contains(result.Errors, "cluster.json") {
 		t.Errorf("on a snapshot, the earlier release exits with %d: %s", result.Status, result.Errors)

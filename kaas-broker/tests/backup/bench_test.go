@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // fill writes records of one size to the partitions of a topic in turn.
@@ -30,7 +31,7 @@ func fill(b *testing.B, client *kgo.Client, topic string, partitions, records, s
 			}
 		})
 	}
-	must(b, client.Flush(b.Context()))
+	must.Succeed(b, client.Flush(b.Context()))
 }
 
 // waitsDuring returns the sorted latencies of a producer that sends one record each millisecond.

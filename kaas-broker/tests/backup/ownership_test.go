@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // firstWithBackups is v0.0.6, whose chart ran restic itself.
@@ -87,7 +88,7 @@ func (c *console) backUpLikeTheOldChart(b *harness.Broker) {
 		return harness.Command{Program: firstWithBackups.Binary(c.t), Arguments: strings.Fields(line + " -b " + b.Bootstrap())}.Run(c.t)
 	}
 	resources, groupBy := filepath.Join(c.t.TempDir(), "resources.json"), " --group-by host"
-	must(c.t, os.WriteFile(resources, []byte("{}"), 0o600))
+	must.Succeed(c.t, os.WriteFile(resources, []byte("{}"), 0o600))
 	if !strings.Contains(c.restic("backup --help"), "--group-by") { // before restic 0.16
 		groupBy = ""
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // firstWithTopicRestores is v0.0.7, which saves backups without verifying them.
@@ -53,14 +54,14 @@ func TestABackupFindsALostFileOfTheRepository(t *testing.T) {
 	c.expect(b, "produce -t orders one", 0)
 	// The file's only blob, which the backups share, is the larger pack.
 	shared := filepath.Join(t.TempDir(), "shared")
-	must(t, os.WriteFile(shared, random(100_000), 0o600))
+	must.Succeed(t, os.WriteFile(shared, random(100_000), 0o600))
 	c.restic("backup --host other " + shared)
 	packs, _ := filepath.Glob(filepath.Join(repository, "data/*/*"))
 	line := create + " --read-back 0 --include " + shared // old restic retries each read of a lost file for a minute
 	c.expect(b, line, 0)
 	for _, pack := range packs {
 		if info, err := os.Stat(pack); err == nil && info.Size() > 50_000 {
-			must(t, os.Remove(pack))
+			must.Succeed(t, os.Remove(pack))
 		}
 	}
 	c.unchangedBy(func() { c.expect(b, line, 1, "cannot be restored", "does not exist", "rebuild-index") })
@@ -77,7 +78,7 @@ func TestARetryRemembersAnAlteredPack(t *testing.T) {
 	c, b := newConsole(t, repository), harness.Start(t, harness.Options{})
 	c.expect(b, "produce -t orders one", 0)
 	shared := filepath.Join(t.TempDir(), "shared")
-	must(t, os.WriteFile(shared, random(100_000), 0o600))
+	must.Succeed(t, os.WriteFile(shared, random(100_000), 0o600))
 	c.restic("backup --host other " + shared)
 	packs, _ := filepath.Glob(filepath.Join(repository, "data/*/*"))
 	line := create + " --include " + shared
@@ -86,8 +87,8 @@ func TestARetryRemembersAnAlteredPack(t *testing.T) {
 	for _, pack := range packs {
 		if data, err := os.ReadFile(pack); err == nil && len(data) > 50_000 {
 			data[1000], altered = ^data[1000], pack
-			must(t, os.Remove(pack))
-			must(t, os.WriteFile(pack, data, 0o600))
+			must.Succeed(t, os.Remove(pack))
+			must.Succeed(t, os.WriteFile(pack, data, 0o600))
 		}
 	}
 	c.expect(b, line, 1, "cannot be restored")
@@ -95,7 +96,7 @@ func TestARetryRemembersAnAlteredPack(t *testing.T) {
 	b.Resume(t)
 	c.expect(b, line+" --read-back 0", 1, "cannot be restored") // like a sample that misses the pack
 	c.expect(b, "status", 0, "restic check has found errors")
-	must(t, os.Remove(altered))
+	must.Succeed(t, os.Remove(altered))
 	c.restic("rebuild-index")
 	c.expect(b, line, 0)
 	c.expect(c.restoreLatest(b.Dir()), consume+"1", 0, "one")

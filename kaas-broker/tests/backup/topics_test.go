@@ -25,6 +25,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // servedRepository is a repository in a directory. Restores read it through restic's REST protocol,
@@ -101,7 +102,7 @@ func (r *servedRepository) restore(t testing.TB, line string) harness.Command {
 
 func bytesBelow(t testing.TB, dir string) (bytes int64) {
 	t.Helper()
-	must(t, filepath.Walk(dir, func(_ string, info fs.FileInfo, err error) error {
+	must.Succeed(t, filepath.Walk(dir, func(_ string, info fs.FileInfo, err error) error {
 		if err == nil && !info.IsDir() {
 			bytes += info.Size()
 		}
@@ -122,14 +123,14 @@ func writeRandom(t testing.TB, bootstrap, topic string, megabytes int) {
 			records = append(records, &kgo.Record{Topic: topic, Partition: i % partitions, Value: make([]byte, 100_000)})
 			_, _ = random.Read(records[i].Value)
 		}
-		must(t, client.ProduceSync(t.Context(), records...).FirstErr())
+		must.Succeed(t, client.ProduceSync(t.Context(), records...).FirstErr())
 	}
 }
 
 func TestTopicsReturnFromARepository(t *testing.T) {
 	t.Parallel()
 	repository, bulk := serveRepository(t), filepath.Join(t.TempDir(), "bulk[1]*") // restic reads paths as patterns
-	must(t, os.Mkdir(bulk, 0o700))
+	must.Succeed(t, os.Mkdir(bulk, 0o700))
 	broker := harness.Start(t, harness.Options{Flags: []string{"--cluster-dir", t.TempDir(), "--log-dirs", "bulk=" + bulk, "--override", "kaas.storage.group.access=true"}})
 	at := " -b " + broker.Bootstrap()
 	harness.Eventually(t, timeout, func() error {
@@ -182,7 +183,7 @@ func TestTopicsReturnFromARepository(t *testing.T) {
 	}
 
 	var backups []struct{ ID string }
-	must(t, json.Unmarshal([]byte(repository.command(t, harness.Find(t, "restic"), "snapshots", "--no-lock", "--json").Run(t)), &backups))
+	must.Succeed(t, json.Unmarshal([]byte(repository.command(t, harness.Find(t, "restic"), "snapshots", "--no-lock", "--json").Run(t)), &backups))
 	expect("orders=chosen --dry-run --backup "+backups[0].ID[:8], 1, "has no snapshot of kaas") // it has only that topic
 	expect("orders=chosen --dry-run --backup "+backups[1].ID[:8], 0, "chosen: would be restored")
 	if listed := kaas(t, "snapshots"+at); strings.Contains(listed, "import-") {
@@ -204,7 +205,7 @@ func TestAnEarlierReleaseBesideImports(t *testing.T) {
 	// This import stays, as that of a killed command does.
 	_, err := admin.New(connect(t, broker.Bootstrap()), timeout).CreateSnapshot(t.Context(), "import-left",
 		adminapi.CreateSnapshot{Import: &adminapi.NewImport{}}, func(string) {})
-	must(t, err)
+	must.Succeed(t, err)
 	broker.Stop(t)
 
 	broker.ResumeAs(t, old)
@@ -230,7 +231,7 @@ func TestAnEarlierReleaseBesideImports(t *testing.T) {
 func BenchmarkRestoreOneTopic(b *testing.B) {
 	size := func(variable, otherwise string) int {
 		megabytes, err := strconv.Atoi(cmp.Or(os.Getenv(variable), otherwise))
-		must(b, err)
+		must.Succeed(b, err)
 		return megabytes
 	}
 	repository, broker := serveRepository(b), harness.Start(b, harness.Options{})

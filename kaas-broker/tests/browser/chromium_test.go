@@ -16,6 +16,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // timeout bounds every wait. Only a failing test takes that long.
@@ -41,7 +42,7 @@ func openTab(t *testing.T) *tab {
 	testtier.Nightly(t)
 	program := harness.Find(t, "chromium")
 	home, err := os.MkdirTemp("", "chromium") //nolint:usetesting // t.TempDir fails while a dying child process writes
-	must(t, err)
+	must.Succeed(t, err)
 	command := exec.Command(program, "--headless", "--remote-debugging-pipe", "--user-data-dir="+home,
 		"--disable-gpu", "--disable-dev-shm-usage", "--no-first-run", "--disable-extensions", "--disable-breakpad",
 		"--disable-quic", "--disable-background-networking", "--disable-component-update", "--disable-sync",
@@ -50,13 +51,13 @@ func openTab(t *testing.T) *tab {
 		command.Args = append(command.Args, "--no-sandbox") // Chromium refuses to run as root otherwise
 	}
 	theirCommands, commands, err := os.Pipe()
-	must(t, err)
+	must.Succeed(t, err)
 	replies, theirReplies, err := os.Pipe()
-	must(t, err)
+	must.Succeed(t, err)
 	command.ExtraFiles = []*os.File{theirCommands, theirReplies}
 	command.Env = append(os.Environ(), "HOME="+home, "TMPDIR="+home)
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	must(t, command.Start())
+	must.Succeed(t, command.Start())
 	theirCommands.Close()
 	theirReplies.Close()
 	b := &tab{t: t, commands: commands, replies: replies, reader: bufio.NewReader(replies)}
@@ -79,17 +80,10 @@ func openTab(t *testing.T) *tab {
 	return b
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func (b *tab) call(method string, parameters object) object {
 	b.t.Helper()
 	result, err := b.try(method, parameters)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return result
 }
 
@@ -102,11 +96,11 @@ func (b *tab) try(method string, parameters object) (object, error) {
 	}
 	text, _ := json.Marshal(message)
 	_, err := b.commands.Write(append(text, 0))
-	must(b.t, err)
-	must(b.t, b.replies.SetReadDeadline(time.Now().Add(timeout)))
+	must.Succeed(b.t, err)
+	must.Succeed(b.t, b.replies.SetReadDeadline(time.Now().Add(timeout)))
 	for {
 		text, err := b.reader.ReadBytes(0)
-		must(b.t, err)
+		must.Succeed(b.t, err)
 		var reply struct {
 			ID            int
 			Method        string
@@ -115,7 +109,7 @@ func (b *tab) try(method string, parameters object) (object, error) {
 				Entry struct{ Source, Level string }
 			}
 		}
-		must(b.t, json.Unmarshal(text[:len(text)-1], &reply))
+		must.Succeed(b.t, json.Unmarshal(text[:len(text)-1], &reply))
 		switch entry := reply.Params.Entry; {
 		case reply.ID == b.calls && reply.Error != nil:
 			return nil, fmt.Errorf("%s: %v", method, reply.Error)

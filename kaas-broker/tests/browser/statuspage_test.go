@@ -23,6 +23,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/statuspage"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
@@ -43,13 +44,13 @@ func TestStatusPageOfACluster(t *testing.T) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(cluster.Bootstrap(), ",")...), kgo.AllowAutoTopicCreation(),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1), kgo.MetadataMinAge(50*time.Millisecond),
 		kgo.MaxVersions(kversion.V3_7_0())) // commit names its topic, which OffsetCommit v10 cannot
-	must(t, err)
+	must.Succeed(t, err)
 	defer client.Close()
 	var records []*kgo.Record
 	for i := range int32(60) {
 		records = append(records, &kgo.Record{Topic: "orders", Partition: i % 6, Value: []byte(secret)})
 	}
-	must(t, client.ProduceSync(ctx, records...).FirstErr())
+	must.Succeed(t, client.ProduceSync(ctx, records...).FirstErr())
 	commit(ctx, t, client, markup, 3)
 
 	// The page of a broker that is not the controller needs the other brokers for most figures.
@@ -84,7 +85,7 @@ func TestStatusPageOfACluster(t *testing.T) {
 
 	classic, err := kgo.NewClient(kgo.SeedBrokers(controller.Bootstrap()), kgo.ClientID(markup), kgo.MaxVersions(kversion.V3_7_0()),
 		kgo.ConsumerGroup(markup), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(classic.Close)
 	b.click("#groups .link")
 	b.see("#details-members tbody", regexp.QuoteMeta(markup)+` Stable – 6 orders:0-5 42$`)
@@ -95,7 +96,7 @@ func TestStatusPageOfACluster(t *testing.T) {
 	// The group takes up the consumer protocol.
 	consumer, err := kgo.NewClient(kgo.SeedBrokers(controller.Bootstrap()), kgo.ClientID(markup),
 		kgo.ConsumerGroup(markup), kgo.ConsumeTopics("orders"), kgo.ServerSideBalancer(), kgo.DisableAutoCommit())
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(consumer.Close)
 	b.see("#groups tbody", ` consumer Stable 1 42`)
 	b.click("#groups .link")
@@ -153,7 +154,7 @@ func expectPartIsForBrokersOnly(t *testing.T, broker *harness.Broker) {
 	}
 	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}}
 	response, err := client.Get("https://" + address[1] + "/kaas.status.v1/part")
-	must(t, err)
+	must.Succeed(t, err)
 	response.Body.Close()
 	if response.StatusCode != http.StatusForbidden {
 		t.Errorf("a client without a certificate got %s", response.Status)
@@ -181,7 +182,7 @@ func commit(ctx context.Context, t *testing.T, client *kgo.Client, group string,
 			}
 		}
 		if err == nil || ctx.Err() != nil {
-			must(t, err)
+			must.Succeed(t, err)
 			return
 		}
 	}
@@ -190,10 +191,10 @@ func commit(ctx context.Context, t *testing.T, client *kgo.Client, group string,
 func get(t *testing.T, url string) (status int, body string) {
 	t.Helper()
 	response, err := http.Get(url)
-	must(t, err)
+	must.Succeed(t, err)
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
-	must(t, err)
+	must.Succeed(t, err)
 	return response.StatusCode, string(text)
 }
 

@@ -23,6 +23,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -50,18 +51,18 @@ func withBackup(t *testing.T) func(name string, play func(*operator)) {
 		on := volumes{dataVolume: disks[dataVolume], bulkVolume: disks[bulkVolume]}
 		for range 2 { // so that a new coordinator partition has a lower epoch than the assignment
 			r, err := start(on, &warnings{})
-			must(t, err)
-			must(t, r.stop())
+			must.Succeed(t, err)
+			must.Succeed(t, r.stop())
 		}
 		r, err := start(on, &warnings{})
-		must(t, err)
+		must.Succeed(t, err)
 		w := &workload{running: r, history: &history{}, t: t}
 		w.createTopic(orders, map[string]string{"retention.ms": oldRetention})
-		must(t, r.alter(kmsg.ConfigResourceTypeBroker, "", "log.retention.ms", new(oldRetention)))
+		must.Succeed(t, r.alter(kmsg.ConfigResourceTypeBroker, "", "log.retention.ms", new(oldRetention)))
 		time.Sleep(2 * time.Second)
 		backup = survivors(t, disks, vfs.SurviveAll)
-		must(t, r.alter(kmsg.ConfigResourceTypeBroker, "", "log.retention.ms", nil))
-		must(t, r.alter(kmsg.ConfigResourceTypeTopic, orders, "retention.ms", new("-1")))
+		must.Succeed(t, r.alter(kmsg.ConfigResourceTypeBroker, "", "log.retention.ms", nil))
+		must.Succeed(t, r.alter(kmsg.ConfigResourceTypeTopic, orders, "retention.ms", new("-1")))
 		w.createTopic(clicks, nil)
 		w.createTopic(prices, map[string]string{"cleanup.policy": "compact"})
 		w.write(orders, 20, 10)
@@ -69,7 +70,7 @@ func withBackup(t *testing.T) func(name string, play func(*operator)) {
 		w.move(clicks)
 		w.commit(orders, 5)
 		time.Sleep(10 * time.Second)
-		must(t, r.stop())
+		must.Succeed(t, r.stop())
 		now = capture(t, on)
 	})
 	return func(name string, play func(*operator)) {
@@ -174,7 +175,7 @@ const bothVolumes = "--log-dirs=bulk=/bulk"
 func (o *operator) mustRepair(message string) string {
 	o.Helper()
 	report, err := o.repair(message, bothVolumes)
-	must(o.T, err)
+	must.Succeed(o.T, err)
 	return report
 }
 
@@ -203,7 +204,7 @@ func (o *operator) expectRecords(r *running, want map[string]int) {
 func (o *operator) expectWhole(r *running) {
 	o.Helper()
 	o.expectRecords(r, map[string]int{orders: 20, clicks: 20, prices: 0})
-	must(o.T, r.do(&kmsg.FindCoordinatorRequest{CoordinatorKey: group, CoordinatorKeys: []string{group}}))
+	must.Succeed(o.T, r.do(&kmsg.FindCoordinatorRequest{CoordinatorKey: group, CoordinatorKeys: []string{group}}))
 	(&workload{running: r, t: o.T}).commit(orders, 6)
 }
 
@@ -239,14 +240,14 @@ func TestAdviceOnTheAssignment(t *testing.T) {
 			o.expectWhole(r)
 			problems, _ := r.broker.ClusterProblems(o.Context())
 			o.advice(problems, confirm[1])
-			must(o.T, r.alter(kmsg.ConfigResourceTypeTopic, confirm[3], confirm[2], nil))
+			must.Succeed(o.T, r.alter(kmsg.ConfigResourceTypeTopic, confirm[3], confirm[2], nil))
 			time.Sleep(5 * time.Second)
 			o.expectRecords(r, map[string]int{orders: 0, clicks: 20})
 		})
 	})
 	play("a later topic keeps its name", func(o *operator) {
 		o.run(func(r *running) {
-			must(o.T, r.do(&kmsg.DeleteTopicsRequest{TimeoutMillis: timeoutMillis, Topics: []kmsg.DeleteTopicsRequestTopic{{Topic: new(orders)}}}))
+			must.Succeed(o.T, r.do(&kmsg.DeleteTopicsRequest{TimeoutMillis: timeoutMillis, Topics: []kmsg.DeleteTopicsRequestTopic{{Topic: new(orders)}}}))
 			w := &workload{running: r, history: &history{}, t: o.T}
 			w.createTopic(orders, nil)
 			w.write(orders, 20, 10)
@@ -260,7 +261,7 @@ func TestAdviceOnTheAssignment(t *testing.T) {
 		_, refused := o.repair("run kaas repair-volumes", bothVolumes)
 		_, err := o.repair(fmt.Sprint(refused))
 		report, err := o.repair(fmt.Sprint(refused), o.advice(err, `needs the volume bulk.* add (--lost-volume) (\S+)`)[1:]...)
-		must(o.T, err)
+		must.Succeed(o.T, err)
 		o.advice(report, `topic clicks: .* add it to --log-dirs and run this command again`)
 		o.mustRepair(fmt.Sprint(refused))
 		o.run(o.expectWhole)
@@ -340,7 +341,7 @@ func TestAdviceOnOtherFiles(t *testing.T) {
 			request := kmsg.NewPtrElectLeadersRequest()
 			request.Topics = []kmsg.ElectLeadersRequestTopic{}
 			adminapi.Put(&request.UnknownTags, adminapi.RepairRequest{Topic: o.advice(err, `run kaas repair-partition -- (\S+) 0`)[1]})
-			o.run(func(r *running) { must(o.T, r.do(request)) })
+			o.run(func(r *running) { must.Succeed(o.T, r.do(request)) })
 			o.mustRepair(said)
 		},
 	} {
@@ -352,14 +353,14 @@ func TestAdviceOnOtherFiles(t *testing.T) {
 	play("removed active segment", func(o *operator) {
 		on := o.now.inMemory(o.T)
 		r, err := start(on, &warnings{})
-		must(o.T, err)
+		must.Succeed(o.T, err)
 		defer r.stop()
 		w := &workload{running: r, history: &history{}, t: o.T}
 		w.write(orders, 1, directSize)
 		at, name := path.Split(slices.Max(capture(o.T, on).matching(`data/orders/.*\.log`)))
 		dir, err := on[dataVolume].OpenDir(path.Clean(strings.TrimPrefix(at, "data/")))
-		must(o.T, err)
-		must(o.T, dir.Remove(name))
+		must.Succeed(o.T, err)
+		must.Succeed(o.T, dir.Remove(name))
 		w.write(orders, 1, directSize)
 		time.Sleep(time.Minute)
 		problems, _ := r.broker.ClusterProblems(o.Context())

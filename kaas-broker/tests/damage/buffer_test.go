@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -35,7 +36,7 @@ func TestKillDiscardsOnlyBufferedRecordsFromSegments(t *testing.T) {
 				disks := map[string]*vfs.Crash{dataVolume: vfs.NewCrash(0), bulkVolume: vfs.NewCrash(0)}
 				r, err := start(volumes{dataVolume: disks[dataVolume], bulkVolume: disks[bulkVolume]}, &warnings{},
 					slices.Concat(c.settings, []string{"kaas.commit.interval.ms=1"})...)
-				must(t, err)
+				must.Succeed(t, err)
 				defer r.stop()
 				w := &workload{running: r, history: &history{}, t: t}
 				w.createTopic(clicks, nil)
@@ -43,7 +44,7 @@ func TestKillDiscardsOnlyBufferedRecordsFromSegments(t *testing.T) {
 				sender := w.producer(nil)
 				sender.acks = c.acks
 				_, err = w.produce(clicks, sender, "key", recordSize)
-				must(t, err)
+				must.Succeed(t, err)
 				if size := survivors(t, disks, vfs.SurviveAll).segmentBytes(clicks); (size < recordSize) != c.buffered {
 					t.Errorf("the segment has %d bytes", size)
 				}

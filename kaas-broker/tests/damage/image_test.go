@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -37,10 +38,10 @@ func capture(t *testing.T, from volumes) image {
 	var walk func(volume, at string)
 	walk = func(volume, at string) {
 		dir, err := from[volume].OpenDir(at)
-		must(t, err)
+		must.Succeed(t, err)
 		defer dir.Close()
 		entries, err := dir.List()
-		must(t, err)
+		must.Succeed(t, err)
 		for _, entry := range entries {
 			name := path.Join(volume, at, entry.Name)
 			if captured[name] = nil; entry.IsDir {
@@ -48,7 +49,7 @@ func capture(t *testing.T, from volumes) image {
 				continue
 			}
 			captured[name], err = vfs.ReadFile(dir, entry.Name, 1<<30)
-			must(t, err)
+			must.Succeed(t, err)
 		}
 	}
 	for volume := range from {
@@ -67,13 +68,13 @@ func (i image) copyTo(t *testing.T, empty volumes) {
 	for _, name := range i.paths() {
 		volume, at, _ := strings.Cut(name, "/")
 		if i[name] == nil {
-			must(t, empty[volume].MkdirAll(at))
+			must.Succeed(t, empty[volume].MkdirAll(at))
 			continue
 		}
 		dir, err := empty[volume].OpenDir(path.Dir(at))
-		must(t, err)
-		must(t, vfs.WriteFileAtomic(dir, path.Base(at), i[name]))
-		must(t, dir.Close())
+		must.Succeed(t, err)
+		must.Succeed(t, vfs.WriteFileAtomic(dir, path.Base(at), i[name]))
+		must.Succeed(t, dir.Close())
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -57,7 +58,7 @@ func killDuringAMove(t *testing.T) (killed image, acknowledged []string) {
 		return nil
 	}
 	r, err := start(volumes{dataVolume: vfs.NewFault(disks[dataVolume], holdAssignment), bulkVolume: disks[bulkVolume]}, &warnings{})
-	must(t, err)
+	must.Succeed(t, err)
 	defer r.stop()
 	defer close(release)
 	w := &workload{running: r, history: &history{}, t: t}
@@ -70,16 +71,16 @@ func killDuringAMove(t *testing.T) (killed image, acknowledged []string) {
 	}
 	w.write(uploads, 1, recordSize)
 	acknowledged, err = r.records(uploads, readUncommitted, 1<<20)
-	must(t, err)
+	must.Succeed(t, err)
 	return survivors(t, disks, vfs.SurviveAll), acknowledged
 }
 
 func repairVolumes(t *testing.T, i image, repair func(context.Context, broker.Options, broker.RemoteRepair, func(string)) error) image {
 	root, disk := t.TempDir(), volumes{}
 	for _, name := range []string{dataVolume, bulkVolume} {
-		must(t, os.Mkdir(filepath.Join(root, name), 0o700))
+		must.Succeed(t, os.Mkdir(filepath.Join(root, name), 0o700))
 		files, err := vfs.OS(filepath.Join(root, name))
-		must(t, err)
+		must.Succeed(t, err)
 		defer files.Close()
 		disk[name] = files
 	}
@@ -88,7 +89,7 @@ func repairVolumes(t *testing.T, i image, repair func(context.Context, broker.Op
 		"--data-dir", filepath.Join(root, dataVolume), "--log-dirs", bulkVolume + "=" + filepath.Join(root, bulkVolume),
 		"--override", "kaas.storage.reserve.bytes=0",
 	}})
-	must(t, err)
-	must(t, repair(t.Context(), broker.Options{Config: settings}, "", func(string) {}))
+	must.Succeed(t, err)
+	must.Succeed(t, repair(t.Context(), broker.Options{Config: settings}, "", func(string) {}))
 	return capture(t, disk)
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // loss is a row of the table of undetectable losses in guarantees.md.
@@ -75,7 +76,7 @@ func outsideChecksum(segment []byte, position int) bool {
 
 func TestThePageListsTheSameLosses(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join(harness.Root(t), "docs", "concepts", "guarantees.md"))
-	must(t, err)
+	must.Succeed(t, err)
 	_, section, _ := strings.Cut(string(page), "## Undetectable losses\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	_, table, _ := strings.Cut(section, "---|\n")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -62,8 +63,8 @@ func populate(t *testing.T, seed uint64) *history {
 	run := func(work func(), overrides ...string) {
 		var err error
 		w.running, err = start(volumes{dataVolume: disks[dataVolume], bulkVolume: disks[bulkVolume]}, log, overrides...)
-		must(t, err)
-		defer func() { must(t, w.stop()) }()
+		must.Succeed(t, err)
+		defer func() { must.Succeed(t, w.stop()) }()
 		work()
 	}
 	run(w.first, "log.cleaner.backoff.ms=500")
@@ -89,10 +90,10 @@ func (w *workload) first() {
 	w.createTopic(uploads, nil)
 	w.createTopic("deleted", nil)
 	w.write("deleted", 1, recordSize)
-	must(w.t, w.do(&kmsg.DeleteTopicsRequest{TimeoutMillis: timeoutMillis, Topics: []kmsg.DeleteTopicsRequestTopic{{Topic: new("deleted")}}}))
+	must.Succeed(w.t, w.do(&kmsg.DeleteTopicsRequest{TimeoutMillis: timeoutMillis, Topics: []kmsg.DeleteTopicsRequestTopic{{Topic: new("deleted")}}}))
 
 	w.write(orders, 20, recordSize)
-	must(w.t, w.do(&kmsg.DeleteRecordsRequest{TimeoutMillis: timeoutMillis, Topics: []kmsg.DeleteRecordsRequestTopic{{
+	must.Succeed(w.t, w.do(&kmsg.DeleteRecordsRequest{TimeoutMillis: timeoutMillis, Topics: []kmsg.DeleteRecordsRequestTopic{{
 		Topic: orders, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: 2}},
 	}}}))
 	w.write(prices, 4, recordSize)
@@ -102,10 +103,10 @@ func (w *workload) first() {
 		w.endedTransaction(i)
 	}
 	w.commit(orders, 5)
-	must(w.t, w.do(&kmsg.AlterUserSCRAMCredentialsRequest{Upsertions: []kmsg.AlterUserSCRAMCredentialsRequestUpsertion{
+	must.Succeed(w.t, w.do(&kmsg.AlterUserSCRAMCredentialsRequest{Upsertions: []kmsg.AlterUserSCRAMCredentialsRequestUpsertion{
 		{Name: "ada", Mechanism: 1, Iterations: 4096, Salt: []byte("salt"), SaltedPassword: make([]byte, 32)},
 	}}))
-	must(w.t, w.createACL(kmsg.ACLPermissionTypeAllow, "*"))
+	must.Succeed(w.t, w.createACL(kmsg.ACLPermissionTypeAllow, "*"))
 	w.move(uploads)
 	time.Sleep(10 * time.Second) // for the move and for compaction
 }
@@ -116,10 +117,10 @@ func (w *workload) second() {
 	w.endedTransaction(8)
 	w.endedTransaction(9)
 	open := w.producer(new("open"))
-	must(w.t, w.transact(payments, open, "open"))
+	must.Succeed(w.t, w.transact(payments, open, "open"))
 	w.open = *open
 	w.commit(clicks, 3)
-	must(w.t, w.createACL(kmsg.ACLPermissionTypeDeny, payments))
+	must.Succeed(w.t, w.createACL(kmsg.ACLPermissionTypeDeny, payments))
 	w.sender, w.lastClick = w.write(clicks, 10, recordSize)
 }
 
@@ -128,18 +129,18 @@ func (w *workload) createTopic(name string, settings map[string]string) {
 	for key, value := range settings {
 		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: &value})
 	}
-	must(w.t, w.do(&kmsg.CreateTopicsRequest{TimeoutMillis: timeoutMillis, Topics: []kmsg.CreateTopicsRequestTopic{topic}}))
+	must.Succeed(w.t, w.do(&kmsg.CreateTopicsRequest{TimeoutMillis: timeoutMillis, Topics: []kmsg.CreateTopicsRequestTopic{topic}}))
 }
 
 func (w *workload) move(topic string) {
-	must(w.t, w.do(&kmsg.AlterReplicaLogDirsRequest{Dirs: []kmsg.AlterReplicaLogDirsRequestDir{{
+	must.Succeed(w.t, w.do(&kmsg.AlterReplicaLogDirsRequest{Dirs: []kmsg.AlterReplicaLogDirsRequestDir{{
 		Dir: "/" + bulkVolume, Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: topic, Partitions: []int32{0}}},
 	}}}))
 }
 
 func (w *workload) producer(transactionalID *string) *producer {
 	p, err := w.newProducer(transactionalID)
-	must(w.t, err)
+	must.Succeed(w.t, err)
 	w.highestProducer = max(w.highestProducer, p.id)
 	return p
 }
@@ -150,7 +151,7 @@ func (w *workload) write(topic string, count, size int) (_ producer, last int64)
 	for i := range count {
 		var err error
 		last, err = w.produce(topic, p, fmt.Sprint("key ", i), size)
-		must(w.t, err)
+		must.Succeed(w.t, err)
 		time.Sleep(2 * time.Millisecond) // each record has a timestamp of its own
 	}
 	return *p, last
@@ -159,12 +160,12 @@ func (w *workload) write(topic string, count, size int) (_ producer, last int64)
 // endedTransaction commits even numbers, and aborts odd ones.
 func (w *workload) endedTransaction(number int) {
 	p := w.producer(new("ended"))
-	must(w.t, w.transact(payments, p, fmt.Sprint("transaction ", number)))
-	must(w.t, w.end(p, number%2 == 0))
+	must.Succeed(w.t, w.transact(payments, p, fmt.Sprint("transaction ", number)))
+	must.Succeed(w.t, w.end(p, number%2 == 0))
 }
 
 func (w *workload) commit(topic string, offset int64) {
-	must(w.t, w.do(&kmsg.OffsetCommitRequest{Group: group, Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{
+	must.Succeed(w.t, w.do(&kmsg.OffsetCommitRequest{Group: group, Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{
 		Topic: topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: offset, LeaderEpoch: -1}},
 	}}}))
 }
@@ -174,11 +175,4 @@ func (c *client) createACL(permission kmsg.ACLPermissionType, topic string) erro
 		Principal: "User:ada", Host: "*", PermissionType: permission, Operation: kmsg.ACLOperationRead,
 		ResourceType: kmsg.ACLResourceTypeTopic, ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral, ResourceName: topic,
 	}}})
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

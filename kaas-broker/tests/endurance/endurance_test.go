@@ -13,6 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -28,7 +29,7 @@ const (
 func TestEndurance(t *testing.T) {
 	testtier.Soak(t)
 	duration, err := time.ParseDuration(cmp.Or(os.Getenv("KAAS_CLUSTER_TIME"), "5m"))
-	must(t, err)
+	must.Succeed(t, err)
 	seed := harness.Seed(t)
 	s := newSite(t)
 	s.runJob("setup", 0, setUp)
@@ -110,12 +111,5 @@ func (s *site) awaitExpiry(start inventory, holdings harness.Holdings, heap int6
 			s.t.Fatalf("leaked:\n%s", strings.Join(leaks, "\n"))
 		}
 		time.Sleep(pollInterval)
-	}
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
 	}
 }

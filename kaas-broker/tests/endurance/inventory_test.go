@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -62,21 +63,21 @@ func (now inventory) above(start inventory) (leaks []string) {
 func (s *site) inventory() inventory {
 	now := inventory{}
 	disk, err := vfs.OS(s.roots["data"])
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	defer disk.Close()
 	dir, err := disk.OpenDir("__cluster")
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	defer dir.Close()
 	a, err := assignment.Read(dir)
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	p, err := policy.Read(dir)
-	must(s.t, err)
+	must.Succeed(s.t, err)
 
 	now["stored topics"], now["stored brokers"] = len(a.Topics()), len(a.Brokers)
 	now["users"], now["ACLs"], now["quotas"], now["mirrors"] = len(p.Users), len(p.Rules), len(p.Quotas), len(p.Mirrors)
 	now["broker settings"], now["group settings"] = len(p.Settings), len(p.Groups)
 	for name, root := range s.roots {
-		must(s.t, now.addFiles(name, root, a.Brokers))
+		must.Succeed(s.t, now.addFiles(name, root, a.Brokers))
 	}
 	for _, node := range s.live {
 		now.addSeries(s.cluster.Brokers[node-1].Metrics(s.t))

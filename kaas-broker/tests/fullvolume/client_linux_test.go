@@ -16,16 +16,10 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 var timeout = harness.ScaleTimeout(time.Minute)
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func contains(text, part string) error {
 	if !strings.Contains(text, part) {
@@ -73,7 +67,7 @@ func (c *client) with(call func(context.Context, *kgo.Client) error, options ...
 		kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }), kgo.FetchMaxWait(100*time.Millisecond),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.DisableClientMetrics())
 	raw, err := kgo.NewClient(options...)
-	must(c.t, err)
+	must.Succeed(c.t, err)
 	defer raw.Close()
 	return call(ctx, raw)
 }
@@ -128,7 +122,7 @@ func (c *client) writeUntilFull(topic string) {
 // expectRecords reads every acknowledged record of a topic.
 func (c *client) expectRecords(topic string) {
 	c.t.Helper()
-	must(c.t, c.with(func(ctx context.Context, raw *kgo.Client) error {
+	must.Succeed(c.t, c.with(func(ctx context.Context, raw *kgo.Client) error {
 		logs := make([][]*kgo.Record, len(c.written[topic]))
 		for partition, end := range c.written[topic] {
 			for int64(len(logs[partition])) < end && ctx.Err() == nil {
@@ -143,7 +137,7 @@ func (c *client) expectRecords(topic string) {
 // expectGroup joins a new group, reads, and commits.
 func (c *client) expectGroup(topic string) {
 	c.t.Helper()
-	must(c.t, c.with(func(ctx context.Context, raw *kgo.Client) error {
+	must.Succeed(c.t, c.with(func(ctx context.Context, raw *kgo.Client) error {
 		fetches := raw.PollRecords(ctx, 1)
 		if err := fetches.Err(); err != nil {
 			return fmt.Errorf("join and read: %w", err)
@@ -187,7 +181,7 @@ func (c *client) expectWrites() {
 		return nil
 	})
 	c.track("after", 1)
-	must(c.t, c.write("after", 1, 100))
+	must.Succeed(c.t, c.write("after", 1, 100))
 	c.expectRecords("after")
 	c.expectStatus(0, "")
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/loopfs"
 )
 
@@ -16,7 +17,7 @@ import (
 func TestAcceptedPartitionsFitTheFileLimit(t *testing.T) {
 	// Not parallel: a process that another test starts meanwhile would keep the script open for writing.
 	limited := filepath.Join(t.TempDir(), "kaas")
-	must(t, os.WriteFile(limited, fmt.Appendf(nil, "#!/bin/sh\nulimit -n 1024\nexec '%s' \"$@\"\n", harness.Binary(t)), 0o700))
+	must.Succeed(t, os.WriteFile(limited, fmt.Appendf(nil, "#!/bin/sh\nulimit -n 1024\nexec '%s' \"$@\"\n", harness.Binary(t)), 0o700))
 	t.Parallel()
 	cluster := harness.StartCluster(t, 2, harness.Options{Binary: limited, Dir: loopfs.New(t, "tmpfs", 256*mib, 0).Path})
 	c := newClient(t, cluster.Bootstrap())
@@ -26,18 +27,18 @@ func TestAcceptedPartitionsFitTheFileLimit(t *testing.T) {
 		if result.Status == 0 {
 			accepted += step
 		} else {
-			must(t, contains(result.Errors, "ulimit -n"))
+			must.Succeed(t, contains(result.Errors, "ulimit -n"))
 		}
 	}
 	c.create("wide", accepted, "segment.bytes=10000")
-	must(t, c.write("wide", 10, 5000))
+	must.Succeed(t, c.write("wide", 10, 5000))
 	last := cluster.Controller(t)
 	cluster.Follower(t).Kill(t)
 	for range 2 {
 		cluster.Settle(t)
-		must(t, c.write("wide", 10, 5000))
+		must.Succeed(t, c.write("wide", 10, 5000))
 		c.expectRecords("wide")
-		must(t, c.write("wide", 1, 5000))
+		must.Succeed(t, c.write("wide", 1, 5000))
 		last.Kill(t)
 		last.Resume(t)
 	}

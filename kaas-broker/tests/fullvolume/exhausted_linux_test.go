@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/launch"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // exhaustions are the ways in which another program leaves nothing.
@@ -41,7 +42,7 @@ func withTwoTopics(t *testing.T, stop bool, test func(t *testing.T, v volume, b 
 			c := newClient(t, b.Bootstrap())
 			c.create("kept", 2)
 			c.create("junk", 100)
-			must(t, errors.Join(c.write("kept", 10, 100), c.write("junk", 4, 64<<10)))
+			must.Succeed(t, errors.Join(c.write("kept", 10, 100), c.write("junk", 4, 64<<10)))
 			if stop {
 				b.Kill(t)
 			}
@@ -87,7 +88,7 @@ func TestStartOnAnExhaustedVolume(t *testing.T) {
 			Binary: harness.Binary(t), Settings: []string{reserveKey + "=" + reserve, delayKey + "=0"},
 			Flags: append(flags, "--data-dir", v.data(), "--health-addr", health, "--listeners", "PLAINTEXT://"+b.Bootstrap()),
 		}.Start(logFile)
-		must(t, err)
+		must.Succeed(t, err)
 		t.Cleanup(func() {
 			_, _ = waiting.End(syscall.SIGKILL)
 			if log := launch.Tail(logFile, mib); !strings.Contains(log, "kaas waits for free space") || t.Failed() {
@@ -108,10 +109,10 @@ func TestStartOnAnExhaustedVolume(t *testing.T) {
 			command.Env = []string{"KAAS_DATA_DIR=" + v.data(), "KAAS_ADVERTISED_LISTENERS=PLAINTEXT://kaas:19092+ordinal"}
 			return command
 		}
-		must(t, contains(inPod(c.admin("status", "--timeout", "300ms")).Try(t).Errors, "cannot start without free space"))
+		must.Succeed(t, contains(inPod(c.admin("status", "--timeout", "300ms")).Try(t).Errors, "cannot start without free space"))
 
 		before := inPod(kaas(t, "free-space")).Run(t)
-		must(t, contains(inPod(kaas(t, "free-space", "--delete-topic", "junk", "--dry-run")).Run(t), "Would delete topic junk"))
+		must.Succeed(t, contains(inPod(kaas(t, "free-space", "--delete-topic", "junk", "--dry-run")).Run(t), "Would delete topic junk"))
 		if after := inPod(kaas(t, "free-space")).Run(t); after != before || !strings.Contains(before, "junk") {
 			t.Errorf("before the dry run:\n%safter it:\n%s", before, after)
 		}
@@ -127,7 +128,7 @@ func TestStartWithOnlyTheReserve(t *testing.T) {
 	b := harness.Start(t, options(v))
 	c := newClient(t, b.Bootstrap())
 	c.create("orders", 2)
-	must(t, c.write("orders", 100, 64<<10))
+	must.Succeed(t, c.write("orders", 100, 64<<10))
 	b.Stop(t)
 	v.takeBytes(t)
 	b.Resume(t)
@@ -141,9 +142,9 @@ func TestFreeSpaceBesideAnExhaustedClusterDirectory(t *testing.T) {
 	b := harness.Start(t, harness.Options{Dir: data, Flags: []string{"--cluster-dir", v.data()}, Overrides: map[string]string{reserveKey: "0"}})
 	c := newClient(t, b.Bootstrap())
 	c.create("orders", 1)
-	must(t, c.write("orders", 1, 100))
+	must.Succeed(t, c.write("orders", 1, 100))
 	v.takeBytes(t)
 	result := kaas(t, "free-space", "--data-dir", data, "--cluster-dir", v.data(), "--delete-topic", "orders").Try(t)
-	must(t, contains(result.Errors, "nothing was deleted"))
+	must.Succeed(t, contains(result.Errors, "nothing was deleted"))
 	c.expectRecords("orders")
 }

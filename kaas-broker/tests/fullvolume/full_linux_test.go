@@ -12,6 +12,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -31,11 +32,11 @@ func TestKillWithLongTails(t *testing.T) {
 	b := harness.Start(t, options(v))
 	c := newClient(t, b.Bootstrap())
 	c.create("orders", 24)
-	must(t, c.write("orders", 20, 256<<10))
+	must.Succeed(t, c.write("orders", 20, 256<<10))
 	b.Kill(t)
 	b.Resume(t)
 	c.expectRecords("orders")
-	must(t, c.write("orders", 1, 100))
+	must.Succeed(t, c.write("orders", 1, 100))
 }
 
 func TestFailoverOnAnAlmostFullVolume(t *testing.T) {
@@ -46,7 +47,7 @@ func TestFailoverOnAnAlmostFullVolume(t *testing.T) {
 	c := newClient(t, cluster.Bootstrap())
 	c.create("orders", 24)
 	for free, total := v.usage(t); free > total*12/100; free, _ = v.usage(t) {
-		must(t, c.write("orders", 1, 128<<10))
+		must.Succeed(t, c.write("orders", 1, 128<<10))
 	}
 	killed := cluster.Controller(t)
 	before := c.leaders("orders")
@@ -72,7 +73,7 @@ func TestFailoverOnAnAlmostFullVolume(t *testing.T) {
 
 func (c *client) leaders(topic string) (partitions []kmsg.MetadataResponseTopicPartition) {
 	c.t.Helper()
-	must(c.t, c.with(func(ctx context.Context, raw *kgo.Client) error {
+	must.Succeed(c.t, c.with(func(ctx context.Context, raw *kgo.Client) error {
 		response, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}}).RequestWith(ctx, raw)
 		if err == nil {
 			partitions = response.Topics[0].Partitions
@@ -108,7 +109,7 @@ func TestRetentionOnAFullVolume(t *testing.T) {
 	c.create("orders", 4, "segment.bytes=1048576")
 	c.writeUntilFull("orders")
 	c.admin("topics", "alter", "orders", "--config", "retention.ms=1").Run(t)
-	must(t, c.write("orders", 1, 100))
+	must.Succeed(t, c.write("orders", 1, 100))
 }
 
 // behindQuota is a file system whose limit statfs does not show.
@@ -123,10 +124,10 @@ func TestQuota(t *testing.T) {
 		settings, err := config.Load(config.Input{Args: []string{
 			"--data-dir", v.data(), "--listeners", "PLAINTEXT://" + address, "--health-addr", "off", "--override", delayKey + "=0",
 		}})
-		must(t, err)
+		must.Succeed(t, err)
 		ctx, cancel := context.WithCancel(t.Context())
 		b, err := broker.Open(ctx, broker.Options{Config: settings, WrapFS: func(fs vfs.FS) vfs.FS { return behindQuota{fs} }})
-		must(t, err)
+		must.Succeed(t, err)
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
@@ -155,15 +156,15 @@ func TestBelowMinimumFreeSpace(t *testing.T) {
 	c := newClient(t, harness.Start(t, o).Bootstrap())
 	c.create("orders", 2)
 	c.create("payments", 1)
-	must(t, c.write("orders", 1, 100))
-	must(t, c.with(func(ctx context.Context, raw *kgo.Client) error {
+	must.Succeed(t, c.write("orders", 1, 100))
+	must.Succeed(t, c.with(func(ctx context.Context, raw *kgo.Client) error {
 		err := errors.Join(raw.BeginTransaction(), raw.ProduceSync(ctx, &kgo.Record{Topic: "payments"}).FirstErr())
 		v.fillTo(t, 75)
 		c.writeUntilFull("orders")
 		c.expectStatus(1, "is full")
 		return errors.Join(err, raw.EndTransaction(ctx, kgo.TryCommit))
 	}, kgo.TransactionalID("payer")))
-	must(t, c.with(func(ctx context.Context, raw *kgo.Client) error { return raw.PollFetches(ctx).Err() },
+	must.Succeed(t, c.with(func(ctx context.Context, raw *kgo.Client) error { return raw.PollFetches(ctx).Err() },
 		kgo.ConsumeTopics("payments"), kgo.FetchIsolationLevel(kgo.ReadCommitted())))
 	c.expectGroup("orders")
 }

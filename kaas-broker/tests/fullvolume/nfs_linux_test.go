@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // An NFS client accepts a write into its cache, and reports the lack of space only at the sync.
@@ -30,7 +31,7 @@ func TestFullExportOnNFS(t *testing.T) {
 		b := rig.Start(t, o)
 		c := newClient(t, b.Bootstrap())
 		c.create("orders", 4)
-		must(t, c.write("orders", 1, 100))
+		must.Succeed(t, c.write("orders", 1, 100))
 		c.writeUntilFull("orders")
 		c.expectStatus(1, "is full")
 		t.Logf("acknowledged by partition: %v", c.written["orders"])
@@ -41,13 +42,13 @@ func TestFullExportOnNFS(t *testing.T) {
 		b := rig.Start(t, o)
 		c := newClient(t, b.Bootstrap())
 		c.create("orders", 4)
-		must(t, c.write("orders", 2, 64<<10))
+		must.Succeed(t, c.write("orders", 2, 64<<10))
 		leave(t, 16*mib) // the broker may still be allocating
 		rig.OnServer(t, "rm -f /srv"+b.Dir()+"/.kaas-reserve; sync; ! cat /dev/zero >/srv/filler2")
 		c.writeUntilFull("orders")
 		c.expectRecords("orders")
 		rig.OnServer(t, free)
-		must(t, c.write("orders", 2, 64<<10))
+		must.Succeed(t, c.write("orders", 2, 64<<10))
 		failOver(t, b, c)
 		c.expectRecords("orders")
 	})

@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/loopfs"
 )
 
@@ -24,7 +25,7 @@ func (v volume) data() string { return filepath.Join(string(v), "data") }
 func (v volume) usage(t *testing.T) (free, total int64) {
 	t.Helper()
 	var s syscall.Statfs_t
-	must(t, syscall.Statfs(string(v), &s))
+	must.Succeed(t, syscall.Statfs(string(v), &s))
 	return int64(s.Bavail) * s.Bsize, int64(s.Blocks) * s.Bsize
 }
 
@@ -32,14 +33,14 @@ func (v volume) usage(t *testing.T) (free, total int64) {
 func (v volume) fillTo(t *testing.T, percent int64) {
 	t.Helper()
 	free, total := v.usage(t)
-	must(t, os.WriteFile(filepath.Join(string(v), "other"), make([]byte, max(free-total*(100-percent)/100, 0)), 0o600))
+	must.Succeed(t, os.WriteFile(filepath.Join(string(v), "other"), make([]byte, max(free-total*(100-percent)/100, 0)), 0o600))
 }
 
 // takeBytes uses every free byte, as another program would.
 func (v volume) takeBytes(t *testing.T) {
 	t.Helper()
 	file, err := os.OpenFile(filepath.Join(string(v), "other"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
-	must(t, err)
+	must.Succeed(t, err)
 	defer file.Close()
 	for size := mib; size >= 1024; {
 		if _, err := file.Write(make([]byte, size)); err != nil {

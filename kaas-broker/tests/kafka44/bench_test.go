@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 const (
@@ -56,7 +57,7 @@ func newQueue(b *testing.B, broker *harness.Broker, records int) *site {
 	for range records {
 		producer.Produce(b.Context(), &kgo.Record{Topic: "jobs", Value: value}, result.Promise())
 	}
-	must(b, result.Err())
+	must.Succeed(b, result.Err())
 	return s
 }
 
@@ -72,13 +73,13 @@ func (s *site) drain(number, records int, decision kgo.AckStatus, settings ...st
 	count := 0
 	for count == 0 || count < records && time.Since(began) < turn {
 		fetches := worker.PollFetches(ctx)
-		must(s.t, ctx.Err())
+		must.Succeed(s.t, ctx.Err())
 		if count == 0 {
 			began = time.Now()
 		}
 		fetches.EachRecord(func(r *kgo.Record) { r.Ack(decision); count++ })
 	}
-	must(s.t, worker.FlushAcks(ctx))
+	must.Succeed(s.t, worker.FlushAcks(ctx))
 	return float64(count) / time.Since(began).Seconds()
 }
 
@@ -100,7 +101,7 @@ func BenchmarkRejecting(b *testing.B) {
 	rate := func(s *site) func(int) float64 {
 		letters := func() (count int64) {
 			ends, err := s.admin.ListEndOffsets(b.Context(), "dlq.jobs")
-			must(b, err)
+			must.Succeed(b, err)
 			ends.Each(func(o kadm.ListedOffset) { count += o.Offset })
 			return count
 		}

@@ -14,19 +14,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // lastWithout is the last release without these features.
 func lastWithout(t testing.TB) string {
 	releases := harness.Releases(t)
 	return releases[slices.IndexFunc(releases, func(r harness.Release) bool { return r.String() == "a48f640" })].Binary(t)
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // site is a client of one cluster.
@@ -46,7 +40,7 @@ func connect(t testing.TB, address string) *site {
 
 func (s *site) newClient(options ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(strings.Split(s.address, ",")...), kgo.MetadataMinAge(100*time.Millisecond))...)
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	s.t.Cleanup(client.Close)
 	return client
 }
@@ -54,7 +48,7 @@ func (s *site) newClient(options ...kgo.Opt) *kgo.Client {
 func (s *site) create(topic string, partitions int32, settings map[string]*string) {
 	s.t.Helper()
 	_, err := s.admin.CreateTopic(s.t.Context(), partitions, 1, settings, topic)
-	must(s.t, err)
+	must.Succeed(s.t, err)
 }
 
 var takesLetters = map[string]*string{"errors.deadletterqueue.group.enable": new("true")}
@@ -68,8 +62,8 @@ func (s *site) configure(group string, settings ...string) {
 		resource.Configs = append(resource.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Value: &value})
 	}
 	response, err := (&kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{resource}}).RequestWith(s.t.Context(), s.client)
-	must(s.t, err)
-	must(s.t, kerr.ErrorForCode(response.Resources[0].ErrorCode))
+	must.Succeed(s.t, err)
+	must.Succeed(s.t, kerr.ErrorForCode(response.Resources[0].ErrorCode))
 }
 
 var withLetters = []string{"errors.deadletterqueue.topic.name=dlq.jobs", "errors.deadletterqueue.copy.record.enable=true"}
@@ -80,7 +74,7 @@ func (s *site) produce(values ...string) {
 	for i, value := range values {
 		records[i] = &kgo.Record{Topic: "jobs", Value: []byte(value)}
 	}
-	must(s.t, s.client.ProduceSync(s.t.Context(), records...).FirstErr())
+	must.Succeed(s.t, s.client.ProduceSync(s.t.Context(), records...).FirstErr())
 }
 
 // expectLetters takes each letter as its value and the values of its headers.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // One Java producer commits offsets throughout, so it meets each version of TxnOffsetCommit and
@@ -108,5 +109,5 @@ func (s *site) decide(decision kgo.AckStatus, want string) {
 		s.t.Fatalf("got %d records, want only %q", len(records), want)
 	}
 	records[0].Ack(decision)
-	must(s.t, worker.FlushAcks(ctx))
+	must.Succeed(s.t, worker.FlushAcks(ctx))
 }

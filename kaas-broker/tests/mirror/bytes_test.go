@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 func TestMirrorOfKafka4(t *testing.T) {
@@ -74,11 +75,11 @@ func migrate(t *testing.T, source *site, decodes ...string) {
 	// The promotion must not miss changes that are newer than the last metadata sync.
 	source.deleteRecords("trimmed-after", 3)
 	grown, err := source.admin.UpdatePartitions(t.Context(), 2, "changed")
-	must(t, errors.Join(err, grown.Error()))
+	must.Succeed(t, errors.Join(err, grown.Error()))
 	source.leader("changed", 1)
 	source.write("changed", 1, "in the added partition")
 	_, err = source.admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: "retention.ms", Value: new("7200000")}}, "changed")
-	must(t, err)
+	must.Succeed(t, err)
 	source.commit("readers", "changed", 4)
 	mirror.Run("promote", "--all")
 
@@ -102,7 +103,7 @@ func migrate(t *testing.T, source *site, decodes ...string) {
 func (s *site) wantSetting(topic, key, value string) {
 	s.t.Helper()
 	described, err := s.admin.DescribeTopicConfigs(s.t.Context(), topic)
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	if !slices.ContainsFunc(described[0].Configs, func(c kadm.Config) bool { return c.Key == key && c.MaybeValue() == value }) {
 		s.t.Errorf("%s does not have %s=%s", topic, key, value)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // A Java application copies a topic in transactions when its cluster is lost. On the target it may
@@ -108,7 +109,7 @@ func TestMirrorFailoverAndFailback(t *testing.T) {
 	}
 	early := standby.newClient()
 	earlyID, _, err := early.ProducerID(t.Context())
-	must(t, err)
+	must.Succeed(t, err)
 	if id := primary.write("orders", 0, "a").ProducerID; id != earlyID {
 		t.Fatalf("the test needs equal producer ids, and got %d and %d", id, earlyID)
 	}
@@ -127,7 +128,7 @@ func TestMirrorFailoverAndFailback(t *testing.T) {
 	}
 	standby.wantLog("orders", "0:a", "1:b", "2:c")
 	epochs, err := standby.admin.OffsetForLeaderEpoch(t.Context(), kadm.OffsetForLeaderEpochRequest{"orders": {0: lostEpoch}})
-	must(t, err)
+	must.Succeed(t, err)
 	if got := epochs["orders"][0]; got.Err != nil || got.EndOffset != 1 {
 		t.Errorf("a consumer of the lost record must rewind to offset 1, and is told %+v", got)
 	}
@@ -158,8 +159,8 @@ func TestMirrorKeepsLocalCommits(t *testing.T) {
 
 	consumer := target.newClient(kgo.ConsumerGroup("moved"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
 	fetches := consumer.PollRecords(bounded(t), 1)
-	must(t, fetches.Err())
-	must(t, consumer.CommitRecords(t.Context(), fetches.Records()...))
+	must.Succeed(t, fetches.Err())
+	must.Succeed(t, consumer.CommitRecords(t.Context(), fetches.Records()...))
 	consumer.Close()
 	targetBroker.Kill(t)
 	source.commit("moved", "orders", 4)

@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // faultyCluster is a target of three brokers. Each fault is over when its method returns.
@@ -119,7 +120,7 @@ func TestMirrorPromotionOutlivesKillsAndFreezes(t *testing.T) {
 	source, _ := startKaas(t, sourceOptions())
 	target := startFaultyCluster(t)
 	producer := source.newClient(kgo.TransactionalID("open"), kgo.TransactionTimeout(15*time.Minute))
-	must(t, producer.BeginTransaction())
+	must.Succeed(t, producer.BeginTransaction())
 	topics := make([]string, harness.Rounds(4, 24))
 	for i := range topics {
 		topics[i] = fmt.Sprint("topic-", i)

@@ -13,6 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
@@ -48,7 +49,7 @@ func (s *site) batches(topic string, partition int32, next int64) (all []batch.B
 	s.t.Helper()
 	for end := s.ends(topic)[partition]; next < end; {
 		b, rest, err := batch.Next(s.fetch(topic, partition, next, readUncommitted).RecordBatches)
-		must(s.t, err)
+		must.Succeed(s.t, err)
 		for ; err == nil; b, rest, err = batch.Next(rest) { // Kafka may cut the last batch
 			if b.Count() == 0 && b.BaseSequence() == -2 {
 				s.t.Fatalf("%s-%d: Fetch returned a filler at offset %d", topic, partition, b.BaseOffset())
@@ -68,7 +69,7 @@ func (s *site) records(topic string) [][]*kgo.Record {
 		at := kgo.ProcessFetchPartitionOpts{Topic: topic, Partition: int32(p), Offset: starts[p], IsolationLevel: kgo.ReadCommitted()}
 		for at.Offset < end {
 			read, next := kgo.ProcessFetchPartition(at, s.fetch(topic, at.Partition, at.Offset, readCommitted), kgo.DefaultDecompressor(), nil)
-			must(s.t, read.Err)
+			must.Succeed(s.t, read.Err)
 			logs[p], at.Offset = append(logs[p], read.Records...), next
 		}
 	}

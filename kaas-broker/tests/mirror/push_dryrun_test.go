@@ -8,6 +8,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // awaitDryRun repeats a dry run until it fails with a text.
@@ -51,7 +52,7 @@ func TestPushOfAReplicatedTopic(t *testing.T) {
 	kaas.write("orders", 0, "a")
 	wantText(t, w.push().Run(t), "new topic, replication factor 2")
 	topics, err := kafka.admin.ListTopics(t.Context(), "orders")
-	if must(t, err); topics["orders"].Partitions.NumReplicas() != 2 {
+	if must.Succeed(t, err); topics["orders"].Partitions.NumReplicas() != 2 {
 		t.Errorf("Kafka has %+v, want two replicas", topics["orders"])
 	}
 	brokers[2].Stop(t)

@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // shortTimers let seconds stand for weeks in both clusters.
@@ -128,7 +129,7 @@ func (l lateReturn) expiredUnreadRecords() {
 // Kafka counts from the last member's departure, or from the commit if there was no member.
 func (l lateReturn) expiringOffsets() {
 	member := l.kafka.newClient(kgo.ConsumerGroup("with-members"), kgo.ConsumeTopics(l.topic), kgo.DisableAutoCommit())
-	must(l.t, member.CommitRecords(l.t.Context(), member.PollRecords(bounded(l.t), 1).Records()...))
+	must.Succeed(l.t, member.CommitRecords(l.t.Context(), member.PollRecords(bounded(l.t), 1).Records()...))
 	member.Close()
 	l.kafka.commit("idle", l.topic, 1)
 	l.kafka.commit("not-pushed", l.topic, 1)
@@ -151,9 +152,9 @@ func (l lateReturn) expiredProducer() {
 	follower := harness.Launch(l.t, l.command("--follow"), nil)
 	for i, commit := range []kgo.TransactionEndTry{true, true, false} {
 		client := l.kaas.newClient(kgo.TransactionalID("application"))
-		must(l.t, client.BeginTransaction())
+		must.Succeed(l.t, client.BeginTransaction())
 		produce(l.t, client, l.topic, 0, "c")
-		must(l.t, client.EndTransaction(l.t.Context(), commit))
+		must.Succeed(l.t, client.EndTransaction(l.t.Context(), commit))
 		l.until("the marker is written", func() bool { return l.kaas.ends(l.topic)[0] == int64(4+3*i) })
 		l.kaas.write(l.topic, 0, "d")
 		l.kafka.catchUp(l.kaas, l.topic)
@@ -209,7 +210,7 @@ func (l lateReturn) overwrittenKeys() {
 	}
 	reader := kafkago.NewReader(kafkago.ReaderConfig{Brokers: []string{l.kafka.address}, Topic: l.topic, MaxWait: time.Second})
 	defer reader.Close()
-	must(l.t, reader.SetOffset(2))
+	must.Succeed(l.t, reader.SetOffset(2))
 	if message, err := reader.ReadMessage(bounded(l.t)); err != nil || message.Offset != 2 {
 		l.t.Errorf("the warning is outdated: kafka-go skips the marker, and reads offset %d (%v)", message.Offset, err)
 	}
@@ -250,7 +251,7 @@ func (l lateReturn) until(what string, done func() bool) {
 func (l lateReturn) send(r *kgo.Record) {
 	l.t.Helper()
 	r.Topic = l.topic
-	must(l.t, l.kaas.newClient().ProduceSync(bounded(l.t), r).FirstErr())
+	must.Succeed(l.t, l.kaas.newClient().ProduceSync(bounded(l.t), r).FirstErr())
 }
 
 // set waits until the broker shows the settings, which Kafka applies after it has answered.
@@ -292,7 +293,7 @@ func (l lateReturn) wantNext(group, want string) {
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtCommitted()))
 	defer member.Close()
 	fetched := member.PollRecords(bounded(l.t), 1)
-	if must(l.t, fetched.Err()); string(fetched.Records()[0].Value) != want {
+	if must.Succeed(l.t, fetched.Err()); string(fetched.Records()[0].Value) != want {
 		l.t.Errorf("group %s continues with %q, want %q", group, fetched.Records()[0].Value, want)
 	}
 }

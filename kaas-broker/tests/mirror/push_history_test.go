@@ -16,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // The topics of a history. The last two are transactional, and are created on kaas.
@@ -58,7 +59,7 @@ func (h *history) create(s *site, topics ...string) {
 			settings = map[string]*string{"cleanup.policy": new("compact"), "segment.ms": new("2000"), "min.cleanable.dirty.ratio": new("0")}
 		}
 		_, err := s.admin.CreateTopic(h.t.Context(), historyPartitions, -1, settings, topic)
-		must(h.t, err)
+		must.Succeed(h.t, err)
 		s.ends(topic)
 	}
 	h.topics = append(h.topics, topics...)

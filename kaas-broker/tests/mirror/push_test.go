@@ -20,6 +20,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/push"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 var kafkaVersions = []string{harness.Java43, harness.Java37}
@@ -60,7 +61,7 @@ func (w *wayBack) push(flags ...string) harness.Command {
 func (w *wayBack) finish(newOffsets ...string) (named []string) {
 	w.t.Helper()
 	var report push.Report
-	must(w.t, json.Unmarshal([]byte(w.push("-o", "json", "--new-offsets", strings.Join(newOffsets, "|")).Run(w.t)), &report))
+	must.Succeed(w.t, json.Unmarshal([]byte(w.push("-o", "json", "--new-offsets", strings.Join(newOffsets, "|")).Run(w.t)), &report))
 	if !report.Complete {
 		w.t.Fatalf("the copy is not complete: %+v", report)
 	}
@@ -264,7 +265,7 @@ func TestPushWithACLsAndARival(t *testing.T) {
 func (w *wayBack) checkOddities(version string) {
 	w.kaas.createTopic("odd", 1, "message.downconversion.enable=false", "segment.bytes=100000", "compression.zstd.level=5")
 	future := &kgo.Record{Topic: "odd", Value: []byte("tomorrow"), Timestamp: time.Now().Add(24 * time.Hour)}
-	must(w.t, w.kaas.client.ProduceSync(w.t.Context(), future).FirstErr())
+	must.Succeed(w.t, w.kaas.client.ProduceSync(w.t.Context(), future).FirstErr())
 	w.kaas.kaas("groups", "reset-offsets", "workers", "--share", "-t", plainTopic, "--to", "2")
 	named := w.movable()
 	result := w.push("--new-offsets", strings.Join(named, "|")).Try(w.t)
@@ -282,7 +283,7 @@ func (w *wayBack) checkOddities(version string) {
 	wantText(w.t, result.Errors, "message.downconversion.enable=false is not copied")
 	wantText(w.t, result.Errors, "segment.bytes=100000 is not copied")
 	described, err := w.kafka.admin.DescribeShareGroupOffsets(w.t.Context(), "workers")
-	if must(w.t, err); described["workers"].Offsets[plainTopic][0].StartOffset != 2 {
+	if must.Succeed(w.t, err); described["workers"].Offsets[plainTopic][0].StartOffset != 2 {
 		w.t.Errorf("the share group has %+v, want start offset 2", described)
 	}
 }
@@ -292,7 +293,7 @@ func (w *wayBack) wantRefusal(text string) {
 	w.t.Helper()
 	ends := func() string {
 		listed, err := w.kafka.admin.ListEndOffsets(w.t.Context())
-		must(w.t, err)
+		must.Succeed(w.t, err)
 		return fmt.Sprint(listed.Offsets().Sorted())
 	}
 	before, result := ends(), w.push().Try(w.t)
@@ -337,7 +338,7 @@ func (s *site) allow(rules ...string) {
 // brokerAddress reserves an address whose controller port is free too.
 func brokerAddress(t *testing.T) string {
 	address, reservation, err := launch.Reserve(launch.FirstBrokerPort)
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { reservation.Close() })
 	return address
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // sourceOptions compact without delay, so that a mirror that falls behind meets gaps.
@@ -59,7 +60,7 @@ func (s *site) newClient(options ...kgo.Opt) *kgo.Client {
 		kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }), kgo.MetadataMinAge(50 * time.Millisecond),
 		kgo.RequestRetries(1 << 20), kgo.UnknownTopicRetries(-1), kgo.AlwaysRetryEOF(), kgo.FetchMaxWait(200 * time.Millisecond),
 	}, options...)...)
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	s.t.Cleanup(client.Close)
 	return client
 }
@@ -73,7 +74,7 @@ func (s *site) createTopic(topic string, partitions int32, settings ...string) {
 		configs[key] = &value
 	}
 	_, err := s.admin.CreateTopic(s.t.Context(), partitions, 1, configs, topic)
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	s.ends(topic) // waits for the leaders
 }
 
@@ -92,7 +93,7 @@ func produce(t *testing.T, producer *kgo.Client, topic string, partition int32, 
 	for _, value := range values {
 		records = append(records, &kgo.Record{Topic: topic, Partition: partition, Key: []byte(value), Value: []byte(value)})
 	}
-	must(t, producer.ProduceSync(bounded(t), records...).FirstErr())
+	must.Succeed(t, producer.ProduceSync(bounded(t), records...).FirstErr())
 	return records[0]
 }
 
@@ -104,7 +105,7 @@ func atOffset(topic string, offset int64) kadm.Offsets {
 func (s *site) deleteRecords(topic string, before int64) {
 	s.t.Helper()
 	deleted, err := s.admin.DeleteRecords(s.t.Context(), atOffset(topic, before))
-	must(s.t, errors.Join(err, deleted.Error()))
+	must.Succeed(s.t, errors.Join(err, deleted.Error()))
 }
 
 // commit sets a group's offset of partition 0.
@@ -176,13 +177,6 @@ func (s *site) catchUp(source *site, topics ...string) {
 			}
 			return nil
 		})
-	}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
 	}
 }
 

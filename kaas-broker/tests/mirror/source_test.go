@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // The source changes while the target is down, so that a Fetch at the old position would succeed
@@ -26,7 +27,7 @@ func TestMirrorStopsWhereTheSourceHasChanged(t *testing.T) {
 	}
 	backup := t.TempDir()
 	sourceBroker.Freeze(t)
-	must(t, os.CopyFS(backup, os.DirFS(sourceBroker.Dir())))
+	must.Succeed(t, os.CopyFS(backup, os.DirFS(sourceBroker.Dir())))
 	sourceBroker.Thaw(t)
 	source.write("truncated", 0, "lost")
 	mirror := mirrorcli.Create(t, source.address, target.address)
@@ -34,11 +35,11 @@ func TestMirrorStopsWhereTheSourceHasChanged(t *testing.T) {
 	targetBroker.Kill(t)
 
 	sourceBroker.Kill(t)
-	must(t, os.RemoveAll(sourceBroker.Dir()))
-	must(t, os.CopyFS(sourceBroker.Dir(), os.DirFS(backup)))
+	must.Succeed(t, os.RemoveAll(sourceBroker.Dir()))
+	must.Succeed(t, os.CopyFS(sourceBroker.Dir(), os.DirFS(backup)))
 	sourceBroker.Resume(t)
 	_, err := source.admin.DeleteTopic(t.Context(), "recreated")
-	must(t, err)
+	must.Succeed(t, err)
 	source.createTopic("recreated", 1)
 	for _, topic := range topics {
 		source.write(topic, 0, "b")
@@ -71,7 +72,7 @@ func TestMirrorStopsAfterMissingATombstone(t *testing.T) {
 	targetBroker.Stop(t)
 
 	producer := source.newClient()
-	must(t, producer.ProduceSync(t.Context(), &kgo.Record{Topic: "table", Key: []byte("deleted")}).FirstErr())
+	must.Succeed(t, producer.ProduceSync(t.Context(), &kgo.Record{Topic: "table", Key: []byte("deleted")}).FirstErr())
 	testwait.Until(t, mirrorcli.Timeout, "the source has dropped the tombstone", func() bool {
 		produce(t, producer, "table", 0, time.Now().String())
 		return source.records("table")[0][0].Offset > 1

@@ -19,6 +19,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/operations/model"
 )
 
@@ -126,7 +127,7 @@ func productNames(t *testing.T) (names []string) {
 // fieldNames reads the source, because reflection cannot see the members of a type constraint.
 func fieldNames(t *testing.T) (names []string) {
 	file, err := parser.ParseFile(token.NewFileSet(), "../../internal/adminapi/field.go", nil, 0)
-	must(t, err)
+	must.Succeed(t, err)
 	ast.Inspect(file, func(node ast.Node) bool {
 		if spec, is := node.(*ast.TypeSpec); is && spec.Name.Name == "Field" {
 			for member := range strings.SplitSeq(types.ExprString(spec.Type.(*ast.InterfaceType).Methods.List[0].Type), " | ") {
@@ -154,7 +155,7 @@ func (e entry) matches(name string) bool {
 
 func readCoverage(t *testing.T) (entries []entry) {
 	text, err := os.ReadFile(coverageFile)
-	must(t, err)
+	must.Succeed(t, err)
 	for paragraph := range strings.SplitSeq(strings.TrimSpace(string(text)), "\n\n") {
 		lines := strings.Split(paragraph, "\n")
 		sent := strings.HasPrefix(lines[0], "Sent ")

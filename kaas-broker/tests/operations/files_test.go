@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/operations/model"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -37,9 +38,9 @@ const anyDepth = 100
 
 func (w *world) inDir(fsys vfs.FS, name string, do func(dir vfs.Dir, base string) error) {
 	dir, err := fsys.OpenDir(path.Dir(name))
-	must(w.t, err)
+	must.Succeed(w.t, err)
 	defer dir.Close()
-	must(w.t, do(dir, path.Base(name)))
+	must.Succeed(w.t, do(dir, path.Base(name)))
 }
 
 // remove removes some entries of a directory, with all that is below them.
@@ -64,11 +65,11 @@ func (w *world) copySnapshot(snapshot, name string) {
 	w.remove(backups, name, everything)
 	for _, volume := range w.here.volumes {
 		from, root := w.here.Volume(volume).Direct, path.Join(snapshotsDir, snapshot)
-		must(w.t, backups.MkdirAll(path.Join(name, volume)))
+		must.Succeed(w.t, backups.MkdirAll(path.Join(name, volume)))
 		walk(from, root, anyDepth, func(file string, entry vfs.Entry) {
 			target := path.Join(name, volume, strings.TrimPrefix(file, root))
 			if entry.IsDir {
-				must(w.t, backups.MkdirAll(target))
+				must.Succeed(w.t, backups.MkdirAll(target))
 				return
 			}
 			var data []byte

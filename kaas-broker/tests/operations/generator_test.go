@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/operations/model"
 )
 
@@ -111,7 +112,7 @@ func (g *generator) lines(w *world) iter.Seq[string] {
 
 func (g *generator) predict(text string) (model.Line, model.Prediction) {
 	l, err := model.Parse(text)
-	must(g.world.t, err)
+	must.Succeed(g.world.t, err)
 	return l, g.world.model.Predict(l)
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 const internal = "../../internal/"
@@ -90,7 +91,7 @@ func TestOutcomeMistakesAreFound(t *testing.T) {
 		bubble.Change{File: "../../../kaas-coordinator/evict.go", Old: "g.machine.Evict(g.led.streamsEnv(g.id), topic)"})
 	for name, want := range map[string]string{"soft-deleted-adopted": "soft-deleted orders", "streams-evicted": "active tasks of evicted billing"} {
 		script, err := os.ReadFile("testdata/" + name + ".script")
-		must(t, err)
+		must.Succeed(t, err)
 		if r := program.Run(t, 1, string(script)); r.Err == nil || !strings.Contains(string(r.Output), want) {
 			t.Errorf("%s does not fail with %q:\n%s", name, want, r.Output)
 		}

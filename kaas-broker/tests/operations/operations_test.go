@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/operations/model"
 )
 
@@ -71,7 +72,7 @@ func TestOperations(t *testing.T) {
 
 func replayFile(t *testing.T, program bubble.Program, file string) bubble.Result {
 	script, err := os.ReadFile(file)
-	must(t, err)
+	must.Succeed(t, err)
 	r := program.Run(t, 1, string(script))
 	if r.Err != nil {
 		t.Fatalf("%v\n%s", r.Err, r.Output)
@@ -109,7 +110,7 @@ func playWith(t *testing.T, g *generator, script string) {
 	fmt.Println(scriptPrefix + header)
 	w := newWorld(t, header)
 	defer w.end()
-	must(t, w.settle(model.RuleState, w.model))
+	must.Succeed(t, w.settle(model.RuleState, w.model))
 	w.empty = w.listing()
 	lines := g.lines(w)
 	if len(given) > 0 {
@@ -134,7 +135,7 @@ func (w *world) playAll(prefix string, lines iter.Seq[string]) error {
 	for text := range lines {
 		fmt.Println(prefix + abbreviate(text))
 		l, err := model.Parse(text)
-		must(w.t, err)
+		must.Succeed(w.t, err)
 		if err := w.play(l); err != nil {
 			return err
 		}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/operations/model"
 )
 
@@ -25,9 +26,9 @@ func (w *world) push(ctx context.Context, l model.Line, dryRun bool) outcome {
 		target.hangUp()
 		_ = target.Process(1).Stop() // the cluster reports an error
 	}()
-	must(w.t, target.Process(1).AwaitOpen(ctx))
+	must.Succeed(w.t, target.Process(1).AwaitOpen(ctx))
 	file := filepath.Join(w.t.TempDir(), "target.properties")
-	must(w.t, os.WriteFile(file, []byte("bootstrap.servers="+target.Process(1).Address()), 0o600))
+	must.Succeed(w.t, os.WriteFile(file, []byte("bootstrap.servers="+target.Process(1).Address()), 0o600))
 
 	args, _ := w.command(l, dryRun)
 	args[slices.Index(args, "--target-config=new")] = "--target-config=" + file
@@ -49,7 +50,7 @@ func (w *world) push(ctx context.Context, l model.Line, dryRun bool) outcome {
 
 func (w *world) view(s *site) *model.View {
 	view, err := s.awaitView()
-	must(w.t, err)
+	must.Succeed(w.t, err)
 	return view
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restic"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/operations/model"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -84,7 +85,7 @@ func (w *world) listBackup(b savedBackup, to io.Writer) {
 		root, original := path.Join(b.name, volume), path.Join(w.here.Volume(volume).Path, snapshotsDir, path.Base(b.Paths[0]))
 		walk(backups, root, anyDepth, func(name string, entry vfs.Entry) {
 			w.inDir(backups, name, func(dir vfs.Dir, base string) (err error) { entry, err = dir.Stat(base); return err })
-			must(w.t, json.NewEncoder(to).Encode(map[string]any{"path": original + strings.TrimPrefix(name, root), "size": entry.Size}))
+			must.Succeed(w.t, json.NewEncoder(to).Encode(map[string]any{"path": original + strings.TrimPrefix(name, root), "size": entry.Size}))
 		})
 	}
 }

@@ -17,6 +17,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/operations/model"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
@@ -120,7 +121,7 @@ func newWorld(t *testing.T, header string) *world {
 		w.source = newSite(t, testcluster.Options{Seed: o.Seed, Brokers: 1, Beside: w.here.Cluster, Settings: settingsOf(w.model.Source.Setup)})
 		w.source.Revive()
 		w.sourceFile = filepath.Join(t.TempDir(), "source.properties")
-		must(t, os.WriteFile(w.sourceFile, []byte("bootstrap.servers="+w.source.Process(1).Address()), 0o600))
+		must.Succeed(t, os.WriteFile(w.sourceFile, []byte("bootstrap.servers="+w.source.Process(1).Address()), 0o600))
 	}
 	w.start()
 	if setup.Level != model.StreamsLevel { // the setting would keep the level from changing
@@ -202,7 +203,7 @@ func (w *world) start() {
 	}
 	for _, s := range w.sites() {
 		for _, p := range s.Processes() {
-			must(w.t, p.AwaitOpen(ctx))
+			must.Succeed(w.t, p.AwaitOpen(ctx))
 		}
 	}
 	w.model.Restarted(time.Now())
@@ -252,12 +253,5 @@ func (w *world) end() {
 	for _, s := range w.sites() {
 		s.hangUp()
 		s.End()
-	}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
 	}
 }

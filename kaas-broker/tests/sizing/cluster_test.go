@@ -19,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // cluster is a cluster whose brokers each have a TLS listener, and the load that it gets.
@@ -55,7 +56,7 @@ func startCluster(b *testing.B, brokers ...harness.Options) *cluster {
 
 func (c *cluster) client(b *testing.B, options ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(c.addresses...), kgo.DialTLSConfig(c.tls))...)
-	must(b, err)
+	must.Succeed(b, err)
 	b.Cleanup(client.Close)
 	return client
 }
@@ -63,17 +64,17 @@ func (c *cluster) client(b *testing.B, options ...kgo.Opt) *kgo.Client {
 // writeCertificate writes a self-signed certificate for the loopback address, with its key.
 func writeCertificate(b *testing.B) (file string, roots *x509.CertPool) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(b, err)
+	must.Succeed(b, err)
 	template := &x509.Certificate{IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, NotAfter: time.Now().AddDate(1, 0, 0)}
 	template.Subject.CommonName = "broker"
 	certificate, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	must(b, err)
+	must.Succeed(b, err)
 	private, err := x509.MarshalPKCS8PrivateKey(key)
-	must(b, err)
+	must.Succeed(b, err)
 	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate})
 	text = append(text, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...)
 	file, roots = filepath.Join(b.TempDir(), "broker.pem"), x509.NewCertPool()
-	must(b, os.WriteFile(file, text, 0o600))
+	must.Succeed(b, os.WriteFile(file, text, 0o600))
 	roots.AppendCertsFromPEM(text)
 	return file, roots
 }

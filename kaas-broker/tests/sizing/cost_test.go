@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 const (
@@ -104,19 +105,12 @@ func (c *cluster) measure(b *testing.B) usage {
 // cpuTime returns the user and system time of a broker's process.
 func cpuTime(b *testing.B, broker *harness.Broker) (total time.Duration) {
 	stat, err := os.ReadFile("/proc/" + strconv.Itoa(broker.Pid()) + "/stat")
-	must(b, err)
+	must.Succeed(b, err)
 	_, afterName, _ := strings.Cut(string(stat), ") ")
 	for _, field := range strings.Fields(afterName)[11:13] {
 		ticks, err := strconv.Atoi(field)
-		must(b, err)
+		must.Succeed(b, err)
 		total += time.Duration(ticks) * clockTick
 	}
 	return total
-}
-
-func must(b *testing.B, err error) {
-	b.Helper()
-	if err != nil {
-		b.Fatal(err)
-	}
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // The medium example of docs/operate/sizing.md.
@@ -80,7 +81,7 @@ func BenchmarkExample(b *testing.B) {
 // cgroup is below that of this process, whose own limit thus still applies.
 func limited(b *testing.B) harness.Options {
 	own, err := os.ReadFile("/proc/self/cgroup")
-	must(b, err)
+	must.Succeed(b, err)
 	match := regexp.MustCompile(`(?m):memory:(.*)$`).FindSubmatch(own)
 	if match == nil {
 		b.Skip("needs the memory controller of cgroup v1")
@@ -92,12 +93,12 @@ func limited(b *testing.B) harness.Options {
 	b.Cleanup(func() {
 		peak, _ := os.ReadFile(filepath.Join(cgroup, "memory.max_usage_in_bytes"))
 		b.Logf("peak bytes of the cgroup, with its page cache: %s", bytes.TrimSpace(peak))
-		must(b, os.Remove(cgroup))
+		must.Succeed(b, os.Remove(cgroup))
 	})
-	must(b, os.WriteFile(filepath.Join(cgroup, "memory.limit_in_bytes"), []byte(strconv.Itoa(exampleLimit)), 0))
+	must.Succeed(b, os.WriteFile(filepath.Join(cgroup, "memory.limit_in_bytes"), []byte(strconv.Itoa(exampleLimit)), 0))
 	// A broker reads its limit at the start, so it must be in the cgroup before that.
 	script := filepath.Join(b.TempDir(), "kaas")
-	must(b, os.WriteFile(script, []byte("#!/bin/sh\necho $$ >\"$CGROUP/cgroup.procs\" && exec \"$PROGRAM\" \"$@\"\n"), 0o700))
+	must.Succeed(b, os.WriteFile(script, []byte("#!/bin/sh\necho $$ >\"$CGROUP/cgroup.procs\" && exec \"$PROGRAM\" \"$@\"\n"), 0o700))
 	return harness.Options{Binary: script, Env: []string{"CGROUP=" + cgroup, "PROGRAM=" + harness.Binary(b)}}
 }
 

@@ -19,6 +19,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 const (
@@ -63,18 +64,18 @@ func (c *cluster) createTopics(b *testing.B, topics int, partitions int32) {
 	admin := kadm.NewClient(client)
 	admin.SetTimeoutMillis(int32(timeout.Milliseconds()))
 	created, err := admin.CreateTopics(b.Context(), partitions, 1, nil, names...)
-	must(b, errors.Join(err, created.Error()))
-	must(b, client.ProduceSync(b.Context(), records...).FirstErr())
+	must.Succeed(b, errors.Join(err, created.Error()))
+	must.Succeed(b, client.ProduceSync(b.Context(), records...).FirstErr())
 }
 
 // connect opens connections to the last broker, which make one request each and then stay idle.
 func (c *cluster) connect(b *testing.B, connections int) {
 	for range connections {
 		conn, err := tls.Dial("tcp", c.addresses[len(c.addresses)-1], c.tls)
-		must(b, err)
+		must.Succeed(b, err)
 		b.Cleanup(func() { conn.Close() })
 		_, err = rawconn.New(conn, "idle").Call(kmsg.NewPtrApiVersionsRequest(), timeout)
-		must(b, err)
+		must.Succeed(b, err)
 	}
 }
 
@@ -109,7 +110,7 @@ func (c *cluster) produce(b *testing.B, perSecond, bytes int) (stop func() (reco
 		ctx, cancel := context.WithTimeout(b.Context(), timeout)
 		defer cancel()
 		for _, client := range clients {
-			must(b, client.Flush(ctx))
+			must.Succeed(b, client.Flush(ctx))
 		}
 		if acknowledged.Load() != sent {
 			b.Errorf("%d of %d records were acknowledged", acknowledged.Load(), sent)

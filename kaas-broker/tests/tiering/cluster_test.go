@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/s3rig"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
@@ -79,7 +80,7 @@ func (c *cluster) newClient(options ...kgo.Opt) *kgo.Client {
 		kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }), kgo.MetadataMinAge(50 * time.Millisecond),
 		kgo.RequestRetries(1 << 20), kgo.UnknownTopicRetries(-1), kgo.AlwaysRetryEOF(), kgo.FetchMaxWait(200 * time.Millisecond),
 	}, options...)...)
-	must(c.t, err)
+	must.Succeed(c.t, err)
 	return client
 }
 
@@ -88,7 +89,7 @@ func (c *cluster) createTopic(name string) {
 	_, err := c.admin.CreateTopic(c.t.Context(), partitions, 1, map[string]*string{
 		"remote.storage.enable": new("true"), "segment.bytes": new("16384"), "local.retention.ms": new("500"),
 	}, name)
-	must(c.t, err)
+	must.Succeed(c.t, err)
 }
 
 func (c *cluster) leader(partition int32) *harness.Broker {
@@ -145,7 +146,7 @@ func (c *cluster) awaitOffload() {
 func (c *cluster) segments() (found [partitions][]storage.RemoteKey) {
 	c.t.Helper()
 	for object, err := range remote.All(c.t.Context(), c.store, "", "") {
-		must(c.t, err)
+		must.Succeed(c.t, err)
 		if elements := strings.Split(object.Key, "/"); elements[1] == topic {
 			partition, err := strconv.Atoi(elements[3])
 			key, valid := storage.ParseRemoteKey(elements[4])
@@ -156,11 +157,4 @@ func (c *cluster) segments() (found [partitions][]storage.RemoteKey) {
 		}
 	}
 	return found
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/s3rig"
 )
 
@@ -121,8 +122,8 @@ func (c *cluster) disable() {
 	altered, err := c.admin.AlterTopicConfigs(c.t.Context(), []kadm.AlterConfig{
 		{Name: "remote.storage.enable", Value: new("false")}, {Name: "remote.log.delete.on.disable", Value: new("true")},
 	}, topic)
-	must(c.t, err)
-	must(c.t, altered[0].Err)
+	must.Succeed(c.t, err)
+	must.Succeed(c.t, altered[0].Err)
 	c.proxy.Set(s3rig.None)
 	c.awaitDeletion(starts, c.offsets(logEnd))
 	c.startReader(starts).expect(local)

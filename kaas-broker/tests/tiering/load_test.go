@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 const transactionRecords = 2 * partitions
@@ -172,7 +173,7 @@ func (r *reader) consume() error {
 func (r *reader) wait() logs {
 	r.t.Helper()
 	r.done.Wait()
-	must(r.t, r.err)
+	must.Succeed(r.t, r.err)
 	return r.got
 }
 

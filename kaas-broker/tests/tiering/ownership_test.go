@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 func TestCopyOfTheVolumeDeletesNothing(t *testing.T) {
@@ -29,7 +30,7 @@ func TestCopyOfTheVolumeDeletesNothing(t *testing.T) {
 	clone.startLoad().stop()
 	harness.Eventually(t, timeout, func() error {
 		response, err := http.Get(clone.Brokers[0].HealthURL(t) + "/healthz")
-		must(t, err)
+		must.Succeed(t, err)
 		defer response.Body.Close()
 		if report, _ := io.ReadAll(response.Body); !strings.Contains(string(report), "not_owner") {
 			return errors.New(string(report))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/s3rig"
 	"github.com/kaas-rs/kaas/kaas-s3"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
@@ -44,7 +45,7 @@ func server(t *testing.T) *s3rig.Server {
 
 func openStore(t *testing.T, prefix string) remote.Store {
 	store, err := s3.Open(t.Context(), server(t).URL(prefix))
-	must(t, err)
+	must.Succeed(t, err)
 	return store
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // A cluster mirrors a topic into its remote store while a share group consumes it, and its leaders
@@ -24,7 +25,7 @@ func TestMirrorTieringAndShareGroups(t *testing.T) {
 	testtier.Soak(t)
 	t.Parallel()
 	length, err := time.ParseDuration(cmp.Or(os.Getenv("KAAS_CLUSTER_TIME"), "30s"))
-	must(t, err)
+	must.Succeed(t, err)
 	if deadline, set := t.Deadline(); set && time.Until(deadline) < length {
 		t.Fatalf("KAAS_CLUSTER_TIME=%v needs a longer -timeout", length)
 	}
@@ -32,7 +33,7 @@ func TestMirrorTieringAndShareGroups(t *testing.T) {
 	source, c := startCluster(t, 1), startCluster(t, 3)
 	l := source.startPacedLoad(200 * time.Millisecond) // the checks keep every record in memory
 	properties := filepath.Join(t.TempDir(), "source.properties")
-	must(t, os.WriteFile(properties, []byte("bootstrap.servers="+source.Bootstrap()), 0o600))
+	must.Succeed(t, os.WriteFile(properties, []byte("bootstrap.servers="+source.Bootstrap()), 0o600))
 	c.kaas("topics", "delete", topic)
 	c.kaas("mirror", "create", "copy", "--source-config", properties)
 	live := c.startWorker("live")

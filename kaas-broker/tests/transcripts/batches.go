@@ -30,7 +30,7 @@ func valuesAt(ms int64, texts ...string) []byte {
 	for _, text := range texts {
 		b.Add(ms, nil, []byte(text))
 	}
-	return must(b)
+	return bytesOf(b)
 }
 
 // compressed is values with a codec.
@@ -46,7 +46,7 @@ func pairs(texts ...string) []byte {
 	for i := 0; i+1 < len(texts); i += 2 {
 		b.Add(start+int64(i/2), []byte(texts[i]), []byte(texts[i+1]), batch.Header{Key: "h", Value: []byte("x")})
 	}
-	return must(b)
+	return bytesOf(b)
 }
 
 // idempotent is a batch of a producer with count records.
@@ -61,17 +61,17 @@ func idempotentAt(ms, producer int64, epoch int16, sequence int32, count int) []
 	for i := range count {
 		b.Add(ms+int64(i), nil, []byte{byte('a' + i%26)})
 	}
-	return must(b)
+	return bytesOf(b)
 }
 
 func built(b *batch.Builder, texts []string) []byte {
 	for i, text := range texts {
 		b.Add(start+int64(i), nil, []byte(text))
 	}
-	return must(b)
+	return bytesOf(b)
 }
 
-func must(b *batch.Builder) []byte {
+func bytesOf(b *batch.Builder) []byte {
 	bytes, err := b.Build()
 	if err != nil {
 		return []byte("no batch: " + err.Error()) // shows in the recording

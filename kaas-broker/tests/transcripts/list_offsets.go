@@ -28,7 +28,7 @@ func listOffsetsScript(t *Talk) {
 		disordered.Add(ms, nil, []byte("x"))
 	}
 	t.Prepare(9, produceTo(name, values("a", "b", "c")))
-	t.Prepare(9, produceTo(name, must(disordered)))
+	t.Prepare(9, produceTo(name, bytesOf(disordered)))
 	t.Prepare(9, produceTo(name, compressed(batch.Gzip, "d", "e", "f")))
 	for _, time := range []struct {
 		name string

@@ -172,7 +172,7 @@ func skipping() []byte {
 	b := batch.NewBuilder()
 	b.AddAt(0, start, nil, []byte("a"))
 	b.AddAt(5, start, nil, []byte("b"))
-	return changed(must(b), lastDeltaAt, int32Bytes(1)...)
+	return changed(bytesOf(b), lastDeltaAt, int32Bytes(1)...)
 }
 
 var codecs = []batch.Compression{batch.None, batch.Gzip, batch.Snappy, batch.Lz4, batch.Zstd}
@@ -260,5 +260,5 @@ func someKeys() []byte {
 	b.Add(start, nil, []byte("a"))
 	b.Add(start, []byte("k"), []byte("b"))
 	b.Add(start, nil, []byte("c"))
-	return must(b)
+	return bytesOf(b)
 }

@@ -82,7 +82,7 @@ func (t *Talk) failRecords(name, topic string, copying bool) {
 	records.Add(now, []byte("large"), []byte(strings.Repeat("x", 2000)))
 	records.Add(now, []byte("without a value"), nil)
 	records.Add(now, []byte("good"), []byte("record"))
-	t.Prepare(9, produceTo(a.topic, must(records)))
+	t.Prepare(9, produceTo(a.topic, bytesOf(records)))
 	for offset, decisions := range [][]int8{{ackReject}, {ackRelease, ackReject}, {ackReject}, {ackRelease, ackRelease}, {ackAccept}} {
 		for _, decision := range decisions {
 			t.Prepare(2, a.limited(1))

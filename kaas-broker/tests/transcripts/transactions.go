@@ -97,7 +97,7 @@ func (p producer) partAt(ms int64, sequence int32, texts ...string) []byte {
 	for _, text := range texts {
 		b.Add(ms, nil, []byte(text))
 	}
-	return must(b)
+	return bytesOf(b)
 }
 
 // produceIn produces in a transaction.

@@ -19,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 const (
@@ -32,7 +33,7 @@ func (w *workload) administer(dir string) {
 		const iterations = 4096
 		salt := []byte("salt of the fixture")
 		salted, err := pbkdf2.Key(digest, password, salt, iterations, digest().Size())
-		must(w.t, err)
+		must.Succeed(w.t, err)
 		w.do(&kmsg.AlterUserSCRAMCredentialsRequest{Upsertions: []kmsg.AlterUserSCRAMCredentialsRequestUpsertion{
 			{Name: user, Mechanism: mechanism, Iterations: iterations, Salt: salt, SaltedPassword: salted},
 		}})

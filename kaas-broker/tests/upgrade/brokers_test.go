@@ -19,6 +19,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // The directories at the top of an archive.
@@ -122,13 +123,13 @@ func (f *fixture) start(t *testing.T, dir string, nodes []node) *running {
 		listeners := strings.Join(append([]string{"PLAINTEXT://" + cmp.Or(n.address, harness.FreeAddress(t))}, n.listeners...), ",")
 		settings, err := config.Load(config.Input{Args: slices.Concat(n.flags, shortExpiry,
 			[]string{"--data-dir", filepath.Join(dir, dataVolume), "--listeners", listeners, "--health-addr", "off"})})
-		must(t, err)
+		must.Succeed(t, err)
 		opening, opened := context.WithTimeout(ctx, timeout)
 		b, err := broker.Open(opening, broker.Options{
 			Config: settings, Logger: zerolog.New(&r.log).Level(zerolog.InfoLevel), Clock: func() time.Time { return f.Started },
 		})
 		opened()
-		must(t, err)
+		must.Succeed(t, err)
 		r.brokers = append(r.brokers, b)
 		work.Go(func() {
 			if err := b.Run(ctx); err != nil {

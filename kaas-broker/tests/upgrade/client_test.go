@@ -14,6 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 const (
@@ -36,7 +38,7 @@ func connect(t *testing.T, bootstrap string, more ...kgo.Opt) *client {
 		kgo.SeedBrokers(strings.Split(bootstrap, ",")...), kgo.MaxVersions(kversion.V3_7_0()),
 		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }), kgo.MetadataMinAge(backoff),
 	}, more...)...)
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(kafka.Close)
 	return &client{t: t, kafka: kafka}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // A producer keeps its requests in flight through the crash, and the release must recognize its
@@ -39,7 +40,7 @@ func crashUnderLoad(t *testing.T, release harness.Release, partitions int) {
 	c := connect(t, b.Bootstrap(), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0),
 		kgo.ProducerBatchMaxBytes(1024), kgo.MaxBufferedRecords(100))
 	if !release.HasLevel4() {
-		must(t, c.lowerLevel(3, safeDowngrade))
+		must.Succeed(t, c.lowerLevel(3, safeDowngrade))
 	}
 	c.do(&kmsg.CreateTopicsRequest{TimeoutMillis: timeoutMillis, Topics: []kmsg.CreateTopicsRequestTopic{
 		{Topic: topic, NumPartitions: int32(partitions), ReplicationFactor: 1},
@@ -62,7 +63,7 @@ func crashUnderLoad(t *testing.T, release harness.Release, partitions int) {
 			}
 		})
 	}
-	must(t, c.kafka.Flush(ctx))
+	must.Succeed(t, c.kafka.Flush(ctx))
 
 	logs := make([][]*kgo.Record, partitions)
 	consumer := connect(t, b.Bootstrap(), kgo.ConsumeTopics(topic)).kafka

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // The manifest names the damage, which a release must ignore.
@@ -31,9 +32,9 @@ func TestReleaseServesAPartitionWithKnownDamage(t *testing.T) {
 			broker.Stop(t)
 			files, _ := filepath.Glob(filepath.Join(dir, "orders", "*", "0", "*.log"))
 			content, err := os.ReadFile(files[0])
-			must(t, err)
+			must.Succeed(t, err)
 			content[65] ^= 1
-			must(t, os.WriteFile(files[0], content, 0o600))
+			must.Succeed(t, os.WriteFile(files[0], content, 0o600))
 
 			broker.ResumeAs(t, harness.Binary(t))
 			kaas("consume -t orders --from-beginning --max-messages 1", 1, "")

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // fixture is the content of testdata/<commit>.json.
@@ -42,14 +43,14 @@ func restore(t *testing.T, release harness.Release) (f *fixture, dir string) {
 	if err != nil {
 		t.Fatalf("release %s has no fixture; record it with `KAAS_RECORD=1 go test -run TestRecord ./upgrade`: %v", release, err)
 	}
-	must(t, json.Unmarshal(description, f))
+	must.Succeed(t, json.Unmarshal(description, f))
 	if f.Release != release || len(f.Seen) == 0 {
 		t.Fatalf("the fixture for %s is of release %q and has %d sections", release, string(f.Release), len(f.Seen))
 	}
 	packed, err := os.ReadFile(f.path(".tar.gz"))
-	must(t, err)
+	must.Succeed(t, err)
 	dir = filepath.Join(t.TempDir(), "another path")
-	must(t, os.Mkdir(dir, 0o700))
+	must.Succeed(t, os.Mkdir(dir, 0o700))
 	unpack(t, packed, dir)
 	return f, dir
 }
@@ -80,9 +81,9 @@ func (f *fixture) record(t *testing.T) {
 	}
 
 	description, err := json.MarshalIndent(f, "", "  ")
-	must(t, err)
-	must(t, os.WriteFile(f.path(".tar.gz"), pack(t, dir), 0o644))
-	must(t, os.WriteFile(f.path(".json"), append(description, '\n'), 0o644))
+	must.Succeed(t, err)
+	must.Succeed(t, os.WriteFile(f.path(".tar.gz"), pack(t, dir), 0o644))
+	must.Succeed(t, os.WriteFile(f.path(".json"), append(description, '\n'), 0o644))
 }
 
 // fill runs the workload with a binary, observes the result, and kills the cluster. The mirror's
@@ -90,10 +91,10 @@ func (f *fixture) record(t *testing.T) {
 func (f *fixture) fill(t *testing.T, binary, dir string) (cluster *harness.Cluster, source *harness.Broker) {
 	f.Started = time.Now().UTC().Truncate(time.Second)
 	if f.isCluster() {
-		must(t, os.Mkdir(filepath.Join(dir, bulkVolume), 0o700))
+		must.Succeed(t, os.Mkdir(filepath.Join(dir, bulkVolume), 0o700))
 	}
 	if f.Release.HasLevel4() {
-		must(t, os.Mkdir(filepath.Join(dir, remoteDir), 0o700))
+		must.Succeed(t, os.Mkdir(filepath.Join(dir, remoteDir), 0o700))
 	}
 	cluster = &harness.Cluster{}
 	for _, n := range f.nodes(t, dir) {
@@ -143,11 +144,4 @@ func (f *fixture) fill(t *testing.T, binary, dir string) (cluster *harness.Clust
 		b.Kill(t)
 	}
 	return cluster, source
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // The fixtures contain these names, so they cannot change.
@@ -53,7 +55,7 @@ func (w *workload) fillJournal() {
 func loseUnsyncedPages(t *testing.T, dir string) {
 	t.Helper()
 	path, content := journaledSegment(t, dir)
-	must(t, os.WriteFile(path, bytes.Repeat([]byte{0}, len(content)), 0o600))
+	must.Succeed(t, os.WriteFile(path, bytes.Repeat([]byte{0}, len(content)), 0o600))
 }
 
 func journaledSegment(t *testing.T, dir string) (path string, content []byte) {
@@ -63,7 +65,7 @@ func journaledSegment(t *testing.T, dir string) (path string, content []byte) {
 		t.Fatalf("segments of %s: %q, %v", journaled, segments, err)
 	}
 	content, err = os.ReadFile(segments[0])
-	must(t, err)
+	must.Succeed(t, err)
 	return segments[0], content
 }
 

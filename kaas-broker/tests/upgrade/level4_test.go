@@ -13,6 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // The fixtures contain these names, so they cannot change.
@@ -54,7 +55,7 @@ func (f *fixture) continueLevel4(c *client) {
 	f.continueTiering(c)
 	f.continueMirror(c)
 	// The first delivery of a record is not stored until the record is acknowledged.
-	must(c.t, difference("acquired records", c.kafka42().acquire("second"), lines{"@1 delivery 2", "@4 delivery 1"}))
+	must.Succeed(c.t, difference("acquired records", c.kafka42().acquire("second"), lines{"@1 delivery 2", "@4 delivery 1"}))
 }
 
 func (w *workload) useTiering() {
@@ -85,7 +86,7 @@ func (f *fixture) continueTiering(c *client) {
 	if testtier.Soaking() {
 		c.awaitOffset(tiered, earliestLocal, end)
 	}
-	must(c.t, difference("tiered records", c.committed(tiered), want))
+	must.Succeed(c.t, difference("tiered records", c.committed(tiered), want))
 }
 
 func (c *client) localStart(observation) (found lines) {
@@ -120,7 +121,7 @@ func (f *fixture) continueMirror(c *client) {
 	c.awaitCommitted(mirroredGroup, mirrored, end)
 	c.promote(mirrored)
 	c.produce(batch{to: mirrored, at: f.Started, records: []string{"local=1"}})
-	must(c.t, difference("mirrored records", c.committed(mirrored), lines{"copied=1", "copied=2", "local=1"}))
+	must.Succeed(c.t, difference("mirrored records", c.committed(mirrored), lines{"copied=1", "copied=2", "local=1"}))
 }
 
 func (c *client) promote(p partition) {
@@ -138,7 +139,7 @@ func (c *client) promote(p partition) {
 
 func (c *client) mirrorStatus() adminapi.MirrorStatus {
 	all, err := adminapi.MirrorStatusResult(ask[*kmsg.DescribeConfigsResponse](c, adminapi.MirrorStatusRequest(mirrorName)))
-	must(c.t, err)
+	must.Succeed(c.t, err)
 	return all[0]
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/streamsmember"
 )
 
@@ -41,7 +42,7 @@ func (w *workload) useLevel5() {
 
 func (f *fixture) continueLevel5(c *client) {
 	m := &streamsmember.Member{Group: streamsGroup, ID: f.Streams.ID, Epoch: f.Streams.Generation, Acknowledged: true}
-	must(c.t, m.Heartbeat(c.streamsCoordinator()))
+	must.Succeed(c.t, m.Heartbeat(c.streamsCoordinator()))
 	if m.Epoch != f.Streams.Generation {
 		c.t.Errorf("the member of %s has epoch %d, want %d", streamsGroup, m.Epoch, f.Streams.Generation)
 	}
@@ -50,9 +51,9 @@ func (f *fixture) continueLevel5(c *client) {
 
 func (c *client) streamsGroup(observation) (found lines) {
 	response, err := c.streamsCoordinator()(&kmsg.StreamsGroupDescribeRequest{Groups: []string{streamsGroup}})
-	must(c.t, err)
+	must.Succeed(c.t, err)
 	g := response.(*kmsg.StreamsGroupDescribeResponse).Groups[0]
-	must(c.t, kerr.ErrorForCode(g.ErrorCode))
+	must.Succeed(c.t, kerr.ErrorForCode(g.ErrorCode))
 	found.addf("%s, epoch %d, assignment epoch %d", g.State, g.Epoch, g.AssignmentEpoch)
 	for _, s := range g.Topology.Subtopologies {
 		found.addf("subtopology %s reads %v", s.SubtopologyID, s.SourceTopics)
@@ -122,13 +123,13 @@ func TestReleaseOpensADirectoryThatHadStreamsGroups(t *testing.T) {
 
 	expect("produce -t words one two", 0, "")
 	expect("config set -g counter streams.num.standby.replicas=1", 0, "")
-	must(t, join("deleted").Leave(send))
+	must.Succeed(t, join("deleted").Leave(send))
 	expect("groups delete deleted", 0, "")
 	m := join("counter")
 	c.commit("counter", member{ID: m.ID, Generation: m.Epoch}, input, 1)
 	expect("format-level set 4", 1, `streams groups have members ("counter")`)
 	expect("format-level set 4 --unsafe --dry-run", 0, `locked out of the groups "counter"`)
-	must(t, m.Leave(send))
+	must.Succeed(t, m.Leave(send))
 	broker.Stop(t)
 	expectRefusal(t, released, broker.Dir())
 

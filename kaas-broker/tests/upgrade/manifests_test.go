@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 func TestSingleBrokerOfTheFirstReleaseBecomesACluster(t *testing.T) {
@@ -29,7 +30,7 @@ func TestFirstReleaseRefusesAnImportedDirectory(t *testing.T) {
 	f, dir := restore(t, harness.FirstRelease)
 	nodes, cluster := f.nodes(t, dir), filepath.Join(dir, dataVolume, "__cluster")
 	manifest, err := os.ReadFile(filepath.Join(cluster, "topics", "orders.yaml"))
-	must(t, err)
+	must.Succeed(t, err)
 
 	importing := f.start(t, dir, nodes)
 	importing.stop()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // The source's log begins above offset 0 and ends in an open transaction, so the copy has a filler
@@ -29,7 +30,7 @@ func TestReleaseOfLevel3OpensAPromotedMirror(t *testing.T) {
 		_, err := c.send(adminapi.MirrorChangeRequest("old", keys))
 		return err
 	}
-	must(t, change(map[string]string{adminapi.KeyCreate: "true", adminapi.KeySource: "bootstrap.servers=" + bootstrap}))
+	must.Succeed(t, change(map[string]string{adminapi.KeyCreate: "true", adminapi.KeySource: "bootstrap.servers=" + bootstrap}))
 	imported := func() error {
 		if offset, err := c.stableOffset(consumerGroup, payments); offset != 2 || err != nil {
 			return errors.Join(fmt.Errorf("the group has offset %d", offset), err)
@@ -44,19 +45,19 @@ func TestReleaseOfLevel3OpensAPromotedMirror(t *testing.T) {
 		}
 		return nil
 	})
-	must(t, change(map[string]string{adminapi.KeyForcePromote: adminapi.AllTopics}))
+	must.Succeed(t, change(map[string]string{adminapi.KeyForcePromote: adminapi.AllTopics}))
 	if err := c.lowerLevel(3, unsafeDowngrade); !errors.Is(err, kerr.InvalidUpdateVersion) {
 		t.Fatalf("a downgrade with a mirror: %v", err)
 	}
 	harness.Eventually(t, timeout, func() error { return change(map[string]string{adminapi.KeyDelete: "true"}) })
-	must(t, c.lowerLevel(3, safeDowngrade))
+	must.Succeed(t, c.lowerLevel(3, safeDowngrade))
 	current.Kill(t)
 
 	options.Binary = released
 	c = connect(t, harness.Start(t, options).Bootstrap())
 	c.produce(batch{to: payments, from: c.newProducer(nil), at: time.Now(), records: []string{"local=1"}})
-	must(t, difference("committed records", c.committed(payments), lines{"copied=1", "local=1"}))
-	must(t, imported())
+	must.Succeed(t, difference("committed records", c.committed(payments), lines{"copied=1", "local=1"}))
+	must.Succeed(t, imported())
 }
 
 func (c *client) fillSource() {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -45,7 +46,7 @@ func inOwnNamespaces(t *testing.T) bool {
 	child.Env = append(os.Environ(), filerVariable+"="+filer, "KAAS_BIN="+harness.Binary(t))
 	child.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWNS, Credential: &syscall.Credential{Gid: clientGroup}}
 	child.Stdout, child.Stderr = t.Output(), t.Output()
-	must(t, child.Run())
+	must.Succeed(t, child.Run())
 	return false
 }
 
@@ -98,10 +99,10 @@ func (m *mixedCluster) groupOf(b *harness.Broker) int { return clientGroup + m.n
 
 func (m *mixedCluster) peerAddress(b *harness.Broker) string {
 	files, err := vfs.OS(filepath.Join(m.controller.Dir(), config.ClusterName))
-	must(m.t, err)
+	must.Succeed(m.t, err)
 	defer files.Close()
 	root, err := files.OpenDir(".")
-	must(m.t, err)
+	must.Succeed(m.t, err)
 	defer root.Close()
 	var row assignment.Broker
 	harness.Eventually(m.t, timeout, func() error { // the controller may replace the file during a read
@@ -117,7 +118,7 @@ func (m *mixedCluster) peerAddress(b *harness.Broker) string {
 // cut drops the packets that the processes of a Unix group send to an address.
 func (m *mixedCluster) cut(group int, address string) func(on bool) {
 	_, port, err := net.SplitHostPort(address)
-	must(m.t, err)
+	must.Succeed(m.t, err)
 	nft := func(command string) func() {
 		return func() {
 			harness.Command{Program: "nft", Arguments: []string{"-f", "-"}, Input: command + "\n"}.Run(m.t)

@@ -9,6 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // Isolation levels on the wire.
@@ -70,7 +72,7 @@ func (c *client) produceRequest(b batch) *kmsg.ProduceRequest {
 	}
 	if b.codec != kgo.NoCompression() {
 		compressor, err := kgo.DefaultCompressor(b.codec)
-		must(c.t, err)
+		must.Succeed(c.t, err)
 		compressed, codec := compressor.Compress(new(bytes.Buffer), header.Records)
 		header.Records, header.Attributes = compressed, int16(codec)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // The groups of format level 3: one commits as a member, and one in transactions.
@@ -72,12 +73,12 @@ func TestReleaseOpensADirectoryThatUsedLevel3(t *testing.T) {
 			current.Resume(t)
 			c.consumerHeartbeat(-1)
 			if release.HasLevel3() {
-				must(t, c.lowerLevel(3, safeDowngrade))
+				must.Succeed(t, c.lowerLevel(3, safeDowngrade))
 			} else {
 				if err := c.lowerLevel(1, safeDowngrade); !errors.Is(err, kerr.InvalidUpdateVersion) {
 					t.Fatalf("a safe downgrade with settings of level 3: %v", err)
 				}
-				must(t, c.lowerLevel(1, unsafeDowngrade))
+				must.Succeed(t, c.lowerLevel(1, unsafeDowngrade))
 			}
 			current.Kill(t)
 
@@ -165,12 +166,12 @@ func (c *client) lowerLevel(level int16, kind int8) error {
 
 func (c *client) checkRolledBack(open *producer) {
 	c.t.Helper()
-	must(c.t, difference("committed records", c.committed(payments), lines{"committed=1"}))
+	must.Succeed(c.t, difference("committed records", c.committed(payments), lines{"committed=1"}))
 	if _, err := c.stableOffset(pipelineGroup+"open", payments); !errors.Is(err, kerr.UnstableOffsetCommit) {
 		c.t.Errorf("the offset of the open transaction: %v", err)
 	}
 	c.end(open, true)
-	must(c.t, difference("committed records", c.committed(payments), lines{"committed=1", "open=1"}))
+	must.Succeed(c.t, difference("committed records", c.committed(payments), lines{"committed=1", "open=1"}))
 	for group, want := range map[string]int64{
 		consumerGroup: 5, pipelineGroup + "committed": 10, pipelineGroup + "aborted": -1, pipelineGroup + "open": 12,
 	} {

@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/backupstate"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/dirlock"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -46,11 +47,11 @@ func TestReleaseIgnoresAndKeepsStoredSafeguards(t *testing.T) {
 		t.Fatal("no marker is stored")
 	}
 	production, err := lockAs(t, dir, "production/kaas")
-	must(t, err)
+	must.Succeed(t, err)
 	expectStagingRefused(t, dir)
 	production.Close()
 	cluster, verdict := openDir(t, filepath.Join(dir, "__cluster")), []string{"check:1:" + backupstate.Damaged}
-	must(t, backupstate.Write(cluster, backupstate.State{Series: []backupstate.Series{{Name: "check:1", Own: verdict}}}))
+	must.Succeed(t, backupstate.Write(cluster, backupstate.State{Series: []backupstate.Series{{Name: "check:1", Own: verdict}}}))
 
 	broker.ResumeAs(t, lastWithoutStoredSafeguards.Binary(t))
 	kaas("topics restore orders", "")
@@ -78,9 +79,9 @@ func flipManifests(t *testing.T, dir string) {
 	files, _ := filepath.Glob(filepath.Join(dir, "orders/*/0/manifest.*"))
 	for _, file := range files {
 		content, err := os.ReadFile(file)
-		must(t, err)
+		must.Succeed(t, err)
 		content[64] ^= 1
-		must(t, os.WriteFile(file, content, 0o600))
+		must.Succeed(t, os.WriteFile(file, content, 0o600))
 	}
 }
 
@@ -99,9 +100,9 @@ func lockAs(t *testing.T, dir, deployment string) (*dirlock.Lock, error) {
 func openDir(t *testing.T, path string) vfs.Dir {
 	t.Helper()
 	disk, err := vfs.OS(path)
-	must(t, err)
+	must.Succeed(t, err)
 	dir, err := disk.OpenDir(".")
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { _ = dir.Close() })
 	return dir
 }

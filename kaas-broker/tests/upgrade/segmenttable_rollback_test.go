@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // A release must drop the manifest's segment table, which its writes would outdate.
@@ -45,7 +46,7 @@ func TestReleasesAlternateOnASegmentTable(t *testing.T) {
 			t.Fatalf("no manifest: %v", err)
 		}
 		manifest, err := os.ReadFile(names[len(names)-1])
-		must(t, err)
+		must.Succeed(t, err)
 		current, next := round%2 == 0, harness.Binary(t)
 		if bytes.Contains(manifest, []byte(`"segments"`)) != current {
 			t.Fatalf("round %d leaves %s", round, manifest)

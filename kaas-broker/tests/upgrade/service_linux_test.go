@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 const (
@@ -43,7 +44,7 @@ func startService(t *testing.T, bootstrap string) *service {
 	t.Helper()
 	s := &service{t: t, bootstrap: strings.Split(bootstrap, ","), began: map[string]time.Time{}}
 	topic, err := kadm.NewClient(connect(t, bootstrap).kafka).CreateTopic(t.Context(), serviceWidth, 1, nil, serviceTopic)
-	must(t, err)
+	must.Succeed(t, err)
 	var working, starting sync.WaitGroup
 	t.Cleanup(working.Wait)
 	start := func(name string, try operation, options ...kgo.Opt) {

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // One record of a share group would make that release refuse the whole coordinator slot. The
@@ -29,7 +30,7 @@ func TestReleaseOfLevel3OpensTheSlotOfAShareGroup(t *testing.T) {
 	if err := c.lowerLevel(3, safeDowngrade); !errors.Is(err, kerr.InvalidUpdateVersion) {
 		t.Fatalf("a safe downgrade with a share group: %v", err)
 	}
-	must(t, c.lowerLevel(3, unsafeDowngrade))
+	must.Succeed(t, c.lowerLevel(3, unsafeDowngrade))
 	current.Kill(t)
 
 	options.Binary = harness.LastWithoutLevel4.Binary(t)

@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // The fixtures contain these names, so they cannot change.
@@ -37,7 +38,7 @@ func (w *workload) useSnapshots() {
 	cluster := w.admin()
 	for _, name := range []string{backedUp, keptSnapshot} {
 		_, err := cluster.CreateSnapshot(w.t.Context(), name, adminapi.CreateSnapshot{Keep: century}, func(string) {})
-		must(w.t, err)
+		must.Succeed(w.t, err)
 	}
 	deletion := adminapi.SnapshotChange{Name: backedUp, Delete: &adminapi.DeleteSnapshot{BackedUp: true}}
 	if outcome := cluster.ChangeSnapshot(w.t.Context(), deletion, false); !outcome.Done {
@@ -48,7 +49,7 @@ func (w *workload) useSnapshots() {
 
 func (c *client) snapshots(observation) (found lines) {
 	list, err := c.admin().Snapshots(c.t.Context(), adminapi.SnapshotQuery{})
-	must(c.t, err)
+	must.Succeed(c.t, err)
 	for _, s := range list.Snapshots {
 		found.addf("%s of %s until %s: %d partitions, %d bytes, error '%s'",
 			s.Name, s.Created.UTC().Format(time.RFC3339), s.Expires.UTC().Format(time.RFC3339), s.Partitions, s.Bytes, s.Error)
@@ -63,7 +64,7 @@ func (f *fixture) continueSnapshots(c *client) {
 		// The source has a batch of this producer with the same sequence.
 		sender := producer{ID: f.Producers[toCommit].ID, Epoch: f.Producers[toCommit].Epoch}
 		c.produce(batch{to: p, from: &sender, at: f.Started, records: []string{"own=1"}})
-		must(c.t, difference("records of "+p.topic, c.committed(p), lines{"committed=1", "own=1"}))
+		must.Succeed(c.t, difference("records of "+p.topic, c.committed(p), lines{"committed=1", "own=1"}))
 	}
 }
 

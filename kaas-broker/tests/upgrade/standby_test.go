@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -32,15 +33,15 @@ func TestReleaseOpensADirectoryWithAStandby(t *testing.T) {
 	connect(t, cluster.Bootstrap()).do(&kmsg.CreateTopicsRequest{
 		TimeoutMillis: timeoutMillis, Topics: []kmsg.CreateTopicsRequestTopic{{Topic: "spread", NumPartitions: 2, ReplicationFactor: 1}},
 	})
-	must(t, kaas("not a broker id", "brokers", "drain", "one"))
-	must(t, kaas("it is not running", "brokers", "drain", "9"))
-	must(t, kaas("broker 1: drained", "brokers", "drain", "1"))
-	must(t, kaas("drained", "status"))
+	must.Succeed(t, kaas("not a broker id", "brokers", "drain", "one"))
+	must.Succeed(t, kaas("it is not running", "brokers", "drain", "9"))
+	must.Succeed(t, kaas("broker 1: drained", "brokers", "drain", "1"))
+	must.Succeed(t, kaas("drained", "status"))
 	files, err := vfs.OS(filepath.Join(cluster.Brokers[0].Dir(), config.ClusterName))
-	must(t, err)
+	must.Succeed(t, err)
 	defer files.Close()
 	root, err := files.OpenDir(".")
-	must(t, err)
+	must.Succeed(t, err)
 	defer root.Close()
 	harness.Eventually(t, time.Minute, func() error {
 		stored, err := assignment.Read(root)
@@ -59,7 +60,7 @@ func TestReleaseOpensADirectoryWithAStandby(t *testing.T) {
 	}
 	cluster.Resume(t)
 	cluster.Settle(t)
-	must(t, kaas("an older release", "brokers", "drain", "1"))
+	must.Succeed(t, kaas("an older release", "brokers", "drain", "1"))
 	c := connect(t, cluster.Bootstrap())
 	harness.Eventually(t, time.Minute, func() error {
 		if p := c.topic("spread").Partitions; p[0].Leader == p[1].Leader {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 func TestDataOfEachReleaseOpens(t *testing.T) {
@@ -36,7 +37,7 @@ func TestCopyWithoutEmptyDirectoriesOpens(t *testing.T) {
 		t.Run(release.String(), func(t *testing.T) {
 			f, dir := restore(t, release)
 			var directories []string
-			must(t, filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+			must.Succeed(t, filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 				if err == nil && entry.IsDir() {
 					directories = append(directories, path)
 				}

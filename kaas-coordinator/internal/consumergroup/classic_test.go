@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 )
 
 // subscription is version 1 of the embedded protocol.
@@ -32,7 +33,7 @@ func (r *rig) rejoin(id string, topics []string, owned []consumer.TopicPartition
 		return 0, nil, err
 	}
 	synced, err := r.m.Sync(r.env, group.SyncRequest{Identity: group.Identity{MemberID: id, Generation: joined.Generation}})
-	must(r.t, err)
+	must.Succeed(r.t, err)
 	assigned, _, valid := parseAssignment(synced.Assignment)
 	if !valid {
 		r.t.Fatalf("assignment %x", synced.Assignment)
@@ -66,7 +67,7 @@ func upgraded(t *testing.T, s group.Snapshot) *rig {
 	r := newRig(t)
 	var err error
 	r.m, err = Upgrade("g", r.config, s, group.Stable, r.env)
-	must(t, err)
+	must.Succeed(t, err)
 	r.expect(join("x", "a"), "8")
 	return r
 }
@@ -82,7 +83,7 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 	r.expect(beat("x", 8), "8 a2 a3")
 
 	r.m.config.DisableDowngrade = false
-	must(t, r.m.Leave(r.env, []group.LeaveRequest{{MemberID: "x"}})[0])
+	must.Succeed(t, r.m.Leave(r.env, []group.LeaveRequest{{MemberID: "x"}})[0])
 	s := r.m.Downgrade(r.env)
 	if !r.m.WantsDowngrade() || s.Generation != 8 || len(s.Members) != 2 || s.Members[1].MemberID != Departed {
 		t.Fatalf("%+v", s)
@@ -116,7 +117,7 @@ func TestUpgradeWithACatalogThatIsBehind(t *testing.T) {
 			r.setTopics(current.with("a", 1, c.known))
 			var err error
 			r.m, err = Upgrade("g", r.config, classicGroup(c.assigned, c.owned), group.Stable, r.env)
-			must(t, err)
+			must.Succeed(t, err)
 			r.expect(join("x", "a"), "8")
 			r.setTopics(current)
 			r.expect(beat("x", 8), "9 unchanged")
@@ -134,7 +135,7 @@ func TestUpgradeWithADeletedTopicDelaysNoOtherTopic(t *testing.T) {
 	r := newRig(t)
 	var err error
 	r.m, err = Upgrade("g", r.config, classicGroup("z0", ""), group.Stable, r.env)
-	must(t, err)
+	must.Succeed(t, err)
 	r.expect(join("x", "a"), "8 a2 a3")
 	r.expectRejoin("c", "", 8, "a0 a1")
 }
@@ -143,7 +144,7 @@ func TestClassicMemberThatDoesNotRejoinIsRemoved(t *testing.T) {
 	r := upgraded(t, classicGroup("a0 a1 a2 a3", ""))
 	for range 3 {
 		_, err := r.mustRejoin("c", 7)
-		must(t, err)
+		must.Succeed(t, err)
 		r.wait(10 * time.Second)
 	}
 	r.expectMembers("x")

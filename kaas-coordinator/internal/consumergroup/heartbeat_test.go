@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
 
@@ -51,7 +52,7 @@ func TestPartitionMovesOnlyAfterItsRevocation(t *testing.T) {
 func TestSteadyHeartbeatWritesAndAllocatesNothing(t *testing.T) {
 	r := settled(t)
 	request, err := Prepare("g", beat("x", 3), r.config)
-	must(t, err)
+	must.Succeed(t, err)
 	allocations := testing.AllocsPerRun(10, func() {
 		_, err := r.m.Heartbeat(r.env, &request)
 		if records, _ := r.m.Changes(); err != nil || len(records) > 0 {
@@ -221,12 +222,12 @@ func TestGroupMemoryIsBounded(t *testing.T) {
 	large := strings.Repeat("t", maxSubscriptionBytes-2*memberOverhead)
 	for i := range maxGroupBytes/maxSubscriptionBytes + 1 {
 		request, err := Prepare("g", join(fmt.Sprint(i), large), r.config)
-		must(t, err)
+		must.Succeed(t, err)
 		if _, err = r.m.Heartbeat(r.env, &request); i == maxGroupBytes/maxSubscriptionBytes {
 			wants(t, err, group.ErrGroupMaxSize)
 			return
 		}
-		must(t, err)
+		must.Succeed(t, err)
 		r.m.Commit()
 	}
 }
@@ -235,7 +236,7 @@ func TestGroupLimits(t *testing.T) {
 	r := newRig(t)
 	for i := range maxRegexes {
 		_, err := r.send(matching(fmt.Sprint("t", i), join(fmt.Sprint("m", i))))
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	r.refuses(matching("another", join("x")), consumer.ErrInvalidRegex)
 	r.expect(matching("t0", join("x")), "1")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/pattern"
 )
 
@@ -20,9 +21,9 @@ func TestRegexMatchesWholeNames(t *testing.T) {
 	for regex, want := range map[string]bool{
 		"orders": true, "order": false, "rders": false, "order|orders": true, "o.*?": true, `\Qorders`: true, "(?i)ORDERS": true, "^orders$": true,
 	} {
-		must(t, checkRegex(regex))
+		must.Succeed(t, checkRegex(regex))
 		matches, err := pattern.WholeName(regex)
-		must(t, err)
+		must.Succeed(t, err)
 		if matches("orders") != want {
 			t.Errorf("%s: want %v", regex, want)
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 )
 
 // newRackRig has a member named for each rack. The leaders of topic a are in x, x, y and y.
@@ -17,7 +18,7 @@ func newRackRig(t *testing.T, assignor string, racks ...string) *rig {
 		h := join(rack, "a")
 		h.Assignor, h.RackID = &assignor, &rack
 		_, err := r.send(h)
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	return r
 }
@@ -32,7 +33,7 @@ func (r *rig) expectLocality(id, rack string, epoch int32, local, remote int) {
 	h := beat(id, r.m.members.Rows[id].Epoch)
 	h.RackID = &rack
 	_, err := r.send(h)
-	must(r.t, err)
+	must.Succeed(r.t, err)
 	if gotLocal, gotRemote := r.m.Locality(r.env.Racks); r.m.Epoch() != epoch || gotLocal != local || gotRemote != remote {
 		r.t.Fatalf("epoch %d with %d local and %d remote, want %d, %d, %d", r.m.Epoch(), gotLocal, gotRemote, epoch, local, remote)
 	}
@@ -79,7 +80,7 @@ func TestRackWithoutMembersIsReadAtOnce(t *testing.T) {
 	r := newRackRig(t, "uniform", "y", "x")
 	r.setLeaders(false, 0, 0, 1, 1)
 	_, err := r.send(beat("y", -1))
-	must(t, err)
+	must.Succeed(t, err)
 	r.expect(beat("x", 3), "4 a0 a1 a2 a3")
 }
 

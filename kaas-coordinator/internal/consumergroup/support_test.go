@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/groupstate"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
 
@@ -80,7 +81,7 @@ func (r *rig) finish(err error) error {
 	r.t.Helper()
 	r.written = nil
 	records, encodeErr := r.m.Changes()
-	must(r.t, encodeErr)
+	must.Succeed(r.t, encodeErr)
 	if err == nil && r.full && len(records) > 0 {
 		err = errFull
 	}
@@ -119,9 +120,9 @@ func (r *rig) restored() *Machine {
 	}
 	var stored Stored
 	for key, value := range r.log {
-		must(r.t, stored.Apply(slot.Record{Key: key, Value: value}))
+		must.Succeed(r.t, stored.Apply(slot.Record{Key: key, Value: value}))
 	}
-	must(r.t, stored.Check())
+	must.Succeed(r.t, stored.Check())
 	return Restore("g", r.config, &stored, r.env)
 }
 
@@ -167,7 +168,7 @@ func (r *rig) send(h consumer.Heartbeat) (consumer.HeartbeatResult, error) {
 func (r *rig) expect(h consumer.Heartbeat, want string) {
 	r.t.Helper()
 	result, err := r.send(h)
-	must(r.t, err)
+	must.Succeed(r.t, err)
 	if got := strings.TrimSpace(fmt.Sprint(result.Epoch, " ", format(result.Assignment))); got != want {
 		r.t.Fatalf("%s at epoch %d got %q, want %q", h.MemberID, h.Epoch, got, want)
 	}
@@ -188,7 +189,7 @@ func (r *rig) resolve(memberID string, principal consumer.Principal) bool {
 	if resolution == nil {
 		return false
 	}
-	must(r.t, resolution.Run(r.t.Context(), make(chan struct{}, 1)))
+	must.Succeed(r.t, resolution.Run(r.t.Context(), make(chan struct{}, 1)))
 	if r.finish(r.m.Resolved(r.env, resolution)) != nil {
 		r.m.Unresolve(resolution)
 	}
@@ -259,13 +260,6 @@ func format(topics []consumer.TopicPartitions) string {
 		}
 	}
 	return strings.Join(words, " ")
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func wants(t testing.TB, got, want error) {

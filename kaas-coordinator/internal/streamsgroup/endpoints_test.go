@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/streams"
 )
 
@@ -50,7 +51,7 @@ func TestALeaveRemovesItsHost(t *testing.T) {
 	r.beat(a)
 	r.beat(idle)
 	equal(t, len(r.beat(a).Endpoints), 2)
-	must(t, r.leave(idle, consumer.LeaveEpoch))
+	must.Succeed(t, r.leave(idle, consumer.LeaveEpoch))
 	equal(t, r.beat(a).Endpoints, allOnH)
 }
 
@@ -58,7 +59,7 @@ func TestEndpointsWaitUntilEachTaskHasATarget(t *testing.T) {
 	r, a, b := newRig(t, 2), threadOn("h", "a"), threadOn("k", "b")
 	r.settle(a, b)
 	r.env.Settings.AssignmentInterval = time.Second
-	must(t, r.leave(b, consumer.LeaveEpoch))
+	must.Succeed(t, r.leave(b, consumer.LeaveEpoch))
 	equal(t, r.beat(a).Endpoints == nil, true)
 	r.wait(time.Second)
 	equal(t, r.beat(a).Endpoints, allOnH)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/streams"
 )
 
@@ -85,7 +86,7 @@ func TestStoredTopicsDoNotEndAResetApplication(t *testing.T) {
 	for _, leave := range []int32{consumer.LeaveEpoch, consumer.StaticLeaveEpoch} {
 		r, a := newRig(t, 2), &client{id: "a", instance: new("i")}
 		r.beat(a)
-		must(t, r.leave(a, leave))
+		must.Succeed(t, r.leave(a, leave))
 		r.setTopics(0, "changelog", "repartition")
 		r.setTopics(3, "in")
 		r.failover()
@@ -102,15 +103,15 @@ func TestStatusesEndWithTheLastMember(t *testing.T) {
 	h := c[0].heartbeat()
 	h.Topology.Epoch, h.ClientTags, r.env.Settings.RackAwareTags = 1, []streams.KeyValue{{Key: "zone", Value: "\xff"}}, []string{"zone"}
 	result, err := r.send(h)
-	must(t, err)
+	must.Succeed(t, err)
 	hasStatuses(t, result)
 	hasStatuses(t, r.beat(c[1]), streams.StaleTopology, streams.MissingClientTags)
 	r.failover()
 	r.env.Settings.RackAwareTags = nil
 	_, err = r.send(streams.Heartbeat{MemberID: c[0].id, Epoch: consumer.LeaveEpoch, Shutdown: true})
-	must(t, err)
+	must.Succeed(t, err)
 	hasStatuses(t, r.beat(c[1]), streams.StaleTopology, streams.ShutdownApplication)
-	must(t, r.leave(c[1], consumer.LeaveEpoch))
+	must.Succeed(t, r.leave(c[1], consumer.LeaveEpoch))
 	hasStatuses(t, r.beat(c[1])) // the empty group takes its topology
 	r.failover()
 }
@@ -120,7 +121,7 @@ func TestStaticMemberRestartsWithoutARebalance(t *testing.T) {
 	c[0].instance, r.env.MaxSize = new("i"), 2
 	r.settle(c...)
 	before := *c[0]
-	must(t, r.leave(c[0], consumer.StaticLeaveEpoch))
+	must.Succeed(t, r.leave(c[0], consumer.StaticLeaveEpoch))
 	_, err := r.send((&client{id: "third"}).heartbeat())
 	wants(t, err, group.ErrGroupMaxSize)
 	c[0].id = "next"
@@ -136,7 +137,7 @@ func TestTargetThatNoMemberHasSeenMovesNoTask(t *testing.T) {
 	before := []any{c[0].running, c[1].running, c[2].running}
 	r.setTopics(0, "small")
 	hasStatuses(t, r.beat(c[3]), streams.MissingSourceTopics) // all targets are empty
-	must(t, r.leave(c[3], consumer.LeaveEpoch))
+	must.Succeed(t, r.leave(c[3], consumer.LeaveEpoch))
 	r.setTopics(1, "small")
 	r.settle(c[:3]...)
 	equal(t, []any{c[0].running, c[1].running, c[2].running}, before)
@@ -151,7 +152,7 @@ func TestMemberThatDoesNotRevokeIsRemoved(t *testing.T) {
 	r.failover()
 	for range 3 {
 		_, err := r.send(stuck)
-		must(t, err)
+		must.Succeed(t, err)
 		r.wait(10 * time.Second)
 	}
 	equal(t, r.m.members.Names(), "[m1]")
@@ -180,7 +181,7 @@ func TestLostPromotionIsRepeated(t *testing.T) {
 	r, c := newRig(t, 2), clientsOf(2)
 	r.env.Settings.Standbys = 1
 	r.settle(c...)
-	must(t, r.leave(c[0], consumer.LeaveEpoch))
+	must.Succeed(t, r.leave(c[0], consumer.LeaveEpoch))
 	r.send(c[1].heartbeat())
 	r.failover()
 	c[1].reported = false
@@ -198,14 +199,14 @@ func TestCommitOfAnOlderEpoch(t *testing.T) {
 	r.settle(c...)
 	moved := c[0].running.Standby[0].Partitions[0]
 	kept := flatten(c[0].running.Active)[0]
-	must(t, commit(old, map[string]string{"0": "in", "1": "repartition"}[kept.Subtopology], kept.Partition))
+	must.Succeed(t, commit(old, map[string]string{"0": "in", "1": "repartition"}[kept.Subtopology], kept.Partition))
 	wants(t, commit(old, "repartition", moved), consumer.ErrStaleEpoch)
 	wants(t, commit(old, "changelog", 0), consumer.ErrStaleEpoch)
-	must(t, r.leave(c[1], consumer.LeaveEpoch))
+	must.Succeed(t, r.leave(c[1], consumer.LeaveEpoch))
 	r.beat(c[0])
 	r.failover()
 	wants(t, commit(old, "repartition", moved), consumer.ErrStaleEpoch)
-	must(t, commit(c[0].epoch, "repartition", moved))
+	must.Succeed(t, commit(c[0].epoch, "repartition", moved))
 	wants(t, commit(c[0].epoch+1, "repartition", moved), consumer.ErrStaleEpoch)
 }
 
@@ -250,7 +251,7 @@ func BenchmarkLeaveAndJoin(b *testing.B) {
 	r.settle(c...)
 	b.ReportAllocs()
 	for b.Loop() {
-		must(b, r.leave(c[0], consumer.LeaveEpoch))
+		must.Succeed(b, r.leave(c[0], consumer.LeaveEpoch))
 		r.settle(c[1:]...)
 		r.settle(c...)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/streams"
 )
@@ -127,7 +128,7 @@ func (s *simulation) heartbeat(c *client, lost bool) {
 	case errors.Is(err, group.ErrUnknownMember), errors.Is(err, consumer.ErrFencedEpoch):
 		c.reset()
 	default:
-		must(s.t, err)
+		must.Succeed(s.t, err)
 		c.receive(result)
 		s.checkEndpoints(c, result)
 	}

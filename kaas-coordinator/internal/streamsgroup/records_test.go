@@ -5,6 +5,7 @@ import (
 	"maps"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-coordinator/streams"
 )
@@ -75,7 +76,7 @@ func FuzzRestore(f *testing.F) {
 		m.AsConsumers(m.Describe().Members)
 		before := dump(m)
 		join, err := Prepare("g", (&client{id: "m0"}).heartbeat())
-		must(t, err)
+		must.Succeed(t, err)
 		m.Heartbeat(r.env, join)
 		m.Rollback()
 		equal(t, dump(m), before)

@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/groupstate"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-coordinator/streams"
 )
@@ -141,7 +142,7 @@ func (r *rig) wait(d time.Duration) {
 func (r *rig) stored() *Stored {
 	var stored Stored
 	for key, value := range r.log {
-		must(r.t, stored.Apply(slot.Record{Key: key, Value: value}))
+		must.Succeed(r.t, stored.Apply(slot.Record{Key: key, Value: value}))
 	}
 	return &stored
 }
@@ -150,7 +151,7 @@ func (r *rig) stored() *Stored {
 func (r *rig) failover() {
 	r.t.Helper()
 	stored := r.stored()
-	must(r.t, stored.Check())
+	must.Succeed(r.t, stored.Check())
 	next := Restore("g", stored, r.env)
 	equal(r.t, dump(next), dump(r.m))
 	r.m = next
@@ -211,7 +212,7 @@ func (c *client) reset() {
 
 func (r *rig) beat(c *client) streams.HeartbeatResult {
 	result, err := r.send(c.heartbeat())
-	must(r.t, err)
+	must.Succeed(r.t, err)
 	c.receive(result)
 	c.take()
 	return result
@@ -259,13 +260,6 @@ func hasStatuses(t testing.TB, result streams.HeartbeatResult, want ...streams.S
 	t.Helper()
 	if !slices.EqualFunc(result.Statuses, want, func(s streams.Status, code streams.StatusCode) bool { return s.Code == code }) {
 		t.Fatalf("statuses are %v, want %v", result.Statuses, want)
-	}
-}
-
-func must(t testing.TB, err error) {
-	if err != nil {
-		t.Helper()
-		t.Fatal(err)
 	}
 }
 

@@ -14,29 +14,23 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // snapshot writes the topic "orders", and returns the directory of a snapshot of it. Each partition
 // has an aborted transaction, a committed one, and with three producers an open one.
 func snapshot(t *testing.T, producers int64) string {
 	root := t.TempDir()
 	disk, err := vfs.OS(root)
-	must(t, err)
+	must.Succeed(t, err)
 	defer disk.Close()
 	topic := topicdir.Topic{Name: "orders", ID: uuid.UUID{1}}
 	for partition, value := range [][]byte{[]byte("<two>\napples"), {0xff, 0}} {
 		path := topicdir.PartitionPath(topic, int32(partition), 0)
 		log, err := storage.OpenLog(t.Context(), disk, path)
-		must(t, err)
+		must.Succeed(t, err)
 		p := log.Partition()
 		for producer := range producers {
 			builder := batch.NewBuilder()
@@ -44,16 +38,16 @@ func snapshot(t *testing.T, producers int64) string {
 			builder.Compression = batch.Gzip
 			builder.Add(1000, nil, value, batch.Header{Key: "h", Value: []byte{}})
 			b, err := builder.Build()
-			must(t, err)
+			must.Succeed(t, err)
 			verified, _ := p.Verify(producer, 0)
 			ticket, err := p.Append(b, storage.AppendOptions{Verified: verified})
 			if err == nil && producer < 2 {
 				ticket, err = p.AppendMarker(storage.MarkerAppend{ProducerID: producer, Marker: batch.Marker{Commit: producer == 1}})
 			}
-			must(t, err)
-			must(t, ticket.WaitDurable(t.Context()))
+			must.Succeed(t, err)
+			must.Succeed(t, ticket.WaitDurable(t.Context()))
 		}
-		must(t, errors.Join(log.Snapshot(t.Context(), "monday/"+path), log.Close(t.Context())))
+		must.Succeed(t, errors.Join(log.Snapshot(t.Context(), "monday/"+path), log.Close(t.Context())))
 	}
 	return filepath.Join(root, "monday")
 }
@@ -64,8 +58,8 @@ func readOnlyMount(t *testing.T, dir string) string {
 	if err := syscall.Mount(dir, point, "", syscall.MS_BIND, ""); err != nil {
 		t.Skipf("mount: %v", err)
 	}
-	t.Cleanup(func() { must(t, syscall.Unmount(point, 0)) })
-	must(t, syscall.Mount("", point, "", syscall.MS_BIND|syscall.MS_REMOUNT|syscall.MS_RDONLY, ""))
+	t.Cleanup(func() { must.Succeed(t, syscall.Unmount(point, 0)) })
+	must.Succeed(t, syscall.Mount("", point, "", syscall.MS_BIND|syscall.MS_REMOUNT|syscall.MS_RDONLY, ""))
 	return point
 }
 
@@ -76,7 +70,7 @@ func TestExport(t *testing.T) {
 	dir := snapshot(t, 2)
 	exports := func(t *testing.T, dir string) {
 		var out, warnings strings.Builder
-		must(t, run(t.Context(), "orders", "", []string{dir}, &out, &warnings))
+		must.Succeed(t, run(t.Context(), "orders", "", []string{dir}, &out, &warnings))
 		if out.String() != want {
 			t.Errorf("printed\n%s%s", &out, &warnings)
 		}
@@ -112,12 +106,12 @@ func TestMissingPartitionsAreReported(t *testing.T) {
 	} {
 		dir := snapshot(t, 2)
 		if c.assignment != "" {
-			must(t, os.Mkdir(filepath.Join(dir, "__cluster"), 0o700))
-			must(t, os.WriteFile(filepath.Join(dir, "__cluster/assignment.00000009.json"), []byte(list("{},{},{}")), 0o600))
-			must(t, os.WriteFile(filepath.Join(dir, "__cluster/assignment.0000000a.json"), []byte(c.assignment), 0o600))
+			must.Succeed(t, os.Mkdir(filepath.Join(dir, "__cluster"), 0o700))
+			must.Succeed(t, os.WriteFile(filepath.Join(dir, "__cluster/assignment.00000009.json"), []byte(list("{},{},{}")), 0o600))
+			must.Succeed(t, os.WriteFile(filepath.Join(dir, "__cluster/assignment.0000000a.json"), []byte(c.assignment), 0o600))
 		}
 		if c.removed != "" {
-			must(t, os.RemoveAll(filepath.Join(dir, "orders", uuid.UUID{1}.String(), c.removed)))
+			must.Succeed(t, os.RemoveAll(filepath.Join(dir, "orders", uuid.UUID{1}.String(), c.removed)))
 		}
 		var out, warnings strings.Builder
 		err := run(t.Context(), "orders", "", []string{dir}, &out, &warnings)
@@ -131,14 +125,14 @@ func TestMissingPartitionsAreReported(t *testing.T) {
 func TestExportOfAnOpenLogFails(t *testing.T) {
 	root := t.TempDir()
 	disk, err := vfs.OS(root)
-	must(t, err)
+	must.Succeed(t, err)
 	defer disk.Close()
 	synctest.Test(t, func(t *testing.T) { // no time passes, so there is no checkpoint
 		log, err := storage.OpenLog(t.Context(), disk, topicdir.PartitionPath(topicdir.Topic{Name: "orders", ID: uuid.UUID{1}}, 0, 0))
-		must(t, err)
+		must.Succeed(t, err)
 		defer log.Close(t.Context())
 		_, err = log.Append(t.Context(), storage.Record{})
-		must(t, err)
+		must.Succeed(t, err)
 		if err := run(t.Context(), "orders", "", []string{root}, io.Discard, io.Discard); !errors.Is(err, errIncomplete) {
 			t.Errorf("got %v", err)
 		}
@@ -148,8 +142,8 @@ func TestExportOfAnOpenLogFails(t *testing.T) {
 func TestExportOfATopicNamedLikeTheInventory(t *testing.T) {
 	const name = "inventory.json"
 	dir := snapshot(t, 2)
-	must(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
-	must(t, os.Rename(filepath.Join(dir, "orders"), filepath.Join(dir, topicdir.EscapeInSnapshot(name))))
+	must.Succeed(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
+	must.Succeed(t, os.Rename(filepath.Join(dir, "orders"), filepath.Join(dir, topicdir.EscapeInSnapshot(name))))
 	var out strings.Builder
 	if err := run(t.Context(), name, "", []string{dir}, &out, io.Discard); err != nil || strings.Count(out.String(), "\n") != 2 {
 		t.Errorf("%v, after\n%s", err, &out)

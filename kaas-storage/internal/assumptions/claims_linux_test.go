@@ -21,8 +21,8 @@ const delegationsParameter = "/sys/module/nfsv4/parameters/directory_delegations
 // lead makes a claim and uses it as a leader does, after which an NFS client may have its delegation.
 func lead(dir vfs.Dir, name string) vfs.Claim {
 	check(dir.Mkdir(name))
-	claim := must(dir.Hold(name))
-	check(must(claim.Parent()).Close())
+	claim := orPanic(dir.Hold(name))
+	check(orPanic(claim.Parent()).Close())
 	check(claim.Check())
 	return claim
 }
@@ -40,8 +40,8 @@ var callCount = regexp.MustCompile(`(?m)^\s+(GETATTR|READDIR|READDIRPLUS|SETATTR
 func countCalls(during func()) map[string]int {
 	calls := map[string]int{}
 	add := func(sign int) {
-		for _, match := range callCount.FindAllSubmatch(must(os.ReadFile("/proc/self/mountstats")), -1) {
-			calls[string(match[1])] += sign * must(strconv.Atoi(string(match[2])))
+		for _, match := range callCount.FindAllSubmatch(orPanic(os.ReadFile("/proc/self/mountstats")), -1) {
+			calls[string(match[1])] += sign * orPanic(strconv.Atoi(string(match[2])))
 		}
 	}
 	add(-1)
@@ -57,8 +57,8 @@ func TestAssumptionEveryClaimCheckReachesTheServerOnNFS(t *testing.T) {
 		claims := map[vfs.ClaimCheck]vfs.Claim{}
 		s.first.do(func(vfs.Dir) {
 			for _, chosen := range []vfs.ClaimCheck{vfs.CheckAuto, vfs.CheckStatx, vfs.CheckSetattr} {
-				filesystem := must(vfs.OSWith(s.first.path, vfs.OSOptions{Check: chosen}))
-				claim := lead(must(filesystem.OpenDir(".")), chosen.String())
+				filesystem := orPanic(vfs.OSWith(s.first.path, vfs.OSOptions{Check: chosen}))
+				claim := lead(orPanic(filesystem.OpenDir(".")), chosen.String())
 				claims[chosen] = claim
 				calls := countCalls(func() {
 					for range checks {
@@ -72,7 +72,7 @@ func TestAssumptionEveryClaimCheckReachesTheServerOnNFS(t *testing.T) {
 			}
 		})
 		s.second.do(func(dir vfs.Dir) {
-			for _, entry := range must(dir.List()) {
+			for _, entry := range orPanic(dir.List()) {
 				check(dir.Rmdir(entry.Name))
 			}
 		})
@@ -118,7 +118,7 @@ func TestCheckTakesNoEarlierReplyOnNFS(t *testing.T) {
 	for name, repeat := range map[string]func(claim vfs.Claim, directory *os.File){
 		"of another check": func(claim vfs.Claim, _ *os.File) { claim.Check() },
 		"of another program": func(_ vfs.Claim, directory *os.File) {
-			must(directory.Seek(0, io.SeekStart))
+			orPanic(directory.Seek(0, io.SeekStart))
 			check(unix.Fadvise(int(directory.Fd()), 0, 0, unix.FADV_DONTNEED))
 			directory.ReadDir(-1)
 		},
@@ -130,7 +130,7 @@ func TestCheckTakesNoEarlierReplyOnNFS(t *testing.T) {
 				s.first.do(func(dir vfs.Dir) {
 					for round := range rounds {
 						claims[round] = lead(dir, fmt.Sprint(round))
-						directories[round] = must(os.Open(s.first.file(fmt.Sprint(round))))
+						directories[round] = orPanic(os.Open(s.first.file(fmt.Sprint(round))))
 					}
 				})
 				// This recalls the delegation of the parent, which would delay each removal.
@@ -145,7 +145,7 @@ func TestCheckTakesNoEarlierReplyOnNFS(t *testing.T) {
 								repeat(claims[round], directories[round])
 							}
 						}()
-						must(s.first.filesystem.Usage()) // takes as long as the first request and its reply
+						orPanic(s.first.filesystem.Usage()) // takes as long as the first request and its reply
 					})
 					// The server's clock varies the moment of the removal within a round trip.
 					shell(t, "server", fmt.Sprintf("sleep %.1f", 0.3*float64(round)))
@@ -167,7 +167,7 @@ func TestCheckAfterACutPastTheLeaseOnNFS(t *testing.T) {
 		var claim vfs.Claim
 		s.first.do(func(dir vfs.Dir) {
 			claim = lead(dir, "claim")
-			must(dir.List())
+			orPanic(dir.List())
 		})
 		rig(t, "cut", "c1")
 		t.Cleanup(func() { rig(t, "join", "c1") })

@@ -29,20 +29,20 @@ func content(size int) []byte {
 
 // store writes from the start of a file, and syncs.
 func store(file vfs.File, data []byte) {
-	must(file.WriteAt(data, 0))
+	orPanic(file.WriteAt(data, 0))
 	check(file.Sync())
 }
 
 // create makes a file, and closes it.
 func create(dir vfs.Dir, name string, data []byte) {
-	file := must(dir.Create(name))
+	file := orPanic(dir.Create(name))
 	store(file, data)
 	check(file.Close())
 }
 
 // readAll reads a file up to the size that it reports.
 func readAll(file vfs.File) []byte {
-	data := make([]byte, must(file.Size()))
+	data := make([]byte, orPanic(file.Size()))
 	n, err := file.ReadAt(data, 0)
 	if !errors.Is(err, io.EOF) {
 		check(err)
@@ -60,7 +60,7 @@ func expectContent(t *testing.T, what string, got []byte, size int) {
 
 // pin maps the page at a position, as another program may. The kernel then cannot drop it.
 func pin(file vfs.File, position int) (mapping []byte) {
-	mapping = must(unix.Mmap(int(file.OSFile().Fd()), int64(position/page*page), page, unix.PROT_READ, unix.MAP_SHARED))
+	mapping = orPanic(unix.Mmap(int(file.OSFile().Fd()), int64(position/page*page), page, unix.PROT_READ, unix.MAP_SHARED))
 	check(unix.Madvise(mapping, unix.MADV_POPULATE_READ))
 	return mapping
 }
@@ -77,9 +77,9 @@ func cacheOf(t *testing.T, file vfs.File) (stat unix.Cachestat_t) {
 
 // nfsCalls returns how many calls of the given operations the machine has made.
 func nfsCalls(operations string) (calls int) {
-	stats := must(os.ReadFile("/proc/self/mountstats"))
+	stats := orPanic(os.ReadFile("/proc/self/mountstats"))
 	for _, match := range regexp.MustCompile(`\s(?:`+operations+`): (\d+) `).FindAllSubmatch(stats, -1) {
-		calls += must(strconv.Atoi(string(match[1])))
+		calls += orPanic(strconv.Atoi(string(match[1])))
 	}
 	return calls
 }

@@ -18,8 +18,8 @@ const leasesSwitch = "/proc/sys/fs/leases-enable"
 
 // delegated reports, on the server, whether a client has a delegation of a name.
 func delegated(server *machine, name string) bool {
-	inode := must(os.Stat(server.file(name))).Sys().(*syscall.Stat_t).Ino
-	return regexp.MustCompile(fmt.Sprintf(`DELEG .*:%d `, inode)).Match(must(os.ReadFile("/proc/locks")))
+	inode := orPanic(os.Stat(server.file(name))).Sys().(*syscall.Stat_t).Ino
+	return regexp.MustCompile(fmt.Sprintf(`DELEG .*:%d `, inode)).Match(orPanic(os.ReadFile("/proc/locks")))
 }
 
 // withholdDelegations makes nfsd grant none until grant is called, as it does for up to a minute
@@ -50,10 +50,10 @@ func TestAssumptionFilesAreNotDelegatedOnNFS(t *testing.T) {
 			}
 		})
 		s.first.do(func(dir vfs.Dir) {
-			store(must(dir.Create("created")), content(100))
-			store(must(dir.OpenWrite("written")), content(200))
-			readAll(must(dir.Open("read")))
-			must(os.Open(s.first.file("plain")))
+			store(orPanic(dir.Create("created")), content(100))
+			store(orPanic(dir.OpenWrite("written")), content(200))
+			readAll(orPanic(dir.Open("read")))
+			orPanic(os.Open(s.first.file("plain")))
 		})
 		s.server.do(func(vfs.Dir) {
 			for _, name := range []string{"created", "written", "read"} {
@@ -71,8 +71,8 @@ func TestAssumptionFilesAreNotDelegatedOnNFS(t *testing.T) {
 // expire makes nfsd forget a client at once, as it does after a lease without a renewal.
 func expire(vm string) {
 	address := `"10.77.0.1` + strings.TrimPrefix(vm, "c") + ":"
-	for _, client := range must(filepath.Glob("/proc/fs/nfsd/clients/*")) {
-		if strings.Contains(string(must(os.ReadFile(client+"/info"))), address) {
+	for _, client := range orPanic(filepath.Glob("/proc/fs/nfsd/clients/*")) {
+		if strings.Contains(string(orPanic(os.ReadFile(client+"/info"))), address) {
 			check(os.WriteFile(client+"/ctl", []byte("expire\n"), 0))
 			return
 		}
@@ -88,10 +88,10 @@ func TestAssumptionRevokedDelegationHidesNoBytesOnNFS(t *testing.T) {
 		var unsynced vfs.File
 		s.first.do(func(dir vfs.Dir) { create(dir, "f", content(100)) })
 		s.second.do(func(dir vfs.Dir) {
-			unsynced = must(dir.Create("unsynced"))
-			must(unsynced.WriteAt(content(page), 0))
-			must(os.ReadFile(s.second.file("f")))
-			must(vfs.ReadFile(dir, "f", mib))
+			unsynced = orPanic(dir.Create("unsynced"))
+			orPanic(unsynced.WriteAt(content(page), 0))
+			orPanic(os.ReadFile(s.second.file("f")))
+			orPanic(vfs.ReadFile(dir, "f", mib))
 		})
 		s.server.do(func(vfs.Dir) {
 			if !delegated(s.server, "f") {
@@ -99,11 +99,11 @@ func TestAssumptionRevokedDelegationHidesNoBytesOnNFS(t *testing.T) {
 			}
 			expire(s.second.vm)
 		})
-		s.first.do(func(dir vfs.Dir) { store(must(dir.OpenWrite("f")), content(2*page)) })
+		s.first.do(func(dir vfs.Dir) { store(orPanic(dir.OpenWrite("f")), content(2*page)) })
 		s.second.do(func(dir vfs.Dir) {
-			expectContent(t, "the grown file", must(vfs.ReadFile(dir, "f", mib)), 2*page)
+			expectContent(t, "the grown file", orPanic(vfs.ReadFile(dir, "f", mib)), 2*page)
 			if unsynced.Sync() == nil {
-				expectContent(t, "a file that is synced afterwards", must(vfs.ReadFile(dir, "unsynced", page)), page)
+				expectContent(t, "a file that is synced afterwards", orPanic(vfs.ReadFile(dir, "unsynced", page)), page)
 			}
 		})
 	})
@@ -119,7 +119,7 @@ func TestAssumptionRevokedDelegationHidesNoNamesOnNFS(t *testing.T) {
 			check(os.Link(s.second.file("replaced"), s.second.file("link")))
 			names(dir)
 			dir.Stat("created")
-			must(os.ReadFile(s.second.file("replaced")))
+			orPanic(os.ReadFile(s.second.file("replaced")))
 		})
 		s.server.do(func(vfs.Dir) { expire(s.second.vm) })
 		s.first.do(func(dir vfs.Dir) {
@@ -131,7 +131,7 @@ func TestAssumptionRevokedDelegationHidesNoNamesOnNFS(t *testing.T) {
 				t.Errorf("listed %v, without the new file", listed)
 			}
 			for _, name := range []string{"replaced", "created"} {
-				expectContent(t, name, must(vfs.ReadFile(dir, name, page)), 100)
+				expectContent(t, name, orPanic(vfs.ReadFile(dir, name, page)), 100)
 			}
 		})
 	})

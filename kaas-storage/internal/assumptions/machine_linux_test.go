@@ -77,8 +77,8 @@ func (m *machine) start() {
 	pattern := "^" + strings.ReplaceAll(m.t.Name(), "/", "$/^") + "$"
 	m.process = rigCommand("exec", "-i", "-t", "5m", "-e", roleVariable+"="+m.role, "-e", pathVariable+"="+m.path,
 		m.vm, "--", guestProgram, "-test.v", "-test.run", pattern)
-	m.input = must(m.process.StdinPipe())
-	m.output = bufio.NewScanner(must(m.process.StdoutPipe()))
+	m.input = orPanic(m.process.StdinPipe())
+	m.output = bufio.NewScanner(orPanic(m.process.StdoutPipe()))
 	m.process.Stderr = m.process.Stdout
 	check(m.process.Start())
 }
@@ -140,14 +140,14 @@ func (m *machine) enter() {
 	check(unix.Prctl(unix.PR_SET_DUMPABLE, 1, 0, 0, 0)) // or /proc/self would still be root's
 	check(os.MkdirAll(m.path, 0o777))
 	modes := vfs.Modes{Dir: 0o755, File: func(string) fs.FileMode { return 0o644 }}
-	m.filesystem = must(vfs.OSWith(m.path, vfs.OSOptions{Modes: modes}))
-	m.dir = must(m.filesystem.OpenDir("."))
+	m.filesystem = orPanic(vfs.OSWith(m.path, vfs.OSOptions{Modes: modes}))
+	m.dir = orPanic(m.filesystem.OpenDir("."))
 }
 
 // file returns the path of a name in the test's directory, for calls that package vfs lacks.
 func (m *machine) file(name string) string { return m.path + "/" + name }
 
-func must[T any](value T, err error) T {
+func orPanic[T any](value T, err error) T {
 	check(err)
 	return value
 }

@@ -14,7 +14,7 @@ import (
 )
 
 func names(dir vfs.Dir) (listed []string) {
-	for _, entry := range must(dir.List()) {
+	for _, entry := range orPanic(dir.List()) {
 		listed = append(listed, entry.Name)
 	}
 	return listed
@@ -73,7 +73,7 @@ func TestAssumptionListingRefreshesNamesOnNFS(t *testing.T) {
 		}
 		s.second.do(func(dir vfs.Dir) {
 			for i := range changes {
-				must(dir.Stat(fmt.Sprint("replaced", i)))
+				orPanic(dir.Stat(fmt.Sprint("replaced", i)))
 				if _, err := dir.Stat(fmt.Sprint("created", i)); !errors.Is(err, fs.ErrNotExist) {
 					t.Fatal(err)
 				}
@@ -93,7 +93,7 @@ func TestAssumptionListingRefreshesNamesOnNFS(t *testing.T) {
 				if _, err := dir.OpenDir(fmt.Sprint("created", i)); err != nil {
 					t.Errorf("a listed name is not found: %v", err)
 				}
-				expectContent(t, "a replaced file", must(vfs.ReadFile(dir, fmt.Sprint("replaced", i), page)), 100)
+				expectContent(t, "a replaced file", orPanic(vfs.ReadFile(dir, fmt.Sprint("replaced", i), page)), 100)
 			}
 		})
 	})
@@ -108,7 +108,7 @@ func TestAssumptionServerDecidesChangesOfNamesOnNFS(t *testing.T) {
 			}
 		})
 		s.second.do(func(dir vfs.Dir) {
-			names(must(dir.OpenDir("filled")))
+			names(orPanic(dir.OpenDir("filled")))
 			for _, name := range []string{"removed", "renamed", "directory", "file"} {
 				dir.Stat(name)
 			}
@@ -118,7 +118,7 @@ func TestAssumptionServerDecidesChangesOfNamesOnNFS(t *testing.T) {
 			create(dir, "file", nil)
 			check(dir.Rmdir("removed"))
 			check(dir.Rename("renamed", "moved"))
-			check(must(dir.OpenDir("filled")).Mkdir("entry"))
+			check(orPanic(dir.OpenDir("filled")).Mkdir("entry"))
 		})
 		s.second.do(func(dir vfs.Dir) {
 			if err := dir.Mkdir("directory"); !errors.Is(err, fs.ErrExist) {
@@ -145,7 +145,7 @@ func TestAssumptionOpenReachesTheServerOnNFS(t *testing.T) {
 	run(t, nfs, func(t *testing.T, s *shared) {
 		s.first.do(func(dir vfs.Dir) {
 			create(dir, "identity", content(100))
-			must(dir.Open("identity"))
+			orPanic(dir.Open("identity"))
 			names(dir)
 			for range 3 {
 				before := nfsCalls("OPEN|OPEN_NOATTR|GETATTR")
@@ -163,9 +163,9 @@ func TestAssumptionClosedFileIsRemovedAtOnceOnNFS(t *testing.T) {
 	run(t, fileServers, func(t *testing.T, s *shared) {
 		s.first.do(func(dir vfs.Dir) {
 			check(dir.Mkdir("partition"))
-			partition := must(dir.OpenDir("partition"))
+			partition := orPanic(dir.OpenDir("partition"))
 			create(partition, "f", content(page))
-			must(vfs.ReadFile(partition, "f", page))
+			orPanic(vfs.ReadFile(partition, "f", page))
 			check(partition.Remove("f"))
 			check(dir.Rmdir("partition"))
 		})
@@ -177,16 +177,16 @@ func TestAssumptionLockExcludesOtherMachinesOnNFS(t *testing.T) {
 	run(t, []kind{nfsd4, ganesha, ceph}, func(t *testing.T, s *shared) {
 		var file vfs.File
 		expectLock := func(want bool) {
-			if got := must(vfs.TryLock(file)); got != want {
+			if got := orPanic(vfs.TryLock(file)); got != want {
 				t.Errorf("got the lock: %t, want %t", got, want)
 			}
 		}
 		s.first.do(func(dir vfs.Dir) {
-			file = must(dir.Create("f"))
+			file = orPanic(dir.Create("f"))
 			expectLock(true)
 		})
 		s.second.do(func(dir vfs.Dir) {
-			file = must(dir.OpenWrite("f"))
+			file = orPanic(dir.OpenWrite("f"))
 			expectLock(false)
 		})
 		s.first.do(func(vfs.Dir) { check(file.Close()) })
@@ -198,6 +198,6 @@ func TestAssumptionLockExcludesOtherMachinesOnNFS(t *testing.T) {
 func TestAssumptionUnfinishedFileOpensOnNFS(t *testing.T) {
 	run(t, fileServers, func(_ *testing.T, s *shared) {
 		s.first.do(func(vfs.Dir) { check(os.WriteFile(s.first.path+"/unfinished", nil, 0)) })
-		s.second.do(func(dir vfs.Dir) { check(must(dir.Open("unfinished")).Close()) })
+		s.second.do(func(dir vfs.Dir) { check(orPanic(dir.Open("unfinished")).Close()) })
 	})
 }

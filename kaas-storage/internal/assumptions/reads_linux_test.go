@@ -29,7 +29,7 @@ func TestAssumptionDirectReadsReachTheServerOnNFS(t *testing.T) {
 		})
 		s.second.do(func(dir vfs.Dir) {
 			for i, size := range sizes {
-				files[i] = must(dir.Open(fmt.Sprint(i)))
+				files[i] = orPanic(dir.Open(fmt.Sprint(i)))
 				if len(readAll(files[i])) > 0 {
 					pin(files[i], size.old-1)
 				}
@@ -37,22 +37,22 @@ func TestAssumptionDirectReadsReachTheServerOnNFS(t *testing.T) {
 		})
 		s.first.do(func(dir vfs.Dir) {
 			for i, size := range sizes {
-				store(must(dir.OpenWrite(fmt.Sprint(i))), content(size.new))
+				store(orPanic(dir.OpenWrite(fmt.Sprint(i))), content(size.new))
 			}
 		})
 		s.second.do(func(dir vfs.Dir) {
 			for i, size := range sizes {
-				if kept := must(files[i].Size()); s.is(fuseWriteBack) && kept != int64(size.old) {
+				if kept := orPanic(files[i].Size()); s.is(fuseWriteBack) && kept != int64(size.old) {
 					t.Errorf("%v: the kernel no longer keeps the first size, and reports %d", size, kept)
 				}
 				expectContent(t, fmt.Sprint("the old handle of ", size), readAll(vfs.Direct(files[i])), size.new)
-				expectContent(t, fmt.Sprint("a new handle of ", size), must(vfs.ReadFile(dir, fmt.Sprint(i), 4*mib)), size.new)
+				expectContent(t, fmt.Sprint("a new handle of ", size), orPanic(vfs.ReadFile(dir, fmt.Sprint(i), 4*mib)), size.new)
 			}
 		})
 		if s.is(fuseWriteBack) {
 			s.server.do(func(dir vfs.Dir) {
 				for i, size := range sizes {
-					expectContent(t, fmt.Sprint("after fallocate, ", size), readAll(must(dir.Open(fmt.Sprint(i)))), size.new)
+					expectContent(t, fmt.Sprint("after fallocate, ", size), readAll(orPanic(dir.Open(fmt.Sprint(i)))), size.new)
 				}
 			})
 		}
@@ -70,12 +70,12 @@ func TestAssumptionLimitedReadIsNoticedOnNFS(t *testing.T) {
 		})
 		s.second.do(func(dir vfs.Dir) {
 			for i := range sizes {
-				readAll(must(dir.Open(fmt.Sprint(i))))
+				readAll(orPanic(dir.Open(fmt.Sprint(i))))
 			}
 		})
 		s.first.do(func(dir vfs.Dir) {
 			for i, size := range sizes {
-				store(must(dir.OpenWrite(fmt.Sprint(i))), content(size.new))
+				store(orPanic(dir.OpenWrite(fmt.Sprint(i))), content(size.new))
 			}
 		})
 		s.second.do(func(dir vfs.Dir) {
@@ -96,29 +96,29 @@ func TestAssumptionTakeoverFindsTheEndOnNFS(t *testing.T) {
 		var log *storage.Log
 		appendRecords := func(from, to int) {
 			for i := from; i < to; i++ {
-				must(log.Append(t.Context(), storage.Record{Value: content(1000 * i)}))
+				orPanic(log.Append(t.Context(), storage.Record{Value: content(1000 * i)}))
 			}
 		}
 		s.first.do(func(vfs.Dir) {
-			log = must(storage.OpenLog(t.Context(), s.first.filesystem, "log"))
+			log = orPanic(storage.OpenLog(t.Context(), s.first.filesystem, "log"))
 			appendRecords(0, records/2)
 		})
 		s.second.do(func(dir vfs.Dir) {
-			partition := must(dir.OpenDir("log"))
-			for _, entry := range must(partition.List()) {
+			partition := orPanic(dir.OpenDir("log"))
+			for _, entry := range orPanic(partition.List()) {
 				if !entry.IsDir {
-					must(os.ReadFile(s.second.file("log/" + entry.Name)))
+					orPanic(os.ReadFile(s.second.file("log/" + entry.Name)))
 				}
 			}
 		})
 		s.first.do(func(vfs.Dir) { appendRecords(records/2, records) })
 		s.second.do(func(vfs.Dir) {
-			log = must(storage.OpenLog(t.Context(), s.second.filesystem, "log"))
+			log = orPanic(storage.OpenLog(t.Context(), s.second.filesystem, "log"))
 			if _, end := log.Bounds(); end != records {
 				t.Fatalf("the new leader has %d of %d acknowledged records", end, records)
 			}
 			for i := range records {
-				expectContent(t, fmt.Sprint("record ", i), must(log.Get(t.Context(), int64(i))).Value, 1000*i)
+				expectContent(t, fmt.Sprint("record ", i), orPanic(log.Get(t.Context(), int64(i))).Value, 1000*i)
 			}
 		})
 	})
@@ -132,11 +132,11 @@ func TestAssumptionDroppedPagesAreReadAgainOnNFS(t *testing.T) {
 		var file vfs.File
 		s.first.do(func(dir vfs.Dir) { create(dir, "f", make([]byte, cachedSize)) })
 		s.second.do(func(dir vfs.Dir) {
-			file = must(dir.Open("f"))
+			file = orPanic(dir.Open("f"))
 			readAll(file)
 		})
 		s.first.do(func(dir vfs.Dir) {
-			file = must(dir.OpenWrite("f"))
+			file = orPanic(dir.OpenWrite("f"))
 			store(file, content(cachedSize))
 			check(file.Close())
 		})
@@ -169,10 +169,10 @@ func dropsSoon(cache vfs.Cache) bool {
 
 // send returns what sendfile gets of a file.
 func send(file vfs.File, size int) []byte {
-	sink := os.NewFile(uintptr(must(unix.MemfdCreate("sink", 0))), "sink")
+	sink := os.NewFile(uintptr(orPanic(unix.MemfdCreate("sink", 0))), "sink")
 	defer sink.Close()
-	must(unix.Sendfile(int(sink.Fd()), int(file.OSFile().Fd()), new(int64), size))
-	return must(io.ReadAll(io.NewSectionReader(sink, 0, int64(size))))
+	orPanic(unix.Sendfile(int(sink.Fd()), int(file.OSFile().Fd()), new(int64), size))
+	return orPanic(io.ReadAll(io.NewSectionReader(sink, 0, int64(size))))
 }
 
 // mincore tells the truth only to a user who owns the file or may write it. To any other it must
@@ -189,7 +189,7 @@ func TestAssumptionMincoreSeesPagesThatStayOnNFS(t *testing.T) {
 		s.second.do(func(dir vfs.Dir) {
 			create(dir, "own", content(cachedSize))
 			for name, access := range files {
-				file := must(dir.Open(name))
+				file := orPanic(dir.Open(name))
 				cache := vfs.CacheOf(file)
 				readAll(file)
 				mapping := pin(file, mib+page)
@@ -200,7 +200,7 @@ func TestAssumptionMincoreSeesPagesThatStayOnNFS(t *testing.T) {
 
 				readEnd, writeEnd, err := os.Pipe()
 				check(err)
-				must(unix.Splice(int(file.OSFile().Fd()), new(int64(cachedSize-1)), int(writeEnd.Fd()), nil, 1, 0))
+				orPanic(unix.Splice(int(file.OSFile().Fd()), new(int64(cachedSize-1)), int(writeEnd.Fd()), nil, 1, 0))
 				// CephFS splices a copy while it may not cache the file.
 				if cache.Drop(cachedSize) && cacheOf(t, file).Cache > 0 {
 					t.Errorf("%s: a page that is being sent counts as dropped", name)
@@ -223,7 +223,7 @@ func TestAssumptionPrefetchReadsInLargeCallsOnNFS(t *testing.T) {
 		s.first.do(func(dir vfs.Dir) { create(dir, name.String(), content(size)) })
 		s.second.do(func(dir vfs.Dir) {
 			log := &segment.New(dir, name.Base, name.Epoch, segment.FileInherited).Log
-			file := must(log.Acquire())
+			file := orPanic(log.Acquire())
 			before := nfsCalls("READ|READ_PLUS")
 			for at := int64(0); at < size; at += readahead.ChunkBytes {
 				log.Prefetch(at, readahead.ChunkBytes)

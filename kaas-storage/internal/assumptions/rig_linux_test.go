@@ -100,7 +100,7 @@ var rigKind = sync.OnceValue(func() kind {
 	if onHost() {
 		read = rigCommand("exec", "-t", "1m", "c1", "--", "cat", "/run/settings")
 	}
-	switch settings := string(must(read.Output())); {
+	switch settings := string(orPanic(read.Output())); {
 	case strings.Contains(settings, "server=ceph"):
 		return ceph
 	case strings.Contains(settings, "server=ganesha"):
@@ -180,8 +180,8 @@ func install(t *testing.T, vm string) {
 	if installed[vm] {
 		return
 	}
-	program := must(os.Executable())
-	binary := must(elf.Open(program))
+	program := orPanic(os.Executable())
+	binary := orPanic(elf.Open(program))
 	defer binary.Close()
 	if binary.Section(".interp") != nil {
 		t.Fatal("the guests need a static test binary: set CGO_ENABLED=0")

@@ -20,14 +20,14 @@ func TestAssumptionSyncReachesTheServersDiskOnNFS(t *testing.T) {
 	sizes := map[string]int{"small": 100, "large": 2 * mib, "delegated": 100}
 	run(t, nfs, func(t *testing.T, s *shared) {
 		s.first.do(func(dir vfs.Dir) {
-			must(os.Create(s.first.file("delegated")))
+			orPanic(os.Create(s.first.file("delegated")))
 			for name, size := range sizes {
 				open := dir.Create
 				if name == "delegated" {
 					open = dir.OpenWrite
 				}
-				file := must(open(name))
-				must(file.WriteAt(content(size), 0))
+				file := orPanic(open(name))
+				orPanic(file.WriteAt(content(size), 0))
 				if cacheOf(t, file).Cache == 0 {
 					t.Errorf("%s: writes bypass the page cache, although O_DIRECT was cleared", name)
 				}
@@ -37,10 +37,10 @@ func TestAssumptionSyncReachesTheServersDiskOnNFS(t *testing.T) {
 		s.server.do(func(dir vfs.Dir) {
 			for name, size := range sizes {
 				// An open recalls the delegation, and so would fetch the bytes.
-				if stored := must(dir.Stat(name)).Size; stored != int64(size) {
+				if stored := orPanic(dir.Stat(name)).Size; stored != int64(size) {
 					t.Fatalf("%s: the server has %d of %d synced bytes", name, stored, size)
 				}
-				file := must(dir.Open(name))
+				file := orPanic(dir.Open(name))
 				if cache := cacheOf(t, file); cache.Dirty+cache.Writeback > 0 {
 					t.Errorf("%s: synced bytes are not on the server's disk: %+v", name, cache)
 				}
@@ -52,7 +52,7 @@ func TestAssumptionSyncReachesTheServersDiskOnNFS(t *testing.T) {
 
 // fill takes all free space of the machine's file system, until the file is closed.
 func fill(m *machine) *os.File {
-	ballast := must(os.OpenFile(m.path, unix.O_TMPFILE|os.O_WRONLY, 0o600))
+	ballast := orPanic(os.OpenFile(m.path, unix.O_TMPFILE|os.O_WRONLY, 0o600))
 	var usage unix.Statfs_t
 	check(unix.Statfs(m.path, &usage))
 	for size, end := int64(usage.Bfree)*page, int64(0); size >= page; {
@@ -73,22 +73,22 @@ func TestAssumptionLostWriteIsReportedOnNFS(t *testing.T) {
 	const size = mib
 	flushers := map[string]func(dir vfs.Dir, name string){
 		"statx": func(dir vfs.Dir, name string) { dir.Stat(name) },
-		"drop":  func(dir vfs.Dir, name string) { vfs.CacheOf(must(dir.Open(name))).Drop(size) },
-		"close": func(dir vfs.Dir, name string) { must(dir.OpenWrite(name)).Close() },
-		"sync":  func(dir vfs.Dir, name string) { must(dir.Open(name)).Sync() },
+		"drop":  func(dir vfs.Dir, name string) { vfs.CacheOf(orPanic(dir.Open(name))).Drop(size) },
+		"close": func(dir vfs.Dir, name string) { orPanic(dir.OpenWrite(name)).Close() },
+		"sync":  func(dir vfs.Dir, name string) { orPanic(dir.Open(name)).Sync() },
 	}
 	run(t, append(nfs, fuseWriteBack), func(t *testing.T, s *shared) {
 		var ballast *os.File
 		files, errs := map[string]vfs.File{}, map[string]error{}
 		s.first.do(func(dir vfs.Dir) {
 			for name := range flushers {
-				files[name] = must(dir.Create(name))
+				files[name] = orPanic(dir.Create(name))
 			}
-			must(s.first.filesystem.Usage())
+			orPanic(s.first.filesystem.Usage())
 		})
 		s.server.do(func(vfs.Dir) { ballast = fill(s.server) })
 		s.first.do(func(dir vfs.Dir) {
-			if free := must(s.first.filesystem.Usage()).Free; free >= size {
+			if free := orPanic(s.first.filesystem.Usage()).Free; free >= size {
 				t.Errorf("statfs shows %d free bytes on a full server", free)
 			}
 			for name, flush := range flushers {
@@ -106,7 +106,7 @@ func TestAssumptionLostWriteIsReportedOnNFS(t *testing.T) {
 				case err != nil:
 					t.Errorf("%s: a full server is reported as %v", name, err)
 				default:
-					expectContent(t, "synced after a "+name, must(vfs.ReadFile(dir, name, size)), size)
+					expectContent(t, "synced after a "+name, orPanic(vfs.ReadFile(dir, name, size)), size)
 				}
 			}
 			if reported == 0 {
@@ -127,7 +127,7 @@ func TestAssumptionNewDirectoryHasTheServersTimeOnNFS(t *testing.T) {
 		t.Cleanup(func() { rig(t, "clock", s.first.vm) })
 		shell(t, s.first.vm, fmt.Sprintf("date -s @%d", time.Now().Add(leap).Unix()))
 		s.first.do(func(dir vfs.Dir) {
-			if reported := must(claim.FileSystemTime(dir)); time.Since(reported) < leap/2 {
+			if reported := orPanic(claim.FileSystemTime(dir)); time.Since(reported) < leap/2 {
 				t.Errorf("a new directory has the client's time, %v", reported)
 			}
 		})

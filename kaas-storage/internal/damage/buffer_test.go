@@ -8,6 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -43,7 +44,7 @@ func TestJournalThatLosesItsEndAfterAKill(t *testing.T) {
 					if report := after.repair(partition).Repaired(); report.NextOffset < ends[partition] {
 						t.Errorf("%s ends at %d: the repair gives %+v", name, position, report)
 					}
-					must(t, after.engine.Close())
+					must.Succeed(t, after.engine.Close())
 				}
 			}
 		}
@@ -53,14 +54,14 @@ func TestJournalThatLosesItsEndAfterAKill(t *testing.T) {
 // entryPositions returns the partition of each entry, by its first and its middle byte.
 func entryPositions(t *testing.T, disk vfs.FS, name string) map[int64]string {
 	file, err := open(t, disk, path.Dir(name)).Open(path.Base(name))
-	must(t, err)
+	must.Succeed(t, err)
 	defer file.Close()
 	positions := map[int64]string{}
 	_, err = journal.Scan(file, func(e journal.Entry, at journal.Extent) error {
 		positions[at.Position], positions[at.Position+int64(at.Size)/2] = e.Partition, e.Partition
 		return nil
 	})
-	must(t, err)
+	must.Succeed(t, err)
 	return positions
 }
 
@@ -71,7 +72,7 @@ func TestOrphanedLengthsFileIsSwept(t *testing.T) {
 		p := b.create("p")
 		b.create("idle")
 		b.produce(p, -1, 20)
-		must(t, p.Unbind(t.Context()))
+		must.Succeed(t, p.Unbind(t.Context()))
 		disk := b.stop(vfs.SurviveAll)
 		for _, dir := range find(t, disk, storage.JournalDir, "/") {
 			if !strings.HasSuffix(dir, "/open/") {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -67,7 +68,7 @@ func TestEveryWrongBitInATailStopsTheTakeover(t *testing.T) {
 				if rewrite(t, disk, name, flip); b.mustTake("p").Offsets().LogEnd != 12 {
 					t.Fatal("the failed takeover has changed the log")
 				}
-				must(t, b.engine.Close())
+				must.Succeed(t, b.engine.Close())
 			}
 		}
 	})
@@ -94,7 +95,7 @@ func TestLostSectorsAreACrash(t *testing.T) {
 			if len(saved) != 1 || !after.logged(path.Base(saved[0])) || !bytes.HasSuffix(read(t, disk, saved[0]), whole[from+512:]) {
 				t.Fatalf("zeros at byte %d: saved %q, and logged %s", from, saved, after.log.String())
 			}
-			must(t, after.engine.Close())
+			must.Succeed(t, after.engine.Close())
 		}
 	})
 }
@@ -164,7 +165,7 @@ func TestAnOlderManifestDoesNotReplaceALostOne(t *testing.T) {
 		b.produce(p, -1, 10)
 		want, disk := mustConsume(t, p), b.stop(vfs.SurviveAll)
 		remove(t, disk, "p/manifest.00000002")
-		must(t, vfs.WriteFileAtomic(open(t, disk, "p"), path.Base(older), data))
+		must.Succeed(t, vfs.WriteFileAtomic(open(t, disk, "p"), path.Base(older), data))
 		b = newBroker(t, disk, false)
 		if _, err := b.take("p"); !isDamage(err) || len(b.verify("p")) == 0 {
 			t.Fatalf("the takeover gives %v", err)
@@ -198,7 +199,7 @@ func TestDamagedJournalEntryStopsOnlyItsPartition(t *testing.T) {
 			if p, err := after.take("p"); err == nil && p.Offsets().LogEnd != 5 || err != nil && !isDamage(err) || !after.logged("journal is damaged") {
 				t.Fatalf("bit %d: the takeover gives %v", bit, err)
 			}
-			must(t, after.engine.Close())
+			must.Succeed(t, after.engine.Close())
 		}
 	})
 }
@@ -212,7 +213,7 @@ func TestSweeperKeepsTheEvidenceOfALostJournal(t *testing.T) {
 		b = newBroker(t, disk, false)
 		sweep := func() int {
 			left, err := b.engine.SweepJournals(t.Context(), b.volume, "", func(string) bool { return true })
-			must(t, err)
+			must.Succeed(t, err)
 			return left
 		}
 		left := sweep()
@@ -233,7 +234,7 @@ func TestJournalThatAnEarlierReleaseSweeps(t *testing.T) {
 		p := b.create("p")
 		b.create("idle")
 		b.produce(p, -1, 20)
-		must(t, p.Unbind(t.Context()))
+		must.Succeed(t, p.Unbind(t.Context()))
 		disk := b.stop(vfs.SurviveAll)
 		for _, dir := range find(t, disk, storage.JournalDir, "/") {
 			if strings.HasSuffix(dir, "/open/") {
@@ -250,9 +251,9 @@ func TestJournalThatAnEarlierReleaseSweeps(t *testing.T) {
 func TestReadOfDamage(t *testing.T) {
 	zero := func(b *broker) {
 		file, err := open(b.t, b.fs, "p").OpenWrite(path.Base(onlyLog(b.t, b.fs)))
-		must(b.t, err)
+		must.Succeed(b.t, err)
 		_, err = file.WriteAt(make([]byte, 4096), 4096)
-		must(b.t, errors.Join(err, file.Close()))
+		must.Succeed(b.t, errors.Join(err, file.Close()))
 	}
 	fill := func(t *testing.T, journaled bool) (*broker, *storage.Partition) {
 		b := newBroker(t, newDisk(), journaled)
@@ -278,12 +279,12 @@ func TestReadOfDamage(t *testing.T) {
 			t.Fatalf("the read gives %v", err)
 		}
 		section, err := p.Read(b.produce(p, -1, 100), storage.ReadOptions{MaxBytes: 1 << 20})
-		must(t, err)
+		must.Succeed(t, err)
 		section.Release()
 	})
 	inBubble(t, "by a fenced leader is no damage", func(t *testing.T) {
 		b, p := fill(t, false)
-		must(t, open(t, b.fs, "p").Rmdir(path.Base(find(t, b.fs, "p", "/")[0])))
+		must.Succeed(t, open(t, b.fs, "p").Rmdir(path.Base(find(t, b.fs, "p", "/")[0])))
 		if _, err := consume(p); !errors.Is(err, storage.ErrFenced) || p.Damage() != nil {
 			t.Errorf("the read gives %v", err)
 		}
@@ -325,7 +326,7 @@ func TestRepairOfALostMarker(t *testing.T) {
 				b.end(p, id, true)
 			}
 			if c.checkpoint {
-				must(t, p.Handover(t.Context()))
+				must.Succeed(t, p.Handover(t.Context()))
 			}
 			disk := b.stop(vfs.SurviveAll)
 			spoil(t, disk, marker)
@@ -361,9 +362,9 @@ func TestRepairKeepsWhatItsPlanHasFoundInTheJournal(t *testing.T) {
 		spoil(t, b.fs, 10)
 		o := b.options("p")
 		o.Repair, o.Plan = true, b.plan("p")
-		must(t, p.Handover(t.Context()))
+		must.Succeed(t, p.Handover(t.Context()))
 		p, err := b.engine.Take(t.Context(), open(t, b.fs, "p"), o)
-		must(t, err)
+		must.Succeed(t, err)
 		if got := mustConsume(t, p); len(o.Plan.Findings) == 0 || !reflect.DeepEqual(got.values, want.values) {
 			t.Errorf("%d records are left; the plan finds %v", len(got.values), o.Plan.Findings)
 		}
@@ -387,7 +388,7 @@ func TestRepairSurvivesAPowerCutAtEveryCall(t *testing.T) {
 			images = append(images, disk.PowerCut(vfs.SurviveSeeded(uint64(len(images)))))
 			return nil
 		}), "p"), o)
-		must(t, err)
+		must.Succeed(t, err)
 		synctest.Wait()
 		delete(want.values, 10)
 		for i, image := range images {
@@ -409,13 +410,13 @@ func TestRetentionDoesNotTrustADamagedTimeIndex(t *testing.T) {
 			for range 20 {
 				b.produce(p, -1, 200)
 			}
-			must(t, p.Handover(t.Context()))
+			must.Succeed(t, p.Handover(t.Context()))
 			rewrite(t, b.fs, find(t, b.fs, "p", ".timeindex")[0], harm)
 			engine, err := storage.NewEngine(storage.Options{RetentionInterval: time.Minute})
-			must(t, err)
+			must.Succeed(t, err)
 			defer engine.Close()
 			p, err = engine.Take(t.Context(), open(t, b.fs, "p"), storage.TakeOptions{Config: b.config})
-			must(t, err)
+			must.Succeed(t, err)
 			if <-time.After(time.Hour); p.Offsets().LogStart != 0 {
 				t.Error("retention has deleted records that are an hour old")
 			}

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 )
 
 // withWrongBits returns a log of four segments with one record each. Those at the offsets are damaged.
@@ -18,7 +19,7 @@ func withWrongBits(t *testing.T, offsets ...int) (p *storage.Partition, files []
 	for range 4 {
 		b.produce(p, -1, 700)
 	}
-	must(t, p.Handover(t.Context()))
+	must.Succeed(t, p.Handover(t.Context()))
 	files = slices.Sorted(slices.Values(find(t, b.fs, "p", ".log")))
 	for _, offset := range offsets {
 		rewrite(t, b.fs, files[offset], func(data []byte) []byte {
@@ -32,7 +33,7 @@ func withWrongBits(t *testing.T, offsets ...int) (p *storage.Partition, files []
 func deleteBefore(t *testing.T, p *storage.Partition, offset int64) {
 	t.Helper()
 	_, err := p.DeleteRecords(t.Context(), offset)
-	must(t, err)
+	must.Succeed(t, err)
 	synctest.Wait()
 }
 
@@ -56,7 +57,7 @@ func TestDamageEndsWithItsSegment(t *testing.T) {
 	})
 	inBubble(t, "found by compaction", func(t *testing.T) {
 		p, _ := withWrongBits(t, 1, 2)
-		must(t, p.Compact(t.Context()))
+		must.Succeed(t, p.Compact(t.Context()))
 		if deleteBefore(t, p, 1); p.Damage() == nil {
 			t.Error("the damage is not reported")
 		}

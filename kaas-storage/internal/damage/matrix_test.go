@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -48,16 +49,16 @@ func history(t *testing.T, buffer int64) (*broker, []*storage.Partition) {
 	b.config.SegmentBytes, b.config.Compact = 12<<10, true
 	a := b.create("a")
 	b.traffic(60, a)
-	must(t, a.Compact(t.Context()))
+	must.Succeed(t, a.Compact(t.Context()))
 	b.traffic(50, a)
 	_, err := a.DeleteRecords(t.Context(), 3)
-	must(t, err)
-	must(t, a.Handover(t.Context()))
+	must.Succeed(t, err)
+	must.Succeed(t, a.Handover(t.Context()))
 	b.config.Compact = false
 	logs := []*storage.Partition{b.mustTake("a"), b.create("b"), b.create("idle")}
 	b.traffic(40, logs[0])
 	_, err = logs[0].DeleteRecords(t.Context(), 4) // a checkpoint
-	must(t, err)
+	must.Succeed(t, err)
 	b.traffic(90, logs[:2]...)
 	return b, logs
 }
@@ -88,7 +89,7 @@ func TestMatrix(t *testing.T) {
 			b, logs := history(t, buffers[stop])
 			for _, p := range logs {
 				if want[p.Label()] = mustConsume(t, p); survives == nil {
-					must(t, p.Handover(t.Context()))
+					must.Succeed(t, p.Handover(t.Context()))
 				}
 			}
 			if survives == nil {
@@ -137,7 +138,7 @@ func looksLikeACrash(t *testing.T, image vfs.FS, name, harm string) bool {
 		return false
 	}
 	inspection, err := storage.Inspect(open(t, image, path.Dir(name)))
-	must(t, err)
+	must.Succeed(t, err)
 	for _, s := range inspection.Segments {
 		if s.Name == path.Base(name) {
 			return s.Base >= inspection.Recovery.Offset || s.Name == inspection.Recovery.Segment && inspection.Journal != ""
@@ -182,7 +183,7 @@ func judge(b *broker, want map[string]view, mayBeSilent bool) {
 
 func asJSON(t *testing.T, value any) string {
 	text, err := json.Marshal(value)
-	must(t, err)
+	must.Succeed(t, err)
 	return string(text)
 }
 

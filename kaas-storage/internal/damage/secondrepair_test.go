@@ -4,6 +4,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -15,7 +16,7 @@ func TestSecondRepairKeepsACommitWhoseMarkerWasLost(t *testing.T) {
 		record, marker := b.produce(p, 0, 10), b.end(p, 0, true)
 		b.produce(p, -1, 10)
 		b.end(p, 0, false) // of a transaction without records here, so the index has no entry
-		must(t, p.Handover(t.Context()))
+		must.Succeed(t, p.Handover(t.Context()))
 		disk := b.stop(vfs.SurviveAll)
 		spoil(t, disk, marker)
 		b = newBroker(t, disk, false)
@@ -24,7 +25,7 @@ func TestSecondRepairKeepsACommitWhoseMarkerWasLost(t *testing.T) {
 			if !mustConsume(t, p).committed[record] {
 				t.Errorf("repair %d has aborted the record: %+v", round+1, p.Repaired())
 			}
-			must(t, p.Handover(t.Context()))
+			must.Succeed(t, p.Handover(t.Context()))
 		}
 	})
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -33,13 +34,6 @@ type broker struct {
 	markers   int64
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func newBroker(t *testing.T, fs *vfs.Crash, journaled bool) *broker {
 	t.Helper()
 	return newBufferingBroker(t, fs, journaled, 0)
@@ -51,14 +45,14 @@ func newBufferingBroker(t *testing.T, fs *vfs.Crash, journaled bool, buffer int6
 	b.config.VerifyTransactions, b.config.IndexInterval = false, 512
 	var err error
 	b.volume, err = storage.OpenVolume(fs, storage.VolumeOptions{ClusterID: "c", ID: "v"})
-	must(t, err)
-	must(t, b.volume.AllowJournals(true))
+	must.Succeed(t, err)
+	must.Succeed(t, b.volume.AllowJournals(true))
 	b.engine, err = storage.NewEngine(storage.Options{
 		Logger: zerolog.New(zerolog.SyncWriter(&b.log)), RetentionInterval: -1, CompactionInterval: -1,
 		Journal: storage.JournalOptions{Always: true, FileBytes: 10 << 10, MaxGroupBytes: 2 << 10, BufferBytes: buffer},
 	})
-	must(t, err)
-	t.Cleanup(func() { must(t, b.engine.Close()) })
+	must.Succeed(t, err)
+	t.Cleanup(func() { must.Succeed(t, b.engine.Close()) })
 	if journaled {
 		b.engine.EnableJournal("broker")
 	}
@@ -81,7 +75,7 @@ func (b *broker) logged(text string) bool {
 func open(t *testing.T, fs vfs.FS, at string) vfs.Dir {
 	t.Helper()
 	dir, err := fs.OpenDir(at)
-	must(t, err)
+	must.Succeed(t, err)
 	return dir
 }
 
@@ -90,8 +84,8 @@ func (b *broker) options(name string) storage.TakeOptions {
 }
 
 func (b *broker) create(name string) *storage.Partition {
-	must(b.t, b.fs.MkdirAll(name))
-	must(b.t, storage.InitPartition(open(b.t, b.fs, name), 0))
+	must.Succeed(b.t, b.fs.MkdirAll(name))
+	must.Succeed(b.t, storage.InitPartition(open(b.t, b.fs, name), 0))
 	return b.mustTake(name)
 }
 
@@ -102,14 +96,14 @@ func (b *broker) take(name string) (*storage.Partition, error) {
 func (b *broker) mustTake(name string) *storage.Partition {
 	b.t.Helper()
 	p, err := b.take(name)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return p
 }
 
 func (b *broker) plan(name string) *storage.Repair {
 	b.t.Helper()
 	report, err := b.engine.PlanRepair(b.t.Context(), open(b.t, b.fs, name), b.options(name))
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return report
 }
 
@@ -118,7 +112,7 @@ func (b *broker) repair(name string) *storage.Partition {
 	o := b.options(name)
 	o.Repair = true
 	p, err := b.engine.Take(b.t.Context(), open(b.t, b.fs, name), o)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return p
 }
 
@@ -133,7 +127,7 @@ func (b *broker) verify(name string) (found []string) {
 	} else if inspection.Journal != "" {
 		return []string{"no journals"}
 	}
-	must(b.t, inspection.Verify(func(f storage.Finding) {
+	must.Succeed(b.t, inspection.Verify(func(f storage.Finding) {
 		if f.Damage {
 			found = append(found, f.File+": "+f.What)
 		}
@@ -155,7 +149,7 @@ func (b *broker) produce(p *storage.Partition, producer int64, size int) int64 {
 	}
 	builder.Add(946_684_800_000+p.Offsets().LogEnd, fmt.Append(nil, b.random.IntN(40)), value)
 	built, err := builder.Build()
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return storagetest.Append(b.t, p, built).BaseOffset
 }
 
@@ -163,8 +157,8 @@ func (b *broker) end(p *storage.Partition, producer int64, commit bool) int64 {
 	b.t.Helper()
 	b.markers++
 	ticket, err := p.AppendMarker(storage.MarkerAppend{ProducerID: producer, Marker: batch.Marker{Commit: commit, Identity: b.markers, HasIdentity: true}})
-	must(b.t, err)
-	must(b.t, ticket.WaitDurable(b.t.Context()))
+	must.Succeed(b.t, err)
+	must.Succeed(b.t, ticket.WaitDurable(b.t.Context()))
 	return ticket.Result().BaseOffset
 }
 
@@ -231,14 +225,14 @@ func (v view) parse(data []byte, offset, stable int64, aborted []storage.Aborted
 func mustConsume(t *testing.T, p *storage.Partition) view {
 	t.Helper()
 	v, err := consume(p)
-	must(t, err)
+	must.Succeed(t, err)
 	return v
 }
 
 // walk lists the paths below a directory, those of directories with a slash at the end.
 func walk(t *testing.T, fs vfs.FS, at string) (paths []string) {
 	entries, err := open(t, fs, at).List()
-	must(t, err)
+	must.Succeed(t, err)
 	for _, entry := range entries {
 		if name := path.Join(at, entry.Name); entry.IsDir {
 			paths = append(append(paths, name+"/"), walk(t, fs, name)...)
@@ -256,26 +250,26 @@ func find(t *testing.T, fs vfs.FS, at, suffix string) []string {
 func read(t *testing.T, fs vfs.FS, name string) []byte {
 	t.Helper()
 	data, err := vfs.ReadFile(open(t, fs, path.Dir(name)), path.Base(name), 1<<30)
-	must(t, err)
+	must.Succeed(t, err)
 	return data
 }
 
 func rewrite(t *testing.T, fs vfs.FS, name string, change func([]byte) []byte) {
 	t.Helper()
-	must(t, vfs.WriteFileAtomic(open(t, fs, path.Dir(name)), path.Base(name), change(read(t, fs, name))))
+	must.Succeed(t, vfs.WriteFileAtomic(open(t, fs, path.Dir(name)), path.Base(name), change(read(t, fs, name))))
 }
 
 func remove(t *testing.T, fs vfs.FS, name string) {
 	t.Helper()
 	dir, isDir := strings.CutSuffix(name, "/")
 	if !isDir {
-		must(t, open(t, fs, path.Dir(name)).Remove(path.Base(name)))
+		must.Succeed(t, open(t, fs, path.Dir(name)).Remove(path.Base(name)))
 		return
 	}
 	for _, below := range slices.Backward(walk(t, fs, dir)) {
 		remove(t, fs, below)
 	}
-	must(t, open(t, fs, path.Dir(dir)).Rmdir(path.Base(dir)))
+	must.Succeed(t, open(t, fs, path.Dir(dir)).Rmdir(path.Base(dir)))
 }
 
 // place returns where a segment has the batch at an offset.
@@ -283,7 +277,7 @@ func place(t *testing.T, data []byte, offset int64) (from, to int) {
 	t.Helper()
 	for {
 		b, _, err := batch.Next(data[from:])
-		must(t, err)
+		must.Succeed(t, err)
 		if b.BaseOffset() == offset {
 			return from, from + len(b)
 		}

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -22,10 +23,10 @@ func abortedLog(t testing.TB, segmentBytes int64, n int) (*bench, []string) {
 	b.config.SegmentBytes, b.config.SegmentAge = segmentBytes, math.MaxInt64 // markers are of today, the records are not
 	p := b.take()
 	for id := range int64(n) {
-		must(t, sendTransactional(t, p, id, 0).WaitDurable(context.Background()))
-		must(t, sendMarker(t, p, id, false, 1).WaitDurable(context.Background()))
+		must.Succeed(t, sendTransactional(t, p, id, 0).WaitDurable(context.Background()))
+		must.Succeed(t, sendMarker(t, p, id, false, 1).WaitDurable(context.Background()))
 	}
-	must(t, p.Handover(context.Background()))
+	must.Succeed(t, p.Handover(context.Background()))
 	<-p.Closed()
 	var names []string
 	for _, name := range b.names() {
@@ -41,7 +42,7 @@ func (b *bench) content(name string) []byte {
 	dir := b.dir()
 	defer dir.Close()
 	data, err := vfs.ReadFile(dir, name, 1<<20)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return data
 }
 
@@ -105,7 +106,7 @@ func TestLostTransactionIndexIsAnError(t *testing.T) {
 				}
 				return
 			}
-			must(t, err)
+			must.Succeed(t, err)
 			if found, err := p.AbortedIn(0, 6); !isCorruption(err) || !strings.Contains(err.Error(), ".txnindex") {
 				t.Fatalf("aborted: %+v, %v", found, err)
 			}
@@ -121,8 +122,8 @@ func TestEntriesBehindTheCountAreNotRead(t *testing.T) {
 	b.write(names[0], string(data)+string(data[:50]))
 	for range 2 {
 		p := b.take()
-		must(t, storagetest.CheckTransactions(p))
-		must(t, p.Handover(context.Background()))
+		must.Succeed(t, storagetest.CheckTransactions(p))
+		must.Succeed(t, p.Handover(context.Background()))
 		<-p.Closed()
 	}
 }
@@ -139,8 +140,8 @@ func testTransactionIndexesAreRemoved(t *testing.T) {
 	}
 	p := b.take()
 	_, err := p.DeleteRecords(context.Background(), 4)
-	must(t, err)
-	must(t, storagetest.CheckTransactions(p))
+	must.Succeed(t, err)
+	must.Succeed(t, storagetest.CheckTransactions(p))
 	synctest.Wait()
 	var left []string
 	for _, name := range b.names() {

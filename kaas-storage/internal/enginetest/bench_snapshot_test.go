@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -38,7 +39,7 @@ func newSnapshotBench(b *testing.B, logs int) *snapshotBench {
 		return nil
 	}), storage.Options{})
 	volume, err := storage.OpenVolume(s.fs, storage.VolumeOptions{ClusterID: "c", ID: "v"})
-	must(b, err)
+	must.Succeed(b, err)
 	s.logs, s.partitions = make([]*storage.Log, logs), make([]*storage.Partition, logs)
 	s.forEach(func(i int) (err error) {
 		if s.logs[i], err = s.engine.OpenLog(b.Context(), volume, fmt.Sprint("log", i)); err == nil {
@@ -55,7 +56,7 @@ func (s *snapshotBench) forEach(f func(i int) error) {
 	for i := range s.logs {
 		group.Go(func() error { return f(i) })
 	}
-	must(s.t, group.Wait())
+	must.Succeed(s.t, group.Wait())
 }
 
 func (s *snapshotBench) fill(bytes, recordSize int) {
@@ -76,7 +77,7 @@ func (s *snapshotBench) snapshot(hold time.Duration, callsPerSecond int) {
 	}})
 	defer held.Drop()
 	time.Sleep(hold)
-	must(s.t, held.Release())
+	must.Succeed(s.t, held.Release())
 	s.forEach(func(i int) error {
 		_, err := held.Link(s.t.Context(), s.partitions[i])
 		return err

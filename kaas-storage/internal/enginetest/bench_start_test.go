@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -19,9 +20,9 @@ func BenchmarkTakeoverSegments(b *testing.B) {
 			for range segments {
 				appendDurable(b, p, payload(b, 10))
 			}
-			must(b, p.Handover(b.Context()))
+			must.Succeed(b, p.Handover(b.Context()))
 			for b.Loop() {
-				must(b, bench.take().Handover(b.Context()))
+				must.Succeed(b, bench.take().Handover(b.Context()))
 			}
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*segments), "ns/segment")
 		})

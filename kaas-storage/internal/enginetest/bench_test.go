@@ -7,6 +7,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -47,18 +48,18 @@ func BenchmarkAppend(b *testing.B) {
 					for i := range b.N {
 						slot := i % inFlight
 						if i >= inFlight {
-							must(b, tickets[slot].WaitDurable(context.Background()))
+							must.Succeed(b, tickets[slot].WaitDurable(context.Background()))
 						}
 						if i%1024 == 1023 && p.Size() > 1<<30 {
 							_, err := p.DeleteRecords(context.Background(), -1)
-							must(b, err)
+							must.Succeed(b, err)
 						}
 						ticket, err := p.Append(batches[slot], storage.AppendOptions{})
-						must(b, err)
+						must.Succeed(b, err)
 						tickets[slot] = ticket
 					}
 					for _, ticket := range tickets {
-						must(b, ticket.WaitDurable(context.Background()))
+						must.Succeed(b, ticket.WaitDurable(context.Background()))
 					}
 				})
 			}
@@ -76,10 +77,10 @@ func BenchmarkRead(b *testing.B) {
 				var last storage.Ticket
 				for range 64 << 10 {
 					ticket, err := p.Append(payload(b, 1<<10), storage.AppendOptions{})
-					must(b, err)
+					must.Succeed(b, err)
 					last = ticket
 				}
-				must(b, last.WaitDurable(context.Background()))
+				must.Succeed(b, last.WaitDurable(context.Background()))
 				buffer := make([]byte, size)
 				b.SetBytes(int64(size))
 				b.ReportAllocs()
@@ -87,7 +88,7 @@ func BenchmarkRead(b *testing.B) {
 				for i := range b.N {
 					offset := int64(i) * 7919 % (60 << 10)
 					section, err := p.Read(offset, storage.ReadOptions{MaxBytes: size, AtLeastOneBatch: true})
-					must(b, err)
+					must.Succeed(b, err)
 					if _, err := section.ReadAt(buffer[:min(int64(size), section.Size())], 0); err != nil {
 						b.Fatal(err)
 					}
@@ -107,7 +108,7 @@ func BenchmarkTakeover(b *testing.B) {
 			appendDurable(b, p, payload(b, 1<<10))
 			b.ReportAllocs()
 			for b.Loop() {
-				must(b, p.Handover(context.Background()))
+				must.Succeed(b, p.Handover(context.Background()))
 				p = bench.take()
 			}
 		})
@@ -126,10 +127,10 @@ func BenchmarkTakeoverTail(b *testing.B) {
 			var last storage.Ticket
 			for range tail / len(data) {
 				ticket, err := p.Append(append(batch.Batch(nil), data...), storage.AppendOptions{})
-				must(b, err)
+				must.Succeed(b, err)
 				last = ticket
 			}
-			must(b, last.WaitDurable(context.Background()))
+			must.Succeed(b, last.WaitDurable(context.Background()))
 			b.SetBytes(tail)
 			b.ReportAllocs()
 			for b.Loop() {

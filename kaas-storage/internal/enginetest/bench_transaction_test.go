@@ -6,6 +6,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -28,7 +29,7 @@ func BenchmarkAppendOf(b *testing.B) {
 			for i := range batches {
 				var err error
 				batches[i], err = kind.build(int32(i))
-				must(b, err)
+				must.Succeed(b, err)
 			}
 			verified, _ := p.Verify(1, 0)
 			var last storage.Ticket
@@ -36,10 +37,10 @@ func BenchmarkAppendOf(b *testing.B) {
 			b.ResetTimer()
 			for _, one := range batches {
 				ticket, err := p.Append(one, storage.AppendOptions{Verified: verified})
-				must(b, err)
+				must.Succeed(b, err)
 				last = ticket
 			}
-			must(b, last.WaitDurable(context.Background()))
+			must.Succeed(b, last.WaitDurable(context.Background()))
 		})
 	}
 }
@@ -54,20 +55,20 @@ func BenchmarkReadCommitted(b *testing.B) {
 		sendTransactional(b, p, id, 0)
 		sendMarker(b, p, id, id%2 == 0, 1)
 	}
-	must(b, sendTransactional(b, p, 99_999, 0).WaitDurable(context.Background()))
+	must.Succeed(b, sendTransactional(b, p, 99_999, 0).WaitDurable(context.Background()))
 	for range 1000 {
 		appendDurable(b, p, records(b, "a", 1, 1000))
 	}
-	must(b, storagetest.CheckTransactions(p))
+	must.Succeed(b, storagetest.CheckTransactions(p))
 	_, err := p.DeleteRecords(context.Background(), 1) // writes the indexes
-	must(b, err)
+	must.Succeed(b, err)
 	stable := p.Offsets().LastStable
 	b.ReportAllocs()
 	b.ResetTimer()
 	for i := range b.N {
 		offset := 1 + int64(i)*7919%(stable-2)
 		section, err := p.Read(offset, storage.ReadOptions{MaxBytes: 16 << 10, AtLeastOneBatch: true, Committed: true})
-		must(b, err)
+		must.Succeed(b, err)
 		section.Release()
 		if _, err := p.AbortedIn(offset, min(offset+100, stable)); err != nil {
 			b.Fatal(err)

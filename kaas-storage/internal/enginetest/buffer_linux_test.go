@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/loopfs"
@@ -17,7 +18,7 @@ func TestSectionAcrossTheStartOfTheBuffer(t *testing.T) { synctest.Test(t, readA
 
 func readAcrossTheBuffer(t *testing.T) {
 	disk, err := vfs.OS(t.TempDir())
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { _ = disk.Close() })
 	f := newFleet(t, unknownMount{disk}, storage.VolumeOptions{}, 1, 1)
 	f.restartWithBuffers()
@@ -29,7 +30,7 @@ func readAcrossTheBuffer(t *testing.T) {
 	read := func(size int, sendfile bool) {
 		t.Helper()
 		section, err := p.Read(0, storage.ReadOptions{MaxBytes: size})
-		must(t, err)
+		must.Succeed(t, err)
 		defer section.Release()
 		got, source := make([]byte, size), section.ReadAt
 		if file, _, ok := section.File(); ok != sendfile {
@@ -44,7 +45,7 @@ func readAcrossTheBuffer(t *testing.T) {
 	read(len(stored), true)
 	read(len(stored)+1, false)
 	read(len(want), false)
-	must(t, p.Unbind(t.Context()))
+	must.Succeed(t, p.Unbind(t.Context()))
 	read(len(want), true)
 }
 

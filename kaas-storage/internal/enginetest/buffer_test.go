@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
@@ -48,7 +49,7 @@ func (s *bufferScene) send(p *storage.Partition, size int, o storage.AppendOptio
 	s.t.Helper()
 	value := fmt.Sprintf("%-*d", size, p.Offsets().LogEnd)
 	ticket, err := p.Append(records(s.t, value, 1, 1), o)
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	s.want[p.Label()] = append(s.want[p.Label()], value+"-0")
 	return ticket
 }
@@ -65,7 +66,7 @@ func (s *bufferScene) produce(size int, logs ...*storage.Partition) (writes, syn
 	defer s.intercept(nil)
 	writes = s.count(vfs.OpWriteVec, ".log", func() {
 		for _, p := range logs {
-			must(s.t, s.send(p, size, storage.AppendOptions{}).WaitDurable(s.t.Context()))
+			must.Succeed(s.t, s.send(p, size, storage.AppendOptions{}).WaitDurable(s.t.Context()))
 		}
 	})
 	return writes, syncs
@@ -140,7 +141,7 @@ func TestAcknowledgedWithoutASyncSurvivesAKill(t *testing.T) {
 					}
 					return nil
 				})
-				must(t, acknowledge(s, s.logs[0]).WaitWritten(t.Context()))
+				must.Succeed(t, acknowledge(s, s.logs[0]).WaitWritten(t.Context()))
 				s.failOver("b")
 			})
 		})
@@ -150,11 +151,11 @@ func TestAcknowledgedWithoutASyncSurvivesAKill(t *testing.T) {
 func TestBufferedAndWrittenGroupsAlternate(t *testing.T) {
 	playBuffered(t, defaultBuffer, 1, func(t *testing.T, s *bufferScene) {
 		for i := range 6 {
-			must(t, s.send(s.logs[0], 100, storage.AppendOptions{WriteThrough: i%2 == 1}).WaitDurable(t.Context()))
+			must.Succeed(t, s.send(s.logs[0], 100, storage.AppendOptions{WriteThrough: i%2 == 1}).WaitDurable(t.Context()))
 			s.expectAll(s.logs...)
 		}
 		s.mustBuffer(100, s.logs...)
-		must(t, s.logs[0].Unbind(t.Context()))
+		must.Succeed(t, s.logs[0].Unbind(t.Context()))
 		s.failOver("b")
 	})
 }
@@ -297,7 +298,7 @@ func TestLostManifestIsNoticedWithABuffer(t *testing.T) {
 		p := s.take("p0")
 		s.produce(10, p)
 		next := newJournalBroker(t, s.server, "c", storage.Options{})
-		must(t, next.open("p0").Remove(fmt.Sprintf("manifest.%08x", int32(p.Epoch()))))
+		must.Succeed(t, next.open("p0").Remove(fmt.Sprintf("manifest.%08x", int32(p.Epoch()))))
 		if _, err := next.engine.Take(t.Context(), next.open("p0"), storage.TakeOptions{Volume: next.volume, Config: storage.DefaultConfig()}); !isCorruption(err) {
 			t.Errorf("the takeover gives %v", err)
 		}
@@ -324,11 +325,11 @@ func fillWithBuffers(t *testing.T, fs vfs.FS) {
 		return err
 	})
 	root, err := fs.OpenDir(".")
-	must(t, err)
+	must.Succeed(t, err)
 	defer root.Close()
-	must(t, root.Rename(".kaas-reserve", "kept")) // from takeEverything
+	must.Succeed(t, root.Rename(".kaas-reserve", "kept")) // from takeEverything
 	takeEverything(t, fs)
-	must(t, root.Rename("kept", ".kaas-reserve"))
+	must.Succeed(t, root.Rename("kept", ".kaas-reserve"))
 	for _, l := range f.logs {
 		if err := l.Unbind(t.Context()); !errors.Is(err, storage.ErrStorageFull) {
 			t.Fatalf("a sync of the buffer gives %v", err)
@@ -336,10 +337,10 @@ func fillWithBuffers(t *testing.T, fs vfs.FS) {
 	}
 	f.kill()
 	entries, err := root.List()
-	must(t, err)
+	must.Succeed(t, err)
 	for _, entry := range entries {
 		if strings.HasPrefix(entry.Name, "other-") {
-			must(t, root.Remove(entry.Name))
+			must.Succeed(t, root.Remove(entry.Name))
 		}
 	}
 	f.start(1)

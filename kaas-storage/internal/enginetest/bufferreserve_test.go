@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -55,11 +56,11 @@ func killWithBuffersAndFill(t *testing.T, fs vfs.FS, brokers int, uptime time.Du
 	killed.Store(false)
 
 	root, err := fs.OpenDir(".")
-	must(t, err)
+	must.Succeed(t, err)
 	defer root.Close()
-	must(t, root.Rename(".kaas-reserve", "kept")) // from takeEverything
+	must.Succeed(t, root.Rename(".kaas-reserve", "kept")) // from takeEverything
 	takeEverything(t, fs)
-	must(t, root.Rename("kept", ".kaas-reserve"))
+	must.Succeed(t, root.Rename("kept", ".kaas-reserve"))
 	f.start(brokers)
 	f.recover()
 	f.expectServed()
@@ -75,10 +76,10 @@ func TestBrokersWriteTheBufferReserveOnce(t *testing.T) {
 			brokers := int(c.brokers)
 			fs := vfs.NewMem(1 << 30)
 			root, err := fs.OpenDir(".")
-			must(t, err)
+			must.Succeed(t, err)
 			defer root.Close()
 			if c.unfinished > 0 {
-				must(t, vfs.WriteFileAtomic(root, name, make([]byte, c.unfinished)))
+				must.Succeed(t, vfs.WriteFileAtomic(root, name, make([]byte, c.unfinished)))
 			}
 			var written atomic.Int64
 			link := make(chan struct{}, 1)

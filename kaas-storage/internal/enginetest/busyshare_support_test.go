@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -101,33 +102,33 @@ func playBusyShare(t *testing.T, play func(*testing.T, *busyShare)) {
 
 func (s *busyShare) restart() {
 	if s.engine != nil {
-		must(s.t, s.engine.Close())
+		must.Succeed(s.t, s.engine.Close())
 	}
 	volume, err := storage.OpenVolume(s.fs, storage.VolumeOptions{ClusterID: "c", ID: "v"})
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	engine, err := storage.NewEngine(storage.Options{
 		IdleAfter: time.Hour, RetentionInterval: -1, CompactionInterval: -1, Cluster: &s.peers, Journal: storage.JournalOptions{Always: true},
 	})
-	must(s.t, err)
-	s.t.Cleanup(func() { must(s.t, engine.Close()) })
+	must.Succeed(s.t, err)
+	s.t.Cleanup(func() { must.Succeed(s.t, engine.Close()) })
 	engine.SetIOLimits(250*time.Millisecond, 0)
 	s.engine, s.volume = engine, volume
 }
 
 func (s *busyShare) create(name string) *storage.Partition {
-	must(s.t, s.fs.MkdirAll(name))
+	must.Succeed(s.t, s.fs.MkdirAll(name))
 	dir, err := s.fs.OpenDir(name)
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	defer dir.Close()
-	must(s.t, storage.InitPartition(dir, 0))
+	must.Succeed(s.t, storage.InitPartition(dir, 0))
 	return s.take(name, nil)
 }
 
 func (s *busyShare) take(name string, progress func(int, int)) *storage.Partition {
 	dir, err := s.fs.OpenDir(name)
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	p, err := s.engine.Take(s.t.Context(), dir, storage.TakeOptions{Label: name, Path: name, Volume: s.volume, Config: s.config, Progress: progress})
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	return p
 }
 

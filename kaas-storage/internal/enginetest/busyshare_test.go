@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -20,7 +21,7 @@ var backgroundCopies = map[string]func(*busyShare, *storage.Partition) error{
 	"compaction": func(s *busyShare, p *storage.Partition) error { return p.Compact(s.t.Context()) },
 	"move": func(s *busyShare, p *storage.Partition) error {
 		other, err := openOther(unknownMount{vfs.NewMem(0)})
-		must(s.t, err)
+		must.Succeed(s.t, err)
 		return move(s.fs, p, storage.MoveOptions{Volume: other})
 	},
 }
@@ -32,7 +33,7 @@ func TestBackgroundCopyDelaysNoHeartbeat(t *testing.T) {
 				playBusyShare(t, func(t *testing.T, s *busyShare) {
 					p := s.distinctKeys(8 << 20)
 					s.measure(rate)
-					took := virtualTime(func() { must(t, run(s, p)) })
+					took := virtualTime(func() { must.Succeed(t, run(s, p)) })
 					longest, carried := s.measure(0)
 					if used := float64(carried) / took.Seconds() / rate; longest >= 100*time.Millisecond || used < 0.7 || carried < 15<<20 {
 						t.Errorf("%d bytes used %.2f of the bandwidth, and delayed other calls for %v", carried, used, longest)
@@ -163,7 +164,7 @@ func TestConcurrentTakeoversDelayNoHeartbeat(t *testing.T) {
 
 func TestJournalIsShortAndItsScanIsProgress(t *testing.T) {
 	playBusyShare(t, func(t *testing.T, s *busyShare) {
-		must(t, s.volume.AllowJournals(true))
+		must.Succeed(t, s.volume.AllowJournals(true))
 		s.engine.EnableJournal("a")
 		idle, busy := s.create("idle"), s.create("busy")
 		appendDurable(t, idle, records(t, "keeps the first file", 1, 1))
@@ -205,7 +206,7 @@ func TestFloodQueuesInTheEngine(t *testing.T) {
 			}
 		}
 		for _, p := range logs[:3] {
-			if took := virtualTime(func() { must(t, p.Handover(t.Context())) }); took > 2500*time.Millisecond {
+			if took := virtualTime(func() { must.Succeed(t, p.Handover(t.Context())) }); took > 2500*time.Millisecond {
 				t.Errorf("a handover took %v", took)
 			}
 		}
@@ -220,7 +221,7 @@ func TestFloodQueuesInTheEngine(t *testing.T) {
 func TestFloodOfSmallBatchesQueuesInTheEngine(t *testing.T) {
 	for _, size := range []int{16 << 10, 48 << 10} {
 		playBusyShare(t, func(t *testing.T, s *busyShare) {
-			must(t, s.volume.AllowJournals(true))
+			must.Succeed(t, s.volume.AllowJournals(true))
 			s.engine.EnableJournal("a")
 			s.floodWith(t.Context(), 1e6, 200, size)
 			time.Sleep(10 * time.Second)
@@ -235,7 +236,7 @@ func TestLargeBatchDoesNotStarveInAFloodOfSmallOnes(t *testing.T) {
 	for _, journaled := range []bool{false, true} {
 		playBusyShare(t, func(t *testing.T, s *busyShare) {
 			if journaled {
-				must(t, s.volume.AllowJournals(true))
+				must.Succeed(t, s.volume.AllowJournals(true))
 				s.engine.EnableJournal("a")
 			}
 			forSmall, forLarge := s.create("small"), s.create("large")
@@ -257,10 +258,10 @@ func TestLargeBatchDoesNotStarveInAFloodOfSmallOnes(t *testing.T) {
 func TestPiecesStartSmallAfterIdleTime(t *testing.T) {
 	playBusyShare(t, func(t *testing.T, s *busyShare) {
 		p := s.distinctKeys(2 << 20)
-		must(t, p.Compact(t.Context()))
+		must.Succeed(t, p.Compact(t.Context()))
 		advance(5 * time.Second)
 		s.measure(5e6)
-		must(t, p.Compact(t.Context()))
+		must.Succeed(t, p.Compact(t.Context()))
 		if longest, carried := s.measure(0); longest >= 100*time.Millisecond || carried < 3<<20 {
 			t.Errorf("%d bytes have delayed other calls for %v", carried, longest)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
@@ -47,7 +48,7 @@ func (b *journalBroker) takeCounted(path string) (p *storage.Partition, calls st
 	calls = b.tally(func() {
 		var err error
 		p, err = b.engine.Take(b.t.Context(), dir, storage.TakeOptions{Path: path, Volume: b.volume, Config: storage.DefaultConfig()})
-		must(b.t, err)
+		must.Succeed(b.t, err)
 	})
 	return p, calls
 }
@@ -67,7 +68,7 @@ func TestCallsOfANewPartition(t *testing.T) {
 		b.take("first") // opens the journal
 		synctest.Wait()
 		topic := topicdir.Topic{Name: "t", ID: uuid.UUID{1}, Partitions: 100}
-		expectCalls(t, "100 directories", b.tally(func() { must(t, topicdir.Create(t.Context(), b.volume, topic, 0, 0)) }),
+		expectCalls(t, "100 directories", b.tally(func() { must.Succeed(t, topicdir.Create(t.Context(), b.volume, topic, 0, 0)) }),
 			"103 open directory, 102 mkdir, 100 rename, 100 create, 103 sync directory, 100 write, 100 sync, 100 close")
 		p, calls := b.takeCounted(topicdir.PartitionPath(topic, 0, 0))
 		expectCalls(t, "first takeover", calls,
@@ -84,9 +85,9 @@ func TestTakeoversGoAheadOfTheirGarbage(t *testing.T) {
 		f := newFaulty(16 << 20)
 		b := newBench(t, f, storage.Options{})
 		volume, err := storage.OpenVolume(f, storage.VolumeOptions{ClusterID: "c", ID: "v"})
-		must(t, err)
+		must.Succeed(t, err)
 		topic := topicdir.Topic{Name: "t", ID: uuid.UUID{1}, Partitions: 3}
-		must(t, topicdir.Create(t.Context(), volume, topic, 0, 0))
+		must.Succeed(t, topicdir.Create(t.Context(), volume, topic, 0, 0))
 		var removals atomic.Int32
 		gate := make(chan struct{})
 		f.set(func(op vfs.Op) error {
@@ -98,9 +99,9 @@ func TestTakeoversGoAheadOfTheirGarbage(t *testing.T) {
 		})
 		for partition := range topic.Partitions {
 			dir, err := topicdir.OpenPartition(volume, topic, partition)
-			must(t, err)
+			must.Succeed(t, err)
 			_, err = b.engine.Take(t.Context(), dir, storage.TakeOptions{Volume: volume, Config: b.config})
-			must(t, err)
+			must.Succeed(t, err)
 		}
 		synctest.Wait()
 		atOnce := removals.Load()
@@ -124,7 +125,7 @@ func TestCallsOfATakeoverFromAKilledLeader(t *testing.T) {
 					synctest.Wait() // a commit that is still ending would send the next to the journal
 				}
 				if name == "earlier" {
-					must(t, p.Handover(t.Context()))
+					must.Succeed(t, p.Handover(t.Context()))
 				}
 			}
 		}

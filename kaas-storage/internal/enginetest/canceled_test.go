@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/storagecheck"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -31,7 +32,7 @@ type canceledScene struct {
 
 func (s *canceledScene) dir(path string) vfs.Dir {
 	dir, err := s.disk.OpenDir(path)
-	must(s.t, err)
+	must.Succeed(s.t, err)
 	s.t.Cleanup(func() { dir.Close() })
 	return dir
 }
@@ -40,22 +41,22 @@ func newCanceledScene(t *testing.T, disk vfs.FS) *canceledScene {
 	s := &canceledScene{t: t, disk: disk, topic: topicdir.Topic{Name: "t", ID: uuid.UUID{1}, Partitions: 1}}
 	var err error
 	s.volume, err = storage.OpenVolume(disk, storage.VolumeOptions{ClusterID: "c", ID: "v"})
-	must(t, err)
+	must.Succeed(t, err)
 	s.engine, err = storage.NewEngine(storage.Options{})
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { s.engine.Close() })
 	s.log, err = s.engine.OpenLog(t.Context(), s.volume, "log", storage.WithConfig(storage.Config{SegmentBytes: 14}), storage.WithCompaction())
-	must(t, err)
+	must.Succeed(t, err)
 	for range 3 {
 		_, err = s.log.Append(t.Context(), storage.Record{Key: []byte("k")})
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	s.p = s.log.Partition()
-	must(t, sendTransactional(t, s.p, 1, 0).WaitDurable(t.Context()))
+	must.Succeed(t, sendTransactional(t, s.p, 1, 0).WaitDurable(t.Context()))
 	s.cluster, err = clusterdir.Open(t.Context(), disk, clusterdir.Options{Path: "cluster"})
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { s.cluster.Close() })
-	must(t, errors.Join(disk.MkdirAll("empty"), topicdir.Create(t.Context(), s.volume, s.topic, 0, 0)))
+	must.Succeed(t, errors.Join(disk.MkdirAll("empty"), topicdir.Create(t.Context(), s.volume, s.topic, 0, 0)))
 	return s
 }
 

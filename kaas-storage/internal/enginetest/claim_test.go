@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -51,7 +52,7 @@ func TestTakeoverFindsAMoveThatAListingMisses(t *testing.T) {
 				during := func(listing int) (missed []string) {
 					if listing == 1 && c.mover == 2 {
 						b.take()
-						must(t, dir.Mkdir(claim1)) // as the listing saw it before its removal
+						must.Succeed(t, dir.Mkdir(claim1)) // as the listing saw it before its removal
 						missed = c.missed
 					}
 					if listing != torn {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clock"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -34,7 +35,7 @@ func TestWallClockLeaps(t *testing.T) {
 				ahead.Store(int64(c.ahead))
 				time.Sleep(50 * time.Minute)
 				_, err := p.DeleteRecords(context.Background(), 0)
-				must(t, err)
+				must.Succeed(t, err)
 				retried := appendDurable(t, p, storagetest.Sequenced(t, 1, 0, 0, 1))
 				if start := p.Offsets().LogStart; start != 0 || !retried.Duplicate {
 					t.Errorf("after less than an hour the log starts at %d, and a retry is %+v", start, retried)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -158,7 +159,7 @@ func TestCommittedReadersBesideProducers(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	must(t, storagetest.CheckTransactions(p))
+	must.Succeed(t, storagetest.CheckTransactions(p))
 }
 
 // consumeUntil reads on whenever something has become stable.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 )
 
 func TestCompactionCompressesAtTheTopicsLevel(t *testing.T) {
@@ -22,17 +23,17 @@ func TestCompactionCompressesAtTheTopicsLevel(t *testing.T) {
 		builder.Add(1000, []byte("k"), []byte("replaced"))
 		builder.Add(1000, []byte("k"), value)
 		records, err := builder.Build()
-		must(t, err)
+		must.Succeed(t, err)
 		appendDurable(t, p, records)
 		// The next batch does not fit, so the first segment is closed.
 		builder.Reset()
 		builder.Add(1000, []byte("filler"), make([]byte, 1<<20-1000))
 		records, err = builder.Build()
-		must(t, err)
+		must.Succeed(t, err)
 		appendDurable(t, p, records)
-		must(t, p.Compact(t.Context()))
+		must.Succeed(t, p.Compact(t.Context()))
 		section, err := p.Read(0, storage.ReadOptions{MaxBytes: 1 << 19})
-		must(t, err)
+		must.Succeed(t, err)
 		defer section.Release()
 		return section.Size()
 	}

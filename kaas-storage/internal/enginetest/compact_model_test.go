@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -54,7 +55,7 @@ func TestCompactionKeepsTheTable(t *testing.T) {
 				case what < 12:
 					appendDurable(t, p, randomPairs(t, r, want, step))
 				case what < 15:
-					must(t, p.Compact(context.Background()))
+					must.Succeed(t, p.Compact(context.Background()))
 				case what < 16:
 					p.Abandon()
 					<-p.Closed()
@@ -73,7 +74,7 @@ func TestCompactionKeepsTheTable(t *testing.T) {
 				}
 			}
 			for range 8 { // each goes on where the memory of the one before was full
-				must(t, p.Compact(context.Background()))
+				must.Succeed(t, p.Compact(context.Background()))
 				time.Sleep(3 * time.Minute)
 			}
 			if got := tableOf(t, p); !maps.Equal(got, want) {
@@ -129,7 +130,7 @@ func TestReadersWhileCompacting(t *testing.T) {
 	}
 	for i := range 60 {
 		appendDurable(t, p, keyed(t, fmt.Sprintf("k%d=v%d", i%3, i)))
-		must(t, p.Compact(context.Background()))
+		must.Succeed(t, p.Compact(context.Background()))
 		if _, err := p.OffsetForTimestamp(context.Background(), 1000, p.Offsets().HighWatermark); err != nil {
 			t.Error(err)
 		}
@@ -149,27 +150,27 @@ func TestAbortedWhileAnOldFileIsRead(t *testing.T) {
 		b.config.DeleteRetention = 0
 		l := newCompactedLedger()
 		p := b.take()
-		must(t, l.begin(p, 1))
-		must(t, l.end(p, 1, 1, false))
+		must.Succeed(t, l.begin(p, 1))
+		must.Succeed(t, l.end(p, 1, 1, false))
 		for i := range 4 {
 			appendDurable(t, p, keyed(t, fmt.Sprintf("k%d=v", i)))
 		}
 		section, err := p.Read(0, storage.ReadOptions{MaxBytes: 1 << 20, Committed: true})
-		must(t, err)
+		must.Succeed(t, err)
 		aborted := func() int {
 			found, err := p.AbortedIn(0, 2)
-			must(t, err)
+			must.Succeed(t, err)
 			return len(found)
 		}
 		for range 4 {
-			must(t, p.Compact(context.Background()))
+			must.Succeed(t, p.Compact(context.Background()))
 			time.Sleep(time.Minute)
 			if aborted() != 1 {
 				t.Fatal("an aborted transaction is forgotten that is being read")
 			}
 		}
 		section.Release()
-		must(t, p.Compact(context.Background()))
+		must.Succeed(t, p.Compact(context.Background()))
 		if aborted() != 0 {
 			t.Error("an aborted transaction is remembered of which nothing is left")
 		}

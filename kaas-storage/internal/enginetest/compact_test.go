@@ -13,6 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -29,7 +30,7 @@ func keyed(t *testing.T, pairs ...string) batch.Batch {
 		builder.Add(1000, []byte(key), []byte(value))
 	}
 	b, err := builder.Build()
-	must(t, err)
+	must.Succeed(t, err)
 	return b
 }
 
@@ -47,20 +48,20 @@ func readKeyed(t *testing.T, p *storage.Partition, from int64) []string {
 	var found []string
 	for from < p.Offsets().HighWatermark {
 		section, err := p.Read(from, storage.ReadOptions{MaxBytes: 1 << 20, AtLeastOneBatch: true})
-		must(t, err)
+		must.Succeed(t, err)
 		if section == nil {
 			t.Fatalf("nothing at offset %d below the watermark %d", from, p.Offsets().HighWatermark)
 		}
 		data := make([]byte, section.Size())
 		_, err = section.ReadAt(data, 0)
-		must(t, err)
+		must.Succeed(t, err)
 		section.Release()
 		for len(data) > 0 {
 			var b batch.Batch
 			b, data, err = batch.Next(data)
-			must(t, err)
+			must.Succeed(t, err)
 			for r, err := range b.Records(nil, batch.SiteTool, 1<<20) {
-				must(t, err)
+				must.Succeed(t, err)
 				if offset := b.BaseOffset() + int64(r.OffsetDelta); offset >= from && !b.Control() {
 					found = append(found, fmt.Sprintf("%d:%s=%s", offset, r.Key, r.Value))
 				}
@@ -76,7 +77,7 @@ func (b *bench) segments() int {
 	dir := b.dir()
 	defer dir.Close()
 	inspection, err := storage.Inspect(dir)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return len(inspection.Segments)
 }
 
@@ -90,7 +91,7 @@ func TestCompactKeepsTheNewestOfEachKey(t *testing.T) {
 		newest[key] = fmt.Sprintf("%d:%s=v%d", r.BaseOffset, key, i)
 	}
 	before := p.Size()
-	must(t, p.Compact(context.Background()))
+	must.Succeed(t, p.Compact(context.Background()))
 	want := slices.Sorted(maps.Values(newest))
 	check := func(when string) {
 		t.Helper()
@@ -121,7 +122,7 @@ func TestCompactKeepsTheNewestOfEachKey(t *testing.T) {
 	<-p.Closed()
 	p = b.take()
 	check("reopened")
-	must(t, p.Compact(context.Background()))
+	must.Succeed(t, p.Compact(context.Background()))
 	check("compacted again")
 	if segments := b.segments(); segments > 3 {
 		t.Errorf("%d segments are left of a few records", segments)
@@ -141,7 +142,7 @@ func TestLostCompactedFilesAreErrors(t *testing.T) {
 			for i := range 10 {
 				appendDurable(t, p, keyed(t, fmt.Sprintf("k%d=v%d", i%5, i)))
 			}
-			must(t, p.Compact(context.Background()))
+			must.Succeed(t, p.Compact(context.Background()))
 			p.Abandon()
 			<-p.Closed()
 			for _, file := range b.logs() {
@@ -165,15 +166,15 @@ func TestCompactionLeavesSpaceToAppends(t *testing.T) {
 		b := newBench(t, vfs.NewMem(48<<20), storage.Options{RetentionInterval: -1, CompactionInterval: -1})
 		b.config.Compact, b.config.Delete, b.config.SegmentBytes = true, false, 1<<20
 		v, err := storage.OpenVolume(b.fs, storage.VolumeOptions{ClusterID: "c", ID: "v", Reserve: storage.DefaultReserve})
-		must(t, err)
+		must.Succeed(t, err)
 		p, err := b.engine.Take(context.Background(), b.dir(), storage.TakeOptions{Label: "p", Volume: v, Config: b.config})
-		must(t, err)
+		must.Succeed(t, err)
 		for i := range 24 {
 			appendDurable(t, p, keyed(t, fmt.Sprintf("k%d=%s", i, strings.Repeat("x", 500<<10))))
 		}
-		must(t, v.Refresh())
+		must.Succeed(t, v.Refresh())
 		_, err = p.DeleteRecords(t.Context(), 1) // a checkpoint, so that none adds indexes meanwhile
-		must(t, err)
+		must.Succeed(t, err)
 		synctest.Wait()
 		names := b.names()
 		if err := p.Compact(context.Background()); !errors.Is(err, storage.ErrStorageFull) {
@@ -196,7 +197,7 @@ func TestCompactionTellsOfALostFile(t *testing.T) {
 	for i := range 10 {
 		appendDurable(t, p, keyed(t, fmt.Sprintf("k%d=v%d", i%5, i)))
 	}
-	must(t, p.Handover(context.Background()))
+	must.Succeed(t, p.Handover(context.Background()))
 	p = b.take()
 	b.remove(b.logs()[1])
 	var lost *storage.StorageError

@@ -6,6 +6,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -16,7 +17,7 @@ func TestConformsOnDisk(t *testing.T) {
 	testtier.NightlyWithRace(t)
 	storagetest.Run(t, func(t *testing.T) vfs.FS {
 		disk, err := vfs.OS(t.TempDir())
-		must(t, err)
+		must.Succeed(t, err)
 		return disk
 	})
 }
@@ -29,10 +30,10 @@ func TestConformsInTestDir(t *testing.T) {
 	}
 	storagetest.Run(t, func(t *testing.T) vfs.FS {
 		root, err := os.MkdirTemp(parent, "kaas-test-*") //nolint:usetesting // on that file system
-		must(t, err)
-		t.Cleanup(func() { must(t, os.RemoveAll(root)) })
+		must.Succeed(t, err)
+		t.Cleanup(func() { must.Succeed(t, os.RemoveAll(root)) })
 		disk, err := vfs.OS(root)
-		must(t, err)
+		must.Succeed(t, err)
 		return disk
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -18,7 +19,7 @@ func (b *bench) names() []string {
 	dir := b.dir()
 	defer dir.Close()
 	entries, err := dir.List()
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	names := make([]string, 0, len(entries))
 	for _, entry := range entries {
 		names = append(names, entry.Name)
@@ -35,7 +36,7 @@ func (b *bench) remove(name string) {
 	b.t.Helper()
 	dir := b.dir()
 	defer dir.Close()
-	must(b.t, dir.Remove(name))
+	must.Succeed(b.t, dir.Remove(name))
 }
 
 // flip inverts one byte of a file; a negative position counts from the end.
@@ -44,19 +45,19 @@ func (b *bench) flip(name string, position int64) {
 	dir := b.dir()
 	defer dir.Close()
 	file, err := dir.OpenWrite(name)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	defer file.Close()
 	if position < 0 {
 		size, err := file.Size()
-		must(b.t, err)
+		must.Succeed(b.t, err)
 		position += size
 	}
 	one := make([]byte, 1)
 	_, err = file.ReadAt(one, position)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	one[0] ^= 0xff
 	_, err = file.WriteAt(one, position)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 }
 
 // tear loses the last bytes of a file, as a crash during a write does.
@@ -65,8 +66,8 @@ func (b *bench) tear(name string) {
 	dir := b.dir()
 	defer dir.Close()
 	data, err := vfs.ReadFile(dir, name, 1<<20)
-	must(b.t, err)
-	must(b.t, vfs.WriteFileAtomic(dir, name, data[:len(data)-3]))
+	must.Succeed(b.t, err)
+	must.Succeed(b.t, vfs.WriteFileAtomic(dir, name, data[:len(data)-3]))
 }
 
 // write makes a file of the partition's directory.
@@ -75,10 +76,10 @@ func (b *bench) write(name, content string) {
 	dir := b.dir()
 	defer dir.Close()
 	file, err := dir.Create(name)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	_, err = file.WriteAt([]byte(content), 0)
-	must(b.t, err)
-	must(b.t, file.Close())
+	must.Succeed(b.t, err)
+	must.Succeed(b.t, file.Close())
 }
 
 // closedLog makes a log of n one-record batches, each in a segment of its own, and hands it over.
@@ -90,7 +91,7 @@ func closedLog(t *testing.T, n int) *bench {
 	for i := range n {
 		appendDurable(t, p, records(t, fmt.Sprint("r", i), 1, int64(1000+i)))
 	}
-	must(t, p.Handover(context.Background()))
+	must.Succeed(t, p.Handover(context.Background()))
 	<-p.Closed()
 	return b
 }
@@ -116,7 +117,7 @@ func TestMissingSegmentIsAnError(t *testing.T) {
 				b := closedLog(t, 5)
 				for range takeovers {
 					p := b.take()
-					must(t, p.Handover(context.Background()))
+					must.Succeed(t, p.Handover(context.Background()))
 					<-p.Closed()
 				}
 				b.remove(b.logs()[c.segment])
@@ -127,7 +128,7 @@ func TestMissingSegmentIsAnError(t *testing.T) {
 					}
 					return
 				}
-				must(t, err)
+				must.Succeed(t, err)
 				if section, err := p.Read(c.read, storage.ReadOptions{MaxBytes: 1000}); !isCorruption(err) {
 					t.Fatalf("read of what is missing: %v, %v", section, err)
 				}
@@ -143,7 +144,7 @@ func TestDamagedHeaderBelowTheRecoveryPointIsAnError(t *testing.T) {
 			p := b.take()
 			appendDurable(t, p, records(t, "a", 2, 1000))
 			appendDurable(t, p, records(t, "b", 2, 2000))
-			must(t, p.Handover(context.Background()))
+			must.Succeed(t, p.Handover(context.Background()))
 			b.flip(b.logs()[0], at)
 			p = b.take()
 			if section, err := p.Read(3, storage.ReadOptions{MaxBytes: 1 << 20}); !isCorruption(err) {
@@ -175,7 +176,7 @@ func TestTruncatedFileBelowTheRecoveryPointIsAnError(t *testing.T) {
 	b := newBench(t, vfs.NewMem(16<<20), storage.Options{})
 	p := b.take()
 	appendDurable(t, p, records(t, "a", 2, 1000))
-	must(t, p.Handover(context.Background()))
+	must.Succeed(t, p.Handover(context.Background()))
 	<-p.Closed()
 	name := b.logs()[0]
 	b.remove(name)
@@ -200,7 +201,7 @@ func TestLostIndexesAreDoneWithout(t *testing.T) {
 				appendDurable(t, p, records(t, tag, 1, int64(1000+i)))
 				want = append(want, tag+"-0")
 			}
-			must(t, p.Handover(context.Background()))
+			must.Succeed(t, p.Handover(context.Background()))
 			<-p.Closed()
 			for _, file := range b.names() {
 				if strings.HasSuffix(file, "index") {
@@ -229,7 +230,7 @@ func TestStrangersInTheDirectoryAreIgnored(t *testing.T) {
 		b.write(name, "not ours")
 	}
 	for _, name := range []string{"lost+found", ".snapshot", "manifest.00000005", "00000000000000000000.00000001.log", "00000000000000000000.00000005.index"} {
-		must(t, b.fs.MkdirAll("p/"+name))
+		must.Succeed(t, b.fs.MkdirAll("p/"+name))
 	}
 	for i := range 3 {
 		p := b.take()
@@ -240,7 +241,7 @@ func TestStrangersInTheDirectoryAreIgnored(t *testing.T) {
 			continue // leaves an epoch without records
 		}
 		_, err := p.Append(records(t, "a", 1, 1), storage.AppendOptions{})
-		must(t, err)
+		must.Succeed(t, err)
 		p.Abandon()
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -106,9 +107,9 @@ func (w *crashWorld) start() {
 	}
 	var err error
 	w.engine, err = storage.NewEngine(options)
-	must(w.t, err)
+	must.Succeed(w.t, err)
 	w.t.Cleanup(w.stop)
-	must(w.t, create(w.fs))
+	must.Succeed(w.t, create(w.fs))
 	w.ledger.mu.Lock()
 	w.ledger.exists = true
 	w.ledger.mu.Unlock()
@@ -203,7 +204,7 @@ func cutAgain(disk *vfs.Crash, config storage.Config, seed int) *vfs.Crash {
 func (w *crashWorld) take() {
 	w.t.Helper()
 	p, err := takeFrom(w.engine, w.fs, w.config)
-	must(w.t, err)
+	must.Succeed(w.t, err)
 	if w.p != nil {
 		w.p.Abandon()
 	}
@@ -214,7 +215,7 @@ func (w *crashWorld) take() {
 
 func (w *crashWorld) append(tag string, n int) {
 	w.t.Helper()
-	must(w.t, w.ledger.write(w.p, records(w.t, tag, n, 1000)))
+	must.Succeed(w.t, w.ledger.write(w.p, records(w.t, tag, n, 1000)))
 	synctest.Wait()
 }
 
@@ -223,12 +224,12 @@ func (w *crashWorld) appendTogether(tags ...string) {
 	var tickets []storage.Ticket
 	for _, tag := range tags {
 		ticket, err := w.ledger.ask(w.p, records(w.t, tag, 2, 1000))
-		must(w.t, err)
+		must.Succeed(w.t, err)
 		tickets = append(tickets, ticket)
 	}
 	for i, ticket := range tickets {
-		must(w.t, ticket.WaitDurable(context.Background()))
-		must(w.t, w.ledger.promise(ticket.Result(), records(w.t, tags[i], 2, 1000), w.p.Epoch()))
+		must.Succeed(w.t, ticket.WaitDurable(context.Background()))
+		must.Succeed(w.t, w.ledger.promise(ticket.Result(), records(w.t, tags[i], 2, 1000), w.p.Epoch()))
 	}
 	synctest.Wait()
 }
@@ -237,16 +238,16 @@ func (w *crashWorld) appendTogether(tags ...string) {
 func (w *crashWorld) put(tag string, keys ...string) {
 	w.t.Helper()
 	b, err := buildKeyed(tag, keys...)
-	must(w.t, err)
-	must(w.t, w.ledger.write(w.p, b))
+	must.Succeed(w.t, err)
+	must.Succeed(w.t, w.ledger.write(w.p, b))
 	synctest.Wait()
 }
 
 // compact compacts, and remembers what is gone then.
 func (w *crashWorld) compact() {
 	w.t.Helper()
-	must(w.t, w.p.Compact(context.Background()))
-	must(w.t, w.ledger.noteGone(w.p))
+	must.Succeed(w.t, w.p.Compact(context.Background()))
+	must.Succeed(w.t, w.ledger.noteGone(w.p))
 	synctest.Wait()
 }
 
@@ -255,9 +256,9 @@ func (w *crashWorld) marker() {
 	w.t.Helper()
 	b := records(w.t, "marker", 1, 1000)
 	ticket, err := w.ledger.askWith(w.p, b, storage.AppendOptions{Sync: true})
-	must(w.t, err)
-	must(w.t, ticket.WaitDurable(context.Background()))
-	must(w.t, w.ledger.promise(ticket.Result(), b, w.p.Epoch()))
+	must.Succeed(w.t, err)
+	must.Succeed(w.t, ticket.WaitDurable(context.Background()))
+	must.Succeed(w.t, w.ledger.promise(ticket.Result(), b, w.p.Epoch()))
 	w.ledger.mu.Lock()
 	maps.Copy(w.ledger.firm, w.ledger.promised)
 	w.ledger.mu.Unlock()
@@ -266,21 +267,21 @@ func (w *crashWorld) marker() {
 
 func (w *crashWorld) sequenced(id int64, sequence int32, n int) {
 	w.t.Helper()
-	must(w.t, w.ledger.write(w.p, sequenced(w.t, id, 0, sequence, n)))
+	must.Succeed(w.t, w.ledger.write(w.p, sequenced(w.t, id, 0, sequence, n)))
 	synctest.Wait()
 }
 
 // begin begins a transaction of a producer.
 func (w *crashWorld) begin(id int64) {
 	w.t.Helper()
-	must(w.t, w.ledger.begin(w.p, id))
+	must.Succeed(w.t, w.ledger.begin(w.p, id))
 	synctest.Wait()
 }
 
 // end ends it.
 func (w *crashWorld) end(id int64, commit bool) {
 	w.t.Helper()
-	must(w.t, w.ledger.end(w.p, id, id*10, commit))
+	must.Succeed(w.t, w.ledger.end(w.p, id, id*10, commit))
 	synctest.Wait()
 }
 
@@ -292,7 +293,7 @@ func (w *crashWorld) idle() {
 
 func (w *crashWorld) deleteRecords(offset int64) {
 	w.t.Helper()
-	must(w.t, w.ledger.deleteRecords(w.p, offset))
+	must.Succeed(w.t, w.ledger.deleteRecords(w.p, offset))
 	synctest.Wait()
 }
 
@@ -300,7 +301,7 @@ func (w *crashWorld) deleteRecords(offset int64) {
 func (w *crashWorld) readSlowly(offset int64) {
 	w.t.Helper()
 	section, err := w.p.Read(offset, storage.ReadOptions{MaxBytes: 1 << 20, AtLeastOneBatch: true})
-	must(w.t, err)
+	must.Succeed(w.t, err)
 	if section == nil {
 		w.t.Fatalf("nothing to read at offset %d", offset)
 	}
@@ -334,7 +335,7 @@ func (w *crashWorld) retention(start int64) {
 
 func (w *crashWorld) handover() {
 	w.t.Helper()
-	must(w.t, w.p.Handover(context.Background()))
+	must.Succeed(w.t, w.p.Handover(context.Background()))
 	<-w.p.Closed()
 	w.ledger.mu.Lock()
 	maps.Copy(w.ledger.firm, w.ledger.promised)
@@ -347,8 +348,8 @@ func (w *crashWorld) handover() {
 func (w *crashWorld) move() {
 	w.t.Helper()
 	other, err := openOther(vfs.NewMem(1 << 20))
-	must(w.t, err)
-	must(w.t, move(w.fs, w.p, storage.MoveOptions{Volume: other}))
+	must.Succeed(w.t, err)
+	must.Succeed(w.t, move(w.fs, w.p, storage.MoveOptions{Volume: other}))
 	synctest.Wait()
 	w.take()
 }
@@ -359,8 +360,8 @@ func (w *crashWorld) destroy() {
 	w.ledger.deleting = true
 	w.ledger.mu.Unlock()
 	root, err := w.fs.OpenDir(".")
-	must(w.t, err)
+	must.Succeed(w.t, err)
 	defer root.Close()
-	must(w.t, storage.DestroyPartition(context.Background(), root, "p"))
+	must.Succeed(w.t, storage.DestroyPartition(context.Background(), root, "p"))
 	synctest.Wait()
 }

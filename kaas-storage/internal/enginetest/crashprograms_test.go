@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 )
 
 // programs are what is cut. Add rows: each step of crashWorld waits until the background is at
@@ -290,7 +291,7 @@ var compactions = []program{
 			}
 			time.Sleep(2 * time.Minute)
 			synctest.Wait()
-			must(w.t, w.ledger.noteGone(w.p))
+			must.Succeed(w.t, w.ledger.noteGone(w.p))
 			w.ledger.mu.Lock()
 			w.ledger.startAsk = w.p.Offsets().HighWatermark
 			w.ledger.mu.Unlock()

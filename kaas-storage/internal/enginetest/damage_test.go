@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -20,7 +21,7 @@ func damagedBench(t *testing.T) (b *bench, p *storage.Partition, file string) {
 	for range 3 {
 		appendDurable(t, p, records(t, "a", 1, 1000))
 	}
-	must(t, p.Handover(context.Background()))
+	must.Succeed(t, p.Handover(context.Background()))
 	file = b.logs()[0]
 	b.flip(file, -1)
 	p = b.take()
@@ -33,16 +34,16 @@ func damagedBench(t *testing.T) (b *bench, p *storage.Partition, file string) {
 func TestDamageOutlivesTheLeadership(t *testing.T) {
 	ctx := context.Background()
 	repair := func(b *bench, p *storage.Partition) {
-		must(b.t, p.Handover(ctx))
+		must.Succeed(b.t, p.Handover(ctx))
 		p, err := b.engine.Take(ctx, b.dir(), storage.TakeOptions{Label: "p", Config: b.config, Repair: true})
-		must(b.t, err)
+		must.Succeed(b.t, err)
 		p.Abandon()
 	}
 	for name, c := range map[string]struct {
 		end      func(b *bench, p *storage.Partition, file string)
 		reported bool
 	}{
-		"a handover": {func(b *bench, p *storage.Partition, _ string) { must(b.t, p.Handover(ctx)) }, true},
+		"a handover": {func(b *bench, p *storage.Partition, _ string) { must.Succeed(b.t, p.Handover(ctx)) }, true},
 		"two crashes": {func(b *bench, p *storage.Partition, _ string) {
 			synctest.Wait()
 			p.Abandon()
@@ -50,12 +51,12 @@ func TestDamageOutlivesTheLeadership(t *testing.T) {
 		}, true},
 		"a checkpoint": {func(b *bench, p *storage.Partition, _ string) {
 			appendDurable(b.t, p, records(b.t, "b", 1, 1000))
-			must(b.t, p.Handover(ctx))
+			must.Succeed(b.t, p.Handover(ctx))
 		}, true},
 		"a move": {func(b *bench, p *storage.Partition, _ string) {
 			other, err := openOther(b.fs)
-			must(b.t, err)
-			must(b.t, move(b.fs, p, storage.MoveOptions{Volume: other}))
+			must.Succeed(b.t, err)
+			must.Succeed(b.t, move(b.fs, p, storage.MoveOptions{Volume: other}))
 			p.Abandon()
 		}, true},
 		"a repair": {func(b *bench, p *storage.Partition, _ string) { repair(b, p) }, false},
@@ -65,7 +66,7 @@ func TestDamageOutlivesTheLeadership(t *testing.T) {
 		}, false},
 		"the deletion of the records": {func(b *bench, p *storage.Partition, _ string) {
 			_, err := p.DeleteRecords(ctx, 1)
-			must(b.t, err)
+			must.Succeed(b.t, err)
 			p.Abandon()
 		}, false},
 	} {
@@ -106,7 +107,7 @@ func TestOnlyAFileThatStaysMissingIsDamage(t *testing.T) {
 				for range 3 {
 					appendDurable(t, p, records(t, "a", 1, 1000))
 				}
-				must(t, p.Handover(context.Background()))
+				must.Succeed(t, p.Handover(context.Background()))
 				p = b.take()
 				synctest.Wait()
 				answers = c.opens
@@ -116,9 +117,9 @@ func TestOnlyAFileThatStaysMissingIsDamage(t *testing.T) {
 				}
 				answers = nil
 				section, err := p.Read(0, storage.ReadOptions{MaxBytes: 1 << 20})
-				must(t, err)
+				must.Succeed(t, err)
 				section.Release()
-				must(t, p.Handover(context.Background()))
+				must.Succeed(t, p.Handover(context.Background()))
 				if err := b.take().Damage(); (err != nil) != c.damaged {
 					t.Errorf("the next leader reports %v", err)
 				}
@@ -149,16 +150,16 @@ func TestDamageOfTheTailIsNotInherited(t *testing.T) {
 func TestMoveKeepsSavedFiles(t *testing.T) {
 	b := newBench(t, vfs.NewMem(64<<20), storage.Options{RetentionInterval: -1})
 	other, err := openOther(b.fs)
-	must(t, err)
+	must.Succeed(t, err)
 	p := b.take()
 	appendDurable(t, p, records(t, "a", 1, 1000))
 	saved := map[string]string{"0.log.760.saved": "damaged", "0.log.replaced.saved": strings.Repeat("x", 1<<20+1), "empty.saved": ""}
 	for name, content := range saved {
 		b.write(name, content)
 	}
-	must(t, move(b.fs, p, storage.MoveOptions{Volume: other}))
+	must.Succeed(t, move(b.fs, p, storage.MoveOptions{Volume: other}))
 	target, err := b.fs.OpenDir(copyName(p.Epoch()))
-	must(t, err)
+	must.Succeed(t, err)
 	defer target.Close()
 	p.Abandon()
 	b.takeMoved()

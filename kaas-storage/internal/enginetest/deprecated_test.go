@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -12,9 +13,9 @@ func TestTakeOfAMovedPartitionIsErrMoving(t *testing.T) {
 	memory := vfs.NewMem(64 << 20)
 	b := newBench(t, memory, storage.Options{RetentionInterval: -1})
 	other, err := openOther(memory)
-	must(t, err)
+	must.Succeed(t, err)
 	p := b.take()
-	must(t, move(memory, p, storage.MoveOptions{Volume: other}))
+	must.Succeed(t, move(memory, p, storage.MoveOptions{Volume: other}))
 	p.Abandon()
 	_, err = b.engine.Take(t.Context(), b.dir(), storage.TakeOptions{Label: "p", Config: b.config})
 	if !errors.Is(err, storage.ErrMoving) { //nolint:staticcheck // the deprecated name must keep working

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -28,8 +29,8 @@ func TestRepairOfACloneRevivesNoProducer(t *testing.T) {
 				t.Helper()
 				end := p.Offsets().LogEnd
 				ticket, err := p.Append(sequenced(t, 7, 0, sequence, 1), storage.AppendOptions{})
-				must(t, err)
-				must(t, ticket.WaitDurable(t.Context()))
+				must.Succeed(t, err)
+				must.Succeed(t, ticket.WaitDurable(t.Context()))
 				return ticket.Result().BaseOffset == end
 			}
 			lead := func(batches int32) {
@@ -37,12 +38,12 @@ func TestRepairOfACloneRevivesNoProducer(t *testing.T) {
 				for sequence := range batches {
 					isAppended(p, sequence)
 				}
-				must(t, p.Handover(t.Context()))
+				must.Succeed(t, p.Handover(t.Context()))
 			}
 			lead(3)
 			clone := b.take()
-			must(t, clone.Detach(t.Context()))
-			must(t, clone.Handover(t.Context()))
+			must.Succeed(t, clone.Detach(t.Context()))
+			must.Succeed(t, clone.Handover(t.Context()))
 			lead(c.own)
 
 			var manifest string
@@ -53,7 +54,7 @@ func TestRepairOfACloneRevivesNoProducer(t *testing.T) {
 			}
 			c.damage(b, manifest)
 			p, err := b.engine.Take(t.Context(), b.dir(), storage.TakeOptions{Config: b.config, Repair: true})
-			must(t, err)
+			must.Succeed(t, err)
 			if c.knowsItsOwn && isAppended(p, c.own-1) {
 				t.Error("the retry of the last batch is stored again")
 			}

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"testing"
 	"testing/synctest"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 )
 
 func TestDetachDropsTheRemoteStateOnlyIfAllRecordsAreLocal(t *testing.T) {
@@ -14,8 +16,8 @@ func TestDetachDropsTheRemoteStateOnlyIfAllRecordsAreLocal(t *testing.T) {
 			t.Fatalf("with evicted records: %+v, error %v", f.Tiers(), err)
 		}
 		_, err := f.DeleteRecords(t.Context(), f.Tiers().LocalStart)
-		must(t, err)
-		must(t, f.Detach(t.Context()))
+		must.Succeed(t, err)
+		must.Succeed(t, f.Detach(t.Context()))
 		f.Abandon()
 		if f.take(); f.Tiers().Remote {
 			t.Errorf("after the next takeover: %+v", f.Tiers())

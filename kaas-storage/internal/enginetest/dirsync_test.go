@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -42,7 +43,7 @@ func TestFailedDirectorySyncConcernsTheManifest(t *testing.T) {
 		}()
 		synctest.Wait()
 		ticket, err := p.Append(records(t, "c", 1, 1000), storage.AppendOptions{})
-		must(t, err)
+		must.Succeed(t, err)
 		synctest.Wait() // the commit syncs the directory, because of its new segment
 		close(manifest)
 		synctest.Wait()

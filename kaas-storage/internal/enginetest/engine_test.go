@@ -7,6 +7,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -23,39 +24,32 @@ func newBench(t testing.TB, filesystem vfs.FS, o storage.Options) *bench {
 	t.Helper()
 	b := &bench{t: t, fs: filesystem, config: storage.DefaultConfig()}
 	engine, err := storage.NewEngine(o)
-	must(t, err)
+	must.Succeed(t, err)
 	b.engine = engine
 	t.Cleanup(func() {
 		if err := engine.Close(); err != nil {
 			t.Errorf("close engine: %v", err)
 		}
 	})
-	must(t, filesystem.MkdirAll("p"))
+	must.Succeed(t, filesystem.MkdirAll("p"))
 	dir := b.dir()
 	defer dir.Close()
-	must(t, storage.InitPartition(dir, 0))
+	must.Succeed(t, storage.InitPartition(dir, 0))
 	return b
 }
 
 func (b *bench) dir() vfs.Dir {
 	b.t.Helper()
 	dir, err := b.fs.OpenDir("p")
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return dir
 }
 
 func (b *bench) take() *storage.Partition {
 	b.t.Helper()
 	p, err := b.engine.Take(context.Background(), b.dir(), storage.TakeOptions{Label: "p", Config: b.config})
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return p
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // What the conformance tests use as well.

@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -25,7 +26,7 @@ func (b *bench) sizes() []int64 {
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // a takeover removes the files that it has replaced in the background
 		}
-		must(b.t, err)
+		must.Succeed(b.t, err)
 		sizes = append(sizes, entry.Size)
 	}
 	return sizes
@@ -117,7 +118,7 @@ func TestZerosAheadAreNoPartOfTheLog(t *testing.T) {
 	var want []string
 	for round, end := range []func(p *storage.Partition){
 		func(p *storage.Partition) { p.Abandon() },
-		func(p *storage.Partition) { must(t, p.Handover(context.Background())) },
+		func(p *storage.Partition) { must.Succeed(t, p.Handover(context.Background())) },
 		func(p *storage.Partition) { b.fs = disk.PowerCut(vfs.SurviveNone) },
 	} {
 		p := b.take()
@@ -159,10 +160,10 @@ func TestLeftoversInFrontOfZeros(t *testing.T) {
 	dir := b.dir()
 	defer dir.Close()
 	file, err := dir.OpenWrite(b.logs()[0])
-	must(t, err)
+	must.Succeed(t, err)
 	defer file.Close()
 	_, err = file.WriteAt([]byte{0, 0, 0, 1}, end+4) // of an offset, and nothing of what follows it
-	must(t, err)
+	must.Succeed(t, err)
 	if found := b.findings(); len(found) != 1 || found[0].Damage || found[0].Offset != end {
 		t.Errorf("verify finds %v, the log ends at %d", found, end)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -60,7 +61,7 @@ func TestAnErrorEndsTheEpoch(t *testing.T) {
 			before := p.Offsets().HighWatermark
 			f.set(failing(kind, syscall.EIO))
 			ticket, err := p.Append(records(t, "lost", 1, 2000), storage.AppendOptions{})
-			must(t, err)
+			must.Succeed(t, err)
 			if err := ticket.WaitDurable(context.Background()); !errors.Is(err, syscall.EIO) {
 				t.Fatalf("wait: %v", err)
 			}
@@ -98,7 +99,7 @@ func TestAHungSyncStalls(t *testing.T) {
 		})
 		began := time.Now()
 		ticket, err := p.Append(records(t, "a", 1, 1000), storage.AppendOptions{})
-		must(t, err)
+		must.Succeed(t, err)
 		if err := ticket.WaitDurable(context.Background()); !errors.Is(err, storage.ErrStalled) {
 			t.Fatalf("wait: %v", err)
 		}
@@ -147,10 +148,10 @@ func TestFullVolume(t *testing.T) {
 		mem := vfs.NewMem(48 << 20)
 		b := newBench(t, mem, storage.Options{})
 		v, err := storage.OpenVolume(mem, storage.VolumeOptions{ClusterID: "c", ID: "v", Reserve: storage.DefaultReserve})
-		must(t, err)
+		must.Succeed(t, err)
 		take := func() *storage.Partition {
 			p, err := b.engine.Take(context.Background(), b.dir(), storage.TakeOptions{Label: "p", Volume: v, Config: b.config})
-			must(t, err)
+			must.Succeed(t, err)
 			return p
 		}
 		p := take()
@@ -167,9 +168,9 @@ func TestFullVolume(t *testing.T) {
 			t.Fatalf("append to a volume that is still full: %v", err)
 		}
 		_, err = p.DeleteRecords(context.Background(), -1)
-		must(t, err)
+		must.Succeed(t, err)
 		for v.Full() {
-			must(t, v.Refresh())
+			must.Succeed(t, v.Refresh())
 			time.Sleep(time.Millisecond)
 		}
 		appendDurable(t, p, records(t, "c", 1, 1))
@@ -181,9 +182,9 @@ func TestLogTellsOfAFullVolume(t *testing.T) {
 		var log bytes.Buffer
 		b := newBench(t, vfs.NewMem(48<<20), storage.Options{Logger: zerolog.New(zerolog.SyncWriter(&log))})
 		v, err := storage.OpenVolume(b.fs, storage.VolumeOptions{ClusterID: "c", ID: "v", Reserve: storage.DefaultReserve})
-		must(t, err)
+		must.Succeed(t, err)
 		p, err := b.engine.Take(context.Background(), b.dir(), storage.TakeOptions{Label: "p", Volume: v, Config: b.config})
-		must(t, err)
+		must.Succeed(t, err)
 		logged := func(what string, times int) {
 			t.Helper()
 			time.Sleep(5 * time.Second)
@@ -198,7 +199,7 @@ func TestLogTellsOfAFullVolume(t *testing.T) {
 		}
 		logged("volume is full", 1)
 		_, err = p.DeleteRecords(context.Background(), -1)
-		must(t, err)
+		must.Succeed(t, err)
 		logged("volume has free space again", 1)
 		appendDurable(t, p, records(t, "c", 1, 1))
 		logged("volume is full", 1)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
@@ -128,10 +129,10 @@ func TestVerdictOutlivesItsProbe(t *testing.T) {
 func listing(t *testing.T, filesystem vfs.FS) []string {
 	t.Helper()
 	root, err := filesystem.OpenDir(".")
-	must(t, err)
+	must.Succeed(t, err)
 	defer root.Close()
 	entries, err := root.List()
-	must(t, err)
+	must.Succeed(t, err)
 	names := make([]string, 0, len(entries))
 	for _, entry := range entries {
 		names = append(names, entry.Name)
@@ -149,12 +150,12 @@ func TestOldProbesAreRemoved(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				root, err := filesystem.OpenDir(".")
-				must(t, err)
+				must.Succeed(t, err)
 				defer root.Close()
-				must(t, root.Mkdir(".kaas-probe.old"))
+				must.Succeed(t, root.Mkdir(".kaas-probe.old"))
 				time.Sleep(2 * time.Hour)
-				must(t, root.Mkdir(".kaas-probe.new"))
-				must(t, storage.CheckFencing(root))
+				must.Succeed(t, root.Mkdir(".kaas-probe.new"))
+				must.Succeed(t, storage.CheckFencing(root))
 				if names := listing(t, filesystem); len(names) != 1 || names[0] != ".kaas-probe.new" {
 					t.Errorf("%v is left", names)
 				}
@@ -170,7 +171,7 @@ func TestFullVolumeIsTriedAtATakeover(t *testing.T) {
 	b := newBench(t, f, storage.Options{})
 	f.set(failing(vfs.OpMkdir, syscall.ENOSPC))
 	volume, err := storage.OpenVolume(lenient, storage.VolumeOptions{ClusterID: "c", ID: "v"})
-	must(t, err)
+	must.Succeed(t, err)
 	take := func() error {
 		_, err := b.engine.Take(context.Background(), b.dir(), storage.TakeOptions{Label: "p", Volume: volume, Config: b.config})
 		return err
@@ -199,8 +200,8 @@ func FuzzStamp(f *testing.F) {
 		synctest.Test(t, func(t *testing.T) {
 			memory := vfs.NewMem(0)
 			root, err := memory.OpenDir(".")
-			must(t, err)
-			must(t, vfs.WriteFileAtomic(root, ".kaas-volume.json", []byte(content)))
+			must.Succeed(t, err)
+			must.Succeed(t, vfs.WriteFileAtomic(root, ".kaas-volume.json", []byte(content)))
 			_, err = storage.OpenVolume(memory, storage.VolumeOptions{ClusterID: "c", ID: "v"})
 			if err != nil && !isCorruption(err) && !errors.Is(err, storage.ErrFutureVersion) && !errors.Is(err, storage.ErrForeignVolume) && !errors.Is(err, vfs.ErrLimit) {
 				t.Fatalf("undocumented error %v", err)

@@ -12,6 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -41,8 +42,8 @@ func newFleet(t *testing.T, fs vfs.FS, o storage.VolumeOptions, brokers, partiti
 	f := &fleet{t: t, fs: fs, options: o, config: storage.DefaultConfig(), topic: topicdir.Topic{Name: "t", ID: uuid.UUID{1}, Partitions: int32(partitions)}}
 	t.Cleanup(f.kill)
 	f.start(brokers)
-	must(t, f.volumes[0].AllowJournals(true))
-	must(t, topicdir.Create(t.Context(), f.volumes[0], f.topic, 0, 0))
+	must.Succeed(t, f.volumes[0].AllowJournals(true))
+	must.Succeed(t, topicdir.Create(t.Context(), f.volumes[0], f.topic, 0, 0))
 	for i := range partitions {
 		f.logs = append(f.logs, &fleetLog{broker: i % brokers, acked: map[int64]string{}})
 	}
@@ -55,9 +56,9 @@ func (f *fleet) start(brokers int) {
 	f.engines, f.volumes = nil, nil
 	for i := range brokers {
 		volume, err := storage.OpenVolume(f.fs, f.options)
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		engine, err := storage.NewEngine(storage.Options{IdleAfter: time.Hour, Journal: f.journal, Cluster: &peers{brokers: brokers}})
-		must(f.t, err)
+		must.Succeed(f.t, err)
 		engine.EnableJournal(fmt.Sprint("broker-", i))
 		f.engines, f.volumes = append(f.engines, engine), append(f.volumes, volume)
 	}
@@ -66,7 +67,7 @@ func (f *fleet) start(brokers int) {
 // kill stops the brokers without a write.
 func (f *fleet) kill() {
 	for _, engine := range f.engines {
-		must(f.t, engine.Close())
+		must.Succeed(f.t, engine.Close())
 	}
 }
 
@@ -98,7 +99,7 @@ func (f *fleet) each(do func(i int, l *fleetLog) error) {
 		all.Go(func() { errs[i] = do(i, l) })
 	}
 	all.Wait()
-	must(f.t, errors.Join(errs...))
+	must.Succeed(f.t, errors.Join(errs...))
 }
 
 // recover takes the partitions that have no leader, with a broker's retries.
@@ -165,7 +166,7 @@ func (f *fleet) fill(seed uint64, bytes int64) {
 func (f *fleet) expectServed() {
 	f.t.Helper()
 	for i, l := range f.logs {
-		must(f.t, l.Confirm(f.t.Context(), time.Now()))
+		must.Succeed(f.t, l.Confirm(f.t.Context(), time.Now()))
 		start := l.Offsets().LogStart
 		values := readAll(f.t, l.Partition, start)
 		for offset, tag := range l.acked {
@@ -190,7 +191,7 @@ func (f *fleet) expectWayOut() {
 			return errors.Join(f.volumes[f.logs[i].broker].Refresh(), do())
 		})
 	}
-	must(f.t, retried(0, func() error { return f.append(f.logs[0], 100) }))
+	must.Succeed(f.t, retried(0, func() error { return f.append(f.logs[0], 100) }))
 	f.each(func(i int, l *fleetLog) error {
 		return retried(i, func() error { _, err := l.DeleteRecords(f.t.Context(), -1); return err })
 	})
@@ -203,9 +204,9 @@ func (f *fleet) expectDeletion() {
 	f.t.Helper()
 	f.kill()
 	root, err := f.fs.OpenDir(".")
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	defer root.Close()
-	must(f.t, topicdir.Delete(f.t.Context(), f.volumes[0], f.topic, func(floor storage.Epoch) error {
+	must.Succeed(f.t, topicdir.Delete(f.t.Context(), f.volumes[0], f.topic, func(floor storage.Epoch) error {
 		return vfs.WriteFileAtomic(root, "floor", fmt.Append(nil, floor))
 	}))
 	if _, err := root.Stat(f.topic.Name); err == nil {
@@ -224,20 +225,20 @@ func fillAndStop(t *testing.T, fs vfs.FS, size, level int64, stop string, powerC
 	}
 	f.fill(uint64(level), bytes)
 	for _, l := range f.logs {
-		must(t, l.Err())
+		must.Succeed(t, l.Err())
 	}
 	switch stop {
 	case "clean stop":
 		for _, l := range f.logs {
 			if err := l.Handover(t.Context()); !errors.Is(err, storage.ErrStorageFull) {
-				must(t, err)
+				must.Succeed(t, err)
 			}
 		}
 		f.kill()
 	case "kill":
 		f.kill()
 	case "one killed":
-		must(t, f.engines[2].Close())
+		must.Succeed(t, f.engines[2].Close())
 		for i, l := range f.logs {
 			if l.broker == 2 {
 				l.broker = i % 2

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -18,7 +19,7 @@ import (
 func (b *bench) takeWith(ended *atomic.Pointer[error]) *storage.Partition {
 	b.t.Helper()
 	p, err := b.engine.Take(context.Background(), b.dir(), storage.TakeOptions{Label: "p", Config: b.config, Ended: func(err error) { ended.Store(&err) }})
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return p
 }
 
@@ -57,7 +58,7 @@ func TestHandoverIsNoFence(t *testing.T) {
 			appendDurable(t, p, records(t, "a", 3, 1000))
 			result := make(chan error, 1)
 			f.set(at(claimRemoved, func() { result <- during(p) }))
-			must(t, p.Handover(context.Background()))
+			must.Succeed(t, p.Handover(context.Background()))
 			if err := <-result; !errors.Is(err, storage.ErrClosed) {
 				t.Errorf("during the handover: %v", err)
 			}
@@ -84,7 +85,7 @@ func TestDeleteRecordsBehindAHandover(t *testing.T) {
 			}()
 			time.Sleep(time.Second)
 		}))
-		must(t, p.Handover(context.Background()))
+		must.Succeed(t, p.Handover(context.Background()))
 		if err := <-result; !errors.Is(err, storage.ErrClosed) {
 			t.Errorf("delete records: %v", err)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -22,12 +23,12 @@ func TestIdlePartitionsHoldOneDescriptorEach(t *testing.T) {
 	const partitions = 1000
 	synctest.Test(t, func(t *testing.T) {
 		disk, err := vfs.OS(t.TempDir())
-		must(t, err)
+		must.Succeed(t, err)
 		defer disk.Close()
 		before := descriptors(t)
 		for start := range 2 {
 			engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1})
-			must(t, err)
+			must.Succeed(t, err)
 			var last *storage.Partition
 			for i := range partitions {
 				last = takeNumbered(t, engine, disk, i)
@@ -43,7 +44,7 @@ func TestIdlePartitionsHoldOneDescriptorEach(t *testing.T) {
 			if held := descriptors(t) - before; held != partitions {
 				t.Errorf("start %d: %d idle partitions hold %d descriptors", start, partitions, held)
 			}
-			must(t, engine.Close())
+			must.Succeed(t, engine.Close())
 			if held := descriptors(t) - before; held != 0 {
 				t.Errorf("start %d: %d descriptors are held after the end", start, held)
 			}
@@ -54,19 +55,19 @@ func TestIdlePartitionsHoldOneDescriptorEach(t *testing.T) {
 func takeNumbered(t *testing.T, engine *storage.Engine, disk vfs.FS, number int) *storage.Partition {
 	t.Helper()
 	path := fmt.Sprint("p", number)
-	must(t, disk.MkdirAll(path))
+	must.Succeed(t, disk.MkdirAll(path))
 	dir, err := disk.OpenDir(path)
-	must(t, err)
-	must(t, storage.InitPartition(dir, 0))
+	must.Succeed(t, err)
+	must.Succeed(t, storage.InitPartition(dir, 0))
 	p, err := engine.Take(context.Background(), dir, storage.TakeOptions{Label: path, Config: storage.DefaultConfig()})
-	must(t, err)
+	must.Succeed(t, err)
 	return p
 }
 
 func descriptors(t *testing.T) int {
 	t.Helper()
 	entries, err := os.ReadDir("/proc/self/fd")
-	must(t, err)
+	must.Succeed(t, err)
 	return len(entries)
 }
 
@@ -83,7 +84,7 @@ func TestManySegmentsHoldFewDescriptors(t *testing.T) {
 func TestSegmentsWithoutTimestampsHoldFewDescriptors(t *testing.T) {
 	const segments, most = 100, 20
 	disk, err := vfs.OS(t.TempDir())
-	must(t, err)
+	must.Succeed(t, err)
 	defer disk.Close()
 	before := descriptors(t)
 	b := newBench(t, disk, storage.Options{RetentionInterval: -1})
@@ -112,7 +113,7 @@ func TestSegmentsWithoutTimestampsHoldFewDescriptors(t *testing.T) {
 func TestTailOfManySegmentsHoldsFewDescriptors(t *testing.T) {
 	const batches, most = 100, 20
 	disk, err := vfs.OS(t.TempDir())
-	must(t, err)
+	must.Succeed(t, err)
 	defer disk.Close()
 	before := descriptors(t)
 	b := newBench(t, disk, storage.Options{RetentionInterval: -1})
@@ -132,7 +133,7 @@ func holdFewDescriptors(t *testing.T, flushMessages int64, most int) {
 	const segments = 300
 	synctest.Test(t, func(t *testing.T) {
 		disk, err := vfs.OS(t.TempDir())
-		must(t, err)
+		must.Succeed(t, err)
 		defer disk.Close()
 		before := descriptors(t)
 		check := func(when string) {
@@ -149,9 +150,9 @@ func holdFewDescriptors(t *testing.T, flushMessages int64, most int) {
 		}
 		check("written")
 		_, err = p.DeleteRecords(t.Context(), 1)
-		must(t, err)
+		must.Succeed(t, err)
 		check("behind a recovery point")
-		must(t, p.Handover(t.Context()))
+		must.Succeed(t, p.Handover(t.Context()))
 		<-p.Closed()
 		p = b.take()
 		for range 2 {
@@ -159,7 +160,7 @@ func holdFewDescriptors(t *testing.T, flushMessages int64, most int) {
 				t.Errorf("found %+v", found)
 			}
 			newest, err := p.MaxTimestampOffset(t.Context(), segments)
-			must(t, err)
+			must.Succeed(t, err)
 			if newest.Offset != segments-1 || newest.Timestamp != 1000+segments-1 {
 				t.Errorf("the largest is %+v", newest)
 			}
@@ -174,7 +175,7 @@ func TestCompactionHoldsFewDescriptors(t *testing.T) {
 	testtier.NightlyWithRace(t)
 	const segments, most = 100, 20
 	disk, err := vfs.OS(t.TempDir())
-	must(t, err)
+	must.Succeed(t, err)
 	defer disk.Close()
 	before := descriptors(t)
 	b := newBench(t, disk, storage.Options{RetentionInterval: -1, CompactionInterval: -1})
@@ -183,7 +184,7 @@ func TestCompactionHoldsFewDescriptors(t *testing.T) {
 	for i := range segments {
 		appendDurable(t, p, keyed(t, fmt.Sprint("key ", i, "=value")))
 	}
-	must(t, p.Compact(t.Context()))
+	must.Succeed(t, p.Compact(t.Context()))
 	if held := descriptors(t) - before; held > most {
 		t.Errorf("%d descriptors after a compaction of %d segments", held, segments)
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -74,7 +75,7 @@ func TestOwnerWhoseFileIsGoneIsFenced(t *testing.T) {
 				return gone
 			})
 			ticket, err := old.Append(records(t, "b", 1, 1), storage.AppendOptions{})
-			must(t, err)
+			must.Succeed(t, err)
 			if err := ticket.WaitDurable(t.Context()); !errors.Is(err, storage.ErrFenced) {
 				t.Errorf("append: %v, want %v", err, storage.ErrFenced)
 			}
@@ -91,12 +92,12 @@ func TestIdlePartitionFollowsItsDirectory(t *testing.T) {
 		appendDurable(t, p, records(t, "a", 1, 1))
 		time.Sleep(time.Minute)
 		root, err := b.fs.OpenDir(".")
-		must(t, err)
+		must.Succeed(t, err)
 		defer root.Close()
-		must(t, root.Rename("p", "moved"))
-		must(t, root.Mkdir("p"))
+		must.Succeed(t, root.Rename("p", "moved"))
+		must.Succeed(t, root.Mkdir("p"))
 		_, err = p.DeleteRecords(context.Background(), -1)
-		must(t, err)
+		must.Succeed(t, err)
 		appendDurable(t, p, records(t, "b", 1, 1))
 		if names := b.names(); len(names) != 0 {
 			t.Errorf("%v in the directory that took the name", names)
@@ -128,16 +129,16 @@ func TestTakeoversCloseTheirDirectory(t *testing.T) {
 			return open.hook(op)
 		})
 		engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1})
-		must(t, err)
+		must.Succeed(t, err)
 		volume, err := storage.OpenVolume(f, storage.VolumeOptions{ClusterID: "c", ID: "v", Slots: 1})
-		must(t, err)
+		must.Succeed(t, err)
 		var successors sync.WaitGroup
 		for i := range partitions {
 			path := fmt.Sprint("p", i)
-			must(t, f.MkdirAll(path))
+			must.Succeed(t, f.MkdirAll(path))
 			dir, err := f.OpenDir(path)
-			must(t, err)
-			must(t, storage.InitPartition(dir, 0))
+			must.Succeed(t, err)
+			must.Succeed(t, storage.InitPartition(dir, 0))
 			successors.Go(func() {
 				_, err := engine.Take(context.Background(), dir, storage.TakeOptions{Label: path, Volume: volume, Config: storage.DefaultConfig()})
 				if err != nil {
@@ -150,7 +151,7 @@ func TestTakeoversCloseTheirDirectory(t *testing.T) {
 		if n := most.Load(); n < 1 || n > 2 { // the one before may still be closing its own
 			t.Errorf("%d directories are open while one permit is free to remove a file, of %d partitions", n, partitions)
 		}
-		must(t, engine.Close())
+		must.Succeed(t, engine.Close())
 	})
 }
 
@@ -178,7 +179,7 @@ func TestRemovalsLeavePermitsToCommits(t *testing.T) {
 			return nil
 		})
 		_, err := p.DeleteRecords(t.Context(), segments)
-		must(t, err)
+		must.Succeed(t, err)
 		synctest.Wait()
 		if now := removing.Load(); now != 1 {
 			t.Errorf("%d files are being removed at a time", now)

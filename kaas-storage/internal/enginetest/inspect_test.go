@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -21,7 +22,7 @@ func oldAndNew(t *testing.T) *bench {
 		for i := range 6 {
 			appendDurable(t, p, records(t, "value", 2, int64(1000*epoch+i)))
 		}
-		must(t, p.Handover(context.Background()))
+		must.Succeed(t, p.Handover(context.Background()))
 		<-p.Closed()
 	}
 	return b
@@ -32,8 +33,8 @@ func (b *bench) findings() (found []storage.Finding) {
 	dir := b.dir()
 	defer dir.Close()
 	inspection, err := storage.Inspect(dir)
-	must(b.t, err)
-	must(b.t, inspection.Verify(func(f storage.Finding) { found = append(found, f) }))
+	must.Succeed(b.t, err)
+	must.Succeed(b.t, inspection.Verify(func(f storage.Finding) { found = append(found, f) }))
 	return found
 }
 
@@ -106,11 +107,11 @@ func TestInspectShowsEveryBatch(t *testing.T) {
 	dir := b.dir()
 	defer dir.Close()
 	inspection, err := storage.Inspect(dir)
-	must(t, err)
+	must.Succeed(t, err)
 	next := int64(0)
 	for number, segment := range inspection.Segments {
 		for placed, err := range inspection.Batches(number) {
-			must(t, err)
+			must.Succeed(t, err)
 			if placed.Batch.BaseOffset() != next || int64(binary.BigEndian.Uint64(placed.Batch)) != next {
 				t.Errorf("%s has offset %d at byte %d, want %d", segment.Name, placed.Batch.BaseOffset(), placed.Position, next)
 			}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
@@ -40,12 +41,12 @@ func newJournalBroker(t *testing.T, server *fileserver.Server, name string, o st
 	b.fs = vfs.NewFault(server.Client(name).Process(name), b.hook)
 	var err error
 	b.volume, err = storage.OpenVolume(b.fs, storage.VolumeOptions{ClusterID: "c", ID: "v"})
-	must(t, err)
-	must(t, b.volume.AllowJournals(true))
+	must.Succeed(t, err)
+	must.Succeed(t, b.volume.AllowJournals(true))
 	o.CheckpointAfter, o.MaxOpenPartitions = time.Hour, max(o.MaxOpenPartitions, 100)
 	b.engine, err = storage.NewEngine(o)
-	must(t, err)
-	t.Cleanup(func() { must(t, b.engine.Close()) })
+	must.Succeed(t, err)
+	t.Cleanup(func() { must.Succeed(t, b.engine.Close()) })
 	b.engine.EnableJournal(name)
 	return b
 }
@@ -78,17 +79,17 @@ func (b *journalBroker) count(kind vfs.OpKind, part string, action func()) int {
 func (b *journalBroker) open(path string) vfs.Dir {
 	b.t.Helper()
 	dir, err := b.volume.OpenDir(path)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return dir
 }
 
 func (b *journalBroker) take(path string) *storage.Partition {
 	b.t.Helper()
-	must(b.t, b.fs.MkdirAll(path))
+	must.Succeed(b.t, b.fs.MkdirAll(path))
 	dir := b.open(path)
-	must(b.t, storage.InitPartition(dir, 0))
+	must.Succeed(b.t, storage.InitPartition(dir, 0))
 	p, err := b.engine.Take(b.t.Context(), dir, storage.TakeOptions{Label: path, Path: path, Volume: b.volume, Config: storage.DefaultConfig()})
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return p
 }
 
@@ -104,7 +105,7 @@ func (b *journalBroker) boundTo(path string) string {
 	dir := b.open(path)
 	defer dir.Close()
 	name, err := storage.BoundJournal(dir)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return name
 }
 
@@ -113,14 +114,14 @@ func (b *journalBroker) list(path string) []vfs.Entry {
 	dir := b.open(path)
 	defer dir.Close()
 	entries, err := dir.List()
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return entries
 }
 
 func (b *journalBroker) sweep(dead string) int {
 	b.t.Helper()
 	left, err := b.engine.SweepJournals(b.t.Context(), b.volume, "", func(owner string) bool { return owner == dead })
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return left
 }
 
@@ -141,17 +142,17 @@ func TestJournalSharesOneSyncAndCheck(t *testing.T) {
 			var tickets []storage.Ticket
 			for _, p := range partitions {
 				ticket, err := p.Append(records(t, "x", 1, 1), storage.AppendOptions{})
-				must(t, err)
+				must.Succeed(t, err)
 				tickets = append(tickets, ticket)
 			}
 			for _, ticket := range tickets {
-				must(t, ticket.WaitDurable(t.Context()))
+				must.Succeed(t, ticket.WaitDurable(t.Context()))
 			}
 		}
 		confirmAll := func() {
 			advance(time.Millisecond)
 			for _, p := range partitions {
-				must(t, p.Confirm(t.Context(), time.Now()))
+				must.Succeed(t, p.Confirm(t.Context(), time.Now()))
 			}
 		}
 		syncs, checks, confirms := b.count(vfs.OpSync, "", appendAll), b.count(vfs.OpCheck, "", appendAll), b.count(vfs.OpCheck, "", confirmAll)
@@ -173,11 +174,11 @@ func TestWideBurstStaysInTheJournal(t *testing.T) {
 			var tickets []storage.Ticket
 			for _, p := range partitions {
 				ticket, err := p.Append(records(t, strings.Repeat("x", 256<<10), 1, 1), storage.AppendOptions{})
-				must(t, err)
+				must.Succeed(t, err)
 				tickets = append(tickets, ticket)
 			}
 			for _, ticket := range tickets {
-				must(t, ticket.WaitDurable(t.Context()))
+				must.Succeed(t, ticket.WaitDurable(t.Context()))
 			}
 		})
 		if took := time.Since(began); syncs > 0 || took > interval {
@@ -206,7 +207,7 @@ func TestCanceledSweepStopsAtTheNextJournal(t *testing.T) {
 		for i := range crashes {
 			crashed := newJournalBroker(t, server, fmt.Sprint("old", i), alwaysJournaled)
 			crashed.take("p")
-			must(t, crashed.engine.Close())
+			must.Succeed(t, crashed.engine.Close())
 		}
 		b := newJournalBroker(t, server, "new", alwaysJournaled)
 		b.take("p")
@@ -303,12 +304,12 @@ func TestHandoverAndDisableLeaveNoJournal(t *testing.T) {
 			appendDurable(t, p, records(t, "x", 1, 1))
 		}
 		journal := a.boundTo("p1")
-		must(t, partitions[0].Handover(t.Context()))
+		must.Succeed(t, partitions[0].Handover(t.Context()))
 		advance(2 * time.Second)
 		if a.boundTo("p0") != "" || a.boundTo("p1") != journal {
 			t.Errorf("after the handover of p0: bound to %q and %q", a.boundTo("p0"), a.boundTo("p1"))
 		}
-		must(t, a.engine.DisableJournal(t.Context()))
+		must.Succeed(t, a.engine.DisableJournal(t.Context()))
 		if left := a.list(storage.JournalDir); a.boundTo("p1") != "" || slices.ContainsFunc(left, func(e vfs.Entry) bool { return e.IsDir }) {
 			t.Errorf("bound to %q, with the journals %v", a.boundTo("p1"), left)
 		}
@@ -323,7 +324,7 @@ func TestHandoverAndDisableLeaveNoJournal(t *testing.T) {
 func TestNoJournalWhereTheStampForbidsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newJournalBroker(t, newJournalServer(), "a", alwaysJournaled)
-		must(t, a.volume.AllowJournals(false))
+		must.Succeed(t, a.volume.AllowJournals(false))
 		appendDurable(t, a.take("p"), records(t, "x", 1, 1))
 		advance(2 * time.Second)
 		if name := a.boundTo("p"); name != "" {
@@ -361,14 +362,14 @@ func TestLostJournalStopsTakeoversUntilARepair(t *testing.T) {
 		server := newJournalServer()
 		a, b := newJournalBroker(t, server, "a", alwaysJournaled), newJournalBroker(t, server, "b", alwaysJournaled)
 		appendDurable(t, a.take("p"), records(t, "x", 1, 1))
-		must(t, b.open(".").Rename(storage.JournalDir, "lost"))
+		must.Succeed(t, b.open(".").Rename(storage.JournalDir, "lost"))
 		b.take("other")
 		_, err := b.engine.Take(t.Context(), b.open("p"), storage.TakeOptions{Volume: b.volume, Config: storage.DefaultConfig()})
 		if !isCorruption(err) {
 			t.Fatalf("the takeover gives %v", err)
 		}
 		p, err := b.engine.Take(t.Context(), b.open("p"), storage.TakeOptions{Volume: b.volume, Config: storage.DefaultConfig(), Repair: true})
-		if must(t, err); !p.Repaired().EndUnknown {
+		if must.Succeed(t, err); !p.Repaired().EndUnknown {
 			t.Errorf("the repair gives %+v", p.Repaired())
 		}
 	})

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
@@ -21,9 +22,9 @@ func (b *journalBroker) beginFailover() (end func()) {
 	ended := make(chan struct{})
 	for i := range 8 {
 		path := fmt.Sprintf("busy-%p-%d", b, i)
-		must(b.t, b.fs.MkdirAll(path))
+		must.Succeed(b.t, b.fs.MkdirAll(path))
 		dir := b.open(path)
-		must(b.t, storage.InitPartition(dir, 0))
+		must.Succeed(b.t, storage.InitPartition(dir, 0))
 		go b.engine.Take(context.Background(), dir, storage.TakeOptions{Volume: b.volume, Entitled: func() error {
 			<-ended
 			return errors.New("the failover is over")
@@ -38,7 +39,7 @@ func (b *journalBroker) beginFailover() (end func()) {
 func (b *journalBroker) takeLazily(path string) *storage.Partition {
 	b.t.Helper()
 	p, err := b.engine.Take(b.t.Context(), b.open(path), storage.TakeOptions{Path: path, Volume: b.volume, Config: storage.DefaultConfig(), Lazy: true})
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return p
 }
 
@@ -137,7 +138,7 @@ func TestLazyPartitionCompletesBeforeAChange(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				server := newJournalServer()
 				b, p, endFailover := lazyLeader(t, server)
-				must(t, c.change(t, b, p))
+				must.Succeed(t, c.change(t, b, p))
 				if synctest.Wait(); !b.hasManifest("p0", p) {
 					t.Error("the leader has no manifest")
 				}
@@ -154,20 +155,20 @@ var copiesOfALog = map[string]func(*testing.T, *journalBroker, *storage.Partitio
 	"snapshot": func(t *testing.T, b *journalBroker, p *storage.Partition) string {
 		s := b.engine.Hold([]*storage.Partition{p}, inDirectory(b.fs, "snapshot"))
 		defer s.Drop()
-		must(t, s.Release())
+		must.Succeed(t, s.Release())
 		_, err := s.Link(t.Context(), p)
-		must(t, err)
+		must.Succeed(t, err)
 		return "snapshot"
 	},
 	"move": func(t *testing.T, b *journalBroker, p *storage.Partition) string {
 		other, err := openOther(vfs.NewMem(0))
-		must(t, err)
-		must(t, move(b.fs, p, storage.MoveOptions{Volume: other}))
+		must.Succeed(t, err)
+		must.Succeed(t, move(b.fs, p, storage.MoveOptions{Volume: other}))
 		return copyName(p.Epoch())
 	},
 	"repair": func(t *testing.T, b *journalBroker, _ *storage.Partition) string {
 		_, err := b.engine.Take(t.Context(), b.open("p0"), storage.TakeOptions{Path: "p0", Volume: b.volume, Repair: true, Lazy: true})
-		must(t, err)
+		must.Succeed(t, err)
 		return "p0"
 	},
 }
@@ -194,7 +195,7 @@ func TestLazyPartitionIsTiered(t *testing.T) {
 			t.Fatal("the takeover has written its manifest")
 		}
 		section, err := f.section(0)
-		must(t, err)
+		must.Succeed(t, err)
 		section.Release()
 		f.tier()
 		f.upload(4)
@@ -209,16 +210,16 @@ func TestTakeoverIsNotLazy(t *testing.T) {
 			return "p0"
 		},
 		"handover": func(t *testing.T, _ *journalBroker, p *storage.Partition) string {
-			must(t, p.Handover(t.Context()))
+			must.Succeed(t, p.Handover(t.Context()))
 			return "p0"
 		},
 		"failed takeover": func(t *testing.T, old *journalBroker, p *storage.Partition) string {
-			must(t, old.fs.MkdirAll(fmt.Sprintf("p0/leader.%08x", p.Epoch()+1)))
+			must.Succeed(t, old.fs.MkdirAll(fmt.Sprintf("p0/leader.%08x", p.Epoch()+1)))
 			return "p0"
 		},
 		"mirror": func(t *testing.T, old *journalBroker, _ *storage.Partition) string {
-			must(t, old.fs.MkdirAll("mirror"))
-			must(t, storage.InitFollowingPartition(old.open("mirror"), mirrorFloor))
+			must.Succeed(t, old.fs.MkdirAll("mirror"))
+			must.Succeed(t, storage.InitFollowingPartition(old.open("mirror"), mirrorFloor))
 			old.take("mirror")
 			return "mirror"
 		},
@@ -264,7 +265,7 @@ func TestReplacedLazyLeaderAcknowledgesNothing(t *testing.T) {
 		})
 		b.beginFailover()
 		ticket, err := b.takeLazily("p0").Append(records(t, "b", 1, 1), storage.AppendOptions{})
-		must(t, err)
+		must.Succeed(t, err)
 		if err := ticket.WaitDurable(t.Context()); !errors.Is(err, storage.ErrFenced) {
 			t.Errorf("append: %v", err)
 		}

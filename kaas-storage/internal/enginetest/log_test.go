@@ -10,13 +10,14 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 func openLog(t *testing.T, filesystem vfs.FS, opts ...storage.LogOption) *storage.Log {
 	t.Helper()
 	log, err := storage.OpenLog(context.Background(), filesystem, "data/orders", opts...)
-	must(t, err)
+	must.Succeed(t, err)
 	return log
 }
 
@@ -30,19 +31,19 @@ func TestLogKeepsRecords(t *testing.T) {
 		{Offset: 2, Key: []byte("no value"), Timestamp: at},
 	}
 	first, err := log.Append(context.Background(), want[:2]...)
-	must(t, err)
+	must.Succeed(t, err)
 	second, err := log.Append(context.Background(), want[2])
-	must(t, err)
+	must.Succeed(t, err)
 	if first != 0 || second != 2 {
 		t.Fatalf("offsets %d, %d", first, second)
 	}
-	must(t, log.Close(context.Background()))
+	must.Succeed(t, log.Close(context.Background()))
 	log = openLog(t, filesystem)
 	defer log.Close(context.Background())
 	for from := range int64(4) {
 		var got []storage.Record
 		for r, err := range log.Read(from) {
-			must(t, err)
+			must.Succeed(t, err)
 			got = append(got, r)
 		}
 		if fmt.Sprint(got) != fmt.Sprint(want[from:]) {
@@ -82,14 +83,14 @@ func TestOffsetAt(t *testing.T) {
 		expect(at(20).Add(time.Microsecond), 1)
 		expect(at(21), 3)
 		expect(at(31), 4)
-		must(t, log.Close(ctx))
+		must.Succeed(t, log.Close(ctx))
 		expectError(t, errorOf(log.OffsetAt(ctx, noon)), storage.ErrClosed)
 		log = openLog(t, disk)
 	}
 	defer log.Close(ctx)
-	must(t, log.Trim(ctx, 1))
+	must.Succeed(t, log.Trim(ctx, 1))
 	expect(noon, 1)
-	must(t, log.Trim(ctx, 4))
+	must.Succeed(t, log.Trim(ctx, 4))
 	expect(noon, 4)
 }
 
@@ -102,7 +103,7 @@ func TestSizeCountsWholeSegments(t *testing.T) {
 	segment := log.Size()
 	mustAppend(t, log, record, record)
 	both := log.Size()
-	must(t, log.Trim(t.Context(), 3))
+	must.Succeed(t, log.Trim(t.Context(), 3))
 	if empty != 0 || segment < 2000 || segment > 2200 || both != 2*segment || log.Size() != segment {
 		t.Errorf("sizes are %d, %d and %d, and %d after Trim", empty, segment, both, log.Size())
 	}
@@ -113,12 +114,12 @@ func TestStoppingALoopOverALog(t *testing.T) {
 	defer log.Close(context.Background())
 	for i := range 3 {
 		_, err := log.Append(context.Background(), storage.Record{Value: fmt.Append(nil, i)}, storage.Record{})
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	for name, records := range map[string]func(yield func(storage.Record, error) bool){"read": log.Read(0), "follow": log.Follow(context.Background(), 0)} {
 		seen := 0
 		for _, err := range records {
-			must(t, err)
+			must.Succeed(t, err)
 			if seen++; seen == 3 {
 				break
 			}
@@ -147,12 +148,12 @@ func TestFollowWaits(t *testing.T) {
 		for i := range 3 {
 			time.Sleep(time.Minute)
 			_, err := log.Append(context.Background(), storage.Record{Value: fmt.Append(nil, i)})
-			must(t, err)
+			must.Succeed(t, err)
 			if value := <-got; value != fmt.Sprint(i) {
 				t.Fatalf("followed %s", value)
 			}
 		}
-		must(t, log.Close(context.Background()))
+		must.Succeed(t, log.Close(context.Background()))
 		if err := <-ended; !errors.Is(err, storage.ErrClosed) {
 			t.Fatalf("follow ended with %v", err)
 		}
@@ -161,7 +162,7 @@ func TestFollowWaits(t *testing.T) {
 
 func TestFollowOfAClosedLogEnds(t *testing.T) {
 	log := openLog(t, vfs.NewMem(16<<20))
-	must(t, log.Close(context.Background()))
+	must.Succeed(t, log.Close(context.Background()))
 	for _, err := range log.Follow(context.Background(), 0) {
 		if !errors.Is(err, storage.ErrClosed) {
 			t.Fatalf("follow ended with %v", err)
@@ -185,7 +186,7 @@ func TestSecondOpenFencesTheFirst(t *testing.T) {
 	filesystem := vfs.NewMem(16 << 20)
 	first := openLog(t, filesystem)
 	_, err := first.Append(context.Background(), storage.Record{Value: []byte("a")})
-	must(t, err)
+	must.Succeed(t, err)
 	second := openLog(t, filesystem)
 	defer second.Close(context.Background())
 	if _, err := first.Append(context.Background(), storage.Record{Value: []byte("lost")}); !errors.Is(err, storage.ErrFenced) {
@@ -195,7 +196,7 @@ func TestSecondOpenFencesTheFirst(t *testing.T) {
 		t.Fatalf("close of the first: %v", err)
 	}
 	for r, err := range second.Read(0) {
-		must(t, err)
+		must.Succeed(t, err)
 		if string(r.Value) != "a" {
 			t.Fatalf("read %s", r.Value)
 		}
@@ -204,19 +205,19 @@ func TestSecondOpenFencesTheFirst(t *testing.T) {
 
 func TestOpenLogCreatesOnlyWhatNeverWas(t *testing.T) {
 	filesystem := vfs.NewMem(16 << 20)
-	must(t, filesystem.MkdirAll("data/orders")) // made, and then the power failed
+	must.Succeed(t, filesystem.MkdirAll("data/orders")) // made, and then the power failed
 	log := openLog(t, filesystem)
 	_, err := log.Append(context.Background(), storage.Record{})
-	must(t, err)
-	must(t, log.Close(context.Background()))
+	must.Succeed(t, err)
+	must.Succeed(t, log.Close(context.Background()))
 	dir, err := filesystem.OpenDir("data/orders")
-	must(t, err)
+	must.Succeed(t, err)
 	defer dir.Close()
 	entries, err := dir.List()
-	must(t, err)
+	must.Succeed(t, err)
 	for _, entry := range entries {
 		if entry.Name == "manifest.00000000" || entry.Name == "manifest.00000001" {
-			must(t, dir.Remove(entry.Name))
+			must.Succeed(t, dir.Remove(entry.Name))
 		}
 	}
 	if _, err := storage.OpenLog(context.Background(), filesystem, "data/orders"); !errors.Is(err, storage.ErrNoManifest) {
@@ -228,10 +229,10 @@ func TestLogReportsDamage(t *testing.T) {
 	b := newBench(t, vfs.NewMem(16<<20), storage.Options{})
 	p := b.take()
 	appendDurable(t, p, records(t, "a", 1, 1000))
-	must(t, p.Handover(context.Background()))
+	must.Succeed(t, p.Handover(context.Background()))
 	b.flip(b.logs()[0], -1)
 	log, err := storage.OpenLog(context.Background(), b.fs, "p")
-	must(t, err)
+	must.Succeed(t, err)
 	defer log.Close(context.Background())
 	for _, err := range log.Read(0) {
 		if !isCorruption(err) {
@@ -246,7 +247,7 @@ func TestLogKeepsRecordsForGood(t *testing.T) {
 		log := openLog(t, vfs.NewMem(16<<20), storage.WithOptions(storage.Options{RetentionInterval: time.Minute}))
 		defer log.Close(context.Background())
 		_, err := log.Append(context.Background(), storage.Record{Value: []byte("v"), Timestamp: time.Now().AddDate(-20, 0, 0)})
-		must(t, err)
+		must.Succeed(t, err)
 		time.Sleep(2 * time.Minute)
 		if start, end := log.Bounds(); start != 0 || end != 1 {
 			t.Errorf("bounds %d, %d", start, end)
@@ -259,7 +260,7 @@ func TestTrim(t *testing.T) {
 	filesystem := vfs.NewMem(16 << 20)
 	log := openLog(t, filesystem)
 	_, err := log.Append(context.Background(), make([]storage.Record, 5)...)
-	must(t, err)
+	must.Succeed(t, err)
 	for _, step := range []struct {
 		below, start int64
 		err          error
@@ -273,7 +274,7 @@ func TestTrim(t *testing.T) {
 			t.Fatalf("bounds %d, %d after a trim below %d", start, end, step.below)
 		}
 	}
-	must(t, log.Close(context.Background()))
+	must.Succeed(t, log.Close(context.Background()))
 }
 
 // Both options reach the engine: what may go goes, and in the next minute, not in the five that are
@@ -285,7 +286,7 @@ func TestLogOptions(t *testing.T) {
 		log := openLog(t, vfs.NewMem(16<<20), storage.WithConfig(config), storage.WithOptions(storage.Options{RetentionInterval: time.Minute}))
 		defer log.Close(context.Background())
 		_, err := log.Append(context.Background(), storage.Record{Value: []byte("v")})
-		must(t, err)
+		must.Succeed(t, err)
 		time.Sleep(2 * time.Minute)
 		synctest.Wait()
 		if start, end := log.Bounds(); start != 1 || end != 1 {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -23,7 +24,7 @@ func keyValue(key string, value any) storage.Record {
 func mustAppend(t *testing.T, log *storage.Log, records ...storage.Record) {
 	t.Helper()
 	_, err := log.Append(t.Context(), records...)
-	must(t, err)
+	must.Succeed(t, err)
 }
 
 func expectError(t *testing.T, err error, all ...error) {
@@ -43,14 +44,14 @@ func withRareSyncs() storage.LogOption {
 
 func TestAppendAtRefusesOtherOffsets(t *testing.T) {
 	ctx, log := t.Context(), openLog(t, vfs.NewMem(0))
-	must(t, log.AppendAt(ctx, 0, keyValue("a", 0), keyValue("b", 1)))
+	must.Succeed(t, log.AppendAt(ctx, 0, keyValue("a", 0), keyValue("b", 1)))
 	for offset, want := range map[int64]error{-1: storage.ErrOffsetOutOfRange, 0: storage.ErrConflict, 1: storage.ErrConflict, 3: storage.ErrConflict} {
 		expectError(t, log.AppendAt(ctx, offset, keyValue("c", 2)), want)
 	}
 	if log.AppendAt(ctx, 2) == nil {
 		t.Error("an append without records has succeeded")
 	}
-	must(t, errors.Join(log.Trim(ctx, 2), log.AppendAt(ctx, 2, keyValue("c", 2)), log.Close(ctx)))
+	must.Succeed(t, errors.Join(log.Trim(ctx, 2), log.AppendAt(ctx, 2, keyValue("c", 2)), log.Close(ctx)))
 	expectError(t, log.AppendAt(ctx, 0, keyValue("d", 3)), storage.ErrClosed)
 	expectError(t, log.Sync(ctx), storage.ErrClosed)
 }
@@ -140,7 +141,7 @@ func TestFencedLogAcknowledgesNothing(t *testing.T) {
 			mustAppend(t, old, keyValue("a", 0))
 			next := openLog(t, disk)
 			expectError(t, call(old, t.Context()), storage.ErrFenced)
-			must(t, errors.Join(next.AppendAt(t.Context(), 1, keyValue("b", 1)), next.Close(t.Context())))
+			must.Succeed(t, errors.Join(next.AppendAt(t.Context(), 1, keyValue("b", 1)), next.Close(t.Context())))
 		})
 	}
 }
@@ -199,14 +200,14 @@ func TestPowerCutsOfShortRuns(t *testing.T) {
 		for offset := range int64(19) { // enough for a compaction
 			log := openLog(t, faulty, withRareSyncs(), storage.WithLock(), storage.WithCompaction(), storage.WithCheckpointInterval(time.Millisecond))
 			if record := keyValue(counterKey(offset), offset); offset%2 == 0 {
-				must(t, log.AppendAt(ctx, offset, record))
+				must.Succeed(t, log.AppendAt(ctx, offset, record))
 			} else {
-				must(t, errors.Join(errorOf(log.Append(ctx, record)), log.Sync(ctx)))
+				must.Succeed(t, errors.Join(errorOf(log.Append(ctx, record)), log.Sync(ctx)))
 			}
 			acknowledged.Store(offset + 1)
 			cut("an acknowledgement")
 			time.Sleep(time.Duration(offset%3) * time.Millisecond)
-			must(t, log.Close(ctx))
+			must.Succeed(t, log.Close(ctx))
 		}
 	})
 }

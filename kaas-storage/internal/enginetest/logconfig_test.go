@@ -8,6 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -28,10 +29,10 @@ func TestLogDefaultsTheZerosOfALiteral(t *testing.T) {
 	} {
 		inBubble(t, name, func(t *testing.T) {
 			log, err := storage.OpenLog(t.Context(), vfs.NewMem(0), "log", storage.WithConfig(c.config))
-			must(t, err)
+			must.Succeed(t, err)
 			defer log.Close(t.Context())
 			_, err = log.Append(t.Context(), make([]storage.Record, 20)...)
-			must(t, err)
+			must.Succeed(t, err)
 			time.Sleep(11 * time.Minute)
 			if start, end := log.Bounds(); start != c.start || end != 20 {
 				t.Errorf("the log has offsets %d to %d", start, end)
@@ -51,7 +52,7 @@ func TestRemoteLiteralInTheDefaultsHasNoLocalLimit(t *testing.T) {
 func TestCompactedLogRefusesRecordsWithoutAKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log, err := storage.OpenLog(t.Context(), vfs.NewMem(0), "log", storage.WithConfig(storage.Config{Compact: true}))
-		must(t, err)
+		must.Succeed(t, err)
 		defer log.Close(t.Context())
 		want := storage.DefaultLogConfig()
 		want.Compact, want.Delete, want.VerifyTransactions = true, false, false
@@ -69,7 +70,7 @@ func TestCompactedLogRefusesRecordsWithoutAKey(t *testing.T) {
 
 func TestOpenLogRefusesNil(t *testing.T) {
 	engine, err := storage.NewEngine(storage.Options{})
-	must(t, err)
+	must.Succeed(t, err)
 	defer engine.Close()
 	for _, volume := range []*storage.Volume{nil, {}} {
 		if _, err := engine.OpenLog(t.Context(), volume, "log"); err == nil {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -44,13 +45,13 @@ func hangAt(t *testing.T, n int64, call func(context.Context, *hungScene) error)
 	for range 3 {
 		mustAppend(t, s.log, keyValue("k", 0))
 	}
-	must(t, s.log.Trim(t.Context(), 1)) // its checkpoint shows the records to the reader
+	must.Succeed(t, s.log.Trim(t.Context(), 1)) // its checkpoint shows the records to the reader
 	mustAppend(t, s.log, keyValue("k", 0))
 	var errs [3]error
 	s.reader, errs[0] = storage.OpenReader(s.disk, "data/orders")
 	s.engine, errs[1] = storage.NewEngine(storage.Options{})
 	s.volume, errs[2] = storage.OpenVolume(s.disk, storage.VolumeOptions{})
-	must(t, errors.Join(errs[:]...))
+	must.Succeed(t, errors.Join(errs[:]...))
 	synctest.Wait()
 
 	left.Store(n)
@@ -74,7 +75,7 @@ func hangAt(t *testing.T, n int64, call func(context.Context, *hungScene) error)
 		s.opened.Close(t.Context())
 	}
 	s.log.Close(t.Context())
-	must(t, s.engine.Close())
+	must.Succeed(t, s.engine.Close())
 	return hung
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -23,41 +24,41 @@ func TestCounterProcess(t *testing.T) {
 		t.Skip("runs as a process of its own")
 	}
 	disk, err := vfs.OS(os.Getenv(counterDirectory))
-	must(t, err)
+	must.Succeed(t, err)
 	for {
 		log := openLog(t, disk, storage.WithLock(), storage.WithCompaction(), storage.WithCheckpointInterval(time.Millisecond))
 		for range 2 {
 			_, end := log.Bounds()
-			must(t, log.AppendAt(t.Context(), end, keyValue(counterKey(end), end)))
+			must.Succeed(t, log.AppendAt(t.Context(), end, keyValue(counterKey(end), end)))
 			fmt.Println(end + 1)
 		}
-		must(t, log.Close(t.Context()))
+		must.Succeed(t, log.Close(t.Context()))
 	}
 }
 
 func TestKilledProcessesKeepTheirRecordsOnDisk(t *testing.T) {
 	root := t.TempDir()
 	disk, err := vfs.OS(root)
-	must(t, err)
+	must.Succeed(t, err)
 	defer disk.Close()
 	takeTurns(t, disk, 5)
 	for round := range 50 / stride() {
 		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestCounterProcess$")
 		cmd.Env = append(os.Environ(), counterDirectory+"="+root)
 		out, err := cmd.StdoutPipe()
-		must(t, err)
-		must(t, cmd.Start())
+		must.Succeed(t, err)
+		must.Succeed(t, cmd.Start())
 		var acknowledged int64
 		for lines, count := bufio.NewScanner(out), 0; lines.Scan(); count++ {
 			acknowledged, err = strconv.ParseInt(lines.Text(), 10, 64)
-			must(t, err)
+			must.Succeed(t, err)
 			if count == round%7 {
-				must(t, cmd.Process.Kill())
+				must.Succeed(t, cmd.Process.Kill())
 			}
 		}
 		if err := cmd.Wait(); cmd.ProcessState.Exited() {
 			t.Fatalf("the process has ended by itself: %v", err)
 		}
-		must(t, checkCounters(t.Context(), disk, acknowledged))
+		must.Succeed(t, checkCounters(t.Context(), disk, acknowledged))
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -27,7 +28,7 @@ func TestGetReadsOneBatch(t *testing.T) {
 	for i := range 300 {
 		mustAppend(t, log, keyValue("large", strings.Repeat("x", 1000)), keyValue("small", i))
 	}
-	must(t, log.Trim(t.Context(), 3))
+	must.Succeed(t, log.Trim(t.Context(), 3))
 	read.Store(0)
 	if r, err := log.Get(t.Context(), 11); err != nil || r.Offset != 11 || string(r.Value) != "5" || read.Load() > 32<<10 {
 		t.Errorf("got %+v after reading %d bytes: %v", r, read.Load(), err)
@@ -50,9 +51,9 @@ func TestReaderBeginsWithOneBatch(t *testing.T) {
 	for range 1000 {
 		mustAppend(t, log, keyValue("k", strings.Repeat("x", 1000)))
 	}
-	must(t, log.Close(t.Context()))
+	must.Succeed(t, log.Close(t.Context()))
 	reader, err := storage.OpenReader(disk, "data/orders")
-	must(t, err)
+	must.Succeed(t, err)
 	bytes.Store(0)
 	for r, err := range reader.Read(t.Context(), 11) {
 		if err != nil || r.Offset != 11 || bytes.Load() > 32<<10 {
@@ -61,7 +62,7 @@ func TestReaderBeginsWithOneBatch(t *testing.T) {
 		break
 	}
 	calls.Store(0)
-	if must(t, lastError(reader.Read(t.Context(), 0))); calls.Load() > 16 {
+	if must.Succeed(t, lastError(reader.Read(t.Context(), 0))); calls.Load() > 16 {
 		t.Errorf("1 MB has taken %d reads", calls.Load())
 	}
 }
@@ -78,17 +79,17 @@ func TestCloseCompacts(t *testing.T) {
 				for range c.records {
 					mustAppend(t, log, storage.Record{Key: []byte("k"), Value: make([]byte, c.size)})
 				}
-				must(t, log.Close(t.Context()))
+				must.Succeed(t, log.Close(t.Context()))
 			}
 			dir, err := disk.OpenDir("data/orders")
-			must(t, err)
+			must.Succeed(t, err)
 			if files, err := dir.List(); err != nil || len(files) > 20 || usedBytes(t, disk) > 6<<20 {
 				t.Errorf("%d files of %d bytes remain: %v", len(files), usedBytes(t, disk), err)
 			}
 			log := openLog(t, disk)
 			defer log.Close(t.Context())
 			expectError(t, errorOf(log.Get(t.Context(), 0)), storage.ErrNoRecord)
-			must(t, errorOf(log.Get(t.Context(), int64(c.runs*c.records-1))))
+			must.Succeed(t, errorOf(log.Get(t.Context(), int64(c.runs*c.records-1))))
 		})
 	}
 }
@@ -107,7 +108,7 @@ func takeTurns(t *testing.T, disk vfs.FS, count int64) {
 		})
 	}
 	writers.Wait()
-	must(t, checkCounters(t.Context(), disk, count))
+	must.Succeed(t, checkCounters(t.Context(), disk, count))
 }
 
 func TestLockOfConcurrentWriters(t *testing.T) {
@@ -159,7 +160,7 @@ func TestReaderKeepsUpWhileTheWriterIsSteady(t *testing.T) {
 // followFrom requires consecutive records until the test ends. It returns the next offset.
 func followFrom(t *testing.T, disk vfs.FS, from int64) *atomic.Int64 {
 	reader, err := storage.OpenReader(disk, "data/orders")
-	must(t, err)
+	must.Succeed(t, err)
 	var next atomic.Int64
 	next.Store(from)
 	var following sync.WaitGroup
@@ -198,9 +199,9 @@ func TestFollowerEnds(t *testing.T) {
 	disk := vfs.NewMem(0)
 	log := openLog(t, disk)
 	mustAppend(t, log, keyValue("k", 0), keyValue("k", 1))
-	must(t, errors.Join(log.Trim(t.Context(), 1), log.Close(t.Context())))
+	must.Succeed(t, errors.Join(log.Trim(t.Context(), 1), log.Close(t.Context())))
 	reader, err := storage.OpenReader(disk, "data/orders")
-	must(t, err)
+	must.Succeed(t, err)
 	expectError(t, lastError(reader.Follow(t.Context(), 0, 0)), storage.ErrOffsetOutOfRange)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -208,7 +209,7 @@ func TestFollowerEnds(t *testing.T) {
 		cancel()
 		break // a yield after this would panic
 	}
-	must(t, reader.Close())
+	must.Succeed(t, reader.Close())
 	expectError(t, lastError(reader.Follow(t.Context(), 1, 0)), storage.ErrClosed)
 }
 

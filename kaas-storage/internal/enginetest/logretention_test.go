@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -42,16 +43,16 @@ func TestRetentionOfALog(t *testing.T) {
 			var logged bytes.Buffer
 			logger := zerolog.New(zerolog.SyncWriter(&logged)).Level(zerolog.WarnLevel)
 			log, err := storage.OpenLog(t.Context(), vfs.NewMem(0), "log", append(c.options, storage.WithOptions(storage.Options{Logger: logger}))...)
-			must(t, err)
+			must.Succeed(t, err)
 			for i := range byte(100) {
 				_, err := log.Append(t.Context(), storage.Record{Key: []byte{i}, Value: make([]byte, 950)})
-				must(t, err)
+				must.Succeed(t, err)
 				time.Sleep(time.Minute + time.Millisecond)
 			}
 			if start, end := log.Bounds(); end-start < c.least || end-start > c.most {
 				t.Errorf("the log has the offsets %d to %d", start, end)
 			}
-			must(t, log.Close(t.Context()))
+			must.Succeed(t, log.Close(t.Context()))
 			if strings.Count(logged.String(), "WithRetention") != c.warnings {
 				t.Errorf("want %d warnings in: %s", c.warnings, &logged)
 			}
@@ -82,26 +83,26 @@ func TestRetentionOfAShortProgram(t *testing.T) {
 				}
 			}
 			log, err := storage.OpenLog(t.Context(), disk, "log", c.options...)
-			must(t, err)
+			must.Succeed(t, err)
 			for range 100 {
 				_, err := log.Append(t.Context(), storage.Record{Value: make([]byte, 950)})
-				must(t, err)
+				must.Succeed(t, err)
 				synctest.Wait()
 			}
 			if start, end := log.Bounds(); end-start < c.running || end-start > c.running+4 {
 				t.Errorf("while it is open, the log has the offsets %d to %d", start, end)
 			}
 			time.Sleep(2 * time.Second)
-			must(t, log.Close(t.Context()))
+			must.Succeed(t, log.Close(t.Context()))
 
 			dir, err := disk.OpenDir("log")
-			must(t, err)
+			must.Succeed(t, err)
 			defer dir.Close()
 			closed, err := storage.Inspect(dir)
-			must(t, err)
+			must.Succeed(t, err)
 			expect("after Close", closed.LogStart, closed.Recovery.Offset, c.closed)
 			entries, err := dir.List()
-			must(t, err)
+			must.Succeed(t, err)
 			files := slices.DeleteFunc(entries, func(e vfs.Entry) bool { return !strings.HasSuffix(e.Name, ".log") })
 			if len(files) != len(closed.Segments) {
 				t.Errorf("%d segments have the files %v", len(closed.Segments), files)
@@ -109,10 +110,10 @@ func TestRetentionOfAShortProgram(t *testing.T) {
 
 			time.Sleep(2 * time.Hour)
 			log, err = storage.OpenLog(t.Context(), disk, "log", c.options...)
-			must(t, err)
+			must.Succeed(t, err)
 			start, end := log.Bounds()
 			expect("after OpenLog", start, end, c.reopened)
-			must(t, log.Close(t.Context()))
+			must.Succeed(t, log.Close(t.Context()))
 		})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -21,12 +22,12 @@ func logOfThree(t *testing.T, filesystem vfs.FS) (*storage.Log, []string) {
 	config := storage.DefaultLogConfig()
 	config.SegmentBytes = 1
 	log, err := storage.OpenLog(t.Context(), filesystem, "orders", storage.WithConfig(config))
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { _ = log.Close(context.Background()) })
 	values := []string{"one", "two", "three"}
 	for _, value := range values {
 		_, err := log.Append(t.Context(), storage.Record{Value: []byte(value)})
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	return log, values
 }
@@ -34,7 +35,7 @@ func logOfThree(t *testing.T, filesystem vfs.FS) (*storage.Log, []string) {
 func valuesOfLog(t *testing.T, filesystem vfs.FS, path string) []string {
 	t.Helper()
 	log, err := storage.OpenLog(t.Context(), filesystem, path)
-	must(t, err)
+	must.Succeed(t, err)
 	defer log.Close(t.Context())
 	return readAll(t, log.Partition(), 0)
 }
@@ -42,10 +43,10 @@ func valuesOfLog(t *testing.T, filesystem vfs.FS, path string) []string {
 func namesIn(t *testing.T, filesystem vfs.FS, path string) (names []string) {
 	t.Helper()
 	dir, err := filesystem.OpenDir(path)
-	must(t, err)
+	must.Succeed(t, err)
 	defer dir.Close()
 	entries, err := dir.List()
-	must(t, err)
+	must.Succeed(t, err)
 	for _, entry := range entries {
 		names = append(names, entry.Name)
 	}
@@ -68,7 +69,7 @@ func TestLogSnapshotSurvivesAPowerCutWholeOrNotAtAll(t *testing.T) {
 		return nil
 	}))
 	armed.Store(true)
-	must(t, log.Snapshot(t.Context(), "backups/monday"))
+	must.Succeed(t, log.Snapshot(t.Context(), "backups/monday"))
 	armed.Store(false)
 	expectLines(t, "after the call", valuesOfLog(t, disk.PowerCut(vfs.SurviveNone), "backups/monday"), values)
 	for _, cut := range cuts {
@@ -83,11 +84,11 @@ func TestLogSnapshotSurvivesAPowerCutWholeOrNotAtAll(t *testing.T) {
 func TestLogSnapshotNeedsNoJournal(t *testing.T) {
 	b := newBench(t, vfs.NewMem(0), storage.Options{})
 	volume, err := storage.OpenVolume(b.fs, storage.VolumeOptions{ClusterID: "c", ID: "v"})
-	must(t, err)
+	must.Succeed(t, err)
 	log, err := b.engine.OpenLog(t.Context(), volume, "p", storage.WithJournal())
-	must(t, err)
+	must.Succeed(t, err)
 	appendDurable(t, log.Partition(), records(t, "a", 1, 1))
-	must(t, log.Snapshot(t.Context(), "snapshot"))
+	must.Succeed(t, log.Snapshot(t.Context(), "snapshot"))
 	if journal, err := storage.BoundJournal(b.dir()); journal == "" {
 		t.Fatalf("the log has no journal: %v", err)
 	}
@@ -122,7 +123,7 @@ func TestFailedLogSnapshotLeavesNothing(t *testing.T) {
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
 	expect(canceled, "canceled", context.Canceled)
-	must(t, log.Close(t.Context()))
+	must.Succeed(t, log.Close(t.Context()))
 	expect(t.Context(), "closed", storage.ErrClosed)
 	expectLines(t, "log", valuesOfLog(t, disk, "orders"), values)
 
@@ -130,7 +131,7 @@ func TestFailedLogSnapshotLeavesNothing(t *testing.T) {
 	config.Remote.Enabled = true
 	log, err := storage.OpenLog(t.Context(), disk, "orders", storage.WithConfig(config), storage.WithRemotePrefix("orders/"),
 		storage.WithOptions(storage.Options{Remote: storage.RemoteOptions{Store: remote.NewFS(vfs.NewMem(0))}}))
-	must(t, err)
+	must.Succeed(t, err)
 	defer log.Close(t.Context())
 	expect(t.Context(), "tiered", errors.ErrUnsupported)
 }

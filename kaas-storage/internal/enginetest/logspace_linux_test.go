@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/loopfs"
 )
@@ -34,24 +35,24 @@ func TestLogThatHasFilledItsDiskOpensAndTrims(t *testing.T) {
 				if filled < capacity*3/4 {
 					t.Errorf("the disk is full after %d bytes", filled)
 				}
-				must(t, openLog(t, disk).Close(ctx))
+				must.Succeed(t, openLog(t, disk).Close(ctx))
 
 				log := openLog(t, disk)
 				_, end := log.Bounds()
 				if end != int64(filled/size) {
 					t.Errorf("the log ends at %d after %d records", end, filled/size)
 				}
-				must(t, lastError(log.Read(0)))
-				crashed.Close(ctx)                              // its open files hold their space
-				if must(t, log.Trim(ctx, end)); kind == "xfs" { // it frees removed files in the background
-					must(t, log.Close(ctx))
+				must.Succeed(t, lastError(log.Read(0)))
+				crashed.Close(ctx)                                      // its open files hold their space
+				if must.Succeed(t, log.Trim(ctx, end)); kind == "xfs" { // it frees removed files in the background
+					must.Succeed(t, log.Close(ctx))
 					return
 				}
 				if again := fillLog(t, log, size); again < capacity*3/4 {
 					t.Errorf("after Trim, the disk is full after %d bytes", again)
 				}
 				_, end = log.Bounds()
-				must(t, errors.Join(log.Trim(ctx, end), errorOf(log.Append(ctx, keyValue("k", 0))), log.Close(ctx)))
+				must.Succeed(t, errors.Join(log.Trim(ctx, end), errorOf(log.Append(ctx, keyValue("k", 0))), log.Close(ctx)))
 			})
 		}
 	}

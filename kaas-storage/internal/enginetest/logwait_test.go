@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -32,8 +33,8 @@ func TestWaitReturnsWithItsRecord(t *testing.T) {
 			mustAppend(t, log, keyValue("k", offset))
 			synctest.Wait()
 		}
-		must(t, errors.Join(<-result, errorOf(log.Get(ctx, 2))))
-		must(t, errors.Join(log.Trim(ctx, 2), log.Wait(ctx, 0), log.Wait(ctx, 2)))
+		must.Succeed(t, errors.Join(<-result, errorOf(log.Get(ctx, 2))))
+		must.Succeed(t, errors.Join(log.Trim(ctx, 2), log.Wait(ctx, 0), log.Wait(ctx, 2)))
 		expectError(t, log.Wait(ctx, -1), storage.ErrOffsetOutOfRange)
 	})
 }
@@ -50,9 +51,9 @@ func TestWaitEndsWithoutItsRecord(t *testing.T) {
 		want error
 	}{
 		"context": {func(_ *testing.T, s *scene) { s.cancel() }, context.Canceled},
-		"Close":   {func(t *testing.T, s *scene) { must(t, s.log.Close(t.Context())) }, storage.ErrClosed},
+		"Close":   {func(t *testing.T, s *scene) { must.Succeed(t, s.log.Close(t.Context())) }, storage.ErrClosed},
 		"fenced append": {func(t *testing.T, s *scene) {
-			must(t, openLog(t, s.disk).Close(t.Context()))
+			must.Succeed(t, openLog(t, s.disk).Close(t.Context()))
 			expectError(t, errorOf(s.log.Append(t.Context(), keyValue("k", 1))), storage.ErrFenced)
 		}, storage.ErrFenced},
 		"failed sync": {func(t *testing.T, s *scene) {
@@ -103,7 +104,7 @@ func TestAwaitedRecordsSurviveAPowerCut(t *testing.T) {
 			for synctest.Wait(); len(result) == 0; synctest.Wait() {
 				step <- struct{}{}
 			}
-			must(t, errors.Join(<-result, checkCounters(ctx, disk.PowerCut(vfs.SurviveNone), offset+1)))
+			must.Succeed(t, errors.Join(<-result, checkCounters(ctx, disk.PowerCut(vfs.SurviveNone), offset+1)))
 		}
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -31,10 +32,10 @@ func TestLongListingWaitsForTheJournalsFence(t *testing.T) {
 				defer dir.Close()
 				for base := range 1500 {
 					file, err := dir.Create(fmt.Sprintf("%020d.00000000.index", base))
-					must(t, err)
-					must(t, file.Close())
+					must.Succeed(t, err)
+					must.Succeed(t, file.Close())
 				}
-				must(t, dir.Sync())
+				must.Succeed(t, dir.Sync())
 				listings := 0
 				slow, err := vfs.NewFault(b.fs, func(op vfs.Op) error {
 					if op.Kind == vfs.OpList && op.After && strings.Contains(op.Path, "large") {
@@ -43,7 +44,7 @@ func TestLongListingWaitsForTheJournalsFence(t *testing.T) {
 					}
 					return nil
 				}).OpenDir("large")
-				must(t, err)
+				must.Succeed(t, err)
 				var other sync.WaitGroup
 				defer other.Wait()
 				other.Go(func() {
@@ -51,7 +52,7 @@ func TestLongListingWaitsForTheJournalsFence(t *testing.T) {
 					b.take("small")
 				})
 				p, err := b.engine.Take(t.Context(), slow, storage.TakeOptions{Path: "large", Volume: b.volume, Config: storage.DefaultConfig()})
-				must(t, err)
+				must.Succeed(t, err)
 				if end := p.Offsets().LogEnd; listings != c.listings || end != 1 {
 					t.Errorf("%d listings and the log end %d, want %d and 1", listings, end, c.listings)
 				}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -20,7 +21,7 @@ import (
 func lookUp(t *testing.T, p *storage.Partition, ms int64) storage.TimestampOffset {
 	t.Helper()
 	found, err := p.OffsetForTimestamp(context.Background(), ms, p.Offsets().HighWatermark)
-	must(t, err)
+	must.Succeed(t, err)
 	return found
 }
 
@@ -36,10 +37,10 @@ func TestIndexEndsWithTheLargestTimestampBelowTheRecoveryPoint(t *testing.T) {
 	appendDurable(t, p, stamped(t, 100)) // too near for entries of its own
 	f.set(at(func(op vfs.Op) bool { return op.Kind == vfs.OpCreate && strings.HasSuffix(op.Name, ".index") }, func() {
 		_, err := p.Append(stamped(t, 200), storage.AppendOptions{})
-		must(t, err)
+		must.Succeed(t, err)
 	}))
 	_, err := p.DeleteRecords(context.Background(), 1)
-	must(t, err)
+	must.Succeed(t, err)
 	p.Abandon()
 	<-p.Closed()
 	p = b.take()
@@ -60,7 +61,7 @@ func TestLookupOfABatchThatIsTooLargeToLookInto(t *testing.T) {
 		builder.Add(timestamp, []byte("k"), zeros)
 	}
 	large, err := builder.Build()
-	must(t, err)
+	must.Succeed(t, err)
 	appendDurable(t, p, large)
 	appendDurable(t, p, stamped(t, 200))
 	for ms, want := range map[int64]storage.TimestampOffset{
@@ -108,7 +109,7 @@ func TestLookupDecodesOneBatchWhateverTheHeadersSay(t *testing.T) {
 		t.Errorf("found %+v, want %+v", found, want)
 	}
 	newest, err := p.MaxTimestampOffset(t.Context(), p.Offsets().HighWatermark)
-	must(t, err)
+	must.Succeed(t, err)
 	if newest != want {
 		t.Errorf("the largest is %+v, want %+v", newest, want)
 	}

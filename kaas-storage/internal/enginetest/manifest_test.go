@@ -13,6 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -108,13 +109,13 @@ func TestManifestHasVersionAndChecksum(t *testing.T) {
 	dir := b.dir()
 	defer dir.Close()
 	data, err := vfs.ReadFile(dir, "manifest.00000001", 1<<20)
-	must(t, err)
+	must.Succeed(t, err)
 	var m struct {
 		Version  int
 		Checksum string
 		Body     json.RawMessage
 	}
-	must(t, json.Unmarshal(data, &m))
+	must.Succeed(t, json.Unmarshal(data, &m))
 	if m.Version != 1 || string(data) != sealManifest(1, string(m.Body)) {
 		t.Fatalf("manifest: %s", data)
 	}
@@ -171,7 +172,7 @@ func FuzzNames(f *testing.F) {
 		b := newBench(t, vfs.NewMem(1<<20), storage.Options{})
 		p := b.take()
 		appendDurable(t, p, records(t, "a", 1, 1))
-		must(t, p.Handover(context.Background()))
+		must.Succeed(t, p.Handover(context.Background()))
 		<-p.Closed()
 		dir := b.dir()
 		defer dir.Close()
@@ -179,12 +180,12 @@ func FuzzNames(f *testing.F) {
 			t.Skip()
 		}
 		highest, err := storage.HighestEpoch(dir)
-		must(t, err)
+		must.Succeed(t, err)
 		p, err = b.engine.Take(context.Background(), b.dir(), storage.TakeOptions{Label: "p", Config: b.config})
 		if errors.Is(err, storage.ErrDeleted) || errors.Is(err, storage.ErrMoved) || highest > 1<<31-3 {
 			return
 		}
-		must(t, err)
+		must.Succeed(t, err)
 		if p.Epoch() <= highest {
 			t.Fatalf("epoch %d is not above %d", p.Epoch(), highest)
 		}
@@ -208,7 +209,7 @@ func FuzzTail(f *testing.F) {
 		if i%2 == 0 {
 			b, err = buildTransactional(1, int32(i/2), 1, "t")
 		}
-		must(f, err)
+		must.Succeed(f, err)
 		b.SetBaseOffset(offset)
 		b.SetLeaderEpoch(5)
 		transactional = append(transactional, b...)
@@ -223,18 +224,18 @@ func FuzzTail(f *testing.F) {
 		p, err := b.engine.Take(t.Context(), b.dir(), storage.TakeOptions{Config: b.config})
 		if isCorruption(err) {
 			_, err = b.engine.Take(t.Context(), b.dir(), storage.TakeOptions{Config: b.config, Repair: true})
-			if must(t, err); len(b.findings()) > 0 {
+			if must.Succeed(t, err); len(b.findings()) > 0 {
 				t.Fatalf("the repaired log has %v", b.findings())
 			}
 			return
 		}
-		must(t, err)
+		must.Succeed(t, err)
 		found, err := readLog(p)
-		must(t, err)
+		must.Succeed(t, err)
 		if end := p.Offsets().LogEnd; int64(len(found)) > end {
 			t.Fatalf("%d records below %d", len(found), end)
 		}
-		must(t, storagetest.CheckTransactions(p))
+		must.Succeed(t, storagetest.CheckTransactions(p))
 	})
 }
 
@@ -249,7 +250,7 @@ func FuzzIndex(f *testing.F) {
 		for i := range 6 {
 			appendDurable(t, p, records(t, fmt.Sprint("r", i), 1, int64(1000+i)))
 		}
-		must(t, p.Handover(context.Background()))
+		must.Succeed(t, p.Handover(context.Background()))
 		<-p.Closed()
 		b.remove("00000000000000000000.00000001.index")
 		b.remove("00000000000000000000.00000001.timeindex")
@@ -263,7 +264,7 @@ func FuzzIndex(f *testing.F) {
 			}
 			data := make([]byte, section.Size())
 			_, err = section.ReadAt(data, 0)
-			must(t, err)
+			must.Succeed(t, err)
 			section.Release()
 			if found, _, err := decodeRun(nil, data, offset); err == nil && found[0].value != fmt.Sprintf("r%d-0", offset) {
 				t.Fatalf("offset %d gives %v", offset, found)
@@ -276,7 +277,7 @@ func FuzzIndex(f *testing.F) {
 func TestSlowerOfTwoCreatorsSucceeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem := vfs.NewMem(1 << 20)
-		must(t, mem.MkdirAll("p"))
+		must.Succeed(t, mem.MkdirAll("p"))
 		dir, err := vfs.NewFault(mem, func(op vfs.Op) error {
 			if op.Kind == vfs.OpRename && !op.After {
 				newBench(t, mem, storage.Options{}).take()
@@ -284,7 +285,7 @@ func TestSlowerOfTwoCreatorsSucceeds(t *testing.T) {
 			}
 			return nil
 		}).OpenDir("p")
-		must(t, err)
-		must(t, storage.InitPartition(dir, 0))
+		must.Succeed(t, err)
+		must.Succeed(t, storage.InitPartition(dir, 0))
 	})
 }

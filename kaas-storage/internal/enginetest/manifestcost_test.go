@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -18,7 +19,7 @@ func crowdedLog(t *testing.T, filesystem vfs.FS) (*bench, *storage.Partition) {
 	for id := range int64(10_000) {
 		appendDurable(t, p, sequenced(t, id, 0, 0, 1))
 	}
-	must(t, p.Handover(t.Context()))
+	must.Succeed(t, p.Handover(t.Context()))
 	return b, b.take()
 }
 
@@ -56,7 +57,7 @@ func TestSmallRecordsDoNotRewriteALargeManifest(t *testing.T) {
 func TestIdlePartitionForgetsExpiredProducers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, p := crowdedLog(t, vfs.NewMem(1<<30))
-		must(t, sendTransactional(t, p, 1<<20, 0).WaitDurable(t.Context()))
+		must.Succeed(t, sendTransactional(t, p, 1<<20, 0).WaitDurable(t.Context()))
 		for _, want := range []int{10_001, 1} {
 			advance(35 * time.Minute)
 			if known, stored := len(p.Producers()), len(b.storedManifest().Producers); known != want || stored != want {

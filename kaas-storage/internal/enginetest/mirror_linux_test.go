@@ -5,23 +5,24 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 func TestMirrorUsesSendfileOnlyWithoutFillers(t *testing.T) {
 	disk, err := vfs.OS(t.TempDir())
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { disk.Close() })
-	must(t, disk.MkdirAll("mirror"))
+	must.Succeed(t, disk.MkdirAll("mirror"))
 	dir, err := disk.OpenDir("mirror")
-	must(t, errors.Join(err, storage.InitFollowingPartition(dir, mirrorFloor)))
+	must.Succeed(t, errors.Join(err, storage.InitFollowingPartition(dir, mirrorFloor)))
 	b, f := newBench(t, disk, storage.Options{}), &follower{t: t}
 	f.Partition, err = b.engine.Take(t.Context(), dir, storage.TakeOptions{Config: b.config})
-	must(t, err)
-	must(t, f.mirror(sourceBatch(0, 0), sourceBatch(5, 0)))
+	must.Succeed(t, err)
+	must.Succeed(t, f.mirror(sourceBatch(0, 0), sourceBatch(5, 0)))
 	for offset, want := range map[int64]bool{0: false, 3: true, 5: true} {
 		section, err := f.Read(offset, storage.ReadOptions{MaxBytes: 1000})
-		must(t, err)
+		must.Succeed(t, err)
 		if _, _, got := section.File(); got != want {
 			t.Errorf("offset %d: sendfile is %t", offset, got)
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
@@ -37,7 +38,7 @@ func newFollower(t *testing.T, changes ...func(*storage.Config)) *follower {
 		change(&f.options.Config)
 	}
 	volume := newJournalBroker(t, f.server, "controller", storage.Options{}).volume
-	must(t, topicdir.CreateAll(t.Context(), volume, []topicdir.Growth{{Topic: topic, New: []int32{0}, Following: true}}, mirrorFloor)[0])
+	must.Succeed(t, topicdir.CreateAll(t.Context(), volume, []topicdir.Growth{{Topic: topic, New: []int32{0}, Following: true}}, mirrorFloor)[0])
 	f.failOver()
 	return f
 }
@@ -55,7 +56,7 @@ func (f *follower) failOver() {
 	f.options.Volume = f.broker.volume
 	var err error
 	f.Partition, err = f.broker.engine.Take(f.t.Context(), f.broker.open(f.options.Path), f.options)
-	must(f.t, err)
+	must.Succeed(f.t, err)
 }
 
 func (f *follower) dir() vfs.Dir {
@@ -90,17 +91,17 @@ func (f *follower) consume(maxBytes int) (log []byte) {
 	f.t.Helper()
 	for next := f.Offsets().LogStart; ; {
 		section, err := f.ReadWait(f.t.Context(), next, storage.ReadOptions{MaxBytes: maxBytes, AtLeastOneBatch: true})
-		if must(f.t, err); section == nil {
+		if must.Succeed(f.t, err); section == nil {
 			return log
 		}
 		data := make([]byte, section.Size())
 		reader := io.NewSectionReader(section, 0, section.Size())
 		for piece := range slices.Chunk(data, maxBytes/3+1) {
 			_, err := io.ReadFull(reader, piece)
-			must(f.t, err)
+			must.Succeed(f.t, err)
 		}
 		for b, rest, err := batch.Next(data); !errors.Is(err, batch.ErrTruncated); b, rest, err = batch.Next(rest) {
-			must(f.t, err)
+			must.Succeed(f.t, err)
 			log, next = append(log, b...), b.LastOffset()+1
 		}
 		if end, err := section.End(); err != nil || end < next {

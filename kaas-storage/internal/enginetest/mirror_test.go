@@ -13,6 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -25,14 +26,14 @@ func TestMirrorServesTheSourcesBytes(t *testing.T) {
 	for name, event := range map[string]func(*follower){
 		"tail cache":     func(*follower) {},
 		"journal replay": (*follower).failOver,
-		"handover":       func(f *follower) { must(f.t, f.Handover(f.t.Context())); f.failOver() },
+		"handover":       func(f *follower) { must.Succeed(f.t, f.Handover(f.t.Context())); f.failOver() },
 		"retention":      func(*follower) { advance(6 * time.Minute) },
-		"compaction":     func(f *follower) { must(f.t, f.Compact(f.t.Context())) },
-		"promotion":      func(f *follower) { must(f.t, f.Promote(f.t.Context())); f.failOver() },
+		"compaction":     func(f *follower) { must.Succeed(f.t, f.Compact(f.t.Context())) },
+		"promotion":      func(f *follower) { must.Succeed(f.t, f.Promote(f.t.Context())); f.failOver() },
 		"move": func(f *follower) {
 			other, err := storage.OpenVolume(vfs.NewMem(64<<20), storage.VolumeOptions{ClusterID: "c", ID: "other"})
-			must(f.t, errors.Join(err, f.broker.fs.MkdirAll("copy")))
-			must(f.t, f.Move(f.t.Context(), storage.MoveOptions{Volume: other, Dir: f.broker.open("copy")}))
+			must.Succeed(f.t, errors.Join(err, f.broker.fs.MkdirAll("copy")))
+			must.Succeed(f.t, f.Move(f.t.Context(), storage.MoveOptions{Volume: other, Dir: f.broker.open("copy")}))
 			f.options.Path = "copy"
 			f.failOver()
 		},
@@ -41,7 +42,7 @@ func TestMirrorServesTheSourcesBytes(t *testing.T) {
 			f := newFollower(t, func(c *storage.Config) { c.AppendTime, c.FlushMessages, c.IndexInterval = true, 1000, 1 })
 			f.serves()
 			for _, b := range source {
-				must(t, f.mirror(b))
+				must.Succeed(t, f.mirror(b))
 			}
 			event(f)
 			f.serves(source...)
@@ -54,10 +55,10 @@ func TestMirrorServesTheSourcesBytes(t *testing.T) {
 			if epoch, end := f.OffsetForLeaderEpoch(3); epoch != 2 || end != 20 {
 				t.Errorf("epoch 3 is answered with epoch %d and offset %d", epoch, end)
 			}
-			must(t, f.Handover(t.Context()))
+			must.Succeed(t, f.Handover(t.Context()))
 			inspection, err := storage.Inspect(f.dir())
-			must(t, err)
-			must(t, inspection.Verify(func(found storage.Finding) { t.Error(found) }))
+			must.Succeed(t, err)
+			must.Succeed(t, inspection.Verify(func(found storage.Finding) { t.Error(found) }))
 		})
 	}
 }
@@ -88,8 +89,8 @@ func TestMirrorStopsAtABadBatch(t *testing.T) {
 			if n != len(good) || (refused == nil) != (c.says == "") || refused != nil && (refused.Offset != 2 || !strings.Contains(refused.Cause, c.says)) {
 				t.Fatalf("took %d bytes: %v", n, err)
 			}
-			must(t, ticket.WaitDurable(t.Context()))
-			must(t, f.mirror(sourceBatch(2, -1)))
+			must.Succeed(t, ticket.WaitDurable(t.Context()))
+			must.Succeed(t, f.mirror(sourceBatch(2, -1)))
 			f.serves(good, sourceBatch(2, 5))
 		})
 	}
@@ -112,7 +113,7 @@ func FuzzAppendMirrored(f *testing.F) {
 			if f.failOver(); f.Offsets() != offsets || !bytes.Equal(f.consume(1<<20), log) {
 				t.Fatalf("the log with %+v has changed, and has %+v", offsets, f.Offsets())
 			}
-			must(t, f.Promote(t.Context()))
+			must.Succeed(t, f.Promote(t.Context()))
 			f.failOver()
 		})
 	})
@@ -122,15 +123,15 @@ func TestMirrorThatMayMissTombstones(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFollower(t, func(c *storage.Config) { c.Compact, c.DeleteRetention = true, time.Minute })
 		advance(2 * time.Minute)
-		must(t, f.mirror(sourceBatch(5, 0))) // it was empty
+		must.Succeed(t, f.mirror(sourceBatch(5, 0))) // it was empty
 		advance(2 * time.Minute)
 		f.NoteCaughtUp(time.Now())
 		synctest.Wait()
 		f.failOver()
-		must(t, f.mirror(sourceBatch(10, 0)))
+		must.Succeed(t, f.mirror(sourceBatch(10, 0)))
 		advance(2 * time.Minute)
 		f.failOver()
-		must(t, f.mirror(sourceBatch(12, 0))) // not compacted
+		must.Succeed(t, f.mirror(sourceBatch(12, 0))) // not compacted
 		for _, b := range []batch.Batch{sourceBatch(15, 0), sourceBatch(14, 0, func(b *batch.Builder) { b.ExtendTo(2) })} {
 			if err := f.mirror(b); !strings.Contains(fmt.Sprint(err), "delete.retention.ms") {
 				t.Errorf("offset %d: %v", b.BaseOffset(), err)
@@ -143,16 +144,16 @@ func TestMirrorOfAnEmptiedSource(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const start = 3 << 30
 		f := newFollower(t)
-		must(t, f.mirror(sourceBatch(0, 1, func(b *batch.Builder) { b.ProducerID, b.Transactional = 1, true })))
+		must.Succeed(t, f.mirror(sourceBatch(0, 1, func(b *batch.Builder) { b.ProducerID, b.Transactional = 1, true })))
 		f.refuses(f.FollowLogStart(t.Context(), start), storage.ErrOffsetOutOfRange)
 		for range 2 {
-			must(t, f.ResetMirror(t.Context(), start))
+			must.Succeed(t, f.ResetMirror(t.Context(), start))
 			if f.failOver(); f.Offsets().LogStart != start || f.Offsets().LogEnd != start || len(f.Producers()) > 0 {
 				t.Fatalf("offsets %+v, producers %v", f.Offsets(), f.Producers())
 			}
 		}
-		must(t, f.mirror(sourceBatch(start, 2)))
-		must(t, f.Handover(t.Context()))
+		must.Succeed(t, f.mirror(sourceBatch(start, 2)))
+		must.Succeed(t, f.Handover(t.Context()))
 		f.failOver()
 		f.serves(sourceBatch(start, 2))
 	})
@@ -173,7 +174,7 @@ func TestManifestDecidesWhoWrites(t *testing.T) {
 		f.refuses(err, storage.ErrFollowing)
 		_, err = f.DeleteRecords(t.Context(), 0)
 		f.refuses(err, storage.ErrFollowing)
-		must(t, f.Promote(t.Context()))
+		must.Succeed(t, f.Promote(t.Context()))
 		stored("3", true)
 		f.refuses(f.mirror(sourceBatch(0, 0)), storage.ErrNotFollowing)
 		f.refuses(f.ResetMirror(t.Context(), 0), storage.ErrNotFollowing)
@@ -186,8 +187,8 @@ func TestPromotionKeepsAProducerInOrder(t *testing.T) {
 		f := newFollower(t)
 		first, second := storagetest.Sequenced(t, 1, 0, 5, 1), storagetest.Sequenced(t, 1, 0, 6, 1)
 		f.NotVerified(first)
-		must(t, f.mirror(storagetest.Sequenced(t, 1, 0, 4, 1)))
-		must(t, f.Promote(t.Context()))
+		must.Succeed(t, f.mirror(storagetest.Sequenced(t, 1, 0, 4, 1)))
+		must.Succeed(t, f.Promote(t.Context()))
 		_, err := f.Append(second, storage.AppendOptions{})
 		f.refuses(err, storage.ErrOutOfOrderSequence)
 		storagetest.Append(t, f.Partition, first)
@@ -198,9 +199,9 @@ func TestPromotionKeepsAProducerInOrder(t *testing.T) {
 func TestPromotedLogDoesNotEndInAFiller(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFollower(t)
-		must(t, f.mirror(batch.NewFiller(0, 9, 0, 0))) // as if a crash had taken the batch after it
+		must.Succeed(t, f.mirror(batch.NewFiller(0, 9, 0, 0))) // as if a crash had taken the batch after it
 		f.serves()
-		must(t, f.Promote(t.Context()))
+		must.Succeed(t, f.Promote(t.Context()))
 		if b, _, err := batch.Next(f.consume(1)); err != nil || !b.Control() || b.LastOffset()+1 != f.Offsets().LogEnd || f.Mirror().End != 10 {
 			t.Errorf("read %x, %v, in state %+v", b, err, f.Mirror())
 		}
@@ -212,15 +213,15 @@ func TestRepairSealsAMirror(t *testing.T) {
 		inBubble(t, lost, func(t *testing.T) {
 			f := newFollower(t, func(c *storage.Config) { c.SegmentBytes = 160 })
 			source := []batch.Batch{sourceBatch(1, 1), sourceBatch(5, 2)}
-			must(t, f.mirror(source...))
+			must.Succeed(t, f.mirror(source...))
 			synctest.Wait()
-			must(t, f.Handover(t.Context()))
+			must.Succeed(t, f.Handover(t.Context()))
 			<-f.Closed()
 			name := f.manifest()
 			if lost == "segment" {
 				name, source = fmt.Sprintf("%020d.%08x.log", 0, f.Epoch()), source[1:]
 			}
-			must(t, f.dir().Remove(name))
+			must.Succeed(t, f.dir().Remove(name))
 			f.options.Repair, f.options.Following = true, lost == "manifest"
 			f.failOver()
 			f.options.Repair = false
@@ -229,7 +230,7 @@ func TestRepairSealsAMirror(t *testing.T) {
 				t.Fatalf("state %+v, log %x", s, f.consume(1000))
 			}
 			f.refuses(f.mirror(sourceBatch(20, -1)), storage.ErrNotFollowing)
-			must(t, f.Promote(t.Context()))
+			must.Succeed(t, f.Promote(t.Context()))
 			storagetest.Append(t, f.Partition, sourceBatch(0, 0))
 		})
 	}
@@ -239,9 +240,9 @@ func TestMirrorLeavesSpaceToProducers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := vfs.NewMem(4 << 20)
 		volume, err := storage.OpenVolume(disk, storage.VolumeOptions{ClusterID: "c", ID: "v"})
-		must(t, errors.Join(err, disk.MkdirAll("mirror")))
+		must.Succeed(t, errors.Join(err, disk.MkdirAll("mirror")))
 		dir, err := volume.OpenDir("mirror")
-		must(t, errors.Join(err, storage.InitFollowingPartition(dir, mirrorFloor)))
+		must.Succeed(t, errors.Join(err, storage.InitFollowingPartition(dir, mirrorFloor)))
 		b, f := newBench(t, disk, storage.Options{}), &follower{t: t}
 		b.config.SegmentBytes = 64 << 10 // a larger file in memory grows in steps above the margin
 		f.Partition, err = b.engine.Take(t.Context(), dir, storage.TakeOptions{Volume: volume, Config: b.config})
@@ -251,8 +252,8 @@ func TestMirrorLeavesSpaceToProducers(t *testing.T) {
 			advance(time.Second)
 		}
 		f.refuses(err, storage.ErrStorageFull)
-		must(t, volume.FullError())
-		must(t, f.Promote(t.Context()))
+		must.Succeed(t, volume.FullError())
+		must.Succeed(t, f.Promote(t.Context()))
 		storagetest.Append(t, f.Partition, sourceBatch(0, 0, large))
 	})
 }

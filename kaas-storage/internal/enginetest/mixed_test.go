@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -95,13 +96,13 @@ func newMixed(t *testing.T, seed uint64) *mixed {
 	}
 	m.config.Compact, m.config.Delete, m.config.DeleteRetention, m.config.VerifyTransactions = true, false, time.Minute, false
 	m.mount(vfs.NewCrash(64 << 20))
-	must(t, create(m.fs))
+	must.Succeed(t, create(m.fs))
 	var err error
 	m.engine, err = storage.NewEngine(storage.Options{RetentionInterval: -1, CompactionInterval: -1, CompactionMemory: 24 * (3 + m.random.IntN(12))})
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() {
 		m.endSlowReaders()
-		must(t, m.engine.Close())
+		must.Succeed(t, m.engine.Close())
 	})
 	m.clients = []*mixedClient{newMixedClient(true), newMixedClient(false)}
 	m.take()
@@ -200,7 +201,7 @@ func (m *mixed) choose() mixedStep {
 	case n < 87:
 		return mixedStep{"abandon, take", func() { m.crashing(func() { m.p.Abandon(); m.take() }) }}
 	case n < 90:
-		return mixedStep{"hand over, take", func() { m.crashing(func() { must(m.t, m.p.Handover(context.Background())); m.take() }) }}
+		return mixedStep{"hand over, take", func() { m.crashing(func() { must.Succeed(m.t, m.p.Handover(context.Background())); m.take() }) }}
 	case n < 93:
 		return mixedStep{"take from a zombie", func() { m.zombies = append(m.zombies, m.p); m.take() }}
 	case n < 95:
@@ -243,7 +244,7 @@ func (m *mixed) take() {
 		return // the power has been cut: this disk is history
 	}
 	p, err := takeFrom(m.engine, m.fs, m.config)
-	must(m.t, err)
+	must.Succeed(m.t, err)
 	m.p = p
 }
 
@@ -273,13 +274,13 @@ func (m *mixed) readSlowly() {
 		m.endSlowReaders()
 	}
 	section, err := m.p.Read(m.start, storage.ReadOptions{MaxBytes: 1 << 20, AtLeastOneBatch: true})
-	must(m.t, err)
+	must.Succeed(m.t, err)
 	if section == nil {
 		return
 	}
 	data := make([]byte, section.Size())
 	_, err = section.ReadAt(data, 0)
-	must(m.t, err)
+	must.Succeed(m.t, err)
 	m.slow = append(m.slow, slowReader{section, data})
 }
 
@@ -296,13 +297,13 @@ func (m *mixed) endSlowReaders() {
 
 func (m *mixed) move() {
 	other, err := openOther(vfs.NewMem(1 << 20))
-	must(m.t, err)
-	must(m.t, move(m.fs, m.p, storage.MoveOptions{Volume: other}))
+	must.Succeed(m.t, err)
+	must.Succeed(m.t, move(m.fs, m.p, storage.MoveOptions{Volume: other}))
 	m.p.Abandon()
 	m.take()
 }
 
-func (m *mixed) compact() { must(m.t, m.p.Compact(context.Background())) }
+func (m *mixed) compact() { must.Succeed(m.t, m.p.Compact(context.Background())) }
 
 func (m *mixed) zombiesCompact() {
 	for _, zombie := range m.zombies {
@@ -319,7 +320,7 @@ func (m *mixed) deleteRecords() {
 	}
 	m.crashing(func() {
 		_, err := m.p.DeleteRecords(context.Background(), asked)
-		must(m.t, err)
+		must.Succeed(m.t, err)
 	})
 	if m.start = m.p.Offsets().LogStart; m.start != before && m.start != asked {
 		m.t.Errorf("log start %d, was %d, asked for %d", m.start, before, asked)
@@ -345,14 +346,14 @@ func (m *mixed) batch(producer int64, sequence int32, transactional bool) (batch
 		records = append(records, r)
 	}
 	b, err := builder.Build()
-	must(m.t, err)
+	must.Succeed(m.t, err)
 	return b, records
 }
 
 func (m *mixed) append(b batch.Batch, records []mixedRecord) storage.AppendResult {
 	ticket, err := m.p.Append(b, storage.AppendOptions{})
-	must(m.t, err)
-	must(m.t, ticket.WaitDurable(context.Background()))
+	must.Succeed(m.t, err)
+	must.Succeed(m.t, ticket.WaitDurable(context.Background()))
 	r := ticket.Result()
 	if r.Duplicate || r.BaseOffset != int64(len(m.records)) {
 		m.t.Errorf("append %+v at %d", r, len(m.records))
@@ -372,8 +373,8 @@ func (m *mixed) send(id int64, transactional bool) {
 	}
 	if p.at >= 0 && m.random.IntN(3) == 0 && (!transactional || len(p.open) > 0) {
 		ticket, err := m.p.Append(append(batch.Batch(nil), p.last...), storage.AppendOptions{})
-		must(m.t, err)
-		must(m.t, ticket.WaitDurable(context.Background()))
+		must.Succeed(m.t, err)
+		must.Succeed(m.t, ticket.WaitDurable(context.Background()))
 		if r := ticket.Result(); !r.Duplicate || r.BaseOffset != p.at {
 			m.t.Errorf("batch of producer %d at %d again: %+v", id, p.at, r)
 		}
@@ -399,8 +400,8 @@ func (m *mixed) end() {
 	p.identity++
 	marker := batch.Marker{Commit: m.random.IntN(2) == 0, Identity: p.identity, HasIdentity: true}
 	ticket, err := m.p.AppendMarker(storage.MarkerAppend{ProducerID: id, Marker: marker})
-	must(m.t, err)
-	must(m.t, ticket.WaitDurable(context.Background()))
+	must.Succeed(m.t, err)
+	must.Succeed(m.t, ticket.WaitDurable(context.Background()))
 	m.records = append(m.records, mixedRecord{marker: true})
 	for _, offset := range p.open {
 		m.records[offset].open, m.records[offset].aborted = false, !marker.Commit

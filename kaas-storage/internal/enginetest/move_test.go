@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -53,10 +54,10 @@ func TestMove(t *testing.T) {
 	memory := vfs.NewMem(64 << 20)
 	b := newBench(t, memory, storage.Options{RetentionInterval: -1})
 	other, err := openOther(memory)
-	must(t, err)
+	must.Succeed(t, err)
 	p := b.take()
 	appendDurable(t, p, records(t, "a", 3, 1000))
-	must(t, move(memory, p, storage.MoveOptions{Volume: other}))
+	must.Succeed(t, move(memory, p, storage.MoveOptions{Volume: other}))
 	if _, err := p.Append(records(t, "late", 1, 1), storage.AppendOptions{}); !errors.Is(err, storage.ErrClosed) {
 		t.Errorf("append to the old leadership: %v", err)
 	}
@@ -71,7 +72,7 @@ func TestMove(t *testing.T) {
 		t.Fatalf("take over the old directory: %v", err)
 	}
 	next, err := takeFrom(b.engine, memory, b.config)
-	must(t, err)
+	must.Succeed(t, err)
 	appendDurable(t, next, records(t, "b", 1, 1000))
 	if got := fmt.Sprint(readAll(t, next, 0)); got != "[a-0 a-1 a-2 b-0]" {
 		t.Fatalf("read %s", got)
@@ -118,7 +119,7 @@ func TestTakeoverMeetsAMoveInEachOfItsListings(t *testing.T) {
 			memory := vfs.NewMem(64 << 20)
 			b := newBench(t, memory, storage.Options{RetentionInterval: -1})
 			other, err := openOther(memory)
-			must(t, err)
+			must.Succeed(t, err)
 			p := b.take()
 			appendDurable(t, p, records(t, "a", 3, 1000))
 			var moved error
@@ -129,11 +130,11 @@ func TestTakeoverMeetsAMoveInEachOfItsListings(t *testing.T) {
 				}
 			}, &calls}
 			dir, err := torn.OpenDir("p")
-			must(t, err)
+			must.Succeed(t, err)
 			successor, err := b.engine.Take(context.Background(), dir, storage.TakeOptions{Label: "taker", Config: b.config})
 			switch {
 			case calls < meets:
-				must(t, err)
+				must.Succeed(t, err)
 			case moved == nil && !errors.Is(err, storage.ErrMoved):
 				t.Fatalf("the partition has moved, and is taken here: %v", err)
 			case moved != nil && (!errors.Is(moved, storage.ErrFenced) || err != nil):

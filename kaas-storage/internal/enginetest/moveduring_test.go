@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -40,19 +41,19 @@ func TestLogChangesDuringAMove(t *testing.T) {
 						l, config.Compact = newCompactedLedger(), true
 					}
 					memory := vfs.NewCrash(64 << 20)
-					must(t, create(memory))
+					must.Succeed(t, create(memory))
 					l.exists = true
 					other, err := openOther(vfs.NewMem(1 << 20))
-					must(t, err)
+					must.Succeed(t, err)
 					engine, err := storage.NewEngine(storage.Options{RetentionInterval: time.Minute, CompactionInterval: -1, IODeadline: time.Hour})
-					must(t, err)
+					must.Succeed(t, err)
 					defer engine.Close()
 					p, err := takeFrom(engine, memory, config)
-					must(t, err)
+					must.Succeed(t, err)
 					for step := range 6 {
-						must(t, l.step(p, step))
+						must.Succeed(t, l.step(p, step))
 					}
-					must(t, idleStep(p, 0))
+					must.Succeed(t, idleStep(p, 0))
 					var made atomic.Int64
 					filesystem := vfs.NewFault(memory, func(op vfs.Op) error {
 						if op.Kind == vfs.OpCreate && strings.HasSuffix(op.Name, ".log") && !op.After && made.Add(1) == file {
@@ -60,13 +61,13 @@ func TestLogChangesDuringAMove(t *testing.T) {
 						}
 						return nil
 					})
-					must(t, move(filesystem, p, storage.MoveOptions{Volume: other}))
+					must.Succeed(t, move(filesystem, p, storage.MoveOptions{Volume: other}))
 					if made.Load() < file {
 						t.Fatalf("only %d log files were copied", made.Load())
 					}
 					p.Abandon()
 					<-p.Closed()
-					must(t, l.verify(memory, config))
+					must.Succeed(t, l.verify(memory, config))
 				})
 			}
 		})
@@ -108,7 +109,7 @@ func TestPartitionOutlivesAFailedMove(t *testing.T) {
 				b := newBench(t, w.source, storage.Options{RetentionInterval: -1})
 				defer close(release)
 				other, err := openOther(w.target)
-				must(t, err)
+				must.Succeed(t, err)
 				p := b.take()
 				appendDurable(t, p, records(t, "a", 3, 1000))
 				c.spoil(w)
@@ -125,7 +126,7 @@ func TestPartitionOutlivesAFailedMove(t *testing.T) {
 					t.Errorf("after %v: %v", time.Since(began), err)
 				}
 				appendDurable(t, p, records(t, "c", 1, 1000))
-				must(t, p.Err())
+				must.Succeed(t, p.Err())
 			})
 		})
 	}
@@ -137,12 +138,12 @@ func TestMoveWithoutSpace(t *testing.T) {
 	appendDurable(t, p, large(t, 2<<20))
 	target := vfs.NewMem(2 << 20)
 	other, err := openOther(target)
-	must(t, err)
+	must.Succeed(t, err)
 	if err := move(target, p, storage.MoveOptions{Volume: other}); !errors.Is(err, storage.ErrStorageFull) {
 		t.Fatalf("move: %v", err)
 	}
 	usage, err := target.Usage()
-	must(t, err)
+	must.Succeed(t, err)
 	if used := usage.Total - usage.Free; used > 1<<20 {
 		t.Errorf("%d bytes were copied that cannot fit", used)
 	}
@@ -154,7 +155,7 @@ func large(t *testing.T, size int) batch.Batch {
 	builder := batch.NewBuilder()
 	builder.Add(1000, nil, make([]byte, size))
 	b, err := builder.Build()
-	must(t, err)
+	must.Succeed(t, err)
 	return b
 }
 
@@ -164,7 +165,7 @@ func TestPaceOfAMove(t *testing.T) {
 		memory := vfs.NewMem(64 << 20)
 		b := newBench(t, memory, storage.Options{RetentionInterval: -1})
 		other, err := openOther(memory)
-		must(t, err)
+		must.Succeed(t, err)
 		p := b.take()
 		for range 10 {
 			appendDurable(t, p, large(t, 1<<20))
@@ -175,16 +176,16 @@ func TestPaceOfAMove(t *testing.T) {
 		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 		defer cancel()
 		options.Dir, err = makeCopy(memory, p.Epoch())
-		must(t, err)
+		must.Succeed(t, err)
 		if err := p.Move(ctx, options); !errors.Is(err, context.DeadlineExceeded) || time.Since(began) != 3*time.Second {
 			t.Fatalf("after %v: %v", time.Since(began), err)
 		}
 		if copied < 3<<20 || copied > 4<<20 || total != p.Size() {
 			t.Errorf("%d bytes of %d copied", copied, total)
 		}
-		must(t, p.Err())
+		must.Succeed(t, p.Err())
 		began = time.Now()
-		must(t, move(memory, p, options))
+		must.Succeed(t, move(memory, p, options))
 		if took := time.Since(began); took < 10*time.Second || took > 11*time.Second {
 			t.Errorf("10 MiB took %v", took)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -25,17 +26,17 @@ func view(t *testing.T, p *storage.Partition, newest storage.Epoch) []string {
 	for offset := bounds.LogStart; offset < bounds.HighWatermark; offset++ {
 		for _, committed := range []bool{false, true} {
 			section, err := p.Read(offset, storage.ReadOptions{MaxBytes: 300, Committed: committed})
-			must(t, err)
+			must.Succeed(t, err)
 			if section == nil {
 				view = append(view, fmt.Sprintf("%d: nothing", offset))
 				continue
 			}
 			data := make([]byte, section.Size())
 			_, err = section.ReadAt(data, 0)
-			must(t, err)
+			must.Succeed(t, err)
 			section.Release()
 			aborted, err := p.AbortedIn(offset, offset+5)
-			must(t, err)
+			must.Succeed(t, err)
 			view = append(view, fmt.Sprintf("%d: epoch %d, aborted %+v, %x", offset, p.EpochForOffset(offset), aborted, data))
 		}
 	}
@@ -45,11 +46,11 @@ func view(t *testing.T, p *storage.Partition, newest storage.Epoch) []string {
 	}
 	for ms := int64(990); ms < 1120; ms++ {
 		found, err := p.OffsetForTimestamp(context.Background(), ms, bounds.HighWatermark)
-		must(t, err)
+		must.Succeed(t, err)
 		view = append(view, fmt.Sprintf("at %d ms: %+v", ms, found))
 	}
 	latest, err := p.MaxTimestampOffset(context.Background(), bounds.HighWatermark)
-	must(t, err)
+	must.Succeed(t, err)
 	return append(view, fmt.Sprintf("newest: %+v", latest))
 }
 
@@ -69,13 +70,13 @@ func compareMoved(t *testing.T, random *rand.Rand) {
 	b.config.SegmentBytes, b.config.IndexInterval = int64(150+random.IntN(600)), random.IntN(300)
 	b.config.Compact, b.config.VerifyTransactions = random.IntN(2) == 0, false
 	other, err := openOther(memory)
-	must(t, err)
+	must.Succeed(t, err)
 	p := b.take()
 	p = newHistory(t, random).extend(p, 60, b.takeMoved)
 	for range 3 {
 		epoch := p.Epoch()
 		before := view(t, p, epoch)
-		must(t, move(memory, p, storage.MoveOptions{Volume: other}))
+		must.Succeed(t, move(memory, p, storage.MoveOptions{Volume: other}))
 		p.Abandon()
 		p = b.takeMoved()
 		after := view(t, p, epoch)
@@ -114,19 +115,19 @@ func (h *history) extend(p *storage.Partition, steps int, takeOver func() *stora
 			h.sequences[100+id] += 2
 		case n < 13:
 			transactional, err := buildTransactional(id, h.sequences[id], 1, "t")
-			must(t, err)
+			must.Succeed(t, err)
 			appendDurable(t, p, transactional)
 			h.sequences[id], h.open[id] = h.sequences[id]+1, true
 		case n < 15 && h.open[id]:
 			ticket, err := p.AppendMarker(storage.MarkerAppend{ProducerID: id, Marker: batch.Marker{Commit: h.steps%2 == 0, Identity: int64(h.steps), HasIdentity: true}})
-			must(t, err)
-			must(t, ticket.WaitDurable(context.Background()))
+			must.Succeed(t, err)
+			must.Succeed(t, ticket.WaitDurable(context.Background()))
 			h.open[id] = false
 		case n == 15:
 			_, err := p.DeleteRecords(context.Background(), (p.Offsets().LogStart+p.Offsets().HighWatermark)/2)
-			must(t, err)
+			must.Succeed(t, err)
 		case n == 16:
-			must(t, p.Compact(context.Background()))
+			must.Succeed(t, p.Compact(context.Background()))
 		case n == 17:
 			time.Sleep(20 * time.Second) // the recovery point moves
 		case n == 18 && takeOver != nil:
@@ -140,7 +141,7 @@ func (h *history) extend(p *storage.Partition, steps int, takeOver func() *stora
 func (b *bench) takeMoved() *storage.Partition {
 	b.t.Helper()
 	p, err := takeFrom(b.engine, b.fs, b.config)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return p
 }
 
@@ -153,13 +154,13 @@ func TestMovedRecordsExpireInTime(t *testing.T) {
 		b := newBench(t, memory, storage.Options{RetentionInterval: time.Hour})
 		b.config.SegmentBytes, b.config.RetentionAge = 1, 100*time.Hour
 		other, err := openOther(memory)
-		must(t, err)
+		must.Succeed(t, err)
 		p := b.take()
 		appendDurable(t, p, stamped(t, -1))
 		time.Sleep(40 * time.Hour)
 		appendDurable(t, p, stamped(t, -1))
 		for range 2 {
-			must(t, move(memory, p, storage.MoveOptions{Volume: other}))
+			must.Succeed(t, move(memory, p, storage.MoveOptions{Volume: other}))
 			p.Abandon()
 			p = b.takeMoved()
 			time.Sleep(20 * time.Hour)

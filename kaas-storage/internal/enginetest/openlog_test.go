@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -15,17 +16,17 @@ func TestLogsShareAnEngineAndItsJournal(t *testing.T) {
 		server := newJournalServer()
 		a := newJournalBroker(t, server, "a", alwaysJournaled)
 		closed, err := a.engine.OpenLog(t.Context(), a.volume, "closed")
-		must(t, err)
+		must.Succeed(t, err)
 		log, err := a.engine.OpenLog(t.Context(), a.volume, "open")
-		must(t, err)
-		must(t, closed.Close(t.Context()))
+		must.Succeed(t, err)
+		must.Succeed(t, closed.Close(t.Context()))
 		_, err = log.Append(t.Context(), storage.Record{Value: []byte("x")})
-		if must(t, err); a.boundTo("open") == "" || log.Partition().Config().RetentionAge >= 0 {
+		if must.Succeed(t, err); a.boundTo("open") == "" || log.Partition().Config().RetentionAge >= 0 {
 			t.Errorf("the log is bound to %q, with %+v", a.boundTo("open"), log.Partition().Config())
 		}
 		b := newJournalBroker(t, server, "b", storage.Options{}) // another machine, without a's page cache
 		log, err = b.engine.OpenLog(t.Context(), b.volume, "open")
-		must(t, err)
+		must.Succeed(t, err)
 		if _, end := log.Bounds(); end != 1 {
 			t.Errorf("the log ends at %d", end)
 		}
@@ -40,13 +41,13 @@ func TestLogWithJournalAfterPowerCuts(t *testing.T) {
 		disk := vfs.NewCrash(0)
 		for run := range int64(3) {
 			volume, err := storage.OpenVolume(disk, storage.VolumeOptions{})
-			must(t, err)
+			must.Succeed(t, err)
 			engine, err := storage.NewEngine(alwaysJournaled)
-			must(t, err)
+			must.Succeed(t, err)
 			defer engine.Close()
 			for _, name := range []string{"a", "b"} {
 				log, err := engine.OpenLog(t.Context(), volume, name, storage.WithJournal())
-				must(t, err)
+				must.Succeed(t, err)
 				if offset, err := log.Append(t.Context(), storage.Record{}); offset != run || err != nil {
 					t.Fatalf("run %d, log %s: offset %d, %v", run, name, offset, err)
 				}
@@ -86,13 +87,13 @@ func TestLogWithRepair(t *testing.T) {
 					t.Fatal("the damaged log opens")
 				}
 				log, err := storage.OpenLog(t.Context(), b.fs, "p", storage.WithRepair())
-				must(t, err)
+				must.Succeed(t, err)
 				var offsets []int64
 				for record, err := range log.Read(0) {
-					must(t, err)
+					must.Succeed(t, err)
 					offsets = append(offsets, record.Offset)
 				}
-				if must(t, log.Close(t.Context())); fmt.Sprint(offsets) != c.want {
+				if must.Succeed(t, log.Close(t.Context())); fmt.Sprint(offsets) != c.want {
 					t.Errorf("offsets %v, want %s", offsets, c.want)
 				}
 			})

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -184,7 +185,7 @@ func (c *contest) run(owners, steps int) {
 	random := rand.New(rand.NewPCG(c.seed, 1))
 	for i := range owners {
 		engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1, CompactionInterval: -1})
-		must(c.t, err)
+		must.Succeed(c.t, err)
 		c.engines = append(c.engines, engine)
 		c.running.Add(1)
 		go c.lead(engine, fmt.Sprint("owner", i), c.view(), rand.New(rand.NewPCG(c.seed, uint64(i+2))))
@@ -233,7 +234,7 @@ func contend(t *testing.T, seeds int, compacted bool) {
 				c.config.Compact, c.config.DeleteRetention, c.commands = true, 0, 14
 				c.ledger = newCompactedLedger()
 			}
-			must(t, create(c.disk))
+			must.Succeed(t, create(c.disk))
 			c.ledger.exists = true
 			c.run(2+seed%2, 40+seed%7*40)
 			c.judge()

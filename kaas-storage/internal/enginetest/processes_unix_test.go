@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -29,9 +30,9 @@ func TestOwnerProcess(t *testing.T) {
 		t.Skip("runs as a process of its own")
 	}
 	disk, err := vfs.OS(root)
-	must(t, err)
+	must.Succeed(t, err)
 	log, err := storage.OpenLog(context.Background(), disk, "p")
-	must(t, err)
+	must.Succeed(t, err)
 	for i := 0; ; i++ {
 		value := fmt.Sprintf("%d-%d", os.Getpid(), i)
 		offset, err := log.Append(context.Background(), storage.Record{Value: []byte(value)})
@@ -56,9 +57,9 @@ func startOwner(t *testing.T, root string, acks map[int64]string) *owner {
 	o := &owner{t: t, cmd: exec.Command(os.Args[0], "-test.run=^TestOwnerProcess$", "-test.timeout=60s"), acks: acks}
 	o.cmd.Env = append(os.Environ(), ownerDirectory+"="+root)
 	out, err := o.cmd.StdoutPipe()
-	must(t, err)
+	must.Succeed(t, err)
 	o.lines = bufio.NewScanner(out)
-	must(t, o.cmd.Start())
+	must.Succeed(t, o.cmd.Start())
 	t.Cleanup(func() {
 		_ = o.cmd.Process.Kill()
 		_ = o.cmd.Wait()
@@ -97,25 +98,25 @@ func TestTwoProcessesOnOneDirectory(t *testing.T) {
 	first := startOwner(t, root, acks)
 	for round := range rounds {
 		first.read(5 + round%3)
-		must(t, first.cmd.Process.Signal(syscall.SIGSTOP))
+		must.Succeed(t, first.cmd.Process.Signal(syscall.SIGSTOP))
 		second := startOwner(t, root, acks)
 		second.read(5)
-		must(t, first.cmd.Process.Signal(syscall.SIGCONT))
+		must.Succeed(t, first.cmd.Process.Signal(syscall.SIGCONT))
 		if end := first.read(-1); !strings.Contains(end, "fenced=true") {
 			t.Fatalf("round %d: the first owner ended with %q", round, end)
 		}
 		first = second
 	}
-	must(t, first.cmd.Process.Kill())
+	must.Succeed(t, first.cmd.Process.Kill())
 	first.read(-1)
 	disk, err := vfs.OS(root)
-	must(t, err)
+	must.Succeed(t, err)
 	defer disk.Close()
 	log, err := storage.OpenLog(context.Background(), disk, "p")
-	must(t, err)
+	must.Succeed(t, err)
 	defer log.Close(context.Background())
 	for r, err := range log.Read(0) {
-		must(t, err)
+		must.Succeed(t, err)
 		if want, known := acks[r.Offset]; known && want != string(r.Value) {
 			t.Errorf("offset %d holds %s, acknowledged was %s", r.Offset, r.Value, want)
 		}

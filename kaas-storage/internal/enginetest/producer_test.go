@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -35,9 +36,9 @@ func TestDuplicateWaitsForItsOriginal(t *testing.T) {
 			return nil
 		})
 		original, err := p.Append(sequenced(t, 1, 0, 0, 2), storage.AppendOptions{})
-		must(t, err)
+		must.Succeed(t, err)
 		retry, err := p.Append(sequenced(t, 1, 0, 0, 2), storage.AppendOptions{})
-		must(t, err)
+		must.Succeed(t, err)
 		if !retry.Result().Duplicate || retry.Result().BaseOffset != original.Result().BaseOffset {
 			t.Fatalf("retry: %+v", retry.Result())
 		}
@@ -47,8 +48,8 @@ func TestDuplicateWaitsForItsOriginal(t *testing.T) {
 			t.Fatalf("the retry was answered first: %v", err)
 		}
 		close(release)
-		must(t, retry.WaitDurable(context.Background()))
-		must(t, original.WaitDurable(context.Background()))
+		must.Succeed(t, retry.WaitDurable(context.Background()))
+		must.Succeed(t, original.WaitDurable(context.Background()))
 		if end := p.Offsets().LogEnd; end != 2 {
 			t.Fatalf("log end %d", end)
 		}
@@ -62,18 +63,18 @@ func TestProducersAreBounded(t *testing.T) {
 		f := newFaulty(16 << 20)
 		b := newBench(t, f, storage.Options{RetentionInterval: -1, MaxProducers: 100})
 		p := b.take()
-		must(t, f.MkdirAll("q"))
+		must.Succeed(t, f.MkdirAll("q"))
 		dir, err := f.OpenDir("q")
-		must(t, err)
-		must(t, storage.InitPartition(dir, 0))
+		must.Succeed(t, err)
+		must.Succeed(t, storage.InitPartition(dir, 0))
 		quiet, err := b.engine.Take(t.Context(), dir, storage.TakeOptions{Label: "q", Config: b.config})
-		must(t, err)
+		must.Succeed(t, err)
 		for id := range int64(20) {
 			appendDurable(t, quiet, sequenced(t, id, 0, 0, 1))
 		}
-		must(t, sendTransactional(t, p, 1000, 0).WaitDurable(t.Context()))
-		must(t, sendTransactional(t, p, 1001, 0).WaitDurable(t.Context()))
-		must(t, sendMarker(t, p, 1001, true, 1).WaitDurable(t.Context()))
+		must.Succeed(t, sendTransactional(t, p, 1000, 0).WaitDurable(t.Context()))
+		must.Succeed(t, sendTransactional(t, p, 1001, 0).WaitDurable(t.Context()))
+		must.Succeed(t, sendMarker(t, p, 1001, true, 1).WaitDurable(t.Context()))
 		for id := range int64(500) {
 			appendDurable(t, p, sequenced(t, id, 0, 0, 1))
 			time.Sleep(time.Millisecond)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -56,14 +57,14 @@ func (s tailScene) reads(offset int64) (values []string, calls int) {
 func (s tailScene) transaction(id int64, records int) {
 	verified, _ := s.p.Verify(id, 0)
 	ticket, err := s.p.Append(storagetest.Transactional(s.t, id, 0, 0, records), storage.AppendOptions{Verified: verified})
-	must(s.t, err)
-	must(s.t, ticket.WaitDurable(s.t.Context()))
+	must.Succeed(s.t, err)
+	must.Succeed(s.t, ticket.WaitDurable(s.t.Context()))
 }
 
 func (s tailScene) end(id int64, commit bool) {
 	ticket, err := s.p.AppendMarker(storage.MarkerAppend{ProducerID: id, Marker: batch.Marker{Commit: commit}})
-	must(s.t, err)
-	must(s.t, ticket.WaitDurable(s.t.Context()))
+	must.Succeed(s.t, err)
+	must.Succeed(s.t, ticket.WaitDurable(s.t.Context()))
 }
 
 // fetched is what a Fetch response says of a partition.
@@ -76,7 +77,7 @@ type fetched struct {
 func fetchFrom(t *testing.T, p *storage.Partition, offset int64, o storage.ReadOptions) (f fetched) {
 	t.Helper()
 	section, err := p.Read(offset, o)
-	must(t, err)
+	must.Succeed(t, err)
 	if section == nil {
 		return f
 	}
@@ -84,16 +85,16 @@ func fetchFrom(t *testing.T, p *storage.Partition, offset int64, o storage.ReadO
 	f.data, f.more = make([]byte, section.Size()), section.More()
 	half := len(f.data) / 2
 	_, err = section.ReadAt(f.data[half:], int64(half))
-	must(t, err)
+	must.Succeed(t, err)
 	_, err = section.ReadAt(f.data[:half], 0)
-	must(t, err)
+	must.Succeed(t, err)
 	if !o.Committed {
 		return f
 	}
 	end, err := section.End()
-	must(t, err)
+	must.Succeed(t, err)
 	f.aborted, err = p.AbortedIn(offset, end)
-	must(t, err)
+	must.Succeed(t, err)
 	// End may lie after the section, so that more is listed than a client needs.
 	last := int64(-1)
 	for b, rest, err := batch.Next(f.data); err == nil; b, rest, err = batch.Next(rest) {
@@ -126,7 +127,7 @@ func TestConsumerAtTheTailMakesNoFileCall(t *testing.T) {
 					}
 					if id == 10 { // a checkpoint moves the index entries to their files
 						_, err := s.p.DeleteRecords(t.Context(), 1)
-						must(t, err)
+						must.Succeed(t, err)
 					}
 				}
 			})
@@ -175,8 +176,8 @@ func TestTailCacheHidesWhatIsNotCommitted(t *testing.T) {
 					return nil
 				})
 				ticket, err := s.p.Append(records(t, "failed", 1, 1), storage.AppendOptions{})
-				must(t, err)
-				must(t, ticket.WaitWritten(t.Context()))
+				must.Succeed(t, err)
+				must.Succeed(t, ticket.WaitWritten(t.Context()))
 				if ticket.WaitDurable(t.Context()) == nil {
 					t.Fatal("the commit has not failed")
 				}
@@ -198,7 +199,7 @@ func TestTailCacheIsNotSharedWithALaterLog(t *testing.T) {
 		}
 		dir := s.open(".")
 		defer dir.Close()
-		must(t, s.volume.DestroyPartition(t.Context(), dir, "p"))
+		must.Succeed(t, s.volume.DestroyPartition(t.Context(), dir, "p"))
 		p := s.take("p")
 		appendDurable(t, p, records(t, "new", 1, 1))
 		if got := readAll(t, p, 0); !slices.Equal(got, []string{"new-0"}) {
@@ -226,11 +227,11 @@ func TestSectionOutlivesItsEvictionAndItsSegment(t *testing.T) {
 		want := records(t, "first", 1, 1)
 		appendDurable(t, s.p, want)
 		section, err := s.p.Read(0, storage.ReadOptions{MaxBytes: 1 << 20})
-		must(t, err)
+		must.Succeed(t, err)
 		defer section.Release()
 		appendDurable(t, s.p, records(t, strings.Repeat("x", 4<<10), 1, 1))
 		_, err = s.p.DeleteRecords(t.Context(), -1)
-		must(t, err)
+		must.Succeed(t, err)
 		got := make([]byte, section.Size())
 		calls := s.count(vfs.OpReadAt, ".log", func() { _, err = section.ReadAt(got, 0) })
 		if err != nil || calls != 1 || !bytes.Equal(got, want) {
@@ -277,16 +278,16 @@ func (s tailScene) randomStep(random *rand.Rand, step int64) {
 		s.end(step-3, action < 10)
 	case action == 0:
 		_, err := s.p.DeleteRecords(s.t.Context(), max(s.p.Offsets().LastStable-5, 0))
-		must(s.t, err)
+		must.Succeed(s.t, err)
 	case action < 3:
-		must(s.t, s.p.Compact(s.t.Context()))
+		must.Succeed(s.t, s.p.Compact(s.t.Context()))
 	default:
 		builder := batch.NewBuilder()
 		for range 1 + random.IntN(3) {
 			builder.Add(1, []byte{byte(random.IntN(9))}, bytes.Repeat([]byte{byte(step)}, random.IntN(700)))
 		}
 		b, err := builder.Build()
-		must(s.t, err)
+		must.Succeed(s.t, err)
 		appendDurable(s.t, s.p, b)
 		clear(b) // the producer's buffer is reused
 	}

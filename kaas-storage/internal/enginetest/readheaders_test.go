@@ -7,13 +7,14 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 func scanOffsets(t *testing.T, p *storage.Partition, maxBytes int) (offsets []int64, err error) {
 	t.Helper()
 	section, err := p.Read(0, storage.ReadOptions{MaxBytes: maxBytes})
-	must(t, err)
+	must.Succeed(t, err)
 	defer section.Release()
 	err = p.ScanHeaders(section, make([]byte, 100), func(header batch.Batch, position, size int64) bool {
 		whole := make(batch.Batch, size)
@@ -29,7 +30,7 @@ func scanOffsets(t *testing.T, p *storage.Partition, maxBytes int) (offsets []in
 func TestScanHeaders(t *testing.T) {
 	inBubble(t, "fillers and a cut batch", func(t *testing.T) {
 		f := newFollower(t)
-		must(t, f.mirror(sourceBatch(3, 2), sourceBatch(5, 2), sourceBatch(20, 2)))
+		must.Succeed(t, f.mirror(sourceBatch(3, 2), sourceBatch(5, 2), sourceBatch(20, 2)))
 		for maxBytes, want := range map[int][]int64{1 << 20: {3, 5, 20}, 2*len(sourceBatch(3, 2)) - 1: {3}} {
 			if got, err := scanOffsets(t, f.Partition, maxBytes); err != nil || !slices.Equal(got, want) {
 				t.Errorf("%d bytes: offsets %v, %v", maxBytes, got, err)
@@ -53,9 +54,9 @@ func TestScanHeadersReportsDamage(t *testing.T) {
 			dir := b.dir()
 			defer dir.Close()
 			file, err := dir.OpenWrite(b.logs()[0])
-			must(t, err)
+			must.Succeed(t, err)
 			_, err = file.WriteAt([]byte{c.value}, p.Size()/3+c.at)
-			must(t, errors.Join(err, file.Close()))
+			must.Succeed(t, errors.Join(err, file.Close()))
 			got, err := scanOffsets(t, p, 1<<20)
 			if _, is := errors.AsType[*storage.CorruptionError](err); !is || !slices.Equal(got, []int64{0}) {
 				t.Errorf("offsets %v, %v", got, err)

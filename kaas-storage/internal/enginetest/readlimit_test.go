@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 )
 
@@ -13,7 +14,7 @@ func checkFirstBatchLimits(t *testing.T, p *storage.Partition, offset int64, siz
 	t.Helper()
 	read := func(o storage.ReadOptions) int {
 		section, err := p.ReadWait(t.Context(), offset, o)
-		if must(t, err); section == nil {
+		if must.Succeed(t, err); section == nil {
 			return -1
 		}
 		defer section.Release()
@@ -56,7 +57,7 @@ func TestNoPartialFirstBatch(t *testing.T) {
 	t.Run("after a filler", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			f := newFollower(t)
-			must(t, f.mirror(sourceBatch(0, 0), sourceBatch(10, 0)))
+			must.Succeed(t, f.mirror(sourceBatch(0, 0), sourceBatch(10, 0)))
 			checkFirstBatchLimits(t, f.Partition, 2, len(sourceBatch(10, 0)))
 		})
 	})

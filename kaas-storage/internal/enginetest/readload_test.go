@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -25,7 +26,7 @@ func readLoaded(t *testing.T, p *storage.Partition, offset int64, o storage.Read
 		o.Loads.Wait(t.Context())
 		section, err = p.Read(offset, o)
 	}
-	must(t, err)
+	must.Succeed(t, err)
 	return section
 }
 
@@ -38,9 +39,9 @@ func spellOut(t *testing.T, section *storage.Section) string {
 	defer section.Release()
 	data := make([]byte, section.Size())
 	_, err := section.ReadAt(data, 0)
-	must(t, err)
+	must.Succeed(t, err)
 	aborted, err := section.Aborted()
-	must(t, err)
+	must.Succeed(t, err)
 	return fmt.Sprintf("more %t, aborted %v, %x", section.More(), aborted, data)
 }
 
@@ -53,10 +54,10 @@ func TestLoadedReadsEqualDirectOnes(t *testing.T) {
 			sendTransactional(t, p, id, 0)
 			appendDurable(t, p, records(t, "r", 1+random.IntN(40), time.Now().UnixMilli()))
 			if id != 50 {
-				must(t, sendMarker(t, p, id, id%3 == 0, id+1).WaitDurable(t.Context()))
+				must.Succeed(t, sendMarker(t, p, id, id%3 == 0, id+1).WaitDurable(t.Context()))
 			}
 		}
-		must(t, p.Handover(t.Context()))
+		must.Succeed(t, p.Handover(t.Context()))
 		p = b.take()
 		for range 1000 {
 			offset, o := random.Int64N(p.Offsets().LogEnd+1), storage.ReadOptions{
@@ -65,7 +66,7 @@ func TestLoadedReadsEqualDirectOnes(t *testing.T) {
 			}
 			got := spellOut(t, readLoaded(t, p, offset, o))
 			direct, err := p.Read(offset, o)
-			must(t, err)
+			must.Succeed(t, err)
 			if want := spellOut(t, direct); got != want {
 				t.Fatalf("offset %d with %+v:\n got %s\nwant %s", offset, o, got, want)
 			}
@@ -82,7 +83,7 @@ func TestLoadDoesNotServeDeletedRecords(t *testing.T) {
 		_, before := p.Read(0, o)
 		synctest.Wait()
 		_, err := p.DeleteRecords(t.Context(), 1)
-		must(t, err)
+		must.Succeed(t, err)
 		if _, after := p.Read(0, o); !errors.Is(before, storage.ErrNotCached) || !errors.Is(after, storage.ErrOffsetOutOfRange) {
 			t.Errorf("before the deletion: %v; after it: %v", before, after)
 		}
@@ -99,7 +100,7 @@ func TestReadAtTheTailNeedsNoLoad(t *testing.T) {
 		allocations := func(loads *storage.Loads) float64 {
 			return testing.AllocsPerRun(100, func() {
 				section, err := p.Read(1, storage.ReadOptions{MaxBytes: 1000, Loads: loads})
-				must(t, err)
+				must.Succeed(t, err)
 				section.Release()
 			})
 		}
@@ -117,7 +118,7 @@ func TestCallsOfASmallColdPartition(t *testing.T) {
 		for i := range int64(10) {
 			appendDurable(t, p, records(t, strings.Repeat("r", 5000), 1, i))
 		}
-		must(t, p.Handover(t.Context()))
+		must.Succeed(t, p.Handover(t.Context()))
 		p, _ = b.takeCounted("p")
 		time.Sleep(time.Minute + time.Second/2)
 		expectCalls(t, "time lookup", b.tally(func() {
@@ -137,7 +138,7 @@ func TestAbandonedLoadClosesItsFile(t *testing.T) {
 		b := newJournalBroker(t, newJournalServer(), "a", storage.Options{RetentionInterval: -1})
 		p := b.take("p")
 		appendDurable(t, p, records(t, "r", 1, 1))
-		must(t, p.Handover(t.Context()))
+		must.Succeed(t, p.Handover(t.Context()))
 		p, _ = b.takeCounted("p")
 		time.Sleep(time.Second / 2)
 		for _, lengthCheck := range []string{", 1 size", ""} {
@@ -182,7 +183,7 @@ func TestLoadThatDoesNotFitIsKeptForTheNextRequest(t *testing.T) {
 			t.Fatalf("10 bytes: %v, %v", section, err)
 		}
 		section, err := read(1000)
-		must(t, err)
+		must.Succeed(t, err)
 		section.Release()
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -34,8 +35,8 @@ func expectRemoved(t *testing.T, disk vfs.FS) {
 func inLogDir(t *testing.T, disk vfs.FS, change func(vfs.Dir) error) {
 	t.Helper()
 	dir, err := disk.OpenDir("data/orders")
-	must(t, err)
-	must(t, errors.Join(change(dir), dir.Close()))
+	must.Succeed(t, err)
+	must.Succeed(t, errors.Join(change(dir), dir.Close()))
 }
 
 func TestRemoveLogFencesItsWriterAndFreesThePath(t *testing.T) {
@@ -53,16 +54,16 @@ func TestRemoveLogFencesItsWriterAndFreesThePath(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			ctx, disk := t.Context(), open(t)
 			old := logToRemove(t, disk)
-			must(t, old.Snapshot(ctx, "monday"))
+			must.Succeed(t, old.Snapshot(ctx, "monday"))
 			for range 2 {
-				must(t, storage.RemoveLog(ctx, disk, "data/orders"))
+				must.Succeed(t, storage.RemoveLog(ctx, disk, "data/orders"))
 				expectRemoved(t, disk)
 			}
 			next := openLog(t, disk, storage.WithLock())
 			mustAppend(t, next, keyValue("new", "first"))
 			expectError(t, errorOf(old.Append(ctx, keyValue("old", 3))), storage.ErrFenced)
 			expectError(t, old.Close(ctx), storage.ErrFenced)
-			must(t, next.Close(ctx))
+			must.Succeed(t, next.Close(ctx))
 			expectLines(t, "new log", valuesOfLog(t, disk, "data/orders"), []string{"first"})
 			expectLines(t, "snapshot", valuesOfLog(t, disk, "monday"), []string{"0", "1", "2"})
 		})
@@ -76,7 +77,7 @@ func TestRemoveLogBesideAppends(t *testing.T) {
 			ctx, disk := t.Context(), vfs.NewMem(0)
 			old := logToRemove(t, disk)
 			var calls atomic.Int64
-			must(t, storage.RemoveLog(ctx, vfs.NewFault(disk, func(op vfs.Op) error {
+			must.Succeed(t, storage.RemoveLog(ctx, vfs.NewFault(disk, func(op vfs.Op) error {
 				if !op.After && calls.Add(1) == at {
 					_, _ = old.Append(ctx, keyValue("old", 3))
 					synctest.Wait()
@@ -98,7 +99,7 @@ func TestPowerCutLeavesARemovedLogWholeOrUnusable(t *testing.T) {
 		logToRemove(t, disk)
 		synctest.Wait()
 		var cuts []*vfs.Crash
-		must(t, storage.RemoveLog(ctx, vfs.NewFault(disk, func(op vfs.Op) error {
+		must.Succeed(t, storage.RemoveLog(ctx, vfs.NewFault(disk, func(op vfs.Op) error {
 			if op.After && op.Kind.Mutating() {
 				for _, survive := range []vfs.Choice{vfs.SurviveNone, vfs.SurviveAll, vfs.SurviveSeeded(uint64(len(cuts)))} {
 					cuts = append(cuts, disk.PowerCut(survive))
@@ -110,7 +111,7 @@ func TestPowerCutLeavesARemovedLogWholeOrUnusable(t *testing.T) {
 		outcomes := map[string]bool{}
 		for _, cut := range cuts {
 			outcomes[outcomeOfOpening(t, cut.PowerCut(vfs.SurviveAll))] = true
-			must(t, storage.RemoveLog(ctx, cut, "data/orders"))
+			must.Succeed(t, storage.RemoveLog(ctx, cut, "data/orders"))
 			expectRemoved(t, cut.PowerCut(vfs.SurviveNone))
 		}
 		if got, want := fmt.Sprint(outcomes), "map[[0 1 2]:true []:true deleted:true]"; got != want {
@@ -125,7 +126,7 @@ func outcomeOfOpening(t *testing.T, disk vfs.FS) string {
 	if errors.Is(err, storage.ErrDeleted) {
 		return "deleted"
 	}
-	must(t, err)
+	must.Succeed(t, err)
 	defer log.Close(t.Context())
 	return fmt.Sprint(readAll(t, log.Partition(), 0))
 }
@@ -145,7 +146,7 @@ func TestRemoveLogCanBeRepeatedAfterEachFailure(t *testing.T) {
 			reached = calls.Load() >= at
 			if err != nil {
 				expectError(t, err, syscall.EIO)
-				must(t, storage.RemoveLog(ctx, disk, "data/orders"))
+				must.Succeed(t, storage.RemoveLog(ctx, disk, "data/orders"))
 			}
 			expectRemoved(t, disk)
 		})
@@ -158,7 +159,7 @@ func TestRemoveLogOnAFullDisk(t *testing.T) {
 			ctx, disk := t.Context(), vfs.NewMem(0)
 			old := logToRemove(t, disk)
 			disk.SetLimits(limits)
-			must(t, storage.RemoveLog(ctx, disk, "data/orders"))
+			must.Succeed(t, storage.RemoveLog(ctx, disk, "data/orders"))
 			expectRemoved(t, disk)
 			disk.SetLimits(vfs.Limits{})
 			expectError(t, errorOf(old.Append(ctx, keyValue("old", 3))), storage.ErrFenced)
@@ -171,7 +172,7 @@ func TestAbandonedRemovalSparesTheNextLog(t *testing.T) {
 	for at, reached := int64(1), true; reached && !t.Failed(); at++ {
 		synctest.Test(t, func(t *testing.T) {
 			disk, recovered := vfs.NewMem(0), make(chan struct{})
-			must(t, logToRemove(t, disk).Close(t.Context()))
+			must.Succeed(t, logToRemove(t, disk).Close(t.Context()))
 			var calls atomic.Int64
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
@@ -182,12 +183,12 @@ func TestAbandonedRemovalSparesTheNextLog(t *testing.T) {
 				return nil
 			}), "data/orders")
 			reached = err != nil
-			must(t, storage.RemoveLog(t.Context(), disk, "data/orders"))
+			must.Succeed(t, storage.RemoveLog(t.Context(), disk, "data/orders"))
 			next := openLog(t, disk)
 			close(recovered)
 			synctest.Wait()
 			mustAppend(t, next, keyValue("new", "first"))
-			must(t, next.Close(t.Context()))
+			must.Succeed(t, next.Close(t.Context()))
 			expectLines(t, "new log", valuesOfLog(t, disk, "data/orders"), []string{"first"})
 		})
 	}
@@ -196,7 +197,7 @@ func TestAbandonedRemovalSparesTheNextLog(t *testing.T) {
 func TestRemoveLogTakesWhatCrashesAndDamageLeave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := vfs.NewMem(0)
-		must(t, logToRemove(t, disk).Close(t.Context()))
+		must.Succeed(t, logToRemove(t, disk).Close(t.Context()))
 		inLogDir(t, disk, func(dir vfs.Dir) error {
 			const saved = "00000000000000000000.00000001.log.70.saved"
 			err := dir.Mkdir(".kaas-probe.abc")
@@ -205,9 +206,9 @@ func TestRemoveLogTakesWhatCrashesAndDamageLeave(t *testing.T) {
 			}
 			return err
 		})
-		must(t, storage.RemoveLog(t.Context(), disk, "data/orders"))
+		must.Succeed(t, storage.RemoveLog(t.Context(), disk, "data/orders"))
 		expectRemoved(t, disk)
-		must(t, storage.RemoveLog(t.Context(), disk, "no/such/log"))
+		must.Succeed(t, storage.RemoveLog(t.Context(), disk, "no/such/log"))
 	})
 }
 
@@ -249,19 +250,19 @@ func TestRemoveLogNeedsALogWithoutAJournal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, disk := t.Context(), vfs.NewMem(0)
 		volume, err := storage.OpenVolume(disk, storage.VolumeOptions{})
-		must(t, err)
+		must.Succeed(t, err)
 		engine, err := storage.NewEngine(alwaysJournaled)
-		must(t, err)
+		must.Succeed(t, err)
 		defer engine.Close()
 		log, err := engine.OpenLog(ctx, volume, "data/orders", storage.WithJournal())
-		must(t, err)
+		must.Succeed(t, err)
 		mustAppend(t, log, keyValue("old", 0))
 		if err := storage.RemoveLog(ctx, disk, "data/orders"); err == nil {
 			t.Fatal("a log that is bound to a journal was removed")
 		}
 		mustAppend(t, log, keyValue("old", 1))
-		must(t, log.Close(ctx))
-		must(t, storage.RemoveLog(ctx, disk, "data/orders"))
+		must.Succeed(t, log.Close(ctx))
+		must.Succeed(t, storage.RemoveLog(ctx, disk, "data/orders"))
 		expectError(t, errorOf(storage.OpenReader(disk, "data/orders")), fs.ErrNotExist)
 	})
 }

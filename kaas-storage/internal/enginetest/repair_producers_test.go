@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -19,19 +20,19 @@ func TestRetryOfALostBatchIsNoDuplicate(t *testing.T) {
 				if err != nil {
 					return -1, err
 				}
-				must(t, ticket.WaitDurable(t.Context()))
+				must.Succeed(t, ticket.WaitDurable(t.Context()))
 				return ticket.Result().BaseOffset, nil
 			}
 			for sequence := range batches {
 				_, err := send(sequence)
-				must(t, err)
+				must.Succeed(t, err)
 			}
-			must(t, p.Handover(t.Context()))
+			must.Succeed(t, p.Handover(t.Context()))
 			b.flip(b.logs()[0], int64(lost*len(sequenced(t, 7, 0, 0, 1))+65))
 			p, err := b.engine.Take(t.Context(), b.dir(), storage.TakeOptions{Config: b.config, Repair: true})
-			must(t, err)
+			must.Succeed(t, err)
 			next := p.Repaired().NextOffset
-			must(t, p.Handover(t.Context()))
+			must.Succeed(t, p.Handover(t.Context()))
 
 			p = b.take()
 			for sequence := range batches {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -29,19 +30,19 @@ func TestEmptiedVolumeTakesAppendsAgain(t *testing.T) {
 	for _, size := range []int64{32 << 20, 100 << 20} {
 		disk := vfs.NewMem(size)
 		v, err := storage.OpenVolume(disk, storage.VolumeOptions{Reserve: storage.DefaultReserve})
-		must(t, err)
+		must.Succeed(t, err)
 		root, err := disk.OpenDir(".")
-		must(t, err)
-		must(t, vfs.WriteFileAtomic(root, "first", make([]byte, v.Usage().Free-(10<<20))))
-		must(t, vfs.WriteFileAtomic(root, "second", make([]byte, 5<<20)))
-		must(t, v.Refresh())
-		must(t, root.Remove("second"))
-		must(t, v.Refresh())
+		must.Succeed(t, err)
+		must.Succeed(t, vfs.WriteFileAtomic(root, "first", make([]byte, v.Usage().Free-(10<<20))))
+		must.Succeed(t, vfs.WriteFileAtomic(root, "second", make([]byte, 5<<20)))
+		must.Succeed(t, v.Refresh())
+		must.Succeed(t, root.Remove("second"))
+		must.Succeed(t, v.Refresh())
 		if err := v.FullError(); err == nil || !strings.Contains(err.Error(), "takes writes again from") {
 			t.Errorf("%d bytes, of which 10 MiB are free: %v", size, err)
 		}
-		must(t, root.Remove("first"))
-		must(t, v.Refresh())
-		must(t, v.FullError())
+		must.Succeed(t, root.Remove("first"))
+		must.Succeed(t, v.Refresh())
+		must.Succeed(t, v.FullError())
 	}
 }

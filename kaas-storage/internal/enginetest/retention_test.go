@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 )
 
@@ -33,7 +34,7 @@ func TestIdleFilesAreClosed(t *testing.T) {
 		}
 		appendDurable(t, p, records(t, "a", 1, 1))
 		section, err := p.Read(0, storage.ReadOptions{MaxBytes: 100})
-		must(t, err)
+		must.Succeed(t, err)
 		p.Abandon()
 		<-p.Closed()
 		if files := open.files.Load(); files != 1 {
@@ -53,17 +54,17 @@ func TestThousandPartitions(t *testing.T) {
 		f := newFaulty(64 << 20)
 		var open handleCount
 		engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1})
-		must(t, err)
+		must.Succeed(t, err)
 		f.set(open.hook)
 		var partitions []*storage.Partition
 		for i := range 1000 {
 			path := fmt.Sprint("t/", i)
-			must(t, f.MkdirAll(path))
+			must.Succeed(t, f.MkdirAll(path))
 			dir, err := f.OpenDir(path)
-			must(t, err)
-			must(t, storage.InitPartition(dir, 0))
+			must.Succeed(t, err)
+			must.Succeed(t, storage.InitPartition(dir, 0))
 			p, err := engine.Take(context.Background(), dir, storage.TakeOptions{Label: path, Config: storage.DefaultConfig()})
-			must(t, err)
+			must.Succeed(t, err)
 			appendDurable(t, p, records(t, "a", 1, 1))
 			partitions = append(partitions, p)
 		}
@@ -72,7 +73,7 @@ func TestThousandPartitions(t *testing.T) {
 			t.Errorf("idle: %d files, %d directories, %d claims open", files, dirs, claims)
 		}
 		appendDurable(t, partitions[999], records(t, "b", 1, 1))
-		must(t, engine.Close())
+		must.Succeed(t, engine.Close())
 		synctest.Wait()
 		if files, dirs, claims := open.files.Load(), open.dirs.Load(), open.claims.Load(); files != 0 || dirs != 0 || claims != 0 {
 			t.Errorf("closed: %d files, %d directories, %d claims open", files, dirs, claims)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -23,9 +24,9 @@ func TestSectionEnd(t *testing.T) {
 		for from := range int64(batches) {
 			for count := 1; int(from)+count <= batches; count++ {
 				section, err := p.Read(from, storage.ReadOptions{MaxBytes: count * size})
-				must(t, err)
+				must.Succeed(t, err)
 				end, err := section.End()
-				must(t, err)
+				must.Succeed(t, err)
 				section.Release()
 				if least := from + int64(count); end < least || end > least+4 {
 					t.Fatalf("%s: %d batches from offset %d end at %d", where, count, from, end)
@@ -34,7 +35,7 @@ func TestSectionEnd(t *testing.T) {
 		}
 	}
 	check("in memory", p)
-	must(t, p.Handover(context.Background()))
+	must.Succeed(t, p.Handover(context.Background()))
 	p = b.take()
 	check("in files", p)
 	appendDurable(t, p, stamped(t, 1))

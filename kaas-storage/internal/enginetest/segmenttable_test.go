@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
@@ -24,7 +25,7 @@ func (b *bench) storedManifest() *manifest.Manifest {
 	dir := b.dir()
 	defer dir.Close()
 	_, m, err := manifest.ReadHighest(dir)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return m
 }
 
@@ -34,12 +35,12 @@ func (b *bench) dropTable() {
 	defer dir.Close()
 	m.Segments = nil
 	_, err := m.Write(dir)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 }
 
 func (b *bench) openVolume() *storage.Volume {
 	v, err := storage.OpenVolume(b.fs, storage.VolumeOptions{ClusterID: "c", ID: "v"})
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return v
 }
 
@@ -47,7 +48,7 @@ func (b *bench) takeAs(o storage.TakeOptions) *storage.Partition {
 	b.t.Helper()
 	o.Config = b.config
 	p, err := b.engine.Take(b.t.Context(), b.dir(), o)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return p
 }
 
@@ -64,16 +65,16 @@ func agedLog(t *testing.T, filesystem vfs.FS, segments, perEpoch int) *bench {
 			appendDurable(t, p, keyed(t, fmt.Sprint(key, "=v")))
 		}
 		if n == segments/2 {
-			must(t, p.Compact(t.Context()))
+			must.Succeed(t, p.Compact(t.Context()))
 		}
 		if n%perEpoch == 0 {
-			must(t, p.Handover(t.Context()))
+			must.Succeed(t, p.Handover(t.Context()))
 			p = b.take()
 		}
 	}
 	appendDurable(t, p, stamped(t, agedLogEnd))
 	synctest.Wait()
-	must(t, p.Handover(t.Context()))
+	must.Succeed(t, p.Handover(t.Context()))
 	synctest.Wait()
 	return b
 }
@@ -98,7 +99,7 @@ func leadOnce(t *testing.T, b *bench, f *faulty) int64 {
 		t.Errorf("found %+v and %+v, want offset %d: %v", found, newest, last, err)
 	}
 	synctest.Wait()
-	must(t, p.Handover(t.Context()))
+	must.Succeed(t, p.Handover(t.Context()))
 	synctest.Wait()
 	return calls.Load()
 }
@@ -144,14 +145,14 @@ func truncateSegment(t *testing.T, filesystem vfs.FS, index int, quarters int64)
 	for i := range 8 {
 		appendDurable(t, p, keyed(t, fmt.Sprint(i, "=v")))
 		if i == 2 {
-			must(t, p.Compact(t.Context()))
+			must.Succeed(t, p.Compact(t.Context()))
 		}
 		if i == 5 {
-			must(t, p.Handover(t.Context()))
+			must.Succeed(t, p.Handover(t.Context()))
 			p = b.take()
 		}
 	}
-	must(t, p.Handover(t.Context()))
+	must.Succeed(t, p.Handover(t.Context()))
 	row := b.storedManifest().Segments[index]
 	left := row.Bytes * quarters / 4
 	b.shorten(row.Name().String(), left)
@@ -159,7 +160,7 @@ func truncateSegment(t *testing.T, filesystem vfs.FS, index int, quarters int64)
 	p = b.take()
 	if left > 0 {
 		section, err := p.Read(row.Base, storage.ReadOptions{MaxBytes: 1 << 20})
-		must(t, err)
+		must.Succeed(t, err)
 		if section.Size() != left {
 			t.Errorf("a section of %d bytes from a file of %d", section.Size(), left)
 		}
@@ -171,7 +172,7 @@ func truncateSegment(t *testing.T, filesystem vfs.FS, index int, quarters int64)
 	if err := p.Compact(t.Context()); !isCorruption(err) {
 		t.Errorf("compaction: %v", err)
 	}
-	must(t, p.Handover(t.Context()))
+	must.Succeed(t, p.Handover(t.Context()))
 	b.expectNoSnapshot(b.take())
 
 	p = b.takeAs(storage.TakeOptions{Repair: true})
@@ -185,8 +186,8 @@ func (b *bench) shorten(name string, size int64) {
 	dir := b.dir()
 	defer dir.Close()
 	data, err := vfs.ReadFile(dir, name, 1<<20)
-	must(b.t, err)
-	must(b.t, vfs.WriteFileAtomic(dir, name, data[:size]))
+	must.Succeed(b.t, err)
+	must.Succeed(b.t, vfs.WriteFileAtomic(dir, name, data[:size]))
 }
 
 func (b *bench) expectNoSnapshot(p *storage.Partition) {
@@ -224,7 +225,7 @@ func TestSuspendedPartitionKeepsItsRowsAndChecksums(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := p.DeleteRecords(t.Context(), 1)
-		must(t, err)
+		must.Succeed(t, err)
 		if m := b.storedManifest(); len(m.Segments) != len(before.Segments)-1 || !slices.Equal(m.Aborted.Names(), before.Aborted.Names()) {
 			t.Errorf("rows %v, checksums %v", m.Segments, m.Aborted)
 		}
@@ -251,7 +252,7 @@ func TestTakeoverThatWaitsForAPermitSharesTheProgress(t *testing.T) {
 		b := agedLog(t, f, 100, 50)
 		b.dropTable()
 		volume, err := storage.OpenVolume(f, storage.VolumeOptions{ClusterID: "c", ID: "v", Slots: 2})
-		must(t, err)
+		must.Succeed(t, err)
 		var hangs atomic.Bool
 		f.set(func(op vfs.Op) error {
 			if op.Kind == vfs.OpStat {

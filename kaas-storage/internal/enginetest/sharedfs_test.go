@@ -14,13 +14,14 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 func openLogOn(t *testing.T, disk vfs.FS) *storage.Log {
 	t.Helper()
 	log, err := storage.OpenLog(t.Context(), disk, "p")
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { _ = log.Close(context.Background()) })
 	return log
 }
@@ -45,9 +46,9 @@ func TestReplacedLeaderOnAStaleClient(t *testing.T) {
 				server := vfs.NewMem(0)
 				client := vfs.NewStale(server, check)
 				old := openLogOn(t, client)
-				must(t, appendOne(t, old))
+				must.Succeed(t, appendOne(t, old))
 				client.Set(staleness)
-				must(t, appendOne(t, openLogOn(t, server)))
+				must.Succeed(t, appendOne(t, openLogOn(t, server)))
 				err := appendOne(t, old)
 				if acknowledged := err == nil; acknowledged != (check < mount.NeededCheck()) {
 					t.Errorf("append of the replaced leader: %v", err)
@@ -78,15 +79,15 @@ func TestCommitIsOneWriteOneSyncAndOneCheck(t *testing.T) {
 			return nil
 		}), storage.VolumeOptions{})
 		p, err := v.take()
-		must(t, err)
+		must.Succeed(t, err)
 		commit := func() {
 			builder := batch.NewBuilder()
 			builder.Add(0, nil, []byte("value"))
 			b, err := builder.Build()
-			must(t, err)
+			must.Succeed(t, err)
 			ticket, err := p.Append(b, storage.AppendOptions{})
-			must(t, err)
-			must(t, ticket.WaitDurable(t.Context()))
+			must.Succeed(t, err)
+			must.Succeed(t, ticket.WaitDurable(t.Context()))
 		}
 		commit() // creates the segment
 		takeCalls()
@@ -108,20 +109,20 @@ func newOnVolume(t *testing.T, disk vfs.FS, o storage.VolumeOptions) *onVolume {
 	t.Helper()
 	o.ClusterID, o.ID = "c", "v"
 	volume, err := storage.OpenVolume(disk, o)
-	must(t, err)
-	must(t, disk.MkdirAll("p"))
+	must.Succeed(t, err)
+	must.Succeed(t, disk.MkdirAll("p"))
 	dir, err := disk.OpenDir("p")
-	must(t, err)
-	must(t, errors.Join(storage.InitPartition(dir, 0), dir.Close()))
+	must.Succeed(t, err)
+	must.Succeed(t, errors.Join(storage.InitPartition(dir, 0), dir.Close()))
 	engine, err := storage.NewEngine(storage.Options{})
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { _ = engine.Close() })
 	return &onVolume{t, engine, volume}
 }
 
 func (v *onVolume) dir() vfs.Dir {
 	dir, err := v.volume.FS().OpenDir("p")
-	must(v.t, err)
+	must.Succeed(v.t, err)
 	return dir
 }
 
@@ -135,7 +136,7 @@ func (v *onVolume) names() []vfs.Entry {
 	dir := v.dir()
 	defer dir.Close()
 	entries, err := dir.List()
-	must(v.t, err)
+	must.Succeed(v.t, err)
 	return entries
 }
 
@@ -144,7 +145,7 @@ func TestTakeoverConfirmsTheRemoval(t *testing.T) {
 		client := vfs.NewStale(vfs.NewMem(0), vfs.CheckStatx)
 		v := newOnVolume(t, client, storage.VolumeOptions{})
 		_, err := v.take()
-		must(t, err)
+		must.Succeed(t, err)
 		synctest.Wait() // for the removal of the old manifest
 		client.Set(vfs.Trash)
 		if _, err := v.take(); !errors.Is(err, storage.ErrRemovalUnnoticed) || !errors.Is(err, storage.ErrNotFencing) {
@@ -186,10 +187,10 @@ func TestRemovalThatIsNoProof(t *testing.T) {
 	} {
 		t.Run(title, func(t *testing.T) {
 			root, err := vfs.NewMem(0).OpenDir(".")
-			must(t, err)
-			must(t, root.Mkdir(name))
+			must.Succeed(t, err)
+			must.Succeed(t, root.Mkdir(name))
 			dir := lenientDir{root, lenientFS{rmdir: func(func() error) error { return race(root) }}}
-			must(t, storage.RemoveClaim(dir, name))
+			must.Succeed(t, storage.RemoveClaim(dir, name))
 		})
 	}
 }
@@ -198,11 +199,11 @@ func TestDeadMountIsNotADeletion(t *testing.T) {
 	client := vfs.NewStale(vfs.NewMem(0), vfs.CheckAuto)
 	v := newOnVolume(t, client, storage.VolumeOptions{})
 	leader, err := v.take()
-	must(t, err)
-	must(t, v.volume.CheckMounted())
+	must.Succeed(t, err)
+	must.Succeed(t, v.volume.CheckMounted())
 	opened := v.dir()
 	root, err := v.volume.OpenDir(".")
-	must(t, err)
+	must.Succeed(t, err)
 	client.Set(vfs.Evicted)
 	_, takeover := v.takeDir(opened)
 	_, open := v.volume.OpenDir("p")
@@ -240,9 +241,9 @@ func TestLargestVolumesAndLimits(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			usage := vfs.Usage{Total: math.MaxInt64}
 			volume, err := storage.OpenVolume(sizedFS{vfs.NewMem(0), &usage}, c.options)
-			must(t, err)
+			must.Succeed(t, err)
 			usage.Free = c.free
-			must(t, volume.Refresh())
+			must.Succeed(t, volume.Refresh())
 			if volume.Full() != c.full {
 				t.Errorf("full: %t", volume.Full())
 			}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/loopfs"
 )
 
@@ -19,16 +20,16 @@ func TestSnapshotOnASmallRealFileSystem(t *testing.T) {
 			config := storage.DefaultLogConfig()
 			config.SegmentBytes = 3 << 20
 			log, err := storage.OpenLog(t.Context(), fs, "orders", storage.WithConfig(config))
-			must(t, err)
+			must.Succeed(t, err)
 			for range batches {
 				_, err := log.Append(t.Context(), storage.Record{Value: make([]byte, 64<<10)})
-				must(t, err)
+				must.Succeed(t, err)
 			}
-			must(t, log.Snapshot(t.Context(), "first"))
-			must(t, log.Trim(t.Context(), batches))
+			must.Succeed(t, log.Snapshot(t.Context(), "first"))
+			must.Succeed(t, log.Trim(t.Context(), batches))
 			_, err = log.Append(t.Context(), storage.Record{Value: make([]byte, 512<<10)})
-			must(t, err)
-			must(t, log.Snapshot(t.Context(), "second"))
+			must.Succeed(t, err)
+			must.Succeed(t, log.Snapshot(t.Context(), "second"))
 
 			takeEverything(t, fs)
 			before := fmt.Sprint(namesIn(t, fs, "."))
@@ -40,23 +41,23 @@ func TestSnapshotOnASmallRealFileSystem(t *testing.T) {
 			}
 			_ = log.Close(t.Context()) // a checkpoint may not fit
 			root, err := fs.OpenDir(".")
-			must(t, err)
+			must.Succeed(t, err)
 			defer root.Close()
 			for _, name := range namesIn(t, fs, ".") {
 				if strings.HasPrefix(name, "other-") {
-					must(t, root.Remove(name))
+					must.Succeed(t, root.Remove(name))
 				}
 			}
-			must(t, root.Sync())
+			must.Succeed(t, root.Sync())
 			for name, want := range map[string]int{"first": batches, "second": 1} {
-				must(t, inspectDir(fs, name))
+				must.Succeed(t, inspectDir(fs, name))
 				snapshot, err := storage.OpenLog(t.Context(), fs, name)
-				must(t, err)
+				must.Succeed(t, err)
 				start, end := snapshot.Bounds()
 				if values := readAll(t, snapshot.Partition(), start); len(values) != want {
 					t.Errorf("%s has %d records in [%d, %d), want %d", name, len(values), start, end, want)
 				}
-				must(t, snapshot.Close(t.Context()))
+				must.Succeed(t, snapshot.Close(t.Context()))
 			}
 		})
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -33,16 +34,16 @@ func (b *bench) cutNow(p *storage.Partition, name string) *storage.Snapshot {
 	b.t.Helper()
 	s := b.engine.Hold([]*storage.Partition{p}, inDirectory(b.fs, name))
 	b.t.Cleanup(s.Drop)
-	must(b.t, s.Release())
+	must.Succeed(b.t, s.Release())
 	return s
 }
 
 func (b *bench) takeIn(filesystem vfs.FS, name string) *storage.Partition {
 	b.t.Helper()
 	dir, err := filesystem.OpenDir(name)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	p, err := b.engine.Take(context.Background(), dir, storage.TakeOptions{Label: name, Config: b.config})
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return p
 }
 
@@ -50,16 +51,16 @@ func (b *bench) takeIn(filesystem vfs.FS, name string) *storage.Partition {
 func countedBytes(t testing.TB, filesystem vfs.FS, name string, linked storage.SnapshotPartition) (contents []string) {
 	t.Helper()
 	dir, err := filesystem.OpenDir(name)
-	must(t, err)
+	must.Succeed(t, err)
 	defer dir.Close()
 	entries, err := dir.List()
-	must(t, err)
+	must.Succeed(t, err)
 	if !slices.EqualFunc(entries, linked.Files, func(e vfs.Entry, f storage.SnapshotFile) bool { return e.Name == f.Name }) {
 		t.Fatalf("the directory has %v, the result %v", entries, linked.Files)
 	}
 	for _, file := range linked.Files {
 		data, err := vfs.ReadFile(dir, file.Name, 1<<30)
-		must(t, err)
+		must.Succeed(t, err)
 		if size := int64(len(data)); size < file.Size || size > file.Size && !file.MayBeLonger {
 			t.Fatalf("%+v has %d bytes", file, size)
 		}
@@ -103,10 +104,10 @@ func compareSnapshot(t *testing.T, seed uint64) {
 	instant, s := view(t, p, epoch), b.cutNow(p, "snapshot")
 	h.extend(p, random.IntN(20), nil)
 	if seed%4 == 0 {
-		must(t, p.Handover(t.Context()))
+		must.Succeed(t, p.Handover(t.Context()))
 	}
 	linked, err := s.Link(t.Context(), p)
-	must(t, err)
+	must.Succeed(t, err)
 	if linked.LogStart != bounds.LogStart || linked.LocalStart != bounds.LogStart || linked.LogEnd != bounds.LogEnd {
 		t.Errorf("the snapshot has %+v, the log had %+v", linked, bounds)
 	}
@@ -124,7 +125,7 @@ func compareSnapshot(t *testing.T, seed uint64) {
 	expectLines(t, "snapshot", view(t, clone, epoch), instant)
 	for range 3 {
 		appendDurable(t, clone, stamped(t, 1100))
-		must(t, clone.Compact(t.Context()))
+		must.Succeed(t, clone.Compact(t.Context()))
 		clone.Abandon()
 		clone = b.takeIn(disk, "snapshot")
 	}
@@ -204,10 +205,10 @@ func TestOverlappingSnapshotsKeepTheirInstants(t *testing.T) {
 		appendDurable(t, p, records(t, "a", 1, 1))
 	}
 	_, err := p.DeleteRecords(t.Context(), -1)
-	must(t, err)
+	must.Succeed(t, err)
 	for i, s := range snapshots {
 		_, err := s.Link(t.Context(), p)
-		must(t, err)
+		must.Succeed(t, err)
 		if values := readAll(t, b.takeIn(b.fs, fmt.Sprint("snapshot", i)), 0); len(values) != i {
 			t.Errorf("snapshot %d has %v", i, values)
 		}
@@ -219,7 +220,7 @@ func TestSnapshotRefusesMisuse(t *testing.T) {
 	p := b.take()
 	for want, partitions := range map[string][]*storage.Partition{"Dir is nil": {p, p}, "does not have": nil} {
 		s := b.engine.Hold(partitions, storage.SnapshotOptions{MaxHold: time.Hour})
-		must(t, s.Release())
+		must.Succeed(t, s.Release())
 		if _, err := s.Link(t.Context(), p); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error is %v, want %q", err, want)
 		}
@@ -234,7 +235,7 @@ func TestSnapshotOfATieredLog(t *testing.T) {
 		f.upload(10, 20, 30)
 		s := f.broker.engine.Hold([]*storage.Partition{f.Partition}, inDirectory(f.broker.fs, "snapshot"))
 		defer s.Drop()
-		must(t, s.Release())
+		must.Succeed(t, s.Release())
 		f.upload(40, 50) // evicts the file that was local at the instant
 		f.has("0 4 5 5")
 		linked, err := s.Link(t.Context(), f.Partition)
@@ -289,7 +290,7 @@ func TestFaultAtEveryCallOfALink(t *testing.T) {
 				}
 				values, s := readAll(t, p, 0), b.cutNow(p, "snapshot")
 				_, err := p.DeleteRecords(t.Context(), -1)
-				must(t, err)
+				must.Succeed(t, err)
 				appendDurable(t, p, records(t, "b", 1, 1))
 				_, err = s.Link(t.Context(), p)
 				calls.Store(call) // no fault in the takeover below
@@ -317,9 +318,9 @@ func TestSnapshotDoesWithoutARemovedIndex(t *testing.T) {
 			appendDurable(t, p, records(t, "a", 1, 1))
 		}
 		name := fmt.Sprintf("%020d.%08x%s", 0, p.Epoch(), suffix)
-		must(t, p.Handover(t.Context()))
+		must.Succeed(t, p.Handover(t.Context()))
 		p = b.take()
-		must(t, b.dir().Remove(name))
+		must.Succeed(t, b.dir().Remove(name))
 		linked, err := b.cutNow(p, "snapshot").Link(t.Context(), p)
 		if (err != nil) != (suffix == ".log") {
 			t.Fatalf("without %s, Link returns %v", name, err)
@@ -344,7 +345,7 @@ func TestSnapshotCopiesOnlyASmallActiveSegment(t *testing.T) {
 		builder := batch.NewBuilder()
 		builder.Add(1, nil, make([]byte, size))
 		large, err := builder.Build()
-		must(t, err)
+		must.Succeed(t, err)
 		p := b.take()
 		for range test.batches {
 			appendDurable(t, p, large)
@@ -352,9 +353,9 @@ func TestSnapshotCopiesOnlyASmallActiveSegment(t *testing.T) {
 		s := b.cutNow(p, "snapshot")
 		appendDurable(t, p, large)
 		_, err = s.Link(t.Context(), p)
-		must(t, err)
+		must.Succeed(t, err)
 		entries, err := b.dir().List()
-		must(t, err)
+		must.Succeed(t, err)
 		logs := slices.DeleteFunc(entries, func(e vfs.Entry) bool { return !strings.HasSuffix(e.Name, ".log") })
 		if got := int(written.Load() / size); got != test.written || len(logs) != test.segments {
 			t.Errorf("%+v: %d batches are copied, and the log has %v", test, got, logs)
@@ -374,7 +375,7 @@ func TestTakeoverTruncatesNoLink(t *testing.T) {
 			}
 		}
 		linked, err := b.cutNow(p, "snapshot").Link(t.Context(), p)
-		must(t, err)
+		must.Succeed(t, err)
 		p.Abandon()
 		b.take()
 		synctest.Wait()
@@ -391,17 +392,17 @@ func TestTheNextAppendLeavesALinkAlone(t *testing.T) {
 		return nil
 	})
 	log, err := storage.OpenLog(t.Context(), fs, "orders")
-	must(t, err)
+	must.Succeed(t, err)
 	defer log.Close(t.Context())
 	for range 300 { // small writes, which get zeros ahead
 		_, err := log.Append(t.Context(), storage.Record{Value: make([]byte, 4<<10)})
-		must(t, err)
+		must.Succeed(t, err)
 	}
-	must(t, log.Snapshot(t.Context(), "first"))
-	must(t, log.Snapshot(t.Context(), "second"))
+	must.Succeed(t, log.Snapshot(t.Context(), "first"))
+	must.Succeed(t, log.Snapshot(t.Context(), "second"))
 	linked := truncations.Load()
 	_, err = log.Append(t.Context(), storage.Record{})
-	must(t, err)
+	must.Succeed(t, err)
 	if later := truncations.Load() - linked; linked != 1 || later != 0 {
 		t.Errorf("%d truncations before the links, and %d after them; want only one before", linked, later)
 	}
@@ -420,8 +421,8 @@ func TestLinksArePaced(t *testing.T) {
 		var all []*storage.Partition
 		for i := range partitions {
 			log, err := storage.OpenLog(t.Context(), b.fs, fmt.Sprint("log", i))
-			must(t, err)
-			must(t, log.Close(t.Context()))
+			must.Succeed(t, err)
+			must.Succeed(t, log.Close(t.Context()))
 			all = append(all, b.takeIn(b.fs, fmt.Sprint("log", i)))
 			appendDurable(t, all[i], records(t, "a", 1, 1))
 		}
@@ -429,11 +430,11 @@ func TestLinksArePaced(t *testing.T) {
 			return inDirectory(b.fs, "snapshot-"+p.Label()).Dir(p)
 		}})
 		defer s.Drop()
-		must(t, s.Release())
+		must.Succeed(t, s.Release())
 		began, before := time.Now(), calls.Load()
 		for _, p := range all {
 			_, err := s.Link(t.Context(), p)
-			must(t, err)
+			must.Succeed(t, err)
 		}
 		if got := float64(calls.Load()-before) / time.Since(began).Seconds(); got < rate*0.75 || got > rate*1.25 {
 			t.Errorf("%.0f calls a second, want about %d", got, rate)
@@ -445,11 +446,11 @@ func TestSnapshotOfAMirror(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t, vfs.NewMem(0), storage.Options{})
 		dir, err := inDirectory(b.fs, "mirror").Dir(nil)
-		must(t, err)
-		must(t, errors.Join(storage.InitFollowingPartition(dir, 100), dir.Close()))
+		must.Succeed(t, err)
+		must.Succeed(t, errors.Join(storage.InitFollowingPartition(dir, 100), dir.Close()))
 		p := b.takeIn(b.fs, "mirror")
 		_, _, err = p.AppendMirrored(sourceBatch(10, 1))
-		must(t, err)
+		must.Succeed(t, err)
 		state, s := p.Mirror(), b.engine.Hold([]*storage.Partition{p}, inDirectory(b.fs, "snapshot"))
 		defer s.Drop()
 		go func() {
@@ -458,11 +459,11 @@ func TestSnapshotOfAMirror(t *testing.T) {
 			}
 		}()
 		synctest.Wait()
-		must(t, s.Release())
+		must.Succeed(t, s.Release())
 		synctest.Wait()
-		must(t, p.Promote(t.Context()))
+		must.Succeed(t, p.Promote(t.Context()))
 		_, err = s.Link(t.Context(), p)
-		must(t, err)
+		must.Succeed(t, err)
 		if got := b.takeIn(b.fs, "snapshot").Mirror(); got != state {
 			t.Errorf("the snapshot has %+v, want %+v", got, state)
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/loopfs"
@@ -15,7 +16,7 @@ import (
 func openLoop(t *testing.T, disk *loopfs.Disk) vfs.FS {
 	t.Helper()
 	fs, err := vfs.OS(disk.Path)
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { _ = fs.Close() })
 	return fs
 }
@@ -42,7 +43,7 @@ func TestFillLevelsOnRealFileSystems(t *testing.T) {
 			fillAndStop(t, fs, size, c.level, c.stop, func(kill func()) vfs.FS {
 				disk.PowerCut()
 				kill()
-				must(t, fs.Close())
+				must.Succeed(t, fs.Close())
 				disk.Remount()
 				return openLoop(t, disk)
 			})

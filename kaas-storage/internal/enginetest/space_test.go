@@ -14,6 +14,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -27,7 +28,7 @@ func inBubble(t *testing.T, name string, test func(t *testing.T)) {
 func usedBytes(t *testing.T, fs vfs.FS) int64 {
 	t.Helper()
 	usage, err := fs.Usage()
-	must(t, err)
+	must.Succeed(t, err)
 	return usage.Total - usage.Free
 }
 
@@ -35,7 +36,7 @@ func usedBytes(t *testing.T, fs vfs.FS) int64 {
 func takeEverything(t *testing.T, fs vfs.FS) {
 	t.Helper()
 	root, err := fs.OpenDir(".")
-	must(t, err)
+	must.Succeed(t, err)
 	defer root.Close()
 	_ = root.Remove(".kaas-reserve")
 	for _, size := range []int{1 << 20, 64 << 10, 4 << 10, 1} {
@@ -110,9 +111,9 @@ func TestVolumeWithOrphanedFilesNeedsSpaceForOneTail(t *testing.T) {
 		clean := usedBytes(t, disk)
 		for i, l := range f.logs {
 			dir, err := topicdir.OpenPartition(f.volumes[0], f.topic, int32(i))
-			must(t, err)
-			must(t, vfs.WriteFileAtomic(dir, fmt.Sprintf("%020d.%08x.log", 2, l.Epoch()+1), make([]byte, 1<<20)))
-			must(t, dir.Close())
+			must.Succeed(t, err)
+			must.Succeed(t, vfs.WriteFileAtomic(dir, fmt.Sprintf("%020d.%08x.log", 2, l.Epoch()+1), make([]byte, 1<<20)))
+			must.Succeed(t, dir.Close())
 		}
 		disk.SetLimits(vfs.Limits{Bytes: usedBytes(t, disk) + 2<<20})
 		f.start(1)
@@ -173,7 +174,7 @@ func TestFailedTakeoverRemovesItsCopyUnlessItsManifestMayHaveLanded(t *testing.T
 			}
 			disk.set(func(vfs.Op) error { return nil })
 			dir, err := topicdir.OpenPartition(f.volumes[0], f.topic, 1)
-			must(t, err)
+			must.Succeed(t, err)
 			defer dir.Close()
 			if _, err := dir.Stat(fmt.Sprintf("%020d.%08x.log", 0, f.logs[1].Epoch()+1)); (err == nil) != c.kept {
 				t.Errorf("the copy: %v", err)
@@ -242,11 +243,11 @@ func TestReadsGoOnWithoutAnySpace(t *testing.T) {
 				if then == "deletion" {
 					f.kill()
 					f.start(1)
-					must(t, topicdir.DropRecords(t.Context(), f.volumes[0], f.topic))
+					must.Succeed(t, topicdir.DropRecords(t.Context(), f.volumes[0], f.topic))
 					if epoch, err := topicdir.HighestEpoch(t.Context(), f.volumes[0], f.topic); epoch != f.logs[0].Epoch() {
 						t.Errorf("highest epoch %d without the records: %v", epoch, err)
 					}
-					must(t, topicdir.Delete(t.Context(), f.volumes[0], f.topic, func(storage.Epoch) error { return nil }))
+					must.Succeed(t, topicdir.Delete(t.Context(), f.volumes[0], f.topic, func(storage.Epoch) error { return nil }))
 					return
 				}
 				server.SetLimits(vfs.Limits{})
@@ -262,7 +263,7 @@ func TestRefusedWriteIsRepeatedDurably(t *testing.T) {
 		disk := vfs.NewCrash(0)
 		firstWrite := func(op vfs.Op) bool { return op.Kind == vfs.OpWriteVec && !op.After }
 		f := newFleet(t, vfs.NewFault(disk, vfs.FailNth(1, firstWrite, vfs.ErrShortWrite{N: 70, Err: syscall.EDQUOT})), storage.VolumeOptions{}, 1, 2)
-		must(t, f.append(f.logs[1], 1000))
+		must.Succeed(t, f.append(f.logs[1], 1000))
 		f.fs = disk.PowerCut(vfs.SurviveNone)
 		f.kill()
 		f.start(1)
@@ -278,16 +279,16 @@ func TestEssentialWritesGoBelowTheFloor(t *testing.T) {
 			t.Fatalf("append below the floor: %v", err)
 		}
 		marker, err := f.logs[1].AppendMarker(storage.MarkerAppend{ProducerID: 1})
-		must(t, err)
-		must(t, marker.WaitDurable(t.Context()))
+		must.Succeed(t, err)
+		must.Succeed(t, marker.WaitDurable(t.Context()))
 		essential := f.logs[0]
 		for range 16 { // twice the volume's size, trimmed as a coordinator does
 			end := essential.Offsets().LogEnd
 			for range 64 {
-				must(t, f.append(essential, 16<<10))
+				must.Succeed(t, f.append(essential, 16<<10))
 			}
 			_, err := essential.DeleteRecords(t.Context(), end)
-			must(t, err)
+			must.Succeed(t, err)
 			advance(time.Second)
 		}
 		for err == nil {
@@ -313,13 +314,13 @@ func TestPreallocationTakesNoSpaceFromASmallVolume(t *testing.T) {
 func TestPreallocatedBlocksAreFreed(t *testing.T) {
 	for name, leave := range map[string]func(f *fleet){
 		"roll": func(f *fleet) {
-			must(f.t, f.append(f.logs[1], 300<<10)) // past the zeros, which are cut off anyway
+			must.Succeed(f.t, f.append(f.logs[1], 300<<10)) // past the zeros, which are cut off anyway
 			f.config.SegmentBytes = 1
 			f.logs[1].SetConfig(f.config)
-			must(f.t, f.append(f.logs[1], 1))
+			must.Succeed(f.t, f.append(f.logs[1], 1))
 		},
 		"handover": func(f *fleet) {
-			must(f.t, f.logs[1].Handover(f.t.Context()))
+			must.Succeed(f.t, f.logs[1].Handover(f.t.Context()))
 			f.recover()
 		},
 	} {
@@ -345,7 +346,7 @@ func TestSuspendedPartitionDeletesUpToItsRecoveryPoint(t *testing.T) {
 		f := newFleet(t, disk, storage.VolumeOptions{}, 1, 2)
 		l := f.logs[1]
 		f.fill(1, 100<<10)
-		must(t, l.Handover(t.Context()))
+		must.Succeed(t, l.Handover(t.Context()))
 		f.recover()
 		recovered := l.Offsets().LogEnd
 		f.fill(2, 100<<10)
@@ -383,22 +384,22 @@ func TestTopicThatDoesNotFitIsRefused(t *testing.T) {
 		if usage, _ := disk.Usage(); !errors.Is(err, storage.ErrStorageFull) || usage.FreeInodes < 50 {
 			t.Errorf("%d inodes are free after: %v", usage.FreeInodes, err)
 		}
-		must(t, topicdir.Create(t.Context(), f.volumes[0], f.topic, 0, 0))
+		must.Succeed(t, topicdir.Create(t.Context(), f.volumes[0], f.topic, 0, 0))
 	})
 }
 
 func TestReserveCannotBeCompressed(t *testing.T) {
 	disk := vfs.NewMem(0)
 	_, err := storage.OpenVolume(disk, storage.VolumeOptions{Reserve: 64 << 10})
-	must(t, err)
+	must.Succeed(t, err)
 	root, err := disk.OpenDir(".")
-	must(t, err)
+	must.Succeed(t, err)
 	reserve, err := vfs.ReadFile(root, ".kaas-reserve", 1<<20)
-	must(t, err)
+	must.Succeed(t, err)
 	var packed bytes.Buffer
 	packer, _ := flate.NewWriter(&packed, flate.BestSpeed)
 	_, err = packer.Write(reserve)
-	must(t, errors.Join(err, packer.Close()))
+	must.Succeed(t, errors.Join(err, packer.Close()))
 	if packed.Len() < 64<<10 {
 		t.Errorf("the reserve takes %d bytes when compressed", packed.Len())
 	}
@@ -408,12 +409,12 @@ func TestUnfinishedReserveIsLeftToItsWriterForAWhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := vfs.NewMem(0)
 		root, err := disk.OpenDir(".")
-		must(t, err)
-		must(t, vfs.WriteFileAtomic(root, ".kaas-reserve", []byte("xx")))
+		must.Succeed(t, err)
+		must.Succeed(t, vfs.WriteFileAtomic(root, ".kaas-reserve", []byte("xx")))
 		v, err := storage.OpenVolume(disk, storage.VolumeOptions{Reserve: 64 << 10})
-		must(t, err)
+		must.Succeed(t, err)
 		for _, want := range []int64{2, 64 << 10} {
-			must(t, v.Refresh())
+			must.Succeed(t, v.Refresh())
 			if entry, _ := root.Stat(".kaas-reserve"); entry.Size != want || v.Full() {
 				t.Errorf("the reserve has %d bytes, want %d; full: %t", entry.Size, want, v.Full())
 			}

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -42,7 +43,7 @@ func TestHandoverOfAStaleClaim(t *testing.T) {
 	b := newBench(t, f, storage.Options{})
 	p := b.take()
 	f.set(stale(vfs.OpRmdir))
-	must(t, p.Handover(context.Background()))
+	must.Succeed(t, p.Handover(context.Background()))
 }
 
 func TestDestroyerOfAStaleDirectory(t *testing.T) {
@@ -51,7 +52,7 @@ func TestDestroyerOfAStaleDirectory(t *testing.T) {
 			f := newFaulty(1 << 20)
 			b := newBench(t, f, storage.Options{})
 			root, err := f.OpenDir(".")
-			must(t, err)
+			must.Succeed(t, err)
 			defer root.Close()
 			done := false
 			f.set(func(op vfs.Op) error {
@@ -59,10 +60,10 @@ func TestDestroyerOfAStaleDirectory(t *testing.T) {
 					return nil
 				}
 				done = true
-				must(t, storage.DestroyPartition(context.Background(), root, "p")) // another process finishes it
+				must.Succeed(t, storage.DestroyPartition(context.Background(), root, "p")) // another process finishes it
 				return syscall.ESTALE
 			})
-			must(t, storage.DestroyPartition(context.Background(), root, "p"))
+			must.Succeed(t, storage.DestroyPartition(context.Background(), root, "p"))
 			if _, err := b.fs.OpenDir("p"); err == nil {
 				t.Error("the directory is still there")
 			}
@@ -77,7 +78,7 @@ func TestHungReaderBlocksNoRemoval(t *testing.T) {
 		b := newBench(t, f, storage.Options{RetentionInterval: -1})
 		p := b.take()
 		appendDurable(t, p, records(t, "a", 3, 1))
-		must(t, p.Handover(context.Background()))
+		must.Succeed(t, p.Handover(context.Background()))
 		p = b.take()
 		release := make(chan struct{})
 		f.set(func(op vfs.Op) error {
@@ -99,7 +100,7 @@ func TestHungReaderBlocksNoRemoval(t *testing.T) {
 			t.Errorf("delete records: %d, %v", start, err)
 		}
 		close(release)
-		must(t, <-read)
+		must.Succeed(t, <-read)
 		synctest.Wait()
 		if logs := b.logs(); len(logs) != 0 {
 			t.Errorf("left: %v", logs)

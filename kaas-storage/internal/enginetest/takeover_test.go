@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -25,7 +26,7 @@ func claimMade(op vfs.Op) bool {
 func TestTakeoverOfADeletedPartition(t *testing.T) {
 	f := newFaulty(16 << 20)
 	b := newBench(t, f, storage.Options{})
-	f.set(at(claimMade, func() { must(t, b.fs.MkdirAll("p/leader.ffffffff")) }))
+	f.set(at(claimMade, func() { must.Succeed(t, b.fs.MkdirAll("p/leader.ffffffff")) }))
 	_, err := b.engine.Take(context.Background(), b.dir(), storage.TakeOptions{Label: "p", Config: b.config})
 	if !errors.Is(err, storage.ErrDeleted) || errors.Is(err, storage.ErrFenced) {
 		t.Fatalf("deleted while being taken over: %v", err)
@@ -46,7 +47,7 @@ func TestLogOfAnOwnerThatWasReplaced(t *testing.T) {
 		appendDurable(t, old, records(t, "a", 1, 1))
 		b.take()
 		ticket, err := old.Append(records(t, "a", 1, 1), storage.AppendOptions{})
-		must(t, err)
+		must.Succeed(t, err)
 		if err := ticket.WaitDurable(context.Background()); !errors.Is(err, storage.ErrFenced) {
 			t.Fatalf("the earlier owner appends: %v", err)
 		}
@@ -63,12 +64,12 @@ func TestTwoDestroyersFinishTogether(t *testing.T) {
 			f := newFaulty(16 << 20)
 			b := newBench(t, f, storage.Options{})
 			root, err := f.OpenDir(".")
-			must(t, err)
+			must.Succeed(t, err)
 			defer root.Close()
 			f.set(at(func(op vfs.Op) bool { return op.Kind == kind && !op.After }, func() {
-				must(t, storage.DestroyPartition(context.Background(), root, "p"))
+				must.Succeed(t, storage.DestroyPartition(context.Background(), root, "p"))
 			}))
-			must(t, storage.DestroyPartition(context.Background(), root, "p"))
+			must.Succeed(t, storage.DestroyPartition(context.Background(), root, "p"))
 			if _, err := b.fs.OpenDir("p"); err == nil {
 				t.Fatal("the directory is still there")
 			}
@@ -82,8 +83,8 @@ func TestInitPartitionHidesNoLoss(t *testing.T) {
 		want error
 	}{
 		"segments without a manifest": {func(b *bench) { b.write("00000000000000000000.00000003.log", "x") }, storage.ErrNoManifest},
-		"claim without a manifest":    {func(b *bench) { must(b.t, b.fs.MkdirAll("p/leader.00000003")) }, storage.ErrNoManifest},
-		"being deleted":               {func(b *bench) { must(b.t, b.fs.MkdirAll("p/leader.ffffffff")) }, storage.ErrDeleted},
+		"claim without a manifest":    {func(b *bench) { must.Succeed(b.t, b.fs.MkdirAll("p/leader.00000003")) }, storage.ErrNoManifest},
+		"being deleted":               {func(b *bench) { must.Succeed(b.t, b.fs.MkdirAll("p/leader.ffffffff")) }, storage.ErrDeleted},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -123,9 +124,9 @@ func TestDeadSegmentVanishesDuringATakeover(t *testing.T) {
 		p := b.take()
 		appendDurable(t, p, records(t, "a", 5, 1000))
 		section, err := p.Read(0, storage.ReadOptions{MaxBytes: 1000}) // holds the removal up
-		must(t, err)
+		must.Succeed(t, err)
 		_, err = p.DeleteRecords(context.Background(), -1)
-		must(t, err)
+		must.Succeed(t, err)
 		f.set(at(func(op vfs.Op) bool { return op.Kind == vfs.OpOpen && strings.HasSuffix(op.Name, ".log") && !op.After }, func() {
 			section.Release()
 			synctest.Wait()
@@ -253,7 +254,7 @@ func TestTailOfDistantOffsets(t *testing.T) {
 				}
 				header := make(batch.Batch, section.Size())
 				_, err = section.ReadAt(header, 0)
-				must(t, err)
+				must.Succeed(t, err)
 				if end, err := section.End(); header.BaseOffset() != base || err != nil || end < base+math.MaxInt32 {
 					t.Errorf("%s: offset %d is in the batch at %d, which ends before %d, %v", when, offset, header.BaseOffset(), end, err)
 				}
@@ -271,7 +272,7 @@ func TestTailOfDistantOffsets(t *testing.T) {
 		p = b.take()
 		check(when)
 	}
-	must(t, p.Handover(t.Context()))
+	must.Succeed(t, p.Handover(t.Context()))
 	<-p.Closed()
 	p = b.take()
 	check("handed over")

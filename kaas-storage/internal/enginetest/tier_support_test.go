@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
@@ -60,8 +61,8 @@ func (f *tiered) restart() {
 
 func (f *tiered) create(path string, prepare func(vfs.Dir, storage.Epoch) error) {
 	f.options.Path, f.options.RemotePrefix = path, path+"/"
-	must(f.t, f.broker.fs.MkdirAll(path))
-	must(f.t, prepare(f.dir(), mirrorFloor))
+	must.Succeed(f.t, f.broker.fs.MkdirAll(path))
+	must.Succeed(f.t, prepare(f.dir(), mirrorFloor))
 	f.take()
 }
 
@@ -69,7 +70,7 @@ func (f *tiered) take() {
 	f.t.Helper()
 	var err error
 	f.Partition, err = f.broker.engine.Take(f.t.Context(), f.broker.open(f.options.Path), f.options)
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	synctest.Wait()
 }
 
@@ -85,7 +86,7 @@ func (f *tiered) add(b batch.Batch) {
 
 func (f *tiered) tier() {
 	f.t.Helper()
-	must(f.t, f.Tier(f.t.Context()))
+	must.Succeed(f.t, f.Tier(f.t.Context()))
 	synctest.Wait()
 }
 
@@ -100,7 +101,7 @@ func (f *tiered) upload(timestamps ...int64) {
 
 func (f *tiered) objects() []storage.RemoteSegment {
 	segments, err := storage.ListRemoteSegments(f.t.Context(), f.store, f.options.RemotePrefix)
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	return segments
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
@@ -27,7 +28,7 @@ func TestTiered(t *testing.T) {
 		f.requests.Store(0)
 		f.take()
 		section, err := f.section(1)
-		must(t, err)
+		must.Succeed(t, err)
 		section.Release()
 		f.is("3", f.requests.Load())
 		f.has("0 3 4 4")
@@ -35,14 +36,14 @@ func TestTiered(t *testing.T) {
 		since, err := f.OffsetForTimestamp(t.Context(), 11, 4)
 		f.is("1 <nil>", since.Offset, err)
 		_, err = f.DeleteRecords(t.Context(), 2)
-		must(t, err)
+		must.Succeed(t, err)
 		newest, err := f.MaxTimestampOffset(t.Context(), 4)
 		f.is("2 <nil>", newest.Offset, err)
 		f.tier()
 		f.has("2 3 4 2")
 		inspection, err := storage.Inspect(f.dir())
-		must(t, err)
-		must(t, inspection.Verify(func(found storage.Finding) { t.Error(found) }))
+		must.Succeed(t, err)
+		must.Succeed(t, inspection.Verify(func(found storage.Finding) { t.Error(found) }))
 	})
 	run("sync", func(t *testing.T, f *tiered) {
 		f.upload(1)
@@ -58,7 +59,7 @@ func TestTiered(t *testing.T) {
 		})
 		syncs := f.broker.count(vfs.OpSync, ".log", func() { go func() { done <- f.Tier(t.Context()) }() })
 		close(resumed)
-		must(t, <-done)
+		must.Succeed(t, <-done)
 		f.is("1", syncs)
 	})
 	run("transactions", func(t *testing.T, f *tiered) {
@@ -67,11 +68,11 @@ func TestTiered(t *testing.T) {
 		f.upload(1)
 		f.has("0 1 1 1")
 		_, err := f.AppendMarker(storage.MarkerAppend{ProducerID: 7})
-		must(t, err)
+		must.Succeed(t, err)
 		f.add(storagetest.Stamped(t, 1))
 		for _, want := range []string{"[] true", "[{7 1 3 4}] false"} {
 			section, err := f.section(1)
-			must(t, err)
+			must.Succeed(t, err)
 			f.tier()
 			aborted, err := section.Aborted()
 			section.Release()
@@ -84,7 +85,7 @@ func TestTiered(t *testing.T) {
 			func(key string) error { return f.store.Put(t.Context(), key, remote.Bytes([]byte("cut"))) },
 		} {
 			f.upload(1, 2)
-			must(t, lose("p/"+f.objects()[len(f.objects())-1].String()))
+			must.Succeed(t, lose("p/"+f.objects()[len(f.objects())-1].String()))
 			f.add(storagetest.Stamped(t, 3))
 			f.is("true", f.Tier(t.Context()) != nil)
 			f.tier()
@@ -97,7 +98,7 @@ func TestTiered(t *testing.T) {
 		f.set(func(c *storage.Config) { c.Remote.LocalRetentionBytes = int64(2 * len(f.log[0])) })
 		f.upload(12)
 		f.serves(f.log...) // caches a block that reaches into the next object
-		must(t, f.store.Delete(t.Context(), "p/"+f.objects()[0].String()))
+		must.Succeed(t, f.store.Delete(t.Context(), "p/"+f.objects()[0].String()))
 		f.set(func(c *storage.Config) { c.Remote.LocalRetentionBytes = 0 })
 		f.is("true", f.Tier(t.Context()) != nil)
 		f.add(storagetest.Stamped(t, 50))
@@ -117,7 +118,7 @@ func TestTiered(t *testing.T) {
 	})
 	run("restore", func(t *testing.T, f *tiered) {
 		later := storage.RemoteKey{End: 2, Epoch: f.Epoch(), Run: 1}
-		must(t, f.store.Put(t.Context(), "p/"+later.String(), remote.Bytes([]byte("x"))))
+		must.Succeed(t, f.store.Put(t.Context(), "p/"+later.String(), remote.Bytes([]byte("x"))))
 		f.take()
 		f.upload(1, 2, 3)
 		f.has("0 2 3 4")
@@ -127,7 +128,7 @@ func TestTiered(t *testing.T) {
 		f.set(func(c *storage.Config) { c.Remote.Enabled = false })
 		f.upload(4, 5)
 		f.has("0 2 3 3")
-		f.is("0", f.broker.count(vfs.OpCreate, ".log", func() { must(t, f.Compact(t.Context())) }))
+		f.is("0", f.broker.count(vfs.OpCreate, ".log", func() { must.Succeed(t, f.Compact(t.Context())) }))
 		f.set(func(c *storage.Config) { c.Remote.DeleteOnDisable = true })
 		f.upload(6, 7)
 		f.has("2 2 -1 0")
@@ -153,7 +154,7 @@ func TestTiered(t *testing.T) {
 		f.create("mirror", storage.InitFollowingPartition)
 		for offset := int64(5); offset < 40; offset += 10 {
 			f.log = append(f.log, sourceBatch(offset, 1))
-			must(t, f.mirror(sourceBatch(offset, 1)))
+			must.Succeed(t, f.mirror(sourceBatch(offset, 1)))
 			f.tier()
 		}
 		f.has("0 35 37 4")
@@ -163,7 +164,7 @@ func TestTiered(t *testing.T) {
 		for _, keys := range []int64{0, 10, 0, 0, 20} {
 			f.add(sourceBatch(keys, 0))
 		}
-		must(t, f.Compact(t.Context()))
+		must.Succeed(t, f.Compact(t.Context()))
 		before := f.consume(1000)
 		f.tier()
 		f.has("0 8 10 1")
@@ -172,7 +173,7 @@ func TestTiered(t *testing.T) {
 	run("short of memory", func(t *testing.T, f *tiered) {
 		fs := vfs.NewMem(16 << 20)
 		volume, err := storage.OpenVolume(fs, storage.VolumeOptions{ClusterID: "c", ID: "m", Relieve: true})
-		must(t, err)
+		must.Succeed(t, err)
 		f.broker.fs, f.broker.volume, f.options.Volume, f.options.Config.Remote.LocalRetentionBytes = fs, volume, volume, -1
 		f.create("q", storage.InitPartition)
 		for range 25 {
@@ -192,7 +193,7 @@ func TestTiered(t *testing.T) {
 				misses++
 				continue
 			}
-			must(t, err)
+			must.Succeed(t, err)
 			section.Release()
 			offset++
 		}
@@ -202,10 +203,10 @@ func TestTiered(t *testing.T) {
 	for name, lost := range map[string][]string{"manifest": {manifest}, "file": {file}, "both": {manifest, file}} {
 		run("repair of "+name, func(t *testing.T, f *tiered) {
 			f.upload(1, 2, 3)
-			must(t, f.Handover(t.Context()))
+			must.Succeed(t, f.Handover(t.Context()))
 			synctest.Wait()
 			for _, name := range lost {
-				must(t, f.dir().Remove(name))
+				must.Succeed(t, f.dir().Remove(name))
 			}
 			f.restart()
 			f.options.Repair = true
@@ -256,7 +257,7 @@ func TestTiered(t *testing.T) {
 			}
 			for p, offset := range next {
 				if section, err := p.Read(offset, storage.ReadOptions{AtLeastOneBatch: true}); !errors.Is(err, storage.ErrNotCached) {
-					must(t, err)
+					must.Succeed(t, err)
 					read += section.Size()
 					section.Release()
 					if next[p] += 3; next[p] == 3*segments {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -28,7 +29,7 @@ func (f *tiered) delayBy(delay time.Duration) {
 func (f *tiered) trim(offset int64) {
 	f.t.Helper()
 	_, err := f.DeleteRecords(f.t.Context(), offset)
-	must(f.t, err)
+	must.Succeed(f.t, err)
 	f.tier()
 }
 
@@ -74,10 +75,10 @@ func TestDeleteDelay(t *testing.T) {
 	run("a mirror follows its source's log start", func(t *testing.T, f *tiered) {
 		f.create("mirror", storage.InitFollowingPartition)
 		for offset := int64(0); offset < 9; offset += 3 {
-			must(t, f.mirror(sourceBatch(offset, 1)))
+			must.Succeed(t, f.mirror(sourceBatch(offset, 1)))
 			f.tier()
 		}
-		must(t, f.FollowLogStart(t.Context(), 3))
+		must.Succeed(t, f.FollowLogStart(t.Context(), 3))
 		f.hasObjectsAfter(deleteDelay-time.Second, 3)
 		f.hasObjectsAfter(time.Second, 2)
 	})
@@ -116,18 +117,18 @@ func TestDeleteDelay(t *testing.T) {
 		f.trim(2)
 		time.Sleep(time.Hour)
 		disk, err := vfs.OS(t.TempDir())
-		must(t, err)
-		t.Cleanup(func() { must(t, errors.Join(f.broker.engine.Close(), disk.Close())) })
+		must.Succeed(t, err)
+		t.Cleanup(func() { must.Succeed(t, errors.Join(f.broker.engine.Close(), disk.Close())) })
 		f.options.Volume, err = storage.OpenVolume(disk, storage.VolumeOptions{ClusterID: "c", ID: "disk"})
-		must(t, err)
-		must(t, disk.MkdirAll("p"))
+		must.Succeed(t, err)
+		must.Succeed(t, disk.MkdirAll("p"))
 		target, err := disk.OpenDir("p")
-		must(t, err)
-		must(t, f.Move(t.Context(), storage.MoveOptions{Volume: f.options.Volume, Dir: target}))
+		must.Succeed(t, err)
+		must.Succeed(t, f.Move(t.Context(), storage.MoveOptions{Volume: f.options.Volume, Dir: target}))
 		target, err = disk.OpenDir("p")
-		must(t, err)
+		must.Succeed(t, err)
 		f.Partition, err = f.broker.engine.Take(t.Context(), target, f.options)
-		must(t, err)
+		must.Succeed(t, err)
 		f.hasObjectsAfter(deleteDelay-time.Hour-time.Second, 4)
 		f.hasObjectsAfter(time.Second, 2)
 	})
@@ -135,9 +136,9 @@ func TestDeleteDelay(t *testing.T) {
 		f.set(func(c *storage.Config) { c.Remote.Enabled, c.Remote.DeleteOnDisable = false, true })
 		f.upload(5, 6, 7)
 		f.trim(5)
-		must(t, f.Handover(t.Context()))
+		must.Succeed(t, f.Handover(t.Context()))
 		synctest.Wait()
-		must(t, f.dir().Remove(f.manifest()))
+		must.Succeed(t, f.dir().Remove(f.manifest()))
 		f.options.Repair = true
 		f.delayBy(deleteDelay)
 		f.tier()
@@ -149,7 +150,7 @@ func TestDeleteDelay(t *testing.T) {
 	})
 	run("a rollback drops the history", func(t *testing.T, f *tiered) {
 		f.trim(2)
-		must(t, f.Handover(t.Context()))
+		must.Succeed(t, f.Handover(t.Context()))
 		synctest.Wait()
 		rewriteWithoutHistory(t, f.dir(), f.manifest())
 		time.Sleep(deleteDelay)
@@ -162,13 +163,13 @@ func TestDeleteDelay(t *testing.T) {
 // rewriteWithoutHistory decodes a manifest as v0.0.6 does, and stores what that release knows.
 func rewriteWithoutHistory(t *testing.T, dir vfs.Dir, name string) {
 	data, err := vfs.ReadFile(dir, name, 1<<20)
-	must(t, err)
+	must.Succeed(t, err)
 	var file struct {
 		Version  int                        `json:"version"`
 		Checksum string                     `json:"checksum"`
 		Body     map[string]json.RawMessage `json:"body"`
 	}
-	must(t, json.Unmarshal(data, &file))
+	must.Succeed(t, json.Unmarshal(data, &file))
 	if file.Version != 4 || !strings.Contains(string(file.Body["remote"]), "logStarts") {
 		t.Fatalf("want version 4 and a history: %s", data)
 	}
@@ -177,10 +178,10 @@ func rewriteWithoutHistory(t *testing.T, dir vfs.Dir, name string) {
 		LastUpload int64               `json:"lastUpload"`
 		Runs       []storage.RemoteRun `json:"runs"`
 	}
-	must(t, json.Unmarshal(file.Body["remote"], &known))
+	must.Succeed(t, json.Unmarshal(file.Body["remote"], &known))
 	file.Body["remote"], _ = json.Marshal(known)
 	body, _ := json.Marshal(file.Body)
 	file.Checksum = fmt.Sprintf("%08x", crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli)))
 	data, _ = json.Marshal(file)
-	must(t, vfs.WriteFileAtomic(dir, name, data))
+	must.Succeed(t, vfs.WriteFileAtomic(dir, name, data))
 }

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
@@ -26,7 +27,7 @@ func TestSweepKeepsAnUploadBetweenItsPages(t *testing.T) {
 		f := newTiered(t)
 		f.upload(1, 2)
 		for i := range remote.PageSize { // these sort before all segments
-			must(t, f.store.Put(t.Context(), fmt.Sprint("p/0-", i), remote.Bytes(nil)))
+			must.Succeed(t, f.store.Put(t.Context(), fmt.Sprint("p/0-", i), remote.Bytes(nil)))
 		}
 		produce := sync.OnceFunc(func() { f.add(storagetest.Stamped(t, 3)) })
 		f.store.Set(func(context.Context, remotetest.Op) error {
@@ -44,7 +45,7 @@ func TestDeposedLeaderKeepsObjectsOfItsSuccessor(t *testing.T) {
 		f.upload(1, 2)
 		old := f.depose()
 		f.upload(3, 4)
-		must(t, old.Tier(t.Context()))
+		must.Succeed(t, old.Tier(t.Context()))
 		f.has("0 3 4 4")
 		f.serves(f.log...)
 	})

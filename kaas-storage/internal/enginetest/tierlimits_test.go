@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
@@ -34,7 +35,7 @@ func TestOnlyTheOwnerChangesTheStore(t *testing.T) {
 		f.disowned.Store(true)
 		f.set(func(c *storage.Config) { c.Remote.LocalRetentionBytes = 0 })
 		_, err := f.DeleteRecords(t.Context(), 1)
-		must(t, err)
+		must.Succeed(t, err)
 		f.upload(5)
 		f.has("1 1 3 3")
 
@@ -107,7 +108,7 @@ func TestReadAheadKeeps16GetsInFlight(t *testing.T) {
 		})
 		for i := range int64(consumed) {
 			section, err := f.section(i * int64(block.Count()))
-			must(t, err)
+			must.Succeed(t, err)
 			t.Cleanup(section.Release) // a response that is being sent is not read-ahead
 			synctest.Wait()
 		}
@@ -122,7 +123,7 @@ func TestStalledConsumersLeaveTheCacheToOthers(t *testing.T) {
 		f := newTiered(t)
 		block := sourceBatch(0, 0, func(b *batch.Builder) { b.Add(1, nil, make([]byte, 16<<10)) })
 		f.cacheBytes = cached * int64(len(block))
-		must(t, f.Handover(t.Context()))
+		must.Succeed(t, f.Handover(t.Context()))
 		f.restart()
 		f.take()
 		for range blocks {
@@ -136,13 +137,13 @@ func TestStalledConsumersLeaveTheCacheToOthers(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 				loaded, err := f.ReadWait(ctx, i*count, o)
 				cancel()
-				must(t, err)
+				must.Succeed(t, err)
 				loaded.Release()
 				section, err := f.Read(i*count, o)
 				if errors.Is(err, storage.ErrNotCached) {
 					break
 				}
-				must(t, err)
+				must.Succeed(t, err)
 				t.Cleanup(section.Release)
 				response, o.Pinned = append(response, section), o.Pinned+section.Pinned()
 			}

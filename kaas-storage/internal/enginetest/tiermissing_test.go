@@ -7,12 +7,13 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 )
 
 func (f *tiered) loseObjects(indexes ...int) {
 	objects := f.objects()
 	for _, i := range indexes {
-		must(f.t, f.store.Delete(f.t.Context(), "p/"+objects[i].String()))
+		must.Succeed(f.t, f.store.Delete(f.t.Context(), "p/"+objects[i].String()))
 	}
 	f.take()
 }
@@ -57,10 +58,10 @@ func TestRestoreUploadsLocalRecordsAgain(t *testing.T) {
 		f.set(func(c *storage.Config) { c.Remote.LocalRetentionBytes = -1 })
 		f.upload(3, 4)
 		f.loseObjects(2, 3)
-		must(t, f.Handover(t.Context()))
+		must.Succeed(t, f.Handover(t.Context()))
 		plan, err := storage.PlanRemoteRestore(t.Context(), f.dir(), storage.RemoteRestoreOptions{Store: f.store, Prefix: "p/", LogEnd: 4})
-		must(t, err)
-		must(t, plan.Apply(f.dir()))
+		must.Succeed(t, err)
+		must.Succeed(t, plan.Apply(f.dir()))
 		f.take()
 		f.tier()
 		f.has("0 1 4 3")

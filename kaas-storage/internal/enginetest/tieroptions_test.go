@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 )
@@ -38,11 +39,11 @@ func TestStoreIsVerified(t *testing.T) {
 		f.set(func(c *storage.Config) { c.Remote.LocalRetentionBytes = 0 })
 		f.add(storagetest.Stamped(t, 4))
 		_, err := f.DeleteRecords(t.Context(), 1)
-		must(t, err)
+		must.Succeed(t, err)
 		f.refuses(f.Tier(t.Context()), errReplaced)
 		f.has("1 1 3 4")
 
-		must(t, f.store.Delete(t.Context(), "p/"+f.objects()[3].String())) // it went to the other store
+		must.Succeed(t, f.store.Delete(t.Context(), "p/"+f.objects()[3].String())) // it went to the other store
 		replaced.Store(false)
 		f.tier()
 		f.has("1 3 4 3")
@@ -88,7 +89,7 @@ func TestReadContextEndsTheWaitForTheStore(t *testing.T) {
 		f := newTiered(t)
 		f.upload(1, 2)
 		log, err := f.broker.engine.OpenLog(t.Context(), f.broker.volume, "p", storage.WithRemotePrefix("p/"))
-		must(t, err)
+		must.Succeed(t, err)
 		f.store.Set(remotetest.Hang)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()

@@ -7,16 +7,17 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 )
 
 // repairWithout requires that the loss of these files costs no record, also after the next upload.
 func (f *tiered) repairWithout(names ...string) {
 	f.t.Helper()
-	must(f.t, f.Handover(f.t.Context()))
+	must.Succeed(f.t, f.Handover(f.t.Context()))
 	synctest.Wait()
 	for _, name := range names {
-		must(f.t, f.dir().Remove(name))
+		must.Succeed(f.t, f.dir().Remove(name))
 	}
 	f.restart()
 	f.options.Repair = true
@@ -41,7 +42,7 @@ func TestLostManifestOfARestoredLog(t *testing.T) {
 			f := newTiered(t)
 			f.upload(1, 2, 3, 4, 5)
 			_, err := f.DeleteRecords(t.Context(), c.storedStart)
-			must(t, err)
+			must.Succeed(t, err)
 			f.upload(6)
 			abandoned := f.objects()
 
@@ -50,7 +51,7 @@ func TestLostManifestOfARestoredLog(t *testing.T) {
 			f.log, f.options.RemotePrefix = nil, "p/"
 			f.add(storagetest.Stamped(t, 1))
 			f.add(storagetest.Stamped(t, 2))
-			must(t, f.Handover(t.Context()))
+			must.Succeed(t, f.Handover(t.Context()))
 			f.take()
 			f.add(storagetest.Stamped(t, 30))
 

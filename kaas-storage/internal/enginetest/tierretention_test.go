@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 )
@@ -67,7 +68,7 @@ func TestRetentionPassesMissingObjects(t *testing.T) {
 				f.upload(1, 2, 3, 4, now, now)
 				objects := f.objects()
 				for _, i := range lost {
-					must(t, f.store.Delete(t.Context(), "p/"+objects[i].String()))
+					must.Succeed(t, f.store.Delete(t.Context(), "p/"+objects[i].String()))
 				}
 				f.take()
 				f.set(func(c *storage.Config) {
@@ -89,7 +90,7 @@ func TestRetentionKeepsAnUnexpiredMissingObject(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newTiered(t)
 		f.upload(1, time.Now().UnixMilli(), 3, 4, 5)
-		must(t, f.store.Delete(t.Context(), "p/"+f.objects()[1].String()))
+		must.Succeed(t, f.store.Delete(t.Context(), "p/"+f.objects()[1].String()))
 		f.set(func(c *storage.Config) { c.RetentionAge, c.RetentionBytes = time.Hour, int64(3*len(f.log[0])+1) })
 		f.is("true", f.Tier(t.Context()) != nil)
 		f.has("1 4 5 3")
@@ -125,9 +126,9 @@ func TestEvictionDoesNotRelyOnTheTimeIndex(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newTiered(t)
 		f.upload(10, 30)
-		must(t, f.Handover(t.Context()))
+		must.Succeed(t, f.Handover(t.Context()))
 		synctest.Wait()
-		must(t, f.dir().Remove("00000000000000000001.00000065.timeindex"))
+		must.Succeed(t, f.dir().Remove("00000000000000000001.00000065.timeindex"))
 		f.take()
 		f.upload(40)
 		found, err := f.OffsetForTimestamp(t.Context(), 20, 3)

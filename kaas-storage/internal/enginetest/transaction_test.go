@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -18,14 +19,14 @@ func sendTransactional(t testing.TB, p *storage.Partition, id int64, sequence in
 	t.Helper()
 	verified, _ := p.Verify(id, 0)
 	ticket, err := p.Append(storagetest.Transactional(t, id, 0, sequence, 1), storage.AppendOptions{Verified: verified})
-	must(t, err)
+	must.Succeed(t, err)
 	return ticket
 }
 
 func sendMarker(t testing.TB, p *storage.Partition, id int64, commit bool, identity int64) storage.Ticket {
 	t.Helper()
 	ticket, err := p.AppendMarker(storage.MarkerAppend{ProducerID: id, Marker: batch.Marker{Commit: commit, Identity: identity, HasIdentity: true}})
-	must(t, err)
+	must.Succeed(t, err)
 	return ticket
 }
 
@@ -60,7 +61,7 @@ func TestMarkerCountsWhenItIsDurable(t *testing.T) {
 				b := newBench(t, f, storage.Options{})
 				b.config.FlushMessages = flush
 				p := b.take()
-				must(t, sendTransactional(t, p, 1, 0).WaitDurable(context.Background()))
+				must.Succeed(t, sendTransactional(t, p, 1, 0).WaitDurable(context.Background()))
 				release := holdSyncs(f)
 				marker := sendMarker(t, p, 1, false, 5)
 				again := sendMarker(t, p, 1, false, 5)
@@ -76,9 +77,9 @@ func TestMarkerCountsWhenItIsDurable(t *testing.T) {
 					t.Fatalf("read of what is undecided: %+v, %v", section, err)
 				}
 				release()
-				must(t, marker.WaitDurable(context.Background()))
-				must(t, again.WaitDurable(context.Background()))
-				must(t, storagetest.CheckTransactions(p))
+				must.Succeed(t, marker.WaitDurable(context.Background()))
+				must.Succeed(t, again.WaitDurable(context.Background()))
+				must.Succeed(t, storagetest.CheckTransactions(p))
 				if o := p.Offsets(); o.LastStable != 2 {
 					t.Fatalf("offsets %+v", o)
 				}
@@ -102,12 +103,12 @@ func TestQueuedTransactionsAreNotSeen(t *testing.T) {
 		if o := p.Offsets(); o.LastStable != 2 {
 			t.Fatalf("offsets %+v", o)
 		}
-		must(t, storagetest.CheckTransactions(p))
+		must.Succeed(t, storagetest.CheckTransactions(p))
 		release()
 		for _, ticket := range tickets {
-			must(t, ticket.WaitDurable(context.Background()))
+			must.Succeed(t, ticket.WaitDurable(context.Background()))
 		}
-		must(t, storagetest.CheckTransactions(p))
+		must.Succeed(t, storagetest.CheckTransactions(p))
 		if o := p.Offsets(); o.LastStable != 5 {
 			t.Fatalf("offsets %+v", o)
 		}
@@ -122,10 +123,10 @@ func TestProducersExpireOutsideOfTransactions(t *testing.T) {
 		b.config.ProducerExpiry = time.Hour
 		p := b.take()
 		for id := range int64(2) {
-			must(t, sendTransactional(t, p, id+1, 0).WaitDurable(context.Background()))
+			must.Succeed(t, sendTransactional(t, p, id+1, 0).WaitDurable(context.Background()))
 		}
 		verified, _ := p.Verify(2, 0)
-		must(t, sendMarker(t, p, 2, true, 1).WaitDurable(context.Background()))
+		must.Succeed(t, sendMarker(t, p, 2, true, 1).WaitDurable(context.Background()))
 		time.Sleep(2 * time.Hour)
 		appendDurable(t, p, records(t, "a", 1, 1000))
 		time.Sleep(time.Minute) // the next recovery point
@@ -146,10 +147,10 @@ func TestProducersExpireOutsideOfTransactions(t *testing.T) {
 func TestWatchTellsOfMarkers(t *testing.T) {
 	b := newBench(t, vfs.NewMem(16<<20), storage.Options{})
 	p := b.take()
-	must(t, sendTransactional(t, p, 1, 0).WaitDurable(context.Background()))
+	must.Succeed(t, sendTransactional(t, p, 1, 0).WaitDurable(context.Background()))
 	moved := make(chan struct{}, 1)
 	defer p.Watch(moved)()
-	must(t, sendMarker(t, p, 1, true, 1).WaitDurable(context.Background()))
+	must.Succeed(t, sendMarker(t, p, 1, true, 1).WaitDurable(context.Background()))
 	<-moved
 	if o := p.Offsets(); o.LastStable != 2 {
 		t.Fatalf("offsets %+v", o)
@@ -163,18 +164,18 @@ func TestMarkersOfEarlierCoordinators(t *testing.T) {
 	f := newFaulty(16 << 20)
 	b := newBench(t, f, storage.Options{})
 	p := b.take()
-	must(t, sendTransactional(t, p, 1, 0).WaitDurable(context.Background()))
+	must.Succeed(t, sendTransactional(t, p, 1, 0).WaitDurable(context.Background()))
 	of := func(coordinator int32) storage.MarkerAppend {
 		return storage.MarkerAppend{ProducerID: 1, Marker: batch.Marker{CoordinatorEpoch: coordinator}}
 	}
 	release := holdSyncs(f)
 	under, err := p.AppendMarker(of(9))
-	must(t, err)
+	must.Succeed(t, err)
 	if _, err := p.AppendMarker(of(8)); !errors.Is(err, storage.ErrCoordinatorEpoch) {
 		t.Errorf("an earlier coordinator while the marker of a later one is on its way: %v", err)
 	}
 	release()
-	must(t, under.WaitDurable(context.Background()))
+	must.Succeed(t, under.WaitDurable(context.Background()))
 	if _, err := p.AppendMarker(of(9)); err != nil {
 		t.Errorf("the same coordinator: %v", err)
 	}
@@ -189,9 +190,9 @@ func TestMarkersOfEarlierCoordinators(t *testing.T) {
 func TestControlBatchesInAppend(t *testing.T) {
 	b := newBench(t, vfs.NewMem(16<<20), storage.Options{})
 	p := b.take()
-	must(t, sendTransactional(t, p, 1, 0).WaitDurable(context.Background()))
+	must.Succeed(t, sendTransactional(t, p, 1, 0).WaitDurable(context.Background()))
 	marker, err := batch.NewMarkerBatch(batch.Marker{}, 1, 0, 1000)
-	must(t, err)
+	must.Succeed(t, err)
 	if _, err := p.AppendMarker(storage.MarkerAppend{ProducerID: -1}); !errors.Is(err, storage.ErrInvalidTransaction) {
 		t.Fatalf("marker of no producer: %v", err)
 	}
@@ -200,7 +201,7 @@ func TestControlBatchesInAppend(t *testing.T) {
 		t.Fatalf("torn marker: %v", err)
 	}
 	appendDurable(t, p, marker)
-	must(t, storagetest.CheckTransactions(p))
+	must.Succeed(t, storagetest.CheckTransactions(p))
 	if found, err := p.AbortedIn(0, 2); err != nil || len(found) != 1 {
 		t.Fatalf("aborted: %+v, %v", found, err)
 	}
@@ -213,7 +214,7 @@ func TestMarkerInTheNextCommit(t *testing.T) {
 		f := newFaulty(16 << 20)
 		b := newBench(t, f, storage.Options{})
 		p := b.take()
-		must(t, sendTransactional(t, p, 1, 0).WaitDurable(context.Background()))
+		must.Succeed(t, sendTransactional(t, p, 1, 0).WaitDurable(context.Background()))
 		turns := make(chan struct{})
 		f.set(func(op vfs.Op) error {
 			if op.Kind == vfs.OpSync && !op.After {
@@ -222,19 +223,19 @@ func TestMarkerInTheNextCommit(t *testing.T) {
 			return nil
 		})
 		first, err := p.Append(records(t, "a", 1, 1000), storage.AppendOptions{})
-		must(t, err)
+		must.Succeed(t, err)
 		synctest.Wait()
 		marker := sendMarker(t, p, 1, true, 1)
 		turns <- struct{}{}
-		must(t, first.WaitDurable(context.Background()))
+		must.Succeed(t, first.WaitDurable(context.Background()))
 		if o := p.Offsets(); o.LastStable != 0 || o.HighWatermark != 2 {
 			t.Fatalf("offsets %+v", o)
 		}
-		must(t, storagetest.CheckTransactions(p))
+		must.Succeed(t, storagetest.CheckTransactions(p))
 		synctest.Wait() // until the marker's commit waits for its turn
 		f.clear()
 		turns <- struct{}{}
-		must(t, marker.WaitDurable(context.Background()))
+		must.Succeed(t, marker.WaitDurable(context.Background()))
 		if o := p.Offsets(); o.LastStable != 3 {
 			t.Fatalf("offsets %+v", o)
 		}

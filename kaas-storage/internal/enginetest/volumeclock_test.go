@@ -8,6 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clock"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -17,10 +18,10 @@ func startOn(t *testing.T, filesystem vfs.FS, ahead time.Duration) (p *storage.P
 	t.Helper()
 	b := newBench(t, filesystem, storage.Options{Clock: clock.New(func() time.Time { return time.Now().Add(ahead) })})
 	volume, err := storage.OpenVolume(filesystem, storage.VolumeOptions{ClusterID: "c", ID: "v"})
-	must(t, err)
+	must.Succeed(t, err)
 	p, err = b.engine.Take(context.Background(), b.dir(), storage.TakeOptions{Label: "p", Config: b.config, Volume: volume})
-	must(t, err)
-	return p, func() { must(t, b.engine.Close()) }
+	must.Succeed(t, err)
+	return p, func() { must.Succeed(t, b.engine.Close()) }
 }
 
 func expectStart(t *testing.T, p *storage.Partition, want int64) {

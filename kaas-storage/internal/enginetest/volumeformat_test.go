@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
@@ -14,12 +15,12 @@ import (
 func TestVolumeOpensWhileItsStampIsReplaced(t *testing.T) {
 	server, o := fileserver.New(fileserver.Policy{}), storage.VolumeOptions{ClusterID: "c", ID: "v"}
 	first, err := storage.OpenVolume(server.Client("a").Process("a"), o)
-	must(t, err)
+	must.Succeed(t, err)
 	replaced := false
 	_, err = storage.OpenVolume(vfs.NewFault(server.Client("b").Process("b"), func(op vfs.Op) error {
 		if op.Kind == vfs.OpOpen && op.After && op.Name == ".kaas-volume.json" && !replaced {
 			replaced = true
-			must(t, first.AllowJournals(true))
+			must.Succeed(t, first.AllowJournals(true))
 		}
 		return nil
 	}), o)
@@ -32,9 +33,9 @@ func TestStampThatReadsAsEmptyIsReadAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem, o := vfs.NewMem(1<<20), storage.VolumeOptions{ClusterID: "c", ID: "v"}
 		_, err := storage.OpenVolume(mem, o)
-		must(t, err)
+		must.Succeed(t, err)
 		reads := 0
-		must(t, storage.CheckStamp(vfs.NewFault(mem, func(op vfs.Op) error {
+		must.Succeed(t, storage.CheckStamp(vfs.NewFault(mem, func(op vfs.Op) error {
 			if op.Kind == vfs.OpReadAt && !op.After {
 				if reads++; reads <= 2 {
 					return io.EOF

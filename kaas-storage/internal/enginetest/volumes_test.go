@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -26,12 +27,12 @@ func (r *adjustableFS) Usage() (vfs.Usage, error) {
 // takeOn takes a new partition on a volume.
 func (b *bench) takeOn(v *storage.Volume) *storage.Partition {
 	b.t.Helper()
-	must(b.t, v.FS().MkdirAll("p"))
+	must.Succeed(b.t, v.FS().MkdirAll("p"))
 	dir, err := v.FS().OpenDir("p")
-	must(b.t, err)
-	must(b.t, storage.InitPartition(dir, 0))
+	must.Succeed(b.t, err)
+	must.Succeed(b.t, storage.InitPartition(dir, 0))
 	p, err := b.engine.Take(context.Background(), dir, storage.TakeOptions{Label: v.ID(), Volume: v, Config: b.config})
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return p
 }
 
@@ -51,7 +52,7 @@ func testHungVolume(t *testing.T, hangs func(vfs.Op) bool) {
 		b.config.Compact, b.config.Delete, b.config.SegmentBytes, b.config.IndexInterval = true, false, 200, 1
 		open := func(filesystem vfs.FS, id string) (*storage.Volume, *storage.Partition) {
 			v, err := storage.OpenVolume(filesystem, storage.VolumeOptions{ClusterID: "c", ID: id})
-			must(t, err)
+			must.Succeed(t, err)
 			return v, b.takeOn(v)
 		}
 		fill := func(p *storage.Partition) {
@@ -108,7 +109,7 @@ func testFreeSpaceFloor(t *testing.T, floor int64, o storage.VolumeOptions) {
 		filesystem.free.Store(2 * floor)
 		o.ClusterID, o.ID, o.Reserve = "c", "v", 1<<20
 		v, err := storage.OpenVolume(filesystem, o)
-		must(t, err)
+		must.Succeed(t, err)
 		p := b.takeOn(v)
 		appendDurable(t, p, records(t, "a", 2, 1000))
 		for _, step := range []struct {
@@ -126,7 +127,7 @@ func testFreeSpaceFloor(t *testing.T, floor int64, o storage.VolumeOptions) {
 			}
 		}
 		root, err := filesystem.OpenDir(".")
-		must(t, err)
+		must.Succeed(t, err)
 		defer root.Close()
 		if _, err := root.Stat(".kaas-reserve"); err != nil {
 			t.Errorf("the reserve was given up although there is room: %v", err)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -32,7 +33,7 @@ func fillAndWait(t *testing.T, log *storage.Log) {
 	t.Helper()
 	for i := range 20 {
 		_, err := log.Append(t.Context(), storage.Record{Key: fmt.Append(nil, i)})
-		must(t, err)
+		must.Succeed(t, err)
 		time.Sleep(time.Millisecond)
 	}
 	time.Sleep(6 * time.Minute)
@@ -42,7 +43,7 @@ func expectAllRecords(t *testing.T, log *storage.Log) {
 	t.Helper()
 	count := 0
 	for _, err := range log.Read(0) {
-		must(t, err)
+		must.Succeed(t, err)
 		count++
 	}
 	if local := log.Partition().Tiers().LocalStart; count != 20 || local != 0 {
@@ -76,9 +77,9 @@ func TestZeroOptionsKeepEveryRecord(t *testing.T) {
 			}
 			leaveOut(&o)
 			volume, err := storage.OpenVolume(vfs.NewMem(0), o.Volume)
-			must(t, err)
+			must.Succeed(t, err)
 			engine, err := storage.NewEngine(o.Engine)
-			must(t, err)
+			must.Succeed(t, err)
 			defer engine.Close()
 			open := func() (*storage.Log, error) {
 				return engine.OpenLog(t.Context(), volume, "log", storage.WithConfig(o.Config), storage.WithJournal(), storage.WithRemotePrefix("log/"))
@@ -91,7 +92,7 @@ func TestZeroOptionsKeepEveryRecord(t *testing.T) {
 			}
 			fillAndWait(t, log)
 			log, err = open()
-			must(t, err)
+			must.Succeed(t, err)
 			expectAllRecords(t, log)
 		})
 	})
@@ -101,7 +102,7 @@ func TestSetConfigDefaultsALiteral(t *testing.T) {
 	eachField(t, func(t *testing.T, _ string, leaveOut func(*storage.Config)) {
 		synctest.Test(t, func(t *testing.T) {
 			log, err := storage.OpenLog(t.Context(), vfs.NewMem(0), "log", storage.WithOptions(storage.Options{CompactionMemory: 1 << 10}))
-			must(t, err)
+			must.Succeed(t, err)
 			defer log.Close(t.Context())
 			c := literalConfig(true)
 			c.SegmentBytes = 200 // only closed segments are compacted
@@ -124,9 +125,9 @@ func TestTakeAndMoveZeroOptions(t *testing.T) {
 			memory := vfs.NewMem(0)
 			b := newBench(t, memory, storage.Options{})
 			other, err := openOther(memory)
-			must(t, err)
+			must.Succeed(t, err)
 			target, err := makeCopy(memory, 1)
-			must(t, err)
+			must.Succeed(t, err)
 			o := options{
 				Take: storage.TakeOptions{
 					Label: "p", MinEpoch: 1, Path: "p", Config: literalConfig(false),
@@ -136,9 +137,9 @@ func TestTakeAndMoveZeroOptions(t *testing.T) {
 			}
 			leaveOut(&o)
 			_, err = b.engine.PlanRepair(t.Context(), b.dir(), o.Take)
-			must(t, err)
+			must.Succeed(t, err)
 			p, err := b.engine.Take(t.Context(), b.dir(), o.Take)
-			must(t, err)
+			must.Succeed(t, err)
 			appendDurable(t, p, records(t, "a", 3, time.Now().UnixMilli()))
 			time.Sleep(6 * time.Minute)
 			if offsets := p.Offsets(); offsets.LogStart != 0 {
@@ -156,7 +157,7 @@ func TestRemoteRestoreZeroOptions(t *testing.T) {
 		b := newBench(t, vfs.NewMem(0), storage.Options{})
 		p := b.take()
 		appendDurable(t, p, records(t, "a", 3, 1000))
-		must(t, p.Handover(t.Context()))
+		must.Succeed(t, p.Handover(t.Context()))
 		o := storage.RemoteRestoreOptions{Store: remote.NewFS(vfs.NewMem(0)), Prefix: "p/", LogEnd: 3, Rebuild: true}
 		leaveOut(&o)
 		plan, err := storage.PlanRemoteRestore(t.Context(), b.dir(), o)
@@ -171,10 +172,10 @@ func TestClusterDirZeroOptions(t *testing.T) {
 		o := clusterdir.Options{Path: "cluster", ClusterID: "S3ZhbGl0eSBjbHVzdGVyIQ", Level: clusterdir.BaseLevel, CheckInterval: time.Second}
 		leaveOut(&o)
 		dir, err := clusterdir.Open(t.Context(), vfs.NewMem(0), o)
-		must(t, err)
+		must.Succeed(t, err)
 		defer dir.Close()
 		_, err = dir.Claim(t.Context())
-		must(t, err)
+		must.Succeed(t, err)
 	})
 }
 

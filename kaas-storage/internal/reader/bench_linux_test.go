@@ -11,13 +11,14 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // logOnDisk returns a closed log of about that many bytes, in batches of records of 200 bytes.
 func logOnDisk(t testing.TB, bytes, records int) vfs.FS {
 	disk, err := vfs.OS(t.TempDir())
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { disk.Close() })
 	w := newWriter(t, disk, storage.WithConfig(storage.Config{SegmentBytes: 16 << 20, FlushMessages: 1 << 30}))
 	builder := batch.NewBuilder()
@@ -25,10 +26,10 @@ func logOnDisk(t testing.TB, bytes, records int) vfs.FS {
 		builder.Add(1000, nil, make([]byte, 200))
 	}
 	b, err := builder.Build()
-	must(t, err)
+	must.Succeed(t, err)
 	for written := 0; written < bytes; written += len(b) {
 		_, err := w.Partition().Append(slices.Clone(b), storage.AppendOptions{})
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	w.close()
 	return disk
@@ -57,13 +58,13 @@ func BenchmarkReaderAgainstLog(b *testing.B) {
 func cpuOf(b *testing.B, records iter.Seq2[storage.Record, error]) time.Duration {
 	var before, after syscall.Rusage
 	runtime.GC()
-	must(b, syscall.Getrusage(syscall.RUSAGE_SELF, &before))
+	must.Succeed(b, syscall.Getrusage(syscall.RUSAGE_SELF, &before))
 	for _, err := range records {
 		if err != nil {
 			b.Fatal(err)
 		}
 	}
-	must(b, syscall.Getrusage(syscall.RUSAGE_SELF, &after))
+	must.Succeed(b, syscall.Getrusage(syscall.RUSAGE_SELF, &after))
 	return time.Duration(after.Utime.Nano() + after.Stime.Nano() - before.Utime.Nano() - before.Stime.Nano())
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -116,11 +117,11 @@ func TestLostManifestIsDamage(t *testing.T) {
 	for _, olderIsLeft := range []bool{false, true} {
 		disk := threeSegments(t)
 		dir, err := disk.OpenDir("p")
-		must(t, err)
+		must.Succeed(t, err)
 		defer dir.Close()
 		dir.Remove("manifest.00000000") // unless the writer has
-		if must(t, dir.Remove("manifest.00000001")); olderIsLeft {
-			must(t, storage.InitEmptyPartition(dir, 0))
+		if must.Succeed(t, dir.Remove("manifest.00000001")); olderIsLeft {
+			must.Succeed(t, storage.InitEmptyPartition(dir, 0))
 		}
 		_, reading := storage.OpenReader(disk, "p")
 		_, writing := storage.OpenLog(t.Context(), disk, "p")
@@ -145,16 +146,16 @@ func TestFileIsCutUnderAnOpenLog(t *testing.T) {
 	w := newWriter(t, disk)
 	for range 3 {
 		_, err := w.Append(t.Context(), storage.Record{Value: make([]byte, 10_000)})
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	w.checkpoint()
 	dir, err := disk.OpenDir("p")
-	must(t, err)
+	must.Succeed(t, err)
 	defer dir.Close()
 	file, err := dir.OpenWrite(fileAt(0, "log"))
-	must(t, err)
+	must.Succeed(t, err)
 	defer file.Close()
-	must(t, file.(vfs.Extender).Truncate(15_000))
+	must.Succeed(t, file.(vfs.Extender).Truncate(15_000))
 	for _, err = range w.Read(0) {
 	}
 	wantDamage(t, "Log", err, fileAt(0, "log"), 10_072)

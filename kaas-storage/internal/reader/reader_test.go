@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -53,13 +54,13 @@ func TestReadsBatchesOfAnySize(t *testing.T) {
 	w, sizes := newWriter(t, disk), []int{10, 300 << 10, 70 << 10, 10, 10, 200 << 10, 60 << 10, 60 << 10, 60 << 10, 60 << 10, 60 << 10, 1 << 20, 10}
 	for i, size := range sizes {
 		_, err := w.Append(t.Context(), storage.Record{Value: bytes.Repeat([]byte{byte(i)}, size)}, storage.Record{})
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	w.close()
 	for from := range int64(2 * len(sizes)) {
 		var kept []storage.Record
 		for r, err := range open(t, disk, "p").Read(t.Context(), from) {
-			must(t, err)
+			must.Succeed(t, err)
 			kept = append(kept, r)
 		}
 		if len(kept) != 2*len(sizes)-int(from) {
@@ -116,7 +117,7 @@ func TestEndsWithItsContextOrWithClose(t *testing.T) {
 		for range 2 {
 			for _, err := range r.Read(ctx, 0) {
 				if got = append(got, err); errors.Is(want, storage.ErrClosed) {
-					must(t, r.Close())
+					must.Succeed(t, r.Close())
 				} else {
 					cancel()
 				}
@@ -141,7 +142,7 @@ func TestTailStaysHiddenUntilACheckpoint(t *testing.T) {
 			expect(t, r, 0, "[0]", storage.ReaderBounds{End: 1, Tail: true})
 			next := newWriter(t, disk)
 			expect(t, r, 0, "[0]", storage.ReaderBounds{End: 1, Tail: true})
-			must(t, next.Trim(t.Context(), 2))
+			must.Succeed(t, next.Trim(t.Context(), 2))
 			next.close()
 			expect(t, r, 2, "[]", storage.ReaderBounds{Start: 2, LocalStart: 2, End: 2})
 		})
@@ -153,15 +154,15 @@ func TestJournalMayHideRecords(t *testing.T) { synctest.Test(t, journalMayHideRe
 func journalMayHideRecords(t *testing.T) {
 	disk := vfs.NewMem(0)
 	volume, err := storage.OpenVolume(disk, storage.VolumeOptions{ClusterID: "c", ID: "v"})
-	must(t, err)
+	must.Succeed(t, err)
 	engine, err := storage.NewEngine(storage.Options{})
-	must(t, err)
+	must.Succeed(t, err)
 	defer engine.Close()
 	log, err := engine.OpenLog(t.Context(), volume, "p", storage.WithJournal())
-	must(t, err)
+	must.Succeed(t, err)
 	time.Sleep(10 * time.Second) // the log is bound in the background
 	expect(t, open(t, disk, "p"), 0, "[]", storage.ReaderBounds{Tail: true})
-	must(t, log.Close(t.Context()))
+	must.Succeed(t, log.Close(t.Context()))
 	expect(t, open(t, disk, "p"), 0, "[]", storage.ReaderBounds{})
 }
 
@@ -176,7 +177,7 @@ func TestWriterRollsAfterEachListing(t *testing.T) {
 	})
 	expect(t, open(t, busy, "p"), 0, "[0 1 2 3]", storage.ReaderBounds{End: 6})
 	dir, err := busy.OpenDir("p")
-	must(t, err)
+	must.Succeed(t, err)
 	defer dir.Close()
 	if inspection, err := storage.Inspect(dir); err != nil || len(inspection.Segments) != 8 {
 		t.Errorf("Inspect finds %+v, %v", inspection, err)
@@ -207,7 +208,7 @@ func TestRemoteRecordsAreAnError(t *testing.T) {
 	config.SegmentBytes, config.Remote.Enabled, config.Remote.LocalRetentionBytes = 14, true, 0
 	w := newWriter(t, disk, storage.WithConfig(config), storage.WithRemotePrefix("p/"),
 		storage.WithOptions(storage.Options{Remote: storage.RemoteOptions{Store: remote.NewFS(vfs.NewMem(0)), TaskInterval: -1}}))
-	must(t, w.play(". . .").Partition().Tier(t.Context()))
+	must.Succeed(t, w.play(". . .").Partition().Tier(t.Context()))
 	w.close()
 	r := open(t, disk, "p")
 	if got, err := offsets(t, r.Read(t.Context(), 0)); got != nil || !errors.Is(err, storage.ErrRemote) || !strings.Contains(err.Error(), "first local offset is 2") {
@@ -227,9 +228,9 @@ func TestRestoreIsNoticed(t *testing.T) {
 		break
 	}
 	root, err := disk.OpenDir(".")
-	must(t, err)
+	must.Succeed(t, err)
 	defer root.Close()
-	must(t, errors.Join(root.Rename("p", "lost"), root.Rename(snapshot, "p")))
+	must.Succeed(t, errors.Join(root.Rename("p", "lost"), root.Rename(snapshot, "p")))
 	newWriter(t, disk).play(". . .").close()
 	if got, err := offsets(t, r.Read(t.Context(), 4)); got != nil || !errors.Is(err, storage.ErrRewritten) {
 		t.Errorf("read %v, %v", got, err)
@@ -249,8 +250,8 @@ func TestNewLogOfTheSameNameIsNoticed(t *testing.T) {
 		expect(t, r, 2, "[2]", storage.ReaderBounds{End: 3})
 
 		root, err := disk.OpenDir(".")
-		must(t, err)
-		must(t, errors.Join(root.Rename("p", "removed"), root.Close()))
+		must.Succeed(t, err)
+		must.Succeed(t, errors.Join(root.Rename("p", "removed"), root.Close()))
 		if _, err := r.Bounds(); !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("without the log: %v", err)
 		}

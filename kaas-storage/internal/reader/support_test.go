@@ -8,15 +8,9 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // writer leads the log "p". Each value is its offset.
 type writer struct {
@@ -30,7 +24,7 @@ func newWriter(t testing.TB, disk vfs.FS, options ...storage.LogOption) *writer 
 	t.Helper()
 	quiet := storage.WithOptions(storage.Options{RetentionInterval: -1, CompactionInterval: -1, IdleAfter: 1 << 50})
 	log, err := storage.OpenLog(t.Context(), disk, "p", append([]storage.LogOption{quiet}, options...)...)
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { log.Close(t.Context()) })
 	return &writer{log, t, map[int64]int32{}}
 }
@@ -61,29 +55,29 @@ func (w *writer) play(script string) *writer {
 			b, _ := builder.Build()
 			ticket, err = p.Append(b, o)
 		}
-		must(w.t, err)
-		must(w.t, ticket.WaitDurable(w.t.Context()))
+		must.Succeed(w.t, err)
+		must.Succeed(w.t, ticket.WaitDurable(w.t.Context()))
 	}
 	return w
 }
 
 func (w *writer) close() {
 	w.t.Helper()
-	must(w.t, w.Close(w.t.Context()))
+	must.Succeed(w.t, w.Close(w.t.Context()))
 }
 
 // checkpoint moves the recovery point, as each snapshot does.
 func (w *writer) checkpoint() (snapshot string) {
 	w.t.Helper()
 	snapshot = fmt.Sprint("snapshot", w.Partition().Offsets().LogEnd)
-	must(w.t, w.Snapshot(w.t.Context(), snapshot))
+	must.Succeed(w.t, w.Snapshot(w.t.Context(), snapshot))
 	return snapshot
 }
 
 func open(t testing.TB, disk vfs.FS, path string) *storage.Reader {
 	t.Helper()
 	r, err := storage.OpenReader(disk, path)
-	must(t, err)
+	must.Succeed(t, err)
 	return r
 }
 
@@ -116,14 +110,14 @@ func expect(t *testing.T, r *storage.Reader, from int64, want string, bounds sto
 func edit(t *testing.T, disk vfs.FS, name string, change func([]byte) []byte) {
 	t.Helper()
 	dir, err := disk.OpenDir("p")
-	must(t, err)
+	must.Succeed(t, err)
 	defer dir.Close()
 	data, err := vfs.ReadFile(dir, name, 1<<20)
-	must(t, err)
+	must.Succeed(t, err)
 	if data = change(data); data == nil {
-		must(t, dir.Remove(name))
+		must.Succeed(t, dir.Remove(name))
 	} else {
-		must(t, vfs.WriteFileAtomic(dir, name, data))
+		must.Succeed(t, vfs.WriteFileAtomic(dir, name, data))
 	}
 }
 

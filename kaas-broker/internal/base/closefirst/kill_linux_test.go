@@ -27,29 +27,29 @@ func TestKilledProcessClosesSocketsBeforeLaterFiles(t *testing.T) {
 	// affinity of this thread, which ends with the test.
 	runtime.LockOSThread()
 	var cpus unix.CPUSet
-	must(0, unix.SchedGetaffinity(0, &cpus))
+	orPanic(0, unix.SchedGetaffinity(0, &cpus))
 	for cpu := 0; cpus.Count() > 1; cpu++ {
 		cpus.Clear(cpu)
 	}
-	must(0, unix.SchedSetaffinity(0, &cpus))
+	orPanic(0, unix.SchedSetaffinity(0, &cpus))
 
-	l := must(net.Listen("tcp", "127.0.0.1:0"))
+	l := orPanic(net.Listen("tcp", "127.0.0.1:0"))
 	defer l.Close()
 	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
 	child.Env = append(os.Environ(), parentVariable+"="+l.Addr().String())
-	output := must(child.StdoutPipe())
-	must(0, child.Start())
+	output := orPanic(child.StdoutPipe())
+	orPanic(0, child.Start())
 	var address string
-	must(fmt.Fscanln(output, &address))
+	orPanic(fmt.Fscanln(output, &address))
 	names := []string{"dialed", "accepted", "file", "listener"}
-	conns := []net.Conn{must(l.Accept()), must(net.Dial("tcp", address)), must(l.Accept()), must(net.Dial("tcp", address))}
-	poll := must(unix.EpollCreate1(unix.EPOLL_CLOEXEC))
+	conns := []net.Conn{orPanic(l.Accept()), orPanic(net.Dial("tcp", address)), orPanic(l.Accept()), orPanic(net.Dial("tcp", address))}
+	poll := orPanic(unix.EpollCreate1(unix.EPOLL_CLOEXEC))
 	defer unix.Close(poll)
 	for i, c := range conns {
 		defer c.Close()
-		must(c.(syscall.Conn).SyscallConn()).Control(func(descriptor uintptr) {
+		orPanic(c.(syscall.Conn).SyscallConn()).Control(func(descriptor uintptr) {
 			event := unix.EpollEvent{Events: unix.EPOLLRDHUP | unix.EPOLLONESHOT, Fd: int32(i)}
-			must(0, unix.EpollCtl(poll, unix.EPOLL_CTL_ADD, int(descriptor), &event))
+			orPanic(0, unix.EpollCtl(poll, unix.EPOLL_CTL_ADD, int(descriptor), &event))
 		})
 	}
 	child.Process.Kill()
@@ -71,11 +71,11 @@ func TestKilledProcessClosesSocketsBeforeLaterFiles(t *testing.T) {
 // runVictim accepts one connection. The next waits in the backlog, and is reset with the listener.
 func runVictim(t *testing.T, parent string) {
 	s := New(testLimit, zerolog.Nop())
-	l := must(s.Listen(t.Context(), "127.0.0.1:0"))
+	l := orPanic(s.Listen(t.Context(), "127.0.0.1:0"))
 	defer l.Close()
 	s.Activate()
-	defer must(s.Dial(t.Context(), "tcp", parent)).Close()
+	defer orPanic(s.Dial(t.Context(), "tcp", parent)).Close()
 	fmt.Println(l.Addr())
-	defer must(l.Accept()).Close()
-	io.ReadAll(must(net.Dial("tcp", parent)))
+	defer orPanic(l.Accept()).Close()
+	io.ReadAll(orPanic(net.Dial("tcp", parent)))
 }

@@ -17,7 +17,7 @@ import (
 
 const testLimit = 1024
 
-func must[T any](value T, err error) T {
+func orPanic[T any](value T, err error) T {
 	if err != nil {
 		panic(err)
 	}
@@ -32,17 +32,17 @@ func descriptors() int {
 // listen lowers the limit of the process until the test ends.
 func listen(t *testing.T, limit int64) (*Sockets, net.Listener) {
 	var before syscall.Rlimit
-	must(0, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &before))
-	must(0, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: testLimit, Max: before.Max}))
+	orPanic(0, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &before))
+	orPanic(0, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: testLimit, Max: before.Max}))
 	t.Cleanup(func() { syscall.Setrlimit(syscall.RLIMIT_NOFILE, &before) })
 	s := New(limit, zerolog.Nop())
-	l := must(s.Listen(t.Context(), "127.0.0.1:0"))
+	l := orPanic(s.Listen(t.Context(), "127.0.0.1:0"))
 	t.Cleanup(func() { l.Close() })
 	return s, l
 }
 
 func connect(t *testing.T, s *Sockets, l net.Listener) (dialed, accepted net.Conn) {
-	dialed, accepted = must(s.Dial(t.Context(), "tcp", l.Addr().String())), must(l.Accept())
+	dialed, accepted = orPanic(s.Dial(t.Context(), "tcp", l.Addr().String())), orPanic(l.Accept())
 	for _, c := range []net.Conn{dialed, accepted} {
 		c.SetDeadline(time.Now().Add(time.Minute))
 		t.Cleanup(func() { c.Close() })
@@ -70,12 +70,12 @@ func TestSocketsWorkWithAnyLimit(t *testing.T) {
 				syscall.Conn // for sendfile
 				CloseWrite() error
 			})
-			must((&net.Buffers{[]byte("a"), []byte("b")}).WriteTo(accepted))
-			must(0, server.CloseWrite())
-			if got := string(must(io.ReadAll(dialed))); got != "ab" {
+			orPanic((&net.Buffers{[]byte("a"), []byte("b")}).WriteTo(accepted))
+			orPanic(0, server.CloseWrite())
+			if got := string(orPanic(io.ReadAll(dialed))); got != "ab" {
 				t.Errorf("read %q", got)
 			}
-			must(0, dialed.(interface{ SetLinger(int) error }).SetLinger(0))
+			orPanic(0, dialed.(interface{ SetLinger(int) error }).SetLinger(0))
 			dialed.Close()
 			if _, err := io.ReadAll(accepted); !errors.Is(err, syscall.ECONNRESET) {
 				t.Errorf("read after a reset: %v", err)

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 )
 
 func TestADryRunNamesTheSettingThatRefusesARecord(t *testing.T) {
@@ -56,7 +58,7 @@ func TestReplicationOfNewTopics(t *testing.T) {
 		w.agree("", 0, "two 1 0 0 0 same new topic, replication factor 2, min.insync.replicas=2",
 			"five has replication factor 3 on the target, and asks for 5", "existing has replication factor 1")
 		topics, err := w.kafka.admin.ListTopics(w.t.Context())
-		succeed(w.t, err)
+		must.Succeed(w.t, err)
 		for name, want := range map[string]int{"one": 1, "two": 2, "five": 3} {
 			if got := topics[name].Partitions.NumReplicas(); got != want {
 				w.t.Errorf("%s has %d replicas, want %d", name, got, want)

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -80,9 +81,9 @@ func (s *site) hold(key kmsg.Key, skip int64) (deliver func()) {
 	return func() {
 		body, request := <-held, key.Request()
 		request.SetVersion(version)
-		succeed(s.t, request.ReadFrom(body))
+		must.Succeed(s.t, request.ReadFrom(body))
 		_, err := s.client.Broker(1).Request(s.t.Context(), request)
-		succeed(s.t, err)
+		must.Succeed(s.t, err)
 	}
 }
 
@@ -134,7 +135,7 @@ func TestAStrayMarkerMovesOffsetsAndLosesNothing(t *testing.T) {
 			ProducerID: 1 << 40, Topics: []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: "orders", Partitions: []int32{0}}},
 		}}}
 		_, err := stray.RequestWith(w.t.Context(), w.kafka.client)
-		succeed(w.t, err)
+		must.Succeed(w.t, err)
 		expect(w.t, <-result, 1, "orders-0 has stopped: the record at offset 2 already has offset 3", "--new-offsets")
 		w.kaas.write("orders", "d")
 		w.push("--new-offsets orders", 0, "orders has new offsets")

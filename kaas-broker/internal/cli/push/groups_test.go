@@ -7,6 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 )
 
 func TestGroupsContinueWithTheirNextRecord(t *testing.T) {
@@ -122,7 +124,7 @@ func TestShareGroups(t *testing.T) {
 		w.refused("", "group mixed: it is a share group in only one cluster")
 		w.push("--groups workers --new-offsets orders", 0, "the offsets of 1 group")
 		described, err := w.kafka.admin.DescribeShareGroupOffsets(w.t.Context(), "workers")
-		if succeed(w.t, err); described["workers"].Offsets["orders"][0].StartOffset != 3 {
+		if must.Succeed(w.t, err); described["workers"].Offsets["orders"][0].StartOffset != 3 {
 			w.t.Errorf("the target has %+v, want start offset 3", described)
 		}
 	})

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 )
 
 func TestRecordsKeepTheirContentAndOffsets(t *testing.T) {
@@ -25,7 +27,7 @@ func TestRecordsKeepTheirContentAndOffsets(t *testing.T) {
 			}
 			all[0].Key, all[1].Key, all[2].Value, all[3].Value = nil, []byte{}, nil, []byte{}
 			all[4].Headers = []kgo.RecordHeader{{Key: "h"}, {Key: "h", Value: []byte("x")}}
-			succeed(w.t, w.kaas.newClient(kgo.ProducerBatchCompression(codec)).ProduceSync(w.t.Context(), all...).FirstErr())
+			must.Succeed(w.t, w.kaas.newClient(kgo.ProducerBatchCompression(codec)).ProduceSync(w.t.Context(), all...).FirstErr())
 		}
 		w.kaas.write("orders", "a", "b")
 		w.push("", 0, "fresh 3 80 0 0 same new topic", "orders 1 2 0 0 same -", "the target is up to date")
@@ -336,7 +338,7 @@ func TestTieredRecords(t *testing.T) {
 		w.kaas.compact("orders", "local")
 		time.Sleep(3 * time.Minute)
 		local, err := w.kaas.admin.ListLocalLogStartOffsets(w.t.Context(), "orders")
-		if succeed(w.t, err); local["orders"][0].Offset == 0 {
+		if must.Succeed(w.t, err); local["orders"][0].Offset == 0 {
 			w.t.Fatal("all records are still local")
 		}
 		w.push("", 0, "!remote.storage.enable")

@@ -20,6 +20,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/push"
@@ -143,7 +144,7 @@ func (s *site) properties(user, password string) string {
 			fmt.Sprintf("sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username=%q password=%q;\n", user, password)
 	}
 	path := filepath.Join(s.t.TempDir(), "client.properties")
-	succeed(s.t, os.WriteFile(path, []byte(text), 0o600))
+	must.Succeed(s.t, os.WriteFile(path, []byte(text), 0o600))
 	return path
 }
 
@@ -156,7 +157,7 @@ func (s *site) newClient(options ...kgo.Opt) *kgo.Client {
 		options = append(options, kgo.SASL(plain.Auth{User: "admin", Pass: password}.AsMechanism()))
 	}
 	client, err := kgo.NewClient(options...)
-	succeed(s.t, err)
+	must.Succeed(s.t, err)
 	s.t.Cleanup(client.Close)
 	return client
 }
@@ -243,7 +244,7 @@ func (w *world) refused(flags string, texts ...string) {
 func (s *site) state() string {
 	ctx := s.t.Context()
 	ends, err := s.admin.ListEndOffsets(ctx)
-	succeed(s.t, err)
+	must.Succeed(s.t, err)
 	var lines []string
 	for topic, partitions := range ends {
 		lines = append(lines, s.run(ctx, "admin", "config -t "+topic).Stdout)
@@ -252,19 +253,12 @@ func (s *site) state() string {
 		}
 	}
 	groups, err := s.admin.ListGroups(ctx)
-	succeed(s.t, err)
+	must.Succeed(s.t, err)
 	for group, f := range s.admin.FetchManyOffsets(ctx, groups.Groups()...) {
 		lines = append(lines, fmt.Sprint(group, f.Fetched.Sorted()))
 	}
 	slices.Sort(lines)
 	return strings.Join(lines, "\n") + s.run(ctx, "admin", "transactions list").Stdout
-}
-
-func succeed(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // records makes records for partition 0 of KEY=VALUE. A text without = is its own key, and KEY= is
@@ -291,7 +285,7 @@ func numbered(prefix string, n int) (texts []string) {
 
 func (s *site) send(all ...*kgo.Record) {
 	s.t.Helper()
-	succeed(s.t, s.client.ProduceSync(s.t.Context(), all...).FirstErr())
+	must.Succeed(s.t, s.client.ProduceSync(s.t.Context(), all...).FirstErr())
 }
 
 func (s *site) write(topic string, texts ...string) {
@@ -311,11 +305,11 @@ func (w *world) write(topic string, texts ...string) {
 func (s *site) begin(topic string, texts ...string) (end func(kgo.TransactionEndTry)) {
 	s.t.Helper()
 	client := s.newClient(kgo.TransactionalID("app-"+topic), kgo.TransactionTimeout(time.Hour))
-	succeed(s.t, client.BeginTransaction())
-	succeed(s.t, client.ProduceSync(s.t.Context(), records(topic, texts...)...).FirstErr())
+	must.Succeed(s.t, client.BeginTransaction())
+	must.Succeed(s.t, client.ProduceSync(s.t.Context(), records(topic, texts...)...).FirstErr())
 	return func(how kgo.TransactionEndTry) {
 		s.t.Helper()
-		succeed(s.t, client.EndTransaction(s.t.Context(), how))
+		must.Succeed(s.t, client.EndTransaction(s.t.Context(), how))
 		client.Close()
 		time.Sleep(100 * time.Millisecond) // the markers follow
 	}
@@ -331,8 +325,8 @@ func (s *site) compact(topic, text string) {
 func (s *site) ends(topic string) map[int32]kadm.ListedOffset {
 	s.t.Helper()
 	ends, err := s.admin.ListEndOffsets(s.t.Context(), topic)
-	succeed(s.t, err)
-	succeed(s.t, ends.Error())
+	must.Succeed(s.t, err)
+	must.Succeed(s.t, ends.Error())
 	return ends[topic]
 }
 
@@ -410,13 +404,13 @@ func (s *site) wantLog(topic, want string) {
 func (s *site) commit(group, topic string, offset int64) {
 	s.t.Helper()
 	offsets := kadm.Offsets{topic: {0: {Topic: topic, At: offset, LeaderEpoch: 1, Metadata: "of " + group}}}
-	succeed(s.t, s.admin.CommitAllOffsets(s.t.Context(), group, offsets))
+	must.Succeed(s.t, s.admin.CommitAllOffsets(s.t.Context(), group, offsets))
 }
 
 func (s *site) committed(group, topic string) kadm.Offset {
 	s.t.Helper()
 	offsets, err := s.admin.FetchOffsets(s.t.Context(), group)
-	succeed(s.t, err)
+	must.Succeed(s.t, err)
 	if o, found := offsets.Lookup(topic, 0); found {
 		return o.Offset
 	}
@@ -433,6 +427,6 @@ func (s *site) wantCommitted(group, topic string, want int64) {
 func (s *site) trim(topic string, before int64) {
 	s.t.Helper()
 	deleted, err := s.admin.DeleteRecords(s.t.Context(), kadm.Offsets{topic: {0: {Topic: topic, At: before}}})
-	succeed(s.t, err)
-	succeed(s.t, deleted.Error())
+	must.Succeed(s.t, err)
+	must.Succeed(s.t, deleted.Error())
 }

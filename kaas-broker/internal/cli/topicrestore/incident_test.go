@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 )
@@ -34,7 +35,7 @@ func TestMistakeIsUndoneWhileAnApplicationRuns(t *testing.T) {
 		}
 		if try() != nil {
 			producer.PurgeTopicsFromClient(topic)
-			succeed(s.t, try())
+			must.Succeed(s.t, try())
 		}
 	}
 	send("orders", "orders-saved")

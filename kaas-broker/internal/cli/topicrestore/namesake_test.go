@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -46,7 +47,7 @@ func (s *site) describe(topic string) kadm.TopicDetail {
 	client := s.client()
 	defer client.Close()
 	topics, err := kadm.NewClient(client).ListTopics(s.t.Context(), topic)
-	succeed(s.t, err)
+	must.Succeed(s.t, err)
 	return topics[topic]
 }
 
@@ -174,7 +175,7 @@ func TestMemberOfTheNamesakeCannotCommit(t *testing.T) {
 				s.do("topics create orders")
 				member, bystander := join(s, "billing"), join(s, "audit")
 				s.expect(line+" --dry-run", 0, `members of group "billing"`, `members of group "audit"`)
-				succeed(s.t, s.commitAs(member))
+				must.Succeed(s.t, s.commitAs(member))
 				s.expect(line, 0, `members of group "billing"`)
 				if err := s.commitAs(member); !errors.Is(err, kerr.UnknownMemberID) {
 					s.t.Fatalf("the commit gets %v", err)
@@ -193,14 +194,14 @@ func (s *site) joinClassic(group string) *kmsg.OffsetCommitRequest {
 		Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription.AppendTo(nil)}},
 	}
 	joined, err := join.RequestWith(s.t.Context(), client)
-	succeed(s.t, err)
+	must.Succeed(s.t, err)
 	assigned := kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: "orders", Partitions: []int32{0}}}}
 	assign := kmsg.SyncGroupRequest{
 		Group: group, MemberID: joined.MemberID, Generation: joined.Generation, ProtocolType: joined.ProtocolType, Protocol: joined.Protocol,
 		GroupAssignment: []kmsg.SyncGroupRequestGroupAssignment{{MemberID: joined.MemberID, MemberAssignment: assigned.AppendTo(nil)}},
 	}
 	_, err = assign.RequestWith(s.t.Context(), client)
-	succeed(s.t, err)
+	must.Succeed(s.t, err)
 	return &kmsg.OffsetCommitRequest{Group: group, MemberID: joined.MemberID, Generation: joined.Generation}
 }
 
@@ -210,7 +211,7 @@ func (s *site) joinConsumer(group string) *kmsg.OffsetCommitRequest {
 		SubscribedTopicNames: []string{"orders"}, Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{},
 	}
 	joined, err := heartbeat.RequestWith(s.t.Context(), s.client())
-	succeed(s.t, err)
+	must.Succeed(s.t, err)
 	return &kmsg.OffsetCommitRequest{Group: group, MemberID: heartbeat.MemberID, Generation: joined.MemberEpoch}
 }
 
@@ -220,7 +221,7 @@ func (s *site) commitAs(member *kmsg.OffsetCommitRequest) error {
 		{Topic: "orders", TopicID: s.describe("orders").ID, Partitions: []kmsg.OffsetCommitRequestTopicPartition{{LeaderEpoch: -1}}},
 	}
 	response, err := member.RequestWith(s.t.Context(), s.client())
-	succeed(s.t, err)
+	must.Succeed(s.t, err)
 	return kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
 }
 
@@ -315,7 +316,7 @@ func TestNewPartitionsAndClonesKeepTheReplicaCount(t *testing.T) {
 		s.do("topics create orders -p 2 -r 1")
 		admin := kadm.NewClient(s.client())
 		_, err := admin.AlterPartitionAssignments(s.t.Context(), kadm.AlterPartitionAssignmentsReq{"orders": {0: {1, 2}, 1: {2, 3}}})
-		succeed(s.t, err)
+		must.Succeed(s.t, err)
 		s.do("topics alter orders -p 4", "topics clone orders copy")
 		for _, topic := range []string{"orders", "copy"} {
 			var counts []int

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -91,7 +92,7 @@ func playQuota(t *testing.T, q *quota, setting string, test func(s *site)) {
 		s.do("topics create orders -c segment.bytes=1048576", "produce -t small one")
 		client := s.client(kgo.ProducerBatchCompression(kgo.NoCompression()))
 		for range 8 {
-			succeed(s.t, client.ProduceSync(s.t.Context(), &kgo.Record{Topic: "orders", Value: make([]byte, 500_000)}).FirstErr())
+			must.Succeed(s.t, client.ProduceSync(s.t.Context(), &kgo.Record{Topic: "orders", Value: make([]byte, 500_000)}).FirstErr())
 		}
 		time.Sleep(time.Minute)
 		test(s)

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
@@ -39,7 +40,7 @@ func playTiered(t *testing.T, o testcluster.Options, test func(s *site, store *r
 
 func (s *site) objects(topic string) (keys []string) {
 	for o, err := range remote.All(s.t.Context(), s.store, "", "") {
-		if succeed(s.t, err); strings.Contains(o.Key, "/"+topic+"/") {
+		if must.Succeed(s.t, err); strings.Contains(o.Key, "/"+topic+"/") {
 			keys = append(keys, o.Key)
 		}
 	}
@@ -87,8 +88,8 @@ func TestMissingRemoteRecordsNeedConsent(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			playTiered(t, single, func(s *site, store *remotetest.Fault) {
 				key := s.objects("orders")[c.object]
-				if succeed(s.t, store.Delete(s.t.Context(), key)); c.truncated {
-					succeed(s.t, store.Put(s.t.Context(), key, remote.Bytes([]byte("short"))))
+				if must.Succeed(s.t, store.Delete(s.t.Context(), key)); c.truncated {
+					must.Succeed(s.t, store.Put(s.t.Context(), key, remote.Bytes([]byte("short"))))
 				}
 				s.expect("topics restore orders=copy"+withStore, 1, "orders-0 lacks the offsets "+c.gap, "--allow-gaps", "!fetching")
 				s.expect("topics restore orders=copy --allow-gaps"+withStore, 0, "copy-0 lacks the offsets "+c.gap)
@@ -131,7 +132,7 @@ func TestObjectsOfAnInterruptedRestoreArePurged(t *testing.T) {
 		if keys := s.objects("copy"); len(keys) > 0 {
 			s.t.Errorf("the store has %q", keys)
 		}
-		succeed(s.t, store.Put(s.t.Context(), <-late, remote.Bytes([]byte("late"))))
+		must.Succeed(s.t, store.Put(s.t.Context(), <-late, remote.Bytes([]byte("late"))))
 		time.Sleep(61 * time.Minute)
 		if keys := s.objects("copy"); len(keys) > 0 {
 			s.t.Errorf("after a late PUT, the store has %q", keys)

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -32,10 +33,10 @@ func TestRestoreUnderOldAndNewNames(t *testing.T) {
 		s.do("topics create orders visits other -c retention.ms=7200000", "produce -t orders one two", "produce -t visits home",
 			"groups reset-offsets billing -t orders --to 1", "groups reset-offsets workers --share -t orders --to 1")
 		open := s.client(kgo.TransactionalID("open"))
-		succeed(s.t, open.BeginTransaction())
-		succeed(s.t, open.ProduceSync(s.t.Context(), &kgo.Record{Topic: "orders", Value: []byte("undecided")}).FirstErr())
+		must.Succeed(s.t, open.BeginTransaction())
+		must.Succeed(s.t, open.ProduceSync(s.t.Context(), &kgo.Record{Topic: "orders", Value: []byte("undecided")}).FirstErr())
 		s.do("snapshots create nightly")
-		succeed(s.t, open.EndTransaction(s.t.Context(), kgo.TryCommit))
+		must.Succeed(s.t, open.EndTransaction(s.t.Context(), kgo.TryCommit))
 		s.do("produce -t visits later", "topics delete orders")
 
 		line := "topics restore orders visits=visits-old --groups" + fromNightly
@@ -121,7 +122,7 @@ func TestRestoreNeedsTheFormatLevelAndSpace(t *testing.T) {
 		old.do("topics create orders")
 		client := old.client(kgo.ProducerBatchCompression(kgo.NoCompression()))
 		for range 4 {
-			succeed(old.t, client.ProduceSync(old.t.Context(), &kgo.Record{Topic: "orders", Value: make([]byte, 900_000)}).FirstErr())
+			must.Succeed(old.t, client.ProduceSync(old.t.Context(), &kgo.Record{Topic: "orders", Value: make([]byte, 900_000)}).FirstErr())
 		}
 		old.do("snapshots create nightly")
 		s := start(old.t, testcluster.Options{Brokers: 1, Single: true, Beside: old.Cluster}, nil)
@@ -144,17 +145,17 @@ func TestDamagedBackupRestoresNothing(t *testing.T) {
 		topic := path.Join(snapshots.DirName, "nightly", "orders")
 		partition := path.Join(topic, s.list(testcluster.Data, topic)[0], "0")
 		dir, err := s.Volume(testcluster.Data).Direct.OpenDir(partition)
-		succeed(s.t, err)
+		must.Succeed(s.t, err)
 		defer dir.Close()
 		for _, name := range s.list(testcluster.Data, partition) {
 			if strings.HasSuffix(name, ".log") {
 				file, err := dir.OpenWrite(name)
-				succeed(s.t, err)
+				must.Succeed(s.t, err)
 				_, err = file.WriteAt([]byte{0xff}, 65)
-				succeed(s.t, err)
-				succeed(s.t, file.Close())
+				must.Succeed(s.t, err)
+				must.Succeed(s.t, file.Close())
 				s.expect("topics restore visits=a orders=b"+fromNightly, 1, "partition orders-0: "+name+" is damaged", "no topic is restored")
-				succeed(s.t, dir.Remove(name))
+				must.Succeed(s.t, dir.Remove(name))
 				s.expect("topics restore visits=a orders=b"+fromNightly, 1, "partition orders-0: "+name+" is missing")
 			}
 		}
@@ -193,7 +194,7 @@ func TestGroupsOnlyRefusesAnUnrelatedTopic(t *testing.T) {
 
 		var ahead kadm.Offsets
 		ahead.AddOffset("orders", 0, 9, -1)
-		succeed(s.t, kadm.NewClient(s.client()).CommitAllOffsets(s.t.Context(), "ahead", ahead))
+		must.Succeed(s.t, kadm.NewClient(s.client()).CommitAllOffsets(s.t.Context(), "ahead", ahead))
 		s.do("snapshots create nightly --replace", "groups delete ahead")
 		s.expect("topics restore orders --groups-only"+fromNightly, 1, "above the end of orders-0")
 
@@ -260,7 +261,7 @@ func TestTopicThatFollowsAMirrorIsRefused(t *testing.T) {
 	properties := filepath.Join(t.TempDir(), "source.properties")
 	play(t, single, func(source *site) {
 		source.do("produce -t orders one")
-		succeed(source.t, os.WriteFile(properties, []byte("bootstrap.servers="+source.Process(1).Address()), 0o600))
+		must.Succeed(source.t, os.WriteFile(properties, []byte("bootstrap.servers="+source.Process(1).Address()), 0o600))
 		o := testcluster.Options{Brokers: 1, Single: true, Beside: source.Cluster, Settings: []string{"kaas.mirror.allowed.networks=10.1.0.0/24"}}
 		s := start(source.t, o, nil)
 		s.do("mirror create source --topics orders --source-config " + properties)

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -59,9 +60,9 @@ func (s *site) eachFile(pattern string, visit func(dir vfs.Dir, name string)) (p
 func (s *site) flip(pattern string) {
 	flipped := s.eachFile(pattern, func(dir vfs.Dir, name string) {
 		data, err := vfs.ReadFile(dir, name, 1<<20)
-		succeed(s.t, err)
+		must.Succeed(s.t, err)
 		data[64] ^= 1
-		succeed(s.t, vfs.WriteFileAtomic(dir, name, data))
+		must.Succeed(s.t, vfs.WriteFileAtomic(dir, name, data))
 	})
 	if len(flipped) == 0 {
 		s.t.Fatalf("nothing matches %s", pattern)
@@ -70,15 +71,15 @@ func (s *site) flip(pattern string) {
 
 func (s *site) begin(producer *kgo.Client, topic, value string) {
 	s.t.Helper()
-	succeed(s.t, producer.BeginTransaction())
-	succeed(s.t, producer.ProduceSync(s.t.Context(), &kgo.Record{Topic: topic, Value: []byte(value)}).FirstErr())
+	must.Succeed(s.t, producer.BeginTransaction())
+	must.Succeed(s.t, producer.ProduceSync(s.t.Context(), &kgo.Record{Topic: topic, Value: []byte(value)}).FirstErr())
 }
 
 func TestSafeguardsOutlastARetryAndARestart(t *testing.T) {
 	play(t, testcluster.Options{Brokers: 1, Settings: []string{keepForAnHour}}, func(s *site) {
 		s.do("produce -t orders old", "produce -t scrubbed one", "produce -t fetched one", "produce -t offline one",
 			"topics clone orders copy", "topics delete orders", "produce -t orders new")
-		succeed(s.t, s.Process(1).Stop())
+		must.Succeed(s.t, s.Process(1).Stop())
 		s.flip(`^(scrubbed|fetched)/.*\.log$`)
 		s.flip(`^offline/.*/manifest\.`)
 		s.restartAll()
@@ -107,8 +108,8 @@ func TestDryRunFindingOutlastsARestart(t *testing.T) {
 	zero := func(s *site, pattern string) {
 		s.eachFile(pattern, func(dir vfs.Dir, name string) {
 			file, err := dir.Stat(name)
-			succeed(s.t, err)
-			succeed(s.t, vfs.WriteFileAtomic(dir, name, make([]byte, file.Size)))
+			must.Succeed(s.t, err)
+			must.Succeed(s.t, vfs.WriteFileAtomic(dir, name, make([]byte, file.Size)))
 		})
 	}
 	for name, c := range map[string]struct {
@@ -126,10 +127,10 @@ func TestDryRunFindingOutlastsARestart(t *testing.T) {
 				aborted := s.client(kgo.TransactionalID("aborted"))
 				s.begin(open, "orders", "open")
 				s.begin(aborted, "orders", "aborted")
-				succeed(s.t, aborted.EndTransaction(s.t.Context(), kgo.TryAbort))
+				must.Succeed(s.t, aborted.EndTransaction(s.t.Context(), kgo.TryAbort))
 				for range 2 { // no later leader verifies the first segment
 					s.do("produce -t orders later")
-					succeed(s.t, s.Process(1).Stop())
+					must.Succeed(s.t, s.Process(1).Stop())
 					s.restartAll()
 				}
 				c.damage(s)
@@ -138,10 +139,10 @@ func TestDryRunFindingOutlastsARestart(t *testing.T) {
 				s.expect("status", 1, "orders-0 is damaged")
 				if c.commit != nil {
 					id, epoch, err := open.ProducerID(s.t.Context())
-					succeed(s.t, err)
+					must.Succeed(s.t, err)
 					commit := kmsg.EndTxnRequest{TransactionalID: "open", ProducerID: id, ProducerEpoch: epoch, Commit: true}
 					response, err := commit.RequestWith(s.t.Context(), open)
-					succeed(s.t, err)
+					must.Succeed(s.t, err)
 					if err := kerr.ErrorForCode(response.ErrorCode); !errors.Is(err, c.commit) {
 						s.t.Errorf("the commit gets %v", err)
 					}
@@ -158,7 +159,7 @@ func TestDamagedSoftDeletedTopicGetsItsMarkers(t *testing.T) {
 	const manifests = `^orders/.*/manifest\.`
 	flip := func(s *site) { s.flip(manifests) }
 	remove := func(s *site) {
-		s.eachFile(manifests, func(dir vfs.Dir, name string) { succeed(s.t, dir.Remove(name)) })
+		s.eachFile(manifests, func(dir vfs.Dir, name string) { must.Succeed(s.t, dir.Remove(name)) })
 	}
 	repair := func(s *site) { s.do("repair-partition orders 0") }
 	for name, c := range map[string]struct {
@@ -180,8 +181,8 @@ func TestDamagedSoftDeletedTopicGetsItsMarkers(t *testing.T) {
 				s.do("topics delete orders")
 				time.Sleep(3 * time.Second)
 				c.damage(s)
-				succeed(s.t, producers["aborted"].EndTransaction(s.t.Context(), kgo.TryAbort))
-				succeed(s.t, producers["committed"].EndTransaction(s.t.Context(), kgo.TryCommit))
+				must.Succeed(s.t, producers["aborted"].EndTransaction(s.t.Context(), kgo.TryAbort))
+				must.Succeed(s.t, producers["committed"].EndTransaction(s.t.Context(), kgo.TryCommit))
 				s.begin(producers["committed"], "other", "the producer continues")
 				time.Sleep(time.Minute)
 				s.restartAll()
@@ -213,7 +214,7 @@ func TestTimersSpareASoftDeletedTopic(t *testing.T) {
 		producer := s.client(kgo.TransactionalID("payments"))
 		s.begin(producer, "orders", "three")
 		s.do("topics delete orders", "topics create orders", "groups reset-offsets namesake -t orders --to 0", "groups reset-offsets unrelated -t other --to 0")
-		succeed(s.t, producer.EndTransaction(s.t.Context(), kgo.TryCommit))
+		must.Succeed(s.t, producer.EndTransaction(s.t.Context(), kgo.TryCommit))
 		s.member("classic", "classic", "other") // as after a pattern has stopped matching
 		s.member("consumer", "consumer", "other")
 		time.Sleep(5 * time.Minute)
@@ -234,7 +235,7 @@ func TestTimersSpareASoftDeletedTopic(t *testing.T) {
 func TestScrubFindingOutlastsASoftDeletion(t *testing.T) {
 	play(t, testcluster.Options{Brokers: 1, Settings: []string{keepForAnHour}}, func(s *site) {
 		s.do("produce -t orders one")
-		succeed(s.t, s.Process(1).Stop())
+		must.Succeed(s.t, s.Process(1).Stop())
 		s.flip(`^orders/.*\.log$`)
 		s.restartAll()
 		s.do("snapshots create nightly")

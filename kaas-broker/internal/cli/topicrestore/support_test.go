@@ -16,6 +16,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
@@ -58,13 +59,6 @@ func start(t *testing.T, o testcluster.Options, store remote.Store) *site {
 
 func (s *site) openStore(context.Context, string) (remote.Store, error) { return s.store, nil }
 
-func succeed(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // run executes a line without the leading "kaas".
 func (s *site) run(ctx context.Context, line string) clitest.Result {
 	var stdout, stderr strings.Builder
@@ -102,7 +96,7 @@ func (s *site) expectValues(topic, want string) {
 
 func (s *site) client(options ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(s.Bootstrap()...), kgo.Dialer(s.Client(2)), kgo.DisableClientMetrics())...)
-	succeed(s.t, err)
+	must.Succeed(s.t, err)
 	s.t.Cleanup(client.Close)
 	return client
 }
@@ -112,10 +106,10 @@ func (s *site) list(volume, path string) (names []string) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	succeed(s.t, err)
+	must.Succeed(s.t, err)
 	defer dir.Close()
 	entries, err := dir.List()
-	succeed(s.t, err)
+	must.Succeed(s.t, err)
 	for _, entry := range entries {
 		names = append(names, entry.Name)
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/dirlock"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -26,15 +27,15 @@ func TestAnAdvisoryLockTellsAFrozenBrokerFromItsCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		open := func(path string) vfs.FS {
 			disk, err := vfs.OS(path)
-			must(t, err)
+			must.Succeed(t, err)
 			t.Cleanup(func() { _ = disk.Close() })
 			return disk
 		}
 		frozen, err := dirlock.Shared(t.Context(), "broker_1", dirlock.Directory{Root: unrenamed{rootOf(t, open(original)).Root}})
-		must(t, err)
+		must.Succeed(t, err)
 		defer frozen.Close()
 		expectInUse(t, dirlock.Exclusive, open(original))
-		must(t, os.CopyFS(copied, os.DirFS(original)))
-		must(t, hold(t, dirlock.Exclusive, "repair-volumes", open(copied)).Fence())
+		must.Succeed(t, os.CopyFS(copied, os.DirFS(original)))
+		must.Succeed(t, hold(t, dirlock.Exclusive, "repair-volumes", open(copied)).Fence())
 	})
 }

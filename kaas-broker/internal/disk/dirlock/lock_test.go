@@ -9,30 +9,24 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/dirlock"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func rootOf(t *testing.T, disk vfs.FS) dirlock.Directory {
 	root, err := disk.OpenDir(".")
-	must(t, err)
+	must.Succeed(t, err)
 	return dirlock.Directory{Path: "/data", Root: root}
 }
 
 func names(t *testing.T, disk vfs.FS, path string) (all []string) {
 	dir, err := disk.OpenDir(path)
-	must(t, err)
+	must.Succeed(t, err)
 	defer dir.Close()
 	entries, err := dir.List()
-	must(t, err)
+	must.Succeed(t, err)
 	for _, e := range entries {
 		all = append(all, e.Name)
 	}
@@ -44,7 +38,7 @@ type acquirer func(context.Context, string, ...dirlock.Directory) (*dirlock.Lock
 func hold(t *testing.T, acquire acquirer, holder string, disk vfs.FS) *dirlock.Lock {
 	t.Helper()
 	l, err := acquire(t.Context(), holder, rootOf(t, disk))
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(l.Close)
 	return l
 }
@@ -84,11 +78,11 @@ func TestASilentHolderLosesTheLock(t *testing.T) {
 				mount, cutOff := failing(disk, syscall.EIO, anyCall)
 				first := hold(t, test.first, "first", mount)
 				expectInUse(t, test.second, disk)
-				must(t, first.Check())
+				must.Succeed(t, first.Check())
 				cutOff.Store(true)
 				second := hold(t, test.second, "second", disk)
 				if name != "a command to a broker" {
-					must(t, second.Fence())
+					must.Succeed(t, second.Fence())
 				}
 				second.Close()
 				cutOff.Store(false)
@@ -112,7 +106,7 @@ func TestABrokerThatWakesUpBeforeTheFenceKeepsTheLock(t *testing.T) {
 		if err := command.Fence(); !errors.Is(err, clusterdir.ErrInUse) {
 			t.Errorf("the fence: %v", err)
 		}
-		must(t, broker.Check())
+		must.Succeed(t, broker.Check())
 	})
 }
 
@@ -122,17 +116,17 @@ func TestABrokerSurvivesAFullVolumeAndACleanup(t *testing.T) {
 		mount, full := failing(disk, syscall.ENOSPC, func(op vfs.Op) bool { return op.Kind == vfs.OpMkdir || op.Kind == vfs.OpCreate })
 		full.Store(true)
 		broker := hold(t, dirlock.Shared, "broker_1", mount)
-		must(t, broker.Check())
+		must.Succeed(t, broker.Check())
 		full.Store(false)
 		time.Sleep(time.Minute + time.Second)
 		expectInUse(t, dirlock.Exclusive, disk)
 
 		dir, err := disk.OpenDir(dirlock.DirName)
-		must(t, err)
-		must(t, errors.Join(dir.Remove(names(t, disk, dirlock.DirName)[0]), rootOf(t, disk).Root.Rmdir(dirlock.DirName)))
+		must.Succeed(t, err)
+		must.Succeed(t, errors.Join(dir.Remove(names(t, disk, dirlock.DirName)[0]), rootOf(t, disk).Root.Rmdir(dirlock.DirName)))
 		time.Sleep(time.Minute)
 		expectInUse(t, dirlock.Exclusive, disk)
-		must(t, broker.Check())
+		must.Succeed(t, broker.Check())
 		if broker.Close(); len(names(t, disk, ".")) > 0 {
 			t.Errorf("%v is left", names(t, disk, "."))
 		}
@@ -171,10 +165,10 @@ func TestBrokersOfEarlierReleasesAreNoticed(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				disk := vfs.NewMem(0)
 				root := rootOf(t, disk).Root
-				must(t, errors.Join(root.Mkdir("signs"), vfs.WriteFileAtomic(root, clusterdir.IdentityName, nil), beat(root, "first")))
+				must.Succeed(t, errors.Join(root.Mkdir("signs"), vfs.WriteFileAtomic(root, clusterdir.IdentityName, nil), beat(root, "first")))
 				time.AfterFunc(5*time.Second, func() { _ = beat(root, "second") })
 				expectInUse(t, dirlock.Exclusive, disk)
-				must(t, hold(t, dirlock.Exclusive, "after-the-crash", disk).Fence())
+				must.Succeed(t, hold(t, dirlock.Exclusive, "after-the-crash", disk).Fence())
 			})
 		})
 	}
@@ -210,7 +204,7 @@ func TestDeploymentsExcludeEachOther(t *testing.T) {
 				if err := first.Check(); errors.Is(err, dirlock.ErrLost) != (name == "another deployment") {
 					t.Errorf("the first holder gets %v", err)
 				}
-				must(t, second.Check())
+				must.Succeed(t, second.Check())
 			})
 		})
 	}

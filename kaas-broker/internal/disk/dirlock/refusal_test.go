@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/dirlock"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -37,7 +38,7 @@ func TestRefusedDeploymentStaysRefused(t *testing.T) {
 				start("while production is down", staging, "", true)
 				start("after its restart", production, "", false)
 				repair := hold(t, dirlock.Exclusive, "repair-volumes", disk)
-				must(t, repair.Fence())
+				must.Succeed(t, repair.Fence())
 				repair.Close()
 				start("after a repair", staging, "", true)
 				start("that was never refused", "moved/kaas", "", false)
@@ -66,17 +67,17 @@ func TestPodThatMeetsItsPredecessorStartsLater(t *testing.T) {
 func TestAdmitIgnoresItsOwnDeploymentAndTheDead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := vfs.NewMem(0)
-		must(t, dirlock.Admit(t.Context(), "kafka/kaas", "", rootOf(t, disk)))
+		must.Succeed(t, dirlock.Admit(t.Context(), "kafka/kaas", "", rootOf(t, disk)))
 		if left := names(t, disk, "."); len(left) > 0 {
 			t.Errorf("an empty volume now has %v", left)
 		}
 		repair := hold(t, dirlock.Exclusive, "repair-volumes", disk)
-		must(t, dirlock.Admit(t.Context(), "kafka/kaas", "", rootOf(t, disk)))
+		must.Succeed(t, dirlock.Admit(t.Context(), "kafka/kaas", "", rootOf(t, disk)))
 		repair.Close()
 		view, dead := failing(disk, syscall.EIO, anyCall)
 		hold(t, dirlock.Shared, dirlock.InDeployment("broker_0", "kafka/kaas"), view)
-		must(t, dirlock.Admit(t.Context(), "kafka/kaas", "", rootOf(t, disk)))
+		must.Succeed(t, dirlock.Admit(t.Context(), "kafka/kaas", "", rootOf(t, disk)))
 		dead.Store(true) // a copy of the volume looks the same
-		must(t, dirlock.Admit(t.Context(), "drill/kaas", "", rootOf(t, disk)))
+		must.Succeed(t, dirlock.Admit(t.Context(), "drill/kaas", "", rootOf(t, disk)))
 	})
 }

@@ -10,17 +10,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/leftovers"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func TestSweeper(t *testing.T) {
 	const soon, retention, never = 4 * time.Minute, time.Hour, 24 * time.Hour
@@ -42,15 +36,15 @@ func TestSweeper(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := vfs.NewMem(0)
 		volume, err := storage.OpenVolume(disk, storage.VolumeOptions{ClusterID: "c", ID: "v"})
-		must(t, err)
+		must.Succeed(t, err)
 		parent := func(name string) vfs.Dir {
 			dir, err := disk.OpenDir(path.Dir(path.Clean(name)))
-			must(t, err)
+			must.Succeed(t, err)
 			return dir
 		}
 		for name := range removedAfter {
-			if must(t, disk.MkdirAll(path.Dir(name))); !strings.HasSuffix(name, "/") {
-				must(t, vfs.WriteFileAtomic(parent(name), path.Base(name), nil))
+			if must.Succeed(t, disk.MkdirAll(path.Dir(name))); !strings.HasSuffix(name, "/") {
+				must.Succeed(t, vfs.WriteFileAtomic(parent(name), path.Base(name), nil))
 			}
 		}
 		ctx, cancel := context.WithCancel(t.Context())
@@ -66,7 +60,7 @@ func TestSweeper(t *testing.T) {
 					t.Fatalf("%s after %v: %v", name, time.Since(began), err)
 				}
 			}
-			must(t, vfs.WriteFileAtomic(parent(starting), starting, nil))
+			must.Succeed(t, vfs.WriteFileAtomic(parent(starting), starting, nil))
 		}
 	})
 }

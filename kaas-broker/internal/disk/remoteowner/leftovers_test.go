@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
@@ -19,14 +20,14 @@ func TestPurgeRemovesInterruptedUploads(t *testing.T) {
 		store := remote.NewFS(disk)
 		b := start(t, vfs.NewMem(0), store)
 		b.expectAfter(time.Minute, remoteowner.OK)
-		must(t, store.Put(t.Context(), "deleted/id/0/object", remote.Bytes(nil)))
-		must(t, store.Put(t.Context(), "live/id/0/object", remote.Bytes(nil)))
-		must(t, disk.MkdirAll("deleted/id/1"))
+		must.Succeed(t, store.Put(t.Context(), "deleted/id/0/object", remote.Bytes(nil)))
+		must.Succeed(t, store.Put(t.Context(), "live/id/0/object", remote.Bytes(nil)))
+		must.Succeed(t, disk.MkdirAll("deleted/id/1"))
 		dir, err := disk.OpenDir("deleted/id/0")
-		must(t, err)
-		must(t, vfs.WriteFileAtomic(dir, "~UPLOAD", []byte("records")))
+		must.Succeed(t, err)
+		must.Succeed(t, vfs.WriteFileAtomic(dir, "~UPLOAD", []byte("records")))
 
-		must(t, b.Purge(t.Context(), "deleted/id/"))
+		must.Succeed(t, b.Purge(t.Context(), "deleted/id/"))
 		if _, err := disk.OpenDir("deleted"); err == nil || count(t, store, "live/") != 1 {
 			t.Errorf("the deleted topic's directory: %v; other objects: %d", err, count(t, store, "live/"))
 		}

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
@@ -20,13 +21,6 @@ import (
 
 var errDown = errors.New("the store is down")
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func newStore() *remotetest.Fault { return remotetest.NewFault(remote.NewFS(vfs.NewMem(0)), nil) }
 
 func claimed() error { return nil }
@@ -34,7 +28,7 @@ func claimed() error { return nil }
 func site(t *testing.T, volume vfs.FS, store remote.Store) remoteowner.Site {
 	t.Helper()
 	dir, err := clusterdir.Open(t.Context(), volume, clusterdir.Options{})
-	must(t, err)
+	must.Succeed(t, err)
 	return remoteowner.Site{Dir: dir, Store: store}
 }
 
@@ -69,7 +63,7 @@ func (b broker) expectAfter(wait time.Duration, want remoteowner.State) {
 func count(t *testing.T, store remote.Store, prefix string) int {
 	t.Helper()
 	objects, err := store.List(t.Context(), prefix, "", remote.PageSize)
-	must(t, err)
+	must.Succeed(t, err)
 	return len(objects)
 }
 
@@ -100,21 +94,21 @@ func TestOwnership(t *testing.T) {
 			b.expectAfter(10*time.Minute, remoteowner.OK)
 			b.stop()
 			tokens, err := store.List(t.Context(), "", "", remote.PageSize)
-			must(t, err)
+			must.Succeed(t, err)
 			wrong := newStore()
 			for _, i := range []int{2, 4} {
-				must(t, wrong.Put(t.Context(), tokens[i].Key, remote.Bytes(nil)))
+				must.Succeed(t, wrong.Put(t.Context(), tokens[i].Key, remote.Bytes(nil)))
 			}
 			start(t, volume, wrong).expectAfter(10*time.Minute, remoteowner.Empty)
 		},
 		"a store with a single token can be adopted": func(t *testing.T, b broker, volume *vfs.Crash, store *remotetest.Fault) {
 			b.stop()
 			tokens, err := store.List(t.Context(), "", "", remote.PageSize)
-			must(t, err)
-			must(t, store.Delete(t.Context(), tokens[0].Key))
+			must.Succeed(t, err)
+			must.Succeed(t, store.Delete(t.Context(), tokens[0].Key))
 			adoption, err := site(t, volume, store).BeginAdoption(t.Context())
-			must(t, err)
-			must(t, adoption.Commit(t.Context(), claimed))
+			must.Succeed(t, err)
+			must.Succeed(t, adoption.Commit(t.Context(), claimed))
 			start(t, volume, store).expectAfter(remoteowner.QuietPeriod, remoteowner.OK)
 		},
 		"an outage gives a copy no head start": func(t *testing.T, b broker, volume *vfs.Crash, store *remotetest.Fault) {
@@ -131,7 +125,7 @@ func TestOwnership(t *testing.T) {
 		},
 		"two tokens with one number stop both": func(t *testing.T, b broker, volume *vfs.Crash, store *remotetest.Fault) {
 			key := site(t, volume, store).Dir.ClusterID() + "/__cluster/00000000000000000001-2"
-			must(t, store.Put(t.Context(), key, remote.Bytes(nil)))
+			must.Succeed(t, store.Put(t.Context(), key, remote.Bytes(nil)))
 			b.expectAfter(time.Minute, remoteowner.NotOwner)
 		},
 		"an adoption outlasts a late PUT": func(t *testing.T, b broker, volume *vfs.Crash, store *remotetest.Fault) {
@@ -145,15 +139,15 @@ func TestOwnership(t *testing.T) {
 				return errDown
 			})
 			adoption, err := site(t, backup, store).BeginAdoption(t.Context())
-			must(t, err)
-			must(t, adoption.Wait(t.Context()))
+			must.Succeed(t, err)
+			must.Succeed(t, adoption.Wait(t.Context()))
 			b.stop()
 			store.Set(nil)
-			must(t, adoption.Commit(t.Context(), claimed))
+			must.Succeed(t, adoption.Commit(t.Context(), claimed))
 			if late[0].Key != late[1].Key {
 				t.Error("a failed PUT was not repeated")
 			}
-			must(t, late[0].Apply())
+			must.Succeed(t, late[0].Apply())
 			start(t, volume, store).expectAfter(0, remoteowner.NotOwner)
 			start(t, backup, store).expectAfter(remoteowner.QuietPeriod, remoteowner.OK)
 		},

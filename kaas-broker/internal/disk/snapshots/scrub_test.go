@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -28,7 +29,7 @@ func manySegments() *snapshots.Snapshot {
 
 func TestTenSharesOfTenPercentReadEverySegment(t *testing.T) {
 	roots := rootsOn(t, vfs.NewMem(0))
-	must(t, roots.Prepare("id"))
+	must.Succeed(t, roots.Prepare("id"))
 	for name, test := range map[string]struct {
 		live     map[string]vfs.Dir
 		interval time.Duration
@@ -47,7 +48,7 @@ func TestTenSharesOfTenPercentReadEverySegment(t *testing.T) {
 				for _, segment := range scrub.Segments {
 					read[segment.Partition.String()+segment.Name] = true
 				}
-				must(t, scrub.Finish(nil))
+				must.Succeed(t, scrub.Finish(nil))
 			}
 			if len(read) != 120 {
 				t.Errorf("read %d of 120 segments", len(read))
@@ -61,34 +62,34 @@ func TestVerifyKeepsToItsRate(t *testing.T) {
 		disk := vfs.NewMem(0)
 		roots := rootsOn(t, disk)[:1]
 		inventory := snapshots.Inventory{Name: "nightly", ID: "id", ClusterID: "cluster"}
-		must(t, roots.Prepare(inventory.ID))
+		must.Succeed(t, roots.Prepare(inventory.ID))
 		log, err := storage.OpenLog(t.Context(), disk, "log")
-		must(t, err)
+		must.Succeed(t, err)
 		defer log.Close(t.Context())
 		for range 10 {
 			_, err := log.Append(t.Context(), storage.Record{Value: make([]byte, 100_000)})
-			must(t, err)
+			must.Succeed(t, err)
 		}
 		p := snapshots.Partition{Topic: "orders", TopicID: uuid.UUID{1}}
 		path := "default/.kaas-snapshots/.attempt.id/orders/" + p.TopicID.String() + "/0.epoch-0"
-		must(t, log.Snapshot(t.Context(), path))
+		must.Succeed(t, log.Snapshot(t.Context(), path))
 		dir := openDir(t, disk, path)
 		entries, err := dir.List()
-		must(t, err)
+		must.Succeed(t, err)
 		for _, entry := range entries {
 			file, err := dir.Stat(entry.Name)
-			must(t, err)
+			must.Succeed(t, err)
 			p.Files = append(p.Files, snapshots.File{Name: entry.Name, Size: file.Size})
 		}
 		a, err := snapshots.OpenAttempt(roots[0].Dir, inventory.ID)
-		must(t, err)
+		must.Succeed(t, err)
 		defer a.Close()
 		part, err := a.WritePart(1, []snapshots.Partition{p})
-		must(t, err)
+		must.Succeed(t, err)
 		inventory.Volumes = []snapshots.Volume{{Name: "default", Parts: []snapshots.File{part}}}
-		must(t, roots.Publish(inventory, false))
+		must.Succeed(t, roots.Publish(inventory, false))
 		s, err := snapshots.Open([]vfs.Dir{openDir(t, disk, "default/.kaas-snapshots/nightly")})
-		must(t, err)
+		must.Succeed(t, err)
 
 		began, meter := time.Now(), &snapshots.Meter{BytesPerSecond: 100_000}
 		findings, err := s.Verify(t.Context(), s.Segments(), meter)

@@ -13,23 +13,17 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/jsonsum"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func openDir(t testing.TB, disk vfs.FS, path string) vfs.Dir {
 	t.Helper()
 	dir, err := disk.OpenDir(path)
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { _ = dir.Close() })
 	return dir
 }
@@ -37,7 +31,7 @@ func openDir(t testing.TB, disk vfs.FS, path string) vfs.Dir {
 // rootsOn puts two volumes on one file system.
 func rootsOn(t testing.TB, disk vfs.FS) snapshots.Roots {
 	t.Helper()
-	must(t, errors.Join(disk.MkdirAll("default"), disk.MkdirAll("fast")))
+	must.Succeed(t, errors.Join(disk.MkdirAll("default"), disk.MkdirAll("fast")))
 	return snapshots.Roots{{Volume: "default", Dir: openDir(t, disk, "default")}, {Volume: "fast", Dir: openDir(t, disk, "fast")}}
 }
 
@@ -45,23 +39,23 @@ func rootsOn(t testing.TB, disk vfs.FS) snapshots.Roots {
 func attempt(t testing.TB, roots snapshots.Roots, name string) snapshots.Inventory {
 	t.Helper()
 	inventory := snapshots.Inventory{Name: name, ID: snapshots.NewID(), ClusterID: "cluster"}
-	must(t, roots.Prepare(inventory.ID))
+	must.Succeed(t, roots.Prepare(inventory.ID))
 	for i, root := range roots {
 		a, err := snapshots.OpenAttempt(root.Dir, inventory.ID)
-		must(t, err)
+		must.Succeed(t, err)
 		p := snapshots.Partition{Topic: "../orders", TopicID: uuid.UUID{1}, Index: int32(i), Epoch: 7, Files: []snapshots.File{{Name: "0.log", Size: 7}}}
 		dir, err := a.MakePartitionDir(p)
-		must(t, err)
-		must(t, errors.Join(vfs.WriteFileAtomic(dir, "0.log", []byte("records")), dir.Close()))
+		must.Succeed(t, err)
+		must.Succeed(t, errors.Join(vfs.WriteFileAtomic(dir, "0.log", []byte("records")), dir.Close()))
 		part, err := a.WritePart(1, []snapshots.Partition{p})
-		must(t, err)
+		must.Succeed(t, err)
 		inventory.Volumes = append(inventory.Volumes, snapshots.Volume{Name: root.Volume, Parts: []snapshots.File{part}})
 		if i == 0 {
 			file, err := a.WriteClusterFile("producer_ids/1.used", []byte("1"))
-			must(t, err)
+			must.Succeed(t, err)
 			inventory.ClusterFiles = append(inventory.ClusterFiles, file)
 		}
-		must(t, a.Close())
+		must.Succeed(t, a.Close())
 	}
 	return inventory
 }
@@ -77,7 +71,7 @@ func claimed(roots snapshots.Roots, claim func() error) snapshots.Roots {
 func create(t testing.TB, roots snapshots.Roots, name string) snapshots.Inventory {
 	t.Helper()
 	inventory := attempt(t, roots, name)
-	must(t, roots.Publish(inventory, false))
+	must.Succeed(t, roots.Publish(inventory, false))
 	return inventory
 }
 
@@ -89,15 +83,15 @@ func published(t testing.TB, disk vfs.FS, name string) []vfs.Dir {
 func requireWhole(t *testing.T, disk vfs.FS) (ids []string) {
 	t.Helper()
 	listed, err := snapshots.List(openDir(t, disk, "default"))
-	must(t, err)
+	must.Succeed(t, err)
 	for _, l := range listed {
-		must(t, l.Err)
+		must.Succeed(t, l.Err)
 		s, err := snapshots.Open(published(t, disk, l.Name))
-		must(t, err)
+		must.Succeed(t, err)
 		for _, p := range s.Partitions {
 			dir, err := s.OpenPartition(p)
-			must(t, err)
-			must(t, errors.Join(p.Files[0].Check(dir), dir.Close()))
+			must.Succeed(t, err)
+			must.Succeed(t, errors.Join(p.Files[0].Check(dir), dir.Close()))
 		}
 		if data, err := s.ReadClusterFile(s.Inventory.ClusterFiles[0]); err != nil || string(data) != "1" || len(s.Partitions) != 2 {
 			t.Fatalf("%d partitions, and the counter %q: %v", len(s.Partitions), data, err)
@@ -136,11 +130,11 @@ func TestPublishAndRemove(t *testing.T) {
 	if listed, err := snapshots.List(roots[0].Dir); err != nil || len(listed) != 1 || listed[0].Inventory.ID != first.ID {
 		t.Fatalf("%+v: %v", listed, err)
 	}
-	must(t, errors.Join(roots.Sweep(t.Context(), second.ID), roots.Publish(second, true), roots.Sweep(t.Context(), "")))
+	must.Succeed(t, errors.Join(roots.Sweep(t.Context(), second.ID), roots.Publish(second, true), roots.Sweep(t.Context(), "")))
 	if ids := requireWhole(t, disk); !slices.Equal(ids, []string{second.ID}) {
 		t.Fatalf("%v is not the replacement", ids)
 	}
-	must(t, roots.Remove(t.Context(), "nightly"))
+	must.Succeed(t, roots.Remove(t.Context(), "nightly"))
 	if err := roots.Remove(t.Context(), "nightly"); !errors.Is(err, snapshots.ErrNotFound) || len(requireWhole(t, disk)) > 0 {
 		t.Fatalf("a second removal: %v", err)
 	}
@@ -149,20 +143,20 @@ func TestPublishAndRemove(t *testing.T) {
 func TestOnlyTheChosenLeadershipGetsThePartitionsPath(t *testing.T) {
 	disk := vfs.NewMem(0)
 	roots := rootsOn(t, disk)
-	must(t, roots.Prepare("id"))
+	must.Succeed(t, roots.Prepare("id"))
 	a, err := snapshots.OpenAttempt(roots[0].Dir, "id")
-	must(t, err)
+	must.Succeed(t, err)
 	defer a.Close()
 	p := snapshots.Partition{Topic: "orders", TopicID: uuid.UUID{1}, Index: 3}
 	for _, p.Epoch = range []storage.Epoch{9, 8} {
 		dir, err := a.MakePartitionDir(p)
-		must(t, err)
-		must(t, errors.Join(vfs.WriteFileAtomic(dir, "0.log", []byte{byte(p.Epoch)}), dir.Close()))
+		must.Succeed(t, err)
+		must.Succeed(t, errors.Join(vfs.WriteFileAtomic(dir, "0.log", []byte{byte(p.Epoch)}), dir.Close()))
 	}
 	p.Epoch = 9
 	for range 2 {
 		_, err := a.WritePart(1, []snapshots.Partition{p})
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	data, err := vfs.ReadFile(openDir(t, disk, "default/.kaas-snapshots/.attempt.id/orders/"+p.TopicID.String()+"/3"), "0.log", 1)
 	if err != nil || data[0] != 9 {
@@ -194,7 +188,7 @@ func TestAReplacedControllerSparesTheSuccessorsSnapshot(t *testing.T) {
 			return func(old snapshots.Roots) error { return old.Publish(inventory, true) }
 		},
 		"sweep": func(t *testing.T, roots snapshots.Roots) func(snapshots.Roots) error {
-			must(t, roots[:1].Remove(t.Context(), "nightly"))
+			must.Succeed(t, roots[:1].Remove(t.Context(), "nightly"))
 			return func(old snapshots.Roots) error { return old.Sweep(t.Context(), "") }
 		},
 	} {
@@ -211,7 +205,7 @@ func TestAReplacedControllerSparesTheSuccessorsSnapshot(t *testing.T) {
 					if !op.After && strings.Contains(op.Path, snapshots.DirName) && calls.Add(1) == frozenAt {
 						replaced.Store(true)
 						next = attempt(t, roots, "nightly")
-						must(t, roots.Publish(next, true))
+						must.Succeed(t, roots.Publish(next, true))
 					}
 					return nil
 				})), func() error {
@@ -221,10 +215,10 @@ func TestAReplacedControllerSparesTheSuccessorsSnapshot(t *testing.T) {
 					return nil
 				})
 				if err := run(old); !replaced.Load() {
-					must(t, err)
+					must.Succeed(t, err)
 					return
 				}
-				must(t, roots.Sweep(t.Context(), ""))
+				must.Succeed(t, roots.Sweep(t.Context(), ""))
 				if ids := requireWhole(t, disk); !slices.Equal(ids, []string{next.ID}) {
 					t.Fatalf("frozen at call %d: %v are left", frozenAt, ids)
 				}
@@ -244,11 +238,11 @@ func TestPowerCutsLeaveWholeSnapshotsOrNone(t *testing.T) {
 	}))
 	create(t, roots, "nightly")
 	cuts = nil
-	must(t, errors.Join(roots.Publish(attempt(t, roots, "nightly"), true), roots.Remove(t.Context(), "nightly")))
+	must.Succeed(t, errors.Join(roots.Publish(attempt(t, roots, "nightly"), true), roots.Remove(t.Context(), "nightly")))
 	cuts = append(cuts, crash.PowerCut(vfs.SurviveNone))
 	seen := make(map[string]bool)
 	for _, cut := range cuts {
-		must(t, rootsOn(t, cut).Sweep(t.Context(), ""))
+		must.Succeed(t, rootsOn(t, cut).Sweep(t.Context(), ""))
 		seen[fmt.Sprint(requireWhole(t, cut))] = true
 	}
 	if len(seen) != 3 {
@@ -262,7 +256,7 @@ func TestAFinishedRemovalOutlastsAPowerCut(t *testing.T) {
 	roots := rootsOn(t, crash)
 	create(t, roots, "nightly")
 	attempt(t, roots, "abandoned")
-	must(t, errors.Join(roots.Remove(t.Context(), "nightly"), roots.Sweep(t.Context(), "")))
+	must.Succeed(t, errors.Join(roots.Remove(t.Context(), "nightly"), roots.Sweep(t.Context(), "")))
 	cut := crash.PowerCut(vfs.SurviveNone)
 	for _, root := range roots {
 		if left, err := openDir(t, cut, root.Volume+"/"+snapshots.DirName).List(); err != nil || len(left) > 0 {
@@ -283,7 +277,7 @@ func TestRemoveWhereARenameNeedsSpace(t *testing.T) {
 		}
 		return nil
 	})
-	must(t, rootsOn(t, full).Remove(t.Context(), "nightly"))
+	must.Succeed(t, rootsOn(t, full).Remove(t.Context(), "nightly"))
 	if ids := requireWhole(t, disk); len(ids) > 0 {
 		t.Errorf("%v is left", ids)
 	}
@@ -295,9 +289,9 @@ func TestOpenRefusesBadInput(t *testing.T) {
 		return func(t *testing.T, _ vfs.FS, dirs []vfs.Dir) []vfs.Dir {
 			for _, dir := range dirs {
 				data, err := vfs.ReadFile(dir, "inventory.json", 1<<20)
-				must(t, err)
+				must.Succeed(t, err)
 				data, _, _ = bytes.Cut(data, []byte(`,"crc32c"`))
-				must(t, vfs.WriteFileAtomic(dir, "inventory.json", jsonsum.Add([]byte(strings.Replace(string(data), old, replacement, 1)+"}"))))
+				must.Succeed(t, vfs.WriteFileAtomic(dir, "inventory.json", jsonsum.Add([]byte(strings.Replace(string(data), old, replacement, 1)+"}"))))
 			}
 			return dirs
 		}
@@ -305,7 +299,7 @@ func TestOpenRefusesBadInput(t *testing.T) {
 	overwrite := func(name string, change func([]byte) []byte) func(*testing.T, vfs.FS, []vfs.Dir) []vfs.Dir {
 		return func(t *testing.T, _ vfs.FS, dirs []vfs.Dir) []vfs.Dir {
 			data, err := vfs.ReadFile(dirs[0], name, 1<<20)
-			must(t, errors.Join(err, vfs.WriteFileAtomic(dirs[0], name, change(data))))
+			must.Succeed(t, errors.Join(err, vfs.WriteFileAtomic(dirs[0], name, change(data))))
 			return dirs
 		}
 	}
@@ -340,7 +334,7 @@ func TestOpenRefusesBadInput(t *testing.T) {
 func TestReadFindsThatAVolumeLacksTheSnapshot(t *testing.T) {
 	roots := rootsOn(t, vfs.NewMem(0))
 	create(t, roots, "nightly")
-	must(t, roots[1:].Remove(t.Context(), "nightly"))
+	must.Succeed(t, roots[1:].Remove(t.Context(), "nightly"))
 	err := roots.Read("nightly", func(*snapshots.Snapshot) error { return nil })
 	if mismatch, is := errors.AsType[*snapshots.MismatchError](err); !is || !strings.Contains(mismatch.File, roots[1].Volume) {
 		t.Errorf("got %v", err)
@@ -369,7 +363,7 @@ func TestLostLinksDoNotBlameTheSnapshot(t *testing.T) {
 			}))
 			create(t, roots, "nightly")
 			stage, err := roots[0].StageClone(uuid.UUID{2})
-			must(t, err)
+			must.Succeed(t, err)
 			defer stage.Close()
 			err = roots.Read("nightly", func(s *snapshots.Snapshot) error {
 				armed = true
@@ -387,11 +381,11 @@ func TestDamageReportsOutlastSnapshots(t *testing.T) {
 	roots := rootsOn(t, vfs.NewMem(0))
 	create(t, roots, "nightly")
 	root, damage := roots[0].Dir, snapshots.Damage{Topic: "orders", TopicID: uuid.UUID{1}, Partition: 3, File: "0.log", Reason: "is short"}
-	must(t, errors.Join(snapshots.WriteDamage(root, damage), roots.Remove(t.Context(), "nightly"), roots.Sweep(t.Context(), "")))
+	must.Succeed(t, errors.Join(snapshots.WriteDamage(root, damage), roots.Remove(t.Context(), "nightly"), roots.Sweep(t.Context(), "")))
 	if reports, err := snapshots.ListDamage(root); err != nil || !slices.Equal(reports, []snapshots.Damage{damage}) {
 		t.Fatalf("%v: %v", reports, err)
 	}
-	must(t, errors.Join(snapshots.RemoveDamage(root, damage), snapshots.RemoveDamage(root, damage)))
+	must.Succeed(t, errors.Join(snapshots.RemoveDamage(root, damage), snapshots.RemoveDamage(root, damage)))
 	if reports, err := snapshots.ListDamage(root); err != nil || len(reports) > 0 {
 		t.Errorf("%v: %v", reports, err)
 	}
@@ -402,11 +396,11 @@ func FuzzReadInventory(f *testing.F) {
 	create(f, rootsOn(f, disk), "nightly")
 	dirs := published(f, disk, "nightly")
 	valid, err := vfs.ReadFile(dirs[0], "inventory.json", 1<<20)
-	must(f, err)
+	must.Succeed(f, err)
 	unsummed, _, _ := bytes.Cut(valid, []byte(`,"crc32c"`))
 	f.Add(append(unsummed, '}'))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		must(t, vfs.WriteFileAtomic(dirs[0], "inventory.json", data))
+		must.Succeed(t, vfs.WriteFileAtomic(dirs[0], "inventory.json", data))
 		s, err := snapshots.Open(dirs)
 		if err != nil {
 			return

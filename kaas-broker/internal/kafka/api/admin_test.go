@@ -6,6 +6,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 )
 
 // denials refuses the listed operations, written as "operation type name", and allows everything
@@ -36,7 +37,7 @@ func brokerValues(t testing.TB, settings ...string) func(*setup) {
 		args = append(args, "--override", setting)
 	}
 	c, err := config.Load(config.Input{Args: args})
-	must(t, err)
+	must.Succeed(t, err)
 	return func(s *setup) { s.config.Values = c.Values }
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 )
 
@@ -89,8 +90,8 @@ func ruleFor(t *testing.T, way string, permission auth.Permission, pattern auth.
 	t.Helper()
 	words := strings.Fields(way)
 	r := auth.Rule{Name: words[2], Pattern: pattern, Principal: auth.Everybody, Host: auth.Wildcard, Permission: permission}
-	must(t, r.Operation.UnmarshalText([]byte(words[0])))
-	must(t, r.Resource.UnmarshalText([]byte(words[1])))
+	must.Succeed(t, r.Operation.UnmarshalText([]byte(words[0])))
+	must.Succeed(t, r.Resource.UnmarshalText([]byte(words[1])))
 	if pattern == auth.Prefixed && r.Name != auth.Wildcard {
 		r.Name = r.Name[:len(r.Name)-1]
 	}
@@ -150,10 +151,10 @@ func (c *accessCheck) expect(t *testing.T, when string, rules []auth.Rule, code 
 	t.Helper()
 	c.decides.Store(auth.NewRules(rules, auth.RulesOptions{}))
 	answer, err := json.Marshal(ask[kmsg.Response](c.b, c.request))
-	must(t, err)
+	must.Succeed(t, err)
 	c.audited.expectDenial(t, when, code != 0)
 	var tree any
-	must(t, json.Unmarshal(answer, &tree))
+	must.Succeed(t, json.Unmarshal(answer, &tree))
 	var want []int16
 	if code != 0 {
 		want = []int16{code}

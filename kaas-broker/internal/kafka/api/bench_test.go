@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-codec"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -24,7 +25,7 @@ func large(t testing.TB, count int) batch.Batch {
 		builder.Add(int64(i), []byte("key"), value)
 	}
 	b, err := builder.Build()
-	must(t, err)
+	must.Succeed(t, err)
 	return b
 }
 
@@ -33,7 +34,7 @@ func (b *bench) run(message kmsg.Request) protocol.Reply {
 	header := codec.RequestHeader{Key: message.Key(), Version: message.GetVersion()}
 	finish := b.rows[header.Key].Start(context.Background(), &protocol.Request{Header: header, Message: message, Conn: b.conn, Received: time.Now()})
 	reply, err := finish(context.Background())
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	for _, sections := range reply.Sections {
 		for _, section := range sections {
 			if section != nil {
@@ -59,7 +60,7 @@ func BenchmarkProduce(b *testing.B) {
 				bench.run(request)
 				if i%200 == 199 { // memory is small
 					b.StopTimer()
-					must(b, ignore(bench.partition(topic, 0).DeleteRecords(context.Background(), -1)))
+					must.Succeed(b, ignore(bench.partition(topic, 0).DeleteRecords(context.Background(), -1)))
 					b.StartTimer()
 				}
 			}

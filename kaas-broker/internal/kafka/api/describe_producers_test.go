@@ -8,13 +8,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 )
 
 func TestDescribeProducersOmitsExpiredProducers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := groupBench(t, func(s *setup) {
 			loaded, err := config.Load(config.Input{Args: []string{"--override", "producer.id.expiration.ms=1000"}})
-			must(t, err)
+			must.Succeed(t, err)
 			s.config.Values = loaded.Values
 		})
 		w := b.writer("w")

@@ -18,6 +18,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
@@ -164,7 +165,7 @@ func (r *hangRun) writeBacklog() {
 			p.SetConfig(c)
 			for range 2 {
 				r.produce(index)
-				must(r.t, p.Tier(r.t.Context()))
+				must.Succeed(r.t, p.Tier(r.t.Context()))
 			}
 			if synctest.Wait(); p.Tiers().LocalStart == 0 {
 				r.t.Fatal("no record is only in the remote store")
@@ -250,15 +251,15 @@ func (r *hangRun) newConsumer() *hangConsumer {
 		Listeners: []protocol.Listener{{Name: listenerName, Address: address, Open: host.Listen}},
 		APIs:      []protocol.API{row},
 	})
-	must(r.t, err)
-	must(r.t, server.Listen())
+	must.Succeed(r.t, err)
+	must.Succeed(r.t, server.Listen())
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = server.Serve(r.t.Context()) })
 	r.t.Cleanup(serving.Wait)
 	c := &hangConsumer{hangRun: r, maxWait: []int32{0, 50, 500, 5000}[r.random.IntN(4)], maxBytes: []int32{1, 1 << 20}[r.random.IntN(2)]}
 	c.dial = func() net.Conn {
 		socket, err := host.Dial(r.t.Context(), "tcp", address)
-		must(r.t, err)
+		must.Succeed(r.t, err)
 		return socket
 	}
 	c.socket = c.dial()
@@ -308,9 +309,9 @@ func (c *hangConsumer) poll() (got []string) {
 func (c *hangConsumer) exchange(request kmsg.Request) kmsg.Response {
 	response, began := request.ResponseKind(), time.Now()
 	limit := time.Duration(c.maxWait)*time.Millisecond + longestPoll
-	must(c.t, c.socket.SetReadDeadline(began.Add(limit+delayPerClose)))
+	must.Succeed(c.t, c.socket.SetReadDeadline(began.Add(limit+delayPerClose)))
 	_, err := c.socket.Write(kmsg.NewRequestFormatter().AppendRequest(nil, request, 1))
-	must(c.t, err)
+	must.Succeed(c.t, err)
 	var frame []byte
 	size, err := codec.ReadFrameSize(c.socket, 1<<20)
 	if err == nil {
@@ -322,7 +323,7 @@ func (c *hangConsumer) exchange(request kmsg.Request) kmsg.Response {
 	case err != nil:
 		c.socket, c.closed, c.shareEpoch = c.dial(), c.closed+1, 0
 	default:
-		must(c.t, response.ReadFrom(frame[5:]))
+		must.Succeed(c.t, response.ReadFrom(frame[5:]))
 	}
 	return response
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -72,7 +73,7 @@ func (c *sessionConsumer) poll(maxWait time.Duration) (rows []kmsg.FetchResponse
 		return c.epoch > 0 && c.sent[p.Partition] == p.FetchOffset
 	})
 	response := c.b.fetch(request)
-	must(c.b.t, kerr.ErrorForCode(response.ErrorCode))
+	must.Succeed(c.b.t, kerr.ErrorForCode(response.ErrorCode))
 	c.id, c.epoch, c.sent = response.SessionID, c.epoch+1, slices.Clone(c.offsets)
 	for i := range c.known {
 		c.known[i].RecordBatches = nil
@@ -120,11 +121,11 @@ func TestFetchStaysBelowItsHighWatermarkWhileProducing(t *testing.T) {
 			request.Topics[0].Partitions[0].LastFetchedEpoch = int32(log.Epoch())
 		}
 		ticket, err := log.Append(records(t, "a"), storage.AppendOptions{})
-		must(t, err)
+		must.Succeed(t, err)
 		for try := 0; try < 10 && log.Offsets().HighWatermark == offset; try++ {
 			b.fetch(request) // checks the bounds
 		}
-		must(t, ticket.WaitDurable(t.Context()))
+		must.Succeed(t, ticket.WaitDurable(t.Context()))
 	}
 }
 
@@ -205,7 +206,7 @@ func compareSessionWithFullFetches(t *testing.T, seed uint64) {
 		case 0:
 			c.offsets[partition] = random.Int64N(log.Offsets().HighWatermark + 2)
 		case 1:
-			must(t, ignore(log.DeleteRecords(t.Context(), -1)))
+			must.Succeed(t, ignore(log.DeleteRecords(t.Context(), -1)))
 			trimmed = time.Now()
 		case 2:
 			acl.denied.Store(random.IntN(4) == 0)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -73,7 +74,7 @@ func TestFetchErrors(t *testing.T) {
 	modern := b.topic("modern", 1, "message.downconversion.enable", "false")
 	secret := b.topic("secret", 1)
 	b.write("t", 0, "a", "b")
-	must(t, ignore(b.partition(topic, 0).DeleteRecords(t.Context(), 1)))
+	must.Succeed(t, ignore(b.partition(topic, 0).DeleteRecords(t.Context(), 1)))
 	epoch := int32(b.partition(topic, 0).Epoch())
 	other := &catalog.Topic{Name: "missing", ID: [16]byte{1}}
 	believing := func(epoch int32) *kmsg.FetchRequest {
@@ -368,10 +369,10 @@ func TestFetchPassesOverControlBatches(t *testing.T) {
 	b := newBench(t)
 	topic := b.topic("t", 1)
 	marker, err := batch.NewMarkerBatch(batch.Marker{}, 5, 0, 1000)
-	must(t, err)
+	must.Succeed(t, err)
 	ticket, err := b.partition(topic, 0).Append(marker, storage.AppendOptions{Sync: true})
-	must(t, err)
-	must(t, ticket.WaitDurable(t.Context()))
+	must.Succeed(t, err)
+	must.Succeed(t, ticket.WaitDurable(t.Context()))
 	b.write("t", 0, "a")
 	request := fetchRequest(3, topic, 0, 0)
 	request.Topics[0].Partitions[0].PartitionMaxBytes = int32(len(marker))

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -112,7 +113,7 @@ func TestRecordsAreDeletedDuringTheWait(t *testing.T) {
 				request.MinBytes, request.MaxWaitMillis = 1<<20, 3000
 				go func() {
 					time.Sleep(time.Second)
-					must(t, ignore(b.partition(topic, 0).DeleteRecords(context.Background(), -1)))
+					must.Succeed(t, ignore(b.partition(topic, 0).DeleteRecords(context.Background(), -1)))
 					time.Sleep(time.Second)
 					c.end(draining)
 				}()
@@ -163,7 +164,7 @@ func TestIdlePartitionChangesDuringTheWait(t *testing.T) {
 		took     time.Duration
 	}{
 		{"its leadership ends", func(_ *testing.T, p *storage.Partition) { p.Abandon() }, kerr.NotLeaderForPartition.Code, -1, time.Second},
-		{"its log start moves", func(t *testing.T, p *storage.Partition) { must(t, ignore(p.DeleteRecords(t.Context(), 1))) }, 0, 1, 3 * time.Second},
+		{"its log start moves", func(t *testing.T, p *storage.Partition) { must.Succeed(t, ignore(p.DeleteRecords(t.Context(), 1))) }, 0, 1, 3 * time.Second},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
@@ -220,7 +221,7 @@ func TestParkedFetchEnds(t *testing.T) {
 					}
 				}
 				// A section that was not released would keep its file.
-				must(t, ignore(b.partition(topic, 0).DeleteRecords(t.Context(), -1)))
+				must.Succeed(t, ignore(b.partition(topic, 0).DeleteRecords(t.Context(), -1)))
 				synctest.Wait()
 				if left := b.logs(topic); len(left) > 0 {
 					t.Errorf("files are kept: %v", left)
@@ -233,10 +234,10 @@ func TestParkedFetchEnds(t *testing.T) {
 // logs are the segments of partition 0.
 func (b *bench) logs(topic *catalog.Topic) []string {
 	dir, err := b.fs.OpenDir(fmt.Sprintf("%s/%s/0", topic.Name, topic.ID))
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	defer dir.Close()
 	entries, err := dir.List()
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	var logs []string
 	for _, entry := range entries {
 		if strings.HasSuffix(entry.Name, ".log") {

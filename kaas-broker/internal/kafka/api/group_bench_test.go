@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
@@ -19,12 +20,12 @@ import (
 // slots makes the coordinator's slots.
 func (b *bench) slots(cluster *clusterdir.Dir) *ownership.Slots {
 	b.t.Helper()
-	must(b.t, cluster.Root().Mkdir("slots"))
+	must.Succeed(b.t, cluster.Root().Mkdir("slots"))
 	dir, err := cluster.Root().OpenDir("slots")
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	b.t.Cleanup(func() { _ = dir.Close() })
 	_, err = slot.EnsureSlots(dir, slot.DefaultCount, 0)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return &ownership.Slots{Count: slot.DefaultCount, Config: slot.Config(), Open: func(number int) (vfs.Dir, error) {
 		return dir.OpenDir(slot.DirName(number))
 	}}

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
@@ -402,6 +403,6 @@ func TestWaitingForOthers(t *testing.T) {
 	}
 	time.AfterFunc(50*time.Millisecond, func() { close(draining) })
 	reply, err := waiting(t.Context())
-	must(t, err)
+	must.Succeed(t, err)
 	expectCode(t, "while draining", reply.Message.(*kmsg.JoinGroupResponse).ErrorCode, kerr.NotCoordinator)
 }

@@ -16,6 +16,7 @@ import (
 	"go.opentelemetry.io/otel/metric"
 	"go.opentelemetry.io/otel/metric/noop"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
@@ -41,7 +42,7 @@ func duringTakeover(t *testing.T, d time.Duration, test func(b *bench, moving *c
 		})
 		b.topic("open", 1)
 		made := b.topics.CreateTopics(t.Context(), []metastore.NewTopic{{Name: "moving", Partitions: 3}}, false)[0]
-		must(t, made.Err)
+		must.Succeed(t, made.Err)
 		time.AfterFunc(d, func() { close(opens) })
 		defer func() { <-opens }()
 		test(b, made.Topic, time.Now())
@@ -135,7 +136,7 @@ func TestHeldBatchesKeepTheirOrder(t *testing.T) {
 		b.partition(moving, 0)
 		b.write("moving", 0, "next")
 		_, err := finish(b.t.Context())
-		must(b.t, err)
+		must.Succeed(b.t, err)
 		got := values(b.t, b.fetch(fetchRequest(16, moving, 0, 0)).Topics[0].Partitions[0].RecordBatches)
 		if !slices.Equal(got, []string{"held", "next"}) {
 			b.t.Errorf("the log has %q", got)
@@ -177,7 +178,7 @@ func TestNoBatchPassesOneThatMetAFailedTakeover(t *testing.T) {
 				return nil
 			})
 		})
-		must(t, b.topics.CreateTopics(t.Context(), []metastore.NewTopic{{Name: "moving", Partitions: 1}}, false)[0].Err)
+		must.Succeed(t, b.topics.CreateTopics(t.Context(), []metastore.NewTopic{{Name: "moving", Partitions: 1}}, false)[0].Err)
 		b.expectOrderAfterRefusals(kerr.KafkaStorageError.Code, func() {
 			healed.Store(true)
 			time.Sleep(5 * time.Second)

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
@@ -50,7 +51,7 @@ func withVolumes(t *testing.T) (bulk *storage.Volume, use func(*setup)) {
 func withVolumesOn(t *testing.T, files vfs.FS) (bulk *storage.Volume, use func(*setup)) {
 	t.Helper()
 	bulk, err := storage.OpenVolume(files, storage.VolumeOptions{ClusterID: "c", ID: "bulk"})
-	must(t, err)
+	must.Succeed(t, err)
 	return bulk, func(s *setup) { s.volumes = map[string]*storage.Volume{"bulk": bulk, "old": nil} }
 }
 
@@ -64,7 +65,7 @@ func (b *bench) place(name string, partition int32, change func(*assignment.Part
 		d.Put(next)
 		return nil
 	})
-	must(b.t, err)
+	must.Succeed(b.t, err)
 }
 
 // reportedDirs is an answer in a line for each directory.
@@ -137,7 +138,7 @@ func TestLogDirsOfACluster(t *testing.T) {
 	b.write("t", 1, "there")
 	b.write("t", 2, "nowhere")
 	led, unled := b.partition(topic, 0).Size(), b.partition(topic, 2).Size()
-	must(t, topicdir.Create(t.Context(), bulk, topicdir.Topic{Name: "t", ID: topic.ID, Partitions: 4}, 3, 0))
+	must.Succeed(t, topicdir.Create(t.Context(), bulk, topicdir.Topic{Name: "t", ID: topic.ID, Partitions: 4}, 3, 0))
 	b.place("t", 3, func(p *assignment.Partition) { p.Volume = "bulk" })
 	c.leaders["t-1"] = api.Leadership{Leader: second, Epoch: 3, Assigned: second}
 	c.leaders["t-2"] = api.Leadership{Leader: api.NoBroker, Epoch: 3, Assigned: third}
@@ -234,8 +235,8 @@ func TestLogDirsOfABrokenPartition(t *testing.T) {
 		expectDirs(t, b, "/data error 0 room true", "/vols/bulk error 0 room true t-0:0", "/vols/old error 56 room false")
 		if what == "no directory" {
 			dir, err := topicdir.MakeCopy(bulk, topicdir.Topic{Name: "t", ID: topic.ID, Partitions: 1}, 0, 0)
-			must(t, err)
-			must(t, dir.Close())
+			must.Succeed(t, err)
+			must.Succeed(t, dir.Close())
 		}
 	}
 }
@@ -253,12 +254,12 @@ func TestLogDirsOfAHungVolume(t *testing.T) {
 			return nil
 		})
 		bulk, err := storage.OpenVolume(files, storage.VolumeOptions{ClusterID: "c", ID: "bulk"})
-		must(t, err)
+		must.Succeed(t, err)
 		c := newCluster()
 		c.controller = nodeID
 		b := newBench(t, c.use, func(s *setup) { s.volumes = map[string]*storage.Volume{"bulk": bulk} })
 		topic := b.topic("t", 1)
-		must(t, topicdir.Create(t.Context(), bulk, topicdir.Topic{Name: "t", ID: topic.ID, Partitions: 1}, 0, 0))
+		must.Succeed(t, topicdir.Create(t.Context(), bulk, topicdir.Topic{Name: "t", ID: topic.ID, Partitions: 1}, 0, 0))
 		c.leaders["t-0"] = api.Leadership{Leader: api.NoBroker, Epoch: 3, Assigned: third}
 		b.place("t", 0, func(p *assignment.Partition) { p.Volume = "bulk" })
 		hangs.Store(true)

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
@@ -133,7 +134,7 @@ func TestListOffsetsOfOldClients(t *testing.T) {
 	b := newBench(t)
 	topic := b.topic("t", 1)
 	b.write("t", 0, "a", "b", "c")
-	must(t, ignore(b.partition(topic, 0).DeleteRecords(t.Context(), 1)))
+	must.Succeed(t, ignore(b.partition(topic, 0).DeleteRecords(t.Context(), 1)))
 	cases := []struct {
 		name  string
 		time  int64

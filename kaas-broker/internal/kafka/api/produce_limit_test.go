@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
@@ -78,7 +79,7 @@ func BenchmarkLimitCheck(b *testing.B) {
 					}
 				}
 				producing, checking = producing+produced.Sub(began), checking+time.Since(produced)
-				must(b, ignore(bench.partition(topic, 0).DeleteRecords(context.Background(), -1)))
+				must.Succeed(b, ignore(bench.partition(topic, 0).DeleteRecords(context.Background(), -1)))
 			}
 			b.ReportMetric(0, "ns/op")
 			b.ReportMetric(float64(producing)/float64(round*b.N), "ns/produce")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -48,7 +49,7 @@ func TestProduceErrors(t *testing.T) {
 	keyless.Add(1, []byte("k"), nil)
 	keyless.Add(1, nil, nil)
 	noKey, err := keyless.Build()
-	must(t, err)
+	must.Succeed(t, err)
 	corrupt := records(t, "x")
 	corrupt[len(corrupt)-1] ^= 1
 	negative := build(t, func(b *batch.Builder) { b.ProducerID, b.ProducerEpoch = 5, 0 }, "x")
@@ -213,7 +214,7 @@ func TestProduceConfigurationIsLive(t *testing.T) {
 	b := newBench(t)
 	b.topic("t", 1)
 	b.write("t", 0, "a value that is too long for a topic like this one")
-	must(t, b.topics.AlterConfigs(t.Context(), []metastore.Alteration{{Topic: "t", Change: func(overrides map[string]string) error {
+	must.Succeed(t, b.topics.AlterConfigs(t.Context(), []metastore.Alteration{{Topic: "t", Change: func(overrides map[string]string) error {
 		overrides["max.message.bytes"] = "100"
 		return nil
 	}}}, false)[0].Err)
@@ -238,7 +239,7 @@ func TestProducePipelines(t *testing.T) {
 	}
 	for i := range finish {
 		offset, err := finish[i](t.Context())
-		must(t, err)
+		must.Succeed(t, err)
 		if offset != int64(i) {
 			t.Errorf("request %d got offset %d", i, offset)
 		}
@@ -376,7 +377,7 @@ func TestLegacyProduceIsConverted(t *testing.T) {
 	b := newBench(t)
 	topic := b.topic("t", 1)
 	set, err := batch.DownConvert(records(t, "a", "b"), 1, nil)
-	must(t, err)
+	must.Succeed(t, err)
 	for version := range int16(3) {
 		if row := ask[*kmsg.ProduceResponse](b, produceRequest(version, -1, "t", 0, set)).Topics[0].Partitions[0]; row.ErrorCode != 0 {
 			t.Errorf("v%d: error %d", version, row.ErrorCode)

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
@@ -68,7 +69,7 @@ func sample(t *testing.T, kind string) batch.Batch {
 		builder.Add(now, nil, []byte("second"))
 	}
 	b, err := builder.Build()
-	must(t, err)
+	must.Succeed(t, err)
 	claimed := b.MaxTimestamp()
 	switch kind {
 	case "miscounted", "plain miscounted":

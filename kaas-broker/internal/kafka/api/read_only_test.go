@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -15,7 +16,7 @@ import (
 
 func (b *bench) mirrorTopic() *catalog.Topic {
 	made := b.topics.CreateMirrored(b.t.Context(), "old", []metastore.MirrorTopic{{Name: "t", Partitions: 1}})[0]
-	must(b.t, made.Err)
+	must.Succeed(b.t, made.Err)
 	return made.Topic
 }
 
@@ -36,13 +37,13 @@ func TestMirrorTopicIsReadOnlyUntilPromoted(t *testing.T) {
 	}})
 	expectCode(t, "delete records", deleted.Topics[0].Partitions[0].ErrorCode, kerr.PolicyViolation)
 
-	must(t, b.topics.SetMirrorState(t.Context(), "old", []uuid.UUID{topic.ID}, assignment.Promoting))
+	must.Succeed(t, b.topics.SetMirrorState(t.Context(), "old", []uuid.UUID{topic.ID}, assignment.Promoting))
 	expectCode(t, "produce while promoting", produce(5), kerr.NotEnoughReplicas)
 	expectCode(t, "add while promoting", w.add(3, "t", 0)[0], kerr.ConcurrentTransactions)
-	must(t, b.topics.SetMirrorState(t.Context(), "old", []uuid.UUID{topic.ID}, assignment.Promoted))
+	must.Succeed(t, b.topics.SetMirrorState(t.Context(), "old", []uuid.UUID{topic.ID}, assignment.Promoted))
 	expectCode(t, "produce before the leader has promoted", produce(6), kerr.NotEnoughReplicas)
 
-	must(t, p.Promote(t.Context()))
+	must.Succeed(t, p.Promote(t.Context()))
 	expectCode(t, "overtaking batch", produce(7), kerr.OutOfOrderSequenceNumber)
 	expectCode(t, "retry", produce(5), nil)
 	expectCode(t, "add after the promotion", w.add(3, "t", 0)[0], nil)
@@ -53,8 +54,8 @@ func TestMirroredEpochZeroEndsAtThePromotion(t *testing.T) {
 	b := newBench(t)
 	p := b.partition(b.mirrorTopic(), 0)
 	_, _, err := p.AppendMirrored(records(t, "a", "b"))
-	must(t, err)
-	must(t, p.Promote(t.Context()))
+	must.Succeed(t, err)
+	must.Succeed(t, p.Promote(t.Context()))
 	b.write("t", 0, "c")
 	response := ask[*kmsg.OffsetForLeaderEpochResponse](b, &kmsg.OffsetForLeaderEpochRequest{Version: 4, Topics: []kmsg.OffsetForLeaderEpochRequestTopic{
 		{Topic: "t", Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{{CurrentLeaderEpoch: -1}}},

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.opentelemetry.io/otel/metric/noop"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/sharesession"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/sharepartition"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
@@ -169,7 +170,7 @@ func (w *queueWorker) fetches(want string, batches ...ackBatch) {
 			if section := reply.Sections[t][i]; section != nil {
 				data, letters := make([]byte, section.Size()), ""
 				_, err := section.ReadAt(data, 0)
-				must(w.q.t, err)
+				must.Succeed(w.q.t, err)
 				section.Release()
 				for _, value := range values(w.q.t, data) {
 					letters += strings.Trim(value[:1], "\x00") // a marker's value begins with 0

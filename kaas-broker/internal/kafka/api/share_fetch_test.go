@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/sharepartition"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/groupconfig"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -116,7 +117,7 @@ func TestShareFetchSkipsDeletedRecords(t *testing.T) {
 		a := q.worker("a")
 		a.fetches("0-1#1 ab")
 		_, err := q.partition(q.jobs, 0).DeleteRecords(q.t.Context(), 3)
-		must(q.t, err)
+		must.Succeed(q.t, err)
 		a.fetches("3-3#1 cd", acked(0, 1, ackRelease))
 	})
 }
@@ -134,8 +135,8 @@ func TestShareFetchOfTransactions(t *testing.T) {
 				if err == nil && value != "e" {
 					ticket, err = log.AppendMarker(storage.MarkerAppend{ProducerID: 1, Marker: batch.Marker{Commit: i%2 == 1}})
 				}
-				must(q.t, err)
-				must(q.t, ticket.WaitDurable(q.t.Context()))
+				must.Succeed(q.t, err)
+				must.Succeed(q.t, ticket.WaitDurable(q.t.Context()))
 			}
 			q.worker("a").fetches(want)
 		})

@@ -17,6 +17,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/producerids"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/audit"
@@ -141,11 +142,11 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 	b := &bench{t: t, fs: s.fs, catalog: catalog.New(), decodeCounters: &batch.Tripwires{}}
 	b.conn = protocol.NewConn(protocol.ConnInfo{ID: "test", Listener: listenerName, Subject: auth.Subject{Principal: protocol.Anonymous}, Draining: s.draining})
 	cluster, err := clusterdir.Open(context.Background(), s.fs, clusterdir.Options{Path: "__cluster"})
-	must(t, err)
+	must.Succeed(t, err)
 	b.volume, err = storage.OpenVolume(s.fs, storage.VolumeOptions{ClusterID: cluster.ClusterID(), ID: "default"})
-	must(t, err)
+	must.Succeed(t, err)
 	b.engine, err = storage.NewEngine(storage.Options{Tripwires: b.decodeCounters, RetentionInterval: -1, Remote: s.remote})
-	must(t, err)
+	must.Succeed(t, err)
 	pool := poolOf(s.dataDir, b.volume, s.volumes)
 	owned := ownership.Options{ClusterID: cluster.ClusterID(), Engine: b.engine, Volumes: pool, Catalog: b.catalog}
 	if s.groups != nil {
@@ -156,7 +157,7 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 		return topicconfig.Resolve(s.config.Values, overrides)
 	}
 	ledger, err := assignment.Open(cluster.Root(), assignment.Options{Publish: catalog.NewFollower(b.catalog, resolve).Apply})
-	must(t, err)
+	must.Succeed(t, err)
 	b.ledger = ledger
 	b.topics = metastore.New(metastore.Options{
 		Ledger: ledger, Catalog: b.catalog, Floor: cluster, Volumes: pool, Resolve: resolve, Abandon: b.partitions.Abandon,
@@ -178,7 +179,7 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 		running.Wait()
 		_ = b.partitions.Shutdown(context.Background())
 		ledger.Close()
-		must(t, errors.Join(b.engine.Close(), cluster.Close()))
+		must.Succeed(t, errors.Join(b.engine.Close(), cluster.Close()))
 	})
 	if s.transactions != nil {
 		b.transactions = s.transactions(b.transactions)
@@ -223,13 +224,6 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 	return b
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // topic makes a topic, with configuration given as pairs of name and value, and waits until it is
 // served.
 func (b *bench) topic(name string, partitions int32, pairs ...string) *catalog.Topic {
@@ -239,10 +233,10 @@ func (b *bench) topic(name string, partitions int32, pairs ...string) *catalog.T
 		overrides[pairs[i]] = pairs[i+1]
 	}
 	made := b.topics.CreateTopics(context.Background(), []metastore.NewTopic{{Name: name, Partitions: partitions, Config: overrides}}, false)[0]
-	must(b.t, made.Err)
+	must.Succeed(b.t, made.Err)
 	for index := range partitions {
 		_, err := b.partitions.Await(context.Background(), made.Topic, index)
-		must(b.t, err)
+		must.Succeed(b.t, err)
 	}
 	return made.Topic
 }
@@ -254,13 +248,13 @@ func (b *bench) remove(name string) {
 	if !known {
 		b.t.Fatalf("no topic %s", name)
 	}
-	must(b.t, b.topics.DeleteTopics(context.Background(), []uuid.UUID{topic.ID})[0])
+	must.Succeed(b.t, b.topics.DeleteTopics(context.Background(), []uuid.UUID{topic.ID})[0])
 }
 
 func (b *bench) partition(topic *catalog.Topic, index int32) *storage.Partition {
 	b.t.Helper()
 	p, err := b.partitions.Await(context.Background(), topic, index)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return p
 }
 
@@ -269,9 +263,9 @@ func (b *bench) partition(topic *catalog.Topic, index int32) *storage.Partition 
 func (b *bench) steal(topic *catalog.Topic, index int32) *storage.Partition {
 	b.t.Helper()
 	dir, err := b.fs.OpenDir(fmt.Sprintf("%s/%s/%d", topic.Name, topic.ID, index))
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	p, err := b.engine.Take(context.Background(), dir, storage.TakeOptions{Label: "thief", Volume: b.volume, Config: storage.DefaultConfig()})
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return p
 }
 
@@ -281,9 +275,9 @@ func (b *bench) writeElsewhere(topic *catalog.Topic, index int32, records batch.
 	b.t.Helper()
 	thief := b.steal(topic, index)
 	ticket, err := thief.Append(records, storage.AppendOptions{})
-	must(b.t, err)
-	must(b.t, ticket.WaitDurable(context.Background()))
-	must(b.t, thief.Handover(context.Background()))
+	must.Succeed(b.t, err)
+	must.Succeed(b.t, ticket.WaitDurable(context.Background()))
+	must.Succeed(b.t, thief.Handover(context.Background()))
 	return thief.Epoch()
 }
 
@@ -292,7 +286,7 @@ func (b *bench) start(ctx context.Context, request kmsg.Request) (codec.RequestH
 	b.t.Helper()
 	header := codec.RequestHeader{Key: request.Key(), Version: request.GetVersion(), CorrelationID: 99}
 	decoded, err := codec.Latest().DecodeRequest(header, request.AppendTo(nil))
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	row, known := b.rows[header.Key]
 	if !known {
 		b.t.Fatalf("no handler for key %d", header.Key)
@@ -305,7 +299,7 @@ func (b *bench) reply(request kmsg.Request) (codec.RequestHeader, protocol.Reply
 	b.t.Helper()
 	header, finish := b.start(context.Background(), request)
 	reply, err := finish(context.Background())
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return header, reply
 }
 
@@ -333,7 +327,7 @@ func read[R kmsg.Response](b *bench, header codec.RequestHeader, request kmsg.Re
 	if response.IsFlexible() {
 		skip = 9
 	}
-	must(b.t, response.ReadFrom(wire[skip:]))
+	must.Succeed(b.t, response.ReadFrom(wire[skip:]))
 	if fetch, is := request.(*kmsg.FetchRequest); is && fetch.Version >= 4 {
 		checkFetchBounds(b.t, fetch, response.(*kmsg.FetchResponse))
 	}
@@ -389,7 +383,7 @@ func build(t testing.TB, adjust func(*batch.Builder), values ...string) batch.Ba
 		builder.Add(int64(1000+1000*i), []byte("key"), []byte(value))
 	}
 	b, err := builder.Build()
-	must(t, err)
+	must.Succeed(t, err)
 	return b
 }
 
@@ -439,9 +433,9 @@ func values(t testing.TB, set []byte) []string {
 		if errors.Is(err, batch.ErrTruncated) {
 			break
 		}
-		must(t, err)
+		must.Succeed(t, err)
 		for record, err := range b.Records(nil, batch.SiteTool, 0) {
-			must(t, err)
+			must.Succeed(t, err)
 			all = append(all, string(record.Value))
 		}
 		set = rest

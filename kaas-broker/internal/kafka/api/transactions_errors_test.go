@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 )
@@ -78,7 +79,7 @@ func TestBatchOfAClosedConnectionBeginsNoTransaction(t *testing.T) {
 	request := w.produceRequest("t", "aborted", "too")
 	header, finish := w.b.start(ctx, request)
 	reply, err := finish(t.Context())
-	must(t, err)
+	must.Succeed(t, err)
 	late := read[*kmsg.ProduceResponse](w.b, header, request, reply).Topics[0].Partitions[0]
 	expectCode(t, "the late batch", late.ErrorCode, kerr.RequestTimedOut)
 	next := ask[*kmsg.ProduceResponse](w.b, w.produceRequest("t", "next")).Topics[0].Partitions[0]
@@ -97,7 +98,7 @@ func TestBatchOfAClosedConnectionJoinsNoTransaction(t *testing.T) {
 	request := w.produceRequest("t", "aborted")
 	header, finish := w.b.start(ctx, request)
 	reply, err := finish(t.Context())
-	must(t, err)
+	must.Succeed(t, err)
 	late := read[*kmsg.ProduceResponse](w.b, header, request, reply).Topics[0].Partitions[0]
 	expectCode(t, "the late batch", late.ErrorCode, kerr.RequestTimedOut)
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/delivery"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
@@ -85,7 +86,7 @@ func startMember(t *testing.T, filesystem vfs.FS, node int32, know *leaders, led
 		cancel()
 		running.Wait()
 		server.Close()
-		must(t, m.engine.Close())
+		must.Succeed(t, m.engine.Close())
 	})
 	return m
 }
@@ -94,12 +95,12 @@ func startMember(t *testing.T, filesystem vfs.FS, node int32, know *leaders, led
 // the other.
 func TestTransactionOverTwoBrokers(t *testing.T) {
 	filesystem := vfs.NewMem(64 << 20)
-	must(t, filesystem.MkdirAll("__coordinator"))
+	must.Succeed(t, filesystem.MkdirAll("__coordinator"))
 	slots, err := filesystem.OpenDir("__coordinator")
-	must(t, err)
+	must.Succeed(t, err)
 	_, err = slot.EnsureSlots(slots, slot.DefaultCount, 0)
-	must(t, err)
-	must(t, slots.Close())
+	must.Succeed(t, err)
+	must.Succeed(t, slots.Close())
 	volume, topic := topicOn(t, filesystem, 2)
 	engine := newEngine(t)
 	first, second := partitions{}, partitions{}
@@ -123,14 +124,14 @@ func TestTransactionOverTwoBrokers(t *testing.T) {
 
 	ctx := t.Context()
 	producer, err := transactions.InitProducerID(ctx, "tx", coordinator.InitProducer{Timeout: time.Minute, Producer: coordinator.Producer{ID: -1, Epoch: -1}})
-	must(t, err)
+	must.Succeed(t, err)
 	both := []coordinator.TransactionPartition{in("t", topic.ID, 0), in("t", topic.ID, 1)}
 	var slowest time.Duration
 	for n := range int32(20) {
-		must(t, untilMarked(func() error { return transactions.AddPartitions(ctx, "tx", producer, both) }))
-		must(t, transactions.AddOffsets(ctx, "tx", producer, consumers))
+		must.Succeed(t, untilMarked(func() error { return transactions.AddPartitions(ctx, "tx", producer, both) }))
+		must.Succeed(t, transactions.AddOffsets(ctx, "tx", producer, consumers))
 		results, err := groups.VerifyPartitions(ctx, "tx", producer, both[1:])
-		must(t, errors.Join(append(results, err)...))
+		must.Succeed(t, errors.Join(append(results, err)...))
 		for _, log := range logs {
 			write(t, log, producer, n)
 		}
@@ -138,10 +139,10 @@ func TestTransactionOverTwoBrokers(t *testing.T) {
 			TransactionalID: "tx", Producer: producer, Identity: group.Identity{Generation: -1},
 			Offsets: []coordinator.CommitOffset{{Partition: offset.Partition{Topic: "in"}, Offset: int64(n), LeaderEpoch: -1, CommitTime: -1}},
 		})
-		must(t, errors.Join(append(results, err)...))
-		must(t, transactions.EndTransaction(ctx, "tx", producer, true))
+		must.Succeed(t, errors.Join(append(results, err)...))
+		must.Succeed(t, transactions.EndTransaction(ctx, "tx", producer, true))
 		began := time.Now()
-		must(t, untilMarked(func() error { return transactions.EndTransaction(ctx, "tx", producer, true) }))
+		must.Succeed(t, untilMarked(func() error { return transactions.EndTransaction(ctx, "tx", producer, true) }))
 		slowest = max(slowest, time.Since(began))
 		for i, log := range logs {
 			if got := log.Offsets(); got.LastStable != got.LogEnd || got.LogEnd != int64(2*n+2) {
@@ -149,7 +150,7 @@ func TestTransactionOverTwoBrokers(t *testing.T) {
 			}
 		}
 		fetched, err := groups.Fetch(ctx, consumers, coordinator.FetchRequest{RequireStable: true, Partitions: []offset.Partition{{Topic: "in"}}})
-		must(t, err)
+		must.Succeed(t, err)
 		if fetched[0].Err != nil || fetched[0].Offset != int64(n) {
 			t.Errorf("after transaction %d the group is at %+v", n, fetched[0])
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/delivery"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -33,9 +34,9 @@ func (p partitions) Partition(topic uuid.UUID, index int32) (*storage.Partition,
 func topicOn(t *testing.T, filesystem vfs.FS, count int32) (*storage.Volume, topicdir.Topic) {
 	t.Helper()
 	volume, err := storage.OpenVolume(filesystem, storage.VolumeOptions{ClusterID: "cluster", ID: "default"})
-	must(t, err)
+	must.Succeed(t, err)
 	topic := topicdir.Topic{Name: "t", ID: uuid.New(), Partitions: count}
-	must(t, topicdir.Create(context.Background(), volume, topic, 0, 0))
+	must.Succeed(t, topicdir.Create(context.Background(), volume, topic, 0, 0))
 	return volume, topic
 }
 
@@ -43,11 +44,11 @@ func topicOn(t *testing.T, filesystem vfs.FS, count int32) (*storage.Volume, top
 func (p partitions) take(t *testing.T, engine *storage.Engine, volume *storage.Volume, topic topicdir.Topic, index int32) *storage.Partition {
 	t.Helper()
 	dir, err := topicdir.OpenPartition(volume, topic, index, 0)
-	must(t, err)
+	must.Succeed(t, err)
 	c := storage.DefaultConfig()
 	c.VerifyTransactions = false
 	taken, err := engine.Take(context.Background(), dir, storage.TakeOptions{Label: fmt.Sprintf("t-%d", index), Volume: volume, Config: c})
-	must(t, err)
+	must.Succeed(t, err)
 	p[peer.Key{Topic: topic.ID, Partition: index}] = taken
 	return taken
 }
@@ -59,16 +60,16 @@ func write(t *testing.T, p *storage.Partition, producer coordinator.Producer, se
 	builder.ProducerID, builder.ProducerEpoch, builder.BaseSequence, builder.Transactional = producer.ID, producer.Epoch, sequence, true
 	builder.Add(1, []byte("key"), []byte("value"))
 	data, err := builder.Build()
-	must(t, err)
+	must.Succeed(t, err)
 	ticket, err := p.Append(data, storage.AppendOptions{})
-	must(t, err)
-	must(t, ticket.WaitDurable(context.Background()))
+	must.Succeed(t, err)
+	must.Succeed(t, ticket.WaitDurable(context.Background()))
 }
 
 func newEngine(t *testing.T) *storage.Engine {
 	t.Helper()
 	engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1})
-	must(t, err)
+	must.Succeed(t, err)
 	return engine
 }
 
@@ -91,7 +92,7 @@ func TestLocalMarkers(t *testing.T) {
 				t.Errorf("the log is %+v", got)
 			}
 		}
-		must(t, engine.Close())
+		must.Succeed(t, engine.Close())
 	})
 }
 
@@ -116,7 +117,7 @@ func TestMarkerAfterAnAdministrator(t *testing.T) {
 			syncs := make(chan error)
 			hold.Store(&syncs)
 			_, err := p.AppendMarker(storage.MarkerAppend{ProducerID: 7, Epoch: 1})
-			must(t, err)
+			must.Succeed(t, err)
 			answer := make(chan error, 1)
 			go func() {
 				answer <- local.WriteMarkers(context.Background(), coordinator.Marker{ProducerID: 7, Commit: true}, []coordinator.TransactionPartition{in("t", topic.ID, int32(index))})[0]
@@ -134,6 +135,6 @@ func TestMarkerAfterAnAdministrator(t *testing.T) {
 				t.Errorf("answered %v, want %v", err, want)
 			}
 		}
-		must(t, engine.Close())
+		must.Succeed(t, engine.Close())
 	})
 }

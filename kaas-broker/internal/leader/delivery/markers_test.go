@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/delivery"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
@@ -97,7 +98,7 @@ func TestSlotsThatAreLedElsewhere(t *testing.T) {
 	}
 	s := delivery.Slots{Self: 1, Count: 1, Leaders: know, Remote: net.at}
 	ctx := t.Context()
-	must(t, s.MarkOffsets(ctx, 3, coordinator.Marker{}))
+	must.Succeed(t, s.MarkOffsets(ctx, 3, coordinator.Marker{}))
 	if err := s.MarkOffsets(ctx, 1, coordinator.Marker{}); !errors.Is(err, coordinator.ErrNotCoordinator) {
 		t.Errorf("a slot of this broker: %v", err)
 	}
@@ -105,8 +106,8 @@ func TestSlotsThatAreLedElsewhere(t *testing.T) {
 		t.Error("a slot without leader took a marker")
 	}
 	_, err := s.VerifyTransaction(ctx, coordinator.Verification{TransactionalID: "tx"})
-	must(t, err)
-	must(t, s.ForgetTopic(ctx, []int{0, 3, 4}, "t", uuid.New()))
+	must.Succeed(t, err)
+	must.Succeed(t, s.ForgetTopic(ctx, []int{0, 3, 4}, "t", uuid.New()))
 	if err := s.ForgetTopic(ctx, []int{2, 4}, "u", uuid.New()); err == nil {
 		t.Error("a topic counts as forgotten by a slot without leader")
 	}

@@ -8,19 +8,13 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/journals"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func policyOf(controller int32, formatEpoch int64) *policy.Policy {
 	return &policy.Policy{Version: assignment.Version{Epoch: controller}, FormatEpoch: formatEpoch}
@@ -30,15 +24,15 @@ func policyOf(controller int32, formatEpoch int64) *policy.Policy {
 func outdatedBroker(t *testing.T) *Broker {
 	t.Helper()
 	dir, err := clusterdir.Open(t.Context(), vfs.NewMem(0), clusterdir.Options{Level: clusterdir.CoordinatorLevel})
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { _ = dir.Close() })
 	b, err := Open(Options{Store: &journals.Store{Cluster: dir}})
-	must(t, err)
+	must.Succeed(t, err)
 	b.owner = "owner"
 	b.Announce(policyOf(1, 0))
-	must(t, b.refresh(t.Context()))
-	must(t, b.Admit())
-	must(t, dir.SetFormat(clusterdir.Format{Level: 1, Target: 1, Ceiling: 1, Epoch: 1}, func() error { return nil }))
+	must.Succeed(t, b.refresh(t.Context()))
+	must.Succeed(t, b.Admit())
+	must.Succeed(t, dir.SetFormat(clusterdir.Format{Level: 1, Target: 1, Ceiling: 1, Epoch: 1}, func() error { return nil }))
 	return b
 }
 
@@ -61,14 +55,14 @@ func TestLateBrokerWritesNothingOfLevel3(t *testing.T) {
 				if err := b.GuardPolicy(addSettings)(policy.New()); !errors.Is(err, ErrOutdated) {
 					t.Errorf("group settings: %v", err)
 				}
-				must(t, b.GuardPolicy(func(*policy.Policy) error { return nil })(policy.New()))
+				must.Succeed(t, b.GuardPolicy(func(*policy.Policy) error { return nil })(policy.New()))
 
 				ctx, cancel := context.WithCancel(t.Context())
 				var running sync.WaitGroup
 				defer running.Wait()
 				defer cancel()
 				running.Go(func() { _ = b.Run(ctx) })
-				must(t, b.Admit())
+				must.Succeed(t, b.Admit())
 				if level, features := b.Writable(), b.CoordinatorFeatures(); level != 1 || features.ConsumerGroups || features.TransactionsV2 {
 					t.Errorf("admitted at level %d with %+v", level, features)
 				}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/journals"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -19,19 +20,19 @@ import (
 func controllerAtMirrorLevel(t *testing.T) *controller {
 	t.Helper()
 	dir, err := clusterdir.Open(t.Context(), vfs.NewMem(0), clusterdir.Options{Level: clusterdir.MirrorLevel})
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { _ = dir.Close() })
 	c := &controller{store: &journals.Store{Cluster: dir}, term: Term{Check: func() error { return nil }}}
 	c.broker, err = Open(Options{Store: c.store})
-	must(t, err)
+	must.Succeed(t, err)
 	c.broker.owner = "owner"
 	c.term.Ledger, err = assignment.Open(dir.Root(), assignment.Options{Epoch: 1})
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(c.term.Ledger.Close)
 	c.term.Policies, err = policy.Open(dir.Root(), policy.Options{Epoch: 1})
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(c.term.Policies.Close)
-	must(t, c.load())
+	must.Succeed(t, c.load())
 	return c
 }
 
@@ -46,7 +47,7 @@ func (c *controller) putMirrorTopic(t *testing.T, state assignment.TopicState, m
 		d.Put(&assignment.Topic{Name: "orders", ID: uuid.UUID{1}, State: state, Mirror: assignment.Mirror{Name: mirror}})
 		return nil
 	})
-	must(t, err)
+	must.Succeed(t, err)
 }
 
 func TestLoweringNamesWhatUsesMirrors(t *testing.T) {
@@ -62,22 +63,22 @@ func TestLoweringNamesWhatUsesMirrors(t *testing.T) {
 			}
 		}
 		_, err := c.term.Policies.Change(t.Context(), c.broker.GuardPolicy(addMirror))
-		must(t, err)
+		must.Succeed(t, err)
 		refused(`mirrors exist ("old")`)
 		_, err = c.term.Policies.Change(t.Context(), func(next *policy.Policy) error {
 			clear(next.Mirrors)
 			next.Groups["billing"] = map[string]string{"consumer.session.timeout.ms": "50000"} // level 3 keeps these
 			return nil
 		})
-		must(t, err)
+		must.Succeed(t, err)
 		c.putMirrorTopic(t, assignment.Kept, "old")
 		refused(`soft-deleted ("orders")`)
 		c.putMirrorTopic(t, assignment.Live, "old")
 		refused(`not promoted yet ("orders")`)
 
 		c.putMirrorTopic(t, assignment.Deleting, "old")
-		must(t, c.accept(t.Context(), request{Change: Change{Level: 3, Downgrade: true}}).err)
-		must(t, c.broker.refresh(t.Context()))
+		must.Succeed(t, c.accept(t.Context(), request{Change: Change{Level: 3, Downgrade: true}}).err)
+		must.Succeed(t, c.broker.refresh(t.Context()))
 		if err := c.pass(t.Context()); err == nil || !strings.Contains(err.Error(), `being removed ("orders")`) || c.format.Ceiling != 4 {
 			t.Errorf("with the files of a deleted topic: %v at %+v", err, c.format)
 		}
@@ -106,7 +107,7 @@ func TestLoweringAndANewMirrorExcludeEachOther(t *testing.T) {
 	})
 	t.Run("the lowering is not applied yet", func(t *testing.T) {
 		c := controllerAtMirrorLevel(t)
-		must(t, c.accept(t.Context(), lower).err)
+		must.Succeed(t, c.accept(t.Context(), lower).err)
 		_, err := c.term.Policies.Change(t.Context(), c.broker.GuardPolicy(addMirror))
 		if !errors.Is(err, ErrTooLow) || !strings.Contains(err.Error(), "kaas format-level set 4") {
 			t.Errorf("the mirror: %v", err)

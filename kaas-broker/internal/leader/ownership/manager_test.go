@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -78,7 +79,7 @@ func TestAbandonClosesAndWritesNothing(t *testing.T) {
 				var open []*storage.Partition
 				for index := range topic.Partitions {
 					open = append(open, b.led(topic, index))
-					must(t, write(t, open[index]))
+					must.Succeed(t, write(t, open[index]))
 				}
 				synctest.Wait()
 				changes := b.countChanges()
@@ -108,7 +109,7 @@ func TestAbandonClosesAndWritesNothing(t *testing.T) {
 					t.Errorf("impatient: %v", err)
 				}
 				close(closing)
-				must(t, <-returned)
+				must.Succeed(t, <-returned)
 				for _, p := range open {
 					<-p.Closed()
 				}
@@ -116,7 +117,7 @@ func TestAbandonClosesAndWritesNothing(t *testing.T) {
 					t.Errorf("%d changes were made to files", n)
 				}
 				b.expect(topic, 0, ownership.ErrUnknownPartition)
-				must(t, b.Abandon(context.Background(), topic.ID))
+				must.Succeed(t, b.Abandon(context.Background(), topic.ID))
 			})
 		})
 	}
@@ -140,7 +141,7 @@ func TestAbandonEndsTakeovers(t *testing.T) {
 		synctest.Wait()
 		b.catalog.Update(nil, []string{"t"})
 		began := time.Now()
-		must(t, b.Abandon(context.Background(), topic.ID))
+		must.Succeed(t, b.Abandon(context.Background(), topic.ID))
 		if err := <-waited; !errors.Is(err, ownership.ErrUnknownPartition) {
 			t.Errorf("who waited was told %v", err)
 		}
@@ -157,9 +158,9 @@ func TestShutdownHandsOver(t *testing.T) {
 	bubble(t, ownership.Options{}, func(b *bench) {
 		topic := b.publish("t", 3)
 		for index := range topic.Partitions {
-			must(t, write(t, b.led(topic, index)))
+			must.Succeed(t, write(t, b.led(topic, index)))
 		}
-		must(t, b.Shutdown(context.Background()))
+		must.Succeed(t, b.Shutdown(context.Background()))
 		for index := range topic.Partitions {
 			if names := b.names(topic, index); claimed(names) {
 				t.Errorf("partition %d has a claim still: %v", index, names)
@@ -184,7 +185,7 @@ func TestShutdownTellsWhatItCouldNotHandOver(t *testing.T) {
 	bubble(t, ownership.Options{}, func(b *bench) {
 		topic := b.publish("t", 2)
 		for index := range topic.Partitions {
-			must(t, write(t, b.led(topic, index)))
+			must.Succeed(t, write(t, b.led(topic, index)))
 		}
 		synctest.Wait()
 		b.onFile(func(op vfs.Op) error {
@@ -208,7 +209,7 @@ func TestShutdownLeavesFencedPartitionsToTheirNewLeader(t *testing.T) {
 		topic := b.publish("t", 1)
 		b.led(topic, 0)
 		b.steal(topic, 0)
-		must(t, b.Shutdown(context.Background()))
+		must.Succeed(t, b.Shutdown(context.Background()))
 	})
 }
 
@@ -229,7 +230,7 @@ func TestShutdownDoesNotWaitForAHungVolume(t *testing.T) {
 		b.catalog.Update([]*catalog.Topic{other}, nil)
 		b.expect(other, 0, ownership.ErrTakingOver)
 		began := time.Now()
-		must(t, b.Shutdown(context.Background()))
+		must.Succeed(t, b.Shutdown(context.Background()))
 		if took := time.Since(began); took != 0 {
 			t.Errorf("took %s", took)
 		}
@@ -242,7 +243,7 @@ func TestCloseWritesNothing(t *testing.T) {
 	bubble(t, ownership.Options{}, func(b *bench) {
 		topic := b.publish("t", 2)
 		p := b.led(topic, 0)
-		must(t, write(t, p))
+		must.Succeed(t, write(t, p))
 		synctest.Wait()
 		changes := b.countChanges()
 		b.Close()

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
@@ -55,7 +56,7 @@ func (b *bench) places(topic *catalog.Topic) []string {
 	var found []string
 	for name, d := range b.disks() {
 		copies, err := topicdir.Copies(d.volume, dirs(topic))
-		must(b.t, err)
+		must.Succeed(b.t, err)
 		for _, c := range copies {
 			if c.Partition == 0 {
 				found = append(found, fmt.Sprintf("%s:%d", name, c.Of))
@@ -196,7 +197,7 @@ func TestRequestsOfAClusterWaitForTheEndOfAMove(t *testing.T) {
 	p := &plan{mine: map[assignment.Key]bool{}, leaderless: true}
 	bubble(t, ownership.Options{Plan: p}, func(b *bench) {
 		topic := failOver(b, p, 1)
-		must(t, b.produce(topic))
+		must.Succeed(t, b.produce(topic))
 		time.Sleep(time.Minute)
 		at := b.others["bulk"].stepwise()
 		topic = b.send(topic, "bulk")
@@ -210,7 +211,7 @@ func TestRequestsOfAClusterWaitForTheEndOfAMove(t *testing.T) {
 			at.proceed <- struct{}{}
 		}
 		b.led(topic, 0)
-		must(t, b.produce(topic))
+		must.Succeed(t, b.produce(topic))
 	})
 }
 
@@ -226,7 +227,7 @@ func TestOldDirectoryStaysUntilTheCatalogShowsTheNewOne(t *testing.T) {
 	}}
 	bubbleBefore(t, o, func(made *bench) { b = made }, func(b *bench) {
 		topic := b.publish("t", 1)
-		must(t, write(t, b.led(topic, 0)))
+		must.Succeed(t, write(t, b.led(topic, 0)))
 		b.send(topic, "bulk")
 		time.Sleep(7 * time.Hour) // a sweep for old directories has run
 		if places := b.places(topic); !slices.Equal(places, []string{"bulk:1", "default:0"}) {
@@ -238,8 +239,8 @@ func TestOldDirectoryStaysUntilTheCatalogShowsTheNewOne(t *testing.T) {
 		if places := b.places(topic); !slices.Equal(places, []string{"bulk:1"}) {
 			t.Errorf("afterwards: %v", places)
 		}
-		must(t, b.produce(topic))
-		must(t, b.readable(topic, 2))
+		must.Succeed(t, b.produce(topic))
+		must.Succeed(t, b.readable(topic, 2))
 	})
 }
 
@@ -249,7 +250,7 @@ func TestFollowsMovesThatTheCatalogDoesNotKnow(t *testing.T) {
 		var topic *catalog.Topic
 		first.manage(ownership.Options{}, func(*bench) {}, func(b *bench) {
 			topic = b.publish("t", 1)
-			must(t, write(t, b.led(topic, 0)))
+			must.Succeed(t, write(t, b.led(topic, 0)))
 			for _, d := range b.disks() {
 				d.onFile(func(op vfs.Op) error { // no directory can be removed
 					if op.Kind == vfs.OpMkdir && op.Name == deleter {
@@ -260,7 +261,7 @@ func TestFollowsMovesThatTheCatalogDoesNotKnow(t *testing.T) {
 			}
 			b.send(topic, "bulk")
 			b.home(topic)
-			must(t, b.record(context.Background(), b.Led()[0]))
+			must.Succeed(t, b.record(context.Background(), b.Led()[0]))
 			next, _ := b.catalog.Snapshot().ByID(topic.ID)
 			b.send(next, "fast")
 			if home := b.home(topic); home.Volume != "fast" {
@@ -270,11 +271,11 @@ func TestFollowsMovesThatTheCatalogDoesNotKnow(t *testing.T) {
 		second := newBench(t, first)
 		second.manage(ownership.Options{}, func(b *bench) { b.catalog.Update([]*catalog.Topic{topic}, nil) }, func(b *bench) {
 			began := time.Now()
-			must(t, write(t, b.led(topic, 0)))
+			must.Succeed(t, write(t, b.led(topic, 0)))
 			if home := b.home(topic); home.Volume != "fast" || time.Since(began) != 0 {
 				t.Errorf("led in %v after %s", home, time.Since(began))
 			}
-			must(t, b.readable(topic, 2))
+			must.Succeed(t, b.readable(topic, 2))
 		})
 	})
 }
@@ -291,7 +292,7 @@ func TestMoveSurvivesADeathAtEachStep(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			ran := make(chan error, 1)
 			go func() { ran <- b.Run(ctx) }()
-			must(t, write(t, b.led(topic, 0)))
+			must.Succeed(t, write(t, b.led(topic, 0)))
 			synctest.Wait()
 			var operations atomic.Int64
 			for _, d := range b.disks() {
@@ -306,7 +307,7 @@ func TestMoveSurvivesADeathAtEachStep(t *testing.T) {
 			synctest.Wait()
 			died = operations.Load() >= step
 			cancel()
-			must(t, <-ran)
+			must.Succeed(t, <-ran)
 			b.Close()
 			_ = b.engine.Close()
 
@@ -337,7 +338,7 @@ func TestMoveToAFullVolume(t *testing.T) {
 	var b *bench
 	bubbleBefore(t, ownership.Options{Arrived: func(ctx context.Context, led office.Led) error { return b.record(ctx, led) }}, func(made *bench) { b = made }, func(b *bench) {
 		topic := b.publish("t", 1)
-		must(t, write(t, b.led(topic, 0)))
+		must.Succeed(t, write(t, b.led(topic, 0)))
 		bulk := b.others["bulk"]
 		bulk.onFile(func(op vfs.Op) error {
 			if op.Kind == vfs.OpWriteAt && strings.HasSuffix(op.Name, ".log") {
@@ -348,8 +349,8 @@ func TestMoveToAFullVolume(t *testing.T) {
 		b.send(topic, "bulk")
 		for written := int64(2); written < 6; written++ {
 			time.Sleep(time.Minute)
-			must(t, b.produce(topic))
-			must(t, b.readable(topic, written))
+			must.Succeed(t, b.produce(topic))
+			must.Succeed(t, b.readable(topic, written))
 			if places := b.places(topic); !slices.Equal(places, []string{"default:0"}) {
 				t.Errorf("while the target is full: %v", places)
 			}
@@ -362,7 +363,7 @@ func TestMoveToAFullVolume(t *testing.T) {
 		if home := b.home(topic); home.Volume != "bulk" {
 			t.Errorf("led in %v", home)
 		}
-		must(t, b.readable(topic, 5))
+		must.Succeed(t, b.readable(topic, 5))
 	})
 }
 
@@ -371,7 +372,7 @@ func TestTargetChangesDuringTheMove(t *testing.T) {
 		t.Run("to "+to, func(t *testing.T) {
 			bubble(t, ownership.Options{}, func(b *bench) {
 				topic := b.publish("t", 1)
-				must(t, write(t, b.led(topic, 0)))
+				must.Succeed(t, write(t, b.led(topic, 0)))
 				at := b.others["bulk"].stepwise()
 				topic = b.send(topic, "bulk")
 				<-at.reached
@@ -386,8 +387,8 @@ func TestTargetChangesDuringTheMove(t *testing.T) {
 				if home := b.home(topic); home.Volume != want {
 					t.Errorf("led in %v", home)
 				}
-				must(t, b.produce(topic))
-				must(t, b.readable(topic, 2))
+				must.Succeed(t, b.produce(topic))
+				must.Succeed(t, b.readable(topic, 2))
 				time.Sleep(time.Hour) // virtual; the abandoned copy is removed in the background
 				if places := b.places(topic); slices.ContainsFunc(places, func(p string) bool { return strings.HasPrefix(p, "bulk") }) {
 					t.Errorf("directories %v", places)
@@ -400,13 +401,13 @@ func TestTargetChangesDuringTheMove(t *testing.T) {
 func TestDeletionDuringTheMove(t *testing.T) {
 	bubble(t, ownership.Options{}, func(b *bench) {
 		topic := b.publish("t", 1)
-		must(t, write(t, b.led(topic, 0)))
+		must.Succeed(t, write(t, b.led(topic, 0)))
 		at := b.others["bulk"].stepwise()
 		b.send(topic, "bulk")
 		<-at.reached
 		b.catalog.Update(nil, []string{"t"})
 		began := time.Now()
-		must(t, b.Abandon(context.Background(), topic.ID))
+		must.Succeed(t, b.Abandon(context.Background(), topic.ID))
 		if took := time.Since(began); took != 0 {
 			t.Errorf("took %s", took)
 		}
@@ -425,7 +426,7 @@ func TestDeletionDuringTheMove(t *testing.T) {
 func TestShutdownDuringTheMove(t *testing.T) {
 	bubble(t, ownership.Options{}, func(b *bench) {
 		topic := b.publish("t", 1)
-		must(t, write(t, b.led(topic, 0)))
+		must.Succeed(t, write(t, b.led(topic, 0)))
 		reached, proceed := make(chan struct{}), make(chan struct{})
 		var removes atomic.Bool
 		b.others["bulk"].onFile(func(op vfs.Op) error {
@@ -441,7 +442,7 @@ func TestShutdownDuringTheMove(t *testing.T) {
 		})
 		b.send(topic, "bulk")
 		<-reached
-		must(t, b.Shutdown(context.Background()))
+		must.Succeed(t, b.Shutdown(context.Background()))
 		close(proceed)
 		synctest.Wait()
 		if removes.Load() {
@@ -455,13 +456,13 @@ func TestReleaseDuringTheMove(t *testing.T) {
 		topic := b.publish("t", 1)
 		p.assign(key(topic, 0), true)
 		led := b.led(topic, 0)
-		must(b.t, write(b.t, led))
+		must.Succeed(b.t, write(b.t, led))
 		at := b.others["bulk"].stepwise()
 		b.send(topic, "bulk")
 		<-at.reached
 		began := time.Now()
 		p.assign(key(topic, 0), false)
-		must(b.t, b.Release(b.t.Context(), key(topic, 0), led.Epoch()))
+		must.Succeed(b.t, b.Release(b.t.Context(), key(topic, 0), led.Epoch()))
 		if claimed(b.names(topic, 0)) || time.Since(began) != 0 {
 			b.t.Errorf("handed over in %s with the names %v", time.Since(began), b.names(topic, 0))
 		}
@@ -476,7 +477,7 @@ func TestReleaseDuringTheLastStepOfTheMove(t *testing.T) {
 		topic := b.publish("t", 1)
 		p.assign(key(topic, 0), true)
 		led := b.led(topic, 0)
-		must(b.t, write(b.t, led))
+		must.Succeed(b.t, write(b.t, led))
 		reached, proceed := make(chan struct{}), make(chan struct{})
 		b.onFile(func(op vfs.Op) error {
 			if op.Kind == vfs.OpRename && strings.HasPrefix(op.NewName, "moved.") && !op.After {
@@ -492,33 +493,33 @@ func TestReleaseDuringTheLastStepOfTheMove(t *testing.T) {
 		go func() { released <- b.Release(context.Background(), key(topic, 0), led.Epoch()) }()
 		synctest.Wait()
 		close(proceed)
-		must(b.t, <-released)
+		must.Succeed(b.t, <-released)
 		p.assign(key(topic, 0), true)
 		if home := b.home(topic); home.Volume != "bulk" {
 			b.t.Errorf("led in %v", home)
 		}
-		must(b.t, b.readable(topic, 1))
+		must.Succeed(b.t, b.readable(topic, 1))
 	})
 }
 
 func TestLeadershipEndsDuringTheMove(t *testing.T) {
 	bubble(t, ownership.Options{}, func(b *bench) {
 		topic := b.publish("t", 1)
-		must(t, write(t, b.led(topic, 0)))
+		must.Succeed(t, write(t, b.led(topic, 0)))
 		at := b.others["bulk"].stepwise()
 		topic = b.send(topic, "bulk")
 		<-at.reached
 		b.onFile(func(vfs.Op) error { return nil })
-		must(t, b.endByError(topic))
+		must.Succeed(t, b.endByError(topic))
 		synctest.Wait()
-		must(t, b.produce(topic))
+		must.Succeed(t, b.produce(topic))
 		b.others["bulk"].onFile(nil)
 		at.proceed <- struct{}{}
 		time.Sleep(time.Second)
 		if home := b.home(topic); home.Volume != "bulk" {
 			t.Errorf("led in %v", home)
 		}
-		must(t, b.produce(topic))
+		must.Succeed(t, b.produce(topic))
 	})
 }
 
@@ -526,17 +527,17 @@ func TestOfflineVolume(t *testing.T) {
 	var b *bench
 	bubbleBefore(t, ownership.Options{Arrived: func(ctx context.Context, led office.Led) error { return b.record(ctx, led) }}, func(made *bench) { b = made }, func(b *bench) {
 		topic := b.publish("t", 1)
-		must(t, write(t, b.led(topic, 0)))
+		must.Succeed(t, write(t, b.led(topic, 0)))
 		b.pool.Replace("bulk", nil, errDisk)
 		topic = b.send(topic, "bulk")
 		time.Sleep(time.Hour)
-		must(t, b.produce(topic))
+		must.Succeed(t, b.produce(topic))
 		b.pool.Replace("bulk", b.others["bulk"].volume, nil)
 		if home := b.home(topic); home.Volume != "bulk" {
 			t.Errorf("led in %v when the target is there", home)
 		}
 
-		must(t, b.Release(context.Background(), key(topic, 0), b.led(topic, 0).Epoch()))
+		must.Succeed(t, b.Release(context.Background(), key(topic, 0), b.led(topic, 0).Epoch()))
 		b.pool.Replace("bulk", nil, errDisk)
 		current, _ := b.catalog.Snapshot().ByID(topic.ID)
 		b.expect(current, 0, ownership.ErrTakingOver)
@@ -549,7 +550,7 @@ func TestOfflineVolume(t *testing.T) {
 		if took := time.Since(began); took != 0 {
 			t.Errorf("taken after %s", took)
 		}
-		must(t, b.readable(current, 2))
+		must.Succeed(t, b.readable(current, 2))
 	})
 }
 
@@ -566,7 +567,7 @@ func TestOldDirectoryOnAVolumeThatWasOffline(t *testing.T) {
 	}}
 	bubbleBefore(t, o, func(made *bench) { b = made }, func(b *bench) {
 		topic := b.publish("t", 1)
-		must(t, write(t, b.led(topic, 0)))
+		must.Succeed(t, write(t, b.led(topic, 0)))
 		b.send(topic, "bulk")
 		b.home(topic)
 		known.Store(false)
@@ -590,7 +591,7 @@ func TestOldDirectoryOnAVolumeThatWasOffline(t *testing.T) {
 func TestTargetGoesOfflineDuringTheMove(t *testing.T) {
 	bubble(t, ownership.Options{}, func(b *bench) {
 		topic := b.publish("t", 1)
-		must(t, write(t, b.led(topic, 0)))
+		must.Succeed(t, write(t, b.led(topic, 0)))
 		bulk := b.others["bulk"]
 		at := bulk.stepwise()
 		topic = b.send(topic, "bulk")
@@ -600,24 +601,24 @@ func TestTargetGoesOfflineDuringTheMove(t *testing.T) {
 		if moves := b.Moves(); len(moves) != 1 || !errors.Is(moves[0].Failure, volumes.ErrOffline) {
 			t.Errorf("moves %+v", moves)
 		}
-		must(t, b.produce(topic))
+		must.Succeed(t, b.produce(topic))
 		bulk.onFile(nil)
 		at.proceed <- struct{}{}
 		b.pool.Replace("bulk", bulk.volume, nil)
 		if home := b.home(topic); home.Volume != "bulk" {
 			t.Errorf("led in %v when the target is back", home)
 		}
-		must(t, b.readable(topic, 2))
+		must.Succeed(t, b.readable(topic, 2))
 	})
 }
 
 func TestHungVolumeHoldsUpNoOther(t *testing.T) {
 	bubble(t, ownership.Options{Parallel: 1}, func(b *bench) {
 		hung := b.publish("hung", 1)
-		must(t, write(t, b.led(hung, 0)))
+		must.Succeed(t, write(t, b.led(hung, 0)))
 		b.send(hung, "bulk")
 		b.home(hung)
-		must(t, b.Release(context.Background(), key(hung, 0), 2))
+		must.Succeed(t, b.Release(context.Background(), key(hung, 0), 2))
 		gate := make(chan struct{})
 		b.others["bulk"].onFile(func(op vfs.Op) error {
 			if !op.After {

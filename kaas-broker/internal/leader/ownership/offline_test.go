@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
@@ -20,7 +21,7 @@ import (
 func TestPartitionsOfAnOfflineVolumeAreCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		engine, err := storage.NewEngine(storage.Options{})
-		must(t, err)
+		must.Succeed(t, err)
 		topic := &catalog.Topic{Name: "t", ID: uuid.New(), Partitions: 3, Homes: []assignment.Home{{Volume: "bulk"}, {Volume: "nowhere"}, {Volume: "bulk"}}}
 		all := catalog.New()
 		all.Update([]*catalog.Topic{topic}, nil)
@@ -33,7 +34,7 @@ func TestPartitionsOfAnOfflineVolumeAreCounted(t *testing.T) {
 			t.Errorf("%d away of %+v", h.Offline, h.Failed)
 		}
 		cancel()
-		must(t, <-ran)
-		must(t, errors.Join(m.Shutdown(context.Background()), engine.Close()))
+		must.Succeed(t, <-ran)
+		must.Succeed(t, errors.Join(m.Shutdown(context.Background()), engine.Close()))
 	})
 }

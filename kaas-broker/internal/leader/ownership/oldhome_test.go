@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
@@ -27,7 +28,7 @@ func afterMove(t *testing.T) (b *bench, before, after *catalog.Topic) {
 	record := func(ctx context.Context, led office.Led) error { return first.record(ctx, led) }
 	first.manage(ownership.Options{Arrived: record}, func(*bench) {}, func(b *bench) {
 		before = b.publish("t", 1)
-		must(t, write(t, b.led(before, 0)))
+		must.Succeed(t, write(t, b.led(before, 0)))
 		b.send(before, "bulk")
 		b.home(before)
 		if places := b.places(before); !slices.Equal(places, []string{"bulk:1"}) {
@@ -44,7 +45,7 @@ func afterMove(t *testing.T) (b *bench, before, after *catalog.Topic) {
 func TestTakeoverThatBeganBeforeTheMove(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, before, after := afterMove(t)
-		must(t, topicdir.Create(t.Context(), b.volume, dirs(before), 0, 0))
+		must.Succeed(t, topicdir.Create(t.Context(), b.volume, dirs(before), 0, 0))
 		reached, proceed := make(chan struct{}), make(chan struct{})
 		var once sync.Once
 		b.onFile(func(op vfs.Op) error {
@@ -61,7 +62,7 @@ func TestTakeoverThatBeganBeforeTheMove(t *testing.T) {
 			b.catalog.Update([]*catalog.Topic{after}, nil)
 			close(proceed)
 			b.led(after, 0)
-			must(t, b.readable(after, 1))
+			must.Succeed(t, b.readable(after, 1))
 		})
 	})
 }
@@ -73,7 +74,7 @@ func TestPartitionIsFoundWithAnOldAssignment(t *testing.T) {
 		record := func(ctx context.Context, led office.Led) error { return b.record(ctx, led) }
 		b.manage(ownership.Options{Arrived: record}, func(b *bench) { b.catalog.Update([]*catalog.Topic{before}, nil) }, func(b *bench) {
 			b.led(before, 0)
-			must(t, b.readable(before, 1))
+			must.Succeed(t, b.readable(before, 1))
 			synctest.Wait()
 			topic, _ := b.catalog.Snapshot().ByID(before.ID)
 			if home := topic.Home(0); home != (assignment.Home{Volume: "bulk", Copy: 1}) {

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -28,10 +29,10 @@ func plannedWithSlot(t *testing.T, test func(b *bench, p *plan, changes *atomic.
 	slots := &ownership.Slots{Count: 1, Config: storage.DefaultConfig(), Open: func(int) (vfs.Dir, error) { return b.fs.OpenDir("slot") }}
 	bubbleBefore(t, ownership.Options{Plan: p, Slots: slots, OnLeaderChange: func() { changes.Add(1) }}, func(made *bench) {
 		b = made
-		must(t, b.fs.MkdirAll("slot"))
+		must.Succeed(t, b.fs.MkdirAll("slot"))
 		dir, err := b.fs.OpenDir("slot")
-		must(t, err)
-		must(t, errors.Join(storage.InitPartition(dir, 0), dir.Close()))
+		must.Succeed(t, err)
+		must.Succeed(t, errors.Join(storage.InitPartition(dir, 0), dir.Close()))
 	}, func(b *bench) { test(b, p, &changes) })
 }
 
@@ -42,13 +43,13 @@ func addProducers(t *testing.T, p *storage.Partition, count int64) {
 		builder.ProducerID, builder.ProducerEpoch, builder.BaseSequence = id, 0, 0
 		builder.Add(time.Now().UnixMilli(), nil, nil)
 		data, err := builder.Build()
-		must(t, err)
+		must.Succeed(t, err)
 		_, err = p.Append(data, storage.AppendOptions{})
-		must(t, err)
+		must.Succeed(t, err)
 	}
-	must(t, write(t, p))
+	must.Succeed(t, write(t, p))
 	_, err := p.DeleteRecords(t.Context(), 1)
-	must(t, err)
+	must.Succeed(t, err)
 }
 
 func TestHandoversTakeTurns(t *testing.T) {
@@ -83,7 +84,7 @@ func TestHandoversTakeTurns(t *testing.T) {
 				p.assign(key(topic, 0), false)
 				p.assign(k, false)
 				changes.Store(0)
-				must(b.t, b.Release(b.t.Context(), key(topic, 0), first.Epoch()))
+				must.Succeed(b.t, b.Release(b.t.Context(), key(topic, 0), first.Epoch()))
 				began, took := time.Now(), make(chan time.Duration, 1)
 				ctx, cancel := context.WithTimeout(b.t.Context(), c.timeout)
 				defer cancel()
@@ -94,7 +95,7 @@ func TestHandoversTakeTurns(t *testing.T) {
 					took <- time.Since(began)
 				}()
 				if time.Sleep(100 * ms); c.want > 0 {
-					must(b.t, write(b.t, second)) // it is served while it waits
+					must.Succeed(b.t, write(b.t, second)) // it is served while it waits
 				}
 				if c.ledAgain {
 					p.mu.Lock()
@@ -182,7 +183,7 @@ func TestShutdownLimitsTurns(t *testing.T) {
 		b.LimitPacing(time.Now().Add(time.Second))
 		for i, want := range []time.Duration{30 * ms, 400 * ms, 0} {
 			began := time.Now()
-			must(b.t, b.Release(b.t.Context(), key(topic, int32(i)), epochs[i]))
+			must.Succeed(b.t, b.Release(b.t.Context(), key(topic, int32(i)), epochs[i]))
 			if got := time.Since(began); got != want {
 				b.t.Errorf("partition %d was released after %v, want %v", i, got, want)
 			}
@@ -207,7 +208,7 @@ func TestLongReplayFollowsBusyPartitions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			plannedWithSlot(t, func(b *bench, p *plan, _ *atomic.Int32) {
 				slot, err := b.Acquire(b.t.Context(), 0)
-				must(b.t, err)
+				must.Succeed(b.t, err)
 				addProducers(b.t, slot, c.records)
 				topic := b.publish("events", 1)
 				synctest.Wait()

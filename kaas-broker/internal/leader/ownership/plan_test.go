@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -123,15 +124,15 @@ func TestLeaderServesUntilItIsAskedToRelease(t *testing.T) {
 		p.assign(key(topic, 0), true)
 		led := b.led(topic, 0)
 		p.assign(key(topic, 0), false)
-		must(b.t, write(b.t, b.led(topic, 0)))
+		must.Succeed(b.t, write(b.t, b.led(topic, 0)))
 
 		// A late request names a leadership that has ended.
 		if err := b.Release(b.t.Context(), key(topic, 0), led.Epoch()-1); !errors.Is(err, ownership.ErrElsewhere) {
 			b.t.Errorf("release of an older epoch: %v", err)
 		}
-		must(b.t, write(b.t, b.led(topic, 0)))
+		must.Succeed(b.t, write(b.t, b.led(topic, 0)))
 
-		must(b.t, b.Release(b.t.Context(), key(topic, 0), led.Epoch()))
+		must.Succeed(b.t, b.Release(b.t.Context(), key(topic, 0), led.Epoch()))
 		b.expect(topic, 0, ownership.ErrElsewhere)
 		if epoch, leads := b.Own(key(topic, 0)); leads {
 			b.t.Errorf("leads at epoch %d behind its release", epoch)
@@ -159,12 +160,12 @@ func TestReleaseWaitsForTheAssignment(t *testing.T) {
 		released := make(chan error, 1)
 		go func() { released <- b.Release(b.t.Context(), key(topic, 0), led.Epoch()) }()
 		synctest.Wait()
-		must(b.t, write(b.t, led))
+		must.Succeed(b.t, write(b.t, led))
 		p.assign(key(topic, 0), false)
-		must(b.t, <-released)
+		must.Succeed(b.t, <-released)
 		next := b.steal(topic, 0)
 		b.expect(topic, 0, ownership.ErrElsewhere)
-		must(b.t, write(b.t, next))
+		must.Succeed(b.t, write(b.t, next))
 		next.Abandon()
 		<-next.Closed()
 	})
@@ -181,7 +182,7 @@ func TestFencedLeaderDoesNotTakeBackWhatIsElsewhere(t *testing.T) {
 			b.t.Fatalf("write of a fenced leader: %v", err)
 		}
 		b.expect(topic, 0, ownership.ErrElsewhere)
-		must(b.t, write(b.t, next))
+		must.Succeed(b.t, write(b.t, next))
 		next.Abandon()
 		<-next.Closed()
 	})
@@ -255,7 +256,7 @@ func TestTakeoverWithoutAssignmentChangesNothing(t *testing.T) {
 		p.refused = true
 		p.assign(key(topic, 0), true)
 		b.expect(topic, 0, errNotAssigned)
-		must(b.t, write(b.t, other))
+		must.Succeed(b.t, write(b.t, other))
 		p.assign(key(topic, 0), false)
 		b.expect(topic, 0, ownership.ErrElsewhere)
 		other.Abandon()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -20,33 +21,33 @@ import (
 // dropSegmentTable leaves the manifest of partition 0 as v0.0.7 writes it.
 func (b *bench) dropSegmentTable(topic *catalog.Topic, epoch storage.Epoch) {
 	dir, err := topicdir.OpenPartition(b.volume, dirs(topic), 0, 0)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	defer dir.Close()
 	name := fmt.Sprintf("manifest.%08x", epoch)
 	data, err := vfs.ReadFile(dir, name, 1<<20)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	var file struct{ Body map[string]json.RawMessage }
-	must(b.t, json.Unmarshal(data, &file))
+	must.Succeed(b.t, json.Unmarshal(data, &file))
 	delete(file.Body, "segments")
 	body, err := json.Marshal(file.Body)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	sum := crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli))
-	must(b.t, vfs.WriteFileAtomic(dir, name, fmt.Appendf(nil, `{"version":1,"checksum":"%08x","body":%s}`, sum, body)))
+	must.Succeed(b.t, vfs.WriteFileAtomic(dir, name, fmt.Appendf(nil, `{"version":1,"checksum":"%08x","body":%s}`, sum, body)))
 }
 
 func TestTakeoverWithProgressOutlastsItsTimeout(t *testing.T) {
 	const segments = 400
 	bubble(t, ownership.Options{}, func(b *bench) {
 		topic := &catalog.Topic{Name: "t", ID: uuid.New(), Partitions: 1, Effective: b.effective(map[string]string{"retention.ms": "-1"})}
-		must(t, topicdir.Create(b.t.Context(), b.volume, dirs(topic), 0, 0))
+		must.Succeed(t, topicdir.Create(b.t.Context(), b.volume, dirs(topic), 0, 0))
 		earlier := b.steal(topic, 0)
 		config := earlier.Config()
 		config.SegmentBytes = 1
 		earlier.SetConfig(config)
 		for range segments {
-			must(t, write(t, earlier))
+			must.Succeed(t, write(t, earlier))
 		}
-		must(t, earlier.Handover(b.t.Context()))
+		must.Succeed(t, earlier.Handover(b.t.Context()))
 		b.dropSegmentTable(topic, earlier.Epoch())
 		b.onFile(func(op vfs.Op) error {
 			if op.Kind == vfs.OpStat && op.After {

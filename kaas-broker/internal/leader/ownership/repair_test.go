@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -21,18 +22,18 @@ import (
 func (b *bench) damaged() (*catalog.Topic, assignment.Key) {
 	topic := b.publish("t", 1)
 	for range 3 {
-		must(b.t, write(b.t, b.led(topic, 0)))
+		must.Succeed(b.t, write(b.t, b.led(topic, 0)))
 	}
 	time.Sleep(5 * time.Minute) // for a checkpoint
 	names := b.names(topic, 0)
 	dir, err := topicdir.OpenPartition(b.volume, dirs(topic), 0, 0)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	defer dir.Close()
 	file, err := dir.OpenWrite(names[slices.IndexFunc(names, func(name string) bool { return strings.HasSuffix(name, ".log") })])
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	defer file.Close()
 	_, err = file.WriteAt([]byte("!"), 70)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return topic, assignment.Key{Topic: topic.ID}
 }
 
@@ -60,7 +61,7 @@ func TestRepairOutlastsItsClientAndTheTakeoverTimeout(t *testing.T) {
 			t.Fatalf("%+v, %v", report, err)
 		}
 		time.Sleep(time.Minute)
-		must(t, write(t, b.led(topic, 0)))
+		must.Succeed(t, write(t, b.led(topic, 0)))
 		if led := b.Led(); led[0].Home.Volume != "bulk" {
 			t.Errorf("the move did not follow the repair: %+v", led)
 		}
@@ -75,7 +76,7 @@ func TestRepairEndsTheReportOfDamageThatIsGone(t *testing.T) {
 			t.Fatalf("the read returned %v, and no damage is reported", err)
 		}
 		_, err := p.DeleteRecords(b.t.Context(), -1)
-		must(t, err)
+		must.Succeed(t, err)
 		if report, err := b.Repair(b.t.Context(), key, false); err != nil || report.Done || len(b.Health().Damaged) > 0 {
 			t.Errorf("%+v, %v; still reported: %v", report, err, b.Health().Damaged)
 		}
@@ -96,7 +97,7 @@ func TestFailedRepairLeavesThePartitionUnchanged(t *testing.T) {
 		}
 		b.onFile(nil)
 		time.Sleep(time.Minute)
-		must(t, write(t, b.led(topic, 0)))
+		must.Succeed(t, write(t, b.led(topic, 0)))
 		if report, err := b.Repair(b.t.Context(), key, false); err != nil || !report.Done {
 			t.Errorf("the next repair: %+v, %v", report, err)
 		}
@@ -108,7 +109,7 @@ func TestRepairThatCannotFitLeavesThePartitionOnline(t *testing.T) {
 		topic, key := b.damaged()
 		p := b.led(topic, 0)
 		usage, err := b.files.Usage()
-		must(t, err)
+		must.Succeed(t, err)
 		b.files.(*vfs.Mem).SetLimits(vfs.Limits{Bytes: usage.Total - usage.Free})
 		if report, err := b.Repair(b.t.Context(), key, true); err != nil || report.MissingBytes == 0 {
 			t.Errorf("dry run: %+v, %v", report, err)
@@ -144,7 +145,7 @@ func TestRepairSparesADirectoryOnAnotherVolume(t *testing.T) {
 	bubble(t, ownership.Options{}, func(b *bench) {
 		topic := b.publish("t", 1)
 		dir, err := topicdir.MakeCopy(b.others["bulk"].volume, dirs(topic), 1, 0)
-		must(t, errors.Join(err, dir.Close()))
+		must.Succeed(t, errors.Join(err, dir.Close()))
 		b.change(topic, func(next *catalog.Topic) { next.Partitions = 2 })
 		time.Sleep(time.Minute)
 		_, err = b.Repair(b.t.Context(), assignment.Key{Topic: topic.ID, Partition: 1}, false)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -25,10 +26,10 @@ func slotBubble(t *testing.T, prepare func(b *bench), test func(b *bench)) {
 		b = made
 		for slot := range slotCount {
 			path := "slots/" + strconv.Itoa(slot)
-			must(t, b.fs.MkdirAll(path))
+			must.Succeed(t, b.fs.MkdirAll(path))
 			dir, err := b.fs.OpenDir(path)
-			must(t, err)
-			must(t, errors.Join(storage.InitPartition(dir, 0), dir.Close()))
+			must.Succeed(t, err)
+			must.Succeed(t, errors.Join(storage.InitPartition(dir, 0), dir.Close()))
 		}
 		prepare(b)
 	}, test)
@@ -38,7 +39,7 @@ func TestSlotsAreTakenWithoutBeingAskedFor(t *testing.T) {
 	slotBubble(t, func(*bench) {}, func(b *bench) {
 		topic := b.publish("events", 2)
 		_, err := b.now(topic, 1)
-		must(t, err)
+		must.Succeed(t, err)
 		h := b.Health()
 		if h.Slots.Served != slotCount || h.Slots.Assigned != slotCount || h.Served != 2 || h.Assigned != 2 {
 			t.Errorf("health %+v", h)
@@ -66,24 +67,24 @@ func TestAcquireWaitsOverFailures(t *testing.T) {
 		}
 		broken = false
 		p, err := b.Acquire(b.t.Context(), 1)
-		must(t, err)
-		must(t, write(t, p))
+		must.Succeed(t, err)
+		must.Succeed(t, write(t, p))
 	})
 }
 
 func TestAcquireFollowsANewLeadership(t *testing.T) {
 	slotBubble(t, func(*bench) {}, func(b *bench) {
 		first, err := b.Acquire(b.t.Context(), 2)
-		must(t, err)
+		must.Succeed(t, err)
 		dir, err := b.fs.OpenDir("slots/2")
-		must(t, err)
+		must.Succeed(t, err)
 		thief, err := b.engine.Take(b.t.Context(), dir, storage.TakeOptions{Label: "thief", Volume: b.volume, Config: storage.DefaultConfig()})
-		must(t, err)
+		must.Succeed(t, err)
 		if err := write(t, first); !errors.Is(err, storage.ErrFenced) {
 			t.Fatalf("write after the theft: %v", err)
 		}
 		second, err := b.Acquire(b.t.Context(), 2)
-		must(t, err)
+		must.Succeed(t, err)
 		if second.Epoch() <= thief.Epoch() {
 			t.Errorf("epoch %d after %d", second.Epoch(), thief.Epoch())
 		}
@@ -94,8 +95,8 @@ func TestAcquireFollowsANewLeadership(t *testing.T) {
 func TestSlotsAreHandedOver(t *testing.T) {
 	slotBubble(t, func(*bench) {}, func(b *bench) {
 		p, err := b.Acquire(b.t.Context(), 0)
-		must(t, err)
-		must(t, b.Shutdown(context.Background()))
+		must.Succeed(t, err)
+		must.Succeed(t, b.Shutdown(context.Background()))
 		if err := p.Err(); !errors.Is(err, storage.ErrClosed) {
 			t.Errorf("after the shutdown: %v", err)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
@@ -53,7 +54,7 @@ func (d *disk) open(t *testing.T, files vfs.FS, name string) {
 	d.files, d.fs = files, vfs.NewFault(files, d.call)
 	var err error
 	d.volume, err = storage.OpenVolume(d.fs, storage.VolumeOptions{ClusterID: "cluster", ID: name})
-	must(t, err)
+	must.Succeed(t, err)
 }
 
 // bubble runs a test with a manager that follows its catalog, in virtual time.
@@ -84,8 +85,8 @@ func (b *bench) manage(o ownership.Options, before, test func(b *bench)) {
 		d.onFile(nil)
 	}
 	cancel()
-	must(b.t, <-ran)
-	must(b.t, errors.Join(b.Shutdown(context.Background()), b.engine.Close()))
+	must.Succeed(b.t, <-ran)
+	must.Succeed(b.t, errors.Join(b.Shutdown(context.Background()), b.engine.Close()))
 }
 
 // newBench makes everything but the manager. earlier is a bench of another process on the same
@@ -118,17 +119,10 @@ func (b *bench) disks() map[string]*disk {
 	return all
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func (b *bench) newEngine() *storage.Engine {
 	b.t.Helper()
 	engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1})
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return engine
 }
 
@@ -161,7 +155,7 @@ func claims(op vfs.Op) (partition string, yes bool) {
 func (b *bench) effective(overrides map[string]string) topicconfig.Effective {
 	b.t.Helper()
 	e, err := topicconfig.Resolve(config.Values{}, overrides)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return e
 }
 
@@ -169,7 +163,7 @@ func (b *bench) effective(overrides map[string]string) topicconfig.Effective {
 func (b *bench) publish(name string, partitions int32) *catalog.Topic {
 	b.t.Helper()
 	topic := &catalog.Topic{Name: name, ID: uuid.New(), Partitions: partitions, Effective: b.effective(nil)}
-	must(b.t, topicdir.Create(context.Background(), b.volume, dirs(topic), 0, 0))
+	must.Succeed(b.t, topicdir.Create(context.Background(), b.volume, dirs(topic), 0, 0))
 	b.catalog.Update([]*catalog.Topic{topic}, nil)
 	return topic
 }
@@ -190,7 +184,7 @@ func dirs(topic *catalog.Topic) topicdir.Topic {
 func (b *bench) led(topic *catalog.Topic, index int32) *storage.Partition {
 	b.t.Helper()
 	p, err := b.Await(context.Background(), topic, index)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return p
 }
 
@@ -213,7 +207,7 @@ func write(t *testing.T, p *storage.Partition) error {
 	builder := batch.NewBuilder()
 	builder.Add(1, []byte("key"), []byte("value"))
 	data, err := builder.Build()
-	must(t, err)
+	must.Succeed(t, err)
 	ticket, err := p.Append(data, storage.AppendOptions{})
 	if err != nil {
 		return err
@@ -225,9 +219,9 @@ func write(t *testing.T, p *storage.Partition) error {
 func (b *bench) steal(topic *catalog.Topic, index int32) *storage.Partition {
 	b.t.Helper()
 	dir, err := topicdir.OpenPartition(b.volume, dirs(topic), index, 0)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	p, err := b.engine.Take(context.Background(), dir, storage.TakeOptions{Label: "thief", Volume: b.volume, Config: storage.DefaultConfig()})
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	return p
 }
 
@@ -235,10 +229,10 @@ func (b *bench) steal(topic *catalog.Topic, index int32) *storage.Partition {
 func (b *bench) names(topic *catalog.Topic, index int32) (names []string) {
 	b.t.Helper()
 	dir, err := topicdir.OpenPartition(b.volume, dirs(topic), index, 0)
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	defer dir.Close()
 	entries, err := dir.List()
-	must(b.t, err)
+	must.Succeed(b.t, err)
 	for _, entry := range entries {
 		names = append(names, entry.Name)
 	}

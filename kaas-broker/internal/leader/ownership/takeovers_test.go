@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -28,7 +29,7 @@ func TestFollowsTheCatalog(t *testing.T) {
 		b.expect(topic, -1, ownership.ErrUnknownPartition)
 		grown := topic.Clone()
 		grown.Partitions = 3
-		must(t, topicdir.Create(context.Background(), b.volume, dirs(grown), 2, 0))
+		must.Succeed(t, topicdir.Create(context.Background(), b.volume, dirs(grown), 2, 0))
 		grown = b.change(topic, func(t *catalog.Topic) { t.Partitions = 3 })
 		b.expect(grown, 2, nil)
 		if h := b.Health(); h.Assigned != 3 || h.Served != 3 || h.Recovering != 0 || len(h.Failed) != 0 {
@@ -153,7 +154,7 @@ func TestRetryDelaysBeginAnewAfterSuccess(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		b.expect(topic, 0, nil)
 		b.onFile(failing)
-		must(t, b.endByError(topic))
+		must.Succeed(t, b.endByError(topic))
 		synctest.Wait()
 		b.onFile(nil)
 		time.Sleep(time.Second)
@@ -176,7 +177,7 @@ func TestTakeoverTimeout(t *testing.T) {
 					}
 					return nil
 				})
-				must(t, b.endByError(topic))
+				must.Succeed(t, b.endByError(topic))
 				time.Sleep(2 * time.Minute)
 				synctest.Wait()
 				h := b.Health()
@@ -197,7 +198,7 @@ func TestErrorBeginsANewEpochAtOnce(t *testing.T) {
 	bubble(t, ownership.Options{}, func(b *bench) {
 		topic := b.publish("t", 1)
 		first := b.led(topic, 0)
-		must(t, write(t, first))
+		must.Succeed(t, write(t, first))
 		began := time.Now()
 		gate := make(chan struct{})
 		b.onFile(func(op vfs.Op) error {
@@ -206,14 +207,14 @@ func TestErrorBeginsANewEpochAtOnce(t *testing.T) {
 			}
 			return nil
 		})
-		must(t, b.endByError(topic))
+		must.Succeed(t, b.endByError(topic))
 
 		between, err := b.now(topic, 0)
 		if err != nil || between != first || between.Err() == nil {
 			t.Fatalf("while it is taken over: %v, %v", between, err)
 		}
 		section, err := between.Read(0, storage.ReadOptions{MaxBytes: 1 << 20})
-		must(t, err)
+		must.Succeed(t, err)
 		if section.Size() == 0 {
 			t.Error("nothing to read while it is taken over")
 		}
@@ -224,11 +225,11 @@ func TestErrorBeginsANewEpochAtOnce(t *testing.T) {
 
 		close(gate)
 		second, err := b.now(topic, 0)
-		must(t, err)
+		must.Succeed(t, err)
 		if second.Epoch() <= first.Epoch() || second.Err() != nil || time.Since(began) != 0 {
 			t.Errorf("epoch %d after %d, %v, after %s", second.Epoch(), first.Epoch(), second.Err(), time.Since(began))
 		}
-		must(t, write(t, second))
+		must.Succeed(t, write(t, second))
 		<-first.Closed()
 
 		time.Sleep(5 * time.Minute)
@@ -262,18 +263,18 @@ func TestFencedOnAnotherVolumeIsTakenBack(t *testing.T) {
 	bubble(t, o, func(b *bench) {
 		topic := b.send(b.publish("t", 1), "bulk")
 		home := b.home(topic)
-		must(t, b.record(context.Background(), b.Led()[0]))
+		must.Succeed(t, b.record(context.Background(), b.Led()[0]))
 		first, volume := b.led(topic, 0), b.others["bulk"].volume
 		dir, err := topicdir.OpenPartition(volume, dirs(topic), 0, storage.Epoch(home.Copy))
-		must(t, err)
+		must.Succeed(t, err)
 		thief, err := b.engine.Take(context.Background(), dir, storage.TakeOptions{Label: "thief", Volume: volume, Config: storage.DefaultConfig()})
-		must(t, err)
+		must.Succeed(t, err)
 		defer thief.Abandon()
 		if err := write(t, first); !errors.Is(err, storage.ErrFenced) {
 			t.Errorf("write after the fence: %v", err)
 		}
 		time.Sleep(2 * time.Second)
-		must(t, b.produce(topic))
+		must.Succeed(t, b.produce(topic))
 	})
 }
 

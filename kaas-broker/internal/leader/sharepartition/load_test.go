@@ -10,6 +10,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/rs/zerolog"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/sharepartition"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/groupconfig"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
@@ -17,13 +18,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // store is the coordinator of one share-partition.
 type store struct{ state *share.State }
@@ -51,16 +45,16 @@ func load(t *testing.T, state *share.State, replaced bool) (*share.State, string
 	synctest.Test(t, func(t *testing.T) {
 		topic := topicdir.Topic{Name: "jobs", ID: uuid.UUID{1}, Partitions: 1}
 		volume, err := storage.OpenVolume(vfs.NewMem(0), storage.VolumeOptions{ClusterID: "cluster", ID: "default"})
-		must(t, err)
-		must(t, topicdir.CreateAll(t.Context(), volume, []topicdir.Growth{{Topic: topic, New: []int32{0}}}, 0)[0])
+		must.Succeed(t, err)
+		must.Succeed(t, topicdir.CreateAll(t.Context(), volume, []topicdir.Growth{{Topic: topic, New: []int32{0}}}, 0)[0])
 		take := func() *storage.Partition {
 			engine, err := storage.NewEngine(storage.Options{})
-			must(t, err)
+			must.Succeed(t, err)
 			t.Cleanup(func() { engine.Close() })
 			dir, err := topicdir.OpenPartition(volume, topic, 0)
-			must(t, err)
+			must.Succeed(t, err)
 			p, err := engine.Take(t.Context(), dir, storage.TakeOptions{Volume: volume, Config: storage.DefaultConfig()})
-			must(t, err)
+			must.Succeed(t, err)
 			return p
 		}
 		log := take()
@@ -74,7 +68,7 @@ func load(t *testing.T, state *share.State, replaced bool) (*share.State, string
 		})
 		go m.Run(t.Context())
 		_, err = m.Open(sharepartition.Source{Group: "workers", Log: log})
-		must(t, err)
+		must.Succeed(t, err)
 		time.Sleep(time.Second)
 	})
 	return coordinator.state, logged.String()

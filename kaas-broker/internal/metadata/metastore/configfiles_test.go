@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
@@ -24,10 +25,10 @@ func TestFailedWriteOfAConfigFileIsRetried(t *testing.T) {
 			return nil
 		}))
 		_, err := p.create("t", 1, nil)
-		must(t, err)
+		must.Succeed(t, err)
 		defer p.run(t)()
 		failing.Store(true)
-		must(t, p.set("t", "retention.ms", "1000"))
+		must.Succeed(t, p.set("t", "retention.ms", "1000"))
 		time.Sleep(time.Minute)
 		if problems := p.Problems(); len(problems) != 1 {
 			t.Fatalf("problems while writes fail: %v", problems)
@@ -44,9 +45,9 @@ func TestConfigFileIsWrittenWhenItsVolumeIsBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := startPooled(t)
 		topic, err := p.create("t", 1, map[string]string{"kaas.volumes": "bulk"})
-		must(t, err)
+		must.Succeed(t, err)
 		p.setOffline("bulk")
-		must(t, p.set("t", "retention.ms", "1000"))
+		must.Succeed(t, p.set("t", "retention.ms", "1000"))
 		defer p.run(t)()
 		time.Sleep(5 * time.Minute)
 		p.isBack("bulk")
@@ -62,7 +63,7 @@ func TestConfigFileIsWrittenWhenItsVolumeHasOpened(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := startPooled(t)
 		topic, err := p.create("t", 1, map[string]string{"kaas.volumes": "bulk"})
-		must(t, err)
+		must.Succeed(t, err)
 		pool := volumes.New(volumes.Options{Members: members[:2], Default: p.open["default"]})
 		p.process = start(t, p.files["default"], func(o *metastore.Options) { o.Volumes = pool })
 		defer p.run(t)()

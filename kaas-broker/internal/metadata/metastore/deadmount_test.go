@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -23,7 +24,7 @@ func evictable(t *testing.T, files vfs.FS, o storage.VolumeOptions, errno error)
 		}
 		return nil
 	}), o)
-	must(t, err)
+	must.Succeed(t, err)
 	return v, dead
 }
 
@@ -34,7 +35,7 @@ func TestTopicOnADeadMountIsNotTakenForDeleted(t *testing.T) {
 			bulk, dead := evictable(t, p.files["bulk"], storage.VolumeOptions{ClusterID: "cluster", ID: "bulk"}, errno)
 			p.pool.Replace("bulk", bulk, nil)
 			topic, err := p.create("t", 1, map[string]string{"kaas.volumes": "bulk"})
-			must(t, err)
+			must.Succeed(t, err)
 			defer p.run(t)()
 			synctest.Wait()
 			dead.Store(true)
@@ -42,7 +43,7 @@ func TestTopicOnADeadMountIsNotTakenForDeleted(t *testing.T) {
 			if size, err := p.Size(t.Context(), row); err == nil {
 				t.Errorf("%v: the topic has %d bytes", errno, size)
 			}
-			must(t, p.remove("t"))
+			must.Succeed(t, p.remove("t"))
 			time.Sleep(2 * time.Hour)
 			if row, still := p.ledger.Current().Topic(topic.ID); !still || !row.Cleared.IsZero() {
 				t.Errorf("%v: the deletion counts as finished", errno)
@@ -60,7 +61,7 @@ func TestDeadMountIsNotImportedAsEmpty(t *testing.T) {
 	files := vfs.NewMem(64 << 20)
 	p := start(t, files)
 	_, err := p.create("t", 1, nil)
-	must(t, err)
+	must.Succeed(t, err)
 	volume, dead := evictable(t, files, storage.VolumeOptions{ClusterID: p.cluster.ClusterID(), ID: "default"}, syscall.ENOENT)
 	dead.Store(true)
 	if topics, err := metastore.Import(p.cluster.Root(), volume); !errors.Is(err, vfs.ErrMountLost) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -19,7 +20,7 @@ func TestTopicExistsOnlyWhenItIsFinished(t *testing.T) {
 			d.Put(&assignment.Topic{Name: "t", ID: uuid.New(), State: assignment.Making, Partitions: make([]assignment.Partition, 1)})
 			return nil
 		})
-		must(t, err)
+		must.Succeed(t, err)
 		create := func() error {
 			return p.CreateTopics(t.Context(), []metastore.NewTopic{{Name: "t", Partitions: 1}}, false)[0].Err
 		}

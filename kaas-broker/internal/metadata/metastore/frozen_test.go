@@ -4,6 +4,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -58,15 +59,15 @@ func TestFrozenProcessUndoesNothing(t *testing.T) {
 		retention  string
 	}{
 		"recreates the topic": {func(t *testing.T, p *process) {
-			must(t, p.remove("t"))
+			must.Succeed(t, p.remove("t"))
 			_, err := p.create("t", 3, nil)
-			must(t, err)
+			must.Succeed(t, err)
 		}, 3, ""},
 		"grows the topic": {func(t *testing.T, p *process) {
 			if p.topic(t, "t").Partitions < 12 {
-				must(t, p.grow("t", 12))
+				must.Succeed(t, p.grow("t", 12))
 			}
-			must(t, p.set("t", "retention.ms", "7"))
+			must.Succeed(t, p.set("t", "retention.ms", "7"))
 		}, 12, "7"},
 	}
 	for frozen, change := range changes {
@@ -87,21 +88,21 @@ func thawAfter(t *testing.T, operation int, change func(*process) error, then fu
 	f := newFrost()
 	first := start(t, vfs.NewFault(files, f.hook))
 	_, err := first.create("t", 4, nil)
-	must(t, err)
+	must.Succeed(t, err)
 	f.freezeBefore(operation)
 	ended := make(chan error, 1)
 	go func() { ended <- change(first) }()
 	select {
 	case <-f.frozen:
 	case err := <-ended:
-		must(t, err)
+		must.Succeed(t, err)
 		f.freezeBefore(-1)
 		return false
 	}
 	second := start(t, files)
 	if _, there := second.catalog.Snapshot().ByName("t"); !there {
 		_, err := second.create("t", 4, nil) // the first one's deletion was decided
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	then(t, second)
 	acknowledged := second.topic(t, "t")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
@@ -21,21 +22,21 @@ import (
 func TestTopicsOfAnEarlierVersionAreImported(t *testing.T) {
 	files := vfs.NewMem(64 << 20)
 	cluster, err := clusterdir.Open(t.Context(), files, clusterdir.Options{Path: clusterPath})
-	must(t, err)
+	must.Succeed(t, err)
 	volume, err := storage.OpenVolume(files, storage.VolumeOptions{ClusterID: cluster.ClusterID(), ID: "default"})
-	must(t, err)
+	must.Succeed(t, err)
 	live := topicdir.Topic{Name: "live", ID: uuid.New(), Partitions: 2}
 	gone := topicdir.Topic{Name: "gone", ID: uuid.New(), Partitions: 1}
 	for _, topic := range []topicdir.Topic{live, gone} {
-		must(t, topicdir.Create(t.Context(), volume, topic, 0, 0))
+		must.Succeed(t, topicdir.Create(t.Context(), volume, topic, 0, 0))
 	}
-	must(t, topicdir.WriteConfig(volume, live, map[string]string{"retention.ms": "7"}))
+	must.Succeed(t, topicdir.WriteConfig(volume, live, map[string]string{"retention.ms": "7"}))
 	write := func(folder, name string, topic topicdir.Topic) {
-		must(t, files.MkdirAll(clusterPath+"/"+folder))
+		must.Succeed(t, files.MkdirAll(clusterPath+"/"+folder))
 		dir, err := files.OpenDir(clusterPath + "/" + folder)
-		must(t, err)
+		must.Succeed(t, err)
 		content := fmt.Sprintf(`{"version":1,"name":%q,"topicId":%q,"partitions":%d}`, topic.Name, topic.ID, topic.Partitions)
-		must(t, vfs.WriteFileAtomic(dir, name, []byte(content)))
+		must.Succeed(t, vfs.WriteFileAtomic(dir, name, []byte(content)))
 	}
 	write("topic_state", "live.json", live)
 	write("topic_state", "gone.json", gone)
@@ -50,7 +51,7 @@ func TestTopicsOfAnEarlierVersionAreImported(t *testing.T) {
 	if row, _ := p.ledger.Current().Topic(gone.ID); row == nil || row.State != assignment.Deleting {
 		t.Errorf("a deletion that was decided: %+v", row)
 	}
-	must(t, metastore.RemoveImported(cluster.Root()))
+	must.Succeed(t, metastore.RemoveImported(cluster.Root()))
 	if topics, err := metastore.Import(cluster.Root(), volume); !errors.Is(err, metastore.ErrNoAssignment) {
 		t.Errorf("imported again: %v, %v", topics, err)
 	}
@@ -62,21 +63,21 @@ func TestTopicsWithoutAnAssignmentAreNotForgotten(t *testing.T) {
 	files := vfs.NewMem(64 << 20)
 	p := start(t, files)
 	made, err := p.create("orders", 1, nil)
-	must(t, err)
+	must.Succeed(t, err)
 	p.ledger.Close()
 	entries, err := p.cluster.Root().List()
-	must(t, err)
+	must.Succeed(t, err)
 	var name string
 	for _, entry := range entries {
 		if strings.HasPrefix(entry.Name, "assignment.") {
 			name = entry.Name
 		}
 	}
-	must(t, p.cluster.Root().Rename(name, "elsewhere"))
+	must.Succeed(t, p.cluster.Root().Rename(name, "elsewhere"))
 	if _, err := tryStart(t, files); !errors.Is(err, metastore.ErrNoAssignment) || !strings.Contains(err.Error(), "orders") {
 		t.Fatalf("started without the list of topics: %v", err)
 	}
-	must(t, p.cluster.Root().Rename("elsewhere", name))
+	must.Succeed(t, p.cluster.Root().Rename("elsewhere", name))
 	if topic := start(t, files).topic(t, "orders"); topic.ID != made.ID {
 		t.Errorf("%+v", topic)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -43,7 +44,7 @@ func TestCallerLeavesDuringChange(t *testing.T) {
 					p := start(t, vfs.NewFault(vfs.NewMem(64<<20), f.hook))
 					defer p.run(t)()
 					topic, err := p.create("t", 2, nil)
-					must(t, err)
+					must.Succeed(t, err)
 					synctest.Wait()
 
 					more = leaveBefore(t, f, operation, func(ctx context.Context) { _ = test.change(ctx, p, topic.ID) })

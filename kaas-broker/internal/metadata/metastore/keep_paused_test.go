@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -21,12 +22,12 @@ func TestDeletionOfAPausedTopicExpires(t *testing.T) {
 				p := start(t, files)
 				create := func(name string) uuid.UUID {
 					made, err := p.create(name, 1, map[string]string{topicconfig.CleanupPaused: "true"})
-					must(t, err)
+					must.Succeed(t, err)
 					return made.ID
 				}
 				deleted, restored, repaired := create("deleted"), create("restored"), create("repaired")
-				must(t, p.Keep(t.Context(), deleted, time.Hour))
-				must(t, p.Keep(t.Context(), restored, time.Hour))
+				must.Succeed(t, p.Keep(t.Context(), deleted, time.Hour))
+				must.Succeed(t, p.Keep(t.Context(), restored, time.Hour))
 				if row, err := p.Restore(t.Context(), restored); err != nil || !topicconfig.IsCleanupPaused(row.Config) {
 					t.Errorf("the restored topic is %+v: %v", row, err)
 				}
@@ -37,7 +38,7 @@ func TestDeletionOfAPausedTopicExpires(t *testing.T) {
 					draft.Put(row)
 					return nil
 				})
-				must(t, err)
+				must.Succeed(t, err)
 				files.isFull = func() bool { return full }
 				defer p.run(t)()
 				if time.Sleep(time.Minute); !full {

@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -16,9 +17,9 @@ func TestSoftDeletedTopicHasItsWholeTime(t *testing.T) {
 		p := start(t, vfs.NewMem(64<<20))
 		defer p.run(t)()
 		made, err := p.create("orders", 1, nil)
-		must(t, err)
+		must.Succeed(t, err)
 		time.Sleep(50 * time.Minute)
-		must(t, p.Keep(t.Context(), made.ID, 30*time.Minute))
+		must.Succeed(t, p.Keep(t.Context(), made.ID, 30*time.Minute))
 		time.Sleep(25 * time.Minute)
 		if row, found := p.ledger.Current().Topic(made.ID); !found || row.State != assignment.Kept {
 			t.Fatalf("after 25 of 30 minutes: %+v", row)
@@ -37,8 +38,8 @@ func TestSoftDeletedTopicGoesWhenItsTimeHasPassed(t *testing.T) {
 		files := vfs.NewMem(64 << 20)
 		first := start(t, files)
 		made, err := first.create("orders", 1, nil)
-		must(t, err)
-		must(t, first.Keep(t.Context(), made.ID, 24*time.Hour))
+		must.Succeed(t, err)
+		must.Succeed(t, first.Keep(t.Context(), made.ID, 24*time.Hour))
 		stop := first.run(t)
 		time.Sleep(20 * time.Hour)
 		stop()
@@ -79,13 +80,13 @@ func TestSoftDeletedTopicGoesWhenTheVolumeIsFull(t *testing.T) {
 		files := &disk{vfs.NewMem(64 << 20), func() bool { return false }}
 		p := start(t, files)
 		older, err := p.create("older", 1, nil)
-		must(t, err)
+		must.Succeed(t, err)
 		later, err := p.create("later", 1, nil)
-		must(t, err)
-		must(t, p.Keep(t.Context(), later.ID, 24*time.Hour))
-		must(t, p.Keep(t.Context(), older.ID, 23*time.Hour))
+		must.Succeed(t, err)
+		must.Succeed(t, p.Keep(t.Context(), later.ID, 24*time.Hour))
+		must.Succeed(t, p.Keep(t.Context(), older.ID, 23*time.Hour))
 		tiered, err := p.create("tiered", 1, nil)
-		must(t, err)
+		must.Succeed(t, err)
 		_, err = p.ledger.Change(t.Context(), func(draft *assignment.Draft) error {
 			row, _ := draft.Topic(tiered.ID)
 			row = row.Clone()
@@ -93,7 +94,7 @@ func TestSoftDeletedTopicGoesWhenTheVolumeIsFull(t *testing.T) {
 			draft.Put(row)
 			return nil
 		})
-		must(t, err)
+		must.Succeed(t, err)
 		stop := p.run(t)
 		time.Sleep(time.Hour)
 		stop()
@@ -132,8 +133,8 @@ func TestRestartsDoNotKeepASoftDeletedTopic(t *testing.T) {
 				files := vfs.NewMem(64 << 20)
 				p := start(t, files)
 				made, err := p.create("orders", 1, nil)
-				must(t, err)
-				must(t, p.Keep(t.Context(), made.ID, c.keep))
+				must.Succeed(t, err)
+				must.Succeed(t, p.Keep(t.Context(), made.ID, c.keep))
 				for served := c.term; ; served += c.term {
 					stop := p.run(t)
 					time.Sleep(c.term)
@@ -157,8 +158,8 @@ func TestTimeLeftIsExactWithFewWrites(t *testing.T) {
 		p := start(t, vfs.NewMem(64<<20))
 		defer p.run(t)()
 		made, err := p.create("orders", 1, nil)
-		must(t, err)
-		must(t, p.Keep(t.Context(), made.ID, time.Hour))
+		must.Succeed(t, err)
+		must.Succeed(t, p.Keep(t.Context(), made.ID, time.Hour))
 		before := p.ledger.Current().Generation
 		for want := int64(3600 - 7); want > 0; want -= 7 {
 			time.Sleep(7 * time.Second)

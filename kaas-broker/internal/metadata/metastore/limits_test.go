@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
@@ -27,12 +28,12 @@ func TestTopicLimits(t *testing.T) {
 		_, err := p.create(name, partitions, config)
 		return err
 	}
-	must(t, errors.Join(create("shop.old", 1, premium), create("shop.plain", 1, nil), create("shop.deleted", 3, nil)))
+	must.Succeed(t, errors.Join(create("shop.old", 1, premium), create("shop.plain", 1, nil), create("shop.deleted", 3, nil)))
 	deleted := p.topic(t, "shop.deleted").ID
-	must(t, p.Keep(ctx, deleted, time.Hour))
+	must.Succeed(t, p.Keep(ctx, deleted, time.Hour))
 	limited.Store(true)
 	// What a topic had before stays possible, and other topics do not count.
-	must(t, errors.Join(p.grow("shop.old", 2), p.set("shop.old", "kaas.volumes", "premium,bulk"), create("other", 9, premium)))
+	must.Succeed(t, errors.Join(p.grow("shop.old", 2), p.set("shop.old", "kaas.volumes", "premium,bulk"), create("other", 9, premium)))
 
 	clone := func(source string, volumes ...string) error {
 		row, _ := p.ledger.Current().Named(source)

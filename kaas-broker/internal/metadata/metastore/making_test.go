@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -29,7 +30,7 @@ func TestSlowCreationIsNotBuiltTwice(t *testing.T) {
 		}()
 		synctest.Wait()
 		defer p.run(t)()
-		must(t, <-created)
+		must.Succeed(t, <-created)
 		if n := manifests.Load(); n != 1 {
 			t.Errorf("the first manifest was written %d times", n)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -49,7 +50,7 @@ func TestManifestsAreSetAside(t *testing.T) {
 			test.before.write(t, files)
 			for _, want := range []string{test.logged, ""} { // the second call finds nothing to do
 				var log strings.Builder
-				must(t, metastore.SetAsideManifests(rootOf(t, files), zerolog.New(&log)))
+				must.Succeed(t, metastore.SetAsideManifests(rootOf(t, files), zerolog.New(&log)))
 				if found := readTree(t, files, "."); !maps.Equal(found, test.after) {
 					t.Errorf("files %v, want %v", found, test.after)
 				}
@@ -89,7 +90,7 @@ func TestSettingManifestsAsideSurvivesACrash(t *testing.T) {
 			files := crash.PowerCut(choice)
 			var later strings.Builder
 			if !finished {
-				must(t, metastore.SetAsideManifests(rootOf(t, files), zerolog.New(&later)))
+				must.Succeed(t, metastore.SetAsideManifests(rootOf(t, files), zerolog.New(&later)))
 			}
 			if found := readTree(t, files, "."); !maps.Equal(found, after) {
 				t.Errorf("step %d, power cut %d: files %v, want %v", steps, i, found, after)
@@ -112,7 +113,7 @@ func TestFencedControllerLeavesManifestsAside(t *testing.T) {
 		frozen := vfs.NewFault(files, func(vfs.Op) error {
 			if calls++; calls == step {
 				overtaken = true
-				must(t, metastore.SetAsideManifests(rootOf(t, files), zerolog.Nop()))
+				must.Succeed(t, metastore.SetAsideManifests(rootOf(t, files), zerolog.Nop()))
 			}
 			return nil
 		})
@@ -126,17 +127,17 @@ func TestFencedControllerLeavesManifestsAside(t *testing.T) {
 func rootOf(t *testing.T, files vfs.FS) vfs.Dir {
 	t.Helper()
 	root, err := files.OpenDir(".")
-	must(t, err)
+	must.Succeed(t, err)
 	return root
 }
 
 func (contents tree) write(t *testing.T, files vfs.FS) {
 	t.Helper()
 	for name, content := range contents {
-		must(t, files.MkdirAll(path.Dir(name)))
+		must.Succeed(t, files.MkdirAll(path.Dir(name)))
 		dir, err := files.OpenDir(path.Dir(name))
-		must(t, err)
-		must(t, vfs.WriteFileAtomic(dir, path.Base(name), []byte(content)))
+		must.Succeed(t, err)
+		must.Succeed(t, vfs.WriteFileAtomic(dir, path.Base(name), []byte(content)))
 	}
 }
 
@@ -144,9 +145,9 @@ func (contents tree) write(t *testing.T, files vfs.FS) {
 func readTree(t *testing.T, files vfs.FS, below string) tree {
 	t.Helper()
 	dir, err := files.OpenDir(below)
-	must(t, err)
+	must.Succeed(t, err)
 	entries, err := dir.List()
-	must(t, err)
+	must.Succeed(t, err)
 	found := tree{}
 	for _, entry := range entries {
 		name := path.Join(below, entry.Name)
@@ -154,7 +155,7 @@ func readTree(t *testing.T, files vfs.FS, below string) tree {
 			maps.Copy(found, readTree(t, files, name))
 		} else if !strings.HasSuffix(name, ".tmp") {
 			data, err := vfs.ReadFile(dir, entry.Name, 1<<20)
-			must(t, err)
+			must.Succeed(t, err)
 			if found[name] = string(data); strings.Contains(found[name], "Keep this file") {
 				found[name] = guard
 			}

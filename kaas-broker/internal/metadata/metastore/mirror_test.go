@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -43,16 +44,16 @@ func (p *process) update(t *testing.T, m metastore.MirrorTopic) error {
 func (p *process) promotePartition(t *testing.T, topic *catalog.Topic, partition int32) {
 	t.Helper()
 	engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1})
-	must(t, err)
+	must.Succeed(t, err)
 	defer engine.Close()
 	dir, err := topicdir.OpenPartition(p.volume, topicdir.Topic{Name: topic.Name, ID: topic.ID}, partition)
-	must(t, err)
+	must.Succeed(t, err)
 	led, err := engine.Take(t.Context(), dir, storage.TakeOptions{Volume: p.volume, Config: storage.DefaultConfig()})
-	must(t, err)
+	must.Succeed(t, err)
 	if !led.Following() {
 		t.Errorf("%s-%d does not follow", topic.Name, partition)
 	}
-	must(t, led.Promote(t.Context()))
+	must.Succeed(t, led.Promote(t.Context()))
 }
 
 func expectRefusal(t *testing.T, err, want error, text string) {
@@ -64,11 +65,11 @@ func expectRefusal(t *testing.T, err, want error, text string) {
 
 func TestMirrorTopicFollowsItsSource(t *testing.T) {
 	p, source := start(t, vfs.NewMem(0), withMirror), sourceTopic("orders")
-	must(t, p.follow(t, source))
-	must(t, p.set("orders", "flush.messages", "1"))
+	must.Succeed(t, p.follow(t, source))
+	must.Succeed(t, p.set("orders", "flush.messages", "1"))
 	source.Partitions, source.SourceEpoch = 2, 5000
 	source.Config = map[string]string{"cleanup.policy": "compact", "flush.ms": "5"}
-	must(t, p.update(t, source))
+	must.Succeed(t, p.update(t, source))
 
 	topic := p.topic(t, "orders")
 	if want := map[string]string{"cleanup.policy": "compact", "flush.messages": "1"}; !maps.Equal(topic.Overrides, want) {
@@ -82,7 +83,7 @@ func TestMirrorTopicFollowsItsSource(t *testing.T) {
 	}
 
 	before := p.ledger.Current()
-	must(t, p.update(t, source))
+	must.Succeed(t, p.update(t, source))
 	source.Partitions, source.SourceID = 3, uuid.UUID{2}
 	expectRefusal(t, p.update(t, source), metastore.ErrNotMirrored, "orders")
 	expectRefusal(t, p.follow(t, source), metastore.ErrTopicExists, "orders")
@@ -97,7 +98,7 @@ func TestMutualMirrorsDoNotUseUpLeaderEpochs(t *testing.T) {
 	for turn := range 8 {
 		source := sourceTopic(fmt.Sprint("t", turn))
 		local, err := from.create(source.Name, 1, nil)
-		must(t, err)
+		must.Succeed(t, err)
 		if source.SourceEpoch = int32(from.lead(t, local, 0)); source.SourceEpoch >= 3*metastore.SourceEpochMargin {
 			t.Fatalf("turn %d: a new local topic has leader epoch %d", turn, source.SourceEpoch)
 		}
@@ -106,10 +107,10 @@ func TestMutualMirrorsDoNotUseUpLeaderEpochs(t *testing.T) {
 				t.Errorf("turn %d: partition %d has leader epoch %d, and its source %d", turn, partition, epoch, source.SourceEpoch)
 			}
 		}
-		must(t, to.follow(t, source))
+		must.Succeed(t, to.follow(t, source))
 		expectAbove(0)
 		source.Partitions, source.SourceEpoch = 2, source.SourceEpoch+100
-		must(t, to.update(t, source))
+		must.Succeed(t, to.update(t, source))
 		expectAbove(1)
 		from, to = to, from
 	}
@@ -120,13 +121,13 @@ func TestNamesakeOfAMirroredTopicStartsAboveIt(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			p, source := startPooled(t, withMirror), sourceTopic("orders")
 			source.SourceEpoch, source.Config = 9*metastore.SourceEpochMargin, map[string]string{"kaas.volumes": "bulk"}
-			must(t, p.follow(t, source))
+			must.Succeed(t, p.follow(t, source))
 			if offline {
 				p.setOffline("bulk")
 			}
-			must(t, p.remove("orders"))
+			must.Succeed(t, p.remove("orders"))
 			again, err := p.create("orders", 1, map[string]string{"kaas.volumes": "default"})
-			must(t, err)
+			must.Succeed(t, err)
 			if epoch := p.lead(t, again, 0); epoch <= 10*metastore.SourceEpochMargin {
 				t.Errorf("offline %v: leader epoch %d is not above that of the deleted topic", offline, epoch)
 			}
@@ -160,13 +161,13 @@ func TestChangesOfAMirrorTopicWaitForItsPromotion(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := start(t, vfs.NewMem(0), withMirror)
-			must(t, p.follow(t, source))
-			must(t, declare(1, source.Config)(p))
+			must.Succeed(t, p.follow(t, source))
+			must.Succeed(t, declare(1, source.Config)(p))
 			for _, next := range []assignment.MirrorState{assignment.Promoting, assignment.Promoted} {
 				expectRefusal(t, change(p), metastore.ErrMirrored, "kaas mirror promote old orders")
-				must(t, p.SetMirrorState(t.Context(), mirror, []uuid.UUID{p.topic(t, "orders").ID}, next))
+				must.Succeed(t, p.SetMirrorState(t.Context(), mirror, []uuid.UUID{p.topic(t, "orders").ID}, next))
 			}
-			must(t, change(p))
+			must.Succeed(t, change(p))
 			expectRefusal(t, p.update(t, source), metastore.ErrNotMirrored, "orders")
 		})
 	}
@@ -174,9 +175,9 @@ func TestChangesOfAMirrorTopicWaitForItsPromotion(t *testing.T) {
 
 func TestPromotionIsAtomicAndFinal(t *testing.T) {
 	p := start(t, vfs.NewMem(0), withMirror)
-	must(t, errors.Join(p.follow(t, sourceTopic("orders")), p.follow(t, sourceTopic("bills"))))
+	must.Succeed(t, errors.Join(p.follow(t, sourceTopic("orders")), p.follow(t, sourceTopic("bills"))))
 	ids := []uuid.UUID{p.topic(t, "orders").ID, p.topic(t, "bills").ID}
-	must(t, p.SetMirrorState(t.Context(), mirror, ids[:1], assignment.Promoting))
+	must.Succeed(t, p.SetMirrorState(t.Context(), mirror, ids[:1], assignment.Promoting))
 	expectRefusal(t, p.SetMirrorState(t.Context(), mirror, []uuid.UUID{ids[0], {9}}, assignment.Promoted), metastore.ErrUnknownTopic, "")
 	expectRefusal(t, p.SetMirrorState(t.Context(), "other", ids, assignment.Promoted), metastore.ErrNotMirrored, "other")
 	if state := p.topic(t, "orders").Mirror.State; state != assignment.Promoting {
@@ -184,7 +185,7 @@ func TestPromotionIsAtomicAndFinal(t *testing.T) {
 	}
 	before := p.ledger.Current().Generation
 	for range 2 {
-		must(t, p.SetMirrorState(t.Context(), mirror, ids, assignment.Promoted))
+		must.Succeed(t, p.SetMirrorState(t.Context(), mirror, ids, assignment.Promoted))
 	}
 	if changes := p.ledger.Current().Generation - before; changes != 1 || p.topic(t, "bills").Mirror.Follows() {
 		t.Errorf("after %d changes bills is %+v", changes, p.topic(t, "bills").Mirror)
@@ -195,19 +196,19 @@ func TestPromotionIsAtomicAndFinal(t *testing.T) {
 func TestResyncReplacesATopicOnce(t *testing.T) {
 	p, source := start(t, vfs.NewMem(0), withMirror), sourceTopic("orders")
 	old, err := p.Declare(t.Context(), "orders", &assignment.Declaration{Name: "orders", UID: "1", Config: map[string]string{"flush.ms": "5", "segment.ms": "9"}}, 1)
-	must(t, err)
+	must.Succeed(t, err)
 	source.Replaces = uuid.UUID{9}
 	expectRefusal(t, p.follow(t, source), metastore.ErrTopicExists, "orders")
 	source.Replaces = old.ID
 	invalid := source
 	invalid.Partitions = 0
 	expectRefusal(t, p.follow(t, invalid), metastore.ErrInvalidPartitions, "0")
-	must(t, p.SetGuard(t.Context(), old.ID, assignment.Guard{Protected: true}))
+	must.Succeed(t, p.SetGuard(t.Context(), old.ID, assignment.Guard{Protected: true}))
 	expectRefusal(t, p.follow(t, source), metastore.ErrGuarded, "deletion protection")
 
-	must(t, p.SetGuard(t.Context(), old.ID, assignment.Guard{Locked: true}))
+	must.Succeed(t, p.SetGuard(t.Context(), old.ID, assignment.Guard{Locked: true}))
 	for range 2 {
-		must(t, p.follow(t, source))
+		must.Succeed(t, p.follow(t, source))
 	}
 	a := p.ledger.Current()
 	if softDeleted, _ := a.Topic(old.ID); len(a.Topics()) != 2 || softDeleted.State != assignment.Kept || softDeleted.KeepFor != 7*24*time.Hour || softDeleted.Declared != nil {
@@ -223,7 +224,7 @@ func TestNextControllerFinishesAResync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		files, source := vfs.NewMem(0), sourceTopic("orders")
 		old, err := start(t, files).create("orders", 1, nil)
-		must(t, err)
+		must.Succeed(t, err)
 		p := start(t, vfs.NewFault(files, func(op vfs.Op) error {
 			if op.Kind == vfs.OpMkdir && strings.HasPrefix(op.Path, "orders") {
 				return syscall.EIO
@@ -262,20 +263,20 @@ func TestTopicsNameTheirMirrorWhileAManifestFollows(t *testing.T) {
 			}
 		}
 		for _, name := range []string{"orders", "kept", "deleted"} {
-			must(t, p.follow(t, sourceTopic(name)))
+			must.Succeed(t, p.follow(t, sourceTopic(name)))
 		}
 		orders, softDeleted := p.topic(t, "orders"), p.topic(t, "kept")
-		must(t, errors.Join(p.Keep(t.Context(), softDeleted.ID, time.Hour), p.remove("deleted")))
+		must.Succeed(t, errors.Join(p.Keep(t.Context(), softDeleted.ID, time.Hour), p.remove("deleted")))
 		expectRefusal(t, p.ForgetMirror(t.Context(), mirror), metastore.ErrMirrored, "(orders)")
-		must(t, p.SetMirrorState(t.Context(), mirror, []uuid.UUID{orders.ID}, assignment.Promoted))
+		must.Succeed(t, p.SetMirrorState(t.Context(), mirror, []uuid.UUID{orders.ID}, assignment.Promoted))
 		expectRefusal(t, p.ForgetMirror(t.Context(), mirror), metastore.ErrMirrored, "orders-0")
 		p.promotePartition(t, orders, 0)
 		expectLinked("kept following, orders promoted")
 
-		must(t, p.ForgetMirror(t.Context(), mirror))
+		must.Succeed(t, p.ForgetMirror(t.Context(), mirror))
 		deleted.Store(true)
 		_, err := p.Restore(t.Context(), softDeleted.ID)
-		must(t, err)
+		must.Succeed(t, err)
 		expectLinked("kept promoted")
 		p.promotePartition(t, softDeleted, 0)
 		expectLinked("")

@@ -14,6 +14,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
@@ -58,7 +59,7 @@ func (p *pooled) openOthers(t *testing.T, only metastore.Volumes) *volumes.Pool 
 		} else {
 			p.open[m.Name], err = storage.OpenVolume(p.files[m.Name], storage.VolumeOptions{ClusterID: "cluster", ID: m.Name})
 		}
-		must(t, err)
+		must.Succeed(t, err)
 	}
 	p.pool = volumes.Fixed(members, p.open)
 	return p.pool
@@ -78,8 +79,8 @@ func (p *pooled) homes(t *testing.T, topic *catalog.Topic) map[string]int {
 		home := topic.Home(partition)
 		count[home.Volume]++
 		dir, err := topicdir.OpenPartition(p.open[home.Volume], topicdir.Topic{Name: topic.Name, ID: topic.ID}, partition, storage.Epoch(home.Copy))
-		must(t, err)
-		must(t, dir.Close())
+		must.Succeed(t, err)
+		must.Succeed(t, dir.Close())
 	}
 	return count
 }
@@ -90,8 +91,8 @@ func (p *pooled) hasTopic(t *testing.T, volume, topic string) bool {
 	if errors.Is(err, fs.ErrNotExist) {
 		return false
 	}
-	must(t, err)
-	must(t, dir.Close())
+	must.Succeed(t, err)
+	must.Succeed(t, dir.Close())
 	return true
 }
 
@@ -105,15 +106,15 @@ func expect(t *testing.T, what string, got, want map[string]int) {
 func TestPartitionsAreSpreadOverVolumes(t *testing.T) {
 	p := startPooled(t)
 	free, err := p.create("free", 5, nil)
-	must(t, err)
+	must.Succeed(t, err)
 	expect(t, "without an affinity", p.homes(t, free), map[string]int{"default": 3, "bulk": 2})
 	bound, err := p.create("bound", 2, map[string]string{"kaas.volumes": "premium"})
-	must(t, err)
+	must.Succeed(t, err)
 	expect(t, "on a reserved volume", p.homes(t, bound), map[string]int{"premium": 2})
 
-	must(t, p.set("bound", "kaas.volumes", "bulk,premium"))
+	must.Succeed(t, p.set("bound", "kaas.volumes", "bulk,premium"))
 	expect(t, "after another affinity", p.homes(t, bound), map[string]int{"premium": 2})
-	must(t, p.grow("bound", 6))
+	must.Succeed(t, p.grow("bound", 6))
 	expect(t, "grown", p.homes(t, bound), map[string]int{"premium": 3, "bulk": 3})
 
 	row, _ := p.ledger.Current().Topic(free.ID)
@@ -130,11 +131,11 @@ func TestNewPartitionsWaitForVolumesThatAreBeingOpened(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			p := startPooled(t)
 			_, err := p.create("grown", 1, nil)
-			must(t, err)
+			must.Succeed(t, err)
 			pool := volumes.New(volumes.Options{Members: members[:2], Default: p.open["default"]})
 			p.process = start(t, p.files["default"], func(o *metastore.Options) { o.Volumes = pool })
 			time.AfterFunc(time.Second, func() { pool.Replace("bulk", p.open["bulk"], nil) })
-			must(t, change(p))
+			must.Succeed(t, change(p))
 			expect(t, name, p.homes(t, p.topic(t, name)), map[string]int{"default": 2, "bulk": 2})
 		})
 	}
@@ -143,7 +144,7 @@ func TestNewPartitionsWaitForVolumesThatAreBeingOpened(t *testing.T) {
 func TestInvalidBindingsAreRefused(t *testing.T) {
 	p := startPooled(t)
 	_, err := p.create("t", 1, nil)
-	must(t, err)
+	must.Succeed(t, err)
 	for key, values := range map[string][]string{"kaas.volumes": {"nowhere", "old", "default,nowhere"}, "kaas.volume.selector": {"class=none"}} {
 		for _, value := range values {
 			if _, err := p.create("new", 1, map[string]string{key: value}); !errors.Is(err, metastore.ErrInvalidVolumeBinding) {
@@ -164,10 +165,10 @@ func TestInvalidBindingsAreRefused(t *testing.T) {
 func TestDeclaredPartitionsFollowTheirBinding(t *testing.T) {
 	p := startPooled(t)
 	made, err := p.create("t", 1, nil)
-	must(t, err)
+	must.Succeed(t, err)
 	declared := &assignment.Declaration{Name: "t", UID: "1", Partitions: 3, Config: map[string]string{"kaas.volumes": "premium"}}
 	_, err = p.Declare(t.Context(), "t", declared, 1)
-	must(t, err)
+	must.Succeed(t, err)
 	expect(t, "declared", p.homes(t, made), map[string]int{"default": 1, "premium": 2})
 }
 
@@ -180,18 +181,18 @@ func TestOfflineVolumeBlocksNoRequest(t *testing.T) {
 			o.Forget = func(context.Context, string, uuid.UUID) error { forgotten++; return nil }
 		})
 		former, err := p.create("t", 4, nil)
-		must(t, err)
+		must.Succeed(t, err)
 		led := p.lead(t, former, 0)
 		p.setOffline("bulk")
 		stop := p.run(t)
 		defer func() { stop() }()
-		must(t, p.remove("t"))
+		must.Succeed(t, p.remove("t"))
 		synctest.Wait()
 		if forgotten != 1 || p.hasTopic(t, "default", "t") || !p.hasTopic(t, "bulk", "t") {
 			t.Errorf("forgotten %d times, there on default %v, on bulk %v", forgotten, p.hasTopic(t, "default", "t"), p.hasTopic(t, "bulk", "t"))
 		}
 		again, err := p.create("t", 4, nil)
-		must(t, err)
+		must.Succeed(t, err)
 		expect(t, "made again", p.homes(t, again), map[string]int{"default": 4})
 		if epoch := p.lead(t, again, 0); epoch < led+1<<16 {
 			t.Errorf("epoch %d may be below one of the volume that is away", epoch)
@@ -224,7 +225,7 @@ func TestDeletionWithoutTheVolume(t *testing.T) {
 		})
 		defer p.run(t)()
 		topic, err := p.create("t", 1, nil)
-		must(t, err)
+		must.Succeed(t, err)
 		_, err = p.ledger.Change(t.Context(), func(draft *assignment.Draft) error {
 			row, _ := draft.Topic(topic.ID)
 			next := row.Clone()
@@ -232,8 +233,8 @@ func TestDeletionWithoutTheVolume(t *testing.T) {
 			draft.Put(next)
 			return nil
 		})
-		must(t, err)
-		must(t, p.remove("t"))
+		must.Succeed(t, err)
+		must.Succeed(t, p.remove("t"))
 		for _, exists := range []bool{true, false} {
 			known.Store(exists)
 			time.Sleep(time.Minute)
@@ -251,12 +252,12 @@ func TestRowsAreClearedOnceMore(t *testing.T) {
 		p := startPooled(t)
 		defer p.run(t)()
 		topic, err := p.create("t", 1, nil)
-		must(t, err)
-		must(t, p.remove("t"))
+		must.Succeed(t, err)
+		must.Succeed(t, p.remove("t"))
 		synctest.Wait()
 		dir, err := topicdir.MakeCopy(p.open["premium"], topicdir.Topic{Name: "t", ID: topic.ID}, 0, 9)
-		must(t, err)
-		must(t, dir.Close())
+		must.Succeed(t, err)
+		must.Succeed(t, dir.Close())
 		time.Sleep(3 * time.Hour)
 		synctest.Wait()
 		if _, found := p.ledger.Current().Topic(topic.ID); found || p.hasTopic(t, "premium", "t") {
@@ -270,9 +271,9 @@ func TestVolumeThatHangsBlocksNoRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := startPooled(t)
 		slow, err := p.create("slow", 1, map[string]string{"kaas.volumes": "premium"})
-		must(t, err)
+		must.Succeed(t, err)
 		fast, err := p.create("fast", 1, nil)
-		must(t, err)
+		must.Succeed(t, err)
 		thawed := make(chan struct{})
 		hanging := false
 		hung, err := storage.OpenVolume(vfs.NewFault(p.files["premium"], func(vfs.Op) error {
@@ -281,12 +282,12 @@ func TestVolumeThatHangsBlocksNoRequest(t *testing.T) {
 			}
 			return nil
 		}), storage.VolumeOptions{ClusterID: "cluster", ID: "premium"})
-		must(t, err)
+		must.Succeed(t, err)
 		hanging = true
 		p.pool.Replace("premium", hung, nil)
 		stop := p.run(t)
-		must(t, p.remove("slow"))
-		must(t, p.remove("fast"))
+		must.Succeed(t, p.remove("slow"))
+		must.Succeed(t, p.remove("fast"))
 		time.Sleep(5 * time.Second)
 		p.setOffline("premium")
 		time.Sleep(5 * time.Second)
@@ -313,24 +314,24 @@ func TestOfflineVolumeCostsNothing(t *testing.T) {
 			calls.Add(1)
 			return nil
 		}), storage.VolumeOptions{ClusterID: "cluster", ID: "premium"})
-		must(t, err)
+		must.Succeed(t, err)
 		p.pool.Replace("premium", counted, nil)
 		defer p.run(t)()
 		_, err = p.create("wide", 2, map[string]string{"kaas.volumes": "bulk,premium"})
-		must(t, err)
+		must.Succeed(t, err)
 		_, err = p.create("narrow", 1, map[string]string{"kaas.volumes": "default"})
-		must(t, err)
+		must.Succeed(t, err)
 		deleted, err := p.create("deleted", 1, nil)
-		must(t, err)
-		must(t, p.remove("deleted"))
+		must.Succeed(t, err)
+		must.Succeed(t, p.remove("deleted"))
 		synctest.Wait()
 		p.setOffline("bulk")
-		must(t, p.set("wide", "retention.ms", "1"))
+		must.Succeed(t, p.set("wide", "retention.ms", "1"))
 		time.Sleep(2 * time.Hour)
 		synctest.Wait()
 		before := calls.Load()
 		for _, age := range []string{"1", "2", "3"} {
-			must(t, p.set("narrow", "retention.ms", age))
+			must.Succeed(t, p.set("narrow", "retention.ms", age))
 			synctest.Wait()
 		}
 		if more := calls.Load() - before; more > 0 {
@@ -348,7 +349,7 @@ func TestOfflineVolumeCostsNothing(t *testing.T) {
 func TestTargetsAndArrivals(t *testing.T) {
 	p := startPooled(t)
 	topic, err := p.create("t", 2, map[string]string{"kaas.volumes": "bulk"})
-	must(t, err)
+	must.Succeed(t, err)
 	set := func(partition int32, volume string, want error) {
 		t.Helper()
 		if err := p.SetTargets(t.Context(), []metastore.Target{{Topic: "t", Partition: partition, Volume: volume}})[0]; !errors.Is(err, want) {
@@ -376,7 +377,7 @@ func TestTargetsAndArrivals(t *testing.T) {
 		{assignment.Home{Volume: "premium", Copy: 7}, assignment.Partition{Volume: "premium", Copy: 7}},
 		{assignment.Home{Volume: "default", Copy: 4}, assignment.Partition{Volume: "premium", Copy: 7}},
 	} {
-		must(t, p.Arrived(t.Context(), topic.ID, 0, step.home))
+		must.Succeed(t, p.Arrived(t.Context(), topic.ID, 0, step.home))
 		if got := partition(0); got != step.want {
 			t.Errorf("arrived at %+v: %+v, want %+v", step.home, got, step.want)
 		}
@@ -390,13 +391,13 @@ func TestSoftDeletedTopicGoesWhenItsVolumeIsFull(t *testing.T) {
 		var softDeleted []*catalog.Topic
 		for _, volume := range []string{"default", "premium"} {
 			topic, err := p.create("on-"+volume, 1, map[string]string{"kaas.volumes": volume})
-			must(t, err)
-			must(t, p.Keep(t.Context(), topic.ID, 24*time.Hour))
+			must.Succeed(t, err)
+			must.Succeed(t, p.Keep(t.Context(), topic.ID, 24*time.Hour))
 			softDeleted = append(softDeleted, topic)
 		}
 		full, err := storage.OpenVolume(&disk{p.files["premium"], func() bool { return p.hasTopic(t, "premium", "on-premium") }},
 			storage.VolumeOptions{ClusterID: "cluster", ID: "premium"})
-		must(t, err)
+		must.Succeed(t, err)
 		p.pool.Replace("premium", full, nil)
 		defer p.run(t)()
 		time.Sleep(time.Minute)
@@ -414,8 +415,8 @@ func TestSoftDeletedTopicGoesWhenItsVolumeIsFull(t *testing.T) {
 func TestSizeAndPartitionsOutside(t *testing.T) {
 	p := startPooled(t)
 	topic, err := p.create("t", 4, nil)
-	must(t, err)
-	must(t, p.set("t", "kaas.volumes", "bulk"))
+	must.Succeed(t, err)
+	must.Succeed(t, p.set("t", "kaas.volumes", "bulk"))
 	row, _ := p.ledger.Current().Topic(topic.ID)
 	if n := p.Outside(row); n != 2 {
 		t.Errorf("%d partitions are outside, want the 2 on the default volume", n)
@@ -423,7 +424,7 @@ func TestSizeAndPartitionsOutside(t *testing.T) {
 	var want int64
 	for _, volume := range []string{"default", "bulk"} {
 		size, err := topicdir.Size(t.Context(), p.open[volume], topicdir.Topic{Name: "t", ID: topic.ID})
-		must(t, err)
+		must.Succeed(t, err)
 		want += size
 	}
 	if size, err := p.Size(t.Context(), row); err != nil || size != want || size == 0 {

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -13,12 +14,12 @@ func TestAcknowledgedChangesSurviveAPowerCut(t *testing.T) {
 	crash := vfs.NewCrash(0)
 	p := start(t, crash)
 	kept, err := p.create("kept", 2, nil)
-	must(t, err)
+	must.Succeed(t, err)
 	_, err = p.create("gone", 1, nil)
-	must(t, err)
-	must(t, p.grow("kept", 3))
-	must(t, p.set("kept", "retention.ms", "7"))
-	must(t, p.remove("gone"))
+	must.Succeed(t, err)
+	must.Succeed(t, p.grow("kept", 3))
+	must.Succeed(t, p.set("kept", "retention.ms", "7"))
+	must.Succeed(t, p.remove("gone"))
 	for seed := range uint64(20) {
 		choice := vfs.SurviveSeeded(base + seed)
 		if seed == 0 {

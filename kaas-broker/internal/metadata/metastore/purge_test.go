@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -32,7 +33,7 @@ func TestRowStaysUntilItsObjectsArePurged(t *testing.T) {
 		ids := make(map[string]uuid.UUID)
 		for _, name := range []string{"deleted", "kept", "later"} {
 			topic, err := p.create(name, 1, nil)
-			must(t, err)
+			must.Succeed(t, err)
 			ids[name] = topic.ID
 		}
 		expectAfter := func(wait time.Duration, wantRow bool, want ...string) {
@@ -46,12 +47,12 @@ func TestRowStaysUntilItsObjectsArePurged(t *testing.T) {
 				t.Fatalf("row: %t, purges: %v; want %t, %v", row, got, wantRow, want)
 			}
 		}
-		must(t, p.Keep(t.Context(), ids["kept"], 24*time.Hour))
-		must(t, p.remove("deleted"))
+		must.Succeed(t, p.Keep(t.Context(), ids["kept"], 24*time.Hour))
+		must.Succeed(t, p.remove("deleted"))
 		expectAfter(59*time.Minute, true)
 		expectAfter(2*time.Minute, true, "deleted")
 
-		must(t, p.remove("later"))
+		must.Succeed(t, p.remove("later"))
 		expectAfter(time.Minute, true)
 		if row, _ := p.ledger.Current().Topic(ids["later"]); row.Cleared.IsZero() {
 			t.Error("a purge that hangs delays the removal of directories")
@@ -91,11 +92,11 @@ func TestPurgeDelay(t *testing.T) {
 				defer p.run(t)()
 				for _, name := range []string{"plain", "tiered"} {
 					_, err := p.create(name, 1, nil)
-					must(t, err)
-					must(t, p.remove(name))
+					must.Succeed(t, err)
+					must.Succeed(t, p.remove(name))
 				}
 				_, err := p.create("tiered", 1, nil)
-				must(t, err)
+				must.Succeed(t, err)
 				expectAfter := func(wait time.Duration, wantRows int, want ...string) {
 					t.Helper()
 					time.Sleep(wait)

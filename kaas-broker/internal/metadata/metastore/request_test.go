@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -17,10 +18,10 @@ func TestNextControllerKnowsRequests(t *testing.T) {
 	first := start(t, files)
 	creating, deleting, other := metastore.WithRequest(t.Context(), "a"), metastore.WithRequest(t.Context(), "b"), metastore.WithRequest(t.Context(), "c")
 	made := first.CreateTopics(creating, []metastore.NewTopic{{Name: "kept", Partitions: 1}, {Name: "removed", Partitions: 1}}, false)
-	must(t, made[0].Err)
-	must(t, made[1].Err)
+	must.Succeed(t, made[0].Err)
+	must.Succeed(t, made[1].Err)
 	kept, removed := made[0].Topic, made[1].Topic
-	must(t, first.DeleteTopics(deleting, []uuid.UUID{removed.ID})[0])
+	must.Succeed(t, first.DeleteTopics(deleting, []uuid.UUID{removed.ID})[0])
 
 	next := start(t, files)
 	if topic, known := next.Made(creating, "kept"); !known || topic.ID != kept.ID {
@@ -57,14 +58,14 @@ func TestRepeatedCreationDoesNotReviveATopic(t *testing.T) {
 	first := start(t, files)
 	creating := metastore.WithRequest(t.Context(), "a")
 	topics := []metastore.NewTopic{{Name: "orders", Partitions: 1}}
-	must(t, first.CreateTopics(creating, topics, false)[0].Err)
-	must(t, first.remove("orders"))
+	must.Succeed(t, first.CreateTopics(creating, topics, false)[0].Err)
+	must.Succeed(t, first.remove("orders"))
 
 	next := start(t, files)
 	if again := next.CreateTopics(creating, topics, false)[0]; !errors.Is(again.Err, metastore.ErrUnknownTopic) {
 		t.Errorf("a deleted topic is back: %+v, %v", again.Topic, again.Err)
 	}
-	must(t, next.CreateTopics(metastore.WithRequest(t.Context(), "b"), topics, false)[0].Err)
+	must.Succeed(t, next.CreateTopics(metastore.WithRequest(t.Context(), "b"), topics, false)[0].Err)
 }
 
 // The first attempt may still be under way at the same controller: it was only its connection that
@@ -74,7 +75,7 @@ func TestRequestsAreRepeatedWhileTheyAreExecuted(t *testing.T) {
 	request := metastore.WithRequest(t.Context(), "a")
 	topics := []metastore.NewTopic{{Name: "orders", Partitions: 1}}
 	made := p.CreateTopics(request, topics, false)[0]
-	must(t, made.Err)
+	must.Succeed(t, made.Err)
 	if again := p.CreateTopics(request, topics, false)[0]; again.Err != nil || again.Topic.ID != made.Topic.ID {
 		t.Errorf("created again: %+v, %v", again.Topic, again.Err)
 	}
@@ -83,7 +84,7 @@ func TestRequestsAreRepeatedWhileTheyAreExecuted(t *testing.T) {
 	}
 	deletion := metastore.WithRequest(t.Context(), "c")
 	for range 2 {
-		must(t, p.DeleteTopics(deletion, []uuid.UUID{made.Topic.ID})[0])
+		must.Succeed(t, p.DeleteTopics(deletion, []uuid.UUID{made.Topic.ID})[0])
 	}
 	if err := p.DeleteTopics(t.Context(), []uuid.UUID{made.Topic.ID})[0]; !errors.Is(err, metastore.ErrUnknownTopic) {
 		t.Errorf("deleted by another request: %v", err)

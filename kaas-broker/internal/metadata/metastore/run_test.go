@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
@@ -35,8 +36,8 @@ func TestDeletedTopicIsPurged(t *testing.T) {
 		stop := p.run(t)
 		defer func() { stop() }()
 		topic, err := p.create("t", 3, nil)
-		must(t, err)
-		must(t, p.remove("t"))
+		must.Succeed(t, err)
+		must.Succeed(t, p.remove("t"))
 		synctest.Wait()
 		if n := len(p.Problems()); n != 1 || abandoned.Load() != 1 {
 			t.Errorf("problems %v, abandoned %d times", p.Problems(), abandoned.Load())
@@ -63,8 +64,8 @@ func TestConfigurationIsWrittenBesideTheData(t *testing.T) {
 		p := start(t, vfs.NewMem(64<<20))
 		defer p.run(t)()
 		topic, err := p.create("t", 1, nil)
-		must(t, err)
-		must(t, p.set("t", "retention.ms", "7"))
+		must.Succeed(t, err)
+		must.Succeed(t, p.set("t", "retention.ms", "7"))
 		synctest.Wait()
 		config, err := topicdir.ReadConfig(p.volume, topicdir.Topic{Name: "t", ID: topic.ID, Partitions: 1})
 		if err != nil || config["retention.ms"] != "7" {
@@ -83,7 +84,7 @@ func TestUnfinishedTopicIsFinished(t *testing.T) {
 			d.Put(&assignment.Topic{Name: "t", ID: id, State: assignment.Making, Partitions: make([]assignment.Partition, 3)})
 			return nil
 		})
-		must(t, err)
+		must.Succeed(t, err)
 		q := start(t, files)
 		defer q.run(t)()
 		synctest.Wait()

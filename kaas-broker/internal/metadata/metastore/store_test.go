@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -26,7 +27,7 @@ func TestTopicsOfOneRequest(t *testing.T) {
 		}
 	})
 	_, err := p.create("there", 1, nil)
-	must(t, err)
+	must.Succeed(t, err)
 	tests := []struct {
 		topic metastore.NewTopic
 		want  error
@@ -67,15 +68,15 @@ func TestChangesOfTopics(t *testing.T) {
 	files := vfs.NewMem(64 << 20)
 	p := start(t, files)
 	made, err := p.create("t", 2, map[string]string{"retention.ms": "1"})
-	must(t, err)
+	must.Succeed(t, err)
 	if err := p.grow("t", 2); !errors.Is(err, metastore.ErrInvalidPartitions) {
 		t.Errorf("grown to what it has: %v", err)
 	}
 	if err := p.grow("none", 2); !errors.Is(err, metastore.ErrUnknownTopic) {
 		t.Errorf("unknown topic grown: %v", err)
 	}
-	must(t, p.grow("t", 5))
-	must(t, p.set("t", "cleanup.policy", "compact"))
+	must.Succeed(t, p.grow("t", 5))
+	must.Succeed(t, p.set("t", "cleanup.policy", "compact"))
 	if err := p.set("t", "cleanup.policy", "burn"); !errors.Is(err, metastore.ErrInvalidConfig) {
 		t.Errorf("wrong value: %v", err)
 	}
@@ -97,17 +98,17 @@ func TestChangesOfTopics(t *testing.T) {
 func TestNamesakeBeginsAboveTheEpochsOfTheDeletedTopic(t *testing.T) {
 	p := start(t, vfs.NewMem(64<<20))
 	before, err := p.create("t", 1, nil)
-	must(t, err)
+	must.Succeed(t, err)
 	for range 5 {
 		p.lead(t, before, 0)
 	}
 	highest := p.lead(t, before, 0)
-	must(t, p.remove("t"))
+	must.Succeed(t, p.remove("t"))
 	if err := p.DeleteTopics(t.Context(), []uuid.UUID{before.ID})[0]; !errors.Is(err, metastore.ErrUnknownTopic) {
 		t.Errorf("deleted twice: %v", err)
 	}
 	after, err := p.create("t", 1, nil)
-	must(t, err)
+	must.Succeed(t, err)
 	if epoch := p.lead(t, after, 0); after.ID == before.ID || epoch <= highest {
 		t.Errorf("epoch %d behind %d", epoch, highest)
 	}
@@ -118,8 +119,8 @@ func TestReplacedControllerRefusesNothing(t *testing.T) {
 	files := vfs.NewMem(64 << 20)
 	first := start(t, files)
 	_, err := first.create("t", 1, nil)
-	must(t, err)
-	must(t, start(t, files).remove("t"))
+	must.Succeed(t, err)
+	must.Succeed(t, start(t, files).remove("t"))
 	if _, err := first.create("t", 1, nil); !errors.Is(err, assignment.ErrEnded) {
 		t.Errorf("answered with %v", err)
 	}

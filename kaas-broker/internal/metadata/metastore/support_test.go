@@ -8,6 +8,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
@@ -70,15 +71,8 @@ func tryStart(t *testing.T, files vfs.FS, adjust ...func(*metastore.Options)) (*
 func start(t *testing.T, files vfs.FS, adjust ...func(*metastore.Options)) *process {
 	t.Helper()
 	p, err := tryStart(t, files, adjust...)
-	must(t, err)
+	must.Succeed(t, err)
 	return p
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func (p *process) create(name string, partitions int32, config map[string]string) (*catalog.Topic, error) {
@@ -120,12 +114,12 @@ func (p *process) topic(t *testing.T, name string) *catalog.Topic {
 func (p *process) lead(t *testing.T, topic *catalog.Topic, partition int32) storage.Epoch {
 	t.Helper()
 	engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1})
-	must(t, err)
-	defer func() { must(t, engine.Close()) }()
+	must.Succeed(t, err)
+	defer func() { must.Succeed(t, engine.Close()) }()
 	dir, err := topicdir.OpenPartition(p.volume, topicdir.Topic{Name: topic.Name, ID: topic.ID, Partitions: topic.Partitions}, partition, 0)
-	must(t, err)
+	must.Succeed(t, err)
 	led, err := engine.Take(t.Context(), dir, storage.TakeOptions{Volume: p.volume, Config: storage.DefaultConfig()})
-	must(t, err)
+	must.Succeed(t, err)
 	defer led.Abandon()
 	return led.Epoch()
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -13,7 +14,7 @@ import (
 func TestTargetErrors(t *testing.T) {
 	p := start(t, vfs.NewMem(64<<20))
 	_, err := p.create("t", 2, nil)
-	must(t, err)
+	must.Succeed(t, err)
 	errs := p.SetTargets(t.Context(), []metastore.Target{
 		{Topic: "other", Volume: assignment.DefaultVolume},
 		{Topic: "t", Partition: 2, Volume: assignment.DefaultVolume},

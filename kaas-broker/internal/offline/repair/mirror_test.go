@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -13,13 +14,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // Partition 0 follows and has an open transaction, partition 1 may be promoted, and 2 is missing.
 func TestRepairOfAMirrorTopic(t *testing.T) {
@@ -37,31 +31,31 @@ func TestRepairOfAMirrorTopic(t *testing.T) {
 			const floor = 1 << 20
 			topic := topicdir.Topic{Name: "orders", ID: uuid.UUID{1}, Partitions: 3}
 			volume, err := storage.OpenVolume(vfs.NewMem(0), storage.VolumeOptions{ClusterID: "cluster", ID: assignment.DefaultVolume})
-			must(t, err)
+			must.Succeed(t, err)
 			engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1, CompactionInterval: -1})
-			must(t, err)
+			must.Succeed(t, err)
 			defer engine.Close()
 			lead := func(index int, do func(*storage.Partition)) {
 				dir, err := topicdir.OpenPartition(volume, topic, int32(index))
-				must(t, err)
+				must.Succeed(t, err)
 				p, err := engine.Take(t.Context(), dir, storage.TakeOptions{Volume: volume, Config: storage.DefaultConfig()})
-				must(t, err)
+				must.Succeed(t, err)
 				do(p)
-				must(t, p.Handover(t.Context()))
+				must.Succeed(t, p.Handover(t.Context()))
 			}
-			must(t, topicdir.CreateAll(t.Context(), volume, []topicdir.Growth{{Topic: topic, New: []int32{0, 1}, Following: true}}, floor)[0])
+			must.Succeed(t, topicdir.CreateAll(t.Context(), volume, []topicdir.Growth{{Topic: topic, New: []int32{0, 1}, Following: true}}, floor)[0])
 			lead(0, func(p *storage.Partition) {
 				ticket, _, err := p.AppendMirrored(openTransaction(t))
-				must(t, err)
-				must(t, ticket.WaitDurable(t.Context()))
+				must.Succeed(t, err)
+				must.Succeed(t, ticket.WaitDurable(t.Context()))
 			})
 			if c.promoted {
-				lead(1, func(p *storage.Partition) { must(t, p.Promote(t.Context())) })
+				lead(1, func(p *storage.Partition) { must.Succeed(t, p.Promote(t.Context())) })
 			}
 			ledger := ledgerWith(t, topic, c.row)
 
 			var report strings.Builder
-			must(t, repair.Run(t.Context(), repair.Options{
+			must.Succeed(t, repair.Run(t.Context(), repair.Options{
 				Ledger: ledger, Volumes: map[string]*storage.Volume{assignment.DefaultVolume: volume}, Engine: engine, Floor: floor,
 				Config: func(map[string]string) (storage.Config, error) { return storage.DefaultConfig(), nil },
 				Report: func(line string) { report.WriteString(line + "\n") },
@@ -85,9 +79,9 @@ func TestRepairOfAMirrorTopic(t *testing.T) {
 func ledgerWith(t *testing.T, topic topicdir.Topic, state assignment.MirrorState) *assignment.Ledger {
 	t.Helper()
 	dir, err := vfs.NewMem(0).OpenDir(".")
-	must(t, err)
+	must.Succeed(t, err)
 	ledger, err := assignment.Open(dir, assignment.Options{Epoch: 1})
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(ledger.Close)
 	if state != "" {
 		ledger.Tell(func(d *assignment.Draft) {
@@ -106,6 +100,6 @@ func openTransaction(t *testing.T) []byte {
 	b.Transactional, b.ProducerID, b.ProducerEpoch, b.BaseSequence = true, 5, 0, 0
 	b.Add(1, nil, []byte("open"))
 	built, err := b.Build()
-	must(t, err)
+	must.Succeed(t, err)
 	return built
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -32,25 +33,25 @@ func TestRecoveryOfASoftDeletedTopic(t *testing.T) {
 			engine, err := storage.NewEngine(storage.Options{
 				RetentionInterval: -1, CompactionInterval: -1, Remote: storage.RemoteOptions{Store: store, TaskInterval: -1},
 			})
-			must(t, err)
+			must.Succeed(t, err)
 			defer engine.Close()
 			newVolume := func() *storage.Volume {
 				volume, err := storage.OpenVolume(vfs.NewMem(0), storage.VolumeOptions{ClusterID: "cluster", ID: assignment.DefaultVolume})
-				must(t, err)
-				must(t, topicdir.CreateAll(t.Context(), volume, []topicdir.Growth{topicdir.From(topic, 0)}, 0)[0])
+				must.Succeed(t, err)
+				must.Succeed(t, topicdir.CreateAll(t.Context(), volume, []topicdir.Growth{topicdir.From(topic, 0)}, 0)[0])
 				return volume
 			}
 			volume, config := newVolume(), storage.DefaultConfig()
 			config.SegmentBytes, config.Remote.Enabled, config.Remote.Description = 14, true, remoteowner.Describe(nil, 1)
 			dir, err := topicdir.OpenPartition(volume, topic, 0)
-			must(t, err)
+			must.Succeed(t, err)
 			p, err := engine.Take(t.Context(), dir, storage.TakeOptions{
 				Volume: volume, Config: config, RemotePrefix: storage.RemotePrefix("cluster", topic.Name, topic.ID.String(), 0),
 			})
-			must(t, err)
+			must.Succeed(t, err)
 			storagetest.Append(t, p, storagetest.Stamped(t, time.Now().UnixMilli()))
-			must(t, p.Tier(t.Context()))
-			must(t, p.Handover(t.Context()))
+			must.Succeed(t, p.Tier(t.Context()))
+			must.Succeed(t, p.Handover(t.Context()))
 			if c.laterRecords {
 				volume = newVolume()
 			}
@@ -62,10 +63,10 @@ func TestRecoveryOfASoftDeletedTopic(t *testing.T) {
 				}
 				return nil
 			})
-			must(t, err)
+			must.Succeed(t, err)
 
 			var report strings.Builder
-			must(t, repair.Run(t.Context(), repair.Options{
+			must.Succeed(t, repair.Run(t.Context(), repair.Options{
 				Ledger: ledger, Volumes: map[string]*storage.Volume{assignment.DefaultVolume: volume}, Engine: engine,
 				ClusterID: "cluster", Remote: repair.Remote{Mode: repair.Recover, Store: store},
 				Config: func(map[string]string) (storage.Config, error) { return storage.DefaultConfig(), nil },

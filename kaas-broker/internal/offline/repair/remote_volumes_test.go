@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -30,17 +31,17 @@ func TestRecoveredTopicIsOnAVolumeThatItMayUse(t *testing.T) {
 			engine, err := storage.NewEngine(storage.Options{
 				RetentionInterval: -1, CompactionInterval: -1, Remote: storage.RemoteOptions{Store: store, TaskInterval: -1},
 			})
-			must(t, err)
+			must.Succeed(t, err)
 			defer engine.Close()
 			tiered := storage.DefaultLogConfig()
 			tiered.SegmentBytes, tiered.Remote.Enabled, tiered.Remote.Description = 14, true, remoteowner.Describe(c.settings, 2)
 			lost, err := vfs.NewMem(0).OpenDir(".")
-			must(t, err)
-			must(t, storage.InitPartition(lost, 0))
+			must.Succeed(t, err)
+			must.Succeed(t, storage.InitPartition(lost, 0))
 			p, err := engine.Take(t.Context(), lost, storage.TakeOptions{Config: tiered, RemotePrefix: storage.RemotePrefix("c", topic.Name, topic.ID.String(), 0)})
-			must(t, err)
+			must.Succeed(t, err)
 			storagetest.Append(t, p, storagetest.Stamped(t, 1))
-			must(t, p.Tier(t.Context()))
+			must.Succeed(t, p.Tier(t.Context()))
 
 			o := repair.Options{
 				Ledger: ledgerWith(t, topic, ""), Volumes: map[string]*storage.Volume{}, Engine: engine, Report: func(string) {},
@@ -49,14 +50,14 @@ func TestRecoveredTopicIsOnAVolumeThatItMayUse(t *testing.T) {
 			}
 			recoverWith := func(v config.Volume) error {
 				o.Volumes[v.Name], err = storage.OpenVolume(vfs.NewMem(0), storage.VolumeOptions{ClusterID: "c", ID: v.Name})
-				must(t, err)
+				must.Succeed(t, err)
 				o.Members = append(o.Members, v)
 				return repair.Run(t.Context(), o)
 			}
 			if err := recoverWith(config.Volume{Name: assignment.DefaultVolume, Cordoned: c.cordoned}); err == nil || !strings.Contains(err.Error(), "--log-dirs") {
 				t.Fatalf("without a volume for the topic: %v", err)
 			}
-			must(t, recoverWith(config.Volume{Name: "bulk"}))
+			must.Succeed(t, recoverWith(config.Volume{Name: "bulk"}))
 			if row, _ := o.Ledger.Current().Topic(topic.ID); row.Partitions[0].Volume != "bulk" || row.Partitions[1].Volume != "bulk" {
 				t.Errorf("the partitions are %+v", row.Partitions)
 			}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
@@ -22,26 +23,26 @@ import (
 func TestRepairOfShareGroups(t *testing.T) {
 	const loadedBy = 1 << 20
 	engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1, CompactionInterval: -1})
-	must(t, err)
+	must.Succeed(t, err)
 	defer engine.Close()
 	topic := topicdir.Topic{Name: "jobs", ID: uuid.UUID{1}, Partitions: 1}
 	create := func() *storage.Volume {
 		volume, err := storage.OpenVolume(vfs.NewMem(0), storage.VolumeOptions{ClusterID: "cluster", ID: assignment.DefaultVolume})
-		must(t, err)
-		must(t, topicdir.CreateAll(t.Context(), volume, []topicdir.Growth{{Topic: topic, New: []int32{0}}}, 0)[0])
+		must.Succeed(t, err)
+		must.Succeed(t, topicdir.CreateAll(t.Context(), volume, []topicdir.Growth{{Topic: topic, New: []int32{0}}}, 0)[0])
 		return volume
 	}
 	take := func(volume *storage.Volume) *storage.Partition {
 		dir, err := topicdir.OpenPartition(volume, topic, 0)
-		must(t, err)
+		must.Succeed(t, err)
 		p, err := engine.Take(t.Context(), dir, storage.TakeOptions{Volume: volume, Config: storage.DefaultConfig()})
-		must(t, err)
+		must.Succeed(t, err)
 		return p
 	}
 	data, coordinator := create(), take(create())
 	log := take(data)
 	storagetest.Append(t, log, storagetest.Records(t, "job", 3, 1))
-	must(t, log.Handover(t.Context()))
+	must.Succeed(t, log.Handover(t.Context()))
 
 	record := func(group string, id uuid.UUID, state share.State) slot.Record {
 		return slot.Record{Key: slot.Key{Kind: slot.KindSharePartition, ID: group, Topic: topic.Name, Name: id.String()}, Value: state.AppendJSON(nil)}
@@ -61,7 +62,7 @@ func TestRepairOfShareGroups(t *testing.T) {
 	appendToSlot(t, coordinator, offsets.CommitRecord("classic", at, offset.Committed{Offset: 8, TopicID: uuid.UUID{2}}))
 
 	var report []string
-	must(t, repair.Run(t.Context(), repair.Options{
+	must.Succeed(t, repair.Run(t.Context(), repair.Options{
 		Ledger: ledgerWith(t, topic, ""), Volumes: map[string]*storage.Volume{assignment.DefaultVolume: data},
 		Engine: engine, Slots: []*storage.Partition{coordinator},
 		Config: func(map[string]string) (storage.Config, error) { return storage.DefaultConfig(), nil },
@@ -85,13 +86,13 @@ func TestRepairOfShareGroups(t *testing.T) {
 func appendToSlot(t *testing.T, p *storage.Partition, records ...slot.Record) {
 	t.Helper()
 	s, err := slot.Open(t.Context(), p, func(slot.Record, int64) error { return nil }, slot.Options{})
-	must(t, err)
+	must.Succeed(t, err)
 	defer s.Close()
 	s.Lock()
 	pending, err := s.Append(records...)
 	s.Unlock()
-	must(t, err)
-	must(t, pending.Wait(t.Context()))
+	must.Succeed(t, err)
+	must.Succeed(t, pending.Wait(t.Context()))
 }
 
 // shareStates also replays the committed offsets.
@@ -107,7 +108,7 @@ func shareStates(t *testing.T, p *storage.Partition, offsets *offset.Offsets) ma
 		}
 		return err
 	}, slot.Options{})
-	must(t, err)
+	must.Succeed(t, err)
 	s.Close()
 	return byGroup
 }

@@ -12,6 +12,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/dirlock"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
@@ -21,17 +22,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func settings(t *testing.T) *config.Config {
 	c, err := config.Load(config.Input{Args: strings.Fields(
 		"--data-dir /in-memory --health-addr off --listeners PLAINTEXT://127.0.0.1:0 --override kaas.storage.reserve.bytes=0")})
-	must(t, err)
+	must.Succeed(t, err)
 	return c
 }
 
@@ -39,13 +33,13 @@ func settings(t *testing.T) *config.Config {
 func withBroker(t *testing.T, disk vfs.FS, work func(sh *clitest.Shell)) {
 	t.Helper()
 	b, err := broker.Open(t.Context(), broker.Options{Config: settings(t), Memory: disk})
-	must(t, err)
+	must.Succeed(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- b.Run(ctx) }()
 	defer func() {
 		cancel()
-		must(t, <-ended)
+		must.Succeed(t, <-ended)
 	}()
 	work(clitest.NewShell(t, b.Addr("PLAINTEXT").String()))
 }
@@ -60,7 +54,7 @@ func makeSnapshotOn(t *testing.T, live vfs.FS) vfs.Dir {
 		sh.Expect("snapshots create nightly", 0)
 	})
 	dir, err := live.OpenDir(snapshots.DirName + "/nightly")
-	must(t, err)
+	must.Succeed(t, err)
 	t.Cleanup(func() { _ = dir.Close() })
 	return dir
 }
@@ -86,7 +80,7 @@ func started(t *testing.T, disk vfs.FS) (begun, finished bool) {
 	if errors.Is(err, clusterdir.ErrSnapshot) {
 		return true, false
 	}
-	must(t, err)
+	must.Succeed(t, err)
 	return true, cluster.Close() == nil
 }
 
@@ -117,7 +111,7 @@ func finish(t *testing.T, source vfs.Dir, target vfs.FS) {
 		}
 	}
 	if !finished {
-		must(t, run(t, source, target))
+		must.Succeed(t, run(t, source, target))
 	}
 	withBroker(t, target, func(sh *clitest.Shell) {
 		sh.Await("topics describe orders", 0, "kaas.cleanup.paused")
@@ -135,7 +129,7 @@ func TestPowerCutsLeaveARestoreRepeatable(t *testing.T) {
 	var mutex sync.Mutex
 	var cuts []vfs.FS
 	calls := 0
-	must(t, run(t, source, vfs.NewFault(crash, func(op vfs.Op) error {
+	must.Succeed(t, run(t, source, vfs.NewFault(crash, func(op vfs.Op) error {
 		mutex.Lock()
 		defer mutex.Unlock()
 		if op.Kind.Mutating() && op.After {
@@ -180,7 +174,7 @@ func TestPartitionsThatWereOfflineStartEmpty(t *testing.T) {
 	live, target := vfs.NewMem(0), vfs.NewMem(0)
 	source := makeSnapshotOn(t, live)
 	s, err := snapshots.Open([]vfs.Dir{source})
-	must(t, err)
+	must.Succeed(t, err)
 
 	// The snapshot is published again, as --allow-incomplete would have left it.
 	inventory := s.Inventory
@@ -193,14 +187,14 @@ func TestPartitionsThatWereOfflineStartEmpty(t *testing.T) {
 	}
 	root, rootErr := live.OpenDir(".")
 	all, allErr := live.OpenDir(snapshots.DirName)
-	must(t, errors.Join(rootErr, allErr))
-	must(t, all.Rename("nightly", ".attempt."+inventory.ID))
+	must.Succeed(t, errors.Join(rootErr, allErr))
+	must.Succeed(t, all.Rename("nightly", ".attempt."+inventory.ID))
 	attempt, err := snapshots.OpenAttempt(root, inventory.ID)
-	must(t, err)
+	must.Succeed(t, err)
 	inventory.Volumes[0].Parts[0], err = attempt.WritePart(0, kept)
-	must(t, errors.Join(err, snapshots.Roots{{Volume: inventory.Volume, Dir: root}}.Publish(inventory, false)))
+	must.Succeed(t, errors.Join(err, snapshots.Roots{{Volume: inventory.Volume, Dir: root}}.Publish(inventory, false)))
 
-	must(t, run(t, source, target))
+	must.Succeed(t, run(t, source, target))
 	withBroker(t, target, func(sh *clitest.Shell) {
 		sh.Await("produce -t orders first", 0)
 		sh.Expect("consume -t orders --from-beginning --max-messages 1", 0, "first")

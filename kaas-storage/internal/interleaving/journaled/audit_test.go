@@ -161,7 +161,7 @@ func (w *world) epilogue() {
 	w.blackout(nothing)
 	last := w.broker(lastBroker)
 	w.takeEverything(last)
-	w.do(last, must(disableJournal()), must(step{"sweep everything", func(b *broker) error {
+	w.do(last, required(disableJournal()), required(step{"sweep everything", func(b *broker) error {
 		left, err := b.sweep(func(string) bool { return true })
 		if err == nil && left > 0 {
 			err = fmt.Errorf("%d journals are left although no partition is bound", left)
@@ -174,9 +174,9 @@ func (w *world) epilogue() {
 func (w *world) takeEverything(b *broker) {
 	for number, ledger := range w.ledgers {
 		if ledger.deleting {
-			w.do(b, must(destroy(number)))
+			w.do(b, required(destroy(number)))
 		} else {
-			w.do(b, must(take(number)), must(produceSynced(number)))
+			w.do(b, required(take(number)), required(produceSynced(number)))
 		}
 	}
 }

@@ -28,7 +28,7 @@ type commitPath struct {
 }
 
 var commitPaths = map[string]commitPath{
-	"direct":         {prepare: []step{must(unbind(0))}, files: "t/0"},
+	"direct":         {prepare: []step{required(unbind(0))}, files: "t/0"},
 	"journal":        {files: storage.JournalDir},
 	"two partitions": {files: storage.JournalDir, second: 1},
 }
@@ -91,7 +91,7 @@ func TestCheckCoversNoLaterCommit(t *testing.T) {
 		second := w.runUntil(calls(a, vfs.OpSync, p.files), a, produce(p.second))
 		w.resume(first)
 		w.expect(w.published(a) == 1, "%d records are published, want the one that is synced", w.published(a))
-		w.do(w.broker("b"), must(take(0)), must(take(1)))
+		w.do(w.broker("b"), required(take(0)), required(take(1)))
 		w.resume(second)
 	})
 }
@@ -184,9 +184,9 @@ func TestCommitsDrain(t *testing.T) {
 			c.configure(&s)
 			directed(t, s, func(w *world, a *broker) {
 				w.do(a, c.before...)
-				first, waiting := w.runUntil(onlyFirst(calls(a, vfs.OpCheck, "")), a, must(c.first)), calls(a, c.kind, c.file)
+				first, waiting := w.runUntil(onlyFirst(calls(a, vfs.OpCheck, "")), a, required(c.first)), calls(a, c.kind, c.file)
 				before := w.ran(waiting)
-				w.do(a, must(c.second))
+				w.do(a, required(c.second))
 				w.expect(w.ran(waiting) == before, "the second commit does not wait for the first")
 				w.resume(first)
 				w.expect(w.ran(waiting) == before+1, "the second commit does not follow")

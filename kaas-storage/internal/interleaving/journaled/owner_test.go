@@ -12,7 +12,7 @@ import (
 
 func TestAcknowledgedRecordsSurviveABlackout(t *testing.T) {
 	reached := directed(t, largeFiles(), func(w *world, a *broker) {
-		w.do(a, append(each(acked), must(produceInTransaction(1)), must(endTransaction(1, false)), must(produceInTransaction(1)))...)
+		w.do(a, append(each(acked), required(produceInTransaction(1)), required(endTransaction(1, false)), required(produceInTransaction(1)))...)
 		w.expect(w.journalWrites() == partitions+3, "not every commit is journaled")
 		w.blackout(nothing)
 	})
@@ -24,7 +24,7 @@ func TestAcknowledgedRecordsSurviveABlackout(t *testing.T) {
 // A journal without a claim counts as fenced, so it must never be visible before its claim.
 func TestJournalAppearsWithItsClaim(t *testing.T) {
 	directed(t, defaultSetup(), func(w *world, a *broker) {
-		w.do(a, must(handOver(0)))
+		w.do(a, required(handOver(0)))
 		b := w.broker("b")
 		w.inject = func(*call) error {
 			for _, j := range w.journalsOf(b) {
@@ -32,7 +32,7 @@ func TestJournalAppearsWithItsClaim(t *testing.T) {
 			}
 			return nil
 		}
-		w.do(b, must(take(0)))
+		w.do(b, required(take(0)))
 		w.expect(w.journalOf(b).open, "b has no open journal")
 	})
 }
@@ -57,7 +57,7 @@ func TestJournalMovesWithItsRoot(t *testing.T) {
 func TestNoJournalWhereTheStampForbidsIt(t *testing.T) {
 	play(t, t.Name(), defaultSetup(), func(w *world) {
 		a := w.broker("a")
-		w.do(a, must(step{"forbid journals", func(b *broker) error { return b.volumes[firstVolume].AllowJournals(false) }}), must(take(0)), acked(0))
+		w.do(a, required(step{"forbid journals", func(b *broker) error { return b.volumes[firstVolume].AllowJournals(false) }}), required(take(0)), acked(0))
 		w.tick(2)
 		w.do(a, acked(0))
 		w.expect(w.journalWrites() == 0, "the journal is used")
@@ -67,11 +67,11 @@ func TestNoJournalWhereTheStampForbidsIt(t *testing.T) {
 // The new leader has read a manifest that names no journal, so it fences none.
 func TestBindChecksThePartitionClaim(t *testing.T) {
 	directed(t, largeFiles(), func(w *world, a *broker) {
-		w.do(a, must(disableJournal()), enableJournal())
+		w.do(a, required(disableJournal()), enableJournal())
 		binding := w.hold(calls(a, vfs.OpCreate, "t/0/"))
 		w.tick(1)
 		w.expect(binding.reached, "a does not bind")
-		w.do(w.broker("b"), must(take(0)))
+		w.do(w.broker("b"), required(take(0)))
 		w.resume(binding)
 		w.do(a, produce(0), confirm(0))
 	})
@@ -81,14 +81,14 @@ func TestMarkerCoversRecordsThatWereNotFlushed(t *testing.T) {
 	s := largeFiles()
 	s.configs[0].FlushMessages = 100
 	directed(t, s, func(w *world, a *broker) {
-		w.do(a, must(produceInTransaction(0)), must(endTransaction(0, true)))
+		w.do(a, required(produceInTransaction(0)), required(endTransaction(0, true)))
 		w.blackout(nothing)
 	})
 }
 
 func TestAcks1BufferCanBeReused(t *testing.T) {
 	directed(t, largeFiles(), func(w *world, a *broker) {
-		w.do(a, must(produceAcks1(0)), acked(0))
+		w.do(a, required(produceAcks1(0)), acked(0))
 		w.blackout(nothing)
 	})
 }
@@ -105,7 +105,7 @@ func TestCommitsAreAcknowledgedInFileOrder(t *testing.T) {
 
 func TestCheckpointSyncsJournaledRecords(t *testing.T) {
 	directed(t, largeFiles(), func(w *world, a *broker) {
-		w.do(a, acked(0), acked(0), must(deleteRecords(0, 1)))
+		w.do(a, acked(0), acked(0), required(deleteRecords(0, 1)))
 		w.blackout(nothing)
 	})
 }
@@ -115,7 +115,7 @@ func TestWaitingForTheJournalHoldsNoPermit(t *testing.T) {
 	s.slots = 1
 	directed(t, s, func(w *world, a *broker) {
 		w.runUntil(calls(a, vfs.OpSync, ".journal"), a, acked(0))
-		w.do(a, must(produceLarge(1)))
+		w.do(a, required(produceLarge(1)))
 		w.expect(w.watermark(a, 1) == 1, "a direct commit waits for the journal")
 	})
 }
@@ -144,7 +144,7 @@ func TestFailedJournalEndsNoLeadership(t *testing.T) {
 				w.do(a, each(acked)...)
 				w.tick(2)
 				before := w.journalWrites()
-				w.do(a, append(each(acked), must(sweepClosed()))...)
+				w.do(a, append(each(acked), required(sweepClosed()))...)
 				w.expect(injected && w.journalOf(a).Name != failed, "the journal was not replaced")
 				w.expect(w.journalWrites() == before+partitions, "the partitions are not bound to the new journal")
 				w.blackout(nothing)
@@ -157,8 +157,8 @@ func TestUnboundPartitionDoesNotUseTheJournal(t *testing.T) {
 	for name, use := range map[string]func(int) step{"commit": produce, "check": confirm} {
 		t.Run(name, func(t *testing.T) {
 			directed(t, largeFiles(), func(w *world, a *broker) {
-				w.do(a, acked(0), must(unbind(0)))
-				w.do(w.broker("b"), must(take(0)))
+				w.do(a, acked(0), required(unbind(0)))
+				w.do(w.broker("b"), required(take(0)))
 				w.do(a, use(0))
 			})
 		})
@@ -167,22 +167,22 @@ func TestUnboundPartitionDoesNotUseTheJournal(t *testing.T) {
 
 func TestUnbindSyncsTheSegments(t *testing.T) {
 	directed(t, largeFiles(), func(w *world, a *broker) {
-		w.do(a, acked(0), must(unbind(0)))
+		w.do(a, acked(0), required(unbind(0)))
 		w.blackout(nothing)
 	})
 }
 
 func TestPlannedChangesFenceNoJournal(t *testing.T) {
 	for name, steps := range map[string][]step{
-		"handover": {must(handOver(0))},
-		"move":     {must(move(0)), abandon(0)},
-		"give up":  {must(unbind(0)), abandon(0)},
+		"handover": {required(handOver(0))},
+		"move":     {required(move(0)), abandon(0)},
+		"give up":  {required(unbind(0)), abandon(0)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			directed(t, largeFiles(), func(w *world, a *broker) {
 				before := w.journalOf(a).Name
 				w.do(a, append(each(acked), steps...)...)
-				w.do(w.broker("b"), must(take(0)))
+				w.do(w.broker("b"), required(take(0)))
 				after := w.journalOf(a)
 				w.expect(after.open && after.Name == before, "the journal was fenced")
 			})
@@ -263,7 +263,7 @@ func TestEntriesOutliveTheirLeadership(t *testing.T) {
 		a.failWriteBack(everything)
 		w.do(a, abandon(0))
 		w.tick(2)
-		w.do(a, must(sweepClosed()), must(take(0)))
+		w.do(a, required(sweepClosed()), required(take(0)))
 	})
 	if reached.replays == 0 {
 		t.Error("nothing was recovered from the journal")

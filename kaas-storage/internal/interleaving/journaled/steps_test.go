@@ -53,8 +53,8 @@ func idle() step {
 	}}
 }
 
-// must turns a step's failure into a violation.
-func must(s step) step {
+// required turns a step's failure into a violation.
+func required(s step) step {
 	return step{s.name, func(b *broker) error {
 		err := s.run(b)
 		b.world.expect(err == nil, "%s: %s: %v", b.name, s.name, err)

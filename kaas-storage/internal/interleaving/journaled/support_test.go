@@ -17,7 +17,7 @@ func directed(t *testing.T, s setup, scenario func(w *world, a *broker)) counts 
 	t.Helper()
 	return play(t, t.Name(), s, func(w *world) {
 		a := w.broker("a")
-		w.do(a, each(func(number int) step { return must(take(number)) })...)
+		w.do(a, each(func(number int) step { return required(take(number)) })...)
 		scenario(w, a)
 	})
 }
@@ -33,7 +33,7 @@ func largeFiles() setup {
 }
 
 // acked produces, and requires the acknowledgement.
-func acked(number int) step { return must(produce(number)) }
+func acked(number int) step { return required(produce(number)) }
 
 // calls matches a broker's calls of a kind whose path contains a text.
 func calls(b *broker, kind vfs.OpKind, text string) func(*call) bool {

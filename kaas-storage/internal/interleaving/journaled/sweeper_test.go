@@ -12,11 +12,11 @@ func TestSweeperKeepsAJournalUntilEveryPartitionIsTaken(t *testing.T) {
 		a.powerOff(nothing)
 		b := w.broker("b")
 		for number := range partitions {
-			w.do(b, must(sweep()))
+			w.do(b, required(sweep()))
 			w.expect(len(w.journalsOf(a)) == 1, "the journal is removed before partition %d is taken", number)
-			w.do(b, must(take(number)))
+			w.do(b, required(take(number)))
 		}
-		w.do(b, must(sweep()))
+		w.do(b, required(sweep()))
 		w.expect(len(w.journalsOf(a)) == 0, "the journal is not removed")
 	})
 }
@@ -36,7 +36,7 @@ func TestSweeperFencesBeforeItReads(t *testing.T) {
 func TestSweeperKeepsAJournalThatWasFinishedMeanwhile(t *testing.T) {
 	play(t, t.Name(), largeFiles(), func(w *world) {
 		a, sweeper := w.broker("a"), w.broker("sweeper")
-		creation := w.runUntil(calls(a, vfs.OpRename, ".tmp"), a, must(take(0)))
+		creation := w.runUntil(calls(a, vfs.OpRename, ".tmp"), a, required(take(0)))
 		fence := w.runUntil(calls(sweeper, vfs.OpHold, "/open"), sweeper, sweep())
 		w.resume(creation)
 		w.do(a, acked(0))
@@ -55,7 +55,7 @@ func TestSweeperSyncsTheManifest(t *testing.T) {
 		rename := w.runUntil(calls(b, vfs.OpRename, "manifest"), b, take(0))
 		w.hold(calls(b, vfs.OpSyncDir, "t/0"))
 		w.resume(rename)
-		w.do(w.broker("sweeper"), must(sweep()))
+		w.do(w.broker("sweeper"), required(sweep()))
 		w.blackout(nothing)
 	})
 }
@@ -71,13 +71,13 @@ func TestSweeperWaitsForATakeover(t *testing.T) {
 				slow, overtaken, higher := w.broker("slow"), w.broker("overtaken"), w.broker("higher")
 				claim := w.runUntil(calls(slow, vfs.OpMkdir, "leader."), slow, take(0))
 				manifest := w.runUntil(calls(overtaken, vfs.OpCreate, "manifest"), overtaken, take(0))
-				read := w.runUntil(calls(higher, vfs.OpOpenDir, "/a."), higher, must(take(0)))
+				read := w.runUntil(calls(higher, vfs.OpOpenDir, "/a."), higher, required(take(0)))
 				w.resume(manifest)
 				if claimAgain { // slow has chosen the epoch of overtaken, and has not given way yet
 					w.hold(calls(slow, vfs.OpList, "t/0"))
 					w.resume(claim)
 				}
-				w.do(w.broker("sweeper"), must(sweep()))
+				w.do(w.broker("sweeper"), required(sweep()))
 				w.resume(read)
 			})
 		})
@@ -85,16 +85,16 @@ func TestSweeperWaitsForATakeover(t *testing.T) {
 }
 
 func TestClaimInVainDoesNotBlockTheSweep(t *testing.T) {
-	for name, after := range map[string][]step{"led": nil, "handed over": {must(handOver(0))}} {
+	for name, after := range map[string][]step{"led": nil, "handed over": {required(handOver(0))}} {
 		t.Run(name, func(t *testing.T) {
 			directed(t, largeFiles(), func(w *world, a *broker) {
 				w.do(a, acked(0))
 				a.powerOff(nothing)
 				b := w.broker("b")
-				w.do(b, must(take(0)))
+				w.do(b, required(take(0)))
 				w.do(b, after...)
 				w.do(w.broker("replaced"), claimInVain(0))
-				w.do(b, must(sweep()))
+				w.do(b, required(sweep()))
 				w.expect(len(w.journalsOf(a)) == 0, "the journal is not removed")
 			})
 		})

@@ -16,9 +16,9 @@ import (
 // The old leader can bind until its claim is removed.
 func TestManifestIsReadAfterTheClaimIsRemoved(t *testing.T) {
 	directed(t, largeFiles(), func(w *world, a *broker) {
-		w.do(a, must(disableJournal()))
+		w.do(a, required(disableJournal()))
 		b := w.broker("b")
-		removal := w.runUntil(calls(b, vfs.OpRmdir, "leader."), b, must(take(0)))
+		removal := w.runUntil(calls(b, vfs.OpRmdir, "leader."), b, required(take(0)))
 		w.do(a, enableJournal(), idle())
 		w.tick(2)
 		w.do(a, acked(0))
@@ -34,10 +34,10 @@ func TestTakeoverFencesTheJournal(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			directed(t, largeFiles(), func(w *world, a *broker) {
-				w.do(a, must(produceLarge(0)), acked(0))
+				w.do(a, required(produceLarge(0)), acked(0))
 				b := w.broker("b")
 				w.hold(calls(b, vfs.OpRemove, "t/0/")) // a can still write to its segment
-				w.do(b, must(take(0)))
+				w.do(b, required(take(0)))
 				between(w)
 				w.do(a, produce(0))
 			})
@@ -48,7 +48,7 @@ func TestTakeoverFencesTheJournal(t *testing.T) {
 // The process that removed the journal's claim may die before it has synced the removal.
 func TestFenceIsSyncedIfTheClaimWasGone(t *testing.T) {
 	directed(t, largeFiles(), func(w *world, a *broker) {
-		w.do(a, must(produceLarge(0)), acked(0))
+		w.do(a, required(produceLarge(0)), acked(0))
 		first := w.broker("first")
 		w.runUntil(calls(first, vfs.OpSyncDir, w.journalOf(a).Name), first, take(1))
 		first.powerOff(nothing)
@@ -79,7 +79,7 @@ func TestOldLeaderWorksUntilTheFence(t *testing.T) {
 				// While another partition commits, direct commits check the journal's claim too.
 				w.runUntil(calls(a, vfs.OpWriteVec, "t/1/"), a, produce(1))
 				b := w.broker("b")
-				fence := w.runUntil(calls(b, vfs.OpRmdir, "/open"), b, must(take(0)))
+				fence := w.runUntil(calls(b, vfs.OpRmdir, "/open"), b, required(take(0)))
 				work(w, a)
 				w.resume(fence)
 			})
@@ -96,7 +96,7 @@ func TestCachedListingAfterTheFenceHidesASegment(t *testing.T) {
 		w.do(a, acked(0))
 		w.runUntil(calls(a, vfs.OpWriteVec, "t/1/"), a, produce(1))
 		b := w.broker("b")
-		fence := w.runUntil(calls(b, vfs.OpRmdir, "/open"), b, must(take(0)))
+		fence := w.runUntil(calls(b, vfs.OpRmdir, "/open"), b, required(take(0)))
 		w.do(a, slices.Repeat([]step{acked(0)}, 6)...)
 		cached = true
 		w.resume(fence)
@@ -122,7 +122,7 @@ func TestJournalIsReadPastTheCache(t *testing.T) {
 				read = true
 				w.do(a, acked(0), acked(0))
 				a.powerOff(nothing)
-				w.do(b, must(take(0)))
+				w.do(b, required(take(0)))
 			})
 		})
 	}
@@ -134,9 +134,9 @@ func TestListingOlderThanAnotherTakeoversFence(t *testing.T) {
 		w.do(a, acked(0))
 		w.runUntil(calls(a, vfs.OpWriteVec, "t/1/"), a, produce(1))
 		b := w.broker("b")
-		listed := w.runUntil(calls(b, vfs.OpOpen, "t/0/manifest."), b, must(take(0)))
+		listed := w.runUntil(calls(b, vfs.OpOpen, "t/0/manifest."), b, required(take(0)))
 		w.do(a, slices.Repeat([]step{acked(0)}, 6)...)
-		w.do(b, must(take(1)))
+		w.do(b, required(take(1)))
 		w.resume(listed)
 	})
 }
@@ -182,14 +182,14 @@ func TestReplayStopsAtAGap(t *testing.T) {
 // A journal outlives a deleted partition, whose path can be used again at higher epochs.
 func TestReplayIgnoresOtherEpochs(t *testing.T) {
 	directed(t, largeFiles(), func(w *world, a *broker) {
-		w.do(a, acked(0), acked(0), must(unbind(0)), abandon(0), must(destroy(0)))
+		w.do(a, acked(0), acked(0), required(unbind(0)), abandon(0), required(destroy(0)))
 		dir, err := makeDir(w.direct(firstVolume), partitionPath(0, 0))
 		if err == nil {
 			err = errors.Join(storage.InitPartition(dir, 10), dir.Close())
 		}
 		w.expect(err == nil, "create the partition again: %v", err)
 		w.forgetPromises(0)
-		w.do(a, must(take(0)), acked(0))
+		w.do(a, required(take(0)), acked(0))
 		w.blackout(nothing)
 	})
 }
@@ -221,7 +221,7 @@ func TestDeletionFencesTheJournal(t *testing.T) {
 			directed(t, largeFiles(), func(w *world, a *broker) {
 				w.do(a, acked(0))
 				prepare(w)
-				w.do(w.broker("b"), must(destroy(0)))
+				w.do(w.broker("b"), required(destroy(0)))
 				w.do(a, confirm(0), produce(0))
 			})
 		})
