@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"context"
@@ -129,7 +129,7 @@ func TestCloneBringsBackADeletedTopicWithItsGroups(t *testing.T) {
 		}
 		s.write(later, "orders", "new")
 		cloned := s.expectValues("orders", "0= 1=kept 2=new")
-		floor, err := s.at.stores.Cluster.EpochFloor()
+		floor, err := s.at.parts.Stores.Cluster.EpochFloor()
 		must.Succeed(s.t, err)
 		if cloned[1].LeaderEpoch != original[1].LeaderEpoch || cloned[2].LeaderEpoch <= max(int32(floor), original[2].LeaderEpoch) {
 			s.t.Errorf("leader epochs %d and %d, floor %d, before %d", cloned[1].LeaderEpoch, cloned[2].LeaderEpoch, floor, original[2].LeaderEpoch)
@@ -162,7 +162,7 @@ func TestCloneOutlivesItsController(t *testing.T) {
 					if c.at(op, moved.Load()) {
 						once.Do(func() {
 							if thaw.Store(new(time.Now().Add(time.Minute))); !c.frozen {
-								s.kill(controller)
+								controller.process.Kill()
 							}
 						})
 					}
@@ -178,7 +178,7 @@ func TestCloneOutlivesItsController(t *testing.T) {
 				}, controller)
 				s.mustClone(adminapi.CloneTopic{Source: "orders", Target: "copy"})
 				time.Sleep(2 * time.Minute)
-				clone, _ := s.at.catalog.Snapshot().ByName("copy")
+				clone, _ := s.at.parts.Catalog.Snapshot().ByName("copy")
 				if got := s.directoriesOf("copy"); thaw.Load() == nil || !slices.Equal(got, []string{clone.ID.String()}) {
 					s.t.Errorf("the clone %s has the directories %q; disturbed until %v", clone.ID, got, thaw.Load())
 				}
@@ -190,7 +190,7 @@ func TestCloneOutlivesItsController(t *testing.T) {
 }
 
 func TestCloneLinksAndReportsProgress(t *testing.T) {
-	playSnapshots(t, 1, func(f *faulty) { f.single = true }, func(s *snapshotting) {
+	playSnapshots(t, 1, func(f *fixture) { f.options.Single = true }, func(s *snapshotting) {
 		client := s.client(s.at, manually(), kgo.ProducerBatchCompression(kgo.NoCompression()))
 		defer client.Close()
 		for range 3 {
@@ -238,7 +238,7 @@ func TestCloneRefusals(t *testing.T) {
 			s.t.Errorf("dry run: %+v", outcome)
 		}
 
-		source, _ := s.at.catalog.Snapshot().ByName("orders")
+		source, _ := s.at.parts.Catalog.Snapshot().ByName("orders")
 		dir, err := snapshots.OpenPath(s.root, snapshots.DirName+"/nightly/orders/"+source.ID.String()+"/4")
 		must.Succeed(s.t, err)
 		defer dir.Close()
@@ -269,7 +269,7 @@ func TestCloneRefusals(t *testing.T) {
 func TestCloneCountsAgainstTheMutationQuota(t *testing.T) {
 	playSnapshots(t, 3, nil, func(s *snapshotting) {
 		controller, _ := s.roles()
-		_, err := controller.cluster.Policies().Change(s.t.Context(), func(next *policy.Policy) error {
+		_, err := controller.parts.Cluster.Policies().Change(s.t.Context(), func(next *policy.Policy) error {
 			next.Quotas = []auth.Quota{{Entity: auth.Entity{User: "ANONYMOUS"}, Limits: map[string]float64{auth.ControllerMutationRate: 0.3}}}
 			return nil
 		})
@@ -288,7 +288,7 @@ func TestCloneCountsAgainstTheMutationQuota(t *testing.T) {
 }
 
 func TestCloneNeedsACLs(t *testing.T) {
-	prepare := func(f *faulty) {
+	prepare := func(f *fixture) {
 		f.overrides = []string{"authorizer.class.name=" + config.StandardAuthorizer, "super.users=User:ANONYMOUS"}
 	}
 	playSnapshots(t, 3, prepare, func(s *snapshotting) {
@@ -301,7 +301,7 @@ func TestCloneNeedsACLs(t *testing.T) {
 		s.mustCreate("nightly", adminapi.CreateSnapshot{})
 		controller, _ := s.roles()
 		allow := func(operation auth.Operation, resource auth.ResourceType, name string) {
-			_, err := controller.cluster.Policies().Change(s.t.Context(), func(next *policy.Policy) error {
+			_, err := controller.parts.Cluster.Policies().Change(s.t.Context(), func(next *policy.Policy) error {
 				next.Rules = append(next.Rules, auth.Rule{
 					Resource: resource, Name: name, Pattern: auth.Literal, Principal: administrator.Principal, Host: "*", Operation: operation, Permission: auth.Allow,
 				})

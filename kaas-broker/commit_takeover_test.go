@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"errors"
@@ -24,10 +24,10 @@ func TestCommitOfLibrdkafkaWaitsForTheNewCoordinator(t *testing.T) {
 		"another library":  {"kgo", 1500 * time.Millisecond, kerr.NotCoordinator},
 	} {
 		t.Run(name, func(t *testing.T) {
-			playFaulty(t, 2, nil, func(f *faulty) {
+			playCluster(t, 2, nil, func(f *fixture) {
 				survivor, others := f.roles()
 				request := kmsg.NewPtrOffsetCommitRequest()
-				for i := 0; request.Group == "" || survivor.groups.Status(request.Group) == nil; i++ {
+				for i := 0; request.Group == "" || survivor.parts.Groups.Status(request.Group) == nil; i++ {
 					request.Group = fmt.Sprint("group-", i)
 				}
 				request.Topics = []kmsg.OffsetCommitRequestTopic{{
@@ -46,7 +46,7 @@ func TestCommitOfLibrdkafkaWaitsForTheNewCoordinator(t *testing.T) {
 					f.t.Errorf("another broker's group: %v after %v", err, time.Since(began))
 				}
 				f.block(test.takeover, inCoordinatorPartition, survivor)
-				f.kill(others[0])
+				others[0].process.Kill()
 				time.Sleep(500 * time.Millisecond)
 				if err := commit(); !errors.Is(err, test.want) {
 					f.t.Errorf("during the takeover: %v, want %v", err, test.want)

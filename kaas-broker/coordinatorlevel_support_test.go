@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"bytes"
@@ -32,7 +32,7 @@ const (
 const sessionTimeout = 45 * time.Second
 
 // route sends a request to the broker that is responsible for it.
-func (f *faulty) route(at *node, request kmsg.Request) kmsg.Response {
+func (f *fixture) route(at *node, request kmsg.Request) kmsg.Response {
 	f.t.Helper()
 	client := f.client(at, kgo.MaxVersions(kversion.V4_0_0())) // topics still have names
 	defer client.Close()
@@ -51,7 +51,7 @@ func heartbeatOf(epoch int32) *kmsg.ConsumerGroupHeartbeatRequest {
 	return request
 }
 
-func (f *faulty) heartbeat(at *node, epoch int32) int32 {
+func (f *fixture) heartbeat(at *node, epoch int32) int32 {
 	f.t.Helper()
 	response := f.route(at, heartbeatOf(epoch)).(*kmsg.ConsumerGroupHeartbeatResponse)
 	must.Succeed(f.t, kerr.ErrorForCode(response.ErrorCode))
@@ -60,7 +60,7 @@ func (f *faulty) heartbeat(at *node, epoch int32) int32 {
 
 // consume joins the group by the consumer group protocol, commits an offset, and returns the
 // member's epoch.
-func (f *faulty) consume(at *node) int32 {
+func (f *fixture) consume(at *node) int32 {
 	f.t.Helper()
 	epoch := f.heartbeat(at, 0)
 	response := f.route(at, &kmsg.OffsetCommitRequest{
@@ -75,7 +75,7 @@ func (f *faulty) consume(at *node) int32 {
 }
 
 // alterSettings sets or deletes a group setting and a topic setting that need level 3.
-func (f *faulty) alterSettings(at *node, op kmsg.IncrementalAlterConfigOp) {
+func (f *fixture) alterSettings(at *node, op kmsg.IncrementalAlterConfigOp) {
 	f.t.Helper()
 	type configs = []kmsg.IncrementalAlterConfigsRequestResourceConfig
 	response := f.route(at, &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{
@@ -89,9 +89,9 @@ func (f *faulty) alterSettings(at *node, op kmsg.IncrementalAlterConfigOp) {
 	}
 }
 
-func (f *faulty) coordinatorOf(group string) *node {
+func (f *fixture) coordinatorOf(group string) *node {
 	f.t.Helper()
-	i := slices.IndexFunc(f.nodes, func(n *node) bool { return !n.killed.Load() && n.groups.Status(group) == nil })
+	i := slices.IndexFunc(f.nodes, func(n *node) bool { return n.process.Lives() && n.parts.Groups.Status(group) == nil })
 	if i < 0 {
 		f.t.Fatalf("group %s has no coordinator", group)
 	}
@@ -100,11 +100,11 @@ func (f *faulty) coordinatorOf(group string) *node {
 
 // newRecords returns the keys of the records in the group's slot, live or not, that release v0.0.2
 // refuses.
-func (f *faulty) newRecords(leader *node) (keys []string) {
+func (f *fixture) newRecords(leader *node) (keys []string) {
 	f.t.Helper()
 	ctx, cancel := context.WithTimeout(f.t.Context(), time.Second)
 	defer cancel()
-	p, err := leader.partitions.Acquire(ctx, slot.Of(billing, leader.stores.Slots.Count()))
+	p, err := leader.parts.Partitions.Acquire(ctx, slot.Of(billing, leader.parts.Stores.Slots.Count()))
 	must.Succeed(f.t, err)
 	for at := p.Offsets().LogStart; at < p.Offsets().HighWatermark; {
 		section, err := p.Read(at, storage.ReadOptions{MaxBytes: 1, AtLeastOneBatch: true})
@@ -132,7 +132,7 @@ func (f *faulty) newRecords(leader *node) (keys []string) {
 }
 
 // expectRetired checks that nothing of level 3 is left, and that the offset of consume is.
-func (f *faulty) expectRetired(level int16, nodes ...*node) {
+func (f *fixture) expectRetired(level int16, nodes ...*node) {
 	f.t.Helper()
 	f.expectShown(level, nodes...)
 	f.expectProtocols(false, nodes...)
@@ -145,7 +145,7 @@ func (f *faulty) expectRetired(level int16, nodes ...*node) {
 	if keys := f.newRecords(f.coordinatorOf(billing)); len(keys) > 0 {
 		f.t.Errorf("at level %d the slot has %q", level, keys)
 	}
-	if settings := nodes[0].policies.Current().Groups; len(settings) > 0 {
+	if settings := nodes[0].parts.Policies.Current().Groups; len(settings) > 0 {
 		f.t.Errorf("at level %d there are the group settings %v", level, settings)
 	}
 	described := f.route(nodes[0], &kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{
@@ -160,7 +160,7 @@ func (f *faulty) expectRetired(level int16, nodes ...*node) {
 }
 
 // expectProtocols checks the features that follow the level, and returns their highest epoch.
-func (f *faulty) expectProtocols(finalized bool, nodes ...*node) (epoch int64) {
+func (f *fixture) expectProtocols(finalized bool, nodes ...*node) (epoch int64) {
 	f.t.Helper()
 	want := "0 0"
 	if finalized {
@@ -174,7 +174,7 @@ func (f *faulty) expectProtocols(finalized bool, nodes ...*node) (epoch int64) {
 			levels[feature.Name] = feature.MaxVersionLevel
 		}
 		if got := fmt.Sprint(levels["group.version"], levels["transaction.version"]); got != want {
-			f.t.Errorf("broker %d has group.version and transaction.version %s, want %s", n.config.BrokerID, got, want)
+			f.t.Errorf("broker %d has group.version and transaction.version %s, want %s", n.id(), got, want)
 		}
 		epoch = max(epoch, response.FinalizedFeaturesEpoch)
 	}
@@ -182,7 +182,7 @@ func (f *faulty) expectProtocols(finalized bool, nodes ...*node) (epoch int64) {
 }
 
 // freeze stops all file calls of a broker and cuts it off, until the returned function is called.
-func (f *faulty) freeze(n *node) (thaw func()) {
+func (f *fixture) freeze(n *node) (thaw func()) {
 	thawed := make(chan struct{})
 	f.disturb(func(vfs.Op) error { <-thawed; return nil }, n)
 	f.cutOff(n)

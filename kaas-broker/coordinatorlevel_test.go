@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"errors"
@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -29,7 +30,7 @@ func TestLevel3IsRaisedUsedAndLowered(t *testing.T) {
 	testtier.Change(t)
 	for _, level := range []int16{1, 2} {
 		t.Run(fmt.Sprint("from ", level), func(t *testing.T) {
-			inBothModes(t, startingAt(clusterdir.Level(level)), func(f *faulty) {
+			inBothModes(t, startingAt(clusterdir.Level(level)), func(f *fixture) {
 				at := f.nodes[len(f.nodes)-1] // in a cluster it forwards
 				before := f.expectProtocols(false, f.nodes...)
 				must.Succeed(f.t, f.updateLevel(at, upgrade, 3, false))
@@ -66,7 +67,7 @@ func TestLevel3IsRaisedUsedAndLowered(t *testing.T) {
 }
 
 // beginUnsafeDowngrade begins a lowering that waits for a member to expire.
-func (f *faulty) beginUnsafeDowngrade(at *node, level int16) {
+func (f *fixture) beginUnsafeDowngrade(at *node, level int16) {
 	f.t.Helper()
 	f.consume(at)
 	f.alterSettings(at, kmsg.IncrementalAlterConfigOpSet)
@@ -77,7 +78,7 @@ func (f *faulty) beginUnsafeDowngrade(at *node, level int16) {
 
 func TestUnsafeDowngradeWaitsForMembersToExpire(t *testing.T) {
 	testtier.Change(t)
-	inBothModes(t, asNew, func(f *faulty) {
+	inBothModes(t, asNew, func(f *fixture) {
 		f.beginUnsafeDowngrade(f.nodes[0], 1)
 		if response, err := f.ask(f.coordinatorOf(billing), heartbeatOf(0)); err == nil {
 			f.t.Errorf("a heartbeat during the lowering got %+v", response)
@@ -88,7 +89,7 @@ func TestUnsafeDowngradeWaitsForMembersToExpire(t *testing.T) {
 }
 
 func TestUnsafeDowngradeCanBeCalledOff(t *testing.T) {
-	playFaulty(t, 2, nil, func(f *faulty) {
+	playCluster(t, 2, nil, func(f *fixture) {
 		f.beginUnsafeDowngrade(f.nodes[1], 1)
 		must.Succeed(f.t, f.updateLevel(f.nodes[1], upgrade, 5, false))
 		f.expectProtocols(true, f.nodes...)
@@ -98,13 +99,13 @@ func TestUnsafeDowngradeCanBeCalledOff(t *testing.T) {
 
 func TestNextControllerFinishesAnUnsafeDowngrade(t *testing.T) {
 	testtier.Change(t)
-	playFaulty(t, 3, nil, func(f *faulty) {
+	playCluster(t, 3, nil, func(f *fixture) {
 		controller, others := f.roles()
 		f.consume(controller)
 		f.alterSettings(controller, kmsg.IncrementalAlterConfigOpSet)
 		f.disturb(func(op vfs.Op) error {
 			if op.After && op.Kind == vfs.OpRename && strings.Contains(op.Name, ".format.") {
-				f.kill(controller)
+				controller.process.Kill()
 			}
 			return nil
 		}, controller)
@@ -115,12 +116,12 @@ func TestNextControllerFinishesAnUnsafeDowngrade(t *testing.T) {
 }
 
 func TestLoweringBySettingWaitsUntilLevel3IsUnused(t *testing.T) {
-	playFaulty(t, 1, asSingleBroker, func(f *faulty) {
+	playCluster(t, 1, asSingleBroker, func(f *fixture) {
 		epoch := f.consume(f.nodes[0])
 		f.alterSettings(f.nodes[0], kmsg.IncrementalAlterConfigOpSet)
-		f.kill(f.nodes[0])
+		f.nodes[0].process.Kill()
 		f.overrides = []string{"kaas.format.level=1"}
-		at := f.start()
+		at := f.startAgain(f.nodes[0])
 		waitsFor := func(reason string) {
 			f.t.Helper()
 			time.Sleep(20 * time.Second)
@@ -142,7 +143,7 @@ func TestLoweringBySettingWaitsUntilLevel3IsUnused(t *testing.T) {
 // 5.
 func TestFrozenSlotLeaderCannotStoreAGroupAfterTheLowering(t *testing.T) {
 	testtier.Change(t)
-	playFaulty(t, 3, nil, func(f *faulty) {
+	playCluster(t, 3, nil, func(f *fixture) {
 		f.consume(f.nodes[0])
 		f.heartbeat(f.nodes[0], leaveEpoch)
 		frozen := f.coordinatorOf(billing)
@@ -153,7 +154,7 @@ func TestFrozenSlotLeaderCannotStoreAGroupAfterTheLowering(t *testing.T) {
 		f.blocked.Go(func() { joined, _ = f.ask(frozen, heartbeatOf(0)) })
 		time.Sleep(20 * time.Second)
 		must.Succeed(f.t, f.updateLevel(others[0], downgrade, 2, false))
-		if level := frozen.format.Writable(); level != 5 {
+		if level := frozen.parts.Format.Writable(); level != 5 {
 			f.t.Errorf("the frozen broker is at level %d", level)
 		}
 		thaw()
@@ -161,7 +162,7 @@ func TestFrozenSlotLeaderCannotStoreAGroupAfterTheLowering(t *testing.T) {
 		if response, answered := joined.(*kmsg.ConsumerGroupHeartbeatResponse); answered && response.ErrorCode == 0 {
 			f.t.Errorf("the frozen broker has let a member join: %+v", response)
 		}
-		f.kill(frozen)
+		frozen.process.Kill()
 		time.Sleep(20 * time.Second)
 		f.expectRetired(2, others...)
 	})
@@ -169,16 +170,16 @@ func TestFrozenSlotLeaderCannotStoreAGroupAfterTheLowering(t *testing.T) {
 
 func TestLoweringOutlastsASlotLeaderThatFreezesMeanwhile(t *testing.T) {
 	testtier.Change(t)
-	playFaulty(t, 3, nil, func(f *faulty) {
-		if leader := f.coordinatorOf(billing); leader.cluster.IsController() {
-			leader.stop() // it gets the slot back, and another broker stays the controller
-			leader.killed.Store(true)
+	playCluster(t, 3, nil, func(f *fixture) {
+		if leader := f.coordinatorOf(billing); leader.parts.Cluster.IsController() {
+			leader.process.Terminate() // it gets the slot back, and another broker stays the controller
+			leader.process.Disconnect()
 			time.Sleep(20 * time.Second)
-			f.startAs(int(leader.config.BrokerID))
+			f.startAgain(leader)
 			time.Sleep(time.Minute)
 		}
 		frozen := f.coordinatorOf(billing)
-		if frozen.cluster.IsController() {
+		if frozen.parts.Cluster.IsController() {
 			f.t.Fatal("the controller leads the slot")
 		}
 		others := without(f.nodes[len(f.nodes)-3:], frozen)
@@ -189,22 +190,22 @@ func TestLoweringOutlastsASlotLeaderThatFreezesMeanwhile(t *testing.T) {
 		f.expectShown(2, others...)
 		thaw() // its member expires only now
 		time.Sleep(sessionTimeout)
-		f.kill(frozen)
+		frozen.process.Kill()
 		f.expectRetired(2, others...)
 	})
 }
 
 func TestSafeDowngradeNeedsEverySlot(t *testing.T) {
 	testtier.Change(t)
-	playFaulty(t, 3, nil, func(f *faulty) {
+	playCluster(t, 3, nil, func(f *fixture) {
 		f.disturb(func(op vfs.Op) error {
 			if strings.Contains(op.Path, stores.SlotPath(0)) {
 				return syscall.EIO
 			}
 			return nil
 		}, f.nodes...)
-		leader := f.nodes[f.nodes[0].member().Assignment().Slots[0].Leader]
-		f.kill(leader)
+		leader := f.nodes[f.nodes[0].member().Assignment().Slots[0].Leader-1]
+		leader.process.Kill()
 		time.Sleep(30 * time.Second)
 		left := without(f.nodes, leader)
 		if err := f.updateLevel(left[0], downgrade, 2, false); err == nil || !strings.Contains(err.Error(), "cannot be checked: coordinator partition 0") {
@@ -217,12 +218,12 @@ func TestSafeDowngradeNeedsEverySlot(t *testing.T) {
 // A takeover was admitted at level 5, and freezes before it has fenced the slot's leader.
 func TestFrozenTakeoverOfASlotFailsAfterTheLowering(t *testing.T) {
 	testtier.Change(t)
-	playFaulty(t, 3, nil, func(f *faulty) {
+	playCluster(t, 3, nil, func(f *fixture) {
 		engine, err := storage.NewEngine(storage.Options{})
 		must.Succeed(f.t, err)
 		defer engine.Close()
-		slots := f.nodes[0].stores.Slots
-		dir, err := f.server.Client("frozen").Process("frozen").OpenDir(path.Join(slots.JournalRoot, stores.SlotPath(0)))
+		slots := f.nodes[0].parts.Stores.Slots
+		dir, err := f.Volume(testcluster.Data).Server.Client("frozen").Process("frozen").OpenDir(path.Join(slots.JournalRoot, stores.SlotPath(0)))
 		must.Succeed(f.t, err)
 		taken, err := engine.Take(f.t.Context(), dir, storage.TakeOptions{
 			Label: "frozen", Config: slot.Config(), Volume: slots.Volume, JournalRoot: slots.JournalRoot, Path: stores.SlotPath(0),
@@ -242,17 +243,17 @@ func TestFrozenTakeoverOfASlotFailsAfterTheLowering(t *testing.T) {
 
 func TestProtocolsAreFinalizedWhenEveryBrokerServesThem(t *testing.T) {
 	testtier.Change(t)
-	playFaulty(t, 3, startingAt(2), func(f *faulty) {
+	playCluster(t, 3, startingAt(2), func(f *fixture) {
 		controller, others := f.roles()
 		f.hideLevelFrom(others[0])
 		f.expectError(f.updateLevel(controller, upgrade, 3, false), kerr.RequestTimedOut, "has not applied the level")
-		if level := controller.format.Writable(); level != 3 {
+		if level := controller.parts.Format.Writable(); level != 3 {
 			f.t.Errorf("the controller is at level %d", level)
 		}
 		f.expectShown(2, f.nodes...)
 		before := f.expectProtocols(false, f.nodes...)
-		f.kill(controller)
-		f.faults[others[0].config.BrokerID].Store(nil)
+		controller.process.Kill()
+		f.heal(others[0])
 		time.Sleep(30 * time.Second)
 		f.expectShown(3, others...)
 		if after := f.expectProtocols(true, others...); after <= before {
@@ -262,10 +263,10 @@ func TestProtocolsAreFinalizedWhenEveryBrokerServesThem(t *testing.T) {
 }
 
 func TestTransactionalProducerRenegotiatesAfterARaise(t *testing.T) {
-	playFaulty(t, 1, func(f *faulty) { asSingleBroker(f); startingAt(2)(f) }, func(f *faulty) {
+	playCluster(t, 1, func(f *fixture) { asSingleBroker(f); startingAt(2)(f) }, func(f *fixture) {
 		at := f.nodes[0]
 		connect := func() net.Conn {
-			conn, err := f.network.Host("10.1.0.1").Dial(f.t.Context(), "tcp", at.Addr("PLAINTEXT").String())
+			conn, err := f.Client(1)(f.t.Context(), "tcp", at.Addr("PLAINTEXT").String())
 			must.Succeed(f.t, err)
 			must.Succeed(f.t, exchange(conn, &kmsg.ApiVersionsRequest{}))
 			return conn

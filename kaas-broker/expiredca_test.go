@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"crypto/ed25519"
@@ -53,22 +53,22 @@ func TestExpiredIntermediateIsReportedWhileItsClientsAreRefused(t *testing.T) {
 		must.Succeed(t, os.WriteFile(filepath.Join(dir, name), data, 0o600))
 		return filepath.Join(dir, name)
 	}
-	playFaulty(t, 1, func(f *faulty) {
+	playCluster(t, 1, func(f *fixture) {
 		root = issueCertificate(t, "root", year, nil)
 		intermediate = issueCertificate(t, "intermediate", time.Minute, root)
 		server := issueCertificate(t, "server", year, root)
 		own := write("server.pem", server.PrivateKey, server)
-		f.settings = []string{"--listeners", "PLAINTEXT://10.0.0.1:9092,SSL://10.0.0.1:9093"}
-		f.single, f.overrides = true, []string{
+		f.flags = []string{"--listeners", "PLAINTEXT://10.1.0.1:9092,SSL://10.1.0.1:9093"}
+		f.options.Single, f.overrides = true, []string{
 			"ssl.client.auth=required",
 			"kaas.ssl.certificate.file=" + own, "kaas.ssl.key.file=" + own, "kaas.ssl.client.ca.file=" + write("ca.pem", nil, root, intermediate),
 		}
-	}, func(f *faulty) {
+	}, func(f *fixture) {
 		n := f.nodes[0]
 		expect := func(when string, client *tls.Certificate, want bool) {
 			t.Helper()
 			if client != nil {
-				conn, err := n.host.Dial(t.Context(), "tcp", n.Addr("SSL").String())
+				conn, err := f.Client(1)(t.Context(), "tcp", n.Addr("SSL").String())
 				must.Succeed(t, err)
 				_, _ = io.Copy(io.Discard, tls.Client(conn, &tls.Config{
 					InsecureSkipVerify:   true,
@@ -77,7 +77,7 @@ func TestExpiredIntermediateIsReportedWhileItsClientsAreRefused(t *testing.T) {
 				conn.Close()
 			}
 			time.Sleep(15 * time.Second)
-			problems := n.observed.Problems.List()
+			problems := n.parts.Observed.Problems.List()
 			if slices.ContainsFunc(problems, func(p declare.Problem) bool { return p.Kind == declare.CertificateExpired }) != want {
 				t.Errorf("%s: %+v", when, problems)
 			}

@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"cmp"
@@ -21,6 +21,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -34,22 +35,22 @@ const (
 )
 
 // client talks to a broker from a machine that is never cut off.
-func (f *faulty) client(at *node, options ...kgo.Opt) *kgo.Client {
+func (f *fixture) client(at *node, options ...kgo.Opt) *kgo.Client {
 	f.t.Helper()
 	client, err := kgo.NewClient(append(options,
-		kgo.SeedBrokers(at.Addr("PLAINTEXT").String()), kgo.Dialer(f.network.Host("10.1.0.1").Dial), kgo.DisableClientMetrics())...)
+		kgo.SeedBrokers(at.Addr("PLAINTEXT").String()), kgo.Dialer(f.Client(1)), kgo.DisableClientMetrics())...)
 	must.Succeed(f.t, err)
 	return client
 }
 
 // ask sends a request to exactly this broker.
-func (f *faulty) ask(at *node, request kmsg.Request) (kmsg.Response, error) {
+func (f *fixture) ask(at *node, request kmsg.Request) (kmsg.Response, error) {
 	client := f.client(at)
 	defer client.Close()
 	return client.SeedBrokers()[0].Request(f.t.Context(), request)
 }
 
-func (f *faulty) updateLevel(at *node, kind int8, level int16, dryRun bool) error {
+func (f *fixture) updateLevel(at *node, kind int8, level int16, dryRun bool) error {
 	request := kmsg.NewPtrUpdateFeaturesRequest()
 	request.ValidateOnly = dryRun
 	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: formatlevel.Feature, MaxVersionLevel: level, UpgradeType: kind}}
@@ -69,7 +70,7 @@ func (f *faulty) updateLevel(at *node, kind int8, level int16, dryRun bool) erro
 	return nil
 }
 
-func (f *faulty) expectError(err error, code *kerr.Error, text string) {
+func (f *fixture) expectError(err error, code *kerr.Error, text string) {
 	f.t.Helper()
 	if !errors.Is(err, code) || !strings.Contains(err.Error(), text) {
 		f.t.Errorf("got %v, want %s with %q", err, code.Message, text)
@@ -77,7 +78,7 @@ func (f *faulty) expectError(err error, code *kerr.Error, text string) {
 }
 
 // expectShown checks the finalized level in ApiVersions.
-func (f *faulty) expectShown(level int16, nodes ...*node) {
+func (f *fixture) expectShown(level int16, nodes ...*node) {
 	f.t.Helper()
 	for _, n := range nodes {
 		answer, err := f.ask(n, &kmsg.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1", NodeID: -1})
@@ -86,13 +87,13 @@ func (f *faulty) expectShown(level int16, nodes ...*node) {
 		if !slices.ContainsFunc(features, func(feature kmsg.ApiVersionsResponseFinalizedFeature) bool {
 			return feature.Name == formatlevel.Feature && feature.MaxVersionLevel == level
 		}) {
-			f.t.Errorf("broker %d shows %+v, want level %d", n.config.BrokerID, features, level)
+			f.t.Errorf("broker %d shows %+v, want level %d", n.id(), features, level)
 		}
 	}
 }
 
 // produce appends a record to each partition of the topic, all at once.
-func (f *faulty) produce(at *node) {
+func (f *fixture) produce(at *node) {
 	f.t.Helper()
 	client := f.client(at, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DisableIdempotentWrite())
 	defer client.Close()
@@ -106,7 +107,7 @@ func (f *faulty) produce(at *node) {
 }
 
 // expectRecords checks that the records of so many calls of produce can be read.
-func (f *faulty) expectRecords(at *node, rounds int) {
+func (f *fixture) expectRecords(at *node, rounds int) {
 	f.t.Helper()
 	client := f.client(at, kgo.ConsumeTopics("orders"))
 	defer client.Close()
@@ -121,20 +122,14 @@ func (f *faulty) expectRecords(at *node, rounds int) {
 	}
 }
 
-func (f *faulty) kill(n *node) {
-	n.killed.Store(true)
-	n.host.Kill()
-	n.stop()
-}
-
 // keep takes the topic out of service.
-func (f *faulty) keep(controller *node) {
+func (f *fixture) keep(controller *node) {
 	f.t.Helper()
 	term := controller.term.Load()
 	must.Succeed(f.t, term.Keep(f.t.Context(), term.Assignment().Topics()[0].ID, time.Hour))
 }
 
-func (f *faulty) restore(controller *node) {
+func (f *fixture) restore(controller *node) {
 	f.t.Helper()
 	term := controller.term.Load()
 	_, err := term.Restore(f.t.Context(), term.Assignment().Topics()[0].ID)
@@ -148,9 +143,9 @@ type storedState struct {
 	journals        []string
 }
 
-func (f *faulty) stored() storedState {
+func (f *fixture) stored() storedState {
 	f.t.Helper()
-	return storedOn(f.t, f.server.Client("witness").Process("witness"))
+	return storedOn(f.t, f.Volume(testcluster.Data).Direct)
 }
 
 func storedOn(t *testing.T, volume vfs.FS) (s storedState) {
@@ -205,7 +200,7 @@ func versionOf(t *testing.T, dir vfs.Dir, name string) int {
 }
 
 // expectRaised checks that everything is bound, and that earlier releases are locked out.
-func (f *faulty) expectRaised() {
+func (f *fixture) expectRaised() {
 	f.t.Helper()
 	if s := f.stored(); s.identity != 3 || s.stamp != 2 || s.bound != s.logs || s.logs == 0 {
 		f.t.Errorf("above level 1 the volume has %+v", s)
@@ -213,7 +208,7 @@ func (f *faulty) expectRaised() {
 }
 
 // expectLowered checks that nothing is left that an earlier release would refuse or overlook.
-func (f *faulty) expectLowered() {
+func (f *fixture) expectLowered() {
 	f.t.Helper()
 	if s := f.stored(); s.identity != 1 || s.stamp != 1 || s.bound+len(s.journals) > 0 || s.logs == 0 {
 		f.t.Errorf("at level 1 the volume has %+v", s)
@@ -221,32 +216,31 @@ func (f *faulty) expectLowered() {
 }
 
 // atBaseLevel makes the cluster directory as an earlier release does.
-func atBaseLevel(f *faulty) { startingAt(clusterdir.BaseLevel)(f) }
+func atBaseLevel(f *fixture) { startingAt(clusterdir.BaseLevel)(f) }
 
-func startingAt(level clusterdir.Level) func(*faulty) {
-	return func(f *faulty) {
-		dir, err := clusterdir.Open(f.t.Context(), f.server.Client("earlier").Process("earlier"), clusterdir.Options{Path: config.ClusterName, Level: level})
-		must.Succeed(f.t, err)
-		must.Succeed(f.t, dir.Close())
-	}
+func startingAt(level clusterdir.Level) func(*fixture) {
+	return func(f *fixture) { f.level = level }
 }
 
-func asSingleBroker(f *faulty) { f.single, f.overrides = true, []string{} }
+func asSingleBroker(f *fixture) { f.options.Single, f.overrides = true, []string{} }
+
+// withBulk adds a second volume.
+func withBulk(f *fixture) { f.options.Volumes = []string{"bulk"} }
 
 // inBothModes runs a test on a single broker and on a cluster.
-func inBothModes(t *testing.T, prepare, play func(f *faulty)) {
+func inBothModes(t *testing.T, prepare, play func(f *fixture)) {
 	t.Helper()
 	t.Run("single", func(t *testing.T) {
-		playFaulty(t, 1, func(f *faulty) { asSingleBroker(f); prepare(f) }, play)
+		playCluster(t, 1, func(f *fixture) { asSingleBroker(f); prepare(f) }, play)
 	})
-	t.Run("cluster", func(t *testing.T) { playFaulty(t, 3, prepare, play) })
+	t.Run("cluster", func(t *testing.T) { playCluster(t, 3, prepare, play) })
 }
 
-func asNew(*faulty) {}
+func asNew(*fixture) {}
 
 // activeController works for a single broker too.
-func (f *faulty) activeController() *node {
-	if f.single {
+func (f *fixture) activeController() *node {
+	if f.options.Single {
 		return f.nodes[len(f.nodes)-1]
 	}
 	controller, _ := f.roles()

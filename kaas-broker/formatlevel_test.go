@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"context"
@@ -14,13 +14,13 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
 func TestLevelIsRaisedAndLowered(t *testing.T) {
-	inBothModes(t, atBaseLevel, func(f *faulty) {
+	inBothModes(t, atBaseLevel, func(f *fixture) {
 		at := f.nodes[len(f.nodes)-1] // in a cluster it forwards
 		f.produce(at)
 		if r := at.Report(); r.FormatLevel != 1 || r.Status != "ok" || !strings.Contains(r.FormatLevelNote, "kaas format-level set 5") {
@@ -55,15 +55,15 @@ func TestLevelIsRaisedAndLowered(t *testing.T) {
 
 func TestRaisingNeedsEveryRegisteredBroker(t *testing.T) {
 	testtier.Change(t)
-	playFaulty(t, 3, atBaseLevel, func(f *faulty) {
+	playCluster(t, 3, atBaseLevel, func(f *fixture) {
 		controller, _ := f.roles()
-		f.kill(f.nodes[2])
+		f.nodes[2].process.Kill()
 		time.Sleep(20 * time.Second)
 		for _, dryRun := range []bool{true, false} {
-			f.expectError(f.updateLevel(controller, upgrade, 2, dryRun), kerr.InvalidUpdateVersion, "kaas brokers unregister 2")
+			f.expectError(f.updateLevel(controller, upgrade, 2, dryRun), kerr.InvalidUpdateVersion, "kaas brokers unregister 3")
 		}
 		f.expectLowered()
-		_, err := f.ask(controller, &kmsg.UnregisterBrokerRequest{BrokerID: 2})
+		_, err := f.ask(controller, &kmsg.UnregisterBrokerRequest{BrokerID: 3})
 		must.Succeed(f.t, err)
 		time.Sleep(time.Second)
 		must.Succeed(f.t, f.updateLevel(controller, upgrade, 2, false))
@@ -72,17 +72,17 @@ func TestRaisingNeedsEveryRegisteredBroker(t *testing.T) {
 
 func TestSettingChangesTheLevel(t *testing.T) {
 	testtier.Change(t)
-	playFaulty(t, 3, func(f *faulty) { f.overrides = []string{"kaas.format.level=1"} }, func(f *faulty) {
+	playCluster(t, 3, func(f *fixture) { f.overrides = []string{"kaas.format.level=1"} }, func(f *fixture) {
 		f.produce(f.nodes[0])
 		f.expectLowered()
 		f.expectError(f.updateLevel(f.nodes[1], upgrade, 2, false), kerr.InvalidUpdateVersion, "has the setting kaas.format.level=1")
 		roll := func(setting string, meanwhile func()) {
 			f.overrides = []string{setting}
-			for id, n := range f.nodes[len(f.nodes)-3:] {
+			for _, n := range f.nodes[len(f.nodes)-3:] {
 				meanwhile() // the brokers' settings differ
-				n.stop()
+				n.process.Terminate()
 				time.Sleep(5 * time.Second)
-				f.startAs(id)
+				f.startAgain(n)
 				time.Sleep(15 * time.Second)
 			}
 		}
@@ -96,17 +96,18 @@ func TestSettingChangesTheLevel(t *testing.T) {
 
 func TestLoweringUnbindsWhatADeadBrokerHasLeft(t *testing.T) {
 	testtier.Change(t)
-	inBothModes(t, asNew, func(f *faulty) {
+	inBothModes(t, asNew, func(f *fixture) {
 		controller := f.activeController()
 		f.produce(controller)
-		if f.single { // it dies before it has unbound the soft-deleted topic
+		if f.options.Single { // it dies before it has unbound the soft-deleted topic
 			f.block(time.Minute, func(op vfs.Op) bool { return strings.Contains(op.Path, "orders/") }, controller)
 			f.keep(controller)
 			time.Sleep(time.Second)
-			f.kill(controller)
-			controller = f.start()
+			controller.process.Kill()
+			f.heal(controller)
+			controller = f.startAgain(controller)
 		} else {
-			f.kill(f.nodes[2])
+			f.nodes[2].process.Kill()
 			f.keep(controller)
 		}
 		must.Succeed(f.t, f.updateLevel(controller, downgrade, 1, false))
@@ -120,7 +121,7 @@ func TestLoweringUnbindsWhatADeadBrokerHasLeft(t *testing.T) {
 // new leader overtakes it. It wakes up when the level has been lowered, and dies after the rename.
 func TestFrozenBrokerCannotBindAfterTheLevelIsLowered(t *testing.T) {
 	testtier.Change(t)
-	playFaulty(t, 3, atBaseLevel, func(f *faulty) {
+	playCluster(t, 3, atBaseLevel, func(f *fixture) {
 		controller, frozen := f.nodes[0], f.nodes[2]
 		f.produce(controller)
 		var reached, renamed atomic.Bool
@@ -129,7 +130,7 @@ func TestFrozenBrokerCannotBindAfterTheLevelIsLowered(t *testing.T) {
 			binds := op.Kind == vfs.OpRename && strings.Contains(op.Path, "orders/")
 			if binds && op.After {
 				renamed.Store(true)
-				frozen.killed.Store(true)
+				frozen.process.Disconnect()
 			}
 			if !op.After && (binds && !reached.Swap(true) || reached.Load()) {
 				<-thaw
@@ -149,7 +150,7 @@ func TestFrozenBrokerCannotBindAfterTheLevelIsLowered(t *testing.T) {
 		close(thaw)
 		must.Succeed(f.t, err)
 		time.Sleep(time.Second)
-		f.kill(frozen)
+		frozen.process.Kill()
 		if !renamed.Load() {
 			f.t.Error("the frozen broker has not written its manifest")
 		}
@@ -162,7 +163,7 @@ func TestFrozenBrokerCannotBindAfterTheLevelIsLowered(t *testing.T) {
 // The controller cannot fence a broker that still writes its heartbeat, and must not overlook it.
 func TestLoweringWaitsForABrokerThatIsCutOff(t *testing.T) {
 	testtier.Change(t)
-	playFaulty(t, 3, nil, func(f *faulty) {
+	playCluster(t, 3, nil, func(f *fixture) {
 		controller, others := f.roles()
 		healthy := f.cutOff(others[0])
 		var failure error
@@ -178,7 +179,7 @@ func TestLoweringWaitsForABrokerThatIsCutOff(t *testing.T) {
 			f.t.Error(failure)
 		}
 		for _, n := range healthy {
-			f.network.Mend(n.host, others[0].host)
+			f.mend(n, others[0])
 		}
 		time.Sleep(30 * time.Second)
 		f.expectLowered()
@@ -189,7 +190,7 @@ func TestLoweringWaitsForABrokerThatIsCutOff(t *testing.T) {
 func TestNextControllerFinishesAChange(t *testing.T) {
 	testtier.Change(t)
 	for name, c := range map[string]struct {
-		prepare func(*faulty)
+		prepare func(*fixture)
 		kind    int8
 		level   int16
 		file    string // the controller dies when it has replaced this file
@@ -200,12 +201,12 @@ func TestNextControllerFinishesAChange(t *testing.T) {
 		"stamp is restored":  {asNew, downgrade, 1, ".kaas-volume.json"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			playFaulty(t, 3, c.prepare, func(f *faulty) {
+			playCluster(t, 3, c.prepare, func(f *fixture) {
 				controller, others := f.roles()
 				f.produce(controller)
 				f.disturb(func(op vfs.Op) error {
 					if op.After && op.Kind == vfs.OpRename && strings.Contains(op.Name, c.file) {
-						f.kill(controller)
+						controller.process.Kill()
 					}
 					return nil
 				}, controller)
@@ -213,9 +214,9 @@ func TestNextControllerFinishesAChange(t *testing.T) {
 				if s := f.stored(); s.identity != 3 || c.level == 2 && s.bound > 0 {
 					t.Errorf("in the middle of the change the volume has %+v", s)
 				}
-				f.faults[controller.config.BrokerID].Store(nil)
+				f.heal(controller)
 				time.Sleep(5 * time.Second)
-				f.startAs(int(controller.config.BrokerID))
+				f.startAgain(controller)
 				time.Sleep(30 * time.Second)
 				if f.expectShown(c.level, others...); c.level == 2 {
 					f.expectRaised()
@@ -230,23 +231,16 @@ func TestNextControllerFinishesAChange(t *testing.T) {
 
 func TestUnavailableVolumeDelaysOnlyLowering(t *testing.T) {
 	testtier.Change(t)
-	var offline atomic.Bool
-	var bulk vfs.FS
-	playFaulty(t, 2, func(f *faulty) {
+	playCluster(t, 2, func(f *fixture) {
 		atBaseLevel(f)
-		server := fileserver.New(fileserver.Policy{})
-		bulk = server.Client("witness").Process("witness")
-		f.bulk = func(int) vfs.FS {
-			return vfs.NewFault(server.Client("brokers").Process("brokers"), func(vfs.Op) error {
-				if offline.Load() {
-					return syscall.EIO
-				}
-				return nil
-			})
+		withBulk(f)
+	}, func(f *fixture) {
+		at, bulk := f.nodes[1], f.Volume("bulk").Direct
+		outage := testcluster.All(f.Process(1).Mount("bulk").Fail(syscall.EIO), f.Process(2).Mount("bulk").Fail(syscall.EIO))
+		setOffline := func(is bool) {
+			outage(is)
+			time.Sleep(time.Minute)
 		}
-	}, func(f *faulty) {
-		at := f.nodes[1]
-		setOffline := func(is bool) { offline.Store(is); time.Sleep(time.Minute) }
 		setOffline(true)
 		must.Succeed(f.t, f.updateLevel(at, upgrade, 2, false))
 		setOffline(false)
@@ -269,7 +263,7 @@ func TestUnavailableVolumeDelaysOnlyLowering(t *testing.T) {
 // that the controller has already found unbound.
 func TestBrokerTakesNothingOverUntilItHasAppliedTheLevel(t *testing.T) {
 	testtier.Change(t)
-	playFaulty(t, 2, nil, func(f *faulty) {
+	playCluster(t, 2, nil, func(f *fixture) {
 		controller, others := f.roles()
 		late := others[0]
 		f.stallLowering(controller, late)
@@ -281,7 +275,7 @@ func TestBrokerTakesNothingOverUntilItHasAppliedTheLevel(t *testing.T) {
 		if now := f.stored(); now.bound != before || now.identity != 3 {
 			f.t.Errorf("%d partitions were bound, now the volume has %+v", before, now)
 		}
-		f.faults[late.config.BrokerID].Store(nil)
+		f.heal(late)
 		time.Sleep(time.Minute)
 		f.expectLowered()
 		if r := late.Report(); r.PartitionsLed != r.PartitionsAssigned {
@@ -291,16 +285,16 @@ func TestBrokerTakesNothingOverUntilItHasAppliedTheLevel(t *testing.T) {
 }
 
 // stallLowering begins a lowering that waits for a broker, which cannot read the new level.
-func (f *faulty) stallLowering(controller, late *node) {
+func (f *fixture) stallLowering(controller, late *node) {
 	f.t.Helper()
 	f.hideLevelFrom(late)
-	f.expectError(f.updateLevel(controller, downgrade, 1, false), kerr.RequestTimedOut, "broker 1 has not applied the level")
-	if note := controller.Report().FormatLevelNote; !strings.Contains(note, "broker 1 has not applied") {
+	f.expectError(f.updateLevel(controller, downgrade, 1, false), kerr.RequestTimedOut, "broker 2 has not applied the level")
+	if note := controller.Report().FormatLevelNote; !strings.Contains(note, "broker 2 has not applied") {
 		f.t.Errorf("the controller's status says %q", note)
 	}
 }
 
-func (f *faulty) hideLevelFrom(late *node) {
+func (f *fixture) hideLevelFrom(late *node) {
 	f.disturb(func(op vfs.Op) error {
 		if op.Kind == vfs.OpReadAt && op.Name == clusterdir.IdentityName {
 			return syscall.EIO
@@ -311,11 +305,11 @@ func (f *faulty) hideLevelFrom(late *node) {
 
 func TestLoweringCanBeCalledOff(t *testing.T) {
 	testtier.Change(t)
-	playFaulty(t, 2, nil, func(f *faulty) {
+	playCluster(t, 2, nil, func(f *fixture) {
 		controller, others := f.roles()
 		f.stallLowering(controller, others[0])
-		f.expectError(f.updateLevel(controller, upgrade, 5, false), kerr.RequestTimedOut, "broker 1 has not applied the level")
-		f.faults[others[0].config.BrokerID].Store(nil)
+		f.expectError(f.updateLevel(controller, upgrade, 5, false), kerr.RequestTimedOut, "broker 2 has not applied the level")
+		f.heal(others[0])
 		time.Sleep(20 * time.Second)
 		f.expectRaised()
 		f.expectShown(5, f.nodes...)

@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"testing"
@@ -13,10 +13,10 @@ import (
 
 // A broker's own requests need no ACL on the controller, and a client's forwarded requests do.
 func TestForwardedRequestsAreAuthorized(t *testing.T) {
-	enableACLs := func(f *faulty) {
+	enableACLs := func(f *fixture) {
 		f.overrides = []string{"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
 	}
-	playFaulty(t, 2, enableACLs, func(f *faulty) {
+	playCluster(t, 2, enableACLs, func(f *fixture) {
 		_, others := f.roles()
 		must.Succeed(f.t, others[0].CreateTopic(f.t.Context(), "own", 1, nil))
 
@@ -31,15 +31,15 @@ func TestForwardedRequestsAreAuthorized(t *testing.T) {
 
 func TestReplacedControllerForwardsAnAutomaticCreation(t *testing.T) {
 	testtier.Change(t)
-	playFaulty(t, 3, nil, func(f *faulty) {
+	playCluster(t, 3, nil, func(f *fixture) {
 		former, others := f.roles()
 		thaw := f.freeze(former)
 		time.Sleep(20 * time.Second)
-		if !former.cluster.IsController() {
+		if !former.parts.Cluster.IsController() {
 			f.t.Error("the frozen broker knows that it was replaced")
 		}
 		for _, other := range others {
-			f.network.Mend(former.host, other.host)
+			f.mend(former, other)
 		}
 		time.AfterFunc(time.Millisecond, thaw)
 		response := f.request(former, &kmsg.MetadataRequest{Version: 12, AllowAutoTopicCreation: true, Topics: []kmsg.MetadataRequestTopic{{Topic: new("new")}}})

@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"encoding/json"
@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
@@ -28,28 +29,28 @@ func exhausted(op vfs.Op) error {
 
 func sound(vfs.Op) error { return nil }
 
-func withACLs(f *faulty) {
+func withACLs(f *fixture) {
 	f.overrides = []string{"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS"}
 }
 
 // declareReader lets a user read the topic of the same name.
-func (f *faulty) declareReader(name string) {
+func (f *fixture) declareReader(name string) {
 	f.t.Helper()
 	spec := `{"authorization":{"type":"simple","acls":[{"resource":{"type":"topic","name":"` + name + `"},"operations":["Read"]}]}}`
-	_, err := f.activeController().term.Load().DeclareUser(f.t.Context(), DeclaredUser{Name: name, UID: name, Spec: json.RawMessage(spec)})
+	_, err := f.activeController().term.Load().DeclareUser(f.t.Context(), broker.DeclaredUser{Name: name, UID: name, Spec: json.RawMessage(spec)})
 	must.Succeed(f.t, err)
 }
 
-func (f *faulty) storedACLs(at *node) int {
+func (f *fixture) storedACLs(at *node) int {
 	f.t.Helper()
-	stored, err := policy.Read(at.stores.Cluster.Root())
+	stored, err := policy.Read(at.parts.Stores.Cluster.Root())
 	must.Succeed(f.t, err)
 	return len(stored.Rules)
 }
 
 func TestRevocationsWithoutFreeSpace(t *testing.T) {
 	testtier.Change(t)
-	inBothModes(t, withACLs, func(f *faulty) {
+	inBothModes(t, withACLs, func(f *fixture) {
 		controller, last := f.activeController(), f.nodes[len(f.nodes)-1]
 		f.produce(controller)
 		time.Sleep(time.Minute) // a write buffer that finds no space would end its leadership
@@ -91,12 +92,12 @@ func TestRevocationsWithoutFreeSpace(t *testing.T) {
 
 func TestRevocationInMemoryOutlivesTheController(t *testing.T) {
 	testtier.Change(t)
-	playFaulty(t, 3, withACLs, func(f *faulty) {
+	playCluster(t, 3, withACLs, func(f *fixture) {
 		controller, others := f.roles()
 		f.declareReader("ada")
 		f.disturb(exhausted, f.nodes...)
 		must.Succeed(f.t, controller.term.Load().UndeclareUser(f.t.Context(), "ada"))
-		f.kill(controller)
+		controller.process.Kill()
 		time.Sleep(time.Minute)
 		f.expect("", others...)
 

@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"fmt"
@@ -19,7 +19,7 @@ func TestStartingBrokerListsItself(t *testing.T) {
 	for _, brokers := range []int{1, 3} {
 		for _, key := range []kmsg.Key{kmsg.Metadata, kmsg.DescribeCluster} {
 			t.Run(fmt.Sprint(key.Name(), " of ", brokers), func(t *testing.T) {
-				playFaulty(t, brokers, nil, func(f *faulty) {
+				playCluster(t, brokers, nil, func(f *fixture) {
 					f.shutDown(f.nodes[0], func() {})
 					time.Sleep(10 * time.Second)
 					f.disturb(func(op vfs.Op) error { // the controller is slow to unfence it
@@ -29,7 +29,7 @@ func TestStartingBrokerListsItself(t *testing.T) {
 						return nil
 					}, f.nodes...)
 					var listed []int32
-					switch response := f.request(f.startAs(0), key.Request()).(type) {
+					switch response := f.request(f.startAgain(f.nodes[0]), key.Request()).(type) {
 					case *kmsg.MetadataResponse:
 						for _, b := range response.Brokers {
 							listed = append(listed, b.NodeID)
@@ -39,7 +39,7 @@ func TestStartingBrokerListsItself(t *testing.T) {
 							listed = append(listed, b.NodeID)
 						}
 					}
-					if len(listed) != brokers || !slices.Contains(listed, 0) {
+					if len(listed) != brokers || !slices.Contains(listed, 1) {
 						f.t.Errorf("it lists the brokers %v", listed)
 					}
 				})
@@ -50,11 +50,12 @@ func TestStartingBrokerListsItself(t *testing.T) {
 
 // kaas status must get its answers from a broker that no controller unfences.
 func TestBrokerThatStaysFencedAnswersMetadata(t *testing.T) {
-	playFaulty(t, 2, nil, func(f *faulty) {
+	playCluster(t, 2, nil, func(f *fixture) {
 		controller, others := f.roles()
 		f.shutDown(others[0], func() {})
 		time.Sleep(10 * time.Second)
-		restarted := f.startAs(int(others[0].config.BrokerID), controller)
+		f.cutNext(others[0].process.Node, controller)
+		restarted := f.startAgain(others[0])
 		for _, most := range []time.Duration{5 * time.Second, 0} {
 			began := time.Now()
 			response := f.request(restarted, kmsg.NewPtrMetadataRequest()).(*kmsg.MetadataResponse)
@@ -68,7 +69,7 @@ func TestBrokerThatStaysFencedAnswersMetadata(t *testing.T) {
 func inCoordinatorPartition(op vfs.Op) bool { return strings.Contains(op.Path, "__coordinator/") }
 
 // expectLists asks one broker for its groups and transactions.
-func (f *faulty) expectLists(at *node, want error) (groups int) {
+func (f *fixture) expectLists(at *node, want error) (groups int) {
 	f.t.Helper()
 	listed := f.request(at, kmsg.NewPtrListGroupsRequest()).(*kmsg.ListGroupsResponse)
 	transactions := f.request(at, kmsg.NewPtrListTransactionsRequest()).(*kmsg.ListTransactionsResponse)
@@ -81,24 +82,24 @@ func (f *faulty) expectLists(at *node, want error) (groups int) {
 
 func TestListsAreCompleteOrSayWhyNot(t *testing.T) {
 	const groups = 12
-	slowFor := func(d time.Duration) func(*faulty, *node) {
-		return func(f *faulty, survivor *node) { f.block(d, inCoordinatorPartition, survivor) }
+	slowFor := func(d time.Duration) func(*fixture, *node) {
+		return func(f *fixture, survivor *node) { f.block(d, inCoordinatorPartition, survivor) }
 	}
 	for name, test := range map[string]struct {
-		disturb func(*faulty, *node)
+		disturb func(*fixture, *node)
 		want    error
 	}{
 		"a short takeover is awaited": {slowFor(time.Second), nil},
 		"a long takeover":             {slowFor(5 * time.Second), kerr.CoordinatorLoadInProgress},
 	} {
 		t.Run(name, func(t *testing.T) {
-			playFaulty(t, 2, nil, func(f *faulty) {
+			playCluster(t, 2, nil, func(f *fixture) {
 				for i := range groups {
 					f.commitOffset(fmt.Sprint("group-", i), 1)
 				}
 				survivor, others := f.roles()
 				test.disturb(f, survivor)
-				f.kill(others[0])
+				others[0].process.Kill()
 				time.Sleep(500 * time.Millisecond)
 				began := time.Now()
 				if listed := f.expectLists(survivor, test.want); test.want == nil && listed != groups {
@@ -119,7 +120,7 @@ func TestListsAreCompleteOrSayWhyNot(t *testing.T) {
 func TestListsSayThatACoordinatorPartitionIsOffline(t *testing.T) {
 	for name, single := range map[string]bool{"a single broker": true, "a cluster": false} {
 		t.Run(name, func(t *testing.T) {
-			playFaulty(t, 1, func(f *faulty) { f.single = single }, func(f *faulty) {
+			playCluster(t, 1, func(f *fixture) { f.options.Single = single }, func(f *fixture) {
 				f.shutDown(f.nodes[0], func() {})
 				f.disturb(func(op vfs.Op) error {
 					if strings.Contains(op.Path+"/", "__coordinator/1/") {
@@ -127,7 +128,7 @@ func TestListsSayThatACoordinatorPartitionIsOffline(t *testing.T) {
 					}
 					return nil
 				}, f.nodes[0])
-				restarted := f.startAs(0)
+				restarted := f.startAgain(f.nodes[0])
 				time.Sleep(5 * time.Second)
 				f.expectLists(restarted, kerr.CoordinatorLoadInProgress)
 

@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"slices"
@@ -15,14 +15,14 @@ import (
 )
 
 func TestNewDirectoryUsesTheJournalUntilItStops(t *testing.T) {
-	inBothModes(t, asNew, func(f *faulty) {
+	inBothModes(t, asNew, func(f *fixture) {
 		f.produce(f.nodes[0])
 		f.expectRaised()
 		f.expectShown(5, f.nodes...)
 		if s := f.stored(); len(s.journals) != 2*len(f.nodes) {
 			f.t.Errorf("each broker needs a journal for topics and one for slots: %v", s.journals)
 		}
-		f.end()
+		f.End()
 		if s := f.stored(); s.bound+len(s.journals) > 0 {
 			f.t.Errorf("a graceful stop has left %+v", s)
 		}
@@ -30,11 +30,11 @@ func TestNewDirectoryUsesTheJournalUntilItStops(t *testing.T) {
 }
 
 func TestJournalCanBeSwitchedOff(t *testing.T) {
-	playFaulty(t, 1, asSingleBroker, func(f *faulty) {
+	playCluster(t, 1, asSingleBroker, func(f *fixture) {
 		f.produce(f.nodes[0])
-		f.kill(f.nodes[0])
+		f.nodes[0].process.Kill()
 		f.overrides = []string{"kaas.journal.enable=false"}
-		next := f.start()
+		next := f.startAgain(f.nodes[0])
 		f.expectRecords(next, 1)
 		time.Sleep(time.Minute)
 		if s := f.stored(); s.bound+len(s.journals) > 0 || s.identity != 3 {
@@ -45,7 +45,7 @@ func TestJournalCanBeSwitchedOff(t *testing.T) {
 
 func TestPlannedChangesCloseNoJournal(t *testing.T) {
 	testtier.Change(t)
-	inBothModes(t, asNew, func(f *faulty) {
+	inBothModes(t, asNew, func(f *fixture) {
 		controller := f.activeController()
 		f.produce(controller)
 		before := f.stored().journals
@@ -58,24 +58,24 @@ func TestPlannedChangesCloseNoJournal(t *testing.T) {
 		// Slow brokers are still unbinding when the next step begins.
 		f.disturb(func(vfs.Op) error { time.Sleep(10 * time.Millisecond); return nil }, f.nodes[len(f.nodes)-1])
 		f.keep(controller)
-		if !f.single {
+		if !f.options.Single {
 			expectSame("kept") // the next leader may be another broker, which cannot ask for a handover
 		}
 		f.restore(controller)
 		expectSame("restored")
 		f.expectRecords(controller, 1)
-		topic, _ := controller.catalog.Snapshot().ByName("orders")
-		must.Succeed(f.t, controller.cluster.Topics().DeleteTopics(f.t.Context(), []uuid.UUID{topic.ID})[0])
+		topic, _ := controller.parts.Catalog.Snapshot().ByName("orders")
+		must.Succeed(f.t, controller.parts.Cluster.Topics().DeleteTopics(f.t.Context(), []uuid.UUID{topic.ID})[0])
 		expectSame("deleted")
 	})
 }
 
 func TestSweeperRemovesTheJournalsOfADeadBroker(t *testing.T) {
 	testtier.Change(t)
-	playFaulty(t, 3, nil, func(f *faulty) {
+	playCluster(t, 3, nil, func(f *fixture) {
 		controller, others := f.roles()
 		f.produce(controller)
-		f.kill(others[0])
+		others[0].process.Kill()
 		f.keep(controller) // before another broker has taken the dead broker's partitions
 		time.Sleep(2 * time.Minute)
 		if s := f.stored(); len(s.journals) != 4 || s.bound != cluster.DefaultSlots {
@@ -87,13 +87,13 @@ func TestSweeperRemovesTheJournalsOfADeadBroker(t *testing.T) {
 }
 
 func TestCrashLoopLeavesFewJournals(t *testing.T) {
-	playFaulty(t, 1, asSingleBroker, func(f *faulty) {
+	playCluster(t, 1, asSingleBroker, func(f *fixture) {
 		const kills = 12
 		n := f.nodes[0]
 		for range kills {
 			f.produce(n)
-			f.kill(n)
-			n = f.startAs(0)
+			n.process.Kill()
+			n = f.startAgain(n)
 			time.Sleep(time.Second)
 			if journals := f.stored().journals; len(journals) > 12 {
 				f.t.Fatalf("journals: %v", journals)
@@ -105,7 +105,7 @@ func TestCrashLoopLeavesFewJournals(t *testing.T) {
 
 func TestIdleClusterMakesFewFileCalls(t *testing.T) {
 	testtier.Change(t)
-	playFaulty(t, 3, nil, func(f *faulty) {
+	playCluster(t, 3, nil, func(f *fixture) {
 		must.Succeed(f.t, f.nodes[0].CreateTopic(f.t.Context(), "idle", 100, nil))
 		time.Sleep(20 * time.Second)
 		var calls atomic.Int64

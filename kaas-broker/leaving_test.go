@@ -1,11 +1,10 @@
-package broker
+package broker_test
 
 import (
 	"context"
 	"fmt"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -14,9 +13,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/memnet"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
 // adminChange is a request, and how to see at a broker that it has been applied.
@@ -31,19 +27,19 @@ func adminChanges(name string, at int32) []adminChange {
 	auto := name + "-auto"
 	partitions := func(topic string, want int32) func(*node) bool {
 		return func(n *node) bool {
-			t, known := n.catalog.Snapshot().ByName(topic)
+			t, known := n.parts.Catalog.Snapshot().ByName(topic)
 			return known && t.Partitions == want || !known && want == 0
 		}
 	}
 	retention := func(want string) func(*node) bool {
 		return func(n *node) bool {
-			t, known := n.catalog.Snapshot().ByName(name)
+			t, known := n.parts.Catalog.Snapshot().ByName(name)
 			return known && t.Overrides["retention.ms"] == want
 		}
 	}
 	hasACL := func(want bool) func(*node) bool {
 		return func(n *node) bool {
-			return slices.ContainsFunc(n.policies.Current().Rules, func(r auth.Rule) bool { return r.Name == name }) == want
+			return slices.ContainsFunc(n.parts.Policies.Current().Rules, func(r auth.Rule) bool { return r.Name == name }) == want
 		}
 	}
 	return []adminChange{
@@ -59,17 +55,19 @@ func adminChanges(name string, at int32) []adminChange {
 		{&kmsg.IncrementalAlterConfigsRequest{Version: 1, Resources: []kmsg.IncrementalAlterConfigsRequestResource{
 			{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "retention.ms", Value: new("2000")}}},
 			{ResourceType: kmsg.ConfigResourceTypeClientMetrics, ResourceName: name, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "interval.ms", Value: new("2000")}}},
-		}}, func(n *node) bool { return retention("2000")(n) && n.policies.Current().Subscriptions[name] != nil }},
+		}}, func(n *node) bool {
+			return retention("2000")(n) && n.parts.Policies.Current().Subscriptions[name] != nil
+		}},
 		{&kmsg.AlterPartitionAssignmentsRequest{TimeoutMillis: timeout, Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{{
 			Topic: name, Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Partition: 0, Replicas: []int32{at}}, {Partition: 1, Replicas: []int32{at}}},
 		}}}, func(n *node) bool {
-			t, known := n.catalog.Snapshot().ByName(name)
-			return known && len(t.Replicas) == 2 && n.cluster.View().Leader(t, 0).Leader == at && n.cluster.View().Leader(t, 1).Leader == at
+			t, known := n.parts.Catalog.Snapshot().ByName(name)
+			return known && len(t.Replicas) == 2 && n.parts.Cluster.View().Leader(t, 0).Leader == at && n.parts.Cluster.View().Leader(t, 1).Leader == at
 		}},
 		{&kmsg.AlterReplicaLogDirsRequest{Version: 2, Dirs: []kmsg.AlterReplicaLogDirsRequestDir{{
 			Dir: "/bulk", Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: name, Partitions: []int32{0, 1}}},
 		}}}, func(n *node) bool {
-			t, known := n.catalog.Snapshot().ByName(name)
+			t, known := n.parts.Catalog.Snapshot().ByName(name)
 			return known && t.Home(0).Volume == "bulk" && t.Home(1).Volume == "bulk"
 		}},
 		{&kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{{
@@ -82,15 +80,15 @@ func adminChanges(name string, at int32) []adminChange {
 		}}}, hasACL(false)},
 		{&kmsg.AlterUserSCRAMCredentialsRequest{Upsertions: []kmsg.AlterUserSCRAMCredentialsRequestUpsertion{
 			{Name: name, Mechanism: 1, Iterations: 4096, Salt: []byte("salt"), SaltedPassword: make([]byte, 32)},
-		}}, func(n *node) bool { return n.policies.Current().Users[name] != nil }},
+		}}, func(n *node) bool { return n.parts.Policies.Current().Users[name] != nil }},
 		{&kmsg.AlterClientQuotasRequest{Version: 1, Entries: []kmsg.AlterClientQuotasRequestEntry{{
 			Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: "user", Name: &name}},
 			Ops:    []kmsg.AlterClientQuotasRequestEntryOp{{Key: "producer_byte_rate", Value: 1000}},
 		}}}, func(n *node) bool {
-			return slices.ContainsFunc(n.policies.Current().Quotas, func(q auth.Quota) bool { return q.Entity.User == name })
+			return slices.ContainsFunc(n.parts.Policies.Current().Quotas, func(q auth.Quota) bool { return q.Entity.User == name })
 		}},
 		{&kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: timeout, TopicNames: []string{name, auto}}, func(n *node) bool {
-			a, err := assignment.Read(n.stores.Cluster.Root())
+			a, err := assignment.Read(n.parts.Stores.Cluster.Root())
 			uncleared := func(t *assignment.Topic) bool { return t.Cleared.IsZero() }
 			return err == nil && partitions(name, 0)(n) && partitions(auto, 0)(n) && !slices.ContainsFunc(a.Topics(), uncleared)
 		}},
@@ -98,15 +96,15 @@ func adminChanges(name string, at int32) []adminChange {
 }
 
 // send writes a request to a broker and disconnects after some time, without reading.
-func (r *ruled) send(to *node, request kmsg.Request, leaveAfter time.Duration) {
-	r.t.Helper()
-	conn, err := r.network.Host("10.1.0.1").Dial(context.Background(), "tcp", to.Addr("PLAINTEXT").String())
+func (f *fixture) send(to *node, request kmsg.Request, leaveAfter time.Duration) {
+	f.t.Helper()
+	conn, err := f.Client(1)(context.Background(), "tcp", to.Addr("PLAINTEXT").String())
 	if err != nil {
-		r.t.Fatal(err)
+		f.t.Fatal(err)
 	}
 	defer conn.Close()
 	if err := rawconn.New(conn, "test").Send(request); err != nil {
-		r.t.Fatal(err)
+		f.t.Fatal(err)
 	}
 	time.Sleep(leaveAfter)
 }
@@ -116,28 +114,24 @@ func TestClientLeavesDuringChange(t *testing.T) {
 	testtier.Change(t)
 	for name, test := range map[string]struct{ brokers, at int }{"a single broker": {1, 0}, "the controller": {2, 0}, "forwarded": {2, 1}} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				bulk := fileserver.New(fileserver.Policy{})
-				r := &ruled{
-					t: t, network: memnet.New(), server: fileserver.New(fileserver.Policy{}), single: test.brokers == 1,
-					bulk:      func(node int) vfs.FS { return bulk.Client(fmt.Sprint(node)).Process("broker") },
-					overrides: []string{"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS"},
-				}
-				defer time.Sleep(time.Minute) // lets abandoned connections end too
-				defer r.end()
-				for range test.brokers {
-					r.start()
-				}
+			prepare := func(f *fixture) {
+				withACLs(f)
+				withBulk(f)
+				f.options.Single = test.brokers == 1
+			}
+			playStarted(t, test.brokers, prepare, func(f *fixture) {
+				t := f.t
 				time.Sleep(10 * time.Second)
-				at := r.nodes[test.at]
-				// A file operation takes 100 µs, and a write of the assignment several of them.
-				for i, after := range []int{0, 50, 250, 550, 950, 1550, 2550, 4050, 8050} {
-					for _, change := range adminChanges(fmt.Sprint("name-", i), at.config.BrokerID) {
-						r.send(at, change.request, time.Duration(after)*time.Microsecond)
+				at := f.nodes[test.at]
+				// A file call takes up to 500 µs, a sync up to 2 ms, and a write of the assignment
+				// several of each.
+				for i, after := range []int{0, 200, 1000, 2200, 3800, 6200, 10200, 16200, 32200} {
+					for _, change := range adminChanges(fmt.Sprint("name-", i), at.id()) {
+						f.send(at, change.request, time.Duration(after)*time.Microsecond)
 						time.Sleep(time.Second)
-						for _, n := range r.nodes {
+						for _, n := range f.nodes {
 							if !change.done(n) {
-								t.Fatalf("%T, left after %d µs: not done at broker %d", change.request, after, n.config.BrokerID)
+								t.Fatalf("%T, left after %d µs: not done at broker %d", change.request, after, n.id())
 							}
 						}
 					}
@@ -150,25 +144,25 @@ func TestClientLeavesDuringChange(t *testing.T) {
 // The first replica leads, however uneven that is, and the lists reach every broker.
 func TestManualAssignmentStays(t *testing.T) {
 	testtier.Change(t)
-	withThreeBrokers(t, func(t *testing.T, r *ruled) {
-		lists := [][]int32{{2, 1}, {2, 0}, {2, 1}, {2, 0}, {2, 1}, {2, 0}}
+	withThreeBrokers(t, func(t *testing.T, f *fixture) {
+		lists := [][]int32{{3, 2}, {3, 1}, {3, 2}, {3, 1}, {3, 2}, {3, 1}}
 		topic := kmsg.CreateTopicsRequestTopic{Topic: "t", NumPartitions: -1, ReplicationFactor: -1}
 		growth := kmsg.CreatePartitionsRequestTopic{Topic: "t", Count: int32(len(lists))}
 		for i, list := range lists[:3] {
 			topic.ReplicaAssignment = append(topic.ReplicaAssignment, kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: int32(i), Replicas: list})
 			growth.Assignment = append(growth.Assignment, kmsg.CreatePartitionsRequestTopicAssignment{Replicas: lists[3+i]})
 		}
-		r.send(r.nodes[1], &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 5000, Topics: []kmsg.CreateTopicsRequestTopic{topic}}, time.Second)
-		r.send(r.nodes[0], &kmsg.CreatePartitionsRequest{Version: 3, TimeoutMillis: 5000, Topics: []kmsg.CreatePartitionsRequestTopic{growth}}, time.Second)
+		f.send(f.nodes[1], &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 5000, Topics: []kmsg.CreateTopicsRequestTopic{topic}}, time.Second)
+		f.send(f.nodes[0], &kmsg.CreatePartitionsRequest{Version: 3, TimeoutMillis: 5000, Topics: []kmsg.CreatePartitionsRequestTopic{growth}}, time.Second)
 		time.Sleep(time.Minute)
-		for _, n := range r.nodes {
-			made, known := n.catalog.Snapshot().ByName("t")
+		for _, n := range f.nodes {
+			made, known := n.parts.Catalog.Snapshot().ByName("t")
 			if !known || made.ReplicationFactor != 2 {
-				t.Fatalf("broker %d has %+v", n.config.BrokerID, made)
+				t.Fatalf("broker %d has %+v", n.id(), made)
 			}
 			for i, list := range lists {
-				if leader := n.cluster.View().Leader(made, int32(i)).Leader; leader != list[0] || !slices.Equal(made.Replicas[int32(i)], list) {
-					t.Errorf("broker %d: partition %d has leader %d and replicas %v, want %v", n.config.BrokerID, i, leader, made.Replicas[int32(i)], list)
+				if leader := n.parts.Cluster.View().Leader(made, int32(i)).Leader; leader != list[0] || !slices.Equal(made.Replicas[int32(i)], list) {
+					t.Errorf("broker %d: partition %d has leader %d and replicas %v, want %v", n.id(), i, leader, made.Replicas[int32(i)], list)
 				}
 			}
 		}

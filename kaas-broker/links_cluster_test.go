@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"sync"
@@ -11,7 +11,7 @@ import (
 )
 
 // poll sends a broker a request in each interval, until stop is called.
-func (f *faulty) poll(at *node, interval time.Duration) (stop func()) {
+func (f *fixture) poll(at *node, interval time.Duration) (stop func()) {
 	client, done := f.client(at), make(chan struct{})
 	var polling sync.WaitGroup
 	polling.Go(func() {
@@ -33,7 +33,7 @@ func (f *faulty) poll(at *node, interval time.Duration) (stop func()) {
 
 func TestBrokerThatClientsReachKeepsItsPartitionsWithoutTheController(t *testing.T) {
 	for _, interval := range []time.Duration{500 * time.Millisecond, 7 * time.Second} {
-		playFaulty(t, 2, nil, func(f *faulty) {
+		playCluster(t, 2, nil, func(f *fixture) {
 			controller, others := f.roles()
 			defer f.poll(controller, 100*time.Millisecond)()
 			stop := f.poll(others[0], interval)
@@ -41,7 +41,7 @@ func TestBrokerThatClientsReachKeepsItsPartitionsWithoutTheController(t *testing
 			f.cutOff(others[0])
 			time.Sleep(3500 * time.Millisecond)
 			f.expectUnchanged(40*time.Second, f.nodes...)
-			if len(others[0].partitions.Leading()) == 0 {
+			if len(others[0].parts.Partitions.Leading()) == 0 {
 				f.t.Errorf("with a request every %v, the broker has lost its partitions", interval)
 			}
 			stop()
@@ -53,7 +53,7 @@ func TestBrokerThatClientsReachKeepsItsPartitionsWithoutTheController(t *testing
 
 func TestClientsThatComeAndGoMoveNothingFromABrokerWithoutTheController(t *testing.T) {
 	testtier.NightlyWithRace(t)
-	playFaulty(t, 2, nil, func(f *faulty) {
+	playCluster(t, 2, nil, func(f *fixture) {
 		controller, others := f.roles()
 		f.cutOff(others[0])
 		time.Sleep(5 * time.Second)

@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"errors"
@@ -91,11 +91,11 @@ func TestMirrorCheck(t *testing.T) {
 			m.createThere("without-id", nil)
 		}},
 		{adminapi.LeaderEpochs, "about 383 more turns", func(m *mirrored) {
-			must.Succeed(m.t, m.source.stores.Cluster.RaiseEpochFloor(storage.MaxMirroredEpoch/4))
+			must.Succeed(m.t, m.source.parts.Stores.Cluster.RaiseEpochFloor(storage.MaxMirroredEpoch/4))
 			m.createThere("aged", nil)
 			m.await(func(s adminapi.MirrorStatus) bool { return strings.Contains(fmt.Sprint(s.Warnings), "leader epoch") })
 		}},
-		{adminapi.SourceNotRead, "unknown", func(m *mirrored) { m.network.Cut(m.at.host, m.source.host) }},
+		{adminapi.SourceNotRead, "unknown", func(m *mirrored) { m.cut(m.at, m.source) }},
 	} {
 		t.Run(string(c.kind), func(t *testing.T) {
 			playMirrored(t, 1, func(m *mirrored) {
@@ -116,7 +116,7 @@ func TestMirrorCheck(t *testing.T) {
 func TestMirrorCheckIsSilentAboutEpochsAfterAFailback(t *testing.T) {
 	playMirrored(t, 1, func(m *mirrored) {
 		m.create()
-		must.Succeed(m.t, m.source.stores.Cluster.RaiseEpochFloor(storage.MaxMirroredEpoch/100))
+		must.Succeed(m.t, m.source.parts.Stores.Cluster.RaiseEpochFloor(storage.MaxMirroredEpoch/100))
 		m.createThere("aged", nil)
 		m.awaitTopic("aged", adminapi.StateMirroring, "")
 		if got := m.findings(adminapi.LeaderEpochs); strings.Contains(got, "turns") {
@@ -152,7 +152,7 @@ func TestMirrorCheckSeesChangesBeforeTheMirrorDoes(t *testing.T) {
 func TestMirrorNamesTheRequestVersionThatASourceLacks(t *testing.T) {
 	playMirrored(t, 1, func(m *mirrored) {
 		for key, want := range map[kmsg.Key]string{kmsg.Metadata: "Metadata v10 (it has up to v9)", kmsg.Fetch: "Fetch v11 (it has up to v9)"} {
-			m.source.stop()
+			m.source.process.Terminate()
 			time.Sleep(time.Minute) // virtual
 			m.limitAPI = func(api *protocol.API) {
 				if api.Key == key.Int16() {
@@ -162,7 +162,7 @@ func TestMirrorNamesTheRequestVersionThatASourceLacks(t *testing.T) {
 			m.startSource()
 			m.expectError(m.tryCreate(), kerr.InvalidConfig, want)
 		}
-		m.source.stop()
+		m.source.process.Terminate()
 	})
 }
 

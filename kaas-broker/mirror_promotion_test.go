@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"errors"
@@ -50,7 +50,7 @@ func TestMirrorOffsetsWaitForRecords(t *testing.T) {
 func TestMirrorFailoverSkipsNoInput(t *testing.T) {
 	playMirrored(t, 1, func(m *mirrored) {
 		m.withLateOutput()
-		m.network.Cut(m.at.host, m.source.host)
+		m.cut(m.at, m.source)
 		must.Succeed(m.t, m.change(adminapi.KeyPromote, adminapi.AllTopics))
 		time.Sleep(100 * time.Second)
 		if out := m.awaitTopic("out", adminapi.StatePromoting, "--force"); out.LagRecords != 1 || out.LagSeconds < 100 {
@@ -64,7 +64,7 @@ func TestMirrorFailoverSkipsNoInput(t *testing.T) {
 		m.expectCommitted(1)
 
 		m.holdFetch.Store(false)
-		m.network.Mend(m.at.host, m.source.host)
+		m.mend(m.at, m.source)
 		m.write("out", 1)
 		m.awaitTopic("out", adminapi.StatePromoted, "left behind on the source: 2")
 		m.expectCommitted(1)
@@ -211,7 +211,7 @@ func TestMirrorPromotionOutlivesTheController(t *testing.T) {
 		m.create()
 		must.Succeed(m.t, m.change(adminapi.KeyPromote, "in,out"))
 		must.Succeed(m.t, m.change(adminapi.KeyCancelPromote, "out"))
-		m.kill(controller)
+		controller.process.Kill()
 		m.write("in", 1)
 		m.commit(m.source, 4)
 		m.awaitTopic("in", adminapi.StatePromoted, "")
@@ -233,7 +233,7 @@ func TestMirrorFinishesAnInterruptedPromotion(t *testing.T) {
 				if writes >= 2 {
 					must.Succeed(m.t, m.change(adminapi.KeyForcePromote, adminapi.AllTopics))
 				}
-				_, err := m.at.cluster.Policies().Change(m.t.Context(), func(next *policy.Policy) error {
+				_, err := m.at.parts.Cluster.Policies().Change(m.t.Context(), func(next *policy.Policy) error {
 					d := next.Mirrors[mirrorName]
 					if d.Promotions = [][]string{{adminapi.AllTopics}}; writes >= 1 {
 						d.Promoted, d.Final = []string{"in", "out"}, true
@@ -242,10 +242,10 @@ func TestMirrorFinishesAnInterruptedPromotion(t *testing.T) {
 					return nil
 				})
 				must.Succeed(m.t, err)
-				m.kill(m.at)
-				m.at = m.startAs(0)
+				m.at.process.Kill()
+				m.at = m.startAgain(m.at)
 				m.await(func(s adminapi.MirrorStatus) bool {
-					return s.State == adminapi.StatePromoted && len(m.at.policies.Current().Mirrors[mirrorName].Promotions) == 0
+					return s.State == adminapi.StatePromoted && len(m.at.parts.Policies.Current().Mirrors[mirrorName].Promotions) == 0
 				})
 				m.expectNextOffset("in", 3)
 			})

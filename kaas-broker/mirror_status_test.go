@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"strings"
@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -29,8 +30,8 @@ func (m *mirrored) purge(topic string, below int64) {
 }
 
 func (m *mirrored) restart() {
-	m.kill(m.at)
-	m.at = m.startAs(0)
+	m.at.process.Kill()
+	m.at = m.startAgain(m.at)
 }
 
 func TestMirrorLagCoversTheSourceOrIsUnknown(t *testing.T) {
@@ -52,8 +53,8 @@ func TestMirrorLagCoversTheSourceOrIsUnknown(t *testing.T) {
 			return func() { must.Succeed(m.t, m.change(adminapi.KeyPaused, "false")) }
 		}},
 		"an unreachable source": {adminapi.StateStalled, adminapi.Unknown, func(m *mirrored) func() {
-			m.network.Cut(m.at.host, m.source.host)
-			return func() { m.network.Mend(m.at.host, m.source.host) }
+			m.cut(m.at, m.source)
+			return func() { m.mend(m.at, m.source) }
 		}},
 		"a recreated topic": {adminapi.StateFailed, adminapi.Unknown, func(m *mirrored) func() {
 			m.deleteTopic(m.source, "out")
@@ -73,9 +74,9 @@ func TestMirrorLagCoversTheSourceOrIsUnknown(t *testing.T) {
 			}
 		}},
 		"a full volume": {adminapi.StateStalled, 2, func(m *mirrored) func() {
-			m.server.SetLimits(vfs.Limits{Bytes: 1})
+			m.Volume(testcluster.Data).Server.SetLimits(vfs.Limits{Bytes: 1})
 			time.Sleep(time.Minute) // virtual; until the volume is measured again
-			return func() { m.server.SetLimits(vfs.Limits{}) }
+			return func() { m.Volume(testcluster.Data).Server.SetLimits(vfs.Limits{}) }
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -102,8 +103,8 @@ func TestMirrorLagGrowsForATopicWithoutACopy(t *testing.T) {
 		must.Succeed(m.t, m.tryCreate())
 		m.awaitTopic("orders", adminapi.StateBlocked, "")
 		time.Sleep(5 * time.Second)
-		m.server.SetLimits(vfs.Limits{Bytes: 1})
-		defer m.server.SetLimits(vfs.Limits{})
+		m.Volume(testcluster.Data).Server.SetLimits(vfs.Limits{Bytes: 1})
+		defer m.Volume(testcluster.Data).Server.SetLimits(vfs.Limits{})
 		time.Sleep(time.Minute) // virtual; until the volume is measured again
 		m.holdFetch.Store(false)
 		time.Sleep(2 * time.Minute)
@@ -139,7 +140,7 @@ func TestMirrorCountsPartitionsThatItCannotCreate(t *testing.T) {
 		m.awaitTopic("out", adminapi.StatePromoted, "left behind on the source: 20")
 		m.awaitProblem(declare.MirrorRecordsLeftBehind)
 
-		m.kill(m.source)
+		m.source.process.Kill()
 		m.awaitTopic("out", adminapi.StatePromoted, "at least 20")
 		if in := m.awaitTopic("in", adminapi.StatePromoted, "unknown"); in.RecordsLeftBehind != adminapi.Unknown {
 			m.t.Errorf("without the source: %+v", in)
@@ -171,9 +172,9 @@ func TestMirrorCountsMissedRecords(t *testing.T) {
 		m.restart()
 		expect(true)
 		m.awaitProblem(declare.MirrorRecordsMissed)
-		m.kill(m.at)
+		m.at.process.Kill()
 		time.Sleep(time.Hour)
-		m.at = m.startAs(0)
+		m.at = m.startAgain(m.at)
 		expect(false)
 	})
 }

@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"context"
@@ -13,22 +13,23 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kaas-rs/kaas/kaas-broker/config"
+	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
 const (
-	sourceProperties = "bootstrap.servers=10.9.0.1:9092\n"
+	sourceProperties = "bootstrap.servers=10.1.1.1:9092\n"
 	mirrorName       = "old"
 )
 
 // mirrored is a cluster and a source with the topics in and out, of one partition and three records
 // each.
 type mirrored struct {
-	*faulty
+	*fixture
 
 	at         *node // gets the requests
 	source     *node
@@ -42,12 +43,12 @@ type mirrored struct {
 func playMirrored(t *testing.T, brokers int, play func(m *mirrored), overrides ...string) {
 	t.Helper()
 	m := &mirrored{}
-	playFaulty(t, brokers, func(f *faulty) {
-		f.single, f.overrides = brokers == 1, append(overrides, "kaas.mirror.allowed.networks=10.9.0.0/24")
-	}, func(f *faulty) {
-		m.faulty, m.at = f, f.nodes[brokers-1]
+	playCluster(t, brokers, func(f *fixture) {
+		f.options.Single, f.overrides = brokers == 1, append(overrides, "kaas.mirror.allowed.networks=10.1.1.0/24")
+	}, func(f *fixture) {
+		m.fixture, m.at = f, f.nodes[brokers-1]
 		m.startSource()
-		defer m.source.stop()
+		defer m.source.process.Terminate()
 		m.there = f.client(m.source, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 		defer m.there.Close()
 		for _, topic := range []string{"in", "out"} {
@@ -58,14 +59,15 @@ func playMirrored(t *testing.T, brokers int, play func(m *mirrored), overrides .
 	})
 }
 
+// startSource starts an empty source, always at the same address.
 func (m *mirrored) startSource() {
-	c, err := config.Load(config.Input{Args: []string{"--listeners", "PLAINTEXT://10.9.0.1:9092", "--health-addr", "off", "--override", "log.retention.hours=1"}})
-	must.Succeed(m.t, err)
-	ctx, stop := context.WithCancel(context.Background())
-	m.source = &node{host: m.network.Host("10.9.0.1"), stop: stop}
-	m.source.Broker, err = Open(ctx, Options{Config: c, Listen: m.source.host.Listen, Dial: m.source.host.Dial, WrapAPI: m.intercept})
-	must.Succeed(m.t, err)
-	m.work.Go(func() { _ = m.source.Run(ctx) })
+	source := testcluster.New(m.t, testcluster.Options{
+		Brokers: 1, Single: true, Beside: m.Cluster, Settings: []string{"log.retention.hours=1"},
+		Adjust: func(_ *testcluster.Process, o *broker.Options) { o.WrapAPI = m.intercept },
+	})
+	p := source.StartBroker(1)
+	must.Succeed(m.t, p.AwaitOpen(m.t.Context()))
+	m.source = &node{Broker: p.Broker(), process: p, parts: broker.PartsOf(p.Broker())}
 }
 
 func (m *mirrored) intercept(served protocol.API) protocol.API {
@@ -195,12 +197,12 @@ func (m *mirrored) awaitGroup(state adminapi.GroupState) {
 }
 
 func (m *mirrored) topicHere(name string) *catalog.Topic {
-	topic, _ := m.at.catalog.Snapshot().ByName(name)
+	topic, _ := m.at.parts.Catalog.Snapshot().ByName(name)
 	return topic
 }
 
 func (m *mirrored) deleteTopic(at *node, name string) {
 	m.t.Helper()
-	topic, _ := at.catalog.Snapshot().ByName(name)
-	must.Succeed(m.t, at.cluster.Topics().DeleteTopics(m.t.Context(), []uuid.UUID{topic.ID})[0])
+	topic, _ := at.parts.Catalog.Snapshot().ByName(name)
+	must.Succeed(m.t, at.parts.Cluster.Topics().DeleteTopics(m.t.Context(), []uuid.UUID{topic.ID})[0])
 }

@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"errors"
@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
@@ -78,13 +79,13 @@ func TestMirrorKeepsThePauseOfCleanupUntilItIsDeletedHere(t *testing.T) {
 func TestMirrorAvoidsTheEpochsAndProducerIDsOfTheSource(t *testing.T) {
 	playMirrored(t, 1, func(m *mirrored) {
 		const sourceEpoch = 5 << 20
-		must.Succeed(m.t, m.source.stores.Cluster.RaiseEpochFloor(sourceEpoch))
+		must.Succeed(m.t, m.source.parts.Stores.Cluster.RaiseEpochFloor(sourceEpoch))
 		m.createThere("aged", nil)
 		m.write("aged", 1)
 		m.expectNextOffset("orders", 0) // takes a block of producer ids
 		m.create()
 		m.awaitTopic("aged", adminapi.StateMirroring, "")
-		if p, err := m.at.partitions.Partition(m.topicHere("aged"), 0); err != nil || p.Epoch() <= sourceEpoch+1<<20 {
+		if p, err := m.at.parts.Partitions.Partition(m.topicHere("aged"), 0); err != nil || p.Epoch() <= sourceEpoch+1<<20 {
 			m.t.Errorf("the leader epoch is not far above the source's, or %v", err)
 		}
 		if record, err := m.writeHere("orders"); err != nil || record.ProducerID < 1<<40 {
@@ -112,13 +113,13 @@ func TestMirrorResync(t *testing.T) {
 		m.expectError(m.change(adminapi.KeyResync, old), kerr.InvalidConfig, "the source has no topic out")
 		m.createThere("out", nil)
 		m.awaitTopic("out", adminapi.StateFailed, "recreated")
-		if problems := m.at.observed.Problems.List(); len(problems) != 1 || problems[0].Topic != "out" {
+		if problems := m.at.parts.Observed.Problems.List(); len(problems) != 1 || problems[0].Topic != "out" {
 			m.t.Errorf("problems: %v", problems)
 		}
 		must.Succeed(m.t, m.change(adminapi.KeyResync, old))
 		fresh := m.awaitTopic("out", adminapi.StateMirroring, "").ID
 		must.Succeed(m.t, m.change(adminapi.KeyResync, old))
-		if deleted, _ := m.at.cluster.Topics().SoftDeleted(); len(deleted) != 2 || m.topicHere("out").ID != fresh {
+		if deleted, _ := m.at.parts.Cluster.Topics().SoftDeleted(); len(deleted) != 2 || m.topicHere("out").ID != fresh {
 			m.t.Errorf("after a repeated resync these are soft-deleted: %v", deleted)
 		}
 	})
@@ -131,10 +132,10 @@ func TestMirrorRefusals(t *testing.T) {
 			{adminapi.KeyGroups, strings.Repeat("a", 1<<16), "longer than"},
 			{adminapi.KeyMaxBytesPerSecond, "-1", "0 for no limit"},
 			{adminapi.KeyPromote, "in", "only key"},
-			{"bootstrap.servers", "10.9.0.1:9092", "set together"},
-			{adminapi.KeySource, "bootstrap.servers=10.9.0.1:9999", "check that the source runs"},
+			{"bootstrap.servers", "10.1.1.1:9092", "set together"},
+			{adminapi.KeySource, "bootstrap.servers=10.1.1.1:9999", "check that the source runs"},
 			{adminapi.KeySource, "", "bootstrap.servers"},
-			{adminapi.KeySource, "bootstrap.servers=10.0.0.1:9092", "kaas.mirror.allowed.networks"},
+			{adminapi.KeySource, "bootstrap.servers=10.1.0.1:9092", "kaas.mirror.allowed.networks"},
 		} {
 			m.expectError(m.tryCreate(bad.key, bad.value), kerr.InvalidConfig, bad.message)
 		}
@@ -175,7 +176,7 @@ func TestMirrorNeedsClusterACLs(t *testing.T) {
 	playMirrored(t, 2, func(m *mirrored) {
 		controller, _ := m.roles()
 		allow := func(operations string) {
-			_, err := controller.term.Load().DeclareUser(m.t.Context(), DeclaredUser{Name: "ada", UID: "1", Spec: fmt.Appendf(nil,
+			_, err := controller.term.Load().DeclareUser(m.t.Context(), broker.DeclaredUser{Name: "ada", UID: "1", Spec: fmt.Appendf(nil,
 				`{"authorization":{"type":"simple","acls":[{"resource":{"type":"cluster"},"operations":[%s]}]}}`, operations)})
 			must.Succeed(m.t, err)
 		}
@@ -238,7 +239,7 @@ func TestDeclaredMirror(t *testing.T) {
 	playMirrored(t, 1, func(m *mirrored) {
 		term, ctx := m.at.term.Load(), m.t.Context()
 		d := declare.DeclaredMirror{Name: mirrorName, Source: []byte(sourceProperties), Topics: "("}
-		if err := term.DeclareMirror(ctx, d); !errors.Is(err, ErrRefused) {
+		if err := term.DeclareMirror(ctx, d); !errors.Is(err, broker.ErrRefused) {
 			m.t.Errorf("a bad pattern: %v", err)
 		}
 		apply := func(want adminapi.MirrorState) {
@@ -259,9 +260,9 @@ func TestDeclaredMirror(t *testing.T) {
 		d.Promote = nil
 		apply(adminapi.StateMirroring)
 
-		m.kill(m.source)
+		m.source.process.Kill()
 		d.Source, d.Promote, d.Force = []byte(sourceProperties+"# rotated"), []string{"*"}, true
-		if err := term.DeclareMirror(ctx, d); err == nil || errors.Is(err, ErrRefused) {
+		if err := term.DeclareMirror(ctx, d); err == nil || errors.Is(err, broker.ErrRefused) {
 			m.t.Errorf("new client properties while the source is down: %v", err)
 		}
 		if status, _ := term.MirrorStatus(mirrorName); status.State != "promoted" || len(term.DeclaredMirrors()) != 1 {

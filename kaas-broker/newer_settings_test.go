@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"fmt"
@@ -13,7 +13,7 @@ import (
 
 // alterKey sets one key of each named resource, or deletes it if value is nil. It returns the first
 // error.
-func (f *faulty) alterKey(kind kmsg.ConfigResourceType, key string, value *string, names ...string) error {
+func (f *fixture) alterKey(kind kmsg.ConfigResourceType, key string, value *string, names ...string) error {
 	config := kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Value: value}
 	if value == nil {
 		config.Op = kmsg.IncrementalAlterConfigOpDelete
@@ -42,7 +42,7 @@ func TestNewerSettingsNeedFormatLevel3(t *testing.T) {
 		session, zstd = "consumer.session.timeout.ms", "compression.zstd.level"
 		advice        = "kaas format-level set 3"
 	)
-	inBothModes(t, atBaseLevel, func(f *faulty) {
+	inBothModes(t, atBaseLevel, func(f *fixture) {
 		create := func(name string, config map[string]string) error {
 			return f.activeController().CreateTopic(f.t.Context(), name, 1, config)
 		}

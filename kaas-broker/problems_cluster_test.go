@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"slices"
@@ -16,7 +16,7 @@ import (
 
 // The brokers have no health server: problems do not depend on the status page.
 func TestControllerLearnsTheProblemsOfAllBrokers(t *testing.T) {
-	playFaulty(t, 3, nil, func(f *faulty) {
+	playCluster(t, 3, nil, func(f *fixture) {
 		controller, others := f.roles()
 		expect := func(complete bool, want ...declare.Problem) {
 			f.t.Helper()
@@ -28,23 +28,23 @@ func TestControllerLearnsTheProblemsOfAllBrokers(t *testing.T) {
 		for _, n := range others {
 			n.SetProblems("test", []declare.Problem{{Message: "two\nlines"}})
 		}
-		want := declare.Problem{Kind: declare.OtherProblem, Broker: others[0].config.BrokerID, Message: `two\nlines`}
+		want := declare.Problem{Kind: declare.OtherProblem, Broker: others[0].id(), Message: `two\nlines`}
 		second := want
-		second.Broker = others[1].config.BrokerID
+		second.Broker = others[1].id()
 		expect(true, want, second)
 		if r := others[1].Report(); r.Status != "degraded" || !slices.Equal(r.Problems, []string{want.Message}) {
 			f.t.Errorf("report: %+v", r)
 		}
 		others[0].SetProblems("test", nil)
 		expect(true, second)
-		f.network.Cut(controller.host, others[1].host)
+		f.cut(controller, others[1])
 		expect(false)
 	})
 }
 
 func TestFullVolumeIsNamedOnce(t *testing.T) {
-	full := func(f *faulty) { f.overrides = []string{"kaas.storage.min.free.bytes=9000000000000000000"} }
-	playFaulty(t, 2, full, func(f *faulty) {
+	full := func(f *fixture) { f.overrides = []string{"kaas.storage.min.free.bytes=9000000000000000000"} }
+	playCluster(t, 2, full, func(f *fixture) {
 		const want = "volume default is full and refuses records: it has reached its minimum of 9.0 EB of free space."
 		got, _ := f.nodes[1].ClusterProblems(f.t.Context())
 		if len(got) != 1 || got[0].Kind != declare.VolumeFull || !strings.HasPrefix(got[0].Message, want) {
@@ -57,7 +57,7 @@ func TestFullVolumeIsNamedOnce(t *testing.T) {
 		builder.Add(time.Now().UnixMilli(), nil, []byte("order"))
 		records, err := builder.Build()
 		must.Succeed(f.t, err)
-		partition := kmsg.ProduceRequestTopicPartition{Partition: f.nodes[1].partitions.Leading()[0].Index, Records: records}
+		partition := kmsg.ProduceRequestTopicPartition{Partition: f.nodes[1].parts.Partitions.Leading()[0].Index, Records: records}
 		response := f.request(f.nodes[1], &kmsg.ProduceRequest{
 			Version: 9, Acks: -1, TimeoutMillis: 1000,
 			Topics: []kmsg.ProduceRequestTopic{{Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{partition}}},

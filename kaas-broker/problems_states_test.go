@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"fmt"
@@ -11,35 +11,37 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
 // expectKinds checks the kinds in a broker's /healthz, in alphabetical order.
-func (r *ruled) expectKinds(n *node, want ...declare.ProblemKind) {
-	r.t.Helper()
+func (f *fixture) expectKinds(n *node, want ...declare.ProblemKind) {
+	f.t.Helper()
 	var got []declare.ProblemKind
 	report := n.Report()
 	for _, p := range report.ProblemList {
 		got = append(got, declare.ProblemKind(p.Kind))
 	}
 	if !slices.Equal(slices.Compact(got), want) {
-		r.t.Errorf("broker %d lists %+v, want %v", report.BrokerID, report.ProblemList, want)
+		f.t.Errorf("broker %d lists %+v, want %v", report.BrokerID, report.ProblemList, want)
 	}
 }
 
 func (m *mirrored) awaitProblem(kind declare.ProblemKind) {
 	m.t.Helper()
 	m.await(func(adminapi.MirrorStatus) bool {
-		return slices.ContainsFunc(m.at.observed.Problems.List(), func(p declare.Problem) bool { return p.Kind == kind })
+		return slices.ContainsFunc(m.at.parts.Observed.Problems.List(), func(p declare.Problem) bool { return p.Kind == kind })
 	})
 }
 
 func TestMissingControllerIsAProblem(t *testing.T) {
-	playFaulty(t, 2, nil, func(f *faulty) {
+	playCluster(t, 2, nil, func(f *fixture) {
 		controller, others := f.roles()
 		f.disturb(func(op vfs.Op) error { // no claim can be made
 			if op.Kind == vfs.OpMkdir {
@@ -47,7 +49,7 @@ func TestMissingControllerIsAProblem(t *testing.T) {
 			}
 			return nil
 		}, others...)
-		controller.stop()
+		controller.process.Terminate()
 		time.Sleep(time.Minute)
 		kinds := fmt.Sprint(others[0].Report().ProblemList)
 		if others[0].Report().Status != "degraded" || !strings.Contains(kinds, "NoController") || !strings.Contains(kinds, "{Partition") {
@@ -60,12 +62,12 @@ func TestMissingControllerIsAProblem(t *testing.T) {
 }
 
 func TestCutBetweenTwoBrokersIsAProblem(t *testing.T) {
-	playFaulty(t, 3, nil, func(f *faulty) {
+	playCluster(t, 3, nil, func(f *fixture) {
 		_, others := f.roles()
-		f.network.Cut(others[0].host, others[1].host)
+		f.cut(others[0], others[1])
 		time.Sleep(50 * time.Second)
 		f.expectKinds(others[0], declare.BrokerUnreachable)
-		f.network.Mend(others[0].host, others[1].host)
+		f.mend(others[0], others[1])
 		time.Sleep(20 * time.Second)
 		f.expectKinds(others[0])
 	})
@@ -77,9 +79,9 @@ func TestConnectionLimitsAreProblems(t *testing.T) {
 		"listener.name.plaintext.max.connections=1": declare.ConnectionsWaiting,
 		"max.connections.per.ip=1":                  declare.ConnectionsRefused,
 	} {
-		playFaulty(t, 1, func(f *faulty) { f.single, f.overrides = true, []string{setting} }, func(f *faulty) {
+		playCluster(t, 1, func(f *fixture) { f.options.Single, f.overrides = true, []string{setting} }, func(f *fixture) {
 			connect := func() net.Conn {
-				conn, err := f.network.Host("10.0.1.1").Dial(f.t.Context(), "tcp", "10.0.0.1:9092")
+				conn, err := f.Client(2)(f.t.Context(), "tcp", f.nodes[0].process.Address())
 				must.Succeed(f.t, err)
 				time.Sleep(time.Second)
 				return conn
@@ -100,16 +102,19 @@ func TestConnectionLimitsAreProblems(t *testing.T) {
 }
 
 func TestVolumeThatIsBeingOpenedIsNoProblem(t *testing.T) {
-	slowToOpen := func(f *faulty) {
-		server := fileserver.New(fileserver.Policy{})
-		f.bulk = func(node int) vfs.FS {
-			time.Sleep(1500 * time.Millisecond)
-			return server.Client(fmt.Sprint(node)).Process(fmt.Sprint(node))
+	slowToOpen := func(f *fixture) {
+		withBulk(f)
+		f.adjust = func(_ *testcluster.Process, o *broker.Options) {
+			open := o.OpenVolume
+			o.OpenVolume = func(v config.Volume) (vfs.FS, error) {
+				time.Sleep(1500 * time.Millisecond)
+				return open(v)
+			}
 		}
 	}
-	playFaulty(t, 1, slowToOpen, func(f *faulty) {
+	playCluster(t, 1, slowToOpen, func(f *fixture) {
 		n := f.start()
-		if _, err := n.stores.Volumes.Volume("bulk"); err == nil {
+		if _, err := n.parts.Stores.Volumes.Volume("bulk"); err == nil {
 			f.t.Fatal("the volume is open already")
 		}
 		f.expectKinds(n)
@@ -122,11 +127,11 @@ func TestVolumeThatIsBeingOpenedIsNoProblem(t *testing.T) {
 
 // The command of v0.0.4 would fail for a warning.
 func TestReleasedKeyOfProblemsHasNoWarnings(t *testing.T) {
-	playFaulty(t, 1, nil, func(f *faulty) {
+	playCluster(t, 1, nil, func(f *fixture) {
 		f.nodes[0].SetProblems("test", []declare.Problem{{Kind: declare.MirrorBehind}, {Kind: declare.MirrorStalled}})
 		for key, want := range map[string]int{"kaas.problems": 1, "kaas.problems.all": 2} {
 			response := f.request(f.nodes[0], &kmsg.DescribeConfigsRequest{Version: 4, Resources: []kmsg.DescribeConfigsRequestResource{
-				{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "0", ConfigNames: []string{key}},
+				{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "1", ConfigNames: []string{key}},
 			}}).(*kmsg.DescribeConfigsResponse)
 			if got := *response.Resources[0].Configs[0].Value; strings.Count(got, "Mirror") != want {
 				f.t.Errorf("%s is %s", key, got)

@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"errors"
@@ -11,7 +11,7 @@ import (
 
 // expectReadyDuring samples the answer of /readyz while the brokers open the partitions that an
 // event gives them. Nobody has asked before, so the answer must not depend on earlier probes.
-func (f *faulty) expectReadyDuring(event func(), nodes ...*node) {
+func (f *fixture) expectReadyDuring(event func(), nodes ...*node) {
 	f.t.Helper()
 	f.blocked.Go(event)
 	const interval = 50 * time.Millisecond
@@ -45,7 +45,7 @@ func (f *faulty) expectReadyDuring(event func(), nodes ...*node) {
 func TestBrokersStayReadyWhileATopicIsCreated(t *testing.T) {
 	testtier.NightlyWithRace(t)
 	testtier.Change(t)
-	playFaulty(t, 3, nil, func(f *faulty) {
+	playCluster(t, 3, nil, func(f *fixture) {
 		f.limitCalls(3000)
 		f.expectReadyDuring(func() {
 			if err := f.nodes[0].CreateTopic(f.t.Context(), "wide", 900, nil); err != nil {
@@ -62,16 +62,16 @@ func TestBrokersStayReadyWhileOneLeaves(t *testing.T) {
 		"a broker is killed": {killed: true}, "the controller is killed": {controller: true, killed: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			playFaulty(t, 3, nil, func(f *faulty) {
+			playCluster(t, 3, nil, func(f *fixture) {
 				must.Succeed(f.t, f.nodes[0].CreateTopic(f.t.Context(), "wide", 60, nil))
 				leaving, others := f.roles()
 				if !test.controller {
 					leaving = others[0]
 				}
 				f.limitCalls(1000)
-				event := leaving.stop
+				event := leaving.process.Terminate
 				if test.killed {
-					event = func() { f.kill(leaving) }
+					event = func() { leaving.process.Kill() }
 				}
 				f.expectReadyDuring(event, without(f.nodes, leaving)...)
 			})
@@ -81,10 +81,10 @@ func TestBrokersStayReadyWhileOneLeaves(t *testing.T) {
 
 // A rolling restart goes on to the next broker when this one is ready.
 func TestRestartedBrokerIsReadyOnceItServes(t *testing.T) {
-	playFaulty(t, 1, nil, func(f *faulty) {
+	playCluster(t, 1, nil, func(f *fixture) {
 		f.shutDown(f.nodes[0], func() {})
 		f.limitCalls(200)
-		restarted := f.startAs(0)
+		restarted := f.startAgain(f.nodes[0])
 		err := errors.New("it has not been asked")
 		for began := time.Now(); err != nil && time.Since(began) < time.Minute; time.Sleep(10 * time.Millisecond) {
 			if err = restarted.Ready(); err == nil {

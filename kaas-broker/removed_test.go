@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"bytes"
@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
@@ -23,8 +24,8 @@ import (
 )
 
 // eachPath visits the entries of the volume whose paths match, from another machine, children first.
-func (f *faulty) eachPath(pattern string, visit func(vfs.Dir, vfs.Entry)) {
-	volume, match := f.server.Client("operator").Process("operator"), regexp.MustCompile(pattern)
+func (f *fixture) eachPath(pattern string, visit func(vfs.Dir, vfs.Entry)) {
+	volume, match := f.Volume(testcluster.Data).Direct, regexp.MustCompile(pattern)
 	var walk func(at string)
 	walk = func(at string) {
 		dir, err := volume.OpenDir(at)
@@ -45,7 +46,7 @@ func (f *faulty) eachPath(pattern string, visit func(vfs.Dir, vfs.Entry)) {
 	walk(".")
 }
 
-func (f *faulty) removePaths(pattern string) {
+func (f *fixture) removePaths(pattern string) {
 	f.t.Helper()
 	removed := 0
 	f.eachPath(pattern, func(dir vfs.Dir, e vfs.Entry) {
@@ -58,7 +59,7 @@ func (f *faulty) removePaths(pattern string) {
 	}
 }
 
-func (f *faulty) expectProblemWith(text string) {
+func (f *fixture) expectProblemWith(text string) {
 	f.t.Helper()
 	all, _ := f.nodes[0].ClusterProblems(f.t.Context())
 	if !slices.ContainsFunc(all, func(p declare.Problem) bool { return strings.Contains(p.Message, text) }) {
@@ -66,11 +67,11 @@ func (f *faulty) expectProblemWith(text string) {
 	}
 }
 
-func (f *faulty) repairPartition(k assignment.Key) {
+func (f *fixture) repairPartition(k assignment.Key) {
 	f.t.Helper()
 	for _, n := range f.nodes {
-		report, err := n.partitions.Repair(f.t.Context(), k, false)
-		if f.t.Logf("broker %d: %+v, %v", n.config.BrokerID, report, err); report.Done {
+		report, err := n.parts.Partitions.Repair(f.t.Context(), k, false)
+		if f.t.Logf("broker %d: %+v, %v", n.id(), report, err); report.Done {
 			time.Sleep(time.Second) // the coordinator replays it
 			return
 		}
@@ -78,7 +79,7 @@ func (f *faulty) repairPartition(k assignment.Key) {
 	f.t.Fatal("no broker has repaired the partition")
 }
 
-func (f *faulty) commitOffset(group string, offset int64) {
+func (f *fixture) commitOffset(group string, offset int64) {
 	f.t.Helper()
 	client := f.client(f.nodes[0])
 	defer client.Close()
@@ -91,18 +92,18 @@ func (f *faulty) commitOffset(group string, offset int64) {
 	must.Succeed(f.t, kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode))
 }
 
-func (f *faulty) ordersKey() assignment.Key {
-	return assignment.Key{Topic: f.nodes[0].catalog.Snapshot().Topics()[0].ID}
+func (f *fixture) ordersKey() assignment.Key {
+	return assignment.Key{Topic: f.nodes[0].parts.Catalog.Snapshot().Topics()[0].ID}
 }
 
-func (f *faulty) slotKey(group string) assignment.Key {
-	return office.Slot(int32(slot.Of(group, f.nodes[0].stores.Slots.Count())))
+func (f *fixture) slotKey(group string) assignment.Key {
+	return office.Slot(int32(slot.Of(group, f.nodes[0].parts.Stores.Slots.Count())))
 }
 
 // This is what find -type d -empty -delete does.
 func TestBrokersRecoverFromTheRemovalOfEmptyDirectories(t *testing.T) {
 	testtier.Change(t)
-	inBothModes(t, asNew, func(f *faulty) {
+	inBothModes(t, asNew, func(f *fixture) {
 		lastID := int64(-1)
 		for _, topic := range []string{"second", "third"} {
 			f.produce(f.nodes[0])
@@ -119,7 +120,7 @@ func TestBrokersRecoverFromTheRemovalOfEmptyDirectories(t *testing.T) {
 			f.produce(f.nodes[0])
 			f.commitOffset("billing", 1)
 			for _, n := range f.nodes {
-				first, count, err := n.stores.Cluster.NextProducerBlock(f.t.Context())
+				first, count, err := n.parts.Stores.Cluster.NextProducerBlock(f.t.Context())
 				if err != nil || first <= lastID {
 					f.t.Errorf("producer ids from %d follow %d: %v", first, lastID, err)
 				}
@@ -132,7 +133,7 @@ func TestBrokersRecoverFromTheRemovalOfEmptyDirectories(t *testing.T) {
 
 // On a file server the handle is stale, so the next commit fails and nothing can be copied back.
 func TestSegmentRemovedByAnotherMachineIsDamage(t *testing.T) {
-	playFaulty(t, 1, atBaseLevel, func(f *faulty) {
+	playCluster(t, 1, atBaseLevel, func(f *fixture) {
 		f.produce(f.nodes[0])
 		f.removePaths(`^orders/.*/0/.*\.log$`)
 		producer := f.client(f.nodes[0], kgo.RecordPartitioner(kgo.ManualPartitioner()))
@@ -145,7 +146,7 @@ func TestSegmentRemovedByAnotherMachineIsDamage(t *testing.T) {
 
 func TestRemovedPartitionDirectoriesAreRepaired(t *testing.T) {
 	testtier.Change(t)
-	inBothModes(t, asNew, func(f *faulty) {
+	inBothModes(t, asNew, func(f *fixture) {
 		f.produce(f.nodes[0])
 		f.commitOffset("billing", 1)
 		number := slot.DirName(int(f.slotKey("billing").Partition))
@@ -161,13 +162,13 @@ func TestRemovedPartitionDirectoriesAreRepaired(t *testing.T) {
 }
 
 func TestControllerRewritesItsRemovedFiles(t *testing.T) {
-	inBothModes(t, asNew, func(f *faulty) {
+	inBothModes(t, asNew, func(f *fixture) {
 		const files = `^__cluster/(assignment|users)\.\w+\.json$`
 		f.removePaths(files)
 		time.Sleep(time.Minute)
 		var found []string
 		f.eachPath(files, func(_ vfs.Dir, e vfs.Entry) { found = append(found, e.Name) })
-		if a, err := assignment.Read(f.nodes[0].stores.Cluster.Root()); err != nil || len(a.Topics()) != 1 || len(found) != 2 {
+		if a, err := assignment.Read(f.nodes[0].parts.Stores.Cluster.Root()); err != nil || len(a.Topics()) != 1 || len(found) != 2 {
 			f.t.Errorf("files %q, assignment %+v, %v", found, a, err)
 		}
 	})
@@ -179,7 +180,7 @@ func TestRepairOfAServedCoordinatorPartitionKeepsItsState(t *testing.T) {
 		"zeros":      func(file vfs.File, _ int64) error { _, err := file.WriteAt(make([]byte, 500), 0); return err },
 	} {
 		t.Run(name, func(t *testing.T) {
-			playFaulty(t, 1, asSingleBroker, func(f *faulty) {
+			playCluster(t, 1, asSingleBroker, func(f *fixture) {
 				f.commitOffset("billing", 7)
 				producer := f.transactional("billing") // in the same coordinator partition
 				defer producer.Close()

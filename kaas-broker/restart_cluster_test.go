@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 )
 
 // limitCalls makes all brokers share a file server that takes so many calls a second.
-func (f *faulty) limitCalls(perSecond int) {
+func (f *fixture) limitCalls(perSecond int) {
 	var mu sync.Mutex
 	var busyUntil time.Time
 	f.disturb(func(op vfs.Op) error {
@@ -32,17 +32,17 @@ func (f *faulty) limitCalls(perSecond int) {
 }
 
 // shutDown stops a broker, and calls watch until it has exited.
-func (f *faulty) shutDown(n *node, watch func()) time.Duration {
+func (f *fixture) shutDown(n *node, watch func()) time.Duration {
 	began := time.Now()
-	for n.stop(); !n.exited.Load(); time.Sleep(20 * time.Millisecond) {
+	for n.process.Terminate(); n.process.Lives(); time.Sleep(20 * time.Millisecond) {
 		watch()
 	}
 	return time.Since(began)
 }
 
-func (f *faulty) partitionsLed() (count int) {
+func (f *fixture) partitionsLed() (count int) {
 	for _, n := range f.nodes {
-		count += len(n.partitions.Leading())
+		count += len(n.parts.Partitions.Leading())
 	}
 	return count
 }
@@ -56,8 +56,8 @@ type steadyProducer struct {
 	longest time.Duration // wait of a record; read it after finish
 }
 
-func (f *faulty) newSteadyProducer(topic string, partitions int) *steadyProducer {
-	client, err := kgo.NewClient(kgo.SeedBrokers("10.0.0.1:9092"), kgo.Dialer(f.network.Host("10.0.1.1").Dial),
+func (f *fixture) newSteadyProducer(topic string, partitions int) *steadyProducer {
+	client, err := kgo.NewClient(kgo.SeedBrokers(f.nodes[0].process.Address()), kgo.Dialer(f.Client(2)),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	must.Succeed(f.t, err)
 	// Later, goroutines would wait for it at a mutex, which stops virtual time.
@@ -89,7 +89,7 @@ func (p *steadyProducer) finish() {
 
 func TestRollingRestartKeepsAProducerWriting(t *testing.T) {
 	testtier.Change(t)
-	playFaulty(t, 3, nil, func(f *faulty) {
+	playCluster(t, 3, nil, func(f *fixture) {
 		f.limitCalls(3000)
 		producer := f.newSteadyProducer("orders", testPartitions)
 		sendFor := func(d time.Duration) {
@@ -98,12 +98,12 @@ func TestRollingRestartKeepsAProducerWriting(t *testing.T) {
 			}
 		}
 		sendFor(time.Second)
-		for id := range 3 {
-			f.shutDown(f.nodes[id], producer.send)
-			restarted := f.startAs(id)
+		for _, n := range f.nodes[:3] {
+			f.shutDown(n, producer.send)
+			restarted := f.startAgain(n)
 			sendFor(7 * time.Second)
-			if len(restarted.partitions.Leading()) == 0 {
-				f.t.Errorf("no partition has returned to broker %d", id)
+			if len(restarted.parts.Partitions.Leading()) == 0 {
+				f.t.Errorf("no partition has returned to broker %d", n.id())
 			}
 		}
 		producer.finish()
@@ -125,7 +125,7 @@ func TestShutdownOnASlowFileServerMovesFewPartitionsAtATime(t *testing.T) {
 			if test.controller && testtier.Short() {
 				t.Skip("the other case is the sample")
 			}
-			playFaulty(t, 2, nil, func(f *faulty) {
+			playCluster(t, 2, nil, func(f *fixture) {
 				all := 2 * test.perBroker
 				must.Succeed(f.t, f.nodes[0].CreateTopic(f.t.Context(), "wide", int32(all-testPartitions), nil))
 				producer := f.newSteadyProducer("wide", all-testPartitions)
@@ -163,12 +163,12 @@ func TestShutdownGivesUp(t *testing.T) {
 		"after half of a low timeout": {6 * time.Second, 3 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
-			configure := func(f *faulty) {
+			configure := func(f *fixture) {
 				f.overrides = []string{fmt.Sprint("kaas.shutdown.timeout.ms=", test.timeout.Milliseconds())}
 			}
-			playFaulty(t, 2, configure, func(f *faulty) {
+			playCluster(t, 2, configure, func(f *fixture) {
 				controller, others := f.roles()
-				f.network.Cut(controller.host, others[0].host) // the controller never hears of the drain
+				f.cut(controller, others[0]) // the controller never hears of the drain
 				if took := f.shutDown(others[0], func() {}); took.Truncate(time.Second) != test.want {
 					f.t.Errorf("the shutdown took %v, want %v", took, test.want)
 				}
@@ -178,13 +178,13 @@ func TestShutdownGivesUp(t *testing.T) {
 }
 
 func TestShutdownLingersOnlyToNameOtherLeaders(t *testing.T) {
-	playFaulty(t, 2, nil, func(f *faulty) {
+	playCluster(t, 2, nil, func(f *fixture) {
 		producer := f.newSteadyProducer("orders", testPartitions)
 		producer.send()
 		producer.finish()
-		for id, want := range []time.Duration{2 * time.Second, 0} {
-			if took := f.shutDown(f.nodes[id], func() {}); took.Truncate(time.Second) != want {
-				f.t.Errorf("the shutdown of broker %d took %v, want %v", id, took, want)
+		for i, want := range []time.Duration{2 * time.Second, 0} {
+			if took := f.shutDown(f.nodes[i], func() {}); took.Truncate(time.Second) != want {
+				f.t.Errorf("the shutdown of broker %d took %v, want %v", f.nodes[i].id(), took, want)
 			}
 			time.Sleep(10 * time.Second)
 		}

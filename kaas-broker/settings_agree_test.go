@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"strings"
@@ -9,8 +9,8 @@ import (
 )
 
 func TestSettingsThatMustAgree(t *testing.T) {
-	prepare := func(f *faulty) { f.overrides = []string{"log.retention.hours=720", "super.users=User:hunter2"} }
-	playFaulty(t, 2, prepare, func(f *faulty) {
+	prepare := func(f *fixture) { f.overrides = []string{"log.retention.hours=720", "super.users=User:hunter2"} }
+	playCluster(t, 2, prepare, func(f *fixture) {
 		expect := func(when string, want ...string) {
 			t.Helper()
 			time.Sleep(15 * time.Second)
@@ -26,18 +26,18 @@ func TestSettingsThatMustAgree(t *testing.T) {
 			}
 		}
 		expect("with equal settings")
-		f.set(f.nodes[0], "1", "3000")
+		f.set(f.nodes[0], "2", "3000")
 		expect("after a change of one broker", "message.max.bytes must be the same on all brokers: "+
-			"message.max.bytes=1048588 on broker 0; message.max.bytes=3000 on broker 1")
+			"message.max.bytes=1048588 on broker 1; message.max.bytes=3000 on broker 2")
 		f.set(f.nodes[0], "", "3000")
 		expect("after a change of all brokers")
 
 		f.overrides = []string{"log.retention.hours=1", "super.users=User:ada", "broker.rack=b"}
 		odd := f.start()
 		expect("with a third broker",
-			"log.retention.ms must be the same on all brokers: log.retention.hours=720 on brokers 0, 1; log.retention.hours=1 on broker 2",
-			"super.users must be the same on all brokers: one value on brokers 0, 1; another on broker 2")
-		odd.stop()
+			"log.retention.ms must be the same on all brokers: log.retention.hours=720 on brokers 1, 2; log.retention.hours=1 on broker 3",
+			"super.users must be the same on all brokers: one value on brokers 1, 2; another on broker 3")
+		odd.process.Terminate()
 		time.Sleep(20 * time.Second)
 		expect("after its stop")
 	})

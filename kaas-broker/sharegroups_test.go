@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"errors"
@@ -19,7 +19,7 @@ import (
 )
 
 // shareHeartbeat makes billing a share group.
-func (f *faulty) shareHeartbeat(epoch int32) {
+func (f *fixture) shareHeartbeat(epoch int32) {
 	f.t.Helper()
 	response, err := f.ask(f.coordinatorOf(billing), &kmsg.ShareGroupHeartbeatRequest{
 		GroupID: billing, MemberID: billingMember, MemberEpoch: epoch, SubscribedTopicNames: []string{"orders"},
@@ -28,7 +28,7 @@ func (f *faulty) shareHeartbeat(epoch int32) {
 	must.Succeed(f.t, kerr.ErrorForCode(response.(*kmsg.ShareGroupHeartbeatResponse).ErrorCode))
 }
 
-func (f *faulty) expectShareGroupsOffered(want bool) {
+func (f *fixture) expectShareGroupsOffered(want bool) {
 	f.t.Helper()
 	answer, err := f.ask(f.nodes[0], &kmsg.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1", NodeID: -1})
 	must.Succeed(f.t, err)
@@ -48,7 +48,7 @@ func TestLoweringLeavesNoRecordOfShareGroups(t *testing.T) {
 	testtier.Change(t)
 	for name, kind := range map[string]int8{"safe": downgrade, "unsafe": unsafeDowngrade} {
 		t.Run(name, func(t *testing.T) {
-			playFaulty(t, 2, nil, func(f *faulty) {
+			playCluster(t, 2, nil, func(f *fixture) {
 				at := f.nodes[0]
 				f.expectShareGroupsOffered(true)
 				f.shareHeartbeat(0)
@@ -63,7 +63,7 @@ func TestLoweringLeavesNoRecordOfShareGroups(t *testing.T) {
 				if keys := f.newRecords(f.coordinatorOf(billing)); len(keys) > 0 {
 					f.t.Errorf("at level 3 the slot has %q", keys)
 				}
-				if len(at.policies.Current().Groups) == 0 {
+				if len(at.parts.Policies.Current().Groups) == 0 {
 					f.t.Error("the group settings of level 3 were deleted")
 				}
 			})
@@ -72,13 +72,13 @@ func TestLoweringLeavesNoRecordOfShareGroups(t *testing.T) {
 }
 
 func TestShareStateAndLagCrossBrokers(t *testing.T) {
-	playFaulty(t, 2, nil, func(f *faulty) {
+	playCluster(t, 2, nil, func(f *fixture) {
 		coordinator := f.coordinatorOf(billing)
 		for range 4 {
 			f.produce(coordinator)
 		}
-		shares := without(f.nodes, coordinator)[0].cluster.Shares()
-		id, _ := coordinator.catalog.TopicID("orders")
+		shares := without(f.nodes, coordinator)[0].parts.Cluster.Shares()
+		id, _ := coordinator.parts.Catalog.TopicID("orders")
 		orders := func(index int32) share.Partition {
 			return share.Partition{Topic: "orders", TopicID: id, Partition: index}
 		}
@@ -121,16 +121,16 @@ func TestShareStateAndLagCrossBrokers(t *testing.T) {
 
 // The end of a replaced leader's log would show a lag of 0 while records wait.
 func TestReplacedLeaderGivesNoBoundsForTheLag(t *testing.T) {
-	playFaulty(t, 3, nil, func(f *faulty) {
+	playCluster(t, 3, nil, func(f *fixture) {
 		controller, others := f.roles()
 		replaced := others[0]
-		id, _ := controller.catalog.TopicID("orders")
+		id, _ := controller.parts.Catalog.TopicID("orders")
 		var orders []share.Partition
 		for index := range int32(testPartitions) {
 			orders = append(orders, share.Partition{Topic: "orders", TopicID: id, Partition: index})
 		}
 		answered := func() int {
-			bounds, err := replaced.cluster.Shares().Local.LogBounds(f.t.Context(), orders)
+			bounds, err := replaced.parts.Cluster.Shares().Local.LogBounds(f.t.Context(), orders)
 			must.Succeed(f.t, err)
 			return len(bounds)
 		}

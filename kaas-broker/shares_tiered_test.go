@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"testing"
@@ -19,7 +19,7 @@ func TestRemoteFailuresUseNoDeliveryAttempt(t *testing.T) {
 			{Topic: "orders", Partitions: []kmsg.AlterShareGroupOffsetsRequestTopicPartition{{StartOffset: 0}}},
 		}})
 		must.Succeed(c.t, err)
-		id, _ := c.nodes[0].catalog.TopicID("orders")
+		id, _ := c.nodes[0].parts.Catalog.TopicID("orders")
 		fetch := func() kmsg.ShareFetchResponseTopicPartition {
 			time.Sleep(time.Minute) // earlier downloads end
 			response, err := c.ask(c.nodes[0], &kmsg.ShareFetchRequest{

@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"testing"
@@ -9,11 +9,11 @@ import (
 )
 
 func TestSnapshotOutlastsADowntimeByAnHour(t *testing.T) {
-	playSnapshots(t, 1, func(f *faulty) { f.single = true }, func(s *snapshotting) {
+	playSnapshots(t, 1, func(f *fixture) { f.options.Single = true }, func(s *snapshotting) {
 		s.mustCreate("nightly", adminapi.CreateSnapshot{Keep: time.Minute})
-		s.kill(s.at)
+		s.at.process.Kill()
 		time.Sleep(20 * time.Minute)
-		s.at = s.startAs(0)
+		s.at = s.startAgain(s.at)
 		client := s.client(s.at)
 		defer client.Close()
 		s.admin = admin.New(client, 30*time.Second)

@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"context"
@@ -15,36 +15,37 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
 // snapshotting is a cluster with records in each partition, and a client of a broker that is not the
 // controller, if there is one.
 type snapshotting struct {
-	*faulty
+	*fixture
 	admin      *admin.Client
 	at         *node
 	root       vfs.Dir // of the data directory
 	activities []string
 }
 
-func playSnapshots(t *testing.T, brokers int, prepare func(*faulty), play func(s *snapshotting)) {
+func playSnapshots(t *testing.T, brokers int, prepare func(*fixture), play func(s *snapshotting)) {
 	t.Helper()
-	playFaulty(t, brokers, prepare, func(f *faulty) {
+	playCluster(t, brokers, prepare, func(f *fixture) {
 		controller, others := f.roles()
-		s := &snapshotting{faulty: f, at: append(others, controller)[0]}
+		s := &snapshotting{fixture: f, at: append(others, controller)[0]}
 		client := f.client(s.at)
 		defer client.Close()
 		var err error
-		s.root, err = f.server.Client("test").Process("test").OpenDir(".")
+		s.root, err = f.Volume(testcluster.Data).Direct.OpenDir(".")
 		must.Succeed(f.t, err)
 		defer s.root.Close()
 		for partition := range int32(testPartitions) {
@@ -123,7 +124,7 @@ func (s *snapshotting) duringLinks(do func()) (attempts func() int) {
 }
 
 func TestSnapshotsAreLimited(t *testing.T) {
-	playSnapshots(t, 1, func(f *faulty) { f.single = true }, func(s *snapshotting) {
+	playSnapshots(t, 1, func(f *fixture) { f.options.Single = true }, func(s *snapshotting) {
 		for i := range snapshots.MaxCount {
 			s.mustCreate(fmt.Sprint("s", i), adminapi.CreateSnapshot{})
 		}
@@ -139,7 +140,7 @@ func TestFailedSnapshotLeavesTheOneThatItReplaces(t *testing.T) {
 	playSnapshots(t, 3, nil, func(s *snapshotting) {
 		first := s.mustCreate("nightly", adminapi.CreateSnapshot{})
 		_, others := s.roles()
-		others[1].stop() // it closes its segments, so they are linked and not copied
+		others[1].process.Terminate() // it closes its segments, so they are linked and not copied
 		time.Sleep(10 * time.Second)
 		s.disturb(func(op vfs.Op) error {
 			if op.Kind == vfs.OpLink {
@@ -189,7 +190,7 @@ func TestSnapshotIsCreatedAgainAfterAKill(t *testing.T) {
 			if !ofController {
 				victim = others[1]
 			}
-			attempts := s.duringLinks(func() { s.kill(victim) })
+			attempts := s.duringLinks(func() { victim.process.Kill() })
 			if created := s.mustCreate("nightly", adminapi.CreateSnapshot{}); created.Partitions != testPartitions || attempts() < 2 {
 				s.t.Errorf("created %+v in %d attempts", created, attempts())
 			}
@@ -199,7 +200,7 @@ func TestSnapshotIsCreatedAgainAfterAKill(t *testing.T) {
 }
 
 func TestSnapshotKeepsATopicThatIsDeletedBeforeItsLinks(t *testing.T) {
-	playSnapshots(t, 1, func(f *faulty) { f.single = true }, func(s *snapshotting) {
+	playSnapshots(t, 1, func(f *fixture) { f.options.Single = true }, func(s *snapshotting) {
 		must.Succeed(s.t, s.at.CreateTopic(s.t.Context(), "wide", 40, nil)) // so that most links have not begun
 		client := s.client(s.at)
 		defer client.Close()
@@ -221,32 +222,22 @@ func TestSnapshotKeepsATopicThatIsDeletedBeforeItsLinks(t *testing.T) {
 
 func TestSnapshotsAreRemovedBesideAVolumeThatHangs(t *testing.T) {
 	testtier.NightlyWithRace(t)
-	var hangs atomic.Bool
-	var released chan struct{}
-	playSnapshots(t, 3, func(f *faulty) {
-		released = make(chan struct{})
-		bulk := fileserver.New(fileserver.Policy{})
-		f.bulk = func(node int) vfs.FS {
-			return vfs.NewFault(bulk.Client(fmt.Sprint(node)).Process("kaas"), func(vfs.Op) error {
-				if hangs.Load() {
-					<-released
-				}
-				return nil
-			})
-		}
-	}, func(s *snapshotting) {
+	playSnapshots(t, 3, withBulk, func(s *snapshotting) {
 		s.mustCreate("first", adminapi.CreateSnapshot{Keep: time.Minute})
 		s.mustCreate("second", adminapi.CreateSnapshot{Keep: 3 * time.Minute})
 		s.mustCreate("third", adminapi.CreateSnapshot{})
 		time.Sleep(55 * time.Second)
-		hangs.Store(true)
+		var hangs []testcluster.Fault
+		for _, p := range s.Processes() {
+			hangs = append(hangs, p.Mount("bulk").Hang)
+		}
+		heal := s.Inject(testcluster.All(hangs...))
 		time.Sleep(4 * time.Minute)
 		if outcome := s.delete("third", false); !outcome.Done {
 			s.t.Errorf("%+v", outcome)
 		}
 		s.expectStored()
-		hangs.Store(false)
-		close(released)
+		heal()
 		time.Sleep(3 * time.Minute)
 		s.mustCreate("first", adminapi.CreateSnapshot{})
 		s.expectStored("first")
@@ -284,11 +275,11 @@ func TestSizesOfSnapshotsMayTakeLongerThanARequest(t *testing.T) {
 }
 
 func TestSnapshotIsCreatedAgainAfterAChangeOfTheFormatLevel(t *testing.T) {
-	playSnapshots(t, 1, func(f *faulty) { f.single = true }, func(s *snapshotting) {
+	playSnapshots(t, 1, func(f *fixture) { f.options.Single = true }, func(s *snapshotting) {
 		attempts := s.duringLinks(func() {
-			format, err := s.at.stores.Cluster.Format()
+			format, err := s.at.parts.Stores.Cluster.Format()
 			format.Epoch++
-			if err := errors.Join(err, s.at.stores.Cluster.SetFormat(format, s.at.stores.Claim.Check)); err != nil {
+			if err := errors.Join(err, s.at.parts.Stores.Cluster.SetFormat(format, s.at.parts.Stores.Claim.Check)); err != nil {
 				s.t.Error(err)
 			}
 		})
@@ -323,9 +314,9 @@ func TestTimeOfTheSnapshotsBackupOutlivesTheController(t *testing.T) {
 			}
 		}
 		former, others := s.roles()
-		s.kill(former)
+		former.process.Kill()
 		time.Sleep(20 * time.Second)
-		i := slices.IndexFunc(others, func(n *node) bool { return n.cluster.IsController() })
+		i := slices.IndexFunc(others, func(n *node) bool { return n.parts.Cluster.IsController() })
 		if last := others[i].term.Load().LastBackup(); !last.Equal(newer.Created) {
 			s.t.Errorf("last backup at %v, want %v", last, newer.Created)
 		}
@@ -343,9 +334,11 @@ func (c crowded) Usage() (vfs.Usage, error) { return vfs.Usage{Total: 1e9, Free:
 func TestSnapshotsAndAFullVolume(t *testing.T) {
 	var free atomic.Int64
 	free.Store(1e9)
-	playSnapshots(t, 3, func(f *faulty) {
+	playSnapshots(t, 3, func(f *fixture) {
 		f.overrides = []string{"kaas.storage.min.free.bytes=30000000"}
-		f.wrap = func(_ int, inner vfs.FS) vfs.FS { return crowded{inner, &free} }
+		f.adjust = func(_ *testcluster.Process, o *broker.Options) {
+			o.WrapFS = func(inner vfs.FS) vfs.FS { return crowded{inner, &free} }
+		}
 	}, func(s *snapshotting) {
 		s.mustCreate("nightly", adminapi.CreateSnapshot{})
 		for _, step := range []struct {
@@ -398,8 +391,8 @@ func TestAnIncompleteSnapshotCountsAsNoBackup(t *testing.T) {
 func TestDamageInASnapshotIsAProblemWhileTheFileIsLive(t *testing.T) {
 	playSnapshots(t, 3, nil, func(s *snapshotting) {
 		s.mustCreate("nightly", adminapi.CreateSnapshot{})
-		topic, _ := s.at.catalog.Snapshot().ByName("orders")
-		dir, err := topicdir.OpenPartition(s.at.stores.Data, topicdir.Topic{Name: "orders", ID: topic.ID}, 3)
+		topic, _ := s.at.parts.Catalog.Snapshot().ByName("orders")
+		dir, err := topicdir.OpenPartition(s.at.parts.Stores.Data, topicdir.Topic{Name: "orders", ID: topic.ID}, 3)
 		must.Succeed(s.t, err)
 		defer dir.Close()
 		entries, err := dir.List()

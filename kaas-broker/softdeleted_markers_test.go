@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"context"
@@ -17,7 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-func (f *faulty) endTransaction(producer *kgo.Client, outcome kgo.TransactionEndTry) {
+func (f *fixture) endTransaction(producer *kgo.Client, outcome kgo.TransactionEndTry) {
 	ctx, cancel := context.WithTimeout(f.t.Context(), time.Minute)
 	defer cancel()
 	if err := producer.EndTransaction(ctx, outcome); err != nil {
@@ -26,7 +26,7 @@ func (f *faulty) endTransaction(producer *kgo.Client, outcome kgo.TransactionEnd
 }
 
 // expectUnblocked commits a transaction in another topic. That needs all markers of the last one.
-func (f *faulty) expectUnblocked(producer *kgo.Client) {
+func (f *fixture) expectUnblocked(producer *kgo.Client) {
 	f.t.Helper()
 	must.Succeed(f.t, f.nodes[len(f.nodes)-1].CreateTopic(f.t.Context(), "other", 1, nil))
 	must.Succeed(f.t, producer.BeginTransaction())
@@ -37,7 +37,7 @@ func (f *faulty) expectUnblocked(producer *kgo.Client) {
 }
 
 // expectCommitted appends a record, which an open transaction would hide, and reads partition 0.
-func (f *faulty) expectCommitted(want ...string) {
+func (f *fixture) expectCommitted(want ...string) {
 	f.t.Helper()
 	f.produce(f.nodes[len(f.nodes)-1])
 	if got, want := f.readCommitted(), append(want, "order"); !slices.Equal(got, want) {
@@ -46,7 +46,7 @@ func (f *faulty) expectCommitted(want ...string) {
 }
 
 // slowDownOrders makes each file call in the topic's directory take 10 ms.
-func (f *faulty) slowDownOrders() {
+func (f *fixture) slowDownOrders() {
 	f.disturb(func(op vfs.Op) error {
 		if !op.After && strings.Contains(op.Path, "orders") {
 			time.Sleep(10 * time.Millisecond)
@@ -56,7 +56,7 @@ func (f *faulty) slowDownOrders() {
 }
 
 func TestTransactionsEndTogetherInASoftDeletedTopic(t *testing.T) {
-	playFaulty(t, 3, nil, func(f *faulty) {
+	playCluster(t, 3, nil, func(f *fixture) {
 		controller, _ := f.roles()
 		var producers []*kgo.Client
 		for i := range 7 {
@@ -86,7 +86,7 @@ func TestUndeletionRacesWithMarkers(t *testing.T) {
 	for brokers := 1; brokers <= 2; brokers++ {
 		for delay := time.Duration(0); delay < time.Second; delay = 2*delay + 15*time.Millisecond {
 			t.Run(fmt.Sprintf("%d brokers after %v", brokers, delay), func(t *testing.T) {
-				playFaulty(t, brokers, func(f *faulty) { f.single = brokers == 1 }, func(f *faulty) {
+				playCluster(t, brokers, func(f *fixture) { f.options.Single = brokers == 1 }, func(f *fixture) {
 					controller := f.activeController()
 					producer := f.transactional("payments")
 					defer producer.Close()
@@ -110,7 +110,7 @@ func TestUndeletionRacesWithMarkers(t *testing.T) {
 func TestMarkersOfASoftDeletedTopicOutlastStorageErrors(t *testing.T) {
 	for _, errno := range []error{syscall.EIO, syscall.ENOSPC} {
 		t.Run(errno.Error(), func(t *testing.T) {
-			playFaulty(t, 1, nil, func(f *faulty) {
+			playCluster(t, 1, nil, func(f *fixture) {
 				producer := f.transactional("payments")
 				defer producer.Close()
 				f.begin(producer, "committed")
@@ -134,7 +134,7 @@ func TestMarkersOfASoftDeletedTopicOutlastStorageErrors(t *testing.T) {
 }
 
 func TestSoftDeletedTopicExpiresWhileMarkersAreWritten(t *testing.T) {
-	playFaulty(t, 1, nil, func(f *faulty) {
+	playCluster(t, 1, nil, func(f *fixture) {
 		producer := f.transactional("payments")
 		defer producer.Close()
 		f.begin(producer, "expired")
@@ -151,7 +151,7 @@ func TestSoftDeletedTopicExpiresWhileMarkersAreWritten(t *testing.T) {
 
 func TestControllerFailsWhileMarkersOfASoftDeletedTopicAreWritten(t *testing.T) {
 	testtier.Change(t)
-	playFaulty(t, 3, nil, func(f *faulty) {
+	playCluster(t, 3, nil, func(f *fixture) {
 		controller, _ := f.roles()
 		producer := f.transactional("payments")
 		defer producer.Close()
@@ -161,7 +161,7 @@ func TestControllerFailsWhileMarkersOfASoftDeletedTopicAreWritten(t *testing.T) 
 		var ending sync.WaitGroup
 		ending.Go(func() { f.endTransaction(producer, kgo.TryCommit) })
 		time.Sleep(100 * time.Millisecond)
-		f.kill(controller)
+		controller.process.Kill()
 		ending.Wait()
 		time.Sleep(time.Minute)
 		f.restore(f.activeController())
@@ -170,7 +170,7 @@ func TestControllerFailsWhileMarkersOfASoftDeletedTopicAreWritten(t *testing.T) 
 }
 
 func TestDamagedSoftDeletedTopicBlocksNoProducer(t *testing.T) {
-	playFaulty(t, 1, nil, func(f *faulty) {
+	playCluster(t, 1, nil, func(f *fixture) {
 		producer := f.transactional("payments")
 		defer producer.Close()
 		f.begin(producer, "lost")

@@ -1,89 +1,25 @@
-package broker
+package broker_test
 
 import (
 	"fmt"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/health"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
-	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
-const testPartitions = 6
-
-// faulty is a cluster with one topic, whose brokers each have a mount that a test can disturb.
-type faulty struct {
-	*ruled
-	faults  [4]atomic.Pointer[vfs.Hook] // by node id
-	blocked sync.WaitGroup
-}
-
-// playFaulty runs a test on a cluster that has settled. prepare, which may be nil, runs before the
-// brokers start.
-func playFaulty(t *testing.T, brokers int, prepare, play func(f *faulty)) {
-	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
-		f := &faulty{ruled: &ruled{t: t, network: memnet.New(), server: fileserver.New(fileserver.Policy{})}}
-		f.wrap = func(node int, inner vfs.FS) vfs.FS {
-			return vfs.NewFault(inner, func(op vfs.Op) error {
-				if hook := f.faults[node].Load(); hook != nil {
-					return (*hook)(op)
-				}
-				return nil
-			})
-		}
-		if prepare != nil {
-			prepare(f)
-		}
-		defer time.Sleep(time.Minute) // lets abandoned connections end too
-		defer f.end()
-		defer f.blocked.Wait()
-		for range brokers {
-			f.start()
-		}
-		time.Sleep(5 * time.Second)
-		if err := f.nodes[0].CreateTopic(t.Context(), "orders", testPartitions, nil); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(20 * time.Second)
-		play(f)
-	})
-}
-
-// block makes the matching file calls of some brokers wait until d has passed.
-func (f *faulty) block(d time.Duration, match func(vfs.Op) bool, nodes ...*node) {
-	until := time.Now().Add(d)
-	f.disturb(func(op vfs.Op) error {
-		if !op.After && match(op) {
-			time.Sleep(time.Until(until))
-		}
-		return nil
-	}, nodes...)
-	f.blocked.Go(func() { time.Sleep(d) })
-}
-
-func (f *faulty) disturb(hook vfs.Hook, nodes ...*node) {
-	for _, n := range nodes {
-		f.faults[n.config.BrokerID].Store(&hook)
-	}
-}
-
 // roles returns the controller and the other brokers.
-func (f *faulty) roles() (controller *node, others []*node) {
+func (f *fixture) roles() (controller *node, others []*node) {
 	f.t.Helper()
 	for _, n := range f.nodes {
-		if controller == nil && n.cluster.IsController() {
+		if controller == nil && n.parts.Cluster.IsController() {
 			controller = n
 		} else {
 			others = append(others, n)
@@ -100,16 +36,16 @@ func leaderships(nodes ...*node) string {
 	var all []string
 	for _, n := range nodes {
 		epochs := map[int32]storage.Epoch{}
-		for _, led := range n.partitions.Leading() {
+		for _, led := range n.parts.Partitions.Leading() {
 			epochs[led.Index] = led.Partition.Epoch()
 		}
-		all = append(all, fmt.Sprint(n.cluster.IsController(), n.member().InSession(), n.member().Assignment().Epoch, epochs))
+		all = append(all, fmt.Sprint(n.parts.Cluster.IsController(), n.member().InSession(), n.member().Assignment().Epoch, epochs))
 	}
 	return strings.Join(all, "; ")
 }
 
 // expectUnchanged fails if a controller, a session or a leadership of some brokers changes within d.
-func (f *faulty) expectUnchanged(d time.Duration, nodes ...*node) {
+func (f *fixture) expectUnchanged(d time.Duration, nodes ...*node) {
 	f.t.Helper()
 	before := leaderships(nodes...)
 	for began := time.Now(); time.Since(began) < d; time.Sleep(100 * time.Millisecond) {
@@ -121,7 +57,7 @@ func (f *faulty) expectUnchanged(d time.Duration, nodes ...*node) {
 }
 
 // expectLed fails unless the given brokers together lead all partitions and slots.
-func (f *faulty) expectLed(nodes ...*node) {
+func (f *fixture) expectLed(nodes ...*node) {
 	f.t.Helper()
 	partitions, slots := 0, 0
 	for _, n := range nodes {
@@ -133,12 +69,10 @@ func (f *faulty) expectLed(nodes ...*node) {
 	}
 }
 
-func anyCall(vfs.Op) bool { return true }
-
 func TestControllerOutlastsAStallOfTheFileServer(t *testing.T) {
 	testtier.Change(t)
 	for _, stall := range []time.Duration{5 * time.Second, 70 * time.Second} {
-		playFaulty(t, 3, nil, func(f *faulty) {
+		playCluster(t, 3, nil, func(f *fixture) {
 			f.block(stall, anyCall, f.nodes...)
 			f.expectUnchanged(stall+20*time.Second, f.nodes...)
 		})
@@ -156,18 +90,18 @@ func TestFrozenCephClientTakesNothingFromTheOthers(t *testing.T) {
 	}
 	for _, brokers := range []int{2, 3} {
 		for _, blocks := range []func(vfs.Op) bool{used, func(op vfs.Op) bool { return used(op) && op.Kind.Mutating() }} {
-			playFaulty(t, brokers, nil, func(f *faulty) {
+			playCluster(t, brokers, nil, func(f *fixture) {
 				controller, others := f.roles()
 				frozen, healthy := others[0], append(others[1:], controller)
 				for _, n := range healthy {
-					f.network.Cut(frozen.host, n.host)
+					f.cut(frozen, n)
 				}
 				f.block(2*eviction, anyCall, frozen)
 				f.block(eviction, blocks, healthy...)
 				f.expectUnchanged(eviction, healthy...)
 				time.Sleep(10 * time.Second)
 				f.expectLed(healthy...)
-				if !controller.cluster.IsController() {
+				if !controller.parts.Cluster.IsController() {
 					f.t.Error("the controller was replaced")
 				}
 			})
@@ -177,20 +111,20 @@ func TestFrozenCephClientTakesNothingFromTheOthers(t *testing.T) {
 
 // While a broker is fenced, leader hints name the next epoch of its partitions.
 func TestFencedLeaderThatKeepsItsPartitionsRaisesTheirEpochs(t *testing.T) {
-	playFaulty(t, 2, nil, func(f *faulty) {
+	playCluster(t, 2, nil, func(f *fixture) {
 		controller, others := f.roles()
 		f.produce(controller)
-		before := others[0].partitions.Leading()
+		before := others[0].parts.Partitions.Leading()
 		takeover := func(op vfs.Op) bool { return op.Kind == vfs.OpMkdir && strings.Contains(op.Path, "orders") }
 		f.block(25*time.Second, takeover, controller)
 		f.block(8*time.Second, anyCall, others[0])
-		f.network.Cut(controller.host, others[0].host)
+		f.cut(controller, others[0])
 		time.Sleep(8 * time.Second)
-		f.network.Mend(controller.host, others[0].host)
+		f.mend(controller, others[0])
 		time.Sleep(15 * time.Second)
 		topic, kept := controller.member().Assignment().Topics()[0], 0
 		for _, led := range before {
-			if row := topic.Partitions[led.Index]; row.Assigned == others[0].config.BrokerID {
+			if row := topic.Partitions[led.Index]; row.Assigned == others[0].id() {
 				if kept++; row.Leader != row.Assigned || row.Epoch != int32(led.Partition.Epoch())+1 {
 					t.Errorf("partition %d had epoch %d, and is now %+v", led.Index, led.Partition.Epoch(), row)
 				}
@@ -205,11 +139,11 @@ func TestFencedLeaderThatKeepsItsPartitionsRaisesTheirEpochs(t *testing.T) {
 
 func TestControllerWithoutItsVolumeIsReplaced(t *testing.T) {
 	for _, brokers := range []int{2, 3} {
-		playFaulty(t, brokers, nil, func(f *faulty) {
+		playCluster(t, brokers, nil, func(f *fixture) {
 			former, others := f.roles()
 			f.block(time.Minute, anyCall, former)
 			time.Sleep(7 * time.Second)
-			if !others[0].cluster.IsController() {
+			if !others[0].parts.Cluster.IsController() {
 				f.t.Errorf("no new controller: %s", leaderships(f.nodes...))
 			}
 		})
@@ -221,7 +155,7 @@ func TestDeadMountFailsLivenessAndMovesPartitions(t *testing.T) {
 	testtier.NightlyWithRace(t)
 	for _, errno := range []error{syscall.ENOENT, syscall.ENOTCONN, syscall.ESTALE, syscall.EIO} {
 		for _, ofController := range []bool{false, true} {
-			playFaulty(t, 3, nil, func(f *faulty) {
+			playCluster(t, 3, nil, func(f *fixture) {
 				dead, healthy := f.roles()
 				if !ofController {
 					dead, healthy[0] = healthy[0], dead

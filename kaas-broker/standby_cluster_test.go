@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"fmt"
@@ -10,28 +10,30 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 func isProbe(op vfs.Op) bool { return strings.HasPrefix(op.Name, ".kaas-latency.") }
 
-func (f *faulty) expectStandby(n *node, want assignment.Standby) {
+func (f *fixture) expectStandby(n *node, want assignment.Standby) {
 	f.t.Helper()
-	if self, _ := n.member().Assignment().Broker(n.config.BrokerID); self.Standby != want || (len(n.partitions.Led()) == 0) != (want != "") {
+	if self, _ := n.member().Assignment().Broker(n.id()); self.Standby != want || (len(n.parts.Partitions.Led()) == 0) != (want != "") {
 		f.t.Fatalf("broker %d has the standby reason %q, want %q: %s", self.ID, self.Standby, want, leaderships(f.nodes...))
 	}
 }
 
 func TestOnlyBrokersOfTheLeaderRacksLead(t *testing.T) {
-	playFaulty(t, 2, func(f *faulty) {
-		f.overrides = []string{"kaas.leader.racks=zone-1"}
-		f.adjust = func(node int, o *Options) { o.Config.Rack = fmt.Sprint("zone-", node) }
-	}, func(f *faulty) {
+	playCluster(t, 2, func(f *fixture) {
+		f.overrides = []string{"kaas.leader.racks=zone-2"}
+		f.adjust = func(p *testcluster.Process, o *broker.Options) { o.Config.Rack = fmt.Sprint("zone-", p.Node) }
+	}, func(f *fixture) {
 		f.expectStandby(f.nodes[0], assignment.OutsideRacks)
 		f.expectLed(f.nodes[1])
-		f.kill(f.nodes[1])
+		f.nodes[1].process.Kill()
 		time.Sleep(10 * time.Second)
 		f.expectLed(f.nodes[0])
 	})
@@ -41,7 +43,7 @@ func TestOnlyBrokersOfTheLeaderRacksLead(t *testing.T) {
 func TestIdleControllerWithWriteErrorsHandsOver(t *testing.T) {
 	testtier.Change(t)
 	for _, errno := range []syscall.Errno{syscall.EROFS, syscall.EIO, syscall.EACCES} {
-		playFaulty(t, 2, nil, func(f *faulty) {
+		playCluster(t, 2, nil, func(f *fixture) {
 			controller, others := f.roles()
 			f.disturb(func(op vfs.Op) error {
 				if op.Kind == vfs.OpSync || errno != syscall.EIO && op.Kind.Mutating() {
@@ -61,7 +63,7 @@ func TestIdleControllerWithWriteErrorsHandsOver(t *testing.T) {
 
 func TestErrorsOfPartitionsCountWithoutTheProbe(t *testing.T) {
 	testtier.Change(t)
-	playFaulty(t, 2, nil, func(f *faulty) {
+	playCluster(t, 2, nil, func(f *fixture) {
 		controller, others := f.roles()
 		f.disturb(func(op vfs.Op) error {
 			if op.Kind == vfs.OpSync && !isProbe(op) {
@@ -69,7 +71,7 @@ func TestErrorsOfPartitionsCountWithoutTheProbe(t *testing.T) {
 			}
 			return nil
 		}, others...)
-		for _, led := range others[0].partitions.Leading() {
+		for _, led := range others[0].parts.Partitions.Leading() {
 			f.produceOnce(others[0], led.Index)
 		}
 		time.Sleep(15 * time.Second)
@@ -83,9 +85,9 @@ func TestErrorsOfPartitionsCountWithoutTheProbe(t *testing.T) {
 }
 
 func TestOneBadPartitionMakesNoStandby(t *testing.T) {
-	playFaulty(t, 2, nil, func(f *faulty) {
+	playCluster(t, 2, nil, func(f *fixture) {
 		leader := f.nodes[1]
-		bad := leader.partitions.Leading()[0].Index
+		bad := leader.parts.Partitions.Leading()[0].Index
 		f.disturb(func(op vfs.Op) error {
 			if op.Kind == vfs.OpSync && strings.Contains(op.Path, "orders") && strings.HasSuffix(op.Path, fmt.Sprint("/", bad)) {
 				return syscall.EIO
@@ -94,7 +96,7 @@ func TestOneBadPartitionMakesNoStandby(t *testing.T) {
 		}, f.nodes...)
 		f.produceOnce(leader, bad)
 		time.Sleep(20 * time.Second)
-		if failed := leader.partitions.Health().Failed; len(failed) != 1 {
+		if failed := leader.parts.Partitions.Health().Failed; len(failed) != 1 {
 			f.t.Errorf("failed partitions: %+v", failed)
 		}
 		f.expectStandby(leader, "")
@@ -103,7 +105,7 @@ func TestOneBadPartitionMakesNoStandby(t *testing.T) {
 }
 
 // produceOnce sends one record to a partition of orders, whatever the result.
-func (f *faulty) produceOnce(at *node, partition int32) {
+func (f *fixture) produceOnce(at *node, partition int32) {
 	client := f.client(at, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DisableIdempotentWrite())
 	defer client.Close()
 	client.Produce(f.t.Context(), &kgo.Record{Topic: "orders", Partition: partition}, nil)
@@ -111,7 +113,7 @@ func (f *faulty) produceOnce(at *node, partition int32) {
 }
 
 func TestProbesTakeOneCallInTwoSeconds(t *testing.T) {
-	playFaulty(t, 1, nil, func(f *faulty) {
+	playCluster(t, 1, nil, func(f *fixture) {
 		var calls atomic.Int32
 		f.disturb(func(op vfs.Op) error {
 			if isProbe(op) && !op.After {

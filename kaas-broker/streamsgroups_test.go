@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"fmt"
@@ -10,15 +10,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // joinStreams joins a group that reads the topic orders. It may be repeated.
-func (f *faulty) joinStreams(group string, changelogs ...kmsg.TopicInfo) *kmsg.StreamsGroupHeartbeatResponse {
+func (f *fixture) joinStreams(group string, changelogs ...kmsg.TopicInfo) *kmsg.StreamsGroupHeartbeatResponse {
 	f.t.Helper()
 	none := []kmsg.TaskIDs{}
 	response, err := f.ask(f.coordinatorOf(group), &kmsg.StreamsGroupHeartbeatRequest{
@@ -35,13 +37,13 @@ func (f *faulty) joinStreams(group string, changelogs ...kmsg.TopicInfo) *kmsg.S
 // groupAt returns a group id that a broker coordinates.
 func groupAt(n *node, prefix string) string {
 	for i := 0; ; i++ {
-		if group := fmt.Sprint(prefix, i); n.groups.Status(group) == nil {
+		if group := fmt.Sprint(prefix, i); n.parts.Groups.Status(group) == nil {
 			return group
 		}
 	}
 }
 
-func (f *faulty) expectStreamsProblem(text string, want bool) {
+func (f *fixture) expectStreamsProblem(text string, want bool) {
 	f.t.Helper()
 	problems, _ := f.nodes[0].ClusterProblems(f.t.Context())
 	if slices.ContainsFunc(problems, func(p declare.Problem) bool { return strings.Contains(p.Message, text) }) != want {
@@ -51,7 +53,7 @@ func (f *faulty) expectStreamsProblem(text string, want bool) {
 
 func TestLevel5IsRaisedUsedAndLowered(t *testing.T) {
 	testtier.Change(t)
-	inBothModes(t, startingAt(4), func(f *faulty) {
+	inBothModes(t, startingAt(4), func(f *fixture) {
 		at, advice := f.nodes[0], "kaas format-level set 5"
 		if r := f.joinStreams(billing); r.ErrorCode != kerr.UnsupportedVersion.Code || !strings.Contains(*r.ErrorMessage, advice) {
 			f.t.Errorf("a join at level 4 got %+v", r)
@@ -73,7 +75,7 @@ func TestLevel5IsRaisedUsedAndLowered(t *testing.T) {
 }
 
 func TestLoweringToLevel4KeepsShareGroups(t *testing.T) {
-	playFaulty(t, 1, asSingleBroker, func(f *faulty) {
+	playCluster(t, 1, asSingleBroker, func(f *fixture) {
 		for _, kind := range []int8{downgrade, unsafeDowngrade} {
 			f.shareHeartbeat(0)
 			must.Succeed(f.t, f.updateLevel(f.nodes[0], kind, 4, false))
@@ -84,7 +86,7 @@ func TestLoweringToLevel4KeepsShareGroups(t *testing.T) {
 }
 
 func TestStreamsGroupsDisabledBySetting(t *testing.T) {
-	playFaulty(t, 1, func(f *faulty) { f.overrides = []string{"group.coordinator.rebalance.protocols=classic,consumer"} }, func(f *faulty) {
+	playCluster(t, 1, func(f *fixture) { f.overrides = []string{"group.coordinator.rebalance.protocols=classic,consumer"} }, func(f *fixture) {
 		f.expectError(kerr.ErrorForCode(f.joinStreams(billing).ErrorCode), kerr.UnsupportedVersion, "")
 		f.expectStreamsProblem("add streams to group.coordinator.rebalance.protocols", true)
 	})
@@ -98,7 +100,7 @@ func TestInternalTopicsAreRefusedWithTheirReason(t *testing.T) {
 		}
 		return declare.TopicLimit{}
 	}
-	playFaulty(t, 2, func(f *faulty) { f.adjust = func(_ int, o *Options) { o.TopicLimit = limit } }, func(f *faulty) {
+	playCluster(t, 2, func(f *fixture) { f.adjust = func(_ *testcluster.Process, o *broker.Options) { o.TopicLimit = limit } }, func(f *fixture) {
 		controller, others := f.roles()
 		expect := func(reason string, changelogs ...kmsg.TopicInfo) {
 			f.t.Helper()
@@ -108,7 +110,7 @@ func TestInternalTopicsAreRefusedWithTheirReason(t *testing.T) {
 			time.Sleep(5 * time.Second)
 			r := f.joinStreams(group, changelogs...)
 			_, failure, _ := strings.Cut(fmt.Sprint(r.Status), "; Creation failed: "+refused)
-			if _, exists := controller.catalog.TopicID(refused); exists || !strings.Contains(failure, reason) || r.ThrottleMillis != 0 {
+			if _, exists := controller.parts.Catalog.TopicID(refused); exists || !strings.Contains(failure, reason) || r.ThrottleMillis != 0 {
 				f.t.Errorf("%s exists: %t; got %+v, want %q", refused, exists, r, reason)
 			}
 		}
@@ -116,7 +118,7 @@ func TestInternalTopicsAreRefusedWithTheirReason(t *testing.T) {
 		expect("retention.ms", kmsg.TopicInfo{Topic: "invalid", Configs: []kmsg.TopicInfoConfig{{Key: "retention.ms", Value: "long"}}})
 
 		must.Succeed(f.t, controller.CreateTopic(f.t.Context(), "deleted", testPartitions, nil))
-		id, _ := controller.catalog.TopicID("deleted")
+		id, _ := controller.parts.Catalog.TopicID("deleted")
 		must.Succeed(f.t, controller.term.Load().Keep(f.t.Context(), id, time.Hour))
 		time.Sleep(5 * time.Second)
 		expect(adminapi.RestoreTopicKey, kmsg.TopicInfo{Topic: "deleted", Configs: []kmsg.TopicInfoConfig{{Key: adminapi.RestoreTopicKey, Value: id.String()}}})
@@ -130,7 +132,7 @@ func TestInternalTopicsAreRefusedWithTheirReason(t *testing.T) {
 }
 
 func TestHeartbeatsContinueWhileInternalTopicsAreCreated(t *testing.T) {
-	playFaulty(t, 2, nil, func(f *faulty) {
+	playCluster(t, 2, nil, func(f *fixture) {
 		const stall = 8 * time.Second
 		_, others := f.roles()
 		group, began := groupAt(others[0], "counter"), time.Now()
@@ -143,7 +145,7 @@ func TestHeartbeatsContinueWhileInternalTopicsAreCreated(t *testing.T) {
 		if r := f.joinStreams(group, changelog); len(r.Status) > 0 || len(r.ActiveTasks) != 1 {
 			f.t.Fatalf("after the creation the join got %+v", r)
 		}
-		if topic, _ := others[0].catalog.Snapshot().ByName("counts"); topic.Partitions != testPartitions || topic.Overrides["cleanup.policy"] != "compact" {
+		if topic, _ := others[0].parts.Catalog.Snapshot().ByName("counts"); topic.Partitions != testPartitions || topic.Overrides["cleanup.policy"] != "compact" {
 			f.t.Errorf("created %+v", topic)
 		}
 	})

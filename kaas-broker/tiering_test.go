@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"context"
@@ -10,8 +10,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -27,21 +29,21 @@ const (
 
 // tiered is a cluster with a remote store.
 type tiered struct {
-	*faulty
+	*fixture
 	store *remotetest.Fault
 }
 
 func playTiered(t *testing.T, brokers int, level clusterdir.Level, play func(c tiered)) {
 	t.Helper()
 	var store *remotetest.Fault
-	playFaulty(t, brokers, func(f *faulty) {
+	playCluster(t, brokers, func(f *fixture) {
 		startingAt(level)(f)
-		store, f.single = remotetest.NewFault(remote.NewFS(vfs.NewMem(0)), nil), brokers == 1
+		store, f.options.Single = remotetest.NewFault(remote.NewFS(vfs.NewMem(0)), nil), brokers == 1
 		f.overrides = []string{"kaas.remote.storage.url=test://store", "remote.log.manager.task.interval.ms=1000", "log.retention.check.interval.ms=1000"}
-		f.adjust = func(_ int, o *Options) {
+		f.adjust = func(_ *testcluster.Process, o *broker.Options) {
 			o.OpenRemoteStore = func(context.Context, string) (remote.Store, error) { return store, nil }
 		}
-	}, func(f *faulty) { play(tiered{f, store}) })
+	}, func(f *fixture) { play(tiered{f, store}) })
 }
 
 // declare configures the topic as a KafkaTopic does.
@@ -72,7 +74,7 @@ func (c tiered) fill() {
 	time.Sleep(time.Second)
 	c.produce(c.nodes[0])
 	for _, n := range c.nodes {
-		for _, led := range n.partitions.Leading() {
+		for _, led := range n.parts.Partitions.Leading() {
 			if tiers := led.Partition.Tiers(); tiers.LocalStart != 1 || tiers.TieredEnd != 1 {
 				c.t.Fatalf("partition %d has %+v", led.Index, tiers)
 			}
@@ -83,7 +85,7 @@ func (c tiered) fill() {
 // fetch reads partition i from offsets[i]. The duration is in whole tenths of a second.
 func (c tiered) fetch(maxWaitMs int32, offsets ...int64) ([]kmsg.FetchResponseTopicPartition, time.Duration) {
 	c.t.Helper()
-	topic, _ := c.nodes[0].catalog.Snapshot().ByName("orders")
+	topic, _ := c.nodes[0].parts.Catalog.Snapshot().ByName("orders")
 	request := kmsg.NewPtrFetchRequest()
 	request.MaxWaitMillis, request.MinBytes, request.IsolationLevel = maxWaitMs, 1, 1
 	request.Topics = []kmsg.FetchRequestTopic{{TopicID: topic.ID}}
@@ -183,10 +185,10 @@ func TestBrokerWithoutTheURLKeepsRemoteRecords(t *testing.T) {
 	playTiered(t, 1, clusterdir.MirrorLevel, func(c tiered) {
 		c.fill()
 		restart := func(overrides []string) *node {
-			c.activeController().stop()
+			c.activeController().process.Terminate()
 			time.Sleep(5 * time.Second)
 			c.overrides = overrides
-			n := c.startAs(0)
+			n := c.startAgain(c.nodes[0])
 			time.Sleep(5 * time.Second)
 			return n
 		}

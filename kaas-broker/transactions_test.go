@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"context"
@@ -15,13 +15,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-func (f *faulty) transactional(id string) *kgo.Client {
+func (f *fixture) transactional(id string) *kgo.Client {
 	return f.client(f.nodes[len(f.nodes)-1], kgo.TransactionalID(id), kgo.TransactionTimeout(2*time.Minute),
 		kgo.DefaultProduceTopic("orders"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 }
 
 // begin opens a transaction with one record in each partition of the topic.
-func (f *faulty) begin(producer *kgo.Client, value string) {
+func (f *fixture) begin(producer *kgo.Client, value string) {
 	f.t.Helper()
 	must.Succeed(f.t, producer.BeginTransaction())
 	var records []*kgo.Record
@@ -34,7 +34,7 @@ func (f *faulty) begin(producer *kgo.Client, value string) {
 }
 
 // readCommitted returns the values that a read_committed consumer gets of partition 0.
-func (f *faulty) readCommitted() (values []string) {
+func (f *fixture) readCommitted() (values []string) {
 	consumer := f.client(f.nodes[len(f.nodes)-1], kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{"orders": {0: kgo.NewOffset().AtStart()}}))
 	defer consumer.Close()
@@ -50,13 +50,13 @@ func (f *faulty) readCommitted() (values []string) {
 // an abort in place of the commit, and returns the result of that abort.
 func TestConfirmedCommitIsCommittedAfterALowering(t *testing.T) {
 	testtier.Change(t)
-	for name, beforeCommit := range map[string]func(*faulty){
-		"at level 2":    func(*faulty) {},
-		"timed out":     func(*faulty) { time.Sleep(3 * time.Minute) },
-		"after a raise": func(f *faulty) { must.Succeed(f.t, f.updateLevel(f.nodes[0], upgrade, 3, false)) },
+	for name, beforeCommit := range map[string]func(*fixture){
+		"at level 2":    func(*fixture) {},
+		"timed out":     func(*fixture) { time.Sleep(3 * time.Minute) },
+		"after a raise": func(f *fixture) { must.Succeed(f.t, f.updateLevel(f.nodes[0], upgrade, 3, false)) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			playFaulty(t, 2, nil, func(f *faulty) {
+			playCluster(t, 2, nil, func(f *fixture) {
 				producer := f.transactional("payments")
 				defer producer.Close()
 				f.begin(producer, "before")
@@ -78,7 +78,7 @@ func TestSlowSyncsOnlyDelay(t *testing.T) {
 	testtier.NightlyWithRace(t)
 	for _, delay := range []time.Duration{2 * time.Second, 5 * time.Second} {
 		t.Run(fmt.Sprint(delay), func(t *testing.T) {
-			playFaulty(t, 3, nil, func(f *faulty) {
+			playCluster(t, 3, nil, func(f *fixture) {
 				f.disturb(func(op vfs.Op) error {
 					if !op.After && (op.Kind == vfs.OpSync || op.Kind == vfs.OpSyncDir) {
 						time.Sleep(delay)
@@ -112,14 +112,14 @@ func TestSlowSyncsOnlyDelay(t *testing.T) {
 				commit("first")
 				// The request may time out. The failover below counts the topic's partitions.
 				f.t.Log("create a topic:", f.nodes[1].CreateTopic(f.t.Context(), "more", 3, nil))
-				f.kill(f.nodes[0])
+				f.nodes[0].process.Kill()
 				eventually("fail over", func() error {
 					if a, b := f.nodes[1].Report(), f.nodes[2].Report(); a.PartitionsLed+b.PartitionsLed != testPartitions+3 || a.SlotsLed+b.SlotsLed != cluster.DefaultSlots {
 						return fmt.Errorf("%+v, %+v", a, b)
 					}
 					return nil
 				})
-				f.startAs(0)
+				f.startAgain(f.nodes[0])
 				commit("second")
 				eventually("lower the level", func() error { return f.updateLevel(f.nodes[1], downgrade, 1, false) })
 				if values := f.readCommitted(); !slices.Equal(values, []string{"first", "second"}) {

@@ -1,31 +1,34 @@
-package broker
+package broker_test
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-controller/memnet"
+	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
 // All brokers of a new cluster use its volumes soon, but for one on whose machine a volume is not
 // mounted.
 func TestClusterOpensItsVolumes(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		shared, unmounted := fileserver.New(fileserver.Policy{}), vfs.NewMem(1<<20)
-		clients := []vfs.FS{shared.Client("0").Process("0"), shared.Client("1").Process("1"), unmounted}
-		r := &ruled{t: t, network: memnet.New(), server: fileserver.New(fileserver.Policy{}), bulk: func(node int) vfs.FS { return clients[node] }}
-		defer time.Sleep(time.Minute) // lets abandoned connections end too
-		defer r.end()
-		for range clients {
-			r.start()
+	var unmounted vfs.FS
+	prepare := func(f *fixture) {
+		withBulk(f)
+		unmounted = vfs.NewMem(1 << 20)
+		f.adjust = func(p *testcluster.Process, o *broker.Options) {
+			if p.Node == 3 {
+				o.OpenVolume = func(config.Volume) (vfs.FS, error) { return unmounted, nil }
+			}
 		}
+	}
+	playStarted(t, 3, prepare, func(f *fixture) {
+		t := f.t
 		time.Sleep(20 * time.Second)
-		for i, n := range r.nodes {
+		for i, n := range f.nodes {
 			if offline := n.Report().VolumesAway; (len(offline) > 0) != (i == 2) {
-				t.Errorf("broker %d: away are %+v", i, offline)
+				t.Errorf("broker %d: away are %+v", n.id(), offline)
 			}
 		}
 		root, err := unmounted.OpenDir(".")

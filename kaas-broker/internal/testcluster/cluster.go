@@ -42,6 +42,9 @@ type Options struct {
 	Adjust func(*Process, *broker.Options)
 	// Tolerated are errors with which a broker may end, besides those injected into its mounts.
 	Tolerated []error
+	// UnsafeMounts is for tests whose Adjust puts a misbehaving file system in front of a volume.
+	// Without it, the test fails if a broker finds a volume unsafe.
+	UnsafeMounts bool
 	// Beside is a cluster whose network this one shares, as the source of a mirror does.
 	Beside *Cluster
 }

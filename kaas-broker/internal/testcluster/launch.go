@@ -16,7 +16,12 @@ import (
 
 // StartBroker starts a process in the background. It has the address of the node's previous process,
 // unless that still lives. The test fails if the process ends with an error that no fault explains.
-func (c *Cluster) StartBroker(node int) *Process {
+func (c *Cluster) StartBroker(node int) *Process { return c.start(node, false) }
+
+// StartElsewhere is StartBroker with an address that no previous process had, like a new pod.
+func (c *Cluster) StartElsewhere(node int) *Process { return c.start(node, true) }
+
+func (c *Cluster) start(node int, elsewhere bool) *Process {
 	ctx, cancel := context.WithCancel(context.Background())
 	p := &Process{Node: node, cluster: c, cancel: cancel, opened: make(chan struct{}), ended: make(chan struct{})}
 	p.changed.L = &p.mu
@@ -25,7 +30,7 @@ func (c *Cluster) StartBroker(node int) *Process {
 	switch old := c.current[node-1]; {
 	case old == nil:
 		p.IP = fmt.Sprintf("10.%d.%d.1", node, c.subnet)
-	case old.Lives():
+	case elsewhere || old.Lives():
 		p.IP = fmt.Sprintf("10.%d.%d.%d", node, c.subnet, number)
 	default:
 		p.IP = old.IP
@@ -102,7 +107,7 @@ func (p *Process) run(ctx context.Context) error {
 	close(p.opened)
 	defer func() {
 		// The file servers are safe, whatever happens to them.
-		if unsafe := b.Report().VolumesUnsafe; len(unsafe) > 0 {
+		if unsafe := b.Report().VolumesUnsafe; len(unsafe) > 0 && !c.options.UnsafeMounts {
 			c.t.Errorf("false alarm on broker %s: %+v", p.Name, unsafe)
 		}
 	}()

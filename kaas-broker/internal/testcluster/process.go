@@ -101,6 +101,9 @@ func (p *Process) Stop() error {
 	return p.err
 }
 
+// Terminate is Stop without waiting for the end.
+func (p *Process) Terminate() { p.cancel() }
+
 // Kill ends the process as SIGKILL does.
 func (p *Process) Kill() {
 	p.Disconnect()
