@@ -140,6 +140,10 @@ func (r *request) end() (string, error) {
 		end.Version = 5
 	}
 	response, err := ask[*kmsg.EndTxnResponse](r.client, r.coordinator(transactionKey, id), end)
+	// A coordinator that has moved refuses the first protocol's request once, in case it is a late copy.
+	if end.Version == 3 && errors.Is(err, kerr.ConcurrentTransactions) {
+		response, err = ask[*kmsg.EndTxnResponse](r.client, r.coordinator(transactionKey, id), end)
+	}
 	// After a downgrade, a commit awaits its markers. Clients retry this error, unlike ask.
 	for began := time.Now(); p.downgraded && errors.Is(err, kerr.ConcurrentTransactions) && time.Since(began) < requestTimeout; {
 		time.Sleep(100 * time.Millisecond)
