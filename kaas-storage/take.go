@@ -149,11 +149,15 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 		return nil, err
 	}
 	v.WarnIfNotFencing(&e.options.Logger)
-	e.metrics.takeover(ctx, time.Since(began))
-	p.reportRecovery(t)
+	e.reportTakeover(ctx, p, t, time.Since(began))
 	p.checkLiteral(given)
-	p.logger().Debug().Ctx(ctx).Int64("log_start", t.Manifest.LogStart).Int64("log_end", t.Tail.End).Dur("took", time.Since(began)).Msg("took over partition")
 	return p, nil
+}
+
+func (e *Engine) reportTakeover(ctx context.Context, p *Partition, t *recovery.Takeover, took time.Duration) {
+	e.metrics.takeover(ctx, took)
+	p.reportRecovery(t)
+	p.logger().Debug().Ctx(ctx).Int64("log_start", t.Manifest.LogStart).Int64("log_end", t.Tail.End).Dur("took", took).Msg("took over partition")
 }
 
 // progressInterval is the time between two calls of TakeOptions.Progress.

@@ -21,19 +21,24 @@ func (m *Manager) Shutdown(ctx context.Context) error {
 	handovers.SetLimit(m.options.Parallel)
 	for i, p := range led {
 		handovers.Go(func() error {
-			if p.Err() != nil {
-				p.Abandon()
-				return nil
-			}
-			err := p.Handover(ctx)
-			if m.options.Fenced != nil || !errors.Is(err, storage.ErrFenced) {
-				errs[i] = err
-			}
+			errs[i] = m.handOverAtShutdown(ctx, p)
 			return nil
 		})
 	}
 	_ = handovers.Wait()
 	return errors.Join(errs...)
+}
+
+func (m *Manager) handOverAtShutdown(ctx context.Context, p *storage.Partition) error {
+	if p.Err() != nil {
+		p.Abandon()
+		return nil //nolint:nilerr // The leadership had ended before the shutdown.
+	}
+	err := p.Handover(ctx)
+	if m.options.Fenced == nil && errors.Is(err, storage.ErrFenced) {
+		return nil
+	}
+	return err
 }
 
 // endAll gives all entries up and returns what they had open. Nothing is taken over from then on.
