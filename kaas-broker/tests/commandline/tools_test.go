@@ -197,7 +197,9 @@ func TestResetOffsetsLikeKafka(t *testing.T) {
 		fill(r)
 		r.must(r.admin.CommitAllOffsets(r.t.Context(), r.name, kadm.Offsets{r.name: {0: {Topic: r.name, At: 3, LeaderEpoch: -1}}}))
 	}, func(r *trial) string {
-		if strings.Contains(r.Stderr, "warning:") || strings.Contains(r.Stderr, "New offset (") {
+		// Both tools warn of an offset that is out of range, but only kaas warns of skipped records.
+		warnings := strings.ReplaceAll(r.Stderr, "warning: the group skips", "")
+		if strings.Contains(warnings, "warning:") || strings.Contains(warnings, "New offset (") {
 			return r.committed() + " with a warning"
 		}
 		return r.committed()
