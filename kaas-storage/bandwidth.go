@@ -36,7 +36,8 @@ func (v *Volume) QueueTime() time.Duration { return v.state().Bandwidth.QueueTim
 // wait takes that long, or ctx ends, probe is not called.
 func (v *Volume) Quiesce(ctx context.Context, probe func()) { v.state().Bandwidth.Quiesce(ctx, probe) }
 
-// reviewBandwidth runs once a second for each volume that has partitions here.
+// reviewBandwidth reports a volume's traffic to the metrics, and logs when its saturation begins or
+// ends. It runs once a second for each volume that has partitions here.
 func (e *Engine) reviewBandwidth(v *volume.Volume, failingOver bool) {
 	report := v.Bandwidth.Review(failingOver, e.options.IODeadline)
 	for _, usage := range report.Usage {
@@ -54,7 +55,8 @@ func (e *Engine) reviewBandwidth(v *volume.Volume, failingOver bool) {
 // default batch of the Java producer, whose floods would otherwise bypass the limit.
 const smallCommit = 8 << 10
 
-// queueTime is positive if the partition's large commits wait for the volume's bandwidth.
+// queueTime returns the commitQueue of SetIOLimits, or 0 if the partition is exempt from that
+// limit. Large commits wait for bandwidth only if it is positive.
 func (c *committer) queueTime() time.Duration {
 	if c.p.volume.Local || c.p.essential {
 		return 0
@@ -62,7 +64,8 @@ func (c *committer) queueTime() time.Duration {
 	return time.Duration(c.p.engine.commitQueue.Load())
 }
 
-// largestSync bounds the bytes of a group and of a write buffer, because one commit always runs.
+// largestSync returns the limit in bytes for a commit group and for a write buffer. The window
+// always admits one commit, however large, so the size of a commit needs a limit of its own.
 func (c *committer) largestSync() int64 {
 	if queue := c.queueTime(); queue > 0 {
 		return c.p.volume.Bandwidth.CommitLimit(queue)
@@ -70,8 +73,9 @@ func (c *committer) largestSync() int64 {
 	return math.MaxInt64
 }
 
-// enterWindow waits for the volume's bandwidth. It must not have a permit meanwhile, because the
-// commits in flight may need one to end.
+// enterWindow waits until the commit fits into the volume's window, which is the limit on the bytes
+// of large commits in flight. The caller must not have a permit of the volume, because the commits
+// in flight may need one to finish.
 func (c *committer) enterWindow(next *commit) error {
 	queue := c.queueTime()
 	bytes := c.unsent(next)
@@ -87,7 +91,8 @@ func (c *committer) enterWindow(next *commit) error {
 	return nil
 }
 
-// leaveWindow does nothing for a commit that has bypassed the window, or has left it already.
+// leaveWindow frees the commit's share of the window. sent says that its bytes have reached the
+// server. It does nothing for a commit that has bypassed the window or has already left it.
 func (c *committer) leaveWindow(done *commit, sent bool) {
 	if done.turn != nil {
 		c.p.volume.Bandwidth.EndCommit(done.turn, sent)

@@ -61,7 +61,9 @@ func (c *checkpointer) scheduleLocked() {
 const (
 	// largeManifest is the size in bytes above which a small tail is not worth an early checkpoint.
 	largeManifest = 64 << 10
-	// learnedTimestamps is how many time indexes take as many file calls as a checkpoint.
+	// learnedTimestamps is how many segments' largest timestamps, learned since the manifest was
+	// written, justify a new one. Reading that many time indexes takes as many file calls as a
+	// checkpoint.
 	learnedTimestamps = 4
 )
 
@@ -107,7 +109,9 @@ func (c *checkpointer) noteOutdated() bool {
 	}
 	c.p.mu.Lock()
 	defer c.p.mu.Unlock()
-	c.stored.outdated = 2*len(c.p.producers) < c.stored.producers || c.stored.untimed-untimed >= learnedTimestamps
+	mostProducersExpired := 2*len(c.p.producers) < c.stored.producers
+	learned := c.stored.untimed - untimed
+	c.stored.outdated = mostProducersExpired || learned >= learnedTimestamps
 	return c.stored.outdated
 }
 
@@ -116,11 +120,14 @@ const (
 	tailBudget = 16 << 20
 	// tailCheckpoints is how many checkpoints may run at once to keep that budget.
 	tailCheckpoints = 16
-	// manifestsPerLongTail is how many times as large as its manifest a tail must be for that.
+	// manifestsPerLongTail is the smallest tail that shortenTails checkpoints, as a multiple of the
+	// size of the partition's manifest.
 	manifestsPerLongTail = 8
 )
 
-// countTails notes how many partitions the margin and the tails must allow for.
+// countTails stores the number of partitions, and the number and total size of their tails. The
+// volume derives its margin of free space and its limit for a tail from them. A tail is the part of
+// a log after its recovery point.
 func countTails(s *volume.Space, partitions []*Partition) {
 	var tails, bytes int64
 	for _, p := range partitions {
@@ -151,7 +158,7 @@ func shortenTails(partitions []*Partition) {
 	for _, p := range partitions {
 		p.mu.Lock()
 		c := &p.checkpointer
-		if c.dirty.checkpointed {
+		if c.dirty.checkpointing {
 			running++
 		} else {
 			total += c.dirty.bytes

@@ -38,8 +38,8 @@ type commit struct {
 	repeat bool // the journal has refused the group or failed, so it needs a direct commit
 }
 
-// store is the first stage of a commit. The order is the promise: written, synced with everything
-// before it, checked, and only then published and acknowledged.
+// store is the first stage of a commit: see committer. It writes the group, and then, depending on
+// the commit's kind, syncs all that is written or copies the group into the journal.
 func (c *committer) store(next *commit) (err error) {
 	defer func() {
 		// The journal has yet to send an entry's bytes, so its commit stays in the window until finish.
@@ -115,7 +115,8 @@ func (c *committer) checkClaim() error {
 	return nil
 }
 
-// withPermit makes file calls with a permit of the volume.
+// withPermit runs calls with a permit, which is one of the volume's limited places for concurrent
+// file calls. The watchdog covers the wait for the permit too.
 func (c *committer) withPermit(watch *logdir.Watchdog, calls func() error) error {
 	watch.Begin()
 	defer watch.End()
@@ -180,7 +181,8 @@ func (c *committer) storeJournaled(next *commit) error {
 	return nil
 }
 
-// journalSource is a partition as trimming sees it.
+// journalSource lets a journal ask a partition to sync its segments. The journal can remove one of
+// its files only when the records of all entries in it are in synced segments.
 type journalSource struct{ p *Partition }
 
 func (s journalSource) Synced() int64 {

@@ -13,7 +13,9 @@ import (
 // stored copy of its records.
 const bufferAge = 30 * time.Second
 
-// buffersOn is false on a local disk, where a killed process writes nothing back.
+// buffersOn reports whether journaled groups on the volume may wait in write buffers. Buffers let a
+// killed process end sooner, because it has fewer files to write back. On a local disk it writes
+// nothing back, so there are no buffers.
 func (e *Engine) buffersOn(v *volume.Volume) bool { return e.buffers.Limit > 0 && !v.Local }
 
 // buffer copies a journaled group into its segment's write buffer, or reports false.
@@ -26,7 +28,8 @@ func (c *committer) buffer(g *commitGroup, file vfs.File) bool {
 	return p.volume.MayBuffer(budget.Used()+g.bytes) && g.segment.Buffer(budget, file, g.buffers, g.position, g.bytes)
 }
 
-// scheduleBufferSyncLocked spreads the syncs by label, because partitions often begin together.
+// scheduleBufferSyncLocked starts the timer for the sync of the write buffer, unless it is running.
+// A hash of the label spreads the delays, because partitions often begin to buffer together.
 func (c *committer) scheduleBufferSyncLocked() {
 	if c.unsynced.bufferTimer != nil || !c.openLocked() {
 		return
@@ -46,8 +49,9 @@ func (c *committer) bufferDueLocked(g *commitGroup) bool {
 	return c.unsynced.bufferExpired || size > c.largestSync() || c.p.engine.buffers.Crowded(size, g.bytes)
 }
 
-// close follows the last commit. An abandoned partition may wait long for its next leader, so its
-// buffer becomes a second copy beside the journal. A fenced or failed leader writes nothing more.
+// close releases the unsynced segments after the last commit. An abandoned partition first writes
+// its buffers out: it may wait long for its next leader, and the journal would be the only copy
+// until then. A fenced or failed leader writes nothing more.
 func (c *committer) close() {
 	abandoned := errors.Is(c.p.Err(), ErrClosed)
 	for _, s := range c.unsynced.segments {

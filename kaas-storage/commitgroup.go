@@ -9,19 +9,20 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 )
 
-// usualBatches is how many batches a group holds without a slice of its own: as many as one client
-// has requests under way.
+// usualBatches is how many batches fit into a group without a further allocation. It is the number
+// of requests that one client has in flight.
 const usualBatches = 5
 
-// commitGroup is a run of appends that share one write, one sync and one fence check.
+// commitGroup is a series of consecutive appends to one segment that share one write, one sync and
+// one claim check.
 type commitGroup struct {
 	segment  *segment.Segment
-	position int64
-	buffers  [][]byte
+	position int64    // the byte position of the first batch in the segment
+	buffers  [][]byte // the batches, in their callers' memory; nil after forget
 	batches  int
 	bytes    int64
 	records  int64
-	end      int64 // behind the last record
+	end      int64 // the offset after the last record
 	sync     bool  // a sync is asked for whatever FlushMessages says
 	started  bool  // the committer has taken it: it takes no more appends
 
@@ -38,7 +39,7 @@ type commitGroup struct {
 	written milestone
 	durable milestone
 
-	first [usualBatches][]byte // where buffers begin
+	first [usualBatches][]byte // the initial backing array of buffers
 }
 
 func newCommitGroup(s *segment.Segment) *commitGroup {
@@ -58,7 +59,8 @@ func (g *commitGroup) add(b batch.Batch) {
 	}
 }
 
-// forget gives the batches' bytes back.
+// forget drops the group's references to the batches, whose memory belongs to the callers of
+// Append.
 func (g *commitGroup) forget() {
 	g.buffers = nil
 	clear(g.first[:])
@@ -93,7 +95,8 @@ func (m *milestone) reach(err error) {
 	}
 }
 
-// pending is closed when the milestone is reached; nil when it has been.
+// pending returns a channel that is closed when the milestone is reached, or nil if that has
+// already happened.
 func (m *milestone) pending() <-chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -106,7 +109,8 @@ func (m *milestone) pending() <-chan struct{} {
 	return m.waiting
 }
 
-// wait returns what came of it. A milestone that is reached counts even if ctx has ended too.
+// wait blocks until the milestone is reached, and returns its error. If ctx has ended too, the
+// milestone's result takes precedence.
 func (m *milestone) wait(ctx context.Context) error {
 	if pending := m.pending(); pending != nil {
 		select {

@@ -44,12 +44,14 @@ func (c *committer) mayOverlapLocked(next commit) bool {
 	return next.group.segment == last.group.segment && next.kind == last.kind && next.journal == last.journal
 }
 
-// mayOverlap is false with a commit interval, which asks for fewer calls.
+// mayOverlap reports whether a commit on the volume may begin before the previous one has ended.
+// Options.CommitInterval rules that out, because its purpose is to make fewer file calls.
 func (e *Engine) mayOverlap(v *volume.Volume) bool {
 	return e.options.CommitInterval <= 0 && v.Overlap.Allowed()
 }
 
-// syncDueLocked reports whether the commit of g, which may be nil, has to be durable.
+// syncDueLocked reports whether the next commit has to be durable before it is published. g is its
+// group, or nil if no group is queued.
 func (c *committer) syncDueLocked(g *commitGroup) bool {
 	u := c.unsynced // a copy, to which g is added
 	flush := c.p.config.Load().FlushMessages
@@ -92,7 +94,8 @@ func (c *committer) chooseLocked(g *commitGroup) (commitKind, *ownJournal) {
 	if b == nil || b.journal.Err() != nil {
 		return ownClaim, nil
 	}
-	// The journal saves calls only if other partitions commit at the same time.
+	// The journal saves calls only if other partitions commit at the same time. Its count includes
+	// this partition if that has commits in flight.
 	others := b.journal.committing.Load()
 	if len(c.inFlight) > 0 && c.inFlight[0].journal == b.journal {
 		others--
@@ -113,17 +116,22 @@ func (c *committer) mayJournalLocked(g *commitGroup, j *ownJournal) bool {
 	if g == nil || g.inSegment || c.bufferDueLocked(g) {
 		return false
 	}
-	// The groups in flight count too, or overlap would cut bulk data into groups that are written twice.
+	// Bulk data bypasses the journal, so that it is written only once. The groups in flight count
+	// too, because overlapping commits cut bulk data into small groups.
 	if g.position+g.bytes-c.groups[0].position > p.engine.options.Journal.MaxGroupBytes {
 		return false
 	}
-	// A roll syncs, so that one segment at most waits for a trim, and so that compaction, which only
-	// reads below synced offsets, can take the segment before. On a file server a leader's first
-	// segment syncs too: a killed process writes back each unsynced file before its sockets close,
-	// which after a new topic's first records would delay the failover by seconds.
+	// The first group of a segment is committed directly:
+	//   - after a roll, so that at most one segment waits for the journal's trim;
+	//   - on a file server, because a killed process writes back each unsynced file before its
+	//     sockets close, which after a new topic's first records would delay the failover by
+	//     seconds;
+	//   - in a compacted log, because compaction takes a segment only when the next has synced
+	//     records.
 	if g.position == 0 && (c.lastWritten != nil || j.remote || p.config.Load().Compact) {
 		return false
 	}
-	// A replay stops at the first record that is neither synced nor journaled.
+	// Every earlier record must be synced or journaled, because a replay stops at the first gap. If
+	// a caller waits for a sync anyway, the group shares that sync.
 	return !c.unsynced.unjournaled && len(c.syncWaits) == 0 && p.volume.HasJournalSpace()
 }

@@ -46,16 +46,17 @@ type committer struct {
 	p          *Partition
 	work       func()                          // calls run; made once, because every burst of appends starts it
 	confirming sync.WaitGroup                  // the commits in the second stage
-	spareWatch atomic.Pointer[logdir.Watchdog] // for the next of them
-	// needsEvidence turns the write buffer off while an older manifest exists and this leader has
-	// synced nothing: recovery.MissedManifest needs a record of its epoch in a segment.
+	spareWatch atomic.Pointer[logdir.Watchdog] // kept for reuse by the next claim check
+	// needsEvidence turns the write buffer off until this leader's first sync, if an older manifest
+	// may still exist. Should this leader's manifest be lost, recovery.MissedManifest can detect
+	// that only by a record of this epoch in a segment's file.
 	needsEvidence atomic.Bool
 	// urgent is set while appends are refused until the queued ones are synced, as in a handover.
 	urgent atomic.Bool
 
 	// Guarded by Partition.mu.
 	groups    []*commitGroup // not yet published, oldest first
-	inFlight  []*commit      // of the first groups, or one without a group
+	inFlight  []*commit      // the commits of the first groups, or one commit without a group
 	writing   bool           // there is a writer
 	unsynced  unsynced
 	synced    int64 // the offset after the last synced and checked record
@@ -72,10 +73,10 @@ type committer struct {
 // is trimmed or their write buffer is due, and others for a second at most.
 type unsynced struct {
 	segments  []*segment.Segment // oldest first
-	directory bool               // a new segment's name
+	directory bool               // a segment's file is new, so the directory needs a sync
 	bytes     int64              // only those that are not in a journal
 	records   int64              // likewise
-	due       bool               // the longest delay has passed
+	due       bool               // syncSoonLocked has asked for a sync
 	timer     *time.Timer
 	// unjournaled is set when a group was published without a sync or a journal entry.
 	unjournaled bool
@@ -136,7 +137,7 @@ func (c *committer) openGroupLocked(s *segment.Segment, size int64) *commitGroup
 	return g
 }
 
-// groupOfLocked returns the group that holds offset, or nil if that is published.
+// groupOfLocked returns the group that contains offset, or nil if that group is published.
 func (c *committer) groupOfLocked(offset int64) *commitGroup {
 	for _, g := range c.groups {
 		if offset < g.end {
@@ -164,8 +165,9 @@ func (c *committer) startLocked() {
 	}
 }
 
-// run begins as the writer. It gives that role up for the second stage of each commit, and returns
-// if another goroutine has it afterwards.
+// run commits groups until none can begin. Its goroutine starts as the writer, and gives that role
+// up for the second stage of each commit. It returns if another goroutine has taken the role
+// meanwhile.
 func (c *committer) run() {
 	if err := c.p.completion.await(c.p.engine.ctx); err != nil {
 		c.p.fail(err)
@@ -193,7 +195,8 @@ func (c *committer) run() {
 	}
 }
 
-// begin returns the next commit, or nil after it has ended the writer's role.
+// begin puts the next commit in flight and returns it. If none can begin, it gives up the writer's
+// role and returns nil.
 func (c *committer) begin() *commit {
 	c.p.mu.Lock()
 	defer c.p.mu.Unlock()
@@ -252,8 +255,9 @@ func (c *committer) finish(stored *commit) (writer bool) {
 	return true
 }
 
-// publishEndedLocked publishes in order, up to the first commit that has not ended or has to be
-// repeated. Such a commit and all after it go back into the queue once they have ended.
+// publishEndedLocked publishes the commits in flight in order, and stops at the first that has not
+// ended or has to be repeated. A commit to repeat goes back into the queue with all later ones, as
+// soon as all of them have ended.
 func (c *committer) publishEndedLocked() {
 	for len(c.inFlight) > 0 && c.inFlight[0].ended && !c.inFlight[0].repeat {
 		c.publishLocked(c.inFlight[0])
@@ -346,7 +350,8 @@ func (c *committer) failLocked(err error) {
 	c.finishSyncWaitsLocked(err)
 }
 
-// progress returns the end of the synced records, and the last own segment that has a batch.
+// progress returns the offset after the last synced and checked record, and the last segment of
+// this leader's epoch that has a batch, or nil.
 func (c *committer) progress() (synced int64, last *segment.Segment) {
 	c.p.mu.Lock()
 	defer c.p.mu.Unlock()
@@ -365,8 +370,9 @@ func (c *committer) scheduleSyncLocked() {
 	})
 }
 
-// awaitInterval lets a small group of an unbound partition grow. For a bound one the journal keeps
-// the interval.
+// awaitInterval delays a small commit until Options.CommitInterval has passed since the previous
+// one began, so that its group can grow. A partition that is bound to a journal does not wait here,
+// because the journal keeps the interval.
 func (c *committer) awaitInterval() {
 	p := c.p
 	o := &c.p.engine.options

@@ -12,9 +12,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// writeGroup writes at the segment's end. No other bytes were ever written to the position: it was
-// assigned under the mutex, and after a failed write only the same group may follow. A new file is
-// made here, by exclusive creation, not at the roll: a segment without a batch has no file.
+// writeGroup writes a group at the end of its segment, or into the segment's write buffer. It does
+// not sync. No other bytes were ever written to the group's position, because the position was
+// assigned under Partition.mu, and only the same group may follow a failed write.
+//
+// The first write creates the segment's file, exclusively. A roll does not, so a segment without a
+// batch has no file.
 func (c *committer) writeGroup(g *commitGroup, kind commitKind) error {
 	p := c.p
 	if err := c.leaveSegment(g.segment); err != nil {
@@ -47,7 +50,10 @@ func (c *committer) writeGroup(g *commitGroup, kind commitKind) error {
 	}
 	g.segment.Written = g.position + g.bytes
 	g.inSegment = true
-	// While partitions share the journal, their next small commits do not sync the segment.
+	// Extend writes zeros after the group. The next small commits overwrite them without changing
+	// the file's length, which makes their syncs cheaper. That pays only if each commit syncs the
+	// segment, as is likely with ownClaim and FlushMessages 1. The other kinds of commit use the
+	// journal or skip the sync.
 	if kind == ownClaim && config.FlushMessages <= 1 {
 		g.segment.Extend(p.volume, file, g.bytes, config.SegmentBytes)
 	}
@@ -67,7 +73,8 @@ func (c *committer) writeGroup(g *commitGroup, kind commitKind) error {
 	return nil
 }
 
-// releaseBuffers tells producers with acks=1 that the group is written.
+// releaseBuffers gives the memory of a written group's batches back to the callers of Append, and
+// wakes those in Ticket.WaitWritten. The tail cache takes its copy first.
 func (c *committer) releaseBuffers(g *commitGroup) {
 	c.cacheWritten(g)
 	c.p.mu.Lock()
@@ -76,8 +83,10 @@ func (c *committer) releaseBuffers(g *commitGroup) {
 	g.written.reach(nil)
 }
 
-// leaveSegment completes the segment that was written last, before a next one has a file, and
-// closes it if it is synced: there may be any number of these.
+// leaveSegment completes the previous segment when the writer moves on to next. It writes out the
+// write buffer and cuts off the zeros of Segment.Extend. That must happen before next has a file,
+// because a later leader counts all bytes of every segment but the last. It also closes the
+// previous file unless that is in use, so that open files do not pile up.
 func (c *committer) leaveSegment(next *segment.Segment) error {
 	last := c.lastWritten
 	c.lastWritten = next
@@ -95,9 +104,9 @@ func (c *committer) leaveSegment(next *segment.Segment) error {
 	return nil
 }
 
-// syncWritten syncs every segment written since the last sync, oldest first, and the directory if a
-// segment is new: a walk over the segments after a crash ends at the first gap, so a newer segment
-// must not survive an older one.
+// syncWritten syncs every segment that was written since the last sync, and then the directory if a
+// segment is new. The oldest segment goes first, because recovery after a crash stops at the first
+// gap, so a newer segment must not survive an older one.
 func (c *committer) syncWritten() error {
 	p := c.p
 	p.mu.Lock()
@@ -135,8 +144,9 @@ func (c *committer) syncWritten() error {
 	return nil
 }
 
-// storeWhenFull goes on with a commit that has failed with ENOSPC or EDQUOT. A write that was
-// refused is repeated, with the same bytes at the same position; a sync never is.
+// storeWhenFull handles a commit that has failed with ENOSPC or EDQUOT. If mayWriteAgain allows it,
+// the write is repeated once, with the same bytes at the same position. A failed sync is never
+// repeated. The result is nil if the second attempt has stored the commit.
 func (c *committer) storeWhenFull(failed *commit, err error) error {
 	p := c.p
 	g := failed.group
@@ -156,7 +166,8 @@ func (c *committer) storeWhenFull(failed *commit, err error) error {
 	return err
 }
 
-// syncPublished syncs the groups before a refused one, which lets the partition be suspended.
+// syncPublished syncs the groups that were published before a refused write. Partition.suspend
+// requires that every published record is synced.
 func (c *committer) syncPublished() error {
 	flush := &commit{kind: ownClaim}
 	if err := c.store(flush); err != nil {
@@ -173,8 +184,9 @@ func (c *committer) syncPublished() error {
 	return nil
 }
 
-// mayWriteAgain reports whether only the write of g has failed. An NFS client also reports the loss
-// of earlier unsynced writes that way, and only once.
+// mayWriteAgain reports whether the failed write of g may be repeated, which requires that the
+// error concerns g alone. On a file server that is certain only if all earlier writes are synced:
+// an NFS client reports the loss of an earlier write as the error of a later one, and only once.
 func (c *committer) mayWriteAgain(g *commitGroup) bool {
 	if g == nil || !g.refused {
 		return false
@@ -186,22 +198,33 @@ func (c *committer) mayWriteAgain(g *commitGroup) bool {
 	return c.openLocked() && !earlierWritesAtRisk
 }
 
-// isUnsynced reports whether a read has failed in bytes that were published without a sync.
+// isUnsynced reports whether a read has failed in bytes that were published without a sync. If the
+// error has no position, it is enough that its file has such bytes.
 func (c *committer) isUnsynced(err error) bool {
-	at := &CorruptionError{Offset: -1}
-	failed := (*StorageError)(nil)
-	if !errors.As(err, &at) {
-		if !errors.As(err, &failed) || failed.Op != segment.OpReadLog {
-			return false
-		}
-		at.File = path.Base(failed.Path)
+	file, position, found := locateReadError(err)
+	if !found {
+		return false
 	}
 	c.p.mu.Lock()
 	defer c.p.mu.Unlock()
 	for _, s := range c.unsynced.segments {
-		if synced := s.Synced.Load(); at.File == s.Log.Name.String() && synced < s.Committed.Load() {
-			return at.Offset < 0 || at.Offset >= synced
+		syncedBytes := s.Synced.Load()
+		if file == s.Log.Name.String() && syncedBytes < s.Committed.Load() {
+			return position < 0 || position >= syncedBytes
 		}
 	}
 	return false
+}
+
+// locateReadError returns the name of the file and the byte position at which a read has failed.
+// The position is negative if it is unknown. found is true for damage, and for a failed read of a
+// log file.
+func locateReadError(err error) (file string, position int64, found bool) {
+	if damage, ok := errors.AsType[*CorruptionError](err); ok {
+		return damage.File, damage.Offset, true // this Offset is a byte position
+	}
+	if failed, ok := errors.AsType[*StorageError](err); ok && failed.Op == segment.OpReadLog {
+		return path.Base(failed.Path), -1, true
+	}
+	return "", -1, false
 }

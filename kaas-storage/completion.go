@@ -8,12 +8,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
 )
 
-// lazyChecks is how many claim checks an incomplete partition makes before it completes early. It
-// is not bound to the journal yet, so a waiting consumer costs it a check of its own each second.
+// lazyChecks is the number of claim checks after which a lazy takeover writes its manifest without
+// waiting for an append. Until then the partition cannot share the journal's checks, so a waiting
+// consumer costs it a check of its own each second.
 const lazyChecks = 3
 
-// completion is the last step of a lazy takeover. Every commit and every holder of maintenance
-// waits for it, except the link of a snapshot, which changes nothing in the partition.
+// completion writes the manifest that a lazy takeover (TakeOptions.Lazy) has postponed. Every
+// commit and every user of checkpointer.maintenance waits for that write. The exception is the link
+// of a snapshot, which changes nothing in the partition.
 type completion struct {
 	p       *Partition
 	pending atomic.Pointer[pendingManifest] // nil once the manifest is written and the claim checked
@@ -21,9 +23,9 @@ type completion struct {
 
 type pendingManifest struct {
 	manifest *manifest.Manifest
-	bound    *ownJournal // that it names
-	writing  chan struct{}
-	checks   atomic.Int32
+	bound    *ownJournal   // the journal that the manifest names, or nil
+	writing  chan struct{} // a lock of capacity 1, held during the write
+	checks   atomic.Int32  // see lazyChecks
 }
 
 func (c *completion) postpone(m *manifest.Manifest, bound *ownJournal) {
@@ -67,7 +69,8 @@ func (c *completion) write(watch *logdir.Watchdog) error {
 	return c.p.claim.Check()
 }
 
-// noteCheck is called for each claim check without a commit.
+// noteCheck counts a claim check that was made without a commit, and starts the write of the
+// manifest at lazyChecks. It counts only if the manifest names a journal.
 func (c *completion) noteCheck() {
 	if pending := c.pending.Load(); pending != nil && pending.bound != nil && pending.checks.Add(1) == lazyChecks {
 		_ = c.p.spawn(func() { _ = c.await(c.p.engine.ctx) }) // the leadership's end reports an error

@@ -18,6 +18,7 @@ type checkGate struct {
 	running *checkRun
 }
 
+// checkRun is one claim check that Confirm has started. done is closed when it has ended.
 type checkRun struct {
 	began time.Time
 	done  chan struct{}
@@ -98,6 +99,8 @@ func (p *Partition) Confirm(ctx context.Context, notBefore time.Time) error {
 	}
 }
 
+// startCheck makes the claim check of run in the background. It reports false, and starts nothing,
+// if the leadership has ended. A failed check ends the leadership.
 func (p *Partition) startCheck(run *checkRun) bool {
 	return p.spawn(func() {
 		err := p.checkOnce()

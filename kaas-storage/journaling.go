@@ -26,7 +26,7 @@ const parallelRebinds = 8
 type journaling struct {
 	p        *Partition
 	journals *journalSet // nil without a volume
-	path     string      // in entries; empty if the partition never binds
+	path     string      // names the partition in journal entries; empty if it never binds
 
 	// binding is set after a manifest that names the journal was written and the partition's claim
 	// checked, and cleared before any other manifest is written.
@@ -57,7 +57,7 @@ func (j *journaling) mayBind() bool {
 }
 
 // needsRebind reports whether the partition's binding differs from what it should be. current is
-// the journal of its place, nil if there is none yet.
+// the open journal of the partition's journalSet, or nil if there is none.
 func (j *journaling) needsRebind(enabled bool, current *ownJournal) bool {
 	select {
 	case <-j.p.ended:
@@ -106,7 +106,8 @@ func (j *journaling) bind(ctx context.Context, next *ownJournal) error {
 	return nil
 }
 
-// use records what the manifest names, after the check that followed it.
+// use lets commits use next, which is nil for no journal. The caller has written a manifest that
+// names next, and has checked the claim afterwards.
 func (j *journaling) use(next *ownJournal) {
 	j.named.Store(next != nil)
 	if next != nil {
@@ -122,8 +123,10 @@ func (j *ownJournal) reference(partition string) *manifest.JournalReference {
 	return &manifest.JournalReference{Name: j.Name(), Partition: partition}
 }
 
-// closeJournal is called when the leadership has ended. If the partition is still bound, its
-// entries must stay for its next leader, which will fence the journal anyway.
+// closeJournal closes the journal of a partition whose leadership has ended while it was bound. The
+// partition's entries must stay for its next leader, so the journal could no longer be trimmed, and
+// that leader will fence it anyway. A partition that closes the journal by a failure of its own is
+// quarantined.
 func (j *journaling) closeJournal(cause error) {
 	b := j.binding.Load()
 	if b == nil {

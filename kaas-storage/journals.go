@@ -55,7 +55,8 @@ func (o JournalOptions) withDefaults() JournalOptions {
 	return o
 }
 
-// journals is the engine's switch for the journal, and its list of places that have journals.
+// journals is the engine's switch for the journal, and its journalSet for each place. A place is a
+// volume and a root directory on it: see TakeOptions.JournalRoot.
 type journals struct {
 	mu        sync.Mutex
 	owner     string // empty while the journal is disabled
@@ -116,8 +117,9 @@ func (j *journals) currentOwner() string {
 	return j.owner
 }
 
-// beginTakeover makes DisableJournal wait for a takeover that may bind, until the engine knows the
-// partition or the last file call of the attempt has returned.
+// beginTakeover registers a takeover that may bind to a journal, so that DisableJournal waits for
+// it. Call end when the engine knows the partition, or when the last file call of a failed attempt
+// has returned.
 func (j *journals) beginTakeover() (end func()) {
 	done := make(chan struct{})
 	j.mu.Lock()
@@ -131,7 +133,8 @@ func (j *journals) beginTakeover() (end func()) {
 	})
 }
 
-// journalsAt returns nil for the volume that stands for unknown ones.
+// journalsAt returns the journalSet of a place, and creates it on first use. It returns nil for
+// Engine.unnamed, the placeholder volume without a file system.
 func (e *Engine) journalsAt(v *volume.Volume, root string) *journalSet {
 	if v.FS == nil {
 		return nil

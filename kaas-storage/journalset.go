@@ -33,23 +33,24 @@ var (
 	errJournalsNotAllowed = errors.New("the volume's identity file does not allow journals")
 )
 
-// journalSet is the engine's own journals in one place: the one that partitions bind to, and
-// closed ones until they are fenced.
+// journalSet is the engine's own journals in one directory of a volume: the open one that
+// partitions bind to, and closed ones until they are retired. To retire a journal is to fence it,
+// and to remove it if possible.
 //
 // At most one journal of a set is open. Any failure closes it for ever, and its partitions commit
-// directly until they are bound to a new one. A closed journal is removed only if no partition needs
-// its entries. Otherwise it stays for the next leaders, and for Engine.SweepJournals.
+// directly until they are bound to a new one. A closed journal is removed only if no partition
+// needs its entries. Otherwise it stays for the next leaders, and for Engine.SweepJournals.
 type journalSet struct {
 	recovery.JournalPlace
 
 	engine    *Engine
-	foreign   *recovery.ForeignJournals
-	rebinding atomic.Bool
-	tidying   atomic.Bool
+	foreign   *recovery.ForeignJournals // those of earlier leaders
+	rebinding atomic.Bool               // housekeep is rebinding partitions in the background
+	tidying   atomic.Bool               // housekeep is retiring journals in the background
 
 	mu          sync.Mutex
 	current     *ownJournal
-	creating    chan struct{} // closed when the attempt is over; nil between attempts
+	creating    chan struct{} // closed when an attempt to create a journal ends; nil between attempts
 	failures    int           // in a row
 	retryAt     time.Time
 	unretired   map[*ownJournal]struct{}
@@ -82,6 +83,8 @@ func (h *journalSet) usable() *ownJournal {
 	return h.usableLocked()
 }
 
+// usableLocked returns the open journal, or nil. If the current journal has been closed, it forgets
+// that one and counts a failure.
 func (h *journalSet) usableLocked() *ownJournal {
 	if j := h.current; j != nil && j.Err() != nil {
 		h.current = nil
@@ -100,7 +103,8 @@ func (h *journalSet) backOffLocked() {
 	}
 }
 
-// open is usable, after an attempt to create a journal if there is none.
+// open is like usable, but first tries to create a journal if there is none. It waits for the
+// creation for at most Options.journalDeadline.
 func (h *journalSet) open() *ownJournal {
 	h.mu.Lock()
 	owner := h.engine.journals.currentOwner() // under mu, so that retireAll sees every creation
@@ -120,7 +124,8 @@ func (h *journalSet) open() *ownJournal {
 	return h.usable()
 }
 
-// createAndRun is the life of one journal.
+// createAndRun creates a journal, closes the channel created, runs the journal's writer until it is
+// closed, and then retires the journal.
 func (h *journalSet) createAndRun(owner string, created chan struct{}) {
 	e := h.engine
 	j, err := h.create(owner)
@@ -149,7 +154,7 @@ func (h *journalSet) createAndRun(owner string, created chan struct{}) {
 		e.options.Logger.Warn().Err(cause).Str("volume", h.Volume.ID).Str("journal", j.Name()).
 			Msg("journal closed: its partitions commit directly until they are bound to a new one")
 	}
-	_ = h.retire(j) // repeated by tidy
+	_ = h.retire(j) // housekeep repeats it after an error
 }
 
 func (h *journalSet) create(owner string) (*ownJournal, error) {
@@ -254,17 +259,20 @@ func (h *journalSet) admits(path string) bool {
 	return !time.Now().Before(h.quarantined[path])
 }
 
-// housekeep is called once a second with the partitions of the volume. It makes no file call itself.
+// housekeep trims the open journal, retires closed ones, and rebinds the partitions whose binding
+// is outdated. It is called once a second with the partitions of the volume, and makes no file call
+// itself.
 func (h *journalSet) housekeep(partitions []*Partition) {
 	h.mu.Lock()
 	maps.DeleteFunc(h.quarantined, func(_ string, until time.Time) bool { return time.Now().After(until) })
 	current := h.usableLocked()
-	unretired := len(h.unretired) > 1 || (len(h.unretired) == 1 && current == nil)
+	// The open journal is in h.unretired too, so only the others are closed.
+	anyClosed := len(h.unretired) > 1 || (len(h.unretired) == 1 && current == nil)
 	h.mu.Unlock()
 	if current != nil {
 		current.Trim(!h.Volume.HasJournalSpace())
 	}
-	if unretired || h.foreign.HasIndexes() {
+	if anyClosed || h.foreign.HasIndexes() {
 		h.engine.startUnless(&h.tidying, func() {
 			h.foreign.CloseUnused(recovery.IndexLinger)
 			_ = h.retireStopped() // repeated at the next call
