@@ -15,7 +15,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// errInputsGone: retention, DeleteRecords or an upload has taken a file that was being compacted.
+// errInputsGone means that retention, DeleteRecords or an upload has taken a file that was being
+// compacted.
 var errInputsGone = errors.New("a file that was being compacted is gone")
 
 // Compact compacts all eligible segments now, regardless of the dirty ratio, and returns when the
@@ -61,22 +62,23 @@ type uncompacted struct {
 	end   int64
 }
 
-// compact runs one compaction on a goroutine that the partition's closing waits for, and waits for
-// it: at the end of ctx or of the leadership it ends within one file call. The caller holds the
-// volume's token.
+// compact runs one compaction and waits for it. Partition.close waits for its goroutine too. When
+// ctx or the leadership ends, the compaction stops within one file call. The caller holds
+// compactions.token.
 //
 // What it does to the disk, and why it is safe:
 //
 //  1. The inputs are closed segments, below an offset that is synced and checked and below every
 //     undecided transaction: they get no more appends, and every later leader finds the same
 //     bytes there.
-//  2. The outputs get names that no manifest knows. They, then their names, are synced: whatever a
-//     crash does from here on, a manifest that names them finds them whole.
-//  3. With the maintenance lock, which retention, DeleteRecords, recovery points and handover need
-//     too: the leadership has not ended, the inputs are still the log's; then a checkpoint writes
-//     the manifest with the outputs in the place of the inputs, and checks the claim.
-//  4. Only then readers are given the outputs, in one atomic store, and the inputs are unlinked
-//     after their last read.
+//  2. The outputs get names that no manifest knows. The files are synced, and then the directory.
+//     So after any later crash, a manifest that names them finds them whole.
+//  3. The compaction takes the maintenance lock, which excludes retention, DeleteRecords, other
+//     checkpoints and a handover. It verifies that the leadership goes on and that the inputs are
+//     still in the log. A checkpoint then writes a manifest with the outputs in place of the
+//     inputs, and checks the claim.
+//  4. Only then do readers get the outputs, in one atomic store. The inputs are unlinked after
+//     their last read.
 //
 // Later leaders see the change with the rename of the manifest, and this leader's readers with the
 // store of step 4. Neither sees an input and an output of the same offsets. A crash at any point leaves
@@ -120,14 +122,14 @@ func (p *Partition) compact(ctx context.Context, c compactionCandidate) error {
 // compactionRun is one compaction of one partition.
 type compactionRun struct {
 	p          *Partition
-	generation uint32
+	generation uint32 // in the names of the outputs
 	inputs     []*segment.Segment
 	plan       *compaction.Plan
-	firstDirty int64
+	firstDirty int64 // see compactionCandidate
 	aborted    *abortedFilter
 	outputs    []*segment.Segment
-	cleaned    int64
-	memory     []byte // of the batch that was filtered last
+	cleaned    int64  // the offset up to which survey has seen every key
+	memory     []byte // reused for the batches that the plan rebuilds
 	named      bool   // a manifest with the outputs may be on the disk
 	damage     error  // the first batch with a wrong checksum, at its place in the outputs
 }
@@ -136,7 +138,8 @@ func newCompactionRun(p *Partition, c compactionCandidate, generation uint32) *c
 	return &compactionRun{p: p, generation: generation, inputs: c.inputs, firstDirty: c.firstDirty, plan: compaction.NewPlan(compaction.Scope{})}
 }
 
-// execute does the four steps.
+// execute writes the outputs and commits them, in the steps that Partition.compact lists. After an
+// error it discards the outputs.
 func (r *compactionRun) execute(ctx context.Context) error {
 	err := r.write(ctx)
 	if err == nil {
@@ -156,7 +159,7 @@ func (r *compactionRun) execute(ctx context.Context) error {
 	return nil
 }
 
-// write is step 2, with a permit of the volume.
+// write is step 2 of Partition.compact. It takes a permit of the volume.
 func (r *compactionRun) write(ctx context.Context) error {
 	if err := r.p.volume.Enter(ctx); err != nil {
 		return err
@@ -180,7 +183,7 @@ func (r *compactionRun) write(ctx context.Context) error {
 	return nil
 }
 
-// commit is steps 3 and 4.
+// commit is steps 3 and 4 of Partition.compact.
 func (r *compactionRun) commit(ctx context.Context) error {
 	p := r.p
 	if err := p.checkpointer.lock(ctx); err != nil {
@@ -213,13 +216,14 @@ func (r *compactionRun) commit(ctx context.Context) error {
 	return nil
 }
 
-// inputsLive: they were the beginning of the log, and are as long as the log start has not passed
-// one.
+// inputsLive reports whether the inputs are still the first segments of the log. That ends when one
+// of them is removed, as by a new log start.
 func (r *compactionRun) inputsLive() bool {
 	live := *r.p.segments.Load()
 	return len(live) >= len(r.inputs) && slices.Equal(live[:len(r.inputs)], r.inputs)
 }
 
+// files describes the outputs for the manifest.
 func (r *compactionRun) files() []manifest.CompactedFile {
 	files := make([]manifest.CompactedFile, 0, len(r.outputs))
 	for _, s := range r.outputs {
@@ -230,8 +234,9 @@ func (r *compactionRun) files() []manifest.CompactedFile {
 	return files
 }
 
-// swap shows the outputs to readers. Appends may have added segments meanwhile; what takes them
-// away needs the maintenance lock.
+// swap replaces the inputs with the outputs in the list that readers use. The inputs are still the
+// first segments: appends only add to the end of the list, and removing a segment needs the
+// maintenance lock, which the caller holds.
 func (r *compactionRun) swap() {
 	p := r.p
 	p.mu.Lock()
@@ -240,7 +245,8 @@ func (r *compactionRun) swap() {
 	p.segments.Store(&segments)
 }
 
-// logUnreadable says once that batches stay because they cannot be read.
+// logUnreadable records for CompactionError which batches were kept because they cannot be read. It
+// logs them only if there are more than in the previous compaction.
 func (r *compactionRun) logUnreadable() {
 	stats := r.plan.Stats()
 	if stats.Unreadable > r.p.unreadable {

@@ -11,20 +11,17 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 )
 
-// compactionCandidate is the beginning of a log that may be compacted.
+// compactionCandidate is the prefix of a log that may be compacted. A record is clean if an earlier
+// compaction has seen its key, and dirty otherwise.
 type compactionCandidate struct {
 	inputs     []*segment.Segment
-	firstDirty int64 // first offset that no compaction has seen
-	clean      int64 // bytes
-	dirty      int64
+	firstDirty int64 // the offset of the first dirty record
+	cleanBytes int64 // of the inputs that have only clean records
+	dirtyBytes int64 // of the other inputs
 }
 
-// compactable chooses the inputs of a compaction that would begin now: from the first segment on
-// those that are closed, and not the last one with records; synced, checked and decided; and,
-// unless compaction has seen them, old enough.
-//
-// Not the last one: a log that ended in a gap would keep readers waiting who want to come to its
-// end. It is, or was, the one that the recovery point is in, too.
+// compactable chooses the inputs of a compaction that would begin now: see findCompactable. A
+// tiered log has none.
 func (p *Partition) compactable(now time.Time) (compactionCandidate, error) {
 	var c compactionCandidate
 	if !p.tier.mayCompact() {
@@ -41,19 +38,32 @@ func (p *Partition) compactable(now time.Time) (compactionCandidate, error) {
 	return c, err
 }
 
+// findCompactable takes segments from the start of the log, and stops at the first one that:
+//   - has a record that is not yet synced and checked, or is not below the last stable offset;
+//   - is the last segment, or the last one to which this leader has appended;
+//   - is followed by a segment that has no synced record yet; or
+//   - is dirty, and younger than Config.MinCompactionLag.
+//
+// The second and third rules leave the last synced records alone. If compaction removed those, the
+// log would end in a gap, and a consumer that wants to reach the end would wait there.
 func (p *Partition) findCompactable(now time.Time) (compactionCandidate, error) {
-	synced, last := p.committer.progress()
+	synced, lastAppended := p.committer.progress()
 	cleaned := p.cleaned.Load()
 	c := compactionCandidate{firstDirty: max(cleaned, p.logStart.Load())}
-	bound := min(synced, p.Offsets().LastStable)
+	settledEnd := min(synced, p.Offsets().LastStable)
 	segments := *p.segments.Load()
 	for i, s := range segments {
 		end := s.End.Load()
-		if end > bound || s == last || i+1 == len(segments) || segments[i+1].Base >= synced {
+		isLast := s == lastAppended || i+1 == len(segments)
+		if end > settledEnd || isLast {
+			break
+		}
+		nextHasSyncedRecords := segments[i+1].Base < synced
+		if !nextHasSyncedRecords {
 			break
 		}
 		if end <= cleaned {
-			c.clean += s.Committed.Load()
+			c.cleanBytes += s.Committed.Load()
 		} else {
 			young, err := s.TooYoung(p.Config().MinCompactionLag, now)
 			if err != nil {
@@ -62,18 +72,20 @@ func (p *Partition) findCompactable(now time.Time) (compactionCandidate, error) 
 			if young {
 				break
 			}
-			c.dirty += s.Committed.Load()
+			c.dirtyBytes += s.Committed.Load()
 		}
 		c.inputs = append(c.inputs, s)
 	}
+	// The inputs must reach the offset up to which earlier compactions have cleaned. Shorter inputs
+	// have no dirty record, and their compaction.Scope would end below its FirstDirty.
 	if n := len(c.inputs); n > 0 && c.inputs[n-1].End.Load() < cleaned {
-		return compactionCandidate{}, nil // the inputs must reach as far as those before did
+		return compactionCandidate{}, nil
 	}
 	return c, nil
 }
 
-// overdue reports whether a dirty input has been there for longer than MaxCompactionLag (KIP-354):
-// by the first batch of each.
+// overdue reports whether a dirty input is older than lag, which is Config.MaxCompactionLag
+// (KIP-354). The age of an input is that of the largest timestamp in its first batch.
 func (c compactionCandidate) overdue(lag time.Duration, now time.Time) (bool, error) {
 	if lag <= 0 {
 		return false, nil
@@ -94,19 +106,20 @@ func (c compactionCandidate) overdue(lag time.Duration, now time.Time) (bool, er
 	return false, nil
 }
 
-// prepare gathers what the rules need to know.
+// prepare creates the plan that decides which records stay, and the filter for the index entries of
+// aborted transactions.
 func (r *compactionRun) prepare() error {
 	p := r.p
 	first := r.inputs[0].Base
 	end := r.inputs[len(r.inputs)-1].End.Load()
-	// No reader holds a file of an earlier compaction: then no fetch can ask about records that
-	// the inputs do not have any more.
-	unread := p.lingering.Load() == 0
+	// A fetch may still be reading files that an earlier compaction has replaced. It can then ask
+	// about aborted records that the inputs no longer have, so every entry must stay.
+	oldFilesInUse := p.lingering.Load() != 0
 	overlapping, err := segment.AbortedIn(*p.segments.Load(), first, end)
 	if err != nil {
 		return err
 	}
-	if r.aborted, err = newAbortedFilter(r.inputs, !unread); err != nil {
+	if r.aborted, err = newAbortedFilter(r.inputs, oldFilesInUse); err != nil {
 		return err
 	}
 	scope := compaction.Scope{
@@ -124,8 +137,9 @@ func (r *compactionRun) prepare() error {
 // errMapFull ends a survey before it reads the rest of a segment.
 var errMapFull = errors.New("the key map is full")
 
-// survey reads what no compaction has seen, until the map is full, and leaves out the inputs behind
-// that.
+// survey reads the keys of the dirty records into the plan's key map, until the map is full. It
+// sets r.cleaned to the offset that it has reached, and drops the inputs that begin at or after
+// that offset. A later compaction takes those.
 func (r *compactionRun) survey(ctx context.Context) error {
 	full := false
 	for _, s := range r.inputs {
@@ -154,8 +168,9 @@ func (r *compactionRun) survey(ctx context.Context) error {
 	return nil
 }
 
-// batches walks a whole input, and closes it. What is not as it was written ends the compaction: an
-// output must not hide a hole.
+// batches calls visit for each batch of an input, and then closes the input's file. A malformed
+// batch or an unexpected offset is a *CorruptionError. Only a compacted input may have gaps: in an
+// output, records that were lost would look like records that compaction has removed.
 func (r *compactionRun) batches(ctx context.Context, s *segment.Segment, visit func(b batch.Batch) error) error {
 	defer s.Log.CloseUnused()
 	file, err := s.Log.Acquire()

@@ -27,6 +27,9 @@ func (r *compactionRun) filter(ctx context.Context) error {
 	return nil
 }
 
+// groupSize returns how many of the first inputs go into one output, at least one. Together they
+// have at most limit bytes, and their positions and relative offsets fit into the 32 bits of an
+// index entry.
 func groupSize(inputs []*segment.Segment, limit int64) int {
 	bytes := inputs[0].Committed.Load()
 	n := 1
@@ -40,7 +43,8 @@ func groupSize(inputs []*segment.Segment, limit int64) int {
 	return n
 }
 
-// filterInto writes one output, syncs it and closes it: it is not read before a manifest names it.
+// filterInto writes the surviving batches of a group of inputs to one output, and syncs it. It
+// closes the file, because nothing reads an output before a manifest names it.
 func (r *compactionRun) filterInto(ctx context.Context, group []*segment.Segment) error {
 	first := group[0]
 	last := group[len(group)-1]
@@ -68,6 +72,8 @@ func (r *compactionRun) filterInto(ctx context.Context, group []*segment.Segment
 	return out.Finish(last.End.Load())
 }
 
+// filterBatch adds to the output what the plan keeps of a batch. It also keeps an abort marker that
+// the plan would remove, if abortedFilter still needs it.
 func (r *compactionRun) filterBatch(b batch.Batch, out *segment.Writer) error {
 	r.aborted.see(b)
 	unreadable := r.plan.Stats().Unreadable
@@ -83,30 +89,34 @@ func (r *compactionRun) filterBatch(b batch.Batch, out *segment.Writer) error {
 	case result.Batch == nil:
 		return nil
 	}
+	// If the plan has rebuilt the batch in other memory, the next batch can reuse that memory.
 	if &result.Batch[0] != &b[0] {
 		r.memory = result.Batch[:0]
 	}
 	return out.Add(result.Batch)
 }
 
-// abortedFilter carries the entries of aborted transactions over from the inputs of a compaction to
-// its outputs. An entry stays while a record of its transaction was in the inputs, though the
-// outputs do not have it any more: a fetch may be reading the inputs, and asks only then what was
-// aborted. The next compaction drops it, when no fetch reads these files any more.
+// abortedFilter decides which index entries of aborted transactions go from the inputs of a
+// compaction to its outputs.
+//
+// An entry stays if the inputs have a record of its transaction, although the outputs drop that
+// record. The reason is that a fetch may read the inputs, and ask what was aborted only after the
+// outputs have replaced them. A later compaction drops the entry, once no fetch reads the replaced
+// files.
 type abortedFilter struct {
 	entries []*abortedEntry           // ascending by marker
 	of      map[int64][]*abortedEntry // by producer, ascending
-	next    int
-	all     bool // stay
+	next    int                       // the index of the first entry that upTo has not passed
+	keepAll bool                      // every entry stays, even without a record in the inputs
 }
 
 type abortedEntry struct {
 	AbortedTransaction
-	seen bool
+	seen bool // the inputs have a record of the transaction
 }
 
-func newAbortedFilter(inputs []*segment.Segment, all bool) (*abortedFilter, error) {
-	f := &abortedFilter{of: make(map[int64][]*abortedEntry), all: all}
+func newAbortedFilter(inputs []*segment.Segment, keepAll bool) (*abortedFilter, error) {
+	f := &abortedFilter{of: make(map[int64][]*abortedEntry), keepAll: keepAll}
 	for _, s := range inputs {
 		err := s.VisitAborted(s.Base, func(a AbortedTransaction) bool {
 			entry := &abortedEntry{AbortedTransaction: a}
@@ -122,7 +132,7 @@ func newAbortedFilter(inputs []*segment.Segment, all bool) (*abortedFilter, erro
 	return f, nil
 }
 
-// see notes a batch of the inputs.
+// see marks an entry as seen if the batch has records of its transaction.
 func (f *abortedFilter) see(b batch.Batch) {
 	if !b.Transactional() || b.Control() || b.Count() == 0 {
 		return
@@ -134,22 +144,23 @@ func (f *abortedFilter) see(b batch.Batch) {
 	}
 }
 
-// stays reports whether the batch is the marker of an entry that stays. It must not go before: a
-// client that is notified of an aborted transaction leaves out its producer's records, those of
-// later transactions too, until it meets the marker.
+// stays reports whether the batch is the abort marker of an entry that stays. A marker must last as
+// long as its entry. A client that is told of an aborted transaction skips that producer's records
+// until it meets the marker, so without one it would skip later transactions too.
 func (f *abortedFilter) stays(b batch.Batch) bool {
 	if !b.Control() {
 		return false
 	}
 	i := sort.Search(len(f.entries), func(i int) bool { return f.entries[i].LastOffset >= b.LastOffset() })
-	return i < len(f.entries) && f.entries[i].LastOffset == b.LastOffset() && (f.all || f.entries[i].seen)
+	return i < len(f.entries) && f.entries[i].LastOffset == b.LastOffset() && (f.keepAll || f.entries[i].seen)
 }
 
-// upTo returns the entries that stay of those whose markers are below end, each once.
+// upTo returns the entries that stay and whose markers are below the offset end. Each call
+// continues where the previous one has stopped.
 func (f *abortedFilter) upTo(end int64) []AbortedTransaction {
 	var kept []AbortedTransaction
 	for ; f.next < len(f.entries) && f.entries[f.next].LastOffset < end; f.next++ {
-		if entry := f.entries[f.next]; f.all || entry.seen {
+		if entry := f.entries[f.next]; f.keepAll || entry.seen {
 			kept = append(kept, entry.AbortedTransaction)
 		}
 	}

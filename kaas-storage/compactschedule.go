@@ -18,20 +18,23 @@ const maxCompactionBackoff = time.Hour
 // compactionLimits bound the compactions of an engine.
 type compactionLimits struct {
 	interval atomic.Int64 // nanoseconds between passes; negative: none
-	memory   atomic.Int64 // bytes for the keys of one
-	rate     pace.Limiter // of the bytes that all of them read and write
+	memory   atomic.Int64 // bytes for the key map of one compaction
+	rate     pace.Limiter // of the bytes that all compactions read and write
 }
 
-// compactions is what is known of the compactions on a volume (Kafka's LogCleanerManager). Each has
-// its own: one that hangs must not keep the others from being compacted.
+// compactions is the state of compaction on one volume (Kafka's LogCleanerManager). Each volume has
+// its own, so that a volume that hangs does not stop compaction on the others.
+//
+// A pass is one call of Engine.compactDue, which looks at every partition of the volume and
+// compacts those that are due, one after another.
 type compactions struct {
-	token   chan struct{} // held by the one that runs
+	token   chan struct{} // a lock of capacity 1, held by the running compaction
 	passing atomic.Bool   // a pass is under way; its goroutine owns the rest
 	last    time.Time     // when the last pass ended
 	failing map[*Partition]compactionFailure
 }
 
-// compactionFailure puts a partition off.
+// compactionFailure delays the next attempt for a partition whose compaction has failed.
 type compactionFailure struct {
 	until   time.Time
 	backoff retry.Backoff
@@ -70,8 +73,8 @@ func (e *Engine) compactIfDue(c *compactions, partitions []*Partition) {
 	})
 }
 
-// compactDue compacts each partition that is worth it, the one with the largest share of bytes that
-// no compaction has seen first.
+// compactDue makes one pass. It compacts each partition that is worth it, in descending order of
+// their dirty ratios.
 func (e *Engine) compactDue(c *compactions, partitions []*Partition) {
 	type due struct {
 		partition *Partition
@@ -87,7 +90,7 @@ func (e *Engine) compactDue(c *compactions, partitions []*Partition) {
 			e.compactionFailed(p, err)
 		} else if worth {
 			all = append(all, due{p, candidate})
-		} else if _, failed := c.failing[p]; failed { // and has nothing to do any more
+		} else if _, failed := c.failing[p]; failed { // nothing is left to retry
 			delete(c.failing, p)
 			p.uncompacted.Store(nil)
 		}
@@ -107,7 +110,8 @@ func (e *Engine) compactDue(c *compactions, partitions []*Partition) {
 	c.forgetFailures(partitions)
 }
 
-// compactOne looks at the partition again: those before it may have taken long.
+// compactOne compacts a partition if it is still worth it. It chooses the inputs again, because the
+// earlier compactions of the pass may have taken long.
 func (e *Engine) compactOne(p *Partition) {
 	select {
 	case p.upkeep.compactions.token <- struct{}{}:
@@ -126,8 +130,9 @@ func (e *Engine) compactOne(p *Partition) {
 	delete(p.upkeep.compactions.failing, p)
 }
 
-// compactionFailed says so, once until it succeeds, and puts the partition off, each time for twice
-// as long.
+// compactionFailed records an error for CompactionError, and delays the partition's next attempt,
+// each time for twice as long. It logs only the first failure of a series. It ignores a compaction
+// that was merely interrupted.
 func (e *Engine) compactionFailed(p *Partition, err error) {
 	if errors.Is(err, errInputsGone) || p.Err() != nil || errors.Is(err, ErrClosed) || errors.Is(err, context.Canceled) {
 		return
@@ -143,6 +148,7 @@ func (e *Engine) compactionFailed(p *Partition, err error) {
 	p.upkeep.compactions.failing[p] = failure
 }
 
+// forgetFailures forgets the failures of partitions that are no longer in the list.
 func (c *compactions) forgetFailures(partitions []*Partition) {
 	for p := range c.failing {
 		if !slices.Contains(partitions, p) {
@@ -151,12 +157,12 @@ func (c *compactions) forgetFailures(partitions []*Partition) {
 	}
 }
 
-// worthCompacting: enough of what may be compacted is dirty, or has been for too long (Kafka's
-// LogToClean).
+// worthCompacting returns the candidate, and whether its dirty ratio is above
+// Config.MinCleanableDirtyRatio or one of its inputs is overdue (Kafka's LogToClean).
 func (p *Partition) worthCompacting(now time.Time) (compactionCandidate, bool, error) {
 	config := p.Config()
 	c, err := p.compactable(now)
-	if err != nil || c.dirty == 0 {
+	if err != nil || c.dirtyBytes == 0 {
 		return c, false, err
 	}
 	if c.ratio() > config.MinCleanableDirtyRatio {
@@ -172,5 +178,5 @@ func (p *Partition) worthCompacting(now time.Time) (compactionCandidate, bool, e
 
 // ratio is the share of bytes that no compaction has seen.
 func (c compactionCandidate) ratio() float64 {
-	return float64(c.dirty) / float64(max(c.clean+c.dirty, 1))
+	return float64(c.dirtyBytes) / float64(max(c.cleanBytes+c.dirtyBytes, 1))
 }

@@ -51,15 +51,17 @@ func (c Config) withRetention(age time.Duration, bytes int64) Config {
 	return c
 }
 
-// applyRetention serves programs that end before the engine's first retention pass. Without
-// WithRetention it does nothing, because such programs have always kept their records.
+// applyRetention runs retention now and waits for it, because a program may end before the engine's
+// first periodic retention. It does so only with WithRetention: short programs without that option
+// rely on keeping their records.
 func (l *Log) applyRetention(ctx context.Context) {
 	if l.retains {
 		l.partition.remover.wait(ctx, true)
 	}
 }
 
-// noteAppend keeps a fast writer from outgrowing the size limit between the engine's passes.
+// noteAppend starts retention after each segment's worth of appended bytes. Otherwise a fast writer
+// would outgrow the size limit within Options.RetentionInterval.
 func (l *Log) noteAppend(bytes int) {
 	p := l.partition
 	c := l.partition.config.Load()
@@ -73,7 +75,8 @@ func (l *Log) noteAppend(bytes int) {
 	}
 }
 
-// checkLiteral leaves a changed DefaultConfig alone: a broker's topics have Kafka's combinations of
+// checkLiteral warns of ineffective retention in a Config that was written as a literal. It skips
+// one that derives from DefaultConfig, because a broker's topics have Kafka's combinations of
 // settings, such as an unused retention.ms when they are compacted.
 func (p *Partition) checkLiteral(c Config) {
 	if !c.complete {
@@ -81,7 +84,9 @@ func (p *Partition) checkLiteral(c Config) {
 	}
 }
 
-// warnOfIneffectiveRetention changes nothing: a program that has kept its records would lose them.
+// warnOfIneffectiveRetention logs a warning if the retention limits have no effect, or the log can
+// far exceed them. It does not correct the settings, because that would delete records which the
+// program has kept so far.
 func (p *Partition) warnOfIneffectiveRetention(c Config) {
 	const wholeSegments = "retention deletes only whole segments, so the log can far exceed "
 	switch {
@@ -164,14 +169,15 @@ func (l *Log) compactIfDue(ctx context.Context) error {
 	return logdir.Await(ctx, removing) // the handover would stop the removal of the inputs
 }
 
+// compactionDue reports whether Close should compact: see WithCompaction.
 func (l *Log) compactionDue() (bool, error) {
 	p := l.partition
 	candidate, worth, err := p.worthCompacting(p.now())
-	dirty := 0
+	dirtySegments := 0
 	for _, s := range candidate.inputs {
 		if s.End.Load() > candidate.firstDirty {
-			dirty++
+			dirtySegments++
 		}
 	}
-	return dirty >= maxDirtySegments || (worth && candidate.dirty >= p.Config().SegmentBytes/2), err
+	return dirtySegments >= maxDirtySegments || (worth && candidate.dirtyBytes >= p.Config().SegmentBytes/2), err
 }
