@@ -66,7 +66,8 @@ type Config struct {
 
 	Remote RemoteConfig
 
-	complete bool // set by DefaultConfig: zeros are limits
+	// complete is set by DefaultConfig and withDefaults. A 0 is then a value, and not an omission.
+	complete bool
 }
 
 // RemoteConfig holds a partition's settings for tiered storage (KIP-405, KIP-950). RetentionAge and
@@ -92,7 +93,8 @@ type RemoteConfig struct {
 	// Description is UTF-8 text that is stored in each object, for a recovery without the volume.
 	Description string
 
-	complete bool // set by DefaultConfig: zeros are limits
+	// complete is set by DefaultConfig and withDefaults. A 0 is then a value, and not an omission.
+	complete bool
 }
 
 // DefaultConfig returns Kafka 3.7's defaults, except that FlushMessages is 1: an acknowledged
@@ -145,8 +147,8 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// maxUnsynced bounds what a page-cache topic (FlushMessages > 1) can lose at a crash, together with
-// maxSyncDelay.
+// With FlushMessages above 1, a crash can lose at most maxUnsynced bytes, and the records of at
+// most maxSyncDelay.
 const (
 	maxUnsynced  = 64 << 20
 	maxSyncDelay = time.Second

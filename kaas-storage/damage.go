@@ -28,7 +28,12 @@ func (p *Partition) Damage() error {
 // knownDamage lists the damage of the records that are still stored. The caller must not change it.
 func (p *Partition) knownDamage() []manifest.Damage { return p.damage.from(p.storedFrom()) }
 
-// failedRead returns the error to report for a read of the log, and acts on damage.
+// failedRead classifies the error of a read of the log, and returns the error to report:
+//   - If the claim is gone or the leadership has ended, the result is the reason for that.
+//   - A failure in unsynced bytes ends the leadership.
+//   - Other damage is recorded for Damage, and stored in the manifest in the background.
+//
+// An error that is neither damage nor in unsynced bytes is returned unchanged.
 func (p *Partition) failedRead(err error) error {
 	if err == nil {
 		return nil // before errors.As, which allocates
@@ -48,8 +53,10 @@ func (p *Partition) failedRead(err error) error {
 		return ended
 	}
 	if unsynced {
-		// A sync would make the loss permanent, and release the journal's entries. The next takeover
-		// replays them. It is no damage yet: a crash of the file server loses unsynced bytes.
+		// The leadership must end before its next sync, which would make the loss permanent and let
+		// the journal drop its copy. The next takeover replays that copy. The error keeps only the
+		// text of err, so that it does not count as damage: a crash of the file server may lose
+		// unsynced bytes.
 		p.fail(&StorageError{Op: "read unsynced records of", Path: p.label, Err: errors.New(err.Error())})
 		return p.Err()
 	}
@@ -71,8 +78,9 @@ func (p *Partition) failedRead(err error) error {
 	return damage
 }
 
-// staysMissing opens the file that err has not found. The claim check has just passed, but the mount
-// may have answered ENOENT for every name until a moment before it.
+// staysMissing tries once more to open the file that err reports as missing. It reports whether the
+// file is still missing and the claim still passes its check. A mount can answer ENOENT for every
+// name for a while, and may have recovered just before the caller's claim check.
 func (p *Partition) staysMissing(err error) bool {
 	missing, ok := errors.AsType[*fs.PathError](err)
 	if !ok {
@@ -85,7 +93,8 @@ func (p *Partition) staysMissing(err error) bool {
 	return logdir.IsGone(err) && p.claim.Check() == nil
 }
 
-// storedFrom returns the offset below which neither a file nor the remote store has a record.
+// storedFrom returns the lowest offset that may still be stored. That is the log start, or the base
+// of the first local segment if it is lower.
 func (p *Partition) storedFrom() int64 {
 	from := p.logStart.Load()
 	if segments := *p.segments.Load(); len(segments) > 0 {
@@ -94,7 +103,8 @@ func (p *Partition) storedFrom() int64 {
 	return from
 }
 
-// endOfFile returns the offset after a file's segment, or the largest offset for any other file.
+// endOfFile returns the offset after the last record of the segment to which a file belongs. For a
+// file of no segment it returns math.MaxInt64, so that retention never clears its damage.
 func (p *Partition) endOfFile(name string) int64 {
 	file, ok := logdir.ParseSegment(name)
 	if !ok {
@@ -142,7 +152,9 @@ type damagedFiles struct {
 	found []manifest.Damage // shared with manifests, so it is replaced and never changed
 }
 
-// add records damage that outlasts the known damage, and reports whether it did.
+// add records damage in a segment that ends at the offset end, and reports whether it did. It skips
+// a file that is already listed. It also skips damage that ends no later than a listed one, which
+// keeps the partition reported as damaged for at least as long.
 func (d *damagedFiles) add(err *CorruptionError, end int64) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -153,6 +165,7 @@ func (d *damagedFiles) add(err *CorruptionError, end int64) bool {
 	return true
 }
 
+// from returns the damage that ends above offset.
 func (d *damagedFiles) from(offset int64) []manifest.Damage {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -91,7 +91,8 @@ func syncRemoval(parent vfs.Dir) error {
 	return nil
 }
 
-// emptyPartition fences, then removes manifests, then the rest, then the fence.
+// emptyPartition removes everything from a partition's directory. It first makes the deletion
+// claim, which is above every epoch and so fences all leaders, and it removes that claim last.
 func emptyPartition(v *volume.Volume, dir vfs.Dir) error {
 	err := claimForDeletion(v, dir)
 	if logdir.IsFull(err) {
@@ -116,7 +117,8 @@ func emptyPartition(v *volume.Volume, dir vfs.Dir) error {
 	return nil
 }
 
-// claimForDeletion uses the reserve of v, which may be nil.
+// claimForDeletion makes the deletion claim unless it exists. On a full volume it uses the reserve
+// of v, unless v is nil.
 func claimForDeletion(v *volume.Volume, dir vfs.Dir) error {
 	mkdir := func() error {
 		if err := dir.Mkdir(logdir.ClaimName(logdir.ClaimDeleted)); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -132,8 +134,8 @@ func claimForDeletion(v *volume.Volume, dir vfs.Dir) error {
 
 // removeLog removes the leaders' claims, then the manifests, then the other files.
 func removeLog(v *volume.Volume, dir vfs.Dir) error {
-	// Durable before a claim goes: a crash that undid only this one would leave an epoch's name
-	// free for a second takeover.
+	// The deletion claim must be durable before a leader's claim is removed. A crash could otherwise
+	// keep only the removal, and leave that epoch free for a second takeover.
 	if err := dir.Sync(); err != nil {
 		return &StorageError{Op: "sync directory", Path: dir.Path(), Err: err}
 	}
@@ -156,8 +158,9 @@ func removeLog(v *volume.Volume, dir vfs.Dir) error {
 	return nil
 }
 
-// removeOtherClaims lists again after removing, as a new leader does: one that listed before our
-// claim was made may have claimed in between.
+// removeOtherClaims removes every claim except the deletion claim, and returns the first listing
+// that shows no other. It must list again after a removal, as a new leader does: a takeover that
+// listed before the deletion claim existed may have made its claim since.
 func removeOtherClaims(dir vfs.Dir) (*logdir.Listing, error) {
 	for {
 		names, err := logdir.List(dir)
@@ -215,8 +218,8 @@ func fenceBoundJournal(v *volume.Volume, dir vfs.Dir, names *logdir.Listing) err
 	return FenceJournals(root)
 }
 
-// removeMoved removes the pointer to where the partition has moved. Until then it shows to those
-// who come here that the log was not lost.
+// removeMoved removes the marker that names the volume to which the partition has moved. Until
+// then, the marker tells other processes that the log has moved and is not lost.
 func removeMoved(dir vfs.Dir) error {
 	names, err := logdir.List(dir)
 	if err != nil || names.Moved == nil {

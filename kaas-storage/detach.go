@@ -35,27 +35,37 @@ func (i *Inspection) ReadableWith(listed []RemoteSegment) (start int64, segments
 	v := i.log.Manifest.Tiers()
 	served := slices.DeleteFunc(slices.Clone(listed), func(s RemoteSegment) bool { return !v.Serves(s.RemoteKey, max(s.Base, v.LogStart)) })
 	slices.SortFunc(served, func(a, b RemoteSegment) int { return cmp.Compare(a.Base, b.Base) })
+	// The usable segments so far cover the offsets from start to below coveredEnd. A gap below
+	// RemoteEnd, where no local file helps, discards them and moves start past the gap.
 	start = v.LogStart
-	next := v.LogStart
+	coveredEnd := v.LogStart
 	for n, s := range served {
-		// Only the position of its direct successor tells how large a segment must be.
-		adjacent := served[n : n+1]
-		if n+1 < len(served) && served[n+1].Run == s.Run && served[n+1].Base == s.End {
-			adjacent = served[n : n+2]
-		}
-		if len(v.BeforeTruncated(adjacent)) == 0 {
+		if isTruncatedObject(v, served, n) {
 			continue
 		}
-		if s.Base > next && next < v.RemoteEnd() {
+		if s.Base > coveredEnd && coveredEnd < v.RemoteEnd() {
 			start = s.Base
 			segments = nil
 		}
-		segments, next = append(segments, s), v.EndOf(s.RemoteKey)
+		segments = append(segments, s)
+		coveredEnd = v.EndOf(s.RemoteKey)
 	}
-	if start >= v.RemoteEnd() || next < v.RemoteEnd() {
+	// Remote segments are of use only if they begin below the local files and reach them.
+	if start >= v.RemoteEnd() || coveredEnd < v.RemoteEnd() {
 		return max(v.LogStart, v.RemoteEnd()), nil
 	}
 	return start, segments
+}
+
+// isTruncatedObject reports whether the object of sorted[n] is too small for its batches.
+func isTruncatedObject(v manifest.TierView, sorted []RemoteSegment, n int) bool {
+	s := sorted[n]
+	// Only the position of its direct successor tells how large a segment must be.
+	adjacent := sorted[n : n+1]
+	if n+1 < len(sorted) && sorted[n+1].Run == s.Run && sorted[n+1].Base == s.End {
+		adjacent = sorted[n : n+2]
+	}
+	return len(v.BeforeTruncated(adjacent)) == 0
 }
 
 func (p *Partition) detach(ctx context.Context, keepRemote bool) error {
@@ -76,11 +86,15 @@ func (p *Partition) detach(ctx context.Context, keepRemote bool) error {
 	return nil
 }
 
+// forgetOriginal forgets all producers in memory, or returns why the partition cannot be detached.
 func (p *Partition) forgetOriginal(keepRemote bool) error {
 	tiers := p.tier.current()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	switch local := max(tiers.FirstLocal(), tiers.Repaired); {
+	// The local files have every record from this offset on. Below Repaired, a repair has removed
+	// records from them that the remote store still has.
+	local := max(tiers.FirstLocal(), tiers.Repaired)
+	switch {
 	case p.Following():
 		return fmt.Errorf("%w: it follows a mirror", errors.ErrUnsupported)
 	case len(p.transactions.Ongoing) > 0:
@@ -88,6 +102,8 @@ func (p *Partition) forgetOriginal(keepRemote bool) error {
 	case local > tiers.LogStart && !keepRemote:
 		return fmt.Errorf("%w: records below offset %d are only in remote storage", errors.ErrUnsupported, local)
 	}
+	// Trim(0) keeps no producer, since none has an open transaction. It returns the offset of their
+	// last marker, which Forget records as it does for expired producers.
 	p.transactions.Forget(p.producers.Trim(0))
 	return nil
 }

@@ -29,8 +29,8 @@ func InitPartition(dir vfs.Dir, floor Epoch) error {
 
 // InitEmptyPartition is InitPartition without its listing, for a directory that the caller's own
 // Mkdir has made. That Mkdir proves what the listing would: the directory was empty at one moment.
-// It also succeeds if another caller was faster since, and the partition's first leader has removed
-// this caller's temporary file as garbage.
+// It also succeeds if another caller has initialized the partition meanwhile, and the first leader
+// has removed this caller's temporary file as garbage.
 //
 // It is exported for the other packages of this module. Programs do not need it.
 func InitEmptyPartition(dir vfs.Dir, floor Epoch) error {

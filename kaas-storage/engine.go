@@ -216,7 +216,8 @@ func (e *Engine) start(f func()) error {
 	return nil
 }
 
-// startUnless is start for periodic work, which is skipped while running is set by its last run.
+// startUnless is like start, for periodic work. It sets running while f runs, and does nothing if
+// running is already set.
 func (e *Engine) startUnless(running *atomic.Bool, f func()) {
 	if running.CompareAndSwap(false, true) {
 		_ = e.start(func() { // fails only when the engine is closed
@@ -232,9 +233,9 @@ func (e *Engine) isClosed() bool {
 	return e.closed
 }
 
-// blocking runs f, which makes file calls, with a permit of the volume. When ctx ends first, f goes on
-// and discard runs after it; discard also runs after an error of f, so that it can close what f was
-// given.
+// blocking runs f, which makes file calls, with a permit of the volume. If ctx ends first, blocking
+// returns and f continues in the background. Whenever blocking returns an error, the discard
+// functions run once f is no longer running, so they can close what f was given.
 func (e *Engine) blocking(ctx context.Context, v *volume.Volume, f func() error, discard ...func()) error {
 	call := vfs.BoundedCall{Slots: v.Permits, Go: e.start}
 	if len(discard) > 0 {
@@ -255,6 +256,7 @@ type roster struct {
 	recency  recency // only Engine.housekeep uses it; the other fields never change
 }
 
+// snapshot returns the current roster. It is unrelated to the snapshots of logs.
 func (e *Engine) snapshot() *roster {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -290,6 +292,7 @@ func (e *Engine) housekeep() {
 	}
 }
 
+// sweep is one round of housekeep. With retain, it also starts retention in each partition.
 func (e *Engine) sweep(retain bool) {
 	partitions := e.snapshot()
 	for _, set := range e.journals.list() {
@@ -303,16 +306,17 @@ func (e *Engine) sweep(retain bool) {
 		brokers = max(cluster.Brokers(), 1)
 		failingOver = cluster.FailingOver()
 	}
-	// Last, because refresh scans the partitions too, and would take a second core from requests.
-	for v, its := range partitions.byVolume {
-		u := its[0].upkeep
-		e.compactIfDue(u.compactions, its)
+	// The volumes come last, because refresh scans the partitions too, on another goroutine.
+	// Running beside the scans above, it would take a second core from requests.
+	for v, onVolume := range partitions.byVolume {
+		u := onVolume[0].upkeep
+		e.compactIfDue(u.compactions, onVolume)
 		e.reviewBandwidth(v, failingOver)
 		if !v.Space.Limited() {
 			continue
 		}
 		if v.FS != nil && !v.Local && v.Space.TailBytes.Load() > tailBudget {
-			shortenTails(its)
+			shortenTails(onVolume)
 		}
 		e.reserveForBuffers(v, u, brokers)
 		// On a goroutine of its own, one for each volume: a volume that hangs must not keep the
@@ -320,7 +324,7 @@ func (e *Engine) sweep(retain bool) {
 		if u.refreshing.CompareAndSwap(false, true) {
 			e.work.Go(func() {
 				defer u.refreshing.Store(false)
-				e.refresh(v, u, its)
+				e.refresh(v, u, onVolume)
 			})
 		}
 	}

@@ -12,22 +12,24 @@ import (
 )
 
 const (
-	// shortTail is how many bytes after the recovery point may wait for Options.CheckpointAfter. A
-	// takeover copies that much with one read and one write.
+	// shortTail is the size in bytes below which the tail of an idle partition may wait for
+	// Options.CheckpointAfter. A takeover copies that much with one read and one write.
 	shortTail = 1 << 20
-	// lateCheckpoints is how many of those checkpoints begin in a second: partitions often fall
-	// idle together.
+	// lateCheckpoints is how many late checkpoints may begin in a second: see startIfIdle. They
+	// need a limit because partitions often fall idle together.
 	lateCheckpoints = 8
 )
 
-// tendPartitions is called once a second. It makes no file call itself.
+// tendPartitions starts the checkpoints of idle partitions, closes their files and, with retain,
+// starts retention. It is called once a second, and makes no file call itself.
 func (e *Engine) tendPartitions(partitions recency, retain bool) {
 	open := e.options.MaxOpenPartitions
 	checkpoints := lateCheckpoints
 	if (open > 0 && len(partitions) > open) || e.options.CheckpointEarly {
 		partitions.sort()
 	}
-	// The longest idle first: it is the least likely to get a new tail at once.
+	// The partition that has been idle longest comes first, because it is the least likely to get a
+	// new tail soon.
 	for i, p := range slices.Backward(partitions) {
 		if p.checkpointer.startIfIdle(checkpoints > 0) {
 			checkpoints--
@@ -37,7 +39,13 @@ func (e *Engine) tendPartitions(partitions recency, retain bool) {
 	}
 }
 
-// startIfIdle reports whether it has begun the checkpoint of a short tail, which needs mayBeLate.
+// startIfIdle starts a checkpoint if the partition has been idle for Options.IdleAfter, and has a
+// tail or an outdated manifest.
+//
+// A checkpoint that saves a takeover little is late: its tail is short, or smaller than a large
+// manifest. A late checkpoint starts only with mayBeLate, and only after Options.CheckpointAfter
+// unless Options.CheckpointEarly allows it sooner. The result reports whether a late one has
+// started.
 func (c *checkpointer) startIfIdle(mayBeLate bool) (late bool) {
 	c.p.mu.Lock()
 	defer c.p.mu.Unlock()
@@ -74,13 +82,15 @@ func (p *Partition) housekeep(keepOpen, retain bool) {
 	if idle && !keepOpen && len(p.committer.unsynced.segments) > 0 {
 		p.committer.syncSoonLocked() // the file can be closed only after its sync
 	}
-	quiet := *p.segments.Load()
-	if (keepOpen || !synced) && len(quiet) > 0 && quiet[len(quiet)-1] == p.active {
-		quiet = quiet[:len(quiet)-1]
+	// The active segment may be closed only if the partition is idle and synced, and not kept open.
+	closable := *p.segments.Load()
+	if (keepOpen || !synced) && len(closable) > 0 && closable[len(closable)-1] == p.active {
+		closable = closable[:len(closable)-1]
 	}
-	if directory := synced && p.dir.Opened.Load(); !p.tidying && (directory || anyOpen(quiet)) {
+	closeDirectory := synced && p.dir.Opened.Load()
+	if !p.tidying && (closeDirectory || anyOpen(closable)) {
 		p.tidying = true
-		p.work.Go(func() { p.closeIdle(quiet, directory) })
+		p.work.Go(func() { p.closeIdle(closable, closeDirectory) })
 	}
 	p.checkpointer.checkActiveIfDueLocked(idle)
 	p.tier.startIfDueLocked()
@@ -116,7 +126,9 @@ func (p *Partition) closeIdle(segments []*segment.Segment, directory bool) {
 	p.tidying = false
 }
 
-// checkActiveIfDueLocked starts a checkpoint if the segment that takes appends has been removed.
+// checkActiveIfDueLocked checks, every removalCheckInterval, whether another program has removed
+// the active segment's file. Writes to a removed file succeed, so no commit would notice. If the
+// file is gone, it starts a checkpoint, whose checkFiles handles the loss.
 func (c *checkpointer) checkActiveIfDueLocked(idle bool) {
 	// An idle partition leaves this to its checkpoint, unless a large manifest postpones that.
 	if (idle && !c.outweighsTailLocked()) || c.dirty.verified.IsZero() {
@@ -192,6 +204,8 @@ func newVolumeUpkeep(relieve bool) *volumeUpkeep {
 // logInterval is the least time between two lines of the log about a volume that fails.
 const logInterval = time.Minute
 
+// refresh measures a volume's free space and time, and acts on the result: it frees memory,
+// shortens tails, and ends suspended leaderships whose takeover now fits.
 func (e *Engine) refresh(v *volume.Volume, u *volumeUpkeep, partitions []*Partition) {
 	countTails(&v.Space, partitions)
 	if err := errors.Join(v.Refresh(), v.RefreshClock()); err != nil && time.Since(u.loggedFailure) >= logInterval {
@@ -208,7 +222,8 @@ func (e *Engine) refresh(v *volume.Volume, u *volumeUpkeep, partitions []*Partit
 	endSuspended(v, partitions)
 }
 
-// reserveForBuffers does not begin during takeovers, which may need the space and the bandwidth.
+// reserveForBuffers enlarges the volume's reserve in the background, to cover the write buffers of
+// all brokers. It does not begin during takeovers, which may need the space and the bandwidth.
 func (e *Engine) reserveForBuffers(v *volume.Volume, u *volumeUpkeep, brokers int) {
 	if !e.buffersOn(v) || u.takeovers.Load() > 0 || e.journals.currentOwner() == "" {
 		return
@@ -220,8 +235,8 @@ func (e *Engine) reserveForBuffers(v *volume.Volume, u *volumeUpkeep, brokers in
 	})
 }
 
-// logWhetherFull logs that a volume has become full, and that it has space again: once each, as
-// producers only see errors to retry.
+// logWhetherFull logs once when a volume becomes full, and once when it has space again. Producers
+// see only errors that they retry, so the log has to give the cause.
 func (e *Engine) logWhetherFull(v *volume.Volume, u *volumeUpkeep) {
 	err := v.FullError()
 	if full := err != nil; u.loggedFull.Swap(full) == full {
@@ -280,7 +295,8 @@ func (e *Engine) relieve(v *volume.Volume, partitions []*Partition) {
 type closedSegment struct {
 	partition *Partition
 	modified  int64 // ms since 1970
-	end, size int64
+	end       int64 // the offset after its last record
+	size      int64 // in bytes
 }
 
 // oldestClosed lists the closed segments on the volume by age. Those of one log stay in offset

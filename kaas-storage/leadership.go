@@ -30,7 +30,8 @@ func (p *Partition) Err() error {
 	return p.err
 }
 
-// leading fails once a handover has begun, because the claim may be gone from then on.
+// leading is like Err, but also returns ErrClosed once a handover has begun, because the claim may
+// be gone from then on.
 func (p *Partition) leading() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -111,8 +112,8 @@ func (p *Partition) handOver(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("hand over %s: %w", p.label, err)
 	}
-	// The leadership ends before its claim goes: a check that finds it gone must not take the
-	// handover for a fence.
+	// The leadership must end before the claim is removed. Otherwise a concurrent check would miss
+	// the claim, and report the handover as ErrFenced.
 	p.fail(fmt.Errorf("%s: %w", p.label, ErrClosed))
 	if err := p.Err(); !errors.Is(err, ErrClosed) {
 		return fmt.Errorf("hand over %s: %w", p.label, err)
@@ -147,7 +148,7 @@ func (p *Partition) spawn(f func()) error {
 	return p.err
 }
 
-// runExclusive is maintain for any lock that is a channel of capacity 1.
+// runExclusive acquires lock, a channel of capacity 1, and then runs f as runLocked does.
 func (p *Partition) runExclusive(ctx context.Context, lock chan struct{}, f func() error) error {
 	if err := p.acquire(ctx, lock); err != nil {
 		return err
@@ -155,7 +156,8 @@ func (p *Partition) runExclusive(ctx context.Context, lock chan struct{}, f func
 	return p.runLocked(ctx, lock, f)
 }
 
-// runLocked runs f, and then releases the lock that the caller has acquired.
+// runLocked runs f on a goroutine, and then releases the lock that the caller has acquired. If ctx
+// or the leadership ends first, it returns while f continues with the lock.
 func (p *Partition) runLocked(ctx context.Context, lock chan struct{}, f func() error) error {
 	result := make(chan error, 1)
 	err := p.spawn(func() {
@@ -176,6 +178,8 @@ func (p *Partition) runLocked(ctx context.Context, lock chan struct{}, f func() 
 	}
 }
 
+// acquire takes lock by sending to it, unless ctx or the leadership ends first. The caller releases
+// it by receiving from it.
 func (p *Partition) acquire(ctx context.Context, lock chan struct{}) error {
 	if ctx.Err() != nil { // the select would choose at random
 		return cmp.Or(p.Err(), context.Cause(ctx))
@@ -221,8 +225,9 @@ type suspension struct {
 	urgent bool  // a write is waiting that is allowed on a full volume
 }
 
-// suspend fails the appends that are queued. It reports false if the leadership must end instead:
-// readers may see records that are not synced, and the failure may have lost those.
+// suspend handles a commit that has found no space: it fails the queued appends, and lets reads go
+// on. It reports false if the leadership must end instead. That is so for any other error, and if
+// readers can see unsynced records, which the failure may have lost.
 func (p *Partition) suspend(cause error) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -237,12 +242,13 @@ func (p *Partition) suspend(cause error) bool {
 	return true
 }
 
-// endSuspended ends the suspended leaderships for whose takeover the volume has space. On a volume
-// that is still full it does so only where a write waits: if that takeover fails, reads stop.
+// endSuspended ends each suspended leadership once the volume has space for its takeover. While the
+// volume still counts as full, it ends only the urgent ones, because reads stop too if the takeover
+// then fails.
 func endSuspended(v *volume.Volume, partitions []*Partition) {
 	// A trial write is expensive, so each result also decides for all smaller or all larger sizes.
-	fits := int64(0)
-	fails := int64(math.MaxInt64)
+	largestFit := int64(0)
+	smallestFailure := int64(math.MaxInt64)
 	for _, p := range partitions {
 		p.mu.Lock()
 		s := p.suspended
@@ -252,15 +258,15 @@ func endSuspended(v *volume.Volume, partitions []*Partition) {
 		if s.err == nil || ended {
 			continue
 		}
-		if (v.Full() && !s.urgent) || size >= fails {
+		if (v.Full() && !s.urgent) || size >= smallestFailure {
 			continue
 		}
-		if size > fits {
+		if size > largestFit {
 			if v.TrialWrite(size) != nil {
-				fails = size
+				smallestFailure = size
 				continue
 			}
-			fits = size
+			largestFit = size
 		}
 		p.fail(fmt.Errorf("%w: %s needs a takeover after a write that found no space", ErrStorageFull, p.label))
 	}

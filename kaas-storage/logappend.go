@@ -74,7 +74,9 @@ func (l *Log) appendAt(ctx context.Context, offset int64, records []Record, o Ap
 		ticket, err = l.partition.appendAt(offset, b, o)
 	}
 	if errors.Is(err, ErrConflict) {
-		// The winner can still fail, and the end of a fenced log is stale.
+		// ErrConflict is reported only when it is certain. The append that came first can still
+		// fail, so it must be durable. A fenced log does not know its real end, so the claim must
+		// pass a check.
 		return 0, cmp.Or(ticket.WaitDurable(ctx), l.partition.Confirm(ctx, time.Now()), err)
 	}
 	if err != nil {
@@ -84,8 +86,9 @@ func (l *Log) appendAt(ctx context.Context, offset int64, records []Record, o Ap
 	return ticket.Result().BaseOffset, ticket.WaitDurable(ctx)
 }
 
-// recheckSpace ends what refuses appends only for a moment: a long tail, trimmed files that are not
-// removed yet, and an old measurement. A broker's clients retry instead.
+// recheckSpace removes the temporary causes of ErrStorageFull before an append is repeated. It
+// checkpoints a long tail, waits until trimmed files are removed, and measures the free space
+// again. A broker does not need this, because its clients retry.
 func (l *Log) recheckSpace(ctx context.Context) error {
 	p := l.partition
 	err := p.checkpointer.maintain(ctx, func() error {

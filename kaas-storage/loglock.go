@@ -58,8 +58,9 @@ func (e *Engine) lockLog(ctx context.Context, filesystem vfs.FS, path string) (v
 	return nil, err
 }
 
-// openWriterLock lets any writer create the file, because it has no content. If it is removed and
-// created again, two writers may each have a lock, and one then fences the other.
+// openWriterLock opens the lock file, and creates it and the log's directory if necessary. Any
+// writer may create the file, because it has no content. If it is removed and created again, two
+// writers may each have a lock, and one then fences the other.
 func openWriterLock(filesystem vfs.FS, path string) (vfs.File, error) {
 	dir, err := filesystem.OpenDir(path)
 	if err != nil {

@@ -33,8 +33,9 @@ func (l *Log) Snapshot(ctx context.Context, dir string) error {
 	return nil
 }
 
-// snapshot prepares the directory under a random name, and renames it in one step. That cannot replace
-// another snapshot, whose directory is not empty. So a repetition finds the name taken, or begins anew.
+// snapshot prepares the directory under a random name, and renames it in one step. The rename
+// cannot replace another snapshot, because that directory is not empty. So a repeated call either
+// finds the name taken or begins anew.
 func (l *Log) snapshot(ctx context.Context, dir string) error {
 	switch {
 	case ctx.Err() != nil:
@@ -68,7 +69,9 @@ func (l *Log) snapshot(ctx context.Context, dir string) error {
 	return parent.Sync()
 }
 
-// linkInto returns only when no more files are made.
+// linkInto makes the directory name in parent, and links the log's files into it. Even after an
+// error it waits until the link has stopped creating files, so that the caller can remove the
+// directory.
 func (l *Log) linkInto(ctx context.Context, parent vfs.Dir, name string) error {
 	p := l.partition
 	s := p.engine.Hold([]*Partition{p}, SnapshotOptions{MaxHold: math.MaxInt64, Dir: func(*Partition) (vfs.Dir, error) {

@@ -41,9 +41,9 @@ func (p *Partition) OffsetForTimestamp(ctx context.Context, ms, limit int64) (Ti
 	})
 }
 
-// lookUp runs a search that reads files. When ctx ends first its result is dropped, and it ends
-// before the next batch. Until then it keeps its permit: clients that ask and leave would have
-// any number of batches decompressed at once.
+// lookUp runs a search that reads files. If ctx ends first, lookUp returns, and the search stops
+// before its next batch. The search keeps its permit until it has stopped. Otherwise clients that
+// ask and disconnect could have any number of batches decompressed at once.
 func (p *Partition) lookUp(ctx context.Context, search func() (TimestampOffset, error)) (TimestampOffset, error) {
 	leave, err := p.volume.EnterLookup(ctx)
 	if err != nil {
@@ -82,6 +82,8 @@ func (p *Partition) MaxTimestampOffset(ctx context.Context, limit int64) (Timest
 	return p.OffsetForTimestamp(ctx, newest.Timestamp, limit)
 }
 
+// firstSince is OffsetForTimestamp for the local segments. Here and in the functions below, ms is
+// the timestamp to find, and limit is the offset at which the search ends.
 func (p *Partition) firstSince(ctx context.Context, ms, limit int64) (TimestampOffset, error) {
 	segments := segment.From(*p.segments.Load(), p.logStart.Load())
 	for i, s := range segments {
@@ -103,9 +105,9 @@ func (p *Partition) firstSince(ctx context.Context, ms, limit int64) (TimestampO
 	return noRecord, nil
 }
 
-// searchSegment scans headers from where the time index points to a batch whose largest timestamp
-// is late enough, and decodes that; at the ends of the log the next one, too. It leaves the files
-// closed: a log without time indexes has all of its segments searched.
+// searchSegment searches one segment, from the offset that its time index suggests. A small segment
+// is first searched whole, in memory. The files are closed afterwards, because a search of a log
+// without time indexes opens every segment.
 func (p *Partition) searchSegment(ctx context.Context, s *segment.Segment, ms, limit int64) (TimestampOffset, error) {
 	defer p.doneWith(s)
 	file, err := s.Log.Acquire()
@@ -118,7 +120,8 @@ func (p *Partition) searchSegment(ctx context.Context, s *segment.Segment, ms, l
 		file = s.InMemory(file)
 		if found, err := p.searchFrom(ctx, s, file, start, ms, limit); logdir.AsDamage(err) == nil {
 			return found, err
-		} // the index may lead past the damage
+		}
+		// That search has met damage. One that begins where the index suggests may avoid it.
 	}
 	if entry, found, err := s.Index.Before(ms, &s.Times); err != nil {
 		return noRecord, s.WrapError("read time index", err)
@@ -132,6 +135,8 @@ func (p *Partition) searchSegment(ctx context.Context, s *segment.Segment, ms, l
 	return p.searchFrom(ctx, s, file, start, ms, limit)
 }
 
+// searchFrom scans the batch headers from the offset start, and decodes each batch whose largest
+// timestamp is late enough until one yields a record.
 func (p *Partition) searchFrom(ctx context.Context, s *segment.Segment, file vfs.File, start, ms, limit int64) (TimestampOffset, error) {
 	position, _, err := s.Locate(file, start)
 	if errors.Is(err, io.EOF) {
@@ -155,8 +160,12 @@ func (p *Partition) searchFrom(ctx context.Context, s *segment.Segment, file vfs
 	return found, errors.Join(err, failed)
 }
 
+// searchBatch reads the batch of size bytes at a byte position of the file, and searches its
+// records.
 func (p *Partition) searchBatch(ctx context.Context, s *segment.Segment, file vfs.File, position, size, ms, limit int64) (TimestampOffset, error) {
-	if !p.volume.Local && !s.Small() { // or the few permits to decode would wait for the file server
+	// The batch is fetched first, so that the few permits to decode are not spent on waiting for
+	// the file server.
+	if !p.volume.Local && !s.Small() {
 		s.Log.Prefetch(position, min(size, readahead.ChunkBytes))
 	}
 	leave, err := p.volume.EnterDecode(ctx)
@@ -179,7 +188,9 @@ func (p *Partition) searchBatch(ctx context.Context, s *segment.Segment, file vf
 	return found, nil
 }
 
-// searchRecords fails only for a batch with a wrong checksum.
+// searchRecords returns the batch's first record whose timestamp is ms or later, from the log start
+// to below limit. If the batch cannot be decoded or has no such record, the result stands for the
+// whole batch, as OffsetForTimestamp describes. Only a wrong checksum is an error.
 func (p *Partition) searchRecords(b batch.Batch, ms, limit int64) (TimestampOffset, error) {
 	start := p.logStart.Load()
 	if b.Control() {
@@ -204,13 +215,15 @@ func (p *Partition) searchRecords(b batch.Batch, ms, limit int64) (TimestampOffs
 		}
 	}
 	if b.BaseOffset() < start || b.LastOffset() >= limit {
-		return noRecord, nil // its record may be one that does not count
+		return noRecord, nil // the largest timestamp may belong to a record outside of the range
 	}
 	return whole, nil
 }
 
-// newestBelow is the largest timestamp of the batches that begin below limit. Only segments whose
-// index may know of something that does not count, at the two ends of the log, are scanned.
+// newestBelow returns the largest timestamp of the local batches from the log start to below the
+// offset limit. It trusts the index of a closed segment that lies wholly in that range. It scans
+// the other segments, whose indexes may include records outside of the range, and those whose
+// largest timestamp is unknown.
 func (p *Partition) newestBelow(ctx context.Context, limit int64) (int64, error) {
 	start := p.logStart.Load()
 	newest := batch.NoTimestamp
