@@ -13,8 +13,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-// tiering is a leader's use of the remote store. Uploads, retention and deletion are steps of a
-// pass, and one pass runs at a time. Nothing else changes the runs, except a rising log start.
+// tiering is a leader's use of the remote store. The tier*.go files use these terms:
+//   - A remote segment is one object in the store. Its key (RemoteKey) names its offsets.
+//   - A run (RemoteRun) is a gapless series of remote segments from one leadership. The manifest
+//     lists only the runs, and a remote segment is part of the log only if it is in one.
+//   - A view (manifest.TierView) is the log start, the runs and the local start of one manifest.
+//   - A pass is one call of runPass, which uploads, applies retention and deletes objects.
+//
+// One pass runs at a time. Outside a pass, only a rising log start changes the runs.
 type tiering struct {
 	p      *Partition
 	store  remote.Store // nil without a store or a prefix
@@ -25,7 +31,7 @@ type tiering struct {
 	view      atomic.Pointer[manifest.TierView] // of the last checked manifest; set before files are detached
 	boundary  atomic.Pointer[logPosition]       // of the next upload, once a pass has looked
 	oldest    atomic.Pointer[oldestSegment]     // nil until a pass has listed it
-	uploading atomic.Bool                       // set with maintenance; stops compaction
+	uploading atomic.Bool                       // stops compaction; see uploader.prepare
 	pressure  atomic.Int64                      // offset below which a memory volume wants the files gone
 	passError atomic.Pointer[error]             // while passes keep failing
 	reader    remoteReader
@@ -38,7 +44,7 @@ type tiering struct {
 	failures int   // of passes, in a row
 	uploader uploader
 	sweeper  sweeper
-	warned   bool
+	warned   bool // applyDisabling has logged that the remote segments are kept
 }
 
 func (t *tiering) start(p *Partition, prefix string, m *manifest.Manifest) {
@@ -51,7 +57,9 @@ func (t *tiering) start(p *Partition, prefix string, m *manifest.Manifest) {
 	t.ctx, t.stop = context.WithCancel(e.ctx)
 	t.view.Store(new(m.Tiers()))
 	t.reader.open(t)
-	if m.Remote != nil && m.Remote.LastUpload > 0 { // or frequent takeovers would defer the upload
+	if m.Remote != nil && m.Remote.LastUpload > 0 {
+		// Inherited records count as waiting since the last upload. If they counted from now,
+		// frequent takeovers would defer their upload forever.
 		t.noteArrivals(time.UnixMilli(m.Remote.LastUpload))
 	}
 	t.pass = make(chan struct{}, 1)
@@ -83,7 +91,9 @@ func (c *Config) uploads() bool { return c.Remote.Enabled && !c.Remote.CopyDisab
 // value in the store.
 func (t *tiering) mayCompact() bool { return !t.uploading.Load() && len(t.current().Runs) == 0 }
 
-// startIfDueLocked is called once a second.
+// startIfDueLocked starts a pass in the background if none is running, and either nextPass has come
+// or the work is urgent. After a failed pass nothing is urgent, so that the backoff applies. It is
+// called once a second.
 func (t *tiering) startIfDueLocked() {
 	c := t.p.config.Load()
 	interval := t.p.engine.remote.options.TaskInterval
@@ -146,9 +156,12 @@ func (p *Partition) Tier(ctx context.Context) error {
 	return nil
 }
 
-// runPass works in rounds of one upload and one page of deletions, so that a backlog delays
-// neither the other steps nor other partitions. A step that fails waits for the next pass, and this
-// one then ends within a minute.
+// runPass repeats its steps in rounds until no step reports more work. A round makes at most one
+// upload and one page of deletions, so that a backlog delays neither the other steps nor other
+// partitions.
+//
+// A step that fails is skipped for the rest of the pass. After a failure, new rounds begin only
+// during the first minute of the pass, so that the next pass soon retries that step.
 func (t *tiering) runPass(ctx context.Context) error {
 	steps := [...]func(context.Context) (more bool, err error){
 		t.applyDisabling, t.expireRemote, t.uploader.uploadNext, t.evictLocal, t.startDelay, t.sweeper.sweepNext,
@@ -176,8 +189,11 @@ func (t *tiering) runPass(ctx context.Context) error {
 	return errors.Join(errs[:]...)
 }
 
-// withManifest is maintain for a pass, which must not go on before f has returned. It refuses after
-// a failed manifest write, so f sees the manifest that every later leader continues from.
+// withManifest calls f with the maintenance lock. Unlike checkpointer.maintain, it always waits for
+// f, because a pass must not go on before f has returned.
+//
+// It fails once the leadership has ended, as it does after a failed manifest write. So f sees the
+// manifest that every later leader continues from.
 func (t *tiering) withManifest(ctx context.Context, f func() error) error {
 	if err := t.p.checkpointer.lock(ctx); err != nil {
 		return err
@@ -189,8 +205,10 @@ func (t *tiering) withManifest(ctx context.Context, f func() error) error {
 	return f()
 }
 
-// changeTiers writes the manifest if change returns true, and then removes the files that are no
-// longer needed. Manifest.Write and moveLogStart explain why that is safe.
+// changeTiers passes a copy of the current view to change. If change returns true, changeTiers
+// writes the changed view to the manifest, and then removes the files that are no longer needed.
+// Manifest.Write and moveLogStart explain why that is safe. If change returns false, nothing is
+// written and the error is nil.
 func (t *tiering) changeTiers(ctx context.Context, change func(*manifest.TierView) bool) error {
 	return t.withManifest(ctx, func() error {
 		v := t.current()
@@ -198,6 +216,8 @@ func (t *tiering) changeTiers(ctx context.Context, change func(*manifest.TierVie
 			return nil
 		}
 		apply := func(m *manifest.Manifest) { m.SetTiers(v) }
+		// Here an error means that the partition is suspended, so its recovery point cannot move.
+		// The view can still be written if the runs end at or below that point.
 		state, err := t.p.checkpointer.recoveredState(v.NextUpload())
 		if err == nil {
 			err = t.p.checkpointer.checkpoint(ctx, apply)
@@ -211,8 +231,9 @@ func (t *tiering) changeTiers(ctx context.Context, change func(*manifest.TierVie
 	})
 }
 
-// applyDisabling drops the runs, but only if both settings ask for it: after a restore, the settings
-// can be older than the log.
+// applyDisabling drops the runs, and the records that only they have, if tiering is disabled and
+// RemoteConfig.DeleteOnDisable is set. Disabling alone is not enough, because after a restore the
+// settings can be older than the log.
 func (t *tiering) applyDisabling(ctx context.Context) (more bool, err error) {
 	c := t.p.Config().Remote
 	drops := func(c RemoteConfig) bool { return !c.Enabled && c.DeleteOnDisable }

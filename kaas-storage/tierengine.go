@@ -55,7 +55,8 @@ type RemoteOptions struct {
 }
 
 const (
-	// copierShares are divided among the copiers, so that their number can change at run time.
+	// copierShares is the size of the semaphore of copiers. Each copier acquires an equal share of
+	// it, so that SetRemoteLimits can change their number by changing the share.
 	copierShares = 1 << 30
 	// metadataLoads bounds the listings and indexes that are in flight, and so their memory.
 	metadataLoads = 64
@@ -125,7 +126,9 @@ func (e *Engine) RemoteError() error {
 	return e.remote.store.lastError()
 }
 
-// enterCopier waits for a copier. The end of ctx frees it too, in case the volume hangs.
+// enterCopier waits until fewer than RemoteOptions.Copiers partitions are uploading or deleting.
+// The caller then counts as one of them until it calls leave or ctx ends. The end of ctx is enough
+// because a volume that hangs could keep the caller from ever calling leave.
 func (r *remoteTier) enterCopier(ctx context.Context) (leave func(), err error) {
 	r.mu.Lock()
 	share := r.share
@@ -163,7 +166,7 @@ var (
 
 // storeOperation is a kind of request, and how long one may go without progress.
 type storeOperation struct {
-	number  int
+	number  int // its index in watchedStore.failed
 	name    string
 	timeout time.Duration
 }
@@ -279,6 +282,8 @@ func (r *storeRequest) explain(err error) error {
 	return err
 }
 
+// end records the outcome of the request, and returns its error. A request that the caller has
+// canceled says nothing about the store, so it leaves the last error as it is.
 func (r *storeRequest) end(err error) error {
 	r.timer.Stop()
 	defer r.cancel(nil)

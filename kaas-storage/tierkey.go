@@ -48,11 +48,13 @@ type RemoteState = manifest.RemoteState
 // Its fields are listed at [manifest.RemoteRun].
 type RemoteRun = manifest.RemoteRun
 
-// errMissingSegment is a segment that the manifest holds and a listing lacks.
+// errMissingSegment means that a listing lacks a segment that the manifest counts as part of the
+// log.
 var errMissingSegment = errors.New("a remote segment is missing")
 
-// listServed returns the segment of a tiered offset, and those that follow it without a gap on the
-// same page of a new listing.
+// listServed makes a new listing, and returns the remote segment from which offset is served, with
+// those that follow it on the same page without a gap. With an error it returns no segments. If the
+// object is absent or truncated, the error is errMissingSegment.
 func (t *tiering) listServed(ctx context.Context, v manifest.TierView, offset int64, pageSize int) (served []RemoteSegment, err error) {
 	store := t.store
 	prefix := t.prefix
@@ -61,9 +63,11 @@ func (t *tiering) listServed(ctx context.Context, v manifest.TierView, offset in
 	}
 	after := t.keysAbove(offset)
 	next := offset
-	later := 0
-	gapEnd := v.FirstLocal()
-	// Only the last segment of a run that was cut can sort after later segments of the log.
+	later := 0               // listed segments of the log that do not continue served
+	gapEnd := v.FirstLocal() // where the log has records again, for the error message
+	// The wanted key usually comes first among those of the log. The exception is the last segment
+	// of a run that was cut (TierView.Cut): its key keeps its old end, and can sort after later
+	// segments. So the search gives up only after a whole page of those.
 	for later < remote.PageSize {
 		page, err := store.List(ctx, prefix, after, pageSize)
 		if err != nil {
@@ -93,7 +97,8 @@ func (t *tiering) listServed(ctx context.Context, v manifest.TierView, offset in
 	return nil, fmt.Errorf("%w: no whole object in %s has offset %d; %s", errMissingSegment, prefix, offset, adviseOnGap(v, offset, gapEnd))
 }
 
-// adviseOnGap names DeleteRecords only where that deletes nothing but the missing offsets.
+// adviseOnGap tells the operator what to do about the missing offsets [offset, end). It suggests
+// DeleteRecords only for a gap at the log start, where that deletes nothing else.
 func adviseOnGap(v manifest.TierView, offset, end int64) string {
 	switch {
 	case end <= offset:

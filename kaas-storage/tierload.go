@@ -55,7 +55,9 @@ func (r *remoteReader) close() {
 // remoteError hides the type of the cause: a directory store's errors look like those of a volume.
 func remoteError(cause error) error { return fmt.Errorf("%w: %s", ErrRemote, cause.Error()) }
 
-// load is the source for the remote store. Its result is in the cache.
+// load is the source.load of the remote store. It puts the block into the cache and returns no
+// section, so after a success it returns ErrNotCached, which makes Read look again. It does the
+// same if the leadership has ended or the log start has passed the offset.
 func (r *remoteReader) load(d *load) (*Section, error) {
 	e, err := r.loadBlock(r.tier.ctx, d.offset)
 	if err == nil {
@@ -72,8 +74,10 @@ func (r *remoteReader) load(d *load) (*Section, error) {
 }
 
 // loadBlock returns the block of a tiered offset, pinned. Without anything cached it makes three
-// requests: for a listing, the index and the block. The index decides which block that is: a cached
-// one of a run that was cut may also have the offset, but end earlier.
+// requests: for a listing, the index and the block.
+//
+// It always asks the index which block has the offset. The cache may still have a block of a run
+// that was cut, which has the offset too, but ends earlier.
 func (r *remoteReader) loadBlock(ctx context.Context, offset int64) (*rangecache.Entry, error) {
 	s, err := r.segmentAt(ctx, r.tier.current(), offset)
 	if err != nil {
@@ -96,7 +100,8 @@ func (r *remoteReader) loadBlock(ctx context.Context, offset int64) (*rangecache
 	return e, nil
 }
 
-// loadMetadata shares a load among its callers. It goes on if ctx ends.
+// loadMetadata calls load once for all concurrent callers with the same name. The end of ctx ends
+// only the wait of this caller, and the load goes on.
 func loadMetadata[T any](ctx context.Context, r *remoteReader, name string, load func(context.Context) (T, error)) (value T, err error) {
 	slots := r.p.engine.remote.metadataPermits
 	loaded := r.metadata.DoChan(name, func() (any, error) {
@@ -115,6 +120,7 @@ func loadMetadata[T any](ctx context.Context, r *remoteReader, name string, load
 	}
 }
 
+// segmentAt returns the remote segment that serves offset, from a cached listing or a new one.
 func (r *remoteReader) segmentAt(ctx context.Context, v manifest.TierView, offset int64) (RemoteSegment, error) {
 	cache := r.listings
 	cached, _ := cache.Get(offset).([]RemoteSegment)
@@ -182,7 +188,8 @@ func newBlockLoad(index *object.Index, b object.Block) blockLoad {
 	return load
 }
 
-// cacheRange counts nothing for an empty block, which a read needs together with the next one.
+// cacheRange returns the offsets and the memory of the block. An empty block counts no memory,
+// because a read needs it in the cache together with the next block.
 func (l blockLoad) cacheRange() rangecache.Range {
 	r := rangecache.Range{First: l.First, End: l.End}
 	if l.Size > 0 {
@@ -204,7 +211,8 @@ func (r *remoteReader) startDownload(k RemoteKey, loads []blockLoad) {
 	}
 }
 
-// download finishes each block as it arrives, and returns the others.
+// download finishes the cache entry of each block as it arrives. After an error, it returns the
+// blocks whose entries are not finished.
 func (r *remoteReader) download(ctx context.Context, key string, loads []blockLoad) (rest []blockLoad, err error) {
 	first := loads[0]
 	last := loads[len(loads)-1]
@@ -246,7 +254,8 @@ const (
 	aheadSegments = 32 // at once
 )
 
-// fillWindow loads the uncached part of window bytes, starting at offset.
+// fillWindow reads ahead: it loads the uncached part of window bytes, starting at offset. It waits
+// until a whole GET or half of the window is missing, and so makes no small requests.
 func (r *remoteReader) fillWindow(offset, window int64) {
 	window = min(window, r.blocks.Share())
 	next, bytes := r.blocks.Missing(offset, window)
@@ -263,7 +272,8 @@ func (r *remoteReader) fillWindow(offset, window int64) {
 func (r *remoteReader) loadAhead(ctx context.Context, offset, bytes, window int64) {
 	v := r.tier.current()
 	var segments []RemoteSegment
-	// The indexes load in parallel, one window before their blocks. The first segment does not count.
+	// The indexes load in parallel, one window before their blocks. The size of the first segment
+	// does not count against that window.
 	for next, left := offset, window; next >= v.LogStart && next < v.RemoteEnd() && left > 0 && len(segments) < aheadSegments; {
 		s, err := r.segmentAt(ctx, v, next)
 		if err != nil {

@@ -28,13 +28,13 @@ type upload struct {
 	key    RemoteKey
 	parts  []uploadPart
 	index  object.Index
-	aborts int       // markers among the batches
+	aborts int       // abort markers among the batches
 	sum    hash.Hash // MD5 of the object
-	suffix []byte
-	stored bool // the store has confirmed the PUT
+	suffix []byte    // what follows the batches in the object: the index and the recovery data
+	stored bool      // the store has confirmed the PUT
 }
 
-// uploadPart is whole batches of one file, between two positions.
+// uploadPart is the whole batches of one log file between the byte positions from and to.
 type uploadPart struct {
 	segment  *segment.Segment
 	from, to int64
@@ -45,8 +45,8 @@ func (u *upload) body(batches io.Reader) remote.Body {
 	return remote.Body{Reader: io.MultiReader(batches, bytes.NewReader(u.suffix)), Size: size, MD5: [md5.Size]byte(u.sum.Sum(nil))}
 }
 
-// build describes the next segment, which ends at limit or earlier. It returns nil if the log
-// start has passed it.
+// build describes the next remote segment, which ends at or below the offset limit. It returns nil
+// if the log start has passed that segment.
 func (up *uploader) build(ctx context.Context, limit int64) (*upload, error) {
 	segments := *up.p.segments.Load() // before the log start, so that no file above that is missing
 	key := up.nextKey(up.tier.current())
@@ -60,8 +60,10 @@ func (up *uploader) build(ctx context.Context, limit int64) (*upload, error) {
 			continue
 		}
 		err := up.addFile(ctx, u, s, end)
+		// Damage after some intact batches only ends this upload, so that those batches reach the
+		// store. The next upload begins at the damage, and reports it.
 		if err != nil && (u.key.End == key.Base || !errors.As(err, new(*CorruptionError))) {
-			return nil, err // otherwise the batches before the damage are uploaded first
+			return nil, err
 		}
 		modified = s.Modified.Load()
 		if u.key.End < end || len(u.parts) == maxUploadFiles {
@@ -111,10 +113,10 @@ func (up *uploader) addFile(ctx context.Context, u *upload, s *segment.Segment, 
 		case err != nil:
 			return err
 		case s.Compacted() && (b == nil || (b.BaseOffset() >= end && end < s.End.Load())):
+			// Compaction has removed the remaining batches below end.
 			u.key.End = end
 			return nil
-		case b == nil, b.LastOffset() < next, b.LastOffset() >= end, b.BaseOffset() > next && !s.Compacted(),
-			b.BaseOffset() < next && next > u.key.Base: // the log start can be inside the first batch
+		case b == nil, !u.continuedBy(b, s, end):
 			return s.Corrupt(part.to, fmt.Sprintf("no batch holds offset %d", next))
 		case !b.ValidCRC():
 			return s.WrongChecksum(part.to, b)
@@ -126,7 +128,22 @@ func (up *uploader) addFile(ctx context.Context, u *upload, s *segment.Segment, 
 	return nil
 }
 
-// add reports false if the upload is full.
+// continuedBy reports whether the offsets of b, a batch of s, continue the upload and stay below
+// end.
+func (u *upload) continuedBy(b batch.Batch, s *segment.Segment, end int64) bool {
+	next := u.key.End
+	switch {
+	case b.LastOffset() < next, b.LastOffset() >= end:
+		return false
+	case b.BaseOffset() > next:
+		return s.Compacted() // only compaction leaves gaps
+	case b.BaseOffset() < next:
+		return next <= u.key.Base // the log start can be inside the first batch
+	}
+	return true
+}
+
+// add appends a batch of s to the upload. It reports false, and adds nothing, if the upload is full.
 func (u *upload) add(b batch.Batch, s *segment.Segment) bool {
 	if size := u.index.Bytes(); (size > 0 && size+int64(len(b)) > maxUploadBytes) || u.aborts == object.MaxAborts {
 		return false
@@ -175,12 +192,12 @@ type uploadReader struct {
 	ctx     context.Context
 	p       *Partition
 	parts   []uploadPart  // that are not begun
-	hashing chan struct{} // if the caller holds a token of it, which fill lends to others
+	hashing chan struct{} // remoteTier.hashing if the caller has a token, which fill frees during I/O
 
-	part           uploadPart // what is left to read of the current one
-	buffer, unread []byte
-	unsent         batch.Batch
-	err            error // of Read
+	part           uploadPart  // what is left to read of the current one
+	buffer, unread []byte      // unread is the rest of buffer that next has not returned
+	unsent         batch.Batch // the rest of the batch that Read is copying
+	err            error       // of Read
 }
 
 // next returns nil after the last batch. The batch is valid until the next call.
@@ -210,6 +227,7 @@ func (r *uploadReader) next() (batch.Batch, error) {
 	}
 }
 
+// fill reads the next size bytes of the current part, and appends them to unread.
 func (r *uploadReader) fill(size int64) error {
 	if r.hashing != nil {
 		<-r.hashing
@@ -252,7 +270,9 @@ func (r *uploadReader) Read(p []byte) (n int, err error) {
 	return n, r.err
 }
 
-// recoveryData is called while the upload's index ends with its last batch.
+// recoveryData encodes what an object stores for the recovery of a lost or restored log: a manifest
+// of the log as if it ended with this upload. It must be called while the index of u still ends
+// with its last batch, that is, before Index.Extend.
 func (up *uploader) recoveryData(v manifest.TierView, u *upload) ([]byte, error) {
 	end := u.key.End
 	m := &manifest.Manifest{Epoch: up.p.claim.Epoch, OwnFirst: end, RecoveryPoint: end, RecoverySegment: end}

@@ -47,7 +47,9 @@ func (p *Partition) ReadWait(ctx context.Context, offset int64, o ReadOptions) (
 	}
 }
 
-// read reads from the cache. If the log has a gap at offset, next is the end of the gap.
+// read serves a tiered offset from the cache. If its block is not cached, read starts a load and
+// returns ErrNotCached. If the log has a gap at offset, there is no section, and next is the offset
+// at which to read again. In all other cases next is 0.
 func (r *remoteReader) read(offset int64, o ReadOptions) (section *Section, next int64, err error) {
 	if start := r.tier.current().LogStart; offset < start {
 		return nil, 0, belowLogStart(offset, start)
@@ -94,7 +96,8 @@ func (r *remoteReader) read(offset int64, o ReadOptions) (section *Section, next
 	return &Section{partition: r.p, from: offset, remote: s, offset: int64(len(blockOf(first).data) - len(data)), size: size, more: more}, 0, nil
 }
 
-// extend adds the next blocks that are cached and fit whole, and returns their size.
+// extend adds the next blocks that are cached and fit whole, and returns their size in bytes.
+// remaining bounds that size, and pinnable bounds the cache memory of the whole section.
 func (r *remoteSection) extend(cached *rangecache.Set, remaining, pinnable int64) (added int64) {
 	for len(r.blocks) < maxSectionBlocks {
 		e := cached.Pin(r.end())
@@ -113,8 +116,9 @@ func (r *remoteSection) extend(cached *rangecache.Set, remaining, pinnable int64
 	return added
 }
 
-// abortsContinueIn reports whether the next block has the same unfinished aborts. After a repair it
-// may lack their markers, and a consumer would skip their producers to the end of the section.
+// abortsContinueIn reports whether the next block knows each aborted transaction whose marker lies
+// beyond the section. After a repair it may lack such a marker. If the section included that block,
+// a consumer would skip the producer's batches up to the end of the section.
 func (r *remoteSection) abortsContinueIn(next *remoteBlock) bool {
 	for _, a := range blockOf(r.blocks[len(r.blocks)-1]).aborted {
 		if a.LastOffset >= r.end() && !slices.Contains(next.aborted, a) {
@@ -142,7 +146,8 @@ func (r *remoteSection) release(shared *remoteTier) {
 	}
 }
 
-// aborted leaves out the markers below from: a consumer would never see them, and would skip the
+// aborted lists the aborted transactions of the blocks, ordered by marker. It leaves out those
+// whose marker is below the offset from: a consumer would never see that marker, and would skip the
 // producer's next transaction.
 func (r *remoteSection) aborted(from int64) (found []AbortedTransaction) {
 	for _, e := range r.blocks {
@@ -173,8 +178,9 @@ func (b *remoteBlock) from(offset int64) []byte {
 	return data
 }
 
-// searchTiers repeats a search if local retention has removed files under it, which it would have
-// skipped, or if it has failed while the log start moved.
+// searchTiers calls search with the current view, and repeats it with a new view in two cases:
+//   - Local retention has removed files meanwhile, so the search may have skipped their records.
+//   - The search has failed while the log start moved, so retention may have caused the error.
 func (r *remoteReader) searchTiers(ctx context.Context, search func(manifest.TierView) (TimestampOffset, error)) (TimestampOffset, error) {
 	for {
 		v := r.tier.current()
@@ -190,8 +196,10 @@ func (r *remoteReader) searchTiers(ctx context.Context, search func(manifest.Tie
 	}
 }
 
+// failedLookup returns the error of a lookup by time. It reports a damaged or missing object only
+// if the log start has not moved since the view v, because retention may otherwise have deleted it.
 func (r *remoteReader) failedLookup(ctx context.Context, v manifest.TierView, err error) error {
-	if isDamagedObject(err) && r.tier.current().LogStart == v.LogStart { // or retention may have deleted it
+	if isDamagedObject(err) && r.tier.current().LogStart == v.LogStart {
 		r.reportFailedRead(v.LogStart, err)
 	}
 	return cmp.Or(context.Cause(ctx), r.p.Err(), remoteError(err))

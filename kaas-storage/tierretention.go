@@ -14,12 +14,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 )
 
-// oldestSegment is the segment at the log start. With it, a pass that deletes nothing makes no
-// request.
+// oldestSegment describes the remote segment at the log start. tiering remembers it, so that a pass
+// in which nothing expires needs no listing.
 type oldestSegment struct {
 	RemoteKey
 
-	endPosition int64 // in its run; too high if the next segment is missing
+	// endPosition is the byte position in its run at which the segment ends. It is too high if the
+	// next segment is missing from the store.
+	endPosition int64
 }
 
 // remoteRetention judges the remote segments of one view.
@@ -27,10 +29,12 @@ type remoteRetention struct {
 	view     manifest.TierView
 	config   *Config
 	now      time.Time
-	untiered int64 // bytes
+	untiered int64 // bytes of the batches that are not uploaded yet
 }
 
-// expired reports whether runs[0] can go up to a position, given the largest timestamp there.
+// expired reports whether retention deletes the bytes of runs[0] below a byte position. timestamp
+// is the largest one of those records. They expire if the rest of the log still has
+// Config.RetentionBytes, or if they are older than Config.RetentionAge.
 func (r remoteRetention) expired(runs []RemoteRun, position, timestamp int64) bool {
 	rest := r.untiered - min(position, runs[0].Bytes)
 	for _, run := range runs {
@@ -38,22 +42,28 @@ func (r remoteRetention) expired(runs []RemoteRun, position, timestamp int64) bo
 	}
 	age := r.config.RetentionAge
 	size := r.config.RetentionBytes
-	return r.config.Delete && ((size >= 0 && rest >= size) || (age >= 0 && r.now.UnixMilli()-timestamp > age.Milliseconds()))
+	tooLarge := size >= 0 && rest >= size
+	tooOld := age >= 0 && r.now.UnixMilli()-timestamp > age.Milliseconds()
+	return r.config.Delete && (tooLarge || tooOld)
 }
 
-// expireRemote applies retention while the oldest records are only in the store. From then on,
-// remover.retain judges the local files.
+// expireRemote moves the log start past the remote segments that have expired. It does so only
+// while the oldest records are in the store alone. Once the local files have all records,
+// remover.retain applies retention instead.
 func (t *tiering) expireRemote(ctx context.Context) (more bool, err error) {
 	v := t.current()
 	config := t.p.Config()
 	if len(v.Runs) == 0 {
 		return false, nil
 	}
-	// A restored volume may have outdated settings, and its adoption would delete what they expire.
+	// Only the owner of the store expires segments. A restored volume may have outdated settings,
+	// and whatever those had expired would be deleted once the volume adopts the store.
 	config.Delete = config.Delete && v.NeedsStore() && !t.p.Following() && t.ownsStore()
 	r := remoteRetention{view: v, config: &config, now: t.p.now()}
 	r.untiered, err = t.untieredBytes(v) // 0 after an error, which keeps more
 	start := v.LogStart
+	// Whole runs are judged first, because that needs no listing. If none has expired,
+	// firstRetained judges single segments.
 	for runs := v.Runs; len(runs) > 0 && r.expired(runs, runs[0].Bytes, runs[0].MaxTimestamp); runs = runs[1:] {
 		start = runs[0].End
 	}
@@ -67,12 +77,15 @@ func (t *tiering) expireRemote(ctx context.Context) (more bool, err error) {
 	}
 	return true, t.changeTiers(ctx, func(v *manifest.TierView) bool {
 		v.LogStart = max(v.LogStart, start)
-		now := t.p.Config() // a listing can take long
+		// A listing can take long, so the result counts only if the settings are still the same.
+		now := t.p.Config()
 		return now.Delete && now.RetentionAge == config.RetentionAge && now.RetentionBytes == config.RetentionBytes
 	})
 }
 
-// firstRetained judges the oldest segments by their keys, one page at most.
+// firstRetained returns the first offset that retention keeps. It judges the oldest remote segments
+// by their keys, and at most one page of a listing in each call. The offset is valid even with an
+// error.
 func (t *tiering) firstRetained(ctx context.Context, r remoteRetention) (int64, error) {
 	v := r.view
 	start := r.view.LogStart
@@ -87,34 +100,53 @@ func (t *tiering) firstRetained(ctx context.Context, r remoteRetention) (int64, 
 	if errors.Is(err, errMissingSegment) {
 		return t.pastMissing(ctx, r, err)
 	}
+	if err != nil {
+		return start, err
+	}
 	for i, listed := range served {
-		run := v.RunsFrom(start)[0]
-		s := &oldestSegment{RemoteKey: listed.RemoteKey, endPosition: run.Bytes}
-		switch {
-		case s.End >= run.End:
-		case i+1 < len(served):
-			s.endPosition = served[i+1].Position
-		case i > 0:
-			return start, nil // the next page says how large it is
-		default:
-			next, err := t.nextInRun(ctx, run, start)
-			if err != nil {
-				return start, err
-			}
-			s.endPosition = next.Position
+		endPosition, known, err := t.endPositionOf(ctx, v, served, i, start)
+		if !known {
+			return start, err
 		}
+		s := &oldestSegment{RemoteKey: listed.RemoteKey, endPosition: endPosition}
 		if keeps(s) {
 			t.oldest.Store(s)
 			break
 		}
 		start = v.EndOf(s.RemoteKey)
 	}
-	return start, err
+	return start, nil
 }
 
-// pastMissing judges the missing segments at the log start together. They may come back, so they
-// expire only by upper bounds: the next segment's position, and the run's largest timestamp at the
-// time of that segment's upload. Until then it returns the error missing.
+// endPositionOf returns the byte position in its run at which served[i], the segment of offset,
+// ends. A key says only where its segment begins, so the end comes from the next key.
+//
+// known is false after an error. It is also false if served lacks the next key and earlier segments
+// have expired: the caller's next listing then begins with this segment.
+func (t *tiering) endPositionOf(ctx context.Context, v manifest.TierView, served []RemoteSegment, i int, offset int64) (position int64, known bool, err error) {
+	run := v.RunsFrom(offset)[0]
+	switch {
+	case served[i].End >= run.End: // the last segment ends with its run
+		return run.Bytes, true, nil
+	case i+1 < len(served):
+		return served[i+1].Position, true, nil
+	case i > 0:
+		return 0, false, nil
+	}
+	next, err := t.nextInRun(ctx, run, offset)
+	if err != nil {
+		return 0, false, err
+	}
+	return next.Position, true, nil
+}
+
+// pastMissing returns the new log start when the store lacks the segments at the current one. Those
+// objects may be restored, so they expire only together, and only if upper bounds of their size and
+// their timestamps do. Until then it returns the error missing.
+//
+// The position of the next listed segment bounds their size. The largest timestamp of the run
+// bounds their timestamps. The manifest inside the next object has a closer bound: the run's
+// largest timestamp at the time of that upload.
 func (t *tiering) pastMissing(ctx context.Context, r remoteRetention, missing error) (int64, error) {
 	start := r.view.LogStart
 	runs := r.view.RunsFrom(start)
@@ -134,9 +166,13 @@ func (t *tiering) pastMissing(ctx context.Context, r remoteRetention, missing er
 	return next.Base, nil
 }
 
-// localRetentionAge is negative for no limit. Without a local limit, retention deletes the files
-// itself. But it goes oldest first, so where a remote segment or a future timestamp stops it,
-// its age limits the time since the last append.
+// localRetentionAge returns how long a local file is kept after its last append. It is negative for
+// no limit.
+//
+// Usually that is RemoteConfig.LocalRetentionAge. If that sets no limit, ordinary retention deletes
+// the files at Config.RetentionAge. But ordinary retention goes oldest first, so it is blocked by
+// an earlier remote segment, or by a future timestamp in the first file. In those two cases the
+// result is Config.RetentionAge.
 func (t *tiering) localRetentionAge() time.Duration {
 	c := t.p.config.Load()
 	if c.Remote.LocalRetentionAge < 0 && c.Delete && c.RetentionAge >= 0 && (t.current().NeedsStore() || t.beginsInFuture()) {
@@ -166,7 +202,8 @@ func (t *tiering) sealIfOld() {
 	t.p.sealIfOlder(t.localRetentionAge())
 }
 
-// localRetentionStart is the end of the last file up to limit that local retention would remove.
+// localRetentionStart returns the end offset of the last file that should leave the volume, or 0.
+// Only files that end at or below the offset limit count.
 func (t *tiering) localRetentionStart(limit int64) (start int64, err error) {
 	c := t.p.Config().Remote
 	now := t.p.now()
@@ -174,7 +211,8 @@ func (t *tiering) localRetentionStart(limit int64) (start int64, err error) {
 		c.LocalRetentionBytes = 1 // keeps the active file, or each append would cause an upload
 	}
 	age := t.localRetentionAge()
-	// The last append counts too, or one future timestamp would keep all later files (KAFKA-20609).
+	// A file also expires by the time of its last append. Otherwise one future timestamp would keep
+	// all later files (KAFKA-20609).
 	expired := func(s *segment.Segment) (bool, error) {
 		if age >= 0 && now.UnixMilli()-s.Modified.Load() > age.Milliseconds() {
 			return true, nil
@@ -184,6 +222,8 @@ func (t *tiering) localRetentionStart(limit int64) (start int64, err error) {
 	err = t.p.withManyFiles(func() (err error) {
 		segments := *t.p.segments.Load()
 		start, err = removableEnd(segments, c.LocalRetentionBytes, limit, expired)
+		// A memory volume that is short of space sets pressure to an offset. The files below that
+		// offset go, whatever their age and size.
 		for _, s := range segments {
 			if end := s.End.Load(); end <= min(limit, t.pressure.Load()) {
 				start = max(start, end)
@@ -194,8 +234,9 @@ func (t *tiering) localRetentionStart(limit int64) (start int64, err error) {
 	return start, err
 }
 
-// evictLocal applies local retention, but only to records that a new listing shows: a manifest from
-// a backup can hold segments that were deleted since.
+// evictLocal applies local retention: it removes local files whose records are uploaded. It first
+// confirms with a new listing that the store has those records, because a manifest from a backup
+// can name segments that were deleted since.
 func (t *tiering) evictLocal(ctx context.Context) (more bool, err error) {
 	v := t.current()
 	allowed := func() bool { return t.p.config.Load().uploads() && t.ownsStore() }
@@ -252,8 +293,12 @@ func (t *tiering) newestLocalBelow(ctx context.Context, end int64) (int64, error
 	return newest, nil
 }
 
-// uploadAgain ends the runs at the offset of a missing segment, if the local files have all records
-// from there on. It still returns an error, so that a store that loses every object gets a backoff.
+// uploadAgain handles a segment that is missing from the store at offset. If the local files have
+// all records from there on, it ends the runs at offset, so that those records are uploaded again.
+// If they do not, it returns the error missing.
+//
+// It also returns an error after it has ended the runs, so that a store that loses every object
+// gets a backoff.
 func (t *tiering) uploadAgain(ctx context.Context, offset int64, missing error) error {
 	if offset < t.current().RemoteEnd() {
 		return missing

@@ -27,7 +27,8 @@ type Tiers struct {
 	Remote bool
 }
 
-// Tiers takes no lock and makes no call.
+// Tiers reports where the records are now. It takes no lock, and calls neither the volume nor the
+// store.
 func (p *Partition) Tiers() Tiers {
 	v := p.tier.current()
 	t := Tiers{LocalStart: v.FirstLocal(), TieredEnd: -1, LocalBytes: p.Size(), Remote: v.InUse}
@@ -68,6 +69,7 @@ func (t *tiering) bytesFrom(at logPosition) (size int64) {
 	return size
 }
 
+// positionOf finds the place of an offset in the local files. It may read a file.
 func (t *tiering) positionOf(offset int64) (logPosition, error) {
 	at := logPosition{offset: offset}
 	err := t.p.withFiles(func() error {
@@ -91,6 +93,8 @@ func (t *tiering) positionOf(offset int64) (logPosition, error) {
 // untieredBytes is the size of the batches that only the volume has.
 func (t *tiering) untieredBytes(v manifest.TierView) (int64, error) {
 	at := t.boundary.Load()
+	// The remembered position is outdated after an upload or a new log start. While the log has no
+	// runs, compaction may also have rewritten its file.
 	if at == nil || at.offset != v.NextUpload() || (len(v.Runs) == 0 && t.p.cleaned.Load() > at.offset) {
 		found, err := t.positionOf(v.NextUpload())
 		if err != nil {
@@ -130,6 +134,8 @@ func (b *backlog) add(uploaded, end int64, at time.Time) {
 	if len(b.arrivals) <= maxArrivals {
 		return
 	}
+	// There is one arrival too many. The one whose neighbors are closest in time is merged into its
+	// predecessor, so its records only appear to have waited longer.
 	span := func(i int) time.Duration { return b.arrivals[i+1].at.Sub(b.arrivals[i-1].at) }
 	closest := 1
 	for i := 2; i < maxArrivals; i++ {

@@ -18,28 +18,35 @@ const (
 
 var errNotOwner = errors.New("this broker no longer owns the remote store")
 
-// sweeper deletes the objects that are no part of the log. It lists those below the delayed log
-// start when that has moved, and all of them from time to time. Only a pass uses it.
+// sweeper deletes the objects that are no part of the log. Only a pass uses it. It makes two kinds
+// of sweep:
+//   - Whenever the delayed log start (tiering.delayedStart) has moved, it lists the objects below
+//     it.
+//   - From time to time a full sweep lists all objects, which also finds abandoned uploads.
+//
+// A sweep is final if it begins when the log has no more use for the store. A final sweep that
+// neither deletes nor spares an object removes the RemoteState from the manifest.
 type sweeper struct {
 	p       *Partition
 	tier    *tiering
-	below   int64 // the delayed log start of the last finished sweep
-	waiting bool  // only spared objects are left, so another listing would change nothing
-	fullAt  time.Time
-	current *sweep
+	below   int64     // the delayed log start of the last finished sweep
+	waiting bool      // a final sweep has spared objects, so another one would change nothing yet
+	fullAt  time.Time // when the next full sweep is due
+	current *sweep    // nil between sweeps
 }
 
 // sweep is one listing, over several rounds.
 type sweep struct {
-	logStart int64 // the delayed one
-	full     bool
+	logStart int64  // the delayed one
+	full     bool   // it lists all objects, not only those below logStart
 	final    bool   // it began while the log had no use for the store
 	after    string // the last key that was listed
 	deleted  int
 	spared   int // keys that wait for RemoteOptions.DeleteDelay
-	diverged int // keys that are kept although the log does not hold them
+	diverged int // keys that are kept although they are not in the manifest
 }
 
+// restart drops the current sweep, and makes a full one due.
 func (w *sweeper) restart() { w.current, w.fullAt = nil, time.Now() }
 
 // afterLatePuts is when the PUTs that are in flight now have probably ended: by default in 5 minutes.
@@ -93,9 +100,13 @@ func (w *sweeper) sweepNext(ctx context.Context) (more bool, err error) {
 	})
 }
 
-// sweepPage lists first and judges afterwards, by a checked manifest. Later manifests only add the
-// pending key, keys that did not exist at the listing, and keys of higher epochs. So garbage stays
-// garbage, and its DELETE may arrive at any time, even from a deposed leader.
+// sweepPage deletes the garbage on the next page of a sweep, and reports whether the sweep needs
+// another page.
+//
+// It lists first and judges afterwards, by a manifest whose claim check has succeeded. Later
+// manifests only add the pending key, keys that did not exist at the listing, and keys of higher
+// epochs. So garbage stays garbage, and its DELETE may arrive at any time, even from a deposed
+// leader.
 func (w *sweeper) sweepPage(ctx context.Context, s *sweep) (more bool, err error) {
 	page, err := w.tier.store.List(ctx, w.tier.prefix, s.after, remote.PageSize)
 	if err != nil || len(page) == 0 {
@@ -109,6 +120,8 @@ func (w *sweeper) sweepPage(ctx context.Context, s *sweep) (more bool, err error
 			if valid && w.isGarbage(listed.RemoteKey, s) {
 				garbage = append(garbage, o.Key)
 			}
+			// Keys sort by their end, so a sweep that is not full stops at the page that passes its
+			// log start.
 			more = more && (s.full || !valid || listed.End <= s.logStart)
 		}
 		return nil
@@ -126,8 +139,10 @@ func (w *sweeper) sweepPage(ctx context.Context, s *sweep) (more bool, err error
 	return more, err
 }
 
-// isGarbage needs the maintenance lock.
+// isGarbage reports whether an object may be deleted, and counts in s the objects that are spared
+// or have diverged. The caller has the maintenance lock.
 func (w *sweeper) isGarbage(k RemoteKey, s *sweep) bool {
+	// An object stays if it is from a later leader, in the manifest, or the pending upload.
 	if pending := w.tier.uploader.pending; k.Epoch > w.p.claim.Epoch || w.p.checkpointer.manifest.Contains(k) || (pending != nil && pending.key == k) {
 		return false
 	}
@@ -140,6 +155,8 @@ func (w *sweeper) isGarbage(k RemoteKey, s *sweep) bool {
 		s.diverged++
 		return false
 	}
+	// An object from before a restore may belong to another history of the log, so it stays until
+	// the log start has passed it; see RemoteState.Adopted.
 	return k.End <= w.p.checkpointer.manifest.LogStart || k.Epoch >= w.p.checkpointer.manifest.Tiers().Adopted
 }
 
@@ -171,9 +188,12 @@ func (t *tiering) spares(v manifest.TierView, k RemoteKey) bool {
 	return max(k.Base, t.delayedStart(v)) < min(k.End, v.LogStart)
 }
 
-// recordLogStart completes each manifest that a leader writes, whatever has moved the log start.
-// The entry gets the later of two clocks and expires by the earlier, so one wrong clock cannot
-// shorten the delay.
+// recordLogStart adds the log start to RemoteState.LogStarts, the history from which delayedStart
+// is computed. It is called for each manifest that a leader writes, whatever has moved the log
+// start.
+//
+// An entry gets the later of the machine's time and the volume's time, and expires by the earlier
+// of the two. So one wrong clock cannot shorten the delay.
 func (t *tiering) recordLogStart(m *manifest.Manifest) {
 	if v := m.Tiers(); v.InUse {
 		e := t.p.engine

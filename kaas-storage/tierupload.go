@@ -19,22 +19,24 @@ const (
 	maxUploadFiles = 64
 )
 
-// uploadBytes is how much must wait to make an upload due.
+// uploadBytes is how many bytes must wait for an upload to become due by size.
 func (c *Config) uploadBytes() int64 { return min(c.SegmentBytes, maxUploadBytes) }
 
-// uploader copies the log to the store, one segment at a time. Only a pass uses it.
+// uploader copies the log to the store, one remote segment at a time. Only a pass uses it. See
+// tiering for the terms "pass" and "run".
 type uploader struct {
 	p       *Partition
 	tier    *tiering
-	run     uint64  // that the next upload may continue; 0 for none
-	pending *upload // whose PUT may have been sent, and which is not committed
+	run     uint64  // the ID of the run that the next upload may continue; 0 for none
+	pending *upload // not in the manifest yet, although its PUT may have been sent; or nil
 }
 
-// uploadNext uploads and commits one segment, if one is due.
+// uploadNext uploads one remote segment if one is due, and commits it by adding it to the manifest.
 //
-// The object is garbage until the manifest names it, and a PUT is repeated with the same bytes. Its
-// key has this leader's epoch and a random run, so no other leader writes it. A key that was abandoned
-// is never used again, because its DELETE may be in flight.
+// The object is garbage until it is committed. After a failed PUT the upload stays pending, and is
+// repeated with the same key and the same bytes. The key has this leader's epoch and a random run
+// ID, so no other leader writes it. A key that was abandoned is never used again, because its
+// DELETE may be in flight.
 func (up *uploader) uploadNext(ctx context.Context) (more bool, err error) {
 	enabled := up.p.config.Load().uploads()
 	defer func() { up.tier.uploading.Store(up.pending != nil) }()
@@ -45,14 +47,18 @@ func (up *uploader) uploadNext(ctx context.Context) (more bool, err error) {
 		return false, nil
 	}
 	if up.pending == nil {
-		if up.pending, err = up.prepare(ctx); up.pending == nil {
-			return false, err
+		up.pending, err = up.prepare(ctx)
+		if up.pending == nil {
+			return false, err // nil if no upload is due
 		}
 	}
 	u := up.pending
-	if err := up.put(ctx, u); !u.stored {
-		return false, err
+	err = up.put(ctx, u)
+	if !u.stored {
+		return false, err // nil if the PUT was only deferred
 	}
+	// The log start and the settings can change during the PUT, so both are checked again with the
+	// lock. If the check fails, the upload stays pending for the next call to judge.
 	continues := false
 	err = up.tier.changeTiers(ctx, func(v *manifest.TierView) bool {
 		continues = v.ContinuedBy(u.key) && up.p.config.Load().uploads()
@@ -67,8 +73,9 @@ func (up *uploader) uploadNext(ctx context.Context) (more bool, err error) {
 	return true, err
 }
 
-// put sends the object, unless the store has confirmed it or the rate limit defers it. After a
-// failure the next pass repeats it, at least a second later.
+// put sends the object, and sets u.stored once the store has confirmed it. A nil error does not
+// mean success: put sends nothing while this engine does not own the store, or while the rate limit
+// defers the upload. After a failure the next pass repeats the PUT, at least a second later.
 func (up *uploader) put(ctx context.Context, u *upload) error {
 	if u.stored || !up.tier.ownsStore() {
 		return nil
@@ -96,12 +103,14 @@ func (up *uploader) put(ctx context.Context, u *upload) error {
 func (up *uploader) abandonRun() {
 	up.pending = nil
 	up.run = 0
+	// The abandoned object may still arrive in the store. Only a full sweep would find it, so one
+	// is scheduled for when its PUT has probably ended.
 	if at := up.p.engine.remote.afterLatePuts(); at.Before(up.tier.sweeper.fullAt) {
 		up.tier.sweeper.fullAt = at
 	}
 }
 
-// prepare returns nil if no upload is due.
+// prepare builds the next upload. It returns nil if none is due, and after an error.
 func (up *uploader) prepare(ctx context.Context) (u *upload, err error) {
 	bounds := up.p.SettledOffsets()
 	if due, err := up.due(ctx, bounds); err != nil || !due {
@@ -112,6 +121,9 @@ func (up *uploader) prepare(ctx context.Context) (u *upload, err error) {
 	if err := up.p.committer.syncTo(ctx, bounds.HighWatermark); err != nil {
 		return nil, err
 	}
+	// Compaction checks this flag with the maintenance lock, just before it replaces files. The
+	// flag is set with the same lock, so a compaction has either replaced its files before the
+	// upload reads them, or gives up.
 	err = up.tier.withManifest(ctx, func() error {
 		up.tier.uploading.Store(true)
 		return nil
@@ -126,8 +138,11 @@ func (up *uploader) prepare(ctx context.Context) (u *upload, err error) {
 	return u, err
 }
 
-// due also gives the manifest its RemoteState when the first records wait. That starts the
-// time of Config.SegmentAge, and makes later leaders look for objects that were never committed.
+// due reports whether an upload should begin. That needs a record below the last stable offset that
+// is not uploaded, and one of these triggers: enough bytes or files wait, the records have waited
+// long enough, or local retention wants to remove their files.
+//
+// When the first records wait, it also writes the manifest; see markStoreInUse.
 func (up *uploader) due(ctx context.Context, bounds Offsets) (bool, error) {
 	v := up.tier.current()
 	c := up.p.config.Load()
@@ -136,15 +151,13 @@ func (up *uploader) due(ctx context.Context, bounds Offsets) (bool, error) {
 		return false, err
 	}
 	if !v.InUse {
-		err := up.tier.changeTiers(ctx, func(v *manifest.TierView) bool {
-			v.InUse, v.LastUpload = true, up.p.now().UnixMilli()
-			return up.p.config.Load().uploads()
-		})
+		err := up.markStoreInUse(ctx)
 		v = up.tier.current()
 		if !v.InUse {
 			return false, err
 		}
 	}
+	// Bytes from the last stable offset on cannot be uploaded yet, so they do not count.
 	if waiting >= c.uploadBytes() && bounds.LastStable < bounds.HighWatermark {
 		unstable, err := up.tier.positionOf(bounds.LastStable)
 		if err != nil {
@@ -153,12 +166,18 @@ func (up *uploader) due(ctx context.Context, bounds Offsets) (bool, error) {
 		waiting -= up.tier.bytesFrom(unstable)
 	}
 	files := segment.From(*up.p.segments.Load(), v.NextUpload())
-	switch {
-	case waiting >= c.uploadBytes(), len(files) > maxUploadFiles && files[maxUploadFiles].Base <= bounds.LastStable:
+	enoughBytes := waiting >= c.uploadBytes()
+	enoughFiles := len(files) > maxUploadFiles && files[maxUploadFiles].Base <= bounds.LastStable
+	if enoughBytes || enoughFiles {
 		return true, nil
-	case v.NextUpload() >= up.tier.passEnd:
-		return false, nil // or a busy log with short times would be uploaded batch by batch
-	case up.p.now().UnixMilli()-v.LastUpload >= c.SegmentAge.Milliseconds(), up.tier.overdue():
+	}
+	// The remaining triggers apply only to records from before this pass. Otherwise a busy log with
+	// short time limits would be uploaded batch by batch.
+	if v.NextUpload() >= up.tier.passEnd {
+		return false, nil
+	}
+	segmentAgeReached := up.p.now().UnixMilli()-v.LastUpload >= c.SegmentAge.Milliseconds()
+	if segmentAgeReached || up.tier.overdue() {
 		return true, nil
 	}
 	if age := up.tier.localRetentionAge(); age >= 0 && up.p.CopyAge() > age {
@@ -168,7 +187,20 @@ func (up *uploader) due(ctx context.Context, bounds Offsets) (bool, error) {
 	return wanted > v.NextUpload(), err
 }
 
-// nextKey returns the key of the next segment, without its end and timestamp.
+// markStoreInUse gives the manifest its RemoteState, unless uploads were disabled meanwhile. That
+// starts the time of Config.SegmentAge, and makes later leaders look for objects that were never
+// committed.
+func (up *uploader) markStoreInUse(ctx context.Context) error {
+	return up.tier.changeTiers(ctx, func(v *manifest.TierView) bool {
+		v.InUse = true
+		v.LastUpload = up.p.now().UnixMilli()
+		return up.p.config.Load().uploads()
+	})
+}
+
+// nextKey returns the key of the next remote segment, without its end and timestamp. The key
+// continues the last run if that is this uploader's run, and otherwise begins a run with a random
+// ID.
 func (up *uploader) nextKey(v manifest.TierView) RemoteKey {
 	key := RemoteKey{Base: v.NextUpload(), Epoch: up.p.claim.Epoch}
 	if last := v.LastRun(); last.ID == up.run {
