@@ -31,6 +31,7 @@ type ReadOptions struct {
 	Loads *Loads
 }
 
+// limit returns the offset at which a read with these options must stop.
 func (o ReadOptions) limit(bounds Offsets) int64 {
 	if o.Committed {
 		return bounds.LastStable
@@ -70,10 +71,10 @@ func (p *Partition) Read(offset int64, o ReadOptions) (*Section, error) {
 	for {
 		if p.isRemote(offset) {
 			section, next, err := p.tier.reader.read(offset, o)
-			offset = next
 			if next == 0 {
 				return section, err
 			}
+			offset = next // the log has a gap, and the read continues after it
 		} else if s := p.loader.coldSegment(offset, o); s != nil {
 			return p.loader.read(&p.loader.files, s, offset, o)
 		} else if section, err := p.readFiles(offset, o); !errors.Is(err, ErrNotCached) {
@@ -82,11 +83,15 @@ func (p *Partition) Read(offset int64, o ReadOptions) (*Section, error) {
 	}
 }
 
-// readFiles is the blocking read. ErrNotCached means that local retention has passed the offset.
+// readFiles is the blocking read of the local files. It repeats the read if a file is gone because
+// its segment was replaced meanwhile. ErrNotCached means that local retention has passed the
+// offset.
 func (p *Partition) readFiles(offset int64, o ReadOptions) (*Section, error) {
 	for {
 		section, segments, err := p.readWithoutFillers(offset, o)
-		if p.isRemote(offset) { // its file is gone, so the section may be of a later one
+		// If local retention has removed the file of offset during the read, the section may be from
+		// a later file, and would skip records.
+		if p.isRemote(offset) {
 			if section != nil {
 				section.Release()
 			}
@@ -108,10 +113,12 @@ func (p *Partition) readFiles(offset int64, o ReadOptions) (*Section, error) {
 	}
 }
 
+// isRemote reports whether offset must be read from the remote store instead of the local files.
 func (p *Partition) isRemote(offset int64) bool { return offset < p.tier.view.Load().RemoteEnd() }
 
-// read also returns the list of segments that it used, so that the caller can tell whether a
-// missing file has been replaced since.
+// read returns the first local section at or after offset, or nil. It also returns the list of
+// segments that it used, so that the caller can tell whether a missing file has been replaced
+// since.
 func (p *Partition) read(offset int64, o ReadOptions) (*Section, *[]*segment.Segment, error) {
 	bounds := p.Offsets()
 	limit := o.limit(bounds)
@@ -139,7 +146,9 @@ func (p *Partition) read(offset int64, o ReadOptions) (*Section, *[]*segment.Seg
 			return nil, segments, err
 		}
 	}
-	if o.limit(p.Offsets()) > limit { // later records may have replaced all that were below the limit
+	// Nothing was found below the limit. If the limit has risen meanwhile, compaction may have
+	// replaced those records by later ones, so the read is repeated.
+	if o.limit(p.Offsets()) > limit {
 		return p.read(offset, o)
 	}
 	return nil, segments, nil
@@ -224,7 +233,8 @@ func readSegment(s *segment.Segment, offset, limit int64, o ReadOptions) (*Secti
 	return &Section{segment: s, file: file, offset: position, size: size, first: first, more: size < left}, nil
 }
 
-// readWithoutFillers is read for consumers, some of which fail on a filler.
+// readWithoutFillers is read, but it leaves out fillers, because some consumers fail on them. A
+// filler is an empty batch with which a mirror covers offsets that its source lacks.
 func (p *Partition) readWithoutFillers(offset int64, o ReadOptions) (*Section, *[]*segment.Segment, error) {
 	for {
 		// Compaction drops fillers and appends add them, so one bound is loaded before the read and
@@ -234,6 +244,7 @@ func (p *Partition) readWithoutFillers(offset int64, o ReadOptions) (*Section, *
 		if section == nil || offset >= p.mirror.fillersEnd.Load() || section.segment.End.Load() <= cleaned {
 			return section, segments, err
 		}
+		// A section that begins with a filler becomes empty, and the loop reads again after it.
 		if offset, err = section.omitFillers(); section.size > 0 {
 			return section, segments, nil // the next read reports an error after these batches
 		}

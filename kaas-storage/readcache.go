@@ -14,8 +14,9 @@ const (
 	cachedAfterRead = 4 * maxCached
 )
 
-// cacheWritten copies a group that has been written, before its buffers are reused. Only the
-// committer calls it. The group may never be committed: Segment.Committed hides it, as in the file.
+// cacheWritten copies a written group to the tail cache, before its buffers are reused. Only the
+// committer calls it. If the commit then fails, no read sees the copy: reads stop at
+// Segment.Committed, in the cache as in the file.
 func (c *committer) cacheWritten(g *commitGroup) {
 	e := c.p.engine
 	s := g.segment
@@ -46,41 +47,56 @@ func (p *Partition) noteRead(section *Section) {
 	}
 }
 
-// readCached is readSegment without a file call, or nil if the cache lacks any of the section.
+// readCached is readSegment without a file call. It returns nil if the cache lacks any of the
+// section.
 //
-// The section holds the open file like any other. Removal and compaction therefore wait for it, a
-// deposed leader that has closed the file serves nothing, and an eviction before the section is sent
-// only costs a read. No checksum is verified: these are the bytes that Append was given.
+// The section keeps the file open like any other section. Removal and compaction therefore wait for
+// it, a deposed leader that has closed the file serves nothing, and an eviction before the section
+// is sent only costs a read. No checksum is verified: these are the bytes that Append was given.
 func readCached(s *segment.Segment, file vfs.File, offset, limit int64, o ReadOptions) *Section {
 	r, found := findCached(s, offset, limit, o)
 	if !found {
 		return nil
 	}
-	return &Section{segment: s, file: file, offset: r.position, size: r.size, first: r.first, more: r.more, cachedEnd: r.end}
+	return &Section{segment: s, file: file, offset: r.position, size: r.size, first: r.firstBatchSize, more: r.more, cachedEnd: r.endOffset}
 }
 
-// cachedRange describes a section that the tail cache holds.
+// cachedRange describes a section that is in the tail cache.
 type cachedRange struct {
-	position, size, first, end int64
-	more                       bool
+	position       int64 // of its first byte in the log file
+	size           int64 // in bytes
+	firstBatchSize int64 // in bytes
+	endOffset      int64 // an offset above all of its batches
+	more           bool  // readable bytes follow it in the segment
 }
 
+// findCached returns the section for a read at offset, and reports whether all of it is cached.
+// limit is the offset at which the read must stop; see ReadOptions.limit.
 func findCached(s *segment.Segment, offset, limit int64, o ReadOptions) (cachedRange, bool) {
 	cached := s.Cached.Load()
 	if cached == nil {
 		return cachedRange{}, false
 	}
-	position, first, found := cached.Find(offset)
-	until := s.Committed.Load()
-	if found && o.Committed && s.Reaching.Load() > limit {
-		var unstable int64
-		unstable, _, found = cached.Find(limit)
-		until = min(until, unstable)
-	}
-	size := o.cut(until-position, first)
-	if !found || size > maxCached {
+	position, firstBatchSize, found := cached.Find(offset)
+	if !found {
 		return cachedRange{}, false
 	}
-	end, complete := cached.Contains(position, size)
-	return cachedRange{position: position, size: size, first: first, end: end, more: size < until-position}, complete
+	endPosition := s.Committed.Load()
+	// A read_committed read stops at the last stable offset. Reaching is an offset above all
+	// committed batches, so if it exceeds limit, the readable bytes end where the batch at limit
+	// begins. Segment.Readable applies the same rule to the file.
+	if o.Committed && s.Reaching.Load() > limit {
+		limitPosition, _, found := cached.Find(limit)
+		if !found {
+			return cachedRange{}, false
+		}
+		endPosition = min(endPosition, limitPosition)
+	}
+	readable := endPosition - position
+	size := o.cut(readable, firstBatchSize)
+	if size > maxCached {
+		return cachedRange{}, false
+	}
+	endOffset, complete := cached.Contains(position, size)
+	return cachedRange{position: position, size: size, firstBatchSize: firstBatchSize, endOffset: endOffset, more: size < readable}, complete
 }

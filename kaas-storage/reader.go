@@ -137,8 +137,9 @@ func (r *Reader) read(ctx context.Context, from int64, yield func(Record, error)
 	return next, err
 }
 
-// visitRuns makes the file calls on a goroutine that it can abandon. visit runs the body of the
-// caller's loop, so it stays on the caller's goroutine.
+// visitRuns calls visit for each reader.Run, the batches of one read of a file. It makes the file
+// calls on a goroutine that it can abandon if one hangs. visit runs the body of the caller's loop,
+// so it stays on the caller's goroutine.
 func (r *Reader) visitRuns(ctx context.Context, from int64, visit func(*reader.Run) error) error {
 	if ctx.Done() == nil {
 		return r.log.Read(ctx, from, visit)

@@ -124,7 +124,8 @@ func (l *loader) init(p *Partition) {
 	}
 }
 
-// tick is called once a second.
+// tick advances fresh, keeps the files of loaded sections open, and drops the sections that no
+// request has taken within sectionExpiry. It is called once a second.
 func (l *loader) tick() {
 	if l.p.volume.Local {
 		return
@@ -144,8 +145,9 @@ func (l *loader) tick() {
 	}
 }
 
-// read returns the result of a load for the request o.Loads. Until there is one, it makes sure that
-// a load runs, and returns ErrNotCached.
+// read returns the result of a load for the request o.Loads. Until there is one, it returns
+// ErrNotCached, and starts a load if none runs and the limits allow it. s is the segment of offset,
+// or nil for the remote store.
 func (l *loader) read(from *source, s *segment.Segment, offset int64, o ReadOptions) (*Section, error) {
 	if o.MaxBytes <= 0 && !o.AtLeastOneBatch {
 		return nil, nil
@@ -161,7 +163,7 @@ func (l *loader) read(from *source, s *segment.Segment, offset int64, o ReadOpti
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch d := l.loads[key]; {
-	case d == nil:
+	case d == nil: // a load starts below
 	case errors.Is(d.err, ErrRemote): // stays until it expires, which is the backoff for the store
 		return nil, d.err
 	case d.ended:
@@ -174,15 +176,16 @@ func (l *loader) read(from *source, s *segment.Segment, offset int64, o ReadOpti
 			request.take(l.p, d)
 			return section, d.err
 		}
-	case s != nil && time.Since(d.since) >= l.p.engine.options.IODeadline: // the store has timeouts
-		// An error for each request would make clients retry in a loop. The size must not count
-		// again, because no timer would wake the polls that it blocks.
+	case s != nil && time.Since(d.since) >= l.p.engine.options.IODeadline:
+		// A load from a file server hangs; those from the store have their own timeouts. Only one
+		// request in each IODeadline gets the error, or clients would retry in a loop. The load no
+		// longer counts against Loads.MaxBytes, because no timer would wake the polls that it blocks.
 		d.since = time.Now()
 		d.size = 0
 		err := s.WrapError(segment.OpReadLog, ErrStalled)
 		request.take(l.p, &load{loadKey: key, err: err})
 		return nil, err
-	default:
+	default: // the load is still running
 		if time.Since(d.since) < slowLoad {
 			request.bytes += d.size
 		}
@@ -209,6 +212,7 @@ func (l *loader) read(from *source, s *segment.Segment, offset int64, o ReadOpti
 	return nil, ErrNotCached
 }
 
+// take keeps the result of a load for this request, which may read the same offset again.
 func (l *Loads) take(p *Partition, d *load) {
 	if l.taken == nil {
 		l.taken = map[*Partition]*load{}
@@ -216,7 +220,8 @@ func (l *Loads) take(p *Partition, d *load) {
 	l.taken[p] = d
 }
 
-// run outlives the request that has started the load.
+// run makes a load, stores its result, and wakes the watchers. It may outlive the request that has
+// started the load.
 func (l *loader) run(d *load) {
 	defer time.AfterFunc(slowLoad, l.p.notify).Stop() // a long poll can then start other loads
 	section, err := d.source.load(d)
@@ -245,7 +250,8 @@ func (l *loader) expire(d *load) {
 	}
 }
 
-// coldSegment returns the segment of an offset, if reading it needs a load from a file server.
+// coldSegment returns the segment of an offset if reading it needs a load from a file server, and
+// otherwise nil.
 func (l *loader) coldSegment(offset int64, o ReadOptions) *segment.Segment {
 	p := l.p
 	if o.Loads == nil || p.volume.Local || offset >= l.fresh.Load() {
@@ -293,10 +299,14 @@ func (l *loader) loadFile(d *load) (section *Section, err error) {
 func (d *load) result(o ReadOptions, limit int64) (section *Section, valid bool) {
 	s := d.section
 	if s == nil {
+		// The load has found no section. That also answers this read if the load has failed, or if
+		// the log has not grown and this read allows no more than the load did.
 		asksNoMore := d.options.AtLeastOneBatch || (!o.AtLeastOneBatch && o.MaxBytes <= d.options.MaxBytes)
 		return nil, d.err != nil || (limit == d.limit && asksNoMore)
 	}
 	size := o.cut(s.size, s.first)
+	// This read allows nothing of the first batch, or needs more of it than was loaded. "No
+	// section" is a valid answer only if the load has the whole first batch.
 	if size == 0 || size > s.size {
 		return nil, s.first <= s.size
 	}

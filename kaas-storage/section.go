@@ -23,11 +23,11 @@ type Section struct {
 
 	segment  *segment.Segment
 	file     vfs.File
-	offset   int64
-	size     int64
+	offset   int64 // a byte position, not a log offset: where the section begins in its file or block
+	size     int64 // in bytes, without fillers
 	first    int64 // size of the first batch
-	more     bool
-	loaded   bool // see Loads
+	more     bool  // see More
+	loaded   bool  // it is the result of a load; see Loads
 	released atomic.Bool
 
 	cachedEnd int64    // End, if the section was found in the tail cache; otherwise 0
@@ -153,8 +153,11 @@ func (s *Section) Aborted() ([]AbortedTransaction, error) {
 	return found, err
 }
 
+// cached reports whether the section is served from the tail cache.
 func (s *Section) cached() bool { return s.cachedEnd > 0 }
 
+// fillerSize is the size in bytes of a filler: an empty batch with which a mirror covers offsets
+// that its source lacks. Fillers are in the file, but a section leaves them out.
 const fillerSize = batch.HeaderSize
 
 // omitFillers takes the fillers out of the section, and ends it where an error occurs. If it begins
@@ -237,7 +240,10 @@ func (p *Partition) ScanHeaders(s *Section, buffer []byte, visit func(header bat
 	}
 }
 
-// checkHeader checks the header at position. next is the offset after the previous batch.
+// checkHeader checks the header at a byte position of the section. next is the offset after the
+// previous batch. The batch must begin at next, or later where a gap is possible: at the start of
+// the section, after a filler, and in a compacted segment. A control batch or an empty one must
+// also have a valid checksum, because the caller may skip it unread.
 func (s *Section) checkHeader(r *segment.HeaderReader, header batch.Batch, position, next int64) error {
 	_, afterFiller := slices.BinarySearch(s.fillers(), position)
 	contiguous := position > 0 && !afterFiller && !s.segment.Compacted()
