@@ -77,7 +77,9 @@ func (p *Partition) AppendMirrored(records []byte) (ticket Ticket, n int, err er
 		if err := p.mirror.admitLocked(int64(len(b)), b.BaseOffset()); err != nil {
 			return ticket, n, err
 		}
-		if p.mirror.emptyLocked() { // not before: refused attempts must not hide the lag
+		// An empty log can miss no tombstone, so it counts as caught up. That is noted only after
+		// the checks, because refused attempts must not hide the lag.
+		if p.mirror.emptyLocked() {
 			p.mirror.noteCaughtUpLocked(now)
 		}
 		if b.LeaderEpoch() < 0 {
@@ -130,7 +132,8 @@ func (m *mirroring) copyingLocked() error {
 	return nil
 }
 
-// checkLocked checks the two fields that the checksum does not cover.
+// checkLocked checks the leader epoch and the base offset of a batch, which its checksum does not
+// cover.
 func (m *mirroring) checkLocked(b batch.Batch) error {
 	switch epoch, highest := Epoch(b.LeaderEpoch()), min(m.p.claim.Epoch-1, MaxMirroredEpoch); {
 	case epoch > highest:
@@ -141,6 +144,7 @@ func (m *mirroring) checkLocked(b batch.Batch) error {
 	return checkGap(m.p.logEnd.Load(), b.BaseOffset())
 }
 
+// checkGap checks that the source may continue at the offset next when this log ends at end.
 func checkGap(end, next int64) error {
 	switch {
 	case next < end:
@@ -151,8 +155,9 @@ func checkGap(end, next int64) error {
 	return nil
 }
 
-// checkTombstonesLocked refuses compacted data once the source may have removed tombstones and
-// markers that the records here still need.
+// checkTombstonesLocked refuses a batch that shows compaction, by a gap before it or by missing
+// records, if the mirror has been behind for longer than Config.DeleteRetention. By then the source
+// may have removed tombstones and markers that the records here still need.
 func (m *mirroring) checkTombstonesLocked(b batch.Batch, config *Config, now time.Time) error {
 	end := m.p.logEnd.Load()
 	compacted := !m.emptyLocked() && config.Compact && (b.BaseOffset() > end || b.Count() <= b.LastOffsetDelta())
@@ -166,8 +171,9 @@ func (m *mirroring) checkTombstonesLocked(b batch.Batch, config *Config, now tim
 // emptyLocked reports whether the log has no record whose tombstone it could miss.
 func (m *mirroring) emptyLocked() bool { return m.state.LastEnd <= m.p.logStart.Load() }
 
-// admitLocked admits size bytes at an offset, and the fillers below it. A source can be
-// larger than the volume, so it leaves a margin to producers and never marks the volume as full.
+// admitLocked checks that the volume has space for a batch of size bytes at offset, and for the
+// files of the fillers below it. A source can be larger than the volume, so a mirror leaves a
+// margin to producers, and never marks the volume as full.
 func (m *mirroring) admitLocked(size, offset int64) error {
 	files := (offset - m.p.logEnd.Load()) / math.MaxInt32 * volume.FilesOfSegment
 	if _, inodes, limits := m.p.volume.Space.Left(); !m.p.volume.Fits(size+files*logdir.FileBlock) || inodes-files < 2*limits.InodeMargin {
@@ -176,8 +182,8 @@ func (m *mirroring) admitLocked(size, offset int64) error {
 	return m.p.mayAppendLocked(size, false)
 }
 
-// fillLocked queues fillers from the log end up to offset. To a takeover, a gap would be the end of
-// the log.
+// fillLocked queues fillers, which are empty batches, for the offsets from the log end up to
+// offset. The log must stay contiguous, because a takeover would take a gap for its end.
 func (m *mirroring) fillLocked(offset, timestamp int64, config *Config, now time.Time) {
 	for end := m.p.logEnd.Load(); end < offset; end = m.p.logEnd.Load() {
 		delta := min(offset-end-1, math.MaxInt32)
@@ -267,8 +273,8 @@ func (p *Partition) NoteMissed(sourceStart int64) {
 	}
 }
 
-// maintain checks the phase with the maintenance lock, so that no call that has waited for a
-// promotion deletes local records.
+// maintain calls f with the maintenance lock, if the partition still copies its source. It checks
+// that with the lock, because a call that has waited for a promotion must not delete local records.
 func (m *mirroring) maintain(ctx context.Context, f func() error) error {
 	err := m.p.checkpointer.maintain(ctx, func() error {
 		m.p.mu.Lock()
@@ -285,8 +291,9 @@ func (m *mirroring) maintain(ctx context.Context, f func() error) error {
 	return nil
 }
 
-// deleteAll drops records and producers in one manifest: the records of a forgotten transaction
-// would read as committed. Manifest.Write explains why the write is safe.
+// deleteAll drops all records and all producers. One manifest drops both, because records whose
+// transaction was forgotten would be read as committed. Manifest.Write explains why the write is
+// safe.
 func (m *mirroring) deleteAll(ctx context.Context) error {
 	if err := m.p.pause(); err != nil {
 		return err

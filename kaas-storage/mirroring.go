@@ -64,6 +64,7 @@ type mirroring struct {
 	fillersEnd atomic.Int64
 }
 
+// publish updates the copies of state that readers use without the lock.
 func (m *mirroring) publish() {
 	m.following.Store(m.state.Following())
 	m.fillersEnd.Store(m.state.FillersEnd)
@@ -109,7 +110,8 @@ func (m *mirroring) promote(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// The markers take offsets that the source uses too, so no later leader may copy after them.
+	// The sealed phase must be durable before any marker is appended. The markers take offsets that
+	// the source uses too, so no later leader may continue to copy after them.
 	if len(aborts) > 0 {
 		if err := m.p.checkpointer.checkpoint(ctx, func(*manifest.Manifest) {}); err != nil {
 			return err

@@ -30,11 +30,11 @@ type MoveOptions struct {
 const (
 	// fewBytes is how much may be left to copy when the move starts to refuse appends.
 	fewBytes = 1 << 20
-	// mostPaused is how much may be left if the copying does not catch up any further.
+	// mostPaused replaces fewBytes once an unthrottled round fails to halve what is left.
 	mostPaused = 16 << 20
 	// maxPause ends a move whose last step takes too long; the partition then stays in service.
 	maxPause = 5 * time.Second
-	// maxBehind is how many rounds in a row may fail to catch up.
+	// maxBehind is how many rounds in a row may fail to halve what is left.
 	maxBehind = 10
 )
 
@@ -96,8 +96,8 @@ type mover struct {
 	copied int64       // bytes of all files
 	total  int64       // as far as it is known
 	credit pace.Bucket // of bytes, for MoveOptions.BytesPerSecond
-	hurry  bool        // MoveOptions.BytesPerSecond no longer applies
-	paused bool        // producers wait, so the copy waits for nothing
+	hurry  bool        // the throttle is off: MoveOptions.BytesPerSecond no longer applies
+	paused bool        // appends are refused, so the copy bypasses the volumes' bandwidth limits
 }
 
 func (m *mover) move(ctx context.Context) error {
@@ -151,7 +151,12 @@ func (m *mover) move(ctx context.Context) error {
 	return nil
 }
 
-// copyServed copies in rounds until little is left. Each round copies the appends since the last.
+// copyServed copies in rounds while the partition accepts appends, until so little is left that
+// appends can be paused for the rest. Each round copies the appends since the previous one.
+//
+// Each round should halve the bytes that are left. The first round that fails to do so turns the
+// throttle off for good. If a later one fails too, up to mostPaused bytes are left to the pause.
+// After more than maxBehind such rounds in a row, the move fails.
 func (m *mover) copyServed(ctx context.Context) error {
 	left := m.left()
 	if !m.target.Fits(left) {
@@ -228,6 +233,8 @@ func (m *mover) manifest(state frozen) (*manifest.Manifest, error) {
 		if err != nil {
 			return nil, err
 		}
+		// Retention judges a segment without timestamps by its file's modification time. The copy
+		// is younger than the original, so the manifest keeps the original time.
 		if newest < 0 {
 			next.Modified[s.Log.Name.String()] = s.Modified.Load()
 		}
@@ -241,6 +248,8 @@ func (m *mover) decide(ctx context.Context) error {
 	p := m.p
 	moved := fmt.Errorf("%s moves to volume %s: %w", p.label, m.target.ID, ErrClosed)
 	p.fail(moved)
+	// Only the first cause of the end is kept. Any other cause means that the leadership had
+	// already ended, and the partition must not move.
 	if err := p.Err(); !errors.Is(err, moved) {
 		return err
 	}

@@ -26,8 +26,8 @@ const copyChunk = 1 << 20
 type fileCopy struct {
 	name     string
 	file     vfs.File // nil while it is closed
-	made     bool
-	size     int64
+	made     bool     // the file has been created
+	size     int64    // bytes written so far
 	unsynced bool
 	pieces   pace.Writer
 }
@@ -41,6 +41,7 @@ func (m *mover) copyOf(name string) *fileCopy {
 	return c
 }
 
+// size returns how many bytes of a file have been copied.
 func (m *mover) size(name logdir.SegmentName) int64 {
 	if c := m.copies[name.String()]; c != nil {
 		return c.size
@@ -48,7 +49,7 @@ func (m *mover) size(name logdir.SegmentName) int64 {
 	return 0
 }
 
-// left is how many bytes are still to be copied.
+// left returns how many bytes are still to be copied, and updates total.
 func (m *mover) left() int64 {
 	var left int64
 	for _, s := range *m.p.segments.Load() {
@@ -102,6 +103,7 @@ func (m *mover) copySegment(ctx context.Context, s *segment.Segment) error {
 	return nil
 }
 
+// copyFile extends the copy of a file to a length of until bytes.
 func (m *mover) copyFile(ctx context.Context, file *segment.File, until int64) error {
 	for size := m.size(file.Name); size < until; size = m.size(file.Name) {
 		data := make([]byte, min(copyChunk, until-size))
@@ -129,8 +131,9 @@ func (m *mover) read(ctx context.Context, file *segment.File, data []byte, posit
 	return v.Bandwidth.ReadPieces.Read(v.Bandwidth.Background(ctx, bandwidth.Move), data, position, readFull)
 }
 
-// writer returns an open copy for calls that end with ctx. They wait for their turn before they
-// take a permit and start their deadline.
+// writer returns the writer of an open copy, whose calls end with ctx. Unless appends are paused,
+// each call first waits for its turn in the target's bandwidth. Only then does it take a permit and
+// start its deadline, so that the wait does not count as a stall.
 func (m *mover) writer(ctx context.Context, c *fileCopy) pace.File {
 	file := boundedFile{c.file, func(f func() error) error { return m.call(ctx, m.target, f) }}
 	if m.paused {
@@ -217,8 +220,8 @@ func (m *mover) sync(ctx context.Context, c *fileCopy) error {
 	return nil
 }
 
-// syncCopy syncs the copy of a file. It closes both unless they still grow, since a log can have any
-// number of files.
+// syncCopy syncs the copy of a file. Unless the file still grows, it then closes the file and its
+// copy, because a log can have any number of files.
 func (m *mover) syncCopy(ctx context.Context, file *segment.File, grows bool) error {
 	c := m.copies[file.Name.String()]
 	if c == nil || c.file == nil {

@@ -60,7 +60,7 @@ type Partition struct {
 	err          error         // why the leadership ended
 	ended        chan struct{} // closed with err
 	suspended    suspension
-	handover     bool             // no further appends
+	handover     bool             // Handover has begun, so no further appends
 	paused       bool             // no appends until a move or ResetMirror has ended or failed
 	active       *segment.Segment // nil: the next append begins a segment
 	producers    producers.Table
@@ -78,15 +78,15 @@ type Partition struct {
 
 	acknowledged atomic.Pointer[commitGroup] // see NoteAcknowledged
 
-	cleaned   atomic.Int64 // up to where compaction has seen every key; written with maintenance
+	cleaned   atomic.Int64 // the offset below which compaction has seen every key; written with maintenance
 	lingering atomic.Int64 // files that compaction has replaced and a section still holds
 
 	work   sync.WaitGroup // committer and maintenance
 	closed chan struct{}  // closed with the last handle, except those of sections being sent
 }
 
-// ownEnd is the last segment of the own epoch that has a batch, for the manifest's recovery
-// position.
+// ownEnd is the last segment of this leader's epoch that has a batch, and its size in bytes. The
+// manifest's recovery position comes from it.
 type ownEnd struct {
 	segment *segment.Segment
 	size    int64
@@ -264,6 +264,7 @@ func (p *Partition) sealIfOlder(age time.Duration) {
 	}
 }
 
+// writing returns the active segment, or nil.
 func (p *Partition) writing() *segment.Segment {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -286,7 +287,9 @@ func (p *Partition) doneWith(s *segment.Segment) {
 // wrong clock keeps too long can be removed later, but a removal is final.
 func (p *Partition) now() time.Time { return p.volume.Earlier(p.engine.options.Clock.Now()) }
 
-// enterVolume waits for a permit; the watchdog ends the wait by ending the leadership.
+// enterVolume waits for a permit of the volume, which bounds the concurrent file calls. The caller
+// returns it with volume.Leave. The wait has no timeout of its own: the watchdog ends it by ending
+// the leadership.
 func (p *Partition) enterVolume() error {
 	select {
 	case p.volume.Permits <- struct{}{}:

@@ -42,7 +42,7 @@ type Verification struct {
 	partition  *Partition // of this leadership only
 	producerID int64
 	epoch      int16
-	began      int64 // log end when it began: a marker at or behind it may have ended the transaction that was asked about
+	began      int64 // the log end at Verify; a marker from there on may have ended the transaction
 	added      bool  // the coordinator added the partition, see Added
 	openAt     int64 // with added: markers of a lower identity ended earlier transactions
 }
@@ -99,8 +99,10 @@ func (p *Partition) skipsLocked(b batch.Batch) bool {
 	return known && missing.epoch == b.ProducerEpoch() && missing.sequence < b.BaseSequence()
 }
 
-// verifiedLocked reports whether a verification still stands: it is void once a marker of the
-// producer was appended.
+// verifiedLocked reports whether v still verifies the batch. It must be for this leadership and for
+// the batch's producer and epoch. It is void if a marker of the producer was appended since it
+// began, unless Verification.Added excuses that marker. It is also void if a producer with such a
+// recent marker has expired, because that may have been this one.
 func (p *Partition) verifiedLocked(v Verification, b batch.Batch) bool {
 	if v.partition != p || v.producerID != b.ProducerID() || v.epoch != b.ProducerEpoch() || p.transactions.Forgotten >= v.began {
 		return false
@@ -109,9 +111,12 @@ func (p *Partition) verifiedLocked(v Verification, b batch.Batch) bool {
 	return known == nil || known.TransactionState().Marker < v.began || (v.added && known.TransactionState().Identity < v.openAt)
 }
 
-// mayJoinLocked checks a new batch of a producer against its transaction. sequence is what its epoch
-// and sequence came to: a batch that is refused for these gets that error, except that a batch
-// outside of any transaction learns this first, as from Kafka.
+// mayJoinLocked checks a new batch against its producer's transaction, and returns the error for
+// the append. sequence is the result of the check of the batch's epoch and sequence number.
+//
+// If both checks fail, a wrong producer epoch takes precedence. Otherwise, as in Kafka, a
+// transactional batch without a verified transaction gets ErrInvalidTransaction instead of the
+// sequence error.
 func (p *Partition) mayJoinLocked(b batch.Batch, v Verification, config *Config, sequence error) error {
 	switch {
 	case b.ProducerID() < 0 || b.Control() || errors.Is(sequence, ErrProducerEpoch):
@@ -155,10 +160,12 @@ const (
 	maxPartitionProducers = 250_000
 )
 
-// boundProducers has partitions forget the producers that they heard of longest ago when one of
-// them, or all together, remember too many: a client can make up as many ids as it sends
-// batches. A partition with fewer than its share forgets none. For the producer it is as if its
-// state had expired: only a retry that comes that late would be taken for a new batch.
+// boundProducers limits the number of remembered producers, in each partition and in all together,
+// because a client can make up a new id for each batch. A partition above its fair share forgets
+// the producers that have been silent longest.
+//
+// To a producer that is the same as an expiry of its state: a retry that comes that late is taken
+// for a new batch.
 func (e *Engine) boundProducers(partitions []*Partition) {
 	total := 0
 	most := 0
@@ -182,8 +189,8 @@ func (e *Engine) boundProducers(partitions []*Partition) {
 	}
 }
 
-// fairShare is the largest bound on each count with which they are no more than most together;
-// math.MaxInt if they are no more as they are. It sorts counts.
+// fairShare returns the largest cap on each count that keeps their sum at or below most. It is
+// math.MaxInt if the sum needs no cap. It sorts counts.
 func fairShare(counts []int, most int) int {
 	slices.Sort(counts)
 	for i, count := range counts {

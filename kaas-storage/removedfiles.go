@@ -45,8 +45,9 @@ func (c *checkpointer) checkFiles(ctx context.Context, state frozen) error {
 	return err
 }
 
-// findRemoved returns the segments without a log file, and the first missing file that a takeover
-// needs. It can do without offset and time indexes.
+// findRemoved returns the segments whose log file was removed, and a missing file to report. Only
+// log files and transaction indexes count, because a takeover can do without offset and time
+// indexes.
 func (c *checkpointer) findRemoved(state frozen) (removed []*segment.Segment, first *segment.File, _ error) {
 	if len(state.segments) == 0 {
 		return nil, nil, nil
@@ -73,12 +74,17 @@ func (c *checkpointer) findRemoved(state frozen) (removed []*segment.Segment, fi
 	return removed, first, c.p.claim.Check() // a new leader removes files too
 }
 
+// isRestorable reports whether the log file of s can be copied back after its removal, which needs
+// an open handle.
 func (c *checkpointer) isRestorable(s *segment.Segment) bool {
 	return c.grows(s) || s.Log.Opened.Load()
 }
 
-// listUnlessSlow returns the segments to check, and the names that are known to exist. Clients wait
-// for a handover, so that of a long log checks only what the next leader could not restore.
+// listUnlessSlow returns the segments to check, and the names that are known to exist. Usually
+// those are all segments and a new listing.
+//
+// Clients wait during a handover, and the listing of a long log is slow. So in that case it returns
+// an empty listing, and only the segments that this leader can restore and the next one could not.
 func (c *checkpointer) listUnlessSlow(all []*segment.Segment) ([]*segment.Segment, *logdir.Listing, error) {
 	if c.p.leading() != nil {
 		open := slices.DeleteFunc(slices.Clone(all), func(s *segment.Segment) bool { return !c.isRestorable(s) })

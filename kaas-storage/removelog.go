@@ -99,8 +99,8 @@ func belongsToLog(entry vfs.Entry) bool {
 	return logdir.IsOfLog(entry) || claim.IsProbe(entry) || (!entry.IsDir && (hidden || entry.Name == writerLockName))
 }
 
-// checkUnbound fails for a log whose writer only its journal could fence. A damaged manifest passes,
-// or nothing could remove that log.
+// checkUnbound fails for a log that is bound to a journal, because only that journal could fence
+// its writer. A log with a damaged manifest passes the check, or nothing could remove it.
 func checkUnbound(dir vfs.Dir) error {
 	_, m, err := manifest.ReadHighest(dir)
 	var damage *CorruptionError

@@ -22,7 +22,7 @@ type remover struct {
 	// Guarded by Partition.mu.
 	retaining chan struct{} // closed at the end of the running retention pass; nil without one
 	discarded []string      // files to be unlinked
-	removing  chan struct{} // the same for removeDiscarded
+	removing  chan struct{} // closed when removeDiscarded ends; nil while it does not run
 }
 
 // DeleteRecords moves the log start to offset, or to the high watermark for -1 (KIP-107). The new
@@ -77,8 +77,8 @@ func (r *remover) wait(ctx context.Context, retain bool) {
 	}
 }
 
-// retain is one retention pass (Kafka's LogCleaner is another matter; this is
-// UnifiedLog.deleteOldSegments).
+// retain is one retention pass: it expires producers, and moves the log start past the expired
+// segments. It corresponds to UnifiedLog.deleteOldSegments in Kafka.
 func (r *remover) retain() {
 	r.p.expireProducers()
 	r.p.checkpointer.noteOutdated()
@@ -119,7 +119,9 @@ func (r *remover) lookForExpired(now time.Time) (start int64, err error) {
 // retentionStart is the offset below which no record is kept. Retention goes oldest first, so the
 // files wait while the remote store has earlier records.
 func (r *remover) retentionStart(c Config, now time.Time) (int64, error) {
-	start, segments := r.p.logStart.Load(), *r.p.segments.Load() // before the tiers, which change first
+	// The segments are loaded before the view of the tiers, because local retention changes the
+	// view first and the segments afterwards.
+	start, segments := r.p.logStart.Load(), *r.p.segments.Load()
 	if !c.Delete || r.p.Following() || r.p.tier.current().NeedsStore() {
 		return start, nil
 	}
@@ -127,9 +129,10 @@ func (r *remover) retentionStart(c Config, now time.Time) (int64, error) {
 	return max(start, end), err
 }
 
-// expiredEnd returns the end of the segments that retention may delete, or 0. It takes whole
-// segments, oldest first, while each is too old or the log is too large without it. As in Kafka,
-// the newest segment can expire by age too; its records must all be below limit.
+// expiredEnd returns the end offset of the segments that retention may delete, or 0. It takes whole
+// segments, oldest first, while each is older than age or the log still has at least bytes without
+// it. A negative age or bytes sets no limit. As in Kafka, the newest segment can expire too. Only
+// segments that end at or below the offset limit count.
 func expiredEnd(segments []*segment.Segment, age time.Duration, bytes, limit int64, now time.Time) (int64, error) {
 	return removableEnd(segments, bytes, limit, func(s *segment.Segment) (bool, error) { return s.Expired(age, now) })
 }
@@ -172,6 +175,7 @@ func (r *remover) moveLogStart(ctx context.Context, offset int64) (int64, error)
 	return start, nil
 }
 
+// advanceLogStart is moveLogStart for a caller that has the maintenance lock.
 func (r *remover) advanceLogStart(ctx context.Context, offset int64) (int64, error) {
 	if err := r.p.leading(); err != nil {
 		return 0, err
@@ -202,7 +206,8 @@ func (r *remover) advanceLogStart(ctx context.Context, offset int64) (int64, err
 	return offset, nil
 }
 
-// showLogStart follows the manifest that has the new log start or local start.
+// showLogStart publishes a log start to readers, and discards the segments that the log no longer
+// needs. The manifest with the new log start or local start must be written first.
 func (r *remover) showLogStart(start int64) {
 	r.p.logStart.Store(start)
 	for _, s := range r.detachBelow(max(start, r.p.checkpointer.manifest.FirstLocal())) {
@@ -217,6 +222,8 @@ func (r *remover) detachBelow(offset int64) []*segment.Segment {
 	defer r.p.mu.Unlock()
 	var dead, live []*segment.Segment
 	for _, s := range *r.p.segments.Load() {
+		// A segment stays if it reaches above offset, has no readable batch yet, or has appends
+		// that are not committed.
 		if end := s.End.Load(); end > offset || end <= s.Base || s.Committed.Load() < s.Size {
 			live = append(live, s)
 			continue
@@ -315,9 +322,10 @@ func (r *remover) removeInheritedGarbage(names []string, dead []recovery.DeadTai
 	}
 }
 
-// syncRemovals keeps a power cut from bringing an older manifest back, which would hide the loss of
-// the newest one while that leader's records are only in the journal. A file server's removals are
-// durable when they return.
+// syncRemovals syncs the directory of a journaled partition after older manifests were removed.
+// Otherwise a power cut could bring one back. That would hide the loss of the newest manifest while
+// its leader's records are only in the journal. A file server needs no sync, because its removals
+// are durable when they return.
 func (r *remover) syncRemovals() {
 	if !r.p.journaling.named.Load() {
 		return

@@ -120,6 +120,7 @@ func (s *Snapshot) dropped() error {
 	return ErrClosed
 }
 
+// endHoldLocked moves to the phase next, and opens the gate if the snapshot was held.
 func (s *Snapshot) endHoldLocked(next int32) {
 	if s.phase.Swap(next) == snapshotHeld {
 		s.expiry.Stop()
@@ -181,7 +182,8 @@ func (s *Snapshot) spend(calls int) time.Duration {
 // stops before its next file. Drop waits for no file call and removes no file. It can be repeated.
 func (s *Snapshot) Drop() { s.drop(errSnapshotDropped, snapshotReleased) }
 
-// drop does nothing after the phase last.
+// drop drops the snapshot, unless it is already in a later phase than last. The timer of
+// SnapshotOptions.MaxHold passes snapshotHeld, so that it never drops a released snapshot.
 func (s *Snapshot) drop(cause error, last int32) {
 	s.mu.Lock()
 	drops := s.phase.Load() <= last

@@ -10,8 +10,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 )
 
-// pendingSnapshots are the snapshots that a partition has still to link. They make appends and
-// maintenance wait during a hold. After it, an append needs a note first, and maintenance a link.
+// pendingSnapshots are the snapshots that a partition has still to link. They keep the state of a
+// snapshot's instant from being lost:
+//   - While a snapshot is held, appends and users of the maintenance lock wait at its gate.
+//   - After the release, the next append first notes the state that it would change (snapshotNote).
+//   - After the release, the next user of the maintenance lock first links the files
+//     (Snapshot.link).
 type pendingSnapshots struct {
 	p     *Partition
 	parts []*snapshotPart // guarded by Partition.mu
@@ -23,7 +27,7 @@ type snapshotPart struct {
 	p        *Partition
 	note     *snapshotNote // guarded by Partition.mu
 
-	begun  atomic.Bool   // set with maintenance
+	begun  atomic.Bool   // the link has begun; set with the maintenance lock
 	done   chan struct{} // closed after result and err are set
 	result SnapshotPartition
 	err    error
@@ -59,11 +63,13 @@ func (s *pendingSnapshots) leave(part *snapshotPart) {
 	part.note = nil
 }
 
-// lockForAppend takes mu at a moment when the partition may change.
+// lockForAppend takes mu for an append. It waits while a snapshot is held, and notes the state for
+// the snapshots that are released.
 func (p *Partition) lockForAppend() {
 	p.mu.Lock()
 	for len(p.snapshots.parts) > 0 && p.err == nil {
-		// A paused partition refuses the append, and the owner of the pause is between two states.
+		// No note is taken of a paused partition. It refuses the append anyway, and whoever has
+		// paused it may be in the middle of a change.
 		gate := p.snapshots.passLocked(!p.paused)
 		if gate == nil {
 			return
@@ -77,8 +83,8 @@ func (p *Partition) lockForAppend() {
 	}
 }
 
-// passLocked returns the gate of a snapshot that is held, or nil. With note, it notes the state for
-// those that are released.
+// passLocked returns the gate of a snapshot that is held, at which the caller must wait, or nil. If
+// note is true, it also notes the state for released snapshots that have no note yet.
 func (s *pendingSnapshots) passLocked(note bool) (gate <-chan struct{}) {
 	for _, part := range s.parts {
 		switch phase := part.snapshot.phase.Load(); {
@@ -112,8 +118,11 @@ func (s *pendingSnapshots) noteLocked() *snapshotNote {
 	return n
 }
 
-// beforeMaintenance is called with maintenance. If it returns true, the caller may go on. Otherwise
-// it has given up the lock, and the caller tries again unless there is an error.
+// beforeMaintenance is called by whoever has just taken the maintenance lock. It returns true if no
+// snapshot is in the way, and the caller then keeps the lock.
+//
+// Otherwise the caller has lost the lock: beforeMaintenance has either released it to wait for the
+// end of a hold, or passed it on to a link. The caller then tries again, unless there is an error.
 func (s *pendingSnapshots) beforeMaintenance(ctx context.Context) (bool, error) {
 	s.p.mu.Lock()
 	gate := s.passLocked(true)
@@ -139,8 +148,9 @@ func (s *pendingSnapshots) beforeMaintenance(ctx context.Context) (bool, error) 
 	return true, nil
 }
 
-// begin takes maintenance over from its caller, and links on a goroutine: the link must not fail
-// because the request that came first has timed out.
+// begin starts the link, unless it has begun already. It takes the maintenance lock over from its
+// caller, and releases it when the link ends. The link runs on its own goroutine, because it must
+// not fail when the request that came first times out.
 func (part *snapshotPart) begin() error {
 	p := part.p
 	if part.begun.Swap(true) {
@@ -167,7 +177,9 @@ func (part *snapshotPart) begin() error {
 	return err
 }
 
-// await begins the link unless maintenance has, and returns its error.
+// await waits for the link, and returns its error. It begins the link unless another user of the
+// maintenance lock has done so. The result of a finished link takes precedence over the end of ctx,
+// the snapshot or the leadership.
 func (part *snapshotPart) await(ctx context.Context) error {
 	p := part.p
 	maintenance := part.p.checkpointer.maintenance
@@ -176,7 +188,8 @@ func (part *snapshotPart) await(ctx context.Context) error {
 		select {
 		case <-part.done:
 		case maintenance <- struct{}{}:
-			maintenance, err = nil, part.begin()
+			maintenance = nil // the lock is needed only once
+			err = part.begin()
 		case <-p.ended:
 			err = p.Err()
 		case <-part.snapshot.ctx.Done():

@@ -30,8 +30,10 @@ type linker struct {
 	files []SnapshotFile
 }
 
-// link is called with maintenance. A takeover truncates the last segment to the live recovery point,
-// so that must first pass every byte that is linked.
+// link stores a partition in the snapshot's directory. The caller has the maintenance lock.
+//
+// It first moves the live recovery point past every byte that it links. A takeover of the live log
+// truncates the last segment to that point, and would otherwise truncate the shared file.
 //
 // Nothing here is atomic, so the directory counts only after a success, and its name is never used
 // again. The last claim check proves that no later leader had acknowledged or removed anything.
@@ -88,7 +90,9 @@ func (l *linker) closedManifest(m manifest.Manifest) *manifest.Manifest {
 	return manifest.Successor(&m, m.Epoch+1)
 }
 
-// store makes the file calls. After the end of stalled, it no longer has maintenance.
+// store makes all file calls of the link. The context stalled ends when the calls for one file
+// exceed their deadline. link then returns and the maintenance lock is released, so store must stop
+// before its next file.
 func (l *linker) store(stalled context.Context) (err error) {
 	if err := l.proceed(stalled, logdir.FileBlock); err != nil {
 		return err
@@ -119,7 +123,8 @@ func (l *linker) store(stalled context.Context) (err error) {
 	return l.p.claim.Check()
 }
 
-// proceed is called before each file, with the space that it needs.
+// proceed is called before each file, with the bytes of space that the file needs. It returns an
+// error if the link must stop, and otherwise restarts the deadline.
 func (l *linker) proceed(stalled context.Context, size int64) error {
 	if err := cmp.Or(context.Cause(stalled), l.snapshot.dropped(), l.p.Err()); err != nil {
 		return err
@@ -140,7 +145,9 @@ func (l *linker) storeSegment(stalled context.Context, s *segment.Segment) error
 	if err != nil && !logdir.IsGone(err) {
 		return err
 	}
-	if err != nil || newest < 0 { // a copy of the snapshot loses the file's time
+	// Retention judges a segment without timestamps by its file's modification time. A copy of the
+	// snapshot would lose that time, so the manifest keeps it.
+	if err != nil || newest < 0 {
 		l.manifest.Modified[s.Log.Name.String()] = s.Modified.Load()
 	}
 	sizes := s.FileSizes()

@@ -68,7 +68,8 @@ func (o TakeOptions) withDefaults(e *Engine) TakeOptions {
 	return o
 }
 
-// recoveryOptions lacks Bind, which only a takeover needs. journals may be nil.
+// recoveryOptions converts the options for the recovery package. It does not set Bind, which only a
+// takeover needs. journals may be nil.
 func (o *TakeOptions) recoveryOptions(journals *journalSet) recovery.Options {
 	r := recovery.Options{
 		Volume: o.Volume.core, Path: o.Path, MinEpoch: o.MinEpoch, StillAssigned: o.Entitled,
@@ -163,8 +164,9 @@ func (e *Engine) reportTakeover(ctx context.Context, p *Partition, t *recovery.T
 // progressInterval is the time between two calls of TakeOptions.Progress.
 const progressInterval = time.Second
 
-// runTakeover is blocking within the volume's bound on slow work. An abandoned takeover counts
-// against that until it returns.
+// runTakeover runs take like Engine.blocking, but within Volume.SlowWork, the bound on concurrent
+// slow work, and it reports the progress. A takeover that was abandoned counts against the bound
+// until take returns.
 func (e *Engine) runTakeover(ctx context.Context, o *TakeOptions, progress *recovery.Progress, take func() error, discard func()) error {
 	v := o.Volume.core
 	call := vfs.BoundedCall{Slots: v.SlowWork, Go: e.start, Discard: discard, OverdueAfter: progressInterval}
@@ -259,8 +261,9 @@ func (e *Engine) PlanRepair(ctx context.Context, directory vfs.Dir, o TakeOption
 	return report, nil
 }
 
-// findStoredLog asks the store if a repair will have to rebuild the manifest. It does so before the
-// repair, which holds a permit of the volume. After an error it closes dir.
+// findStoredLog reads into r what the remote store knows of the log, if a repair will have to
+// rebuild a lost manifest. It runs before the repair, because the repair has a permit of the
+// volume, and no store call may be made with one. After an error it closes dir.
 func (e *Engine) findStoredLog(ctx context.Context, dir vfs.Dir, o TakeOptions, r *recovery.Options) error {
 	store := e.RemoteStore()
 	r.MayBeTiered = o.RemotePrefix != "" && (store != nil || o.Config.Remote.Enabled)
