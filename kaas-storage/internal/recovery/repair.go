@@ -29,10 +29,12 @@ type Repair struct {
 	// Aborted are the transactions that the repair aborts, because their marker may be lost.
 	Aborted []segment.AbortedTransaction `json:"aborted"`
 	// Incomplete are the producers whose open transaction began at or before a lost offset. The
-	// caller must keep those from committing. Unless IncompleteKnown is set, the loss may have hidden
-	// where a transaction began, and that applies to each open transaction that includes the partition.
-	Incomplete      []int64 `json:"incomplete,omitempty"`
-	IncompleteKnown bool    `json:"incompleteKnown,omitempty"`
+	// caller must keep those transactions from committing.
+	Incomplete []int64 `json:"incomplete,omitempty"`
+	// IncompleteKnown says that Incomplete lists all such producers. If records are lost and it is
+	// false, the loss may have hidden where a transaction began. The caller must then keep every
+	// open transaction that includes the partition from committing.
+	IncompleteKnown bool `json:"incompleteKnown,omitempty"`
 	// Committed has the producer of each committed transaction that may have had records at lost
 	// offsets. A transaction that has lost its marker too is unknown.
 	Committed []int64 `json:"committed,omitempty"`
@@ -103,9 +105,12 @@ type repairPlan struct {
 	scanned transactionScan
 	trails  map[int64]producerTrail // by producer id
 
-	hasRecords  bool
-	unfinished  []producers.Producer // with aborted transactions that reach from the store into lost files
-	finalAborts []int64              // producers whose abort marker has no place before the log end
+	hasRecords bool // an accepted batch is not empty
+	// unfinished are the producers with an aborted transaction that begins in the remote store,
+	// and whose marker was in a lost file.
+	unfinished []producers.Producer
+	// finalAborts are the producers whose abort marker follows the log end; see closeRepaired.
+	finalAborts []int64
 }
 
 // planRepair reads the whole log, and decides what a repair writes. c is nil for a dry run.
@@ -118,8 +123,10 @@ func planRepair(ctx context.Context, dir vfs.Dir, o Options, c *claim.Claim) (*r
 	if err := r.readJournals(o.Journals, o.Path, c != nil); err != nil {
 		return nil, err
 	}
+	// A handover after the dry run releases the journal, so the dry run's copy of its batches is
+	// used instead. That copy is still right, because an offset is written once within an epoch.
 	if o.Plan != nil && o.Plan.epoch == r.old.Epoch && len(r.journal.Batches) == 0 {
-		r.journal.Batches = o.Plan.journaled // within one epoch, an offset is written once
+		r.journal.Batches = o.Plan.journaled
 	}
 	var err error
 	if r.names, err = logdir.List(dir); err != nil { // after the fence; see listAfterFence
@@ -153,16 +160,17 @@ func planRepair(ctx context.Context, dir vfs.Dir, o Options, c *claim.Claim) (*r
 // findIncomplete lists the open transactions that may have lost records. It can do so only for
 // losses below the recovery point, because the manifest has the producers of all those batches.
 func (r *repairPlan) findIncomplete() {
-	last := int64(-1)
+	lastLost := int64(-1)
 	for _, lost := range r.report.Lost {
-		last = max(last, lost.Last)
+		lastLost = max(lastLost, lost.Last)
 	}
-	if last < 0 || last >= r.old.RecoveryPoint || r.rebuilt || r.report.EndUnknown {
+	manifestCoversLoss := lastLost < r.old.RecoveryPoint && !r.rebuilt && !r.report.EndUnknown
+	if lastLost < 0 || !manifestCoversLoss {
 		return
 	}
 	r.report.IncompleteKnown = true
 	for _, open := range producers.NewTransactions(r.scanned.producers).Ongoing {
-		if open.First <= last {
+		if open.First <= lastLost {
 			r.report.Incomplete = append(r.report.Incomplete, open.ProducerID)
 		}
 	}
@@ -170,6 +178,10 @@ func (r *repairPlan) findIncomplete() {
 
 // A repair must leave 1/marginParts of its volume's margin free, as Volume.Spare requires.
 const marginParts = 4
+
+// wholeManifest is the FilePart.Size with which a damaged manifest is saved. It bounds the read and
+// is not the size of the file, so checkSpace does not count it.
+const wholeManifest = maxExamined
 
 // checkSpace sets MissingBytes, by the limit at which Volume.Spare would stop the repair.
 func (r *repairPlan) checkSpace(v *volume.Volume) error {
@@ -182,7 +194,7 @@ func (r *repairPlan) checkSpace(v *volume.Volume) error {
 	free, _, m := v.Space.Left()
 	needed := m.Margin / marginParts
 	for _, part := range r.saved {
-		if part.Size != maxExamined { // the bound for a manifest, not its size
+		if part.Size != wholeManifest {
 			needed += part.Size
 		}
 	}
@@ -197,25 +209,33 @@ func (r *repairPlan) checkSpace(v *volume.Volume) error {
 	return nil
 }
 
-// readManifest sets r.old, to a substitute if the highest manifest is lost or damaged.
+// readManifest sets r.old. Unless it returns an error, it has one of three outcomes:
+//
+//   - The highest manifest is sound, and becomes r.old.
+//   - The highest manifest is damaged, and is to be saved. r.old is a substitute with its epoch.
+//   - The current manifest is missing: there is none, or records show that a later one has existed.
+//     r.old is a substitute with the highest epoch of any name.
+//
+// A substitute has nothing but its epoch, and r.rebuilt is set with it.
 func (r *repairPlan) readManifest() error {
 	names, m, err := manifest.ReadHighest(r.dir)
 	if names != nil {
-		if over := names.CheckPresent(r.dir); over != nil {
-			return over
+		if absent := names.CheckPresent(r.dir); absent != nil {
+			return absent
 		}
 	}
 	if m != nil {
 		err = MissedManifest(r.dir, names, m.Epoch)
-		if errors.As(err, new(*logdir.CorruptionError)) {
-			m, err = nil, nil // m is outdated, and its successor is lost
+		successorLost := errors.As(err, new(*logdir.CorruptionError))
+		if successorLost {
+			m, err = nil, nil // m is outdated, so the manifest counts as missing
 		}
 	}
 	damage := (*logdir.CorruptionError)(nil)
 	switch {
 	case errors.As(err, &damage):
 		r.damagedf(damage.File, -1, "%s; %s", damage.Cause, rebuildNote(names))
-		r.save(FilePart{damage.File, 0, maxExamined})
+		r.save(FilePart{damage.File, 0, wholeManifest})
 		r.old = &manifest.Manifest{Epoch: names.Manifests[len(names.Manifests)-1]}
 		r.rebuilt = true
 	case err != nil:
@@ -237,7 +257,8 @@ func rebuildNote(names *logdir.Listing) string {
 	return "no segment is left in the directory"
 }
 
-// readJournals reads the journal that the manifest names. Without a manifest that can be any.
+// readJournals sets r.journal from the journal that the manifest names. If the manifest is lost,
+// the partition may have been bound to any journal, so readJournals searches all of them.
 func (r *repairPlan) readJournals(journals *ForeignJournals, path string, fence bool) error {
 	switch {
 	case r.old.Journal != nil && journals == nil:
@@ -247,6 +268,15 @@ func (r *repairPlan) readJournals(journals *ForeignJournals, path string, fence 
 	case !r.rebuilt || journals == nil || path == "":
 		return nil
 	}
+	return r.searchJournals(journals, path, fence)
+}
+
+// searchJournals sets r.journal from the journal with the partition's highest leader epoch. Among
+// several of those, it chooses the one that reaches the highest offset.
+//
+// Damage does not stop the search and is not reported. Without the manifest, nothing shows that the
+// partition was bound to the damaged journal.
+func (r *repairPlan) searchJournals(journals *ForeignJournals, path string, fence bool) error {
 	names, err := journals.listJournals()
 	if err != nil {
 		return err
@@ -266,12 +296,14 @@ func (r *repairPlan) readJournals(journals *ForeignJournals, path string, fence 
 			return err
 		}
 	}
-	if newest < 0 {
+	if newest < 0 { // no journal has an entry of the partition
 		r.journal = journal.Records{}
 	}
 	return nil
 }
 
+// readJournal sets r.journal from the named journal. Damage that may have cost the partition its
+// last records becomes a finding, and makes the end of the log unknown.
 func (r *repairPlan) readJournal(journals *ForeignJournals, named manifest.JournalReference, fence bool) error {
 	err := journals.read(named.Name, fence, func(index *journal.Index) (err error) {
 		r.journal, err = index.Read(named.Partition, int32(r.old.Epoch), r.old.FirstLocal())
@@ -289,6 +321,8 @@ func (r *repairPlan) readJournal(journals *ForeignJournals, named manifest.Journ
 	return nil
 }
 
+// damagedf adds a finding, unless it repeats the last one. position is a byte position in the file,
+// or -1 for the whole file.
 func (r *repairPlan) damagedf(file string, position int64, format string, values ...any) {
 	finding := Finding{file, position, fmt.Sprintf(format, values...), true}
 	if position < 0 && slices.Contains(r.report.Findings, finding) {
@@ -299,6 +333,7 @@ func (r *repairPlan) damagedf(file string, position int64, format string, values
 	}
 }
 
+// save plans to preserve damaged bytes beside the log. Takeover.repair writes the copy.
 func (r *repairPlan) save(part FilePart) {
 	r.saved = append(r.saved, part)
 	r.report.Saved = append(r.report.Saved, SavedName(part.Name, part.Position))

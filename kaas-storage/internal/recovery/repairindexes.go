@@ -40,6 +40,7 @@ func (s *sourceScan) auditIndexes() (a *indexAudit, err error) {
 	return a, err
 }
 
+// pass compares the indexes with the next batch, which lies at a byte position. a may be nil.
 func (a *indexAudit) pass(b batch.Batch, position int64) {
 	if a != nil {
 		relative := uint32(b.LastOffset() - a.base)
@@ -82,7 +83,10 @@ func (s *sourceScan) judgeIndexes() {
 }
 
 // indexAgrees reports whether the stored transaction index has each abort that the batches show.
-// It can know better only where batches may be missing: below dense, and in a compacted file.
+//
+// The index may differ from the batches only for a transaction that may lack some of them: one that
+// begins below the offset dense, or any in a compacted file. A verified index is then believed, and
+// another index may give an earlier first offset.
 func (s *repairSource) indexAgrees(dense int64) bool {
 	sparse := func(a segment.AbortedTransaction) bool { return a.FirstOffset < dense || s.name.Generation > 0 }
 	for _, found := range s.aborted {
@@ -123,7 +127,8 @@ func (r *repairPlan) finishTransactionIndexes() {
 	}
 }
 
-// readTransactionIndexes precedes the scan, and decides how far each index can be trusted.
+// readTransactionIndexes precedes the scan. It sets repairSource.stored and repairSource.trust,
+// which says how far each index can be believed.
 func (r *repairPlan) readTransactionIndexes() error {
 	r.scanned = newTransactionScan(r.old.FirstLocal(), r.unfinished)
 	for _, source := range r.sources {
@@ -145,7 +150,7 @@ func (r *repairPlan) readTransactionIndexes() error {
 			source.stored = append(source.stored, a)
 		}
 		switch {
-		case !sound:
+		case !sound: // the index stays marked as wrong
 		case count == 0 && (r.old.Aborted != nil || source.counts.AbortedEntries == 0):
 			source.trust = segment.ChecksumVerified
 		case sum.Checksum == nil || count > sum.Entries:

@@ -16,10 +16,11 @@ import (
 )
 
 const (
-	// resumeAbove is how far a log whose end is unknown jumps. The 16 MiB after a recovery point
-	// hold fewer records.
+	// resumeAbove is the number of offsets that a log skips if its end is unknown. It is more than
+	// the records in the 16 MiB that can follow a recovery point, so no offset is used twice.
 	resumeAbove = 1_000_000_000
-	// resumeWithoutFiles is above the end of any log, and exact as a JavaScript number.
+	// resumeWithoutFiles is the least offset at which a log continues if no file shows how far it
+	// had come. It is above the end of any log, and exact as a JavaScript number.
 	resumeWithoutFiles = 1_000_000_000_000_000
 )
 
@@ -35,8 +36,9 @@ type sourceScan struct {
 	file      *salvageReader
 	journaled []batch.Batch
 	indexes   *indexAudit
-	// standIns counts the last batches if they are markers that an interrupted repair may have put at
-	// lost offsets.
+	// standIns counts the markers without an identity that the scan has just accepted in a row. It
+	// is used only if the manifest is lost. An interrupted repair may have put such markers at lost
+	// offsets, so skipTo reports their offsets as lost too.
 	standIns int64
 }
 
@@ -75,6 +77,7 @@ func (r *repairPlan) scan(ctx context.Context) error {
 	return nil
 }
 
+// run accepts each intact batch of the source, and bridges the damage between them.
 func (s *sourceScan) run(ctx context.Context) error {
 	source := s.source
 	file, size, err := logdir.OpenSized(s.dir, source.name)
@@ -84,7 +87,7 @@ func (s *sourceScan) run(ctx context.Context) error {
 	if file != nil {
 		defer file.Close()
 	}
-	s.file = &salvageReader{file: file, size: min(size, source.size), end: source.end, gaps: source.name.Generation > 0}
+	s.file = &salvageReader{file: file, size: min(size, source.size), end: source.end, compacted: source.name.Generation > 0}
 	if s.indexes, err = s.auditIndexes(); err != nil {
 		return err
 	}
@@ -119,21 +122,27 @@ func (s *sourceScan) run(ctx context.Context) error {
 }
 
 // endSource handles what is missing after the last intact batch of a source that is not the last.
+// position is the byte after that batch, and size is that of the file.
 func (s *sourceScan) endSource(position, size int64) error {
 	whole := s.file.file != nil && position == s.file.size && (s.source.size == unbounded || size >= s.source.size)
 	switch {
-	// Without a manifest, a gap that an earlier repair has left looks like a missing file after it.
-	case s.file.gaps && whole && (!s.rebuilt || s.config.Compact):
+	case s.file.compacted && whole && (!s.rebuilt || s.config.Compact):
+		// An undamaged compacted file may end below the source's end. But if the manifest is lost
+		// and the topic is not compacted, the gap counts as a loss: one that an earlier repair has
+		// left looks like a missing file.
 	case s.next < s.source.end:
 		return s.bridge(position, max(s.file.size, position), s.source.end)
-	case !whole && !s.source.tail && !s.rebuilt: // where a takeover has copied the rest, it stays in the file
+	case !whole && !s.source.tail && !s.rebuilt:
+		// Without a manifest, further bytes are no damage: they may be a tail that a takeover has
+		// copied, which stays in the old file.
 		s.damagedf(s.source.name.String(), position, "the file does not end after its last batch")
 		s.source.rewrite = true
 	}
 	return nil
 }
 
-// endLog decides where the log ends, by the rules of tailWalk.finish.
+// endLog decides where the log ends, by the rules of tailWalk.finish. position is the byte after
+// the last intact batch of the last source, and size is that of its file.
 func (s *sourceScan) endLog(position, size int64) error {
 	name := s.source.name.String()
 	dead := s.old.RecoveryPoint <= s.old.FirstLocal() // no record below the recovery point is needed
@@ -155,12 +164,12 @@ func (s *sourceScan) endLog(position, size int64) error {
 	}
 	end := max(s.next, s.journal.End, s.old.Synced) // the log is known to have reached this offset
 	used := int64(len(torn.TrimZeros(rest)))        // bytes after the last intact batch
-	damaged, cause := damagedBatch(rest, position, s.next, s.old.Epoch)
+	damagedSize, cause := damagedBatch(rest, position, s.next, s.old.Epoch)
 	switch b := batch.Batch(rest); {
-	case cause != "" && used <= damaged && b.Count() > 0 && b.Count() == b.LastOffsetDelta()+1:
+	case cause != "" && used <= damagedSize && b.Count() > 0 && b.Count() == b.LastOffsetDelta()+1:
 		// One damaged batch ends the file, and two fields of its header agree on its number of
 		// records.
-		used = damaged
+		used = damagedSize
 		end = max(end, s.next+int64(b.Count()))
 	case cause != "", end > s.next && used > 0:
 		s.report.EndUnknown = true
@@ -198,7 +207,7 @@ func (s *sourceScan) bridge(from, to, end int64) error {
 	s.source.rewrite = true
 	part := FilePart{s.source.name.String(), from, to - from}
 	first := s.next
-	lost := len(s.report.Lost)
+	lossesBefore := len(s.report.Lost)
 	var data []byte
 	if part.Size > 0 && part.Size <= maxExamined {
 		var err error
@@ -207,17 +216,17 @@ func (s *sourceScan) bridge(from, to, end int64) error {
 		}
 	}
 	for _, b := range s.journaledFrom(s.next) {
-		if b.LastOffset() >= end || s.file.gaps {
+		if b.LastOffset() >= end || s.file.compacted {
 			break
 		}
 		s.skipTo(b.BaseOffset(), true)
 		s.accept(b, notInFile)
 	}
-	if s.next == end && lost == len(s.report.Lost) && s.source.tail {
+	if s.next == end && lossesBefore == len(s.report.Lost) && s.source.tail {
 		return nil // no damage: a power cut can leave such a gap, and the journal has filled it
 	}
 	mended, markerless := mend(data, s.next, end)
-	if mended != nil && s.next == first && !s.file.gaps {
+	if mended != nil && s.next == first && !s.file.compacted {
 		s.accept(mended, notInFile)
 	}
 	s.skipTo(end, !markerless)
@@ -226,7 +235,7 @@ func (s *sourceScan) bridge(from, to, end int64) error {
 		s.damagedf(part.Name, -1, "the file is missing")
 	case part.Size > 0:
 		s.damagedf(part.Name, from, "%d bytes hold no intact batch", part.Size)
-	case lost < len(s.report.Lost):
+	case lossesBefore < len(s.report.Lost):
 		s.damagedf(part.Name, from, "the batches from offset %d on are missing", first)
 	}
 	if len(torn.TrimZeros(data)) > 0 || part.Size > maxExamined {
@@ -235,9 +244,10 @@ func (s *sourceScan) bridge(from, to, end int64) error {
 	return nil
 }
 
-// mend looks at damaged bytes that should hold the offsets from first to end. It returns them as a
-// batch if they are one whose checksum is right, or a marker with one wrong bit. markerless says that
-// they are one batch, and no transaction marker.
+// mend tries to restore one batch from damaged bytes that should contain the offsets from first up
+// to end. It succeeds if only the base offset, the length or the magic byte is wrong, which the
+// checksum does not cover, or if the bytes are a control batch with one wrong bit. Otherwise mended
+// is nil, and markerless reports whether the bytes are known to be one batch that is not a marker.
 func mend(data []byte, first, end int64) (mended batch.Batch, markerless bool) {
 	if len(data) < batch.HeaderSize {
 		return nil, false
@@ -269,7 +279,8 @@ func mend(data []byte, first, end int64) (mended batch.Batch, markerless bool) {
 	return b, false
 }
 
-// skipTo gives up the offsets up to end.
+// skipTo gives up the offsets from s.next up to end, and reports them as lost. mayHoldMarkers is
+// false if they are known to have had no transaction marker.
 func (s *sourceScan) skipTo(end int64, mayHoldMarkers bool) {
 	if s.next >= end {
 		return
@@ -299,7 +310,7 @@ func (s *sourceScan) restoreAborts(end int64) {
 	for _, a := range s.source.stored {
 		if a.LastOffset >= s.next && a.LastOffset < end {
 			s.scanned.noteGap(s.source, s.next, a.LastOffset)
-			s.accept(s.scanned.newMarker(s.scanned.producer(a.ProducerID), a.LastOffset, logdir.NoEpoch, false), notInFile)
+			s.accept(s.scanned.newAbort(s.scanned.producer(a.ProducerID), a.LastOffset, logdir.NoEpoch), notInFile)
 		}
 	}
 }
@@ -321,7 +332,7 @@ func (s *sourceScan) accept(b batch.Batch, position int64) {
 		position = notInFile
 		b.SetLeaderEpoch(int32(epoch))
 	}
-	if marker, _ := producers.MarkerOf(b); s.rebuilt && s.file.gaps && marker != nil && !marker.HasIdentity {
+	if marker, _ := producers.MarkerOf(b); s.rebuilt && s.file.compacted && marker != nil && !marker.HasIdentity {
 		s.standIns++
 	} else {
 		s.standIns = 0

@@ -16,28 +16,40 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// repairSource is a file of the log, or the part of one after the recovery point, as a repair reads it.
+// repairSource is one file of the log as a repair reads it. The segment of the recovery point can
+// be two sources: the part below that point, and the part after it.
 type repairSource struct {
-	name       logdir.SegmentName
-	base, end  int64 // offsets; end is segment.OpenEnd for the last one
-	from, size int64 // positions; size is unbounded where the whole file counts
+	name logdir.SegmentName
+	// The source covers the offsets from base up to end. For the last source, end is
+	// segment.OpenEnd until the scan has found the end of the log.
+	base, end int64
+	// Its batches lie at the byte positions from "from" up to size. size is unbounded if the whole
+	// file counts.
+	from, size int64
 	counts     segment.IndexState
-	tail       bool // it has no durable indexes
+	tail       bool // it follows the recovery point, so it has no durable indexes
 
-	rewrite bool
-	parts   []repairPart                 // what it holds after the repair
-	stored  []segment.AbortedTransaction // in its transaction index
-	trust   segment.AbortedTrust         // in stored; segment.ChecksumExpected if it is wrong
-	aborted []segment.AbortedTransaction // as its batches say; after the scan, what its index shall hold
+	rewrite bool         // the repair replaces the file
+	parts   []repairPart // its batches after the repair, ascending by offset
+
+	// stored are the entries of its transaction index, and trust says how far they can be believed:
+	// segment.ChecksumVerified if they are proven, segment.ChecksumUnknown if no checksum covers
+	// them, and segment.ChecksumExpected if the index is wrong or the source is part of the tail.
+	stored []segment.AbortedTransaction
+	trust  segment.AbortedTrust
+	// aborted are the aborted transactions that its batches show. After the scan, they are what its
+	// transaction index must contain.
+	aborted []segment.AbortedTransaction
 }
 
-// repairPart is a run of intact batches in the source's file, or one batch from elsewhere.
+// repairPart is either consecutive intact batches in the source's file, or one batch in memory.
 type repairPart struct {
-	offset         int64 // of its first batch
-	position, size int64
-	batch          []byte
+	offset         int64  // of its first batch
+	position, size int64  // in bytes, of the batches in the file
+	batch          []byte // nil if the batches are in the file
 }
 
+// unbounded stands for an offset, a size or a count that has no limit.
 const unbounded = math.MaxInt64
 
 // listSources names the files that the manifest says there are, whether they exist or not.
@@ -52,6 +64,8 @@ func (r *repairPlan) listSources() {
 	for _, name := range slices.Concat(r.names.Segments, r.old.Aborted.Names()) {
 		byEpoch[name.Epoch] = append(byEpoch[name.Epoch], name)
 	}
+	// m.Chain lists the files of the earlier epochs only. The chain of a successor also has m's own
+	// epoch, up to the recovery point. This successor is never written.
 	for _, entry := range manifest.Successor(m, m.Epoch+1).Chain {
 		bases := basesOfAnyFile(entry, byEpoch[entry.Epoch])
 		for i, base := range bases {
@@ -97,7 +111,8 @@ func (r *repairPlan) listTailSources() {
 	r.sources = append(r.sources, last)
 }
 
-// basesOfAnyFile includes the segments of which only an index is left, or its checksum.
+// basesOfAnyFile returns the base offsets of an epoch's segments, ascending. A segment counts if
+// any of its files is among names, so that a lost log file is noticed by its indexes.
 func basesOfAnyFile(entry manifest.ChainEntry, names []logdir.SegmentName) []int64 {
 	bases := []int64{entry.LastSegment}
 	for _, s := range names {
@@ -109,19 +124,17 @@ func basesOfAnyFile(entry manifest.ChainEntry, names []logdir.SegmentName) []int
 	return slices.Compact(bases)
 }
 
-// guessSources does without a manifest. A leader's first segment replaces what earlier leaders wrote
-// from its offset on. The input of a compaction is preferred to an output, which may be unfinished.
+// guessSources names the files of the log from the listing alone, because the manifest is lost. A
+// leader's first segment replaces what earlier leaders wrote from its offset on. At most one file
+// counts for each base offset; compareLogFiles says which is preferred.
+//
+// A file that a leader has appended to has generation 0. Compactions and repairs write higher
+// generations.
 func (r *repairPlan) guessSources() {
 	logs := slices.DeleteFunc(slices.Clone(r.names.Segments), func(s logdir.SegmentName) bool {
 		return s.Suffix != logdir.LogSuffix || s.Epoch > r.old.Epoch
 	})
-	slices.SortFunc(logs, func(a, b logdir.SegmentName) int {
-		if a.Generation == 0 && b.Generation == 0 {
-			return cmp.Or(cmp.Compare(a.Base, b.Base), cmp.Compare(b.Epoch, a.Epoch))
-		}
-		return cmp.Or(cmp.Compare(a.Base, b.Base), cmp.Compare(min(a.Generation, 1), min(b.Generation, 1)),
-			cmp.Compare(a.Epoch, b.Epoch), cmp.Compare(a.Generation, b.Generation))
-	})
+	slices.SortFunc(logs, compareLogFiles)
 	var last *repairSource
 	newest := logdir.NoEpoch
 	for _, name := range logs {
@@ -141,7 +154,10 @@ func (r *repairPlan) guessSources() {
 	}
 	// A log ends in a compacted file only if the rest is lost, or a repair of that loss was interrupted.
 	if last == nil || last.name.Generation > 0 {
-		// Nothing says how far the log had come. The clock keeps a second loss above the first.
+		// Nothing says how far the log had come, so it continues above the end of any log. The time
+		// in microseconds is added as a number that keeps rising. If the files are lost again, the
+		// next repair then continues above the offsets that were used in between, as long as the
+		// log has grown by less than a million offsets a second.
 		base := resumeWithoutFiles + max(time.Now().UnixMicro(), 0)
 		if last != nil {
 			base = max(base, last.base+math.MaxInt32)
@@ -161,15 +177,31 @@ func (r *repairPlan) guessSources() {
 	}
 }
 
+// compareLogFiles orders files by base offset. Among those with one base, the preferred one is
+// first:
+//
+//  1. Files of generation 0, the highest epoch first, because a later leader's segment replaces an
+//     earlier leader's.
+//  2. Compacted files, the oldest first. The input of a compaction is preferred to its output,
+//     which may be unfinished.
+func compareLogFiles(a, b logdir.SegmentName) int {
+	if a.Generation == 0 && b.Generation == 0 {
+		return cmp.Or(cmp.Compare(a.Base, b.Base), cmp.Compare(b.Epoch, a.Epoch))
+	}
+	compactedLast := cmp.Compare(min(a.Generation, 1), min(b.Generation, 1))
+	return cmp.Or(cmp.Compare(a.Base, b.Base), compactedLast,
+		cmp.Compare(a.Epoch, b.Epoch), cmp.Compare(a.Generation, b.Generation))
+}
+
 // salvageReader finds the intact batches of a file, also after damage.
 type salvageReader struct {
-	file vfs.File // nil if it is missing
-	size int64
-	end  int64 // offset that no batch reaches, or segment.OpenEnd
-	gaps bool  // the file is compacted
+	file      vfs.File // nil if it is missing
+	size      int64    // in bytes, of the part of the file that counts
+	end       int64    // offset that no batch reaches, or segment.OpenEnd
+	compacted bool     // offsets may be missing between its batches without any damage
 
-	window []byte
-	at     int64
+	window   []byte // the bytes that were read last
+	windowAt int64  // their position in the file
 }
 
 // next returns the first intact batch from position on that holds offset or a later one, and its
@@ -189,15 +221,17 @@ func (r *salvageReader) next(ctx context.Context, position, offset int64) (int64
 		header := batch.Batch(view)
 		size := segment.BatchSize(view)
 		skipped := header.BaseOffset() - offset
+		skipsOffsets := skipped > 0
+		skipsBytes := at > position
 		switch {
 		case size < batch.HeaderSize, at+size > r.size, header.LastOffsetDelta() < 0, header.Count() < 0:
 			continue // no header
-		case skipped < 0, !r.gaps && (skipped > 0) != (at > position):
+		case skipped < 0, !r.compacted && skipsOffsets != skipsBytes:
 			continue // without compaction, offsets are missing exactly where bytes were skipped
 		case r.end == segment.OpenEnd && skipped > resumeAbove, r.end != segment.OpenEnd && header.LastOffset() >= r.end:
 			continue // beyond the offsets that the file can have
 		}
-		b, err := r.intact(at, size, at > position || skipped > 0)
+		b, err := r.intact(at, size, skipsBytes || skipsOffsets)
 		if b != nil || err != nil {
 			return at, b, err
 		}
@@ -205,8 +239,11 @@ func (r *salvageReader) next(ctx context.Context, position, offset int64) (int64
 	return 0, nil, nil
 }
 
-// intact returns the batch at a position if its checksum is right. One after a gap must also fit what
-// follows it: it could be part of a record's value, or its offset could be wrong.
+// intact returns the batch of size bytes at a position if its checksum is right, and otherwise nil.
+//
+// A batch after a gap must also be followed by the header of a later batch, by zeros or by the end
+// of the file. Its checksum alone is not enough: the batch could be part of a record's value, and
+// the checksum does not cover its offset.
 func (r *salvageReader) intact(position, size int64, afterGap bool) (batch.Batch, error) {
 	header, err := r.view(position, batch.HeaderSize)
 	if err != nil {
@@ -240,19 +277,19 @@ func (r *salvageReader) intact(position, size int64, afterGap bool) (batch.Batch
 
 // view returns bytes of the file, which are valid until the next call.
 func (r *salvageReader) view(position, size int64) ([]byte, error) {
-	if position < r.at || position+size > r.at+int64(len(r.window)) {
+	if position < r.windowAt || position+size > r.windowAt+int64(len(r.window)) {
 		want := min(max(size, segment.ReadChunk), r.size-position)
 		if int64(cap(r.window)) < want {
 			r.window = make([]byte, want)
 		}
 		r.window = r.window[:want]
-		r.at = position
+		r.windowAt = position
 		if n, err := r.file.ReadAt(r.window, position); n < len(r.window) {
 			r.window = r.window[:0]
 			return nil, logdir.OrUnexpectedEOF(err)
 		}
 	}
-	return r.window[position-r.at:][:size], nil
+	return r.window[position-r.windowAt:][:size], nil
 }
 
 func checksumOf(b batch.Batch) uint32 { return crc32.Checksum(b[checksumFrom:], logdir.Castagnoli) }

@@ -22,7 +22,7 @@ import (
 type transactionScan struct {
 	producers    producers.Table
 	transactions *producers.Transactions
-	seen         int64
+	seen         int64 // time of the scan, in ms since 1970
 	dense        int64 // no batch is missing from this offset on
 
 	gaps    []*markerGap
@@ -33,7 +33,7 @@ type transactionScan struct {
 // markerGap is lost offsets that may have held markers.
 type markerGap struct {
 	source    *repairSource
-	free, end int64 // the offsets that no new marker has taken
+	free, end int64 // the offsets from free up to end have no new marker yet
 }
 
 // brokenTransaction is a producer's records between two of its surviving markers, with gaps among
@@ -42,12 +42,12 @@ type brokenTransaction struct {
 	producerID int64
 	fragments  []*fragment
 	marker     batch.Batch   // that follows them; nil at the log end
-	source     *repairSource // of marker
+	source     *repairSource // that contains marker
 }
 
 // fragment is records that certainly belong to one transaction.
 type fragment struct {
-	first    int64
+	first    int64              // the offset of its first record
 	gap      int64              // the offset of the gap after it, or unbounded
 	producer producers.Producer // as of that gap
 	evidence Evidence
@@ -56,7 +56,7 @@ type fragment struct {
 	outcome Outcome
 	limit   int64         // a marker for it must be below this offset
 	marker  int64         // the offset of its new marker, if source is set
-	source  *repairSource // of marker
+	source  *repairSource // that contains marker; nil while it has none
 }
 
 func newTransactionScan(start int64, open []producers.Producer) transactionScan {
@@ -67,7 +67,8 @@ func newTransactionScan(start int64, open []producers.Producer) transactionScan 
 	}
 }
 
-// resume continues with the producers of the recovery point, which lack nothing.
+// resume replaces the scanned producers with those of the manifest, when the scan reaches the
+// recovery point. The manifest's state is complete, even if batches below that point are lost.
 func (t *transactionScan) resume(m *manifest.Manifest) {
 	t.producers = producers.NewTable(m.Producers)
 	t.transactions = producers.NewTransactions(t.producers)
@@ -110,7 +111,8 @@ func (t *transactionScan) noteGap(source *repairSource, first, end int64) {
 	}
 }
 
-// noteBatch reports whether the batch is the marker of a broken transaction.
+// noteBatch applies a batch to its producer and its transaction. It reports whether the batch is
+// the marker of a broken transaction, which placeAborts may have to replace.
 func (t *transactionScan) noteBatch(source *repairSource, b batch.Batch) bool {
 	if b.Count() == 0 {
 		return false // compaction has emptied it
@@ -148,8 +150,9 @@ func (b *brokenTransaction) endWith(source *repairSource, control batch.Batch, m
 	}
 }
 
-// beginsAt records that the producer's present transaction has its records from first on, across any
-// gaps. -1 means that it has none.
+// beginsAt records that the producer's present transaction has its records from the offset first
+// on, across any gaps. One growing fragment replaces the fragments that this covers. If first is
+// -1, the transaction has no records, and the growing fragment is only removed.
 func (b *brokenTransaction) beginsAt(first int64) {
 	b.fragments = slices.DeleteFunc(b.fragments, func(f *fragment) bool { return f.gap == unbounded || (first >= 0 && f.gap > first) })
 	if first >= 0 {
@@ -181,7 +184,12 @@ func (t *transactionScan) newMarker(p *producers.Producer, offset int64, epoch l
 	return b
 }
 
-// findAborted searches an index for the entry of a marker.
+// newAbort is newMarker for an abort.
+func (t *transactionScan) newAbort(p *producers.Producer, offset int64, epoch logdir.Epoch) batch.Batch {
+	return t.newMarker(p, offset, epoch, false)
+}
+
+// findAborted searches a transaction index for the entry of the marker at an offset.
 func findAborted(index []segment.AbortedTransaction, marker int64) (int, bool) {
 	return slices.BinarySearchFunc(index, marker, func(a segment.AbortedTransaction, offset int64) int { return cmp.Compare(a.LastOffset, offset) })
 }
@@ -189,8 +197,8 @@ func findAborted(index []segment.AbortedTransaction, marker int64) (int, bool) {
 // decideTransactions follows the scan. It decides each fragment, and puts a marker between
 // fragments with different outcomes. The batches alone then show every outcome to a later repair.
 func (r *repairPlan) decideTransactions() {
-	// Free offsets may be scarce. A commit needs its own marker unless the next fragment commits
-	// too.
+	// Gaps may have too few free offsets for all markers, so the required ones are placed first. A
+	// committed fragment requires a marker unless the next fragment commits too.
 	var required, optional []*fragment
 	for _, b := range r.scanned.broken {
 		b.decide()
@@ -268,7 +276,7 @@ func (r *repairPlan) placeAborts(b *brokenTransaction) {
 		}
 		next.outcome = OutcomeAbortInDoubt
 		if next.source != nil { // replaces its commit marker
-			next.source.put(r.scanned.newMarker(&next.producer, next.marker, max(r.epochs.At(next.marker), 0), false))
+			next.source.put(r.scanned.newAbort(&next.producer, next.marker, max(r.epochs.At(next.marker), 0)))
 		}
 	}
 	last := b.growing()

@@ -38,6 +38,7 @@ func (t *Takeover) repair(ctx context.Context, dir vfs.Dir, o Options) error {
 	}
 	t.space.volume = o.Volume // for removeCopy
 	m := &manifest.Manifest{Epoch: t.Claim.Epoch, LogStart: r.old.LogStart, Remote: r.old.Remote, Modified: r.old.Modified, Aborted: segment.AbortedSums{}}
+	// The new manifest begins without files, and placeSource adds them in order.
 	m.OwnFirst = min(m.FirstLocal(), r.sources[0].base)
 	m.LogID = r.old.LogID
 	for _, source := range r.sources {
@@ -66,8 +67,13 @@ func (t *Takeover) repair(ctx context.Context, dir vfs.Dir, o Options) error {
 	return t.commit(ctx, dir, o, r.names)
 }
 
-// placeSource adds the next file of the log. An entry of the chain also covers the compacted files
-// before it, and the own epoch those after the last entry.
+// placeSource adds the next file of the log to m.
+//
+// m.Chain has one entry for each earlier epoch whose segments are in the log, and m.OwnFirst is the
+// offset at which the new leader's epoch follows them. These ranges must leave no gap, although
+// compacted files are listed apart, in m.Compacted. So only an uncompacted segment advances
+// OwnFirst, and a new entry begins there. An entry thus also spans the compacted files before it,
+// and the new leader's epoch spans those after the last entry.
 func placeSource(m *manifest.Manifest, name logdir.SegmentName, source *repairSource) {
 	if name.Generation > 0 {
 		m.Compacted = append(m.Compacted, manifest.CompactedFile{Base: source.base, End: source.end, Epoch: name.Epoch, Generation: name.Generation, IndexState: source.counts})
@@ -83,7 +89,8 @@ func placeSource(m *manifest.Manifest, name logdir.SegmentName, source *repairSo
 	m.OwnFirst = source.end
 }
 
-// rewrite writes the parts of a source to s, with new indexes, and syncs all but the names.
+// rewrite writes the parts of a source to s, with new indexes, and adds the new files to r.names.
+// It syncs the files, but not the directory.
 func (r *repairPlan) rewrite(ctx context.Context, source *repairSource, s *segment.Segment, v *volume.Volume) error {
 	defer s.Close()
 	file, err := s.Log.Acquire()
@@ -120,7 +127,7 @@ func (r *repairPlan) rewrite(ctx context.Context, source *repairSource, s *segme
 	return nil
 }
 
-// rereadPart reads a run of batches again that the scan has found intact.
+// rereadPart visits the batches of a part, which the scan has found intact, from the old file.
 func rereadPart(ctx context.Context, s *segment.Segment, part repairPart, visit func(batch.Batch) error) error {
 	file, err := s.Log.Acquire()
 	if err != nil {
@@ -128,11 +135,12 @@ func rereadPart(ctx context.Context, s *segment.Segment, part repairPart, visit 
 	}
 	defer s.Log.Release()
 	reader := salvageReader{file: file, size: part.position + part.size}
+	const afterGap = false // the batches of a part are consecutive
 	for at := part.position; at < reader.size; {
 		header, err := reader.view(at, batch.HeaderSize)
 		var b batch.Batch
 		if err == nil && segment.BatchSize(header) >= batch.HeaderSize && at+segment.BatchSize(header) <= reader.size {
-			b, err = reader.intact(at, segment.BatchSize(header), false)
+			b, err = reader.intact(at, segment.BatchSize(header), afterGap)
 		}
 		switch {
 		case err != nil:
@@ -150,9 +158,14 @@ func rereadPart(ctx context.Context, s *segment.Segment, part repairPart, visit 
 	return nil
 }
 
-// firstOwnOffset is where the batches of the lost manifest's epoch begin. Earlier ones may be those of
-// a clone's source, whose producers use the same sequence numbers again here, and only the manifest
-// knew that. Forgetting them can store a late retry twice; remembering them could drop a new record.
+// firstOwnOffset returns the offset at which the batches of the lost manifest's epoch begin, or the
+// log end if there are none.
+//
+// A repair forgets the sequence numbers of the batches below that offset. If the log is a clone,
+// those batches may come from the original log, whose producers use the same sequence numbers again
+// in the clone. Only the lost manifest knew whether that is so. With the numbers forgotten, a late
+// retry can be stored twice. With the numbers kept, a new record could be dropped as a duplicate,
+// which is worse.
 func (r *repairPlan) firstOwnOffset() int64 {
 	for _, e := range r.epochs {
 		if e.Epoch >= r.old.Epoch {
@@ -162,9 +175,10 @@ func (r *repairPlan) firstOwnOffset() int64 {
 	return r.next
 }
 
-// closeRepaired begins the own segment, and puts the recovery point at its end. Its first batch is
-// empty: a consumer in a gap at the end of the log would wait there. The aborts that had no place in a
-// gap follow.
+// closeRepaired writes the new leader's first segment, and puts the recovery point at its end.
+//
+// The segment begins with an empty batch. Otherwise the log could end in a gap, and a consumer
+// would wait in that gap. The abort markers of r.finalAborts follow.
 func (t *Takeover) closeRepaired(dir vfs.Dir, r *repairPlan) error {
 	m := t.Manifest
 	scanned := &r.scanned
@@ -178,19 +192,15 @@ func (t *Takeover) closeRepaired(dir vfs.Dir, r *repairPlan) error {
 	r.mirror.Seal() // these batches take offsets that a mirror's source uses too
 	m.Mirror = r.mirror
 	t.Tail.Mirror = r.mirror
-	builder := batch.NewBuilder()
-	builder.BaseOffset = r.next
-	builder.LeaderEpoch = int32(m.Epoch)
-	builder.Add(scanned.seen, nil, nil)
-	one, err := builder.Build()
+	batches, err := emptyBatch(r.next, m.Epoch, scanned.seen)
 	if err != nil {
 		return err
 	}
-	run := one.Emptied(nil)
 	for i, id := range r.finalAborts {
-		run = append(run, scanned.newMarker(scanned.producer(id), r.next+1+int64(i), m.Epoch, false)...)
+		offset := r.next + 1 + int64(i)
+		batches = append(batches, scanned.newAbort(scanned.producer(id), offset, m.Epoch)...)
 	}
-	if err := t.Tail.append(dir, run); err != nil {
+	if err := t.Tail.append(dir, batches); err != nil {
 		return err
 	}
 	s := t.Tail.Last()
@@ -209,4 +219,18 @@ func (t *Takeover) closeRepaired(dir vfs.Dir, r *repairPlan) error {
 		return &logdir.CorruptionError{Dir: dir.Path(), File: logdir.ManifestName(m.Epoch), Offset: -1, Cause: "cannot be rebuilt: " + err.Error()}
 	}
 	return t.Tail.seal(dir)
+}
+
+// emptyBatch returns a batch that takes one offset and has no record. timestamp is in ms since
+// 1970.
+func emptyBatch(offset int64, epoch logdir.Epoch, timestamp int64) (batch.Batch, error) {
+	builder := batch.NewBuilder()
+	builder.BaseOffset = offset
+	builder.LeaderEpoch = int32(epoch)
+	builder.Add(timestamp, nil, nil)
+	one, err := builder.Build()
+	if err != nil {
+		return nil, err
+	}
+	return one.Emptied(nil), nil
 }

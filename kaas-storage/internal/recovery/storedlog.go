@@ -102,7 +102,9 @@ func ManifestLost(dir vfs.Dir) (bool, error) {
 	return plan.rebuilt, err
 }
 
-// ReadStoredLog adds what the store knows of a log whose manifest is lost.
+// ReadStoredLog adds to o what the store knows of a log whose manifest is lost. If the store has no
+// segment of the log and mayBeWrongStore reports true, o stays without that knowledge, and the
+// repair of a log that may be tiered fails.
 func (o *Options) ReadStoredLog(ctx context.Context, store remote.Store, prefix string, mayBeWrongStore func() bool) error {
 	segments, err := manifest.ListRemoteSegments(ctx, store, prefix)
 	o.stored = &storedLog{segments: segments}
@@ -154,8 +156,8 @@ func (r *repairPlan) attachStoredLog(ctx context.Context, o Options) error {
 }
 
 // sharedTiers returns the part of the stored log that the local batches do not contradict. After a
-// restore, the newest object can be from a history that was abandoned. Two
-// logs are equal up to a batch that has the same epoch in both.
+// restore, the newest object can be from a history that was abandoned. Two logs are equal up to a
+// batch that has the same epoch in both.
 func (r *repairPlan) sharedTiers(ctx context.Context, stored *storedLog) (manifest.TierView, error) {
 	m := stored.manifest
 	v := m.Tiers()
@@ -166,6 +168,7 @@ func (r *repairPlan) sharedTiers(ctx context.Context, stored *storedLog) (manife
 	err := r.eachIntactBatch(ctx, func(b batch.Batch) {
 		switch epoch, known := logdir.Epoch(b.LeaderEpoch()), m.LeaderEpochs.At(b.LastOffset()); {
 		case b.BaseOffset() >= v.NextUpload(), !segment.HasEpochUpTo(b, r.old.Epoch):
+			// The batch proves nothing: it is past the stored log, or its epoch is damaged.
 		case epoch > m.Epoch, known != logdir.NoEpoch && known != epoch:
 			differentEnd = max(differentEnd, b.LastOffset()+1)
 		default:
@@ -174,6 +177,7 @@ func (r *repairPlan) sharedTiers(ctx context.Context, stored *storedLog) (manife
 	})
 	switch {
 	case differentEnd <= equalEnd:
+		// No batch disagrees after the last one that agrees, so the whole stored log stays.
 	case v.LogStart > first:
 		v.LogStart = first
 		v.Runs = nil
@@ -205,7 +209,7 @@ func (s *repairSource) eachIntactBatch(ctx context.Context, dir vfs.Dir, visit f
 		return err
 	}
 	defer file.Close()
-	reader := salvageReader{file: file, size: size, end: s.end, gaps: s.name.Generation > 0}
+	reader := salvageReader{file: file, size: size, end: s.end, compacted: s.name.Generation > 0}
 	position, offset := s.from, s.base
 	for {
 		found, b, err := reader.next(ctx, position, offset)
@@ -221,7 +225,8 @@ func (s *repairSource) eachIntactBatch(ctx context.Context, dir vfs.Dir, visit f
 	}
 }
 
-// useRemoteCopies follows the scan. Damaged records that are tiered are not lost.
+// useRemoteCopies follows the scan. It removes the offsets that the remote store still has from
+// Repair.Lost, and raises RemoteState.Repaired, so that reads take them from the store.
 func (r *repairPlan) useRemoteCopies(stored *storedLog) {
 	v := r.old.Tiers()
 	if !v.InUse {
