@@ -21,7 +21,8 @@ type copySpace struct {
 	named  bool           // a manifest that names the copy may be on the disk
 }
 
-// admitCopy waits until the tail of the old manifest may be copied. The caller has a permit of v.
+// admitCopy waits until the volume has space for a copy of the old manifest's tail. journaled is
+// the size in bytes of the partition's batches in the journal. The caller has a permit of v.
 func (t *Takeover) admitCopy(ctx context.Context, dir vfs.Dir, v *volume.Volume, old *manifest.Manifest, names *logdir.Listing, journaled int) error {
 	if v.HasPlenty() {
 		t.space.volume = v
@@ -80,15 +81,17 @@ func (t *Takeover) removeCopy(dir vfs.Dir) {
 	}
 }
 
-// DeadTail is the last segment of a closed epoch. Its bytes after the recovery point were copied.
+// DeadTail is the last segment of an earlier epoch. Its bytes after that epoch's recovery point are
+// dead: a takeover has copied them, so they can be cut off.
 type DeadTail struct {
 	name  string
 	valid int64 // bytes that are part of the log
-	least int64 // dead bytes from which cutting is worth its calls
+	least int64 // the file is cut only if it has at least this many dead bytes
 }
 
-// recentEpochs is how many closed epochs a takeover checks for dead tails. An older one has a tail
-// only if as many leaders have ended before cutting it, so it is checked only when space is short.
+// recentEpochs is how many of the latest closed epochs a takeover checks for dead tails. An older
+// epoch still has one only if that many leaders have ended before cutting it. So older epochs are
+// checked only when space is short.
 const recentEpochs = 4
 
 // A dead tail below 1/tailParts of the largest possible tail is not worth the calls to cut it.
@@ -113,7 +116,9 @@ func (t *Takeover) freeReplaced(dir vfs.Dir, old *manifest.Manifest) {
 		name := logdir.SegmentName{Base: c.LastSegment, Epoch: c.Epoch, Suffix: logdir.LogSuffix}
 		switch live := segment.From(t.Segments, name.Base); {
 		case len(live) == 0 || live[0].Log.Name != name:
-		case c.Epoch == old.Epoch && c.ValidBytes+copied >= segment.Preallocated: // no size shows those blocks
+			// The file is no longer part of the log.
+		case c.Epoch == old.Epoch && c.ValidBytes+copied >= segment.Preallocated:
+			// The file is always cut, because its size does not show preallocated blocks.
 			t.Dead = append(t.Dead, DeadTail{name.String(), c.ValidBytes, 0})
 		case copied >= least || !v.HasPlenty():
 			t.Dead = append(t.Dead, DeadTail{name.String(), c.ValidBytes, least})

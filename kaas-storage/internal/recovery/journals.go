@@ -217,7 +217,7 @@ func (f *ForeignJournals) HasIndexes() bool {
 	return len(f.indexes) > 0
 }
 
-// CloseUnused drops the indexes that have had no user for so long.
+// CloseUnused drops the indexes that have had no user for at least linger.
 func (f *ForeignJournals) CloseUnused(linger time.Duration) {
 	var unused []*sharedIndex
 	f.mu.Lock()
@@ -279,7 +279,8 @@ func peekJournal(parent vfs.Dir, name string, use func(*journal.Index) error) er
 	return use(index)
 }
 
-// read is withIndex if the journal is to be fenced.
+// read calls use with the index of a journal. With fence, it fences the journal and uses the shared
+// index. Without, it builds an index for this call and changes nothing.
 func (f *ForeignJournals) read(name string, fence bool, use func(*journal.Index) error) error {
 	if fence {
 		return f.withIndex(name, nil, use)
@@ -301,12 +302,13 @@ func (f *ForeignJournals) saveInvalid(name string, index *journal.Index) {
 		saved := SavedName(name+"."+invalid.File, max(invalid.Position, 0))
 		parent, err := f.Volume.OpenDir(f.parentPath())
 		if err == nil {
-			_, missing := parent.Stat(saved)
-			if missing != nil {
+			_, statErr := parent.Stat(saved)
+			alreadySaved := statErr == nil
+			if !alreadySaved {
 				err = f.Volume.WriteSaved(parent, saved, invalid.Data)
 			}
 			_ = parent.Close()
-			if missing == nil {
+			if alreadySaved {
 				continue
 			}
 		}
@@ -370,7 +372,8 @@ func (p JournalPlace) partitionsBelow(at string) (paths []string, err error) {
 	return paths, nil
 }
 
-// nilIfForeign passes over directories that have gone, and those such as lost+found.
+// nilIfForeign returns nil for the error of a directory that has gone, or that kaas may not read,
+// such as lost+found.
 func nilIfForeign(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
 		return nil

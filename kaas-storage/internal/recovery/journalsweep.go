@@ -46,7 +46,8 @@ func (f *ForeignJournals) Sweep(ctx context.Context, dead func(owner string) boo
 	return left, errors.Join(errs...)
 }
 
-// isFenced only selects candidates, so an error means "not yet".
+// isFenced reports whether a journal has lost its claim. It only selects candidates for a sweep, so
+// it can report false after an error.
 func isFenced(parent vfs.Dir, name string) bool {
 	dir, err := parent.OpenDir(name)
 	if err != nil {
@@ -73,8 +74,9 @@ func (f *ForeignJournals) sweepOne(ctx context.Context, j journal.Info) (removed
 	return err == nil, err
 }
 
-// needed fences the journal, and reports whether a takeover may still read it. A partition that is
-// cleared stays cleared, so a later sweep resumes at the first one that was not.
+// needed fences the journal, and reports whether a takeover may still read it. A partition that no
+// longer needs the journal never needs it again. So f.unswept remembers the first partition that
+// may still need it and those after that, and the next sweep resumes there.
 func (f *ForeignJournals) needed(ctx context.Context, name string) (needed bool, err error) {
 	f.mu.Lock()
 	partitions, known := f.unswept[name]

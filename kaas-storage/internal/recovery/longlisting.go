@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// longListing is the number of files from which a listing is worth waiting to avoid.
+	// longListing is the number of files from which a takeover waits in order to save a listing.
 	longListing  = 1500
 	maxFenceWait = 100 * time.Millisecond
 	fenceRecheck = 2 * time.Millisecond

@@ -12,10 +12,11 @@ type Progress struct {
 	volume *volume.Volume
 
 	steps           atomic.Int64
-	waiting         atomic.Bool // for a permit or for space, which other takeovers are using
-	scanning        atomic.Bool // it reads a journal, or waits for another takeover that does
-	measured, total atomic.Int64
+	waiting         atomic.Bool  // for a permit or for space, which other takeovers are using
+	scanning        atomic.Bool  // it reads a journal, or waits for another takeover that does
+	measured, total atomic.Int64 // the progress of Takeover.listSegments
 
+	// These are steps, Volume.TakeoverSteps and Volume.ScannedEntries at the last Poll.
 	polledOwn, polledAll, polledEntries int64
 }
 

@@ -181,9 +181,9 @@ func DescribeRemote(ctx context.Context, store remote.Store, prefix string) (man
 	return newest, description, err
 }
 
-// remoteRebuild compares a restored log with the later one that the store holds. It is refused if
-// the restored log provably has records of its own. Otherwise every file is saved of which the
-// store does not provably have all records.
+// remoteRebuild compares a restored log with the later one in the store, which is to replace it.
+// The rebuild is refused if the restored log provably has records that the store lacks. Otherwise
+// each local file is saved, unless the store provably has all of its records.
 type remoteRebuild struct {
 	RemoteRestoreOptions
 
@@ -244,7 +244,8 @@ func (r *remoteRebuild) lastRecords(ctx context.Context) (header batch.Batch, er
 	return header, err
 }
 
-// findInStore reports whether the store has the last offset of a batch, and the same batch there.
+// findInStore looks a local batch up in the store. covered reports whether the store has a batch
+// with its last offset, and equal whether that batch has the same header.
 func (r *remoteRebuild) findInStore(ctx context.Context, header batch.Batch) (covered, equal bool, _ error) {
 	if len(header) < batch.HeaderSize {
 		return false, false, nil

@@ -28,7 +28,7 @@ type Tail struct {
 	segments     []*segment.Segment // of the new epoch; empty while nothing was copied
 	seen         int64              // time of the takeover, in ms since 1970
 	config       SegmentConfig
-	turn         pace.Turn // of the syncs
+	turn         pace.Turn // waits for bandwidth before each sync
 }
 
 func newTail(old *manifest.Manifest, epoch logdir.Epoch, config SegmentConfig) Tail {
@@ -45,9 +45,9 @@ func newTail(old *manifest.Manifest, epoch logdir.Epoch, config SegmentConfig) T
 	}
 }
 
-// append writes a run of batches in one call, or a tail of small ones would take longer to write
-// than to read, check and sync. There are more calls where the run does not fit one segment: the
-// files that it is copied from may have been many.
+// append copies a run, which is the bytes of consecutive whole batches. It writes as many as fit a
+// segment in one call, because writing small batches one by one would take longer than reading,
+// checking and syncing them. A run can need several segments, because it may come from many files.
 func (t *Tail) append(dir vfs.Dir, run []byte) error {
 	for len(run) > 0 {
 		s, err := t.segmentFor(dir, run)
@@ -67,8 +67,8 @@ func (t *Tail) append(dir vfs.Dir, run []byte) error {
 	return nil
 }
 
-// segmentFor returns the last segment if it takes the first batch of a run, else a new one. The
-// last one is then synced and closed: there may be many.
+// segmentFor returns the last segment if the first batch of a run fits into it. Otherwise it begins
+// a new segment. It then syncs and closes the last one at once, because a copy may have many.
 func (t *Tail) segmentFor(dir vfs.Dir, run []byte) (*segment.Segment, error) {
 	if last := t.Last(); last != nil {
 		b, _, err := batch.Next(run)
@@ -90,7 +90,8 @@ func (t *Tail) segmentFor(dir vfs.Dir, run []byte) (*segment.Segment, error) {
 	return s, nil
 }
 
-// sealSegment makes what was copied into a segment durable, its name excepted.
+// sealSegment syncs what was copied into a segment, up to the offset end. It does not sync the
+// directory; seal does that.
 func (t *Tail) sealSegment(s *segment.Segment, end int64) error {
 	if err := t.turn.Run(s.Size, s.Sync); err != nil {
 		return err

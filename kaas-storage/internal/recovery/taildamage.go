@@ -27,13 +27,15 @@ const (
 // largest request.
 const maxExamined = 128 << 20
 
-// damagedBatch examines the bytes at which a walk has ended, where the batch at offset should be. If
-// they are a whole batch that no crash can have left, it returns its size and what is wrong with it.
+// damagedBatch examines rest, the bytes from the position at which a walk has ended. The batch with
+// the given offset should begin there. If the bytes are a whole batch that no crash can have left,
+// it returns the batch's size and what is wrong with it. Otherwise cause is empty.
 func damagedBatch(rest []byte, position, offset int64, epoch logdir.Epoch) (size int64, cause string) {
 	if len(rest) < batch.HeaderSize {
 		return 0, ""
 	}
-	// The header can begin in a sector of its own. Zeros there are no loss if the offset has them too.
+	// A sector that a crash has lost reads as zeros. So zeros up to the next sector boundary mean
+	// that the write may be torn, unless they are only the leading zeros of the expected offset.
 	expected := binary.BigEndian.AppendUint64(nil, uint64(offset))
 	first := min(torn.ToSector(position), len(rest))
 	beginsWithZeros := len(torn.TrimZeros(rest[:first])) == 0
@@ -78,9 +80,10 @@ func journalDamage(name string, damage *journal.Invalid) error {
 	}
 }
 
-// MissedManifest finds a manifest that is lost while an older one has not been removed yet. Only a
-// leader with a manifest appends records, so no record can have a later epoch than the highest one.
-// Without the files of a failed takeover it makes no file call.
+// MissedManifest returns a *CorruptionError if the current manifest is lost and an older one, of
+// the epoch highest, is still there. Only a leader with a manifest appends records, so records of a
+// later epoch prove the loss. It opens only segments of later epochs, which a sound log has only
+// after a failed takeover.
 func MissedManifest(dir vfs.Dir, names *logdir.Listing, highest logdir.Epoch) error {
 	for _, name := range names.Segments {
 		if name.Epoch <= highest || name.Suffix != logdir.LogSuffix {
@@ -179,8 +182,9 @@ type DroppedPart struct {
 	Err error // why it was not saved
 }
 
-// saveDropped follows the takeover's manifest, which needs the free space more, and precedes the
-// removal of the old files.
+// saveDropped preserves the bytes that the takeover has left out of the log. It must run after the
+// manifest is written, because the manifest needs the free space more, and before the old files are
+// removed.
 func (t *Takeover) saveDropped(dir vfs.Dir, parts []FilePart) {
 	for _, part := range parts {
 		size, err := part.save(dir, t.space.volume)

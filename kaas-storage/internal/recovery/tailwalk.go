@@ -24,14 +24,16 @@ import (
 type tailWalk struct {
 	dir   vfs.Dir
 	old   *manifest.Manifest
-	bases []int64 // of the last epoch's segments, from that of the recovery point on
-	visit func(run []byte) error
-	turn  pace.Turn // of the reads
+	bases []int64                // of the last epoch's segments, from that of the recovery point on
+	visit func(run []byte) error // a run is the bytes of consecutive whole batches
+	turn  pace.Turn              // waits for bandwidth before each read
 
-	end      int64 // offset after the last batch
-	base     int64 // with position: where the old leader wrote the next batch, unless it rolled
+	end int64 // offset after the last batch
+	// base is the base offset of the current segment, and position is the byte in it at which the
+	// old leader wrote the next batch, unless it began a new segment.
+	base     int64
 	position int64
-	invalid  bool  // bytes other than zeros follow there
+	invalid  bool  // bytes other than zeros follow at position
 	replayed int64 // records that only the journal had
 }
 
@@ -104,7 +106,9 @@ func (w *tailWalk) segment() error {
 			return err
 		})
 		if errors.Is(err, segment.ErrEndOfBatches) {
-			var zeros bool // their writer was ahead of its batches
+			// Zeros after the last batch are not invalid: a leader can write them ahead of its
+			// batches.
+			var zeros bool
 			zeros, err = segment.OnlyZeros(file, w.position, size)
 			w.invalid = !zeros
 			if err == nil {
@@ -164,9 +168,11 @@ func (w *tailWalk) replay(batches []byte) error {
 	}
 }
 
-// finish follows segments. It replays the journal, and returns a *CorruptionError unless a crash
-// explains why the log ends where it does.
+// finish must be called after tailWalk.segments. It replays the journal, and returns a
+// *CorruptionError unless a crash explains why the log ends where it does.
 func (w *tailWalk) finish(journaled journal.Records) error {
+	// The journal and the segments are read in turn, until no invalid bytes follow or a second read
+	// of the segments finds no further batch.
 	for before := int64(-1); w.end != before; {
 		if err := w.replay(journaled.Batches); err != nil {
 			return err

@@ -106,8 +106,8 @@ func (v *verifier) segment(s *segment.Segment) error {
 	m := v.log.Manifest
 	own := s.Epoch == m.Epoch
 	switch {
-	case v.next < 0 && s.Base <= max(m.FirstLocal(), m.OwnFirst):
-	case v.next == s.Base:
+	case v.next < 0 && s.Base <= max(m.FirstLocal(), m.OwnFirst): // the first segment
+	case v.next == s.Base: // it continues the one before
 	case own && s.Base > m.RecoverySegment:
 		v.tailEnds(name, -1, fmt.Sprintf("begins at offset %d, the log before it ends at %d", s.Base, v.next))
 		return nil
@@ -152,7 +152,7 @@ func (v *verifier) batches(s *segment.Segment, file vfs.File, offsets, times *in
 		case !errors.As(err, &corrupt):
 			failed = err
 			return false
-		case v.behindRecoveryPoint(s, placed.Position):
+		case v.isInTail(s, placed.Position):
 			v.tailEnds(name, placed.Position, corrupt.Cause)
 			return false
 		default:
@@ -188,9 +188,9 @@ func (v *verifier) wrong(s *segment.Segment, placed segment.PlacedBatch) error {
 	return nil
 }
 
-// behindRecoveryPoint reports whether a position is in the tail. The tail counts only as far as it
+// isInTail reports whether a position is in the tail. The tail counts only as far as it
 // is valid, and its writer may still be appending to it.
-func (v *verifier) behindRecoveryPoint(s *segment.Segment, position int64) bool {
+func (v *verifier) isInTail(s *segment.Segment, position int64) bool {
 	m := v.log.Manifest
 	return s.Epoch == m.Epoch && (s.Base > m.RecoverySegment || (s.Base == m.RecoverySegment && position >= m.Recovery.ValidBytes))
 }
@@ -261,12 +261,12 @@ func readEntries(dir vfs.Dir, name string, size, count int64) ([][]byte, error) 
 // index may omit any batch, but each of its entries must be correct.
 type indexCheck struct {
 	file    string
-	size    int64
+	size    int64 // of one entry, in bytes
 	entries []indexedBatch
-	next    int
-	newest  bool // the index tells the largest value so far, not the batch's own
-	largest int64
-	any     bool
+	next    int   // the first entry that has not been checked
+	newest  bool  // the index tells the largest value so far, not the batch's own
+	largest int64 // the value that an entry for the current batch must have
+	any     bool  // a batch has set largest
 }
 
 // indexedBatch says that the batch whose last offset is base+relative has value.
@@ -300,7 +300,8 @@ func (v *verifier) openIndexes(s *segment.Segment) (offsets, times *indexCheck, 
 	return offsets, times, nil
 }
 
-// pass is called for each batch, in order.
+// pass checks the entries up to the next batch, and must see each batch in order. value is the
+// batch's position or timestamp, and relative is its last offset minus the segment's base.
 func (c *indexCheck) pass(v *verifier, value int64, relative uint32) {
 	if !c.newest || !c.any || value > c.largest {
 		c.largest = value
