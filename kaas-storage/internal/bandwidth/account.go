@@ -9,7 +9,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-// emptyQueue is the QueueTime that Quiesce neglects, and its polling interval.
+// emptyQueue is the QueueTime up to which Quiesce regards the volume as quiet. It is also the
+// interval at which Quiesce polls.
 const emptyQueue = 5 * time.Millisecond
 
 // Work is a kind of work in the metrics of a volume.
@@ -101,7 +102,8 @@ func (a *Account) Read(priority Priority, bytes int64, read func()) {
 	a.countWait(Fetch, waited)
 }
 
-// Background returns the turn of work that no request waits for. ctx ends a wait for it.
+// Background returns a function that runs each transfer of work that no request waits for, once the
+// volume has bandwidth for it. ctx ends that wait.
 func (a *Account) Background(ctx context.Context, work Work) pace.Turn {
 	return func(bytes int64, do func() error) (err error) {
 		if a.local {
@@ -112,7 +114,8 @@ func (a *Account) Background(ctx context.Context, work Work) pace.Turn {
 		if !a.background.await(ctx.Done()) {
 			return context.Cause(ctx)
 		}
-		// A large piece takes no longer than a small one, and must not push all consumers out.
+		// A piece counts for LargestRead at most, so that it does not push all consumers out.
+		// Pieces are sized by their duration, so a large one takes no longer than a small one.
 		waited, ran := a.reads.run(ctx.Done(), Ahead, min(bytes, LargestRead), func() { err = do() })
 		if !ran {
 			return context.Cause(ctx)

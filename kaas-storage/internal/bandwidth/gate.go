@@ -14,7 +14,8 @@ const (
 	maxGate = 16 * LargestRead
 	// minCost is what a small read or an open counts for: it takes a round trip like a large one.
 	minCost = LargestRead / 4
-	// smallCall is the size at which a gate that is full of such calls has only minGate real bytes.
+	// smallCall is the size in bytes up to which a call counts as small. A gate that is full of
+	// such calls has only minGate real bytes in flight.
 	smallCall = minGate / (maxGate / minCost)
 	// maxOvertaking is for how long new demanded reads go before a queued read-ahead. By then a request
 	// may be waiting for that, too.
@@ -62,6 +63,7 @@ type gate struct {
 	lastLarge time.Time     // when one returned
 }
 
+// call is one transfer that passes through the gate.
 type call struct {
 	transfer
 
@@ -146,7 +148,8 @@ func (g *gate) setHangTimeoutLocked(timeout time.Duration) {
 	g.hangTimeout = min(max(timeout, minGateHangTimeout), maxGateHangTimeout)
 }
 
-// noteHangLocked prolongs the timeout, or a throttled server would get one full gate after the other.
+// noteHangLocked prolongs the hang timeout. Otherwise a server that is only throttled would seem to
+// hang again and again, and would get a further gate's worth of calls each time.
 func (g *gate) noteHangLocked() { g.setHangTimeoutLocked(hangFactor * g.hangTimeout) }
 
 func (g *gate) admitLocked() {
@@ -198,7 +201,9 @@ func (g *gate) noteSync(took time.Duration) {
 }
 
 // queueTime estimates how long the server needs for the large calls in flight. The kernel reads
-// ahead of them, so most return at once, and its own read outlasts the last one.
+// ahead of these calls, so most of them return at once, and the kernel's read continues after the
+// last one. So the estimate is the time of the slowest recent call, and it lasts that long after
+// the last call has returned.
 func (g *gate) queueTime() time.Duration {
 	g.mu.Lock()
 	defer g.mu.Unlock()

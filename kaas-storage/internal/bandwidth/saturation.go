@@ -17,8 +17,8 @@ const (
 	// staleAfter is the time without a Review that shows that the volume has no partitions here.
 	staleAfter = 5 * time.Second
 
-	// A failover pauses commits that have waited for pauseAfterSeconds, for at most maxPausedSeconds of
-	// any pauseHistorySeconds.
+	// A failover pauses commits once some have been waiting for pauseAfterSeconds in a row. The
+	// pauses take at most maxPausedSeconds of any pauseHistorySeconds.
 	pauseAfterSeconds   = 2
 	maxPausedSeconds    = 10
 	pauseHistorySeconds = 60
@@ -156,7 +156,7 @@ func (s *saturation) decidePause(failingOver bool, deadline time.Duration) bool 
 	s.failingOver = failingOver
 
 	copy(s.paused[1:], s.paused[:])
-	spent := time.Second // the one in question
+	spent := time.Second // includes the second that is being decided
 	for _, paused := range s.paused[1:] {
 		if paused {
 			spent += time.Second

@@ -61,8 +61,9 @@ func (c *Claim) Check() error {
 	return &logdir.StorageError{Op: "check claim", Path: c.dir.Path(), Err: err}
 }
 
-// Explain returns why a file operation has failed. The next leader removes files, so one that is
-// gone, or damage, may only mean that there is a next leader.
+// Explain returns ErrFenced in place of err if err reports a missing file or damage, and the claim
+// is gone. Otherwise it returns err. The next leader removes files, so such an error may only mean
+// that there is a next leader.
 func (c *Claim) Explain(err error) error {
 	if !logdir.IsGone(err) && logdir.AsDamage(err) == nil {
 		return err
@@ -220,9 +221,15 @@ func (c *Claim) ListedFiles() int {
 	return len(c.predecessors.Segments)
 }
 
-// GiveWay removes this claim if any name is higher, and returns ErrFenced then or if the claim is
-// gone. A file of this epoch counts as a higher name: nothing has been written under this claim
-// yet, so another leader took over and handed over between our first listing and our mkdir.
+// GiveWay returns nil if the listing lets the takeover continue. It removes this claim and returns
+// ErrFenced in two cases:
+//
+//   - A name has a higher epoch.
+//   - A file has this epoch. Nothing has been written under this claim yet, so another leader took
+//     over and handed over between our first listing and our mkdir.
+//
+// It also returns ErrFenced if the claim is gone, and removes the claim if Listing.CheckPresent
+// fails.
 func (c *Claim) GiveWay(names *logdir.Listing) error {
 	if err := names.CheckPresent(c.dir); err != nil {
 		return errors.Join(err, c.Release()) // not ErrFenced, which implies another leader
@@ -301,9 +308,11 @@ func Remove(dir vfs.Dir, name string) error {
 	return nil
 }
 
-// removalUnnoticed reports whether handle passes its check although dir no longer has it. The check
-// passes with good reason if a server crash has undone the removal, or if the leader had renamed
-// the claim for a move and the directory that was removed was a later one of the same name.
+// removalUnnoticed reports whether handle passes its check although dir no longer has its claim.
+//
+// A check that passes is right in two cases, which a listing rules out. A server crash may have
+// undone the removal. Or the leader may have renamed its claim for a move, and the directory that
+// was removed was a later one of the same name.
 func removalUnnoticed(dir vfs.Dir, name string, handle vfs.Claim) (bool, error) {
 	if passes, err := passesCheck(handle); !passes {
 		return false, err

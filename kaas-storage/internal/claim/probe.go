@@ -111,7 +111,8 @@ func notFencing(dir vfs.Dir, what string) error {
 		"see docs/operate/file-systems.md", dir.Path(), logdir.ErrNotFencing, what)
 }
 
-// removeOldProbes compares times of one clock, the file system's.
+// removeOldProbes removes the probes that are older than probeLifetime. It measures their age
+// against the probe named own, so that both times come from the file system's clock.
 func removeOldProbes(dir vfs.Dir, own string) error {
 	now, err := dir.Stat(own)
 	if err != nil {

@@ -12,9 +12,11 @@ import (
 )
 
 const (
-	// damageWindow reaches past the rest of one commit and the first entry of the next.
+	// damageWindow is how many bytes examine reads. They reach past the rest of one commit and the
+	// first entry of the next.
 	damageWindow = maxPending + 2*maxBodySize
-	// maxChecked bounds the bytes of checksums spent on records that look like an entry.
+	// maxChecked bounds the bytes that findEntries checksums in vain, for data that only looks like
+	// an entry.
 	maxChecked = 1 << 30
 	// lengthBits is the width of an entry's length field.
 	lengthBits = 32
@@ -32,9 +34,12 @@ type Invalid struct {
 	Entry *Entry
 }
 
-// examine reads the bytes at which a scan has ended a second time. The result is nil for zeros, and
-// for an entry that is valid now. next is where the scan continues, or -1. synced says that the
-// bytes at position are known to have been synced, unless they are the zeros after the last entry.
+// examine reads the bytes at which a scan has ended a second time, and decides whether they are a
+// torn write or damage. synced says that the bytes at position are known to have been synced,
+// unless they are the zeros after the last entry.
+//
+// invalid is nil at the end of the file, for zeros, and for an entry that is valid now. next is the
+// position at which the scan continues, or -1 if the scan is over.
 func examine(file vfs.File, position int64, synced bool) (invalid *Invalid, next int64, err error) {
 	size, err := file.Size()
 	if err != nil || size <= position {
@@ -135,7 +140,8 @@ func hasChecksum(entry []byte) bool {
 // mayBeTorn reports whether a crash can have left the invalid entry of that size at the start of
 // rest.
 func mayBeTorn(rest []byte, position int64, size int) bool {
-	// The sector before the entry's second one may be lost. The first byte is always zero.
+	// Zeros from the start of the entry to the next sector boundary may be a lost sector. A single
+	// zero proves nothing, because the first byte of an entry is always zero.
 	if first := torn.ToSector(position); first > 1 && len(torn.TrimZeros(rest[:min(first, size)])) == 0 {
 		return true
 	}
@@ -162,7 +168,8 @@ func salvage(data []byte) *Entry {
 	if !oneBit && !hasChecksum(data) && (!ordered || len(intact) == len(damaged)) {
 		return nil // the damage is not shown to be in the records
 	}
-	// A lower epoch is a mirrored batch's or is the damage: the batch's checksum cannot tell.
+	// The batches are kept only if all have the entry's epoch. A lower epoch may be that of a
+	// mirrored batch, or may be the damage, because a batch's checksum does not cover its epoch.
 	entry.Batches = nil
 	if ordered && sameEpoch {
 		entry.Batches = intact

@@ -24,7 +24,7 @@ type Index struct {
 
 type indexedFile struct {
 	name    string
-	least   int64                     // bytes that are known to be acknowledged
+	least   int64                     // its least size: the bytes that are known to be acknowledged
 	handle  vfs.File                  // reads from the server
 	cached  vfs.File                  // nil without a vfs.Cache
 	checked int64                     // the entries before this position were valid in the cache
@@ -82,8 +82,12 @@ func (f *Fenced) Index() (*Index, error) {
 	return x, nil
 }
 
-// load indexes a file, also past damage. A finished file was synced before the next one was created,
-// and the first entry of a witnessed one was synced too.
+// load indexes a file, and continues after damage. Two flags say which bytes must have been synced,
+// so that invalid bytes there are damage and not a torn write:
+//
+//   - finished means that a later file exists. The whole file was synced before that one was
+//     created.
+//   - witnessed means that the journal's witness names the file. Its first entry was synced.
 func (f *indexedFile) load(j *Fenced, finished, witnessed bool) (err error) {
 	dir, scanned := j.dir, j.Scanned
 	if err := f.open(dir); err != nil {
@@ -100,9 +104,10 @@ func (f *indexedFile) load(j *Fenced, finished, witnessed bool) (err error) {
 		return nil
 	}
 	if f.cached != nil {
-		// Takeovers read each entry again, which only the cache does without a call. A checksum
-		// proves an entry wherever it was read. Only the server decides where the file ends, and
-		// whether it has an error.
+		// The file is scanned through the cache first, because takeovers read each entry again, and
+		// only the cache serves that without a call. A right checksum proves an entry wherever it
+		// was read. The scan then continues on the server, which alone decides where the file ends
+		// and whether it has an error.
 		f.checked, _ = scanFrom(f.cached, 0, j.Turn, add)
 	}
 	for position := f.checked; position >= 0; {
@@ -224,7 +229,8 @@ func (f *indexedFile) read(r *Records, partition string, epoch int32, from int64
 		if at.epoch != epoch {
 			continue
 		}
-		// An entry after the damage shows what is missing: the log must reach its end.
+		// An entry after damage makes the end known again: whatever the damage has cost the
+		// partition lies below the end of this entry.
 		last = at.position
 		r.EndUnknown = false
 		if at.end <= from {

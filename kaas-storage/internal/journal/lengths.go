@@ -11,11 +11,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// A file that has lost its end looks like one whose last write a crash has torn. If segments are
-// buffered, no other file has those records after a kill. So the owner records how many bytes of
-// each file it has acknowledged. It never syncs that record: it survives a kill in the page cache,
-// as an unbuffered segment does, and after a power cut it is too low or invalid, which proves
-// nothing.
+// The owner of a journal records how many bytes of each file it has acknowledged. Without that
+// record, a file that has lost its end would look like one whose last write a crash has torn. If
+// segments are buffered, no other file has those records after a kill.
+//
+// The record is never synced. It survives a kill in the page cache, as an unbuffered segment does.
+// After a power cut it may be too low or invalid, and then only fails to reveal a loss.
 //
 // The lengths file lies beside the journal, because earlier releases cannot remove a journal that
 // holds an unknown file. It has a slot for each of the latest files: the file's number and length
@@ -30,8 +31,8 @@ const (
 	slotChecksumAt = 16
 )
 
-// recordLength follows the claim check of c, so those bytes were synced before any fence. Commits
-// call it in order.
+// recordLength stores the end of c as the acknowledged length of its file. It must follow the claim
+// check of c, which proves that those bytes were synced before any fence. Commits call it in order.
 //
 // A slot that a crash tears fails its checksum, and is ignored. If a fenced owner creates the file
 // after the journal's removal, a later sweep removes it.

@@ -9,8 +9,9 @@ const (
 	// maxPending bounds the bytes that wait for the next write. Further appends wait for their turn:
 	// a sync of each one's segment would cost far more than another write of the journal.
 	maxPending = 4 << 20
-	// largeCommit is the size from which a commit does not wait for Options.Interval. No entry counts
-	// for more, so an Append waits only behind such a commit.
+	// largeCommit is the size from which a commit does not wait for Options.Interval. An entry
+	// takes at most this much of Writer.capacity, so an Append waits only while the pending commit
+	// is large.
 	largeCommit = maxPending / 2
 	// spareFactor is how many times larger than the recent commits a buffer may be, and still be
 	// kept.

@@ -24,6 +24,7 @@ func Scan(file vfs.File, visit func(Entry, Extent) error) (valid int64, err erro
 	return scanFrom(file, 0, nil, visit)
 }
 
+// scanFrom is Scan from the byte position valid on. turn may delay each read.
 func scanFrom(file vfs.File, valid int64, turn pace.Turn, visit func(Entry, Extent) error) (int64, error) {
 	size, err := file.Size()
 	if err != nil {
@@ -45,6 +46,7 @@ func scanFrom(file vfs.File, valid int64, turn pace.Turn, visit func(Entry, Exte
 		case errors.Is(err, errInvalid), valid+int64(n) > size:
 			return valid, nil
 		}
+		// The next entry is incomplete in the buffer, and needs n bytes.
 		kept, want := len(unread), int(min(int64(max(n, scanChunk)), size-valid))
 		buffer = slices.Grow(append(buffer[:0], unread...), want-kept)[:want]
 		if err := turn.Run(int64(want-kept), func() error { return readFull(file, buffer[kept:], valid+int64(kept)) }); err != nil {

@@ -108,8 +108,9 @@ func (w *Writer) trimOldest() bool {
 	return true
 }
 
-// fileBytesLocked gives a short journal small files, because only whole files are trimmed. They grow
-// with the journal, so that a full one has no more than lengthSlots.
+// fileBytesLocked returns the size at which the current file is finished. With Options.TrimEarly, a
+// short journal gets small files, because only whole files are trimmed. The files grow with the
+// journal, so that a full journal has at most lengthSlots of them.
 func (w *Writer) fileBytesLocked() int64 {
 	if !w.options.TrimEarly {
 		return w.options.FileBytes
@@ -117,8 +118,9 @@ func (w *Writer) fileBytesLocked() int64 {
 	return min(w.options.FileBytes, max(w.size, minTrimBytes)/fileParts)
 }
 
-// parallelSyncs rises from 1 at three quarters of the limit to maxTrimSyncs at the limit, so that
-// trimming takes no more of the file server's calls per second than it needs.
+// parallelSyncs returns how many segments trimming may sync at once. That is 0 below three quarters
+// of the journal's limit, and rises from 1 there to maxTrimSyncs at the limit. So trimming takes no
+// more of the file server's calls per second than it needs.
 func (w *Writer) parallelSyncs() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -16,8 +16,8 @@ import (
 // and its name holds the numbers of those files. It is renamed or removed, durably, before a file is.
 //
 // Releases that know no witnesses take one for an empty, fenced journal. Its name sorts before the
-// journal's, so their sweeper removes it first too. Such a name has no digit but 2 to 7, so the
-// numbers are written with the letters A to J.
+// journal's, so their sweeper removes it first too. For that, it must be a valid name of a journal,
+// whose random part has only the digits 2 to 7. So the numbers are written with the letters A to J.
 var witnessPattern = regexp.MustCompile(`^([A-Za-z0-9-]{1,64}\.)22222222([A-Z2-7]{26,36})([A-J]{10})([A-J]{10})$`)
 
 // maxWitnessed bounds the files that a damaged name can claim.
@@ -104,7 +104,8 @@ func (o *ownWitness) change(change func(*witness)) error {
 		if err == nil || vfs.IsGone(err) {
 			err = o.parent.Sync()
 		}
-		// A server crash before the sync undoes the rename, and one that has failed can have happened.
+		// Only a listing shows which name the witness has. A server crash before the sync undoes
+		// the rename, and a rename that has returned an error may have taken effect.
 		listed, found, listErr := findWitness(o.parent, next.journal)
 		if found {
 			o.current = listed
@@ -139,8 +140,9 @@ func without(names, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(others, name) })
 }
 
-// removeWitness needs two listings in a row without it, the last after a sync: one listing can miss a
-// witness that its owner is renaming, and a server crash can undo a removal.
+// removeWitness durably removes the journal's witness. It succeeds only when two listings in a row
+// lack the witness, with a sync between them. One listing can miss a witness that its owner is
+// renaming, and a server crash can undo a removal.
 func (f *Fenced) removeWitness() error {
 	missed := false
 	for range 2 * fenceAttempts {

@@ -81,8 +81,8 @@ type Writer struct {
 	wake    chan struct{}  // there is work for Run
 	helpers sync.WaitGroup // checks and trimming
 
-	capacity *semaphore.Weighted // what the pending commit may still take of maxPending
-	large    chan struct{}       // it has reached largeCommit; filled under mu
+	capacity *semaphore.Weighted // the bytes of maxPending that the pending commit has left
+	large    chan struct{}       // signals that the pending commit is large; sent to under mu
 
 	// Only Run uses these.
 	current  *appendFile // nil between files
@@ -208,8 +208,8 @@ func (w *Writer) awaitWork(lastCommit time.Time) bool {
 
 func (w *Writer) mayOverlap() bool { return w.options.Overlap != nil && w.options.Overlap() }
 
-// awaitChecks waits until all but the last left commits are acknowledged. It returns false once the
-// writer is closed.
+// awaitChecks waits until at most left commits are unacknowledged. It returns false once the writer
+// is closed.
 func (w *Writer) awaitChecks(left int) bool {
 	for len(w.checking) > left && w.checking[0].Wait() == nil {
 		w.checking = slices.Delete(w.checking, 0, 1)
