@@ -88,8 +88,9 @@ func (m *Manager) depart(id uuid.UUID, closings []<-chan struct{}, departed chan
 // unbindTimeout is how long the partitions of a topic that has left the catalog may take to unbind.
 const unbindTimeout = 10 * time.Second
 
-// giveUp abandons partitions after unbinding them. Abandoning a bound partition is safe, but it
-// closes the journal that the other partitions use.
+// giveUp abandons partitions after unbinding them from the shared journal; see
+// storage.Partition.Unbind. Abandoning a bound partition is safe, but it closes the journal that
+// the other partitions use.
 func (m *Manager) giveUp(partitions ...*storage.Partition) {
 	ctx, cancel := context.WithTimeout(m.ctx, unbindTimeout)
 	defer cancel()
@@ -128,7 +129,8 @@ func (m *Manager) giveUpLocked(topic uuid.UUID, partitions []*storage.Partition)
 	})
 }
 
-// awaitGivenUp keeps a topic that is restored at once from fencing this broker's own leaderships.
+// awaitGivenUp waits until giveUpLocked has abandoned the partitions of a topic. If a deleted topic
+// is restored at once, its takeovers would otherwise fence this broker's own leaderships.
 func (m *Manager) awaitGivenUp(ctx context.Context, topic uuid.UUID) error {
 	m.mu.Lock()
 	done := m.unbinding[topic]

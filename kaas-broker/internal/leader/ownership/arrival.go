@@ -10,8 +10,9 @@ import (
 // arrivalRetry is the time between two attempts to have moves recorded.
 const arrivalRetry = time.Second
 
-// tellArrivals has it recorded where partitions lie that have been moved, until the catalog shows
-// it. Until then each new leader opens the old directory first, and is redirected.
+// tellArrivals passes the new home of each moved partition to Options.Arrived, and repeats that
+// until the catalog shows the home. Until then, each new leader opens the old directory first, and
+// is redirected.
 func (m *Manager) tellArrivals(ctx context.Context) {
 	if m.options.Arrived == nil {
 		return
@@ -41,7 +42,7 @@ func (m *Manager) tellArrivals(ctx context.Context) {
 	}
 }
 
-// unrecorded lists what is led where the catalog does not have it.
+// unrecorded lists the led partitions whose new home is not in the catalog yet.
 func (m *Manager) unrecorded() []office.Led {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -54,7 +55,7 @@ func (m *Manager) unrecorded() []office.Led {
 	return led
 }
 
-// isUnrecorded reports whether the partition is led where the catalog does not have it yet.
+// isUnrecorded reports whether the partition is led in a newer home than the catalog has.
 func (e *entry) isUnrecorded() bool { return e.led() && e.leadership.home.Copy > e.place.home().Copy }
 
 // wake sends to a channel with a buffer of one, unless it has been woken already.

@@ -10,6 +10,16 @@
 // Safety does not depend on it either: the claims of the log engine fence, whatever is believed
 // here.
 //
+// The package uses these terms:
+//
+//   - A slot is a partition of the coordinator, which stores groups, offsets and transactions.
+//   - A takeover opens a partition as its leader, and fences any former leader. In a handover, the
+//     former leader first closes the partition cleanly.
+//   - A home is the location of a partition's directory: a volume and a copy number. The number is
+//     0 until the first move, and then the epoch of the leader that moved the partition.
+//   - A move copies a partition to another volume, and gives it a new home.
+//   - The plan says which broker of a cluster should lead each partition; see Plan.
+//
 // Life cycle: New, Run until its context ends, Shutdown or Close. A Manager is safe for concurrent
 // use.
 package ownership

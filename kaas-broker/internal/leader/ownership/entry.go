@@ -21,7 +21,7 @@ type entry struct {
 	since      time.Time // when it was assigned to this broker, or released to it; zero once it is open
 	place      place
 	home       assignment.Home    // where to look for it: the latest reported home, see later
-	followed   bool               // another directory redirected to home, after its leader was asked to leave
+	followed   bool               // the last takeover was redirected to home, so the next one skips Plan.Vacate
 	partition  *storage.Partition // the newest that was opened; its leadership may have ended
 	leadership *leadership        // of partition
 	doubted    *storage.Partition // whose claim is being checked because of the plan
@@ -29,20 +29,20 @@ type entry struct {
 	attempts   int                // failures in a row
 	load       int64              // see Plan.Load; 0 once a takeover has begun
 	retry      *time.Timer
-	taking     *taking // the takeover under way, nil if there is none
-	wanted     bool    // it is assigned to this broker
-	inherited  bool    // another broker served it until this one asked for it
-	repairing  bool    // a call of Repair is under way
-	read       bool    // it is in its queue's list of reads
-	gone       bool
+	taking     *taking       // the takeover under way, nil if there is none
+	wanted     bool          // it is assigned to this broker
+	inherited  bool          // another broker served it until this one asked for it
+	repairing  bool          // a call of Repair is under way
+	read       bool          // it is in queue.reads
+	gone       bool          // the manager has dropped it; see endLocked
 	changed    chan struct{} // closed and replaced at each change
 	state      queueState
 	move       move
-	restored   *restoration // the last one, or nil
+	restored   *restoration // the last restoration of a removed segment, or nil
 }
 
-// leadership identifies one period of leading before its partition is open, because it may end
-// before the manager has the partition.
+// leadership is one period in which this broker leads a partition. It is created before the
+// takeover, because the engine may report its end before the takeover has returned the partition.
 type leadership struct {
 	home    assignment.Home // the partition's directory during this leadership
 	moved   bool            // an attempt to move it has begun, see attempt
@@ -61,7 +61,7 @@ type taking struct {
 	timeout  *time.Timer // renewed by progress; nil for a repair
 	progress Progress
 
-	busy    bool // before its leader failed, or a producer waits for it
+	busy    bool // the partition was busy before its leader failed, or a producer waits for it
 	planned bool // its leader is asked to hand it over
 	asking  bool // that leader has not answered yet
 }
@@ -73,6 +73,7 @@ func newEntry(k assignment.Key, label string, at place) *entry {
 // led reports whether the partition is open and its leadership has not ended, as far as is known.
 func (e *entry) led() bool { return e.partition != nil && e.failure == nil }
 
+// announceLocked wakes all callers that wait for a change of the entry.
 func (e *entry) announceLocked() {
 	close(e.changed)
 	e.changed = make(chan struct{})

@@ -9,10 +9,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// yields reports whether a fenced leadership is left to another process; see Options.Fenced. It is
-// not if the claim was only removed, as by a cleanup of the volume: a new leader leaves a higher
-// epoch in the directory. Nor does a fence on one of the other volumes stop the broker. A process
-// that takes over the cluster directory is noticed in any case.
+// yields reports whether this broker leaves a fenced partition to another process. Otherwise it
+// takes the partition back. It yields if all of these are true:
+//
+//   - Options.Fenced is set, as it is for a single broker, which then stops.
+//   - The partition is on the default volume. A fence on another volume does not stop the broker,
+//     because a process that takes over the cluster directory is noticed in any case.
+//   - Another process may have taken the partition over. A new leader leaves a higher epoch in the
+//     directory. If there is none, the claim was only removed, as by a cleanup of the volume.
 func (m *Manager) yields(at place, t *leadership) bool {
 	onOtherVolume := t.home.Volume != "" && t.home.Volume != assignment.DefaultVolume
 	if m.options.Fenced == nil || onOtherVolume {
@@ -31,7 +35,10 @@ func (m *Manager) yields(at place, t *leadership) bool {
 		return err
 	})
 	if err != nil {
-		return !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, storage.ErrDeleted)
+		// A removed directory has no new leader. Any other error leaves the question open, so the
+		// fence is believed: taking the partition back could fence a live leader.
+		removed := errors.Is(err, fs.ErrNotExist) || errors.Is(err, storage.ErrDeleted)
+		return !removed
 	}
 	return state.Highest > storage.Epoch(t.epoch.Load())
 }

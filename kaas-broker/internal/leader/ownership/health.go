@@ -90,8 +90,8 @@ func (e *entry) damage() Damage {
 	return d
 }
 
-// damageOf returns nil unless err is about a partition's data. A volume with a corrupt stamp is
-// offline as a whole.
+// damageOf returns the error about damage to a partition's data that err contains, or nil. An
+// offline volume is no such damage, even if its stamp is corrupt.
 func damageOf(err error) error {
 	corrupt, isCorrupt := errors.AsType[*storage.CorruptionError](err)
 	switch {
@@ -125,7 +125,8 @@ func (c *Counts) sort() {
 	slices.SortFunc(c.Failed, func(a, b Failure) int { return cmp.Compare(a.Partition, b.Partition) })
 }
 
-// reportFailureLocked leaves out a partition that was already offline when this broker got it. Its
+// reportFailureLocked calls Options.Failed if the partition has worked before: this broker has had
+// it open, or has asked its leader for it. A partition that was already offline is left out. Its
 // own files may be the cause, and it would then make one broker after the other look unhealthy.
 func (m *Manager) reportFailureLocked(e *entry) {
 	switch {

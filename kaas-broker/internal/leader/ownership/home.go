@@ -32,15 +32,19 @@ func (m *Manager) updateHomeLocked(e *entry, home assignment.Home) {
 	}
 }
 
-// followLocked reports whether a takeover failed because the partition lies elsewhere, and has it
-// taken there. It goes back into the queue because that may be another volume, whose takeovers must
-// not take the places of those of this one.
+// followLocked handles a takeover that has failed in the home tried. If a newer home is known, from
+// err or from the catalog, and the partition is still assigned to this broker, it queues a takeover
+// in that home and returns true.
+//
+// The worker does not simply try again, because the new home may be on another volume. Each volume
+// has its own queue and workers, so that one volume cannot delay the takeovers on another.
 func (m *Manager) followLocked(e *entry, tried assignment.Home, err error) bool {
 	var moved *storage.MovedError
 	if errors.As(err, &moved) {
 		e.home = later(e.home, assignment.Home{Volume: moved.Volume, Copy: int32(moved.Epoch)})
 	}
-	if e.home.Copy <= tried.Copy || !e.wanted {
+	hasNewerHome := e.home.Copy > tried.Copy
+	if !hasNewerHome || !e.wanted {
 		return false
 	}
 	e.followed = true
@@ -48,70 +52,98 @@ func (m *Manager) followLocked(e *entry, tried assignment.Home, err error) bool 
 	return true
 }
 
-// isLost reports whether a takeover failed because the partition is not in its home any more, and
-// nothing there tells where it is. It is not lost with an offline volume.
+// isLost reports whether a takeover has found neither the partition in its home, nor a pointer to
+// another home. An offline volume does not count, because the partition may still be on it.
 func isLost(err error) bool {
 	return !errors.Is(err, volumes.ErrOffline) &&
 		(errors.Is(err, fs.ErrNotExist) || errors.Is(err, storage.ErrDeleted) || errors.Is(err, storage.ErrNoManifest))
 }
 
-// locate is search for any partition. A slot never moves, so without its directory it is lost.
-func (m *Manager) locate(ctx context.Context, at place, home assignment.Home, lost error) error {
+// locate looks for a partition whose home could not be opened with the error cause. Its results are
+// those of search. A slot never moves, so no volume is searched for it: a missing directory is lost
+// at once, provided that Slots.Replace can make a new one.
+func (m *Manager) locate(ctx context.Context, at place, home assignment.Home, cause error) error {
 	if topic, is := at.(topicPlace); is {
-		return m.search(ctx, topic, home, lost)
+		return m.search(ctx, topic, home, cause)
 	}
-	if errors.Is(lost, errNoDirectory) && m.options.Slots.Replace != nil {
-		return fmt.Errorf("%w: %w", errLostDirectory, lost)
+	if errors.Is(cause, errNoDirectory) && m.options.Slots.Replace != nil {
+		return fmt.Errorf("%w: %w", errLostDirectory, cause)
 	}
-	return lost
+	return cause
 }
 
-// search looks on all volumes for a partition that is not in its home. That is so when the
-// assignment was restored from a backup, which is older than the last move. The error is a
-// MovedError if the partition was found, else lost, which is why it was looked for.
+// search looks on all volumes for a partition whose home could not be opened with the error cause.
+// That happens when the assignment was restored from a backup that is older than the last move. It
+// always returns an error:
 //
-// It adds errLostDirectory only if no volume has any directory of the partition. The leader of a new
-// one would remove an older one, which may be the only copy.
-func (m *Manager) search(ctx context.Context, at topicPlace, home assignment.Home, lost error) error {
-	last := home
-	nowhere := true // every volume so far was searched, and has no directory of the partition
+//   - A storage.MovedError names a newer home in which the partition has had a leader.
+//   - errLostDirectory means that the home has no directory (errNoDirectory), and that no other
+//     volume has one either. It allows a repair to make an empty directory. The leader of that one
+//     would remove any older directory, which may be the only copy, so every volume must have been
+//     searched.
+//   - Otherwise the result is cause, with notes for the operator.
+func (m *Manager) search(ctx context.Context, at topicPlace, home assignment.Home, cause error) error {
+	directoryMissing := errors.Is(cause, errNoDirectory)
+	last := home        // the newest home so far
+	searchedAll := true // every volume so far could be read
+	foundAny := false   // some volume has a directory of the partition
+	explained := cause  // with the notes; it decides nothing
 	for _, member := range m.options.Volumes.Members() {
 		volume, err := m.options.Volumes.Volume(member.Name)
 		if err != nil {
-			lost = fmt.Errorf("%w; volume %s cannot be searched", lost, member.Name)
-			nowhere = false
+			explained = fmt.Errorf("%w; volume %s cannot be searched", explained, member.Name)
+			searchedAll = false
 			continue // a later attempt looks there
 		}
-		var c topicdir.Copy
-		var exists, led bool
-		err = aside(ctx, func() error {
-			copies, err := topicdir.Copies(volume, at.directories())
-			exists = slices.ContainsFunc(copies, func(c topicdir.Copy) bool { return c.Partition == at.index })
-			if exists {
-				c, led, err = topicdir.LastLed(volume, at.directories(), at.index)
-			}
-			return err
-		})
+		found, err := searchVolume(ctx, volume, at)
 		if err != nil {
-			lost = errors.Join(lost, err)
-			nowhere = false
+			explained = errors.Join(explained, err)
+			searchedAll = false
 			continue
 		}
-		if led {
-			last = later(last, assignment.Home{Volume: member.Name, Copy: int32(c.Of)})
+		if found.wasLed {
+			last = later(last, assignment.Home{Volume: member.Name, Copy: found.ledCopy})
 		}
-		if exists && errors.Is(lost, errNoDirectory) {
-			lost = fmt.Errorf("%w; volume %s has a directory of the partition: stop all brokers, and run kaas repair-volumes", lost, member.Name)
-			nowhere = false
+		if found.hasDirectory {
+			foundAny = true
+		}
+		if found.hasDirectory && directoryMissing {
+			explained = fmt.Errorf("%w; volume %s has a directory of the partition: stop all brokers, and run kaas repair-volumes", explained, member.Name)
 		}
 	}
-	if nowhere && errors.Is(lost, errNoDirectory) {
-		return fmt.Errorf("%w: %w", errLostDirectory, lost)
+	if directoryMissing && searchedAll && !foundAny {
+		return fmt.Errorf("%w: %w", errLostDirectory, explained)
 	}
 	if last.Copy == home.Copy {
-		return lost
+		return explained
 	}
-	m.options.Logger.Warn().Ctx(ctx).Err(lost).Str("partition", labelOf(at.topic, at.index)).Str("volume", last.Volume).
+	m.options.Logger.Warn().Ctx(ctx).Err(explained).Str("partition", labelOf(at.topic, at.index)).Str("volume", last.Volume).
 		Msg("partition is not where the assignment has it, and was found on another volume")
 	return &storage.MovedError{Volume: last.Volume, Epoch: storage.Epoch(last.Copy)}
+}
+
+// foundOnVolume is what one volume has of a partition.
+type foundOnVolume struct {
+	hasDirectory bool  // it has any directory, even one that a failed move has left
+	wasLed       bool  // the partition has moved to one of them, and has had a leader there
+	ledCopy      int32 // the copy number of the newest such directory
+}
+
+// searchVolume lists the directories of a partition on one volume.
+func searchVolume(ctx context.Context, volume *storage.Volume, at topicPlace) (foundOnVolume, error) {
+	var lastLed topicdir.Copy
+	var exists, led bool
+	err := aside(ctx, func() error {
+		copies, err := topicdir.Copies(volume, at.directories())
+		exists = slices.ContainsFunc(copies, func(c topicdir.Copy) bool { return c.Partition == at.index })
+		if exists {
+			lastLed, led, err = topicdir.LastLed(volume, at.directories(), at.index)
+		}
+		return err
+	})
+	if err != nil {
+		return foundOnVolume{}, err // an abandoned call may still write the variables
+	}
+	// Copy.Of is the epoch of the leader that made the move, and so the copy number of the home.
+	return foundOnVolume{hasDirectory: exists, wasLed: led, ledCopy: int32(lastLed.Of)}, nil
 }

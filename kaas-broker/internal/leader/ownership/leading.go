@@ -50,7 +50,8 @@ type Leadership struct {
 	Partition *storage.Partition
 }
 
-// Leaderships lists them in no order. The takeover of each has ended.
+// Leaderships lists the partitions and slots that this broker leads, in no order. The takeover of
+// each has ended.
 func (m *Manager) Leaderships() []Leadership {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -14,7 +14,8 @@ import (
 var (
 	// errNoDirectory means that a partition's home has no directory for it. It may have moved.
 	errNoDirectory = errors.New("the directory is missing")
-	// errLostDirectory adds that every volume was searched.
+	// errLostDirectory wraps errNoDirectory once it is certain that the partition has not moved;
+	// see Manager.locate. Only then may a repair make an empty directory.
 	errLostDirectory = errors.New("no volume has the partition")
 )
 
@@ -22,6 +23,7 @@ var (
 // damage. Until then, the catalog or a cached lookup may be out of date.
 const lostAttempts = 5
 
+// lostFinding is what a repair reports for a lost directory. Offset -1 stands for whole files.
 func lostFinding() storage.Finding {
 	return storage.Finding{File: "*", Offset: -1, What: errNoDirectory.Error() + "; an empty one replaces it", Damage: true}
 }

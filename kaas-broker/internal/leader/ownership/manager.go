@@ -291,8 +291,8 @@ func wait(ctx context.Context, e *entry, changed <-chan struct{}) error {
 	}
 }
 
-// entryLocked finds the entry. A topic that was published a moment ago may not have one yet: it is
-// made here.
+// entryLocked returns the entry of a partition. It creates the entry if the topic is so new that
+// Run has not seen it yet.
 func (m *Manager) entryLocked(topic *catalog.Topic, index int32) (*entry, error) {
 	k := assignment.Key{Topic: topic.ID, Partition: index}
 	if e := m.entries[k]; e != nil {
@@ -315,13 +315,17 @@ func (m *Manager) entryLocked(topic *catalog.Topic, index int32) (*entry, error)
 	return e, nil
 }
 
+// serveLocked returns the partition that a request should use, or the reason why there is none. A
+// partition whose leadership has ended is still returned, because it serves reads and reports the
+// end itself. The exceptions are a partition on a refused volume, and one that a broker of a
+// cluster is reopening.
 func (m *Manager) serveLocked(e *entry) (*storage.Partition, error) {
 	m.noteReadLocked(e)
 	switch {
 	case m.options.Plan != nil && e.reopening():
 		return nil, m.takeoverErrorLocked(e)
 	case e.partition != nil && !errors.Is(e.failure, volumes.ErrRefused):
-		return e.partition, nil // after its leadership has ended, it reports that itself and still serves reads
+		return e.partition, nil
 	case e.failure != nil:
 		return nil, fmt.Errorf("%s: %w: %w", e.label, ErrUnavailable, e.failure)
 	default:
@@ -335,8 +339,11 @@ func (e *entry) reopening() bool {
 	return e.attempts == 0 && errors.Is(e.failure, storage.ErrClosed)
 }
 
+// takeoverErrorLocked returns the TakeoverError for a request that has met a takeover.
 func (m *Manager) takeoverErrorLocked(e *entry) error {
-	// Clients arrive when the former leader stops serving, which is before it answers.
+	// Requests are held for a limited time from e.since. While the former leader has not answered
+	// the request for a handover, that time starts again: clients come here as soon as that leader
+	// stops serving, which is before it answers.
 	if e.since.IsZero() || (e.taking != nil && e.taking.asking) {
 		e.since = time.Now()
 	}

@@ -37,9 +37,9 @@ type move struct {
 	failure  error       // the last one
 }
 
-// attempt is one attempt to move a partition. Each needs a leadership of its own, whose epoch names
-// the new directory: what a hung file system does late of an earlier attempt must not find its
-// directory in use.
+// attempt is one attempt to move a partition. A leadership makes at most one, because its epoch
+// names the new directory. If two attempts shared a name, a call of the first that hung could take
+// effect in the directory of the second.
 type attempt struct {
 	entry      *entry
 	place      topicPlace
@@ -66,7 +66,7 @@ type Move struct {
 	Failure error
 }
 
-// Moves lists them in no order.
+// Moves lists the moves that wait or are under way, in no order.
 func (m *Manager) Moves() []Move {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -106,7 +106,7 @@ func (m *Manager) steerMoveLocked(e *entry) {
 	if to != e.move.to {
 		e.move.end()
 		if e.move.attempt != nil {
-			return // its end comes back here
+			return // tried continues when the canceled attempt has ended
 		}
 		e.move = move{to: to}
 	}
@@ -115,17 +115,20 @@ func (m *Manager) steerMoveLocked(e *entry) {
 	}
 }
 
-// mayMove reports whether the partition can leave now. One that has arrived waits until the catalog
-// knows: a new leader would otherwise be redirected twice.
+// mayMove reports whether a move can begin now: the partition is led here, is still assigned here,
+// and the catalog has its present home. If it moved again before the catalog knew of its last move,
+// a new leader would be redirected twice.
 func (e *entry) mayMove() bool { return e.led() && e.wanted && e.place.home() == e.leadership.home }
 
 // line is where partitions wait to be moved to one volume.
 type line struct {
 	to      string
-	entries []*entry // some have gone elsewhere, see nextMoveLocked
-	running int
+	entries []*entry // may include some that no longer wait, which nextMoveLocked skips
+	running int      // goroutines in moveWaiting
 }
 
+// lineUpLocked puts a partition in the line for its target, unless it already waits, moves or backs
+// off. It starts a worker if the line has fewer than movesPerVolume.
 func (m *Manager) lineUpLocked(e *entry) {
 	if m.closed || e.move.waiting || e.move.attempt != nil || e.move.retry != nil {
 		return
@@ -156,7 +159,7 @@ func (m *Manager) moveWaiting(l *line) {
 		m.mu.Unlock()
 		err := m.try(ctx, a)
 		if _, offline := m.options.Volumes.Volume(a.to); err != nil && offline != nil {
-			err = offline // which has ended the attempt, see followVolumes
+			err = offline // the real cause: followVolumes cancels moves to an offline volume
 		}
 		begun := a.leadership.moved // read here, since another attempt may follow at once
 		m.tried(ctx, a, err)
@@ -168,6 +171,8 @@ func (m *Manager) moveWaiting(l *line) {
 	}
 }
 
+// nextMoveLocked begins an attempt for the first partition in the line that can move. It returns
+// nil if there is none.
 func (m *Manager) nextMoveLocked(l *line) (*attempt, context.Context) {
 	for !m.closed && len(l.entries) > 0 {
 		e := l.entries[0]
@@ -201,7 +206,8 @@ func (m *Manager) try(ctx context.Context, a *attempt) error {
 		return fmt.Errorf("the partition has %s, and volume %s has %s free: %w", display.Bytes(size), a.to, display.Bytes(usage.Free), storage.ErrStorageFull)
 	}
 	if a.leadership.moved {
-		// An error leaves it abandoned, which is as good for the next leadership.
+		// This leadership has used its one attempt, so it ends, and the next one moves the partition.
+		// A failed handover abandons the partition, which ends the leadership too.
 		return errors.Join(errRenewed, a.partition.Handover(ctx))
 	}
 	a.leadership.moved = true
@@ -251,6 +257,7 @@ func (m *Manager) tried(ctx context.Context, a *attempt, err error) {
 		e.move = move{}
 		log.Debug().Ctx(ctx).Int64("bytes", a.copied.Load()).Msg("partition has moved to another volume")
 	case errors.Is(err, errRenewed), e.place.target() != a.to:
+		// Neither a renewal nor a changed target is a failure, so there is no backoff.
 	default:
 		m.backOffMoveLocked(e, err)
 		if e.move.failures == 1 {
@@ -260,7 +267,7 @@ func (m *Manager) tried(ctx context.Context, a *attempt, err error) {
 	if ended := a.partition.Err(); ended == nil {
 		m.steerMoveLocked(e)
 	} else {
-		if e.failure == nil { // the engine does not tell of an end that was asked for
+		if e.failure == nil { // the engine does not report an end that the manager has asked for
 			e.failure = ended
 			e.announceLocked()
 		}

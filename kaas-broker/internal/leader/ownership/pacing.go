@@ -1,8 +1,9 @@
 package ownership
 
-// The work of a leader change grows with a partition's age, and concurrent changes share the CPU.
-// Pacing orders that work so that few clients wait for it. No safety rule depends on it, and every
-// wait is bounded.
+// The work of a leader change grows with a partition's age: its manifest gets larger, and a slot
+// has more records for the coordinator to replay. Concurrent changes share the CPU. Pacing orders
+// that work so that few clients wait for it; see handoverQueue for the turns. No safety rule
+// depends on pacing, and every wait is bounded.
 
 import (
 	"context"
@@ -16,16 +17,19 @@ import (
 const (
 	// handoverBudget bounds the bytes of the manifests that change their leader together.
 	handoverBudget = 144 << 10
-	// smallManifest is the size in bytes below which a partition's age costs nothing.
+	// smallManifest is the size in bytes below which a manifest is handed over without a turn.
 	smallManifest = 8 << 10
-	// longReplay is the number of records from which a slot's replay delays takeovers.
+	// longReplay is the number of records from which a slot counts as large.
 	longReplay = 2000
 
+	// maxHandoverDelay is the longest that a handover waits for its turn.
 	maxHandoverDelay = 2500 * time.Millisecond
-	handoverReserve  = time.Second // of the request's timeout, for the handover itself
+	// handoverReserve is the part of a request's timeout that is kept for the handover itself.
+	handoverReserve = time.Second
 	// maxTurn ends the turn of a leader change that hangs, or waits for a slow file server.
-	maxTurn  = 400 * time.Millisecond
-	maxTurns = 3 // of one partition whose manifest is several times the budget
+	maxTurn = 400 * time.Millisecond
+	// maxTurns is how many times maxTurn a manifest gets at most if it is far above the budget.
+	maxTurns = 3
 	// A replay waits for others at most about four times as long as it takes, within these limits.
 	replayDelayPerRecord = 20 * time.Microsecond
 	minReplayDelay       = 300 * time.Millisecond
@@ -36,6 +40,7 @@ const (
 	pacingParts = 5
 )
 
+// replayLength is the number of offsets that the coordinator reads when it loads a slot.
 func replayLength(p *storage.Partition) int64 {
 	offsets := p.Offsets()
 	return offsets.LogEnd - offsets.LogStart
@@ -49,8 +54,9 @@ func (m *Manager) LimitPacing(deadline time.Time) {
 	m.pacingEnds = time.Now().Add(time.Until(deadline) / pacingParts)
 }
 
-// awaitHandoverTurn delays the handover of an old partition, which is served meanwhile. A large
-// slot follows the partitions of its step.
+// awaitHandoverTurn delays an expensive handover until its turn, and returns at once for any other.
+// The partition is served meanwhile. A large slot goes after the partitions that the controller has
+// moved in the same step.
 func (m *Manager) awaitHandoverTurn(ctx context.Context, k assignment.Key, epoch storage.Epoch) {
 	m.mu.Lock()
 	e := m.ledAtLocked(k, epoch)
@@ -71,11 +77,11 @@ func (m *Manager) awaitHandoverTurn(ctx context.Context, k assignment.Key, epoch
 	defer cancel()
 	defer context.AfterFunc(m.ctx, cancel)()
 	switch size := p.ManifestSize(); {
-	case m.options.Plan == nil:
+	case m.options.Plan == nil: // only a cluster paces its handovers
 	case k.IsSlot() && replayLength(p) >= longReplay:
-		// The requests for the step's partitions may still be under way.
+		// The requests for those partitions may not have arrived yet.
 		if retry.Sleep(ctx, requestTime) == nil {
-			m.queueHandover(ctx, &queuedHandover{key: k, epoch: epoch})
+			m.queueHandover(ctx, &queuedHandover{key: k, epoch: epoch, size: sizeOfLargeSlot})
 		}
 	case size >= smallManifest:
 		m.queueHandover(ctx, &queuedHandover{key: k, epoch: epoch, size: size})
@@ -105,6 +111,8 @@ func (m *Manager) awaitReplayTurn(ctx context.Context, p *storage.Partition) {
 	_ = retry.Sleep(ctx, 2*requestTime) // clients look the leader up, and then write
 }
 
+// awaitedTakeovers returns the done channels of the running takeovers that clients wait for, except
+// those of slots.
 func (m *Manager) awaitedTakeovers() (done []chan struct{}) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

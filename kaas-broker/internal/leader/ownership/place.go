@@ -28,9 +28,10 @@ type place interface {
 	replace(v *storage.Volume, home assignment.Home) (vfs.Dir, error)
 	// journal returns storage.TakeOptions.JournalRoot and Path.
 	journal(home assignment.Home) (root, path string)
-	// left returns a MovedError if the catalog has the partition in a later home by now. Its
-	// directories of before may be gone, and a controller that was frozen when it made the first one
-	// makes that anew when it wakes up: an empty log.
+	// left returns a MovedError if the catalog has the partition in a later home by now. The
+	// takeover must then stop, even if it has found a directory: the original one may have been
+	// removed, and a controller that froze while it created the partition creates it again, with an
+	// empty log, when it wakes up.
 	left(home assignment.Home) error
 }
 
@@ -80,11 +81,12 @@ func (p topicPlace) replace(v *storage.Volume, home assignment.Home) (vfs.Dir, e
 	return topicdir.MakeCopy(v, p.directories(), p.index, storage.Epoch(home.Copy))
 }
 
-// ensureConfigFile writes the topic's settings on the target of a move, because the source's file is
-// removed with its last partition, and a rebuild needs one. The controller makes up for a failure.
+// ensureConfigFile writes the topic's settings to the target volume of a move, unless they are
+// there. A rebuild needs that file, and the source volume loses its own with the topic's last
+// partition. Errors are ignored, because the controller also writes the file after the move.
 //
-// The controller writes this file too, after the move. In case this write comes later and restores
-// older settings, a repair pauses the cleanup of the topic.
+// This write may come after the controller's, and restore older settings. For that case, a repair
+// pauses the cleanup of the topic.
 func (p topicPlace) ensureConfigFile(v *storage.Volume) {
 	if _, err := topicdir.ReadConfig(v, p.directories()); errors.Is(err, fs.ErrNotExist) {
 		_ = topicdir.WriteConfig(v, p.directories(), p.topic.Overrides)

@@ -36,8 +36,9 @@ type Plan interface {
 	AwaitLeader(ctx context.Context, k assignment.Key) error
 }
 
-// abandonAfter is how long a leadership that the controller has ended waits for its mount. Its
-// producers wait as long, and abandoning it is always safe.
+// abandonAfter limits the claim check or the handover of a leadership that the controller has
+// ended. If the mount hangs for longer, the partition is abandoned. That is always safe, and its
+// producers would otherwise keep waiting.
 const abandonAfter = 4 * time.Second
 
 // ErrElsewhere means that the partition is led by, or assigned to, another broker.
@@ -50,6 +51,8 @@ func (m *Manager) shall(k assignment.Key) bool {
 
 // steerLocked makes the entry of a partition follow the plan. A partition that this broker leads
 // but that is assigned to another is served until the new leader asks for it or takes it over.
+//
+// It returns the entry, or nil if this broker neither has the partition nor is assigned it.
 func (m *Manager) steerLocked(k assignment.Key, label func() string, at place) *entry {
 	shall := m.shall(k)
 	e := m.entries[k]
@@ -62,7 +65,7 @@ func (m *Manager) steerLocked(k assignment.Key, label func() string, at place) *
 		}
 		m.enqueueLocked(e, false)
 		m.announceArrivalLocked(k)
-	case e == nil:
+	case e == nil: // it belongs to another broker
 	case !shall && !e.led() && e.taking == nil:
 		m.evictLocked(e)
 		return nil
@@ -83,7 +86,11 @@ func (m *Manager) steerLocked(k assignment.Key, label func() string, at place) *
 // doubtLocked triggers a claim check of a partition that, according to the plan, another broker has
 // taken over. An append would detect that, but an idle partition has no appends.
 func (m *Manager) doubtLocked(e *entry) {
-	if m.options.Plan == nil || !e.led() || e.doubted == e.partition || m.options.Plan.Epoch(e.key) <= int32(e.partition.Epoch()) {
+	if m.options.Plan == nil || !e.led() {
+		return
+	}
+	alreadyDoubted := e.doubted == e.partition
+	if alreadyDoubted || m.options.Plan.Epoch(e.key) <= int32(e.partition.Epoch()) {
 		return
 	}
 	p := e.partition
@@ -95,16 +102,19 @@ func (m *Manager) doubtLocked(e *entry) {
 		hangs := errors.Is(err, context.DeadlineExceeded)
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		if hangs && !e.wanted && e.partition == p && m.entries[e.key] == e {
+		stillCurrent := e.partition == p && m.entries[e.key] == e
+		if hangs && !e.wanted && stillCurrent {
 			m.evictLocked(e)
 		} else if hangs || err == nil {
-			e.doubted = nil
+			e.doubted = nil // the next change of the plan may check again
 		}
 	})
 }
 
-// renewLocked takes a partition over again that has stayed with this broker although it was fenced.
-// Leader hints have named the next epoch, and Java clients ignore a leader with a lower one.
+// renewLocked hands a partition over and takes it again, in order to raise its leader epoch. That
+// is needed if the controller has fenced this broker, and the partition has stayed here
+// nevertheless. Leader hints have named the next epoch meanwhile, and Java clients ignore a leader
+// with a lower one.
 func (m *Manager) renewLocked(e *entry) {
 	if m.options.Plan == nil || !e.wanted || !e.led() || e.key.IsSlot() || e.move.attempt != nil ||
 		!m.options.Plan.Outdated(e.key, int32(e.partition.Epoch())) {
@@ -190,9 +200,9 @@ func (m *Manager) ledAtLocked(k assignment.Key, epoch storage.Epoch) *entry {
 	return nil
 }
 
-// awaitReassigned waits until the plan names another broker, which may have received the new plan
-// first. With the older plan, the next request would take a released partition back and fence its
-// new leader.
+// awaitReassigned waits until the plan assigns the partition to another broker. The broker that
+// asks for it may have received the new plan first. If this one released the partition under its
+// older plan, the next request would take it back and fence the new leader.
 func (m *Manager) awaitReassigned(ctx context.Context, k assignment.Key) error {
 	if m.options.Plan == nil {
 		return nil
@@ -200,6 +210,7 @@ func (m *Manager) awaitReassigned(ctx context.Context, k assignment.Key) error {
 	return m.awaitPlan(ctx, func() bool { return !m.shall(k) })
 }
 
+// awaitPlan waits until done returns true. It calls done again after each change of the plan.
 func (m *Manager) awaitPlan(ctx context.Context, done func() bool) error {
 	changed := make(chan struct{}, 1)
 	defer m.options.Plan.Watch(changed)()

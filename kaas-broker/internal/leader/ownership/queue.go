@@ -35,15 +35,21 @@ const (
 // entry.state says whether it is still queued, so it is taken once, and skipped in the other lists.
 // The manager's mutex guards a queue.
 type queue struct {
-	volume                string
-	urgent, reads, normal []*entry
-	byTopic               map[uuid.UUID][]*entry // the entries of normal again
-	written, preferred    []uuid.UUID            // topics of byTopic, the next one first
-	running               int                    // workers
-	busy                  []*entry               // in the state queuedUrgent, the highest load first
-	takingBusy            int                    // takeovers under way of those with at least steadyLoad
-	busyBegan             time.Time              // of the last of them
-	throttle              throttle               // of all others, from then until the queue is empty
+	volume  string
+	running int // workers
+
+	urgent  []*entry    // class 1
+	busy    []*entry    // those with a known load, the highest first: class 2, then the rarely used
+	written []uuid.UUID // the topics of class 3, the next one first
+	reads   []*entry    // class 4
+	// preferred are the topics of class 5 that clients have asked about, the next one first.
+	preferred []uuid.UUID
+	normal    []*entry               // the rest of class 5
+	byTopic   map[uuid.UUID][]*entry // the entries of normal again, for written and preferred
+
+	takingBusy int       // takeovers under way of partitions with at least steadyLoad
+	busyBegan  time.Time // when the last of them began
+	throttle   throttle  // limits the idle takeovers of a failover, until the queue is empty
 }
 
 const (
@@ -58,6 +64,7 @@ const (
 // takeovers, each of their calls would wait for the server's budget.
 func (q *queue) reserved() bool { return q.takingBusy > 0 && time.Since(q.busyBegan) < maxReserved }
 
+// rarelyUsed reports whether the partition had some load before a failover, but below steadyLoad.
 func (e *entry) rarelyUsed() bool { return e.load > 0 && e.load < steadyLoad }
 
 // push queues an entry, or moves a queued one ahead if it has become urgent.
@@ -79,7 +86,8 @@ func (q *queue) push(e *entry, urgent bool) {
 	}
 }
 
-// pop returns the next entry or nil. Without background, it leaves out the last class.
+// pop returns the next entry in the order of the classes, or nil. It returns one of class 5 only if
+// background is set.
 func (q *queue) pop(background bool) *entry {
 	if e := dequeue(&q.urgent); e != nil {
 		return e
@@ -169,8 +177,9 @@ func (m *Manager) noteReadLocked(e *entry) {
 	}
 }
 
-// MarkBusy gives priority to a partition for whose takeover a producer waits. Its topic follows,
-// because the held request hides the producer's next ones.
+// MarkBusy gives priority to a partition for whose takeover a producer waits. The other partitions
+// of its topic come next: the producer may need them too, but this broker cannot see its further
+// requests while the first one is held.
 func (m *Manager) MarkBusy(topic *catalog.Topic, index int32) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -8,7 +8,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// refusal says why nothing may be acknowledged in a partition's home, or is nil.
+// refusal returns an error if the volume of a partition's home is out of service, so that nothing
+// may be acknowledged there. For a slot, the cluster directory must be in service too.
 func (m *Manager) refusal(k assignment.Key, home assignment.Home) error {
 	if k.IsSlot() {
 		return m.options.Volumes.Refusal(home.Volume, volumes.ClusterDir)

@@ -38,8 +38,11 @@ func (m *Manager) Repair(ctx context.Context, k assignment.Key, dryRun bool) (ad
 		m.notePlannedLoss(e, report.Repair)
 		report.Unfinished, err = fence(ctx, k, m.withOpenTransactions(e, report.Repair), dryRun || report.MissingBytes > 0)
 	}
-	if err != nil || dryRun || (len(report.Findings) == 0 && !m.reportsDamage(e)) {
+	if err != nil || dryRun {
 		return report, err
+	}
+	if len(report.Findings) == 0 && !m.reportsDamage(e) {
+		return report, nil // there is nothing to repair
 	}
 	if report.MissingBytes > 0 {
 		return adminapi.RepairReport{}, fmt.Errorf("%w: the repair needs %s more free space on volume %s",
@@ -68,8 +71,10 @@ func (m *Manager) Repair(ctx context.Context, k assignment.Key, dryRun bool) (ad
 	return report, nil
 }
 
-// storeFinding lets later leaders report damage that a plan has found, because the repair may not
-// follow. They find a damaged manifest or journal themselves, and the other indexes have no state.
+// storeFinding stores the first finding of a repair plan that concerns lost records or a
+// transaction index. Later leaders then report the damage, even if no repair follows. Other
+// findings need not be stored: a leader finds a damaged manifest or journal itself, and the other
+// indexes have no state.
 func (m *Manager) storeFinding(ctx context.Context, e *entry, plan storage.Repair) {
 	m.mu.Lock()
 	p, led := e.partition, e.led()
@@ -129,24 +134,26 @@ func (m *Manager) endRepair(e *entry) {
 	m.work.Done()
 }
 
-// reportsDamage may be true of a log that is sound by now, because retention has removed the damaged
-// segment or an operator has restored it. Only a takeover ends that report.
+// reportsDamage reports whether Health lists the partition as damaged. The log may be sound by now,
+// because retention has removed the damaged segment or an operator has restored it. Only a takeover
+// ends the report, so Repair runs one even without findings.
 func (m *Manager) reportsDamage(e *entry) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return e.damage().Err != nil
 }
 
-// planRepair also replaces a lost directory, unless this is a dry run.
+// planRepair reads the partition's files, and returns what a repair would do. Unless this is a dry
+// run, it also replaces a lost directory with an empty one.
 func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (adminapi.RepairReport, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(m.ctx, cancel)()
 	m.mu.Lock()
 	at, home := e.place, e.home
-	var served int64
+	var highWatermark int64 // 0 unless the partition is led
 	if e.led() {
-		served = e.partition.Offsets().HighWatermark
+		highWatermark = e.partition.Offsets().HighWatermark
 	}
 	m.mu.Unlock()
 	dir, o, err := openToTake(ctx, e, at, home)
@@ -154,7 +161,7 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 	if errors.Is(err, errNoDirectory) {
 		err = m.locate(ctx, at, home, err)
 		switch {
-		case !errors.Is(err, errLostDirectory):
+		case !errors.Is(err, errLostDirectory): // it may be on another volume, so err is returned
 		case dryRun:
 			return m.planLost(ctx, home, o)
 		default:
@@ -173,18 +180,21 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 	if lost {
 		plan.Findings = []storage.Finding{lostFinding()}
 	}
-	// To the engine a short tail looks like a crash. The handover before the repair records its end.
-	if len(plan.Findings) == 0 && plan.NextOffset < served {
+	// A log that ends below its high watermark has lost records. The engine reports no finding for
+	// that, because a short tail looks like a crash. The handover before the repair records the
+	// true end.
+	if len(plan.Findings) == 0 && plan.NextOffset < highWatermark {
 		plan.Findings = []storage.Finding{{File: "*.log", Offset: -1, What: "the log ends below its high watermark", Damage: true}}
-		plan.Lost = []storage.OffsetRange{{First: plan.NextOffset, Last: served - 1}}
-		plan.NextOffset = served + 1
+		plan.Lost = []storage.OffsetRange{{First: plan.NextOffset, Last: highWatermark - 1}}
+		plan.NextOffset = highWatermark + 1
 	}
 	report.Repair = *plan
 	return report, nil
 }
 
-// takeToRepair becomes the entry's takeover under way, which keeps retries and moves from fencing it.
-// It has no timeout, because it reads the whole log, and no place in the queue.
+// takeToRepair runs the takeover of a repair. It registers as the entry's takeover under way, so
+// that no retry or move fences it. It bypasses the queue, and has no timeout, because it reads the
+// whole log.
 func (m *Manager) takeToRepair(ctx context.Context, e *entry, plan *storage.Repair) (*storage.Partition, error) {
 	if err := m.lockWhenIdle(ctx, e); err != nil {
 		return nil, err

@@ -22,7 +22,8 @@ func (m *Manager) followVolumes() {
 	defer m.mu.Unlock()
 	before := m.usable
 	m.usable = usable
-	// The backoff of a failed takeover can outlast the write errors that caused it by 30 s.
+	// When a volume recovers from write errors, failed takeovers are repeated at once. Their
+	// backoff could otherwise outlast the errors by 30 s.
 	recoveries := m.options.Volumes.Recoveries()
 	recovered := recoveries != m.recoveries
 	m.recoveries = recoveries
@@ -32,6 +33,7 @@ func (m *Manager) followVolumes() {
 			break
 		}
 	}
+	// returned reports whether a failure is outdated, because its volume has come back since.
 	returned := func(name string, failure error) bool {
 		v := usable[name]
 		return v != nil && failure != nil && (errors.Is(failure, volumes.ErrOffline) || before[name] != v)
@@ -41,8 +43,10 @@ func (m *Manager) followVolumes() {
 			continue
 		}
 		writable := recovered && e.failure != nil && damageOf(e.failure) == nil
-		if (writable || returned(e.home.Volume, e.failure)) && !errors.Is(e.failure, storage.ErrFenced) {
-			e.attempts = min(e.attempts, 1) // the next failure has another cause
+		maySucceedNow := writable || returned(e.home.Volume, e.failure)
+		if maySucceedNow && !errors.Is(e.failure, storage.ErrFenced) {
+			// The backoff starts again, because the next failure would have another cause.
+			e.attempts = min(e.attempts, 1)
 			m.enqueueLocked(e, false)
 		}
 		switch {

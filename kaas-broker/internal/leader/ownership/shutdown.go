@@ -9,9 +9,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// Shutdown hands every partition over, so that the next owner has nothing to scan. The end of ctx
-// leaves the rest abandoned, which is as safe. The error joins why partitions that were led until
-// now could not be handed over. In a cluster, one that another broker has taken needs no handover.
+// Shutdown hands every partition over, so that the next owner has nothing to scan. When ctx ends,
+// the remaining partitions are abandoned, which is just as safe. The result joins the errors of the
+// handovers. In a cluster, it is no error if another broker has already taken a partition.
 func (m *Manager) Shutdown(ctx context.Context) error {
 	led := m.endAll()
 	m.stop()
@@ -35,7 +35,8 @@ func (m *Manager) handOverAtShutdown(ctx context.Context, p *storage.Partition) 
 		return nil //nolint:nilerr // The leadership had ended before the shutdown.
 	}
 	err := p.Handover(ctx)
-	if m.options.Fenced == nil && errors.Is(err, storage.ErrFenced) {
+	inCluster := m.options.Fenced == nil // only a single broker sets Fenced
+	if inCluster && errors.Is(err, storage.ErrFenced) {
 		return nil
 	}
 	return err

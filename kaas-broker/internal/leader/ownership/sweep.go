@@ -15,12 +15,13 @@ import (
 )
 
 const (
-	// sweepEvery is the time between two looks for what moves of brokers that died have left.
+	// sweepEvery is the time between two searches of all topics. They find the directories of moves
+	// that a dying broker has left unfinished.
 	sweepEvery = 6 * time.Hour
 	// sweepRetry is when something is tried again that could not be removed.
 	sweepRetry = time.Minute
-	// sweepReturned is the time between the return of a volume, or its first use, and a look at it:
-	// partitions are taken before.
+	// sweepReturned is the time from the return of a volume, or its first use, until a sweep. The
+	// takeovers go first.
 	sweepReturned = time.Minute
 	// sweepTimeout ends a removal on a volume that hangs.
 	sweepTimeout = time.Minute
@@ -33,12 +34,19 @@ type recorded struct {
 	epoch storage.Epoch
 }
 
-// isDead reports whether no broker will ever need a directory of the partition. A move makes one
-// with the number of its leader's epoch, and if that move had succeeded, no broker could lead at a
-// higher epoch anywhere but there, or where it moved next. So of the numbers below the present
-// epoch only the home is alive. Later leaders and frozen earlier ones cannot change that.
+// isDead reports whether no broker will ever need the partition's directory in home. Every
+// directory with a copy number below the present epoch is dead, except the present home. Copy 0 is
+// the original directory, and is dead only once the partition has moved.
+//
+// A move names its directory after its leader's epoch. If that move has succeeded, every leader
+// with a higher epoch leads there, or where the partition has moved next. So such a directory is
+// the present home, a former home, or the remains of a failed move. Neither later leaders nor
+// frozen earlier ones can change that.
 func (r recorded) isDead(home assignment.Home) bool {
-	return home != r.home && home.Copy < int32(r.epoch) && (home.Copy > 0 || r.home.Copy > 0)
+	fromEarlierEpoch := home.Copy < int32(r.epoch)
+	madeByMove := home.Copy > 0
+	partitionHasMoved := r.home.Copy > 0
+	return home != r.home && fromEarlierEpoch && (madeByMove || partitionHasMoved)
 }
 
 // sweep removes directories that partitions have left, and those of moves that failed.
@@ -68,7 +76,9 @@ func (m *Manager) sweep(ctx context.Context) {
 	}
 }
 
-// noteOrphansLocked has the old directories of a partition removed, once for each home.
+// noteOrphansLocked schedules a sweep for the orphans of a moved partition, which are its former
+// directories. It does so once in each leadership, and only when the catalog has the new home.
+// Until then, other brokers need the pointer in the old directory.
 func (m *Manager) noteOrphansLocked(e *entry) {
 	if e.led() && e.leadership.home.Copy > 0 && !e.leadership.swept && e.place.home() == e.leadership.home {
 		e.leadership.swept = true
@@ -83,7 +93,8 @@ func (m *Manager) noteOrphans(topic uuid.UUID) {
 	m.orphaned[topic] = struct{}{}
 }
 
-// suspectAll has all topics looked at. Without a second volume nothing can have moved.
+// suspectAll schedules a sweep of all topics. With a single volume it does nothing, because no
+// partition can have moved.
 func (m *Manager) suspectAll() {
 	if len(m.options.Volumes.Members()) < 2 {
 		return
@@ -96,6 +107,7 @@ func (m *Manager) suspectAll() {
 	wake(m.orphansFound)
 }
 
+// takeOrphaned returns the topics that wait for a sweep, and clears that list.
 func (m *Manager) takeOrphaned() []*catalog.Topic {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -131,15 +143,15 @@ func (m *Manager) sweepTopic(ctx context.Context, topic *catalog.Topic) error {
 	var errs []error
 	for _, member := range m.options.Volumes.Members() {
 		volume, err := m.options.Volumes.Volume(member.Name)
-		if err == nil { // else the next look finds it
+		if err == nil { // an offline volume is swept when it returns
 			errs = append(errs, removeDead(ctx, volume, member.Name, directoriesOf(topic), partitions))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// clearTarget removes what earlier moves to a volume have left of a partition, so that it does not
-// take the place that this one needs.
+// clearTarget removes what earlier moves of a partition have left on the target volume, to free
+// that space for this attempt.
 func (m *Manager) clearTarget(ctx context.Context, volume *storage.Volume, a *attempt) {
 	partitions := map[int32]recorded{a.place.index: {a.leadership.home, a.partition.Epoch()}}
 	if err := removeDead(ctx, volume, a.to, a.place.directories(), partitions); err != nil {
@@ -184,8 +196,8 @@ func removeDead(ctx context.Context, volume *storage.Volume, name string, topic 
 	})
 }
 
-// aside makes file calls that may hang, unless ctx has ended. When it ends first, they go on by
-// themselves.
+// aside runs file calls that may hang on another goroutine, and waits for them until ctx ends. They
+// then continue in the background. If ctx has already ended, they do not start.
 func aside(ctx context.Context, calls func() error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)

@@ -35,8 +35,8 @@ func (m *Manager) enqueueLocked(e *entry, urgent bool) {
 	m.startWorkerLocked(q, e.state == queuedUrgent)
 }
 
-// startWorkerLocked keeps the workers beyond Options.Background for takeovers that clients wait
-// for.
+// startWorkerLocked starts a worker if the queue has fewer than Options.Background. For a takeover
+// that clients wait for (awaited), the limit is Options.Parallel.
 func (m *Manager) startWorkerLocked(q *queue, awaited bool) {
 	if q.running < m.options.Background || (awaited && q.running < m.options.Parallel) {
 		q.running++
@@ -75,7 +75,9 @@ func (m *Manager) takeQueued(q *queue) {
 // with the mutex, and releases it during the takeover.
 func (m *Manager) takeUnlocking(q *queue, e *entry) {
 	busy := e.load >= steadyLoad
-	if e.load < 0 { // the loads are unknown, so leave room for the partitions that producers will ask for
+	loadUnknown := e.load < 0 // see Plan.Load
+	if loadUnknown {
+		// The throttle leaves room for the partitions that producers will ask for.
 		q.throttle.limit = max(q.throttle.limit, minThrottled)
 	}
 	e.load = 0
@@ -191,8 +193,9 @@ func (m *Manager) checkAssigned(k assignment.Key, at place, home assignment.Home
 		err = m.options.Admit()
 	}
 	if damageOf(err) != nil {
-		// The corrupt file is the assignment or the policy. With its type, the error would mark this
-		// partition as damaged, and keep its transactions from committing.
+		// The corrupt file is the assignment or the policy, so only the error's text is returned. A
+		// CorruptionError would mark this partition as damaged, and keep its transactions from
+		// committing.
 		return errors.New(err.Error())
 	}
 	if err != nil {
@@ -336,8 +339,9 @@ func (m *Manager) ended(e *entry, at place, t *leadership, err error) {
 	if errors.Is(err, storage.ErrSegmentRestored) {
 		e.restored = &restoration{time.Now(), err}
 	}
-	// openedLocked handles a leadership that is not recorded yet, and a known end has been handled
-	// already. Acting twice would take over a partition that is led again by then.
+	// Only the end of the current leadership is handled here, and only once. Acting twice would
+	// take over a partition that is led again by then. If the leadership is not recorded yet,
+	// openedLocked notices its end.
 	if e.gone || m.closed || e.leadership != t || e.failure != nil {
 		return
 	}

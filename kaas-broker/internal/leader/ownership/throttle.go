@@ -25,9 +25,9 @@ const (
 //
 // The zero value limits nothing. The manager's mutex guards a throttle.
 type throttle struct {
-	limit   int // 0 outside of a failover
-	running int
-	moved   time.Time // when the last takeover ended, or the first began
+	limit      int // 0 outside of a failover
+	running    int
+	progressAt time.Time // when the last takeover ended, or the first began
 
 	// A round has as many takeovers as the limit.
 	finished int
@@ -38,7 +38,7 @@ type throttle struct {
 // full reports whether the next takeover must wait. It becomes false after maxReserved, so that
 // takeovers that hang do not block the others.
 func (t *throttle) full() bool {
-	return t.limit > 0 && t.running >= t.limit && time.Since(t.moved) < maxReserved
+	return t.limit > 0 && t.running >= t.limit && time.Since(t.progressAt) < maxReserved
 }
 
 // begin counts a takeover until end is called. most bounds the growth of the limit.
@@ -46,7 +46,7 @@ func (t *throttle) begin(most int) (end func()) {
 	began := time.Now()
 	t.running++
 	if t.running == 1 {
-		t.moved = began
+		t.progressAt = began
 	}
 	return func() { t.end(began, most) }
 }
@@ -54,7 +54,7 @@ func (t *throttle) begin(most int) (end func()) {
 // end counts a takeover as finished, and adjusts the limit if that completes a round.
 func (t *throttle) end(began time.Time, most int) {
 	t.running--
-	t.moved = time.Now()
+	t.progressAt = time.Now()
 	if t.limit == 0 {
 		return
 	}

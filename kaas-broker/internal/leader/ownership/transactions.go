@@ -27,7 +27,8 @@ func (m *Manager) TransactionDamaged(k assignment.Key, producerID int64) bool {
 	}
 }
 
-// notePlannedLoss makes the damage known that a plan has found, also that of a dry run.
+// notePlannedLoss records the loss that a repair plan has found, for TransactionDamaged. A dry run
+// counts too.
 func (m *Manager) notePlannedLoss(e *entry, plan storage.Repair) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -36,6 +37,8 @@ func (m *Manager) notePlannedLoss(e *entry, plan storage.Repair) {
 	}
 }
 
+// lossEnd returns the offset after the last one that a repair would lose, or 0 if it loses none. If
+// the plan does not know where the log ended, every offset may be affected.
 func lossEnd(p *storage.Partition, plan storage.Repair) int64 {
 	switch {
 	case plan.EndUnknown:

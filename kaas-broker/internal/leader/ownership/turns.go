@@ -12,9 +12,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-// handoverQueue lets the handovers of large manifests go in turns. Together they would share the
-// CPU, and the clients of each would wait for all of them. A partition is served while it waits
-// here.
+// handoverQueue releases expensive handovers in turns. A turn is a group of handovers that begin
+// together. If all began at once, they would share the CPU, and the clients of each would wait for
+// all of them. A partition is still served while it waits here.
+//
+// Two kinds of handover are expensive: that of a partition with a large manifest, and that of a
+// large slot, which is a coordinator partition with a long log for its next leader to replay.
 //
 // A turn has at most handoverBudget bytes of manifests, or one larger manifest. One goroutine runs
 // the turns, one after another, for as long as any handover waits. No handover waits longer than
@@ -22,15 +25,23 @@ import (
 type handoverQueue struct {
 	mu      sync.Mutex
 	waiting []*queuedHandover
-	running bool // runTurns
+	running bool // a goroutine is in runTurns
 }
 
+// queuedHandover is one handover that waits for its turn.
 type queuedHandover struct {
 	key   assignment.Key
-	epoch storage.Epoch
-	size  int64 // of the manifest; 0 for a large slot
-	begin chan struct{}
+	epoch storage.Epoch // of the leadership that is handed over
+	size  int64         // of the manifest in bytes, or sizeOfLargeSlot
+	begin chan struct{} // closed when its turn begins
 }
+
+// sizeOfLargeSlot marks the handover of a large slot, which is queued for the length of its log and
+// not for its manifest. The value is below the size of every queued manifest, so large slots sort
+// last and use none of a turn's budget.
+const sizeOfLargeSlot = 0
+
+func (h *queuedHandover) isLargeSlot() bool { return h.size == sizeOfLargeSlot }
 
 // queueHandover returns when the turn of h begins, or ctx ends.
 func (m *Manager) queueHandover(ctx context.Context, h *queuedHandover) {
@@ -52,33 +63,53 @@ func (m *Manager) queueHandover(ctx context.Context, h *queuedHandover) {
 	}
 }
 
-// runTurns begins a turn when all partitions of the last one are served, or it has timed out. A
-// consumer validates its moved partitions in one request, so overlapping turns would add up.
+// runTurns runs one turn after another until the queue is empty. Turns must not overlap: a consumer
+// validates all its moved partitions in one request, and would wait for the sum of the turns.
 func (m *Manager) runTurns() {
-	_ = retry.Sleep(m.ctx, requestTime) // the requests of one step arrive about together
+	// The controller moves several partitions in one step. This wait lets all their requests for a
+	// handover arrive, so that the first turn can choose among them.
+	_ = retry.Sleep(m.ctx, requestTime)
 	for turn := m.handovers.beginTurn(); len(turn) > 0; turn = m.handovers.beginTurn() {
-		budgets := min(max(turn[0].size/handoverBudget, 1), maxTurns)
-		ctx, cancel := context.WithTimeout(m.ctx, maxTurn*time.Duration(budgets))
-		moving := func(h *queuedHandover) bool { return h.size > 0 && m.options.Plan.Epoch(h.key) <= int32(h.epoch) }
-		if m.awaitPlan(ctx, func() bool { return !slices.ContainsFunc(turn, moving) }) == nil {
-			_ = retry.Sleep(ctx, requestTime)
-		}
-		cancel()
+		m.awaitTurnEnd(turn)
 	}
 }
 
-// beginTurn releases the handovers that fit the budget, and at least one. The largest go first,
-// because all that are left at maxHandoverDelay go together. Large slots share the last turn.
+// awaitTurnEnd returns when the new leaders serve all partitions of a turn, or the turn times out.
+func (m *Manager) awaitTurnEnd(turn []*queuedHandover) {
+	// A manifest of several times the budget gets as many times maxTurn, up to maxTurns.
+	largestManifest := turn[0].size
+	budgets := min(max(largestManifest/handoverBudget, 1), maxTurns)
+	ctx, cancel := context.WithTimeout(m.ctx, maxTurn*time.Duration(budgets))
+	defer cancel()
+	allTakenOver := func() bool { return !slices.ContainsFunc(turn, m.delaysNextTurn) }
+	if m.awaitPlan(ctx, allTakenOver) == nil {
+		// The new leaders need a moment to answer the requests that they have held.
+		_ = retry.Sleep(ctx, requestTime)
+	}
+}
+
+// delaysNextTurn reports whether a partition still waits for its new leader. Every takeover raises
+// the leader epoch, so the wait is over when the plan shows a higher epoch than the one that was
+// handed over. A large slot never delays the next turn.
+func (m *Manager) delaysNextTurn(h *queuedHandover) bool {
+	return !h.isLargeSlot() && m.options.Plan.Epoch(h.key) <= int32(h.epoch)
+}
+
+// beginTurn releases the handovers that fit the budget, and at least one if any waits. It returns
+// them with the largest manifest first. The largest get the first turns, because all handovers that
+// still wait at maxHandoverDelay begin together. Large slots share the last turn.
 func (q *handoverQueue) beginTurn() (turn []*queuedHandover) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	slices.SortStableFunc(q.waiting, func(a, b *queuedHandover) int { return cmp.Compare(b.size, a.size) })
-	var used int64
+	var usedBytes int64
 	q.waiting = slices.DeleteFunc(q.waiting, func(h *queuedHandover) bool {
-		if used > 0 && (h.size == 0 || used+h.size > handoverBudget) {
-			return false
+		turnHasManifest := usedBytes > 0
+		overBudget := usedBytes+h.size > handoverBudget
+		if turnHasManifest && (h.isLargeSlot() || overBudget) {
+			return false // it waits for a later turn
 		}
-		used += h.size
+		usedBytes += h.size
 		turn = append(turn, h)
 		close(h.begin)
 		return true
