@@ -33,14 +33,17 @@ import (
 const (
 	// maxHold is how long Metadata names the next leader, and how long that broker holds requests.
 	maxHold = 3 * time.Second
-	// briefHold is how long a takeover delays other records where its partition cannot be left out.
-	// The alternative is an error, after which clients back off.
+	// briefHold replaces maxHold where the wait for one partition would also delay the records of
+	// others. It is still better than an error, after which clients back off.
 	briefHold = 500 * time.Millisecond
-	// coordinatorHold counts for each request. A shared deadline would use up the retries sooner.
+	// coordinatorHold is how long a request waits for a new coordinator. It counts from each
+	// request's arrival: after a deadline that all shared, retries would fail at once and be used
+	// up sooner.
 	coordinatorHold = 2 * time.Second
 )
 
-// awaitUnfenced holds a request for the list of brokers, which may still be empty or outdated.
+// awaitUnfenced briefly holds a request for the list of brokers while this broker has just started
+// and is still fenced. Until then, the list may be empty or outdated.
 func (h *Handlers) awaitUnfenced(ctx context.Context) {
 	if h.AwaitUnfenced != nil {
 		defer worktime.Pause(ctx)()
@@ -60,8 +63,9 @@ func (h *Handlers) awaitCoordinator(ctx context.Context, r *protocol.Request, gr
 	}
 }
 
-// holdWhile holds a request until limit after its arrival at most. Only a change that Deps.Changes
-// announces may make pending false.
+// holdWhile holds a request while pending returns true, but no longer than limit after its arrival.
+// pending is called again only after Deps.Changes announces a change, so it must depend on nothing
+// else.
 func (h *Handlers) holdWhile(ctx context.Context, r *protocol.Request, limit time.Duration, pending func() bool) {
 	deadline := r.Received.Add(limit)
 	h.holdUntil(ctx, r.Header.Key, deadline, func() time.Time {
@@ -167,7 +171,8 @@ func (h *Handlers) hold(ctx context.Context, key int16, until time.Time, wait fu
 		metric.WithAttributes(attribute.String("api", kmsg.NameForKey(key)), attribute.String("outcome", outcome)))
 }
 
-// takeover is a watchable partition that this broker is taking over.
+// takeover lets a long poll watch a partition that this broker is still taking over, in place of
+// the partition's log.
 type takeover struct {
 	handlers *Handlers
 	key      int16 // of the request
@@ -181,7 +186,8 @@ type takeover struct {
 func (t takeover) Watch(changed chan<- struct{}) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() {
-		_, _ = t.handlers.holdForTakeover(ctx, t.key, t.topic, t.index, t.until) // the next pass gets the result
+		// The result is dropped, because the long poll looks the partition up again when it wakes.
+		_, _ = t.handlers.holdForTakeover(ctx, t.key, t.topic, t.index, t.until)
 		select {
 		case changed <- struct{}{}:
 		case <-ctx.Done():
