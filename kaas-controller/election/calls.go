@@ -17,9 +17,10 @@ type calls struct {
 
 func newCalls() *calls { return &calls{permits: make(chan struct{}, maxCalls)} }
 
-// lane makes the calls of one loop, for one goroutine. A call waits for an earlier one that has timed
-// out. Otherwise each retry would queue behind all earlier ones and time out too, so that a slow file
-// server never recovers from a stall.
+// lane runs the file calls of one loop, one at a time. Only one goroutine may use it. If a call has
+// timed out, the next one first waits for it to return, for up to lostAfter. Otherwise each retry
+// would queue behind all earlier ones and time out too, so that a slow file server never recovers
+// from a stall.
 type lane struct {
 	calls     *calls
 	abandoned chan struct{} // closed when the last failed call has returned

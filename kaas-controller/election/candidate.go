@@ -87,9 +87,10 @@ func (e *Election) campaign(ctx context.Context) error {
 	return nil
 }
 
-// listingInterval is short from the reset of a session until the next session, because every broker,
-// even the successor itself, finds the new controller by a listing. On a slow volume, the listings
-// leave half of the time to the claim.
+// listingInterval returns the time until the next listing. It is short from the reset of a session
+// until the next session, because every broker, even the successor itself, finds the new controller
+// by a listing. The short interval is at least as long as the last listing took, so that a slow
+// volume has half of its time left for the claim.
 func (e *Election) listingInterval(last view) time.Duration {
 	if e.expectsFailover() && !e.options.InSession() {
 		return max(failoverPollInterval, last.took)

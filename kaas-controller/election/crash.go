@@ -45,6 +45,8 @@ func (c *crashEvidence) expectsFailover(now time.Time) bool {
 // noteRefusal records that the controller's port has refused a connection. It reports whether that
 // shows a crash.
 func (c *crashEvidence) noteRefusal(controller Controller, brokers []Life, now time.Time) bool {
+	// c.refuser is still the controller of the previous refusal. If that process is alive, the
+	// previous refusal came from a firewall, and this one may too.
 	refuserLives := slices.ContainsFunc(brokers, func(b Life) bool {
 		return b.Node == c.refuser.Node && b.Incarnation == c.refuser.Incarnation && !b.Still
 	})

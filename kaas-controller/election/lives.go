@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// beatsBehind is how often another heartbeat changes before one that did not counts as stalled.
+// beatsBehind is how many times another broker must renew its heartbeat before an unchanged one
+// counts as stopped; see Life.Still.
 const beatsBehind = 3
 
 // Life is a broker's heartbeat, as it was seen lately.

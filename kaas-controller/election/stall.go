@@ -17,8 +17,8 @@ const (
 	maxHeartbeatAge = time.Hour
 )
 
-// HeartbeatAge is the time since this broker last wrote its heartbeat quickly for the third time in
-// a row, capped at an hour. The active controller needs it for Options.PeerHeartbeat.
+// HeartbeatAge is the time since this broker's last fast heartbeat that was at least the third fast
+// one in a row, capped at an hour. The active controller needs it for Options.PeerHeartbeat.
 func (e *Election) HeartbeatAge() time.Duration {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -14,10 +14,10 @@ const (
 	// refusalTimeout applies when its address also refuses connections, or denies being the
 	// controller.
 	refusalTimeout = 1500 * time.Millisecond
-	// turn is added for each broker with a lower node id.
+	// turn is the extra wait for each broker that may claim before this one; see placeOf.
 	turn = 500 * time.Millisecond
-	// crashTurn replaces all three after a crash. It can be shorter than turn, because the reset of
-	// the sessions reaches all brokers at the same moment.
+	// crashTurn replaces turn after a crash, when neither timeout applies. It can be shorter than
+	// turn, because the reset of the sessions reaches all brokers at the same moment.
 	crashTurn = 100 * time.Millisecond
 )
 
@@ -25,8 +25,8 @@ const (
 	// maxGap caps the time that counts between two listings. A listing that hung is no evidence
 	// against the controller.
 	maxGap = time.Second
-	// claimReads bounds, in listings, the time from a candidate's last listing until other brokers
-	// can see its claim.
+	// claimReads is the most time from a candidate's last listing until other brokers can see its
+	// claim. Like crashReads and slowReads, it is a multiple of the time that one listing takes.
 	claimReads = 3
 	// crashReads is claimReads from the moment of a crash. The candidate first finishes its listing,
 	// and makes another.
@@ -72,7 +72,8 @@ type vacancy struct {
 	// doubles the time that the next one is given: a claim syncs twice, and where that takes longer
 	// than heartbeatTimeout, two brokers would replace each other's claims forever.
 	overtaken int
-	// aliveAfter is when the last listing began after which the controller renewed its heartbeat.
+	// aliveAfter is the latest time after which the controller is known to have been alive: the
+	// start of the listing before the one that showed its last renewal.
 	aliveAfter time.Time
 	claimedAt  time.Time // when the highest claim was first seen
 }
@@ -93,6 +94,7 @@ func (v *vacancy) note(now view) (alive bool) {
 		v.accounted = max(v.accounted, now.controller.epoch)
 		v.overtaken = 0
 	case now.claimed > before.claimed && before.claimed > v.accounted:
+		// A new claim has replaced one that had not written its first heartbeat.
 		v.overtaken = min(v.overtaken+1, maxOvertaken)
 	}
 
@@ -128,7 +130,9 @@ func (v *vacancy) remaining(self heartbeat, probed probe, lastInLine bool, broke
 	case !last.hasController:
 		// The controller has resigned or stopped, or there has never been one.
 		timeout = 0
-		if lastInLine { // one more turn, because brokers do not read at the same moment
+		if lastInLine {
+			// It waits for the turns of all brokers, and for one more, because they do not list the
+			// directory at the same moment.
 			place += len(brokers) + 1
 		}
 	case probed.crashed.After(v.aliveAfter):

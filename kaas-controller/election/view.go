@@ -56,7 +56,8 @@ func read(cluster *clusterdir.Dir, heartbeats *clusterdir.Subdir) (view, error) 
 	return v, nil
 }
 
-// newest returns the newer one of two heartbeats, and keeps the other with the former ones.
+// newest returns the newer of the heartbeats known and s, and adds the older one to v.former. If
+// found is false, there is no known heartbeat yet, and it returns s.
 func (v *view) newest(known heartbeat, found bool, s heartbeat) heartbeat {
 	if !found {
 		return s

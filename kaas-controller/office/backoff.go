@@ -51,8 +51,9 @@ func isFault(reason assignment.Standby) bool {
 		reason == assignment.Slow || reason == assignment.WriteErrors
 }
 
-// fenced doubles the wait if the broker has lost partitions. Otherwise the wait only restarts, so
-// that it does not grow far beyond the time between two failures.
+// fenced records that the broker has been fenced after a failure. From repeatedFailures on, it must
+// wait, and only a failure that has cost it partitions doubles the wait. Other failures just
+// restart the wait, so that it does not grow far beyond the time between two failures.
 func (b *backoff) fenced(lostPartitions bool) {
 	if lostPartitions || b.count < repeatedFailures {
 		b.count++

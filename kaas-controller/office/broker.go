@@ -15,7 +15,7 @@ type broker struct {
 	mustProbe bool      // it ended by a reset, so the broker's port must be probed
 	heard     time.Time // its last message, or else the start of this term
 
-	reported bool   // said is valid; until then, the assignment is trusted
+	reported bool   // its process has sent a report; until then, the assignment is trusted
 	said     Report // the last report
 
 	gone string // why its process is known to be dead; empty if it is not
@@ -23,7 +23,8 @@ type broker struct {
 
 	silent bool // its session has timed out
 	cutOff bool // it is silent, but its directory heartbeat continues
-	// alikeAt is when clients last reached both it and the controller, or neither.
+	// alikeAt is the last time at which clients reached both this broker and the controller, or
+	// neither of them; see reachDiffers.
 	alikeAt time.Time
 
 	fencedIn assignment.Version // the first version that shows it fenced, or zero
@@ -57,5 +58,6 @@ func (b *broker) end(err error) {
 	}
 }
 
-// leads reports whether a broker may be assigned partitions, or keep them.
+// leads reports whether a broker is known and not fenced, so that it may be assigned partitions or
+// keep them. It does not say that the broker leads any now. b may be nil.
 func (b *broker) leads() bool { return b != nil && b.State != assignment.Fenced }

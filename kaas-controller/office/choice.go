@@ -33,7 +33,9 @@ func (o *Office) Assign(ctx context.Context, leaders map[Key]int32) error {
 	}
 }
 
-// takeChoices returns what administrators have chosen. Of two choices the later one counts.
+// takeChoices returns the leaders that administrators have chosen, by partition. If two choices
+// name one partition, the later one counts. The choices stay in loop.followed until answer is
+// called.
 func (o *Office) takeChoices() map[Key]int32 {
 	o.loop.followed = append(o.loop.followed, o.choices...)
 	o.choices = nil

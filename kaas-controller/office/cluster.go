@@ -8,13 +8,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/balancer"
 )
 
-// cluster collects the balancer's input. The slots are separate, because each move interrupts their
-// groups and transactions, and clients do not choose coordinators by rack.
+// cluster collects the balancer's input from the tables. It also applies the administrators'
+// choices of leaders, and forgets the moves that have finished.
 //
-// It also takes the administrators' choices, and forgets the moves that have finished.
+// The first table has the slots, which are the coordinator's partitions. They are balanced apart
+// from the topics and without racks: each move of a slot interrupts its groups and transactions,
+// and clients do not choose coordinators by rack.
 func (o *Office) cluster(all []table, now time.Time) balancer.Cluster {
 	c := o.describeBrokers()
-	c.Separate = 1 // the first table has the slots
+	c.Separate = 1 // the number of tables that are balanced apart
 	chosen := o.takeChoices()
 	eligible := map[string][]int32{} // by volume
 	leaving := 0                     // the partitions that a drain has yet to move
@@ -35,6 +37,7 @@ func (o *Office) cluster(all []table, now time.Time) balancer.Cluster {
 				CountsFor: countsFor(*row),
 				Former:    formerOwner(*row, now),
 			}
+			// A new choice goes before an existing pin. A partition that stays pinned is not drained.
 			to, isChosen := chosen[t.key(p)]
 			switch {
 			case isChosen && o.keepsPinned(to, volume, part.Eligible, c):
@@ -79,10 +82,11 @@ func (o *Office) describeBrokers() balancer.Cluster {
 			// It is fenced, or already listed.
 		case b.State == assignment.Alive && !b.available():
 			c.Away = append(c.Away, id)
-		case b.rank() >= rankFailing:
+		case b.rank().failsWrites():
 			// Its partitions are offline, so all move at once.
-		case b.rank() >= rankRecovered || b.rank() == rankUnstable:
-			// It will not be back soon, and its rack may share the cause.
+		case b.rank().isLongAbsence():
+			// A drain normally keeps partitions in their rack. This broker will not be back soon, and
+			// its rack may share the cause, so the balancer is not told the rack.
 			delete(c.Racks, id)
 			c.Leaving = append(c.Leaving, id)
 		default:
@@ -93,12 +97,16 @@ func (o *Office) describeBrokers() balancer.Cluster {
 }
 
 // keepsPinned reports whether a partition on a volume stays with the broker that it is pinned to.
+// It stays with a broker that is Away. Otherwise both of these must be true:
+//
+//   - The broker may get partitions, or is a standby for a minor reason only; see rank.keepsPins.
+//   - The broker can write to the volume, or no broker is eligible for that volume.
 func (o *Office) keepsPinned(id int32, volume string, eligible []int32, c balancer.Cluster) bool {
 	if slices.Contains(c.Away, id) {
 		return true
 	}
 	b := o.brokers[id]
-	minorStandby := slices.Contains(c.Leaving, id) && b.available() && b.rank() < rankDrained
+	minorStandby := slices.Contains(c.Leaving, id) && b.available() && b.rank().keepsPins()
 	if !slices.Contains(c.Brokers, id) && !minorStandby {
 		return false
 	}
@@ -106,7 +114,9 @@ func (o *Office) keepsPinned(id int32, volume string, eligible []int32, c balanc
 	return canWrite || len(eligible) == 0
 }
 
-// addLoads lets overloaded brokers shed. It must follow sampleLoads for the same assignment.
+// addLoads gives the balancer the loads of brokers and partitions, and marks the partitions that
+// may move off an overloaded broker. It must follow sampleLoads for the same assignment, because it
+// indexes the tables by the partitions that were sampled.
 func (o *Office) addLoads(c *balancer.Cluster, all []table, now time.Time) {
 	c.Loads = map[int32]float64{}
 	shedding := map[int32]bool{}
@@ -121,8 +131,11 @@ func (o *Office) addLoads(c *balancer.Cluster, all []table, now time.Time) {
 		for p, weight := range o.loop.weights[t.topic] {
 			row := t.next[p]
 			part := &c.Partitions[i][p]
-			if weight.shed.IsZero() && part.CountsFor != nil {
-				weight.shed = row.Moved.Time // under an earlier controller
+			// Only a move for load sets CountsFor. If this controller remembers no such move, an earlier
+			// one has made it, and the cooldown counts from the time in the assignment.
+			shedByEarlierController := weight.shed.IsZero() && part.CountsFor != nil
+			if shedByEarlierController {
+				weight.shed = row.Moved.Time
 			}
 			part.Weight = weight.value
 			part.Sheddable = shedding[row.Assigned] && now.Sub(weight.shed) >= shedCooldown

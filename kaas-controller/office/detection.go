@@ -115,6 +115,7 @@ func (o *Office) judge(b *broker) (assignment.BrokerState, string) {
 		// Until its first report, the last known state is trusted.
 		return b.State, b.why
 	case b.State == assignment.Fenced && len(b.said.Led) > 0 && !b.knowsOfFence():
+		// It still leads partitions, and stays fenced until it knows that it must renew them.
 		return b.State, b.why
 	case b.said.Stalled && o.loop.dirHeartbeats.liveness(b.ID) == still:
 		return assignment.Fenced, "one of its file calls hangs"

@@ -30,8 +30,9 @@ func isPastDNSWait(row assignment.Broker) bool {
 	return row.State == assignment.Alive && row.Standby == ""
 }
 
-// entry is the broker as the assignment shows it. A new process counts as waiting until it has
-// reported otherwise, or the next controller would take its wait as waived.
+// entry returns the broker's row for the assignment. A new process is shown as waiting for DNS
+// caches until it has reported otherwise. Without that reason in the row, the next controller would
+// take the wait as waived.
 func (b *broker) entry() assignment.Broker {
 	row := b.Broker
 	mayBeWaiting := !b.dnsWaitWaived && (!b.reported || b.waitsForDNS())

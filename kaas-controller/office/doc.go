@@ -8,5 +8,14 @@
 // broker can. Unless Options.ReportOnly forbids it, it also moves them from brokers that are much
 // slower than another, have a broken link, or fail repeatedly.
 //
+// The package uses these terms:
+//
+//   - A slot is a partition of the coordinator, which stores groups, offsets and transactions.
+//   - A fenced broker counts as dead, and loses all its partitions.
+//   - A standby is a live broker that leads only if no better one is available; see rank.
+//   - A drain moves the partitions of a broker away, a few at a time.
+//   - An overloaded broker sheds partitions: some of them move to brokers with less load.
+//   - A pinned partition stays with the broker that an administrator has chosen.
+//
 // This package never creates, changes or deletes a topic.
 package office

@@ -9,8 +9,9 @@ import (
 )
 
 const (
-	// EvidenceWindow is the time of which a broker reports how much it has lost to waits and errors.
-	// The longest outage is left out once it is over, so that a single one counts only while it lasts.
+	// EvidenceWindow is the period that a broker's reports of losses cover. A loss is the time
+	// within it that the broker has spent on waits and errors. The longest outage is left out once
+	// it is over, so that a single one counts only while it lasts.
 	EvidenceWindow = 5 * time.Minute
 	// EvidenceStep is the resolution of Evidence.Recent.
 	EvidenceStep = 10 * time.Second
@@ -75,6 +76,9 @@ type subject struct {
 
 // losses returns the loss of each subject that a broker has measured, with the standby reason that it
 // would give.
+//
+// A volume can have two entries: the loss that the broker has measured, and an estimate from the
+// fields that older releases report too. evidenceOf chooses between them.
 func (r *Report) losses() map[subject]loss {
 	all := map[subject]loss{}
 	if r.Evidence != nil {
@@ -100,8 +104,8 @@ func (r *Report) losses() map[subject]loss {
 type peak struct {
 	time  time.Duration // the highest recent value
 	until time.Time
-	// The loss was negligible for the whole window before cleanAt, as far as this controller knows,
-	// and was last significant at lossyAt.
+	// lossyAt is when the loss was last at least negligible. cleanAt is the last time at which it
+	// had been below that for a whole EvidenceWindow, as far as this controller knows.
 	cleanAt, lossyAt time.Time
 }
 
@@ -126,8 +130,8 @@ func (b *broker) recordLosses(r *Report, now time.Time) {
 	}
 }
 
-// evidenceOf returns the input of findSuspects. A broker that cannot write is better than no other,
-// whatever its past.
+// evidenceOf returns the input of findSuspects. It leaves out blocked brokers: one that cannot
+// write now must not count as better than another, whatever its past.
 func (o *Office) evidenceOf(ids []int32, now time.Time) (all []brokerEvidence) {
 	// If one broker does not measure its losses, all volumes are compared by estimates.
 	estimated := slices.ContainsFunc(ids, func(id int32) bool { return o.brokers[id].said.Evidence == nil })

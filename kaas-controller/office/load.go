@@ -36,7 +36,9 @@ type PartitionLoad struct {
 	Weight int64
 }
 
-// average is an exponential moving average of one sample per LoadInterval, corrected for its start.
+// average is an exponential moving average of one sample per LoadInterval. filled is the total
+// weight of the samples so far, and grows from 0 towards 1. Dividing by it keeps a young average
+// from being biased towards 0.
 type average struct{ value, filled float64 }
 
 func (a *average) add(sample float64) {
@@ -108,8 +110,10 @@ func (o *Office) sampleLoads(a *assignment.Assignment, now time.Time) bool {
 	return overloaded && complete && now.Sub(o.loop.stableSince) >= shedDelay
 }
 
-// collectLoads returns the listed partitions, and starts each broker's total with its other ones.
-// complete is false if an available broker reports no load, as those of older releases do.
+// collectLoads returns the reported weights of the partitions in each Load.Heaviest. It resets each
+// broker's total to the average of its remaining, unlisted load, to which sampleLoads then adds the
+// partitions. complete is false if an available broker reports no load, as those of older releases
+// do.
 func (o *Office) collectLoads() (reported map[Key]int64, complete bool) {
 	reported = map[Key]int64{}
 	complete = true
@@ -140,7 +144,8 @@ func (o *Office) findOverloaded(now time.Time) (found bool) {
 		mean += o.brokers[id].load.total / float64(len(eligible))
 	}
 	for id, b := range o.brokers {
-		// After an idle time, the average would take many minutes to reach the minimum.
+		// The latest report counts too, because after an idle time the average would take many
+		// minutes to reach MinLoad.
 		busy := b.said.Load != nil && max(int64(b.load.total), b.said.Load.Total) > o.options.MinLoad
 		if !busy || b.load.total <= overloadFactor*mean || !slices.Contains(eligible, id) {
 			b.load.overSince = time.Time{}

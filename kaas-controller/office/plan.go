@@ -95,7 +95,8 @@ func (o *Office) assign(all []table, now time.Time) {
 		t := all[m.Topic]
 		row := &t.next[m.Partition]
 
-		// Every move ends CountsFor. A move for load sets it again below, to the first origin.
+		// origin is the broker that had the partition before its first move for load. Every move
+		// clears CountsFor, and a move for load sets it to origin again below.
 		origin := cmp.Or(countsFor(*row), &m.From)
 		if countsFor(*row) != nil {
 			moved := *row.Moved
@@ -154,8 +155,9 @@ func countsFor(row assignment.Partition) *int32 {
 	return row.Moved.CountsFor
 }
 
-// formerOwner returns assignment.Move.Former, unless it has expired. The time of the move may be from
-// the clock of an earlier controller. A wrong one changes only which partitions a broker gets.
+// formerOwner returns assignment.Move.Former, or nil if the move is older than returnTime. The time
+// of the move may come from the clock of an earlier controller. That is harmless, because a wrong
+// time changes only which partitions a broker gets.
 func formerOwner(row assignment.Partition, now time.Time) *int32 {
 	if row.Moved == nil || now.Sub(row.Moved.Time) >= returnTime {
 		return nil
@@ -163,8 +165,9 @@ func formerOwner(row assignment.Partition, now time.Time) *int32 {
 	return row.Moved.Former
 }
 
-// formerAfter returns assignment.Move.Former for a partition that moves. The first broker that has lost
-// it keeps that role through further moves, for as long as it cannot lead the partition.
+// formerAfter returns the new assignment.Move.Former of a partition that moves: the broker that
+// should get it back later, or nil. That is the first broker that has lost the partition. It stays
+// so through further moves, until it is eligible again, gets the partition, or is removed.
 func (o *Office) formerAfter(m balancer.Move, c *balancer.Cluster) *int32 {
 	before := c.Partitions[m.Topic][m.Partition]
 	former := cmp.Or(before.Former, &m.From)

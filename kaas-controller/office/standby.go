@@ -8,25 +8,38 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// confirmTime is how long findSuspects must name a broker. The others report a common fault meanwhile.
+// confirmTime is how long findSuspects must name a broker before that counts as a fault. If all
+// brokers have the fault, the others report it within this time, and the suspicion ends.
 const confirmTime = 3 * time.Second
 
-// rank orders brokers by their fitness to lead. Only those of the lowest available rank lead.
+// rank orders brokers by their fitness to lead, the fittest first. Of the available brokers, only
+// those with the lowest rank lead.
 type rank int
 
 const (
-	rankOrdinary rank = iota
+	rankOrdinary rank = iota // it is no standby
 	rankOutsideRacks
 	rankUnstable
 	rankWaitingForDNS
 	rankNoAddress
-	rankDrained   // from here on, pinned partitions leave too
-	rankRecovered // from a fault of its storage, but still in its backoff
-	rankSlow
-	rankFailing
-	rankBlocked // it cannot write now
-	rankBlockedOnVolume
+	rankDrained         // it is drained, or unreachable for other brokers
+	rankRecovered       // a fault of its storage has ended, but its backoff has not
+	rankSlow            // its storage has a fault now, but it reports no failing writes
+	rankFailing         // its storage has a fault now, and it reports failing writes
+	rankBlocked         // it cannot write to the default volume, and another broker can
+	rankBlockedOnVolume // the same for the volume in question; only eligible uses it
 )
+
+// keepsPins reports whether a broker keeps the partitions that are pinned to it, even as a standby.
+// An administrator's choice outweighs the reasons below rankDrained.
+func (r rank) keepsPins() bool { return r < rankDrained }
+
+// failsWrites reports whether a broker's writes fail or hang now.
+func (r rank) failsWrites() bool { return r >= rankFailing }
+
+// isLongAbsence reports whether a broker is a standby because it is unstable, or because its
+// storage has or had a fault. Such a broker is not expected to lead again soon.
+func (r rank) isLongAbsence() bool { return r >= rankRecovered || r == rankUnstable }
 
 func (b *broker) rank() rank {
 	if b.blocked() {
@@ -54,7 +67,7 @@ func (b *broker) rank() rank {
 		}
 	case assignment.Drained, assignment.Unreachable:
 	}
-	return rankDrained // also for the reasons of later releases
+	return rankDrained // also for a reason that only a later release knows
 }
 
 // available reports whether a broker can be given partitions now.
@@ -62,8 +75,9 @@ func (b *broker) available() bool {
 	return b.State == assignment.Alive && b.inSession() && b.reported && !b.silent
 }
 
-// uses reports whether a broker has a volume. One that is offline is left to compareWrites, unless
-// the broker is too old to probe its volumes.
+// uses reports whether a broker has a volume. A volume that has gone offline still counts, because
+// compareWrites decides whether that is this broker's fault. For a release that does not probe its
+// volumes, only online ones count.
 func (b *broker) uses(volume string) bool {
 	_, known := b.writes[volume]
 	return b.said.online(volume) || (known && len(b.said.Probes) > 0)
@@ -110,7 +124,9 @@ func (o *Office) updateStandbys(now time.Time) {
 		oldCount := b.backoff.count
 		wasErratic := b.erratic
 
-		// A controller that could not write may have made itself a standby without storing that.
+		// A broker that was a suspect before needs no confirmTime. Early in a term, that is assumed
+		// of every broker with write errors: the former controller may have made itself a standby,
+		// and been unable to store that.
 		maybeUnstored := suspects[id] == assignment.WriteErrors && now.Sub(o.began) < confirmTime
 		known := b.backoff.reason != "" || maybeUnstored
 		b.confirm(suspects[id], known, now)
@@ -151,7 +167,9 @@ func (o *Office) needsStandbys() (needed bool) {
 	return needed
 }
 
-// confirm sets the broker's fault from the result of findSuspects. A known suspect needs no confirmTime.
+// confirm sets b.fault. reason is the result of findSuspects, and becomes the fault once it has
+// lasted for confirmTime, or at once if the broker is a known suspect. A blocked broker always has
+// a fault.
 func (b *broker) confirm(reason assignment.Standby, known bool, now time.Time) {
 	if reason == "" {
 		b.worseSince = time.Time{}

@@ -16,7 +16,8 @@ const (
 	// standbyFactor multiplies the loss of a standby, so that a loss near a threshold does not move
 	// partitions back and forth.
 	standbyFactor = 2
-	// waitFactor is how many times the waits of its ends a link must lose to be blamed itself.
+	// A link is blamed only if its loss is more than waitFactor times what either of its brokers
+	// has waited; see badLink.
 	waitFactor = 2
 	// minSpan is the shortest time over which brokers are compared.
 	minSpan = 3 * EvidenceStep
@@ -26,8 +27,8 @@ const (
 type brokerEvidence struct {
 	id         int32
 	controller bool
-	standby    bool // for its faults
-	idle       bool // a standby at its own request
+	standby    bool // it is a standby because of its faults
+	idle       bool // it is a standby at its own request
 
 	incarnation int64         // a broker with a higher one has started later
 	observed    time.Duration // it has been measuring for at least this long
@@ -37,15 +38,16 @@ type brokerEvidence struct {
 	links  map[int32]time.Duration
 }
 
-// loss is a part of EvidenceWindow.
+// loss is the time within EvidenceWindow that a broker has lost to waits and errors, on one volume
+// or on its timer.
 type loss struct {
 	time   time.Duration
 	reason assignment.Standby // empty if the broker only knows that its writes succeed
 	unsure bool               // the true loss may be far higher
-	fallen time.Duration      // from its highest value within peakTime
+	fallen time.Duration      // how far time is below its highest value of the last peakTime
 
 	recent []time.Duration // as in Evidence.Recent; older releases report none
-	age    time.Duration   // since the controller saw it begin, for those releases
+	age    time.Duration   // how long ago the controller saw it begin; used if recent is empty
 }
 
 // within returns the most that may have been lost in the last span.
@@ -59,12 +61,15 @@ func (l loss) within(span time.Duration) time.Duration {
 // findSuspects returns the brokers that should be standbys for their history, with the reasons. It
 // is pure. At least one broker is never a suspect.
 //
-// The most recent time is compared first. A suspect is left out of all longer spans,
-// so its good past does not count against brokers that have recovered.
+// It compares the brokers' losses over spans of time that end now, from minSpan up to
+// EvidenceWindow. A broker that is a suspect for one span is left out of all longer ones, so that
+// its good past does not count against brokers that have recovered. Last, it compares the links
+// between the remaining brokers.
 func findSuspects(all []brokerEvidence) map[int32]assignment.Standby {
 	suspects := map[int32]assignment.Standby{}
 	rest := slices.Clone(all) // the brokers that are no suspects so far
-	// This shortcut matters, because the function runs after every report.
+	// Only a broker with an intolerable loss can be a suspect, and usually there is none. Skipping
+	// the spans then matters, because the function runs after every report.
 	lossy := slices.DeleteFunc(slices.Clone(all), brokerEvidence.tolerable)
 	for span := minSpan; span <= EvidenceWindow && len(lossy) > 0; span += EvidenceStep {
 		found := map[int32]assignment.Standby{}
@@ -96,6 +101,7 @@ func (w brokerEvidence) weigh(lost time.Duration) time.Duration {
 	return lost
 }
 
+// tolerable reports whether all losses of this broker are too small to make it a suspect.
 func (w brokerEvidence) tolerable() bool {
 	for _, l := range w.losses {
 		if w.weigh(l.time) >= tolerated {
@@ -105,8 +111,9 @@ func (w brokerEvidence) tolerable() bool {
 	return true
 }
 
-// worseThanAny returns the reason of the highest loss in the last span that another broker clearly
-// does not have.
+// worseThanAny returns why this broker is a suspect for the last span, or the empty reason. A loss
+// counts if it is intolerable and at least one other broker is clearly better on the same subject.
+// The highest such loss gives the reason.
 func (w brokerEvidence) worseThanAny(all []brokerEvidence, span time.Duration) assignment.Standby {
 	var worst loss
 	for subject, own := range w.losses {
@@ -142,12 +149,18 @@ func (w brokerEvidence) isBetterThan(suspect brokerEvidence, subject string, the
 	return w.hasObserved(suspect, theirs, span) && betterFactor*lost < suspect.weigh(theirs.time)
 }
 
-// hasObserved reports whether this broker was measuring during a suspect's loss in the span.
+// hasObserved reports whether this broker was measuring during a suspect's loss in the span. If it
+// was not, its own low loss proves nothing.
 func (w brokerEvidence) hasObserved(suspect brokerEvidence, l loss, span time.Duration) bool {
 	switch {
-	case len(l.recent) == 0: // a standby's loss may be older than this controller
-		return span >= l.age && (w.observed >= l.age || w.incarnation <= suspect.incarnation || suspect.standby)
-	case suspect.standby: // rounded up, or its oldest loss would drop out and return with each step
+	case len(l.recent) == 0:
+		// An older release does not report when it lost the time, so l.age stands in. For a standby any
+		// observer suffices, because its loss may be older than this controller.
+		startedNoLater := w.incarnation <= suspect.incarnation
+		return span >= l.age && (w.observed >= l.age || startedNoLater || suspect.standby)
+	case suspect.standby:
+		// The observed time is rounded up to a whole step. Otherwise the standby's oldest loss would
+		// drop out and return with each step.
 		return w.observed > span-EvidenceStep
 	default:
 		return w.observed >= min(span, suspect.observed-confirmTime)
@@ -184,7 +197,8 @@ func endsOfBadLinks(all []brokerEvidence, shared time.Duration) (ends []int32) {
 	}
 }
 
-// sharedLinkLoss is what even the best link has lost. A single link has none to compare with.
+// sharedLinkLoss returns the loss of the best link, which counts as common to all links. With two
+// brokers there is no second link to compare with, and it returns 0.
 func sharedLinkLoss(all []brokerEvidence) time.Duration {
 	if len(all) <= 2 {
 		return 0
@@ -209,14 +223,16 @@ func lossToLeaving(all []brokerEvidence) (lost time.Duration) {
 	return lost
 }
 
-// badLink excuses a link if the waits of one of its ends explain the loss: a frozen broker answers no
-// probe.
+// badLink reports whether the link between two brokers has lost significantly more than shared, the
+// loss common to all links. A link is excused if the waits of one of its brokers explain the loss,
+// because a frozen broker answers no probe.
 func badLink(a, b brokerEvidence, shared time.Duration) bool {
 	lost := max(a.links[b.id], b.links[a.id])
 	significant := max(a.weigh(lost), b.weigh(lost)) >= max(tolerated, betterFactor*shared)
 	return significant && lost > waitFactor*max(a.waited(), b.waited())
 }
 
+// waited returns the most time that this broker has lost to pauses or to one slow volume.
 func (w brokerEvidence) waited() time.Duration {
 	longest := w.losses[""].within(EvidenceWindow) // frequent pauses count as a single outage
 	for _, l := range w.losses {

@@ -35,7 +35,8 @@ type writeState struct {
 
 func (w writeState) failing(now time.Time) bool { return now.Sub(w.failedAt) < outageGap }
 
-// recordWrites must run before r replaces the broker's last report.
+// recordWrites updates the broker's writeState of each volume from a report. It must run before r
+// replaces b.said, because writeFailures compares the two.
 func (b *broker) recordWrites(r *Report, now time.Time) {
 	unmeasured := func(p Probe) bool { return p.Latency == 0 && p.Streak == 0 }
 	for volume, failed := range b.writeFailures(r) {
@@ -43,8 +44,9 @@ func (b *broker) recordWrites(r *Report, now time.Time) {
 		if now.Sub(w.reportedAt) >= sessionTimeout && now.After(w.healthySince) {
 			w.healthySince = now // it may have had failures that it could not report
 		}
-		// Brokers do not see the end of a common fault at the same moment, and a new one needs
-		// time to notice a hang.
+		// Successes count against other brokers only from one ProbeInterval after a failure,
+		// because brokers do not see the end of a common fault at the same moment. The same applies
+		// to a new broker, which needs that time to notice a hang.
 		if failed || (!known && slices.ContainsFunc(r.Probes, unmeasured)) {
 			w.healthySince = now.Add(ProbeInterval)
 		}
@@ -75,7 +77,8 @@ func (b *broker) writeFailures(r *Report) map[string]bool {
 		}
 	}
 	for _, p := range r.Probes {
-		// Failing stays set for minutes after recurring errors, but then Streak no longer grows.
+		// An error is new only if Streak has grown since the last report. Failing alone does not
+		// tell, because it stays set for minutes after recurring errors.
 		old := slices.ContainsFunc(b.said.Probes, func(last Probe) bool {
 			return last.Volume == p.Volume && last.Failing && last.Streak >= p.Streak
 		})
@@ -113,8 +116,9 @@ func (o *Office) compareWrites(now time.Time) {
 	}
 }
 
-// writesDuring reports whether some broker has been healthy for writeTimeout of an outage. If the
-// volume has never been online for the failing broker, one that has never failed on it suffices.
+// writesDuring reports whether some available broker has written to a volume without failure for
+// writeTimeout of another broker's outage. If the volume has never been online for the failing
+// broker, any broker that has never failed on it suffices.
 func (o *Office) writesDuring(outage writeState, volume string) bool {
 	for _, other := range o.brokers {
 		w, known := other.writes[volume]
@@ -139,7 +143,9 @@ func (o *Office) writesDuring(outage writeState, volume string) bool {
 // blocked reports whether a broker should lead nothing, because only others can write.
 func (b *broker) blocked() bool { return b.writes[assignment.DefaultVolume].blocked }
 
-// hasNewOutage is false for a long outage, or one unmounted volume would stop all balancing.
+// hasNewOutage reports whether writes to some volume have failed within peakTime, in an outage that
+// is younger than longOutage. Older outages are left out, or one unmounted volume would stop all
+// balancing.
 func (b *broker) hasNewOutage(now time.Time) bool {
 	for _, w := range b.writes {
 		if now.Sub(w.failedAt) < peakTime && now.Sub(w.failedSince) < longOutage {
@@ -149,10 +155,12 @@ func (b *broker) hasNewOutage(now time.Time) bool {
 	return false
 }
 
-// leaving reports whether a broker's request for a drain is granted. A lost mount is compared like
-// any other write error.
+// leaving reports whether a broker has asked for a drain, and the request is granted. A request
+// because of a lost mount waits while the broker's writes fail and it is not blocked yet. As with
+// any other write error, all brokers may have the same fault.
 func (b *broker) leaving(now time.Time) bool {
 	undecided := b.State == assignment.Alive && b.writes[assignment.DefaultVolume].failing(now) && !b.blocked()
 	mountLost := b.said.Evidence != nil && b.said.Evidence.MountLost
-	return b.said.Draining && !(undecided && mountLost)
+	postponed := undecided && mountLost
+	return b.said.Draining && !postponed
 }
