@@ -14,7 +14,9 @@ func withoutDist(context.Context, *repository, io.Writer) error { return nil }
 func TestProgramHasTheChecksumsOfItsTags(t *testing.T) {
 	const script = "scripts/local-origin.sh"
 	s := smallRepository(t)
-	s.write(t, script, shell{dir: "../.."}.read(t, script))
+	for _, file := range []string{script, "scripts/require-bash.sh"} {
+		s.write(t, file, shell{dir: "../.."}.read(t, file))
+	}
 	s.write(t, product+"/main.go", "package main\nimport _ \""+pathPrefix+"lib\"\nfunc main() {}\n")
 	s.run(t, "chmod +x "+script+" && touch "+product+"/go.{work,sum} && git add . && git commit -qm program")
 	releaseAfter := func(change string) (head string) {
