@@ -176,6 +176,31 @@ func TestAnOlderManifestDoesNotReplaceALostOne(t *testing.T) {
 	})
 }
 
+func TestRepairWithoutAManifestReportsADamagedJournal(t *testing.T) {
+	for _, records := range []int{1, 5} { // with one, no intact entry names the partition
+		inBubble(t, fmt.Sprint(records), func(t *testing.T) {
+			b := newBroker(t, newDisk(), true)
+			p, other := b.create("p"), b.create("other")
+			for range records {
+				b.produce(other, -1, 20)
+				b.produce(p, -1, 20)
+			}
+			b.produce(other, -1, 20)
+			disk := b.stop(vfs.SurviveNone)
+			rewrite(t, disk, find(t, disk, storage.JournalDir, ".journal")[0], func(data []byte) []byte {
+				end := bytes.LastIndex(data, []byte("other")) - 27 // of the last entry of p
+				copy(data[end-110:end], bytes.Repeat([]byte{0xAB}, 110))
+				return data
+			})
+			remove(t, disk, find(t, disk, "p", "manifest.00000001")[0])
+			report := newBroker(t, disk, true).repair("p").Repaired()
+			if !report.EndUnknown || report.NextOffset < int64(records) {
+				t.Errorf("the repair of %d acknowledged records gives %+v", records, report)
+			}
+		})
+	}
+}
+
 func TestDamagedJournalEntryStopsOnlyItsPartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBroker(t, newDisk(), true)

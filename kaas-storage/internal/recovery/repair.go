@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -274,8 +275,7 @@ func (r *repairPlan) readJournals(journals *ForeignJournals, path string, fence 
 // searchJournals sets r.journal from the journal with the partition's highest leader epoch. Among
 // several of those, it chooses the one that reaches the highest offset.
 //
-// Damage does not stop the search and is not reported. Without the manifest, nothing shows that the
-// partition was bound to the damaged journal.
+// Without the manifest, the partition may have been bound to any journal, so the damage of each counts.
 func (r *repairPlan) searchJournals(journals *ForeignJournals, path string, fence bool) error {
 	names, err := journals.listJournals()
 	if err != nil {
@@ -283,16 +283,17 @@ func (r *repairPlan) searchJournals(journals *ForeignJournals, path string, fenc
 	}
 	newest := int32(-1)
 	for _, name := range names {
-		err := journals.read(name, fence, func(index *journal.Index) error {
+		var records journal.Records
+		err := journals.read(name, fence, func(index *journal.Index) (err error) {
 			epoch := index.LastEpoch(path)
-			records, err := index.Read(path, epoch, 0)
+			records, err = index.Read(path, epoch, 0)
 			if epoch > newest || (epoch == newest && records.End > r.journal.End) {
 				r.journal = records
 				newest = epoch
 			}
 			return err
 		})
-		if err != nil && logdir.AsDamage(err) == nil {
+		if err := r.noteJournalDamage(cmp.Or(err, hiddenEnd(name, records))); err != nil {
 			return err
 		}
 	}
@@ -302,17 +303,27 @@ func (r *repairPlan) searchJournals(journals *ForeignJournals, path string, fenc
 	return nil
 }
 
-// readJournal sets r.journal from the named journal. Damage that may have cost the partition its
-// last records becomes a finding, and makes the end of the log unknown.
+// readJournal sets r.journal from the named journal.
 func (r *repairPlan) readJournal(journals *ForeignJournals, named manifest.JournalReference, fence bool) error {
 	err := journals.read(named.Name, fence, func(index *journal.Index) (err error) {
 		r.journal, err = index.Read(named.Partition, int32(r.old.Epoch), r.old.FirstLocal())
 		return err
 	})
-	damage := (*logdir.CorruptionError)(nil)
-	if err == nil && r.journal.EndUnknown {
-		err = journalDamage(named.Name, r.journal.Damage)
+	return r.noteJournalDamage(cmp.Or(err, hiddenEnd(named.Name, r.journal)))
+}
+
+// hiddenEnd returns the damage of a journal that may have cost a partition its last records, or nil.
+func hiddenEnd(name string, records journal.Records) error {
+	if !records.EndUnknown {
+		return nil
 	}
+	return journalDamage(name, records.Damage)
+}
+
+// noteJournalDamage makes a finding of damage, after which the end of the log is unknown. It
+// returns any other error.
+func (r *repairPlan) noteJournalDamage(err error) error {
+	damage := (*logdir.CorruptionError)(nil)
 	if !errors.As(err, &damage) {
 		return err
 	}
