@@ -228,6 +228,9 @@ suite-kubernetes-nodes: $(KAFKAS)/4.3.1/.complete ## Cuts off, powers off and dr
 suite-kubernetes-ipv6: ## Installs the chart on an IPv6-only node of rigs/k8s-rig
 	@scripts/test-kubernetes.sh ipv6
 
+suite-kubernetes-newest: $(KAFKA)/.complete ## Runs the kubernetes suite with a newer API server, which it compiles
+	@KAFKA_HOME=$(ROOT)/$(KAFKA) scripts/test-kubernetes.sh newest
+
 suite-kubernetes-upgrade: ## Upgrades the last release on rigs/k8s-rig and rolls it back, under load
 	@scripts/test-kubernetes.sh upgrade
 

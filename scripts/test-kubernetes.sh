@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# test-kubernetes.sh [build|nodes|upgrade|ipv6|FLAG...]: installs the chart on a real Kubernetes and runs
+# test-kubernetes.sh [build|nodes|upgrade|ipv6|newest|FLAG...]: installs the chart on a real Kubernetes and runs
 # kaas-k8s/tests there, with these flags of a Go test binary. "build" only installs the programs of
 # rigs/k8s-rig: from conda-forge where micromamba is present, else by compiling them.
 # "nodes" runs only the tests of node failures and DNS caches, "upgrade" those of a rollback, and
-# "ipv6" that of an IPv6-only node, each always on the rig.
+# "ipv6" that of an IPv6-only node, each always on the rig. "newest" runs the tests of a change there
+# with the API server that rigs/k8s-rig/mods/kubernetes pins, which is newer than conda-forge's.
 # For the other tests, a machine without cgroup v1 uses kind.
 # KUBECONFIG            a cluster to use instead of the rig; see kaas-k8s/tests/README.md
 # KAAS_KEEP_KUBERNETES  1 leaves the rig or kind up, or the tests' objects in the cluster
@@ -188,6 +189,11 @@ test_ipv6() {
   run_on_rig "an IPv6-only node" -test.run '^TestIPv6Only$' "$@"
 }
 
+test_newest() {
+  "$rig/build.sh" newest
+  KAAS_RIG_APISERVER=kube-apiserver-newest TIER=change test_on_rig "$@"
+}
+
 test_on_cluster() {
   local program context timed=$PWD/scripts/timed.sh
   PATH=$home/bin:$PATH
@@ -218,6 +224,8 @@ elif [[ ${1:-} == upgrade ]]; then
   test_upgrade "${@:2}"
 elif [[ ${1:-} == ipv6 ]]; then
   test_ipv6 "${@:2}"
+elif [[ ${1:-} == newest ]]; then
+  test_newest "${@:2}"
 elif [[ -n ${KUBECONFIG:-} ]]; then
   test_on_cluster "$@"
 elif has_cgroup_v1; then
