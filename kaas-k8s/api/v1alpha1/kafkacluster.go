@@ -32,7 +32,7 @@ type KafkaCluster struct {
 	Spec KafkaClusterSpec `json:"spec"`
 	// Whether clients are served, and where they connect. The operator and the
 	// active controller write it. Until then, Ready is Unknown.
-	// +kubebuilder:default={conditions: {{type: "Ready", status: "Unknown", reason: "NoOperator", lastTransitionTime: "1970-01-01T00:00:00Z", message: "no operator has reported yet. If this lasts, its pod cannot start (image, quota, Pod Security, no node), or cannot reach the Kubernetes API server (egress policy); see kubectl describe replicasets,pods -l app.kubernetes.io/component=operator"}}}
+	// +kubebuilder:default={conditions: {{type: "Ready", status: "Unknown", reason: "NoOperator", lastTransitionTime: "1970-01-01T00:00:00Z", message: "no operator has reported yet. If this lasts, its pod cannot start (image, quota, LimitRange, Pod Security, no node), or cannot reach the Kubernetes API server (egress policy); see kubectl describe replicasets,pods -l app.kubernetes.io/component=operator"}}}
 	Status KafkaClusterStatus `json:"status,omitzero"`
 }
 

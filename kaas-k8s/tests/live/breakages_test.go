@@ -48,6 +48,7 @@ func breakages() []breakage {
 			namespace: "balancer", values: "listeners[0].name=a,listeners[0].port=9092,listeners[0].type=loadbalancer",
 			cause: `AddressPending.*has no load balancer yet: no controller for load balancers`,
 		},
+		{namespace: "service", after: "delete service kaas-bootstrap", cause: `ServiceMissing.*Service kaas-bootstrap does not exist`},
 		{namespace: "job", values: "storage.repair=true", cause: `JobFailed.*kaas-repair has failed.*exited with code \d+: \w`},
 	}
 }

@@ -240,3 +240,17 @@ func TestWarningsFollowTheConditions(t *testing.T) {
 	f.converge()
 	f.equal("after the repair", f.status().Warnings+f.blocked(), "VolumeAlmostFull")
 }
+
+func TestDeletedServiceOfTheChartIsNamed(t *testing.T) {
+	names := []string{"kaas-bootstrap", "kaas-brokers"}
+	for i, deleted := range names {
+		f := withOneOfTwoBrokers(t,
+			object("apps/v1", "StatefulSet", "kaas", "labels: {}", "spec: {replicas: 2, serviceName: kaas-brokers}"),
+			object("v1", "Service", names[1-i], "labels: {}", "spec: {}"))
+		f.expectReason("ServiceMissing", "Service "+deleted+" does not exist")
+
+		f.create(object("v1", "Service", deleted, "labels: {}", "spec: {}"))
+		f.converge()
+		f.expectReason("ListenersReady", "")
+	}
+}

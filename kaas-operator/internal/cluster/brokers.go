@@ -60,7 +60,8 @@ func (p *pass) observeBrokers(status *v1alpha1.KafkaClusterStatus, leaseIsStale 
 		p.problemf(unready, "no broker is ready; %s", first.text)
 	case leaseIsStale:
 		p.problemf(v1alpha1.ReasonNoController, "no broker has renewed the Lease kaas-controller for 30 s: the brokers cannot reach "+
-			"the Kubernetes API server, or cannot elect a controller on their volume; kaas status in a broker's pod says which")
+			"the Kubernetes API server, lack the chart's Role or RoleBinding, or cannot elect a controller on their volume; "+
+			"kaas status in a broker's pod says which")
 	case leaderless > 0:
 		p.problemf(reasonLeaderless, "%d of %d partitions have no leader; the other conditions say why", leaderless, status.Partitions)
 	}

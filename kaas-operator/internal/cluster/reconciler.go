@@ -117,6 +117,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	p.releaseReplicas(ctx)
 	p.diagnose(ctx)
 	p.observeBrokers(&changed.Status, r.leaseIsStale.Load())
+	p.checkChartServices(ctx)
 	conditions := p.checkAuthorities(ctx, &changed.Status, r.CASecret, r.ClientsCASecret)
 	if p.stale {
 		return reconcile.Result{RequeueAfter: retryStale}, nil

@@ -29,6 +29,7 @@ const (
 	reasonCertificatePending = "CertificatePending"
 	reasonCertificateExpired = "CertificateExpired"
 	reasonRouteNotAccepted   = "RouteNotAccepted"
+	reasonServiceMissing     = "ServiceMissing"
 	reasonNameConflict       = "NameConflict"
 	reasonFieldsLost         = "FieldsLost"
 	reasonFailed             = "ReconcileFailed"

@@ -567,9 +567,9 @@ spec:
               conditions:
               - lastTransitionTime: "1970-01-01T00:00:00Z"
                 message: no operator has reported yet. If this lasts, its pod cannot
-                  start (image, quota, Pod Security, no node), or cannot reach the
-                  Kubernetes API server (egress policy); see kubectl describe replicasets,pods
-                  -l app.kubernetes.io/component=operator
+                  start (image, quota, LimitRange, Pod Security, no node), or cannot
+                  reach the Kubernetes API server (egress policy); see kubectl describe
+                  replicasets,pods -l app.kubernetes.io/component=operator
                 reason: NoOperator
                 status: Unknown
                 type: Ready
