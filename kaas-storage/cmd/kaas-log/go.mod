@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270104212140-6bbd3d81285f
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270104212140-6bbd3d81285f
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270105050627-204b7fb24e4a
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270105050627-204b7fb24e4a
 )
 
 require (
