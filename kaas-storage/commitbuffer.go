@@ -18,14 +18,20 @@ const bufferAge = 30 * time.Second
 // nothing back, so there are no buffers.
 func (e *Engine) buffersOn(v *volume.Volume) bool { return e.buffers.Limit > 0 && !v.Local }
 
-// buffer copies a journaled group into its segment's write buffer, or reports false.
+// buffer copies a journaled group into its segment's write buffer. If it reports false, the caller
+// must write the group to the file. That is so for records that are acknowledged before the
+// journal's sync (writeThrough), and while a takeover could need a record of this epoch in the file
+// to notice a lost manifest (needsEvidence).
 func (c *committer) buffer(g *commitGroup, file vfs.File) bool {
 	p := c.p
 	if g.writeThrough || !p.engine.buffersOn(p.volume) || c.needsEvidence.Load() {
 		return false
 	}
 	budget := &p.engine.buffers
-	return p.volume.MayBuffer(budget.Used()+g.bytes) && g.segment.Buffer(budget, file, g.buffers, g.position, g.bytes)
+	if !p.volume.MayBuffer(budget.Used() + g.bytes) {
+		return false // the volume has too little space reserved to write the buffers out later
+	}
+	return g.segment.Buffer(budget, file, g.buffers, g.position, g.bytes)
 }
 
 // scheduleBufferSyncLocked starts the timer for the sync of the write buffer, unless it is running.
@@ -43,7 +49,8 @@ func (c *committer) scheduleBufferSyncLocked() {
 	})
 }
 
-// bufferDueLocked reports whether the commit of g must sync the write buffer, for its age or size.
+// bufferDueLocked reports whether the commit of g must sync the write buffer: its timer has
+// expired, it has outgrown one sync, or other partitions need its share of the memory.
 func (c *committer) bufferDueLocked(g *commitGroup) bool {
 	size := g.segment.Buffered()
 	return c.unsynced.bufferExpired || size > c.largestSync() || c.p.engine.buffers.Crowded(size, g.bytes)

@@ -46,7 +46,7 @@ type metrics struct {
 	remote remoteMetrics
 }
 
-// Slices, so that passing them allocates nothing on the commit path.
+// These attributes are slices, so that passing them allocates nothing on the commit path.
 var (
 	directPath    = []metric.AddOption{metric.WithAttributes(attribute.String("path", "direct"))}
 	journaledPath = []metric.AddOption{metric.WithAttributes(attribute.String("path", "journaled"))}
@@ -63,8 +63,8 @@ func newMetrics(provider metric.MeterProvider) (*metrics, error) {
 		provider = noop.NewMeterProvider()
 	}
 	meter := provider.Meter("github.com/kaas-rs/kaas/kaas-storage")
-	// From a fast disk's sync to a file server that was restarted. Those of the API are made for
-	// milliseconds.
+	// The buckets reach from a fast disk's sync to the restart of a file server. OpenTelemetry's
+	// default buckets assume milliseconds, and would put nearly every value into the first one.
 	seconds := metric.WithExplicitBucketBoundaries(.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60)
 	m := metrics{meter: meter}
 	var errs [20]error
@@ -114,6 +114,8 @@ func (m *metrics) takeover(ctx context.Context, d time.Duration) {
 	m.takeovers.Record(ctx, d.Seconds())
 }
 
+// commit records a group commit. The path is "direct" if the commit has synced its own segment,
+// whichever claim it has checked. A commit without a sync has no path.
 func (m *metrics) commit(ctx context.Context, kind commitKind, d time.Duration, size int64) {
 	m.commits.Record(ctx, d.Seconds())
 	m.bytes.Add(ctx, size)
@@ -126,11 +128,14 @@ func (m *metrics) commit(ctx context.Context, kind commitKind, d time.Duration, 
 	}
 }
 
+// sync records the time of a sync. The volume's account of bandwidth needs the same measurement.
 func (m *metrics) sync(ctx context.Context, v *volume.Volume, d time.Duration) {
 	m.syncs.Record(ctx, d.Seconds())
 	v.Bandwidth.NoteSync(d)
 }
 
+// check records the time of a claim check. The volume uses it to decide whether checks may overlap
+// with later commits.
 func (m *metrics) check(ctx context.Context, v *volume.Volume, d time.Duration) {
 	m.checks.Record(ctx, d.Seconds())
 	v.Overlap.Checked(d)
@@ -144,7 +149,8 @@ func (m *metrics) traffic(ctx context.Context, v *volume.Volume, usage bandwidth
 	}
 }
 
-// compaction counts one that has ended; what it kept only counts when it is in use.
+// compaction records a compaction that has ended. The bytes of a failed one do not count, because
+// its output is discarded.
 func (m *metrics) compaction(ctx context.Context, d time.Duration, stats compaction.Stats, err error) {
 	outcome := "ok"
 	if err != nil {
@@ -172,10 +178,13 @@ func (o journalObserver) Checked(took time.Duration) {
 	o.engine.metrics.check(o.engine.ctx, o.volume, took)
 }
 
+// Resized gets the growth of the journal after a write, or a negative delta after trimming.
 func (o journalObserver) Resized(delta int64) {
+	written := max(delta, 0)
 	o.volume.Space.Journaled.Add(delta)
-	o.volume.Bandwidth.Count(bandwidth.Journal, max(delta, 0))
-	o.volume.Space.Charge(max(delta, 0)) // Append has counted the segment's bytes
+	o.volume.Bandwidth.Count(bandwidth.Journal, written)
+	// Journaled records take space twice, and Append has charged only their copy in the segment.
+	o.volume.Space.Charge(written)
 	o.engine.metrics.journalSize.Add(o.engine.ctx, delta, o.attributes)
 }
 

@@ -19,17 +19,21 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// This file copies a partition's files for a move to another volume; move.go has the protocol.
+// Segment files only grow, so a copy is a prefix of its original, and each round appends the rest.
+// Nobody reads the copies before the move is decided, so an unfinished one is only garbage.
+
 // copyChunk is how many bytes are read and written at once, at most.
 const copyChunk = 1 << 20
 
 // fileCopy is a file in the directory that a partition moves to.
 type fileCopy struct {
 	name     string
-	file     vfs.File // nil while it is closed
-	made     bool     // the file has been created
-	size     int64    // bytes written so far
-	unsynced bool
-	pieces   pace.Writer
+	file     vfs.File    // nil while it is closed
+	made     bool        // the file has been created
+	size     int64       // bytes written so far
+	unsynced bool        // it was written since its last sync
+	pieces   pace.Writer // divides the writes into turns of the target's bandwidth
 }
 
 func (m *mover) copyOf(name string) *fileCopy {
@@ -68,7 +72,9 @@ func (m *mover) round(ctx context.Context) error {
 	for i, s := range segments {
 		err := m.copySegment(ctx, s)
 		if err == nil {
-			_, err = s.NewestTimestamp() // see mover.manifest
+			// The segment remembers the result, so that mover.manifest makes no file call for it
+			// while appends are paused.
+			_, err = s.NewestTimestamp()
 		}
 		if logdir.IsGone(err) && !slices.Contains(*m.p.segments.Load(), s) {
 			continue
@@ -154,7 +160,11 @@ type boundedFile struct {
 func (f boundedFile) Sync() error { return f.call(f.file.Sync) }
 
 func (f boundedFile) WriteAt(data []byte, position int64) (int, error) {
-	if err := f.call(func() error { _, err := f.file.WriteAt(data, position); return err }); err != nil {
+	write := func() error {
+		_, err := f.file.WriteAt(data, position)
+		return err
+	}
+	if err := f.call(write); err != nil {
 		return 0, err
 	}
 	return len(data), nil
@@ -162,7 +172,8 @@ func (f boundedFile) WriteAt(data []byte, position int64) (int, error) {
 
 // write appends to a copy, which it makes or opens.
 func (m *mover) write(ctx context.Context, c *fileCopy, data []byte) error {
-	if !m.target.Spare(int64(len(data)), false) {
+	const essential = false // a move must leave the target's last space to appends
+	if !m.target.Spare(int64(len(data)), essential) {
 		return fmt.Errorf("%s: %w", m.o.Dir.Path(), ErrStorageFull)
 	}
 	if c.file == nil {
@@ -186,22 +197,25 @@ func (m *mover) open(ctx context.Context, c *fileCopy) error {
 		open = m.o.Dir.OpenWrite
 	}
 	var file vfs.File
-	err := m.call(ctx, m.target, func() error {
+	openFile := func() error {
 		opened, err := open(c.name)
 		if err == nil {
 			file = opened
 		}
 		return err
-	}, func() {
-		if file != nil {
-			_ = file.Close() // the caller has stopped waiting
-		}
-	})
-	if err == nil {
-		c.file = file
-		c.made = true
 	}
-	return err
+	// A call that hangs can still succeed after the move has stopped waiting for it.
+	closeAbandoned := func() {
+		if file != nil {
+			_ = file.Close()
+		}
+	}
+	if err := m.call(ctx, m.target, openFile, closeAbandoned); err != nil {
+		return err
+	}
+	c.file = file
+	c.made = true
+	return nil
 }
 
 func (m *mover) failed(op string, c *fileCopy, err error) error {
@@ -298,7 +312,9 @@ func (m *mover) pace(ctx context.Context) error {
 		return nil
 	}
 	rate := float64(m.o.BytesPerSecond)
-	debt := -m.credit.Refill(rate, math.Inf(1))
+	// write has spent the credit, so a negative balance is the bytes that were copied too early.
+	balance := m.credit.Refill(rate, math.Inf(1))
+	debt := -balance
 	return retry.Sleep(ctx, time.Duration(debt/rate*float64(time.Second)))
 }
 
@@ -315,8 +331,8 @@ func (m *mover) close() {
 			_ = c.Close() // all data that matters was synced
 		}
 	}
-	if m.p.engine.start(closeAll) != nil {
-		closeAll()
+	if err := m.p.engine.start(closeAll); err != nil {
+		closeAll() // a closed engine starts no goroutine
 	}
 }
 
@@ -341,24 +357,28 @@ func (m *mover) copySaved(ctx context.Context) error {
 	return nil
 }
 
+// copySavedFile copies chunks until one is short, or the file is gone.
 func (m *mover) copySavedFile(ctx context.Context, c *fileCopy) error {
 	for n := copyChunk; n == copyChunk; {
 		data := make([]byte, copyChunk)
 		position := c.size
-		err := m.call(ctx, m.p.volume, func() error { // each call opens the file, because one that hangs is left behind
+		// Each call opens the file itself, so that an abandoned call also closes it.
+		err := m.call(ctx, m.p.volume, func() error {
 			file, err := m.p.dir.Open(c.name)
 			if err != nil {
 				return err
 			}
 			defer file.Close()
-			if n, err = file.ReadAt(data, position); errors.Is(err, io.EOF) {
+			n, err = file.ReadAt(data, position)
+			if errors.Is(err, io.EOF) {
 				return nil
 			}
 			return err
 		})
 		if logdir.IsGone(err) {
 			break
-		} else if err != nil {
+		}
+		if err != nil {
 			return &StorageError{Op: "read", Path: m.p.dir.Path() + "/" + c.name, Err: err}
 		}
 		if err := m.write(ctx, c, data[:n]); err != nil {

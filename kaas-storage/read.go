@@ -70,16 +70,22 @@ func (o ReadOptions) cut(readable, first int64) int64 {
 func (p *Partition) Read(offset int64, o ReadOptions) (*Section, error) {
 	for {
 		if p.isRemote(offset) {
-			section, next, err := p.tier.reader.read(offset, o)
-			if next == 0 {
+			section, afterGap, err := p.tier.reader.read(offset, o)
+			if afterGap == 0 {
 				return section, err
 			}
-			offset = next // the log has a gap, and the read continues after it
-		} else if s := p.loader.coldSegment(offset, o); s != nil {
-			return p.loader.read(&p.loader.files, s, offset, o)
-		} else if section, err := p.readFiles(offset, o); !errors.Is(err, ErrNotCached) {
-			return section, err
+			offset = afterGap // the remote segments have a gap at offset
+			continue
 		}
+		// Records that a file server would have to send are loaded in the background.
+		if s := p.loader.coldSegment(offset, o); s != nil {
+			return p.loader.read(&p.loader.files, s, offset, o)
+		}
+		section, err := p.readFiles(offset, o)
+		if errors.Is(err, ErrNotCached) {
+			continue // local retention has just removed the file, so offset is now remote
+		}
+		return section, err
 	}
 }
 
@@ -237,15 +243,21 @@ func readSegment(s *segment.Segment, offset, limit int64, o ReadOptions) (*Secti
 // filler is an empty batch with which a mirror covers offsets that its source lacks.
 func (p *Partition) readWithoutFillers(offset int64, o ReadOptions) (*Section, *[]*segment.Segment, error) {
 	for {
-		// Compaction drops fillers and appends add them, so one bound is loaded before the read and
-		// the other after it.
+		// Fillers exist only from cleaned, below which compaction has dropped them, to fillersEnd.
+		// Compaction raises the lower bound, so it is loaded before the read. Appends raise the
+		// upper one, so it is loaded afterwards. Then the range has every filler of the section.
 		cleaned := p.cleaned.Load()
 		section, segments, err := p.read(offset, o)
-		if section == nil || offset >= p.mirror.fillersEnd.Load() || section.segment.End.Load() <= cleaned {
+		if section == nil {
+			return nil, segments, err
+		}
+		mayHaveFillers := offset < p.mirror.fillersEnd.Load() && section.segment.End.Load() > cleaned
+		if !mayHaveFillers {
 			return section, segments, err
 		}
 		// A section that begins with a filler becomes empty, and the loop reads again after it.
-		if offset, err = section.omitFillers(); section.size > 0 {
+		offset, err = section.omitFillers()
+		if section.size > 0 {
 			return section, segments, nil // the next read reports an error after these batches
 		}
 		section.Release()

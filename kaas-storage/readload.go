@@ -148,6 +148,10 @@ func (l *loader) tick() {
 // read returns the result of a load for the request o.Loads. Until there is one, it returns
 // ErrNotCached, and starts a load if none runs and the limits allow it. s is the segment of offset,
 // or nil for the remote store.
+//
+// A load passes through three places. It runs in loader.loads, where all requests for its offset
+// find it. It stays there after its end. The first request that can use its result then moves it
+// to that request's Loads.taken.
 func (l *loader) read(from *source, s *segment.Segment, offset int64, o ReadOptions) (*Section, error) {
 	if o.MaxBytes <= 0 && !o.AtLeastOneBatch {
 		return nil, nil
@@ -162,54 +166,72 @@ func (l *loader) read(from *source, s *segment.Segment, offset int64, o ReadOpti
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	switch d := l.loads[key]; {
-	case d == nil: // a load starts below
-	case errors.Is(d.err, ErrRemote): // stays until it expires, which is the backoff for the store
-		return nil, d.err
-	case d.ended:
-		section, valid := d.result(o, limit)
-		if valid && section == nil && d.section != nil {
-			return nil, nil // this response is full, and the next request takes the section
-		}
+	d := l.loads[key]
+	if d == nil {
+		return nil, l.startLocked(key, s, o, limit)
+	}
+	if errors.Is(d.err, ErrRemote) {
+		return nil, d.err // the load stays until it expires, which is the backoff for the store
+	}
+	if !d.ended {
+		return nil, l.joinLocked(d, s, request)
+	}
+	section, valid := d.result(o, limit)
+	if !valid { // the load does not answer this read, which allows more or sees a longer log
 		delete(l.loads, key)
-		if valid {
-			request.take(l.p, d)
-			return section, d.err
-		}
-	case s != nil && time.Since(d.since) >= l.p.engine.options.IODeadline:
-		// A load from a file server hangs; those from the store have their own timeouts. Only one
-		// request in each IODeadline gets the error, or clients would retry in a loop. The load no
-		// longer counts against Loads.MaxBytes, because no timer would wake the polls that it blocks.
+		return nil, l.startLocked(key, s, o, limit)
+	}
+	if section == nil && d.section != nil {
+		return nil, nil // this response is full, and the next request takes the section
+	}
+	delete(l.loads, key)
+	request.take(l.p, d)
+	return section, d.err
+}
+
+// joinLocked returns the error for a request that finds its load running: ErrNotCached, or
+// ErrStalled if the load hangs on a file server. Loads from the store have their own timeouts.
+func (l *loader) joinLocked(d *load, s *segment.Segment, request *Loads) error {
+	if s != nil && time.Since(d.since) >= l.p.engine.options.IODeadline {
+		// Only one request in each IODeadline gets the error, or clients would retry in a loop. The
+		// load no longer counts against Loads.MaxBytes, because no timer would wake the polls that
+		// it blocks.
 		d.since = time.Now()
 		d.size = 0
 		err := s.WrapError(segment.OpReadLog, ErrStalled)
-		request.take(l.p, &load{loadKey: key, err: err})
-		return nil, err
-	default: // the load is still running
-		if time.Since(d.since) < slowLoad {
-			request.bytes += d.size
-		}
-		return nil, ErrNotCached
+		request.take(l.p, &load{loadKey: d.loadKey, err: err})
+		return err
 	}
-	if from.free == 0 || request.bytes >= int64(max(request.MaxBytes, 1)) {
-		return nil, ErrNotCached
+	if time.Since(d.since) < slowLoad {
+		request.bytes += d.size
+	}
+	return ErrNotCached
+}
+
+// startLocked starts a load, unless the source or the request is at its limit. In both cases it
+// returns ErrNotCached, and another error only if the engine is closed.
+func (l *loader) startLocked(key loadKey, s *segment.Segment, o ReadOptions, limit int64) error {
+	request := o.Loads
+	if key.source.free == 0 || request.bytes >= int64(max(request.MaxBytes, 1)) {
+		return ErrNotCached
 	}
 	d := &load{loadKey: key, segment: s, options: o, limit: limit, done: make(chan struct{}), since: time.Now()}
-	d.options.Loads = nil
+	d.options.Loads = nil // the load itself may block
 	if s != nil {
-		d.size = max(min(int64(max(o.MaxBytes, minLoadBytes)), s.Committed.Load()), 1)
+		wanted := int64(max(o.MaxBytes, minLoadBytes))
+		d.size = max(min(wanted, s.Committed.Load()), 1)
 	}
 	if err := l.p.engine.start(func() { l.run(d) }); err != nil {
-		return nil, err
+		return err
 	}
 	if l.loads == nil {
 		l.loads = map[loadKey]*load{}
 	}
 	l.loads[key] = d
-	from.free--
+	key.source.free--
 	request.started = append(request.started, d)
 	request.bytes += d.size
-	return nil, ErrNotCached
+	return ErrNotCached
 }
 
 // take keeps the result of a load for this request, which may read the same offset again.

@@ -91,20 +91,26 @@ func DescribeRemote(ctx context.Context, store remote.Store, prefix string) (Rem
 	return recovery.DescribeRemote(ctx, store, prefix)
 }
 
-// HasUnexpiredFiles reports whether the volume may have a record within Config.RetentionAge.
+// HasUnexpiredFiles reports whether the volume may have a record within Config.RetentionAge. If the
+// files cannot be read, it may.
 //
 // Deprecated: PlanRemoteRestore no longer needs it.
 func (p *Partition) HasUnexpiredFiles() bool {
 	end := p.logEnd.Load()
-	expired := int64(0)
+	expired := int64(0)                 // the offset below which all records are too old
 	now := p.engine.options.Clock.Now() // the clock of a restored volume resumes at its backup
 	err := p.withFiles(func() (err error) {
 		if c := p.Config(); c.Delete {
-			expired, err = expiredEnd(*p.segments.Load(), c.RetentionAge, -1, end, now)
+			const noSizeLimit = -1
+			expired, err = expiredEnd(*p.segments.Load(), c.RetentionAge, noSizeLimit, end, now)
 		}
 		return err
 	})
-	return err != nil || max(expired, p.tier.current().FirstLocal()) < end
+	if err != nil {
+		return true
+	}
+	firstUnexpiredLocal := max(expired, p.tier.current().FirstLocal())
+	return firstUnexpiredLocal < end
 }
 
 // SettleTransactions ends the open transactions of a restored partition, which no coordinator will
@@ -121,12 +127,14 @@ func (p *Partition) SettleTransactions(ctx context.Context, commitDecided func(P
 		if open.TransactionStart < 0 {
 			continue
 		}
+		// Records are uploaded only after their transaction has ended. So one that is open although
+		// it begins in the remote store was left open by a recovery from that store, whose indexes
+		// list it as aborted.
+		beginsInStore := open.TransactionStart < p.tier.current().LastRun().End
 		result := recovery.DecideOutcome(recovery.Evidence{
-			MarkerExpected: p.Following(),
-			// Only decided transactions are uploaded, so this one is from a recovery from the
-			// store.
-			AbortIndexed:  open.TransactionStart < p.tier.current().LastRun().End,
-			CommitDecided: commitDecided(open),
+			MarkerExpected: p.Following(), // the mirror's source will send it
+			AbortIndexed:   beginsInStore,
+			CommitDecided:  commitDecided(open),
 		})
 		if result == recovery.OutcomeOpen {
 			continue

@@ -56,45 +56,50 @@ var errMissingSegment = errors.New("a remote segment is missing")
 // those that follow it on the same page without a gap. With an error it returns no segments. If the
 // object is absent or truncated, the error is errMissingSegment.
 func (t *tiering) listServed(ctx context.Context, v manifest.TierView, offset int64, pageSize int) (served []RemoteSegment, err error) {
-	store := t.store
-	prefix := t.prefix
-	if store == nil {
+	if t.store == nil {
 		return nil, errNoStore
 	}
+	// Keys begin with a segment's end offset. The store also has objects that are not part of the
+	// log, such as the uploads of fenced leaders, and the search skips those.
 	after := t.keysAbove(offset)
-	next := offset
-	later := 0               // listed segments of the log that do not continue served
+	next := offset           // the offset that the next segment of served must have
+	beyondGap := 0           // listed segments of the log that do not continue served
 	gapEnd := v.FirstLocal() // where the log has records again, for the error message
 	// The wanted key usually comes first among those of the log. The exception is the last segment
 	// of a run that was cut (TierView.Cut): its key keeps its old end, and can sort after later
 	// segments. So the search gives up only after a whole page of those.
-	for later < remote.PageSize {
-		page, err := store.List(ctx, prefix, after, pageSize)
+	for beyondGap < remote.PageSize {
+		page, err := t.store.List(ctx, t.prefix, after, pageSize)
 		if err != nil {
 			return nil, err
 		}
-		for _, o := range page {
-			switch s, valid := manifest.ParseListed(prefix, o); {
-			case valid && v.Serves(s.RemoteKey, next):
-				served, next = append(served, s), v.EndOf(s.RemoteKey)
-			case valid && v.Contains(s.RemoteKey):
-				later++
+		for _, object := range page {
+			after = object.Key
+			s, isSegment := manifest.ParseListed(t.prefix, object)
+			if !isSegment {
+				continue
+			}
+			if v.Serves(s.RemoteKey, next) {
+				served = append(served, s)
+				next = v.EndOf(s.RemoteKey)
+			} else if v.Contains(s.RemoteKey) {
+				beyondGap++
 				gapEnd = min(gapEnd, s.Base)
 			}
-			after = o.Key
 		}
 		if whole := v.BeforeTruncated(served); len(whole) > 0 {
 			return whole, nil
 		}
-		if len(served) > 0 || len(page) < pageSize {
+		if len(served) > 0 { // the object of offset exists, but is truncated
+			gapEnd = min(gapEnd, v.EndOf(served[0].RemoteKey))
 			break
 		}
-		pageSize = remote.PageSize
+		if len(page) < pageSize { // the listing has ended
+			break
+		}
+		pageSize = remote.PageSize // the caller's small page was not enough
 	}
-	if len(served) > 0 { // it is truncated
-		gapEnd = min(gapEnd, v.EndOf(served[0].RemoteKey))
-	}
-	return nil, fmt.Errorf("%w: no whole object in %s has offset %d; %s", errMissingSegment, prefix, offset, adviseOnGap(v, offset, gapEnd))
+	return nil, fmt.Errorf("%w: no whole object in %s has offset %d; %s", errMissingSegment, t.prefix, offset, adviseOnGap(v, offset, gapEnd))
 }
 
 // adviseOnGap tells the operator what to do about the missing offsets [offset, end). It suggests

@@ -37,7 +37,8 @@ func (o *Office) cluster(all []table, now time.Time) balancer.Cluster {
 				CountsFor: countsFor(*row),
 				Former:    formerOwner(*row, now),
 			}
-			// A new choice goes before an existing pin. A partition that stays pinned is not drained.
+			// An administrator's choice of a leader pins the partition, and replaces an earlier pin.
+			// A pin that keepsPinned refuses is not passed on, so the balancer may move the partition.
 			to, isChosen := chosen[t.key(p)]
 			switch {
 			case isChosen && o.keepsPinned(to, volume, part.Eligible, c):
@@ -131,8 +132,9 @@ func (o *Office) addLoads(c *balancer.Cluster, all []table, now time.Time) {
 		for p, weight := range o.loop.weights[t.topic] {
 			row := t.next[p]
 			part := &c.Partitions[i][p]
-			// Only a move for load sets CountsFor. If this controller remembers no such move, an earlier
-			// one has made it, and the cooldown counts from the time in the assignment.
+			// CountsFor names the broker that has shed the partition, so it proves a move for load. If
+			// this controller remembers no such move, an earlier one has made it, and the cooldown
+			// counts from the time in the assignment.
 			shedByEarlierController := weight.shed.IsZero() && part.CountsFor != nil
 			if shedByEarlierController {
 				weight.shed = row.Moved.Time

@@ -8,8 +8,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// NeedsProbe reports whether a log without a volume needs CheckFencing too. On Linux, local file
-// systems fence, and Remove tests the others. But only the probe detects the caches of an NFS client.
+// NeedsProbe reports whether CheckFencing must run before a log that has no volume is opened. For
+// the other logs, it has run when their volume was opened.
+//
+// On Linux only NFS needs that. Local file systems always fence, and on other shared ones
+// Claim.Remove reports a removal that went unnoticed. But the caches of an NFS client can hide a
+// removal in a way that only CheckFencing detects.
 func NeedsProbe(dir vfs.Dir) bool {
 	description, _ := vfs.Describe(dir)
 	return strings.HasPrefix(description.Mount.Type, "nfs")

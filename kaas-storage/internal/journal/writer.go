@@ -73,8 +73,10 @@ type Writer struct {
 	dir     vfs.Dir
 	claim   vfs.Claim
 	options Options
-	witness ownWitness
-	lengths vfs.File // nil before the first recordLength
+
+	// These two let a reader tell lost entries from a journal that is merely short.
+	witness ownWitness // a name beside the journal that says which of its files must exist
+	lengths vfs.File   // says how long they must be; nil before the first recordLength
 
 	ctx     context.Context // its cause is why the writer is closed
 	cancel  context.CancelCauseFunc

@@ -18,27 +18,35 @@ type entry struct {
 	key   assignment.Key // never changes
 	label string         // never changes
 
-	since      time.Time // when it was assigned to this broker, or released to it; zero once it is open
-	place      place
-	home       assignment.Home    // where to look for it: the latest reported home, see later
-	followed   bool               // the last takeover was redirected to home, so the next one skips Plan.Vacate
-	partition  *storage.Partition // the newest that was opened; its leadership may have ended
-	leadership *leadership        // of partition
-	doubted    *storage.Partition // whose claim is being checked because of the plan
-	failure    error              // why the last attempt, or the last leadership, ended
-	attempts   int                // failures in a row
-	load       int64              // see Plan.Load; 0 once a takeover has begun
-	retry      *time.Timer
-	taking     *taking       // the takeover under way, nil if there is none
-	wanted     bool          // it is assigned to this broker
-	inherited  bool          // another broker served it until this one asked for it
-	repairing  bool          // a call of Repair is under way
-	read       bool          // it is in queue.reads
-	gone       bool          // the manager has dropped it; see endLocked
-	changed    chan struct{} // closed and replaced at each change
-	state      queueState
-	move       move
-	restored   *restoration // the last restoration of a removed segment, or nil
+	// Whether this broker should lead the partition.
+	wanted    bool      // it is assigned to this broker
+	inherited bool      // another broker served it until this one asked for it
+	since     time.Time // when it was assigned to this broker, or released to it; zero once it is open
+	gone      bool      // the manager has dropped the entry; see endLocked
+
+	// Where its files are.
+	place    place           // what the catalog says of it
+	home     assignment.Home // the newest directory that the assignment or a volume has reported
+	followed bool            // a takeover was redirected to home, so the next one skips Plan.Vacate
+	move     move            // to another volume
+
+	// Its takeover.
+	state     queueState  // whether a takeover is queued, and how urgently
+	read      bool        // it is in queue.reads, because a request other than Produce waits for it
+	load      int64       // see Plan.Load; 0 once a takeover has begun
+	taking    *taking     // the running takeover, or nil
+	repairing bool        // a call of Repair is under way
+	retry     *time.Timer // queues the next takeover after a failure
+	attempts  int         // failures in a row
+	failure   error       // why the last attempt, or the last leadership, ended
+
+	// Its newest leadership, which may have ended.
+	partition  *storage.Partition
+	leadership *leadership
+	doubted    *storage.Partition // the partition whose claim is being checked because of the plan
+	restored   *restoration       // the last restoration of a removed segment, or nil
+
+	changed chan struct{} // closed and replaced at each change
 }
 
 // leadership is one period in which this broker leads a partition. It is created before the

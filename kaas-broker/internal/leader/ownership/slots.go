@@ -9,7 +9,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Slots describe the coordinator's partitions. The catalog knows nothing of them.
+// Slots describe the coordinator's partitions, which store groups, offsets and transactions. They
+// belong to no topic, so the catalog knows nothing of them.
 type Slots struct {
 	Count  int
 	Open   func(slot int) (vfs.Dir, error) // the directory of one slot, which was made before
@@ -21,7 +22,8 @@ type Slots struct {
 	Path        func(slot int) string
 	// Replace makes an empty directory in place of a slot's lost one. It may be nil.
 	Replace func(slot int) (vfs.Dir, error)
-	// Rewrite is coordinator.Coordinator.Rewrite. It may be nil.
+	// Rewrite has the coordinator append a slot's whole state from memory, so that a repair of the
+	// older records loses nothing. It may be nil.
 	Rewrite func(ctx context.Context, slot int) error
 }
 
@@ -44,8 +46,9 @@ func (m *Manager) slotLocked(slot int) *entry {
 // Acquire waits, over failures too, until the slot is led here, and returns its partition. It is
 // the coordinator's source of slots.
 //
-// Errors: storage.ErrClosed after Shutdown, ErrUnknownPartition for a slot that does not exist, and
-// ErrTakingOver when ctx ends.
+// Errors: storage.ErrClosed after Shutdown, and ErrUnknownPartition for a slot that does not exist.
+// When ctx ends, the error is ErrElsewhere if the slot is assigned to another broker, and otherwise
+// ErrTakingOver.
 func (m *Manager) Acquire(ctx context.Context, slot int) (*storage.Partition, error) {
 	if slots := m.options.Slots; slots == nil || slot < 0 || slot >= slots.Count {
 		return nil, fmt.Errorf("coordinator partition %d: %w", slot, ErrUnknownPartition)
@@ -57,7 +60,7 @@ func (m *Manager) Acquire(ctx context.Context, slot int) (*storage.Partition, er
 			return nil, fmt.Errorf("coordinator partition %d: %w", slot, storage.ErrClosed)
 		}
 		e := m.slotLocked(slot)
-		if e == nil {
+		if e == nil { // another broker has the slot, so only a new assignment can bring it here
 			arrived := m.arrived
 			m.mu.Unlock()
 			select {
