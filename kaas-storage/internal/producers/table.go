@@ -4,6 +4,7 @@ package producers
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -164,7 +165,8 @@ func (t Table) Classify(b batch.Batch) (*BatchMark, error) {
 		return nil, nil // has no sequence
 	case b.ProducerEpoch() > p.Epoch:
 		if first != 0 {
-			return nil, logdir.ErrOutOfOrderSequence
+			return nil, fmt.Errorf("producer %d begins epoch %d at sequence %d, and not at 0: %w",
+				b.ProducerID(), b.ProducerEpoch(), first, logdir.ErrOutOfOrderSequence)
 		}
 		return nil, nil
 	}
@@ -178,7 +180,8 @@ func (t Table) Classify(b batch.Batch) (*BatchMark, error) {
 		next = nextSequence(newest.LastSequence)
 	}
 	if first != next {
-		return nil, logdir.ErrOutOfOrderSequence
+		return nil, fmt.Errorf("producer %d has sent sequence %d, but the partition expects %d: %w",
+			b.ProducerID(), first, next, logdir.ErrOutOfOrderSequence)
 	}
 	return nil, nil
 }
