@@ -16,8 +16,9 @@ faults='^Test(Cluster|Broker)OnNFS'
 # A cell's name, and its variables without KAAS_NFS_. The slowest ones start first.
 cells=(
   "long-faults     TESTS=$faults CLIENTS=3"
-  "long-others     TESTS=. SKIP=$core|$faults CLIENTS=3"
+  "long-others     TESTS=. SKIP=$core|$faults CLIENTS=3 REQUIRE_DELEGATIONS=1"
   "long-ceph       SERVER=ceph TESTS=Ceph SKIP=$core"
+  "long-ganesha    SERVER=ganesha TESTS=AcknowledgedChange|Takeovers"
   "newest-ceph     SERVER=ceph"
   "6.12-ceph       SERVER=ceph KERNEL=6.12"
   "newest-nfs4.1"

@@ -18,7 +18,9 @@ jobs:
     runs-on: ubuntu-24.04
     container:
       image: debian:12
-      options: --init # reaps the virtual machines that tests power off
+      # --init reaps the virtual machines that tests power off. The other options let the matrix
+      # mount the simulated file server with FUSE.
+      options: --init --device /dev/fuse --cap-add SYS_ADMIN --security-opt apparmor=unconfined
     timeout-minutes: ${{ inputs.minutes }}
     env:
       TIER: ${{ inputs.tier }}

@@ -28,7 +28,7 @@ func TestPerformancePage(t *testing.T) {
 		"benchmarks/share.json":        shareTable(t),
 	})
 	checkTables(t, "performance.md", map[string]string{
-		"benchmarks": "All tables were measured at " + strings.Join(origins(t), ", or at ") + ".\n",
+		"benchmarks": "All timed tables were measured at " + strings.Join(origins(t), ", or at ") + ".\n",
 	})
 	checkTables(t, "../README.md", map[string]string{"docs/benchmarks": readmeTable(t)})
 }
@@ -91,7 +91,7 @@ func checkTables(t *testing.T, name string, tables map[string]string) {
 	page := string(text)
 	for source, want := range tables {
 		marker := "<!-- generated from " + source + " -->\n"
-		place := regexp.MustCompile(regexp.QuoteMeta(marker) + `(\n(\|.*\n)+)?(\n(Data:|All tables were measured) .*\n)?`)
+		place := regexp.MustCompile(regexp.QuoteMeta(marker) + `(\n(\|.*\n)+)?(\n(Data:|All timed tables were measured) .*\n)?`)
 		if !place.MatchString(page) {
 			t.Fatalf("%s has no %q", name, marker)
 		}

@@ -14,7 +14,7 @@ import (
 
 // A machine holds the delegation of the heartbeats' directory only for moments, until the next
 // heartbeat of another broker recalls it. This test pauses the brokers to lose a machine in such a
-// moment.
+// moment. The others must serve their own partitions while their heartbeats wait for its lease.
 func TestLostDelegationOfHeartbeatsOnNFS(t *testing.T) {
 	rig := harness.FindRig(t)
 	rig.NeedDirectoryDelegations(t)
@@ -29,11 +29,13 @@ func TestLostDelegationOfHeartbeatsOnNFS(t *testing.T) {
 	for _, b := range c.Brokers {
 		b.Pause(t)
 	}
+	delegations := func() string {
+		return rig.OnServer(t, fmt.Sprintf(`grep "DELEG.*:$(stat -c %%i /srv%s) " /proc/locks || true`, heartbeats))
+	}
 	// The server withholds a directory's delegation for up to a minute after a recall.
 	testwait.Until(t, timeout, "the delegation of the heartbeats", func() bool {
 		rig.OnClient(t, machine, fmt.Sprintf("cd %s; mkdir visit; rmdir visit; ls", heartbeats))
-		delegations := rig.OnServer(t, fmt.Sprintf(`grep "DELEG.*:$(stat -c %%i /srv%s) " /proc/locks || true`, heartbeats))
-		return strings.Contains(delegations, "ACTIVE")
+		return strings.Contains(delegations(), "ACTIVE")
 	})
 	began := time.Now()
 	lost.PowerOff(t)
@@ -43,6 +45,11 @@ func TestLostDelegationOfHeartbeatsOnNFS(t *testing.T) {
 			b.Unpause(t)
 		}
 	}
+	testwait.Until(t, timeout, "a heartbeat to wait for the delegation", func() bool {
+		return strings.Contains(delegations(), "BREAKING")
+	})
+	l.awaitAckBy(survivor, time.Now())
+	rig.RequireLease(t, machine)
 	l.awaitAcks(time.Now(), lost)
 	l.logOutage(began, lost)
 	c.Settle(t)
@@ -54,5 +61,5 @@ func TestLostMachineWithoutDelegationsOnNFS(t *testing.T) {
 	rig := harness.FindRig(t)
 	rig.Need(t, harness.LinuxNFS4)
 	rig.WithholdDelegations(t)
-	TestLostMachineOnNFS(t)
+	loseMachine(t, rig, func(client int) { rig.RequireLease(t, client) })
 }

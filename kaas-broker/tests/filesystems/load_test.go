@@ -148,6 +148,16 @@ func (l *load) awaitAcks(after time.Time, excluded *harness.Broker) {
 	})
 }
 
+// awaitAckBy waits until a broker has acknowledged a record that was sent after a time.
+func (l *load) awaitAckBy(b *harness.Broker, after time.Time) {
+	l.t.Helper()
+	testwait.Until(l.t, timeout, "an acknowledgement of one broker", func() bool {
+		l.mutex.Lock()
+		defer l.mutex.Unlock()
+		return slices.ContainsFunc(l.acks, func(a ack) bool { return a.broker == b && a.sent.After(after) })
+	})
+}
+
 // awaitResults waits until a broker has answered or dropped a new request of each of its producers,
 // and so everything that they sent before.
 func (l *load) awaitResults(b *harness.Broker) {

@@ -13,7 +13,12 @@ import (
 // The active controller's machine loses power under load, so the other broker must take over both the
 // cluster directory and partitions. With directory delegations, and on CephFS, it waits for the server.
 func TestLostMachineOnNFS(t *testing.T) {
-	rig := harness.FindRig(t)
+	loseMachine(t, harness.FindRig(t), func(int) {})
+}
+
+// loseMachine calls served with the lost machine's number when all partitions take writes again.
+func loseMachine(t *testing.T, rig *harness.Rig, served func(client int)) {
+	t.Helper()
 	c := rig.StartCluster(t, 2, defaultOptions())
 	l := startLoad(t, 4, c.Brokers...)
 	lost := c.Controller(t)
@@ -23,6 +28,7 @@ func TestLostMachineOnNFS(t *testing.T) {
 	lost.PowerOff(t)
 	t.Cleanup(func() { rig.Do(t, "boot", fmt.Sprint("c", machine+1)) })
 	l.awaitAcks(time.Now(), lost)
+	served(machine + 1)
 	l.logOutage(began, lost)
 	l.expectNoLoss(survivor)
 }

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 )
@@ -11,7 +12,9 @@ const DelegationsParameter = "/sys/module/nfsv4/parameters/directory_delegations
 
 const leasesSetting = "/proc/sys/fs/leases-enable"
 
-// NeedDirectoryDelegations skips the test unless the rig's clients get them.
+// NeedDirectoryDelegations skips the test unless the rig's clients get them. With
+// KAAS_NFS_REQUIRE_DELEGATIONS=1 it fails instead, so that a kernel that renames the parameter or
+// changes its default does not switch these tests off unnoticed.
 func (r *Rig) NeedDirectoryDelegations(t testing.TB) {
 	t.Helper()
 	r.Need(t, LinuxNFS4)
@@ -19,8 +22,24 @@ func (r *Rig) NeedDirectoryDelegations(t testing.TB) {
 	readParameter := "modprobe nfsv4; cat " + DelegationsParameter + " 2>/dev/null || true"
 	onServer := r.OnServer(t, readParameter+"; cat "+leasesSetting)
 	onClient := r.Do(t, "exec", "c1", "--", "sh", "-c", readParameter)
-	if strings.Join(strings.Fields(onServer+onClient), " ") != "Y 1 Y" {
-		t.Skip("needs directory delegations: Linux 6.19 or later on the server and the clients")
+	settings := strings.Join(strings.Fields(onServer+onClient), " ")
+	if settings == "Y 1 Y" {
+		return
+	}
+	if os.Getenv("KAAS_NFS_REQUIRE_DELEGATIONS") == "1" {
+		t.Fatalf("the server's parameter, its fs.leases-enable and the client's parameter are %q, want Y 1 Y", settings)
+	}
+	t.Skip("needs directory delegations: Linux 6.19 or later on the server and the clients")
+}
+
+// RequireLease fails the test if a Linux server has ended the lease of a client, counted from 1.
+// Whatever has happened since that machine was lost has then not waited for its lease.
+func (r *Rig) RequireLease(t testing.TB, client int) {
+	t.Helper()
+	const script = `for info in $(grep -l 'address: "10.77.0.%d:' /proc/fs/nfsd/clients/*/info); do cat "$info"; done`
+	info := r.OnServer(t, fmt.Sprintf(script, 10+client))
+	if !strings.Contains(info, "status: confirmed") {
+		t.Errorf("the lease of client %d has ended:\n%s", client, info)
 	}
 }
 
