@@ -51,6 +51,7 @@ func (l losses) strands(record *kgo.Record, acknowledged time.Time) bool {
 func (o *operator) forget(topic string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	o.creations[topic]++
 	maps.DeleteFunc(o.lost, func(p partitionName, _ []gap) bool { return p.topic == topic })
 }
 

@@ -39,6 +39,9 @@ type operator struct {
 	// lost has an entry for each partition whose repair was requested: the offsets that it names.
 	lost    map[partitionName][]gap
 	repairs int
+	// creations counts how often a topic of each name was created. A slow repair's report can arrive
+	// after the next creation, and then describes a topic that no longer exists.
+	creations map[string]int
 }
 
 // gap is offsets that a repair has named as lost.
@@ -48,7 +51,10 @@ type gap struct {
 }
 
 func newOperator(c *Cluster) *operator {
-	return &operator{cluster: c, damaged: make(chan struct{}), stop: make(chan struct{}), lost: map[partitionName][]gap{}}
+	return &operator{
+		cluster: c, damaged: make(chan struct{}), stop: make(chan struct{}),
+		lost: map[partitionName][]gap{}, creations: map[string]int{},
+	}
 }
 
 // expect tells the operator of the run's one damage.
@@ -131,7 +137,9 @@ func (o *operator) repair(p *process, name partitionName) {
 		return
 	}
 	defer client.Close()
-	earlier, _ := o.losses(name)
+	o.mu.Lock()
+	earlier, creation := o.lost[name], o.creations[name.topic]
+	o.mu.Unlock()
 	for _, dryRun := range []bool{true, false} {
 		report, err := requestRepair(client.SeedBrokers()[0], adminapi.RepairRequest{Topic: name.topic, Partition: name.index, DryRun: dryRun})
 		c.Notef("repair of %v by %s, dry run %t: %+v, %v", name, p.Name, dryRun, report.Repair, err)
@@ -145,12 +153,25 @@ func (o *operator) repair(p *process, name partitionName) {
 		if end := report.NextOffset - 1; report.EndUnknown { // the repair's empty batch has that offset
 			lost = append(lost, gap{storage.OffsetRange{First: end - unknownEndJump, Last: end - 1}, report.NextOffset})
 		}
-		o.mu.Lock()
-		if o.lost[name] = lost; report.Done {
-			o.repairs++
+		if !o.record(name, creation, lost, report.Done) {
+			return
 		}
-		o.mu.Unlock()
 	}
+}
+
+// record stores what a repair has named as lost. It returns false, and stores nothing, if the topic
+// was created again after the repair began.
+func (o *operator) record(name partitionName, creation int, lost []gap, done bool) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.creations[name.topic] != creation {
+		return false
+	}
+	o.lost[name] = lost
+	if done {
+		o.repairs++
+	}
+	return true
 }
 
 func requestRepair(broker kmsg.Requestor, r adminapi.RepairRequest) (adminapi.RepairReport, error) {
