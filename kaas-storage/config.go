@@ -158,7 +158,7 @@ const (
 
 // syncDelay is the longest time that written bytes may wait for a sync.
 func (c Config) syncDelay() time.Duration {
-	if c.FlushInterval > 0 && c.FlushInterval < maxSyncDelay {
+	if c.FlushInterval >= 0 && c.FlushInterval < maxSyncDelay {
 		return c.FlushInterval
 	}
 	return maxSyncDelay

@@ -143,6 +143,31 @@ func TestPageCacheTopicSyncsWithinASecond(t *testing.T) {
 	})
 }
 
+func TestPageCacheTopicSyncsWithinItsFlushInterval(t *testing.T) {
+	for _, interval := range []time.Duration{0, time.Millisecond, 500 * time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFaulty(16 << 20)
+			b := newBench(t, f, storage.Options{})
+			b.config.FlushMessages = 1000
+			b.config.FlushInterval = interval
+			p := b.take()
+			var syncs atomic.Int32
+			f.set(func(op vfs.Op) error {
+				if op.Kind == vfs.OpSync && op.After {
+					syncs.Add(1)
+				}
+				return nil
+			})
+			appendDurable(t, p, records(t, "a", 3, 1000))
+			time.Sleep(interval + time.Microsecond)
+			synctest.Wait()
+			if syncs.Load() == 0 {
+				t.Errorf("no sync after a FlushInterval of %v", interval)
+			}
+		})
+	}
+}
+
 func TestFullVolume(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem := vfs.NewMem(48 << 20)
