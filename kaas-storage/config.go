@@ -126,7 +126,8 @@ func DefaultConfig() Config {
 // enters the engine.
 func (c Config) withDefaults() Config {
 	d := DefaultLogConfig()
-	if !c.complete || c.SegmentBytes == 0 { // 0 is never a valid size
+	// No valid Config has a SegmentBytes of 0, so such a one is treated as a literal.
+	if !c.complete || c.SegmentBytes == 0 {
 		c.SegmentBytes = cmp.Or(c.SegmentBytes, d.SegmentBytes)
 		c.SegmentAge = cmp.Or(c.SegmentAge, d.SegmentAge)
 		c.IndexInterval = cmp.Or(c.IndexInterval, d.IndexInterval)

@@ -24,11 +24,12 @@ import (
 //
 // After an error or a crash, the log may be partly removed, and OpenLog then fails: with ErrDeleted,
 // or on a full disk as for damage. So repeat RemoveLog until it succeeds. After that, OpenLog creates
-// a new log at the same path. One that is created earlier may be removed too.
+// a new log at the same path. A log that is created there before that success may be removed too.
 //
 // It changes nothing if the directory also holds other files or directories (vfs.ErrNotEmpty), or if
-// the log is bound to a journal. To unbind it, close it, after a crash by way of Engine.OpenLog. The
-// other errors are vfs.ErrName, ErrFutureVersion, *StorageError, and that of ctx.
+// the log is bound to a journal. Closing a log unbinds it. After a crash, open it with Engine.OpenLog
+// and then close it. The other errors are vfs.ErrName, ErrFutureVersion, *StorageError, and that of
+// ctx.
 func RemoveLog(ctx context.Context, filesystem vfs.FS, path string) error {
 	if filesystem == nil {
 		return fmt.Errorf("remove log %s: the file system is nil; pass one from vfs.OS or vfs.NewMem", path)

@@ -114,7 +114,7 @@ func (p *Partition) HasUnexpiredFiles() bool {
 }
 
 // SettleTransactions ends the open transactions of a restored partition, which no coordinator will
-// end. CommitDecided reports whether the coordinator had decided to commit one. report is called
+// end. commitDecided reports whether the coordinator had decided to commit one. report is called
 // for each one that is aborted without evidence, before its marker is written, so that an
 // interruption cannot hide it. A partition that follows a mirror stays unchanged.
 //

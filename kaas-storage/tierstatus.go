@@ -19,8 +19,8 @@ import (
 type Tiers struct {
 	LocalStart int64 // first offset in the local files
 	TieredEnd  int64 // offset after the last one in the store; -1 if it has none
-	// The sizes are those of the batches. RemoteBytes and CopyLagBytes are estimates from a takeover
-	// or a change of the log start until the next pass.
+	// The sizes are those of the batches. After a takeover or a change of the log start, RemoteBytes
+	// and CopyLagBytes are estimates until the next pass.
 	LocalBytes, RemoteBytes int64
 	CopyLagBytes            int64 // not uploaded yet; 0 if uploads are disabled
 	// Remote means that the manifest has a RemoteState, so releases without tiered storage refuse it.

@@ -93,10 +93,13 @@ func (b *backoff) wait() time.Duration {
 func (o *Office) countFailure(b *broker, next assignment.BrokerState, now time.Time) {
 	switch {
 	case b.State == assignment.Fenced:
+		// The broker is coming back, so its wait starts now.
 		b.backoff.since = now
 	case next != assignment.Fenced:
 		// A change between alive and draining is no failure.
-	case b.State == assignment.Draining || b.mayServeUntil.IsZero(): // a planned stop
+	case b.State == assignment.Draining || b.mayServeUntil.IsZero():
+		// The broker has stopped in order, so its next process starts without a backoff. That includes
+		// a broker that was draining after it lost a mount, for which a restart is the remedy.
 		b.backoff = backoff{}
 	default:
 		b.backoff.fenced(isNamed(o.options.Ledger.Current(), b.ID))

@@ -24,9 +24,11 @@ const (
 	moveTimeout = 5 * time.Second
 	// restartTime is how long a drained broker's partitions wait for it in its rack.
 	restartTime = 2 * time.Minute
-	// returnTime is how long after its last move a partition goes back to a broker that has lost it.
+	// returnTime is how long after a partition's last move the controller remembers its former leader.
+	// A broker that returns within that time gets its former partitions back.
 	returnTime = 10 * time.Minute
 
+	// These give the delay of loopState.batchDelay: 5 ms up to 2,000 partitions, and 25 ms for 10,000.
 	minBatchDelay          = 5 * time.Millisecond
 	batchDelayPerPartition = 2500 * time.Nanosecond
 )
@@ -58,13 +60,17 @@ type loopState struct {
 	overloaded bool                            // they were updated just now, and a broker should shed
 }
 
-// batchDelay is how long reports are collected for one plan. A plan takes time in proportion to the
-// partitions, and so do the moves for a new broker. A fixed delay would make their product quadratic.
+// batchDelay is how long reports are collected for one plan. Each plan takes time in proportion to
+// the partitions. With a fixed delay, the number of plans would grow with the partitions too, because
+// a new broker then has more moves to report. The total cost would be quadratic.
 func (d *loopState) batchDelay() time.Duration {
 	return min(max(minBatchDelay, time.Duration(d.partitions)*batchDelayPerPartition), decideInterval)
 }
 
-// brokersChanged postpones optional moves. Only a broker that has joined ends restartTime early.
+// brokersChanged postpones rebalancing until the brokers have been stable for rebalanceDelay.
+//
+// After a drain within a rack, rebalanceAt is already restartTime ahead, to await the drained broker.
+// Only a broker that has joined may bring that time forward.
 func (d *loopState) brokersChanged(now time.Time, joined bool) {
 	d.stableSince = now
 	at := now.Add(rebalanceDelay)

@@ -143,6 +143,7 @@ func (o *Office) updateStandbys(now time.Time) {
 				Msg("a broker's standby reason changes")
 			b.Standby = standby
 			o.changed = true
+			// A broker that keeps failing must not postpone the balancing of the others.
 			if b.backoff.reason == "" {
 				o.loop.brokersChanged(now, standby == "")
 			}

@@ -21,6 +21,9 @@ const (
 	waitFactor = 2
 	// minSpan is the shortest time over which brokers are compared.
 	minSpan = 3 * EvidenceStep
+	// pauses is the key in brokerEvidence.losses that is no volume. Its loss is the time for which the
+	// broker's process did not run, which the broker measures as the lateness of a timer.
+	pauses = ""
 )
 
 // brokerEvidence is the evidence of one available broker.
@@ -32,14 +35,19 @@ type brokerEvidence struct {
 
 	incarnation int64         // a broker with a higher one has started later
 	observed    time.Duration // it has been measuring for at least this long
-	unproven    time.Duration // the part of EvidenceWindow before its last recovery from failing writes
+	// unproven is the part of EvidenceWindow before the broker's last recovery from failing writes.
+	// It had no partitions then, so that part says nothing about its speed under load.
+	unproven time.Duration
 
-	losses map[string]loss // by volume; "" is its timer
-	links  map[int32]time.Duration
+	losses map[string]loss         // by volume, and under the key pauses
+	links  map[int32]time.Duration // the loss on the connection to each other broker
 }
 
 // loss is the time within EvidenceWindow that a broker has lost to waits and errors, on one volume
-// or on its timer.
+// or in pauses.
+//
+// time leaves out the longest outage once it is over, so that a single outage is forgiven. recent
+// includes that outage, so the loss of a short span can be higher than time.
 type loss struct {
 	time   time.Duration
 	reason assignment.Standby // empty if the broker only knows that its writes succeed
@@ -117,6 +125,7 @@ func (w brokerEvidence) tolerable() bool {
 func (w brokerEvidence) worseThanAny(all []brokerEvidence, span time.Duration) assignment.Standby {
 	var worst loss
 	for subject, own := range w.losses {
+		// A suspect is charged only what is both within the span and not forgiven.
 		own.time = min(own.time, own.within(span))
 		// The reason breaks ties, so that the order of the map does not decide.
 		higher := cmp.Or(cmp.Compare(own.time, worst.time), cmp.Compare(own.reason, worst.reason)) > 0
@@ -135,16 +144,20 @@ func (w brokerEvidence) isBetterThan(suspect brokerEvidence, subject string, the
 	if !measured || own.unsure || w.id == suspect.id {
 		return false
 	}
-	lost := own.within(span+EvidenceStep) + own.fallen // the reports differ in age
+	// Two brokers do not report at the same moment, so a fault that both have must not make one of
+	// them look better. This one is therefore charged a further step, and a loss that has just ended.
+	lost := own.within(span+EvidenceStep) + own.fallen
 	// Failing writes are worse than any slowness, even in a single outage, so they need no more
 	// proof.
 	if theirs.reason != assignment.WriteErrors {
-		// A broker without load may be faster for that reason alone.
-		if w.idle || own.reason == "" || span > EvidenceWindow-w.unproven {
+		// A broker that had no load during a part of the span may be faster for that reason alone.
+		loadedThroughout := !w.idle && span <= EvidenceWindow-w.unproven
+		speedKnown := own.reason != ""
+		if !loadedThroughout || !speedKnown {
 			return false
 		}
 		// A lack of CPU looks like a slow volume on one broker, and like pauses on another.
-		lost = max(lost, w.losses[""].within(span+EvidenceStep))
+		lost = max(lost, w.losses[pauses].within(span+EvidenceStep))
 	}
 	return w.hasObserved(suspect, theirs, span) && betterFactor*lost < suspect.weigh(theirs.time)
 }
@@ -163,6 +176,8 @@ func (w brokerEvidence) hasObserved(suspect brokerEvidence, l loss, span time.Du
 		// drop out and return with each step.
 		return w.observed > span-EvidenceStep
 	default:
+		// It must have observed the whole span, or about as long as the suspect itself. Brokers that
+		// start together differ by a moment, for which confirmTime allows.
 		return w.observed >= min(span, suspect.observed-confirmTime)
 	}
 }
@@ -234,7 +249,8 @@ func badLink(a, b brokerEvidence, shared time.Duration) bool {
 
 // waited returns the most time that this broker has lost to pauses or to one slow volume.
 func (w brokerEvidence) waited() time.Duration {
-	longest := w.losses[""].within(EvidenceWindow) // frequent pauses count as a single outage
+	// Pauses in quick succession count as one outage, which loss.time would leave out.
+	longest := w.losses[pauses].within(EvidenceWindow)
 	for _, l := range w.losses {
 		if l.reason != assignment.WriteErrors {
 			longest = max(longest, l.time)

@@ -70,13 +70,13 @@ func damagedBatch(rest []byte, position, offset int64, epoch logdir.Epoch) (size
 }
 
 func journalDamage(name string, damage *journal.Invalid) error {
-	cause := "damaged entries"
+	cause := "damaged entries may have held acknowledged records of this partition"
 	if damage.Position < 0 {
-		cause = "the file is missing, and was not trimmed: it"
+		cause = "the file is missing, and was not trimmed: it may have held acknowledged records of this partition"
 	}
 	return &logdir.CorruptionError{
 		Dir: path.Join(journal.Dir, name), File: damage.File, Offset: damage.Position,
-		Cause: cause + " may have held acknowledged records of this partition",
+		Cause: cause,
 	}
 }
 

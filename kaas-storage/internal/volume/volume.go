@@ -39,10 +39,10 @@ type Volume struct {
 	clock    *volumeClock // nil where it has none
 
 	Space     Space
-	reserve   reserve
+	reserve   reserve // a file whose removal gives a full volume room for takeovers
 	buffers   bufferReserve
-	copies    copyGate
-	early     checkpointBudget
+	copies    copyGate         // limits the space of the tails that takeovers copy at one time
+	early     checkpointBudget // limits the checkpoints that are made before they are due
 	Overlap   pace.Overlap
 	Bandwidth *bandwidth.Account
 
@@ -59,8 +59,8 @@ const defaultPermits = 64
 const (
 	// maxLookups bounds the searches by time of one volume, which must leave its permits to others.
 	maxLookups = 16
-	// maxDecodes bounds those of them that decompress a batch: a few kilobytes become
-	// batch.DefaultLimit.
+	// maxDecodes bounds those of them that decompress a batch, and so their memory. A batch of a few
+	// kilobytes can expand to batch.DefaultLimit bytes.
 	maxDecodes = 2
 )
 
@@ -69,8 +69,14 @@ func New(filesystem vfs.FS, id string, permits int) *Volume {
 	if permits <= 0 {
 		permits = defaultPermits
 	}
-	v := &Volume{FS: filesystem, ID: id, Permits: make(chan struct{}, permits), lookups: make(chan struct{}, maxLookups), decodes: make(chan struct{}, maxDecodes)}
-	v.SlowWork = make(chan struct{}, max(permits*3/4, 1))
+	v := &Volume{
+		FS:       filesystem,
+		ID:       id,
+		Permits:  make(chan struct{}, permits),
+		SlowWork: make(chan struct{}, max(permits*3/4, 1)),
+		lookups:  make(chan struct{}, maxLookups),
+		decodes:  make(chan struct{}, maxDecodes),
+	}
 	v.copies.front = make(chan struct{}, 1)
 	v.Space.unlimit()
 	v.Space.disk = filesystem
@@ -100,8 +106,11 @@ func Open(filesystem vfs.FS, o Options) (*Volume, error) {
 	v.Space.minFree = o.MinFree
 	v.Space.percent = o.MinFreePercent
 	v.fencing.allowUnsafe = o.AllowUnsafe
-	// On a full volume takeovers try it: they need a directory, too.
-	if err := v.CheckFencing(); err != nil && (errors.Is(err, logdir.ErrNotFencing) || !logdir.IsFull(err)) {
+	// The test of fencing creates a directory, which can fail on a full volume. Such a volume opens
+	// all the same, because each takeover first repeats the test until it has passed.
+	err = v.CheckFencing()
+	postponed := logdir.IsFull(err) && !errors.Is(err, logdir.ErrNotFencing)
+	if err != nil && !postponed {
 		return nil, err
 	}
 	if !identified {
@@ -112,14 +121,21 @@ func Open(filesystem vfs.FS, o Options) (*Volume, error) {
 	if v.clock, err = openClock(root); err != nil {
 		return nil, err
 	}
-	// A larger reserve and its margin would leave a small volume full for ever.
 	if usage, err := filesystem.Usage(); err == nil && usage.Total > 0 {
-		v.reserve.size = min(v.reserve.size, usage.Total/3&^(logdir.FileBlock-1))
+		v.reserve.size = min(v.reserve.size, maxReserve(usage.Total))
 	}
 	if err := v.Refresh(); err != nil {
 		return nil, err
 	}
 	return v, nil
+}
+
+// maxReserve returns the size of the largest reserve file for a volume: a third of it, in whole
+// blocks. Appends also leave half of the reserve's size free, so a small volume with a larger reserve
+// could count as full for ever.
+func maxReserve(totalBytes int64) int64 {
+	blocks := totalBytes / 3 / logdir.FileBlock
+	return blocks * logdir.FileBlock
 }
 
 // Enter waits for a permit for blocking calls; Leave returns it.

@@ -50,8 +50,8 @@ func lossEnd(p *storage.Partition, plan storage.Repair) int64 {
 	}
 }
 
-// withOpenTransactions narrows a plan to the transactions that began at or before a lost offset.
-// After the recovery point, only a running leader knows those.
+// withOpenTransactions sets the plan's Incomplete to the producers whose open transaction began at or
+// before a lost offset. Only a running leader knows those that began beyond the last checkpoint.
 func (m *Manager) withOpenTransactions(e *entry, plan storage.Repair) storage.Repair {
 	m.mu.Lock()
 	defer m.mu.Unlock()
