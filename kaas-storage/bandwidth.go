@@ -64,8 +64,9 @@ func (c *committer) queueTime() time.Duration {
 	return time.Duration(c.p.engine.commitQueue.Load())
 }
 
-// largestSync returns the limit in bytes for a commit group and for a write buffer. The window
-// always admits one commit, however large, so the size of a commit needs a limit of its own.
+// largestSync returns the limit in bytes for a commit group and for a write buffer. The volume's
+// window (see enterWindow) always admits one commit, however large, so the size of a commit needs a
+// limit of its own.
 func (c *committer) largestSync() int64 {
 	if queue := c.queueTime(); queue > 0 {
 		return c.p.volume.Bandwidth.CommitLimit(queue)
@@ -79,7 +80,8 @@ func (c *committer) largestSync() int64 {
 func (c *committer) enterWindow(next *commit) error {
 	queue := c.queueTime()
 	bytes := c.unsent(next)
-	// The window would mistake the wait for a commit interval for a queue on the server.
+	// With Options.CommitInterval, a journaled commit waits for the journal's next sync. The window
+	// would mistake that wait for a queue on the server.
 	delayed := next.kind == journaled && c.p.engine.options.CommitInterval > 0
 	if queue <= 0 || bytes <= smallCommit || next.kind == withoutSync || delayed {
 		return nil
@@ -100,7 +102,8 @@ func (c *committer) leaveWindow(done *commit, sent bool) {
 	}
 }
 
-// unsent estimates the bytes that the sync of a commit sends.
+// unsent estimates the bytes that the sync of a commit sends. A journaled commit sends only its
+// group. A sync of the segment also sends what earlier commits have left unsynced there.
 func (c *committer) unsent(next *commit) (bytes int64) {
 	if g := next.group; g != nil && !g.inSegment {
 		bytes = g.bytes
@@ -111,14 +114,14 @@ func (c *committer) unsent(next *commit) (bytes int64) {
 	return bytes
 }
 
-// pacedFile is an input or an output of a compaction, within the cleaner's rate limit. It reads in
-// pieces.
+// pacedFile is an input or an output of a compaction, within the compaction rate of SetIOLimits. It
+// reads in pieces, each of which waits for the volume's bandwidth as background work.
 type pacedFile struct {
 	vfs.File
 
-	pieces *pace.Pieces
-	turn   pace.Turn
-	wait   func(bytes int) error
+	pieces *pace.Pieces          // chooses the size of a piece
+	turn   pace.Turn             // runs the read of one piece when the volume has bandwidth for it
+	wait   func(bytes int) error // blocks until the rate limit allows that many bytes
 }
 
 func (r *compactionRun) paced(ctx context.Context, file vfs.File) pacedFile {

@@ -42,13 +42,16 @@ func (c *checkpointer) restartTimerLocked() {
 	c.scheduleLocked()
 }
 
-// scheduleLocked sets the timer once. The end of the next checkpoint restarts it.
+// scheduleLocked sets the timer if there are new records and it is not running yet. Later appends
+// do not postpone it. The end of the next checkpoint restarts it.
 func (c *checkpointer) scheduleLocked() {
 	t := &c.timer
 	if t.interval <= 0 || t.pending != nil || c.dirty.bytes == 0 {
 		return
 	}
-	t.pending = time.AfterFunc(max(t.interval-time.Since(t.since), time.Until(c.dirty.retryAt)), func() {
+	restOfInterval := t.interval - time.Since(t.since)
+	restOfBackoff := time.Until(c.dirty.retryAt)
+	t.pending = time.AfterFunc(max(restOfInterval, restOfBackoff), func() {
 		c.p.mu.Lock()
 		defer c.p.mu.Unlock()
 		t.pending = nil
@@ -98,8 +101,9 @@ func (c *checkpointer) outweighsTailLocked() bool {
 	return c.dirty.bytes > 0 && c.stored.bytes > max(largeManifest, c.dirty.bytes)
 }
 
-// noteOutdated reports whether half of the manifest's producers have expired, or searches have read
-// timestamps that it lacks. If so, an idle partition gets a checkpoint.
+// noteOutdated reports whether more than half of the manifest's producers have expired, or searches
+// have read learnedTimestamps timestamps that it lacks. It also stores the answer, so that an idle
+// partition then gets a checkpoint even without a tail.
 func (c *checkpointer) noteOutdated() bool {
 	untimed := 0
 	for _, s := range *c.p.segments.Load() {

@@ -28,10 +28,10 @@ const (
 type commit struct {
 	kind    commitKind
 	group   *commitGroup // nil if only a sync is due
-	journal *ownJournal  // that the partition is bound to, if it is open
+	journal *ownJournal  // the open journal that the partition is bound to, or nil
 	began   time.Time
-	entry   *journal.Commit   // of a journaled commit; nil if the journal has refused the group
-	turn    *bandwidth.Commit // while it is in the volume's window
+	entry   *journal.Commit   // the group's journal entry; nil if it is not journaled, or was refused
+	turn    *bandwidth.Commit // its share of the volume's bandwidth, or nil; see enterWindow
 
 	// Guarded by Partition.mu.
 	ended  bool // the second stage is over
@@ -140,7 +140,9 @@ func (c *committer) publishLocked(done *commit) {
 		c.unsynced.bytes += g.bytes
 		c.unsynced.records += g.records
 		c.unsynced.unjournaled = true
-		g.segment.SkipChecksBelow(g.position + g.bytes) // no journal could replace these bytes
+		// Reads verify unsynced bytes so that a takeover can replay lost ones from the journal. No
+		// journal has these bytes, so they need no such check.
+		g.segment.SkipChecksBelow(g.position + g.bytes)
 		c.scheduleSyncLocked()
 		return
 	case ownClaim, journalClaim:
@@ -154,6 +156,9 @@ func (c *committer) publishLocked(done *commit) {
 }
 
 // publishGroupLocked moves the watermark past the oldest group, and wakes its producers.
+//
+// The order of the stores matters, because readers take no lock. One that sees the new End must
+// also see the new Committed, and one that sees the new Committed must also see the new Reaching.
 func (c *committer) publishGroupLocked(g *commitGroup) {
 	p := c.p
 	p.volume.Space.Written.Add(g.bytes)
@@ -199,7 +204,7 @@ func (s journalSource) SyncTo(ctx context.Context, offset int64) error {
 }
 
 // measureIfDue asks for the free space if much has been written since the last time. Housekeeping does
-// that only once a second, and a fast producer could fill the margin in less.
+// that only once a second, and a fast producer could use up the margin of free space in less.
 func (c *committer) measureIfDue() {
 	v := c.p.volume
 	if !v.MeasureDue() {

@@ -13,9 +13,10 @@ import (
 // stored copy of its records.
 const bufferAge = 30 * time.Second
 
-// buffersOn reports whether journaled groups on the volume may wait in write buffers. Buffers let a
-// killed process end sooner, because it has fewer files to write back. On a local disk it writes
-// nothing back, so there are no buffers.
+// buffersOn reports whether journaled groups on the volume may wait in write buffers, which are in
+// this process's memory. On a file server, a killed process writes back each unsynced file before
+// its sockets close, and so delays the failover. Buffers leave it fewer such files. On a local disk
+// its exit waits for no write-back, so there are no buffers.
 func (e *Engine) buffersOn(v *volume.Volume) bool { return e.buffers.Limit > 0 && !v.Local }
 
 // buffer copies a journaled group into its segment's write buffer. If it reports false, the caller

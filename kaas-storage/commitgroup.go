@@ -36,8 +36,8 @@ type commitGroup struct {
 	refused   bool // the last attempt to write it has failed
 	newFile   bool // an attempt to write it has made the segment's file
 
-	written milestone
-	durable milestone
+	written milestone // see Ticket.WaitWritten
+	durable milestone // see Ticket.WaitDurable
 
 	first [usualBatches][]byte // the initial backing array of buffers
 }

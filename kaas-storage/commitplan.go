@@ -30,7 +30,8 @@ func (c *committer) queuedLocked() *commitGroup {
 }
 
 // mayOverlapLocked reports whether next may begin while earlier commits wait for a check or for the
-// journal. A roll and a change of path wait until those have ended.
+// journal. It must wait until those have ended if it differs from them in its segment, its kind or
+// its journal.
 func (c *committer) mayOverlapLocked(next commit) bool {
 	last := c.inFlight[len(c.inFlight)-1]
 	switch {
@@ -71,8 +72,8 @@ func (c *committer) syncDueLocked(g *commitGroup) bool {
 	return requested || atLimit
 }
 
-// noteSyncLocked tells pace.Burst how much is queued at the end of a sync. With
-// Config.FlushMessages above 1, producers do not wait for syncs.
+// noteSyncLocked tells pace.Burst how many batches are unacknowledged at the end of a sync. With
+// Config.FlushMessages above 1 it reports none, because producers then do not wait for syncs.
 func (c *committer) noteSyncLocked(took time.Duration) {
 	batches := 0
 	bytes := int64(0)
@@ -88,7 +89,8 @@ func (c *committer) noteSyncLocked(took time.Duration) {
 // chooseLocked decides how a commit that must be durable ends: through the journal if that saves
 // calls, and else directly.
 func (c *committer) chooseLocked(g *commitGroup) (commitKind, *ownJournal) {
-	// Loaded under the mutex: a rebind that clears it from now on waits for this commit.
+	// The binding is loaded under Partition.mu. If a rebind clears it later, the checkpoint of that
+	// rebind waits for this commit before it writes a manifest without the journal.
 	b := c.p.journaling.binding.Load()
 	o := &c.p.engine.options
 	if b == nil || b.journal.Err() != nil {
@@ -107,7 +109,9 @@ func (c *committer) chooseLocked(g *commitGroup) (commitKind, *ownJournal) {
 	case shared || b.journal.remote:
 		return journalClaim, b.journal
 	}
-	return ownClaim, b.journal // a check that asks no server is cheaper than sharing one
+	// The partition commits alone, and not to a file server. Its own check then asks no server, and
+	// is cheaper than a shared one.
+	return ownClaim, b.journal
 }
 
 // mayJournalLocked reports whether g may be acknowledged without a sync of its segment.

@@ -52,6 +52,7 @@ type committer struct {
 	// that only by a record of this epoch in a segment's file.
 	needsEvidence atomic.Bool
 	// urgent is set while appends are refused until the queued ones are synced, as in a handover.
+	// The partition's commits then go first when they wait for bandwidth.
 	urgent atomic.Bool
 
 	// Guarded by Partition.mu.
@@ -63,9 +64,9 @@ type committer struct {
 	syncWaits []syncWait
 
 	// Only the writer uses these.
-	watch       *logdir.Watchdog
-	lastWritten *segment.Segment
-	lastBegan   time.Time
+	watch       *logdir.Watchdog // ends the leadership if a file call of the first stage hangs
+	lastWritten *segment.Segment // the segment of the latest write
+	lastBegan   time.Time        // when the latest commit began; see awaitInterval
 	burst       pace.Burst
 }
 
@@ -77,12 +78,12 @@ type unsynced struct {
 	bytes     int64              // only those that are not in a journal
 	records   int64              // likewise
 	due       bool               // syncSoonLocked has asked for a sync
-	timer     *time.Timer
+	timer     *time.Timer        // see scheduleSyncLocked
 	// unjournaled is set when a group was published without a sync or a journal entry.
 	unjournaled bool
 
 	bufferTimer   *time.Timer // runs from the first buffered group on
-	bufferExpired bool
+	bufferExpired bool        // bufferTimer has fired, so the next commit syncs the segment
 }
 
 // clear keeps the capacity of the list, which every commit fills again.
@@ -225,7 +226,8 @@ func (c *committer) finish(stored *commit) (writer bool) {
 	c.confirming.Add(1)
 	defer c.confirming.Done()
 
-	// The next group can be stored while this one waits for its check.
+	// The next group can be stored while this one waits for its check. A refusal by the journal is
+	// recorded first, so that the next writer does not journal a later group.
 	mu.Lock()
 	stored.repeat = stored.kind == journaled && stored.entry == nil
 	c.writing = false
@@ -270,7 +272,8 @@ func (c *committer) publishEndedLocked() {
 	}
 }
 
-// dropInFlightLocked forgets the oldest commits in flight.
+// dropInFlightLocked forgets the oldest commits in flight. With the last of them, the partition
+// stops counting in ownJournal.committing.
 func (c *committer) dropInFlightLocked(count int) {
 	dropsLast := count > 0 && count == len(c.inFlight)
 	if dropsLast && c.inFlight[0].journal != nil {
@@ -390,7 +393,9 @@ func (c *committer) awaitInterval() {
 	}
 }
 
-// awaitBurst lets the next group grow to the size that pace.Burst expects.
+// awaitBurst lets the next group grow to the number of batches that pace.Burst expects. A client
+// sends several requests as soon as it has its responses, and a short wait lets them share one
+// sync.
 func (c *committer) awaitBurst() {
 	batches, deadline := c.burst.Expected()
 	if batches < 2 || !time.Now().Before(deadline) {

@@ -97,6 +97,7 @@ func (p *Partition) compact(ctx context.Context, c compactionCandidate) error {
 		return err
 	}
 	if p.repaired != nil {
+		// The repair has written files with this epoch and RepairGeneration in their names.
 		p.generation = max(p.generation, recovery.RepairGeneration)
 	}
 	p.generation++
@@ -148,14 +149,15 @@ func (r *compactionRun) execute(ctx context.Context) error {
 	if err != nil {
 		r.giveUp()
 		if logdir.IsGone(err) && !r.inputsLive() {
-			err = errInputsGone // and no file of the log is lost
+			err = errInputsGone // the missing file was removed on purpose, so it is no damage
 		}
 		if damage := (*CorruptionError)(nil); errors.As(err, &damage) {
 			err = r.p.failedRead(err)
 		}
 		return fmt.Errorf("compact %s: %w", r.p.label, logdir.AsFull(err))
 	}
-	_ = r.p.failedRead(r.damage) // for Damage: the compaction itself has succeeded
+	// A batch with a wrong checksum is recorded for Partition.Damage, but fails no compaction.
+	_ = r.p.failedRead(r.damage)
 	return nil
 }
 
@@ -207,7 +209,9 @@ func (r *compactionRun) commit(ctx context.Context) error {
 		return err
 	}
 	r.swap()
-	p.cleaned.Store(p.checkpointer.manifest.Cleaned) // after the swap; see readWithoutFillers
+	// This must follow the swap. readWithoutFillers assumes that the segments below p.cleaned have
+	// no fillers of a mirror, which is true only of the outputs.
+	p.cleaned.Store(p.checkpointer.manifest.Cleaned)
 	r.logUnreadable()
 	for _, s := range r.inputs {
 		p.lingering.Add(1)

@@ -78,8 +78,11 @@ func (r *compactionRun) filterBatch(b batch.Batch, out *segment.Writer) error {
 	r.aborted.see(b)
 	unreadable := r.plan.Stats().Unreadable
 	result, err := r.plan.Filter(b, r.memory)
+	// The plan counts each batch that it cannot read, and keeps it as it is. One with a wrong
+	// checksum is damage, which is reported at its position in the output, because the input will
+	// be gone.
 	if r.damage == nil && r.plan.Stats().Unreadable > unreadable && !b.ValidCRC() {
-		r.damage = out.Segment.WrongChecksum(out.Segment.Size, b) // the batch is copied as it is
+		r.damage = out.Segment.WrongChecksum(out.Segment.Size, b)
 	}
 	switch {
 	case err != nil:

@@ -82,7 +82,13 @@ func (e *Engine) compactDue(c *compactions, partitions []*Partition) {
 	}
 	var all []due
 	for _, p := range partitions {
-		if !p.Config().Compact || p.Err() != nil || (p.volume.Full() && !p.essential) || time.Now().Before(c.failing[p].until) {
+		if !p.Config().Compact || p.Err() != nil {
+			continue
+		}
+		if p.volume.Full() && !p.essential {
+			continue // the outputs need space before the inputs free any
+		}
+		if time.Now().Before(c.failing[p].until) {
 			continue
 		}
 		candidate, worth, err := p.worthCompacting(p.now())
@@ -137,7 +143,8 @@ func (e *Engine) compactionFailed(p *Partition, err error) {
 	if errors.Is(err, errInputsGone) || p.Err() != nil || errors.Is(err, ErrClosed) || errors.Is(err, context.Canceled) {
 		return
 	}
-	p.uncompacted.Store(&uncompacted{err, math.MaxInt64})
+	// The failure concerns no particular offset, so no new log start may clear it.
+	p.uncompacted.Store(&uncompacted{cause: err, end: math.MaxInt64})
 	failure, again := p.upkeep.compactions.failing[p]
 	if !again {
 		p.logger().Error().Err(err).Msg("compaction failed; the log is unchanged, and compaction will be retried")

@@ -24,7 +24,7 @@ type checkRun struct {
 	done  chan struct{}
 }
 
-// succeeded notes a check made by a commit.
+// succeeded records a check that a commit or a checkpoint has made.
 func (g *checkGate) succeeded(began time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -36,7 +36,7 @@ func (p *Partition) knownDamage() []manifest.Damage { return p.damage.from(p.sto
 // An error that is neither damage nor in unsynced bytes is returned unchanged.
 func (p *Partition) failedRead(err error) error {
 	if err == nil {
-		return nil // before errors.As, which allocates
+		return nil // so that a successful read does not pay for the allocations of errors.As
 	}
 	damage := logdir.AsDamage(err)
 	unsynced := p.committer.isUnsynced(err)
@@ -65,7 +65,8 @@ func (p *Partition) failedRead(err error) error {
 	}
 	if p.damage.add(damage, p.endOfFile(damage.File)) {
 		p.logger().Error().Err(damage).Msg("partition is damaged: reads of that place fail, writes continue")
-		_ = p.spawn(func() { // the caller may hold maintenance
+		// The manifest is written on another goroutine, because the caller may hold maintenance.
+		_ = p.spawn(func() {
 			if p.checkpointer.lock(p.engine.ctx) != nil {
 				return
 			}
@@ -194,6 +195,8 @@ func (p *Partition) ReportDamage(ctx context.Context, f Finding, end int64) erro
 func (p *Partition) TransactionDamaged(producerID int64) bool {
 	return slices.ContainsFunc(p.knownDamage(), func(d manifest.Damage) bool {
 		state, found := p.Producer(producerID)
-		return found && state.TransactionStart >= 0 && state.TransactionStart < d.End && d.End != math.MaxInt64
+		open := found && state.TransactionStart >= 0
+		inSegment := d.End != math.MaxInt64 // see endOfFile
+		return open && inSegment && state.TransactionStart < d.End
 	})
 }

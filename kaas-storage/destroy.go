@@ -44,6 +44,7 @@ func destroyPartition(ctx context.Context, v *volume.Volume, parent vfs.Dir, nam
 	}
 	for try := 1; ; try++ {
 		err := destroyOnce(v, parent, name, prepare)
+		// Each of these errors can come from another process that changes the directory meanwhile.
 		again := errors.Is(err, vfs.ErrNotEmpty) || errors.Is(err, fs.ErrExist) || errors.Is(err, ErrDeleted) || logdir.IsGone(err)
 		if !again || try == destroyTries {
 			return err
@@ -102,7 +103,9 @@ func emptyPartition(v *volume.Volume, dir vfs.Dir) error {
 			err = claimForDeletion(v, dir)
 		}
 	}
-	if err != nil && !logdir.IsFull(err) { // the removal of the directory fences too
+	// If the claim still does not fit, the deletion goes on without it, because the removal of the
+	// directory fences too.
+	if err != nil && !logdir.IsFull(err) {
 		return err
 	}
 	if err := removeLog(v, dir); err != nil {
@@ -147,7 +150,8 @@ func removeLog(v *volume.Volume, dir vfs.Dir) error {
 		return err
 	}
 	manifests := func(name string) bool { _, ok := logdir.ParseManifest(name); return ok }
-	for _, kind := range []func(string) bool{manifests, func(string) bool { return true }} {
+	allFiles := func(string) bool { return true }
+	for _, kind := range []func(string) bool{manifests, allFiles} {
 		if err := removeFiles(dir, kind); err != nil {
 			return err
 		}
@@ -190,7 +194,8 @@ func removeOtherClaims(dir vfs.Dir) (*logdir.Listing, error) {
 // was listed after the claims were removed. v is nil if the volume is unknown.
 func fenceBoundJournal(v *volume.Volume, dir vfs.Dir, names *logdir.Listing) error {
 	if len(names.Manifests) == 0 {
-		return nil // they are removed after this step
+		// Manifests are removed only after this step, so an earlier attempt has fenced any journal.
+		return nil
 	}
 	m, err := manifest.Read(dir, names.Manifests[len(names.Manifests)-1])
 	switch {

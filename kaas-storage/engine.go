@@ -131,8 +131,8 @@ type Engine struct {
 	mu         sync.Mutex
 	closed     bool
 	partitions map[*Partition]struct{}
-	roster     *roster // nil after a change of partitions
-	unnamed    *Volume // of partitions that were given none
+	roster     *roster // caches the lists of partitions; nil after they have changed
+	unnamed    *Volume // stands in for the volume of partitions that were given none
 }
 
 // NewEngine starts the background work; Close ends it.
@@ -309,7 +309,7 @@ func (e *Engine) sweep(retain bool) {
 	// The volumes come last, because refresh scans the partitions too, on another goroutine.
 	// Running beside the scans above, it would take a second core from requests.
 	for v, onVolume := range partitions.byVolume {
-		u := onVolume[0].upkeep
+		u := onVolume[0].upkeep // all partitions of a volume share it
 		e.compactIfDue(u.compactions, onVolume)
 		e.reviewBandwidth(v, failingOver)
 		if !v.Space.Limited() {
@@ -319,8 +319,7 @@ func (e *Engine) sweep(retain bool) {
 			shortenTails(onVolume)
 		}
 		e.reserveForBuffers(v, u, brokers)
-		// On a goroutine of its own, one for each volume: a volume that hangs must not keep the
-		// others from being looked after.
+		// Each volume is refreshed on its own goroutine, so that one that hangs delays no other.
 		if u.refreshing.CompareAndSwap(false, true) {
 			e.work.Go(func() {
 				defer u.refreshing.Store(false)

@@ -15,8 +15,8 @@ const (
 	// shortTail is the size in bytes below which the tail of an idle partition may wait for
 	// Options.CheckpointAfter. A takeover copies that much with one read and one write.
 	shortTail = 1 << 20
-	// lateCheckpoints is how many late checkpoints may begin in a second: see startIfIdle. They
-	// need a limit because partitions often fall idle together.
+	// lateCheckpoints is how many checkpoints that save a takeover little may begin in a second:
+	// see startIfIdle. They need a limit because partitions often fall idle together.
 	lateCheckpoints = 8
 )
 
@@ -28,8 +28,9 @@ func (e *Engine) tendPartitions(partitions recency, retain bool) {
 	if (open > 0 && len(partitions) > open) || e.options.CheckpointEarly {
 		partitions.sort()
 	}
-	// The partition that has been idle longest comes first, because it is the least likely to get a
-	// new tail soon.
+	// After a sort, the most recently appended to come first, so they keep their files open.
+	// The loop runs backward, so that the one that has been idle longest gets its checkpoint first.
+	// It is the least likely to get a new tail soon.
 	for i, p := range slices.Backward(partitions) {
 		if p.checkpointer.startIfIdle(checkpoints > 0) {
 			checkpoints--
@@ -42,10 +43,10 @@ func (e *Engine) tendPartitions(partitions recency, retain bool) {
 // startIfIdle starts a checkpoint if the partition has been idle for Options.IdleAfter, and has a
 // tail or an outdated manifest.
 //
-// A checkpoint that saves a takeover little is late: its tail is short, or smaller than a large
-// manifest. A late checkpoint starts only with mayBeLate, and only after Options.CheckpointAfter
-// unless Options.CheckpointEarly allows it sooner. The result reports whether a late one has
-// started.
+// A checkpoint saves a takeover little if its tail is short, or smaller than a large manifest. If
+// Options.CheckpointAfter is above IdleAfter, such a checkpoint is called late: it waits for
+// CheckpointAfter, unless Options.CheckpointEarly allows it sooner. It also needs mayBeLate, with
+// which the caller limits their number. The result reports whether a late one has started.
 func (c *checkpointer) startIfIdle(mayBeLate bool) (late bool) {
 	c.p.mu.Lock()
 	defer c.p.mu.Unlock()
@@ -130,7 +131,8 @@ func (p *Partition) closeIdle(segments []*segment.Segment, directory bool) {
 // the active segment's file. Writes to a removed file succeed, so no commit would notice. If the
 // file is gone, it starts a checkpoint, whose checkFiles handles the loss.
 func (c *checkpointer) checkActiveIfDueLocked(idle bool) {
-	// An idle partition leaves this to its checkpoint, unless a large manifest postpones that.
+	// The checkpoint of an idle partition checks its files anyway, so its wait keeps starting over.
+	// The exception is a partition whose large manifest postpones that checkpoint.
 	if (idle && !c.outweighsTailLocked()) || c.dirty.verified.IsZero() {
 		c.dirty.verified = time.Now()
 	}
@@ -152,7 +154,7 @@ func (c *checkpointer) checkActiveIfDueLocked(idle bool) {
 	})
 }
 
-// recency is partitions that can be ordered by their last append.
+// recency is a list of partitions that can be sorted by the time of their last append.
 type recency []recentPartition
 
 type recentPartition struct {
@@ -239,7 +241,9 @@ func (e *Engine) reserveForBuffers(v *volume.Volume, u *volumeUpkeep, brokers in
 // see only errors that they retry, so the log has to give the cause.
 func (e *Engine) logWhetherFull(v *volume.Volume, u *volumeUpkeep) {
 	err := v.FullError()
-	if full := err != nil; u.loggedFull.Swap(full) == full {
+	full := err != nil
+	wasFull := u.loggedFull.Swap(full)
+	if full == wasFull {
 		return
 	}
 	if err != nil {
@@ -274,6 +278,7 @@ func (e *Engine) relieve(v *volume.Volume, partitions []*Partition) {
 		if p := c.partition; p.Config().Remote.Enabled || p.tier.current().InUse {
 			// A tiered log loses no record: its next pass uploads the file, and then removes it.
 			p.tier.pressure.Store(max(p.tier.pressure.Load(), c.end))
+			// The file counts as freed only if that upload can be expected to happen.
 			if p.config.Load().uploads() && p.tier.ownsStore() && e.RemoteError() == nil {
 				excess -= c.size
 			}

@@ -18,7 +18,7 @@ type Inspection struct {
 	Claims       []string        `json:"claims"`
 	MovedTo      string          `json:"movedTo,omitempty"` // the volume that it has moved to
 	Manifest     string          `json:"manifest"`          // the current one
-	Journal      string          `json:"journal,omitempty"` // that it names; see BoundJournal
+	Journal      string          `json:"journal,omitempty"` // in the manifest; see BoundJournal
 	Epoch        Epoch           `json:"epoch"`
 	LogStart     int64           `json:"logStart"`
 	Recovery     RecoveryPoint   `json:"recoveryPoint"`
@@ -126,7 +126,7 @@ func (i *Inspection) describeSegments() error {
 	return nil
 }
 
-// RolledSegmentSizes is Partition.RolledSegmentSizes by the files.
+// RolledSegmentSizes is like Partition.RolledSegmentSizes, for the inspected segments.
 func (i *Inspection) RolledSegmentSizes() iter.Seq[int64] { return segment.RolledSizes(i.log.Segments) }
 
 // Batches iterates over the valid bytes of the segment with this index in Segments. An error ends

@@ -32,7 +32,7 @@ type journaling struct {
 	// checked, and cleared before any other manifest is written.
 	binding atomic.Pointer[binding]
 	named   atomic.Bool // the manifest names a journal
-	never   atomic.Bool // Unbind or Handover has been called
+	never   atomic.Bool // the partition must not bind again: Unbind or Handover was called
 }
 
 // binding is one period in which a partition uses a journal. It is compared by address.
@@ -126,7 +126,7 @@ func (j *ownJournal) reference(partition string) *manifest.JournalReference {
 // closeJournal closes the journal of a partition whose leadership has ended while it was bound. The
 // partition's entries must stay for its next leader, so the journal could no longer be trimmed, and
 // that leader will fence it anyway. A partition that closes the journal by a failure of its own is
-// quarantined.
+// quarantined, which keeps it unbound for a while, so that it cannot close the next journal too.
 func (j *journaling) closeJournal(cause error) {
 	b := j.binding.Load()
 	if b == nil {

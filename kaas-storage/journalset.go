@@ -18,8 +18,10 @@ import (
 )
 
 const (
-	// A journal that is closed before this age counts as a failure in a series.
-	stableJournal     = time.Minute
+	// stableJournal is the age from which a journal has proved to work. Its failure then begins a
+	// new series of failures, whereas that of a younger one continues the series and its backoff.
+	stableJournal = time.Minute
+	// maxJournalBackoff is the longest wait before the next attempt to create a journal.
 	maxJournalBackoff = 30 * time.Second
 	// immediateRetries is how many failures in a row are retried without a backoff.
 	immediateRetries = 2
@@ -49,12 +51,12 @@ type journalSet struct {
 	tidying   atomic.Bool               // housekeep is retiring journals in the background
 
 	mu          sync.Mutex
-	current     *ownJournal
-	creating    chan struct{} // closed when an attempt to create a journal ends; nil between attempts
-	failures    int           // in a row
-	retryAt     time.Time
-	unretired   map[*ownJournal]struct{}
-	quarantined map[string]time.Time // by partition path: until when
+	current     *ownJournal              // may have been closed since; see usableLocked
+	creating    chan struct{}            // closed when an attempt at creation ends; nil between attempts
+	failures    int                      // in a row
+	retryAt     time.Time                // no journal is created earlier
+	unretired   map[*ownJournal]struct{} // includes the open one
+	quarantined map[string]time.Time     // by partition path: until when
 }
 
 // ownJournal is a journal that this engine has created.
@@ -147,7 +149,7 @@ func (h *journalSet) createAndRun(owner string, created chan struct{}) {
 	defer context.AfterFunc(e.ctx, func() { j.Close(ErrClosed) })()
 	j.Run()
 	if e.isClosed() {
-		return // Close writes nothing. The next leaders fence the journal.
+		return // A closed engine retires nothing. The next leaders fence the journal.
 	}
 	if cause := j.Err(); !errors.Is(cause, errJournalDisabled) {
 		e.metrics.journalClosed.Add(e.ctx, 1, volumeAttribute(h.Volume))
@@ -209,7 +211,8 @@ func (h *journalSet) listUnretired() []*ownJournal {
 	return slices.Collect(maps.Keys(h.unretired))
 }
 
-// retireAll closes and retires every journal. The journal is disabled, so no new one follows.
+// retireAll closes and retires every journal. The caller has disabled journaling, so no new one is
+// created, apart from one whose creation is already under way.
 func (h *journalSet) retireAll(ctx context.Context) error {
 	h.mu.Lock()
 	creating := h.creating

@@ -51,6 +51,7 @@ func (p *Partition) fail(err error) {
 		p.err = err
 		close(p.ended)
 		p.committer.failLocked(err)
+		// No checkpoint will make the index files that the volume still expects.
 		p.checkpointer.indexedLocked(p.checkpointer.dirty.segments)
 		p.notifyLocked()
 	}
@@ -157,7 +158,8 @@ func (p *Partition) runExclusive(ctx context.Context, lock chan struct{}, f func
 }
 
 // runLocked runs f on a goroutine, and then releases the lock that the caller has acquired. If ctx
-// or the leadership ends first, it returns while f continues with the lock.
+// or the leadership ends first, it returns while f continues with the lock. Despite its name, the
+// caller must not hold Partition.mu.
 func (p *Partition) runLocked(ctx context.Context, lock chan struct{}, f func() error) error {
 	result := make(chan error, 1)
 	err := p.spawn(func() {
@@ -181,7 +183,8 @@ func (p *Partition) runLocked(ctx context.Context, lock chan struct{}, f func() 
 // acquire takes lock by sending to it, unless ctx or the leadership ends first. The caller releases
 // it by receiving from it.
 func (p *Partition) acquire(ctx context.Context, lock chan struct{}) error {
-	if ctx.Err() != nil { // the select would choose at random
+	// With a free lock and an ended context, the select below would choose at random.
+	if ctx.Err() != nil {
 		return cmp.Or(p.Err(), context.Cause(ctx))
 	}
 	select {
@@ -222,7 +225,7 @@ func (p *Partition) setPaused(paused bool) {
 // it serves reads until there is some.
 type suspension struct {
 	err    error // nil while the partition is not suspended
-	urgent bool  // a write is waiting that is allowed on a full volume
+	urgent bool  // a write that is allowed on a full volume waits for the takeover
 }
 
 // suspend handles a commit that has found no space: it fails the queued appends, and lets reads go
@@ -246,7 +249,9 @@ func (p *Partition) suspend(cause error) bool {
 // volume still counts as full, it ends only the urgent ones, because reads stop too if the takeover
 // then fails.
 func endSuspended(v *volume.Volume, partitions []*Partition) {
-	// A trial write is expensive, so each result also decides for all smaller or all larger sizes.
+	// A takeover copies the partition's tail, so a trial write of that size and a margin tests for
+	// its space. That is expensive, so a success also counts for all smaller sizes, and a failure
+	// for all larger ones.
 	largestFit := int64(0)
 	smallestFailure := int64(math.MaxInt64)
 	for _, p := range partitions {

@@ -70,8 +70,11 @@ func (l *Log) appendAt(ctx context.Context, offset int64, records []Record, o Ap
 		return 0, fmt.Errorf("append: %w", err)
 	}
 	ticket, err := l.partition.appendAt(offset, b, o)
-	if errors.Is(err, ErrStorageFull) && l.engine != nil && l.partition.volume.Space.Limited() && l.recheckSpace(ctx) == nil {
-		ticket, err = l.partition.appendAt(offset, b, o)
+	ownsEngine := l.engine != nil
+	if errors.Is(err, ErrStorageFull) && ownsEngine && l.partition.volume.Space.Limited() {
+		if l.recheckSpace(ctx) == nil {
+			ticket, err = l.partition.appendAt(offset, b, o)
+		}
 	}
 	if errors.Is(err, ErrConflict) {
 		// ErrConflict is reported only when it is certain. The append that came first can still

@@ -65,7 +65,11 @@ func (l *Log) applyRetention(ctx context.Context) {
 func (l *Log) noteAppend(bytes int) {
 	p := l.partition
 	c := l.partition.config.Load()
-	if !l.retains || c.RetentionBytes < 0 || l.appended.Add(int64(bytes)) < c.SegmentBytes {
+	if !l.retains || c.RetentionBytes < 0 {
+		return
+	}
+	appended := l.appended.Add(int64(bytes))
+	if appended < c.SegmentBytes {
 		return
 	}
 	p.mu.Lock()
@@ -85,8 +89,8 @@ func (p *Partition) checkLiteral(c Config) {
 }
 
 // warnOfIneffectiveRetention logs a warning if the retention limits have no effect, or the log can
-// far exceed them. It does not correct the settings, because that would delete records which the
-// program has kept so far.
+// far exceed them because one segment is more than twice a limit. It does not correct the settings,
+// because that would delete records which the program has kept so far.
 func (p *Partition) warnOfIneffectiveRetention(c Config) {
 	const wholeSegments = "retention deletes only whole segments, so the log can far exceed "
 	switch {
@@ -104,9 +108,11 @@ func (p *Partition) warnOfIneffectiveRetention(c Config) {
 }
 
 const (
-	// compactionSegment is small because the last segment is never compacted.
+	// compactionSegment is the segment size of WithCompaction. It is small because the last segment
+	// is never compacted.
 	compactionSegment = 4 << 20
-	// maxDirtySegments bounds the files of a program that runs often: each run adds a segment.
+	// maxDirtySegments is the number of uncompacted segments at which Close compacts, however small
+	// they are. It bounds the files of a program that runs often, because each run adds a segment.
 	maxDirtySegments = 16
 )
 
@@ -144,7 +150,8 @@ func (l *Log) compactBeforeClose(ctx context.Context) {
 
 func (l *Log) compactIfDue(ctx context.Context) error {
 	p := l.partition
-	// First, so that readers get every record even if ctx ends during the compaction.
+	// A Reader sees only the records below the recovery point. So the checkpoint comes first, in
+	// case ctx ends during the compaction and Close can write nothing more.
 	err := p.checkpointer.maintain(ctx, func() error {
 		if !p.checkpointer.behindRecoveryPoint() {
 			return nil

@@ -59,6 +59,7 @@ func (l *Log) snapshot(ctx context.Context, dir string) error {
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+	// The name is cut at 200 characters, to leave room for the suffix in a file name.
 	temporary := fmt.Sprintf(".%.200s.%s.tmp", name, rand.Text())
 	if err = l.linkInto(ctx, parent, temporary); err == nil {
 		err = parent.Rename(temporary, name)
@@ -74,6 +75,8 @@ func (l *Log) snapshot(ctx context.Context, dir string) error {
 // directory.
 func (l *Log) linkInto(ctx context.Context, parent vfs.Dir, name string) error {
 	p := l.partition
+	// A hold exists to stop several partitions at one instant. With only one, it can end at once,
+	// and needs no time limit.
 	s := p.engine.Hold([]*Partition{p}, SnapshotOptions{MaxHold: math.MaxInt64, Dir: func(*Partition) (vfs.Dir, error) {
 		if err := parent.Mkdir(name); err != nil {
 			return nil, logdir.AsFull(err)

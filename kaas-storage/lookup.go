@@ -44,6 +44,8 @@ func (p *Partition) OffsetForTimestamp(ctx context.Context, ms, limit int64) (Ti
 // lookUp runs a search that reads files. If ctx ends first, lookUp returns, and the search stops
 // before its next batch. The search keeps its permit until it has stopped. Otherwise clients that
 // ask and disconnect could have any number of batches decompressed at once.
+//
+// leave is also the discard function, in case the search never starts. It is safe to call twice.
 func (p *Partition) lookUp(ctx context.Context, search func() (TimestampOffset, error)) (TimestampOffset, error) {
 	leave, err := p.volume.EnterLookup(ctx)
 	if err != nil {
@@ -66,6 +68,7 @@ func (p *Partition) lookUp(ctx context.Context, search func() (TimestampOffset, 
 // MaxTimestampOffset returns the first record that has the largest timestamp of those from the log
 // start to below limit (KIP-734, at the level of records).
 func (p *Partition) MaxTimestampOffset(ctx context.Context, limit int64) (TimestampOffset, error) {
+	// The first search finds only the largest timestamp of both tiers. The second finds its record.
 	newest, err := p.tier.reader.searchTiers(ctx, func(v manifest.TierView) (TimestampOffset, error) {
 		found, err := p.lookUp(ctx, func() (TimestampOffset, error) {
 			timestamp, err := p.newestBelow(ctx, limit)
@@ -88,7 +91,9 @@ func (p *Partition) firstSince(ctx context.Context, ms, limit int64) (TimestampO
 	segments := segment.From(*p.segments.Load(), p.logStart.Load())
 	for i, s := range segments {
 		// The last segment probably has the record, so a small one is read without asking its index.
-		if i < len(segments)-1 || !s.Small() || s.Index.KnowsNewest() {
+		// The exception is an index whose answer is already in memory.
+		skipIndex := i == len(segments)-1 && s.Small() && !s.Index.KnowsNewest()
+		if !skipIndex {
 			older, err := s.EndsBefore(ms)
 			if err != nil {
 				return noRecord, err
