@@ -77,8 +77,8 @@ func (c *Claim) Explain(err error) error {
 // Name returns the name of the claim's directory.
 func (c *Claim) Name() string { return logdir.ClaimName(logdir.ClaimNumber(c.Epoch)) }
 
-// Release removes the claim, which a handover may do because its manifest keeps the epoch's name
-// alive.
+// Release removes the claim. The highest epoch must keep a name in the directory, so a caller needs
+// another name with this epoch or a higher one. After a handover, that is the leader's manifest.
 func (c *Claim) Release() error {
 	err := c.dir.Rmdir(c.Name())
 	if err != nil && !logdir.IsGone(err) {
@@ -109,7 +109,9 @@ func Make(dir vfs.Dir, atLeast logdir.Epoch, repair bool) (*Claim, error) {
 	for epoch := max(names.Highest+1, atLeast); epoch >= 0 && epoch < math.MaxInt32; epoch++ {
 		err := dir.Mkdir(logdir.ClaimName(logdir.ClaimNumber(epoch)))
 		if errors.Is(err, fs.ErrExist) {
-			continue // even if this process made it and the reply was lost: that cannot be known
+			// This very call may have made the claim, if its reply was lost and the client has
+			// repeated it. That cannot be told from another leader's claim, so the epoch is skipped.
+			continue
 		}
 		if err != nil {
 			return nil, &logdir.StorageError{Op: "make claim", Path: dir.Path(), Err: err}
@@ -228,8 +230,8 @@ func (c *Claim) ListedFiles() int {
 //   - A file has this epoch. Nothing has been written under this claim yet, so another leader took
 //     over and handed over between our first listing and our mkdir.
 //
-// It also returns ErrFenced if the claim is gone, and removes the claim if Listing.CheckPresent
-// fails.
+// It also returns ErrFenced if the claim is gone. If the partition is being deleted or has moved,
+// it removes the claim and returns the error of Listing.CheckPresent.
 func (c *Claim) GiveWay(names *logdir.Listing) error {
 	if err := names.CheckPresent(c.dir); err != nil {
 		return errors.Join(err, c.Release()) // not ErrFenced, which implies another leader
@@ -297,7 +299,8 @@ func Remove(dir vfs.Dir, name string) error {
 	if description, known := vfs.Describe(handle); known && description.Mount.Local() {
 		return nil
 	}
-	// A dead mount fails the check too. The caller's sync and listing report it.
+	// Without the handle's guard, a dead mount can look like a removed claim. That is harmless,
+	// because the caller's sync and listing then report the dead mount.
 	unnoticed, err := removalUnnoticed(dir, name, vfs.Unguarded(handle))
 	switch {
 	case err != nil:

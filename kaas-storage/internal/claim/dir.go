@@ -22,11 +22,11 @@ type Dir struct {
 	OnFenced func(error) // called when the claim turns out to be gone; set by newPartition
 	OnCall   func()      // called after each file call until ReopenThrough; may be nil
 
-	made   atomic.Int64 // names created, which need a sync
+	made   atomic.Int64 // counts the calls that create a name, which only a sync makes durable
 	synced atomic.Int64 // how many of them are durable
 
 	syncing chan struct{} // holds a token during a sync
-	failed  error         // of a sync, guarded by syncing
+	failed  error         // the first error of a sync; guarded by syncing
 }
 
 // NewDir takes over an opened directory. It stays open until ReopenThrough.

@@ -17,7 +17,7 @@ import (
 const probePrefix = ".kaas-probe."
 
 // probeLifetime is how old, by the file system's own clock, a probe must be to count as left over
-// from a crash: others may be at work on theirs.
+// from a crash. A younger one may belong to a test that another process is still running.
 const probeLifetime = time.Hour
 
 // CheckFencing tests in a directory what claims rely on: only one Mkdir of a name succeeds, and a
@@ -44,7 +44,8 @@ func IsProbe(entry vfs.Entry) bool { return entry.IsDir && strings.HasPrefix(ent
 
 func probeName() string { return probePrefix + strings.ToLower(rand.Text()) }
 
-// FileSystemTime is the time of day by the file system's own clock, which a new directory has.
+// FileSystemTime returns the time by the file system's own clock. It makes a directory, and reads
+// its modification time.
 func FileSystemTime(dir vfs.Dir) (time.Time, error) {
 	name := probeName()
 	if err := dir.Mkdir(name); err != nil {
@@ -57,7 +58,9 @@ func FileSystemTime(dir vfs.Dir) (time.Time, error) {
 	return made.ModTime, nil
 }
 
-// probe makes, opens and removes a claim.
+// probe tests the directory name, which the caller has just made, as if it were a claim. A second
+// Mkdir must fail. The claim check must pass while the directory exists, and fail after its
+// removal.
 func probe(dir vfs.Dir, name string) error {
 	if err := removeOldProbes(dir, name); err != nil {
 		return &logdir.StorageError{Op: "remove old probes", Path: dir.Path(), Err: err}

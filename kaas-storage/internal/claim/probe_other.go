@@ -12,7 +12,7 @@ import (
 // the other logs, it has run when their volume was opened.
 //
 // On Linux only NFS needs that. Local file systems always fence, and on other shared ones
-// Claim.Remove reports a removal that went unnoticed. But the caches of an NFS client can hide a
+// Remove reports a removal that went unnoticed. But the caches of an NFS client can hide a
 // removal in a way that only CheckFencing detects.
 func NeedsProbe(dir vfs.Dir) bool {
 	description, _ := vfs.Describe(dir)

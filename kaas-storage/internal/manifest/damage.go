@@ -15,7 +15,8 @@ type Damage struct {
 	End      int64  `json:"end"` // the offset after the file's segment
 }
 
-// inheritedDamage leaves out the tail, which the next leader verifies and replaces with a copy.
+// inheritedDamage returns the damage that the next leader's manifest keeps. It leaves out damage
+// after the recovery point, because that leader verifies the tail and replaces it with a copy.
 func (m *Manifest) inheritedDamage() []Damage {
 	return slices.DeleteFunc(slices.Clone(m.Damaged), func(d Damage) bool {
 		file, ok := logdir.ParseSegment(d.File)

@@ -28,8 +28,9 @@ func seal(version int, body []byte) []byte {
 	return bytes.Join([][]byte{head, body, []byte("}")}, nil)
 }
 
-// unseal is json.Unmarshal of an envelope. It does not scan a body that its checksum confirms:
-// clients wait for this, and an old partition's manifest can have a megabyte.
+// unseal is json.Unmarshal of an envelope, but faster: clients wait for it, and an old partition's
+// manifest can have a megabyte. It assumes the layout that seal writes, and parses only the fields
+// before the body. If the checksum does not confirm that split, it parses the whole file.
 func unseal(data []byte) (envelope, error) {
 	var quick, scanned envelope
 	head, rest, _ := bytes.Cut(data, []byte(bodyField))

@@ -25,7 +25,8 @@ func (l LeaderEpochs) Note(e logdir.Epoch, first int64) LeaderEpochs {
 	return append(l, epochStart{e, first})
 }
 
-// withoutEmpty drops the epoch that Trim keeps for an empty log, once the next one begins at its offset.
+// withoutEmpty drops a first epoch that has no records. Trim keeps the last epoch of an empty log,
+// and moves its start to the log start. The next epoch can then begin at the same offset.
 func (l LeaderEpochs) withoutEmpty() LeaderEpochs {
 	if len(l) > 1 && l[0].First == l[1].First && l[0].Epoch < l[1].Epoch {
 		return l[1:]
@@ -78,9 +79,9 @@ func (l LeaderEpochs) At(offset int64) logdir.Epoch {
 	return logdir.NoEpoch
 }
 
-// End answers OffsetForLeaderEpoch (KIP-101, KIP-279): the largest known epoch not above the asked
-// one, and where the next begins. current is the leader's own epoch, which may have no record yet,
-// and logEnd where it ends. (NoEpoch, -1) means unknown.
+// End answers OffsetForLeaderEpoch (KIP-101, KIP-279). It returns the largest known epoch that is
+// not above asked, and the offset after that epoch's records. current is the leader's own epoch,
+// which may have no record yet, and which ends at logEnd. (NoEpoch, -1) means unknown.
 func (l LeaderEpochs) End(asked, current logdir.Epoch, logEnd int64) (logdir.Epoch, int64) {
 	switch {
 	case asked < 0 || asked > current:

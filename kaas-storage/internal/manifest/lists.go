@@ -17,10 +17,11 @@ import (
 
 const (
 	producersField = `,"producers":`
-	producerBytes  = 128 // about, with one batch
+	producerBytes  = 128 // the approximate size of an encoded producer with one batch
 )
 
-// marshal is json.Marshal.
+// marshal returns the same bytes as json.Marshal. It lets encoding/json encode the manifest with an
+// empty list of producers, and then puts the real list in that place.
 func (m *Manifest) marshal() ([]byte, error) {
 	rest := *m
 	rest.Producers = m.Producers[:0]
@@ -33,6 +34,8 @@ func (m *Manifest) marshal() ([]byte, error) {
 	return append(appendList(b, producersField, m.Producers, appendProducer), after...), nil
 }
 
+// appendList appends prefix and a list of objects. appendItem writes an object from its opening
+// brace on, and appendList adds the closing one.
 func appendList[T any](b []byte, prefix string, list []T, appendItem func([]byte, *T) []byte) []byte {
 	b = append(b, prefix...)
 	if list == nil {
@@ -74,7 +77,9 @@ func appendBatch(b []byte, m *producers.BatchMark) []byte {
 	return appendNumber(b, `,"t":`, m.Timestamp)
 }
 
-// unmarshal is json.Unmarshal.
+// unmarshal has the same result as json.Unmarshal. It cuts the long lists out of the body and
+// decodes them itself, lets encoding/json decode the rest, and puts the lists back. If the last two
+// steps fail, encoding/json decodes the whole body.
 func unmarshal(body []byte) (*Manifest, error) {
 	rest := body
 	known := cutList(&rest, producersField, readProducer)
@@ -88,8 +93,9 @@ func unmarshal(body []byte) (*Manifest, error) {
 	return m, json.Unmarshal(body, m)
 }
 
-// cutList decodes the list of a field, and replaces it with one empty item. If that fails, it
-// returns nil and changes nothing.
+// cutList decodes the list of a field, and replaces it in body with one empty item, which putBack
+// looks for. It returns nil and changes nothing if the list is empty or in an unknown form, or if
+// the field occurs again.
 func cutList[T any](body *[]byte, field string, readItem func(*scanner, *T)) []T {
 	before, after, _ := bytes.Cut(*body, []byte(field))
 	s := scanner{data: after}
@@ -101,7 +107,9 @@ func cutList[T any](body *[]byte, field string, readItem func(*scanner, *T)) []T
 	return list
 }
 
-// putBack reports false if the list was cut from a nested object, which a later release may add.
+// putBack stores a list from cutList in the manifest's field, and reports whether that field held
+// the one empty item. If not, the list was cut from a field of the same name in a nested object,
+// which a later release may add.
 func putBack[S ~[]T, T any](field *S, list []T) bool {
 	if list == nil {
 		return true
@@ -187,6 +195,8 @@ func (s *scanner) expect(text string) {
 	s.failed = s.failed || !found
 }
 
+// readList reads a list of objects. readItem reads an object from its opening brace on, and
+// readList reads the closing one.
 func readList[T any](s *scanner, readItem func(*scanner, *T)) []T {
 	if s.skip("null") {
 		return nil
@@ -207,8 +217,10 @@ func readList[T any](s *scanner, readItem func(*scanner, *T)) []T {
 	return list
 }
 
+// readNumber reads prefix and an integer, which must fit T.
 func readNumber[T int16 | int32 | uint32 | int64 | logdir.Epoch](s *scanner, prefix string, to *T) {
-	const maxDigits = 19 // so many can overflow only into the sign
+	// A number with this many digits is below 2^64, so an overflow of n always makes it negative.
+	const maxDigits = 19
 	s.expect(prefix)
 	negative := s.skip("-")
 	rest := s.data[s.at:]

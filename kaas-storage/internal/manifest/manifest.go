@@ -58,15 +58,19 @@ type Manifest struct {
 	Compacted []CompactedFile `json:"compacted,omitempty"`
 	// Cleaned is the offset up to which compaction has seen every key; 0 without compacted files.
 	Cleaned int64 `json:"cleaned,omitempty"`
-	// RecoveryPoint is the last offset known to be synced and checked, with its indexes. It lies at
-	// byte Recovery.ValidBytes of the own segment RecoverySegment, the last one that has batches
-	// below it (at OwnFirst while there is none); a takeover scans from here.
+	// RecoveryPoint is the offset from which a takeover scans. The records below it and their index
+	// entries are synced.
+	//
+	// RecoverySegment is the base offset of the own epoch's last segment with batches below that
+	// point, or OwnFirst if there is none. The point lies at byte Recovery.ValidBytes of that
+	// segment.
 	RecoveryPoint   int64              `json:"recoveryPoint"`
 	RecoverySegment int64              `json:"recoverySegment"`
 	Recovery        segment.IndexState `json:"recovery"`
-	// Synced is the end of the takeover's copy. A log that ends before it is damaged, not torn.
-	// Earlier releases ignore this field and the next.
-	Synced  int64               `json:"synced,omitempty"`
+	// Synced is an offset up to which the tail is known to be durable, such as the end of the
+	// takeover's copy. A log that ends before it is damaged, not torn. Earlier releases ignore it.
+	Synced int64 `json:"synced,omitempty"`
+	// Aborted has the length and checksum of each transaction index. Earlier releases ignore it.
 	Aborted segment.AbortedSums `json:"abortedSums,omitzero"`
 	// Modified has the time of the last append, in ms since 1970, by the name of a log file. It
 	// lists files without timestamps whose modification time a move has changed.
@@ -86,9 +90,9 @@ type Manifest struct {
 	// LogID tells a log that OpenLog has created from an earlier one at its path. A broker's partitions
 	// have their topic's id in the path instead. Earlier releases ignore and drop it.
 	LogID string `json:"logId,omitempty"`
-	// Segments saves a takeover the file calls for each segment; it does not decide which files
-	// count. Earlier releases ignore it, and drop it with their first manifest, so it is never
-	// stale.
+	// Segments has the length and the times of each segment below the recovery point, so that a
+	// takeover need not measure the files. It does not decide which files count. Earlier releases
+	// ignore it, and drop it with their first manifest, so it is never stale.
 	Segments segment.Table `json:"segments,omitempty"`
 }
 
@@ -147,7 +151,8 @@ func Decode(data []byte) (*Manifest, error) {
 	if m.version() > e.Version {
 		return nil, fmt.Errorf("version %d with compacted files, a journal, a mirror or remote segments", e.Version)
 	}
-	m.LeaderEpochs = m.LeaderEpochs.withoutEmpty() // v0.0.6 and earlier wrote it to remote objects
+	// v0.0.6 and earlier left an epoch without records in the manifests of remote objects.
+	m.LeaderEpochs = m.LeaderEpochs.withoutEmpty()
 	return m, m.Validate()
 }
 
@@ -183,13 +188,15 @@ func (m *Manifest) Validate() error {
 	return m.validateCompacted()
 }
 
-// validateChain requires the closed epochs to cover every offset from the log start to the first
-// one of the manifest's own epoch. A gap would read as an empty log.
+// validateChain requires the closed epochs to cover every offset from FirstLocal to OwnFirst. A gap
+// would read as an empty log. The oldest epoch may begin below FirstLocal, and each later one must
+// begin exactly where the one before it ends.
 func (m *Manifest) validateChain() error {
 	next, lastEpoch := m.FirstLocal(), logdir.NoEpoch
 	for i, c := range m.Chain {
-		if c.Epoch <= lastEpoch || c.Epoch >= m.Epoch || c.First < 0 || c.End <= c.First || c.LastSegment < c.First || c.LastSegment >= c.End ||
-			c.ValidBytes <= 0 || !c.Possible() {
+		epochInOrder := lastEpoch < c.Epoch && c.Epoch < m.Epoch
+		offsetsInOrder := 0 <= c.First && c.First <= c.LastSegment && c.LastSegment < c.End
+		if !epochInOrder || !offsetsInOrder || c.ValidBytes <= 0 || !c.Possible() {
 			return fmt.Errorf("impossible chain entry of epoch %d", c.Epoch)
 		}
 		if c.First > next || (i > 0 && c.First < next) {
@@ -286,7 +293,9 @@ func Init(dir vfs.Dir, first *Manifest) error {
 	return first.WriteFirst(dir)
 }
 
-// WriteFirst is Write for a new partition, whose first leader may remove the temporary file.
+// WriteFirst is Write for a new partition. Another process may create the same partition, and its
+// first leader may then remove this call's temporary file as garbage. That is no error, as long as
+// the directory has a manifest and is not being deleted.
 func (m *Manifest) WriteFirst(dir vfs.Dir) error {
 	_, err := m.Write(dir)
 	if logdir.IsGone(err) {
@@ -297,7 +306,8 @@ func (m *Manifest) WriteFirst(dir vfs.Dir) error {
 	return err
 }
 
-// ReadHighest returns a nil manifest if the listing has none.
+// ReadHighest lists dir, and reads the manifest of the highest epoch. The manifest is nil if the
+// listing has none.
 func ReadHighest(dir vfs.Dir) (*logdir.Listing, *Manifest, error) {
 	names, err := logdir.List(dir)
 	if err != nil || len(names.Manifests) == 0 {
@@ -307,8 +317,9 @@ func ReadHighest(dir vfs.Dir) (*logdir.Listing, *Manifest, error) {
 	return names, m, err
 }
 
-// Successor closes the old epoch where the copy begins and opens the new one there, so that a crash
-// loop does not grow the chain. An epoch that contributes no batch is left out.
+// Successor returns the first manifest of a new leader. The old epoch ends at its recovery point,
+// and the new one begins there, with the takeover's copy of the tail. An old epoch without a batch
+// below that point gets no entry, so a crash loop does not grow the chain.
 func Successor(old *Manifest, epoch logdir.Epoch) *Manifest {
 	m := &Manifest{
 		Epoch:           epoch,
@@ -336,8 +347,8 @@ func Successor(old *Manifest, epoch logdir.Epoch) *Manifest {
 	return m
 }
 
-// LastSegment is the own segment that the recovery point is the end of, if the epoch has any batch
-// below it.
+// LastSegment returns RecoverySegment, and whether the own epoch has any batch below the recovery
+// point.
 func (m *Manifest) LastSegment() (int64, bool) {
 	return m.RecoverySegment, m.RecoveryPoint > m.OwnFirst
 }

@@ -15,27 +15,37 @@ const (
 	PhasePromoted MirrorPhase = "promoted" // producers
 )
 
-// Mirror is MirrorState as the manifest has it. It is zero for an ordinary partition.
+// Mirror is the stored state of a partition that copies a source's log at the same offsets, or has
+// done so; see storage.MirrorState. It is zero for an ordinary partition.
 type Mirror struct {
-	Phase      MirrorPhase  `json:"phase,omitempty"`
-	LastEpoch  logdir.Epoch `json:"lastEpoch,omitempty"`
-	LastEnd    int64        `json:"lastEnd,omitempty"`
-	FillersEnd int64        `json:"fillersEnd,omitempty"` // offset after the last filler
-	CaughtUp   int64        `json:"caughtUp,omitempty"`   // ms since 1970
-	// Missed counts offsets below MissedEnd. Earlier releases drop both.
+	Phase MirrorPhase `json:"phase,omitempty"`
+	// LastEpoch and LastEnd are the leader epoch of the last batch from the source, and the offset
+	// after that batch.
+	LastEpoch logdir.Epoch `json:"lastEpoch,omitempty"`
+	LastEnd   int64        `json:"lastEnd,omitempty"`
+	// FillersEnd is the offset after the last filler. A filler is an empty batch that stands for a
+	// gap in the source's offsets.
+	FillersEnd int64 `json:"fillersEnd,omitempty"`
+	// CaughtUp is when the partition last had all of the source's records, or was empty, in ms since
+	// 1970.
+	CaughtUp int64 `json:"caughtUp,omitempty"`
+	// Missed counts the offsets that the source has deleted before they were copied. MissedEnd is the
+	// offset after the last of them, so that none is counted twice. Earlier releases drop both.
 	Missed    int64 `json:"missed,omitempty"`
 	MissedEnd int64 `json:"missedEnd,omitempty"`
-	MissedAt  int64 `json:"missedAt,omitempty"` // ms since 1970; v0.0.8 drops it
+	// MissedAt is when Missed last grew, in ms since 1970. v0.0.8 drops it.
+	MissedAt int64 `json:"missedAt,omitempty"`
 }
 
 // Following reports whether producers are refused.
 func (m *Mirror) Following() bool { return m.Phase == PhaseCopying || m.Phase == PhaseSealed }
 
 func (m *Mirror) possible() bool {
-	return (m.Phase == "" || m.Phase == PhasePromoted || m.Following()) && min(int64(m.LastEpoch), m.LastEnd, m.FillersEnd) >= 0
+	knownPhase := m.Phase == "" || m.Phase == PhasePromoted || m.Following()
+	return knownPhase && min(int64(m.LastEpoch), m.LastEnd, m.FillersEnd) >= 0
 }
 
-// Note learns from a batch of the log.
+// Note advances FillersEnd, or LastEpoch and LastEnd, past a batch of the log.
 func (m *Mirror) Note(b batch.Batch) {
 	switch end := b.LastOffset() + 1; {
 	case b.Filler():

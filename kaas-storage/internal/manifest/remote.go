@@ -19,7 +19,7 @@ type RemoteKey struct {
 	Position  int64        // bytes of the batches before it in its run
 	Timestamp int64        // the largest, or the time of the last append if records have none; ms since 1970
 	Epoch     logdir.Epoch // of the leader that has uploaded it
-	Run       uint64
+	Run       uint64       // the RemoteRun.ID of the series that it belongs to
 }
 
 func (k RemoteKey) String() string {
@@ -69,13 +69,15 @@ func ListRemoteSegments(ctx context.Context, store remote.Store, prefix string) 
 	return segments, nil
 }
 
-// Lacks reports whether a restored log misses records of a remote segment. The markers of an
-// earlier repair can have taken their offsets.
+// Lacks reports whether a restored log misses records of a remote segment. It does if it ends
+// before the segment. It also does if it has the segment's last offset from a leader after the
+// uploader: the markers of an earlier repair can have taken the offsets of those records.
 func (m *Manifest) Lacks(s RemoteSegment) bool {
 	return s.End > m.RecoveryPoint || (s.End > m.LogStart && m.LeaderEpochs.At(s.End-1) > s.Epoch)
 }
 
-// FirstStored returns the first offset from the log start on that the store has, or limit.
+// FirstStored returns the first offset between the log start and limit that the store has, or limit
+// if it has none of them. The result is never below the log start.
 func (m *Manifest) FirstStored(segments []RemoteSegment, limit int64) int64 {
 	if gaps := m.MissingRemote(segments, m.LogStart, limit); len(gaps) > 0 && gaps[0][0] == m.LogStart {
 		return gaps[0][1]
@@ -83,9 +85,12 @@ func (m *Manifest) FirstStored(segments []RemoteSegment, limit int64) int64 {
 	return m.LogStart
 }
 
-// ExpiredEnd returns the log start past the segments that retention has deleted. A missing segment
-// alone proves nothing, since it may be in another store. A run is written to one store, so one that
-// is here without its beginning proves that a log start has passed that beginning.
+// ExpiredEnd returns where the log starts without the remote segments that retention has deleted
+// since m was written. The result is at most FirstLocal.
+//
+// A missing segment alone proves no deletion, since it may be in another store. But all segments of
+// a run are written to one store. So if the oldest listed segment is not the first of its run, a
+// later log start has passed those before it.
 func (m *Manifest) ExpiredEnd(segments []RemoteSegment) int64 {
 	if m.Remote == nil {
 		return m.LogStart

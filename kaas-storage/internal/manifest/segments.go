@@ -13,8 +13,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// CompactedFile is a file of compaction that counts. What of [Base, End) is not in it is gone for
-// good.
+// CompactedFile is a file of the log that a compaction or a repair has written. It stands for all
+// offsets in [Base, End), so a record of that range that it lacks is gone for good.
 type CompactedFile struct {
 	Base       int64        `json:"base"`
 	End        int64        `json:"end"` // exclusive; other files end at Base and begin at End
@@ -28,8 +28,10 @@ type CompactedFile struct {
 func (m *Manifest) validateCompacted() error {
 	next := int64(0)
 	for _, c := range m.Compacted {
-		if c.Base < next || c.End <= c.Base || c.End <= m.FirstLocal() || c.End > m.RecoverySegment ||
-			c.Epoch < 0 || c.Epoch > m.Epoch || c.Generation == 0 || !c.Possible() {
+		inOrder := next <= c.Base && c.Base < c.End
+		inLog := m.FirstLocal() < c.End && c.End <= m.RecoverySegment
+		validName := 0 <= c.Epoch && c.Epoch <= m.Epoch && c.Generation > 0
+		if !inOrder || !inLog || !validName || !c.Possible() {
 			return fmt.Errorf("impossible compacted file at offset %d", c.Base)
 		}
 		next = c.End
@@ -80,7 +82,7 @@ func (m *Manifest) UntilCompacted(base, end int64) int64 {
 // mergeCompactedEpochs drops the oldest epochs while compaction has replaced all of their files.
 // The next entry takes their offsets, because no release accepts a gap in the chain.
 func (m *Manifest) mergeCompactedEpochs() {
-	replaced := m.FirstLocal()
+	replaced := m.FirstLocal() // compacted files cover all local offsets below this one
 	for _, c := range m.Compacted {
 		if c.Base <= replaced { // a repair's files need not be adjacent
 			replaced = c.End
@@ -108,14 +110,16 @@ type placement struct {
 	end     int64
 }
 
-// PlaceSegments lists the files that hold the log up to one's own epoch, in order: compacted ones,
-// and those of the chain that none of these replaces. It measures each of them.
+// PlaceSegments lists the files of the log that m names, in order: compacted ones, and those of the
+// chain that none of these replaces. It measures each of them. The segments that m's own epoch has
+// appended to are not among them.
 func PlaceSegments(dir vfs.Dir, m *Manifest, names *logdir.Listing) ([]*segment.Segment, error) {
 	return m.PlaceWithRows(dir, names, nil, func(int, int) error { return nil })
 }
 
-// PlaceWithRows is PlaceSegments, but measures only the files without a row. It calls progress
-// after each segment, and stops at its error.
+// PlaceWithRows is PlaceSegments, but takes the length and the times of a file from rows, and
+// measures only the files that have no row there. It calls progress after each segment, and stops
+// at its error.
 func (m *Manifest) PlaceWithRows(dir vfs.Dir, names *logdir.Listing, rows segment.Table, progress func(done, total int) error) ([]*segment.Segment, error) {
 	files := make([]placement, 0, len(rows))
 	for _, c := range m.Compacted {
@@ -150,7 +154,8 @@ func (m *Manifest) PlaceWithRows(dir vfs.Dir, names *logdir.Listing, rows segmen
 	}
 	slices.SortFunc(segments, func(a, b *segment.Segment) int { return cmp.Compare(a.Base, b.Base) })
 	for i := len(segments) - 2; i >= 0; i-- {
-		// A file of compaction is younger than its records are.
+		// A compacted file was written after its records were appended. The time of the next
+		// segment is then the better bound for their age.
 		segments[i].Modified.Store(min(segments[i].Modified.Load(), segments[i+1].Modified.Load()))
 	}
 	return segments, cmp.Or(m.joined(dir, segments), m.keepsAborts(dir, segments, names))
@@ -213,6 +218,9 @@ func chainSegments(dir vfs.Dir, entry ChainEntry, names *logdir.Listing, m *Mani
 
 // keepsAborts refuses a log that lacks a segment with abort markers. Any other missing segment only
 // fails its own reads, but this one would show earlier aborted records to read_committed consumers.
+//
+// Such a segment is known by its transaction index, which the manifest or the listing names. The
+// last segment of an epoch needs no check here, because chainSegments requires it.
 func (m *Manifest) keepsAborts(dir vfs.Dir, live []*segment.Segment, names *logdir.Listing) error {
 	for _, name := range slices.Concat(m.Aborted.Names(), names.Segments) {
 		if name.Suffix != logdir.AbortedSuffix || name.Generation > 0 {
@@ -230,7 +238,7 @@ func (m *Manifest) keepsAborts(dir vfs.Dir, live []*segment.Segment, names *logd
 	return nil
 }
 
-// KeepModified forgets the files that are no part of the log any more.
+// KeepModified reduces m.Modified to the files of the live segments.
 func (m *Manifest) KeepModified(live []*segment.Segment) {
 	kept := make(map[string]int64, len(m.Modified))
 	for _, s := range live {

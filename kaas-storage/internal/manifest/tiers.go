@@ -15,7 +15,8 @@ type RemoteState struct {
 	LocalStart int64 `json:"localStart"`
 	// LastUpload is the time of the last upload, or of the start of tiering, in ms since 1970.
 	LastUpload int64 `json:"lastUpload"`
-	// Runs cover the offsets from the log start to the tiered end, in order and without a gap.
+	// Runs cover the offsets from the log start on, in order and without a gap. The end of the last
+	// one is called the tiered end.
 	Runs []RemoteRun `json:"runs,omitempty"`
 	// Repaired is the offset after the last record that a repair has removed from the local files
 	// and that the store still has. Reads below it use the store.
@@ -85,7 +86,8 @@ func (m *Manifest) PruneRuns() {
 // FirstLocal is the first offset that needs a local file.
 func (v TierView) FirstLocal() int64 { return max(v.LogStart, v.LocalStart) }
 
-// RemoteEnd is the offset from which reads use the local files.
+// RemoteEnd is the offset from which reads use the local files. The store may have later offsets
+// too; see NextUpload.
 func (v TierView) RemoteEnd() int64 { return max(v.LocalStart, v.Repaired) }
 
 // NeedsStore reports whether only the store has some records.
@@ -105,7 +107,8 @@ func (v TierView) MaxTimestampBelow(end int64) int64 {
 	return newest
 }
 
-// Evict moves the local start past files whose timestamps are at most newest.
+// Evict moves the local start to start, past files whose timestamps are at most newest. It updates
+// EvictedMaxTimestamp, which must also cover the records of earlier evictions.
 func (v *TierView) Evict(start, newest int64) {
 	newest = max(newest, v.MaxTimestampBelow(v.RemoteEnd()))
 	v.LocalStart = start
@@ -146,7 +149,8 @@ func (v TierView) EndOf(k RemoteKey) int64 {
 	return min(k.End, v.RunsFrom(max(k.Base, v.LogStart))[0].End)
 }
 
-// ContinuedBy reports whether the segment can be added.
+// ContinuedBy reports whether Add may append the segment. It must begin at the tiered end, or hold
+// the log start if there is no run.
 func (v TierView) ContinuedBy(k RemoteKey) bool {
 	if len(v.Runs) == 0 {
 		return k.Base <= v.LogStart && v.LogStart < k.End
@@ -166,8 +170,11 @@ func (v *TierView) Add(k RemoteKey, size int64) {
 	run.MaxTimestamp = max(run.MaxTimestamp, k.Timestamp)
 }
 
-// Cut ends the runs at an offset. A key does not say how large its batches are, so the last listed
-// segment of a shortened run is not counted: retention by size then keeps more, never less.
+// Cut ends the runs at an offset.
+//
+// The size of a shortened run comes from the listed keys. A key has the bytes before its segment,
+// but not the segment's own. So the size leaves out the last listed segment that begins at or below
+// end, and retention by size then keeps more, never less.
 func (v *TierView) Cut(end int64, listed []RemoteSegment) {
 	v.Runs = slices.DeleteFunc(slices.Clone(v.Runs), func(r RemoteRun) bool { return r.First >= end })
 	if v.LastRun().End <= end {
@@ -195,17 +202,19 @@ func (v TierView) possible(recoveryPoint int64) bool {
 	return v.LocalStart >= 0 && v.RemoteEnd() <= next && next <= recoveryPoint
 }
 
-// BeforeTruncated ends consecutive segments before an object that is too small for its batches, as
-// after an interrupted copy of the store.
+// BeforeTruncated returns the segments before the first object that is too small for its batches,
+// as after an interrupted copy of the store. The segments must be consecutive.
 func (v TierView) BeforeTruncated(segments []RemoteSegment) []RemoteSegment {
 	for i, s := range segments {
+		// end is the byte of the run at which the batches of s end. If neither the run nor a next
+		// key shows that, only an empty object counts as truncated.
 		end := s.Position
 		if run := v.RunsFrom(s.Base)[0]; s.End == run.End {
 			end = run.Bytes
 		} else if i+1 < len(segments) {
 			end = segments[i+1].Position
 		}
-		if s.Size <= end-s.Position {
+		if s.Size <= end-s.Position { // a whole object also has an index
 			return segments[:i]
 		}
 	}

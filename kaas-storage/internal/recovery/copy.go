@@ -16,7 +16,7 @@ import (
 // copySpace is the part of the volume's free space that a takeover has reserved.
 type copySpace struct {
 	volume *volume.Volume // nil until the copy may begin
-	bytes  int64          // that are admitted
+	bytes  int64          // taken with Volume.EnterCopy; 0 if the volume has plenty of space
 	scarce bool           // the next copy may need the space of the old tail
 	named  bool           // a manifest that names the copy may be on the disk
 }
@@ -40,7 +40,8 @@ func (t *Takeover) admitCopy(ctx context.Context, dir vfs.Dir, v *volume.Volume,
 	return nil
 }
 
-// tailSize estimates the bytes after the recovery point. The copy reports what cannot be read.
+// tailSize estimates the bytes after the recovery point. It ignores errors, because the copy opens
+// the same files and reports them.
 func tailSize(dir vfs.Dir, old *manifest.Manifest, names *logdir.Listing) (size int64) {
 	for _, base := range names.Bases(old.Epoch, old.RecoverySegment, math.MaxInt64) {
 		entry, _ := dir.Stat(logdir.SegmentName{Base: base, Epoch: old.Epoch, Suffix: logdir.LogSuffix}.String())
@@ -105,9 +106,10 @@ func (t *Takeover) freeReplaced(dir vfs.Dir, old *manifest.Manifest) {
 	v := t.space.volume
 	v.Space.ChargeFiles(int64(len(t.Tail.segments)))
 	copied := t.Tail.Size()
-	v.Bandwidth.Count(bandwidth.Takeover, 2*copied)
-	v.Space.Charge(max(copied-t.space.bytes, 0))
-	least := max(min(v.Space.TailLimit(), volume.CheckpointBytes)/tailParts, logdir.FileBlock)
+	v.Bandwidth.Count(bandwidth.Takeover, 2*copied) // each byte was read and written
+	v.Space.Charge(max(copied-t.space.bytes, 0))    // admitCopy has charged the rest
+	largestTail := min(v.Space.TailLimit(), volume.CheckpointBytes)
+	least := max(largestTail/tailParts, logdir.FileBlock)
 	chain := t.Manifest.Chain
 	if !t.space.scarce && !v.Full() {
 		chain = chain[max(len(chain)-recentEpochs, 0):]
@@ -121,13 +123,16 @@ func (t *Takeover) freeReplaced(dir vfs.Dir, old *manifest.Manifest) {
 			// The file is always cut, because its size does not show preallocated blocks.
 			t.Dead = append(t.Dead, DeadTail{name.String(), c.ValidBytes, 0})
 		case copied >= least || !v.HasPlenty():
+			// The file is cut if it turns out to have enough dead bytes. After a small copy on a
+			// volume with plenty of space, even measuring it is not worth a call.
 			t.Dead = append(t.Dead, DeadTail{name.String(), c.ValidBytes, least})
 		}
 	}
 	if !t.space.scarce || t.Incomplete {
 		return
 	}
-	// After an error, both lists stay for the remover.
+	// The garbage and the latest dead tails are freed now. Older tails are left to the remover, and
+	// so are both lists after an error.
 	if err := logdir.RemoveNames(dir, t.Garbage); err != nil {
 		return
 	}

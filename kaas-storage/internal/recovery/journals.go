@@ -55,14 +55,15 @@ func NewForeignJournals(place JournalPlace, log zerolog.Logger) *ForeignJournals
 // sharedIndex is one fence and one scan of a journal, for all partitions that are taken from it. It
 // may be older than a takeover's claim: nothing is acknowledged from a journal after its fence.
 type sharedIndex struct {
-	fenced atomic.Bool // set before the scan
-	loaded chan struct{}
+	fenced atomic.Bool   // set after the fence, before the scan
+	loaded chan struct{} // closed when index, close and err have their final values
 	index  *journal.Index
 	close  func()
 	err    error
 
-	users    int // under ForeignJournals.mu, as is released
-	released time.Time
+	// These are guarded by ForeignJournals.mu.
+	users    int
+	released time.Time // when the last use ended
 }
 
 func (p JournalPlace) parentPath() string { return path.Join(p.Root, journal.Dir) }
@@ -195,7 +196,8 @@ func (f *ForeignJournals) readError(name string, err error) error {
 	return &logdir.StorageError{Op: "read journal", Path: path.Join(f.parentPath(), name), Err: err}
 }
 
-// release ends one use of an index, and closes an index that was dropped after its last use.
+// release ends one use of an index. If that use has failed, it drops the index, so that the next
+// caller loads a new one. The last user of a dropped index closes it.
 func (f *ForeignJournals) release(name string, shared *sharedIndex, failed bool) {
 	f.mu.Lock()
 	shared.users--
@@ -233,7 +235,8 @@ func (f *ForeignJournals) CloseUnused(linger time.Duration) {
 	}
 }
 
-// fencedJournals names the journals that earlier takeovers have just fenced, durably. f may be nil.
+// fencedJournals names the journals that this process has durably fenced, and whose shared index it
+// has not dropped yet. f may be nil.
 func (f *ForeignJournals) fencedJournals() (names []string) {
 	if f == nil {
 		return nil
@@ -343,7 +346,8 @@ func (p JournalPlace) listJournals() (names []string, err error) {
 	return names, err
 }
 
-// partitionsBelow finds the directories with a manifest, by their paths from the place's root.
+// partitionsBelow finds the directories with a manifest, by their paths from the place's root. It
+// skips .snapshot and .zfs, in which file servers show snapshots of the same partitions.
 func (p JournalPlace) partitionsBelow(at string) (paths []string, err error) {
 	dir, err := p.Volume.OpenDir(path.Join(p.Root, at))
 	if err != nil {

@@ -51,7 +51,9 @@ func (f *ForeignJournals) Sweep(ctx context.Context, dead func(owner string) boo
 func isFenced(parent vfs.Dir, name string) bool {
 	dir, err := parent.OpenDir(name)
 	if err != nil {
-		return logdir.IsGone(err) // only its witness is left
+		// journal.List also shows a removed journal whose witness or lengths file is left beside it.
+		// The sweep must remove those too.
+		return logdir.IsGone(err)
 	}
 	defer dir.Close()
 	_, open, err := journal.Files(dir)
@@ -66,7 +68,9 @@ func (f *ForeignJournals) sweepOne(ctx context.Context, j journal.Info) (removed
 	} else if needed, err := f.needed(ctx, j.Name); needed || err != nil {
 		return false, err
 	}
-	f.CloseUnused(0) // NFS renames a file that is removed while it is open
+	// An index keeps the journal's files open, and NFS only renames a file that is removed while it
+	// is open.
+	f.CloseUnused(0)
 	err = f.WithFenced(j.Name, remove)
 	if errors.Is(err, vfs.ErrNotEmpty) {
 		return false, nil // a file is still open, or the fenced owner has just created one
@@ -85,7 +89,8 @@ func (f *ForeignJournals) needed(ctx context.Context, name string) (needed bool,
 		err := f.withIndex(name, nil, func(index *journal.Index) (err error) {
 			partitions = index.Partitions()
 			if slices.ContainsFunc(index.Invalid(), journal.Invalid.OfAnyPartition) {
-				// Every partition that is bound to it must find the damage.
+				// The damage may hide the entries of any partition. The journal must then stay until
+				// no partition names it, so that each takeover finds the damage.
 				partitions, err = f.partitionsBelow(".")
 			}
 			return err
@@ -163,6 +168,7 @@ func partitionNeeds(dir vfs.Dir, name string) (bool, error) {
 	return len(names.Manifests) == 0, nil
 }
 
+// forgetAllBut drops the progress of the sweep for the journals that no longer exist.
 func (f *ForeignJournals) forgetAllBut(listed []journal.Info) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -9,7 +9,8 @@ import (
 
 const (
 	// longListing is the number of files from which a takeover waits in order to save a listing.
-	longListing  = 1500
+	longListing = 1500
+	// maxFenceWait bounds that wait, and fenceRecheck is the interval at which it polls.
 	maxFenceWait = 100 * time.Millisecond
 	fenceRecheck = 2 * time.Millisecond
 )
@@ -18,7 +19,11 @@ const (
 //
 // That listing is needless if the old leader's journal was fenced before the listing of step 2.
 // After a failure, the takeovers of smaller partitions reach that journal soon, so this one waits
-// for them. It waits no longer than making the claim took, with its listing, nor than maxFenceWait.
+// for them. It has not read the manifest that names the journal yet, so the fence of any journal
+// ends the wait.
+//
+// A wait that is longer than a listing would save nothing. So it is limited to the time that
+// claim.Make took, which includes a listing, and to maxFenceWait.
 func (t *Takeover) awaitJournalFence(ctx context.Context) error {
 	if t.journals == nil || t.Claim.ListedFiles() < longListing {
 		return nil

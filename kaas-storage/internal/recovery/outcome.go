@@ -7,17 +7,18 @@ type Outcome uint8
 
 // The outcomes of a transaction.
 const (
-	OutcomeOpen Outcome = iota
-	OutcomeCommit
-	outcomeAbort
-	OutcomeAbortInDoubt // the report must name it
+	OutcomeOpen         Outcome = iota // its marker is still to come
+	OutcomeCommit                      // evidence shows a commit
+	outcomeAbort                       // evidence shows an abort
+	OutcomeAbortInDoubt                // it is aborted for lack of evidence, so the report must name it
 )
 
 func (o Outcome) aborts() bool { return o == outcomeAbort || o == OutcomeAbortInDoubt }
 
 // Evidence is what is known about the end of a transaction.
 type Evidence struct {
-	// marker follows its records, and no other marker can be lost in between.
+	// marker is the marker that follows the transaction's records, or nil. It is set only if no other
+	// marker can have been lost in between.
 	marker *batch.Marker
 	// MarkerExpected means that no marker is lost, and that its coordinator or a mirror's source
 	// will send one.
@@ -25,7 +26,7 @@ type Evidence struct {
 	// AbortIndexed means that a verified index lists it as aborted.
 	AbortIndexed bool
 	// gapsIndexed means that it has ended, and that verified indexes cover every offset at which its
-	// marker can have been.
+	// marker can have been. They would list an abort, so it was committed.
 	gapsIndexed bool
 	// CommitDecided means that its coordinator has stored the decision to commit.
 	CommitDecided bool

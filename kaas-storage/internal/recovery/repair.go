@@ -59,7 +59,8 @@ const planAttempts = 4
 
 // DryRun returns what a repair would do now. It makes no claim and changes nothing.
 func DryRun(ctx context.Context, dir vfs.Dir, o Options) (report *Repair, _ error) {
-	// What a leader writes or removes meanwhile looks like damage, but not twice.
+	// What a running leader writes or removes during a read can look like damage. So findings count
+	// only if two reads in a row agree on them.
 	for range planAttempts {
 		plan, err := planRepair(ctx, dir, o, nil)
 		if err != nil {
@@ -98,13 +99,15 @@ type repairPlan struct {
 	rebuilt bool               // the manifest is lost or damaged
 	names   *logdir.Listing
 	sources []*repairSource // ascending by offset
-	journal journal.Records
-	saved   []FilePart // damaged bytes that are to be preserved
-	next    int64      // offset after the last batch that was accepted
+	journal journal.Records // the partition's batches in a journal
+	saved   []FilePart      // damaged bytes that are to be preserved
+
+	// The scan advances these with each batch that it accepts for the repaired log.
+	next    int64 // offset after the last batch or gap
 	epochs  manifest.LeaderEpochs
 	mirror  manifest.Mirror
 	scanned transactionScan
-	trails  map[int64]producerTrail // by producer id
+	trails  map[int64]producerTrail // by producer id; see noteCommit
 
 	hasRecords bool // an accepted batch is not empty
 	// unfinished are the producers with an aborted transaction that begins in the remote store,

@@ -14,7 +14,7 @@ const indexDisagrees = "the index does not agree with the log"
 
 // indexAudit compares the sparse indexes of a repair's source with its batches.
 type indexAudit struct {
-	verifier       verifier
+	verifier       verifier // only passes on what the two checks report, to findings
 	base           int64
 	offsets, times *indexCheck
 	findings       []Finding
@@ -61,10 +61,11 @@ func (s *sourceScan) judgeIndexes() {
 		if n := len(a.times.entries); a.times.largest > 0 && (n == 0 || a.times.entries[n-1].value != a.times.largest) {
 			a.verifier.damagedf(a.times.file, -1, "the index lacks the largest timestamp")
 		}
+		// An empty offset index is no damage in a file that is short enough to be read without one.
 		if len(a.offsets.entries) == 0 && a.last > max(int64(s.config.IndexInterval), segment.ReadChunk) {
 			a.verifier.damagedf(a.offsets.file, -1, "the index is missing")
 		}
-		wrong = a.findings[:min(len(a.findings), 1)]
+		wrong = a.findings[:min(len(a.findings), 1)] // only the first one is reported
 		source.counts.OffsetEntries = int64(len(a.offsets.entries))
 		source.counts.TimeEntries = int64(len(a.times.entries))
 	}
@@ -78,15 +79,16 @@ func (s *sourceScan) judgeIndexes() {
 		s.report.Findings = append(s.report.Findings, wrong...)
 	}
 	if source.name.Generation > 0 {
-		s.scanned.dense = source.end
+		s.scanned.dense = source.end // batches may be missing anywhere in a compacted file
 	}
 }
 
 // indexAgrees reports whether the stored transaction index has each abort that the batches show.
 //
-// The index may differ from the batches only for a transaction that may lack some of them: one that
-// begins below the offset dense, or any in a compacted file. A verified index is then believed, and
-// another index may give an earlier first offset.
+// The two may differ only for a transaction of which batches may be missing. That is any
+// transaction in a compacted file, and one that begins below dense, the offset from which the log
+// has no gap. A verified index is then believed. An unverified one must still list the abort, but
+// may give an earlier first offset.
 func (s *repairSource) indexAgrees(dense int64) bool {
 	sparse := func(a segment.AbortedTransaction) bool { return a.FirstOffset < dense || s.name.Generation > 0 }
 	for _, found := range s.aborted {
@@ -152,6 +154,8 @@ func (r *repairPlan) readTransactionIndexes() error {
 		switch {
 		case !sound: // the index stays marked as wrong
 		case count == 0 && (r.old.Aborted != nil || source.counts.AbortedEntries == 0):
+			// The manifest confirms that the index is empty. Either it counts no entry, or it has
+			// the sums of all indexes with entries, and none for this one.
 			source.trust = segment.ChecksumVerified
 		case sum.Checksum == nil || count > sum.Entries:
 			source.trust = segment.ChecksumUnknown

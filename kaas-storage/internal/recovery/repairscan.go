@@ -34,11 +34,12 @@ type sourceScan struct {
 
 	source    *repairSource
 	file      *salvageReader
-	journaled []batch.Batch
-	indexes   *indexAudit
-	// standIns counts the markers without an identity that the scan has just accepted in a row. It
-	// is used only if the manifest is lost. An interrupted repair may have put such markers at lost
-	// offsets, so skipTo reports their offsets as lost too.
+	journaled []batch.Batch // repairPlan.journal, split into batches
+	indexes   *indexAudit   // nil for a source without durable indexes
+	// standIns counts the markers that the scan has just accepted in a row, and that may be from an
+	// interrupted repair: they are in a compacted file, and lack batch.Marker.HasIdentity. A repair
+	// puts such markers at lost offsets, so skipTo reports their offsets as lost too. They are
+	// counted only if the manifest is lost.
 	standIns int64
 }
 
@@ -124,6 +125,7 @@ func (s *sourceScan) run(ctx context.Context) error {
 // endSource handles what is missing after the last intact batch of a source that is not the last.
 // position is the byte after that batch, and size is that of the file.
 func (s *sourceScan) endSource(position, size int64) error {
+	// whole says that the file exists, is not truncated, and has no bytes that count after position.
 	whole := s.file.file != nil && position == s.file.size && (s.source.size == unbounded || size >= s.source.size)
 	switch {
 	case s.file.compacted && whole && (!s.rebuilt || s.config.Compact):
@@ -172,6 +174,8 @@ func (s *sourceScan) endLog(position, size int64) error {
 		used = damagedSize
 		end = max(end, s.next+int64(b.Count()))
 	case cause != "", end > s.next && used > 0:
+		// The bytes after the last intact batch are damaged, and do not show how many offsets they
+		// held.
 		s.report.EndUnknown = true
 	case end > s.next && s.old.Synced > s.next:
 		s.report.EndUnknown = true // the file is cut short, so later commits may be missing too
@@ -253,7 +257,7 @@ func mend(data []byte, first, end int64) (mended batch.Batch, markerless bool) {
 		return nil, false
 	}
 	b := batch.Batch(slices.Clone(data))
-	single := segment.BatchSize(b) == int64(len(b))
+	single := segment.BatchSize(b) == int64(len(b)) // by its stored length, data is exactly one batch
 	b.SetBaseOffset(first)
 	b[segment.MagicAt] = segment.Magic
 	binary.BigEndian.PutUint32(b[segment.LengthAt:], uint32(len(b)-segment.LengthOverhead))
@@ -263,7 +267,8 @@ func mend(data []byte, first, end int64) (mended batch.Batch, markerless bool) {
 	if len(b) > producers.MaxMarkerSize {
 		return nil, single
 	}
-	// In so few bytes, other damage is not mistaken for one bit.
+	// The bytes are few enough to be a marker. In so few, it is very unlikely that other damage looks
+	// like one wrong bit.
 	bit, found := torn.WrongBit(b[checksumFrom:], b.CRC())
 	switch {
 	case !found:
@@ -301,8 +306,9 @@ func (s *sourceScan) skipTo(end int64, mayHoldMarkers bool) {
 	s.standIns = 0
 }
 
-// restoreAborts puts back the lost markers below end that a verified index lists. Any other index is
-// dropped, because the log can no longer confirm it.
+// restoreAborts puts back the lost abort markers below end that the source's transaction index
+// lists. It drops an index that no checksum has verified, because a log with a gap cannot confirm
+// it.
 func (s *sourceScan) restoreAborts(end int64) {
 	if s.source.trust != segment.ChecksumVerified {
 		s.source.stored = nil
@@ -356,7 +362,9 @@ func (s *sourceScan) accept(b batch.Batch, position int64) {
 	}
 }
 
-// epochOf returns the leader epoch that a batch must have. No checksum covers it.
+// epochOf returns the leader epoch that a batch must have. No checksum covers that field, so it can
+// be wrong in an intact batch. Below the recovery point, the manifest decides. Elsewhere the
+// batch's own epoch counts, unless it is impossible or lower than that of the batches before it.
 func (s *sourceScan) epochOf(b batch.Batch) logdir.Epoch {
 	known := s.epochs.At(b.LastOffset())
 	if known != logdir.NoEpoch && b.LastOffset() < s.old.RecoveryPoint {

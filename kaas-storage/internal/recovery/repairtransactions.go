@@ -26,7 +26,7 @@ type transactionScan struct {
 	dense        int64 // no batch is missing from this offset on
 
 	gaps    []*markerGap
-	broken  []*brokenTransaction
+	broken  []*brokenTransaction         // all that were open at a gap
 	unended map[int64]*brokenTransaction // by producer: those without a marker so far
 }
 
@@ -51,7 +51,7 @@ type fragment struct {
 	gap      int64              // the offset of the gap after it, or unbounded
 	producer producers.Producer // as of that gap
 	evidence Evidence
-	ended    bool // before the recovery point, so later damage does not concern it
+	ended    bool // its transaction ended before the recovery point, so later damage is irrelevant
 
 	outcome Outcome
 	limit   int64         // a marker for it must be below this offset
@@ -72,6 +72,8 @@ func newTransactionScan(start int64, open []producers.Producer) transactionScan 
 func (t *transactionScan) resume(m *manifest.Manifest) {
 	t.producers = producers.NewTable(m.Producers)
 	t.transactions = producers.NewTransactions(t.producers)
+	// The manifest says where each producer's open transaction begins. The fragments before that
+	// offset belong to transactions that have ended.
 	for id, broken := range t.unended {
 		broken.beginsAt(t.producer(id).TransactionState().Start)
 		for _, f := range broken.fragments {
@@ -117,7 +119,7 @@ func (t *transactionScan) noteBatch(source *repairSource, b batch.Batch) bool {
 	if b.Count() == 0 {
 		return false // compaction has emptied it
 	}
-	marker, _ := producers.MarkerOf(b) // Append lets none in that cannot be read
+	marker, _ := producers.MarkerOf(b) // an append refuses a marker that cannot be parsed
 	if entry, is := t.transactions.Note(t.producers, b, marker, t.seen); is {
 		source.aborted = append(source.aborted, entry)
 	}
@@ -141,11 +143,14 @@ func (b *brokenTransaction) endWith(source *repairSource, control batch.Batch, m
 	b.source = source
 	switch i, indexed := findAborted(source.stored, control.BaseOffset()); {
 	case marker.Commit:
+		// No index says where a committed transaction begins, so the fragments stay as they are.
 	case source.trust != segment.ChecksumVerified:
+		// The abort may reach back across the gaps, to any of the fragments.
 		b.lacksIndex()
 	case indexed:
 		b.beginsAt(source.stored[i].FirstOffset)
 	default:
+		// The verified index has no entry for the marker, so it aborts no records.
 		b.beginsAt(-1)
 	}
 }
@@ -210,7 +215,8 @@ func (r *repairPlan) decideTransactions() {
 			}
 		}
 	}
-	// Each of these had its own marker in a gap below its limit, so in this order all find an offset.
+	// Each required marker replaces one that was lost in a gap below the fragment's limit, so there
+	// are enough offsets. All fragments find one if those with the lowest limits choose first.
 	slices.SortStableFunc(required, func(a, b *fragment) int { return cmp.Compare(a.limit, b.limit) })
 	for _, f := range required {
 		r.placeMarker(f)
@@ -314,7 +320,7 @@ func (r *repairPlan) recordOutcomes(b *brokenTransaction) {
 			inDoubt = inDoubt || f.outcome == OutcomeAbortInDoubt
 		}
 		if f.source == nil && f != b.growing() {
-			continue
+			continue // it has no marker of its own, so it ends together with the next fragment
 		}
 		entry := segment.AbortedTransaction{ProducerID: b.producerID, FirstOffset: first, LastOffset: f.marker, LastStable: first}
 		if inDoubt {
@@ -345,7 +351,8 @@ func (t *transactionScan) leaveOpen(id, first int64) {
 	}
 }
 
-// put adds a batch to the source, or replaces the one that is a part of its own.
+// put adds a batch to the source, and marks the source for a rewrite. If a part begins at the same
+// offset, that part must be a single batch in memory, and b replaces it.
 func (s *repairSource) put(b batch.Batch) {
 	i, found := slices.BinarySearchFunc(s.parts, b.BaseOffset(), func(p repairPart, offset int64) int { return cmp.Compare(p.offset, offset) })
 	if !found {

@@ -13,7 +13,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// RepairGeneration is in the names of a repair's files. Compactions of that leadership follow it.
+// RepairGeneration is the generation in the names of a repair's files. Compactions of the same
+// leadership use higher ones.
 const RepairGeneration = 1
 
 // repair finishes the takeover from step 3 on, unless the log is sound. Damaged segments and the tail
@@ -52,7 +53,8 @@ func (t *Takeover) repair(ctx context.Context, dir vfs.Dir, o Options) error {
 				return err
 			}
 		} else {
-			s.Aborted.Recent = source.aborted // only for its checksum
+			// The index file stays as it is. m.Aborted.Add needs the entries for their checksum.
+			s.Aborted.Recent = source.aborted
 		}
 		m.Aborted.Add([]*segment.Segment{s}, source.end)
 		placeSource(m, s.Log.Name, source)

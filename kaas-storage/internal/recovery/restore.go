@@ -18,7 +18,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// RemoteRestore is a plan that makes a restored partition agree with its remote segments.
+// RemoteRestore is a plan that makes a partition agree with its remote segments, after its
+// directory was restored from a backup. The store may have changed in two ways since that backup:
+//
+//   - Retention has deleted segments that the restored manifest still counts. The plan moves the
+//     log start past them.
+//   - Leaders have uploaded records that the restored log lacks. The plan can then rebuild the log:
+//     the manifest in the newest segment replaces the restored one; see remoteRebuild.
 type RemoteRestore struct {
 	// Highest is the highest epoch of any key, or NoEpoch. The next leader must be above it.
 	Highest logdir.Epoch
@@ -40,9 +46,9 @@ type RemoteRestore struct {
 	// the store may lack. They include those of earlier recoveries.
 	Saved []string
 
-	manifest *manifest.Manifest
-	save     []string // segments
-	copied   int      // of save
+	manifest *manifest.Manifest // that Apply writes
+	save     []string           // the log files that Apply copies first
+	copied   int                // how many of them it has copied, for a repetition after an error
 }
 
 // RemoteRestoreOptions are the arguments of PlanRemoteRestore.
@@ -88,7 +94,8 @@ func PlanRemoteRestore(ctx context.Context, dir vfs.Dir, o RemoteRestoreOptions)
 	v.InUse = true
 	v.LogStart = plan.LogStart
 	v.Adopted = max(v.Adopted, plan.Highest+1)
-	// The next leader uploads the local records again whose objects are gone.
+	// Objects may be gone whose records are still local. The runs then end before the first of them,
+	// so that the next leader uploads those records again.
 	if gaps := m.MissingRemote(segments, v.RemoteEnd(), v.NextUpload()); len(gaps) > 0 {
 		v.Cut(max(gaps[0][0], v.LogStart), segments)
 	}
@@ -109,6 +116,8 @@ func (r *RemoteRestore) choose(ctx context.Context, b *remoteRebuild, names *log
 	local, stored := b.local, b.stored
 	deleted := stored.ExpiredEnd(b.segments)
 	r.Highest = newest.Epoch
+	// Either manifest can show that retention has deleted objects. The local log start skips those,
+	// but no offset that the store or a local file still has.
 	r.LogStart = max(local.ExpiredEnd(b.segments), local.FirstStored(b.segments, min(deleted, local.FirstLocal())))
 	r.Expired = r.LogStart - local.LogStart
 	if !local.Lacks(newest) {
@@ -116,7 +125,7 @@ func (r *RemoteRestore) choose(ctx context.Context, b *remoteRebuild, names *log
 	}
 	// The store has records that the volume lacks, so the stored log may have to replace the local
 	// one.
-	listing := repairPlan{old: local, names: names}
+	listing := repairPlan{old: local, names: names} // only to list the files of the local log
 	listing.listSources()
 	b.files = slices.DeleteFunc(listing.sources, func(s *repairSource) bool { return s.tail || !names.Has(s.name) })
 	uploadedStart := stored.LogStart
@@ -138,7 +147,10 @@ func (r *RemoteRestore) choose(ctx context.Context, b *remoteRebuild, names *log
 		return nil, err
 	}
 	stored.Producers = unfinishedAborts(index)
-	// Consumers would never reach a log end after a gap. The abort of an empty transaction ends it.
+	// An empty last block means that the log would end in a gap, and consumers would never reach its
+	// end. So the log gets an open transaction without records, unless it has an open one already.
+	// Partition.SettleTransactions aborts it, and the marker becomes the last batch. A mirror that is
+	// still copying gets its next batch from its source instead.
 	if last := index.Blocks[len(index.Blocks)-1]; last.Size == 0 && stored.Producers == nil && stored.Mirror.Phase != manifest.PhaseCopying {
 		stored.Producers = []producers.Producer{producerWithTransaction(0, newest.End-1)}
 	}
@@ -194,6 +206,10 @@ type remoteRebuild struct {
 }
 
 // compare returns why the log must not be replaced, or else the files to save.
+//
+// It compares only the last local batch with the store. If the store has the same batch, the logs
+// count as equal up to there. Otherwise that batch may be from a repair, so the last batch from a
+// producer is compared instead.
 func (r *remoteRebuild) compare(ctx context.Context) (obstacle string, save []string, err error) {
 	last := batch.Batch(r.LastHeader)
 	_, equal, err := r.findInStore(ctx, last)
@@ -203,17 +219,20 @@ func (r *remoteRebuild) compare(ctx context.Context) (obstacle string, save []st
 	if err != nil {
 		return "", nil, err
 	}
-	end := r.local.FirstLocal()
+	end := r.local.FirstLocal() // the offset up to which the two logs must agree
 	if last != nil {
 		end = last.LastOffset() + 1
 	}
 	if !equal && end > r.local.LogStart {
 		own, stored := r.local.LeaderEpochs.At(end-1), r.stored.LeaderEpochs.At(end-1)
-		// The stored epochs are wrong in a gap that a repair has left, so a batch is better evidence.
+		// A local epoch above that of the store's last leader proves a second history. Epochs that
+		// merely differ count only if there is no batch to look up, because the stored epochs are
+		// wrong in a gap that a repair has left.
 		if own > r.stored.Epoch || (last == nil && stored != logdir.NoEpoch && stored != own) {
 			return "it was written to after an earlier restore", nil, nil
 		}
-		// A copy of the volume that started without a repair has the same epochs as its original.
+		// Equal epochs prove nothing, so the batch is compared too. A copy of the volume that started
+		// without a repair uses the same epochs as its original, for other records.
 		var covered bool
 		covered, equal, err = r.findInStore(ctx, last)
 		if err != nil || (covered && !equal) {
@@ -271,7 +290,9 @@ func (r *remoteRebuild) findInStore(ctx context.Context, header batch.Batch) (co
 	}
 	for b, rest, err := batch.Next(data); err == nil; b, rest, err = batch.Next(rest) {
 		if b.BaseOffset() <= last && last <= b.LastOffset() && b.Count() > 0 {
-			marker, _ := producers.MarkerOf(b) // one without an identity may be that of a repair, in a gap
+			// A marker without an identity does not cover the offset: a repair may have put it there
+			// in the place of a lost record.
+			marker, _ := producers.MarkerOf(b)
 			return marker == nil || marker.HasIdentity, bytes.HasPrefix(b, header), nil
 		}
 	}

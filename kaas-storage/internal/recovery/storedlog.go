@@ -25,7 +25,8 @@ type ObjectData struct {
 	Manifest    json.RawMessage `json:"manifest"` // of a log without files that ends with the object
 }
 
-// newestSegment returns the one to recover from. segments must not be empty.
+// newestSegment returns the segment to recover from: the last one that the latest leader has
+// uploaded. segments must not be empty.
 func newestSegment(segments []manifest.RemoteSegment) manifest.RemoteSegment {
 	return slices.MaxFunc(segments, func(a, b manifest.RemoteSegment) int {
 		return cmp.Or(cmp.Compare(a.Epoch, b.Epoch), cmp.Compare(a.End, b.End))
@@ -90,9 +91,9 @@ func ObjectReader(ctx context.Context, store remote.Store, key string) func([]by
 // rebuilt from the files alone would begin after the remote segments, and they would be deleted.
 type storedLog struct {
 	segments []manifest.RemoteSegment
-	manifest *manifest.Manifest // of the newest; nil without segments
-	index    *object.Index      // of the newest
-	skipped  []OffsetRange      // before the first object that exists
+	manifest *manifest.Manifest // of the newest segment; nil without segments
+	index    *object.Index      // of the newest segment
+	skipped  []OffsetRange      // offsets at the log start whose objects are missing
 }
 
 // ManifestLost reports whether a repair would have to rebuild the manifest.
@@ -137,6 +138,8 @@ func (r *repairPlan) attachStoredLog(ctx context.Context, o Options) error {
 	// Only the lost manifest knew which objects are garbage, and which the only copy of their records.
 	v.Adopted = max(v.Adopted, o.stored.manifest.Epoch+1)
 	if next, end := r.sources[0], v.NextUpload(); next.base > end {
+		// Neither tier has the offsets in between. A source without a file stands for them, so that
+		// the scan reports them as lost.
 		name := logdir.SegmentName{Base: end, Epoch: next.name.Epoch, Suffix: logdir.LogSuffix}
 		r.sources = slices.Insert(r.sources, 0, &repairSource{name: name, base: end, end: next.base, size: unbounded, counts: segment.Uncounted()})
 		r.unfinished = unfinishedAborts(o.stored.index)
@@ -179,9 +182,11 @@ func (r *repairPlan) sharedTiers(ctx context.Context, stored *storedLog) (manife
 	case differentEnd <= equalEnd:
 		// No batch disagrees after the last one that agrees, so the whole stored log stays.
 	case v.LogStart > first:
+		// The logs differ, and the stored one begins after the local files do. None of it stays.
 		v.LogStart = first
 		v.Runs = nil
 	default:
+		// The logs differ, so the stored one stays only up to the last batch that agrees.
 		v.Cut(equalEnd, stored.segments)
 	}
 	return v, err
@@ -248,15 +253,17 @@ func (r *repairPlan) useRemoteCopies(stored *storedLog) {
 	if r.rebuilt {
 		r.report.Lost = slices.Concat(stored.skipped, r.report.Lost)
 		v.Repaired = max(v.Repaired, r.rewrittenEnd(tiered))
-		// Only the lost manifest knew whether the newest objects are copies of these files.
+		// Only the lost manifest knew whether the newest objects are copies of the local files. So
+		// the runs keep only the offsets that must be read from the store.
 		v.Cut(v.RemoteEnd(), stored.segments)
 	}
 	r.old.SetTiers(v)
 	r.old.PruneRuns()
 }
 
-// rewrittenEnd returns the end of the files from which an earlier repair may have removed records,
-// as far as the store can replace the local log.
+// rewrittenEnd returns the end of the last compacted file that begins below tiered, but at most
+// tiered, or 0 without such a file. An earlier repair may have written that file, and left out
+// records that the store still has.
 func (r *repairPlan) rewrittenEnd(tiered int64) (end int64) {
 	for _, s := range r.sources {
 		if s.name.Generation > 0 && s.base < tiered {

@@ -147,7 +147,7 @@ func (t *Tail) learn(s *segment.Segment, b batch.Batch) {
 
 // note replays what the batch did to its producer.
 func (t *Tail) note(s *segment.Segment, b batch.Batch) {
-	marker, _ := producers.MarkerOf(b) // Append lets none in that cannot be read
+	marker, _ := producers.MarkerOf(b) // an append refuses a marker that cannot be parsed
 	if aborted, is := t.Transactions.Note(t.Producers, b, marker, t.seen); is {
 		s.Aborted.Add(aborted)
 	}

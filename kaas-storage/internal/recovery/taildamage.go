@@ -37,14 +37,16 @@ func damagedBatch(rest []byte, position, offset int64, epoch logdir.Epoch) (size
 	// A sector that a crash has lost reads as zeros. So zeros up to the next sector boundary mean
 	// that the write may be torn, unless they are only the leading zeros of the expected offset.
 	expected := binary.BigEndian.AppendUint64(nil, uint64(offset))
-	first := min(torn.ToSector(position), len(rest))
-	beginsWithZeros := len(torn.TrimZeros(rest[:first])) == 0
-	if beginsWithZeros && (first > len(expected) || len(torn.TrimZeros(expected[:first])) > 0) {
+	toBoundary := min(torn.ToSector(position), len(rest))
+	beginsWithZeros := len(torn.TrimZeros(rest[:toBoundary])) == 0
+	if beginsWithZeros && (toBoundary > len(expected) || len(torn.TrimZeros(expected[:toBoundary])) > 0) {
 		return 0, ""
 	}
 	b := batch.Batch(rest)
 	claimed := segment.BatchSize(rest)
 	fits := func(size int64) bool { return size >= batch.HeaderSize && size <= int64(len(rest)) }
+	// The checksum covers neither the base offset, the length, the leader epoch nor the magic byte.
+	// placed says that the first and the last of these are as expected.
 	placed := b.BaseOffset() == offset && b[segment.MagicAt] == segment.Magic
 	if fits(claimed) && b[:claimed].ValidCRC() {
 		if placed && segment.HasEpochUpTo(b, epoch) {
@@ -63,6 +65,8 @@ func damagedBatch(rest []byte, position, offset int64, epoch logdir.Epoch) (size
 			return size, "has a damaged length"
 		}
 	}
+	// A crash explains a batch that the file cuts short, or one with zeros where a piece of the write
+	// may be lost.
 	if !fits(claimed) || (torn.Record{Data: rest, Position: position, Size: int(claimed), Covered: checksumFrom, Checksum: b.CRC()}).Possible() {
 		return 0, ""
 	}

@@ -49,8 +49,8 @@ func (w *tailWalk) name(base int64) logdir.SegmentName {
 }
 
 // segments walks the segments up to the first gap or invalid batch. A commit syncs older segments
-// before newer ones and appends nowhere twice, so on sound storage whatever was acknowledged lies
-// before it, or in the journal.
+// before newer ones, and no batch is ever overwritten. So on sound storage, whatever was
+// acknowledged lies before that place, or in the journal.
 func (w *tailWalk) segments() error {
 	for {
 		if err := w.segment(); err != nil || !w.roll() {
@@ -128,7 +128,7 @@ func (w *tailWalk) segment() error {
 func (w *tailWalk) pass(run []byte) error {
 	for rest := run; len(rest) > 0; {
 		size := segment.BatchSize(rest)
-		w.roll()
+		w.roll() // a run from the journal can continue in the next segment
 		w.end = batch.Batch(rest).LastOffset() + 1
 		w.position += size
 		rest = rest[size:]
@@ -159,6 +159,8 @@ func (w *tailWalk) replay(batches []byte) error {
 			return err
 		}
 		w.replayed += w.end - before
+		// The files can have the next batch only in a segment that has not been read yet, or among the
+		// bytes after an invalid place.
 		rolled := w.roll()
 		if rolled || w.invalid {
 			if err := w.segments(); err != nil {

@@ -36,12 +36,12 @@ type Options struct {
 	// CopyQueue is how long the copies of all takeovers may occupy a file server; 0 is no limit.
 	CopyQueue time.Duration
 
-	Lazy        bool
-	Repair      bool
-	Plan        *Repair
-	Following   bool
-	MayBeTiered bool // a lost manifest can be rebuilt only after ReadStoredLog
-	stored      *storedLog
+	Lazy        bool       // the manifest may be written later; see mayPostpone
+	Repair      bool       // damage is repaired instead of failing the takeover
+	Plan        *Repair    // the result of an earlier DryRun, or nil
+	Following   bool       // a lost manifest is rebuilt as that of a mirror
+	MayBeTiered bool       // a lost manifest can be rebuilt only after ReadStoredLog
+	stored      *storedLog // set by ReadStoredLog
 }
 
 // SegmentConfig is the part of storage.Config that shapes copied and repaired segments.
@@ -57,9 +57,9 @@ type Takeover struct {
 	Manifest *manifest.Manifest // the new leader's; written unless Incomplete
 	Segments []*segment.Segment // the whole log, ascending; ends with the copy unless that is empty
 	Previous logdir.Epoch       // of the manifest that this one succeeds
-	Tail     Tail
-	Garbage  []string // names of older epochs that no later leader reads
-	Dead     []DeadTail
+	Tail     Tail               // the copy of what followed the old recovery point
+	Garbage  []string           // names of older epochs that no later leader reads
+	Dead     []DeadTail         // files that the leader has yet to truncate; see CutTails
 	space    copySpace
 	// Incomplete says that the leader has yet to write Manifest: see mayPostpone.
 	Incomplete    bool
@@ -68,9 +68,9 @@ type Takeover struct {
 	began         time.Time
 
 	journals     *ForeignJournals // nil without a volume
-	scanTurn     pace.Turn
-	ReplayedFrom string // the journal that the old manifest named
-	Replayed     int64  // records that only that journal had
+	scanTurn     pace.Turn        // waits for bandwidth during the scan of a journal
+	ReplayedFrom string           // the journal that the old manifest named
+	Replayed     int64            // records that only that journal had
 	Dropped      []DroppedPart
 	Repaired     *Repair // nil without TakeOptions.Repair
 }
@@ -103,7 +103,8 @@ func Take(ctx context.Context, dir vfs.Dir, o Options) (*Takeover, error) {
 	}
 	c.OnUnnoticed = o.Volume.NoteNotFencing
 	t := &Takeover{Claim: c, began: began, journals: o.Journals, progress: cmp.Or(o.Progress, NewProgress(o.Volume))}
-	t.scanTurn = t.copyTurn(context.WithoutCancel(ctx), &o) // other takeovers share the scan
+	// Other takeovers share the scan of a journal, so it must not end when this one is cancelled.
+	t.scanTurn = t.copyTurn(context.WithoutCancel(ctx), &o)
 	if err := t.begin(ctx, dir, o); err != nil {
 		t.Close()
 		t.removeCopy(dir)
@@ -140,7 +141,9 @@ func (t *Takeover) begin(ctx context.Context, dir vfs.Dir, o Options) error {
 
 // succeed runs the steps 2 to 5.
 func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
-	fenced := t.journals.fencedJournals() // only a fence before the next listing makes that one complete
+	// The listing of step 2 is complete only if the old leader's journal was fenced before it began;
+	// see listAfterFence. So the fenced journals are noted first.
+	fenced := t.journals.fencedJournals()
 	names, err := t.Claim.FenceLowerEpochs()
 	if err != nil {
 		return err
@@ -207,7 +210,9 @@ func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 func (t *Takeover) nextManifest(old *manifest.Manifest, o Options) *manifest.Manifest {
 	m := manifest.Successor(old, t.Claim.Epoch)
 	m.Synced = t.Tail.End
-	if o.Repair { // it has read the whole log, and found it sound
+	if o.Repair {
+		// The repair has read the whole log and found it sound, so the recorded damage is outdated.
+		// It did not check the segment table, so listSegments measures the files anew.
 		m.Damaged = nil
 		m.Segments = nil
 	}

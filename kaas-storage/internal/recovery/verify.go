@@ -38,6 +38,7 @@ func (l *View) Verify(report func(Finding)) error {
 	if v.next < m.RecoveryPoint && m.RecoveryPoint > m.FirstLocal() {
 		v.damagedf(logdir.ManifestName(m.Epoch), -1, "the log ends at offset %d, below the recovery point %d", max(v.next, 0), m.RecoveryPoint)
 	}
+	// An invalid batch in the tail can be a torn write or damage. A takeover's rules decide which.
 	err := l.walkTail()
 	if damage := (*logdir.CorruptionError)(nil); errors.As(err, &damage) {
 		if damage.Dir != l.Dir.Path() {
@@ -200,7 +201,8 @@ func (v *verifier) tailEnds(file string, position int64, what string) {
 	v.torn = &Finding{file, position, fmt.Sprintf("the log ends here, at offset %d: %s", max(v.next, 0), what), false}
 }
 
-// aborted reads the transaction index, which no scan can replace.
+// aborted checks the transaction index of a segment. Reads can do without a sparse index, but not
+// without this one, so missing entries are damage too.
 func (v *verifier) aborted(s *segment.Segment) error {
 	name := s.Transactions.Name.String()
 	entries, err := readEntries(v.log.Dir, name, segment.AbortedEntrySize, s.Aborted.Stored)
@@ -263,8 +265,10 @@ type indexCheck struct {
 	file    string
 	size    int64 // of one entry, in bytes
 	entries []indexedBatch
-	next    int   // the first entry that has not been checked
-	newest  bool  // the index tells the largest value so far, not the batch's own
+	next    int // the first entry that has not been checked
+	// newest is set for a time index, whose entries have the largest timestamp up to their batch.
+	// Those of an offset index have the batch's own position.
+	newest  bool
 	largest int64 // the value that an entry for the current batch must have
 	any     bool  // a batch has set largest
 }

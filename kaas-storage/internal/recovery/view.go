@@ -51,8 +51,9 @@ func (l *View) FindSegments() error {
 	return nil
 }
 
-// inheritOpen counts what is there of a segment of the newest epoch, and of its indexes what the
-// manifest vouches for.
+// inheritOpen measures a segment of the newest epoch, whose leader may still be writing. The whole
+// log file counts. Index entries count only below the recovery point: all entries of an earlier
+// segment, those of the recovery segment that the manifest counts, and none of a later segment.
 func inheritOpen(s *segment.Segment, dir vfs.Dir, m *manifest.Manifest, names *logdir.Listing) error {
 	size, err := logdir.SizeOf(dir, s.Log.Name)
 	if err != nil {
@@ -62,7 +63,9 @@ func inheritOpen(s *segment.Segment, dir vfs.Dir, m *manifest.Manifest, names *l
 	s.Committed.Store(size)
 	s.End.Store(segment.OpenEnd)
 	if s.Base == m.RecoverySegment && m.RecoveryPoint <= m.FirstLocal() {
-		return nil // perhaps dead: its indexes go at once, the log when its last reader has left it
+		// The leader may be removing this segment. It unlinks the indexes at once, and the log file
+		// only after its last reader, so the indexes may be missing.
+		return nil
 	}
 	if s.Base == m.RecoverySegment {
 		s.Aborted.Stored = m.Recovery.AbortedEntries
