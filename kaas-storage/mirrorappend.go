@@ -69,6 +69,7 @@ func (p *Partition) AppendMirrored(records []byte) (ticket Ticket, n int, err er
 		return Ticket{}, 0, err
 	}
 	first := p.logEnd.Load()
+	// The loop also stops once the log has grown by maxGap offsets, which bounds one call's fillers.
 	for n < intact && p.logEnd.Load()-first < maxGap {
 		b := batch.Batch(records[n:][:segment.BatchSize(records[n:])])
 		if err := cmp.Or(p.mirror.checkLocked(b), p.mirror.checkTombstonesLocked(b, config, now)); err != nil {
@@ -175,8 +176,13 @@ func (m *mirroring) emptyLocked() bool { return m.state.LastEnd <= m.p.logStart.
 // files of the fillers below it. A source can be larger than the volume, so a mirror leaves a
 // margin to producers, and never marks the volume as full.
 func (m *mirroring) admitLocked(size, offset int64) error {
+	// A segment spans at most math.MaxInt32 offsets, so the fillers of a long gap need new segments.
 	files := (offset - m.p.logEnd.Load()) / math.MaxInt32 * volume.FilesOfSegment
-	if _, inodes, limits := m.p.volume.Space.Left(); !m.p.volume.Fits(size+files*logdir.FileBlock) || inodes-files < 2*limits.InodeMargin {
+	_, inodes, limits := m.p.volume.Space.Left()
+	bytesFit := m.p.volume.Fits(size + files*logdir.FileBlock)
+	// Producers may use the inodes down to one margin, so a mirror stops at two.
+	inodesFit := inodes-files >= 2*limits.InodeMargin
+	if !bytesFit || !inodesFit {
 		return fmt.Errorf("%w: volume %s keeps its remaining space for producers", ErrStorageFull, m.p.volume.ID)
 	}
 	return m.p.mayAppendLocked(size, false)
@@ -214,8 +220,10 @@ func (p *Partition) NoteCaughtUp(at time.Time) {
 func (m *mirroring) noteCaughtUpLocked(at time.Time) {
 	config := m.p.config.Load()
 	m.state.CaughtUp = max(m.state.CaughtUp, at.UnixMilli())
-	// An idle partition writes no manifest, and would look far behind to its next leader.
-	if config.Compact && m.state.CaughtUp-m.storedCaughtUp > max(config.DeleteRetention/8, time.Minute).Milliseconds() {
+	// An idle partition writes no manifest, and would look far behind to its next leader. So a
+	// checkpoint starts when the stored time lags by more than a small part of the retention.
+	maxLag := max(config.DeleteRetention/8, time.Minute).Milliseconds()
+	if config.Compact && m.state.CaughtUp-m.storedCaughtUp > maxLag {
 		m.p.checkpointer.startLocked()
 	}
 }
@@ -266,7 +274,8 @@ func (p *Partition) NoteMissed(sourceStart int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	state := &p.mirror.state
-	if from := max(p.logEnd.Load(), state.MissedEnd); state.Phase == manifest.PhaseCopying && checkGap(from, sourceStart) == nil {
+	from := max(p.logEnd.Load(), state.MissedEnd) // the first offset not yet copied or counted
+	if state.Phase == manifest.PhaseCopying && checkGap(from, sourceStart) == nil {
 		state.Missed = state.Missed + sourceStart - from
 		state.MissedEnd = sourceStart
 		state.MissedAt = time.Now().UnixMilli()
@@ -306,7 +315,9 @@ func (m *mirroring) deleteAll(ctx context.Context) error {
 	if err := m.p.checkpointer.checkpoint(ctx, func(next *manifest.Manifest) { next.LogStart, next.Producers = end, nil }); err != nil {
 		return err
 	}
-	m.p.remover.showLogStart(end) // before the last stable offset moves
+	// The log start rises first. Forgetting the open transactions raises the last stable offset, and
+	// their records must not be readable by then.
+	m.p.remover.showLogStart(end)
 	m.p.mu.Lock()
 	defer m.p.mu.Unlock()
 	clear(m.p.producers)

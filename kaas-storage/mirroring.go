@@ -51,13 +51,18 @@ func describeMirror(m *manifest.Mirror) MirrorState {
 	return state
 }
 
-// mirroring is a leader's mirror state.
+// mirroring is a leader's mirror state. Its phase decides who may append, and never goes back:
+//   - In manifest.PhaseCopying, only the source's batches are appended (mirrorappend.go).
+//   - In manifest.PhaseSealed, only the abort markers of a promotion are appended.
+//   - In manifest.PhasePromoted, producers append as they do to any partition.
+//
+// A partition that was never a mirror has no phase.
 type mirroring struct {
 	p *Partition
 
 	// Guarded by Partition.mu.
 	state          manifest.Mirror // at the log end
-	storedCaughtUp int64           // in the manifest
+	storedCaughtUp int64           // state.CaughtUp as the last manifest has it
 
 	// Copies of state for readers without the lock.
 	following  atomic.Bool
@@ -170,8 +175,8 @@ func (m *mirroring) seal() (aborts []ProducerState, err error) {
 	return aborts, nil
 }
 
-// endProducers queues the abort markers and forgets all producers. What NotVerified has recorded
-// stays: it is about local batches.
+// endProducers queues the abort markers and forgets all producers. It keeps Partition.unverified,
+// whose entries are refused batches of local producers, and not batches of the source.
 func (m *mirroring) endProducers(aborts []ProducerState) error {
 	config := m.p.config.Load()
 	now := time.Now()

@@ -94,12 +94,15 @@ type mover struct {
 	began  time.Time
 	copies map[string]*fileCopy
 	copied int64       // bytes of all files
-	total  int64       // as far as it is known
+	total  int64       // copied plus the bytes that were left when they were last counted
 	credit pace.Bucket // of bytes, for MoveOptions.BytesPerSecond
 	hurry  bool        // the throttle is off: MoveOptions.BytesPerSecond no longer applies
 	paused bool        // appends are refused, so the copy bypasses the volumes' bandwidth limits
 }
 
+// move has three phases. It copies most bytes while the partition is served (copyServed). With the
+// maintenance lock, it then pauses appends and copies the rest (copyRest). Last, it renames the
+// claim (decide).
 func (m *mover) move(ctx context.Context) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
@@ -107,6 +110,7 @@ func (m *mover) move(ctx context.Context) error {
 	if m.target.ID == "" {
 		return errors.New("the target volume has no name")
 	}
+	// serving also ends with the leadership, so that a deposed leader stops copying.
 	serving, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	go func() {
@@ -126,12 +130,13 @@ func (m *mover) move(ctx context.Context) error {
 		return err
 	}
 	defer m.p.checkpointer.unlock()
-	// The copy's manifest must name no journal: that stays on this volume.
+	// The journal stays on this volume, so the copy's manifest must not name it.
 	if err := m.p.journaling.bind(serving, nil); err != nil {
 		return err
 	}
+	// One more round copies what was appended during the wait for the lock, to keep the pause short.
 	m.hurry = true
-	if err := m.round(serving); err != nil { // the appends during the wait for the maintenance lock
+	if err := m.round(serving); err != nil {
 		return err
 	}
 	paused := time.Now()

@@ -30,8 +30,8 @@ type Partition struct {
 	dir    *claim.Dir
 	label  string
 	claim  *claim.Claim
-	checks checkGate
-	onEnd  func(error)
+	checks checkGate   // lets concurrent callers share one claim check
+	onEnd  func(error) // see TakeOptions.Ended
 
 	essential bool  // see TakeOptions.Essential
 	previous  Epoch // see PreviousEpoch
@@ -46,43 +46,43 @@ type Partition struct {
 	snapshots    pendingSnapshots
 	damage       damagedFiles
 	uncompacted  atomic.Pointer[uncompacted] // see CompactionError
-	repaired     *Repair
+	repaired     *Repair                     // see Repaired
 
 	// Readers use these without a lock.
 	config    atomic.Pointer[Config]
 	segments  atomic.Pointer[[]*segment.Segment] // ascending by base; copied on change, except for an append
 	logStart  atomic.Int64
-	watermark atomic.Int64 // the offset after the last readable record; durable and fenced
+	watermark atomic.Int64 // the high watermark: the offset after the last readable record
 	logEnd    atomic.Int64 // written under mu
 	toCache   atomic.Int64 // bytes of further writes that go to the tail cache; see cachedAfterRead
 
 	mu           sync.Mutex
 	err          error         // why the leadership ended
-	ended        chan struct{} // closed with err
+	ended        chan struct{} // closed when err is set
 	suspended    suspension
 	handover     bool             // Handover has begun, so no further appends
 	paused       bool             // no appends until a move or ResetMirror has ended or failed
 	active       *segment.Segment // nil: the next append begins a segment
 	producers    producers.Table
 	transactions *producers.Transactions
-	unverified   map[int64]unverified // by producer
+	unverified   map[int64]unverified // by producer id; see NotVerified
 	epochs       manifest.LeaderEpochs
 	committer    *committer
 	lastOwn      ownEnd
-	watchers     map[chan<- struct{}]struct{}
-	onChange     map[*func()]struct{}
-	tidying      bool   // idle files are being closed
-	generation   uint32 // of the last compaction that began
-	unreadable   int64  // batches that the last compaction could not read; only compaction uses it
-	forgetful    bool   // the eviction of producers has been logged
+	watchers     map[chan<- struct{}]struct{} // see Watch
+	onChange     map[*func()]struct{}         // see OnChange
+	tidying      bool                         // idle files are being closed
+	generation   uint32                       // numbers compactions, for the names of their files
+	unreadable   int64                        // batches that the last compaction could not read; only compaction uses it
+	forgetful    bool                         // the eviction of producers has been logged
 
 	acknowledged atomic.Pointer[commitGroup] // see NoteAcknowledged
 
 	cleaned   atomic.Int64 // the offset below which compaction has seen every key; written with maintenance
 	lingering atomic.Int64 // files that compaction has replaced and a section still holds
 
-	work   sync.WaitGroup // committer and maintenance
-	closed chan struct{}  // closed with the last handle, except those of sections being sent
+	work   sync.WaitGroup // the partition's goroutines, for which close waits
+	closed chan struct{}  // closed once all handles are, except those of sections being sent
 }
 
 // ownEnd is the last segment of this leader's epoch that has a batch, and its size in bytes. The
@@ -92,7 +92,8 @@ type ownEnd struct {
 	size    int64
 }
 
-// row is nil without a segment. The caller holds Partition.mu.
+// row returns the segment's entry for the manifest's segment table, or nil without a segment. The
+// caller holds Partition.mu.
 func (o ownEnd) row() *segment.Row {
 	if o.segment == nil {
 		return nil
@@ -181,6 +182,7 @@ func (p *Partition) PreviousEpoch() Epoch { return p.previous }
 
 // Offsets returns the log's bounds without taking a lock.
 func (p *Partition) Offsets() Offsets {
+	// The bounds can move between these loads, so they are clamped to keep their order.
 	start := p.logStart.Load()
 	high := max(p.watermark.Load(), start)
 	stable := max(min(high, p.transactions.FirstUnstable()), start)
@@ -299,7 +301,8 @@ func (p *Partition) enterVolume() error {
 	}
 }
 
-// withFiles is unlessReplaced with a permit of the volume.
+// withFiles runs look, which reads segment files, with a permit of the volume. It repeats look if a
+// file was replaced meanwhile; see unlessReplaced.
 func (p *Partition) withFiles(look func() error) error {
 	if err := p.enterVolume(); err != nil {
 		return err
@@ -308,7 +311,8 @@ func (p *Partition) withFiles(look func() error) error {
 	return p.unlessReplaced(look)
 }
 
-// withManyFiles is withFiles for a look that may open every segment.
+// withManyFiles is withFiles for a look that may open every segment. That counts as slow work,
+// which gets only a part of the volume's permits, so that commits are not starved.
 func (p *Partition) withManyFiles(look func() error) error {
 	if err := p.acquire(p.engine.ctx, p.volume.SlowWork); err != nil {
 		return err

@@ -44,7 +44,7 @@ type Verification struct {
 	epoch      int16
 	began      int64 // the log end at Verify; a marker from there on may have ended the transaction
 	added      bool  // the coordinator added the partition, see Added
-	openAt     int64 // with added: markers of a lower identity ended earlier transactions
+	openAt     int64 // with added: a lower batch.Marker.Identity is of an earlier transaction
 }
 
 // Added returns the verification for a partition that the coordinator has added to the transaction
@@ -87,6 +87,7 @@ func (p *Partition) NotVerified(b batch.Batch) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	last, known := p.unverified[b.ProducerID()]
+	// The entry to keep is the lowest sequence of the newest epoch.
 	if known && (last.epoch > b.ProducerEpoch() || (last.epoch == b.ProducerEpoch() && last.sequence <= b.BaseSequence())) {
 		return
 	}
@@ -104,7 +105,9 @@ func (p *Partition) skipsLocked(b batch.Batch) bool {
 // began, unless Verification.Added excuses that marker. It is also void if a producer with such a
 // recent marker has expired, because that may have been this one.
 func (p *Partition) verifiedLocked(v Verification, b batch.Batch) bool {
-	if v.partition != p || v.producerID != b.ProducerID() || v.epoch != b.ProducerEpoch() || p.transactions.Forgotten >= v.began {
+	forBatch := v.partition == p && v.producerID == b.ProducerID() && v.epoch == b.ProducerEpoch()
+	markerForgotten := p.transactions.Forgotten >= v.began
+	if !forBatch || markerForgotten {
 		return false
 	}
 	known := p.producers[v.producerID]
@@ -122,7 +125,8 @@ func (p *Partition) mayJoinLocked(b batch.Batch, v Verification, config *Config,
 	case b.ProducerID() < 0 || b.Control() || errors.Is(sequence, ErrProducerEpoch):
 		return sequence
 	case b.Transactional():
-		if (config.VerifyTransactions || v.added) && !p.producers.InTransaction(b.ProducerID(), b.ProducerEpoch()) && !p.verifiedLocked(v, b) {
+		mustVerify := config.VerifyTransactions || v.added
+		if mustVerify && !p.producers.InTransaction(b.ProducerID(), b.ProducerEpoch()) && !p.verifiedLocked(v, b) {
 			return fmt.Errorf("producer %d has no transaction here that is verified: %w", b.ProducerID(), ErrInvalidTransaction)
 		}
 		if v.added && p.producers[b.ProducerID()] == nil && b.BaseSequence() != 0 {
@@ -194,8 +198,10 @@ func (e *Engine) boundProducers(partitions []*Partition) {
 func fairShare(counts []int, most int) int {
 	slices.Sort(counts)
 	for i, count := range counts {
-		if left := len(counts) - i; count > most/left {
-			return most / left
+		// The smaller counts stay whole, and the remaining ones share what is left of most equally.
+		share := most / (len(counts) - i)
+		if count > share {
+			return share
 		}
 		most -= count
 	}
@@ -214,8 +220,11 @@ func (p *Partition) expireProducersLocked(now int64) {
 	age := p.Config().ProducerExpiry
 	before := len(p.producers)
 	p.transactions.Forget(p.producers.Expire(now, age.Milliseconds()))
-	if left := len(p.producers); left < before && 2*left < max(before, p.checkpointer.stored.producers) {
-		p.producers = maps.Collect(maps.All(p.producers)) // a map never shrinks
+	// A Go map never gives memory back. So it is rebuilt once more than half of the producers have
+	// gone, in this call or since the last manifest.
+	left := len(p.producers)
+	if left < before && 2*left < max(before, p.checkpointer.stored.producers) {
+		p.producers = maps.Collect(maps.All(p.producers))
 	}
 	maps.DeleteFunc(p.unverified, func(_ int64, u unverified) bool { return time.Since(u.at) >= age })
 }

@@ -113,7 +113,8 @@ func (p *Partition) readFiles(offset int64, o ReadOptions) (*Section, error) {
 		if err == nil {
 			p.noteRead(section)
 		}
-		if !logdir.IsGone(err) || segments == p.segments.Load() {
+		replaced := logdir.IsGone(err) && segments != p.segments.Load()
+		if !replaced {
 			return section, p.failedRead(p.readError(offset, err))
 		}
 	}
@@ -176,7 +177,9 @@ func closePassed(segments []*segment.Segment, offset int64) {
 func (p *Partition) unlessReplaced(look func() error) error {
 	for {
 		segments := p.segments.Load()
-		if err := look(); !logdir.IsGone(err) || segments == p.segments.Load() {
+		err := look()
+		replaced := logdir.IsGone(err) && segments != p.segments.Load()
+		if !replaced {
 			return p.failedRead(err)
 		}
 	}
@@ -289,7 +292,8 @@ func (p *Partition) AbortedIn(from, to int64) ([]AbortedTransaction, error) {
 		found, err = segment.AbortedIn(*p.segments.Load(), max(from, p.logStart.Load()), to)
 		return err
 	})
-	// Afterwards, because files that local retention has removed meanwhile were not searched.
+	// The range must not reach into the offsets that only the store has. That is checked after the
+	// search, which has missed any file that local retention removed meanwhile.
 	if v := p.tier.current(); max(from, v.LogStart) < min(to, v.RemoteEnd()) {
 		return nil, fmt.Errorf("offset %d has no local transaction index: %w", from, ErrNotCached)
 	}

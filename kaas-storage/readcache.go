@@ -20,7 +20,12 @@ const (
 func (c *committer) cacheWritten(g *commitGroup) {
 	e := c.p.engine
 	s := g.segment
-	if e.tailCache == nil || c.p.toCache.Add(-g.bytes) < 0 || g.bytes > maxCached {
+	if e.tailCache == nil {
+		return
+	}
+	// A group that is too large to be cached uses up the allowance of cachedAfterRead too.
+	allowance := c.p.toCache.Add(-g.bytes)
+	if allowance < 0 || g.bytes > maxCached {
 		return
 	}
 	if s.Cached.Load() == nil {
@@ -29,7 +34,8 @@ func (c *committer) cacheWritten(g *commitGroup) {
 	e.metrics.cacheSize.Add(e.ctx, s.Cached.Load().Add(g.position, g.buffers))
 }
 
-// noteRead counts a successful read, whose section is nil if it has found no record.
+// noteRead counts a successful read, whose section is nil if it has found no record. A read that
+// has reached the partition's end renews the allowance of cachedAfterRead.
 func (p *Partition) noteRead(section *Section) {
 	e := p.engine
 	if e.tailCache == nil {

@@ -147,10 +147,12 @@ func (r *Reader) visitRuns(ctx context.Context, from int64, visit func(*reader.R
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
+	// The reading goroutine sends each run, and then waits for the result of visit. Closing visited
+	// ends that wait if visit panics.
 	runs := make(chan *reader.Run)
 	visited := make(chan error)
 	done := make(chan error, 1)
-	defer close(visited) // visit may panic
+	defer close(visited)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() {
@@ -163,7 +165,7 @@ func (r *Reader) visitRuns(ctx context.Context, from int64, visit func(*reader.R
 			}
 		})
 	}()
-	var stopped error
+	var stopped error // the last result of visit, which takes precedence over the end of ctx
 	for {
 		select {
 		case run := <-runs:

@@ -26,9 +26,10 @@ type Loads struct {
 	// MaxWait bounds all calls of Wait together.
 	MaxWait time.Duration
 
-	started []*load
-	bytes   int64
-	taken   map[*Partition]*load // a long poll reads the same offset repeatedly
+	started []*load // since the last Wait
+	bytes   int64   // counted against MaxBytes since the last Wait
+	// taken keeps each partition's last result, because a long poll reads the same offset repeatedly.
+	taken map[*Partition]*load
 }
 
 // Started reports whether a load has started since the last Wait.
@@ -58,7 +59,7 @@ func (l *Loads) Wait(ctx context.Context) {
 const (
 	// freshSeconds is for how long written records are assumed to be in the page cache.
 	freshSeconds = 3
-	// The running loads of one partition, which bound its goroutines and threads if they hang.
+	// These limit the running loads of one partition, and so its goroutines and threads if they hang.
 	maxFileLoads   = 16
 	maxRemoteLoads = 64
 	// minLoadBytes keeps the last few bytes of a response from starting a load in every partition.
@@ -80,7 +81,7 @@ type loader struct {
 	fresh         atomic.Int64 // the high watermark of freshSeconds ago
 
 	mu         sync.Mutex
-	watermarks [freshSeconds]int64 // one for each second since, the oldest first
+	watermarks [freshSeconds]int64 // the high watermark at each of the last ticks, the oldest first
 	loads      map[loadKey]*load   // running, or not taken yet
 }
 
@@ -245,7 +246,10 @@ func (l *Loads) take(p *Partition, d *load) {
 // run makes a load, stores its result, and wakes the watchers. It may outlive the request that has
 // started the load.
 func (l *loader) run(d *load) {
-	defer time.AfterFunc(slowLoad, l.p.notify).Stop() // a long poll can then start other loads
+	// After slowLoad this load no longer counts against Loads.MaxBytes, so a long poll is woken to
+	// start other loads.
+	slow := time.AfterFunc(slowLoad, l.p.notify)
+	defer slow.Stop()
 	section, err := d.source.load(d)
 	l.mu.Lock()
 	d.section = section
@@ -297,7 +301,9 @@ func (l *loader) coldSegment(offset int64, o ReadOptions) *segment.Segment {
 // returns the section released.
 func (l *loader) loadFile(d *load) (section *Section, err error) {
 	if d.offset <= d.segment.Base && d.options.MaxBytes > 0 {
-		l.streams.Load(d.segment, 0, int64(d.options.MaxBytes)) // saves the read of the first header
+		// The section begins at the start of the file, so it can be loaded before it is located. Its
+		// first header then needs no read of its own.
+		l.streams.Load(d.segment, 0, int64(d.options.MaxBytes))
 	}
 	l.p.volume.Bandwidth.Read(bandwidth.Demanded, 0, func() { section, err = l.p.readFiles(d.offset, d.options) })
 	if section == nil {

@@ -24,6 +24,9 @@ const segmentsPerOpen = 40
 
 // checkFiles looks for files below the frozen log end that another program has removed. Writes and
 // syncs of a removed file succeed, so no commit notices. The caller holds maintenance.
+//
+// If a removed log file is still open, it is copied back and the leadership ends. Any other loss is
+// only recorded as damage.
 func (c *checkpointer) checkFiles(ctx context.Context, state frozen) error {
 	var removed []*segment.Segment
 	var first *segment.File
@@ -47,7 +50,7 @@ func (c *checkpointer) checkFiles(ctx context.Context, state frozen) error {
 
 // findRemoved returns the segments whose log file was removed, and a missing file to report. Only
 // log files and transaction indexes count, because a takeover can do without offset and time
-// indexes.
+// indexes. The reported file is the oldest missing log file, or else the oldest missing index.
 func (c *checkpointer) findRemoved(state frozen) (removed []*segment.Segment, first *segment.File, _ error) {
 	if len(state.segments) == 0 {
 		return nil, nil, nil
@@ -60,7 +63,7 @@ func (c *checkpointer) findRemoved(state frozen) (removed []*segment.Segment, fi
 	}
 	for _, s := range slices.Backward(segments) {
 		switch {
-		case s.Base >= state.end:
+		case s.Base >= state.end: // it has no record below the frozen log end
 		case !names.Has(s.Log.Name) && s.Log.IsRemoved():
 			removed = append(removed, s)
 			first = &s.Log
@@ -71,7 +74,8 @@ func (c *checkpointer) findRemoved(state frozen) (removed []*segment.Segment, fi
 	if first == nil {
 		return nil, nil, nil
 	}
-	return removed, first, c.p.claim.Check() // a new leader removes files too
+	// A new leader removes files too, so their absence is damage only while the claim is valid.
+	return removed, first, c.p.claim.Check()
 }
 
 // isRestorable reports whether the log file of s can be copied back after its removal, which needs
@@ -86,9 +90,10 @@ func (c *checkpointer) isRestorable(s *segment.Segment) bool {
 // Clients wait during a handover, and the listing of a long log is slow. So in that case it returns
 // an empty listing, and only the segments that this leader can restore and the next one could not.
 func (c *checkpointer) listUnlessSlow(all []*segment.Segment) ([]*segment.Segment, *logdir.Listing, error) {
-	if c.p.leading() != nil {
+	if c.p.leading() != nil { // a handover has begun, or the leadership has ended
 		open := slices.DeleteFunc(slices.Clone(all), func(s *segment.Segment) bool { return !c.isRestorable(s) })
-		if (len(open)+1)*segmentsPerOpen < len(all) {
+		listingIsSlower := (len(open)+1)*segmentsPerOpen < len(all)
+		if listingIsSlower {
 			return open, new(logdir.Listing), nil
 		}
 	}
@@ -160,8 +165,9 @@ func copySynced(watch *logdir.Watchdog, target, source vfs.File, size int64) err
 	return pieces.Sync()
 }
 
-// noteRemovalInCommit is for a commit that has found its segment gone. It does not wait for
-// maintenance, whose holder may be waiting for this commit.
+// noteRemovalInCommit stores how far the log was durable, for a commit that has found its segment
+// gone. It does nothing if the maintenance lock is taken, because the holder may be waiting for
+// this commit.
 func (c *checkpointer) noteRemovalInCommit() {
 	select {
 	case c.maintenance <- struct{}{}:

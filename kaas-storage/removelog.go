@@ -43,9 +43,10 @@ func RemoveLog(ctx context.Context, filesystem vfs.FS, path string) error {
 // removeLogDir takes the steps of DestroyPartition. The first one is atomic: it makes the highest
 // claim, after which no writer can take over. Any process can repeat the others.
 //
-// A new log starts at the lowest epoch again, so a late call of an old writer could replace its
-// manifest. It cannot once this has succeeded, because the writer's handle is that of a removed
-// directory. Renaming the directory away would be one step, but a late rename would hit the next log.
+// The directory itself must go. A new log at the same path starts at the lowest epoch again, so in
+// the same directory a late call of an old writer could replace the new manifest. After the
+// removal, that writer's handle leads only to the removed directory. Renaming the directory away
+// would take a single step, but a rename that arrives late would hit the next log.
 func removeLogDir(ctx context.Context, filesystem vfs.FS, dir string) error {
 	if err := context.Cause(ctx); err != nil {
 		return err

@@ -58,6 +58,7 @@ func (r *remover) startRetentionLocked() bool {
 // wait returns when no file is left to unlink. With retain, it first makes a new retention pass,
 // which logs its errors.
 func (r *remover) wait(ctx context.Context, retain bool) {
+	// A pass that is already running does not count as the new one, so the loop first waits for it.
 	for started := !retain; ctx.Err() == nil; {
 		r.p.mu.Lock()
 		if !started && r.p.err == nil && !r.p.handover {
@@ -145,11 +146,13 @@ func removableEnd(segments []*segment.Segment, bytes, limit int64, tooOld func(*
 	}
 	for _, s := range segments {
 		end := s.End.Load()
-		if end <= s.Base || end > limit {
+		empty := end <= s.Base
+		if empty || end > limit {
 			break
 		}
 		size -= s.Committed.Load()
-		if bytes < 0 || size < bytes {
+		tooLarge := bytes >= 0 && size >= bytes
+		if !tooLarge {
 			if expired, err := tooOld(s); err != nil || !expired {
 				return start, err
 			}
@@ -289,8 +292,12 @@ const (
 	manyTakeoversRecheck = 100 * time.Millisecond
 )
 
-// removeInheritedGarbage completes a takeover and removes what it has found, for one partition of
-// the volume at a time, and not during a failover: the takeovers need the file server's calls.
+// removeInheritedGarbage cleans up after a takeover. It writes the manifest that a lazy takeover
+// still owes, truncates the tails that takeovers have copied (dead), and unlinks the files that are
+// no longer needed (names).
+//
+// One partition of the volume does that at a time, and none begins during a failover, whose
+// takeovers need the file server's calls.
 func (r *remover) removeInheritedGarbage(names []string, dead []recovery.DeadTail) {
 	select {
 	case r.p.upkeep.garbage <- struct{}{}:
@@ -314,9 +321,10 @@ func (r *remover) removeInheritedGarbage(names []string, dead []recovery.DeadTai
 			}
 			r.p.volume.Leave()
 		}
-		defer r.p.dir.CloseUnused() // see ReopenThrough
+		defer r.p.dir.CloseUnused() // thousands of partitions cannot all keep their directory open
 		r.unlink(names)
 		r.syncRemovals()
+		// The write buffer was off because of the older manifests, which were among names.
 		r.p.committer.needsEvidence.Store(false)
 	case <-r.p.ended:
 	}
@@ -330,7 +338,10 @@ func (r *remover) syncRemovals() {
 	if !r.p.journaling.named.Load() {
 		return
 	}
-	if description, known := vfs.Describe(r.p.volume.FS); (known && !description.Mount.Local()) || r.p.Err() != nil || r.p.enterVolume() != nil {
+	if description, known := vfs.Describe(r.p.volume.FS); known && !description.Mount.Local() {
+		return
+	}
+	if r.p.Err() != nil || r.p.enterVolume() != nil {
 		return
 	}
 	defer r.p.volume.Leave()
@@ -343,7 +354,7 @@ const removalChunk = 64
 // removeGarbage unlinks files that a synced and checked manifest no longer needs. A failure, or the
 // end of the leadership, only leaves garbage for the next leader.
 func (r *remover) removeGarbage(names []string) {
-	defer r.p.dir.CloseUnused() // see ReopenThrough
+	defer r.p.dir.CloseUnused() // thousands of partitions cannot all keep their directory open
 	r.unlink(names)
 }
 

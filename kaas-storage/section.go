@@ -25,13 +25,15 @@ type Section struct {
 	file     vfs.File
 	offset   int64 // a byte position, not a log offset: where the section begins in its file or block
 	size     int64 // in bytes, without fillers
-	first    int64 // size of the first batch
+	first    int64 // size of the first batch, in bytes
 	more     bool  // see More
 	loaded   bool  // it is the result of a load; see Loads
 	released atomic.Bool
 
-	cachedEnd int64    // End, if the section was found in the tail cache; otherwise 0
-	skipped   *[]int64 // see fillers; a slice would make this released type incomparable
+	cachedEnd int64 // End, if the section was found in the tail cache; otherwise 0
+	// skipped is the result of fillers. It is a pointer because a slice would make Section
+	// incomparable, which would change the public API.
+	skipped *[]int64
 
 	aborted *[]AbortedTransaction // Aborted, if a load has looked it up
 }
@@ -148,6 +150,7 @@ func (s *Section) Aborted() ([]AbortedTransaction, error) {
 		return nil, belowLogStart(s.from, start)
 	}
 	if errors.Is(err, ErrNotCached) {
+		// A caller may wait for Watch after ErrNotCached, but here no load runs that would wake it.
 		p.notify()
 	}
 	return found, err
@@ -183,6 +186,7 @@ func (s *Section) omitFillers() (next int64, err error) {
 
 // readAroundFillers fills p, which lies within the section, with one file call.
 func (s *Section) readAroundFillers(p []byte, offset int64) (n int, err error) {
+	// The fillers with the indexes [before, until) are read along with p's bytes, and then dropped.
 	before, _ := slices.BinarySearch(s.fillers(), offset)
 	until, _ := slices.BinarySearch(s.fillers(), offset+int64(len(p)))
 	stored := make([]byte, len(p)+(until-before)*fillerSize)
@@ -248,7 +252,9 @@ func (s *Section) checkHeader(r *segment.HeaderReader, header batch.Batch, posit
 	_, afterFiller := slices.BinarySearch(s.fillers(), position)
 	contiguous := position > 0 && !afterFiller && !s.segment.Compacted()
 	end := max(s.segment.Reaching.Load(), s.segment.End.Load())
-	if base := header.BaseOffset(); base < next || (base > next && contiguous) || base >= end || header.LastOffset() >= end {
+	base := header.BaseOffset()
+	misplaced := base < next || (base > next && contiguous)
+	if misplaced || base >= end || header.LastOffset() >= end {
 		return batch.ErrMalformed
 	}
 	if !header.Control() && header.Count() > 0 {

@@ -22,6 +22,9 @@ var (
 	errNotReleased     = errors.New("the snapshot is not released")
 )
 
+// defaultMaxHold applies where SnapshotOptions.MaxHold is not positive.
+const defaultMaxHold = 250 * time.Millisecond
+
 // SnapshotOptions describe a snapshot of several partitions.
 type SnapshotOptions struct {
 	// Dir is required. It makes and opens an empty directory on the partition's file system, and
@@ -67,8 +70,8 @@ type Snapshot struct {
 	phase  atomic.Int32  // changed with mu
 	gate   chan struct{} // closed when the hold ends
 	mu     sync.Mutex    // no other lock is taken while it is held
-	expiry *time.Timer
-	credit pace.Bucket // of file calls
+	expiry *time.Timer   // drops the snapshot after SnapshotOptions.MaxHold
+	credit pace.Bucket   // of file calls, for SnapshotOptions.CallsPerSecond
 }
 
 // The phases of a snapshot, in their order.
@@ -92,8 +95,10 @@ func (e *Engine) Hold(partitions []*Partition, o SnapshotOptions) *Snapshot {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.phase.Store(snapshotHeld) // for all partitions at once, so that the hold does not grow with their number
-	s.expiry = time.AfterFunc(cmp.Or(max(o.MaxHold, 0), 250*time.Millisecond), func() { s.drop(ErrHoldExpired, snapshotHeld) })
+	// This one write holds all partitions, so that the hold does not grow with their number.
+	s.phase.Store(snapshotHeld)
+	maxHold := cmp.Or(max(o.MaxHold, 0), defaultMaxHold)
+	s.expiry = time.AfterFunc(maxHold, func() { s.drop(ErrHoldExpired, snapshotHeld) })
 	return s
 }
 
@@ -112,7 +117,8 @@ func (s *Snapshot) Release() error {
 	return nil
 }
 
-// dropped says why the snapshot's context has ended, or is nil. Engine.Close ends it without a cause.
+// dropped returns why the snapshot's context has ended, or nil if it has not. Engine.Close cancels
+// that context without a cause, which is reported as ErrClosed.
 func (s *Snapshot) dropped() error {
 	if err := context.Cause(s.ctx); !errors.Is(err, context.Canceled) {
 		return err
@@ -159,7 +165,8 @@ func (s *Snapshot) Link(ctx context.Context, p *Partition) (SnapshotPartition, e
 	return part.result, nil
 }
 
-// The file calls of a link with its checkpoint, and those for each file.
+// These estimate the file calls of one partition's link: a fixed number, which includes the
+// checkpoint, and a further number for each file.
 const (
 	callsOfLink = 35
 	callsOfFile = 2
@@ -173,7 +180,8 @@ func (s *Snapshot) spend(calls int) time.Duration {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	balance := s.credit.Refill(rate, rate/10) - float64(calls)
+	burst := rate / 10 // the calls of 100 ms
+	balance := s.credit.Refill(rate, burst) - float64(calls)
 	s.credit.Spend(float64(calls))
 	return time.Duration(max(-balance, 0) / rate * float64(time.Second))
 }

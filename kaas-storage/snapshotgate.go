@@ -25,7 +25,7 @@ type pendingSnapshots struct {
 type snapshotPart struct {
 	snapshot *Snapshot
 	p        *Partition
-	note     *snapshotNote // guarded by Partition.mu
+	note     *snapshotNote // nil until the state is noted; guarded by Partition.mu
 
 	begun  atomic.Bool   // the link has begun; set with the maintenance lock
 	done   chan struct{} // closed after result and err are set
@@ -33,19 +33,19 @@ type snapshotPart struct {
 	err    error
 }
 
-// snapshotNote is the part of a partition's state at the instant that appends change. The rest
-// changes only with maintenance.
+// snapshotNote is a partition's state at the snapshot's instant, as far as appends can change it.
+// The rest of the state changes only with the maintenance lock, and so not before the link.
 type snapshotNote struct {
-	end       int64
+	end       int64 // the log end
 	producers []producers.Producer
 	epochs    manifest.LeaderEpochs
 	mirror    manifest.Mirror
 
-	last    *segment.Segment // the last one of this epoch; nil if there is none
-	row     *segment.Row
-	counts  segment.IndexState
-	aborted segment.AbortedSums
-	grows   bool // last takes more appends, so it is copied
+	last    *segment.Segment    // the last one of this epoch; nil if there is none
+	row     *segment.Row        // last's entry in the segment table
+	counts  segment.IndexState  // the lengths of last's files
+	aborted segment.AbortedSums // the checksum of last's transaction index
+	grows   bool                // last takes more appends, so it is copied instead of linked
 }
 
 func (s *pendingSnapshots) join(snapshot *Snapshot) *snapshotPart {
@@ -101,6 +101,8 @@ func (s *pendingSnapshots) passLocked(note bool) (gate <-chan struct{}) {
 // copied, or each snapshot would add a segment to every partition that has had one append.
 const maxCopied = 1 << 20
 
+// noteLocked copies the current state. It also seals a last segment that is too large to be copied,
+// so that the segment stops growing and can be linked.
 func (s *pendingSnapshots) noteLocked() *snapshotNote {
 	p := s.p
 	n := &snapshotNote{end: p.logEnd.Load(), producers: p.producers.Snapshot(), epochs: slices.Clone(p.epochs), mirror: p.mirror.state}
@@ -114,7 +116,8 @@ func (s *pendingSnapshots) noteLocked() *snapshotNote {
 	n.last = last
 	n.grows = !last.Sealed
 	n.row = p.lastOwn.row()
-	n.counts, n.aborted = last.Mark(), segment.AbortedSums{}.Add([]*segment.Segment{last}, n.end)
+	n.counts = last.Mark()
+	n.aborted = segment.AbortedSums{}.Add([]*segment.Segment{last}, n.end)
 	return n
 }
 

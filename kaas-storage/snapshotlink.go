@@ -24,7 +24,7 @@ type linker struct {
 	note     *snapshotNote
 	segments []*segment.Segment // below the noted end
 	manifest *manifest.Manifest
-	deadline *time.Timer // of the calls for one file
+	deadline *time.Timer // expires if the calls for one file take too long; see proceed
 
 	dir   vfs.Dir
 	files []SnapshotFile
@@ -51,7 +51,8 @@ func (s *Snapshot) link(p *Partition, note *snapshotNote) (SnapshotPartition, er
 	l.segments = slices.DeleteFunc(slices.Clone(*p.segments.Load()), func(later *segment.Segment) bool { return later.Base >= note.end })
 	l.manifest = l.closedManifest(*c.manifest)
 	if err := l.manifest.Validate(); err != nil {
-		// Only ResetMirror, if it began before the hold, removes records that came after it.
+		// A ResetMirror that began before the hold can have removed records from after the instant.
+		// Nothing else can do that.
 		return SnapshotPartition{}, fmt.Errorf("the log was reset during the snapshot: %w", err)
 	}
 	stalled, stall := context.WithCancelCause(context.Background())
@@ -61,7 +62,7 @@ func (s *Snapshot) link(p *Partition, note *snapshotNote) (SnapshotPartition, er
 	if err := p.engine.blocking(stalled, p.volume, func() error { return l.store(stalled) }); err != nil {
 		return SnapshotPartition{}, logdir.AsFull(err)
 	}
-	s.spend(callsOfFile * len(l.files))
+	s.spend(callsOfFile * len(l.files)) // later links wait for these calls
 	slices.SortFunc(l.files, func(a, b SnapshotFile) int { return cmp.Compare(a.Name, b.Name) })
 	return SnapshotPartition{LogStart: l.manifest.LogStart, LogEnd: note.end, LocalStart: l.manifest.FirstLocal(), Files: l.files}, nil
 }
@@ -101,7 +102,7 @@ func (l *linker) store(stalled context.Context) (err error) {
 		return err
 	}
 	defer l.dir.Close()
-	defer l.p.dir.CloseUnused() // see ReopenThrough
+	defer l.p.dir.CloseUnused() // thousands of partitions cannot all keep their directory open
 	for _, s := range l.segments {
 		if err := l.storeSegment(stalled, s); err != nil {
 			return l.p.claim.Explain(err)
@@ -136,6 +137,8 @@ func (l *linker) proceed(stalled context.Context, size int64) error {
 	return nil
 }
 
+// storeSegment links the files of a segment. If the segment still grows, it copies them instead, up
+// to their noted lengths.
 func (l *linker) storeSegment(stalled context.Context, s *segment.Segment) error {
 	// A log does without an offset or time index that was removed.
 	if err := s.MeasureIndexes(); err != nil && !logdir.IsGone(err) {
@@ -161,6 +164,8 @@ func (l *linker) storeSegment(stalled context.Context, s *segment.Segment) error
 	if copied {
 		store = l.copyFile
 	} else if s == l.note.last {
+		// The zeros ahead of the log end are cut before the link. A later cut would change the linked
+		// file, and a backup tool would read it again.
 		s.CutEarly()
 		defer s.Log.CloseUnused()
 	}
@@ -172,6 +177,7 @@ func (l *linker) storeSegment(stalled context.Context, s *segment.Segment) error
 		case err == nil:
 			l.files = append(l.files, SnapshotFile{Name: file.Name.String(), Size: sizes[file], MayBeLonger: endsEpoch && !copied})
 		case !logdir.IsGone(err) || file == &s.Log || file == &s.Transactions:
+			// Only a missing offset or time index is tolerated.
 			return err
 		}
 	}
@@ -186,7 +192,7 @@ func (l *linker) linkFile(stalled context.Context, file *segment.File, _ int64) 
 		return l.p.failedRead(err)
 	}
 	name := file.Name.String()
-	// The directory was empty, so a name that exists is from this call, which the client sent twice.
+	// The directory was empty, so the name can exist only if the NFS client has sent this call twice.
 	if err := vfs.Link(l.p.dir, name, l.dir, name); err != nil && !errors.Is(err, fs.ErrExist) {
 		return &StorageError{Op: "make a hard link of", Path: l.p.dir.Path() + "/" + name, Err: err}
 	}

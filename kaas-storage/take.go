@@ -53,10 +53,11 @@ type TakeOptions struct {
 	// leaders must pass the same, also while tiering is disabled, and no other log may ever use it.
 	// Without it the partition does not use the remote store.
 	RemotePrefix string
-	// Progress is called after each second in which the takeover has advanced, or one that it waits
-	// for. So a caller can time out a takeover that hangs, and let a slow one finish: after a
-	// manifest of v0.0.7 or earlier, each segment takes a few file calls. The arguments count
-	// segments, and are 0 before that step. It runs on the goroutine of Take, and may be nil.
+	// Progress is called after each second in which this takeover has advanced, or another takeover
+	// that it waits for has. So a caller can time out a takeover that hangs, and let a slow one
+	// finish. A manifest of v0.0.7 or earlier makes it slow, because each segment must then be
+	// measured with a few file calls. The arguments count segments, and are 0 before the measuring
+	// begins. Progress runs on the goroutine of Take, and may be nil.
 	Progress func(measured, total int)
 }
 
@@ -91,7 +92,7 @@ func (o *TakeOptions) recoveryOptions(journals *journalSet) recovery.Options {
 // takeover won: read the assignment again); ErrNotFencing (the volume is unsafe, see
 // Volume.FencingError); ErrStorageFull, *StorageError and that of ctx (retriable).
 func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*Partition, error) {
-	given := o.Config
+	given := o.Config // without the defaults, for checkLiteral
 	o = o.withDefaults(e)
 	v := o.Volume.core
 	dir := claim.NewDir(v.Guard(directory))
@@ -201,8 +202,10 @@ func (e *Engine) adopt(p *Partition, garbage []string, dead []recovery.DeadTail)
 	e.roster = nil
 	e.mu.Unlock()
 	if len(garbage)+len(dead) > 0 || p.completion.isPending() {
+		// An older manifest may still exist, which turns the write buffer off for now.
 		p.committer.needsEvidence.Store(true)
-		_ = p.spawn(func() { p.remover.removeInheritedGarbage(garbage, dead) }) // or the next leader removes it
+		// If the leadership has already ended, the next leader removes the garbage.
+		_ = p.spawn(func() { p.remover.removeInheritedGarbage(garbage, dead) })
 	}
 	return nil
 }

@@ -29,19 +29,19 @@ type tiering struct {
 	stop   context.CancelFunc
 
 	view      atomic.Pointer[manifest.TierView] // of the last checked manifest; set before files are detached
-	boundary  atomic.Pointer[logPosition]       // of the next upload, once a pass has looked
+	boundary  atomic.Pointer[logPosition]       // where the next upload begins; nil before a pass
 	oldest    atomic.Pointer[oldestSegment]     // nil until a pass has listed it
 	uploading atomic.Bool                       // stops compaction; see uploader.prepare
 	pressure  atomic.Int64                      // offset below which a memory volume wants the files gone
-	passError atomic.Pointer[error]             // while passes keep failing
+	passError atomic.Pointer[error]             // set while passes keep failing; see RemoteError
 	reader    remoteReader
 	backlog   backlog
 
 	// pass holds a token while a pass runs, and guards the rest.
 	pass     chan struct{}
-	nextPass time.Time
-	passEnd  int64 // the last stable offset when the pass began
-	failures int   // of passes, in a row
+	nextPass time.Time // when the next pass is due, unless urgent work starts it earlier
+	passEnd  int64     // the last stable offset when the pass began
+	failures int       // how many passes in a row have failed
 	uploader uploader
 	sweeper  sweeper
 	warned   bool // applyDisabling has logged that the remote segments are kept
@@ -110,12 +110,14 @@ func (t *tiering) startIfDueLocked() {
 		return
 	}
 	tiers := t.p.Tiers()
+	// Work is urgent if a whole upload waits, a memory volume needs space, or a record is overdue.
 	urgent := t.failures == 0 && (tiers.CopyLagBytes >= c.uploadBytes() || t.pressure.Load() > tiers.LocalStart || t.overdue())
 	if !urgent && time.Now().Before(t.nextPass) {
 		<-t.pass
 		return
 	}
-	t.nextPass = time.Now().Add(interval - time.Second/2) // the nearest tick
+	// Calls come once a second, so half a second less selects the one nearest to the interval's end.
+	t.nextPass = time.Now().Add(interval - time.Second/2)
 	t.p.work.Go(func() {
 		defer func() { <-t.pass }()
 		err := t.runPass(t.ctx)
@@ -129,7 +131,8 @@ func (t *tiering) startIfDueLocked() {
 			t.passError.Store(&err)
 		}
 		t.nextPass = time.Now().Add(retry.Delay(time.Second, max(interval, 5*time.Second), t.failures))
-		if t.failures&(t.failures-1) == 0 { // powers of two
+		powerOfTwo := t.failures&(t.failures-1) == 0
+		if powerOfTwo { // a lasting failure is logged ever more rarely
 			t.p.logger().Warn().Err(err).Int("attempts", t.failures).Msg("tiered storage task failed, and will be retried")
 		}
 	})

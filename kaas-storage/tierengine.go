@@ -65,6 +65,13 @@ const (
 	copyBurst = 2 * time.Second
 )
 
+// These are the defaults of RemoteOptions.
+const (
+	defaultRemoteCacheBytes = 128 << 20
+	defaultTaskInterval     = 30 * time.Second
+	defaultCopiers          = 10
+)
+
 // remoteTier is what the partitions of an engine share for tiered storage.
 type remoteTier struct {
 	options RemoteOptions
@@ -72,25 +79,27 @@ type remoteTier struct {
 	// Indexes and listings have a cache of their own, so that waiting blocks do not evict them.
 	blocks, metadata         *rangecache.Cache
 	copiers, metadataPermits *semaphore.Weighted
-	// hashing has a token for each upload that computes checksums. They get half of the cores, or
-	// requests would queue behind all copiers. No token is held during I/O.
+	// hashing has a token for each upload that computes checksums. Uploads get half of the cores for
+	// that, or the broker's requests would queue behind all copiers. No token is held during I/O.
 	hashing chan struct{}
 	pinned  atomic.Int64 // the sum of Section.Pinned over the sections that are not released
 
 	mu     sync.Mutex
-	share  int64       // of one copier
-	rate   float64     // bytes per second
-	credit pace.Bucket // of bytes
+	share  int64       // one copier's part of copierShares
+	rate   float64     // the limit of all uploads, in bytes per second
+	credit pace.Bucket // of bytes, for rate
 }
 
 func newRemoteTier(o RemoteOptions, m *remoteMetrics) *remoteTier {
-	o.CacheBytes = cmp.Or(max(o.CacheBytes, 0), 128<<20)
-	o.TaskInterval = cmp.Or(o.TaskInterval, 30*time.Second)
+	o.CacheBytes = cmp.Or(max(o.CacheBytes, 0), defaultRemoteCacheBytes)
+	o.TaskInterval = cmp.Or(o.TaskInterval, defaultTaskInterval)
 	resized := func(delta int64) { m.cacheSize.Add(context.Background(), delta) }
+	metadataBytes := o.CacheBytes / 8
+	readAheadBytes := o.CacheBytes / 2 // the most that read-ahead may take of the cache of blocks
 	r := &remoteTier{
 		options:         o,
-		blocks:          rangecache.New(o.CacheBytes-o.CacheBytes/8, o.CacheBytes/2, resized),
-		metadata:        rangecache.New(o.CacheBytes/8, 0, resized),
+		blocks:          rangecache.New(o.CacheBytes-metadataBytes, readAheadBytes, resized),
+		metadata:        rangecache.New(metadataBytes, 0, resized),
 		copiers:         semaphore.NewWeighted(copierShares),
 		metadataPermits: semaphore.NewWeighted(metadataLoads),
 		hashing:         make(chan struct{}, max(runtime.GOMAXPROCS(0)/2, 1)),
@@ -106,7 +115,7 @@ func (e *Engine) SetRemoteLimits(copiers int, bytesPerSecond int64) {
 	r := e.remote
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.share = copierShares / int64(cmp.Or(max(copiers, 0), 10))
+	r.share = copierShares / int64(cmp.Or(max(copiers, 0), defaultCopiers))
 	r.rate = float64(bytesPerSecond)
 }
 
@@ -204,7 +213,7 @@ type watchedStore struct {
 	metrics *remoteMetrics
 
 	mu     sync.Mutex
-	failed [4]error // by operation
+	failed [4]error // the result of the last request, by storeOperation.number
 }
 
 func (s *watchedStore) lastError() error {
@@ -215,7 +224,9 @@ func (s *watchedStore) lastError() error {
 
 func (s *watchedStore) Put(ctx context.Context, key string, body remote.Body) error {
 	r := s.begin(ctx, storePut, key)
-	r.body, body.Reader = io.NopCloser(body.Reader), r
+	// The store reads the body through r, which counts the bytes and restarts the timeout.
+	r.body = io.NopCloser(body.Reader)
+	body.Reader = r
 	return r.end(s.store.Put(r.ctx, key, body))
 }
 

@@ -34,8 +34,8 @@ type remoteReader struct {
 	tier *tiering
 
 	blocks, indexes, listings *rangecache.Set
-	metadata                  singleflight.Group
-	failure                   atomic.Pointer[readFailure] // the last one
+	metadata                  singleflight.Group          // see loadMetadata
+	failure                   atomic.Pointer[readFailure] // the last failed read
 	warned                    atomic.Int64                // when a failure was last logged, in Unix nanoseconds
 }
 
@@ -52,7 +52,8 @@ func (r *remoteReader) close() {
 	r.listings.Close()
 }
 
-// remoteError hides the type of the cause: a directory store's errors look like those of a volume.
+// remoteError returns an ErrRemote with only the text of the cause. If it wrapped the cause, callers
+// would take the errors of a directory store for those of a volume.
 func remoteError(cause error) error { return fmt.Errorf("%w: %s", ErrRemote, cause.Error()) }
 
 // load is the source.load of the remote store. It puts the block into the cache and returns no
@@ -67,7 +68,9 @@ func (r *remoteReader) load(d *load) (*Section, error) {
 		return nil, ErrNotCached
 	}
 	r.reportFailedRead(d.offset, fmt.Errorf("offset %d: %w", d.offset, err))
-	if last, now := r.warned.Load(), time.Now().UnixNano(); now-last >= int64(logInterval) && r.warned.CompareAndSwap(last, now) {
+	last := r.warned.Load()
+	now := time.Now().UnixNano()
+	if now-last >= int64(logInterval) && r.warned.CompareAndSwap(last, now) {
 		r.p.logger().Warn().Err(err).Int64("offset", d.offset).Msg("read from remote store failed")
 	}
 	return nil, remoteError(err)
@@ -249,13 +252,15 @@ func checkFraming(data []byte) (err error) {
 }
 
 const (
-	// One connection is too slow for a consumer, so read-ahead uses parallel GETs.
-	readAheadGet  = 4 << 20
-	aheadSegments = 32 // at once
+	// readAheadGet is the size in bytes of one GET of read-ahead. One connection is too slow for a
+	// consumer, so a window is split into GETs that run in parallel.
+	readAheadGet = 4 << 20
+	// aheadSegments is the most remote segments that one call of loadAhead covers.
+	aheadSegments = 32
 )
 
-// fillWindow reads ahead: it loads the uncached part of window bytes, starting at offset. It waits
-// until a whole GET or half of the window is missing, and so makes no small requests.
+// fillWindow reads ahead: it loads the uncached part of window bytes, starting at offset. It does
+// nothing unless a whole GET or half of the window is missing, and so makes no small requests.
 func (r *remoteReader) fillWindow(offset, window int64) {
 	window = min(window, r.blocks.Share())
 	next, bytes := r.blocks.Missing(offset, window)
@@ -285,7 +290,8 @@ func (r *remoteReader) loadAhead(ctx context.Context, offset, bytes, window int6
 				_ = r.p.engine.start(func() { _, _ = r.indexOf(ctx, s) })
 			}
 		}
-		segments, next = append(segments, s), v.EndOf(s.RemoteKey)
+		segments = append(segments, s)
+		next = v.EndOf(s.RemoteKey)
 	}
 	for _, s := range segments {
 		index, err := r.indexOf(ctx, s)
@@ -299,9 +305,11 @@ func (r *remoteReader) loadAhead(ctx context.Context, offset, bytes, window int6
 	}
 }
 
-// loadBlocksAhead loads blocks of the offsets [from, to), and returns how much is left of bytes.
+// loadBlocksAhead starts the GETs for blocks of the offsets [from, to), and returns how much is left
+// of bytes. The block of from is loaded even if it exceeds bytes. A GET needs consecutive blocks,
+// so any later block that exceeds bytes, is already cached or gets no memory ends the read-ahead.
 func (r *remoteReader) loadBlocksAhead(key RemoteKey, index *object.Index, from, to, bytes int64) int64 {
-	var get []blockLoad
+	var get []blockLoad // the blocks of the next GET
 	for _, b := range index.From(from) {
 		if b.First >= to {
 			break

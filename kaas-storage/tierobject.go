@@ -48,7 +48,9 @@ func (u *upload) body(batches io.Reader) remote.Body {
 // build describes the next remote segment, which ends at or below the offset limit. It returns nil
 // if the log start has passed that segment.
 func (up *uploader) build(ctx context.Context, limit int64) (*upload, error) {
-	segments := *up.p.segments.Load() // before the log start, so that no file above that is missing
+	// The segments are loaded before the view. Retention changes the view before it removes segments,
+	// so the list has every file from the view's log start on.
+	segments := *up.p.segments.Load()
 	key := up.nextKey(up.tier.current())
 	key.End = key.Base
 	key.Timestamp = batch.NoTimestamp
@@ -70,6 +72,8 @@ func (up *uploader) build(ctx context.Context, limit int64) (*upload, error) {
 			break
 		}
 	}
+	// Retention judges the object by its key's timestamp. If no record has one, the time of the last
+	// file's modification stands in.
 	if u.key.Timestamp < 0 {
 		u.key.Timestamp = max(modified, 0)
 	}
@@ -105,6 +109,7 @@ func (up *uploader) addFile(ctx context.Context, u *upload, s *segment.Segment, 
 	reader := uploadReader{ctx: ctx, p: up.p, parts: []uploadPart{part}, hashing: up.p.engine.remote.hashing}
 	reader.hashing <- struct{}{}
 	defer func() { <-reader.hashing }()
+	// The reader has a copy of the whole part. From here on, part covers only the accepted batches.
 	part.to = part.from
 	defer func() { u.parts = append(u.parts, part) }()
 	for u.key.End < end {
@@ -145,7 +150,9 @@ func (u *upload) continuedBy(b batch.Batch, s *segment.Segment, end int64) bool 
 
 // add appends a batch of s to the upload. It reports false, and adds nothing, if the upload is full.
 func (u *upload) add(b batch.Batch, s *segment.Segment) bool {
-	if size := u.index.Bytes(); (size > 0 && size+int64(len(b)) > maxUploadBytes) || u.aborts == object.MaxAborts {
+	size := u.index.Bytes()
+	tooLarge := size > 0 && size+int64(len(b)) > maxUploadBytes // a first batch may have any size
+	if tooLarge || u.aborts == object.MaxAborts {
 		return false
 	}
 	u.key.End = b.LastOffset() + 1
@@ -205,6 +212,7 @@ func (r *uploadReader) next() (batch.Batch, error) {
 	for {
 		b, rest, err := batch.Next(r.unread)
 		left := r.part.to - r.part.from
+		// missing is how many bytes the next batch lacks. Without its header, that is at least one.
 		missing := int64(1)
 		if len(r.unread) >= batch.HeaderSize {
 			missing = segment.BatchSize(r.unread) - int64(len(r.unread))
@@ -214,7 +222,8 @@ func (r *uploadReader) next() (batch.Batch, error) {
 			r.unread = rest
 			return b, nil
 		case errors.Is(err, batch.ErrTruncated) && missing <= left:
-			if err := r.fill(min(max(missing, segment.ReadChunk-int64(len(r.unread))), left)); err != nil {
+			wanted := max(missing, segment.ReadChunk-int64(len(r.unread)))
+			if err := r.fill(min(wanted, left)); err != nil {
 				return nil, err
 			}
 		case len(r.unread) > 0:
@@ -277,6 +286,7 @@ func (up *uploader) recoveryData(v manifest.TierView, u *upload) ([]byte, error)
 	end := u.key.End
 	m := &manifest.Manifest{Epoch: up.p.claim.Epoch, OwnFirst: end, RecoveryPoint: end, RecoverySegment: end}
 	m.LeaderEpochs, m.Mirror = up.p.history(end)
+	// The mirror state is that of the log end, so it is cut back to the end of the upload.
 	m.Mirror.FillersEnd = min(m.Mirror.FillersEnd, end)
 	if m.Mirror.LastEnd > end {
 		m.Mirror.LastEpoch, m.Mirror.LastEnd = m.LeaderEpochs.Last(), u.index.End()

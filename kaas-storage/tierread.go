@@ -23,7 +23,7 @@ const maxSectionBlocks = 64
 // the cache. Section.offset is its position in the first one.
 type remoteSection struct {
 	blocks []*rangecache.Entry
-	pinned int64 // bytes
+	pinned int64 // the cache memory of blocks, in bytes
 	whole  bool  // it reaches the end of its last block
 }
 
@@ -69,7 +69,8 @@ func (r *remoteReader) read(offset int64, o ReadOptions) (section *Section, next
 	// block of a response is exempt, so that every consumer makes progress.
 	shared := r.p.engine.remote
 	data := blockOf(first).from(offset)
-	pinnable := shared.options.CacheBytes/4 - max(o.Pinned, shared.pinned.Load())
+	pinLimit := shared.options.CacheBytes / 4
+	pinnable := pinLimit - max(o.Pinned, shared.pinned.Load())
 	switch {
 	case len(data) == 0:
 		first.Release(false)
@@ -85,7 +86,8 @@ func (r *remoteReader) read(offset int64, o ReadOptions) (section *Section, next
 	}
 	s := &remoteSection{blocks: []*rangecache.Entry{first}, pinned: first.Size, whole: size == int64(len(data))}
 	if s.whole {
-		size += s.extend(r.blocks, o.cut(math.MaxInt64, 0)-size, pinnable)
+		maxSize := o.cut(math.MaxInt64, 0) // what the options allow, however much is readable
+		size += s.extend(r.blocks, maxSize-size, pinnable)
 		for _, e := range s.blocks {
 			e.MarkRead()
 		}
@@ -187,7 +189,8 @@ func (r *remoteReader) searchTiers(ctx context.Context, search func(manifest.Tie
 		found, err := search(v)
 		now := r.tier.current()
 		skipped := now.RemoteEnd() > v.RemoteEnd() && (found.Offset < 0 || found.Offset >= v.RemoteEnd())
-		if !skipped && (err == nil || now.LogStart == v.LogStart) {
+		overtaken := err != nil && now.LogStart != v.LogStart
+		if !skipped && !overtaken {
 			return found, err
 		}
 		if ctx.Err() != nil {
@@ -277,6 +280,8 @@ func (r *remoteReader) raiseNewest(ctx context.Context, v manifest.TierView, new
 		}
 		blocks, err := r.searchedBlocks(ctx, v, s)
 		for _, b := range blocks {
+			// The index answers for a block that is wholly within the bounds. One that the log start
+			// or limit cuts must be read.
 			if b.First >= v.LogStart && b.End <= limit {
 				newest = max(newest, b.MaxTimestamp)
 			} else if err == nil && b.First < limit {

@@ -175,7 +175,8 @@ func (t *tiering) pastMissing(ctx context.Context, r remoteRetention, missing er
 // result is Config.RetentionAge.
 func (t *tiering) localRetentionAge() time.Duration {
 	c := t.p.config.Load()
-	if c.Remote.LocalRetentionAge < 0 && c.Delete && c.RetentionAge >= 0 && (t.current().NeedsStore() || t.beginsInFuture()) {
+	onlyOrdinaryAge := c.Remote.LocalRetentionAge < 0 && c.Delete && c.RetentionAge >= 0
+	if onlyOrdinaryAge && (t.current().NeedsStore() || t.beginsInFuture()) {
 		return c.RetentionAge
 	}
 	return c.Remote.LocalRetentionAge
@@ -190,7 +191,8 @@ func (t *tiering) beginsInFuture() bool {
 		}
 		return err
 	})
-	return err == nil && newest > t.p.engine.options.Clock.Now().UnixMilli() // retention reports the error
+	// An error is ignored here, because retention reads the same file and reports it.
+	return err == nil && newest > t.p.engine.options.Clock.Now().UnixMilli()
 }
 
 // sealIfOld ends an active segment that is older than local retention. A file expires by its newest
@@ -247,7 +249,7 @@ func (t *tiering) evictLocal(ctx context.Context) (more bool, err error) {
 	if err != nil || start <= v.FirstLocal() {
 		return false, err
 	}
-	listed := v.FirstLocal()
+	listed := v.FirstLocal() // the listing has confirmed the offsets below this one
 	for s, err := range t.servedSegments(ctx, v, listed, start) {
 		if errors.Is(err, errMissingSegment) {
 			return false, t.uploadAgain(ctx, listed, err)
@@ -260,6 +262,8 @@ func (t *tiering) evictLocal(ctx context.Context) (more bool, err error) {
 	if err := t.verifyStore(ctx); err != nil {
 		return false, err
 	}
+	// The manifest keeps the largest timestamp of the removed files, so that a lookup of a later time
+	// need not ask the store.
 	newest, err := t.newestLocalBelow(ctx, start)
 	if err != nil {
 		newest = v.MaxTimestampBelow(start) // a damaged file can still be removed

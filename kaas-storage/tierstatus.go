@@ -36,6 +36,7 @@ func (p *Partition) Tiers() Tiers {
 		t.TieredEnd = run.End
 		t.RemoteBytes += run.Bytes
 	}
+	// A run's size includes the segments that have expired. They end where the oldest one begins.
 	if oldest := p.tier.oldest.Load(); oldest != nil && len(v.Runs) > 0 && oldest.Run == v.Runs[0].ID {
 		t.RemoteBytes -= min(oldest.Position, v.Runs[0].Bytes)
 	}
@@ -54,7 +55,7 @@ func (p *Partition) Tiers() Tiers {
 type logPosition struct {
 	offset   int64
 	segment  *segment.Segment
-	position int64
+	position int64 // in bytes, within the log file of segment
 }
 
 // bytesFrom is the size of the local batches from a position on.
@@ -106,7 +107,8 @@ func (t *tiering) untieredBytes(v manifest.TierView) (int64, error) {
 	return t.bytesFrom(*at), nil
 }
 
-// maxArrivals bounds the memory of a backlog. Beyond it, neighbors share the earlier time.
+// maxArrivals bounds the memory of a backlog. Beyond it, two neighboring arrivals are merged, and
+// keep the earlier time.
 const maxArrivals = 32
 
 // backlog knows since when records have waited for their upload. Record timestamps cannot tell,
@@ -180,9 +182,10 @@ func (t *tiering) overdue() bool {
 }
 
 const (
-	// reportedFailures is how many passes must fail in a row: a healthy store fails some requests.
+	// reportedFailures is how many passes must fail in a row before Partition.RemoteError reports it.
+	// Even a healthy store fails some requests.
 	reportedFailures = 3
-	// readFailureAge ends the report of a read that is not retried.
+	// readFailureAge is how long Partition.RemoteError reports a failed read that is not retried.
 	readFailureAge = 5 * time.Minute
 )
 
@@ -206,7 +209,8 @@ func (p *Partition) RemoteError() error {
 	return nil
 }
 
-// reportFailedRead counts damage separately, because the requests that find it can all succeed.
+// reportFailedRead keeps the error for Partition.RemoteError. It also counts damage in the metrics,
+// where it would not show otherwise: the requests that find it can all succeed.
 func (r *remoteReader) reportFailedRead(offset int64, err error) {
 	r.failure.Store(&readFailure{offset, time.Now(), err})
 	if isDamagedObject(err) {

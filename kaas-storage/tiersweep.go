@@ -37,19 +37,20 @@ type sweeper struct {
 
 // sweep is one listing, over several rounds.
 type sweep struct {
-	logStart int64  // the delayed one
+	logStart int64  // tiering.delayedStart when the sweep began
 	full     bool   // it lists all objects, not only those below logStart
 	final    bool   // it began while the log had no use for the store
 	after    string // the last key that was listed
-	deleted  int
-	spared   int // keys that wait for RemoteOptions.DeleteDelay
-	diverged int // keys that are kept although they are not in the manifest
+	deleted  int    // objects that it has deleted
+	spared   int    // keys that wait for RemoteOptions.DeleteDelay
+	diverged int    // keys that are kept although they are not in the manifest
 }
 
 // restart drops the current sweep, and makes a full one due.
 func (w *sweeper) restart() { w.current, w.fullAt = nil, time.Now() }
 
-// afterLatePuts is when the PUTs that are in flight now have probably ended: by default in 5 minutes.
+// afterLatePuts is when the PUTs that are in flight now have probably ended. That is ten task
+// intervals from now, or 5 minutes by default.
 func (r *remoteTier) afterLatePuts() time.Time {
 	return time.Now().Add(10 * min(r.options.TaskInterval, time.Hour))
 }
@@ -68,6 +69,8 @@ func (w *sweeper) sweepNext(ctx context.Context) (more bool, err error) {
 	if w.current == nil {
 		final := w.doneWithStore()
 		start := w.tier.delayedStart(v)
+		// A final sweep is due at once, unless the last one has spared objects and the delayed log start
+		// has not moved since.
 		w.waiting = w.waiting && final && start == w.below
 		full := (final && !w.waiting) || !time.Now().Before(w.fullAt)
 		if full {
@@ -88,7 +91,8 @@ func (w *sweeper) sweepNext(ctx context.Context) (more bool, err error) {
 		w.p.logger().Warn().Int("objects", s.diverged).Str("prefix", w.tier.prefix).
 			Msg("remote store has records that this log lacks, as after a restore; they stay until the log start passes them")
 	}
-	if !s.final || s.deleted > 0 || s.spared > 0 {
+	nothingLeft := s.final && s.deleted == 0 && s.spared == 0
+	if !nothingLeft {
 		return false, nil
 	}
 	if err := w.tier.verifyStore(ctx); err != nil {

@@ -81,7 +81,7 @@ func (up *uploader) put(ctx context.Context, u *upload) error {
 		return nil
 	}
 	if !up.p.engine.remote.admitUpload(u.index.Bytes()) {
-		up.tier.nextPass = time.Now()
+		up.tier.nextPass = time.Now() // the next tick tries again
 		return nil
 	}
 	batches := &uploadReader{ctx: ctx, p: up.p, parts: u.parts}

@@ -46,7 +46,8 @@ type Volume struct {
 	upkeep *volumeUpkeep
 }
 
-// state also serves the zero Volume, which programs use as a placeholder.
+// state returns the volume's core. For the zero Volume, which programs use as a placeholder, it
+// returns an empty one.
 func (v *Volume) state() *volume.Volume {
 	if v.core == nil {
 		return &volume.Volume{Bandwidth: bandwidth.NewAccount(true)}
