@@ -23,11 +23,11 @@ func newCalls() *calls { return &calls{permits: make(chan struct{}, maxCalls)} }
 // from a stall.
 type lane struct {
 	calls     *calls
-	abandoned chan struct{} // closed when the last failed call has returned
-	began     time.Time     // of that call
+	abandoned chan struct{} // closed when the last call has returned; nil if that call succeeded
+	began     time.Time     // when the last failed call began
 }
 
-// lostAfter is when a lane stops waiting for a call.
+// lostAfter is the age at which a call that hangs no longer holds up its lane.
 const lostAfter = time.Minute
 
 func (c *calls) newLane() *lane { return &lane{calls: c} }
@@ -47,6 +47,7 @@ func (l *lane) run(ctx context.Context, deadline time.Duration, call func() erro
 	ctx, cancel := context.WithTimeoutCause(ctx, deadline, errHung)
 	defer cancel()
 	began := time.Now()
+	// Discard runs only after an error, and only once the call itself has returned.
 	returned := make(chan struct{})
 	bounded := vfs.BoundedCall{Slots: l.calls.permits, Discard: func() { close(returned) }}
 	err := bounded.Run(ctx, call)

@@ -15,13 +15,13 @@ import (
 const (
 	pollInterval         = 500 * time.Millisecond // between two listings of the directory
 	failoverPollInterval = 20 * time.Millisecond  // the same, while a failover is expected
-	listingTimeout       = 5 * time.Second        // also for the removal of an old heartbeat
-	startTimeout         = 30 * time.Second       // of the first file call
+	listingTimeout       = 5 * time.Second        // for a listing, and for removing an old heartbeat
+	startTimeout         = 30 * time.Second       // for opening the directory of heartbeats
 	claimTimeout         = 30 * time.Second
 )
 
 const (
-	// initialAttemptBackoff follows a failed claim, and the first resignation.
+	// initialAttemptBackoff is the wait after a failed claim, and after the first resignation.
 	initialAttemptBackoff = 3 * time.Second
 	// maxAttemptBackoff caps the backoff, which doubles with each further resignation.
 	maxAttemptBackoff = 8 * initialAttemptBackoff
@@ -155,7 +155,8 @@ func (e *Election) removeOldHeartbeats(ctx context.Context, removals *lane, v vi
 }
 
 // attempt claims the cluster directory, and serves as controller for as long as it can. It returns
-// the backoff before this broker's next attempt. The end of claiming stops only the claim.
+// the backoff before this broker's next attempt. Canceling the context claiming stops a claim in
+// progress, but not the term. before is the listing that led to the attempt.
 func (e *Election) attempt(ctx, claiming context.Context, before view) time.Duration {
 	logger := e.options.Logger
 	epoch, err := runForValue(ctx, e.calls.newLane(), claimTimeout, func() (storage.Epoch, error) {

@@ -26,8 +26,8 @@ const resetWindow = 3 * time.Second
 // No safety depends on this, because the claim fences a controller that is replaced by mistake. The
 // zero value has seen nothing.
 type crashEvidence struct {
-	reset   event
-	crash   event
+	reset   event      // the last reset of a session
+	crash   event      // the last refusal that counted as a crash
 	refuser Controller // whose port has last refused a connection
 }
 

@@ -104,7 +104,7 @@ type Election struct {
 	evidence     crashEvidence
 
 	// How well this broker writes its own heartbeat.
-	lastFastBeat   time.Time // when it last finished a fast one
+	lastFastBeat   time.Time // when it last finished a fast one: a renewal within fastBeatLimit
 	fastBeats      int       // how many in a row were fast
 	lastSteadyBeat time.Time // the value of lastFastBeat when fastBeats was last at least steadyStreak
 

@@ -34,7 +34,7 @@ const maxAddress = 190
 //
 // Epoch and count are 8 hexadecimal digits, the other numbers are decimal.
 type heartbeat struct {
-	controller  bool
+	controller  bool          // false for a broker's heartbeat
 	epoch       storage.Epoch // of a controller
 	node        int32
 	incarnation int64

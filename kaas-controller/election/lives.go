@@ -15,12 +15,12 @@ const beatsBehind = 3
 type Life struct {
 	Node        int32
 	Incarnation int64
-	// Reached: that broker reports that clients have reached it recently.
+	// Reached is set if that broker reports that clients have reached it recently.
 	Reached bool
 	// Changed is when the heartbeat was last seen to change, or else when it was first seen.
 	Changed time.Time
-	// Still: the heartbeat of some other broker has changed three times since this one did. On a
-	// volume that hangs or is slow for all brokers no heartbeat counts as stalled.
+	// Still reports that the heartbeat has stopped: that of some other broker has changed three times
+	// since this one did. On a volume that hangs or is slow for all brokers, no heartbeat is still.
 	Still bool
 }
 

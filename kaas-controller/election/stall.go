@@ -48,6 +48,8 @@ func (e *Election) awaitIsolation(ctx context.Context, renewed <-chan struct{}) 
 			stalled = false
 			overdue.Reset(heartbeatTimeout)
 		case <-overdue.C:
+			// A stall of all brokers does not stop their heartbeats at the same instant, so only one
+			// that is more than stallSkew later shows that another broker can write.
 			peer := e.options.PeerHeartbeat
 			if peer == nil || peer().After(lastRenewal.Add(stallSkew)) {
 				return errSilent

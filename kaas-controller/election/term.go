@@ -20,8 +20,8 @@ const (
 	gracePeriod                 = 10 * time.Second       // from the claim until Term.Settled
 	longGracePeriod             = time.Minute            // the same, if no controller was seen
 
-	// controllerRetryInterval follows a failed renewal. It differs from the usual interval, or a
-	// periodic fault could meet every heartbeat.
+	// controllerRetryInterval is the interval after a failed renewal. It differs from the usual one,
+	// because a periodic fault could otherwise coincide with every heartbeat.
 	controllerRetryInterval = controllerHeartbeatInterval * 4 / 5
 )
 
@@ -114,8 +114,9 @@ func (e *Election) renewControllerHeartbeat(ctx context.Context, own *heartbeate
 	}
 }
 
-// lastSuccess is when the controller's mount last worked. Heartbeats count too, because a fault that
-// comes and goes on all mounts can meet every check of the claim.
+// lastSuccess is when the controller's mount last worked, in a check of the claim or in a
+// heartbeat. Checks alone are not enough: a fault that comes and goes on all mounts can coincide
+// with every check, and this mount would then seem to be the only dead one.
 type lastSuccess struct{ at atomic.Pointer[time.Time] }
 
 func (s *lastSuccess) note() { s.at.Store(new(time.Now())) }

@@ -34,7 +34,8 @@ const (
 	// slowReads is the time, in listings, that a new claim gets for its first heartbeat. A
 	// candidate makes about that many file calls in between.
 	slowReads = 6
-	// maxOvertaken limits the backoff for claims to 48 s, which is more than a claim may take.
+	// maxOvertaken caps vacancy.overtaken, and so the time that a new claim gets, at 48 s. That is
+	// more than claimTimeout.
 	maxOvertaken = 4
 )
 
@@ -61,8 +62,8 @@ type probe struct {
 //
 // A wrong decision costs a failover but no data, because the higher claim fences the lower one.
 type vacancy struct {
-	seen      bool // there has been a listing
-	last      view
+	seen      bool          // there has been a listing
+	last      view          // the latest one
 	quiet     time.Duration // how long the controller's heartbeat and the claims have been unchanged
 	confirmed bool          // the last listing has shown no change from the one before it
 	// accounted is the highest claim from which no first heartbeat is expected any more. A higher
@@ -84,11 +85,14 @@ func (v *vacancy) note(now view) (alive bool) {
 	before := v.last
 	switch {
 	case !v.seen:
-		v.accounted = now.claimed // without a heartbeat, the claim is a former controller's
+		// In the first listing, a claim without any controller heartbeat counts as that of a former
+		// controller. A claim above the heartbeat's epoch counts as that of a candidate.
+		v.accounted = now.claimed
 		if now.hasController {
 			v.accounted = now.controller.epoch
 		}
 	case now.hasController && (!before.hasController || now.controller != before.controller):
+		// A controller heartbeat has appeared, or has been renewed.
 		alive = true
 		v.aliveAfter = before.began
 		v.accounted = max(v.accounted, now.controller.epoch)
@@ -136,11 +140,13 @@ func (v *vacancy) remaining(self heartbeat, probed probe, lastInLine bool, broke
 			place += len(brokers) + 1
 		}
 	case probed.crashed.After(v.aliveAfter):
-		// The turns count from the crash, because each broker has seen the last heartbeat at another
-		// time. A listing from before the crash never suffices.
+		// The controller has crashed, and is not known to have been alive since. The turns count from
+		// the crash, because each broker has seen the last heartbeat at another time. They count up to
+		// the start of the last listing, so a listing from before the crash never allows a claim.
 		turns := time.Duration(place) * max(crashTurn, crashReads*last.took)
 		return turns - last.began.Sub(probed.crashed)
 	case last.controller.node != self.node:
+		// The controller is another broker, which may only be slow.
 		if probed.refused {
 			timeout = refusalTimeout
 		}

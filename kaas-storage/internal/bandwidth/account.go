@@ -39,11 +39,11 @@ type Account struct {
 	// ReadPieces and WritePieces size the transfers of background work.
 	ReadPieces, WritePieces pace.Pieces
 
-	local      bool
+	local      bool // the volume is known not to be on a network
 	commits    *window
-	copies     *window
-	reads      *gate
-	background barrier
+	copies     *window // for the reads and syncs of takeovers
+	reads      *gate   // for reads and background work
+	background barrier // holds background work back during a failover, before it enters the gate
 
 	counters   [kindsOfWork]struct{ bytes, waited atomic.Int64 } // since the last Review
 	syncs      atomic.Int64
@@ -70,7 +70,8 @@ func (a *Account) BeginCommit(canceled <-chan struct{}, c *Commit) bool {
 func (a *Account) EndCommit(c *Commit, stored bool) { a.commits.leave(c, stored) }
 
 // Copy waits until a takeover may transfer so many bytes, and runs the transfer. queueTime is as
-// Commit.Queue. If the copy has to wait, setWaiting is called before and after that.
+// Commit.Queue. If the copy has to wait, Copy calls setWaiting(true), and setWaiting(false) once
+// the copy is admitted.
 func (a *Account) Copy(ctx context.Context, bytes int64, queueTime time.Duration, setWaiting func(bool), do func() error) (err error) {
 	c := &Commit{Bytes: bytes, Queue: queueTime}
 	defer func() { a.copies.leave(c, err == nil) }()
@@ -110,7 +111,8 @@ func (a *Account) Background(ctx context.Context, work Work) pace.Turn {
 			a.Count(work, bytes)
 			return do()
 		}
-		// It waits for a failover outside of the gate, where it would block the read-aheads behind it.
+		// The work waits out a failover before it enters the gate. In the gate's queue, it would block
+		// the read-aheads behind it.
 		if !a.background.await(ctx.Done()) {
 			return context.Cause(ctx)
 		}

@@ -17,8 +17,8 @@ const (
 	// smallCall is the size in bytes up to which a call counts as small. A gate that is full of
 	// such calls has only minGate real bytes in flight.
 	smallCall = minGate / (maxGate / minCost)
-	// maxOvertaking is for how long new demanded reads go before a queued read-ahead. By then a request
-	// may be waiting for that, too.
+	// maxOvertaking is for how long new demanded reads go before a queued read-ahead. After that
+	// time, a request may be waiting for the read-ahead too.
 	maxOvertaking = 100 * time.Millisecond
 	// maxCalls bounds the threads that a volume that hangs can take.
 	maxCalls = 256
@@ -37,7 +37,7 @@ type Priority int
 // The priorities, the highest first.
 const (
 	Demanded Priority = iota // a request waits for it
-	Ahead
+	Ahead                    // a read-ahead, or background work
 )
 
 // gate bounds the reads and the background work in flight. Commits go first by keeping the server's
@@ -52,15 +52,16 @@ type gate struct {
 	queue
 
 	// Guarded by mu.
-	waiting    [Ahead + 1][]*call
-	running    int // also the calls that no longer count after a hang
-	lastReturn time.Time
+	waiting    [Ahead + 1][]*call // by priority, in arrival order
+	running    int                // calls in flight, including those that no longer count after a hang
+	lastReturn time.Time          // when the last call returned
 	commits    commitGuard
 	latency    latencyGuard
 
-	large     int           // running calls that are not small
-	slowest   time.Duration // of the last few of them
-	lastLarge time.Time     // when one returned
+	// These are the inputs of queueTime. A call is large unless isSmall reports true.
+	large     int           // large calls in flight
+	slowest   time.Duration // the longest time of the last few large calls
+	lastLarge time.Time     // when the last large call returned
 }
 
 // call is one transfer that passes through the gate.
@@ -115,7 +116,8 @@ func (g *gate) enter(priority Priority, c *call) bool {
 	return c.begun
 }
 
-// withdraw reports false if the call has been admitted.
+// withdraw takes a canceled call out of the queue. It reports false if the call has been admitted
+// meanwhile, and must therefore run and leave.
 func (g *gate) withdraw(priority Priority, c *call) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -153,7 +155,8 @@ func (g *gate) setHangTimeoutLocked(timeout time.Duration) {
 func (g *gate) noteHangLocked() { g.setHangTimeoutLocked(hangFactor * g.hangTimeout) }
 
 func (g *gate) admitLocked() {
-	// A sync may be queued behind reads, so commits count as idle only after a hang timeout more.
+	// A sync that is queued behind reads is not reported until it ends. So the time without a sync
+	// after which commits count as idle is longer by the hang timeout.
 	g.commits.resetIfIdle(commitsIdleAfter + g.hangTimeout)
 	for g.running < maxCalls {
 		next := g.nextLocked()

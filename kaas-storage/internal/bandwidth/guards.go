@@ -7,11 +7,10 @@ const (
 	syncTolerance = 1.15
 	// commitsIdleAfter is the time without a sync after which reads get the whole gate again.
 	commitsIdleAfter = time.Second
-	// These are about how many syncs the moving averages cover. While reads never stop, the usual time
-	// can only drift.
-	recentSyncs   = 4
-	usualSyncs    = 16
-	driftingSyncs = 1024
+	// These are about how many syncs the moving averages of commitGuard cover.
+	recentSyncs   = 4    // for recent
+	usualSyncs    = 16   // for usual
+	driftingSyncs = 1024 // for usual, when syncs stay slow although reads are at their lowest limit
 )
 
 // commitGuard is the limit of the gate that protects commits. It compares the syncs beside reads with
@@ -44,8 +43,10 @@ func (g *commitGuard) noteSync(took time.Duration, reading bool) {
 	limit := g.limit()
 	switch {
 	case !reading && !g.readSinceSync:
+		// No read has disturbed this sync, so it shows the usual time.
 		g.usual += (seconds - g.usual) / usualSyncs
 	case min(seconds, g.recent) <= syncTolerance*g.usual:
+		// Reads yield only if both this sync and the recent average are slow.
 		limit += minCost
 	case limit > minGate:
 		limit /= 2
@@ -76,11 +77,13 @@ const (
 // falls there at once, and rises by the call's cost at most, which doubles it in each round trip.
 type latencyGuard struct {
 	limit int64
-	alone time.Duration // of the last read that ran within minGate
+	alone time.Duration // the time of the last timed call that ran with at most minGate in flight
 }
 
 // noteCall records a call that has returned. inFlight is that of the gate, just before the return.
 func (g *latencyGuard) noteCall(c *call, took time.Duration, inFlight int64) {
+	// target is the limit that this call supports: at most twice the bytes that were in flight when it
+	// began, and less if that many would have taken longer than is tolerated.
 	target := 2 * c.inFlight
 	growth := c.cost
 	if c.bytes >= timedCall {
@@ -93,6 +96,7 @@ func (g *latencyGuard) noteCall(c *call, took time.Duration, inFlight int64) {
 			growth /= caution
 		}
 	}
+	// A call that took too long can only lower the limit, and any other call can only raise it.
 	if target < c.inFlight {
 		g.limit = max(min(g.limit, target), minGate)
 	} else {

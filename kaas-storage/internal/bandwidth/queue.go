@@ -52,8 +52,8 @@ type queue struct {
 	policy policy
 
 	mu       sync.Mutex
-	pauses   int
-	counted  []*transfer // in the order in which they began
+	pauses   int         // how many are in effect
+	counted  []*transfer // those in flight that began since the last hang, oldest first
 	inFlight int64
 
 	hangTimeout time.Duration
@@ -74,7 +74,8 @@ func (q *queue) addPauses(count int) {
 	q.policy.admitLocked()
 }
 
-// fitsLocked reports whether a transfer stays within a limit. One always may run, whatever its size.
+// fitsLocked reports whether a transfer stays within a limit. With nothing in flight, a transfer of
+// any size fits.
 func (q *queue) fitsLocked(t *transfer, limit int64) bool {
 	return q.inFlight == 0 || q.inFlight+t.cost <= limit
 }

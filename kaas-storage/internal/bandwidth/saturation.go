@@ -10,7 +10,7 @@ import (
 const (
 	// slowTransfer is the time of a sync or a large read that shows a lack of bandwidth.
 	slowTransfer = 100 * time.Millisecond
-	// saturatedSeconds is how long that lasts before it is reported.
+	// saturatedSeconds is how long a lack of bandwidth lasts before it is reported.
 	saturatedSeconds = 30
 	// recoveryFactor is how many saturated seconds one quiet second undoes.
 	recoveryFactor = 3
@@ -34,18 +34,18 @@ const (
 //     never end.
 type saturation struct {
 	mu       sync.Mutex
-	reviewed time.Time
-	syncs    int64 // Account.Syncs at that time
-	synced   time.Duration
+	reviewed time.Time     // when the last Review ran
+	syncs    int64         // the count of Account.Syncs at that time
+	synced   time.Duration // the total duration of those syncs
 
 	score int
-	cause string
-	since time.Time          // of cause
-	bytes [kindsOfWork]int64 // since then
+	cause string             // describes the traffic of a saturated volume; otherwise empty
+	since time.Time          // when cause was last set or cleared
+	bytes [kindsOfWork]int64 // transferred since then
 
-	queuedSeconds int                       // in a row in which commits have waited
+	queuedSeconds int                       // reviews in a row that have found commits waiting
 	failingOver   bool                      // at the last review
-	paused        [pauseHistorySeconds]bool // the second that begins now comes first
+	paused        [pauseHistorySeconds]bool // whether each recent second was paused, newest first
 	resume        func()                    // ends the current pause; nil without one
 }
 
@@ -121,8 +121,9 @@ func (a *Account) collect() (usage [kindsOfWork]Usage) {
 	return usage
 }
 
-// lacksBandwidth judges the last second. Each case needs completed work, because a volume that
-// completes nothing hangs, and is not saturated.
+// lacksBandwidth reports whether commits or large reads had to wait in the last second. syncs and
+// synced are the count and the total duration of that second's syncs. Both cases need completed
+// work, because a volume that completes nothing hangs, and is not saturated.
 func (a *Account) lacksBandwidth(usage []Usage, syncs int64, synced time.Duration) bool {
 	waited := slices.ContainsFunc(usage, func(u Usage) bool { return u.Waited > 0 })
 	slowSyncs := synced > time.Duration(syncs)*slowTransfer
@@ -151,7 +152,8 @@ func (s *saturation) isStale() bool { return time.Since(s.reviewed) > staleAfter
 
 // decidePause decides whether a failover gets the next second, and records that.
 func (s *saturation) decidePause(failingOver bool, deadline time.Duration) bool {
-	// One second more bridges the gap between the election and the takeovers.
+	// A failover counts for one more review after its end, which bridges the gap between the election
+	// and the takeovers.
 	needed := failingOver || s.failingOver
 	s.failingOver = failingOver
 

@@ -35,26 +35,29 @@ type window struct {
 	rate atomic.Int64 // bytes a second while commits run; 0 before the first
 
 	// Guarded by mu.
-	waiting   []*Commit // in arrival order
-	served    int64     // the bytes that a commit would have got by now, if all that wait shared evenly
-	completed time.Time // of the last commit
+	waiting []*Commit // in arrival order
+	// served is the virtual clock of fair queueing, in bytes. Each admission advances it by what each
+	// waiting commit would have got, if all of them had shared the admitted bytes evenly.
+	served    int64
+	completed time.Time // when a commit was last stored
 
-	// The rate is the quotient of these two sums. They decay only while commits run, so an idle
+	// The rate is bytes divided by seconds. Both sums decay only while commits run, so an idle
 	// window keeps its rate.
-	bytes   float64
-	seconds float64
-	timedTo time.Time
+	bytes   float64   // of stored commits, plus the credit of headroomLocked
+	seconds float64   // during which commits were in flight
+	timedTo time.Time // the time up to which seconds has been counted
 }
 
 // Commit is one passage through a window.
 type Commit struct {
 	Bytes int64
-	// Queue is how long the server may need for the commits in flight.
+	// Queue is the longest queue that is tolerated on the server: the time that the server may need
+	// for the commits in flight. It sets the window's limit.
 	Queue time.Duration
 	// Urgent puts a waiting commit first, also during a pause. It may be nil.
 	Urgent *atomic.Bool
-	// Stalled is called for a commit that had to wait, once none has completed for Deadline. It may
-	// be nil.
+	// Stalled reports a volume that hangs. It is called only for a commit that had to wait, once the
+	// window has completed no commit for Deadline. It may be nil.
 	Stalled  func()
 	Deadline time.Duration
 
@@ -176,8 +179,9 @@ func (w *window) admitLocked() {
 	}
 }
 
-// nextLocked returns the index of the first urgent commit. Without one, it chooses the lowest order
-// among the commits that may pass all earlier ones. The oldest always may.
+// nextLocked returns the index of the commit to admit next. That is the first urgent one, or else
+// the one with the lowest order among those that may pass all earlier commits. The oldest commit
+// has none to pass, so it is always a candidate.
 func (w *window) nextLocked() (next int) {
 	passable := int64(math.MaxInt64)
 	for i, c := range w.waiting {
@@ -194,8 +198,9 @@ func (w *window) nextLocked() (next int) {
 
 func (w *window) noteHangLocked() { w.countTimeLocked() }
 
-// countTimeLocked must precede each change of inFlight. The sums decay with a time constant of one
-// second, so the rate covers about two.
+// countTimeLocked adds the time since its last call to w.seconds, if commits were in flight. It
+// must therefore precede each change of inFlight. The sums decay with a time constant of one
+// second, so the rate covers about the last two seconds.
 func (w *window) countTimeLocked() {
 	now := time.Now()
 	if w.inFlight > 0 {
@@ -207,8 +212,9 @@ func (w *window) countTimeLocked() {
 	w.timedTo = now
 }
 
-// checkDeadline goes on after the commit's admission. Otherwise a hung volume would give it one
-// deadline for its wait, and another for its write.
+// checkDeadline runs when the watchdog of c fires. It calls c.Stalled if no commit has completed
+// for c.Deadline, and otherwise sets the watchdog again. The watchdog keeps running after c is
+// admitted, or a hung volume would give c one deadline for its wait and another for its write.
 func (w *window) checkDeadline(c *Commit) {
 	w.mu.Lock()
 	active := c.watchdog != nil

@@ -2,11 +2,12 @@ package journal
 
 import "github.com/kaas-rs/kaas/kaas-storage/vfs"
 
-// On a local disk, the sync of a file that has grown also waits for its new length. So small writes
-// go into zeros that an earlier sync has covered. A scan ends at the zeros.
+// On a local disk, the sync of a file that has grown also waits for its new length. So a small
+// write that grows the file is followed by zeros, which the next writes overwrite without changing
+// the length. A scan ends at the zeros.
 const (
-	smallWrite = 32 << 10
-	zerosAhead = 256 << 10
+	smallWrite = 32 << 10  // the largest write that is followed by zeros
+	zerosAhead = 256 << 10 // how many zeros are written at once
 )
 
 // appendFile is the file that a Writer appends to.
@@ -23,8 +24,11 @@ func (f *appendFile) append(data []byte) error {
 		return err
 	}
 	f.size += int64(len(data))
-	if extender, can := f.File.(vfs.Extender); can && !f.noZeros && len(data) <= smallWrite && f.size > f.zeros {
-		f.noZeros = extender.Extend(f.size, zerosAhead) != nil
+	extender, canExtend := f.File.(vfs.Extender)
+	needsZeros := len(data) <= smallWrite && f.size > f.zeros
+	if canExtend && !f.noZeros && needsZeros {
+		err := extender.Extend(f.size, zerosAhead)
+		f.noZeros = err != nil
 		f.zeros = f.size + zerosAhead
 	}
 	return nil

@@ -19,7 +19,7 @@ func Create(root vfs.Dir, owner string, o Options) (*Writer, error) {
 	if err := root.Mkdir(Dir); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
-	// Also if it exists: its creator may have died before the sync.
+	// The sync is needed even if Dir existed, because its creator may have died before its own sync.
 	if err := root.Sync(); err != nil {
 		return nil, err
 	}
@@ -34,7 +34,8 @@ func Create(root vfs.Dir, owner string, o Options) (*Writer, error) {
 	name := newName(owner, origin)
 	dir, claim, err := createIn(parent, name)
 	if err != nil {
-		// Best effort. The sweeper removes what is left when this process has ended.
+		// The journal may have either name by now. Errors are ignored, because the sweeper removes
+		// what is left when this process has ended.
 		_ = removeUnused(parent, temporaryName(name))
 		_ = removeUnused(parent, name)
 		return nil, errors.Join(err, parent.Close())

@@ -27,10 +27,11 @@ type Invalid struct {
 	File     string
 	Position int64 // -1 if the file is missing
 	Data     []byte
-	// Damaged is set if no crash can have left it. Otherwise the file ends here in a torn write.
+	// Damaged is set if no crash can have left this part. Otherwise the file ends here in a torn
+	// write.
 	Damaged bool
-	// Entry is set if the damage is within one entry, and its header can be trusted. It has only the
-	// intact batches.
+	// Entry is set if the damage is within one entry whose header can be trusted. Entry.Batches has
+	// only the intact batches.
 	Entry *Entry
 }
 
@@ -58,7 +59,8 @@ func examine(file vfs.File, position int64, synced bool) (invalid *Invalid, next
 	}
 	following, laterCommit := findEntries(rest, len(invalid.Data))
 	whole := wholeSize(rest)
-	// A crash tears only the last commit, and only before its sync.
+	// A crash tears only the last commit, and only before its sync. So the bytes are damaged if they
+	// were synced, if a later commit follows, or if they are a whole entry that no tear explains.
 	invalid.Damaged = synced || laterCommit || (whole > 0 && !mayBeTorn(rest, position, whole))
 	if !invalid.Damaged {
 		return invalid, -1, nil
@@ -69,14 +71,16 @@ func examine(file vfs.File, position int64, synced bool) (invalid *Invalid, next
 		following = whole
 		invalid.Entry = salvage(slices.Clone(rest[:whole]))
 	case following == 0 && len(rest) == damageWindow:
-		following = damageWindow - headerSize - maxBodySize // no entry that begins before this is cut off
+		// No valid entry was found, and the file may go on. The scan continues at the first position
+		// from which an entry could reach the end of rest, and so could have been missed.
+		following = damageWindow - headerSize - maxBodySize
 	}
 	next = -1
 	if following > 0 {
 		invalid.Data = rest[:following]
 		next = position + int64(following)
 	}
-	invalid.Data = slices.Clone(invalid.Data) // rest is large
+	invalid.Data = slices.Clone(invalid.Data) // so that the large buffer rest can be freed
 	return invalid, next, nil
 }
 
@@ -85,13 +89,15 @@ func isEntry(data []byte) bool {
 	return err == nil
 }
 
-// findEntries returns the position of the first valid entry in the used bytes of rest, or 0, and
-// whether one of a later commit follows. A commit begins after the sync of the one before.
+// findEntries searches rest, which begins with invalid bytes, for valid entries that begin within
+// its first used bytes. first is the position of the first one, or 0 if there is none. laterCommit
+// reports that one of them belongs to a later commit than the invalid bytes. Those bytes were then
+// synced, because a commit begins only after the sync of the one before it.
 func findEntries(rest []byte, used int) (first int, laterCommit bool) {
 	checked := 0
 	for at := 1; at+headerSize < used && checked < maxChecked; at++ {
 		if rest[at] != 0 || rest[at+headerSize] != entryVersion {
-			continue // every length begins with a zero byte
+			continue // a valid length is below 1<<24, so its first byte is zero
 		}
 		entry, size, err := parseEntry(rest[at:])
 		if errors.Is(err, errInvalid) {
@@ -162,11 +168,15 @@ func salvage(data []byte) *Entry {
 	if err != nil {
 		return nil
 	}
-	// The batches stay uncorrected: other damage can look like one wrong bit.
+	// Only the header is taken from the corrected body. The batches are taken as they were read,
+	// because other damage can look like one wrong bit.
 	damaged := body[len(body)-len(entry.Batches):]
 	intact, ordered, sameEpoch := intactBatches(entry, damaged)
-	if !oneBit && !hasChecksum(data) && (!ordered || len(intact) == len(damaged)) {
-		return nil // the damage is not shown to be in the records
+	// The header is trusted if the damage is found elsewhere, or can be undone: it is one wrong bit,
+	// it was in the length field and so the checksum is right, or a batch fails its own checksum.
+	inRecords := ordered && len(intact) != len(damaged)
+	if !oneBit && !hasChecksum(data) && !inRecords {
+		return nil
 	}
 	// The batches are kept only if all have the entry's epoch. A lower epoch may be that of a
 	// mirrored batch, or may be the damage, because a batch's checksum does not cover its epoch.
@@ -177,8 +187,9 @@ func salvage(data []byte) *Entry {
 	return &entry
 }
 
-// intactBatches returns the batches with a right checksum, whether the headers of all batches agree
-// with the entry's, and whether all have its very epoch.
+// intactBatches returns the batches in data that have a right checksum. ordered reports that the
+// offsets of all batches continue each other up to e.End, and that none has an epoch above e.Epoch.
+// sameEpoch reports that all have exactly e.Epoch.
 func intactBatches(e Entry, data []byte) (intact []byte, ordered, sameEpoch bool) {
 	next := int64(-1) // unknown before the first batch
 	sameEpoch = true

@@ -22,7 +22,7 @@ type Fenced struct {
 	dir    vfs.Dir  // nil if the journal has been removed
 	files  []string // listed after the fence
 
-	lengths map[string]int64 // see readLengths; nil until they are read
+	lengths map[string]int64 // the acknowledged bytes of each file; nil until readLengths has run
 }
 
 // Fence durably removes the claim of a journal, with removeClaim. A journal that a fresh listing
@@ -74,7 +74,8 @@ func fence(dir vfs.Dir, removeClaim func(vfs.Dir, string) error) ([]string, erro
 		if err := removeClaim(dir, claimName); err != nil && !vfs.IsGone(err) {
 			return nil, err
 		}
-		// Also if the claim was gone: the process that removed it may have died before its sync.
+		// The sync is needed even if the claim was gone, because the process that removed it may have
+		// died before its own sync.
 		if err := dir.Sync(); err != nil {
 			return nil, err
 		}
@@ -121,8 +122,9 @@ func (f *Fenced) Close() {
 	}
 }
 
-// unlessTrimmed returns err, an error of reading a file, unless the file has been removed. Its
-// entries are then in synced segments, or no longer needed.
+// unlessTrimmed returns err, an error of reading a file, or nil if a fresh listing shows that the
+// file or the whole journal has been removed. The file's entries are then in synced segments, or no
+// longer needed.
 func (f *Fenced) unlessTrimmed(file string, err error) error {
 	if err == nil {
 		return nil

@@ -26,9 +26,9 @@ type indexedFile struct {
 	name    string
 	least   int64                     // its least size: the bytes that are known to be acknowledged
 	handle  vfs.File                  // reads from the server
-	cached  vfs.File                  // nil without a vfs.Cache
+	cached  vfs.File                  // reads through the client's cache; nil without a vfs.Cache
 	checked int64                     // the entries before this position were valid in the cache
-	entries map[string][]indexedEntry // by partition
+	entries map[string][]indexedEntry // by partition; nil if the file is lost or trimmed
 	invalid []Invalid
 }
 
@@ -110,6 +110,8 @@ func (f *indexedFile) load(j *Fenced, finished, witnessed bool) (err error) {
 		// and whether it has an error.
 		f.checked, _ = scanFrom(f.cached, 0, j.Turn, add)
 	}
+	// Each pass scans up to the next invalid bytes. examine then gives the position at which the scan
+	// continues, or -1 at the end.
 	for position := f.checked; position >= 0; {
 		valid, err := scanFrom(f.handle, position, j.Turn, add)
 		short := valid < f.least || (witnessed && valid == 0) // bytes that were synced are missing
@@ -121,7 +123,8 @@ func (f *indexedFile) load(j *Fenced, finished, witnessed bool) (err error) {
 			return fmt.Errorf("read %s/%s: %w", dir.Path(), f.name, err)
 		}
 		if invalid == nil && position < 0 && short {
-			invalid = &Invalid{Position: valid, Damaged: true} // truncated or zeroed
+			// The file ends, or has only zeros, where synced entries should be.
+			invalid = &Invalid{Position: valid, Damaged: true}
 		}
 		if invalid == nil {
 			continue
@@ -258,6 +261,8 @@ func (f *indexedFile) read(r *Records, partition string, epoch int32, from int64
 		r.Batches = append(r.Batches, entry.Batches...)
 		r.End = at.end
 	}
+	// Damage that names no partition may have held entries of this one. Its end is known only if one
+	// of its entries follows the damage.
 	for _, invalid := range f.invalid {
 		if invalid.OfAnyPartition() {
 			r.Damage = &invalid

@@ -13,10 +13,11 @@ import (
 
 // The owner of a journal records how many bytes of each file it has acknowledged. Without that
 // record, a file that has lost its end would look like one whose last write a crash has torn. If
-// segments are buffered, no other file has those records after a kill.
+// the segments' bytes were still in write buffers when the owner was killed, no other file has the
+// lost entries.
 //
-// The record is never synced. It survives a kill in the page cache, as an unbuffered segment does.
-// After a power cut it may be too low or invalid, and then only fails to reveal a loss.
+// The lengths are never synced. They survive a kill in the page cache, as an unbuffered segment
+// does. After a power cut a length may be too low or invalid, and then only fails to reveal a loss.
 //
 // The lengths file lies beside the journal, because earlier releases cannot remove a journal that
 // holds an unknown file. It has a slot for each of the latest files: the file's number and length
@@ -50,7 +51,8 @@ func (w *Writer) recordLength(c *Commit) error {
 	slot := binary.BigEndian.AppendUint64(make([]byte, 0, slotBytes), uint64(c.file))
 	slot = binary.BigEndian.AppendUint64(slot, uint64(c.end))
 	slot = binary.BigEndian.AppendUint32(slot, crc32.Checksum(slot, castagnoli))
-	if _, err := w.lengths.WriteAt(slot, c.file%lengthSlots*slotBytes); err != nil {
+	position := (c.file % lengthSlots) * slotBytes
+	if _, err := w.lengths.WriteAt(slot, position); err != nil {
 		return fmt.Errorf("record journal length: %w", err)
 	}
 	return nil

@@ -47,6 +47,8 @@ func List(parent vfs.Dir) ([]Info, error) {
 	}
 	var journals []Info
 	for _, entry := range entries {
+		// A lengths file stands for its journal. So does a witness, whose name is a valid name of a
+		// journal, and which NameOf resolves below.
 		if journal, is := strings.CutSuffix(entry.Name, lengthsSuffix); is && !entry.IsDir {
 			entry = vfs.Entry{Name: journal, IsDir: true}
 		}

@@ -10,9 +10,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// A missing journal counts as swept, and so as empty. That is wrong if Dir itself was lost and then
-// created again. So Dir has an origin file that kaas never removes, and the random part of each
-// journal's name begins with that file's id.
+// A missing journal counts as swept: removed because no partition needed its entries any more. That
+// is wrong if Dir itself was lost and then created again. So Dir has an origin file that kaas never
+// removes, and the random part of each journal's name begins with that file's id.
 const (
 	originPrefix = "origin."
 	originLength = 8
@@ -20,7 +20,7 @@ const (
 
 var originPattern = regexp.MustCompile(`^origin\.[A-Z2-7]{8}$`)
 
-// Origin returns the file that Dir had when the journal of this name was created.
+// Origin returns the name of the origin file that Dir had when the named journal was created.
 func Origin(name string) string {
 	_, random, _ := strings.Cut(name, ".")
 	return originPrefix + random[:min(originLength, len(random))]
@@ -54,7 +54,7 @@ func ensureOrigin(parent vfs.Dir) (id string, err error) {
 	return id, err
 }
 
-// findOrigin returns the id of the first origin file that begins with prefix, or "".
+// findOrigin returns the id of the first origin file whose id begins with prefix, or "".
 func findOrigin(parent vfs.Dir, prefix string) (string, error) {
 	entries, err := parent.List()
 	for _, entry := range entries {
@@ -65,7 +65,8 @@ func findOrigin(parent vfs.Dir, prefix string) (string, error) {
 	return "", err
 }
 
-// Lost reports whether the journal is missing together with its origin file: it was not swept.
+// Lost reports whether both the journal and its origin file are missing. A sweep leaves the origin
+// file, so the journal has then disappeared in some other way.
 func (f *Fenced) Lost() (bool, error) {
 	if f.dir != nil {
 		return false, nil

@@ -20,8 +20,8 @@ const (
 
 // entries is the memory of a commit, which later commits reuse.
 type entries struct {
-	data []byte
-	ends map[Source]int64
+	data []byte           // the encoded entries
+	ends map[Source]int64 // the offset after each partition's last entry
 }
 
 // Append copies batches into an entry of the next commit; e.Batches is not used. source must have
@@ -70,6 +70,7 @@ func (w *Writer) takePendingLocked() *Commit {
 		w.pending = nil
 		w.capacity.Release(c.weight)
 	}
+	// A signal that is left over from c must not make the next commit skip Options.Interval.
 	select {
 	case <-w.large:
 	default:
@@ -81,7 +82,7 @@ func (w *Writer) takePendingLocked() *Commit {
 // another is written.
 type spareEntries struct {
 	free    []entries
-	largest int // bytes of a commit since the last shrink
+	largest int // the size of the largest commit since the last shrink
 }
 
 func (s *spareEntries) take() entries {

@@ -9,6 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// scanChunk is how many bytes a scan buffers, unless one entry needs more.
 const scanChunk = 1 << 20
 
 // Extent is the place of an entry in its file.
@@ -18,8 +19,8 @@ type Extent struct {
 }
 
 // Scan calls visit for each entry of a file, up to the first invalid one, and returns the position
-// after the last valid one. What follows it is a torn write or zeros. Entry.Batches is valid only
-// during the call.
+// after the last valid one. Whatever follows is a torn write, zeros or damage, and Scan does not
+// tell these apart. Entry.Batches is valid only during the call.
 func Scan(file vfs.File, visit func(Entry, Extent) error) (valid int64, err error) {
 	return scanFrom(file, 0, nil, visit)
 }
@@ -46,10 +47,14 @@ func scanFrom(file vfs.File, valid int64, turn pace.Turn, visit func(Entry, Exte
 		case errors.Is(err, errInvalid), valid+int64(n) > size:
 			return valid, nil
 		}
-		// The next entry is incomplete in the buffer, and needs n bytes.
-		kept, want := len(unread), int(min(int64(max(n, scanChunk)), size-valid))
-		buffer = slices.Grow(append(buffer[:0], unread...), want-kept)[:want]
-		if err := turn.Run(int64(want-kept), func() error { return readFull(file, buffer[kept:], valid+int64(kept)) }); err != nil {
+		// The next entry is incomplete in the buffer, and needs n bytes. Its unread part moves to the
+		// front of the buffer, and the file fills the rest.
+		kept := len(unread)
+		want := int(min(int64(max(n, scanChunk)), size-valid))
+		buffer = append(buffer[:0], unread...)
+		buffer = slices.Grow(buffer, want-kept)[:want]
+		fill := func() error { return readFull(file, buffer[kept:], valid+int64(kept)) }
+		if err := turn.Run(int64(want-kept), fill); err != nil {
 			return valid, err
 		}
 		unread = buffer

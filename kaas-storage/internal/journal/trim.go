@@ -126,6 +126,7 @@ func (w *Writer) parallelSyncs() int {
 	defer w.mu.Unlock()
 	limit := w.options.MaxBytes
 	if w.options.TrimEarly {
+		// The limit is lowered so that its headroom, and thus trimming, starts at the size begin.
 		begin := max(int64(len(w.sources))*trimPerSource, minTrimBytes)
 		limit = min(limit, begin/(headroomParts-1)*headroomParts)
 	}
@@ -140,7 +141,9 @@ func (w *Writer) parallelSyncs() int {
 	return 1 + int(used*(maxTrimSyncs-1)/headroom)
 }
 
-// syncSegments closes the writer if a sync fails: the entries stay for the partition's next leader.
+// syncSegments syncs the segments of sources up to their last entries in file, parallelSyncs at a
+// time. If a sync fails, it closes the writer, so that the entries stay for the partition's next
+// leader.
 func (w *Writer) syncSegments(file *liveFile, sources []Source) {
 	done := make(chan struct{})
 	running := 0

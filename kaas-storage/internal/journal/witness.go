@@ -11,13 +11,20 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// A missing file counts as trimmed, and a missing journal as swept, unless the journal's witness
-// says that the file has acknowledged entries. The witness is an empty directory beside the journal,
-// and its name holds the numbers of those files. It is renamed or removed, durably, before a file is.
+// A witness tells a lost file from one that was removed on purpose, by the owner's trimming or by
+// the sweeper of fenced journals. It is an empty directory beside the journal, whose name holds the
+// numbers of the first and the last file with acknowledged entries:
 //
-// Releases that know no witnesses take one for an empty, fenced journal. Its name sorts before the
-// journal's, so their sweeper removes it first too. For that, it must be a valid name of a journal,
-// whose random part has only the digits 2 to 7. So the numbers are written with the letters A to J.
+//	<owner>.<random>                       the journal
+//	<owner>.22222222<random><first><last>  its witness
+//
+// The witness is durably renamed or removed before one of those files is removed. So a missing file
+// is lost if the witness still names it.
+//
+// Releases that know no witnesses take one for an empty, fenced journal. The 22222222 makes its
+// name sort before the journal's, so their sweeper also removes the witness first. For that, it
+// must be a valid name of a journal, whose random part has no digits but 2 to 7. So the numbers are
+// written with the letters A to J for the digits 0 to 9.
 var witnessPattern = regexp.MustCompile(`^([A-Za-z0-9-]{1,64}\.)22222222([A-Z2-7]{26,36})([A-J]{10})([A-J]{10})$`)
 
 // maxWitnessed bounds the files that a damaged name can claim.
@@ -67,7 +74,8 @@ func (w witness) files() (names []string) {
 	return names
 }
 
-// findWitness returns a witness of no files if there is none.
+// findWitness looks up the witness of a journal in a fresh listing. If there is none, it returns
+// emptyWitness.
 func findWitness(parent vfs.Dir, journal string) (w witness, found bool, err error) {
 	entries, err := parent.List()
 	for _, entry := range entries {
@@ -90,7 +98,8 @@ type ownWitness struct {
 	current witness
 }
 
-// change renames the witness. It does nothing if a sweeper has removed it.
+// change applies a function to the witness's numbers, and durably renames the witness to match. It
+// does nothing if a sweeper has removed the witness.
 func (o *ownWitness) change(change func(*witness)) error {
 	o.lock <- struct{}{}
 	defer func() { <-o.lock }()
@@ -144,7 +153,7 @@ func without(names, others []string) []string {
 // lack the witness, with a sync between them. One listing can miss a witness that its owner is
 // renaming, and a server crash can undo a removal.
 func (f *Fenced) removeWitness() error {
-	missed := false
+	missed := false // the previous listing lacked the witness
 	for range 2 * fenceAttempts {
 		w, found, err := findWitness(f.parent, f.name)
 		if err != nil || (!found && missed) {

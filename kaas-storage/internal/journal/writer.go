@@ -30,9 +30,11 @@ type Options struct {
 	// Overlap reports whether a commit may begin while earlier ones wait for their checks; nil is never.
 	Overlap  func() bool
 	Observer Observer
-	// RecordLengths lets a reader notice, after a kill, that a file has lost its end.
+	// RecordLengths stores how many bytes of each file are acknowledged. That lets a reader notice,
+	// after the owner was killed, that a file has lost its end.
 	RecordLengths bool
-	// TrimEarly keeps a journal of few partitions short, because each surviving broker reads it.
+	// TrimEarly keeps a journal of few partitions well below MaxBytes, because each surviving broker
+	// reads it when its owner fails.
 	TrimEarly bool
 }
 
@@ -43,7 +45,8 @@ type Observer interface {
 	Resized(delta int64)
 }
 
-// Source is a partition whose segments hold, unsynced, what its entries hold.
+// Source is a partition that appends to the journal. Its segments hold the same records as its
+// entries, but may not have been synced yet.
 type Source interface {
 	// Synced is the offset below which the segments and their names are durable.
 	Synced() int64
@@ -343,7 +346,8 @@ func (w *Writer) finishFile() {
 
 // release closes every handle, after the last file call has returned.
 func (w *Writer) release() {
-	// Run starts helpers itself, and others only under the mutex while the writer is open.
+	// No helper can start during this wait. Run has left its loop, and other goroutines start one only
+	// under the mutex and while the writer is open.
 	w.helpers.Wait()
 	if w.current != nil {
 		_ = w.current.Close()

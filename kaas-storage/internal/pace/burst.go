@@ -3,11 +3,12 @@ package pace
 import "time"
 
 const (
-	// After a faster sync, waiting for a client's next requests costs more than it saves.
+	// slowSync is the shortest sync after which a commit waits. After a faster one, waiting for a
+	// client's next requests costs more than it saves.
 	slowSync = 8 * time.Millisecond
-	// maxBurstBytes is up to which size the time of a sync hardly depends on the bytes.
+	// maxBurstBytes is the size up to which the time of a sync hardly depends on the bytes.
 	maxBurstBytes = 256 << 10
-	// maxBackoff bounds the commits that do not wait after a wait has timed out.
+	// maxBackoff is the most commits that skip the wait after a wait has timed out.
 	maxBackoff = 64
 	// backoffDecay divides the backoff after a wait that has succeeded.
 	backoffDecay = 4
@@ -24,14 +25,15 @@ const (
 // that property makes the wait time out, and Burst then backs off. The zero value waits for nothing.
 // It is not safe for concurrent use.
 type Burst struct {
-	expected int
-	deadline time.Time
+	expected int       // the batches that the next commit waits for; 0 if it does not wait
+	deadline time.Time // the end of that wait
 
+	// These are the arguments of the last call of Synced.
 	lastSync    time.Duration
 	lastBatches int
 
-	skip    int // commits that still do not wait
-	backoff int // skip after the next timeout
+	skip    int // how many further commits skip the wait
+	backoff int // the value that the next timeout gives to skip
 }
 
 // Synced records a sync that has just ended, and the batches that are not yet acknowledged.
@@ -53,7 +55,8 @@ func (b *Burst) Synced(took time.Duration, batches int, bytes int64) {
 // Expected returns how many batches the next commit should wait for, and until when.
 func (b *Burst) Expected() (batches int, deadline time.Time) { return b.expected, b.deadline }
 
-// Waited records whether the batches have arrived in time. One timeout starts no backoff.
+// Waited records whether the batches have arrived in time. The first timeout makes no commit skip
+// its wait. Further timeouts in a row make 1, 3, 7 and so on skip it, up to maxBackoff.
 func (b *Burst) Waited(arrived bool) {
 	b.expected = 0
 	if arrived {

@@ -14,10 +14,11 @@ type Limiter struct {
 	mu        sync.Mutex
 	perSecond float64
 	bucket    Bucket
-	changed   chan struct{}
+	changed   chan struct{} // closed and replaced when the rate changes
 }
 
-// SetRate wakes all callers if the rate is new. Zero or less means no limit.
+// SetRate sets the rate in tokens a second. Zero or less means no limit. A new rate ends every
+// current Wait, and starts with an empty bucket that has no debt.
 func (l *Limiter) SetRate(perSecond float64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -32,14 +33,15 @@ func (l *Limiter) SetRate(perSecond float64) {
 	l.changed = make(chan struct{})
 }
 
-// Wait spends tokens, and returns when they are earned or ctx ends.
+// Wait spends tokens, and returns when they are earned, the rate changes, or ctx ends.
 func (l *Limiter) Wait(ctx context.Context, tokens int64) error {
 	l.mu.Lock()
 	rate := l.perSecond
 	changed := l.changed
 	debt := 0.0
 	if rate > 0 {
-		debt = float64(tokens) - l.bucket.Refill(rate, rate)
+		burst := rate // the tokens of one second
+		debt = float64(tokens) - l.bucket.Refill(rate, burst)
 		l.bucket.Spend(float64(tokens))
 	}
 	l.mu.Unlock()

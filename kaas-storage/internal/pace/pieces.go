@@ -11,14 +11,15 @@ const (
 	minPiece, firstPiece, maxPiece = 128 << 10, 256 << 10, 32 << 20
 	// probePiece is so small that its time is the server's latency.
 	probePiece = 4 << 10
-	// pieceDelay, or twice as long, is how long a piece may delay other calls. The controller counts
-	// a wait of 100 ms against a broker.
+	// A piece should delay other calls by between pieceDelay and twice that. The controller counts a
+	// wait of 100 ms against a broker.
 	pieceDelay = 25 * time.Millisecond
 	// pieceExpiry is the idle time after which the bandwidth may have changed.
 	pieceExpiry = 2 * time.Second
 	// targetDelay is the middle between pieceDelay and twice that.
 	targetDelay = 1.5 * float64(pieceDelay)
-	// pieceDecay is the weight that the earlier transfers keep at each new one. It covers about twenty.
+	// pieceDecay is the weight that the earlier transfers keep at each new one. The sums thus cover
+	// about twenty transfers.
 	pieceDecay = 0.95
 )
 
@@ -32,12 +33,13 @@ const (
 // transfers together. The zero value is ready, also for concurrent use.
 type Pieces struct {
 	mu       sync.Mutex
-	size     int64
-	shortest time.Duration
-	last     time.Time // of a transfer
-	probe    bool      // the next piece measures shortest
+	size     int64         // of a piece; 0 before the first transfer
+	shortest time.Duration // the fastest transfer, which stands for the server's latency
+	last     time.Time     // when the last transfer ended
+	probe    bool          // the next piece is the probe
 
-	// Decaying sums of the last transfers. One fast read proves nothing, if the kernel has read ahead.
+	// These are decaying sums over the recent transfers, of their sizes and of their times beyond
+	// shortest. Growth uses them, because one read may be fast only since the kernel has read ahead.
 	bytes, delay float64
 }
 
@@ -59,8 +61,9 @@ func (p *Pieces) Done(bytes int64, took time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.last = time.Now()
-	p.probe = p.size == 0
-	if p.probe {
+	first := p.size == 0
+	p.probe = first // the probe follows the first transfer
+	if first {
 		p.size = firstPiece
 		p.shortest = took
 		return
@@ -134,10 +137,12 @@ type Writer struct {
 	err               error
 }
 
-// WriteAt leaves the last piece to Sync.
+// WriteAt writes data, and syncs a full piece before it begins the next one. The caller's Sync
+// makes the last piece durable.
 func (w *Writer) WriteAt(data []byte, position int64) (done int, err error) {
 	for done < len(data) && w.err == nil {
-		room := max(w.Pieces.Size()-w.unsynced, minPiece-w.written) // a small file takes one sync
+		// The first minPiece bytes always fit, so that a small file takes only one sync.
+		room := max(w.Pieces.Size()-w.unsynced, minPiece-w.written)
 		if room <= 0 {
 			w.err = w.Sync()
 			continue
@@ -155,7 +160,8 @@ func (w *Writer) WriteAt(data []byte, position int64) (done int, err error) {
 func (w *Writer) Sync() error {
 	switch {
 	case w.err != nil:
-	case w.unsynced == 0: // may ask no server, so its time says nothing
+	case w.unsynced == 0:
+		// A sync without new bytes may not reach the server, so its time is not recorded.
 		w.err = w.File.Sync()
 	default:
 		w.err = w.Pieces.transfer(w.Turn, w.unsynced, w.File.Sync)

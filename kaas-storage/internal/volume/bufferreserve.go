@@ -24,6 +24,8 @@ const (
 	bufferReserveInterval = time.Minute
 	// bufferReserveIdle is how long the file must keep its size before another broker continues it.
 	bufferReserveIdle = 5 * time.Second
+	// bufferReserveBackoff postpones the next check after the volume has refused to enlarge the file.
+	bufferReserveBackoff = time.Hour
 )
 
 var errOtherWriter = errors.New("another broker is enlarging the reserve")
@@ -35,18 +37,19 @@ var errOtherWriter = errors.New("another broker is enlarging the reserve")
 // Like the reserve's other files, it is never read, so all brokers may write it without a fence. It
 // only grows or is removed, and thus has no holes.
 type bufferReserve struct {
-	size     atomic.Int64
-	brokers  atomic.Int64
-	released atomic.Pointer[time.Time]
+	size     atomic.Int64              // of the file at the last check; 0 after a release
+	brokers  atomic.Int64              // how many share the file
+	released atomic.Pointer[time.Time] // when the file was last removed, or found to have shrunk
 
 	// Only ReserveForBuffers uses the rest.
-	checked time.Time
+	checked time.Time // the next check is due bufferReserveInterval after this time
 	end     *int64    // of the file, as this broker last saw or wrote it; nil before that
-	grown   time.Time // when it last found another end
+	grown   time.Time // when this broker last found the file at a size other than end
 }
 
-// hasOtherWriter only saves bandwidth: brokers that continue the file at the same instant may still
-// write the same bytes.
+// hasOtherWriter records the file's size, and reports whether another broker may have changed it
+// within bufferReserveIdle. This only saves bandwidth: brokers that continue the file at the same
+// instant may still write the same bytes.
 func (r *bufferReserve) hasOtherWriter(size int64) bool {
 	if r.end == nil || *r.end != size {
 		r.end = &size
@@ -70,12 +73,16 @@ func (v *Volume) MayBuffer(bytes int64) bool {
 	return !v.reserveCoversRecords() || bytes*max(v.buffers.brokers.Load(), 1) <= v.buffers.size.Load()
 }
 
-// ReserveForBuffers enlarges the reserve by the buffers of that many brokers, up to a third of the
-// volume in all. Most calls do nothing. They must not overlap.
+// ReserveForBuffers enlarges the reserve to cover write buffers of each bytes for that many
+// brokers. The whole reserve stays within a third of the volume. Most calls do nothing, because the
+// file is checked once in bufferReserveInterval, or when a broker joins. Calls must not overlap.
 func (v *Volume) ReserveForBuffers(ctx context.Context, each, brokers int64) error {
 	r := &v.buffers
 	joined := r.brokers.Swap(brokers) < brokers
-	if !v.reserveCoversRecords() || v.Full() || r.justReleased() || (!joined && time.Since(r.checked) < bufferReserveInterval) {
+	if !v.reserveCoversRecords() || v.Full() || r.justReleased() {
+		return nil
+	}
+	if !joined && time.Since(r.checked) < bufferReserveInterval {
 		return nil
 	}
 	r.checked = time.Now()
@@ -84,28 +91,36 @@ func (v *Volume) ReserveForBuffers(ctx context.Context, each, brokers int64) err
 		return err
 	}
 	defer root.Close()
-	wanted := min(each, (v.Usage().Total/3-v.reserve.size)/brokers) * brokers
-	// The steps are counted, because a client may keep reporting an old size.
+	room := v.Usage().Total/3 - v.reserve.size
+	wanted := min(each, room/brokers) * brokers
+	// The steps are bounded, because the file system's client may keep reporting an old size. The two
+	// extra ones are for a partial step, and for the check that finds the file complete.
 	for steps := wanted/bufferReserveStep + 2; steps > 0 && err == nil && !r.justReleased(); steps-- {
 		entry, failed := root.Stat(bufferReserveName)
-		switch {
-		case failed != nil && !logdir.IsGone(failed):
+		if failed != nil && !logdir.IsGone(failed) {
 			return failed
-		case entry.Size < r.size.Swap(entry.Size): // by another broker
+		}
+		previousSize := r.size.Swap(entry.Size)
+		switch {
+		case entry.Size < previousSize:
+			// The file never shrinks, so another broker has released it.
 			r.noteRelease()
 		case entry.Size >= wanted, !v.Fits(2 * (wanted - entry.Size)):
+			// The file is complete, or its missing part would take over half of the spare space.
 			return nil
 		default:
 			err = v.growBufferReserve(ctx, root, wanted)
 		}
 	}
 	if errors.Is(err, errOtherWriter) {
-		r.checked = time.Time{}
+		r.checked = time.Time{} // the next call checks again
 		return nil
 	}
-	if logdir.IsFull(err) { // under a quota, whose last space producers need more
+	if logdir.IsFull(err) {
+		// The volume has less space than it reports, as under a quota. Producers need that space more,
+		// and each attempt to take it can make their writes fail.
 		r.noteRelease()
-		r.checked = time.Now().Add(time.Hour) // each attempt can make their writes fail
+		r.checked = time.Now().Add(bufferReserveBackoff)
 		return errors.Join(err, logdir.RemoveNames(root, []string{bufferReserveName}))
 	}
 	return logdir.NilIfGone(err)
@@ -129,6 +144,7 @@ func (v *Volume) growBufferReserve(ctx context.Context, root vfs.Dir, wanted int
 		return errOtherWriter
 	}
 	to := min(from+bufferReserveStep, wanted)
+	// This broker's own step must not look like the work of another writer.
 	v.buffers.end = &to
 	v.buffers.grown = time.Time{}
 	v.Space.Charge(to - from)

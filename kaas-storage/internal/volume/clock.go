@@ -13,32 +13,36 @@ import (
 )
 
 const (
-	// clockName is an empty file. Its modification time was trusted when it was made.
+	// clockName is the clock file, which is empty. Its modification time carries a trusted time over
+	// to the next start.
 	clockName = ".kaas-clock"
 	// clockInterval is the time between two looks at the time of a file system.
 	clockInterval = 10 * time.Minute
-	// longDowntime is how far the time may be ahead of the clock file at the start and be believed
-	// at once: a volume is rarely out of use for longer.
+	// longDowntime is how far the file system's time may be ahead of the clock file at the start, and
+	// still be trusted at once. A volume is rarely out of use for longer.
 	longDowntime = 24 * time.Hour
 )
 
-// volumeClock is the time of day by the file system of a volume. What is old on the volume must be
-// so by this clock, too: a machine with a wrong clock would remove records that are seconds old.
+// volumeClock is the time of day according to the file system of a volume. Data expires only when
+// it is old by both this clock and the machine's. Otherwise a machine whose clock is ahead would
+// remove records that are seconds old.
 //
-// A file server has a clock of its own. A local disk has the machine's, which is all that there is
-// to ask; so it is doubted for an hour where it is far ahead of the clock file.
+// A file server has a clock of its own, but a local disk only repeats the machine's. So the clock
+// file is a further check: a time that is more than longDowntime ahead of it at the start counts as
+// a jump, and is trusted only after clock.Patience.
 type volumeClock struct {
-	trusted *clock.Clock
+	trusted *clock.Clock // follows the method now, but accepts a forward jump only after a delay
 	last    atomic.Pointer[fileTime]
 }
 
-// fileTime is what a file system said at a moment of this process.
+// fileTime is one reading of a file system's clock.
 type fileTime struct {
-	reported time.Time
-	at       time.Time
+	reported time.Time // the file system's time
+	at       time.Time // this process's time at that moment
 }
 
-// openClock begins with the time that the clock file has, if it is far behind.
+// openClock reads the file system's time, or takes the machine's on a full volume. If the clock
+// file is more than longDowntime older, the trusted time starts at that of the file.
 func openClock(root vfs.Dir) (*volumeClock, error) {
 	c := &volumeClock{}
 	if err := c.ask(root); err != nil {
@@ -59,7 +63,7 @@ func openClock(root vfs.Dir) (*volumeClock, error) {
 	return c, c.keep(root)
 }
 
-// now goes on from what the file system said last.
+// now returns the file system's last reported time, plus the time that has passed since.
 func (c *volumeClock) now() time.Time {
 	last := c.last.Load()
 	return last.reported.Add(time.Since(last.at))
@@ -68,7 +72,8 @@ func (c *volumeClock) now() time.Time {
 // due reports whether it is time to ask again.
 func (c *volumeClock) due() bool { return time.Since(c.last.Load().at) >= clockInterval }
 
-// refresh asks the file system for its time. After an error it is asked again as much later.
+// refresh asks the file system for its time, and renews the clock file. After an error the clock
+// runs on from its last reading, and the next attempt is due a whole clockInterval later.
 func (c *volumeClock) refresh(root vfs.Dir) error {
 	if err := c.ask(root); err != nil {
 		c.last.Store(&fileTime{reported: c.now(), at: time.Now()})
@@ -77,7 +82,8 @@ func (c *volumeClock) refresh(root vfs.Dir) error {
 	return c.keep(root)
 }
 
-// ask makes a directory, because its time is the file system's whatever a client caches.
+// ask reads the file system's time from a new directory, whose modification time no client can have
+// cached.
 func (c *volumeClock) ask(root vfs.Dir) error {
 	reported, err := claim.FileSystemTime(root)
 	if err != nil {
@@ -87,8 +93,8 @@ func (c *volumeClock) ask(root vfs.Dir) error {
 	return nil
 }
 
-// keep makes the clock file anew for the next start, unless the time is in doubt: a process that is
-// started again and again would believe itself.
+// keep rewrites the clock file for the next start, unless the trusted time is still behind after a
+// jump. The file would then record the doubtful time, and a restart would trust that time at once.
 //
 // The file is replaced by a rename. Every process on the volume may do that at any time without a
 // fence, because each writes the current time.
@@ -113,7 +119,7 @@ func (v *Volume) Later(now time.Time) time.Time {
 	return now
 }
 
-// Earlier returns the earlier of now and the file system's time.
+// Earlier returns the earlier of now and the file system's trusted time.
 func (v *Volume) Earlier(now time.Time) time.Time {
 	if v.clock == nil {
 		return now
@@ -124,7 +130,7 @@ func (v *Volume) Earlier(now time.Time) time.Time {
 	return now
 }
 
-// RefreshClock asks the file system for its time now and then.
+// RefreshClock asks the file system for its time, if clockInterval has passed since the last try.
 func (v *Volume) RefreshClock() error {
 	if v.clock == nil || !v.clock.due() {
 		return nil

@@ -21,8 +21,15 @@ const (
 	journalVersion = 2 // the newest that this software reads
 )
 
-// identity is the identity of a volume, so that a wrong mount is noticed before anything is written
-// to it.
+// These bound the retries of readIdentity. The waits for a file that seems damaged add up to about
+// three seconds.
+const (
+	damagedIdentityRetries = 6
+	staleIdentityRetries   = 3
+)
+
+// identity is the content of a volume's identity file. It lets a wrong mount be noticed before
+// anything is written to it.
 type identity struct {
 	Version   int    `json:"version"`
 	ClusterID string `json:"clusterId"`
@@ -58,7 +65,8 @@ func HasIdentity(filesystem vfs.FS) (bool, error) {
 	return identified, nil
 }
 
-// compareIdentity compares the identity file, if there is one or must be.
+// compareIdentity returns an error if the identity file names another cluster or volume, or if it
+// is missing although o.Known requires it. identified reports that a matching file exists.
 func compareIdentity(root vfs.Dir, o Options) (identified bool, err error) {
 	s, err := readIdentity(root)
 	switch {
@@ -75,16 +83,17 @@ func compareIdentity(root vfs.Dir, o Options) (identified bool, err error) {
 	return true, nil
 }
 
-// readIdentity outlasts a replacement of the file by another machine. An NFS client then reports a
-// stale handle, and a GlusterFS client can read the file as empty for a while.
+// readIdentity reads the identity file. It retries, because another machine may have just replaced
+// the file. An NFS client then reports a stale handle, and a GlusterFS client can read the file as
+// empty for a while.
 func readIdentity(root vfs.Dir) (identity, error) {
 	for attempt := 0; ; attempt++ {
 		s, err := readIdentityOnce(root)
 		var damage *logdir.CorruptionError
 		switch {
-		case errors.As(err, &damage) && attempt < 6:
-			time.Sleep(retry.Delay(50*time.Millisecond, 2*time.Second, attempt+1)) // about three seconds in all
-		case errors.Is(err, syscall.ESTALE) && attempt < 3:
+		case errors.As(err, &damage) && attempt < damagedIdentityRetries:
+			time.Sleep(retry.Delay(50*time.Millisecond, 2*time.Second, attempt+1))
+		case errors.Is(err, syscall.ESTALE) && attempt < staleIdentityRetries:
 		default:
 			return s, err
 		}
@@ -107,8 +116,8 @@ func readIdentityOnce(root vfs.Dir) (identity, error) {
 	return s, nil
 }
 
-// write makes the volume ours. Two first openers may both do it: rename is atomic, and both write
-// the same cluster.
+// write creates or replaces the identity file. Two brokers that open a new volume may both do that,
+// because the rename is atomic and both write the same cluster id.
 func (s identity) write(root vfs.Dir) error {
 	data, err := json.Marshal(s)
 	if err != nil {

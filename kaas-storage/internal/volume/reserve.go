@@ -30,20 +30,28 @@ const (
 	reserveWriteTime = 30 * time.Second
 )
 
-// reserve is the state of a volume that is or may become full, and the file that holds space for
-// that time.
+// reserve tracks whether a volume is full, and manages the reserve file. That file holds random
+// bytes, and its removal gives a full volume room for takeovers, checkpoints and deletions.
+//
+// A volume becomes full in one of two ways:
+//
+//   - Its measured or estimated free space runs short (Refresh, Admit).
+//   - It refuses a write (NoteRefusal). Under a quota, the reported free space gives no warning.
+//
+// It takes appends again once enough space is free and the reserve file is whole (reopen). After a
+// refusal, or if the file had to be written again, the write of a trial file must also succeed.
 //
 // The files are never read, so no step need be atomic. Every process on the volume writes and removes
 // them under the same names, without a fence.
 type reserve struct {
-	size    int64
-	full    atomic.Pointer[error] // why appends are refused
+	size    int64                 // of the whole reserve file; 0 if the volume has none
+	full    atomic.Pointer[error] // why appends are refused; nil while they are taken
 	refused atomic.Bool           // a write has failed, so the reported free space proves nothing
 
-	lock       chan struct{} // holds a token while the files, or the rest, are changed
-	trials     int           // that have failed in a row
-	retryAt    time.Time
-	unfinished time.Time // since when the file is shorter than it should be
+	lock       chan struct{} // holds a token while the files, or the fields below, are changed
+	trials     int           // attempts to reopen that have failed in a row for lack of space
+	retryAt    time.Time     // the end of the backoff after the last of them
+	unfinished time.Time     // since when another broker seems to be writing the file; or zero
 }
 
 func (v *Volume) fullf(format string, arguments ...any) error {
@@ -61,12 +69,14 @@ func (v *Volume) FullError() error {
 	return nil
 }
 
-// RetryWhenFull runs write, which must be safe to repeat.
+// RetryWhenFull runs write, which must be safe to repeat. If write fails for lack of space, it runs
+// again after NoteRefusal, and a third time after the release of the whole reserve.
 func (v *Volume) RetryWhenFull(write func() error) error {
 	err := write()
 	if logdir.IsFull(err) && v.FS != nil {
 		v.NoteRefusal(err)
-		if err = write(); logdir.IsFull(err) && v.ReleaseReserve() == nil {
+		err = write()
+		if logdir.IsFull(err) && v.ReleaseReserve() == nil {
 			err = write()
 		}
 	}
@@ -77,9 +87,10 @@ func (v *Volume) RetryWhenFull(write func() error) error {
 // reserve: under a quota other brokers go on appending until a write of their own fails.
 func (v *Volume) NoteRefusal(cause error) {
 	if v.FS == nil {
-		return // stands for all unknown volumes
+		return // this Volume stands for all unknown volumes, and only one of them has refused
 	}
-	_ = v.withReserve(func(root vfs.Dir) error { // after an error the next write fails too, and reports it
+	// An error is ignored, because the next write then fails too, and reports it.
+	_ = v.withReserve(func(root vfs.Dir) error {
 		if v.reserve.refused.Load() {
 			return nil
 		}
@@ -121,7 +132,8 @@ func (v *Volume) withReserve(change func(root vfs.Dir) error) error {
 	return nil
 }
 
-// Refresh measures the free space.
+// Refresh measures the free space, and decides from it whether the volume is full. It releases the
+// reserve when the space is nearly used up, and restores it when there is enough again.
 func (v *Volume) Refresh() error {
 	m, err := v.Measure()
 	if err != nil {
@@ -129,7 +141,8 @@ func (v *Volume) Refresh() error {
 	}
 	if short := v.shortage(m.usage.Free, m.inodes, m); short != nil {
 		v.reserve.full.Store(&short)
-		if m.usage.Free < m.Margin/4*3 { // before essential appends stop
+		// Essential appends stop at half of the margin, so the reserve is released before that.
+		if m.usage.Free < m.Margin/4*3 {
 			return v.ReleaseReserve()
 		}
 		return nil
@@ -140,7 +153,8 @@ func (v *Volume) Refresh() error {
 		if m.inodes < inodes {
 			wanted = fmt.Sprint(inodes, " free inodes")
 		}
-		if err := v.fullf("takes writes again from %s", wanted); !v.reserve.refused.Load() {
+		err := v.fullf("takes writes again from %s", wanted)
+		if !v.reserve.refused.Load() { // a refused write stays the reported reason
 			v.reserve.full.Store(&err)
 		}
 		return nil
@@ -152,10 +166,14 @@ func (v *Volume) Refresh() error {
 	return v.withReserve(func(root vfs.Dir) error { return v.reopen(root, m) })
 }
 
-// ReopensAt is the free space in bytes from which a full volume takes appends again.
+// ReopensAt is the free space in bytes from which a full volume takes appends again. That is the
+// floor, plus room for the reserve and one margin. On a small volume this room is cut to a quarter
+// of the volume, but never below the margin.
 func (v *Volume) ReopensAt() int64 {
 	m := v.Space.last.Load()
-	return addBytes(m.floor, min(addBytes(v.reserve.size, m.Margin), max(m.usage.Total/4, m.Margin)))
+	room := addBytes(v.reserve.size, m.Margin)
+	maxRoom := max(m.usage.Total/4, m.Margin)
+	return addBytes(m.floor, min(room, maxRoom))
 }
 
 // reopen lets appends in if the reserve is whole, or can be made so. Where another broker has
@@ -163,12 +181,14 @@ func (v *Volume) ReopensAt() int64 {
 func (v *Volume) reopen(root vfs.Dir, m *Measurement) error {
 	r := &v.reserve
 	entry, err := root.Stat(reserveName)
-	wanted := m.Margin
+	wanted := m.Margin // the free space that must be left once the reserve is whole
 	if v.Full() {
 		wanted = addBytes(m.floor, m.Margin)
 	}
 	whole := err == nil && entry.Size >= r.size
-	if unfinished := err == nil && !whole && entry.Size%2 == 0; !unfinished {
+	// A short file of odd size was left by halveReserve. One of even size may still be growing.
+	unfinished := err == nil && !whole && entry.Size%2 == 0
+	if !unfinished {
 		r.unfinished = time.Time{}
 	} else if r.unfinished.IsZero() {
 		r.unfinished = time.Now()
@@ -182,6 +202,7 @@ func (v *Volume) reopen(root vfs.Dir, m *Measurement) error {
 		r.full.CompareAndSwap(nil, &err)
 		return nil
 	case time.Now().Before(r.retryAt), time.Since(r.unfinished) < reserveWriteTime:
+		// The last attempt has failed recently, or another broker may still finish the file.
 		return nil
 	case !whole:
 		err = writeFiller(root, reserveName, r.size)
@@ -221,8 +242,8 @@ func removeReserve(root vfs.Dir) error {
 	return logdir.RemoveNames(root, []string{reserveName, trialName})
 }
 
-// halveReserve leaves an odd size, which tells it from a reserve that is still being written. It
-// removes the file where it cannot be truncated.
+// halveReserve truncates the reserve file to half of its size, or removes it if that fails. The new
+// size is odd, so that reopen can tell the file from one that is still being written.
 func halveReserve(root vfs.Dir) error {
 	entry, err := root.Stat(reserveName)
 	if err != nil || logdir.Truncate(root, reserveName, entry.Size/2|1) != nil {

@@ -14,10 +14,10 @@ import (
 
 // fencingState is what is known about whether the claims of a volume fence.
 type fencingState struct {
-	allowUnsafe bool
-	probed      atomic.Bool // takeovers need not run CheckFencing first
-	failure     atomic.Pointer[error]
-	logged      atomic.Bool
+	allowUnsafe bool                  // the volume is used even if it does not fence
+	probed      atomic.Bool           // the probe has passed, or its failure is tolerated
+	failure     atomic.Pointer[error] // see FencingError
+	logged      atomic.Bool           // WarnIfNotFencing has logged a failure
 }
 
 // FencingError returns the last proof that the volume does not fence, an error that matches
@@ -32,9 +32,10 @@ func (v *Volume) FencingError() error {
 // NoteNotFencing records a failure, and returns it unless the volume is to be used regardless.
 func (v *Volume) NoteNotFencing(failure error) error {
 	if v.FS == nil {
-		return failure // stands for all unknown volumes
+		return failure // this Volume stands for all unknown volumes, and only one of them has failed
 	}
 	v.fencing.failure.Store(&failure)
+	// Unless the failure is tolerated, the next CheckFencing runs the probe again.
 	v.fencing.probed.Store(v.fencing.allowUnsafe)
 	if v.fencing.allowUnsafe {
 		return nil
@@ -42,7 +43,8 @@ func (v *Volume) NoteNotFencing(failure error) error {
 	return failure
 }
 
-// RemoveClaim is claim.Remove, with the volume's verdict on a removal that goes unnoticed.
+// RemoveClaim calls claim.Remove. A removal that goes unnoticed proves that the volume does not
+// fence, so that error goes through NoteNotFencing.
 func (v *Volume) RemoveClaim(dir vfs.Dir, name string) error {
 	err := claim.Remove(dir, name)
 	if errors.Is(err, logdir.ErrRemovalUnnoticed) {
@@ -51,7 +53,8 @@ func (v *Volume) RemoveClaim(dir vfs.Dir, name string) error {
 	return err
 }
 
-// CheckFencing runs the probe once, and again after a failure.
+// CheckFencing probes whether the removal of a claim is noticed on this volume. It does nothing
+// once the probe has passed, until NoteNotFencing records a failure that is not tolerated.
 func (v *Volume) CheckFencing() error {
 	if v.fencing.probed.Load() {
 		return nil

@@ -11,6 +11,7 @@ import (
 
 // The amounts that the estimate of free space uses.
 const (
+	// MinMargin is the least Measurement.Margin, in bytes.
 	MinMargin = 256 << 10
 	// partitionMargin is what each partition adds to the margin, in bytes: a block each for a claim,
 	// a manifest, a copy and its indexes, also for a share of the partitions of a failed broker.
@@ -24,12 +25,24 @@ const (
 	minTailLimit = 64 << 10
 )
 
-// Space estimates a volume's free space between two measurements, without a file call. Its
-// counters only grow, so a measurement loses no write that is under way.
+// Space estimates a volume's free space between two measurements, without a file call.
+//
+// A write adds its bytes to Admitted before it begins, and to Written when it has ended. The
+// estimate is the measured free space, less all admitted bytes that had not been written when the
+// measurement began. These counters only grow, so a measurement loses no write that is under way.
+// Files and Made do the same for inodes.
+//
+// As the free space falls, work stops in this order. Measurement has the floor and the margin.
+//
+//	floor + margin  work that can be done later (Spare)
+//	floor           appends (Admit)
+//	margin          new partitions (AdmitPartitions)
+//	margin / 2      essential appends (Admit)
+//	margin / 4      essential work that frees space (Spare)
 type Space struct {
 	disk    vfs.FS // nil while the space counts as unlimited
-	minFree int64
-	percent int
+	minFree int64  // the configured floor, in bytes
+	percent int    // the configured floor, in percent of the volume
 
 	measuring chan struct{} // holds a token during the file call
 	last      atomic.Pointer[Measurement]
@@ -49,12 +62,12 @@ type Space struct {
 // Measurement is one answer of the file system, and the limits that follow from it.
 type Measurement struct {
 	usage         vfs.Usage
-	free, inodes  int64 // that can be used
-	written, made int64 // the counters before the call
+	free, inodes  int64 // the free bytes less Space.Journaled, and the free inodes
+	written, made int64 // Space.Written and Space.Made before the file call
 
 	Margin      int64 // bytes kept for takeovers, checkpoints and essential writes
 	floor       int64 // bytes below which appends stop; at least the margin
-	InodeMargin int64
+	InodeMargin int64 // free inodes below which appends stop
 }
 
 // Limited reports whether the free space is measured.
@@ -89,7 +102,8 @@ func (v *Volume) Measure() (*Measurement, error) {
 	}
 	partitions := s.Partitions.Load()
 	m.usage, m.free = usage, usage.Free-s.Journaled.Load()
-	m.Margin = max(v.reserve.size/2, MinMargin, min(partitions*partitionMargin, usage.Total/16))
+	forPartitions := min(partitions*partitionMargin, usage.Total/16)
+	m.Margin = max(v.reserve.size/2, MinMargin, forPartitions)
 	m.floor = max(m.Margin, s.minFree, usage.Total/100*int64(min(s.percent, 100)))
 	if usage.Inodes > 0 {
 		m.inodes = usage.FreeInodes
@@ -106,7 +120,10 @@ func (v *Volume) MeasureDue() bool {
 	m := v.Space.last.Load()
 	bytes := v.Space.Written.Load() - m.written
 	files := v.Space.Made.Load() - m.made
-	return v.Space.Limited() && (bytes > max((m.free-m.floor)/8, m.Margin/16) || files > max(m.inodes-m.InodeMargin, 0)/8)
+	// Near the floor, the lower bound keeps every small write from causing a measurement.
+	byteLimit := max((m.free-m.floor)/8, m.Margin/16)
+	fileLimit := max(m.inodes-m.InodeMargin, 0) / 8
+	return v.Space.Limited() && (bytes > byteLimit || files > fileLimit)
 }
 
 // Left returns the bytes and inodes that will be free when all that was admitted is written.
@@ -128,8 +145,9 @@ func (s *Space) ChargeFiles(files int64) {
 	s.Made.Add(files)
 }
 
-// Admit decides whether an append may be queued. Stopping here keeps the writes that are under way
-// from failing. An essential append may use half of the margin. tail is the partition's.
+// Admit returns nil if an append of size bytes may be queued. Stopping here keeps the writes that
+// are under way from failing. An essential append may use half of the margin. tail is the number of
+// bytes after the partition's recovery point, which a takeover would have to copy.
 func (v *Volume) Admit(size, tail int64, essential bool) error {
 	if full := v.FullError(); full != nil && !essential {
 		return full
@@ -143,9 +161,13 @@ func (v *Volume) Admit(size, tail int64, essential bool) error {
 		v.reserve.full.CompareAndSwap(nil, &err)
 		return err
 	}
-	// Other brokers have queued appends too, which no measurement shows. And a slow checkpoint must
-	// not let a tail outgrow the space for its copy.
-	if queued := v.Space.Admitted.Load() - v.Space.Written.Load(); bytes-2*queued < m.floor-m.Margin/2 || tail > bytes/2 {
+	// Other brokers have queued appends too, which no measurement shows. If theirs are twice as large
+	// as this broker's, they must not reach more than half of the margin below the floor.
+	queued := v.Space.Admitted.Load() - v.Space.Written.Load()
+	tooMuchQueued := bytes-2*queued < m.floor-m.Margin/2
+	// A slow checkpoint must not let a tail outgrow the space for its copy.
+	tailTooLong := tail > bytes/2
+	if tooMuchQueued || tailTooLong {
 		return v.fullf("has little free space, and earlier writes must finish first")
 	}
 	if v.FS == nil && tail+size+copyOverhead > bytes { // no reserve would hold a takeover's copy
@@ -159,6 +181,7 @@ func (v *Volume) Admit(size, tail int64, essential bool) error {
 func (v *Volume) AdmitPartitions(n int) error {
 	files := int64(n) * filesOfPartition
 	bytes, inodes, m := v.Space.Left()
+	// As in MeasureDue, the estimate is trusted only for an eighth of what is left.
 	if files*logdir.FileBlock > (bytes-m.Margin)/8 || files > (inodes-m.InodeMargin)/8 {
 		if _, err := v.Measure(); err != nil {
 			return err
@@ -184,7 +207,8 @@ func (v *Volume) shortage(bytes, inodes int64, m *Measurement) error {
 }
 
 // Spare admits bytes for work that can be done later. Unlike Admit it leaves some space to appends,
-// and does not mark the volume as full. Essential work frees space, and may go below them.
+// and does not mark the volume as full. Essential work frees space, so it may go on after appends
+// have stopped, down to a quarter of the margin.
 func (v *Volume) Spare(size int64, essential bool) bool {
 	bytes, _, m := v.Space.Left()
 	fits := v.Fits(size) || (essential && bytes-size >= m.Margin/4)
@@ -194,8 +218,8 @@ func (v *Volume) Spare(size int64, essential bool) bool {
 	return fits
 }
 
-// SpareAhead admits blocks or zeros ahead of a segment's end, which all partitions together must
-// not take from the records.
+// SpareAhead is Spare for the blocks or zeros that are allocated ahead of a segment's end. Each
+// request is limited to half of TailLimit, so that all partitions together leave space for records.
 func (v *Volume) SpareAhead(size int64) bool {
 	return size <= v.Space.TailLimit()/2 && v.Spare(size, false)
 }
@@ -223,7 +247,8 @@ func addBytes(a, b int64) int64 {
 	return a + b
 }
 
-// WriteSaved leaves the last free space to takeovers.
+// WriteSaved writes a file that preserves the invalid bytes that a takeover has found. It returns
+// ErrStorageFull instead of using the last free space, which takeovers need.
 func (v *Volume) WriteSaved(dir vfs.Dir, name string, data []byte) error {
 	if !v.Spare(int64(len(data)), true) {
 		return logdir.ErrStorageFull

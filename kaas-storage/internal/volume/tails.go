@@ -13,14 +13,17 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// CheckpointBytes is how much is appended before the recovery point moves, at least; it bounds what
-// a takeover scans and copies. A checkpoint makes four calls that wait for the disk's journal, as
-// many as eight commits of 2 MiB: half as much would cost twice the share of a busy log. Twice as
-// much makes recovery slower.
+// CheckpointBytes is the usual size of a tail at which a checkpoint moves the recovery point. A
+// partition's tail is the bytes after that point, which a takeover scans and copies.
+//
+// The size is a compromise. A checkpoint makes four calls that wait for the disk's journal, so half
+// the size would double the share of a busy log's time that they take. Twice the size would make
+// recovery slower.
 const CheckpointBytes = 16 << 20
 
-// LongestTail is CheckpointBytes, or what fits into the reserve with a manifest: under a quota that
-// is the only space that a takeover can count on.
+// LongestTail is the size of a tail at which a checkpoint is due on this volume. That is at most
+// CheckpointBytes, and at most seven eighths of the reserve, which leaves room for a manifest.
+// Under a quota, the reserve is the only space that a takeover can count on.
 func (v *Volume) LongestTail() int64 {
 	if !v.reserveCoversRecords() {
 		return CheckpointBytes
@@ -38,6 +41,10 @@ func (s *Space) TailLimit() int64 {
 	return max(bytes/4/max(s.Tails.Load(), 4), minTailLimit)
 }
 
+// An early checkpoint is one that is made before it is due. A volume earns one for each
+// syncsPerEarlyCheckpoint syncs and for each earlyCheckpointInterval, and can save up
+// earlyCheckpointBurst of them.
+//
 // A checkpoint makes about fifteen calls, and a commit two. So early checkpoints add about 6 % to
 // the calls of a busy file server, and one call a second to those of a quiet one.
 const (
@@ -52,7 +59,8 @@ type checkpointBudget struct {
 	syncs int64 // of the volume, at the last refill
 }
 
-// TakeEarlyCheckpoint reports whether the budget allows one more, and counts it.
+// TakeEarlyCheckpoint reports whether the budget allows one more early checkpoint, and counts it. A
+// local disk has no limit.
 func (v *Volume) TakeEarlyCheckpoint() bool {
 	if description, known := vfs.Describe(v.FS); known && description.Mount.Local() {
 		return true
@@ -96,7 +104,9 @@ func (v *Volume) HasPlenty() bool {
 	return free >= plentyOfSpace && !v.reserve.refused.Load()
 }
 
-// IsScarce reports whether the next copy may need the space that a copy of size bytes replaces.
+// IsScarce reports whether space is so short that the next copy may need the space of the tail that
+// a copy of size bytes replaces. That is so if one such copy for each permit would exceed the
+// copies' quarter of the free space, or if the volume has refused a write.
 func (v *Volume) IsScarce(size int64) bool {
 	free, _, _ := v.Space.Left()
 	return size > free/4/defaultPermits || v.reserve.refused.Load()
@@ -104,7 +114,8 @@ func (v *Volume) IsScarce(size int64) bool {
 
 // EnterCopy takes size bytes of the free space; LeaveCopy must follow. The caller has a permit.
 func (v *Volume) EnterCopy(ctx context.Context, size int64) error {
-	// Commits must not wait for a permit behind takeovers that wait here.
+	// The permit is given up during a wait and taken again afterwards, because commits must not wait
+	// for a permit behind takeovers that wait here.
 	hasPermit := true
 	shares, err := v.awaitCopy(ctx, size, func() {
 		if hasPermit {
@@ -121,7 +132,8 @@ func (v *Volume) EnterCopy(ctx context.Context, size int64) error {
 	return v.takeForCopy(size, shares)
 }
 
-// awaitCopy adds a copy to those under way, and reports whether others may run beside it.
+// awaitCopy waits until a copy may begin, and adds it to those under way. It calls beforeWait
+// before each wait. shares is false for a copy that was admitted only because no other one runs.
 func (v *Volume) awaitCopy(ctx context.Context, size int64, beforeWait func()) (shares bool, err error) {
 	g := &v.copies
 	select {
@@ -154,7 +166,8 @@ func (v *Volume) awaitCopy(ctx context.Context, size int64, beforeWait func()) (
 	}
 }
 
-// takeForCopy refuses a copy that cannot fit, which would only make the writes of others fail.
+// takeForCopy counts a copy's bytes as admitted. For a copy that runs alone it first measures the
+// free space, and refuses one that cannot fit, which would only make the writes of others fail.
 func (v *Volume) takeForCopy(size int64, shares bool) (err error) {
 	if !shares {
 		_, err = v.Measure()
