@@ -12,14 +12,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// Abandon unbinds and closes a deleted topic's partitions, and waits until their files are
-// closed: on NFS an open file cannot be removed. The topic must have left the catalog.
+// Abandon closes a deleted topic's partitions without a handover (see giveUp), and waits until
+// their files are closed: on NFS an open file cannot be removed. The topic must have left the
+// catalog.
 func (m *Manager) Abandon(ctx context.Context, id uuid.UUID) error {
 	m.mu.Lock()
 	if topic := m.topics[id]; topic != nil {
 		m.dropLocked(topic)
 	}
-	departed := m.departing[id] // also when Run has seen the topic leave before
+	departed := m.departing[id] // it is also set if Run has dropped the topic first
 	m.mu.Unlock()
 	if departed == nil {
 		return nil

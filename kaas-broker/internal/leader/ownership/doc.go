@@ -18,6 +18,8 @@
 //   - A home is the location of a partition's directory: a volume and a copy number. The number is
 //     0 until the first move, and then the epoch of the leader that moved the partition.
 //   - A move copies a partition to another volume, and gives it a new home.
+//   - A refused volume has been taken out of service as unsafe, for example because it does not
+//     fence. Unlike other offline volumes, it does not come back while the process runs.
 //   - The plan says which broker of a cluster should lead each partition; see Plan.
 //
 // Life cycle: New, Run until its context ends, Shutdown or Close. A Manager is safe for concurrent

@@ -33,7 +33,7 @@ type entry struct {
 	// Its takeover.
 	state     queueState  // whether a takeover is queued, and how urgently
 	read      bool        // it is in queue.reads, because a request other than Produce waits for it
-	load      int64       // see Plan.Load; 0 once a takeover has begun
+	load      int64       // from Plan.Load, or raised by MarkBusy; 0 once a takeover has begun
 	taking    *taking     // the running takeover, or nil
 	repairing bool        // a call of Repair is under way
 	retry     *time.Timer // queues the next takeover after a failure
@@ -53,18 +53,20 @@ type entry struct {
 // takeover, because the engine may report its end before the takeover has returned the partition.
 type leadership struct {
 	home    assignment.Home // the partition's directory during this leadership
-	moved   bool            // an attempt to move it has begun, see attempt
-	swept   bool            // the directories that it had before are being removed
+	moved   bool            // it has used its only attempt to move the partition; see attempt
+	swept   bool            // a sweep of the partition's former directories has been scheduled
 	lossEnd int64           // the offset after the last one that a planned repair would lose, or 0
 
 	epoch   atomic.Int32 // 0 until the partition is open
-	yielded atomic.Bool  // see Manager.yields
+	yielded atomic.Bool  // it was fenced, and is not taken back; see Manager.yields
 }
 
 // taking is a takeover under way.
 type taking struct {
 	cancel context.CancelFunc
-	done   chan struct{} // closed when it has returned, and what it opened for an entry that is gone is closed
+	// done is closed when the takeover has ended. If the entry is gone by then, the partition that
+	// the takeover has opened is closed first.
+	done chan struct{}
 
 	timeout  *time.Timer // renewed by progress; nil for a repair
 	progress Progress

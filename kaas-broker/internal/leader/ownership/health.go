@@ -20,7 +20,7 @@ type Health struct {
 	Stalled bool   // a file operation or a takeover did not end in time
 	// Damaged are the partitions and slots with corrupt data, in no order.
 	Damaged []Damage
-	// Measuring are the takeovers that are measuring segments, in no order.
+	// Measuring are the takeovers that are measuring segments, in no order; see Progress.
 	Measuring []Progress
 }
 
@@ -66,7 +66,9 @@ func (m *Manager) Health() Health {
 		if d := e.damage(); d.Err != nil {
 			h.Damaged = append(h.Damaged, d)
 		}
-		if e.isMeasuring() { // the file system answers again, whatever ended the last attempt
+		// A takeover that is measuring shows that the file system answers again. The failure of the
+		// previous attempt then no longer counts as a stall.
+		if e.isMeasuring() {
 			h.Measuring = append(h.Measuring, e.taking.progress)
 			continue
 		}
@@ -77,6 +79,8 @@ func (m *Manager) Health() Health {
 	return h
 }
 
+// damage returns the damage that the leader has found, or else the damage that keeps the partition
+// offline. Its Err is nil if there is none.
 func (e *entry) damage() Damage {
 	d := Damage{Key: e.key, Offline: e.failure != nil, Err: damageOf(e.failure)}
 	if e.led() {

@@ -22,8 +22,8 @@ func later(known, reported assignment.Home) assignment.Home {
 	return known
 }
 
-// updateHomeLocked notes where the partition lies by now. If its last takeover has failed in
-// another home, the next one is queued at once, without the backoff.
+// updateHomeLocked records the home that the catalog reports, unless a newer one is known. If the
+// last takeover has failed in another home, the next one is queued at once, without the backoff.
 func (m *Manager) updateHomeLocked(e *entry, home assignment.Home) {
 	before := e.home
 	e.home = later(e.home, home)

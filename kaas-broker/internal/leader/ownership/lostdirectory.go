@@ -28,7 +28,8 @@ func lostFinding() storage.Finding {
 	return storage.Finding{File: "*", Offset: -1, What: errNoDirectory.Error() + "; an empty one replaces it", Damage: true}
 }
 
-// planLost plans the repair of a partition without a directory.
+// planLost plans the repair of a partition without a directory. A dry run must not create one, so
+// the engine is shown an empty directory in memory.
 func (m *Manager) planLost(ctx context.Context, home assignment.Home, o storage.TakeOptions) (adminapi.RepairReport, error) {
 	empty, err := vfs.NewMem(0).OpenDir(".")
 	if err != nil {
@@ -44,8 +45,9 @@ func (m *Manager) planLost(ctx context.Context, home assignment.Home, o storage.
 
 // replaceLost makes an empty directory for the takeover of a repair.
 //
-// An interrupted repair leaves a directory without a manifest, which only another repair can take.
-// The name was the lost log's, so the repair continues above every offset that it can have had.
+// If the repair is interrupted, the directory is left without a manifest, and only another repair
+// can take it over. A repair that finds no files continues the log far above its possible end, so
+// the offsets of the lost log are not used again.
 func (m *Manager) replaceLost(ctx context.Context, k assignment.Key, at place, home assignment.Home) (vfs.Dir, error) {
 	volume, err := at.volume(home)
 	if err != nil {

@@ -54,7 +54,7 @@ type Options struct {
 	// MoveBytesPerSecond bounds the copying of each partition that moves to another volume; 0 means
 	// no bound.
 	MoveBytesPerSecond int64
-	// Parallel is how many takeovers run at a time; 0 means 64.
+	// Parallel is how many takeovers run at a time on each volume; 0 means 64.
 	Parallel int
 	// Background is how many of them may be of partitions that no request waits for; 0 means all.
 	Background int
@@ -72,7 +72,8 @@ type Options struct {
 	// Changed is called when the set of partitions that this broker leads changes. It must not
 	// block or call the manager. May be nil.
 	Changed func()
-	// OnLeaderChange is broker.Options.OnLeaderChange.
+	// OnLeaderChange is called for each handover, takeover or replay of a slot that clients probably
+	// wait for; see broker.Options.OnLeaderChange. It must not block. May be nil.
 	OnLeaderChange func()
 	// Arrived records that a partition has been moved to another volume. It is called until the
 	// catalog shows that home. nil: the controller records it from the report of Led.
@@ -84,10 +85,12 @@ type Options struct {
 	// Unsafe is called when a takeover has shown that a volume, or volumes.ClusterDir, does not
 	// fence. It must not block. May be nil.
 	Unsafe func(volume string, err error)
-	// Failed is called with the error that ends a leadership, and with those of the attempts to renew
-	// it, or to take it from a live broker. It must not block, or call the manager. May be nil.
+	// Failed is called with the error that ends a leadership. It also gets the error of each failed
+	// takeover of a partition that this broker had open, or that it has asked another broker to hand
+	// over. It must not block, or call the manager. May be nil.
 	Failed func(k assignment.Key, volume string, err error)
-	// FenceTransactions is called before a repair, and its error prevents that. May be nil.
+	// FenceTransactions aborts the open transactions that a planned repair may break, and returns
+	// them. With dryRun it only lists them. An error prevents the repair. May be nil.
 	FenceTransactions func(ctx context.Context, k assignment.Key, plan storage.Repair, dryRun bool) ([]adminapi.UnfinishedTransaction, error)
 	// Abandoning is called before a partition of a deleted topic is abandoned. May be nil.
 	Abandoning func(context.Context, *storage.Partition)
@@ -101,8 +104,9 @@ const (
 	// of many partitions, most of all on a distant file server.
 	defaultParallel        = 64
 	defaultTakeoverTimeout = 2 * time.Minute
-	firstRetry             = time.Second
-	lastRetry              = 30 * time.Second
+	// The delay after a failed takeover doubles from firstRetry up to lastRetry.
+	firstRetry = time.Second
+	lastRetry  = 30 * time.Second
 	// failuresPerLog is how many failed takeovers of a partition in a row share one log line.
 	failuresPerLog = 10
 )
@@ -144,8 +148,8 @@ type Manager struct {
 	arrived      chan struct{}               // closed and replaced when a slot gets an entry
 	queues       map[string]*queue           // of takeovers, by volume
 	lines        map[string]*line            // of moves, by target
-	usable       map[string]*storage.Volume  // when the pool was looked at last, by name
-	recoveries   int64                       // of the volumes, as last seen
+	usable       map[string]*storage.Volume  // by name, as followVolumes last found them
+	recoveries   int64                       // volumes.Pool.Recoveries, as followVolumes last saw it
 	orphaned     map[uuid.UUID]struct{}      // topics that have left directories behind, see sweep
 	moved        chan struct{}               // wakes tellArrivals
 	orphansFound chan struct{}               // wakes sweep
@@ -190,8 +194,8 @@ func (m *Manager) Run(ctx context.Context) error {
 	defer beside.Wait()
 	beside.Go(func() { m.tellArrivals(ctx) })
 	beside.Go(func() { m.sweep(ctx) })
-	changed, volumes := make(chan struct{}, 1), make(chan struct{}, 1)
-	defer m.options.Volumes.Watch(volumes)()
+	changed, volumesChanged := make(chan struct{}, 1), make(chan struct{}, 1)
+	defer m.options.Volumes.Watch(volumesChanged)()
 	defer m.options.Catalog.Watch(changed)()
 	if m.options.Plan != nil {
 		defer m.options.Plan.Watch(changed)()
@@ -202,7 +206,7 @@ func (m *Manager) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-changed:
-		case <-volumes:
+		case <-volumesChanged:
 			m.followVolumes()
 		}
 	}
@@ -223,6 +227,8 @@ func (m *Manager) follow() {
 			m.dropLocked(topic)
 		}
 	}
+	// An unchanged topic keeps its pointer, and is skipped. With a plan, none can be skipped, because
+	// its partitions may have been reassigned.
 	for _, topic := range s.Topics() {
 		if m.topics[topic.ID] != topic || m.options.Plan != nil {
 			m.adoptLocked(topic)
@@ -306,7 +312,8 @@ func (m *Manager) entryLocked(topic *catalog.Topic, index int32) (*entry, error)
 		return nil, fmt.Errorf("%s: %w", labelOf(topic, index), ErrUnknownPartition)
 	}
 	if m.topics[topic.ID] != current {
-		m.adoptLocked(current) // all partitions: follow skips a topic that it finds adopted
+		// All its partitions need their entries now, because follow skips a topic that is adopted.
+		m.adoptLocked(current)
 	}
 	e := m.steerLocked(k, func() string { return labelOf(topic, index) }, m.placeOf(current, index))
 	if e == nil {

@@ -21,6 +21,7 @@ const (
 	// movesPerVolume is how many partitions move to one volume at a time: more would not be faster,
 	// and each that has begun takes disk space twice.
 	movesPerVolume = 2
+	// The delay after a failed move doubles from firstMoveRetry up to lastMoveRetry.
 	firstMoveRetry = time.Second
 	lastMoveRetry  = 5 * time.Minute
 )
@@ -106,7 +107,7 @@ func (m *Manager) steerMoveLocked(e *entry) {
 	if to != e.move.to {
 		e.move.end()
 		if e.move.attempt != nil {
-			return // tried continues when the canceled attempt has ended
+			return // Manager.tried steers the move again when the canceled attempt has ended
 		}
 		e.move = move{to: to}
 	}
@@ -161,11 +162,14 @@ func (m *Manager) moveWaiting(l *line) {
 		if _, offline := m.options.Volumes.Volume(a.to); err != nil && offline != nil {
 			err = offline // the real cause: followVolumes cancels moves to an offline volume
 		}
-		begun := a.leadership.moved // read here, since another attempt may follow at once
+		// This is read before tried, after which another worker may begin the next attempt.
+		mayHaveCopied := a.leadership.moved
 		m.tried(ctx, a, err)
 		a.cancel()
 		close(a.done)
-		if err != nil && begun && a.partition.Err() == nil {
+		// If the leadership has ended, the copy may be the partition's home despite the error. It is
+		// then left to sweep.
+		if err != nil && mayHaveCopied && a.partition.Err() == nil {
 			m.discardCopy(a)
 		}
 	}
@@ -241,7 +245,8 @@ func (m *Manager) makeCopy(ctx context.Context, volume *storage.Volume, a *attem
 	})
 }
 
-// tried records the outcome of an attempt.
+// tried records the outcome of an attempt. If the leadership has ended, as it does after a
+// successful move, tried also arranges the next takeover; see resumeLocked.
 func (m *Manager) tried(ctx context.Context, a *attempt, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

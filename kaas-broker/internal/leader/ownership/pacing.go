@@ -46,8 +46,9 @@ func replayLength(p *storage.Partition) int64 {
 	return offsets.LogEnd - offsets.LogStart
 }
 
-// LimitPacing ends the turns of handovers after a fifth of the time until a shutdown's deadline.
-// Turns can pass fewer than ten partitions a second, and those left at the deadline fail over.
+// LimitPacing prepares for a shutdown. After a fifth of the time until its deadline, handovers no
+// longer wait for a turn. Turns may release fewer than ten partitions a second, and a partition
+// that is still here at the deadline has to fail over.
 func (m *Manager) LimitPacing(deadline time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -66,7 +67,7 @@ func (m *Manager) awaitHandoverTurn(ctx context.Context, k assignment.Key, epoch
 		return
 	}
 	p := e.partition
-	m.work.Add(1) // Shutdown waits, so runTurns may start
+	m.work.Add(1) // Shutdown waits for this call, so queueHandover may still start a goroutine
 	m.mu.Unlock()
 	defer m.work.Done()
 	limit := maxHandoverDelay
@@ -79,7 +80,7 @@ func (m *Manager) awaitHandoverTurn(ctx context.Context, k assignment.Key, epoch
 	switch size := p.ManifestSize(); {
 	case m.options.Plan == nil: // only a cluster paces its handovers
 	case k.IsSlot() && replayLength(p) >= longReplay:
-		// The requests for those partitions may not have arrived yet.
+		// The requests for the other partitions of this step may not have arrived yet.
 		if retry.Sleep(ctx, requestTime) == nil {
 			m.queueHandover(ctx, &queuedHandover{key: k, epoch: epoch, size: sizeOfLargeSlot})
 		}
@@ -100,7 +101,8 @@ func (m *Manager) awaitReplayTurn(ctx context.Context, p *storage.Partition) {
 	if len(takeovers) == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, min(max(minReplayDelay, time.Duration(records)*replayDelayPerRecord), maxReplayDelay))
+	limit := min(max(minReplayDelay, time.Duration(records)*replayDelayPerRecord), maxReplayDelay)
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for _, done := range takeovers {
 		select {
@@ -108,7 +110,8 @@ func (m *Manager) awaitReplayTurn(ctx context.Context, p *storage.Partition) {
 		case <-ctx.Done():
 		}
 	}
-	_ = retry.Sleep(ctx, 2*requestTime) // clients look the leader up, and then write
+	// Those clients need two more requests: one to look the leader up, and one to write.
+	_ = retry.Sleep(ctx, 2*requestTime)
 }
 
 // awaitedTakeovers returns the done channels of the running takeovers that clients wait for, except

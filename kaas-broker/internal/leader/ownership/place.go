@@ -16,9 +16,9 @@ import (
 
 // place is what the catalog, or the configuration, says of a partition. It never changes.
 type place interface {
-	// home is where the partition lies as far as is known there. It may have moved on.
+	// home is the recorded home of the partition, which may have moved since.
 	home() assignment.Home
-	// target is the volume that it shall move to; empty: it stays.
+	// target is the volume that the partition should move to, or empty if it stays.
 	target() string
 	config() storage.Config
 	// volume and open find the files. Only open may take long.
@@ -35,7 +35,7 @@ type place interface {
 	left(home assignment.Home) error
 }
 
-// topicPlace is a partition of a topic as the topic is at one time.
+// topicPlace is a partition of a topic, according to one snapshot of the catalog.
 type topicPlace struct {
 	options *Options
 	topic   *catalog.Topic

@@ -21,8 +21,8 @@ type Plan interface {
 	// Load is a partition's load before its leader failed, or 0. It is negative if the loads were
 	// lost with the active controller. It never blocks.
 	Load(k assignment.Key) int64
-	// Outdated reports whether clients may have been told that a leadership has ended. It never
-	// blocks.
+	// Outdated reports whether the controller has fenced this broker while it led the partition at
+	// that epoch. Clients may then have been told to expect a higher epoch. It never blocks.
 	Outdated(k assignment.Key, epoch int32) bool
 	// Watch sends to ch after each change of the plan, without blocking.
 	Watch(ch chan<- struct{}) (stop func())
@@ -104,7 +104,7 @@ func (m *Manager) doubtLocked(e *entry) {
 		defer m.mu.Unlock()
 		stillCurrent := e.partition == p && m.entries[e.key] == e
 		if hangs && !e.wanted && stillCurrent {
-			m.evictLocked(e)
+			m.evictLocked(e) // see abandonAfter
 		} else if hangs || err == nil {
 			e.doubted = nil // the next change of the plan may check again
 		}
@@ -116,11 +116,12 @@ func (m *Manager) doubtLocked(e *entry) {
 // nevertheless. Leader hints have named the next epoch meanwhile, and Java clients ignore a leader
 // with a lower one.
 func (m *Manager) renewLocked(e *entry) {
-	if m.options.Plan == nil || !e.wanted || !e.led() || e.key.IsSlot() || e.move.attempt != nil ||
-		!m.options.Plan.Outdated(e.key, int32(e.partition.Epoch())) {
+	renewable := m.options.Plan != nil && e.wanted && e.led() && !e.key.IsSlot() && e.move.attempt == nil
+	if !renewable || !m.options.Plan.Outdated(e.key, int32(e.partition.Epoch())) {
 		return
 	}
 	p := e.partition
+	// This failure marks the entry as reopening, so that requests wait for the takeover.
 	e.failure = storage.ErrClosed
 	e.state = queuedNowhere
 	e.announceLocked()
@@ -178,7 +179,9 @@ func (m *Manager) Release(ctx context.Context, k assignment.Key, epoch storage.E
 		case <-moving.done:
 		case <-ctx.Done():
 		}
-		if errors.Is(p.Err(), storage.ErrClosed) { // it has moved, or was handed over to do so
+		// The attempt may have closed the partition, by completing the move or by a handover (see
+		// errRenewed). Nothing is left to hand over then.
+		if errors.Is(p.Err(), storage.ErrClosed) {
 			p.Abandon()
 			return nil
 		}
@@ -242,8 +245,8 @@ func (m *Manager) Led() []office.Led {
 	return led
 }
 
-// Own is the epoch of this broker's newest leadership of a partition, -1 if none is known, and
-// whether it has not ended.
+// Own returns the epoch of this broker's newest leadership of a partition, or -1 if none is known.
+// leads is true until that leadership ends.
 func (m *Manager) Own(k assignment.Key) (epoch int32, leads bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -8,7 +8,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// Progress is how far a takeover has come that must measure each segment.
+// Progress is how far a slow takeover has come. After a manifest of v0.0.7 or earlier, a takeover
+// must measure each segment, which takes a few file calls. Measured and Total count segments.
 type Progress struct {
 	Key             assignment.Key
 	Since           time.Time
@@ -29,7 +30,7 @@ func (m *Manager) beginTimedLocked(e *entry) (context.Context, func(context.Cont
 	return ctx, take
 }
 
-// noteProgress is storage.TakeOptions.Progress.
+// noteProgress is storage.TakeOptions.Progress. Each call restarts the takeover's timeout.
 func (m *Manager) noteProgress(e *entry, measured, total int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -16,14 +16,14 @@ type queueState uint8
 
 const (
 	queuedNowhere queueState = iota
-	queuedNormal
-	queuedUrgent
+	queuedNormal             // in queue.normal
+	queuedUrgent             // in queue.urgent or queue.busy
 )
 
 // queue orders the takeovers on one volume. A file server takes only so many calls a second, so the
 // goal is to spend them first on the partitions that clients are waiting for:
 //
-//  1. slots, and partitions that a producer waits for;
+//  1. slots, partitions that a producer waits for, and those that are reopened or redirected;
 //  2. those that were busy before a failover;
 //  3. from here on under the throttle: the other partitions of the waiting producers' topics;
 //  4. those that other requests wait for, of which one wide consumer can name thousands;
@@ -54,14 +54,16 @@ type queue struct {
 
 const (
 	// maxReserved bounds how long the takeover of a busy partition delays those of idle ones.
-	maxReserved     = time.Second
+	maxReserved = time.Second
+	// reservedRecheck is how often a worker looks at a queue whose entries are being kept back.
 	reservedRecheck = 10 * time.Millisecond
-	// steadyLoad is one append a second. With less, probably no producer is waiting yet.
+	// steadyLoad is the load of one append a second, because an append weighs 64 KiB in office.Load.
+	// With this load a partition is busy. With less, probably no producer is waiting yet.
 	steadyLoad = 64 << 10
 )
 
-// reserved reports whether the file server's calls are left to the busy partitions. Beside other
-// takeovers, each of their calls would wait for the server's budget.
+// reserved reports whether the file server is reserved for the takeovers of busy partitions. If
+// others ran beside them, the server would reach its limit of calls, and make each call wait.
 func (q *queue) reserved() bool { return q.takingBusy > 0 && time.Since(q.busyBegan) < maxReserved }
 
 // rarelyUsed reports whether the partition had some load before a failover, but below steadyLoad.
@@ -76,7 +78,7 @@ func (q *queue) push(e *entry, urgent bool) {
 		at := sort.Search(len(q.busy), func(i int) bool { return q.busy[i].load < e.load })
 		q.busy = slices.Insert(q.busy, at, e)
 	case urgent && (e.state != queuedUrgent || e.rarelyUsed()):
-		e.load = 0 // it is moved only once
+		e.load = 0 // it no longer counts as rarely used, so another push does not add it again
 		e.state = queuedUrgent
 		q.urgent = append(q.urgent, e)
 	case !urgent && e.state == queuedNowhere:
@@ -118,7 +120,7 @@ func (q *queue) pop(background bool) *entry {
 	}
 	e := dequeue(&q.normal)
 	if e == nil {
-		clear(q.byTopic)
+		clear(q.byTopic) // it has only the entries of normal, and none of those is left
 	}
 	return e
 }
@@ -193,7 +195,7 @@ func (m *Manager) MarkBusy(topic *catalog.Topic, index int32) {
 		e.taking.busy = true
 	} else if e.state != queuedNowhere {
 		m.enqueueLocked(e, true)
-		e.load = steadyLoad
+		e.load = steadyLoad // after enqueueLocked, which clears the load
 	}
 }
 
@@ -243,8 +245,8 @@ func (m *Manager) nextLocked(q *queue, background bool) *entry {
 		switch {
 		case e == nil:
 			return nil
-		case e.gone:
-		case e.home.Volume != q.volume: // discovered while it was queued
+		case e.gone: // it was dropped while it was queued
+		case e.home.Volume != q.volume: // its new home became known while it was queued
 			m.enqueueLocked(e, true)
 		default:
 			return e

@@ -14,7 +14,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// storeFindingTimeout limits the wait for a snapshot or a move of the partition.
+// storeFindingTimeout limits storeFinding, which may have to wait for a snapshot or a move of the
+// partition.
 const storeFindingTimeout = 5 * time.Second
 
 // ErrRepairing means that a repair of the partition is under way.
@@ -36,7 +37,9 @@ func (m *Manager) Repair(ctx context.Context, k assignment.Key, dryRun bool) (ad
 	m.storeFinding(ctx, e, report.Repair)
 	if fence := m.options.FenceTransactions; err == nil && fence != nil {
 		m.notePlannedLoss(e, report.Repair)
-		report.Unfinished, err = fence(ctx, k, m.withOpenTransactions(e, report.Repair), dryRun || report.MissingBytes > 0)
+		// No transaction is aborted for a repair that will be refused for lack of space.
+		onlyList := dryRun || report.MissingBytes > 0
+		report.Unfinished, err = fence(ctx, k, m.withOpenTransactions(e, report.Repair), onlyList)
 	}
 	if err != nil || dryRun {
 		return report, err
@@ -123,7 +126,7 @@ func (m *Manager) beginRepair(k assignment.Key) (*entry, error) {
 		return nil, ErrRepairing
 	}
 	e.repairing = true
-	m.work.Add(1) // Shutdown waits; after it there are no entries
+	m.work.Add(1) // Shutdown is not waiting yet, because it drops all entries first
 	return e, nil
 }
 
@@ -186,7 +189,7 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 	if len(plan.Findings) == 0 && plan.NextOffset < highWatermark {
 		plan.Findings = []storage.Finding{{File: "*.log", Offset: -1, What: "the log ends below its high watermark", Damage: true}}
 		plan.Lost = []storage.OffsetRange{{First: plan.NextOffset, Last: highWatermark - 1}}
-		plan.NextOffset = highWatermark + 1
+		plan.NextOffset = highWatermark + 1 // a repair writes an empty batch, which takes an offset
 	}
 	report.Repair = *plan
 	return report, nil
@@ -218,8 +221,8 @@ func (m *Manager) takeToRepair(ctx context.Context, e *entry, plan *storage.Repa
 	return take(taking)
 }
 
-// lockWhenIdle takes the mutex once the entry has neither a takeover nor a move under way. A move is
-// canceled, and tried again after the repair.
+// lockWhenIdle takes the mutex once the entry has neither a takeover nor a move under way. A move
+// is canceled, and tried again after the repair. The mutex is held only if the result is nil.
 func (m *Manager) lockWhenIdle(ctx context.Context, e *entry) error {
 	for ctx.Err() == nil {
 		m.mu.Lock()

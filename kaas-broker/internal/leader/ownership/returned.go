@@ -42,8 +42,10 @@ func (m *Manager) followVolumes() {
 		if m.abandonRefusedLocked(e) {
 			continue
 		}
-		writable := recovered && e.failure != nil && damageOf(e.failure) == nil
-		maySucceedNow := writable || returned(e.home.Volume, e.failure)
+		// It is not known which volume has recovered, so every failure but damage may be outdated.
+		mayBeWritable := recovered && e.failure != nil && damageOf(e.failure) == nil
+		maySucceedNow := mayBeWritable || returned(e.home.Volume, e.failure)
+		// A fence is no fault of the volume, and resumeLocked has decided what follows it.
 		if maySucceedNow && !errors.Is(e.failure, storage.ErrFenced) {
 			// The backoff starts again, because the next failure would have another cause.
 			e.attempts = min(e.attempts, 1)

@@ -43,8 +43,8 @@ func (m *Manager) slotLocked(slot int) *entry {
 	return m.steerLocked(office.Slot(int32(slot)), label, slotPlace{&m.options, slot})
 }
 
-// Acquire waits, over failures too, until the slot is led here, and returns its partition. It is
-// the coordinator's source of slots.
+// Acquire waits until the slot is led here, and returns its partition. A failed takeover does not
+// end the wait. It is the coordinator's source of slots.
 //
 // Errors: storage.ErrClosed after Shutdown, and ErrUnknownPartition for a slot that does not exist.
 // When ctx ends, the error is ErrElsewhere if the slot is assigned to another broker, and otherwise

@@ -51,6 +51,7 @@ func (m *Manager) takeQueued(q *queue) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for {
+		// While there are more workers than Options.Background, all take only what clients wait for.
 		background := q.running <= m.options.Background
 		deferred := q.reserved() || q.throttle.full()
 		e := m.nextLocked(q, background)
@@ -84,7 +85,7 @@ func (m *Manager) takeUnlocking(q *queue, e *entry) {
 	e.read = false
 	if busy {
 		q.busyBegan = time.Now()
-		q.throttle.limit = minThrottled
+		q.throttle.limit = minThrottled // a failover is under way, so the throttle starts again
 		q.takingBusy++
 		m.noteLeaderChange()
 		defer func() { q.takingBusy-- }()
@@ -167,7 +168,9 @@ func openToTake(ctx context.Context, e *entry, at place, home assignment.Home) (
 	}
 	o := storage.TakeOptions{Label: e.label, Volume: volume, Config: at.config()}
 	o.Essential = e.key.IsSlot() // consumers need their groups even while a volume is full
-	o.Lazy = !e.key.IsSlot()     // a coordinator acts on the absence of a record
+	// After a lazy takeover, a later leader may still find unacknowledged records that this one has
+	// not seen. That is unsafe for a slot, because a coordinator acts on the absence of a record.
+	o.Lazy = !e.key.IsSlot()
 	if place, is := at.(topicPlace); is {
 		o.Following = place.topic.Mirror.Follows()
 		o.RemotePrefix = place.remotePrefix()

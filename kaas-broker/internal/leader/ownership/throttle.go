@@ -63,7 +63,7 @@ func (t *throttle) end(began time.Time, most int) {
 	if t.finished < t.limit {
 		return
 	}
-	mean := max(t.spent/time.Duration(t.finished), 1)
+	mean := max(t.spent/time.Duration(t.finished), 1) // it is a divisor below
 	if t.limit == minThrottled || mean < t.fastest {
 		t.fastest = mean
 	}

@@ -17,12 +17,15 @@ func (m *Manager) TransactionDamaged(k assignment.Key, producerID int64) bool {
 		return false
 	case e.led():
 		if end := e.leadership.lossEnd; end > 0 {
-			if p, found := e.partition.Producer(producerID); found && p.TransactionStart >= 0 && p.TransactionStart < end {
+			p, found := e.partition.Producer(producerID)
+			inTransaction := found && p.TransactionStart >= 0
+			if inTransaction && p.TransactionStart < end {
 				return true
 			}
 		}
 		return e.partition.TransactionDamaged(producerID)
 	default:
+		// Without a leader the producers are unknown, so any damage counts.
 		return damageOf(e.failure) != nil || errors.Is(e.failure, errLostDirectory) || errors.Is(e.failure, ErrRepairing)
 	}
 }
