@@ -13,9 +13,9 @@ import (
 const arrivalsEvery = time.Second
 
 // arrivals returns partitions that have moved to another volume since the assignment was written. A
-// report proves the move, because a broker can lead a partition only in a home that it has moved
-// to. The home with the highest copy number is the newest, even if its leader has failed. A lower
-// number comes from a replaced leader that has not noticed yet.
+// report proves the move, because no broker can lead a partition in a home before the move there is
+// complete. The home with the highest copy number is the newest, even if its leader has failed. A
+// lower number comes from a replaced leader that has not noticed yet.
 func (o *Office) arrivals(a *assignment.Assignment, now time.Time) []Led {
 	if now.Before(o.loop.arrivalsAt) {
 		return nil
@@ -30,13 +30,14 @@ func (o *Office) arrivals(a *assignment.Assignment, now time.Time) []Led {
 	}
 	o.loop.arrivalsAt = time.Time{}
 	if len(newest) > 0 {
-		o.loop.arrivalsAt = now.Add(arrivalsEvery) // recording them may fail
+		// Options.Arrived may fail to record them, so Run looks again even if nothing changes.
+		o.loop.arrivalsAt = now.Add(arrivalsEvery)
 	}
 	return slices.SortedFunc(maps.Values(newest), compareLed)
 }
 
-// recordedCopy returns a partition's copy number in the assignment, or the maximum for a partition
-// that is unknown or being deleted.
+// recordedCopy returns a partition's copy number in the assignment. For a partition that is unknown
+// or being deleted it returns the maximum, so that no report counts as an arrival.
 func recordedCopy(a *assignment.Assignment, key Key) int32 {
 	t, found := a.Topic(key.Topic)
 	if !found || t.State == assignment.Deleting || key.Partition < 0 || int(key.Partition) >= len(t.Partitions) {

@@ -63,8 +63,9 @@ func (b *backoff) fenced(lostPartitions bool) {
 	}
 }
 
-// observe takes the present fault of an available broker, if any. The wait starts when the fault ends.
-// It ends at once if the broker is needed.
+// observe advances the backoff of an available broker, given its present fault, if any. The wait
+// starts when the fault ends. It ends at once if needed is set, which means that only standbys can
+// replace a faulty broker; see Office.needsStandbys.
 func (b *backoff) observe(fault assignment.Standby, needed bool, now time.Time) {
 	waiting := b.reason != ""
 	switch {

@@ -31,15 +31,17 @@ type broker struct {
 
 	mayServeUntil time.Time // while it is fenced, it may still serve clients until then
 
+	// These decide whether it is a standby; see Office.updateStandbys.
 	joined     time.Time             // when its process first joined this controller
 	writes     map[string]writeState // by volume
 	losses     map[subject]loss      // of its last report
-	peaks      map[subject]peak
-	worseSince time.Time          // since when findSuspects names it; else zero
-	fault      assignment.Standby // the reason of findSuspects, once that is confirmed
+	peaks      map[subject]peak      // what is remembered of the losses in earlier reports
+	worseSince time.Time             // since when findSuspects names it; else zero
+	fault      assignment.Standby    // the reason of findSuspects, once that is confirmed
 	backoff    backoff
 	erratic    bool // it has had write errors recently, and is one of balancer.Cluster.Suspects
-	load       brokerLoad
+
+	load brokerLoad
 
 	dnsWaitWaived bool // its process must lead, although it reports assignment.Settling
 

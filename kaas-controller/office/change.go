@@ -13,7 +13,7 @@ import (
 // later assignment, because it sets absolute values and leaves other writers' fields alone.
 type change struct {
 	brokers []assignment.Broker // all of them; nil: no change
-	rows    map[uuid.UUID][]row
+	rows    map[uuid.UUID][]row // by topic; the slots are under uuid.Nil
 }
 
 // row has the fields of an assignment.Partition that Office decides.

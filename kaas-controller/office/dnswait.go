@@ -43,7 +43,8 @@ func (b *broker) entry() assignment.Broker {
 }
 
 // waiveDNSWaits ends the wait of all waiting brokers in one step, once they must lead. Otherwise
-// the first of them to finish would get every partition.
+// the first of them to finish would get every partition. The waiver also covers the brokers that
+// join within the next coldStartTime.
 func (o *Office) waiveDNSWaits(now time.Time) {
 	var waiting []*broker
 	needed := true // no live broker is a better leader

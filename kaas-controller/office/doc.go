@@ -11,6 +11,8 @@
 // The package uses these terms:
 //
 //   - A slot is a partition of the coordinator, which stores groups, offsets and transactions.
+//   - A home is the volume that stores a partition, and a copy number that rises with each move
+//     between volumes.
 //   - A fenced broker counts as dead, and loses all its partitions.
 //   - A standby is a live broker that leads only if no better one is available; see rank.
 //   - A drain moves the partitions of a broker away, a few at a time.

@@ -22,7 +22,8 @@ const (
 	tolerated = EvidenceWindow / 50
 	// negligible is the loss below which the controller does not note that a loss has begun.
 	negligible = tolerated / 2
-	// latencyWeight converts Probe.Latency to a loss, for brokers that report none: 50 ms are tolerated.
+	// latencyWeight converts Probe.Latency to an estimated loss, for brokers that measure no losses.
+	// A latency of 50 ms then reaches tolerated.
 	latencyWeight = 120
 	// peakTime is how long a loss still counts when its broker is compared with a suspect. Brokers do
 	// not see the end of a common fault at the same moment.
@@ -32,9 +33,10 @@ const (
 // Probe describes a broker's writes to one volume.
 type Probe struct {
 	Volume string
-	// Lost is how much of EvidenceWindow they have lost. It counts only with Report.Evidence.
+	// Lost is how much of EvidenceWindow the writes have lost. It counts only with Report.Evidence.
 	Lost time.Duration
-	// Latency is the median time of a small write with its sync; 0 if it is unknown.
+	// Latency is the median time of a small write with its sync; 0 if it is unknown. While a file
+	// call hangs, it is at least the time that this call has waited.
 	Latency time.Duration
 	// Failing is set while writes fail, except for lack of space.
 	Failing bool
@@ -45,7 +47,7 @@ type Probe struct {
 
 // Evidence is how much of EvidenceWindow a broker has lost, and when.
 type Evidence struct {
-	// Paused is the time by which its own timer was late.
+	// Paused is the time for which its process did not run, measured as the lateness of a timer.
 	Paused time.Duration
 	// Links has the losses of its connections to other brokers, by node id; only those above 0.
 	Links map[int32]time.Duration
@@ -89,11 +91,14 @@ func (r *Report) losses() map[subject]loss {
 		if p.Failing {
 			estimate = loss{time: max(p.Streak, estimate.time), reason: assignment.WriteErrors}
 		} else if p.Latency == 0 && p.Lost == 0 {
-			estimate.reason = ""
+			estimate.reason = "" // the speed of this volume is unknown
 		}
+		// A measured loss counts only if the broker knows something of the volume: its speed, that
+		// writes fail, or that they succeed.
 		if r.Evidence != nil && (estimate.reason != "" || p.Streak > 0) {
 			all[subject{volume: p.Volume}] = loss{time: p.Lost, recent: r.Evidence.Recent[p.Volume], reason: estimate.reason}
 		}
+		// A broker that reports neither failures nor a streak of successes may be in a hang.
 		estimate.unsure = !p.Failing && p.Streak == 0
 		all[subject{volume: p.Volume, estimated: true}] = estimate
 	}
@@ -103,7 +108,7 @@ func (r *Report) losses() map[subject]loss {
 // peak is what the controller remembers of a loss between reports.
 type peak struct {
 	time  time.Duration // the highest recent value
-	until time.Time
+	until time.Time     // when a lower value may replace it
 	// lossyAt is when the loss was last at least negligible. cleanAt is the last time at which it
 	// had been below that for a whole EvidenceWindow, as far as this controller knows.
 	cleanAt, lossyAt time.Time
@@ -130,8 +135,8 @@ func (b *broker) recordLosses(r *Report, now time.Time) {
 	}
 }
 
-// evidenceOf returns the input of findSuspects. It leaves out blocked brokers: one that cannot
-// write now must not count as better than another, whatever its past.
+// evidenceOf returns the input of findSuspects. It leaves out the brokers that compareWrites has
+// blocked: one that cannot write now must not count as better than another, whatever its past.
 func (o *Office) evidenceOf(ids []int32, now time.Time) (all []brokerEvidence) {
 	// If one broker does not measure its losses, all volumes are compared by estimates.
 	estimated := slices.ContainsFunc(ids, func(id int32) bool { return o.brokers[id].said.Evidence == nil })

@@ -51,7 +51,8 @@ func (o *Office) remember(key Key, before assignment.Partition, m Move) {
 	o.history[key] = appendBounded(moves, movesKept, m)
 }
 
-// forgetMoves drops the history of partitions that are gone.
+// forgetMoves drops the history of partitions that are gone. It does so only once the history has
+// more entries than there are partitions, which bounds the memory without a pass in every plan.
 func (o *Office) forgetMoves(all []table) {
 	if len(o.history) <= o.loop.partitions {
 		return

@@ -20,7 +20,7 @@ const (
 type dirHeartbeats struct {
 	of    map[int32]Sign
 	now   time.Time
-	fresh bool // the directory was read lately
+	fresh bool // some heartbeat has changed within beatTime, so the listing is recent
 }
 
 func indexDirHeartbeats(all []Sign, now time.Time) dirHeartbeats {
@@ -35,7 +35,7 @@ func indexDirHeartbeats(all []Sign, now time.Time) dirHeartbeats {
 func (s dirHeartbeats) liveness(node int32) liveness {
 	dirHeartbeat, found := s.of[node]
 	switch {
-	case !found && s.fresh:
+	case !found && s.fresh: // a broker removes its heartbeat in a clean shutdown
 		return gone
 	case !found:
 		return unclear

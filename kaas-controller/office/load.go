@@ -14,17 +14,19 @@ import (
 const LoadInterval = 10 * time.Second
 
 const (
+	// loadTimeConstant is about how long a period the moving averages cover.
 	loadTimeConstant = 5 * time.Minute
-	overloadFactor   = 1.25 // times the mean load
-	overloadedAfter  = time.Minute
+	// A broker sheds once its load has been above overloadFactor times the mean for overloadedAfter.
+	overloadFactor  = 1.25
+	overloadedAfter = time.Minute
 	// shedDelay is how long the brokers must be unchanged, so that a rolling restart sheds nothing.
 	shedDelay = 2 * time.Minute
 	// shedCooldown is how long a partition stays after a move for load.
 	shedCooldown = 10 * time.Minute
 )
 
-// Load is a broker's traffic in the last LoadInterval, in weighted bytes a second. It must not be
-// modified once it is reported.
+// Load is a broker's traffic in the last LoadInterval, in weighted bytes a second: each append or
+// fetch adds a fixed number of bytes for its CPU cost. It must not be modified once it is reported.
 type Load struct {
 	Total    int64
 	Heaviest []PartitionLoad // the partitions that contribute most to Total
@@ -47,7 +49,8 @@ func (a *average) add(sample float64) {
 	a.value += share / a.filled * (sample - a.value)
 }
 
-// partitionWeight follows a partition from broker to broker, so a move changes their loads at once.
+// partitionWeight is the average load of one partition. It follows the partition from broker to
+// broker, so a move changes their loads at once.
 type partitionWeight struct {
 	average
 	shed time.Time // when it last moved for load
@@ -55,8 +58,8 @@ type partitionWeight struct {
 
 // brokerLoad is the controller's estimate for one broker.
 type brokerLoad struct {
-	unlisted  average   // of the partitions beyond Load.Heaviest
-	total     float64   // with the weights of its assigned partitions
+	unlisted  average   // the load of the partitions that Load.Heaviest does not list
+	total     float64   // unlisted, plus the weights of its assigned partitions
 	overSince time.Time // zero unless it is overloaded
 }
 
@@ -64,7 +67,8 @@ func (l *brokerLoad) mustShed(now time.Time) bool {
 	return !l.overSince.IsZero() && now.Sub(l.overSince) >= overloadedAfter
 }
 
-// loadBeforeFailure is what a fenced broker has last reported of a partition. b may be nil.
+// loadBeforeFailure returns the weight that a fenced broker has last reported for a partition, or
+// 0. The next leader takes the heaviest partitions over first. b may be nil.
 func (b *broker) loadBeforeFailure(k Key) int64 {
 	if b == nil || b.State != assignment.Fenced || b.said.Load == nil {
 		return 0

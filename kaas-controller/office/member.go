@@ -50,7 +50,7 @@ type Report struct {
 	Applied  assignment.Version // the assignment that it has applied
 	Reached  bool               // clients have reached it lately
 	Stalled  bool               // one of its file calls hangs
-	Draining bool               // it is shutting down, and waits to lose its partitions
+	Draining bool               // it asks to lose its partitions, as in a shutdown
 	// HeartbeatAge is the time since it last wrote to the cluster directory without delay. A broker
 	// that does not measure it reports 0, and so counts as able to write.
 	HeartbeatAge time.Duration
@@ -64,14 +64,15 @@ type Report struct {
 	Standby assignment.Standby
 	// Probes has an entry for each online volume. A broker without any is never found slow or failing.
 	Probes []Probe
-	// Evidence is nil for a broker that does not measure its losses. While there is one, the volumes of
-	// all brokers are compared by Probe.Latency, Probe.Failing and Probe.Streak.
+	// Evidence is nil for a broker that does not measure its losses. While such a broker is
+	// available, the volumes of all brokers are compared by Probe.Latency, Probe.Failing and
+	// Probe.Streak.
 	Evidence *Evidence
 	// Load is the latest measurement; a session sends it only when the pointer changes. While an
 	// available broker reports nil, no partition moves for load.
 	Load *Load
-	// Sizes are those of the led partitions whose prefix has a byte limit. A session may leave out
-	// those that have not changed, for up to SizeInterval.
+	// Sizes are those of the led partitions whose topic falls under a byte limit. A session may leave
+	// out those that have not changed, for up to SizeInterval.
 	Sizes []PartitionSize
 	// Led lists all partitions that the broker leads now, in any order and without duplicates. The
 	// controller takes ownership of the slice.
@@ -90,6 +91,7 @@ type Member interface {
 	Next(ctx context.Context, after assignment.Version) (*assignment.Assignment, error)
 	// Leave says that the session has ended. A second call does nothing. Reset means that the other
 	// end has reset or closed the connection, so that its process may be dead: the controller then
-	// dials the broker once. Otherwise the broker counts as silent from now on, and may join again.
+	// dials the broker for up to a second, and fences it if it refuses. Otherwise the broker gets no
+	// new partitions, and counts as silent after the session timeout. It may join again.
 	Leave(reset bool)
 }

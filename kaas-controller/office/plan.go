@@ -116,7 +116,8 @@ func (o *Office) assign(all []table, now time.Time) {
 			row.Moved = &moved
 		}
 
-		if m.Reason == balancer.Overloaded || m.Reason == balancer.Returned {
+		movedForLoad := m.Reason == balancer.Overloaded || m.Reason == balancer.Returned
+		if movedForLoad {
 			o.loop.weights[t.topic][m.Partition].shed = now
 			if *origin != m.To {
 				row.Moved.CountsFor = origin
@@ -125,7 +126,8 @@ func (o *Office) assign(all []table, now time.Time) {
 		}
 		o.postponeRebalancing(m, &c, now)
 		if from := o.brokers[m.From]; from != nil && m.From != m.To {
-			// An unknown share of the unlisted load has moved, so both averages start again.
+			// The partition may have had a share of brokerLoad.unlisted. That share is unknown, so the
+			// averages of both brokers start again.
 			from.load.unlisted = average{}
 			o.brokers[m.To].load.unlisted = average{}
 		}
@@ -147,7 +149,8 @@ func (o *Office) postponeRebalancing(m balancer.Move, c *balancer.Cluster, now t
 	}
 }
 
-// countsFor returns assignment.Move.CountsFor.
+// countsFor returns assignment.Move.CountsFor: the broker that has shed the partition, or nil. The
+// balancer still counts the partition for that broker, so that it does not undo the move.
 func countsFor(row assignment.Partition) *int32 {
 	if row.Moved == nil {
 		return nil
@@ -203,6 +206,7 @@ func (o *Office) reason(m balancer.Move, volume string) string {
 	case b.State != assignment.Alive:
 		return fmt.Sprintf("broker %d is %s: %s", m.From, b.State, b.why)
 	case !b.uses(volume), b.writes[volume].blocked && !b.blocked():
+		// A broker that is blocked on the default volume is a standby, which the next case explains.
 		return fmt.Sprintf("broker %d cannot use volume %s", m.From, volume)
 	case b.rank() > o.brokers[m.To].rank():
 		return fmt.Sprintf("broker %d is a standby: %s", m.From, b.Standby)

@@ -64,7 +64,8 @@ func (o *Office) Propagated(ctx context.Context, version assignment.Version) err
 	}
 }
 
-// unconfirmed returns copies of the brokers that may run without a version, in order.
+// unconfirmed returns copies of the brokers that may still serve clients, and have not reported
+// that they have applied version. They are in order of their ids.
 func (o *Office) unconfirmed(version assignment.Version) []broker {
 	var late []broker
 	for _, id := range slices.Sorted(maps.Keys(o.brokers)) {

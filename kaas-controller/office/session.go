@@ -30,6 +30,7 @@ func (o *Office) Join(h Hello) (Member, error) {
 	}
 	b := o.brokers[h.Node]
 	if b == nil {
+		// A new broker counts as fenced until its first report.
 		b = &broker{Broker: assignment.Broker{ID: h.Node, State: assignment.Fenced}}
 		o.brokers[h.Node] = b
 	}

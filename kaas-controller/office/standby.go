@@ -133,7 +133,9 @@ func (o *Office) updateStandbys(now time.Time) {
 		switch {
 		case reportOnly && !b.blocked():
 			b.backoff = backoff{}
-		case b.fault != "" || o.mayAssign(now): // a new controller awaits all evidence
+		case b.fault != "" || o.mayAssign(now):
+			// Faults are found by comparison. Until the other brokers have reported to a new
+			// controller, the absence of a fault proves nothing, and must not end a backoff.
 			b.backoff.observe(b.fault, needed, now)
 		}
 		b.erratic = b.hasNewOutage(now) || (b.said.failing() && !reportOnly)
@@ -191,18 +193,18 @@ func (b *broker) confirm(reason assignment.Standby, known bool, now time.Time) {
 	}
 }
 
-// standby returns the graver of the backoff's reason and the broker's own.
+// standby returns the graver of the backoff's reason and the broker's own, in the order of rank.
 func (b *broker) standby() assignment.Standby {
 	own := b.ownStandby()
 	imposed := b.backoff.reason
 	switch {
-	case isFault(own): // it counts through the backoff
+	case isFault(own): // confirm has made it a fault, so it counts only through the backoff
 		return imposed
 	case imposed == "":
 		return own
 	case imposed == assignment.Unstable && own != "" && own != assignment.OutsideRacks:
 		return own
-	case imposed == assignment.Unreachable && own == assignment.Drained:
+	case imposed == assignment.Unreachable && own == assignment.Drained: // these have the same rank
 		return own
 	default:
 		return imposed

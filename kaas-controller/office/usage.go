@@ -14,8 +14,8 @@ type PartitionSize struct {
 	Padding int64
 }
 
-// Usage lists the prefixes that have a declare.TopicLimit.MaxBytes, in order. It must not be modified
-// once it is published.
+// Usage lists the prefixes of topic names that have a declare.TopicLimit.MaxBytes, in order. It
+// must not be modified once it is published.
 type Usage struct{ Prefixes []PrefixUsage }
 
 // PrefixUsage is the sum of the sizes of a prefix's partitions.

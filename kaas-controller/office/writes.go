@@ -30,9 +30,10 @@ type writeState struct {
 	errors                bool      // its last failure was an error, and no hang
 	wasOnline             bool      // in any report to this controller
 	blocked               bool      // another broker has written during this outage
-	unblockedAt           time.Time
+	unblockedAt           time.Time // when blocked was last cleared
 }
 
+// failing reports whether the latest outage continues.
 func (w writeState) failing(now time.Time) bool { return now.Sub(w.failedAt) < outageGap }
 
 // recordWrites updates the broker's writeState of each volume from a report. It must run before r
@@ -72,6 +73,7 @@ func (b *broker) writeFailures(r *Report) map[string]bool {
 		volumes = slices.AppendSeq(volumes, maps.Keys(r.Evidence.Recent))
 	}
 	for _, volume := range volumes {
+		// In Evidence.Recent, the empty key is for the broker's pauses.
 		if volume != "" && volume != clusterVolume {
 			failed[volume] = !r.online(volume)
 		}
@@ -82,6 +84,7 @@ func (b *broker) writeFailures(r *Report) map[string]bool {
 		old := slices.ContainsFunc(b.said.Probes, func(last Probe) bool {
 			return last.Volume == p.Volume && last.Failing && last.Streak >= p.Streak
 		})
+		// A high latency is no hang while the broker reports a streak of successes.
 		hangs := p.Latency >= ProbeInterval && (p.Failing || p.Streak == 0)
 		if p.Volume == clusterVolume {
 			p.Volume = assignment.DefaultVolume
