@@ -322,10 +322,12 @@ func (r *remover) removeInheritedGarbage(names []string, dead []recovery.DeadTai
 			r.p.volume.Leave()
 		}
 		defer r.p.dir.CloseUnused() // thousands of partitions cannot all keep their directory open
-		r.unlink(names)
+		allRemoved := r.unlink(names)
 		r.syncRemovals()
-		// The write buffer was off because of the older manifests, which were among names.
-		r.p.committer.needsEvidence.Store(false)
+		if allRemoved {
+			// The write buffer was off because of the older manifests, which were among names.
+			r.p.committer.needsEvidence.Store(false)
+		}
 	case <-r.p.ended:
 	}
 }
@@ -358,15 +360,19 @@ func (r *remover) removeGarbage(names []string) {
 	r.unlink(names)
 }
 
-func (r *remover) unlink(names []string) {
+// unlink removes files, and only logs a failure. It reports whether all of them are gone.
+func (r *remover) unlink(names []string) bool {
+	allRemoved := true
 	for chunk := range slices.Chunk(names, removalChunk) {
 		if r.p.Err() != nil || r.p.enterVolume() != nil {
-			return
+			return false
 		}
 		err := logdir.RemoveNames(r.p.dir, chunk)
 		r.p.volume.Leave()
 		if err != nil {
 			r.p.logger().Warn().Err(err).Msg("files that are no part of the log could not be removed")
+			allRemoved = false
 		}
 	}
+	return allRemoved
 }

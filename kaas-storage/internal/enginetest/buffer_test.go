@@ -119,6 +119,26 @@ func TestBufferedRecordsAreServedAndSurviveKills(t *testing.T) {
 	})
 }
 
+// Only a record in a segment would show that the newer manifest was lost.
+func TestNothingIsBufferedBesideAManifestThatCannotBeRemoved(t *testing.T) {
+	playBuffered(t, defaultBuffer, 1, func(t *testing.T, s *bufferScene) {
+		s.mustBuffer(10, s.logs...)
+		s.kill()
+		s.journalBroker = newJournalBroker(t, s.server, "b", withBuffer(defaultBuffer))
+		s.intercept(func(op vfs.Op) error {
+			if op.Kind == vfs.OpRemove && strings.HasPrefix(op.Name, "manifest.") {
+				return syscall.EIO
+			}
+			return nil
+		})
+		s.logs = s.takeMany(1)
+		synctest.Wait()
+		if writes, _ := s.produce(10, s.logs...); writes == 0 {
+			t.Error("the record is only in the buffer and the journal")
+		}
+	})
+}
+
 func TestAcknowledgedWithoutASyncSurvivesAKill(t *testing.T) {
 	for name, acknowledge := range map[string]func(*bufferScene, *storage.Partition) storage.Ticket{
 		"acks=1": func(s *bufferScene, p *storage.Partition) storage.Ticket {
