@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -106,17 +107,32 @@ func (m *Manifest) ExpiredEnd(segments []RemoteSegment) int64 {
 
 // MissingRemote returns the ranges between two offsets that no segment of the log covers.
 func (m *Manifest) MissingRemote(segments []RemoteSegment, from, to int64) (gaps [][2]int64) {
-	for _, s := range segments {
-		if s.End <= from || s.Base >= to || !m.Contains(s.RemoteKey) {
+	for _, served := range m.Tiers().servedRanges(segments) {
+		base, end := served[0], served[1]
+		if end <= from || base >= to {
 			continue
 		}
-		if s.Base > from {
-			gaps = append(gaps, [2]int64{from, s.Base})
+		if base > from {
+			gaps = append(gaps, [2]int64{from, base})
 		}
-		from = s.End
+		from = end
 	}
 	if from < to {
 		gaps = append(gaps, [2]int64{from, to})
 	}
 	return gaps
+}
+
+// servedRanges returns the offsets that the log reads from each of its listed segments, in ascending
+// order. The listing has another order if a run was cut inside a segment; see RemoteRun.
+func (v TierView) servedRanges(segments []RemoteSegment) (ranges [][2]int64) {
+	for _, s := range segments {
+		if !v.Contains(s.RemoteKey) {
+			continue
+		}
+		run := slices.IndexFunc(v.Runs, func(r RemoteRun) bool { return r.ID == s.Run })
+		ranges = append(ranges, [2]int64{s.Base, min(s.End, v.Runs[run].End)})
+	}
+	slices.SortFunc(ranges, func(a, b [2]int64) int { return cmp.Compare(a[0], b[0]) })
+	return ranges
 }

@@ -35,6 +35,9 @@ type RemoteState struct {
 }
 
 // RemoteRun is a gapless series of remote segments from one leadership.
+//
+// A repair or a restore can cut a run inside its last segment. That segment's key keeps its old End,
+// so it overlaps the next run, and a listing can show it after segments of that run.
 type RemoteRun struct {
 	ID           uint64 `json:"id,string"`
 	First        int64  `json:"first"`
