@@ -33,10 +33,15 @@ type JournalOptions struct {
 	// Always also journals a commit that has no other commit to share the write with.
 	Always bool
 	// BufferBytes bounds the memory of the write buffers, in which journaled batches wait for up to
-	// a minute before they go to their segments. A killed process then has few files to write back,
-	// so it ends sooner. Zero means no buffers, and local disks have none. See
-	// AppendOptions.WriteThrough. A VolumeOptions.Reserve of 4 MiB or more grows by this size for
-	// each broker of Options.Cluster, and only what it covers is buffered.
+	// a minute before they go to their segments. Zero means no buffers, and local disks have none.
+	// See AppendOptions.WriteThrough.
+	//
+	// Buffers shorten a failover. A killed process writes back each dirty file before its sockets
+	// close, and only then do others notice its death. With buffers, few files are dirty.
+	//
+	// A buffered batch has no space in its segment yet, and a takeover on a full volume must find
+	// some. So a VolumeOptions.Reserve of 4 MiB or more grows by this size for each broker of
+	// Options.Cluster, and only what it covers is buffered.
 	BufferBytes int64
 }
 
@@ -65,9 +70,12 @@ type journals struct {
 }
 
 // EnableJournal lets the partitions that have a TakeOptions.Path share a journal, on the volumes
-// that allow it; see Volume.AllowJournals. Takeovers bind from now on, and partitions that are led
-// already are bound in the background. owner, of at most 64 letters, digits and hyphens, identifies
-// this process to SweepJournals.
+// that allow it; see Volume.AllowJournals. owner, of at most 64 letters, digits and hyphens,
+// identifies this process to SweepJournals.
+//
+// A partition is bound to a journal while its manifest names it. Its commits may then sync that
+// journal and check the journal's claim, instead of its own segment and claim. Each later takeover
+// binds its partition, and partitions that are led already are bound in the background.
 func (e *Engine) EnableJournal(owner string) {
 	e.journals.mu.Lock()
 	defer e.journals.mu.Unlock()

@@ -125,8 +125,8 @@ func (o *Office) updateStandbys(now time.Time) {
 		wasErratic := b.erratic
 
 		// A broker that was a suspect before needs no confirmTime. Early in a term, that is assumed
-		// of every broker with write errors: the former controller may have made itself a standby,
-		// and been unable to store that.
+		// of every broker with write errors. It may be the former controller, which has made itself
+		// a standby, but whose write errors kept that out of the stored assignment.
 		maybeUnstored := suspects[id] == assignment.WriteErrors && now.Sub(o.began) < confirmTime
 		known := b.backoff.reason != "" || maybeUnstored
 		b.confirm(suspects[id], known, now)
@@ -138,6 +138,8 @@ func (o *Office) updateStandbys(now time.Time) {
 			// controller, the absence of a fault proves nothing, and must not end a backoff.
 			b.backoff.observe(b.fault, needed, now)
 		}
+		// Recent write errors do not make a broker a standby. It keeps its partitions, but balancing
+		// leaves it out.
 		b.erratic = b.hasNewOutage(now) || (b.said.failing() && !reportOnly)
 
 		if standby := b.standby(); standby != b.Standby {
@@ -156,8 +158,9 @@ func (o *Office) updateStandbys(now time.Time) {
 	}
 }
 
-// needsStandbys reports whether some broker has a fault now, and only standbys can replace it. A
-// backoff would then keep recovered brokers behind the faulty one.
+// needsStandbys reports whether a leader has a fault now, and only standbys can replace it. The
+// backoffs of recovered brokers then end at once, because they are the best brokers that are left.
+// A broker that is a standby only because of its rack is healthy, and counts as a replacement.
 func (o *Office) needsStandbys() (needed bool) {
 	for _, b := range o.brokers {
 		if b.State == assignment.Alive && b.rank() <= rankOutsideRacks {

@@ -22,15 +22,17 @@ type RemoteState struct {
 	// and that the store still has. Reads below it use the store.
 	Repaired int64 `json:"repaired,omitempty"`
 	// Adopted is above the epochs that the store had when this log was restored, or its manifest
-	// rebuilt. Their keys may belong to another history, so they stay until the log start passes them.
+	// rebuilt. The sweeper deletes objects that are in no run. But an object of a lower epoch may
+	// belong to another copy of the log, so the sweeper keeps it until the log start has passed it.
 	Adopted logdir.Epoch `json:"adopted,omitempty"`
-	// No record below the offset Evicted has a timestamp above EvictedMaxTimestamp. Earlier releases
-	// drop both fields, and a repair can outdate them, so they count only while local reads begin at
-	// Evicted.
+	// No record below the offset Evicted has a timestamp above EvictedMaxTimestamp, so a lookup of a
+	// later time need not ask the store. Earlier releases drop both fields, and a repair can outdate
+	// them, so they count only while local reads begin at Evicted.
 	Evicted             int64 `json:"evicted,omitempty"`
 	EvictedMaxTimestamp int64 `json:"evictedMaxTimestamp,omitempty"`
-	// LogStarts is the ascending history of the log start, while deletions are delayed. Earlier
-	// releases ignore it, and drop it with their first manifest.
+	// LogStarts is the ascending history of the log start. It is kept if expired objects stay in the
+	// store for a delay, to tell when that has passed; see logstarts.go. Earlier releases ignore it,
+	// and drop it with their first manifest.
 	LogStarts []PastLogStart `json:"logStarts,omitempty"`
 }
 
@@ -104,7 +106,7 @@ func (v TierView) MaxTimestampBelow(end int64) int64 {
 			newest = max(newest, run.MaxTimestamp)
 		}
 	}
-	if end == v.Evicted {
+	if end == v.Evicted { // otherwise EvictedMaxTimestamp is about other offsets, or outdated
 		return min(newest, v.EvictedMaxTimestamp)
 	}
 	return newest

@@ -11,8 +11,8 @@ const (
 	minPiece, firstPiece, maxPiece = 128 << 10, 256 << 10, 32 << 20
 	// probePiece is so small that its time is the server's latency.
 	probePiece = 4 << 10
-	// A piece should delay other calls by between pieceDelay and twice that. The controller counts a
-	// wait of 100 ms against a broker.
+	// A piece should delay other calls by between pieceDelay and twice that. The active controller
+	// counts a wait of 100 ms against a broker.
 	pieceDelay = 25 * time.Millisecond
 	// pieceExpiry is the idle time after which the bandwidth may have changed.
 	pieceExpiry = 2 * time.Second

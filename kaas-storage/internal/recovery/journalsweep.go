@@ -63,7 +63,9 @@ func isFenced(parent vfs.Dir, name string) bool {
 func (f *ForeignJournals) sweepOne(ctx context.Context, j journal.Info) (removed bool, err error) {
 	remove := (*journal.Fenced).Remove
 	if j.Unfinished {
-		// Its owner may finish and use it before the fence, and an open directory follows the rename.
+		// A journal is created under a temporary name, and finished by a rename. Its owner may still do
+		// that and write entries before the fence. A handle that the sweep has opened would follow the
+		// rename, so Remove could delete those entries.
 		remove = (*journal.Fenced).RemoveIfEmpty
 	} else if needed, err := f.needed(ctx, j.Name); needed || err != nil {
 		return false, err
@@ -141,8 +143,9 @@ func partitionNeeds(dir vfs.Dir, name string) (bool, error) {
 	case m.NamesJournal(name):
 		return true, nil
 	}
-	// The manifest's writer may not have synced its name. A server crash before this sync brings the
-	// older manifest back, so it is read again.
+	// A leader replaces its manifest under the same name, and may not have synced that yet. A server
+	// crash before this sync can bring back a version that names the journal, so the manifest is read
+	// again afterwards.
 	if err := dir.Sync(); err != nil {
 		return true, &logdir.StorageError{Op: "sync directory", Path: dir.Path(), Err: err}
 	}
@@ -158,13 +161,14 @@ func partitionNeeds(dir vfs.Dir, name string) (bool, error) {
 		return false, nil
 	}
 	// A takeover at a higher epoch may be working from an older manifest, which stays until a leader
-	// has passed its claim check. A listed claim of m's epoch proves nothing: a slow takeover can
-	// create that name again.
+	// has passed its claim check. So all manifests count. A listed claim of m's epoch does not show
+	// that m's leader is still unfenced, because a slow takeover can create that name again.
 	for _, epoch := range names.Manifests {
 		if m, err := manifest.Read(dir, epoch); err != nil || m.NamesJournal(name) {
 			return true, err
 		}
 	}
+	// There was a manifest a moment ago, so a listing without any is a reason for doubt.
 	return len(names.Manifests) == 0, nil
 }
 

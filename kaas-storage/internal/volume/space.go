@@ -13,10 +13,15 @@ import (
 const (
 	// MinMargin is the least Measurement.Margin, in bytes.
 	MinMargin = 256 << 10
-	// partitionMargin is what each partition adds to the margin, in bytes: a block each for a claim,
-	// a manifest, a copy and its indexes, also for a share of the partitions of a failed broker.
+	// partitionMargin is what each led partition adds to the margin, in bytes. A takeover needs a
+	// block each for a claim, a manifest, its copy of the log's tail and that copy's indexes. The rest
+	// allows for the partitions of a failed broker, which this one may have to take over too.
 	partitionMargin = 32 << 10
 	minInodeMargin  = 64
+	// However many partitions there are, they get at most a sixteenth of the volume's bytes and a
+	// quarter of its inodes as a margin.
+	byteMarginDivisor  = 16
+	inodeMarginDivisor = 4
 	// FilesOfSegment counts a log file and its indexes.
 	FilesOfSegment = 4
 	// filesOfPartition counts a directory, a claim, a manifest and the one that replaces it.
@@ -38,7 +43,10 @@ const (
 //	floor           appends (Admit)
 //	margin          new partitions (AdmitPartitions)
 //	margin / 2      essential appends (Admit)
-//	margin / 4      essential work that frees space (Spare)
+//	margin / 4      essential work (Spare)
+//
+// Essential appends are transaction markers, and the batches of storage.TakeOptions.Essential
+// partitions. Essential work frees space, or saves bytes that a takeover would otherwise drop.
 type Space struct {
 	disk    vfs.FS // nil while the space counts as unlimited
 	minFree int64  // the configured floor, in bytes
@@ -73,8 +81,9 @@ type Measurement struct {
 // Limited reports whether the free space is measured.
 func (s *Space) Limited() bool { return s.disk != nil }
 
-// LimitTo gives a volume without a file system the free space of a disk, unless that reports none.
-// The volume writes no file of its own there, and so has no reserve. Call it before the first takeover.
+// LimitTo is for the placeholder volume of partitions that were opened without one. It makes that
+// volume measure the free space of disk, unless disk reports none. The placeholder writes no file of
+// its own there, and so has no reserve. Call LimitTo before the first takeover.
 func (v *Volume) LimitTo(disk vfs.FS) {
 	if _, isMount := vfs.Describe(disk); !isMount {
 		return
@@ -102,12 +111,12 @@ func (v *Volume) Measure() (*Measurement, error) {
 	}
 	partitions := s.Partitions.Load()
 	m.usage, m.free = usage, usage.Free-s.Journaled.Load()
-	forPartitions := min(partitions*partitionMargin, usage.Total/16)
+	forPartitions := min(partitions*partitionMargin, usage.Total/byteMarginDivisor)
 	m.Margin = max(v.reserve.size/2, MinMargin, forPartitions)
 	m.floor = max(m.Margin, s.minFree, usage.Total/100*int64(min(s.percent, 100)))
 	if usage.Inodes > 0 {
 		m.inodes = usage.FreeInodes
-		m.InodeMargin = min(minInodeMargin+2*FilesOfSegment*partitions, usage.Inodes/4)
+		m.InodeMargin = min(minInodeMargin+2*FilesOfSegment*partitions, usage.Inodes/inodeMarginDivisor)
 	}
 	s.last.Store(m)
 	return m, nil
@@ -207,8 +216,8 @@ func (v *Volume) shortage(bytes, inodes int64, m *Measurement) error {
 }
 
 // Spare admits bytes for work that can be done later. Unlike Admit it leaves some space to appends,
-// and does not mark the volume as full. Essential work frees space, so it may go on after appends
-// have stopped, down to a quarter of the margin.
+// and does not mark the volume as full. Essential work may go on after appends have stopped, down to
+// a quarter of the margin.
 func (v *Volume) Spare(size int64, essential bool) bool {
 	bytes, _, m := v.Space.Left()
 	fits := v.Fits(size) || (essential && bytes-size >= m.Margin/4)
@@ -248,7 +257,7 @@ func addBytes(a, b int64) int64 {
 }
 
 // WriteSaved writes a file that preserves the invalid bytes that a takeover has found. It returns
-// ErrStorageFull instead of using the last free space, which takeovers need.
+// ErrStorageFull instead of using the last quarter of the margin, which takeovers need.
 func (v *Volume) WriteSaved(dir vfs.Dir, name string, data []byte) error {
 	if !v.Spare(int64(len(data)), true) {
 		return logdir.ErrStorageFull

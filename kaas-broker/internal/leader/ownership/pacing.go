@@ -28,7 +28,7 @@ const (
 	handoverReserve = time.Second
 	// maxTurn ends the turn of a leader change that hangs, or waits for a slow file server.
 	maxTurn = 400 * time.Millisecond
-	// maxTurns is how many times maxTurn a manifest gets at most if it is far above the budget.
+	// A manifest that is far above the budget gets a longer turn, of at most maxTurns times maxTurn.
 	maxTurns = 3
 	// A replay waits for others at most about four times as long as it takes, within these limits.
 	replayDelayPerRecord = 20 * time.Microsecond
