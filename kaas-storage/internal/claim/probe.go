@@ -85,13 +85,27 @@ func probe(dir vfs.Dir, name string) error {
 	if err := dir.Rmdir(name); err != nil {
 		return &logdir.StorageError{Op: "remove probe", Path: dir.Path(), Err: err}
 	}
-	switch err := handle.Check(); {
+	switch err := checkRemoved(handle); {
 	case err == nil:
 		return notFencing(dir, "a removed directory looks unchanged through an open handle")
 	case !errors.Is(err, vfs.ErrUnlinked):
 		return &logdir.StorageError{Op: "check removed probe", Path: dir.Path(), Err: err}
 	}
 	return nil
+}
+
+// checkRemoved makes the claim check of a removed probe, and repeats it after an error that gives no
+// answer. NFS-Ganesha occasionally fails such a check with "remote I/O error". A leader
+// acknowledges nothing after any error, so that is no reason to refuse the volume.
+func checkRemoved(handle vfs.Claim) (err error) {
+	const attempts = 3
+	for range attempts {
+		err = handle.Check()
+		if err == nil || errors.Is(err, vfs.ErrUnlinked) {
+			break
+		}
+	}
+	return err
 }
 
 // lookLinked uses the claim as a leader does: it makes the check and, by way of the claim, finds the

@@ -140,6 +140,34 @@ func listing(t *testing.T, filesystem vfs.FS) []string {
 	return names
 }
 
+// NFS-Ganesha sometimes fails a call on a directory that was just removed with a fault of its own.
+func TestCheckOfARemovedProbeIsRepeatedAfterAnError(t *testing.T) {
+	for name, c := range map[string]struct {
+		answers []error // for the removed probe; the last one is repeated
+		want    error
+	}{
+		"then it is gone":    {[]error{syscall.EIO, vfs.ErrUnlinked}, nil},
+		"then it seems kept": {[]error{syscall.EIO, nil}, storage.ErrNotFencing},
+		"the error lasts":    {[]error{syscall.EIO}, syscall.EIO},
+	} {
+		answers := c.answers
+		filesystem := lenientFS{FS: vfs.NewMem(0), check: func(err error) error {
+			if err == nil {
+				return nil
+			}
+			answer := answers[0]
+			if len(answers) > 1 {
+				answers = answers[1:]
+			}
+			return answer
+		}}
+		_, err := storage.OpenVolume(filesystem, storage.VolumeOptions{ClusterID: "c", ID: "v"})
+		if !errors.Is(err, c.want) {
+			t.Errorf("%s: %v, want %v", name, err, c.want)
+		}
+	}
+}
+
 // What a crash in the middle of the trial leaves goes at a later opening, but not what another
 // process may be trying.
 func TestOldProbesAreRemoved(t *testing.T) {
