@@ -103,7 +103,7 @@ func Take(ctx context.Context, dir vfs.Dir, o Options) (*Takeover, error) {
 	}
 	c.OnUnnoticed = o.Volume.NoteNotFencing
 	t := &Takeover{Claim: c, began: began, journals: o.Journals, progress: cmp.Or(o.Progress, NewProgress(o.Volume))}
-	// Other takeovers share the scan of a journal, so it must not end when this one is cancelled.
+	// Other takeovers share the scan of a journal, so it must not end when this one is canceled.
 	t.scanTurn = t.copyTurn(context.WithoutCancel(ctx), &o)
 	if err := t.begin(ctx, dir, o); err != nil {
 		t.Close()
