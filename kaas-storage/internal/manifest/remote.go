@@ -96,13 +96,22 @@ func (m *Manifest) ExpiredEnd(segments []RemoteSegment) int64 {
 	if m.Remote == nil {
 		return m.LogStart
 	}
-	oldest := slices.IndexFunc(segments, func(s RemoteSegment) bool {
-		return s.End > m.LogStart && slices.ContainsFunc(m.Remote.Runs, func(run RemoteRun) bool { return run.ID == s.Run })
-	})
-	if oldest < 0 || segments[oldest].Position == 0 {
+	var own []RemoteSegment
+	for _, s := range segments {
+		inRun := slices.ContainsFunc(m.Remote.Runs, func(run RemoteRun) bool { return run.ID == s.Run })
+		if inRun && s.End > m.LogStart {
+			own = append(own, s)
+		}
+	}
+	if len(own) == 0 {
 		return m.LogStart
 	}
-	return max(m.LogStart, min(segments[oldest].Base, m.FirstLocal()))
+	// The listing does not begin with the oldest if a run was cut inside a segment; see RemoteRun.
+	oldest := slices.MinFunc(own, func(a, b RemoteSegment) int { return cmp.Compare(a.Base, b.Base) })
+	if oldest.Position == 0 {
+		return m.LogStart
+	}
+	return max(m.LogStart, min(oldest.Base, m.FirstLocal()))
 }
 
 // MissingRemote returns the ranges between two offsets that no segment of the log covers.

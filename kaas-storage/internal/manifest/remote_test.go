@@ -30,3 +30,21 @@ func TestMissingRemoteAfterARunWasCut(t *testing.T) {
 		}
 	}
 }
+
+func TestExpiredEndAfterARunWasCut(t *testing.T) {
+	m := &manifest.Manifest{Remote: &manifest.RemoteState{
+		LocalStart: 120,
+		Runs:       []manifest.RemoteRun{{ID: 1, First: 0, End: 50}, {ID: 2, First: 50, End: 120}},
+	}}
+	// The segment from 50 to 70 is lost. The cut one is listed last, and shows that none has expired.
+	listed := []manifest.RemoteSegment{
+		{RemoteKey: manifest.RemoteKey{Run: 2, Base: 70, End: 90, Position: 2000}},
+		{RemoteKey: manifest.RemoteKey{Run: 1, Base: 0, End: 100}},
+	}
+	if got := m.ExpiredEnd(listed); got != 0 {
+		t.Errorf("the log starts at %d, although offset 0 is stored", got)
+	}
+	if got := m.ExpiredEnd(listed[:1]); got != 70 {
+		t.Errorf("without the older segments the log starts at %d, want 70", got)
+	}
+}
