@@ -137,11 +137,6 @@ func claimForDeletion(v *volume.Volume, dir vfs.Dir) error {
 
 // removeLog removes the leaders' claims, then the manifests, then the other files.
 func removeLog(v *volume.Volume, dir vfs.Dir) error {
-	// The deletion claim must be durable before a leader's claim is removed. A crash could otherwise
-	// keep only the removal, and leave that epoch free for a second takeover.
-	if err := dir.Sync(); err != nil {
-		return &StorageError{Op: "sync directory", Path: dir.Path(), Err: err}
-	}
 	names, err := removeOtherClaims(dir)
 	if err != nil {
 		return err
@@ -166,6 +161,11 @@ func removeLog(v *volume.Volume, dir vfs.Dir) error {
 // that shows no other. It must list again after a removal, as a new leader does: a takeover that
 // listed before the deletion claim existed may have made its claim since.
 func removeOtherClaims(dir vfs.Dir) (*logdir.Listing, error) {
+	// The deletion claim must be durable before a leader's claim is removed. A crash could otherwise
+	// keep only the removal, and leave that epoch free for a second takeover.
+	if err := dir.Sync(); err != nil {
+		return nil, &StorageError{Op: "sync directory", Path: dir.Path(), Err: err}
+	}
 	for {
 		names, err := logdir.List(dir)
 		if err != nil {

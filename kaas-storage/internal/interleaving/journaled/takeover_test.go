@@ -227,3 +227,35 @@ func TestDeletionFencesTheJournal(t *testing.T) {
 		})
 	}
 }
+
+// The next takeover audits the log, so it shows that the fence has kept the journal's records.
+func TestFenceStopsABoundLeaderAndKeepsItsRecords(t *testing.T) {
+	fence := step{"fence", func(b *broker) error {
+		parent, err := b.volumes[firstVolume].OpenDir(path.Join(b.world.root, topic))
+		if err != nil {
+			return err
+		}
+		defer parent.Close()
+		return b.volumes[firstVolume].FencePartition(parent, path.Base(partitionPath(0, 0)))
+	}}
+	refused := step{"produce after the fence", func(b *broker) error {
+		err := produce(0).run(b)
+		b.world.expect(err != nil, "a fenced leader acknowledges a record")
+		return err
+	}}
+	for name, between := range map[string]func(*world){
+		"at once":              func(*world) {},
+		"after a server crash": func(w *world) { w.crash(nothing) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			directed(t, largeFiles(), func(w *world, a *broker) {
+				w.do(a, required(produceLarge(0)), acked(0))
+				b := w.broker("b")
+				w.do(b, required(fence), required(fence))
+				between(w)
+				w.do(a, refused)
+				w.do(b, required(take(0)), acked(0))
+			})
+		})
+	}
+}

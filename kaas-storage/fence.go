@@ -1,0 +1,71 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/claim"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// fenceTries is more than the takeovers and deleters that can be at work on one partition.
+const fenceTries = 16
+
+// FencePartition stops the leader of the partition under parent, and any takeover that has made its
+// claim, without becoming the leader. They acknowledge nothing more once it returns nil. If the
+// partition is bound to a journal in the volume's root, that journal is fenced too.
+//
+// The records are neither read nor changed, so the log may be damaged. A partition that has moved or
+// is gone has no leader here. The call leaves what an interrupted takeover leaves, a claim that
+// nobody uses, so it can be repeated, and a later takeover finds the whole log.
+func (v *Volume) FencePartition(parent vfs.Dir, name string) error {
+	for try := 1; ; try++ {
+		err := fenceOnce(v.core, parent, name)
+		if _, moved := errors.AsType[*MovedError](err); moved || err == nil {
+			return nil
+		}
+		// Each of these errors can come from another process that changes the directory meanwhile.
+		again := errors.Is(err, ErrFenced) || errors.Is(err, ErrDeleted) || logdir.IsGone(err)
+		if !again || try == fenceTries {
+			return fmt.Errorf("fence partition: %w", err)
+		}
+	}
+}
+
+func fenceOnce(v *volume.Volume, parent vfs.Dir, name string) error {
+	dir, err := parent.OpenDir(name)
+	if logdir.IsGone(err) {
+		return syncRemoval(parent) // the process that removed it may not have synced yet
+	}
+	if err != nil {
+		return &StorageError{Op: "open", Path: parent.Path() + "/" + name, Err: err}
+	}
+	defer dir.Close()
+	names, err := outclaim(v, dir)
+	if errors.Is(err, ErrDeleted) {
+		// The deleter has the highest claim, but it may not have removed the others yet.
+		names, err = removeOtherClaims(dir)
+	}
+	if err != nil {
+		return err
+	}
+	return fenceBoundJournal(v, dir, names)
+}
+
+// outclaim takes the first two steps of a takeover, and returns the listing that follows them.
+func outclaim(v *volume.Volume, dir vfs.Dir) (*logdir.Listing, error) {
+	const withoutManifest = true // a leader can outlive the loss of its manifest
+	var c *claim.Claim
+	err := v.RetryWhenFull(func() (err error) {
+		c, err = claim.Make(dir, 0, withoutManifest)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	c.OnUnnoticed = v.NoteNotFencing
+	return c.FenceLowerEpochs()
+}
