@@ -27,6 +27,7 @@ type overload struct {
 
 func overloads() []overload {
 	type run = overloadRun
+	follower, controller := (*run).follower, (*run).controller
 	cleaner := []string{"log.cleaner.backoff.ms=1000"}
 	limited := append([]string{"log.cleaner.io.max.bytes.per.second=2097152"}, cleaner...)
 	uneven := []string{"kaas.balance.min.bytes.per.second=-1"}
@@ -40,10 +41,11 @@ func overloads() []overload {
 		{name: "cleaner-drain", title: "its broker stops meanwhile", run: (*run).drainCleaner, bulkSeconds: 2, settings: limited},
 		{name: "move", title: "move of 3 GB to another volume", run: (*run).move, bulkSeconds: 150, settings: []string{"kaas.log.dirs=second={mount}/second:reserved"}},
 		{name: "upload", title: "upload of 6 GB", run: (*run).upload, bulkSeconds: 300, settings: tiered},
-		{name: "kill-short", title: "kill at 20 MB/s in 100 partitions, short tails", run: killAt(0.2, largeBatch, 0), speed: 100, settings: uneven},
-		{name: "kill-long", title: "the same after 7 MiB for each partition", run: killAt(0.2, largeBatch, fullTail), speed: 100, settings: uneven},
-		{name: "kill-large", title: "kill at 7 MB/s in 100 partitions, large batches", run: killAt(0.35, largeBatch, fullTail), settings: uneven},
-		{name: "kill-small", title: "the same with small batches", run: killAt(0.35, smallBatch, fillBytes/killedPartitions), settings: uneven},
+		{name: "kill-short", title: "kill at 20 MB/s in 100 partitions, short tails", run: killAt(follower, 0.2, largeBatch, 0), speed: 100, settings: uneven},
+		{name: "kill-long", title: "the same after 7 MiB for each partition", run: killAt(follower, 0.2, largeBatch, fullTail), speed: 100, settings: uneven},
+		{name: "kill-controller", title: "the same for the active controller", run: killAt(controller, 0.2, largeBatch, fullTail), speed: 100, settings: uneven},
+		{name: "kill-large", title: "kill at 7 MB/s in 100 partitions, large batches", run: killAt(follower, 0.35, largeBatch, fullTail), settings: uneven},
+		{name: "kill-small", title: "the same with small batches", run: killAt(follower, 0.35, smallBatch, fillBytes/killedPartitions), settings: uneven},
 		{name: "flood", title: "flood of large batches", run: (*run).flood},
 		{name: "flood-5", title: "flood of large batches", run: (*run).flood, speed: 5},
 		{name: "flood-java", title: "flood of default Java producers with keys", run: (*run).floodFromJava},

@@ -15,11 +15,14 @@ const (
 	killedPartitions = 100
 )
 
+// chooser returns the node id of a broker.
+type chooser func(*overloadRun) (int, error)
+
 // killAt kills a broker that alone receives a share of the bandwidth, in batches of a size. Each of
 // its partitions has received so many bytes before.
-func killAt(share float64, size int, each int64) func(*overloadRun, context.Context) error {
+func killAt(choose chooser, share float64, size int, each int64) func(*overloadRun, context.Context) error {
 	return func(r *overloadRun, ctx context.Context) error {
-		victim, f, err := r.feedOneBroker(ctx, size)
+		victim, f, err := r.feedOneBroker(ctx, choose, size)
 		if err != nil {
 			return err
 		}
@@ -48,13 +51,12 @@ func killAt(share float64, size int, each int64) func(*overloadRun, context.Cont
 	}
 }
 
-// feedOneBroker creates heavyTopic, and a feed for the partitions of a broker that is not the
-// active controller.
-func (r *overloadRun) feedOneBroker(ctx context.Context, size int) (node int, f *feed, err error) {
+// feedOneBroker creates heavyTopic, and a feed for the partitions of one broker.
+func (r *overloadRun) feedOneBroker(ctx context.Context, choose chooser, size int) (node int, f *feed, err error) {
 	if err := r.cluster.createTopics(ctx, []string{heavyTopic}, clusterSize*killedPartitions); err != nil {
 		return 0, nil, err
 	}
-	if node, err = r.follower(); err != nil {
+	if node, err = choose(r); err != nil {
 		return 0, nil, err
 	}
 	leaders, err := r.cluster.leaders(r.cluster.brokers[0], []string{heavyTopic})

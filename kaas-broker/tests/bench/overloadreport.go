@@ -81,6 +81,7 @@ func overloadTargets() (targets []filerTarget) {
 	add(filerTarget{what: "MiB/s, at least", figure: cleanerRate, limit: 1.6, lower: true}, "cleaner-limit")
 	add(filerTarget{what: "s", figure: seconds, limit: 1, refServer: nameBaseline}, "cleaner-drain")
 	add(filerTarget{what: "s", figure: seconds, limit: 2, refWorkload: "kill-short", refServer: nameKaas}, "kill-long")
+	add(filerTarget{what: "s", figure: seconds, limit: 1, slack: 1, refWorkload: "kill-long", refServer: nameKaas}, "kill-controller")
 	add(filerTarget{what: "MB that the failover moved", figure: moved, limit: 0.15, refServer: nameBaseline}, "kill-large")
 	add(filerTarget{what: "calls/s before", figure: callsBefore, limit: 1.5, refServer: nameBaseline}, "kill-large")
 	add(filerTarget{what: "MiB that a survivor read", figure: scanned, limit: 40}, "kill-small")
