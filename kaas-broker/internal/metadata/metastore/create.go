@@ -1,6 +1,7 @@
 package metastore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -174,13 +176,17 @@ func (s *Store) makeLive(ctx context.Context, rows []*assignment.Topic) map[uuid
 func (s *Store) makeDirectories(ctx context.Context, rows []*assignment.Topic) map[uuid.UUID]error {
 	failed := map[uuid.UUID]error{}
 	all := make([]building, len(rows))
+	dirs := make([]topicdir.Topic, len(rows))
 	for i, row := range rows {
-		all[i] = building{Topic: dirsOf(row), volumes: make([]string, len(row.Partitions)), following: row.Mirror.Follows(), floor: row.EpochFloor}
+		dirs[i] = dirsOf(row)
+		all[i] = building{Topic: dirs[i], volumes: make([]string, len(row.Partitions)), following: row.Mirror.Follows(), floor: row.EpochFloor}
 		for n := range row.Partitions {
 			all[i].volumes[n] = row.Partitions[n].Home().Volume
 		}
 	}
+	unfenced := s.fenceDeleted(ctx, dirs...)
 	for i, err := range s.build(ctx, all) {
+		err = cmp.Or(err, unfenced[i])
 		if errors.Is(err, vfs.ErrName) {
 			err = fmt.Errorf("%w: the volume ignores case, and has %s in another spelling", ErrCollision, rows[i].Name)
 		}

@@ -153,6 +153,10 @@ func (s *Store) putInService(ctx context.Context, r returning) error {
 			return err
 		}
 	}
+	if err := s.fenceDeleted(ctx, topicdir.Topic{Name: r.name, ID: r.id})[0]; err != nil {
+		return err
+	}
+	s.fenced.Delete(r.id) // It is about to have leaders again.
 	if err := s.changeOrResume(ctx, r.put, func(ctx context.Context) { s.notify(); evict(ctx) }); err != nil {
 		return err
 	}

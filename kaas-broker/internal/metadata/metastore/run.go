@@ -261,6 +261,7 @@ func (s *Store) forgetRows(ctx context.Context, cleared []*assignment.Topic) {
 			}
 			draft.Remove(t.ID)
 			s.floored.Delete(t.ID)
+			s.fenced.Delete(t.ID)
 			s.forgotten.Delete(t.ID)
 			s.left.Delete(t.ID)
 			s.purges.done.Delete(t.ID)

@@ -106,6 +106,8 @@ type Store struct {
 	byteLimits map[string]seenLimit
 	// floored are the deleted topics whose epochs are below the floor.
 	floored sync.Map
+	// fenced are the deleted topics whose leaders have been fenced.
+	fenced sync.Map
 	// guessed are the unreadable volumes whose epochs are below the floor.
 	guessed sync.Map
 	// forgotten are deleted topics that Options.Forget has forgotten.

@@ -1,0 +1,70 @@
+package metastore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
+)
+
+// unbindTimeout is how long the leaders of a deleted topic may take to close it before they are
+// fenced. Fencing a partition that is still bound also interrupts the others of its journal.
+const unbindTimeout = 2 * time.Second
+
+// fenceDeleted fences the leaders of the deleted topics that had the name of one of the successors.
+// It must succeed before a successor is served. A broker that is cut off or frozen does not hear of
+// a deletion, and would acknowledge records that clients mean for the successor. It cannot take the
+// partitions back, because each takeover checks the newest assignment.
+//
+// The result has one error for each successor.
+func (s *Store) fenceDeleted(ctx context.Context, successors ...topicdir.Topic) []error {
+	successorOf := make(map[string]int, len(successors))
+	for i, t := range successors {
+		successorOf[t.Name] = i
+	}
+	var deleted []*assignment.Topic
+	for _, t := range s.options.Ledger.Current().Topics() {
+		i, reused := successorOf[t.Name]
+		if !reused || t.ID == successors[i].ID || !isDeleted(t) || !t.Cleared.IsZero() {
+			continue
+		}
+		if _, done := s.fenced.Load(t.ID); !done {
+			deleted = append(deleted, t)
+		}
+	}
+	unbinding, cancel := context.WithTimeout(ctx, unbindTimeout)
+	defer cancel()
+	inTurns(len(deleted), func(i int) { _ = s.abandon(unbinding, deleted[i].ID) })
+
+	failures := make([]error, len(deleted))
+	inTurns(len(deleted), func(i int) { failures[i] = s.fence(ctx, deleted[i]) })
+	errs := make([]error, len(successors))
+	for n, t := range deleted {
+		i := successorOf[t.Name]
+		errs[i] = cmp.Or(errs[i], failures[n])
+	}
+	return errs
+}
+
+// fence looks on all volumes, because the row may not show a partition's last move. It leaves out
+// an offline volume, whose loss must not block the names of its topics.
+func (s *Store) fence(ctx context.Context, t *assignment.Topic) error {
+	errs := s.onEach(ctx, s.memberNames(), func(_ string, v *storage.Volume) error {
+		return topicdir.Fence(ctx, v, dirsOf(t))
+	})
+	if cmp.Or(errs...) == nil {
+		s.fenced.Store(t.ID, true)
+	}
+	errs = slices.DeleteFunc(errs, func(err error) bool { return errors.Is(err, volumes.ErrOffline) })
+	if err := cmp.Or(errs...); err != nil {
+		return fmt.Errorf("stop the leaders of a deleted topic of that name: %w", err)
+	}
+	return nil
+}
