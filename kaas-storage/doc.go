@@ -57,4 +57,22 @@
 // leader takes over, or when a file operation fails or hangs ([Partition.Done], [Partition.Err]). In
 // any case, close it with [Partition.Handover] or [Partition.Abandon]. The directory can then be
 // taken over again. [OpenLog] does all of it for one log, and [Engine.OpenLog] for each of several.
+//
+// # Terms
+//
+//   - An epoch numbers one leadership of a partition. A takeover begins a leadership, and a
+//     handover ends it cleanly.
+//   - A claim is an empty directory that a leader keeps open. The next leader fences it by removing
+//     the claim, and a claim check asks the file system whether that has happened.
+//   - A commit makes a group of consecutive appends durable, and then checks the claim.
+//   - The manifest is the file that says which segments form the log.
+//   - The recovery point is the offset below which the manifest guarantees that records and indexes
+//     are synced. A checkpoint writes a manifest to advance it.
+//   - The tail is the log from the recovery point on, which a takeover verifies and copies.
+//   - A journal lets the small commits of many partitions share one sync. A partition is bound
+//     while its manifest names a journal.
+//   - A volume is a file system that stores partitions. A permit is a place in the semaphore that
+//     bounds its blocking file calls.
+//   - A mirror copies a source's log at the same offsets, and a filler is an empty batch that
+//     stands for a gap in those offsets.
 package storage

@@ -14,6 +14,22 @@
 // controller, and the claim's epoch is the controller epoch. Heartbeats only decide when a broker
 // claims, so a false suspicion costs a controller failover and nothing else.
 //
+// The package uses these terms:
+//
+//   - An incarnation numbers the processes of one node id; a higher one replaces a lower one.
+//   - A beat is one renewal of a heartbeat. A heartbeat is still if another broker's has changed
+//     three times since it last did.
+//   - A broker is reached if clients have reached it lately, and otherwise alone.
+//   - A view is the result of one listing of the heartbeats and the claims.
+//   - An attempt is a claim and, if that succeeds, the term that follows: one broker's time as
+//     controller, under one epoch. A controller resigns when it ends its term itself.
+//   - A turn is the time that a broker waits for each broker that may claim before it; see vacancy.
+//   - A session is a broker's connection to the controller, and a reset is its close without
+//     warning.
+//   - A probe asks the controller over the network whether it is still active. A refusal is a
+//     connection that its port has refused.
+//   - A lane runs the file calls of one loop, one at a time and with a deadline.
+//
 // Each broker runs one Election for its whole lifetime. It calls Options.Serve whenever the broker
 // becomes the active controller.
 //

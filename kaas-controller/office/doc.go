@@ -18,6 +18,17 @@
 //   - A drain moves the partitions of a broker away, a few at a time.
 //   - An overloaded broker sheds partitions: some of them move to brokers with less load.
 //   - A pinned partition stays with the broker that an administrator has chosen.
+//   - The assignment has the brokers, and the actual and the assigned leader of each partition. The
+//     ledger stores it, and a plan is one pass that decides those leaders.
+//   - A table is the partitions of one topic, or the slots, during a plan.
+//   - A session carries one broker's reports to the controller, and the assignments back.
+//   - A directory heartbeat, or sign, is a broker's heartbeat in the cluster directory.
+//   - A term is the time of one controller, under one epoch.
+//   - A loss is the time that a broker has recently spent on waits and errors, and its evidence is
+//     its reported losses. A link is its connection to another broker.
+//   - A suspect has clearly higher losses than another broker, or is an end of a bad link.
+//   - A broker is blocked on a volume that it cannot write to while another broker can.
+//   - A backoff keeps a broker a standby for a while after a fault or repeated failures.
 //
 // This package never creates, changes or deletes a topic.
 package office

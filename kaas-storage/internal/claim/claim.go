@@ -1,5 +1,3 @@
-// Package claim fences the leaders of a partition. It makes, checks and removes claims, and tests
-// that a file system supports them.
 package claim
 
 import (

@@ -1,5 +1,3 @@
-// Package manifest defines the stored state of a partition, and finds the local and remote segments
-// that form its log.
 package manifest
 
 import (

@@ -1,7 +1,3 @@
-// Package pace has small control loops that learn from the times of earlier file calls: whether a
-// commit waits for more batches, whether commits overlap, and how large a piece of a transfer is. It
-// also limits rates. It affects only latency and the number of calls, so every decision is safe.
-// Package bandwidth decides when a transfer may begin.
 package pace
 
 import (

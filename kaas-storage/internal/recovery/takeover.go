@@ -1,5 +1,3 @@
-// Package recovery reads what earlier leaders have left, in order to take a log over, verify it,
-// repair it or restore it. It needs no running partition.
 package recovery
 
 import (

@@ -1,5 +1,3 @@
-// Package volume has the state that the partitions on one file system share: its identity, clock,
-// free space, reserve and permits for file calls.
 package volume
 
 import (

@@ -21,6 +21,19 @@
 //   - A refused volume has been taken out of service as unsafe, for example because it does not
 //     fence. Unlike other offline volumes, it does not come back while the process runs.
 //   - The plan says which broker of a cluster should lead each partition; see Plan.
+//   - An entry is the manager's state of one partition or slot, and its place is what the catalog
+//     or the configuration says of it.
+//   - A leadership is one period in which this broker leads a partition, under one epoch. A renewal
+//     hands the partition over and takes it again, to get a new epoch.
+//   - To abandon a partition is to close it without a handover.
+//   - A partition is busy if it had a steady load before its leader failed, or if a producer waits
+//     for it. The throttle limits the takeovers of idle partitions during a failover.
+//   - A turn is a group of expensive handovers that begin together; see handoverQueue.
+//   - A line is where partitions wait to move to one volume.
+//   - Orphans are the former directories of a moved partition. A sweep removes them, and the
+//     remains of failed moves.
+//   - A bound partition may have records that are durable only in a shared journal.
+//   - A volume's stamp is its identity file.
 //
 // Life cycle: New, Run until its context ends, Shutdown or Close. A Manager is safe for concurrent
 // use.
