@@ -59,8 +59,8 @@ func (l *Log) snapshot(ctx context.Context, dir string) error {
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	// The name is cut at 200 characters, to leave room for the suffix in a file name.
-	temporary := fmt.Sprintf(".%.200s.%s.tmp", name, rand.Text())
+	// The name is cut at 50 characters, which are at most 200 bytes, to leave room for the suffix.
+	temporary := fmt.Sprintf(".%.50s.%s.tmp", name, rand.Text())
 	if err = l.linkInto(ctx, parent, temporary); err == nil {
 		err = parent.Rename(temporary, name)
 	}

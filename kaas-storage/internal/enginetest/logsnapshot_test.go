@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -77,6 +78,15 @@ func TestLogSnapshotSurvivesAPowerCutWholeOrNotAtAll(t *testing.T) {
 		if _, err := cut.OpenDir("backups/monday"); !errors.Is(err, fs.ErrNotExist) {
 			expectLines(t, "snapshot", valuesOfLog(t, cut, "backups/monday"), values)
 		}
+	}
+}
+
+func TestLogSnapshotTakesTheLongestName(t *testing.T) {
+	disk := vfs.NewMem(0)
+	log, values := logOfThree(t, disk)
+	for _, name := range []string{strings.Repeat("n", 255), strings.Repeat("€", 85)} {
+		must.Succeed(t, log.Snapshot(t.Context(), name))
+		expectLines(t, "snapshot", valuesOfLog(t, disk, name), values)
 	}
 }
 
