@@ -23,18 +23,18 @@ type commitGroup struct {
 	bytes    int64
 	records  int64
 	end      int64 // the offset after the last record
-	sync     bool  // a sync is asked for whatever FlushMessages says
-	started  bool  // the committer has taken it: it takes no more appends
+	sync     bool  // an append has asked for a sync, whatever FlushMessages says
+	started  bool  // the committer has begun its commit, so no append may join
 
-	writeThrough bool // see AppendOptions
+	writeThrough bool // an append has set AppendOptions.WriteThrough
 
 	expected int           // the batches that committer.awaitBurst waits for; 0 if it does not
 	grown    chan struct{} // closed when the group has them
 
 	// Only the committer's writer changes these.
-	inSegment bool // it is written
-	refused   bool // the last attempt to write it has failed
-	newFile   bool // an attempt to write it has made the segment's file
+	inSegment bool // the group is written to its segment
+	refused   bool // the last attempt to write it has failed; see committer.mayWriteAgain
+	newFile   bool // its segment had no file at an attempt, so the directory needs a sync
 
 	written milestone // see Ticket.WaitWritten
 	durable milestone // see Ticket.WaitDurable
@@ -66,7 +66,8 @@ func (g *commitGroup) forget() {
 	clear(g.first[:])
 }
 
-// finish wakes all waiters of the group.
+// finish wakes all waiters of the group with err. A milestone that is already reached keeps its
+// result.
 func (g *commitGroup) finish(err error) {
 	g.written.reach(err)
 	g.durable.reach(err)
@@ -78,7 +79,7 @@ type milestone struct {
 
 	mu      sync.Mutex
 	err     error
-	waiting chan struct{} // made by the first who waits
+	waiting chan struct{} // made by the first waiter, and closed by reach
 }
 
 // reach wakes every waiter. Only the first call counts.

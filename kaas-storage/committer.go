@@ -28,6 +28,10 @@ const maxGroup = 4 << 20
 //
 // Then the group is published: the high watermark passes it, and its producers wake up.
 //
+// A direct commit syncs the segment itself. A journaled one leaves the segment unsynced, and its
+// bytes may even stay in a write buffer of this process for a while; see
+// JournalOptions.BufferBytes.
+//
 // These are the invariants:
 //
 //   - A commit's claim check begins after its sync has ended. A new leader removes the claim before it
@@ -57,7 +61,7 @@ type committer struct {
 
 	// Guarded by Partition.mu.
 	groups    []*commitGroup // not yet published, oldest first
-	inFlight  []*commit      // the commits of the first groups, or one commit without a group
+	inFlight  []*commit // the commits of the first groups, or one that only syncs
 	writing   bool           // there is a writer
 	unsynced  unsynced
 	synced    int64 // the offset after the last synced and checked record
@@ -148,7 +152,8 @@ func (c *committer) groupOfLocked(offset int64) *commitGroup {
 	return nil
 }
 
-// openLocked reports whether commits may begin and be published.
+// openLocked reports whether commits may begin and be published. They may not after the leadership
+// has ended, or while it is suspended: a commit has found no space, and only reads are served.
 func (c *committer) openLocked() bool { return c.p.err == nil && c.p.suspended.err == nil }
 
 // idleLocked reports whether no commit is under way, or none can be published any more.
@@ -170,6 +175,7 @@ func (c *committer) startLocked() {
 // up for the second stage of each commit. It returns if another goroutine has taken the role
 // meanwhile.
 func (c *committer) run() {
+	// After a lazy takeover, the manifest of this epoch must be written before its first record.
 	if err := c.p.completion.await(c.p.engine.ctx); err != nil {
 		c.p.fail(err)
 		return
@@ -212,7 +218,8 @@ func (c *committer) begin() *commit {
 	if next.group != nil {
 		next.group.started = true
 	}
-	// The journal counts partitions, not commits: see chooseLocked.
+	// committing counts the partitions that have commits in flight, so only the first commit adds
+	// to it. From that count, chooseLocked learns whether the journal would save calls.
 	if len(c.inFlight) == 0 && next.journal != nil {
 		next.journal.committing.Add(1)
 	}
@@ -235,6 +242,7 @@ func (c *committer) finish(stored *commit) (writer bool) {
 	mu.Unlock()
 
 	durable, err := c.confirm(stored)
+	// The commit gives up its share of the volume's bandwidth.
 	c.leaveWindow(stored, durable)
 	if err != nil {
 		if logdir.IsFull(err) {
@@ -282,11 +290,15 @@ func (c *committer) dropInFlightLocked(count int) {
 	c.inFlight = slices.Delete(c.inFlight, 0, count)
 }
 
-// fail ends every commit in flight, and the leadership unless the partition can be suspended.
+// fail ends every commit in flight. It also ends the leadership, unless the error is a lack of
+// space and Partition.suspend can keep serving reads.
 func (c *committer) fail(err error) {
 	if c.p.suspend(err) {
 		return
 	}
+	// A file may be missing because the next leader has removed it, and Explain then returns
+	// ErrFenced. If a file is missing although the claim exists, the checkpointer records how far
+	// the log was durable.
 	err = c.p.claim.Explain(err)
 	if logdir.IsGone(err) {
 		c.p.checkpointer.noteRemovalInCommit()
@@ -344,7 +356,7 @@ func (c *committer) finishSyncWaitsLocked(err error) {
 // failLocked fails every group that is not published, and every wait for a sync.
 func (c *committer) failLocked(err error) {
 	for _, g := range c.groups {
-		c.p.volume.Space.Written.Add(g.bytes)
+		c.p.volume.Space.Written.Add(g.bytes) // they no longer count as writes under way
 		g.finish(err)
 	}
 	c.groups = nil

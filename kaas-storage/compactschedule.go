@@ -26,10 +26,11 @@ type compactionLimits struct {
 // its own, so that a volume that hangs does not stop compaction on the others.
 //
 // A pass is one call of Engine.compactDue, which looks at every partition of the volume and
-// compacts those that are due, one after another.
+// compacts those that are due, one after another. A compaction on request (Partition.compactNow)
+// runs outside a pass, so token is needed besides passing.
 type compactions struct {
 	token   chan struct{} // a lock of capacity 1, held by the running compaction
-	passing atomic.Bool   // a pass is under way; its goroutine owns the rest
+	passing atomic.Bool   // a pass is under way; its goroutine owns last and failing
 	last    time.Time     // when the last pass ended
 	failing map[*Partition]compactionFailure
 }
@@ -74,7 +75,7 @@ func (e *Engine) compactIfDue(c *compactions, partitions []*Partition) {
 }
 
 // compactDue makes one pass. It compacts each partition that is worth it, in descending order of
-// their dirty ratios.
+// their dirty ratios. That ratio is the share of bytes that no compaction has seen.
 func (e *Engine) compactDue(c *compactions, partitions []*Partition) {
 	type due struct {
 		partition *Partition
@@ -164,8 +165,9 @@ func (c *compactions) forgetFailures(partitions []*Partition) {
 	}
 }
 
-// worthCompacting returns the candidate, and whether its dirty ratio is above
-// Config.MinCleanableDirtyRatio or one of its inputs is overdue (Kafka's LogToClean).
+// worthCompacting returns the candidate, which is the segments that may be compacted. The bool
+// reports whether its dirty ratio is above Config.MinCleanableDirtyRatio, or a dirty segment is
+// older than Config.MaxCompactionLag (Kafka's LogToClean).
 func (p *Partition) worthCompacting(now time.Time) (compactionCandidate, bool, error) {
 	config := p.Config()
 	c, err := p.compactable(now)

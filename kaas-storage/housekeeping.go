@@ -1,5 +1,12 @@
 package storage
 
+// This file has the engine's periodic work, in two parts:
+//
+//   - For each partition, tendPartitions starts a checkpoint if it is idle, closes unused files,
+//     checks that the active segment still exists, and starts retention and tiering.
+//   - For each volume, refresh measures the free space and acts on it. A volume in memory can also
+//     be relieved, which drops old segments before their retention time.
+
 import (
 	"cmp"
 	"errors"
@@ -15,8 +22,9 @@ const (
 	// shortTail is the size in bytes below which the tail of an idle partition may wait for
 	// Options.CheckpointAfter. A takeover copies that much with one read and one write.
 	shortTail = 1 << 20
-	// lateCheckpoints is how many checkpoints that save a takeover little may begin in a second:
-	// see startIfIdle. They need a limit because partitions often fall idle together.
+	// lateCheckpoints is how many late checkpoints may begin in a second. Those are the ones that
+	// save a takeover little; see startIfIdle. They need a limit because partitions often fall idle
+	// together.
 	lateCheckpoints = 8
 )
 
@@ -28,9 +36,10 @@ func (e *Engine) tendPartitions(partitions recency, retain bool) {
 	if (open > 0 && len(partitions) > open) || e.options.CheckpointEarly {
 		partitions.sort()
 	}
-	// After a sort, the most recently appended to come first, so they keep their files open.
-	// The loop runs backward, so that the one that has been idle longest gets its checkpoint first.
-	// It is the least likely to get a new tail soon.
+	// After a sort, the partitions with the latest appends come first, and the first
+	// MaxOpenPartitions keep their files open. The loop runs backward, so that the partition that
+	// has been idle longest gets its checkpoint first. It is the least likely to get a new tail
+	// soon.
 	for i, p := range slices.Backward(partitions) {
 		if p.checkpointer.startIfIdle(checkpoints > 0) {
 			checkpoints--
@@ -131,8 +140,9 @@ func (p *Partition) closeIdle(segments []*segment.Segment, directory bool) {
 // the active segment's file. Writes to a removed file succeed, so no commit would notice. If the
 // file is gone, it starts a checkpoint, whose checkFiles handles the loss.
 func (c *checkpointer) checkActiveIfDueLocked(idle bool) {
-	// The checkpoint of an idle partition checks its files anyway, so its wait keeps starting over.
-	// The exception is a partition whose large manifest postpones that checkpoint.
+	// The checkpoint of an idle partition checks its files anyway, so the interval keeps starting
+	// over while the partition is idle. The exception is a partition whose large manifest postpones
+	// that checkpoint.
 	if (idle && !c.outweighsTailLocked()) || c.dirty.verified.IsZero() {
 		c.dirty.verified = time.Now()
 	}
@@ -206,8 +216,10 @@ func newVolumeUpkeep(relieve bool) *volumeUpkeep {
 // logInterval is the least time between two lines of the log about a volume that fails.
 const logInterval = time.Minute
 
-// refresh measures a volume's free space and time, and acts on the result: it frees memory,
-// shortens tails, and ends suspended leaderships whose takeover now fits.
+// refresh measures a volume's free space and time, and acts on the result. It relieves a volume in
+// memory, and starts checkpoints for tails that a takeover might lack the space to copy. It also
+// ends the leaderships that only serve reads since a commit found no space, once their takeover
+// fits.
 func (e *Engine) refresh(v *volume.Volume, u *volumeUpkeep, partitions []*Partition) {
 	countTails(&v.Space, partitions)
 	if err := errors.Join(v.Refresh(), v.RefreshClock()); err != nil && time.Since(u.loggedFailure) >= logInterval {
@@ -276,7 +288,8 @@ func (e *Engine) relieve(v *volume.Volume, partitions []*Partition) {
 			return
 		}
 		if p := c.partition; p.Config().Remote.Enabled || p.tier.current().InUse {
-			// A tiered log loses no record: its next pass uploads the file, and then removes it.
+			// A tiered log loses no record. tier.pressure asks its next pass to upload the file,
+			// and then to remove it.
 			p.tier.pressure.Store(max(p.tier.pressure.Load(), c.end))
 			// The file counts as freed only if that upload can be expected to happen.
 			if p.config.Load().uploads() && p.tier.ownsStore() && e.RemoteError() == nil {

@@ -20,9 +20,9 @@ type TakeOptions struct {
 	// Essential lets the partition append and compact on a full volume, down to a hard margin. It
 	// is for small logs that consumers need, such as those of committed offsets.
 	Essential bool
-	// JournalRoot is the directory of Volume whose JournalDir the partition uses; "" is the
-	// volume's root. All leaders of a partition must pass the same, also while the journal is
-	// disabled.
+	// JournalRoot is the directory on Volume that contains the JournalDir of the partition's
+	// journals; "" is the volume's root. All leaders of a partition must pass the same, also while
+	// the journal is disabled.
 	JournalRoot string
 	// Path is the partition's directory, relative to JournalRoot. Without it the partition is never
 	// bound to a journal.
@@ -30,8 +30,8 @@ type TakeOptions struct {
 	// Repair makes the takeover read the whole log and repair it, discarding what is damaged: see
 	// Repair and Engine.PlanRepair. It needs free space for the damaged segments.
 	Repair bool
-	// Plan is what PlanRepair has returned, or nil. It holds the journal's copies of damaged
-	// batches, which a handover before the repair would release.
+	// Plan is what PlanRepair has returned, or nil. It has the journal's copies of damaged batches.
+	// After a handover before the repair, the journal would no longer provide them.
 	Plan *Repair
 	// Lazy lets Take return before the new leader's manifest is written, if the previous leader was
 	// killed after a checkpoint of its last record. That saves a third of the file calls before the
@@ -103,7 +103,8 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 			return nil, fmt.Errorf("take over %s: %w", o.Label, err)
 		}
 	}
-	// A takeover that is repeated on a full volume binds again, and the last result counts.
+	// recovery.Take calls Bind for the journal that the new manifest names. A takeover that is
+	// repeated on a full volume binds again, and the last result counts.
 	var bound *ownJournal
 	r.Bind = func() *manifest.JournalReference {
 		bound = nil
@@ -114,12 +115,14 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	}
 	var t *recovery.Takeover
 	began := time.Now()
+	// DisableJournal waits for endTakeover, so that it misses no partition that is being bound.
 	endTakeover := e.journals.beginTakeover()
 	o.Volume.upkeep.takeovers.Add(1)
 	defer o.Volume.upkeep.takeovers.Add(-1)
 	r.Progress = recovery.NewProgress(v)
 	r.CopyQueue = time.Duration(e.commitQueue.Load())
 	dir.OnCall = r.Progress.Step
+	// take is the takeover itself; recovery.Take describes its steps.
 	take := func() error {
 		err := v.RetryWhenFull(func() (err error) {
 			if err := v.CheckFencing(); err != nil {
@@ -129,11 +132,12 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 			return err
 		})
 		if err == nil {
-			dir.ReopenThrough(t.Claim)
+			dir.ReopenThrough(t.Claim) // the directory may now be closed while it is unused
 		}
 		return err
 	}
-	// If a file call hangs, Take returns first, and discard runs when that call has ended.
+	// discard cleans up after a failure. If a file call hangs, Take returns first, and discard runs
+	// when that call has ended.
 	discard := func() {
 		if t != nil {
 			t.Close()
@@ -189,7 +193,8 @@ func (e *Engine) runTakeover(ctx context.Context, o *TakeOptions, progress *reco
 	})
 }
 
-// adopt registers a partition, and begins to remove what earlier leaders left.
+// adopt registers a partition, and begins to remove what earlier leaders left: the files in
+// garbage, and the ends of the segments in dead, which the takeover has copied.
 func (e *Engine) adopt(p *Partition, garbage []string, dead []recovery.DeadTail) error {
 	e.mu.Lock()
 	if e.closed {
@@ -199,10 +204,12 @@ func (e *Engine) adopt(p *Partition, garbage []string, dead []recovery.DeadTail)
 		return fmt.Errorf("take over %s: engine: %w", p.label, ErrClosed)
 	}
 	e.partitions[p] = struct{}{}
-	e.roster = nil
+	e.roster = nil // the cached lists of partitions are outdated
 	e.mu.Unlock()
 	if len(garbage)+len(dead) > 0 || p.completion.isPending() {
-		// An older manifest may still exist, which turns the write buffer off for now.
+		// An older manifest may still exist, and would count again if this leader's were lost. To
+		// make that detectable, the first records bypass the write buffer; see
+		// committer.needsEvidence.
 		p.committer.needsEvidence.Store(true)
 		// If the leadership has already ended, the next leader removes the garbage.
 		_ = p.spawn(func() { p.remover.removeInheritedGarbage(garbage, dead) })
@@ -283,6 +290,8 @@ func (e *Engine) findStoredLog(ctx context.Context, dir vfs.Dir, o TakeOptions, 
 		return err
 	}
 	owner := e.remote.options.Owner
+	// A store without any segment of the log may not be the log's store, unless this process is
+	// known to own its objects. The repair then fails, and does not rebuild the log without them.
 	mayBeWrongStore := func() bool { return o.Config.Remote.Enabled && owner != nil && !owner() }
 	if err := r.ReadStoredLog(ctx, store, o.RemotePrefix, mayBeWrongStore); err != nil {
 		closeDir()

@@ -1,5 +1,16 @@
 package storage
 
+// This file serves the records that only the remote store has, in two ways:
+//
+//   - Reads by offset (read) use only the cache, and never wait for the store.
+//   - Lookups by time (firstSince, raiseNewest) wait for the store. They narrow the search by the
+//     timestamps of runs, then of segments, and then of blocks.
+//
+// A block is the consecutive batches of a remote segment that are downloaded and cached together. A
+// pin keeps a block in the cache. Entry.Release ends the pin, and its argument says whether the
+// block was consumed, so that the cache need not protect it from eviction any longer. For views and
+// runs, see tiering.
+
 import (
 	"cmp"
 	"context"
@@ -65,14 +76,15 @@ func (r *remoteReader) read(offset int64, o ReadOptions) (section *Section, next
 		}
 		return nil, 0, err
 	}
-	// All responses share one limit, or a few stalled consumers would pin the whole cache. Only the first
-	// block of a response is exempt, so that every consumer makes progress.
+	// All responses share one limit, or a few stalled consumers would pin the whole cache. Only the
+	// first block of a response, for which o.Pinned is 0, is exempt, so that every consumer makes
+	// progress.
 	shared := r.p.engine.remote
 	data := blockOf(first).from(offset)
 	pinLimit := shared.options.CacheBytes / 4
 	pinnable := pinLimit - max(o.Pinned, shared.pinned.Load())
 	switch {
-	case len(data) == 0:
+	case len(data) == 0: // the block has no batch from offset on
 		first.Release(false)
 		return nil, first.End, nil
 	case o.Pinned > 0 && first.Size > pinnable:
@@ -91,6 +103,7 @@ func (r *remoteReader) read(offset int64, o ReadOptions) (section *Section, next
 		for _, e := range s.blocks {
 			e.MarkRead()
 		}
+		// The loader learns how far this reader has come, and may load the next blocks ahead.
 		r.p.loader.streams.ReadRemote(first.First, s.end(), s.pinned, r.fillWindow)
 	}
 	shared.pinned.Add(s.pinned)
@@ -119,8 +132,8 @@ func (r *remoteSection) extend(cached *rangecache.Set, remaining, pinnable int64
 }
 
 // abortsContinueIn reports whether the next block knows each aborted transaction whose marker lies
-// beyond the section. After a repair it may lack such a marker. If the section included that block,
-// a consumer would skip the producer's batches up to the end of the section.
+// beyond the section. After a repair, the next block may lack such a marker. If the section
+// included that block, a consumer would skip the producer's batches up to the end of the section.
 func (r *remoteSection) abortsContinueIn(next *remoteBlock) bool {
 	for _, a := range blockOf(r.blocks[len(r.blocks)-1]).aborted {
 		if a.LastOffset >= r.end() && !slices.Contains(next.aborted, a) {
@@ -228,7 +241,8 @@ func (r *remoteReader) segmentsSince(ctx context.Context, v manifest.TierView, m
 	}
 }
 
-// firstSince is Partition.firstSince for the records that only the store has.
+// firstSince returns the first record below limit whose timestamp is at least ms, or noRecord. It
+// searches the records that only the store has.
 func (r *remoteReader) firstSince(ctx context.Context, v manifest.TierView, ms, limit int64) (TimestampOffset, error) {
 	found := noRecord
 	search := func(b batch.Batch) error {
@@ -263,8 +277,9 @@ func (r *remoteReader) firstSince(ctx context.Context, v manifest.TierView, ms, 
 	return found, nil
 }
 
-// raiseNewest raises newest to the largest timestamp of the records that only the store has. A key
-// gives only an upper bound, so the indexes of the most promising segments decide.
+// raiseNewest raises newest to the largest timestamp of the records that only the store has. The
+// timestamp in a segment's key is only an upper bound, so the indexes of the most promising
+// segments decide.
 func (r *remoteReader) raiseNewest(ctx context.Context, v manifest.TierView, newest, limit int64) (int64, error) {
 	var candidates []RemoteSegment
 	for s, err := range r.segmentsSince(ctx, v, newest+1) {
@@ -298,7 +313,8 @@ func (r *remoteReader) raiseNewest(ctx context.Context, v manifest.TierView, new
 	return newest, nil
 }
 
-// searchedBlocks returns the blocks of a segment that reads are served from.
+// searchedBlocks returns those blocks of a segment that a lookup searches. It leaves out blocks
+// below the log start, beyond the end of the run, or with offsets that the local files serve.
 func (r *remoteReader) searchedBlocks(ctx context.Context, v manifest.TierView, s RemoteSegment) ([]object.Block, error) {
 	index, err := r.indexOf(ctx, s)
 	if err != nil {

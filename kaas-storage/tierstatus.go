@@ -1,5 +1,9 @@
 package storage
 
+// This file reports the state of tiered storage: how many bytes each tier has (Tiers), how long
+// records have waited for their upload (CopyAge), and what keeps failing (RemoteError). A pass is
+// one round of a partition's background uploads and deletions; tiering defines the other terms.
+
 import (
 	"errors"
 	"slices"
@@ -23,7 +27,8 @@ type Tiers struct {
 	// and CopyLagBytes are estimates until the next pass.
 	LocalBytes, RemoteBytes int64
 	CopyLagBytes            int64 // not uploaded yet; 0 if uploads are disabled
-	// Remote means that the manifest has a RemoteState, so releases without tiered storage refuse it.
+	// Remote means that the manifest has a RemoteState, so versions of kaas without tiered storage
+	// refuse it.
 	Remote bool
 }
 
@@ -36,7 +41,8 @@ func (p *Partition) Tiers() Tiers {
 		t.TieredEnd = run.End
 		t.RemoteBytes += run.Bytes
 	}
-	// A run's size includes the segments that have expired. They end where the oldest one begins.
+	// A run's size includes the segments that have expired. Their size is the position of the
+	// oldest remaining segment in the run.
 	if oldest := p.tier.oldest.Load(); oldest != nil && len(v.Runs) > 0 && oldest.Run == v.Runs[0].ID {
 		t.RemoteBytes -= min(oldest.Position, v.Runs[0].Bytes)
 	}
@@ -85,13 +91,15 @@ func (t *tiering) positionOf(offset int64) (logPosition, error) {
 		}
 		defer s.Log.Release()
 		at.segment = s
+		// The size of the batches below offset is the position of the batch at offset.
 		at.position, err = s.Readable(file, offset, true)
 		return err
 	})
 	return at, err
 }
 
-// untieredBytes is the size of the batches that only the volume has.
+// untieredBytes is the size of the batches that only the volume has. It remembers where they begin
+// in t.boundary, from which Tiers estimates that size without reading a file.
 func (t *tiering) untieredBytes(v manifest.TierView) (int64, error) {
 	at := t.boundary.Load()
 	// The remembered position is outdated after an upload or a new log start. While the log has no
@@ -163,7 +171,7 @@ func (b *backlog) age(offset int64) time.Duration {
 
 // CopyAge returns how long the oldest record that is not uploaded has waited, or 0 if there is none
 // or uploads are disabled. Records of an earlier leader count from that leader's last upload. It
-// makes no call.
+// calls neither the volume nor the store.
 func (p *Partition) CopyAge() time.Duration {
 	if !p.config.Load().uploads() {
 		return 0
@@ -171,6 +179,7 @@ func (p *Partition) CopyAge() time.Duration {
 	return p.tier.backlog.age(p.tier.current().NextUpload())
 }
 
+// noteArrivals adds the records below the high watermark that the backlog lacks, with the time at.
 func (t *tiering) noteArrivals(at time.Time) {
 	t.backlog.add(t.current().NextUpload(), t.p.watermark.Load(), at)
 }
@@ -195,9 +204,10 @@ type readFailure struct {
 	err    error
 }
 
-// RemoteError returns why the partition's background uploads and deletions keep failing, or else why
-// a remote read has failed, or nil. A read's error ends when its offset is downloaded or deleted, or
-// five minutes after the last attempt. It takes no lock and makes no call.
+// RemoteError returns why the partition's background uploads and deletions keep failing, or else
+// why a remote read has failed, or nil. A read's error ends when its offset is downloaded or
+// deleted, or five minutes after the last attempt. It takes no lock, and calls neither the volume
+// nor the store.
 func (p *Partition) RemoteError() error {
 	v := p.tier.current()
 	if err := p.tier.passError.Load(); err != nil && (v.InUse || p.config.Load().Remote.Enabled) {
@@ -224,6 +234,7 @@ func isDamagedObject(err error) bool {
 		errors.Is(err, remote.ErrNotFound) || errors.Is(err, remote.ErrRange)
 }
 
+// clearFailure forgets a failed read whose offset has now been downloaded.
 func (r *remoteReader) clearFailure(downloaded object.Block) {
 	if f := r.failure.Load(); f != nil && downloaded.First <= f.offset && f.offset < downloaded.End {
 		r.failure.CompareAndSwap(f, nil)

@@ -19,16 +19,18 @@ const (
 	windowHangTimeout = 5 * time.Second
 )
 
-// window bounds the bytes that large commits have in flight. The limit is windowBase, plus what the
-// server completes within Commit.Queue at the measured rate.
+// window bounds the bytes that large commits have in flight. The copies of takeovers have a window
+// of their own, in which they count as commits. The limit is windowBase, plus what the server
+// completes within Commit.Queue at the measured rate.
 //
 // Partitions share the bandwidth evenly by bytes, so a small commit passes large ones. With that
 // rule alone, a large commit would wait for its own size times the number of busy partitions. In
 // plain arrival order, a small commit would wait for every large one of a flood.
 //
-// So the bytes that pass a commit never exceed those that were waiting when it arrived. Whatever the
-// sizes and the number of partitions, it waits at most twice as long as in arrival order. Only urgent
-// commits, pauses and hangs add to that.
+// So the window combines the two. Commits go by Commit.order, which gives the even shares, but the
+// bytes that pass a commit never exceed those that were waiting when it arrived (Commit.passable).
+// Whatever the sizes and the number of partitions, a commit waits at most twice as long as in
+// arrival order. Only urgent commits, pauses and hangs add to that.
 type window struct {
 	queue
 
@@ -63,7 +65,7 @@ type Commit struct {
 
 	transfer
 
-	order    int64     // window.served at which an even share would have completed it
+	order    int64     // the value of window.served at which an even share would complete it
 	passable int64     // the bytes of later commits that may still be admitted before it
 	began    time.Time // its admission
 	admitted chan struct{}
@@ -85,8 +87,8 @@ func (w *window) limit(queueTime time.Duration) int64 {
 	return windowBase + int64(queueTime.Seconds()*w.bytesPerSecond())
 }
 
-// enter queues a commit. It may begin when the channel is closed, or at once if that is nil. leave
-// must follow in any case.
+// enter queues a commit, which may begin when the returned channel is closed, or at once if the
+// channel is nil. leave must follow in any case.
 func (w *window) enter(c *Commit) (admitted <-chan struct{}) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -128,8 +130,9 @@ func (w *window) leave(c *Commit, stored bool) {
 	w.admitLocked()
 }
 
-// headroomLocked credits a fast commit with further bytes while others wait, so that the limit can
-// double with each round trip. With the measured rate alone, a burst would wait for seconds.
+// headroomLocked returns the bytes with which a fast commit is credited beyond its own while others
+// wait. They raise the measured rate, so that the limit can double with each round trip. Without
+// that credit, a burst would wait for seconds.
 func (w *window) headroomLocked(c *Commit) float64 {
 	if len(w.waiting) == 0 || w.pauses > 0 {
 		return 0
@@ -154,6 +157,7 @@ func (w *window) hasWaiting() bool {
 	return len(w.waiting) > 0
 }
 
+// admitLocked begins waiting commits until the next one does not fit, or a pause stops it.
 func (w *window) admitLocked() {
 	for len(w.waiting) > 0 {
 		next := w.nextLocked()
@@ -196,6 +200,7 @@ func (w *window) nextLocked() (next int) {
 	return next
 }
 
+// noteHangLocked is called by the queue before it stops counting the transfers in flight.
 func (w *window) noteHangLocked() { w.countTimeLocked() }
 
 // countTimeLocked adds the time since its last call to w.seconds, if commits were in flight. It

@@ -12,16 +12,17 @@ import (
 )
 
 // The owner of a journal records how many bytes of each file it has acknowledged. Without that
-// record, a file that has lost its end would look like one whose last write a crash has torn. If
-// the segments' bytes were still in write buffers when the owner was killed, no other file has the
-// lost entries.
+// record, a file that has lost its end would look like one whose last write a crash has torn. That
+// matters if the owner keeps the bytes of segments in write buffers in its memory, and so sets
+// Options.RecordLengths. After a kill of the owner, no other file then has the lost entries.
 //
 // The lengths are never synced. They survive a kill in the page cache, as an unbuffered segment
 // does. After a power cut a length may be too low or invalid, and then only fails to reveal a loss.
 //
 // The lengths file lies beside the journal, because earlier releases cannot remove a journal that
-// holds an unknown file. It has a slot for each of the latest files: the file's number and length
-// as big-endian int64, and their CRC-32C.
+// holds an unknown file. It has a slot for each of the latest lengthSlots files, chosen by the
+// file's number modulo lengthSlots. A slot has the file's number and length as big-endian int64,
+// and their CRC-32C.
 const (
 	lengthsSuffix = ".lengths"
 	lengthSlots   = 16
@@ -58,7 +59,8 @@ func (w *Writer) recordLength(c *Commit) error {
 	return nil
 }
 
-// readLengths returns the least length of a journal's files, by name. The map is not nil.
+// readLengths returns the length that each of a journal's latest files must at least have, by name.
+// Without a lengths file the map is empty, but not nil.
 func readLengths(parent vfs.Dir, journal string) (map[string]int64, error) {
 	data := make([]byte, lengthSlots*slotBytes)
 	file, err := parent.Open(journal + lengthsSuffix)

@@ -1,5 +1,9 @@
 package journal
 
+// Appends collect in one pending commit, which Writer.Run takes for its next write. The semaphore
+// Writer.capacity bounds that commit: each entry acquires its weight, which is its size up to
+// largeCommit, and takePendingLocked releases the weights of all of them.
+
 import (
 	"math"
 	"slices"
@@ -10,8 +14,7 @@ const (
 	// a sync of each one's segment would cost far more than another write of the journal.
 	maxPending = 4 << 20
 	// largeCommit is the size from which a commit does not wait for Options.Interval. An entry
-	// takes at most this much of Writer.capacity, so an Append waits only while the pending commit
-	// is large.
+	// weighs at most this much, so an Append waits only while the pending commit is large.
 	largeCommit = maxPending / 2
 	// spareFactor is how many times larger than the recent commits a buffer may be, and still be
 	// kept.
@@ -25,8 +28,8 @@ type entries struct {
 }
 
 // Append copies batches into an entry of the next commit; e.Batches is not used. source must have
-// written them to its segment. The result is nil if the journal is closed or has reached
-// Options.MaxBytes.
+// written them to its segment, or to that segment's write buffer. It returns that commit, or nil if
+// the entry is too large, or the journal is closed or has reached Options.MaxBytes.
 //
 // It waits while that commit is full, in arrival order. A full commit has at least largeCommit
 // bytes, so the wait is at most one write for each largeCommit bytes that are ahead, and one more.
@@ -57,6 +60,7 @@ func (w *Writer) Append(source Source, e Entry, batches [][]byte) *Commit {
 	c.data = appendEntry(c.data, e, batches)
 	c.ends[source] = e.End
 	c.weight += weight
+	// This tells Run not to wait for Options.Interval. Every send is under mu, so it cannot block.
 	if c.weight >= largeCommit && len(w.large) == 0 {
 		w.large <- struct{}{}
 	}

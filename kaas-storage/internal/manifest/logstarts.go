@@ -5,9 +5,10 @@ import (
 	"time"
 )
 
-// A remote segment can be kept for a delay after the log start has passed it, so that a restored
-// snapshot still finds its segments. The sweeper must then know where the log start was a delay
-// ago. So the manifest has a short history of the log start, RemoteState.LogStarts.
+// A remote segment can be kept for a delay (storage.RemoteOptions.DeleteDelay) after the log start
+// has passed it, so that a restored backup of the volume still finds its segments. To delete
+// segments, the leader must then know where the log start was a delay ago. So the manifest has a
+// short history of the log start, RemoteState.LogStarts.
 //
 // The history may err in only one direction: it may say that the log start reached an offset later
 // than it did, but never earlier. Objects are then deleted late, and never early. Dropping an entry
@@ -18,8 +19,8 @@ import (
 const (
 	// maxLogStarts bounds the entries of the history.
 	maxLogStarts = 32
-	// stepsPerDelay leaves room for two more entries: the newest that is older than the delay, and
-	// the one of the current step.
+	// stepsPerDelay is the number of steps in a delay. It leaves room for two more entries: the
+	// newest that is older than the delay, and the one of the current step.
 	stepsPerDelay = maxLogStarts - 2
 )
 
@@ -58,8 +59,9 @@ func (v TierView) LogStartRecorded() bool {
 }
 
 // RecordLogStart adds the current log start to the history. earlier and later are the readings of
-// two clocks, one of which may be wrong. The new entry gets the later time, and old entries age by
-// the earlier one, so that a wrong clock cannot shorten the delay.
+// two clocks, those of the process and of the file system, one of which may be wrong. The new entry
+// gets the later time, and old entries age by the earlier one, so that a wrong clock cannot shorten
+// the delay.
 func (v *TierView) RecordLogStart(delay time.Duration, earlier, later time.Time) {
 	if delay <= 0 {
 		v.LogStarts = nil

@@ -1,5 +1,9 @@
 package manifest
 
+// This file has the keys of remote segments, and compares a manifest with a listing of the store.
+// The comparisons serve a log whose manifest may not match the store, such as one that was restored
+// from a backup. In them, segments is a result of ListRemoteSegments.
+
 import (
 	"cmp"
 	"context"
@@ -70,9 +74,12 @@ func ListRemoteSegments(ctx context.Context, store remote.Store, prefix string) 
 	return segments, nil
 }
 
-// Lacks reports whether a restored log misses records of a remote segment. It does if it ends
-// before the segment. It also does if it has the segment's last offset from a leader after the
-// uploader: the markers of an earlier repair can have taken the offsets of those records.
+// Lacks reports whether the restored log of m misses records of a remote segment. That is so in two
+// cases:
+//
+//   - The log, which counts up to its recovery point, ends before the segment does.
+//   - The log has the segment's last offset, but from a later leader than the uploader. An earlier
+//     repair can have given the offsets of those records to its transaction markers.
 func (m *Manifest) Lacks(s RemoteSegment) bool {
 	return s.End > m.RecoveryPoint || (s.End > m.LogStart && m.LeaderEpochs.At(s.End-1) > s.Epoch)
 }
@@ -114,7 +121,8 @@ func (m *Manifest) ExpiredEnd(segments []RemoteSegment) int64 {
 	return max(m.LogStart, min(oldest.Base, m.FirstLocal()))
 }
 
-// MissingRemote returns the ranges between two offsets that no segment of the log covers.
+// MissingRemote returns the ranges between two offsets that no listed segment of the log covers.
+// Each range is its first offset and its exclusive end.
 func (m *Manifest) MissingRemote(segments []RemoteSegment, from, to int64) (gaps [][2]int64) {
 	for _, served := range m.Tiers().servedRanges(segments) {
 		base, end := served[0], served[1]

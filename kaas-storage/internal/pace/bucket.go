@@ -4,7 +4,8 @@ import "time"
 
 // Bucket is the token bucket behind all rate limits of the engine. Unlike that of x/time/rate, it
 // admits a request larger than the burst, as a debt, and can earn tokens from other things than
-// time. The zero value is full. Its owner serializes access.
+// time. The zero value is full at its first Refill, because its last refill lies far in the past.
+// Its owner serializes access.
 type Bucket struct {
 	tokens float64
 	at     time.Time // of the last refill
@@ -22,7 +23,7 @@ func (b *Bucket) Refill(perSecond, burst float64) float64 {
 	return b.tokens
 }
 
-// Earn adds tokens. The next Refill applies the burst.
+// Earn adds tokens. The next Refill cuts the balance down to the burst.
 func (b *Bucket) Earn(tokens float64) { b.tokens += tokens }
 
 // Spend takes tokens, even if the bucket has fewer.

@@ -1,5 +1,9 @@
 package recovery
 
+// This file manages the space and the bandwidth of a takeover's copy. The tail exists twice until
+// the old one is cut off, so admitCopy first reserves space for the copy. The reservation ends in
+// removeCopy if the takeover fails, and in freeReplaced if it succeeds.
+
 import (
 	"context"
 	"math"
@@ -53,15 +57,15 @@ func tailSize(dir vfs.Dir, old *manifest.Manifest, names *logdir.Listing) (size 
 	return size
 }
 
-// release lets the next copy in.
+// release ends the reservation, so that a copy that waits for space can begin.
 func (s *copySpace) release() {
 	if s.bytes > 0 {
 		s.volume.LeaveCopy(s.bytes, s.scarce)
 	}
 }
 
-// removeCopy frees what a failed takeover has written, unless its manifest may have landed: then
-// the copy is the log. What stays is garbage to the next leader.
+// removeCopy frees what a failed takeover has written, unless its manifest may have reached the
+// disk, in which case the copy is part of the log. What stays is garbage to the next leader.
 //
 // It removes only files of this takeover's epoch. Claim.FenceLowerEpochs has shown that epoch to be
 // its own, so no other manifest can name them. The claim, or a higher name, keeps the epoch from
@@ -98,9 +102,10 @@ const recentEpochs = 4
 // A dead tail below 1/tailParts of the largest possible tail is not worth the calls to cut it.
 const tailParts = 256
 
-// freeReplaced handles the space of the files that the takeover has replaced, after its manifest is
-// synced and checked. If space is scarce, it frees them at once. Otherwise it leaves that to
-// remover.removeInheritedGarbage.
+// freeReplaced handles the space of the files that the takeover has replaced, and lists the dead
+// tails that are worth cutting in t.Dead. If space is scarce and the new manifest is synced and
+// checked, it frees them at once. Otherwise it leaves that to remover.removeInheritedGarbage in
+// package storage.
 func (t *Takeover) freeReplaced(dir vfs.Dir, old *manifest.Manifest) {
 	defer t.space.release()
 	v := t.space.volume
@@ -128,6 +133,7 @@ func (t *Takeover) freeReplaced(dir vfs.Dir, old *manifest.Manifest) {
 			t.Dead = append(t.Dead, DeadTail{name.String(), c.ValidBytes, least})
 		}
 	}
+	// While a lazy takeover is incomplete, the old manifest is still in force and needs its files.
 	if !t.space.scarce || t.Incomplete {
 		return
 	}
@@ -165,7 +171,7 @@ func CutTails(dir vfs.Dir, tails []DeadTail) error {
 const smallCopy = 32 << 10
 
 // copyTurn limits the bytes that all takeovers on a file server have in flight. Dozens of tails at
-// once would delay the heartbeats of the surviving brokers.
+// once would delay the heartbeats of the surviving brokers. The result is nil if no limit applies.
 func (t *Takeover) copyTurn(ctx context.Context, o *Options) pace.Turn {
 	if o.CopyQueue <= 0 || o.Volume.Local {
 		return nil

@@ -1,5 +1,14 @@
 package volume
 
+// A takeover copies a tail, so it needs time and free space in proportion to that tail. This file
+// has three means to keep it possible and fast:
+//
+//   - Two limits make a checkpoint due, whichever a tail reaches first. LongestTail follows from
+//     the size of the reserve, and TailLimit from the free space. Package storage raises the first
+//     for a partition with a large manifest.
+//   - A budget allows checkpoints before they are due; see TakeEarlyCheckpoint.
+//   - A gate keeps concurrent copies from filling the volume; see copyGate.
+
 import (
 	"context"
 	"fmt"
@@ -16,9 +25,9 @@ import (
 // CheckpointBytes is the usual size of a tail at which a checkpoint moves the recovery point. A
 // partition's tail is the bytes after that point, which a takeover scans and copies.
 //
-// The size is a compromise. A checkpoint makes four calls that wait for the disk's journal, so half
-// the size would double the share of a busy log's time that they take. Twice the size would make
-// recovery slower.
+// The size is a compromise. A checkpoint makes four calls that wait for the file system's own
+// journal, so half the size would double the share of a busy log's time that they take. Twice the
+// size would make recovery slower.
 const CheckpointBytes = 16 << 20
 
 // LongestTail is the size of a tail at which a checkpoint is due on this volume. That is at most
@@ -35,7 +44,8 @@ func (v *Volume) LongestTail() int64 {
 func (v *Volume) reserveCoversRecords() bool { return v.reserve.size >= CheckpointBytes/4 }
 
 // TailLimit is how many bytes a partition may have after its recovery point. A takeover copies
-// them, so all tails of this process get a quarter of the free space, and one gets a sixteenth.
+// them, so all tails of this process get a quarter of the free space, and a single tail at most a
+// sixteenth. The limit is never below minTailLimit.
 func (s *Space) TailLimit() int64 {
 	bytes, _, _ := s.Left()
 	return max(bytes/4/max(s.Tails.Load(), 4), minTailLimit)
@@ -84,8 +94,9 @@ const (
 	copyOverhead = 64 << 10
 )
 
-// copyGate admits the copies of takeovers against a volume's free space. A crash leaves the copies
-// that are under way, so together they get a quarter of it. A larger one runs alone.
+// copyGate admits the copies of takeovers against a volume's free space. A crash leaves the files
+// of unfinished copies behind, so together they get only a quarter of that space. A larger one runs
+// alone.
 //
 // Copies begin in arrival order, so one waits at most until all earlier ones have ended. If small
 // copies could pass, they would keep a large one waiting for as long as takeovers arrive.
@@ -98,7 +109,9 @@ type copyGate struct {
 	changed chan struct{} // closed when one ends; nil while no takeover waits
 }
 
-// HasPlenty reports whether a takeover may copy its tail without EnterCopy.
+// HasPlenty reports whether a takeover may copy its tail without EnterCopy. After the volume has
+// refused a write, as under a quota, its reported free space proves nothing. Here and below, the
+// volume then counts as short of space.
 func (v *Volume) HasPlenty() bool {
 	free, _, _ := v.Space.Left()
 	return free >= plentyOfSpace && !v.reserve.refused.Load()
@@ -112,7 +125,8 @@ func (v *Volume) IsScarce(size int64) bool {
 	return size > free/4/defaultPermits || v.reserve.refused.Load()
 }
 
-// EnterCopy takes size bytes of the free space; LeaveCopy must follow. The caller has a permit.
+// EnterCopy waits until a copy may begin, and takes size bytes of the free space. Unless it fails,
+// LeaveCopy must follow. The caller has a permit.
 func (v *Volume) EnterCopy(ctx context.Context, size int64) error {
 	// The permit is given up during a wait and taken again afterwards, because commits must not wait
 	// for a permit behind takeovers that wait here.
@@ -184,7 +198,8 @@ func (v *Volume) takeForCopy(size int64, shares bool) (err error) {
 	return err
 }
 
-// LeaveCopy admits the next copy. With measure, it first measures the free space.
+// LeaveCopy ends a copy of size bytes, and admits the next one. With measure, it first measures the
+// free space.
 func (v *Volume) LeaveCopy(size int64, measure bool) {
 	v.Space.Written.Add(size)
 	if measure {
