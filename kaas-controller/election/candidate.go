@@ -46,7 +46,8 @@ type candidate struct {
 }
 
 // campaign lists the directory twice a second. It tries to become the active controller when there
-// is none and it is this broker's turn.
+// is none and it is this broker's turn. It returns ErrReplaced if a newer process of this broker
+// has a heartbeat, and nil when ctx ends.
 func (e *Election) campaign(ctx context.Context) error {
 	c := &candidate{attemptEnded: make(chan time.Duration, 1)}
 	defer c.attempts.Wait()
@@ -115,6 +116,8 @@ func (e *Election) attemptIfDue(ctx context.Context, c *candidate, v view) time.
 	lastInLine := e.options.LastInLine != nil && e.options.LastInLine()
 	timeoutLeft := c.vacancy.remaining(e.self, e.probeOf(v.controller), lastInLine, e.Lives())
 	remaining := max(timeoutLeft, time.Until(c.notBefore))
+	// A claim also needs two listings in a row that show the same controller heartbeat and the same
+	// highest claim (vacancy.confirmed). If only that is missing, the next listing follows at once.
 	if remaining > 0 || !c.vacancy.confirmed {
 		return min(max(remaining, 0), pollInterval)
 	}
@@ -134,8 +137,8 @@ func (e *Election) mayClaim() bool {
 }
 
 // removeOldHeartbeats removes heartbeats that newer ones replace: of earlier processes of this
-// broker, and of earlier controllers if this one is active. They are harmless. One may come back if
-// a call that hung takes effect late.
+// broker, and of earlier controllers if this one is active. Such heartbeats are harmless. It runs
+// after every listing, because one may come back if a call that hung takes effect late.
 func (e *Election) removeOldHeartbeats(ctx context.Context, removals *lane, v view) {
 	_, isController := e.InOffice()
 	for _, old := range v.former {
@@ -155,8 +158,9 @@ func (e *Election) removeOldHeartbeats(ctx context.Context, removals *lane, v vi
 }
 
 // attempt claims the cluster directory, and serves as controller for as long as it can. It returns
-// the backoff before this broker's next attempt. Canceling the context claiming stops a claim in
-// progress, but not the term. before is the listing that led to the attempt.
+// the backoff before this broker's next attempt. The end of ctx stops the whole attempt. The end of
+// claiming stops only a claim in progress, and not the term. The view named before is the listing
+// that led to the attempt.
 func (e *Election) attempt(ctx, claiming context.Context, before view) time.Duration {
 	logger := e.options.Logger
 	epoch, err := runForValue(ctx, e.calls.newLane(), claimTimeout, func() (storage.Epoch, error) {

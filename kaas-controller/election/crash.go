@@ -27,8 +27,8 @@ const resetWindow = 3 * time.Second
 // zero value has seen nothing.
 type crashEvidence struct {
 	reset   event      // the last reset of a session
-	crash   event      // the last refusal that counted as a crash
-	refuser Controller // whose port has last refused a connection
+	crash   event      // the last refusal that counted as a crash; probeOf passes it to vacancy
+	refuser Controller // the controller whose port has last refused a connection
 }
 
 // event is something that has happened to the controller of an epoch. The zero value is none.
@@ -76,6 +76,7 @@ func (e *Election) expectsFailover() bool {
 	return e.evidence.expectsFailover(time.Now())
 }
 
+// wake makes a loop run at once, and does not block.
 func wake(loop chan<- struct{}) {
 	select {
 	case loop <- struct{}{}:

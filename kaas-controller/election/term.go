@@ -55,8 +55,8 @@ func newTerm(epoch storage.Epoch, before view) Term {
 // is lost (watchClaim). The first cause that ends the context of Serve is the reason.
 //
 // The controller heartbeat is removed only after all of them have returned, because other brokers
-// claim without a timeout once it is gone. It stays if the term ended because it could not be
-// renewed: other brokers must then see a failure, and not a clean shutdown.
+// claim without a timeout once it is gone. The heartbeat stays if the term ended because its
+// renewal failed (errSilent): other brokers must then see a failure, and not a clean shutdown.
 func (e *Election) runTerm(ctx context.Context, term Term) error {
 	e.setOwnEpoch(&term.Epoch)
 	defer e.setOwnEpoch(nil)
@@ -122,7 +122,8 @@ type lastSuccess struct{ at atomic.Pointer[time.Time] }
 func (s *lastSuccess) note() { s.at.Store(new(time.Now())) }
 
 // watchClaim ends the term when another broker has become the active controller, or only this
-// broker's mount is dead. As in awaitIsolation, a fault of all mounts leaves no successor.
+// broker's mount is dead. If all mounts are dead, no other broker could claim, so the term goes on.
+// Ending it would only leave the cluster without a controller.
 func (e *Election) watchClaim(ctx context.Context, end context.CancelCauseFunc, mount *lastSuccess) {
 	checks := e.calls.newLane()
 	for retry.Sleep(ctx, claimCheckInterval) == nil {
@@ -143,7 +144,8 @@ func (e *Election) watchClaim(ctx context.Context, end context.CancelCauseFunc, 
 }
 
 // otherMountsMayWork reports whether another broker has written clearly later than this broker's
-// mount last worked, or nothing is known of the other brokers.
+// mount last worked, or nothing is known of the other brokers. A fault of all mounts does not stop
+// all heartbeats at the same instant, so only a write that is more than stallSkew later counts.
 func (e *Election) otherMountsMayWork(mount *lastSuccess) bool {
 	peer := e.options.PeerHeartbeat
 	if peer == nil || peer().IsZero() {

@@ -35,9 +35,11 @@ const (
 
 // loopState is the state that Run keeps between iterations.
 //
-// Most of it paces the planned moves, because a partition has no leader while it moves. A drain may
-// have a limited number of moves in progress. Rebalancing takes a step only while no move is in
-// progress, and not before rebalanceAt. Moves that a failure forces have no limit.
+// Most of it paces the planned moves between brokers, because a partition has no leader while it
+// moves. There are two kinds: a drain empties a leaving broker, and rebalancing evens out the
+// numbers of partitions. A drain may have a limited number of moves in progress. Rebalancing takes
+// a step only while no move is in progress, and not before rebalanceAt. Moves that a failure forces
+// have no limit.
 type loopState struct {
 	looked        time.Time              // when the brokers were last checked
 	dirHeartbeats dirHeartbeats          // as they were then
@@ -46,16 +48,18 @@ type loopState struct {
 	moving        map[Key]time.Time      // unfinished moves, with their start times
 	rebalanceAt   time.Time              // when rebalancing may continue
 	replanAt      time.Time              // when to plan again without a change; zero: never
-	// arrivalsAt is when to look for partitions that have been moved; zero: when something changes.
+	// arrivalsAt is when to look again for partitions that have arrived on another volume; see
+	// Office.arrivals. If it is zero, Run looks only when something changes.
 	arrivalsAt time.Time
-	// followed are the administrators' choices that are not in the assignment yet.
+	// followed are the administrators' choices of leaders that a plan has taken up, and that are
+	// not in the assignment yet.
 	followed []*choice
 
 	partitions   int       // in the last plan, including slots
 	stableSince  time.Time // when a broker's state or standby reason last changed
-	coldStartEnd time.Time // until then, no broker waits for DNS caches
+	coldStartEnd time.Time // until then, brokers lead although they report assignment.Settling
 
-	weights    map[uuid.UUID][]partitionWeight // by topic and partition
+	weights    map[uuid.UUID][]partitionWeight // the load of each partition, by topic and partition
 	sampled    time.Time                       // when weights were updated
 	overloaded bool                            // they were updated just now, and a broker should shed
 }
@@ -85,9 +89,10 @@ func (d *loopState) due(now time.Time) bool {
 	return !d.started || d.overloaded || passed(d.replanAt) || passed(d.arrivalsAt)
 }
 
-// limits returns how many partitions may move off leaving brokers, given how many those still have,
-// and how many may move for rebalancing. Concurrent moves share CPU and disk, and a partition has
-// no leader during its move, so small steps keep each outage short.
+// limits returns how many partitions may move off leaving brokers (drain), and how many may move
+// for rebalancing (even). leaving is the number of partitions that the leaving brokers still have.
+// It first forgets the moves that have exceeded moveTimeout. Concurrent moves share CPU and disk,
+// and a partition has no leader during its move, so small steps keep each outage short.
 func (d *loopState) limits(now time.Time, leaving int) (drain, even int) {
 	for key, since := range d.moving {
 		if now.Sub(since) >= moveTimeout {

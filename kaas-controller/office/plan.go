@@ -1,5 +1,16 @@
 package office
 
+// A plan copies the partitions of the assignment into tables, records who leads them (findLeaders),
+// decides who should (assign), and returns what has changed. In this file, a move gives a partition
+// to another broker, and not to another volume.
+//
+// The balancer keeps no state, so the assignment remembers two brokers for it in assignment.Move:
+//
+//   - CountsFor is set by a move for load, which the balancer's reasons Overloaded and Returned
+//     mark. It names the broker that has shed the partition; see countsFor.
+//   - Former names the broker that has lost the partition, for example by a failure. The move that
+//     gives the partition back has the reason Restored; see formerAfter.
+
 import (
 	"cmp"
 	"fmt"
@@ -74,10 +85,11 @@ func (o *Office) findLeaders(all []table) {
 			if l, found := leaders[t.key(p)]; found && l.epoch >= row.Epoch {
 				row.Leader = l.node
 				row.Epoch = l.epoch
-				row.Load = 0 // it only orders the takeovers
+				row.Load = 0 // it only orders the takeovers of a failover, and this one is done
 				continue
 			}
-			// The recorded leader stays only while it is unfenced and has yet to report.
+			// No broker reports this leadership. The recorded leader stays only while it is
+			// unfenced and has yet to send its first report to this controller.
 			if b := o.brokers[row.Leader]; !b.leads() || b.reported {
 				row.Leader = assignment.NoBroker
 			}
@@ -126,15 +138,18 @@ func (o *Office) assign(all []table, now time.Time) {
 		}
 		o.postponeRebalancing(m, &c, now)
 		if from := o.brokers[m.From]; from != nil && m.From != m.To {
-			// The partition may have had a share of brokerLoad.unlisted. That share is unknown, so the
-			// averages of both brokers start again.
+			// A broker reports the load of only its heaviest partitions, and brokerLoad.unlisted is
+			// the rest. This partition takes an unknown share of that with it, so the averages of
+			// both brokers start again.
 			from.load.unlisted = average{}
 			o.brokers[m.To].load.unlisted = average{}
 		}
 	}
 }
 
-// postponeRebalancing sets the earliest time for the next step of rebalancing, after a move.
+// postponeRebalancing sets the earliest time for the next step of rebalancing, after a move. A step
+// of rebalancing delays the next one. A drain within a rack delays it for restartTime, in which the
+// drained broker may return.
 func (o *Office) postponeRebalancing(m balancer.Move, c *balancer.Cluster, now time.Time) {
 	switch m.Reason {
 	case balancer.Evened:
@@ -170,7 +185,8 @@ func formerOwner(row assignment.Partition, now time.Time) *int32 {
 
 // formerAfter returns the new assignment.Move.Former of a partition that moves: the broker that
 // should get it back later, or nil. That is the first broker that has lost the partition. It stays
-// so through further moves, until it is eligible again, gets the partition, or is removed.
+// so through further moves. The result is nil if that broker is removed, gets the partition now, or
+// is eligible for it and still does not get it.
 func (o *Office) formerAfter(m balancer.Move, c *balancer.Cluster) *int32 {
 	before := c.Partitions[m.Topic][m.Partition]
 	former := cmp.Or(before.Former, &m.From)
@@ -180,6 +196,8 @@ func (o *Office) formerAfter(m balancer.Move, c *balancer.Cluster) *int32 {
 	return former
 }
 
+// recordMove notes a move as unfinished, and adds it to the partition's history. Unless the
+// partition was unassigned, it also gives the row a new Moved, which the caller may change.
 func (o *Office) recordMove(t table, p int, reason string, now time.Time) {
 	from := t.now[p].Assigned
 	o.loop.moving[t.key(p)] = now

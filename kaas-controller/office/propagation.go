@@ -11,8 +11,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// ErrUnconfirmed means that a broker may still use an older version. Its text reaches clients,
-// whose tools recognize it.
+// ErrUnconfirmed means that a broker may still use an older version of the assignment. Its text
+// reaches clients, whose tools recognize it.
 var ErrUnconfirmed = errors.New("the change is stored, but not every broker has confirmed it")
 
 const (
@@ -24,8 +24,9 @@ const (
 	mayServeFor = time.Minute
 )
 
-// Propagated is Applied for changes that revoke access: it also asks for the confirmation of
-// brokers without a session, and of those that were fenced within the last minute and may still
+// Propagated waits until every broker that may still serve clients has applied a version of the
+// assignment. It is for changes that revoke access. Unlike Applied, it therefore also waits for
+// brokers without a session, and for those that were fenced within the last minute and may still
 // run. It waits five seconds at most. Any error wraps ErrUnconfirmed and names the brokers.
 func (o *Office) Propagated(ctx context.Context, version assignment.Version) error {
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
@@ -41,6 +42,8 @@ func (o *Office) Propagated(ctx context.Context, version assignment.Version) err
 		var nodes []int32
 		mayConfirm := false // one of those brokers was heard recently, so waiting may help
 		for _, b := range late {
+			// Only a fenced broker, for which leads is false, is probed. If its process has
+			// stopped, it serves no clients, and need not confirm.
 			if _, probed := stopped[b.Peer]; !probed && !b.leads() {
 				stopped[b.Peer] = o.hasStopped(ctx, b.Peer)
 			}
@@ -82,7 +85,8 @@ func (o *Office) unconfirmed(version assignment.Version) []broker {
 // once it is fenced.
 func (o *Office) setServingDeadline(b *broker, now time.Time) {
 	b.mayServeUntil = now.Add(mayServeFor)
-	// It has shut down if it closed its session while draining, or has removed its heartbeat.
+	// A broker that has shut down serves no clients. It has shut down if it closed its session
+	// while draining, or if its session has timed out (silent) and it has removed its heartbeat.
 	closedSession := !b.silent && o.finishedShutdown(b)
 	removedHeartbeat := b.silent && o.loop.dirHeartbeats.liveness(b.ID) == gone
 	if closedSession || removedHeartbeat {
@@ -90,6 +94,7 @@ func (o *Office) setServingDeadline(b *broker, now time.Time) {
 	}
 }
 
+// hasStopped reports whether the port at address refuses connections, as it does without a process.
 func (o *Office) hasStopped(ctx context.Context, address string) bool {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()

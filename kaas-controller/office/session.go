@@ -10,7 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// session is a Member.
+// session implements Member, the controller's end of one broker's session.
 //
 // A broker has one current session (broker.session), which each Join replaces. Report and Leave do
 // nothing on any other, so a late message from an old connection cannot undo a newer one.
@@ -21,7 +21,10 @@ type session struct {
 	err    error
 }
 
-// Join begins a session. An earlier one of that node id ends. Errors: ErrReplaced, ErrEnded.
+// Join begins a session, and ends an earlier one of the same node id.
+//
+// Errors: ErrReplaced if a higher incarnation of that node id is known, and ErrEnded after the
+// term.
 func (o *Office) Join(h Hello) (Member, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -43,6 +46,8 @@ func (o *Office) Join(h Hello) (Member, error) {
 	} else {
 		b.end(ErrRejoined)
 	}
+	// A process that rejoins after a report keeps its record of losses and writes. Any other starts
+	// without one.
 	if !b.reported {
 		b.joined = time.Now()
 		b.peaks = map[subject]peak{}
@@ -56,6 +61,7 @@ func (o *Office) Join(h Hello) (Member, error) {
 	s := &session{office: o, broker: b, ended: make(chan struct{})}
 	b.session = s
 	b.heard = time.Now()
+	// The new session cancels the signs of death that an earlier one has left.
 	b.gone = ""
 	b.left = false
 	b.mustProbe = false
@@ -98,7 +104,7 @@ func (s *session) Report(r Report) {
 		s.office.peerWrote = wrote
 	}
 	if b.said.Applied != r.Applied {
-		defer s.office.advance()
+		defer s.office.advance() // wakes those who wait in Applied and Propagated
 	}
 	needsPlan := !b.reported || !b.said.samePlanInputs(&r)
 	b.reported = true
@@ -155,7 +161,8 @@ func (s *session) Next(ctx context.Context, after assignment.Version) (*assignme
 	}
 }
 
-// Leave implements Member.
+// Leave implements Member. reset says that the connection was closed without warning. Run then
+// probes the port of the broker, whose process may have died.
 func (s *session) Leave(reset bool) {
 	s.office.mu.Lock()
 	defer s.office.mu.Unlock()
