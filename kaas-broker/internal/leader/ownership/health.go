@@ -16,11 +16,12 @@ import (
 type Health struct {
 	Counts         // of the topics' partitions
 	Slots   Counts // of the coordinator
-	Offline int    // of the failed ones, those whose volume cannot be used
+	Offline int    // failed partitions and slots whose volume cannot be used
 	Stalled bool   // a file operation or a takeover did not end in time
 	// Damaged are the partitions and slots with corrupt data, in no order.
 	Damaged []Damage
-	// Measuring are the takeovers that are measuring segments, in no order; see Progress.
+	// Measuring are the slow takeovers that must measure each segment of an old manifest, in no
+	// order; see Progress.
 	Measuring []Progress
 }
 
@@ -28,7 +29,7 @@ type Health struct {
 type Damage struct {
 	Key     assignment.Key
 	Topic   string // empty for a slot
-	Offline bool   // the partition is among the failed ones
+	Offline bool   // the partition is not served now, whatever the state of its volume
 	Err     error
 }
 
@@ -80,7 +81,9 @@ func (m *Manager) Health() Health {
 }
 
 // damage returns the damage that the leader has found, or else the damage that keeps the partition
-// offline. Its Err is nil if there is none.
+// offline. Its Err is nil if there is none. A lost directory counts only after lostAttempts
+// takeovers in a row have failed, because until then the catalog or a cached lookup may be out of
+// date.
 func (e *entry) damage() Damage {
 	d := Damage{Key: e.key, Offline: e.failure != nil, Err: damageOf(e.failure)}
 	if e.led() {
@@ -113,9 +116,10 @@ func damageOf(err error) error {
 func (c *Counts) add(e *entry) {
 	c.Assigned++
 	switch {
-	case errors.Is(e.failure, storage.ErrClosed): // on its way to another volume
+	case errors.Is(e.failure, storage.ErrClosed): // this broker has closed it, as for a move
 		c.Recovering++
 	case e.failure != nil:
+		// Without a failed attempt, the failure is the end of a leadership, and not of a takeover.
 		replaced := errors.Is(e.failure, storage.ErrFenced) && e.attempts == 0
 		c.Failed = append(c.Failed, Failure{Partition: e.label, Reason: e.failure.Error(), Key: e.key, Err: e.failure, Replaced: replaced})
 	case e.partition == nil:
@@ -129,9 +133,10 @@ func (c *Counts) sort() {
 	slices.SortFunc(c.Failed, func(a, b Failure) int { return cmp.Compare(a.Partition, b.Partition) })
 }
 
-// reportFailureLocked calls Options.Failed if the partition has worked before: this broker has had
-// it open, or has asked its leader for it. A partition that was already offline is left out. Its
-// own files may be the cause, and it would then make one broker after the other look unhealthy.
+// reportFailureLocked calls Options.Failed if the partition is known to have worked: this broker
+// has had it open, or another broker served it until this one asked for it (entry.inherited). Any
+// other partition may have been offline before it came here. Its own files may then be the cause,
+// and it would make one broker after the other look unhealthy.
 func (m *Manager) reportFailureLocked(e *entry) {
 	switch {
 	case m.options.Failed == nil:
@@ -145,8 +150,8 @@ func (m *Manager) reportFailureLocked(e *entry) {
 // restoredFor is how long a restored segment is reported. The program that removed it may run again.
 const restoredFor = time.Hour
 
-// Restored returns the partitions whose leader has had to restore a removed segment within the last
-// hour, in no order.
+// Restored returns the partitions whose leader has had to write an open segment again within the
+// last hour, because another program had removed its file. They are in no order.
 func (m *Manager) Restored() (all []Failure) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

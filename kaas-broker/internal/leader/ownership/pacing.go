@@ -2,8 +2,10 @@ package ownership
 
 // The work of a leader change grows with a partition's age: its manifest gets larger, and a slot
 // has more records for the coordinator to replay. Concurrent changes share the CPU. Pacing orders
-// that work so that few clients wait for it; see handoverQueue for the turns. No safety rule
-// depends on pacing, and every wait is bounded.
+// that work so that few clients wait for it. The former leader delays an expensive handover until
+// its turn (awaitHandoverTurn), and the new leader delays the replay of a large slot until other
+// takeovers have ended (awaitReplayTurn). No safety rule depends on pacing, and every wait is
+// bounded.
 
 import (
 	"context"
@@ -47,7 +49,7 @@ func replayLength(p *storage.Partition) int64 {
 }
 
 // LimitPacing prepares for a shutdown. After a fifth of the time until its deadline, handovers no
-// longer wait for a turn. Turns may release fewer than ten partitions a second, and a partition
+// longer wait for a turn. Turns may hand over fewer than ten partitions a second, and a partition
 // that is still here at the deadline has to fail over.
 func (m *Manager) LimitPacing(deadline time.Time) {
 	m.mu.Lock()
@@ -57,7 +59,7 @@ func (m *Manager) LimitPacing(deadline time.Time) {
 
 // awaitHandoverTurn delays an expensive handover until its turn, and returns at once for any other.
 // The partition is served meanwhile. A large slot goes after the partitions that the controller has
-// moved in the same step.
+// reassigned together with it.
 func (m *Manager) awaitHandoverTurn(ctx context.Context, k assignment.Key, epoch storage.Epoch) {
 	m.mu.Lock()
 	e := m.ledAtLocked(k, epoch)
@@ -80,7 +82,7 @@ func (m *Manager) awaitHandoverTurn(ctx context.Context, k assignment.Key, epoch
 	switch size := p.ManifestSize(); {
 	case m.options.Plan == nil: // only a cluster paces its handovers
 	case k.IsSlot() && replayLength(p) >= longReplay:
-		// The requests for the other partitions of this step may not have arrived yet.
+		// The requests to hand those other partitions over may not have arrived yet.
 		if retry.Sleep(ctx, requestTime) == nil {
 			m.queueHandover(ctx, &queuedHandover{key: k, epoch: epoch, size: sizeOfLargeSlot})
 		}
@@ -127,7 +129,9 @@ func (m *Manager) awaitedTakeovers() (done []chan struct{}) {
 	return done
 }
 
-// vacate asks a partition's leader, if there is one, to hand it over.
+// vacate asks a partition's leader, if there is one, to hand it over. It is a step of the entry's
+// running takeover, which counts as planned from the start of the request, and stays so if there
+// was a leader to ask.
 func (m *Manager) vacate(ctx context.Context, e *entry) {
 	m.mu.Lock()
 	t := e.taking
@@ -144,7 +148,7 @@ func (m *Manager) vacate(ctx context.Context, e *entry) {
 	t.asking = false
 	if asked {
 		e.inherited = true
-		e.since = time.Now()
+		e.since = time.Now() // requests are held for a limited time from here
 	}
 }
 

@@ -25,6 +25,14 @@ var ErrRepairing = errors.New("a repair of the partition is under way")
 // the log is damaged and this is no dry run, one takeover with storage.TakeOptions.Repair replaces
 // the leadership. The end of ctx stops the reading, but not that takeover.
 //
+// These are the steps. A dry run ends after the second, in which it only lists the transactions.
+//
+//  1. planRepair finds the damage, and storeFinding stores it for later leaders.
+//  2. Options.FenceTransactions aborts the open transactions that may lose records, so that none of
+//     them commits with a part missing.
+//  3. rewriteSlot has the coordinator append a slot's state, which it still has in memory.
+//  4. takeToRepair takes the partition over, and so replaces the damaged files.
+//
 // Errors: ErrElsewhere, ErrUnknownPartition for a slot that does not exist, ErrRepairing, and those
 // of storage.Engine.Take.
 func (m *Manager) Repair(ctx context.Context, k assignment.Key, dryRun bool) (adminapi.RepairReport, error) {
@@ -64,7 +72,8 @@ func (m *Manager) Repair(ctx context.Context, k assignment.Key, dryRun bool) (ad
 	if len(report.Findings) == 0 {
 		report.Findings = planned // the rewrite or the handover has removed the damage
 	} else if slices.Contains(planned, lostFinding()) {
-		// The engine has seen the new directory, and its first finding is the missing manifest.
+		// The engine has seen only the empty directory that has replaced the lost one. Its first
+		// finding, the missing manifest, gives way to the real cause.
 		report.Findings = slices.Concat(planned, report.Findings[1:])
 	}
 	report.Done = len(report.Findings) > 0
@@ -99,8 +108,9 @@ func (m *Manager) storeFinding(ctx context.Context, e *entry, plan storage.Repai
 	}
 }
 
-// rewriteSlot saves the state of a slot that the coordinator serves, before the repair drops it from
-// memory. A slot that is offline, or whose leadership ends, is repaired from its files.
+// rewriteSlot saves the state of a slot that the coordinator serves, before the repair drops it
+// from memory. Only the end of ctx and a full volume stop the repair. After any other error, as for
+// a slot that is offline or whose leadership ends, the slot is repaired from its files.
 func (m *Manager) rewriteSlot(ctx context.Context, e *entry) error {
 	if !e.key.IsSlot() || m.options.Slots.Rewrite == nil {
 		return nil
@@ -195,7 +205,7 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 	return report, nil
 }
 
-// takeToRepair runs the takeover of a repair. It registers as the entry's takeover under way, so
+// takeToRepair runs the takeover of a repair. That is recorded as the entry's running takeover, so
 // that no retry or move fences it. It bypasses the queue, and has no timeout, because it reads the
 // whole log.
 func (m *Manager) takeToRepair(ctx context.Context, e *entry, plan *storage.Repair) (*storage.Partition, error) {
@@ -214,7 +224,8 @@ func (m *Manager) takeToRepair(ctx context.Context, e *entry, plan *storage.Repa
 	m.mu.Unlock()
 	m.tell()
 	m.options.Logger.Info().Ctx(ctx).Str("partition", e.label).Msg("partition is offline for a repair")
-	// Fencing this broker's own leadership would stop a single broker.
+	// The leadership is closed first, because the takeover would fence it. A broker without a
+	// cluster takes a fence as proof that another process has its data, and stops.
 	if serving != nil && serving.Handover(taking) != nil {
 		serving.Abandon()
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// Shutdown hands every partition over, so that the next owner has nothing to scan. When ctx ends,
+// Shutdown hands every partition over, so that the next leader has nothing to scan. When ctx ends,
 // the remaining partitions are abandoned, which is just as safe. The result joins the errors of the
 // handovers. In a cluster, it is no error if another broker has already taken a partition.
 func (m *Manager) Shutdown(ctx context.Context) error {
@@ -42,7 +42,8 @@ func (m *Manager) handOverAtShutdown(ctx context.Context, p *storage.Partition) 
 	return err
 }
 
-// endAll gives all entries up and returns what they had open. Nothing is taken over from then on.
+// endAll drops all entries, and returns their partitions, which the caller must close. The
+// leadership of some may have ended already. Nothing is taken over from then on.
 func (m *Manager) endAll() []*storage.Partition {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -57,8 +58,8 @@ func (m *Manager) endAll() []*storage.Partition {
 	return open
 }
 
-// Close abandons every partition, writing nothing, and waits for the takeovers under way: for a
-// broker that was fenced or cannot go on. After Shutdown it does nothing.
+// Close abandons every partition without writing, and waits for the takeovers under way. It is for
+// a broker that was fenced or cannot go on. After Shutdown it does nothing.
 func (m *Manager) Close() {
 	for _, p := range m.endAll() {
 		p.Abandon()

@@ -13,9 +13,9 @@ import (
 // belong to no topic, so the catalog knows nothing of them.
 type Slots struct {
 	Count  int
-	Open   func(slot int) (vfs.Dir, error) // the directory of one slot, which was made before
+	Open   func(slot int) (vfs.Dir, error) // opens the existing directory of one slot
 	Config storage.Config
-	Volume *storage.Volume // on which they lie; nil: on that of the topics
+	Volume *storage.Volume // the volume of the slots; nil means that of the topics
 	// JournalRoot is the cluster directory's path on the volume, and Path a slot's directory in it.
 	// Without Path slots use no journal.
 	JournalRoot string
@@ -36,15 +36,16 @@ func (m *Manager) adoptSlotsLocked() {
 	}
 }
 
-// slotLocked finds the entry of a slot, creating it on first use; nil when another broker shall
-// lead it.
+// slotLocked returns the entry of a slot, and creates it on first use. The result is nil if this
+// broker neither has the slot nor is assigned it.
 func (m *Manager) slotLocked(slot int) *entry {
 	label := func() string { return fmt.Sprintf("coordinator-%d", slot) }
 	return m.steerLocked(office.Slot(int32(slot)), label, slotPlace{&m.options, slot})
 }
 
 // Acquire waits until the slot is led here, and returns its partition. A failed takeover does not
-// end the wait. It is the coordinator's source of slots.
+// end the wait. The coordinator gets its slots here, and then replays their records. Acquire may
+// therefore delay a large slot in favor of other takeovers; see awaitReplayTurn.
 //
 // Errors: storage.ErrClosed after Shutdown, and ErrUnknownPartition for a slot that does not exist.
 // When ctx ends, the error is ErrElsewhere if the slot is assigned to another broker, and otherwise
@@ -71,7 +72,7 @@ func (m *Manager) Acquire(ctx context.Context, slot int) (*storage.Partition, er
 			}
 		}
 		p, changed := e.partition, e.changed
-		led := e.led() && p.Err() == nil // its end may not be known here yet
+		led := e.led() && p.Err() == nil // the entry may not know yet that the leadership ended
 		m.mu.Unlock()
 		if led {
 			m.awaitReplayTurn(ctx, p)

@@ -8,7 +8,8 @@ import (
 )
 
 // TransactionDamaged reports whether a partition of this broker has known damage that may include
-// records of a producer's open transaction.
+// records of a producer's open transaction, which must then not commit. For a led partition, that
+// is the loss that a repair plan has found (notePlannedLoss), or damage that the engine knows.
 func (m *Manager) TransactionDamaged(k assignment.Key, producerID int64) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -53,8 +54,10 @@ func lossEnd(p *storage.Partition, plan storage.Repair) int64 {
 	}
 }
 
-// withOpenTransactions sets the plan's Incomplete to the producers whose open transaction began at or
-// before a lost offset. Only a running leader knows those that began beyond the last checkpoint.
+// withOpenTransactions returns the plan with Incomplete set to the producers whose open transaction
+// began at or before a lost offset. It asks the running leader, because only that knows the
+// transactions that began after the last checkpoint. Without a leader, or without a known range of
+// lost offsets, the plan is unchanged.
 func (m *Manager) withOpenTransactions(e *entry, plan storage.Repair) storage.Repair {
 	m.mu.Lock()
 	defer m.mu.Unlock()
