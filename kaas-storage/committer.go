@@ -61,7 +61,7 @@ type committer struct {
 
 	// Guarded by Partition.mu.
 	groups    []*commitGroup // not yet published, oldest first
-	inFlight  []*commit // the commits of the first groups, or one that only syncs
+	inFlight  []*commit      // the commits of the first groups, or one that only syncs
 	writing   bool           // there is a writer
 	unsynced  unsynced
 	synced    int64 // the offset after the last synced and checked record
