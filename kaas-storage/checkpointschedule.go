@@ -1,5 +1,13 @@
 package storage
 
+// A checkpoint costs several syncs, so it needs a reason. This file has three of the reasons:
+//
+//   - The timer of WithCheckpointInterval has expired, so new records must be shown to Readers.
+//   - The partition is idle. startIfIdle then decides, from the manifestSummary that is kept here.
+//   - The tails on a file server are together too long for a quick failover; see shortenTails.
+//
+// The usual reason, that one tail has reached its limit, is in startIfDueLocked.
+
 import (
 	"cmp"
 	"slices"
@@ -62,7 +70,7 @@ func (c *checkpointer) scheduleLocked() {
 }
 
 const (
-	// largeManifest is the size in bytes above which a small tail is not worth an early checkpoint.
+	// largeManifest is the size in bytes up to which a manifest counts as cheap to write.
 	largeManifest = 64 << 10
 	// learnedTimestamps is how many segments' largest timestamps, learned since the manifest was
 	// written, justify a new one. Reading that many time indexes takes as many file calls as a
@@ -70,12 +78,13 @@ const (
 	learnedTimestamps = 4
 )
 
-// manifestSummary is what decides whether a manifest is worth replacing.
+// manifestSummary describes the last manifest that was written, as far as that decides whether it
+// is worth replacing.
 type manifestSummary struct {
 	bytes     int64
 	producers int
 	untimed   int  // segments whose largest timestamp it lacks
-	outdated  bool // it is to be replaced even without a tail
+	outdated  bool // see noteOutdated
 }
 
 func summarize(m *manifest.Manifest, bytes int) manifestSummary {
@@ -96,14 +105,18 @@ func (p *Partition) ManifestSize() int64 {
 	return p.checkpointer.stored.bytes
 }
 
-// outweighsTailLocked reports whether a checkpoint would write more than it saves a takeover.
+// outweighsTailLocked reports whether a checkpoint would write more than it saves a takeover: the
+// manifest is large, and larger than the tail.
 func (c *checkpointer) outweighsTailLocked() bool {
 	return c.dirty.bytes > 0 && c.stored.bytes > max(largeManifest, c.dirty.bytes)
 }
 
-// noteOutdated reports whether more than half of the manifest's producers have expired, or searches
-// have read learnedTimestamps timestamps that it lacks. It also stores the answer, so that an idle
-// partition then gets a checkpoint even without a tail.
+// noteOutdated reports whether a new manifest would save the next takeover work even if there is no
+// tail. It stores the answer for startIfIdle. There are two such cases:
+//
+//   - More than half of the manifest's producers have expired.
+//   - The largest timestamps of at least learnedTimestamps segments have been read from their time
+//     indexes, and the manifest lacks them.
 func (c *checkpointer) noteOutdated() bool {
 	untimed := 0
 	for _, s := range *c.p.segments.Load() {
@@ -124,14 +137,14 @@ const (
 	tailBudget = 16 << 20
 	// tailCheckpoints is how many checkpoints may run at once to keep that budget.
 	tailCheckpoints = 16
-	// manifestsPerLongTail is the smallest tail that shortenTails checkpoints, as a multiple of the
-	// size of the partition's manifest.
+	// shortenTails leaves a tail alone if it is smaller than shortTail, or than
+	// manifestsPerLongTail times the partition's manifest. Its checkpoint would save too little.
 	manifestsPerLongTail = 8
 )
 
 // countTails stores the number of partitions, and the number and total size of their tails. The
-// volume derives its margin of free space and its limit for a tail from them. A tail is the part of
-// a log after its recovery point.
+// volume derives from them how much free space it keeps for takeovers, and how long a tail may
+// grow.
 func countTails(s *volume.Space, partitions []*Partition) {
 	var tails, bytes int64
 	for _, p := range partitions {
@@ -150,7 +163,8 @@ func (p *Partition) tailBytes() int64 {
 	return p.checkpointer.dirty.bytes
 }
 
-// shortenTails checkpoints the longest tails while their sum exceeds tailBudget.
+// shortenTails checkpoints the longest tails of one volume while their sum exceeds tailBudget. A
+// tail whose checkpoint is already running does not count toward that sum.
 func shortenTails(partitions []*Partition) {
 	type tail struct {
 		partition *Partition

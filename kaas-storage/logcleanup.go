@@ -1,5 +1,9 @@
 package storage
 
+// This file has the retention and the compaction of a Log. The engine runs both periodically, but a
+// program may end before the first period does. So with WithRetention or WithCompaction, the Log
+// also starts them itself.
+
 import (
 	"context"
 	"time"
@@ -30,6 +34,7 @@ func WithRetention(age time.Duration, bytes int64) LogOption {
 	return func(l *logOptions) { l.retain = func(c Config) Config { return c.withRetention(age, bytes) } }
 }
 
+// withRetention applies WithRetention. In the result, a limit of -1 means none.
 func (c Config) withRetention(age time.Duration, bytes int64) Config {
 	c = c.withDefaults()
 	defaults := DefaultLogConfig()
@@ -51,12 +56,12 @@ func (c Config) withRetention(age time.Duration, bytes int64) Config {
 	return c
 }
 
-// applyRetention runs retention now and waits for it, because a program may end before the engine's
-// first periodic retention. It does so only with WithRetention: short programs without that option
-// rely on keeping their records.
+// applyRetention runs retention now, and waits until its files are removed. It does so only with
+// WithRetention. A program that has its limits from WithConfig, and ends before the engine's first
+// periodic retention, relies on keeping its records.
 func (l *Log) applyRetention(ctx context.Context) {
 	if l.retains {
-		l.partition.remover.wait(ctx, true)
+		l.partition.remover.wait(ctx, true) // true starts a retention pass before the wait
 	}
 }
 
@@ -80,8 +85,9 @@ func (l *Log) noteAppend(bytes int) {
 }
 
 // checkLiteral warns of ineffective retention in a Config that was written as a literal. It skips
-// one that derives from DefaultConfig, because a broker's topics have Kafka's combinations of
-// settings, such as an unused retention.ms when they are compacted.
+// one that derives from DefaultConfig, which sets Config.complete. A broker's topics have such a
+// Config, with Kafka's combinations of settings, such as an unused retention.ms when they are
+// compacted.
 func (p *Partition) checkLiteral(c Config) {
 	if !c.complete {
 		p.warnOfIneffectiveRetention(c.withDefaults())
@@ -135,6 +141,8 @@ func (c Config) withCompaction() Config {
 	return c
 }
 
+// compactBeforeClose is the compaction in Close that WithCompaction describes. It returns at its
+// deadline even if a file call hangs.
 func (l *Log) compactBeforeClose(ctx context.Context) {
 	p := l.partition
 	if !l.compacts || !p.Config().Compact || ctx.Err() != nil || p.engine.compactionInterval() < 0 || p.volume.Full() {
@@ -148,6 +156,8 @@ func (l *Log) compactBeforeClose(ctx context.Context) {
 	}
 }
 
+// compactIfDue checkpoints the log, compacts it if compactionDue says so, and waits until the
+// replaced files are removed.
 func (l *Log) compactIfDue(ctx context.Context) error {
 	p := l.partition
 	// A Reader sees only the records below the recovery point. So the checkpoint comes first, in
@@ -176,7 +186,8 @@ func (l *Log) compactIfDue(ctx context.Context) error {
 	return logdir.Await(ctx, removing) // the handover would stop the removal of the inputs
 }
 
-// compactionDue reports whether Close should compact: see WithCompaction.
+// compactionDue reports whether Close should compact: see WithCompaction. Dirty segments and bytes
+// are those that no compaction has seen yet.
 func (l *Log) compactionDue() (bool, error) {
 	p := l.partition
 	candidate, worth, err := p.worthCompacting(p.now())

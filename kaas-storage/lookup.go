@@ -1,5 +1,10 @@
 package storage
 
+// This file finds records by time. A log has up to two tiers: older segments in the remote store,
+// which tier.reader searches, and the local segments, which are searched here. A local search
+// narrows down in steps: firstSince picks a segment, searchSegment a position in it, searchFrom a
+// batch, and searchRecords a record.
+
 import (
 	"context"
 	"errors"
@@ -25,10 +30,11 @@ var noRecord = TimestampOffset{Offset: -1, Timestamp: batch.NoTimestamp, LeaderE
 // OffsetForTimestamp returns the first record from the log start to below limit whose timestamp is
 // ms or later (Kafka's ListOffsets by time). limit is the high watermark or the last stable offset.
 //
-// It decodes only the first batch whose largest timestamp is late enough, and counts that as
+// It decodes the first batch whose largest timestamp is late enough, and counts that as
 // batch.SiteTimestampLookup. If that batch cannot be decoded, exceeds batch.DefaultLimit
 // uncompressed, or has no such record, the result is its first offset and its largest timestamp. A
-// consumer that starts there misses nothing.
+// consumer that starts there misses nothing. The search goes on to another batch only after a
+// control batch, or one that lies partly outside of the range and has no match within it.
 //
 // A volume runs 16 searches at a time, of which two may decode a batch. A search of remote
 // segments waits for the store, and can fail with ErrRemote.
@@ -42,10 +48,12 @@ func (p *Partition) OffsetForTimestamp(ctx context.Context, ms, limit int64) (Ti
 }
 
 // lookUp runs a search that reads files. If ctx ends first, lookUp returns, and the search stops
-// before its next batch. The search keeps its permit until it has stopped. Otherwise clients that
-// ask and disconnect could have any number of batches decompressed at once.
+// before its next batch. The search keeps its place among the volume's searches until it has
+// stopped. Otherwise clients that ask and disconnect could have any number of searches running at
+// once.
 //
-// leave is also the discard function, in case the search never starts. It is safe to call twice.
+// leave gives that place back. Engine.blocking calls it too after an error, in case the search has
+// never started. It is safe to call twice.
 func (p *Partition) lookUp(ctx context.Context, search func() (TimestampOffset, error)) (TimestampOffset, error) {
 	leave, err := p.volume.EnterLookup(ctx)
 	if err != nil {
@@ -168,8 +176,8 @@ func (p *Partition) searchFrom(ctx context.Context, s *segment.Segment, file vfs
 // searchBatch reads the batch of size bytes at a byte position of the file, and searches its
 // records.
 func (p *Partition) searchBatch(ctx context.Context, s *segment.Segment, file vfs.File, position, size, ms, limit int64) (TimestampOffset, error) {
-	// The batch is fetched first, so that the few permits to decode are not spent on waiting for
-	// the file server.
+	// The batch is fetched first, so that a search does not occupy one of the few places for
+	// decoding while it waits for the file server.
 	if !p.volume.Local && !s.Small() {
 		s.Log.Prefetch(position, min(size, readahead.ChunkBytes))
 	}
@@ -205,7 +213,7 @@ func (p *Partition) searchRecords(b batch.Batch, ms, limit int64) (TimestampOffs
 	for record, err := range b.Records(p.engine.options.Tripwires, batch.SiteTimestampLookup, batch.DefaultLimit) {
 		switch {
 		case err == nil:
-		case b.ValidCRC():
+		case b.ValidCRC(): // undecodable, but stored as the producer sent it
 			return whole, nil
 		default:
 			return noRecord, err

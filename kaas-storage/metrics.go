@@ -14,7 +14,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 )
 
-// metrics are the engine's instruments.
+// metrics are the engine's instruments, each of which is described in newMetrics. Some measurements
+// also steer a volume, so the methods sync and check, and journalObserver, are needed even without
+// a meter provider.
 type metrics struct {
 	meter  metric.Meter
 	gauges metric.Registration // see Engine.registerGauges
@@ -114,8 +116,10 @@ func (m *metrics) takeover(ctx context.Context, d time.Duration) {
 	m.takeovers.Record(ctx, d.Seconds())
 }
 
-// commit records a group commit. The path is "direct" if the commit has synced its own segment,
-// whichever claim it has checked. A commit without a sync has no path.
+// commit records a group commit. Its attribute "path" says what it has synced: "direct" for the
+// partition's own segments, and "journaled" for a journal. The kinds ownClaim and journalClaim
+// differ only in the claim that they check, so both are direct. A commit without a sync has no
+// path.
 func (m *metrics) commit(ctx context.Context, kind commitKind, d time.Duration, size int64) {
 	m.commits.Record(ctx, d.Seconds())
 	m.bytes.Add(ctx, size)
@@ -141,6 +145,7 @@ func (m *metrics) check(ctx context.Context, v *volume.Volume, d time.Duration) 
 	v.Overlap.Checked(d)
 }
 
+// traffic records the bytes and the waits of one kind of work on a volume.
 func (m *metrics) traffic(ctx context.Context, v *volume.Volume, usage bandwidth.Usage) {
 	if usage.Bytes > 0 || usage.Waited > 0 {
 		labels := metric.WithAttributes(attribute.String("volume", v.ID), attribute.String("kind", usage.Work.String()))
@@ -188,7 +193,8 @@ func (o journalObserver) Resized(delta int64) {
 	o.engine.metrics.journalSize.Add(o.engine.ctx, delta, o.attributes)
 }
 
-// registerGauges reports what the engine's partitions have accumulated.
+// registerGauges registers the gauges that are summed over the engine's partitions at each
+// collection.
 func (e *Engine) registerGauges(meter metric.Meter) (metric.Registration, error) {
 	segments, segmentsErr := meter.Int64ObservableGauge("kaas.storage.segments", metric.WithUnit("{segment}"),
 		metric.WithDescription("Local segments of the partitions that this broker leads."))

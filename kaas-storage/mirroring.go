@@ -12,7 +12,8 @@ import (
 )
 
 // MirrorState describes a partition that copies a source's log at the same offsets, or has done so.
-// For any other partition, Following and Promoted are both false.
+// A promotion ends the copying, and lets producers write. For any other partition, Following and
+// Promoted are both false.
 type MirrorState struct {
 	// Following means that the partition refuses local writes until Partition.Promote.
 	Following bool `json:"following"`
@@ -22,13 +23,15 @@ type MirrorState struct {
 	Promoted bool `json:"promoted"`
 	// End is the offset after those that came from the source. Local batches begin here.
 	End int64 `json:"end"`
-	// LastEpoch and LastEnd are the leader epoch of the source's last batch and the offset after it,
-	// or NoEpoch and 0. The source has diverged if it ends that epoch below LastEnd.
+	// LastEpoch and LastEnd are the leader epoch of the last batch that was copied and the offset
+	// after it, or NoEpoch and 0. If that epoch now ends below LastEnd in the source's log, the
+	// source has lost records that were copied, and the two logs have diverged.
 	LastEpoch Epoch `json:"lastEpoch"`
 	LastEnd   int64 `json:"lastEnd"`
-	// CaughtUp is when the partition last had all of the source's records, or none.
+	// CaughtUp is when the partition last had all of the source's records, or zero if it never has.
 	CaughtUp time.Time `json:"caughtUp"`
-	// Missed counts the offsets that were reported with Partition.NoteMissed.
+	// Missed counts the offsets that the source deleted before they were copied; see
+	// Partition.NoteMissed.
 	Missed int64 `json:"missed,omitzero"`
 	// MissedAt is when Missed last grew, or zero if that is unknown.
 	MissedAt time.Time `json:"missedAt,omitzero"`
@@ -103,10 +106,12 @@ func (p *Partition) Promote(ctx context.Context) error {
 	return nil
 }
 
-// promote runs with the maintenance lock.
+// promote seals the mirror, aborts its open transactions, and stores the promoted phase. The caller
+// holds checkpointer.maintenance.
 //
-// The promotion takes effect with its last manifest, and a repetition aborts only what is still open.
-// The claim is checked after that manifest and before any local append, so every later leader reads it.
+// The promotion takes effect with its last manifest, and a repetition aborts only what is still
+// open. The claim is checked after that manifest and before any local append, so every later leader
+// reads it.
 func (m *mirroring) promote(ctx context.Context) error {
 	if !m.p.Following() {
 		return nil
@@ -156,10 +161,13 @@ func (p *Partition) SealMirror(ctx context.Context) error {
 	return nil
 }
 
-// seal stops mirrored appends, and returns the producers that need an abort marker.
+// seal stops mirrored appends, and returns the producers that need an abort marker. It changes only
+// the state in memory, which the caller's next checkpoint makes durable.
 func (m *mirroring) seal() (aborts []ProducerState, err error) {
 	m.p.mu.Lock()
 	defer m.p.mu.Unlock()
+	// This asks whether the partition could append an essential batch of 0 bytes. Markers are
+	// essential, which means that they are allowed on a full volume.
 	if err := m.p.mayAppendLocked(0, true); err != nil {
 		return nil, err
 	}
@@ -175,8 +183,9 @@ func (m *mirroring) seal() (aborts []ProducerState, err error) {
 	return aborts, nil
 }
 
-// endProducers queues the abort markers and forgets all producers. It keeps Partition.unverified,
-// whose entries are refused batches of local producers, and not batches of the source.
+// endProducers queues the abort markers and forgets all producers, which are the source's. It keeps
+// Partition.unverified, because that is about local producers, whose batches were refused before
+// the promotion.
 func (m *mirroring) endProducers(aborts []ProducerState) error {
 	config := m.p.config.Load()
 	now := time.Now()

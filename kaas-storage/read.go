@@ -1,5 +1,14 @@
 package storage
 
+// A read returns a Section, which is a range of bytes in one file, and keeps that file open until
+// it is released. Partition.Read chooses between the remote store, a background load and the local
+// files. A local read passes through these functions, each with one concern:
+//
+//   - readFiles deals with files that retention or compaction removes during the read.
+//   - readWithoutFillers leaves out a mirror's fillers.
+//   - read checks the bounds of the log, and finds the segment.
+//   - readSegment finds the bytes in that segment.
+
 import (
 	"errors"
 	"fmt"
@@ -71,7 +80,7 @@ func (p *Partition) Read(offset int64, o ReadOptions) (*Section, error) {
 	for {
 		if p.isRemote(offset) {
 			section, afterGap, err := p.tier.reader.read(offset, o)
-			if afterGap == 0 {
+			if afterGap == 0 { // there is no gap
 				return section, err
 			}
 			offset = afterGap // the remote segments have a gap at offset
@@ -90,8 +99,8 @@ func (p *Partition) Read(offset int64, o ReadOptions) (*Section, error) {
 }
 
 // readFiles is the blocking read of the local files. It repeats the read if a file is gone because
-// its segment was replaced meanwhile. ErrNotCached means that local retention has passed the
-// offset.
+// its segment was replaced meanwhile. ErrNotCached means that local retention, which removes the
+// local files of uploaded segments, has passed the offset.
 func (p *Partition) readFiles(offset int64, o ReadOptions) (*Section, error) {
 	for {
 		section, segments, err := p.readWithoutFillers(offset, o)
@@ -146,7 +155,7 @@ func (p *Partition) read(offset int64, o ReadOptions) (*Section, *[]*segment.Seg
 		}
 		section, err := readSegment(s, offset, limit, o)
 		if section != nil {
-			section.more = section.more || s.End.Load() < limit
+			section.more = section.more || s.End.Load() < limit // readable records follow the section
 			return section, segments, nil
 		}
 		if err != nil {
@@ -161,8 +170,9 @@ func (p *Partition) read(offset int64, o ReadOptions) (*Section, *[]*segment.Seg
 	return nil, segments, nil
 }
 
-// closePassed closes the files of the segment that ends at offset, unless they are in use. A consumer
-// that catches up would otherwise keep all that it has read in the last two seconds open.
+// closePassed closes the files of the segment that ends at offset, unless they are in use. Idle
+// files are otherwise closed only after about two seconds, in which a consumer that catches up can
+// pass many segments.
 func closePassed(segments []*segment.Segment, offset int64) {
 	i := sort.Search(len(segments), func(i int) bool { return segments[i].End.Load() >= offset })
 	if i < len(segments)-1 && segments[i].End.Load() == offset {
@@ -173,7 +183,8 @@ func closePassed(segments []*segment.Segment, offset int64) {
 }
 
 // unlessReplaced runs look, which reads the files of the current segments. It repeats look if one
-// of them was replaced meanwhile, or removed by a new log start.
+// of them was replaced meanwhile, or removed by a new log start. Any other error goes through
+// failedRead, which records damage and may end the leadership.
 func (p *Partition) unlessReplaced(look func() error) error {
 	for {
 		segments := p.segments.Load()
@@ -199,8 +210,11 @@ func (p *Partition) readError(offset int64, err error) error {
 	return err
 }
 
-// readSegment returns nil when the segment has no batch at or after offset that readers may see.
-// limit is an offset where a batch begins, or the log start.
+// readSegment returns the section of s that begins at offset, or nil if s has no batch at or after
+// offset that readers may see. limit is the offset at which the read must stop: one where a batch
+// begins, or the log start.
+//
+// A section takes over the reference that s.Log.Acquire has returned. Every other path releases it.
 func readSegment(s *segment.Segment, offset, limit int64, o ReadOptions) (*Section, error) {
 	if s.End.Load() <= offset {
 		return nil, nil
@@ -225,7 +239,7 @@ func readSegment(s *segment.Segment, offset, limit int64, o ReadOptions) (*Secti
 		s.Log.Release()
 		return nil, err
 	}
-	left -= position
+	left -= position // Readable counts from the start of the file
 	if left <= 0 {
 		s.Log.Release()
 		return nil, nil // compaction has removed every batch from offset to limit

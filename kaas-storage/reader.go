@@ -14,18 +14,24 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Reader reads a log, a snapshot or a broker's partition. It writes nothing and fences no writer. It
-// is safe for concurrent use. Each call sees the log anew, and no file stays open between calls.
+// Reader reads a log, a snapshot or a broker's partition. It writes nothing and fences no writer.
+// It is safe for concurrent use. Each call sees the log anew, and no file stays open between calls.
 //
 // It returns only committed records below the log's recovery point, which every later writer has at
 // the same offsets. It omits aborted transactions, and stops at the first open one.
 //
-// A closed log and a snapshot are read to their end. While a log is being written, each checkpoint
-// moves its recovery point: see WithCheckpointInterval. A writer without that interval, such as a
-// broker, makes one after 16 MiB, or after 5 s without an append (up to two minutes on a file
-// server), so it can hide a slow, steady stream for any length of time. The last records of a writer
-// that has crashed stay hidden until the next writer's checkpoint. A transaction that is open in a
-// snapshot never ends, so a job that needs every record must check Bounds there too.
+// Only a checkpoint moves the recovery point, so when a record appears depends on the writer:
+//
+//   - A closed log and a snapshot are read to their end.
+//   - A writer with a checkpoint interval shows new records at that interval: see
+//     WithCheckpointInterval.
+//   - A writer without one, such as a broker, checkpoints after 16 MiB, or after 5 s without an
+//     append (up to two minutes on a file server). So it can hide a slow, steady stream for any
+//     length of time.
+//   - The last records of a writer that has crashed stay hidden until the next writer's checkpoint.
+//
+// A transaction that is open in a snapshot never ends, and hides the records after it. So a job
+// that needs every record must check ReaderBounds.OpenTransaction, even for a snapshot.
 type Reader struct {
 	path   string
 	log    *reader.Reader
@@ -116,7 +122,9 @@ func (r *Reader) Follow(ctx context.Context, from int64, every time.Duration) it
 	}
 }
 
-// read returns the offset to go on at, which is also above trailing markers and aborted records.
+// read yields the records from an offset to the current end, and returns the offset at which to
+// continue. That offset is also above trailing markers and aborted records. The error is errStopped
+// if the caller has left its loop.
 func (r *Reader) read(ctx context.Context, from int64, yield func(Record, error) bool) (next int64, err error) {
 	if r.closed.Load() {
 		return from, ErrClosed
@@ -141,7 +149,7 @@ func (r *Reader) read(ctx context.Context, from int64, yield func(Record, error)
 // calls on a goroutine that it can abandon if one hangs. visit runs the body of the caller's loop,
 // so it stays on the caller's goroutine.
 func (r *Reader) visitRuns(ctx context.Context, from int64, visit func(*reader.Run) error) error {
-	if ctx.Done() == nil {
+	if ctx.Done() == nil { // ctx cannot end, so nothing is ever abandoned
 		return r.log.Read(ctx, from, visit)
 	}
 	if err := context.Cause(ctx); err != nil {
@@ -174,6 +182,7 @@ func (r *Reader) visitRuns(ctx context.Context, from int64, visit func(*reader.R
 		case err := <-done:
 			return err
 		case <-ctx.Done():
+			// The reading goroutine now ends by itself, unless a file call hangs.
 			return cmp.Or(stopped, unlessHung(ctx, func() error { return <-done }))
 		}
 	}

@@ -13,7 +13,8 @@ import (
 // interval at which Quiesce polls.
 const emptyQueue = 5 * time.Millisecond
 
-// Work is a kind of work in the metrics of a volume.
+// Work is a kind of work in the metrics of a volume. It only labels the counters, and does not
+// choose the queue.
 type Work int
 
 // The kinds of work.
@@ -46,9 +47,9 @@ type Account struct {
 	background barrier // holds background work back during a failover, before it enters the gate
 
 	counters   [kindsOfWork]struct{ bytes, waited atomic.Int64 } // since the last Review
-	syncs      atomic.Int64
+	syncs      atomic.Int64                                      // see Syncs
 	syncNanos  atomic.Int64
-	saturation saturation
+	saturation saturation // the state of Review
 }
 
 // NewAccount returns the account of a volume. On a local one, background work never waits.
@@ -56,13 +57,14 @@ func NewAccount(local bool) *Account {
 	return &Account{local: local, commits: newWindow(), copies: newWindow(), reads: newGate()}
 }
 
-// CommitLimit returns how many bytes of commits may be in flight, for a Commit.Queue.
+// CommitLimit returns how many bytes of commits may be in flight. queueTime is as Commit.Queue: the
+// time for which they may make other calls wait at the server.
 func (a *Account) CommitLimit(queueTime time.Duration) int64 { return a.commits.limit(queueTime) }
 
 // BeginCommit waits until a commit may be sent. It reports false if canceled is closed first.
 // EndCommit must follow in either case.
 func (a *Account) BeginCommit(canceled <-chan struct{}, c *Commit) bool {
-	admitted := a.commits.enter(c)
+	admitted := a.commits.enter(c) // nil if the commit may begin at once
 	return admitted == nil || a.await(canceled, admitted, Produce)
 }
 
@@ -85,6 +87,7 @@ func (a *Account) Copy(ctx context.Context, bytes int64, queueTime time.Duration
 	return do()
 }
 
+// await reports whether admitted is closed before canceled, and then counts the wait.
 func (a *Account) await(canceled, admitted <-chan struct{}, work Work) bool {
 	began := time.Now()
 	select {
@@ -156,8 +159,9 @@ func (a *Account) QueueTime() time.Duration {
 	return a.commits.queueTime() + a.copies.queueTime() + a.reads.queueTime()
 }
 
-// Quiesce pauses all large transfers, waits for those in flight, and calls probe. The pause ends when
-// probe returns, when ctx ends, or after maxPause. Unless the wait is over by then, probe is not called.
+// Quiesce pauses all large transfers, waits for those in flight, and calls probe, which can then
+// time a call on a quiet mount. The pause ends when probe returns, when ctx ends, or after
+// maxPause. If transfers are still in flight when it ends, probe is not called.
 func (a *Account) Quiesce(ctx context.Context, probe func()) {
 	ctx, cancel := context.WithTimeout(ctx, maxPause)
 	defer cancel()

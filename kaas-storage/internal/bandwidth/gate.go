@@ -12,10 +12,12 @@ const (
 	// The gate's limit of the bytes in flight is between these two.
 	minGate = LargestRead
 	maxGate = 16 * LargestRead
-	// minCost is what a small read or an open counts for: it takes a round trip like a large one.
+	// A call counts against the limit with its cost, which is its size, but at least minCost. A
+	// small read or an open takes a round trip like a large one.
 	minCost = LargestRead / 4
-	// smallCall is the size in bytes up to which a call counts as small. A gate that is full of
-	// such calls has only minGate real bytes in flight.
+	// smallCall is the size in bytes up to which a call counts as small: 16 KiB. The largest gate
+	// has room for maxGate / minCost calls, so even then, small calls have only minGate real bytes
+	// in flight.
 	smallCall = minGate / (maxGate / minCost)
 	// maxOvertaking is for how long new demanded reads go before a queued read-ahead. After that
 	// time, a request may be waiting for the read-ahead too.
@@ -40,16 +42,20 @@ const (
 	Ahead                    // a read-ahead, or background work
 )
 
-// gate bounds the reads and the background work in flight. Commits go first by keeping the server's
-// queue short, so a large call must fit into two limits: commitGuard's, which shrinks while syncs take
-// longer than they do without reads, and latencyGuard's, which shrinks while the gate's own calls queue
-// up. A small call needs only the first, and ignores pauses.
+// gate bounds the reads and the background work in flight. It lets commits go first by keeping the
+// server's queue short. There are two limits:
 //
-// Whatever its size, a call waits only for the calls that arrived before it. A read-ahead also waits
-// for the demanded reads that arrive within maxOvertaking after it. Only pauses and hangs add to that,
-// until maxCalls calls hang.
+//   - The limit of commitGuard shrinks while syncs take longer than they do without reads.
+//   - The limit of latencyGuard shrinks while the gate's own calls queue up at the server.
+//
+// A large call must fit into both. A small call needs only the first, and ignores pauses.
+//
+// Whatever its size, a call waits only for the calls that arrived before it. A read-ahead also
+// waits for the demanded reads that arrive within maxOvertaking after it. Only pauses and hang
+// timeouts add to that. The exception is that nothing begins while maxCalls calls are running, even
+// if they hang.
 type gate struct {
-	queue
+	queue // has mu, the cost in flight, the pauses and the hang timeout
 
 	// Guarded by mu.
 	waiting    [Ahead + 1][]*call // by priority, in arrival order
@@ -78,7 +84,7 @@ func (c *call) isSmall() bool { return c.bytes <= smallCall }
 
 func newGate() *gate {
 	g := &gate{}
-	g.policy = g
+	g.policy = g // the queue calls admitLocked and noteHangLocked
 	return g
 }
 
@@ -126,6 +132,7 @@ func (g *gate) withdraw(priority Priority, c *call) bool {
 	return !c.begun
 }
 
+// leave ends a call that has run, and adapts the limits and the hang timeout to its duration.
 func (g *gate) leave(c *call, took time.Duration) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -154,6 +161,8 @@ func (g *gate) setHangTimeoutLocked(timeout time.Duration) {
 // hang again and again, and would get a further gate's worth of calls each time.
 func (g *gate) noteHangLocked() { g.setHangTimeoutLocked(hangFactor * g.hangTimeout) }
 
+// admitLocked begins waiting calls in order. It stops at the first that does not fit, so that small
+// calls cannot starve a large one.
 func (g *gate) admitLocked() {
 	// A sync that is queued behind reads is not reported until it ends. So the time without a sync
 	// after which commits count as idle is longer by the hang timeout.

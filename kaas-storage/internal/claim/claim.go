@@ -27,6 +27,9 @@ import (
 // "Acknowledge" means here to report records as durable. A partition that is bound to a journal
 // checks the journal's claim instead, so its successor fences that journal too.
 //
+// A leader that moves its partition to another volume commits the move by renaming its claim to a
+// name with logdir.MovedPrefix. So a claim can also leave a listing without having been removed.
+//
 // A claim cannot be a file. Removing a file that another process of the same NFS client has open
 // only renames it. An open directory also has no state on the server that could outlive a dead
 // client.
@@ -34,13 +37,16 @@ type Claim struct {
 	dir    vfs.Dir
 	Epoch  logdir.Epoch
 	handle vfs.Claim
-	// OnUnnoticed decides whether a takeover continues after ErrRemovalUnnoticed. If it is nil, the
+	// OnUnnoticed decides whether a takeover continues although a claim that it has removed still
+	// passes its check (ErrRemovalUnnoticed). It returns nil to continue. If the field is nil, the
 	// takeover fails.
 	OnUnnoticed func(error) error
-	// FollowsLeader says that the leader of the epoch just below has not handed over.
+	// FollowsLeader says that the leader of the epoch just below has not handed over, as after a
+	// crash. A takeover may postpone its manifest only then.
 	FollowsLeader bool
-	// predecessors is the listing before the claim was made, if it shows every claim that can
-	// still lead; see followsLeader. FencePredecessor uses it once.
+	// predecessors is the listing from before the claim was made. It is kept only with
+	// FollowsLeader, because it then shows every claim that can still lead; see followsLeader.
+	// FencePredecessor removes those claims, and clears the field.
 	predecessors      *logdir.Listing
 	fencedPredecessor bool // the claims of that listing are removed
 }
@@ -199,8 +205,9 @@ func (c *Claim) FenceLowerEpochs() (*logdir.Listing, error) {
 	}
 }
 
-// FencePredecessor is the part of FenceLowerEpochs before its listings, for a caller that waits in
-// between.
+// FencePredecessor removes the lower claims that Make has listed, if FollowsLeader is set.
+// FenceLowerEpochs begins with it. A takeover calls it earlier if it is going to wait before the
+// listings of step 2, so that the old leader is fenced during that wait.
 func (c *Claim) FencePredecessor() error {
 	first := c.predecessors
 	if first == nil {
@@ -212,8 +219,8 @@ func (c *Claim) FencePredecessor() error {
 	return err
 }
 
-// ListedFiles returns how many files of segments Make has seen, or 0 if there is no predecessor to
-// fence.
+// ListedFiles returns how many files of segments Make has seen, or 0 if there is no predecessor
+// left to fence. It tells a takeover how expensive another listing would be.
 func (c *Claim) ListedFiles() int {
 	if c.predecessors == nil {
 		return 0
@@ -279,6 +286,7 @@ func Remove(dir vfs.Dir, name string) error {
 	case err == nil:
 		defer handle.Close()
 	case logdir.IsGone(err):
+		// The error may come from a cached lookup, so the removal is tried all the same.
 		handle = nil
 	default:
 		return &logdir.StorageError{Op: "hold claim to remove it", Path: dir.Path(), Err: err}
@@ -292,12 +300,15 @@ func Remove(dir vfs.Dir, name string) error {
 	case handle == nil:
 		return nil
 	}
-	// A local file system does not change under a running process. And on an overlay, a claim that
-	// came with the image keeps its link count, although no process can have it open.
+	// A local file system needs no confirmation, because it does not change under a running
+	// process. The confirmation could even fail wrongly: on a container's overlay file system, a
+	// removed claim that came with the image still passes its check, although no leader can have it
+	// open.
 	if description, known := vfs.Describe(handle); known && description.Mount.Local() {
 		return nil
 	}
-	// Without the handle's guard, a dead mount can look like a removed claim. That is harmless,
+	// Normally a handle confirms that the mount is alive before it reports a removal (vfs.Guard).
+	// Unguarded saves that call, so a dead mount can look like a removed claim. That is harmless,
 	// because the caller's sync and listing then report the dead mount.
 	unnoticed, err := removalUnnoticed(dir, name, vfs.Unguarded(handle))
 	switch {

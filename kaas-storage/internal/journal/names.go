@@ -1,5 +1,15 @@
 package journal
 
+// These are the names in Dir. A journal's name is <owner>.<origin><random>, where origin is the id
+// of the origin file that Dir had when the journal was created.
+//
+//	<name>/                   a journal
+//	<name>/open/              its claim
+//	<name>/<number>.journal   its files
+//	.<name>.tmp/              a journal that is being created
+//
+// The witnesses, the lengths files and the origin file lie beside the journals.
+
 import (
 	"crypto/rand"
 	"fmt"
@@ -10,7 +20,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Dir is the name of the directory that holds journals. No topic's directory can have it.
+// Dir is the name of the directory that holds journals. No topic's directory has that name.
 const Dir = "__cluster.journal"
 
 const claimName = "open"
@@ -30,7 +40,7 @@ func temporaryName(name string) string { return "." + name + ".tmp" }
 // ValidName reports whether a journal can have this name.
 func ValidName(name string) bool { return namePattern.MatchString(name) }
 
-// Info describes one directory in Dir.
+// Info describes one journal in Dir.
 type Info struct {
 	Name  string
 	Owner string
@@ -52,6 +62,8 @@ func List(parent vfs.Dir) ([]Info, error) {
 		if journal, is := strings.CutSuffix(entry.Name, lengthsSuffix); is && !entry.IsDir {
 			entry = vfs.Entry{Name: journal, IsDir: true}
 		}
+		// The entry must be exactly a valid name or its temporary form. A name with only the dot or
+		// only the suffix is neither.
 		name := strings.TrimSuffix(strings.TrimPrefix(entry.Name, "."), ".tmp")
 		unfinished := entry.Name == temporaryName(name)
 		if entry.IsDir && ValidName(name) && (unfinished || entry.Name == name) {

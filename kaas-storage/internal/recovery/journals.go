@@ -1,5 +1,10 @@
 package recovery
 
+// This file gives takeovers, repairs and sweeps access to the journals of earlier leaders. A
+// journal is fenced, so that its owner can acknowledge nothing more from it, and then scanned once
+// into an index, which says where each partition's entries are. JournalPlace finds and fences
+// journals, and ForeignJournals shares their indexes.
+
 import (
 	"errors"
 	"fmt"
@@ -20,7 +25,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// JournalPlace is a directory of a volume that has a journal.Dir.
+// JournalPlace is where a group of partitions keeps its journals: in the directory journal.Dir
+// below Root, which is a path on the volume. Journals name their partitions by paths from Root.
 type JournalPlace struct {
 	Volume *volume.Volume
 	Root   string
@@ -44,7 +50,7 @@ type ForeignJournals struct {
 
 	mu      sync.Mutex
 	indexes map[string]*sharedIndex // by journal
-	unswept map[string][]string     // by journal: partitions that the sweeper has yet to clear
+	unswept map[string][]string     // by journal: the partitions that may still need it; see needed
 }
 
 // NewForeignJournals makes no file call.
@@ -91,8 +97,8 @@ func (p JournalPlace) openJournal(name string, open func(parent vfs.Dir) (*journ
 	}, nil
 }
 
-// explainMissing reports a missing JournalDir as damage: kaas never removes it, so the journal was
-// lost and not swept.
+// explainMissing returns the error for a journal.Dir that cannot be opened. A missing one is
+// damage: kaas never removes it, so the journal was lost and not swept.
 func (p JournalPlace) explainMissing(name string, err error) error {
 	if logdir.IsGone(err) {
 		if missing, _ := p.Volume.Lacks(p.parentPath()); missing {
@@ -112,11 +118,13 @@ func (p JournalPlace) WithFenced(name string, use func(*journal.Fenced) error) e
 	return use(fenced)
 }
 
-// FenceJournals fences every journal in the JournalDir of root, so that no leader acknowledges
+// FenceJournals fences every journal in the journal.Dir of root, so that no leader acknowledges
 // anything more without a check of its partition's own claim.
 func FenceJournals(root vfs.Dir) error {
 	parent, err := root.OpenDir(journal.Dir)
 	if logdir.IsGone(err) {
+		// The error may come from a cached lookup. Only a listing proves that there are no
+		// journals.
 		if listed, listErr := logdir.IsListed(root, journal.Dir); listErr == nil && !listed {
 			return nil
 		}
@@ -140,7 +148,8 @@ func FenceJournals(root vfs.Dir) error {
 }
 
 // withIndex fences and indexes a journal, unless that has been done, and calls use. After an error
-// the next call begins anew.
+// the next call begins anew. If this call makes the scan, turn paces its reads; nil means no
+// pacing.
 func (f *ForeignJournals) withIndex(name string, turn pace.Turn, use func(*journal.Index) error) error {
 	f.mu.Lock()
 	shared, known := f.indexes[name]
@@ -163,6 +172,7 @@ func (f *ForeignJournals) withIndex(name string, turn pace.Turn, use func(*journ
 	return err
 }
 
+// load fences and scans a journal, and fills in shared. The journal stays open until shared.close.
 func (f *ForeignJournals) load(name string, turn pace.Turn, shared *sharedIndex) error {
 	fenced, closeFenced, err := f.fence(name)
 	if err != nil {
@@ -236,7 +246,8 @@ func (f *ForeignJournals) CloseUnused(linger time.Duration) {
 }
 
 // fencedJournals names the journals that this process has durably fenced, and whose shared index it
-// has not dropped yet. f may be nil.
+// has not dropped yet. A takeover whose journal is among them need not list its directory again
+// after the fence; see listAfterFence. f may be nil.
 func (f *ForeignJournals) fencedJournals() (names []string) {
 	if f == nil {
 		return nil
@@ -251,7 +262,8 @@ func (f *ForeignJournals) fencedJournals() (names []string) {
 	return names
 }
 
-// indexJournal reads a journal of the JournalDir in root, unless it was lost with that directory.
+// indexJournal scans a journal. A missing journal is damage if it was lost with its journal.Dir,
+// and not swept. root and name serve only that error.
 func indexJournal(opened *journal.Fenced, root, name string) (*journal.Index, error) {
 	lost, err := opened.Lost()
 	switch {
@@ -330,7 +342,7 @@ func (f *ForeignJournals) saveInvalid(name string, index *journal.Index) {
 	}
 }
 
-// listJournals names the finished journals.
+// listJournals names the journals of the place, except for those whose creation has not completed.
 func (p JournalPlace) listJournals() (names []string, err error) {
 	parent, err := p.Volume.OpenDir(p.parentPath())
 	if err != nil {
@@ -346,8 +358,9 @@ func (p JournalPlace) listJournals() (names []string, err error) {
 	return names, err
 }
 
-// partitionsBelow finds the directories with a manifest, by their paths from the place's root. It
-// skips .snapshot and .zfs, in which file servers show snapshots of the same partitions.
+// partitionsBelow finds the directories with a manifest in and below at. at and the results are
+// paths from the place's root. It skips .snapshot and .zfs, in which file servers show snapshots of
+// the same partitions.
 func (p JournalPlace) partitionsBelow(at string) (paths []string, err error) {
 	dir, err := p.Volume.OpenDir(path.Join(p.Root, at))
 	if err != nil {

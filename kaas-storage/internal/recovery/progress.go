@@ -6,15 +6,16 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 )
 
-// Progress tells a slow takeover from one that hangs. The takeover writes it, and one other
-// goroutine may call Poll.
+// Progress tells a slow takeover from one that hangs. A takeover that waits for others on its
+// volume makes no step of its own, so their steps then count as its progress. The takeover writes
+// Progress, and one other goroutine may call Poll.
 type Progress struct {
 	volume *volume.Volume
 
-	steps           atomic.Int64
-	waiting         atomic.Bool  // for a permit or for space, which other takeovers are using
+	steps           atomic.Int64 // the calls of Step
+	waiting         atomic.Bool  // for a permit, space or bandwidth, which other takeovers are using
 	scanning        atomic.Bool  // it reads a journal, or waits for another takeover that does
-	measured, total atomic.Int64 // the progress of Takeover.listSegments
+	measured, total atomic.Int64 // see Poll
 
 	// These are steps, Volume.TakeoverSteps and Volume.ScannedEntries at the last Poll.
 	polledOwn, polledAll, polledEntries int64
@@ -36,6 +37,8 @@ func (p *Progress) Step() {
 }
 
 // Poll reports whether the takeover, or one that it waits for, has advanced since the last call.
+// measured and total say how far Takeover.listSegments is with finding the sizes of the log's
+// segments.
 func (p *Progress) Poll() (measured, total int, advanced bool) {
 	own := p.steps.Load()
 	all := p.volume.TakeoverSteps.Load()

@@ -1,5 +1,21 @@
 package recovery
 
+// A repair checks the three indexes of each source against its batches, and rewrites the source if
+// one of them is wrong. The offset index and the time index are sparse: they list only some
+// batches. The transaction index lists every aborted transaction. The steps are:
+//
+//   - Before the scan, readTransactionIndexes reads each transaction index into
+//     repairSource.stored.
+//   - During the scan of a source, an indexAudit checks its sparse indexes. The scan collects the
+//     aborts that the batches show in repairSource.aborted.
+//   - At the end of the source, judgeIndexes gives the verdict on all three indexes.
+//   - After the last source, finishTransactionIndexes corrects the last stable offsets.
+//
+// repairSource.trust says how far a transaction index can be believed. It is ChecksumVerified if
+// the manifest proves the index right, and ChecksumUnknown if no checksum covers it.
+// ChecksumExpected, despite its name, means here that the index is wrong, or that the source is in
+// the tail and has none.
+
 import (
 	"hash/crc32"
 	"slices"
@@ -14,11 +30,11 @@ const indexDisagrees = "the index does not agree with the log"
 
 // indexAudit compares the sparse indexes of a repair's source with its batches.
 type indexAudit struct {
-	verifier       verifier // only passes on what the two checks report, to findings
-	base           int64
+	verifier       verifier // appends what the two checks report to findings
+	base           int64    // the source's first offset, to which index entries are relative
 	offsets, times *indexCheck
 	findings       []Finding
-	last           int64 // position of the last batch
+	last           int64 // byte position of the last batch
 }
 
 // segmentOf describes the files of a source.
@@ -26,7 +42,7 @@ func (r *repairPlan) segmentOf(source *repairSource) *segment.Segment {
 	return segment.NewCompacted(r.dir, source.name.Base, source.name.Epoch, source.name.Generation, segment.FileInherited)
 }
 
-// auditIndexes returns nil for a source without durable indexes.
+// auditIndexes begins the audit of a source. It returns nil for one without durable indexes.
 func (s *sourceScan) auditIndexes() (a *indexAudit, err error) {
 	if s.source.tail || s.file.file == nil {
 		return nil, nil
@@ -72,6 +88,7 @@ func (s *sourceScan) judgeIndexes() {
 	if source.indexAgrees(s.scanned.dense) {
 		source.aborted = slices.Clone(source.stored)
 	} else if !source.tail {
+		// The finding is about the whole file (-1), and counts as damage (true).
 		wrong = append(wrong, Finding{s.segmentOf(source).Transactions.Name.String(), -1, indexDisagrees, true})
 	}
 	source.rewrite = source.rewrite || len(wrong) > 0
@@ -83,12 +100,13 @@ func (s *sourceScan) judgeIndexes() {
 	}
 }
 
-// indexAgrees reports whether the stored transaction index has each abort that the batches show.
+// indexAgrees reports whether the stored transaction index has each abort that the batches show. An
+// index that is already known to be wrong never agrees.
 //
-// The two may differ only for a transaction of which batches may be missing. That is any
-// transaction in a compacted file, and one that begins below dense, the offset from which the log
-// has no gap. A verified index is then believed. An unverified one must still list the abort, but
-// may give an earlier first offset.
+// The two may differ only for a transaction of which batches may be missing, which the code calls
+// sparse. That is any transaction in a compacted file, and one that begins below dense, the offset
+// from which the log has no gap. A verified index is then believed. An unverified one must still
+// list the abort, but may give an earlier first offset.
 func (s *repairSource) indexAgrees(dense int64) bool {
 	sparse := func(a segment.AbortedTransaction) bool { return a.FirstOffset < dense || s.name.Generation > 0 }
 	for _, found := range s.aborted {
@@ -110,8 +128,11 @@ func (s *repairSource) indexAgrees(dense int64) bool {
 	return s.trust != segment.ChecksumExpected
 }
 
-// finishTransactionIndexes restores the rule by which a read stops searching: no transaction that is
-// aborted later begins below an entry's last stable offset. A changed index needs a rewrite.
+// finishTransactionIndexes restores the rule by which a read stops searching: no transaction that
+// is aborted later begins below an entry's last stable offset. Otherwise the read would miss an
+// abort, and its records would seem committed. It goes backward through the log, and lowers each
+// last stable offset to the earliest start of a later or still open transaction. A changed index
+// needs a rewrite.
 func (r *repairPlan) finishTransactionIndexes() {
 	earliest := producers.NewTransactions(r.scanned.producers).FirstUnstable()
 	for _, source := range slices.Backward(r.sources) {
@@ -145,6 +166,8 @@ func (r *repairPlan) readTransactionIndexes() error {
 		}
 		sum := r.old.Aborted[name]
 		count := int64(len(entries))
+		// The manifest may give two numbers of entries: sum.Entries were durable at least, and
+		// counts.AbortedEntries, unless it is unbounded, is how many belong to the log.
 		sound := count >= sum.Entries && (count == source.counts.AbortedEntries || source.counts.AbortedEntries == unbounded)
 		for _, entry := range entries {
 			a, err := segment.DecodeAborted(entry)

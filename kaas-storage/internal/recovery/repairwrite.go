@@ -1,5 +1,9 @@
 package recovery
 
+// This file carries out a repairPlan. Each source either keeps its file, or is rewritten from its
+// parts. A part is a series of intact batches in the old file, or one batch that the plan has in
+// memory. The repaired log ends with a first segment of the new leader, and gets a new manifest.
+
 import (
 	"context"
 	"slices"
@@ -37,14 +41,14 @@ func (t *Takeover) repair(ctx context.Context, dir vfs.Dir, o Options) error {
 			return err
 		}
 	}
-	t.space.volume = o.Volume // for removeCopy
+	t.space.volume = o.Volume // makes removeCopy remove the new files if the repair fails
 	m := &manifest.Manifest{Epoch: t.Claim.Epoch, LogStart: r.old.LogStart, Remote: r.old.Remote, Modified: r.old.Modified, Aborted: segment.AbortedSums{}}
 	// The new manifest begins without files, and placeSource adds them in order.
 	m.OwnFirst = min(m.FirstLocal(), r.sources[0].base)
 	m.LogID = r.old.LogID
 	for _, source := range r.sources {
 		s := r.segmentOf(source)
-		if source.end <= source.base {
+		if source.end <= source.base { // it covers no offset
 			continue
 		}
 		if source.rewrite {
@@ -60,6 +64,8 @@ func (t *Takeover) repair(ctx context.Context, dir vfs.Dir, o Options) error {
 		placeSource(m, s.Log.Name, source)
 	}
 	if len(m.Compacted) > 0 {
+		// A rewrite removes no replaced keys, so Cleaned must not rise. It also must not
+		// exceed the end of the compacted files.
 		m.Cleaned = min(r.old.Cleaned, m.Compacted[len(m.Compacted)-1].End)
 	}
 	t.Manifest = m
@@ -77,7 +83,7 @@ func (t *Takeover) repair(ctx context.Context, dir vfs.Dir, o Options) error {
 // OwnFirst, and a new entry begins there. An entry thus also spans the compacted files before it,
 // and the new leader's epoch spans those after the last entry.
 func placeSource(m *manifest.Manifest, name logdir.SegmentName, source *repairSource) {
-	if name.Generation > 0 {
+	if name.Generation > 0 { // a compacted file
 		m.Compacted = append(m.Compacted, manifest.CompactedFile{Base: source.base, End: source.end, Epoch: name.Epoch, Generation: name.Generation, IndexState: source.counts})
 		return
 	}
@@ -160,14 +166,14 @@ func rereadPart(ctx context.Context, s *segment.Segment, part repairPart, visit 
 	return nil
 }
 
-// firstOwnOffset returns the offset at which the batches of the lost manifest's epoch begin, or the
-// log end if there are none.
+// firstOwnOffset is for a repair that rebuilds a lost manifest. It returns the offset at which the
+// batches of that manifest's epoch begin, or the log end if there are none.
 //
-// A repair forgets the sequence numbers of the batches below that offset. If the log is a clone,
-// those batches may come from the original log, whose producers use the same sequence numbers again
-// in the clone. Only the lost manifest knew whether that is so. With the numbers forgotten, a late
-// retry can be stored twice. With the numbers kept, a new record could be dropped as a duplicate,
-// which is worse.
+// The repair forgets the producers' sequence numbers of the batches below that offset. If the log
+// is a clone of another log, those batches may come from the original, whose producers use the same
+// sequence numbers again in the clone. Only the lost manifest knew whether that is so. With the
+// numbers forgotten, a late retry can be stored twice. With the numbers kept, a new record could be
+// dropped as a duplicate, which is worse.
 func (r *repairPlan) firstOwnOffset() int64 {
 	for _, e := range r.epochs {
 		if e.Epoch >= r.old.Epoch {
@@ -177,21 +183,23 @@ func (r *repairPlan) firstOwnOffset() int64 {
 	return r.next
 }
 
-// closeRepaired writes the new leader's first segment, and puts the recovery point at its end.
+// closeRepaired ends the repaired log. It writes the new leader's first segment, and completes
+// t.Manifest with a recovery point at the end of that segment.
 //
 // The segment begins with an empty batch. Otherwise the log could end in a gap, and a consumer
-// would wait in that gap. The abort markers of r.finalAborts follow.
+// would wait in that gap. An abort marker follows for each producer in r.finalAborts.
 func (t *Takeover) closeRepaired(dir vfs.Dir, r *repairPlan) error {
 	m := t.Manifest
 	scanned := &r.scanned
-	if r.rebuilt {
+	if r.rebuilt { // the old manifest was lost or damaged
 		scanned.producers.ForgetBelow(r.firstOwnOffset())
 	}
+	// A retry of a lost batch must be refused, and not acknowledged as a duplicate.
 	for _, lost := range r.report.Lost {
 		scanned.producers.MarkLost(lost.First, lost.Last)
 	}
 	t.Tail = newTail(&manifest.Manifest{RecoveryPoint: r.next, LeaderEpochs: r.epochs, Producers: scanned.producers.Snapshot()}, m.Epoch, r.config)
-	r.mirror.Seal() // these batches take offsets that a mirror's source uses too
+	r.mirror.Seal() // the batches below take offsets of the log that a mirror copies
 	m.Mirror = r.mirror
 	t.Tail.Mirror = r.mirror
 	batches, err := emptyBatch(r.next, m.Epoch, scanned.seen)

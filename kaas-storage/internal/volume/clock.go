@@ -29,10 +29,13 @@ const (
 //
 // A file server has a clock of its own, but a local disk only repeats the machine's. So the clock
 // file is a further check: a time that is more than longDowntime ahead of it at the start counts as
-// a jump, and is trusted only after clock.Patience.
+// a jump, and is trusted only after clock.Patience, an hour.
+//
+// There are thus two times. The reported time is what the file system says. The trusted time is the
+// same, except that it stays behind during the wait after a forward jump.
 type volumeClock struct {
-	trusted *clock.Clock // follows the method now, but accepts a forward jump only after a delay
-	last    atomic.Pointer[fileTime]
+	trusted *clock.Clock             // the trusted time
+	last    atomic.Pointer[fileTime] // the basis of the reported time; see now
 }
 
 // fileTime is one reading of a file system's clock.
@@ -41,8 +44,9 @@ type fileTime struct {
 	at       time.Time // this process's time at that moment
 }
 
-// openClock reads the file system's time, or takes the machine's on a full volume. If the clock
-// file is more than longDowntime older, the trusted time starts at that of the file.
+// openClock reads the file system's time. That needs a new directory, so on a full volume it takes
+// the machine's time instead. If the clock file is more than longDowntime older, the trusted time
+// starts at that of the file.
 func openClock(root vfs.Dir) (*volumeClock, error) {
 	c := &volumeClock{}
 	if err := c.ask(root); err != nil {
@@ -108,7 +112,8 @@ func (c *volumeClock) keep(root vfs.Dir) error {
 	return nil
 }
 
-// Later returns the later of now and the file system's time.
+// Later returns the later of now and the file system's reported time. It is for timestamps that are
+// stored, which would make data expire early if this machine's clock were behind.
 func (v *Volume) Later(now time.Time) time.Time {
 	if v.clock == nil {
 		return now
@@ -119,7 +124,8 @@ func (v *Volume) Later(now time.Time) time.Time {
 	return now
 }
 
-// Earlier returns the earlier of now and the file system's trusted time.
+// Earlier returns the earlier of now and the file system's trusted time. It is for deciding what
+// has expired, so that one clock that is ahead removes nothing.
 func (v *Volume) Earlier(now time.Time) time.Time {
 	if v.clock == nil {
 		return now

@@ -25,27 +25,30 @@ type Options struct {
 // Permits, SlowWork, lookups and decodes are semaphores. A channel serves blocked senders in arrival
 // order, so a caller waits only until the work that arrived before it has left a place free.
 type Volume struct {
-	FS      vfs.FS // nil for the volume that stands for unknown ones
+	FS      vfs.FS // nil in the engine's stand-in for partitions that name no volume
 	ID      string
-	Local   bool // reads are known not to cross a network
-	Permits chan struct{}
+	Local   bool          // reads are known not to cross a network
+	Permits chan struct{} // see Enter
 	// SlowWork admits the work whose file calls grow with the number of segments: takeovers and
-	// retention passes. It is acquired before a permit, and leaves a quarter of those to commits.
+	// retention passes. It is acquired before a permit, and has three quarters as many places as
+	// Permits, so that such work leaves permits for commits.
 	SlowWork chan struct{}
-	lookups  chan struct{}
-	decodes  chan struct{}
-	clock    *volumeClock // nil where it has none
+	lookups  chan struct{} // see maxLookups
+	decodes  chan struct{} // see maxDecodes
+	clock    *volumeClock  // nil unless Open has made the volume
 
 	Space     Space
-	reserve   reserve // a file whose removal gives a full volume room for takeovers
-	buffers   bufferReserve
-	copies    copyGate         // limits the space of the tails that takeovers copy at one time
-	early     checkpointBudget // limits the checkpoints that are made before they are due
-	Overlap   pace.Overlap
-	Bandwidth *bandwidth.Account
+	reserve   reserve            // a file whose removal gives a full volume room for takeovers
+	buffers   bufferReserve      // a second such file, for the records in write buffers
+	copies    copyGate           // limits the space of the tails that takeovers copy at one time
+	early     checkpointBudget   // limits the checkpoints that are made before they are due
+	Overlap   pace.Overlap       // decides whether commits may overlap earlier claim checks
+	Bandwidth *bandwidth.Account // decides when a large transfer may begin
 
-	TakeoverSteps  atomic.Int64 // of all takeovers; see recovery.Progress
-	ScannedEntries atomic.Int64 // of journals; likewise
+	// These count the steps of all takeovers, and the journal entries that they have scanned. They
+	// show a takeover that waits for others that the volume does not hang; see recovery.Progress.
+	TakeoverSteps  atomic.Int64
+	ScannedEntries atomic.Int64
 
 	fencing fencingState
 }
@@ -80,7 +83,7 @@ func New(filesystem vfs.FS, id string, permits int) *Volume {
 	v.Space.disk = filesystem
 	v.Space.measuring = make(chan struct{}, 1)
 	v.reserve.lock = make(chan struct{}, 1)
-	v.fencing.probed.Store(filesystem == nil)
+	v.fencing.probed.Store(filesystem == nil) // without a file system, there is nothing to test
 	description, _ := vfs.Describe(filesystem)
 	_, inMemory := filesystem.(*vfs.Mem)
 	v.Local = inMemory || description.Mount.Local()
@@ -111,7 +114,7 @@ func Open(filesystem vfs.FS, o Options) (*Volume, error) {
 	if err != nil && !postponed {
 		return nil, err
 	}
-	if !identified {
+	if !identified { // the volume has no identity file yet
 		if err := (identity{plainVersion, o.ClusterID, o.ID}).write(root); err != nil {
 			return nil, err
 		}
@@ -149,8 +152,8 @@ func (v *Volume) Enter(ctx context.Context) error {
 // Leave returns a permit.
 func (v *Volume) Leave() { <-v.Permits }
 
-// EnterLookup waits for a place among the searches by time; leave gives it back, also if it is
-// called again.
+// EnterLookup waits for a place among the searches by time. leave gives it back, and does nothing
+// if it is called again.
 func (v *Volume) EnterLookup(ctx context.Context) (leave func(), err error) {
 	return enterOne(ctx, v.lookups)
 }
