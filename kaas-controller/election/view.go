@@ -17,11 +17,12 @@ type view struct {
 	hasController bool                // there is such a heartbeat
 	claimed       storage.Epoch       // of the highest claim, or noEpoch
 	brokers       map[int32]heartbeat // by node, of the highest incarnation
-	former        []heartbeat         // heartbeats that newer ones have replaced
+	former        []heartbeat         // heartbeats that newer ones have replaced, to be removed
 }
 
 // read lists the heartbeats and the claims: two calls, however many brokers there are. The claims
-// come last, so that a new claim is not missed.
+// come last, so that the view includes a claim that was made while the heartbeats were listed.
+// Otherwise this broker could see neither a controller nor that candidate, and claim above it.
 func read(cluster *clusterdir.Dir, heartbeats *clusterdir.Subdir) (view, error) {
 	v := view{began: time.Now(), brokers: map[int32]heartbeat{}}
 	var entries []vfs.Entry
@@ -69,7 +70,7 @@ func (v *view) newest(known heartbeat, found bool, s heartbeat) heartbeat {
 	return s
 }
 
-// newer orders heartbeats of one node, or of controllers.
+// newer reports whether s replaces other. Both are heartbeats of one node, or both of controllers.
 func (s heartbeat) newer(other heartbeat) bool {
 	if s.epoch != other.epoch {
 		return s.epoch > other.epoch

@@ -10,11 +10,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// coldStartTime is how far apart the brokers of a cold start may join, and still share the
-// partitions.
+// coldStartTime is how far apart the brokers may join after a start of the whole cluster, and still
+// share the partitions.
 const coldStartTime = 10 * time.Second
 
-// ownStandby is the reason that the broker reports, unless waiveDNSWaits has overruled it.
+// ownStandby is the standby reason that the broker reports, unless waiveDNSWaits has overruled it.
 func (b *broker) ownStandby() assignment.Standby {
 	if b.dnsWaitWaived && b.said.Standby == assignment.Settling {
 		return ""
@@ -42,9 +42,10 @@ func (b *broker) entry() assignment.Broker {
 	return row
 }
 
-// waiveDNSWaits ends the wait of all waiting brokers in one step, once they must lead. Otherwise
-// the first of them to finish would get every partition. The waiver also covers the brokers that
-// join within the next coldStartTime.
+// waiveDNSWaits ends the wait of all waiting brokers in one step, once they must lead because no
+// better broker is alive. Otherwise the broker whose wait ends first would be the only one that is
+// no standby, and would get every partition. The waiver also covers the brokers that join within
+// the next coldStartTime.
 func (o *Office) waiveDNSWaits(now time.Time) {
 	var waiting []*broker
 	needed := true // no live broker is a better leader
@@ -59,6 +60,7 @@ func (o *Office) waiveDNSWaits(now time.Time) {
 		o.loop.coldStartEnd = now.Add(coldStartTime)
 	}
 	for _, b := range waiting {
+		// This never takes a waiver back, because a broker that has one is not among the waiting.
 		b.dnsWaitWaived = now.Before(o.loop.coldStartEnd)
 	}
 }

@@ -1,5 +1,13 @@
 package office
 
+// This file turns the brokers' reports into the input of findSuspects, which compares their losses.
+// A broker reports a loss for each volume, and one for the pauses of its process, which it measures
+// with a timer. recordLosses stores them with each report, and evidenceOf collects them for a
+// comparison.
+//
+// Brokers of older releases send no Evidence, and measure no losses. So each volume also has an
+// estimated loss, which is computed from the fields of Probe that all releases report.
+
 import (
 	"cmp"
 	"slices"
@@ -25,8 +33,9 @@ const (
 	// latencyWeight converts Probe.Latency to an estimated loss, for brokers that measure no losses.
 	// A latency of 50 ms then reaches tolerated.
 	latencyWeight = 120
-	// peakTime is how long a loss still counts when its broker is compared with a suspect. Brokers do
-	// not see the end of a common fault at the same moment.
+	// peakTime is how long the controller remembers the highest value of a loss that has fallen.
+	// Brokers do not see the end of a common fault at the same moment, so the first to recover
+	// would otherwise make suspects of the others.
 	peakTime = 2 * ProbeInterval
 )
 
@@ -58,7 +67,7 @@ type Evidence struct {
 	DirectoryUnreadable bool
 	// Observed is for how long the broker has been measuring; 0 if that is unknown.
 	Observed time.Duration
-	// Recent has the losses of each volume, also an offline one, and under "" those of the timer.
+	// Recent has the losses of each volume, also an offline one, and under "" those of Paused.
 	// Element i covers the last i+1 times EvidenceStep, and the last element the whole window. They
 	// include the longest outage.
 	Recent map[string][]time.Duration
@@ -68,19 +77,17 @@ func (r *Report) failing() bool {
 	return slices.ContainsFunc(r.Probes, func(p Probe) bool { return p.Failing })
 }
 
-// subject is what brokers are compared by: a volume, or their timers.
+// subject is what brokers are compared by: a volume, or the pauses of their processes.
 type subject struct {
-	volume string // empty for the timer
+	volume string // empty for the pauses
 	// estimated losses come from the fields that older releases report. They are compared only with
 	// each other.
 	estimated bool
 }
 
-// losses returns the loss of each subject that a broker has measured, with the standby reason that it
-// would give.
-//
-// A volume can have two entries: the loss that the broker has measured, and an estimate from the
-// fields that older releases report too. evidenceOf chooses between them.
+// losses returns the broker's loss for each subject. Each has the standby reason that the broker
+// gets if that loss makes it a suspect. A volume can have a measured and an estimated entry, and
+// evidenceOf chooses between them.
 func (r *Report) losses() map[subject]loss {
 	all := map[subject]loss{}
 	if r.Evidence != nil {
@@ -114,7 +121,8 @@ type peak struct {
 	cleanAt, lossyAt time.Time
 }
 
-// recordLosses stores the losses of a report, and completes them from the peaks of earlier reports.
+// recordLosses stores the losses of a report, and adds what only earlier reports can tell: how far
+// each loss has fallen from its peak, and its age, which is the time since cleanAt.
 func (b *broker) recordLosses(r *Report, now time.Time) {
 	b.losses = r.losses()
 	for s, l := range b.losses {
@@ -148,12 +156,14 @@ func (o *Office) evidenceOf(ids []int32, now time.Time) (all []brokerEvidence) {
 		w := brokerEvidence{
 			id:          id,
 			controller:  id == o.options.Node,
-			standby:     b.backoff.reason != "" || b.fault != "",
-			idle:        b.said.Standby != "",
+			standby:     b.backoff.reason != "" || b.fault != "", // because of its faults
+			idle:        b.said.Standby != "",                    // a standby at its own request
 			incarnation: b.Incarnation,
 			observed:    now.Sub(b.joined),
 			losses:      map[string]loss{},
-			unproven:    max(0, EvidenceWindow-now.Sub(b.writes[assignment.DefaultVolume].unblockedAt)),
+			// This is the part of the window before the broker was last unblocked. It led nothing
+			// while it was blocked, so low losses in that part prove nothing.
+			unproven: max(0, EvidenceWindow-now.Sub(b.writes[assignment.DefaultVolume].unblockedAt)),
 		}
 		for s, l := range b.losses {
 			if s.volume == "" || s.estimated == estimated {

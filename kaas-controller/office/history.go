@@ -17,8 +17,9 @@ type Move struct {
 	Reason   string // a sentence for operators, without a final period
 }
 
-// Moves returns the last moves of a partition or slot, the latest last: those under this
-// controller, and the last one before.
+// Moves returns up to movesKept moves of a partition or slot, the latest last. The history is kept
+// in memory, so of the moves under earlier controllers it has only the last one, which the
+// assignment stores.
 func (o *Office) Moves(key Key) []Move {
 	rows := o.options.Ledger.Current().Slots
 	if t, found := o.options.Ledger.Current().Topic(key.Topic); found {
@@ -34,7 +35,7 @@ func (o *Office) Moves(key Key) []Move {
 	return earlier(rows[key.Partition])
 }
 
-// earlier returns the move that is recorded in the assignment.
+// earlier returns the partition's last move as the assignment stores it, if there is one.
 func earlier(row assignment.Partition) []Move {
 	if row.Moved == nil {
 		return nil
@@ -42,7 +43,8 @@ func earlier(row assignment.Partition) []Move {
 	return []Move{{Time: row.Moved.Time, From: row.Moved.From, To: row.Assigned, Reason: row.Moved.Reason}}
 }
 
-// remember adds a move to a partition's history. before is its entry prior to the move.
+// remember adds a move to a partition's history. before is the partition's row in the assignment
+// prior to the move. The caller holds o.mu.
 func (o *Office) remember(key Key, before assignment.Partition, m Move) {
 	moves := o.history[key]
 	if len(moves) == 0 {
@@ -52,7 +54,7 @@ func (o *Office) remember(key Key, before assignment.Partition, m Move) {
 }
 
 // forgetMoves drops the history of partitions that are gone. It does so only once the history has
-// more entries than there are partitions, which bounds the memory without a pass in every plan.
+// more entries than there are partitions, which bounds the memory without a scan in every plan.
 func (o *Office) forgetMoves(all []table) {
 	if len(o.history) <= o.loop.partitions {
 		return

@@ -6,13 +6,14 @@ import "time"
 // about as often.
 const beatTime = 2500 * time.Millisecond
 
-// liveness is what a broker's directory heartbeat says of its process.
+// liveness is what a broker's directory heartbeat says of its process. It lets the controller tell
+// a dead broker from one whose session has only lost the network; see judgeSilent.
 type liveness int
 
 const (
 	unclear liveness = iota // the recent listings are inconclusive
 	beating                 // the process is alive, and reaches the volume
-	still                   // the process is dead, frozen, or does not reach the volume, but others do
+	still                   // the process is dead, frozen or cut off from the volume; others beat
 	gone                    // the process has shut down cleanly
 )
 
@@ -35,7 +36,9 @@ func indexDirHeartbeats(all []Sign, now time.Time) dirHeartbeats {
 func (s dirHeartbeats) liveness(node int32) liveness {
 	dirHeartbeat, found := s.of[node]
 	switch {
-	case !found && s.fresh: // a broker removes its heartbeat in a clean shutdown
+	// A broker removes its heartbeat in a clean shutdown. But an old listing may lack the heartbeat
+	// only because the broker has started since.
+	case !found && s.fresh:
 		return gone
 	case !found:
 		return unclear

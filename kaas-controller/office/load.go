@@ -1,5 +1,11 @@
 package office
 
+// This file decides which brokers are overloaded, and the next plan then sheds partitions from
+// them. The goal is to relieve a broker whose load is lastingly far above the mean, and to move
+// nothing for a burst. So each partition has a moving average of its load, which is called its
+// weight. A broker's load is the sum of the weights of its assigned partitions, plus an average of
+// the load that its reports do not attribute to a partition.
+
 import (
 	"math"
 	"slices"
@@ -19,7 +25,8 @@ const (
 	// A broker sheds once its load has been above overloadFactor times the mean for overloadedAfter.
 	overloadFactor  = 1.25
 	overloadedAfter = time.Minute
-	// shedDelay is how long the brokers must be unchanged, so that a rolling restart sheds nothing.
+	// shedDelay is how long the states and standby reasons of all brokers must be unchanged, so
+	// that a rolling restart sheds nothing.
 	shedDelay = 2 * time.Minute
 	// shedCooldown is how long a partition stays after a move for load.
 	shedCooldown = 10 * time.Minute
@@ -82,12 +89,8 @@ func (b *broker) loadBeforeFailure(k Key) int64 {
 }
 
 // sampleLoads updates the averages once per LoadInterval, and reports whether a broker should shed.
-//
-// The goal is to relieve a broker whose load is lastingly far above the mean, and to move nothing
-// for a burst. Each partition has a moving average over loadTimeConstant, and a broker's load is
-// the sum over its assigned partitions. A broker sheds once that has been above overloadFactor
-// times the mean for overloadedAfter, if all available brokers report their load and none has
-// changed for shedDelay.
+// That needs a broker that has been overloaded for overloadedAfter, a load from every available
+// broker, and no change among the brokers for shedDelay.
 func (o *Office) sampleLoads(a *assignment.Assignment, now time.Time) bool {
 	if o.options.MinLoad <= 0 || now.Sub(o.loop.sampled) < LoadInterval {
 		return false
@@ -96,7 +99,7 @@ func (o *Office) sampleLoads(a *assignment.Assignment, now time.Time) bool {
 	reported, complete := o.collectLoads()
 	weights := make(map[uuid.UUID][]partitionWeight, len(o.loop.weights)) // without deleted topics
 	for _, t := range a.Topics() {
-		if !t.HoldsName() {
+		if !t.HoldsName() { // it is out of service
 			continue
 		}
 		ofTopic := make([]partitionWeight, len(t.Partitions))
@@ -140,7 +143,9 @@ func (o *Office) collectLoads() (reported map[Key]int64, complete bool) {
 	return reported, complete
 }
 
-// findOverloaded updates each broker's overSince, and reports whether one of them must shed.
+// findOverloaded updates each broker's overSince, and reports whether one of them must shed. It
+// compares only the brokers that should lead and have had no recent write errors. A broker whose
+// load is at most Options.MinLoad is never overloaded.
 func (o *Office) findOverloaded(now time.Time) (found bool) {
 	eligible := slices.DeleteFunc(o.eligible(assignment.DefaultVolume), func(id int32) bool { return o.brokers[id].erratic })
 	mean := 0.0

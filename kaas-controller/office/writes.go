@@ -1,5 +1,11 @@
 package office
 
+// This file decides whether a broker is blocked on a volume. Failing writes alone do not decide
+// that: if the file server is down, all brokers fail, and moving partitions would not help. So each
+// broker's reports are reduced to an outage, which is a series of reports of failures, and a
+// healthy period since the last failure (recordWrites). A broker is blocked once its outage has
+// overlapped another broker's healthy period for writeTimeout (compareWrites).
+
 import (
 	"maps"
 	"slices"
@@ -27,8 +33,8 @@ type writeState struct {
 	reportedAt            time.Time
 	failedSince, failedAt time.Time // the first and the last report of its latest outage
 	healthySince          time.Time // when its successes begin to count against other brokers
-	errors                bool      // its last failure was an error, and no hang
-	wasOnline             bool      // in any report to this controller
+	errors                bool      // its last failure was an error, not a hang; see confirm
+	wasOnline             bool      // the volume was online in some report to this controller
 	blocked               bool      // another broker has written during this outage
 	unblockedAt           time.Time // when blocked was last cleared
 }
@@ -37,7 +43,7 @@ type writeState struct {
 func (w writeState) failing(now time.Time) bool { return now.Sub(w.failedAt) < outageGap }
 
 // recordWrites updates the broker's writeState of each volume from a report. It must run before r
-// replaces b.said, because writeFailures compares the two.
+// replaces b.said, the previous report, because writeFailures compares the two.
 func (b *broker) recordWrites(r *Report, now time.Time) {
 	unmeasured := func(p Probe) bool { return p.Latency == 0 && p.Streak == 0 }
 	for volume, failed := range b.writeFailures(r) {
@@ -121,15 +127,16 @@ func (o *Office) compareWrites(now time.Time) {
 
 // writesDuring reports whether some available broker has written to a volume without failure for
 // writeTimeout of another broker's outage. If the volume has never been online for the failing
-// broker, any broker that has never failed on it suffices.
+// broker, no overlap is needed, and any broker that has never failed on it suffices.
 func (o *Office) writesDuring(outage writeState, volume string) bool {
 	for _, other := range o.brokers {
 		w, known := other.writes[volume]
 		if !known || !other.available() {
 			continue
 		}
-		// The overlap of two periods is the shortest time from the start of either to the end of
-		// either.
+		// The outage lasts from failedSince to failedAt, and the other broker's healthy period from
+		// healthySince to reportedAt. Their overlap is the shortest time from either start to
+		// either end.
 		overlap := min(
 			outage.failedAt.Sub(outage.failedSince),
 			outage.failedAt.Sub(w.healthySince),
@@ -147,8 +154,8 @@ func (o *Office) writesDuring(outage writeState, volume string) bool {
 func (b *broker) blocked() bool { return b.writes[assignment.DefaultVolume].blocked }
 
 // hasNewOutage reports whether writes to some volume have failed within peakTime, in an outage that
-// is younger than longOutage. Older outages are left out, or one unmounted volume would stop all
-// balancing.
+// is younger than longOutage. Balancing leaves such a broker out. Older outages do not count, or
+// one unmounted volume would stop all balancing.
 func (b *broker) hasNewOutage(now time.Time) bool {
 	for _, w := range b.writes {
 		if now.Sub(w.failedAt) < peakTime && now.Sub(w.failedSince) < longOutage {
@@ -159,8 +166,8 @@ func (b *broker) hasNewOutage(now time.Time) bool {
 }
 
 // leaving reports whether a broker has asked for a drain, and the request is granted. A request
-// because of a lost mount waits while the broker's writes fail and it is not blocked yet. As with
-// any other write error, all brokers may have the same fault.
+// because of a lost mount waits while the broker's writes fail and it is not blocked yet. All
+// brokers may have lost that mount, and then a drain would not help.
 func (b *broker) leaving(now time.Time) bool {
 	undecided := b.State == assignment.Alive && b.writes[assignment.DefaultVolume].failing(now) && !b.blocked()
 	mountLost := b.said.Evidence != nil && b.said.Evidence.MountLost
