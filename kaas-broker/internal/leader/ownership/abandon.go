@@ -1,5 +1,13 @@
 package ownership
 
+// When a topic leaves the catalog, dropLocked closes its partitions in the background. That has two
+// stages, each with a map of channels by topic, which are closed when the stage is over:
+//
+//   - Manager.unbinding lasts until giveUp has abandoned the partitions. A takeover of the same
+//     topic waits for it, in awaitGivenUp.
+//   - Manager.departing lasts until their files are closed, and the topic's takeovers and moves
+//     have ended. Abandon waits for it, so that its caller can remove the files.
+
 import (
 	"context"
 	"time"
@@ -99,6 +107,7 @@ func (m *Manager) giveUp(partitions ...*storage.Partition) {
 	unbinding.SetLimit(m.options.Parallel)
 	for _, p := range partitions {
 		unbinding.Go(func() error {
+			// The broker uses this to let a pending snapshot link the files first.
 			if m.options.Abandoning != nil {
 				m.options.Abandoning(ctx, p)
 			}
@@ -112,7 +121,8 @@ func (m *Manager) giveUp(partitions ...*storage.Partition) {
 	_ = unbinding.Wait()
 }
 
-// giveUpLocked runs giveUp for the partitions of a topic in the background.
+// giveUpLocked starts giveUp for the partitions of a topic in the background, where it runs without
+// the lock.
 func (m *Manager) giveUpLocked(topic uuid.UUID, partitions []*storage.Partition) {
 	if len(partitions) == 0 {
 		return

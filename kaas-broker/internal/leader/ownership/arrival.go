@@ -10,16 +10,17 @@ import (
 // arrivalRetry is the time between two attempts to have moves recorded.
 const arrivalRetry = time.Second
 
-// tellArrivals passes the new home of each moved partition to Options.Arrived, and repeats that
-// until the catalog shows the home. Until then, each new leader opens the old directory first, and
-// is redirected.
+// tellArrivals runs until ctx ends. It passes the new home of each moved partition to
+// Options.Arrived, and repeats that until the catalog shows the home. Until then, each new leader
+// opens the old directory first, and is redirected. Without Options.Arrived, the controller learns
+// the home from this broker's reports.
 func (m *Manager) tellArrivals(ctx context.Context) {
 	if m.options.Arrived == nil {
 		return
 	}
-	failures := 0
+	failures := 0 // in a row; only the first is logged
 	for {
-		var again <-chan time.Time
+		var again <-chan time.Time // stays nil if every home is recorded
 		for _, led := range m.unrecorded() {
 			again = time.After(arrivalRetry)
 			err := m.options.Arrived(ctx, led)
@@ -36,7 +37,7 @@ func (m *Manager) tellArrivals(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-m.moved:
+		case <-m.moved: // a leadership has begun in a home that the catalog lacks
 		case <-again:
 		}
 	}

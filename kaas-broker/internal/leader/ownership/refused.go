@@ -8,8 +8,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// refusal returns an error if the volume of a partition's home is out of service, so that nothing
-// may be acknowledged there. For a slot, the cluster directory must be in service too.
+// refusal returns an error if the volume of a partition's home is refused, so that nothing may be
+// acknowledged there. A slot is stored in the cluster directory, which must not be refused either.
 func (m *Manager) refusal(k assignment.Key, home assignment.Home) error {
 	if k.IsSlot() {
 		return m.options.Volumes.Refusal(home.Volume, volumes.ClusterDir)
@@ -17,8 +17,9 @@ func (m *Manager) refusal(k assignment.Key, home assignment.Home) error {
 	return m.options.Volumes.Refusal(home.Volume)
 }
 
-// abandonRefusedLocked ends a leadership on a volume that is out of service. A volume that is only
-// offline needs no such step: its file calls fail by themselves.
+// abandonRefusedLocked ends a leadership on a refused volume. File calls may still succeed there,
+// so the partition would otherwise go on acknowledging records. A volume that is only offline needs
+// no such step: its file calls fail by themselves.
 func (m *Manager) abandonRefusedLocked(e *entry) (abandoned bool) {
 	if !e.led() {
 		return false
@@ -29,11 +30,12 @@ func (m *Manager) abandonRefusedLocked(e *entry) (abandoned bool) {
 	}
 	e.partition.Abandon()
 	m.failedLocked(m.ctx, e, err)
-	m.tell()
+	m.tell() // the set of led partitions has changed
 	return true
 }
 
-// reportUnsafe forwards a takeover's proof that its volume does not fence.
+// reportUnsafe calls Options.Unsafe if err, the result of a takeover, proves that the file system
+// does not fence. For a slot, that is the file system of the cluster directory.
 func (m *Manager) reportUnsafe(k assignment.Key, home assignment.Home, err error) {
 	switch {
 	case m.options.Unsafe == nil || !errors.Is(err, storage.ErrNotFencing):
