@@ -13,6 +13,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 )
 
+// This file is the writing phase of a compaction (compactionRun, in compact.go). The inputs are the
+// segments that are compacted, and the outputs are the new segments that will replace them. The
+// plan (compaction.Plan) decides which records stay. abortedFilter decides the same for the index
+// entries of aborted transactions.
+
 // filter writes the outputs, each from as many inputs as fit into one segment (Kafka's
 // groupSegmentsBySize).
 func (r *compactionRun) filter(ctx context.Context) error {
@@ -48,7 +53,10 @@ func groupSize(inputs []*segment.Segment, limit int64) int {
 func (r *compactionRun) filterInto(ctx context.Context, group []*segment.Segment) error {
 	first := group[0]
 	last := group[len(group)-1]
+	// FileMissing makes the first Acquire create the file.
 	s := segment.NewCompacted(r.p.dir, first.Base, r.p.claim.Epoch, r.generation, segment.FileMissing)
+	// The output inherits the age of its newest input, by which retention judges a segment without
+	// timestamps.
 	s.Modified.Store(last.Modified.Load())
 	r.outputs = append(r.outputs, s)
 	r.p.volume.Space.ChargeFiles(volume.FilesOfSegment)
@@ -58,6 +66,7 @@ func (r *compactionRun) filterInto(ctx context.Context, group []*segment.Segment
 		return s.WrapError("make segment", err)
 	}
 	defer s.Log.Release()
+	// The output is written and synced in pieces, each of which waits for background bandwidth.
 	pieces := &pace.Writer{File: r.paced(ctx, file), Pieces: &r.p.volume.Bandwidth.WritePieces, Turn: r.p.volume.Bandwidth.Background(ctx, bandwidth.Compaction)}
 	out := segment.Writer{Segment: s, File: pieces, Space: r.p.volume, Essential: r.p.essential, IndexInterval: r.p.Config().IndexInterval}
 	for _, input := range group {
@@ -89,7 +98,7 @@ func (r *compactionRun) filterBatch(b batch.Batch, out *segment.Writer) error {
 		return err
 	case (result.Fate == compaction.Dropped || result.Fate == compaction.Emptied) && r.aborted.stays(b):
 		return out.Add(b)
-	case result.Batch == nil:
+	case result.Batch == nil: // nothing of it stays
 		return nil
 	}
 	// If the plan has rebuilt the batch in other memory, the next batch can reuse that memory.
@@ -118,6 +127,9 @@ type abortedEntry struct {
 	seen bool // the inputs have a record of the transaction
 }
 
+// newAbortedFilter reads the entries of the inputs. The caller sets keepAll while a fetch may still
+// read files that an earlier compaction has replaced, because those can have aborted records that
+// the inputs lack.
 func newAbortedFilter(inputs []*segment.Segment, keepAll bool) (*abortedFilter, error) {
 	f := &abortedFilter{of: make(map[int64][]*abortedEntry), keepAll: keepAll}
 	for _, s := range inputs {

@@ -10,9 +10,10 @@ import (
 // Config holds the settings of one partition, which can change while it is open. Names in brackets
 // are Kafka's topic configurations.
 //
-// In a literal, a number that is 0 was left out and gets the value of DefaultLogConfig, so it never
-// deletes a record. To set a limit of 0, change the result of DefaultConfig, DefaultLogConfig or
-// Partition.Config.
+// What a 0 means depends on where the Config comes from. In a struct literal, it counts as left out
+// and gets the value of DefaultLogConfig, which has no retention limit, so an omission never
+// deletes a record. In the result of DefaultConfig, DefaultLogConfig or Partition.Config, a 0 is a
+// value. To set a limit of 0, change one of those.
 type Config struct {
 	// SegmentBytes is the largest size of a segment, from 14 bytes to 2 GiB - 1 [segment.bytes].
 	SegmentBytes int64
@@ -139,6 +140,8 @@ func (c Config) withDefaults() Config {
 		c.MinCleanableDirtyRatio = cmp.Or(c.MinCleanableDirtyRatio, d.MinCleanableDirtyRatio)
 		c.DeleteRetention = cmp.Or(c.DeleteRetention, d.DeleteRetention)
 	}
+	// Remote has its own flag, because a caller may put a RemoteConfig literal into a complete
+	// Config.
 	if !c.Remote.complete {
 		c.Remote.LocalRetentionAge = cmp.Or(c.Remote.LocalRetentionAge, d.Remote.LocalRetentionAge)
 		c.Remote.LocalRetentionBytes = cmp.Or(c.Remote.LocalRetentionBytes, d.Remote.LocalRetentionBytes)

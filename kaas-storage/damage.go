@@ -14,6 +14,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
 )
 
+// Damage is stored bytes that fail their check, or a file of the log that is missing. It does not
+// end the leadership. Reads pass their errors to failedRead, which rules out other explanations and
+// records the rest in damagedFiles. storeDamage copies that list to the manifest, so that later
+// leaders know it too. "Maintenance" is checkpointer.maintenance, the lock of the manifest's
+// writers.
+
 // Damage returns the first *CorruptionError that a read or a compaction has found, also under an
 // earlier leader, or nil. Appends and reads of other offsets continue. Damage is forgotten after a
 // repair, and once retention or DeleteRecords has deleted its segment.
@@ -28,12 +34,14 @@ func (p *Partition) Damage() error {
 // knownDamage lists the damage of the records that are still stored. The caller must not change it.
 func (p *Partition) knownDamage() []manifest.Damage { return p.damage.from(p.storedFrom()) }
 
-// failedRead classifies the error of a read of the log, and returns the error to report:
+// failedRead classifies the error of a read of the log, and returns the error to report. The first
+// case that applies decides:
+//   - An error that is neither damage nor in unsynced bytes is returned unchanged. Unsynced bytes
+//     are those that readers can see although their segment has not been synced yet.
 //   - If the claim is gone or the leadership has ended, the result is the reason for that.
 //   - A failure in unsynced bytes ends the leadership.
+//   - A file that was missing only for a moment is not recorded as damage.
 //   - Other damage is recorded for Damage, and stored in the manifest in the background.
-//
-// An error that is neither damage nor in unsynced bytes is returned unchanged.
 func (p *Partition) failedRead(err error) error {
 	if err == nil {
 		return nil // so that a successful read does not pay for the allocations of errors.As
@@ -53,10 +61,10 @@ func (p *Partition) failedRead(err error) error {
 		return ended
 	}
 	if unsynced {
-		// The leadership must end before its next sync, which would make the loss permanent and let
-		// the journal drop its copy. The next takeover replays that copy. The error keeps only the
-		// text of err, so that it does not count as damage: a crash of the file server may lose
-		// unsynced bytes.
+		// The segment may have lost these bytes, as in a crash of the file server, while the
+		// journal still has a copy. The leadership must end before its next sync, which would make
+		// the loss permanent and let the journal drop that copy. The next takeover replays it. Such
+		// a loss is no damage, so the error keeps only the text of err.
 		p.fail(&StorageError{Op: "read unsynced records of", Path: p.label, Err: errors.New(err.Error())})
 		return p.Err()
 	}
@@ -81,7 +89,8 @@ func (p *Partition) failedRead(err error) error {
 
 // staysMissing tries once more to open the file that err reports as missing. It reports whether the
 // file is still missing and the claim still passes its check. A mount can answer ENOENT for every
-// name for a while, and may have recovered just before the caller's claim check.
+// name for a while, and may have recovered just before the caller's claim check. Without the second
+// attempt, a sound file would then be recorded as damaged.
 func (p *Partition) staysMissing(err error) bool {
 	missing, ok := errors.AsType[*fs.PathError](err)
 	if !ok {
@@ -128,8 +137,9 @@ func (c *checkpointer) lacksDamage() bool {
 // storeDamage adds the known damage to the manifest. The recovery point stays, so that the next
 // leader still verifies the tail. The caller holds maintenance.
 //
-// Manifest.Write explains why the write is safe. After an error either manifest may be on the
-// volume, and both describe the same log. The next checkpoint stores the damage too.
+// Manifest.Write explains why even a fenced leader may write. Unlike in a checkpoint, a failed
+// write need not end the leadership: either manifest may be on the volume, but both describe the
+// same log. The next checkpoint stores the damage too.
 func (c *checkpointer) storeDamage() error {
 	if ended := c.p.Err(); ended != nil || !c.lacksDamage() {
 		return ended

@@ -31,11 +31,12 @@ type journaling struct {
 	// binding is set after a manifest that names the journal was written and the partition's claim
 	// checked, and cleared before any other manifest is written.
 	binding atomic.Pointer[binding]
-	named   atomic.Bool // the manifest names a journal
+	named   atomic.Bool // the manifest names a journal; unlike binding, it stays set during a rebind
 	never   atomic.Bool // the partition must not bind again: Unbind or Handover was called
 }
 
-// binding is one period in which a partition uses a journal. It is compared by address.
+// binding is one period in which a partition uses a journal. It is compared by address, so that
+// confirm notices any rebind, even one that ends at the same journal.
 type binding struct{ journal *ownJournal }
 
 // Unbind makes the partition independent of the journal for the rest of this leadership. Call it
@@ -56,8 +57,9 @@ func (j *journaling) mayBind() bool {
 	return !j.never.Load() && j.journals.admits(j.path)
 }
 
-// needsRebind reports whether the partition's binding differs from what it should be. current is
-// the open journal of the partition's journalSet, or nil if there is none.
+// needsRebind reports whether the partition's binding differs from what it should be. enabled says
+// whether the engine's journal is switched on. current is the open journal of the partition's
+// journalSet, or nil if there is none.
 func (j *journaling) needsRebind(enabled bool, current *ownJournal) bool {
 	select {
 	case <-j.p.ended:
@@ -65,7 +67,7 @@ func (j *journaling) needsRebind(enabled bool, current *ownJournal) bool {
 	default:
 	}
 	if j.p.completion.isPending() {
-		return false // it binds when it completes
+		return false // a lazy takeover has yet to write its manifest, and binds with that write
 	}
 	if !enabled || !j.mayBind() {
 		return j.named.Load()
@@ -85,10 +87,12 @@ func (j *journaling) rebind(ctx context.Context) error {
 	})
 }
 
-// bind changes the journal that the manifest names; nil is none. The caller holds maintenance.
+// bind changes the journal that the manifest names; nil is none. The caller holds
+// checkpointer.maintenance. The order of the steps keeps the invariant:
 //
-//  1. Stop using the old journal, for checks too: a new leader that reads the next manifest does
-//     not fence it. The commits that may still use it are below the checkpoint's log end.
+//  1. Stop using the old journal, even for claim checks: a new leader that reads the next manifest
+//     does not fence it. Commits that have already chosen the old journal are below the log end of
+//     the checkpoint, so step 2 makes them durable without it.
 //  2. The checkpoint syncs the segments, writes the manifest, and checks the partition's claim.
 //  3. Use the next journal. Because that check succeeded, every later leader reads this manifest.
 func (j *journaling) bind(ctx context.Context, next *ownJournal) error {
@@ -157,8 +161,9 @@ func rebindAll(ctx context.Context, partitions []*Partition) error {
 	return cmp.Or(errs...)
 }
 
-// confirm is Confirm for a bound partition. If confirmed is false without an error, the
-// partition's own claim decides.
+// confirm is Partition.Confirm for a bound partition: it lets a check of the journal's claim stand
+// in for one of the partition's own. If confirmed is false without an error, the journal has proved
+// nothing, and the caller checks the partition's claim.
 func (j *journaling) confirm(ctx context.Context, notBefore time.Time) (confirmed bool, err error) {
 	b := j.binding.Load()
 	if b == nil {
@@ -167,6 +172,7 @@ func (j *journaling) confirm(ctx context.Context, notBefore time.Time) (confirme
 	if b.journal.Confirm(ctx, notBefore) != nil {
 		return false, context.Cause(ctx)
 	}
-	// The check counts only if the manifest named the journal throughout.
+	// The check counts only if the manifest named the journal throughout. Otherwise a new leader
+	// may have taken over without fencing that journal.
 	return j.binding.Load() == b, nil
 }

@@ -39,9 +39,9 @@ type JournalOptions struct {
 	// Buffers shorten a failover. A killed process writes back each dirty file before its sockets
 	// close, and only then do others notice its death. With buffers, few files are dirty.
 	//
-	// A buffered batch has no space in its segment yet, and a takeover on a full volume must find
-	// some. So a VolumeOptions.Reserve of 4 MiB or more grows by this size for each broker of
-	// Options.Cluster, and only what it covers is buffered.
+	// A buffered batch has no space in its segment yet, so the takeover that replays it needs space
+	// even on a full volume. A VolumeOptions.Reserve of 4 MiB or more therefore grows by this size
+	// for each broker of Options.Cluster, and no more is buffered than the reserve covers.
 	BufferBytes int64
 }
 
@@ -52,7 +52,7 @@ func (o JournalOptions) withDefaults() JournalOptions {
 	if o.FileBytes <= 0 {
 		o.FileBytes = o.MaxBytes / 8
 	}
-	o.FileBytes = min(o.FileBytes, o.MaxBytes/2) // the current file is not trimmed
+	o.FileBytes = min(o.FileBytes, o.MaxBytes/2) // the current file is never trimmed, so two must fit
 	if o.MaxGroupBytes <= 0 {
 		o.MaxGroupBytes = 32 << 10
 	}
@@ -64,7 +64,7 @@ func (o JournalOptions) withDefaults() JournalOptions {
 // volume and a root directory on it: see TakeOptions.JournalRoot.
 type journals struct {
 	mu        sync.Mutex
-	owner     string // empty while the journal is disabled
+	owner     string // the argument of EnableJournal; empty while the journal is disabled
 	places    map[recovery.JournalPlace]*journalSet
 	takeovers map[chan struct{}]struct{} // under way; each channel is closed at the end
 }
@@ -93,11 +93,14 @@ func (e *Engine) DisableJournal(ctx context.Context) error {
 	e.journals.owner = ""
 	takeovers := slices.Collect(maps.Keys(e.journals.takeovers))
 	e.journals.mu.Unlock()
+	// A takeover that is under way may have chosen a journal already. Its partition would be
+	// missing from the snapshot below, and stay bound.
 	for _, done := range takeovers {
 		if err := logdir.Await(ctx, done); err != nil {
 			return fmt.Errorf("disable journal: %w", err)
 		}
 	}
+	// Without an owner no journal is usable, so rebinding unbinds.
 	if err := rebindAll(ctx, e.snapshot().all); err != nil {
 		return fmt.Errorf("disable journal: %w", err)
 	}
@@ -166,7 +169,8 @@ func (j *journals) list() []*journalSet {
 // dead, once no takeover can need them. root is as TakeOptions.JournalRoot. left counts the
 // journals that remain, open ones included.
 //
-// Any process may sweep at any time. If dead is wrong, the owner loses its journal and no record.
+// Any process may sweep at any time. If dead wrongly reports a live owner, that owner's journal is
+// fenced and it has to create another, but no record is lost.
 func (e *Engine) SweepJournals(ctx context.Context, v *Volume, root string, dead func(owner string) bool) (left int, err error) {
 	set := e.journalsAt(v.core, root)
 	if set == nil {

@@ -36,12 +36,13 @@ var (
 )
 
 // journalSet is the engine's own journals in one directory of a volume: the open one that
-// partitions bind to, and closed ones until they are retired. To retire a journal is to fence it,
-// and to remove it if possible.
-//
-// At most one journal of a set is open. Any failure closes it for ever, and its partitions commit
-// directly until they are bound to a new one. A closed journal is removed only if no partition
-// needs its entries. Otherwise it stays for the next leaders, and for Engine.SweepJournals.
+// partitions bind to, and closed ones until they are retired. A journal goes through three states:
+//   - It is open from its creation (createAndRun). At most one journal of a set is open.
+//   - Any failure closes it for good, and so does Engine.DisableJournal. Its partitions then commit
+//     directly, by syncing their own segments, until housekeep binds them to a new journal.
+//   - It is retired once its writer has stopped and it has been fenced. It is also removed then,
+//     unless a partition needs its entries. In that case it stays for the next leaders, and for
+//     Engine.SweepJournals.
 type journalSet struct {
 	recovery.JournalPlace
 
@@ -75,7 +76,8 @@ func newJournalSet(e *Engine, place recovery.JournalPlace) *journalSet {
 	return h
 }
 
-// usable returns the journal that partitions should be bound to, or nil. It makes no file call.
+// usable returns the journal that partitions should be bound to. It returns nil if none is open, or
+// if journaling is disabled, which an empty owner means. It makes no file call.
 func (h *journalSet) usable() *ownJournal {
 	if h.engine.journals.currentOwner() == "" {
 		return nil
@@ -90,6 +92,7 @@ func (h *journalSet) usable() *ownJournal {
 func (h *journalSet) usableLocked() *ownJournal {
 	if j := h.current; j != nil && j.Err() != nil {
 		h.current = nil
+		// The close of a stable journal, or a deliberate one, begins a new series of failures.
 		if time.Since(j.created) >= stableJournal || errors.Is(j.Err(), errJournalDisabled) {
 			h.failures = 0
 		}
@@ -126,8 +129,8 @@ func (h *journalSet) open() *ownJournal {
 	return h.usable()
 }
 
-// createAndRun creates a journal, closes the channel created, runs the journal's writer until it is
-// closed, and then retires the journal.
+// createAndRun creates a journal, and closes the channel created when that has succeeded or failed.
+// It then runs the journal's writer until the journal is closed, and retires the journal.
 func (h *journalSet) createAndRun(owner string, created chan struct{}) {
 	e := h.engine
 	j, err := h.create(owner)
@@ -187,8 +190,9 @@ func (h *journalSet) create(owner string) (*ownJournal, error) {
 	return &ownJournal{Writer: w, created: time.Now(), remote: remote, stopped: make(chan struct{})}, nil
 }
 
-// retire fences a journal whose writer has stopped, which hands it to the sweeper. It is removed at
-// once if all its entries are in synced segments.
+// retire fences a journal whose writer has stopped, and removes it if all its entries are in synced
+// segments. Otherwise the fence lets Engine.SweepJournals remove it later, although its owner is
+// alive.
 func (h *journalSet) retire(j *ownJournal) error {
 	err := h.WithFenced(j.Name(), func(fenced *journal.Fenced) error {
 		if j.Needed() {
@@ -234,6 +238,8 @@ func (h *journalSet) retireAll(ctx context.Context) error {
 	return h.engine.blocking(ctx, h.Volume, h.retireStopped)
 }
 
+// retireStopped tries again to retire the journals for which the attempt in createAndRun has
+// failed.
 func (h *journalSet) retireStopped() error {
 	var errs []error
 	for _, j := range h.listUnretired() {
@@ -252,7 +258,8 @@ func (h *journalSet) quarantine(path string) {
 	h.quarantined[path] = time.Now().Add(quarantine)
 }
 
-// admits reports whether the partition at path may bind.
+// admits reports whether the partition at path may bind. It may not during its quarantine, nor if
+// it has no volume (h is nil) or no TakeOptions.Path.
 func (h *journalSet) admits(path string) bool {
 	if h == nil || path == "" {
 		return false
@@ -273,8 +280,12 @@ func (h *journalSet) housekeep(partitions []*Partition) {
 	anyClosed := len(h.unretired) > 1 || (len(h.unretired) == 1 && current == nil)
 	h.mu.Unlock()
 	if current != nil {
+		// Trim removes the journal's files whose entries are in synced segments. If the volume is
+		// short of space, it also asks the partitions for those syncs at once.
 		current.Trim(!h.Volume.HasJournalSpace())
 	}
+	// The same background task closes the indexes of earlier leaders' journals that takeovers have
+	// stopped using.
 	if anyClosed || h.foreign.HasIndexes() {
 		h.engine.startUnless(&h.tidying, func() {
 			h.foreign.CloseUnused(recovery.IndexLinger)
@@ -290,6 +301,8 @@ func (h *journalSet) housekeep(partitions []*Partition) {
 	}
 	if len(outdated) > 0 {
 		h.engine.startUnless(&h.rebinding, func() {
+			// If journaling is disabled, rebinding unbinds. If it is enabled but no journal can be
+			// opened, the partitions are left as they are until a later call.
 			if !enabled || h.open() != nil {
 				_ = rebindAll(h.engine.ctx, outdated) // a failure ends that partition's leadership
 			}

@@ -25,6 +25,8 @@ func WithLock() LogOption { return func(l *logOptions) { l.lock = true } }
 
 // lockLog waits for the writer lock of the log in path, and returns the file that holds it.
 func (e *Engine) lockLog(ctx context.Context, filesystem vfs.FS, path string) (vfs.File, error) {
+	// The call can outlive this function if ctx ends. So waited is atomic, and Discard closes the
+	// file, which also gives up a lock that was acquired too late.
 	var file vfs.File
 	var waited atomic.Bool
 	call := vfs.BoundedCall{Go: e.start, Discard: func() {
@@ -36,7 +38,7 @@ func (e *Engine) lockLog(ctx context.Context, filesystem vfs.FS, path string) (v
 		if file, err = openWriterLock(filesystem, path); err != nil {
 			return err
 		}
-		// It polls, because nothing could interrupt a blocking flock.
+		// The loop polls, because nothing could interrupt a blocking flock.
 		backoff := retry.Backoff{Initial: time.Millisecond, Max: 50 * time.Millisecond}
 		for !e.isClosed() {
 			if locked, err := vfs.TryLock(file); locked || err != nil {

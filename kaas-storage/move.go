@@ -27,12 +27,16 @@ type MoveOptions struct {
 	Progress func(copied, total int64)
 }
 
+// A move copies in rounds, each of which copies what was appended during the one before. It ends
+// with a pause, in which it refuses appends and copies the rest. These constants bound both; see
+// copyServed.
+
 const (
-	// fewBytes is how much may be left to copy when the move starts to refuse appends.
+	// fewBytes is how much may be left to copy in the pause.
 	fewBytes = 1 << 20
 	// mostPaused replaces fewBytes once an unthrottled round fails to halve what is left.
 	mostPaused = 16 << 20
-	// maxPause ends a move whose last step takes too long; the partition then stays in service.
+	// maxPause ends a move whose copy in the pause takes too long; the partition stays in service.
 	maxPause = 5 * time.Second
 	// maxBehind is how many rounds in a row may fail to halve what is left.
 	maxBehind = 10
@@ -56,8 +60,8 @@ var errLongPause = fmt.Errorf("the last step of the move took more than %v: %w",
 // ctx.
 //
 // Why it is safe: the copy has a unique name, and no leader until the old directory points to it.
-// The atomic step renames the claim in the old directory to a name that points to the copy. A
-// concurrent takeover removes the same claim, so only one of the two succeeds.
+// The atomic step renames the claim in the old directory to the pointer, a name that says where the
+// copy is. A concurrent takeover removes the same claim, so only one of the two succeeds.
 //
 // If the removal is first, the rename fails and the copy is garbage. The new leader has every
 // record, because all acknowledged records are in the old directory.
@@ -92,17 +96,17 @@ type mover struct {
 	o      MoveOptions
 	target *volume.Volume
 	began  time.Time
-	copies map[string]*fileCopy
-	copied int64       // bytes of all files
-	total  int64       // copied plus the bytes that were left when they were last counted
-	credit pace.Bucket // of bytes, for MoveOptions.BytesPerSecond
-	hurry  bool        // the throttle is off: MoveOptions.BytesPerSecond no longer applies
-	paused bool        // appends are refused, so the copy bypasses the volumes' bandwidth limits
+	copies map[string]*fileCopy // by file name
+	copied int64                // bytes of all files
+	total  int64                // copied plus the bytes that were left when they were last counted
+	credit pace.Bucket          // of bytes, for MoveOptions.BytesPerSecond
+	hurry  bool                 // the throttle is off: MoveOptions.BytesPerSecond no longer applies
+	paused bool                 // appends are refused, so the copy bypasses the volumes' bandwidth limits
 }
 
-// move has three phases. It copies most bytes while the partition is served (copyServed). With the
-// maintenance lock, it then pauses appends and copies the rest (copyRest). Last, it renames the
-// claim (decide).
+// move has three phases. It copies most bytes while the partition is served (copyServed). It then
+// takes the maintenance lock, which keeps checkpoints, retention and compaction from changing the
+// manifest, pauses appends and copies the rest (copyRest). Last, it renames the claim (decide).
 func (m *mover) move(ctx context.Context) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
@@ -120,6 +124,7 @@ func (m *mover) move(ctx context.Context) error {
 		case <-serving.Done():
 		}
 	}()
+	// The bytes that takeovers and repairs have saved for the operator move with the log.
 	if err := m.copySaved(serving); err != nil {
 		return err
 	}
@@ -167,7 +172,7 @@ func (m *mover) copyServed(ctx context.Context) error {
 	if !m.target.Fits(left) {
 		return fmt.Errorf("%d bytes are to be copied: %w", left, ErrStorageFull)
 	}
-	for behind := 0; ; {
+	for behind := 0; ; { // rounds in a row that have failed to halve what is left
 		if err := m.round(ctx); err != nil {
 			return err
 		}
@@ -227,6 +232,8 @@ func (m *mover) manifest(state frozen) (*manifest.Manifest, error) {
 	next := m.p.checkpointer.nextManifest(state)
 	next.LeaderEpochs = next.LeaderEpochs.Trim(next.LogStart)
 	next.PruneFiles()
+	// The recovery point is in the last segment that this leader has appended to, if there is one.
+	// The manifest must count the index entries that the copy of that segment has.
 	if s := state.own.segment; s != nil {
 		next.Recovery.OffsetEntries = m.size(s.Offsets.Name) / segment.OffsetEntrySize
 		next.Recovery.TimeEntries = m.size(s.Times.Name) / segment.TimeEntrySize
@@ -248,7 +255,9 @@ func (m *mover) manifest(state frozen) (*manifest.Manifest, error) {
 }
 
 // decide ends the leadership, and then renames the claim, which is the atomic step of
-// Partition.Move. It ignores the end of ctx, because the caller needs the outcome.
+// Partition.Move. The leadership ends first, because the rename may take effect even if it fails or
+// hangs, and the copy would lack any later append. decide ignores the end of ctx, because the
+// caller needs the outcome.
 func (m *mover) decide(ctx context.Context) error {
 	p := m.p
 	moved := fmt.Errorf("%s moves to volume %s: %w", p.label, m.target.ID, ErrClosed)
@@ -262,7 +271,8 @@ func (m *mover) decide(ctx context.Context) error {
 		err := p.dir.Rename(p.claim.Name(), logdir.MovedName(p.claim.Epoch, m.target.ID))
 		if logdir.IsGone(err) {
 			// Either a new leader has removed the claim, or the file server has repeated a rename
-			// whose reply was lost. In the second case the claim exists under its new name.
+			// whose reply was lost. In the second case the claim exists under its new name. The
+			// check uses the open handle and not the name, so it passes only in that case.
 			err = p.claim.Check()
 		}
 		if err != nil {
@@ -275,8 +285,8 @@ func (m *mover) decide(ctx context.Context) error {
 	})
 }
 
-// call makes file calls with a permit of the volume. One that hangs is abandoned, and ends the
-// move; nothing else waits for it.
+// call runs f, which makes file calls, with a permit of the volume. If f hangs, it is abandoned and
+// the move fails; nothing else waits for it. For discard, see Engine.blocking.
 func (m *mover) call(ctx context.Context, v *volume.Volume, f func() error, discard ...func()) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, m.p.engine.options.IODeadline, ErrStalled)
 	defer cancel()

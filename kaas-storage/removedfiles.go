@@ -14,6 +14,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// Another program may remove files of a log while it is led. Writes and syncs of a removed file can
+// still succeed, so commits would go on acknowledging records that the next leader cannot find.
+// Each checkpoint therefore looks for removed files (checkFiles). While this leader has such a file
+// open, its bytes are still readable, and restoreRemoved copies them back under the old name.
+
 // removalCheckInterval bounds how long a partition that is never idle, and so has few checkpoints,
 // appends to a removed file.
 const removalCheckInterval = time.Minute
@@ -22,8 +27,8 @@ const removalCheckInterval = time.Minute
 // takes.
 const segmentsPerOpen = 40
 
-// checkFiles looks for files below the frozen log end that another program has removed. Writes and
-// syncs of a removed file succeed, so no commit notices. The caller holds maintenance.
+// checkFiles looks for removed files with records below state.end, the log end that the checkpoint
+// has frozen. The caller holds the lock c.maintenance.
 //
 // If a removed log file is still open, it is copied back and the leadership ends. Any other loss is
 // only recorded as damage.
@@ -56,11 +61,14 @@ func (c *checkpointer) findRemoved(state frozen) (removed []*segment.Segment, fi
 		return nil, nil, nil
 	}
 	segments, names, err := c.listUnlessSlow(state.segments)
+	// If the whole directory is gone, so is the claim, and its check gives the error to report.
 	if errors.Is(err, ErrDeleted) {
 		return nil, nil, c.p.claim.Check()
 	} else if err != nil {
 		return nil, nil, err
 	}
+	// The loop runs backward, so that the oldest finding is the last to set first. A file that
+	// names lacks is only a candidate, and IsRemoved decides by opening it.
 	for _, s := range slices.Backward(segments) {
 		switch {
 		case s.Base >= state.end: // it has no record below the frozen log end
@@ -79,7 +87,8 @@ func (c *checkpointer) findRemoved(state frozen) (removed []*segment.Segment, fi
 }
 
 // isRestorable reports whether the log file of s can be copied back after its removal, which needs
-// an open handle.
+// an open handle. The segments that this leader has appended to since the recovery point (grows)
+// count as open.
 func (c *checkpointer) isRestorable(s *segment.Segment) bool {
 	return c.grows(s) || s.Log.Opened.Load()
 }
@@ -88,7 +97,8 @@ func (c *checkpointer) isRestorable(s *segment.Segment) bool {
 // those are all segments and a new listing.
 //
 // Clients wait during a handover, and the listing of a long log is slow. So in that case it returns
-// an empty listing, and only the segments that this leader can restore and the next one could not.
+// only the segments that this leader can restore, because the next leader could not. The listing is
+// then empty, which makes findRemoved open each of them.
 func (c *checkpointer) listUnlessSlow(all []*segment.Segment) ([]*segment.Segment, *logdir.Listing, error) {
 	if c.p.leading() != nil { // a handover has begun, or the leadership has ended
 		open := slices.DeleteFunc(slices.Clone(all), func(s *segment.Segment) bool { return !c.isRestorable(s) })
@@ -101,13 +111,16 @@ func (c *checkpointer) listUnlessSlow(all []*segment.Segment) ([]*segment.Segmen
 	return all, names, err
 }
 
-// restoreRemoved stops appends, and copies back the segments that are still open. It returns why
-// the leadership ends: its handles still refer to the removed files.
+// restoreRemoved stops appends, and copies back the segments that are still open. It always returns
+// an error, which ends the leadership: even after a success, this leader's handles refer to the
+// removed files and not to the copies.
 func (c *checkpointer) restoreRemoved(ctx context.Context, removed []*segment.Segment, damage *CorruptionError) error {
 	if err := c.p.pauseAndSync(context.WithoutCancel(ctx)); err != nil {
 		return err
 	}
 	return c.withDeadline(func(watch *logdir.Watchdog) error {
+		// The synced end is stored first. If a copy then fails, the next leader knows that records
+		// are missing, and does not reuse their offsets.
 		failed := c.recordSyncedEnd()
 		for _, s := range removed {
 			failed = errors.Join(failed, c.restoreSegment(watch, s))
@@ -122,12 +135,14 @@ func (c *checkpointer) restoreRemoved(ctx context.Context, removed []*segment.Se
 	})
 }
 
-// restoreSegment copies a removed log file from its open handle. The copy is named like an
-// unfinished manifest, which the next leader of any release removes.
+// restoreSegment copies a removed log file from its open handle. The temporary file is named like
+// an unfinished manifest, so that the next leader removes a leftover, whichever version of kaas it
+// runs.
 //
-// The copy appears by a rename, under a name that only this leader writes and with the same bytes as
-// before. If a later leader has dropped the file, a late copy is garbage. Nobody can finish the work
-// after a crash, so the next takeover then reports the loss.
+// This is safe even if the leader has been fenced. The copy appears by a rename, with the same name
+// and the same bytes as before. If a later leader has dropped the file from the log, a late copy is
+// garbage. A crash loses the handle, so nobody can finish the copy, and the next takeover reports
+// the loss.
 func (c *checkpointer) restoreSegment(watch *logdir.Watchdog, s *segment.Segment) error {
 	source, err := s.Log.Acquire()
 	if err != nil {
@@ -166,8 +181,8 @@ func copySynced(watch *logdir.Watchdog, target, source vfs.File, size int64) err
 }
 
 // noteRemovalInCommit stores how far the log was durable, for a commit that has found its segment
-// gone. It does nothing if the maintenance lock is taken, because the holder may be waiting for
-// this commit.
+// gone, so that the next leader does not reuse the lost offsets. It does nothing if the maintenance
+// lock is taken, because the holder may be waiting for this commit.
 func (c *checkpointer) noteRemovalInCommit() {
 	select {
 	case c.maintenance <- struct{}{}:

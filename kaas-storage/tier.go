@@ -13,12 +13,19 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-// tiering is a leader's use of the remote store. The tier*.go files use these terms:
+// tiering is a leader's use of the remote store. It uploads the log, serves old offsets from the
+// store, and removes the local files and the objects that are no longer needed. The tier*.go files
+// use these terms:
 //   - A remote segment is one object in the store. Its key (RemoteKey) names its offsets.
 //   - A run (RemoteRun) is a gapless series of remote segments from one leadership. The manifest
 //     lists only the runs, and a remote segment is part of the log only if it is in one.
+//   - The local start is the offset at which the local files begin. Only the store has the records
+//     between the log start and the local start.
 //   - A view (manifest.TierView) is the log start, the runs and the local start of one manifest.
+//     Its InUse is set while the manifest has a RemoteState, which outlasts the disabling of
+//     tiering until the sweeper has cleaned the store.
 //   - A pass is one call of runPass, which uploads, applies retention and deletes objects.
+//   - The maintenance lock (checkpointer.maintenance) serializes the writers of the manifest.
 //
 // One pass runs at a time. Outside a pass, only a rising log start changes the runs.
 type tiering struct {
@@ -28,14 +35,16 @@ type tiering struct {
 	ctx    context.Context // ends with the leadership
 	stop   context.CancelFunc
 
-	view      atomic.Pointer[manifest.TierView] // of the last checked manifest; set before files are detached
-	boundary  atomic.Pointer[logPosition]       // where the next upload begins; nil before a pass
-	oldest    atomic.Pointer[oldestSegment]     // nil until a pass has listed it
-	uploading atomic.Bool                       // stops compaction; see uploader.prepare
-	pressure  atomic.Int64                      // offset below which a memory volume wants the files gone
-	passError atomic.Pointer[error]             // set while passes keep failing; see RemoteError
+	// view is that of the last manifest whose claim check has passed. It is stored before the local
+	// files that it gives up leave the log, so a read that misses them finds the runs.
+	view      atomic.Pointer[manifest.TierView]
+	boundary  atomic.Pointer[logPosition]   // where the next upload begins; nil before a pass
+	oldest    atomic.Pointer[oldestSegment] // nil until a pass has listed it
+	uploading atomic.Bool                   // stops compaction; see uploader.prepare
+	pressure  atomic.Int64                  // a volume in memory needs the space of the files below this offset
+	passError atomic.Pointer[error]         // set while passes keep failing; see RemoteError
 	reader    remoteReader
-	backlog   backlog
+	backlog   backlog // since when records have waited for their upload
 
 	// pass holds a token while a pass runs, and guards the rest.
 	pass     chan struct{}
@@ -47,6 +56,7 @@ type tiering struct {
 	warned   bool // applyDisabling has logged that the remote segments are kept
 }
 
+// start prepares tiering for a new leadership, whose takeover has produced the manifest m.
 func (t *tiering) start(p *Partition, prefix string, m *manifest.Manifest) {
 	e := p.engine
 	t.p = p
@@ -70,13 +80,15 @@ func (t *tiering) start(p *Partition, prefix string, m *manifest.Manifest) {
 
 func (t *tiering) current() manifest.TierView { return *t.view.Load() }
 
-// ownsStore reports whether the partition may change the store, and rely on it.
+// ownsStore reports whether the partition may change the store, and rely on it. It is false on a
+// copy of the volume, which would otherwise delete the original's objects; see RemoteOptions.Owner.
 func (t *tiering) ownsStore() bool {
 	owner := t.p.engine.remote.options.Owner
 	return t.store != nil && (owner == nil || owner())
 }
 
-// verifyStore confirms that the preceding requests have gone to the right store.
+// verifyStore confirms that the preceding requests have gone to the right bucket or directory. An
+// upload to another one, or a listing of it, must not justify a deletion.
 func (t *tiering) verifyStore(ctx context.Context) error {
 	if verify := t.p.engine.remote.options.Verify; verify != nil {
 		return verify(ctx)
@@ -93,7 +105,7 @@ func (t *tiering) mayCompact() bool { return !t.uploading.Load() && len(t.curren
 
 // startIfDueLocked starts a pass in the background if none is running, and either nextPass has come
 // or the work is urgent. After a failed pass nothing is urgent, so that the backoff applies. It is
-// called once a second.
+// called once a second, with Partition.mu.
 func (t *tiering) startIfDueLocked() {
 	c := t.p.config.Load()
 	interval := t.p.engine.remote.options.TaskInterval
@@ -101,7 +113,7 @@ func (t *tiering) startIfDueLocked() {
 		return
 	}
 	t.noteArrivals(time.Now())
-	if interval < 0 {
+	if interval < 0 { // only Partition.Tier runs passes
 		return
 	}
 	select {
@@ -121,6 +133,7 @@ func (t *tiering) startIfDueLocked() {
 	t.p.work.Go(func() {
 		defer func() { <-t.pass }()
 		err := t.runPass(t.ctx)
+		// An error does not count as a failure once the leadership is ending.
 		if err == nil || t.p.leading() != nil {
 			t.failures = 0
 			t.passError.Store(nil)
@@ -175,6 +188,7 @@ func (t *tiering) runPass(ctx context.Context) error {
 	t.sealIfOld()
 	retryAt := time.Now().Add(time.Minute)
 	for again := true; again && (cmp.Or(errs[:]...) == nil || time.Now().Before(retryAt)); {
+		// Each round waits anew to be one of the engine's RemoteOptions.Copiers.
 		leave, err := t.p.engine.remote.enterCopier(ctx)
 		if err != nil {
 			return err
@@ -219,8 +233,10 @@ func (t *tiering) changeTiers(ctx context.Context, change func(*manifest.TierVie
 			return nil
 		}
 		apply := func(m *manifest.Manifest) { m.SetTiers(v) }
-		// Here an error means that the partition is suspended, so its recovery point cannot move.
-		// The view can still be written if the runs end at or below that point.
+		// Normally err is nil, and a checkpoint writes the view. An error means that the partition
+		// is suspended: a commit has found no space, so the recovery point cannot move. The view is
+		// then written with the present recovery point (state.end) if its runs end at or below
+		// that. Otherwise the error is returned.
 		state, err := t.p.checkpointer.recoveredState(v.NextUpload())
 		if err == nil {
 			err = t.p.checkpointer.checkpoint(ctx, apply)
@@ -249,6 +265,7 @@ func (t *tiering) applyDisabling(ctx context.Context) (more bool, err error) {
 			v.LogStart = v.FirstLocal()
 			v.Runs = nil
 			v.Repaired = 0
+			// The settings may have changed during the wait for the maintenance lock.
 			return drops(t.p.Config().Remote) && t.ownsStore()
 		})
 	case !t.warned:

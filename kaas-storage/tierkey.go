@@ -11,6 +11,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 )
 
+// This file names the objects in the remote store, and finds the remote segment of an offset. The
+// manifest lists only runs (see tiering), so that takes a listing of the store. A segment serves an
+// offset if it has that offset, and belongs to the run that the manifest names for it.
+
 // RemoteTopicPrefix is the prefix of all keys of a topic.
 func RemoteTopicPrefix(clusterID, topic, topicID string) string {
 	return clusterID + "/" + topic + "/" + topicID + "/"
@@ -52,9 +56,9 @@ type RemoteRun = manifest.RemoteRun
 // log.
 var errMissingSegment = errors.New("a remote segment is missing")
 
-// listServed makes a new listing, and returns the remote segment from which offset is served, with
-// those that follow it on the same page without a gap. With an error it returns no segments. If the
-// object is absent or truncated, the error is errMissingSegment.
+// listServed makes a new listing, and returns the remote segment that serves offset, with those
+// that follow it on the same page without a gap. With an error it returns no segments. The error is
+// errMissingSegment if the object is absent or truncated, that is, too small for its batches.
 func (t *tiering) listServed(ctx context.Context, v manifest.TierView, offset int64, pageSize int) (served []RemoteSegment, err error) {
 	if t.store == nil {
 		return nil, errNoStore
@@ -65,9 +69,10 @@ func (t *tiering) listServed(ctx context.Context, v manifest.TierView, offset in
 	next := offset           // the offset that the next segment of served must have
 	beyondGap := 0           // listed segments of the log that do not continue served
 	gapEnd := v.FirstLocal() // where the log has records again, for the error message
-	// The wanted key usually comes first among those of the log. The exception is the last segment
-	// of a run that was cut (TierView.Cut): its key keeps its old end, and can sort after later
-	// segments. So the search gives up only after a whole page of those.
+	// The wanted key usually comes first among those of the log. The exception is a run that was
+	// cut: the manifest now ends it inside its last segment (TierView.Cut). That segment's key
+	// keeps its old end, and can sort after later segments. So the search gives up only after a
+	// whole page of those.
 	for beyondGap < remote.PageSize {
 		page, err := t.store.List(ctx, t.prefix, after, pageSize)
 		if err != nil {
@@ -114,8 +119,9 @@ func adviseOnGap(v manifest.TierView, offset, end int64) string {
 	return fmt.Sprintf("restore it, or give up only the missing records with DeleteRecords before offset %d", end)
 }
 
-// nextInRun returns the first listed segment of a run that begins above offset. Without one it
-// returns an empty segment at the run's end, which has no object.
+// nextInRun returns the run's first listed segment that begins above offset. Without one it returns
+// an empty segment at the run's end, which has no object. In both cases, the result's Position is
+// the number of the run's bytes before it.
 func (t *tiering) nextInRun(ctx context.Context, run RemoteRun, offset int64) (RemoteSegment, error) {
 	for o, err := range remote.All(ctx, t.store, t.prefix, t.keysAbove(offset)) {
 		if err != nil {
@@ -132,7 +138,8 @@ func (t *tiering) nextInRun(ctx context.Context, run RemoteRun, offset int64) (R
 	return RemoteSegment{RemoteKey: RemoteKey{Base: run.End, End: run.End, Position: run.Bytes}}, nil
 }
 
-// keysAbove is where a listing of the segments that end above offset begins.
+// keysAbove is where a listing of the segments that end above offset begins. A key starts with its
+// segment's end offset in 20 digits, so the result sorts just before the keys that end at offset+1.
 func (t *tiering) keysAbove(offset int64) string { return fmt.Sprintf("%s%020d", t.prefix, offset+1) }
 
 // servedSegments iterates over the segments of the tiered offsets [from, to), from new listings. It

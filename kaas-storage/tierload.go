@@ -28,7 +28,16 @@ const (
 	elementMemory = 56
 )
 
-// remoteReader is a partition's share of the remote cache, and the loads that fill it.
+// remoteReader is a partition's share of the remote cache, and the loads that fill it. See tiering
+// for the terms. A read of an offset needs three things, each of which is cached by offset range:
+//   - A listing of the store says which remote segment has the offset (segmentAt).
+//   - That segment's index says which of its blocks has the offset (indexOf).
+//   - The block has the batches, under one checksum (loadBlock). The offsets after a segment's last
+//     batch have an empty block.
+//
+// load fetches them for a read that has missed the cache. fillWindow reads ahead of a consumer, so
+// that its next reads do not miss. A cache entry is pinned, and so cannot be evicted, until
+// Release.
 type remoteReader struct {
 	p    *Partition
 	tier *tiering
@@ -56,13 +65,14 @@ func (r *remoteReader) close() {
 // would take the errors of a directory store for those of a volume.
 func remoteError(cause error) error { return fmt.Errorf("%w: %s", ErrRemote, cause.Error()) }
 
-// load is the source.load of the remote store. It puts the block into the cache and returns no
-// section, so after a success it returns ErrNotCached, which makes Read look again. It does the
-// same if the leadership has ended or the log start has passed the offset.
+// load runs in the background for a Partition.Read that has missed the cache; see source.load. It
+// puts the block into the cache and returns no section, so after a success it returns ErrNotCached,
+// which makes Read look again. It does the same if the leadership has ended or the log start has
+// passed the offset, so that Read reports that instead of a failure of the store.
 func (r *remoteReader) load(d *load) (*Section, error) {
 	e, err := r.loadBlock(r.tier.ctx, d.offset)
 	if err == nil {
-		e.Release(false)
+		e.Release(false) // not consumed: the block stays protected for the read that follows
 	}
 	if err == nil || r.tier.ctx.Err() != nil || d.offset < r.tier.current().LogStart {
 		return nil, ErrNotCached
@@ -79,8 +89,9 @@ func (r *remoteReader) load(d *load) (*Section, error) {
 // loadBlock returns the block of a tiered offset, pinned. Without anything cached it makes three
 // requests: for a listing, the index and the block.
 //
-// It always asks the index which block has the offset. The cache may still have a block of a run
-// that was cut, which has the offset too, but ends earlier.
+// It always asks the index which block has the offset, and does not take just any cached block that
+// has it. The cache may still have one from a run that was shortened since (TierView.Cut), which
+// has the offset too, but ends earlier.
 func (r *remoteReader) loadBlock(ctx context.Context, offset int64) (*rangecache.Entry, error) {
 	s, err := r.segmentAt(ctx, r.tier.current(), offset)
 	if err != nil {
@@ -93,7 +104,7 @@ func (r *remoteReader) loadBlock(ctx context.Context, offset int64) (*rangecache
 	load := newBlockLoad(index, index.From(offset)[0])
 	e, created := r.blocks.Load(load.cacheRange())
 	load.entry = e
-	if created {
+	if created { // otherwise the block is cached, or another caller is downloading it
 		r.startDownload(s.RemoteKey, []blockLoad{load})
 	}
 	if err := e.AwaitValue(ctx); err != nil {
@@ -164,7 +175,9 @@ func (r *remoteReader) indexOf(ctx context.Context, s RemoteSegment) (*object.In
 			err = fmt.Errorf("%w: it has offsets %d to %d", object.ErrDamaged, index.Base, index.End()-1)
 		}
 		if err != nil {
-			r.listings.Forget(s.Base) // a restored object has another size than a truncated one
+			// The index is located by the listed size, which changes if an operator replaces a
+			// truncated object. So the next attempt must list again.
+			r.listings.Forget(s.Base)
 			return nil, fmt.Errorf("read index of %s: %w", key, err)
 		}
 		size := entryMemory + elementMemory*int64(len(index.Blocks)+len(index.Aborted))
@@ -177,7 +190,7 @@ func (r *remoteReader) indexOf(ctx context.Context, s RemoteSegment) (*object.In
 type blockLoad struct {
 	object.Block
 
-	aborted []AbortedTransaction
+	aborted []AbortedTransaction // those that overlap the block
 	entry   *rangecache.Entry
 }
 
@@ -259,7 +272,8 @@ const (
 	aheadSegments = 32
 )
 
-// fillWindow reads ahead: it loads the uncached part of window bytes, starting at offset. It does
+// fillWindow reads ahead. The window is the number of bytes from offset on that should be cached,
+// up to this partition's share of the cache, and fillWindow loads its uncached part. It does
 // nothing unless a whole GET or half of the window is missing, and so makes no small requests.
 func (r *remoteReader) fillWindow(offset, window int64) {
 	window = min(window, r.blocks.Share())
@@ -277,8 +291,9 @@ func (r *remoteReader) fillWindow(offset, window int64) {
 func (r *remoteReader) loadAhead(ctx context.Context, offset, bytes, window int64) {
 	v := r.tier.current()
 	var segments []RemoteSegment
-	// The indexes load in parallel, one window before their blocks. The size of the first segment
-	// does not count against that window.
+	// The first loop finds the segments of about one window beyond the segment of offset, and loads
+	// their indexes in parallel, so that they are cached before their blocks are due. The second
+	// loop loads only the blocks that fit into bytes.
 	for next, left := offset, window; next >= v.LogStart && next < v.RemoteEnd() && left > 0 && len(segments) < aheadSegments; {
 		s, err := r.segmentAt(ctx, v, next)
 		if err != nil {
@@ -305,9 +320,12 @@ func (r *remoteReader) loadAhead(ctx context.Context, offset, bytes, window int6
 	}
 }
 
-// loadBlocksAhead starts the GETs for blocks of the offsets [from, to), and returns how much is left
-// of bytes. The block of from is loaded even if it exceeds bytes. A GET needs consecutive blocks,
-// so any later block that exceeds bytes, is already cached or gets no memory ends the read-ahead.
+// loadBlocksAhead starts the GETs for blocks of the offsets [from, to), and returns how much is
+// left of bytes. A result of 0 or less ends the read-ahead.
+//
+// The block of from is loaded even if it exceeds bytes, and is skipped if it gets no new cache
+// entry. A GET needs consecutive blocks, so no later block is skipped: one that exceeds bytes, is
+// already cached or gets no memory ends the read-ahead.
 func (r *remoteReader) loadBlocksAhead(key RemoteKey, index *object.Index, from, to, bytes int64) int64 {
 	var get []blockLoad // the blocks of the next GET
 	for _, b := range index.From(from) {

@@ -18,19 +18,25 @@ const (
 
 var errNotOwner = errors.New("this broker no longer owns the remote store")
 
-// sweeper deletes the objects that are no part of the log. Only a pass uses it. It makes two kinds
-// of sweep:
-//   - Whenever the delayed log start (tiering.delayedStart) has moved, it lists the objects below
-//     it.
-//   - From time to time a full sweep lists all objects, which also finds abandoned uploads.
+// sweeper deletes the garbage in the remote store: the objects that are no part of the log. It runs
+// only as a step of tiering.runPass, so it needs no lock of its own. See tiering for the terms.
 //
-// A sweep is final if it begins when the log has no more use for the store. A final sweep that
-// neither deletes nor spares an object removes the RemoteState from the manifest.
+// An object that the log start has passed is spared for RemoteOptions.DeleteDelay, because a backup
+// of the volume may refer to it. So deletions follow the delayed log start, which is the log start
+// of that long ago.
+//
+// A sweep is one listing of the partition's objects. There are three occasions for one:
+//   - The delayed log start has moved. The sweep then lists only the objects below it.
+//   - The time fullAt has come. The sweep is then full: it lists all objects, and so also finds
+//     abandoned uploads.
+//   - Tiering is disabled and no run is left (doneWithStore). The sweep is then full and final.
+//     Final sweeps repeat until one neither deletes nor spares an object. That one removes the
+//     RemoteState from the manifest, which ends all sweeping.
 type sweeper struct {
 	p       *Partition
 	tier    *tiering
 	below   int64     // the delayed log start of the last finished sweep
-	waiting bool      // a final sweep has spared objects, so another one would change nothing yet
+	waiting bool      // the last sweep was final, and has spared objects
 	fullAt  time.Time // when the next full sweep is due
 	current *sweep    // nil between sweeps
 }
@@ -39,23 +45,26 @@ type sweeper struct {
 type sweep struct {
 	logStart int64  // tiering.delayedStart when the sweep began
 	full     bool   // it lists all objects, not only those below logStart
-	final    bool   // it began while the log had no use for the store
+	final    bool   // doneWithStore was true when it began
 	after    string // the last key that was listed
 	deleted  int    // objects that it has deleted
 	spared   int    // keys that wait for RemoteOptions.DeleteDelay
-	diverged int    // keys that are kept although they are not in the manifest
+	diverged int    // keys that are kept for records that this log never had
 }
 
 // restart drops the current sweep, and makes a full one due.
 func (w *sweeper) restart() { w.current, w.fullAt = nil, time.Now() }
 
 // afterLatePuts is when the PUTs that are in flight now have probably ended. That is ten task
-// intervals from now, or 5 minutes by default.
+// intervals from now, or 5 minutes by default. A full sweep is due at that time after a takeover or
+// an abandoned upload, because an earlier one could miss an object that is still on its way.
 func (r *remoteTier) afterLatePuts() time.Time {
 	return time.Now().Add(10 * min(r.options.TaskInterval, time.Hour))
 }
 
-// doneWithStore reports whether only garbage can be left in the store.
+// doneWithStore reports whether the log needs nothing in the store: tiering is disabled, no run is
+// left, and no upload is pending. A pending upload is one that the manifest lacks so far, although
+// its PUT may have been sent.
 func (w *sweeper) doneWithStore() bool {
 	return !w.p.Config().Remote.Enabled && len(w.tier.current().Runs) == 0 && w.tier.uploader.pending == nil
 }
@@ -69,8 +78,8 @@ func (w *sweeper) sweepNext(ctx context.Context) (more bool, err error) {
 	if w.current == nil {
 		final := w.doneWithStore()
 		start := w.tier.delayedStart(v)
-		// A final sweep is due at once, unless the last one has spared objects and the delayed log start
-		// has not moved since.
+		// A final sweep is due at once, unless the sweeper is waiting: until the delayed log start
+		// moves, another sweep would only spare the same objects again.
 		w.waiting = w.waiting && final && start == w.below
 		full := (final && !w.waiting) || !time.Now().Before(w.fullAt)
 		if full {
@@ -95,11 +104,13 @@ func (w *sweeper) sweepNext(ctx context.Context) (more bool, err error) {
 	if !nothingLeft {
 		return false, nil
 	}
+	// The listing of a wrong bucket could be empty too.
 	if err := w.tier.verifyStore(ctx); err != nil {
 		return false, err
 	}
 	return false, w.tier.changeTiers(ctx, func(v *manifest.TierView) bool {
 		v.InUse = false
+		// Tiering may have been enabled again since the sweep began. Nothing is written then.
 		return w.doneWithStore()
 	})
 }
@@ -108,9 +119,9 @@ func (w *sweeper) sweepNext(ctx context.Context) (more bool, err error) {
 // another page.
 //
 // It lists first and judges afterwards, by a manifest whose claim check has succeeded. Later
-// manifests only add the pending key, keys that did not exist at the listing, and keys of higher
-// epochs. So garbage stays garbage, and its DELETE may arrive at any time, even from a deposed
-// leader.
+// manifests only add the key of the pending upload, keys that did not exist at the listing, and
+// keys of higher epochs, and none of those is judged to be garbage. So garbage stays garbage, and
+// its DELETE may arrive at any time, even from a deposed leader.
 func (w *sweeper) sweepPage(ctx context.Context, s *sweep) (more bool, err error) {
 	page, err := w.tier.store.List(ctx, w.tier.prefix, s.after, remote.PageSize)
 	if err != nil || len(page) == 0 {
@@ -130,6 +141,8 @@ func (w *sweeper) sweepPage(ctx context.Context, s *sweep) (more bool, err error
 		}
 		return nil
 	})
+	// This manifest says nothing about the objects of a wrong bucket, which would look like
+	// garbage.
 	if err == nil && len(garbage) > 0 {
 		err = w.tier.verifyStore(ctx)
 	}
@@ -154,13 +167,16 @@ func (w *sweeper) isGarbage(k RemoteKey, s *sweep) bool {
 		s.spared++
 		return false
 	}
-	// If its leader had records that this log never got, the object may be their only copy.
+	// The object has diverged if it reaches beyond the end of its epoch in this log, as after a
+	// restore from an older backup. It may be the only copy of those records, so it stays until the
+	// log start has passed it.
 	if _, end := w.p.OffsetForLeaderEpoch(k.Epoch); k.End > max(end, w.p.checkpointer.manifest.LogStart) {
 		s.diverged++
 		return false
 	}
-	// An object from before a restore may belong to another history of the log, so it stays until
-	// the log start has passed it; see RemoteState.Adopted.
+	// What remains is garbage, with one exception. An epoch below RemoteState.Adopted is from
+	// before a restore, so its object may belong to another history of the log. That one too stays
+	// until the log start has passed it.
 	return k.End <= w.p.checkpointer.manifest.LogStart || k.Epoch >= w.p.checkpointer.manifest.Tiers().Adopted
 }
 
@@ -206,8 +222,9 @@ func (t *tiering) recordLogStart(m *manifest.Manifest) {
 	}
 }
 
-// startDelay writes a manifest if the history lacks the log start, as after a repair or a change of
-// the setting. An idle partition would otherwise keep its objects forever.
+// startDelay is a step of a pass. It writes an otherwise unchanged manifest if the history lacks
+// the log start, as after a repair or a change of DeleteDelay, so that recordLogStart adds it. An
+// idle partition would otherwise keep its objects forever.
 func (t *tiering) startDelay(ctx context.Context) (more bool, err error) {
 	if v := t.current(); !v.InUse || v.LogStartRecorded() || t.p.engine.remote.options.DeleteDelay <= 0 {
 		return false, nil

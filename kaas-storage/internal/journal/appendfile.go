@@ -27,6 +27,8 @@ func (f *appendFile) append(data []byte) error {
 	extender, canExtend := f.File.(vfs.Extender)
 	needsZeros := len(data) <= smallWrite && f.size > f.zeros
 	if canExtend && !f.noZeros && needsZeros {
+		// The zeros only save time, so an error does not fail the append. It ends their use in this
+		// file.
 		err := extender.Extend(f.size, zerosAhead)
 		f.noZeros = err != nil
 		f.zeros = f.size + zerosAhead

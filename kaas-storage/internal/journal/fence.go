@@ -7,14 +7,16 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// fenceAttempts bounds the server crashes that one Fence outlasts.
+// fenceAttempts bounds how often a change of a directory is repeated because a server crash has
+// undone it before its sync.
 const fenceAttempts = 4
 
-// Fenced is a journal that acknowledges nothing more, unless Peek has opened it.
+// Fenced is a journal that is open for reading or removal. If it comes from Fence, its owner
+// acknowledges nothing more. If it comes from Peek, it is not fenced, despite the name.
 type Fenced struct {
 	// Scanned, if not nil, is called for each entry that Index reads, from several goroutines.
 	Scanned func(Extent)
-	// Turn limits the reads of Index.
+	// Turn makes each read of Index wait for bandwidth.
 	Turn pace.Turn
 
 	parent vfs.Dir
@@ -25,8 +27,9 @@ type Fenced struct {
 	lengths map[string]int64 // the acknowledged bytes of each file; nil until readLengths has run
 }
 
-// Fence durably removes the claim of a journal, with removeClaim. A journal that a fresh listing
-// lacks has been removed, and is empty. parent must stay open as long as the result.
+// Fence durably removes the claim of the journal name in parent, with removeClaim. A journal that a
+// fresh listing of parent lacks has been removed, and the result is then an empty journal. parent
+// must stay open as long as the result.
 //
 // Any process may fence a journal, any number of times, because its claim is never made again.
 func Fence(parent vfs.Dir, name string, removeClaim func(dir vfs.Dir, name string) error) (*Fenced, error) {
@@ -35,7 +38,9 @@ func Fence(parent vfs.Dir, name string, removeClaim func(dir vfs.Dir, name strin
 
 // Peek opens a journal without a fence, for checks that change nothing. Its owner may append more.
 func Peek(parent vfs.Dir, name string) (*Fenced, error) {
-	lengths, err := readLengths(parent, name) // first, because the files may still grow
+	// The files may still grow. A length that was read after its file could exceed the bytes that
+	// were seen, which would look like a lost end.
+	lengths, err := readLengths(parent, name)
 	if err != nil {
 		return nil, err
 	}
@@ -49,6 +54,9 @@ func Peek(parent vfs.Dir, name string) (*Fenced, error) {
 	return f, err
 }
 
+// open opens a journal's directory, and gets the names of its files from list. An error that says
+// "gone" can come from a cache or a stale handle, so the journal counts as removed only if a fresh
+// listing of parent confirms that.
 func open(parent vfs.Dir, name string, list func(vfs.Dir) ([]string, error)) (*Fenced, error) {
 	f := &Fenced{parent: parent, name: name}
 	dir, err := parent.OpenDir(name)
@@ -79,7 +87,7 @@ func fence(dir vfs.Dir, removeClaim func(vfs.Dir, string) error) ([]string, erro
 		if err := dir.Sync(); err != nil {
 			return nil, err
 		}
-		// A server crash before the sync brings the claim back.
+		// A server crash before the sync brings the claim back. open says that it is listed.
 		files, open, err := Files(dir)
 		if err != nil || !open {
 			return files, err
@@ -96,6 +104,7 @@ func (f *Fenced) Remove() error {
 	if err := f.parent.Remove(f.name + lengthsSuffix); err != nil && !vfs.IsGone(err) {
 		return err
 	}
+	// The witness goes before the files, which would otherwise count as lost.
 	if err := f.removeWitness(); err != nil || f.dir == nil {
 		return err
 	}

@@ -21,13 +21,13 @@ import (
 // The witness is durably renamed or removed before one of those files is removed. So a missing file
 // is lost if the witness still names it.
 //
-// Releases that know no witnesses take one for an empty, fenced journal. The 22222222 makes its
-// name sort before the journal's, so their sweeper also removes the witness first. For that, it
-// must be a valid name of a journal, whose random part has no digits but 2 to 7. So the numbers are
-// written with the letters A to J for the digits 0 to 9.
+// The odd form of the name is for older releases, which know no witnesses but must also remove one
+// before its journal's files. They take it for an empty, fenced journal, and the 22222222 makes it
+// sort first in their sweep. That requires a valid name of a journal, whose random part has no
+// digits but 2 to 7. So the numbers are written with the letters A to J for the digits 0 to 9.
 var witnessPattern = regexp.MustCompile(`^([A-Za-z0-9-]{1,64}\.)22222222([A-Z2-7]{26,36})([A-J]{10})([A-J]{10})$`)
 
-// maxWitnessed bounds the files that a damaged name can claim.
+// maxWitnessed bounds the result of witness.files, because a damaged name can have any numbers.
 const maxWitnessed = 1 << 16
 
 // witness says that the files from first to last exist.
@@ -119,6 +119,8 @@ func (o *ownWitness) change(change func(*witness)) error {
 		if found {
 			o.current = listed
 		}
+		// The loop repeats only if no call has failed and the witness is listed under another name
+		// than the wanted one.
 		if err != nil || listErr != nil || !found || listed == next {
 			return cmp.Or(err, listErr)
 		}
@@ -126,8 +128,10 @@ func (o *ownWitness) change(change func(*witness)) error {
 	return fmt.Errorf("the witness of journal %s keeps its old name", o.current.journal)
 }
 
-// lostFiles returns the files of a witness that are missing. A trim or a sweep can be under way, so a
-// file is lost only if the witness still has it after a listing has missed it.
+// lostFiles returns the files that the witness w names and that are lost. It rules out two harmless
+// reasons why f.files may lack one. The owner may have created the file after that listing, so the
+// journal is listed again. A trim or a sweep may have removed it, so the witness is read again
+// after that: a file is lost only if the witness still names it after a listing has missed it.
 func (f *Fenced) lostFiles(w witness) ([]string, error) {
 	lost := without(w.files(), f.files)
 	if len(lost) == 0 {
@@ -151,7 +155,8 @@ func without(names, others []string) []string {
 
 // removeWitness durably removes the journal's witness. It succeeds only when two listings in a row
 // lack the witness, with a sync between them. One listing can miss a witness that its owner is
-// renaming, and a server crash can undo a removal.
+// renaming, and a server crash can undo a removal. A witness that survived would make the files
+// that the caller removes next count as lost.
 func (f *Fenced) removeWitness() error {
 	missed := false // the previous listing lacked the witness
 	for range 2 * fenceAttempts {

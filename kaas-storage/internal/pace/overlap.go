@@ -25,14 +25,15 @@ const (
 // Overlap decides for one volume whether a commit may begin while earlier ones wait for their claim
 // checks. The zero value says no. It is safe for concurrent use.
 //
-// Overlapping commits hide the round trip of a check, but they make more calls. That helps only while
-// the file server has calls to spare. Many servers limit the calls per second, and queue the rest.
-// A check is the same work each time, so one that takes longer than usual has waited in such a queue.
+// Overlapping commits hide the round trip of a check, but they make more calls. That helps only
+// while the file server has calls to spare. Many servers limit the calls per second, and queue the
+// rest. A check is the same work each time, so one that takes longer than usual has waited in such
+// a queue. Overlap therefore compares a moving average of the checks with their best time.
 type Overlap struct {
 	allowed atomic.Bool
 
 	mu            sync.Mutex
-	checks        int // up to smoothing
+	checks        int // how many were recorded, up to smoothing
 	average, last time.Duration
 	// lowest estimates the time of a check that waits in no queue. It is the best time that two
 	// checks in a row have both met, so one lucky check cannot set it. An average would include the
@@ -48,6 +49,7 @@ func (o *Overlap) Checked(took time.Duration) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	pair := max(took, o.last) // the time that this check and the previous one have both met
+	// The first check has no predecessor, so the second replaces its estimate in any case.
 	if o.checks < 2 || pair < o.lowest {
 		o.lowest = pair
 	}

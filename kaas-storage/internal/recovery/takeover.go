@@ -22,10 +22,10 @@ import (
 type Options struct {
 	Volume   *volume.Volume
 	Journals *ForeignJournals // nil without a volume
-	Path     string
+	Path     string           // names the partition in journals
 	MinEpoch logdir.Epoch
 	Config   SegmentConfig
-	// StillAssigned is storage.TakeOptions.Entitled.
+	// StillAssigned returns an error if this process should no longer lead; see begin. May be nil.
 	StillAssigned func() error
 	// Bind returns the journal that the new manifest names, or nil.
 	Bind func() *manifest.JournalReference
@@ -58,8 +58,9 @@ type Takeover struct {
 	Tail     Tail               // the copy of what followed the old recovery point
 	Garbage  []string           // names of older epochs that no later leader reads
 	Dead     []DeadTail         // files that the leader has yet to truncate; see CutTails
-	space    copySpace
-	// Incomplete says that the leader has yet to write Manifest: see mayPostpone.
+	space    copySpace          // the free space that is reserved for the copy
+	// Incomplete says that the takeover was lazy: the leader has yet to write Manifest, and must do
+	// so before it changes the log. See mayPostpone.
 	Incomplete    bool
 	ManifestBytes int // 0 if Incomplete
 	progress      *Progress
@@ -69,8 +70,8 @@ type Takeover struct {
 	scanTurn     pace.Turn        // waits for bandwidth during the scan of a journal
 	ReplayedFrom string           // the journal that the old manifest named
 	Replayed     int64            // records that only that journal had
-	Dropped      []DroppedPart
-	Repaired     *Repair // nil without TakeOptions.Repair
+	Dropped      []DroppedPart    // the torn bytes that were left out of the log
+	Repaired     *Repair          // nil without TakeOptions.Repair
 }
 
 // Take makes this process the leader of a partition. Its goal is a log that has every record that
@@ -120,17 +121,21 @@ func (t *Takeover) Close() {
 	t.Claim.Close()
 }
 
-// begin checks that the partition is still assigned to this process, after the claim is made and
-// before lower ones are removed. The check must not precede the claim: a successor that arrived
-// between the two would see no trace of us, take a lower epoch and be fenced. If the check
-// succeeds, any later successor sees our claim and takes a higher epoch. If it fails, the claim
-// stays: a used name must not become free again, and the current leader ignores it.
+// begin checks that the partition is still assigned to this process, and then runs steps 2 to 5.
+//
+// The check comes after the claim is made and before lower ones are removed. If it preceded the
+// claim, a rightful successor could arrive between the two, take a lower epoch, and be fenced by
+// this takeover. As it is, a successor that is assigned after a successful check sees this claim,
+// and takes a higher epoch. If the check fails, the claim stays: a used name must not become free
+// again, and the current leader ignores it.
 func (t *Takeover) begin(ctx context.Context, dir vfs.Dir, o Options) error {
 	if o.StillAssigned != nil {
 		if err := o.StillAssigned(); err != nil {
 			return fmt.Errorf("take %s: no longer assigned to this process: %w", dir.Path(), err)
 		}
 	}
+	// The wait only saves a large directory a second listing. Explain turns an error into ErrFenced
+	// if a higher leader may have caused it by removing files.
 	if err := t.awaitJournalFence(ctx); err != nil {
 		return t.Claim.Explain(err)
 	}
@@ -139,8 +144,9 @@ func (t *Takeover) begin(ctx context.Context, dir vfs.Dir, o Options) error {
 
 // succeed runs the steps 2 to 5.
 func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
-	// The listing of step 2 is complete only if the old leader's journal was fenced before it began;
-	// see listAfterFence. So the fenced journals are noted first.
+	// A bound leader checks its journal's claim instead of its own, so it can add segments until
+	// that journal is fenced. The listing of step 2 is therefore complete only if the journal was
+	// fenced before the listing began. To know that later, the fenced journals are noted first.
 	fenced := t.journals.fencedJournals()
 	names, err := t.Claim.FenceLowerEpochs()
 	if err != nil {
@@ -152,6 +158,7 @@ func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 			return err
 		}
 	}
+	// Step 3 starts from the newest manifest. MissedManifest fails if a newer one was lost.
 	if err := names.CheckTakeable(dir); err != nil {
 		return err
 	}
@@ -174,6 +181,9 @@ func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 		}
 		t.ReplayedFrom = old.Journal.Name
 	}
+	// Step 4 is interleaved with the rest of step 3: once the volume has space, the walk passes
+	// each verified run of the old tail to the copy. finish adds the batches that only the journal
+	// has, and seal syncs the copy.
 	if err := t.admitCopy(ctx, dir, o.Volume, old, names, len(journaled.Batches)); err != nil {
 		return err
 	}
@@ -226,7 +236,9 @@ func (t *Takeover) commit(ctx context.Context, dir vfs.Dir, o Options, names *lo
 	if !t.Incomplete {
 		var err error
 		t.ManifestBytes, err = t.Manifest.Write(dir)
-		t.space.named = !errors.Is(err, vfs.ErrNotReplaced) // a write that has failed may have taken effect
+		// A write that has failed may have taken effect. The copy is then part of the log, and
+		// named keeps removeCopy from deleting it.
+		t.space.named = !errors.Is(err, vfs.ErrNotReplaced)
 		if err != nil {
 			return err
 		}
@@ -238,8 +250,8 @@ func (t *Takeover) commit(ctx context.Context, dir vfs.Dir, o Options, names *lo
 	return nil
 }
 
-// listSegments names the files of the log in order: those of the chain and of compaction, then the
-// new leader's copy.
+// listSegments sets t.Segments to the files of the log in order: those of earlier epochs and of
+// compaction, then the new leader's copy. It also renews the manifest's table of segments.
 func (t *Takeover) listSegments(ctx context.Context, dir vfs.Dir, names *logdir.Listing) error {
 	segments, err := t.Manifest.PlaceWithRows(dir, names, t.Manifest.Segments, func(done, total int) error {
 		t.progress.total.Store(int64(total))
@@ -264,8 +276,8 @@ var ErrNeedsVolume = errors.New("the partition is bound to a journal: open it wi
 //  1. The manifest was read after the lower claims were removed, so the old leader cannot bind to
 //     another journal.
 //  2. Fence, then read: every acknowledged entry was synced before a check that succeeded.
-//  3. Read, then scan the segments. The old leader syncs a segment and then trims, so a record is in
-//     at least one of the two.
+//  3. Read, then scan the segments. The old leader syncs a segment before it trims the journal, so
+//     a record that this read misses is in a segment by the time of the scan.
 func (t *Takeover) readJournal(dir vfs.Dir, old *manifest.Manifest) (records journal.Records, err error) {
 	if t.journals == nil {
 		return records, fmt.Errorf("%s: %w", dir.Path(), ErrNeedsVolume)

@@ -43,6 +43,7 @@ func CheckIdentity(filesystem vfs.FS, o Options) error {
 		return &logdir.StorageError{Op: "open volume", Path: ".", Err: err}
 	}
 	defer root.Close()
+	// With Known, a missing file is an error, and not the sign of a new volume.
 	o.Known = true
 	_, err = compareIdentity(root, o)
 	return err
@@ -129,11 +130,12 @@ func (s identity) write(root vfs.Dir) error {
 	return nil
 }
 
-// AllowJournals writes the volume's identity file in version 2, which releases without the journal
-// refuse, or in version 1.
+// AllowJournals writes the volume's identity file in version 2 if allow is set, and otherwise in
+// version 1. Journals are created only on a volume of version 2. Releases without the journal
+// refuse that version, which keeps them from taking over a partition without replaying its journal.
 //
-// The file is replaced by a rename, and always has this volume's identity. Nothing fences the caller,
-// so it must be the only process that changes the version.
+// The file is replaced by a rename, and always has this volume's identity. Nothing fences the
+// caller, so it must be the only process that changes the version.
 func (v *Volume) AllowJournals(allow bool) error {
 	root, err := v.OpenDir(".")
 	if err != nil {
@@ -145,7 +147,8 @@ func (v *Volume) AllowJournals(allow bool) error {
 		return err
 	}
 	if s.allowsJournals() == allow {
-		// The process that wrote it may have died before its sync.
+		// The version is right already, but the process that wrote it may have died before its
+		// sync.
 		if err := root.Sync(); err != nil {
 			return &logdir.StorageError{Op: "sync directory", Path: root.Path(), Err: err}
 		}
@@ -158,7 +161,7 @@ func (v *Volume) AllowJournals(allow bool) error {
 	return s.write(root)
 }
 
-// JournalsAllowed reads the volume's identity file.
+// JournalsAllowed reads the identity file anew, and reports whether its version allows journals.
 func (v *Volume) JournalsAllowed() (bool, error) {
 	root, err := v.OpenDir(".")
 	if err != nil {
