@@ -22,8 +22,8 @@ const (
 	aloneWord   = "alone"
 )
 
-// maxAddress is how many bytes of an address fit into a name, beside everything else at its
-// longest.
+// maxAddress is how many bytes of a controller's address fit into the name of its heartbeat when
+// all other fields are at their longest.
 const maxAddress = 190
 
 // heartbeat is the name of one entry in signs/. An entry is an empty directory, and is renamed to
@@ -88,5 +88,6 @@ func parseHeartbeat(name string) (heartbeat, bool) {
 	s.incarnation = incarnation
 	s.count = uint32(count)
 	s.detail = fields[3]
+	// The comparison rejects other spellings of the numbers, such as a plus sign.
 	return s, s.name() == name
 }

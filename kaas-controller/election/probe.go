@@ -16,8 +16,11 @@ const (
 )
 
 // probeController polls whether the last known controller is still active, while this broker has no
-// session. After a reset it starts with a short backoff, because the kernel closes the sockets of a
-// killed process in any order, and may close the listener last.
+// session. The answers can only shorten the wait before this broker claims; see vacancy.
+//
+// The reset of a session signals probeNow. The probes then follow each other quickly at first,
+// because the kernel closes the sockets of a killed process in any order, and may close the
+// listener last.
 func (e *Election) probeController(ctx context.Context) {
 	backoff := retry.Backoff{Initial: initialProbeBackoff, Max: probeInterval}
 	wait := probeInterval
@@ -45,7 +48,10 @@ func (e *Election) probeController(ctx context.Context) {
 	}
 }
 
-// noteAnswer records the result of Options.Ask.
+// noteAnswer records the result of Options.Ask, at two levels. refusedEpoch says that the last
+// probe found no controller at the address: the port was closed, or the process denied being the
+// controller. Only a closed port can also show a crash, which crashEvidence decides. After a crash
+// the directory is listed at once, because only a listing that begins after it allows a claim.
 func (e *Election) noteAnswer(controller Controller, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -5,17 +5,19 @@ import (
 	"maps"
 )
 
-// choice is an administrator's request to give partitions to certain brokers.
+// choice is an administrator's request to give partitions to certain brokers. Assign queues it in
+// Office.choices. The next plan moves it to loop.followed and applies it (takeChoices). Once the
+// result of that plan is in the ledger, answer wakes the caller.
 type choice struct {
 	leaders   map[Key]int32
 	published chan struct{} // closed when the assignment includes the choice
 }
 
 // Assign gives partitions to the brokers that an administrator has chosen. They stay there until
-// that broker stops, dies, is drained or has unhealthy storage. It returns when all live brokers
-// have applied the new assignment; the moves may still be running. It skips a partition that is
-// gone, or that the chosen broker cannot lead. Errors: ErrEnded, or that of ctx, after which the
-// partitions may still move.
+// that broker stops, dies, is drained or has unhealthy storage. Assign returns when all live
+// brokers have applied the new assignment; the moves may still be running. It skips a partition
+// that is gone, or that the chosen broker cannot lead. Errors: ErrEnded, or that of ctx, after
+// which the partitions may still move.
 func (o *Office) Assign(ctx context.Context, leaders map[Key]int32) error {
 	c := &choice{leaders: leaders, published: make(chan struct{})}
 	o.mu.Lock()

@@ -7,6 +7,15 @@ package office
 // and whether its port refuses connections. A session timeout alone fences no broker, because the
 // fault may be in the controller's own network. A second input must agree, and a directory
 // heartbeat counts as stopped only while another one continues. DESIGN.md has the table of rules.
+//
+// judge applies the rules, in these terms:
+//   - A broker is silent if it has sent nothing for sessionTimeout. b.said is its last report.
+//   - The liveness of its directory heartbeat is beating, still (stopped while others continue),
+//     gone (removed in a clean shutdown) or unclear. The field b.gone is something else: the reason
+//     why its process is known to be dead.
+//   - A broker is cut off if it is silent, but keeps its partitions because its heartbeat beats.
+//     Too many of those suggest that the fault is the controller's; see shouldResign.
+//   - b.leads() only says that a broker is not fenced, whether or not it has partitions.
 
 import (
 	"context"
@@ -53,9 +62,9 @@ func (o *Office) probePorts(ctx context.Context) {
 	}
 }
 
-// restartTimeouts gives every broker a new session timeout. The controller's process was stalled,
-// so missed heartbeats prove nothing. A fenced broker is left out, or its old report would make it
-// alive again.
+// restartTimeouts gives every broker a new session timeout. It is called after the controller's own
+// process has stalled, when missing reports prove nothing. A fenced broker is left out, or its old
+// report would make it alive again.
 func (o *Office) restartTimeouts(now time.Time) {
 	for _, b := range o.brokers {
 		if b.leads() {
@@ -73,6 +82,8 @@ func (o *Office) updateBrokerStates(now time.Time) {
 		}
 		b.silent = silent
 		b.cutOff = false // judgeSilent sets it again
+		// alikeAt is the last time at which clients reached both this broker and the controller's,
+		// or neither; see reachDiffers.
 		if o.loop.dirHeartbeats.of[b.ID].Reached == o.reached() {
 			b.alikeAt = now
 		}
@@ -91,6 +102,8 @@ func (o *Office) changeState(b *broker, state assignment.BrokerState, why string
 		Str("from", string(b.State)).Str("to", string(state)).Str("reason", why).Msg("a broker's state changes")
 	b.recordChange(state, why, o.loop.dirHeartbeats.of[b.ID], now)
 	o.setServingDeadline(b, now)
+	// A change of the brokers postpones balancing, unless this broker takes no part in that because
+	// of its faults.
 	if !b.leftOut() {
 		joined := state == assignment.Alive && !b.waitsForDNS()
 		o.loop.brokersChanged(now, joined)
@@ -115,7 +128,8 @@ func (o *Office) judge(b *broker) (assignment.BrokerState, string) {
 		// Until its first report, the last known state is trusted.
 		return b.State, b.why
 	case b.State == assignment.Fenced && len(b.said.Led) > 0 && !b.knowsOfFence():
-		// It still leads partitions, and stays fenced until it knows that it must renew them.
+		// It still reports leaderships from before the fence. It stays fenced until it knows that
+		// it must renew them, that is, take those partitions again under a higher epoch.
 		return b.State, b.why
 	case b.said.Stalled && o.loop.dirHeartbeats.liveness(b.ID) == still:
 		return assignment.Fenced, "one of its file calls hangs"
@@ -132,7 +146,8 @@ func (o *Office) judge(b *broker) (assignment.BrokerState, string) {
 	}
 }
 
-// noteFence maintains b.fencedIn, for knowsOfFence.
+// noteFence sets b.fencedIn to the first version of the assignment that shows the broker fenced or
+// lacks it, and clears it while the broker is not fenced.
 func (o *Office) noteFence(b *broker) {
 	if b.leads() {
 		b.fencedIn = assignment.Version{}
@@ -179,7 +194,7 @@ func (o *Office) judgeSilent(b *broker) (assignment.BrokerState, string) {
 		return assignment.Fenced, "its heartbeats have stopped on the network and in the cluster directory"
 	case liveness == unclear:
 		return b.State, b.why
-	case o.reached() && o.reachDiffers(b):
+	case o.reached() && o.reachDiffers(b): // from here on, its heartbeat is beating
 		return assignment.Fenced, "neither the controller nor clients reach it"
 	default:
 		b.cutOff = true
@@ -193,13 +208,16 @@ func (o *Office) reached() bool {
 	return b != nil && b.said.Reached
 }
 
-// reachDiffers reports whether clients reach only one of a broker and the controller. The two
-// values arrive by different paths, so a difference counts only when it has outlasted the delay of
-// a heartbeat.
+// reachDiffers reports whether clients reach only one of a broker and the controller. The broker's
+// value comes from its directory heartbeat, and the controller's from a report. So a difference
+// counts only when it has outlasted the delay of a heartbeat.
 func (o *Office) reachDiffers(b *broker) bool { return o.loop.looked.Sub(b.alikeAt) >= beatTime }
 
-// shouldResign reports whether this controller is cut off from the cluster. If two brokers cannot
-// reach each other, the other would be no better as controller, unless clients reach only that one.
+// shouldResign reports whether another broker would be a better controller. That is so if most
+// other brokers are cut off from this one, or if clients reach one that is cut off and not this
+// one. A single other broker is no majority: if two cannot reach each other, neither is better.
+// Before Options.Settled it never resigns, so that a lasting fault does not cause constant
+// failovers.
 func (o *Office) shouldResign(now time.Time) bool {
 	if now.Before(o.options.Settled) {
 		return false

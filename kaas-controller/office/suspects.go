@@ -9,12 +9,20 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
+// This file decides which brokers are suspects; see findSuspects. A high loss alone is not enough,
+// because a slow file server affects all brokers, and moving partitions would not help. So a
+// suspect needs both an intolerable loss, of at least the constant tolerated, and another broker
+// that has lost clearly less on the same subject in the same span of time. A subject is a volume,
+// or the pauses of the process. Links are judged in the same way, against the best link.
+//
+// Brokers report their losses of the last EvidenceWindow, at a resolution of EvidenceStep.
+
 const (
 	// betterFactor is the factor by which a broker or a link must lose less time to be the better
 	// one.
 	betterFactor = 4
-	// standbyFactor multiplies the loss of a standby, so that a loss near a threshold does not move
-	// partitions back and forth.
+	// standbyFactor multiplies the loss of a broker that is a standby for its faults already, so
+	// that a loss near a threshold does not move partitions back and forth.
 	standbyFactor = 2
 	// A link is blamed only if its loss is more than waitFactor times what either of its brokers
 	// has waited; see badLink.
@@ -50,11 +58,11 @@ type brokerEvidence struct {
 // includes that outage, so the loss of a short span can be higher than time.
 type loss struct {
 	time   time.Duration
-	reason assignment.Standby // empty if the broker only knows that its writes succeed
+	reason assignment.Standby // the kind of loss; empty if the broker only knows that its writes succeed
 	unsure bool               // the true loss may be far higher
-	fallen time.Duration      // how far time is below its highest value of the last peakTime
+	fallen time.Duration      // how far the field time is below its peak of the last peakTime
 
-	recent []time.Duration // as in Evidence.Recent; older releases report none
+	recent []time.Duration // element i is the loss of the last i+1 steps; older releases report none
 	age    time.Duration   // how long ago the controller saw it begin; used if recent is empty
 }
 
@@ -70,9 +78,9 @@ func (l loss) within(span time.Duration) time.Duration {
 // is pure. At least one broker is never a suspect.
 //
 // It compares the brokers' losses over spans of time that end now, from minSpan up to
-// EvidenceWindow. A broker that is a suspect for one span is left out of all longer ones, so that
-// its good past does not count against brokers that have recovered. Last, it compares the links
-// between the remaining brokers.
+// EvidenceWindow. A broker that is a suspect for one span is left out of all longer ones. Otherwise
+// a broker that is bad now but was good earlier could make a suspect of one that has recovered.
+// Last, it compares the links between the remaining brokers.
 func findSuspects(all []brokerEvidence) map[int32]assignment.Standby {
 	suspects := map[int32]assignment.Standby{}
 	rest := slices.Clone(all) // the brokers that are no suspects so far
@@ -125,7 +133,8 @@ func (w brokerEvidence) tolerable() bool {
 func (w brokerEvidence) worseThanAny(all []brokerEvidence, span time.Duration) assignment.Standby {
 	var worst loss
 	for subject, own := range w.losses {
-		// A suspect is charged only what is both within the span and not forgiven.
+		// time covers the whole window without the forgiven outage, and within covers the span with
+		// it. A suspect is charged the lower of the two.
 		own.time = min(own.time, own.within(span))
 		// The reason breaks ties, so that the order of the map does not decide.
 		higher := cmp.Or(cmp.Compare(own.time, worst.time), cmp.Compare(own.reason, worst.reason)) > 0
@@ -145,10 +154,11 @@ func (w brokerEvidence) isBetterThan(suspect brokerEvidence, subject string, the
 		return false
 	}
 	// Two brokers do not report at the same moment, so a fault that both have must not make one of
-	// them look better. This one is therefore charged a further step, and a loss that has just ended.
+	// them look better. This broker is therefore charged for a span that is one step longer, and
+	// for a loss that has just left its reports (fallen).
 	lost := own.within(span+EvidenceStep) + own.fallen
-	// Failing writes are worse than any slowness, even in a single outage, so they need no more
-	// proof.
+	// If the suspect's writes fail, any broker that can write is a fair comparison, because that is
+	// worse than any slowness. If the suspect is only slow, this broker must have proved its speed.
 	if theirs.reason != assignment.WriteErrors {
 		// A broker that had no load during a part of the span may be faster for that reason alone.
 		loadedThroughout := !w.idle && span <= EvidenceWindow-w.unproven
@@ -227,8 +237,8 @@ func sharedLinkLoss(all []brokerEvidence) time.Duration {
 	return least
 }
 
-// lossToLeaving stands in for sharedLinkLoss while a third broker shuts down. It is what both others
-// have lost on their links to that one.
+// lossToLeaving stands in for sharedLinkLoss while a third broker shuts down, and so is missing
+// from all. It is the loss that both others still report on their links to that one.
 func lossToLeaving(all []brokerEvidence) (lost time.Duration) {
 	if len(all) == 2 {
 		for id, first := range all[0].links {
