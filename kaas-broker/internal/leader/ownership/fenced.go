@@ -9,11 +9,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// yields reports whether this broker leaves a fenced partition to another process. Otherwise it
-// takes the partition back. It yields if all of these are true:
+// yields reports whether this broker leaves a partition to another process, now that its leadership
+// t has been fenced. Otherwise it takes the partition back. It yields if all of these are true:
 //
-//   - Options.Fenced is set, as it is for a single broker, which then stops.
-//   - The partition is on the default volume. A fence on another volume does not stop the broker,
+//   - Options.Fenced is set. A broker that runs without a cluster sets that callback, and stops
+//     when it is called.
+//   - The partition is on the default volume. A fence on another volume need not stop the broker,
 //     because a process that takes over the cluster directory is noticed in any case.
 //   - Another process may have taken the partition over. A new leader leaves a higher epoch in the
 //     directory. If there is none, the claim was only removed, as by a cleanup of the volume.
@@ -25,6 +26,7 @@ func (m *Manager) yields(at place, t *leadership) bool {
 	ctx, cancel := context.WithTimeout(m.ctx, m.options.TakeoverTimeout)
 	defer cancel()
 	var state storage.DirState
+	// The file calls may hang, so aside abandons them at the timeout.
 	err := aside(ctx, func() error {
 		dir, err := at.open(m.options.Volumes.Default(), t.home)
 		if err != nil {

@@ -14,24 +14,28 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// place is what the catalog, or the configuration, says of a partition. It never changes.
+// place is what the catalog, or the configuration, says of a partition. It hides the difference
+// between a partition of a topic (topicPlace) and a slot (slotPlace). A value never changes: an
+// entry gets a new one when the catalog does.
 type place interface {
 	// home is the recorded home of the partition, which may have moved since.
 	home() assignment.Home
 	// target is the volume that the partition should move to, or empty if it stays.
 	target() string
 	config() storage.Config
-	// volume and open find the files. Only open may take long.
+	// volume returns the volume of a home, without waiting for it.
 	volume(home assignment.Home) (*storage.Volume, error)
+	// open opens the partition's directory on that volume, and may hang.
 	open(v *storage.Volume, home assignment.Home) (vfs.Dir, error)
 	// replace makes an empty directory in place of a lost one.
 	replace(v *storage.Volume, home assignment.Home) (vfs.Dir, error)
-	// journal returns storage.TakeOptions.JournalRoot and Path.
+	// journal returns the directory that holds the partition's journals, and its path in their
+	// entries: storage.TakeOptions.JournalRoot and Path. With an empty path it uses no journal.
 	journal(home assignment.Home) (root, path string)
-	// left returns a MovedError if the catalog has the partition in a later home by now. The
-	// takeover must then stop, even if it has found a directory: the original one may have been
-	// removed, and a controller that froze while it created the partition creates it again, with an
-	// empty log, when it wakes up.
+	// left checks whether the partition has left home: it returns a MovedError if the catalog has a
+	// later home by now. The takeover must then stop, even if it has found a directory, because
+	// that may hold an empty log. A controller that froze while it created the partition creates
+	// the directory again when it wakes up, even after a move has removed the original.
 	left(home assignment.Home) error
 }
 
@@ -82,11 +86,12 @@ func (p topicPlace) replace(v *storage.Volume, home assignment.Home) (vfs.Dir, e
 }
 
 // ensureConfigFile writes the topic's settings to the target volume of a move, unless they are
-// there. A rebuild needs that file, and the source volume loses its own with the topic's last
-// partition. Errors are ignored, because the controller also writes the file after the move.
+// there. A rebuild of a lost catalog from the volumes needs that file, and the source volume loses
+// its own with the topic's last partition. Errors are ignored, because the controller also writes
+// the file after the move.
 //
-// This write may come after the controller's, and restore older settings. For that case, a repair
-// pauses the cleanup of the topic.
+// This write may come after the controller's, and leave older settings in the file. For that case,
+// a repair that takes the settings from the file pauses the cleanup of the topic.
 func (p topicPlace) ensureConfigFile(v *storage.Volume) {
 	if _, err := topicdir.ReadConfig(v, p.directories()); errors.Is(err, fs.ErrNotExist) {
 		_ = topicdir.WriteConfig(v, p.directories(), p.topic.Overrides)

@@ -20,6 +20,17 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// This file follows a takeover from its queue to the end of the leadership:
+//
+//  1. enqueueLocked puts the entry into the queue of its volume, whose workers run takeQueued.
+//  2. take asks the former leader for a handover, if there is one, and opens the partition.
+//  3. taken records the outcome. A failure is retried with a backoff, or at once in a newer home.
+//  4. The engine calls ended when the leadership ends, which usually leads back to step 1.
+//
+// Two things keep queued entries back during a failover, so that the file server has calls left for
+// busy partitions. One is the throttle. The other is the reservation (queue.reserved), which makes
+// the least urgent takeovers wait while that of a busy partition runs.
+
 // enqueueLocked queues a takeover, and starts a worker if the volume has fewer than its limit. It
 // does nothing while the partition is being moved: a takeover would make the move fail, and the end
 // of the move queues one again.
@@ -35,8 +46,8 @@ func (m *Manager) enqueueLocked(e *entry, urgent bool) {
 	m.startWorkerLocked(q, e.state == queuedUrgent)
 }
 
-// startWorkerLocked starts a worker if the queue has fewer than Options.Background. For a takeover
-// that clients wait for (awaited), the limit is Options.Parallel.
+// startWorkerLocked starts a worker if the queue has fewer workers than Options.Background. For a
+// takeover that clients wait for (awaited), the higher limit Options.Parallel applies.
 func (m *Manager) startWorkerLocked(q *queue, awaited bool) {
 	if q.running < m.options.Background || (awaited && q.running < m.options.Parallel) {
 		q.running++
@@ -76,11 +87,13 @@ func (m *Manager) takeQueued(q *queue) {
 // with the mutex, and releases it during the takeover.
 func (m *Manager) takeUnlocking(q *queue, e *entry) {
 	busy := e.load >= steadyLoad
-	loadUnknown := e.load < 0 // see Plan.Load
+	loadUnknown := e.load < 0 // the loads were lost with the active controller
 	if loadUnknown {
-		// The throttle leaves room for the partitions that producers will ask for.
+		// No partition is known to be busy in this failover, so the throttle is switched on here.
+		// It leaves room for the partitions that producers will ask for.
 		q.throttle.limit = max(q.throttle.limit, minThrottled)
 	}
+	// load and read have placed the entry in the queue, and must not affect a later takeover.
 	e.load = 0
 	e.read = false
 	if busy {
@@ -101,7 +114,7 @@ func (m *Manager) takeUnlocking(q *queue, e *entry) {
 }
 
 // beginTakeoverLocked marks a takeover as under way. The caller runs the returned function without
-// the mutex, with a context that cancel ends.
+// the mutex, with a context that cancel ends. repair is nil for an ordinary takeover.
 func (m *Manager) beginTakeoverLocked(e *entry, cancel context.CancelFunc, repair *storage.Repair) func(context.Context) (*storage.Partition, error) {
 	done := make(chan struct{})
 	e.taking = &taking{cancel: cancel, done: done, progress: Progress{Key: e.key, Since: time.Now()}}
@@ -112,6 +125,8 @@ func (m *Manager) beginTakeoverLocked(e *entry, cancel context.CancelFunc, repai
 		defer close(done)
 		ctx, span := m.options.Tracer.Start(ctx, "takeover", trace.WithAttributes(attribute.String("kafka.partition", e.label)))
 		p, err := m.take(ctx, e, at, t, asked, repair)
+		// If the partition is not in its home, locate looks for it on the other volumes. It reports
+		// a find as a MovedError, which taken follows.
 		if isLost(err) {
 			err = m.locate(ctx, at, t.home, err)
 		}
@@ -132,12 +147,13 @@ func endSpan(span trace.Span, p *storage.Partition, err error) {
 	span.End()
 }
 
-// take opens a partition in its last known home. asked means that its leader was already asked to
-// hand it over.
+// take opens a partition in its last known home. asked means that an earlier attempt, which was
+// redirected to this home, has already asked the former leader for a handover.
 func (m *Manager) take(ctx context.Context, e *entry, at place, t *leadership, asked bool, repair *storage.Repair) (*storage.Partition, error) {
 	if err := m.refusal(e.key, t.home); err != nil {
-		return nil, err // before Vacate: the present leader may have a sound mount
+		return nil, err // before vacate, so that a leader with a sound mount keeps the partition
 	}
+	// If the topic was deleted and restored, this broker may still be closing its partitions.
 	if err := m.awaitGivenUp(ctx, e.key.Topic); err != nil {
 		return nil, err
 	}
@@ -151,7 +167,8 @@ func (m *Manager) take(ctx context.Context, e *entry, at place, t *leadership, a
 	o.Repair = repair != nil
 	o.Plan = repair
 	if o.Repair && m.options.Plan != nil {
-		// Lost files may have had the last epoch, and the controller ignores a leader below it.
+		// The files that showed the last epoch may be among the lost ones, and the controller
+		// ignores a leader whose epoch is below the one that it knows.
 		o.MinEpoch = storage.Epoch(m.options.Plan.Epoch(e.key)) + 1
 	}
 	o.Ended = func(err error) { m.ended(e, at, t, err) }
@@ -168,8 +185,9 @@ func openToTake(ctx context.Context, e *entry, at place, home assignment.Home) (
 	}
 	o := storage.TakeOptions{Label: e.label, Volume: volume, Config: at.config()}
 	o.Essential = e.key.IsSlot() // consumers need their groups even while a volume is full
-	// After a lazy takeover, a later leader may still find unacknowledged records that this one has
-	// not seen. That is unsafe for a slot, because a coordinator acts on the absence of a record.
+	// A lazy takeover serves reads before it has written its manifest, so a later leader may still
+	// find unacknowledged records that this one has not seen. That is unsafe for a slot, because a
+	// coordinator acts on the absence of a record.
 	o.Lazy = !e.key.IsSlot()
 	if place, is := at.(topicPlace); is {
 		o.Following = place.topic.Mirror.Follows()
@@ -184,7 +202,8 @@ func openToTake(ctx context.Context, e *entry, at place, home assignment.Home) (
 }
 
 // checkAssigned checks that this broker may still take a partition over, and in this home. The
-// check also brings the catalog up to date.
+// engine calls it after it has made its claim, and before it fences the former leader. The check of
+// the assignment also brings the catalog up to date, on which place.left then relies.
 func (m *Manager) checkAssigned(k assignment.Key, at place, home assignment.Home) error {
 	var err error
 	if m.options.Plan != nil {
@@ -230,8 +249,8 @@ func openDir(ctx context.Context, open func() (vfs.Dir, error)) (vfs.Dir, error)
 	return dir, nil
 }
 
-// taken records the outcome of one takeover. The old leadership's partition is closed only now:
-// until here it answered reads.
+// taken records the outcome of one takeover. If the entry still has the partition of an ended
+// leadership, that has answered reads until now, and is closed only when p replaces it.
 func (m *Manager) taken(ctx context.Context, e *entry, t *leadership, p *storage.Partition, err error) {
 	m.mu.Lock()
 	e.taking = nil
@@ -278,7 +297,8 @@ func (m *Manager) openedLocked(ctx context.Context, e *entry, t *leadership, p *
 	if old != nil {
 		old.Abandon()
 	}
-	// The leadership may have ended before it was recorded here, and then ended has ignored that.
+	// The leadership may have ended before it was recorded here. Manager.ended has then ignored the
+	// engine's call.
 	if err := p.Err(); err != nil {
 		m.failedLocked(ctx, e, err)
 		return
@@ -290,6 +310,7 @@ func (m *Manager) openedLocked(ctx context.Context, e *entry, t *leadership, p *
 	e.announceLocked()
 	m.steerMoveLocked(e)
 	m.noteOrphansLocked(e)
+	// The catalog has yet to learn of the home in which the partition was found.
 	if e.isUnrecorded() {
 		wake(m.moved)
 	}
@@ -355,9 +376,9 @@ func (m *Manager) ended(e *entry, at place, t *leadership, err error) {
 	m.resumeLocked(e)
 }
 
-// resumeLocked takes over a partition whose leadership has ended. After a failed file operation it
-// starts at once. After a fence it waits, or leaves the partition to the other owner, so that two
-// processes do not keep fencing each other.
+// resumeLocked decides what follows the end of a leadership. After a failed file operation, a new
+// takeover starts at once. After a fence it is delayed, or left out if this broker has yielded the
+// partition, so that two processes do not keep fencing each other.
 func (m *Manager) resumeLocked(e *entry) {
 	fenced := errors.Is(e.failure, storage.ErrFenced)
 	switch {

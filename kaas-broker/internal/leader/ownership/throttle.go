@@ -14,8 +14,9 @@ const (
 // sooner, but each commit waits behind their calls. librdkafka, which sends a request for each
 // partition, then falls seconds behind.
 //
-// Its only input is how long takeovers take. The limit begins at minThrottled, and after each round
-// it becomes
+// Its only input is how long takeovers take. It measures their mean time in rounds of as many
+// takeovers as the limit. Manager.takeUnlocking sets the limit to minThrottled when it sees a
+// failover, and after each round the limit becomes
 //
 //	limit * toleratedSlowdown * fastest / mean
 //
@@ -29,14 +30,13 @@ type throttle struct {
 	running    int
 	progressAt time.Time // when the last takeover ended, or the first began
 
-	// A round has as many takeovers as the limit.
-	finished int
-	spent    time.Duration
+	finished int           // takeovers in the current round
+	spent    time.Duration // their total time
 	fastest  time.Duration // the lowest mean of a round since the limit was at its minimum
 }
 
-// full reports whether the next takeover must wait. It becomes false after maxReserved, so that
-// takeovers that hang do not block the others.
+// full reports whether the next takeover must wait. It becomes false if none has ended for
+// maxReserved, so that takeovers that hang do not block the others.
 func (t *throttle) full() bool {
 	return t.limit > 0 && t.running >= t.limit && time.Since(t.progressAt) < maxReserved
 }
@@ -64,6 +64,8 @@ func (t *throttle) end(began time.Time, most int) {
 		return
 	}
 	mean := max(t.spent/time.Duration(t.finished), 1) // it is a divisor below
+	// A round at the lowest limit sets a new baseline. Otherwise a server that has become slower
+	// for other reasons would keep the limit there for good.
 	if t.limit == minThrottled || mean < t.fastest {
 		t.fastest = mean
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-// handoverQueue releases expensive handovers in turns. A turn is a group of handovers that begin
+// handoverQueue lets expensive handovers begin in turns. A turn is a group of handovers that begin
 // together. If all began at once, they would share the CPU, and the clients of each would wait for
-// all of them. A partition is still served while it waits here.
+// all of them. A partition is still served while it waits here. The constants are in pacing.go.
 //
 // Two kinds of handover are expensive: that of a partition with a large manifest, and that of a
 // large slot, which is a coordinator partition with a long log for its next leader to replay.
@@ -76,14 +76,15 @@ func (m *Manager) runTurns() {
 
 // awaitTurnEnd returns when the new leaders serve all partitions of a turn, or the turn times out.
 func (m *Manager) awaitTurnEnd(turn []*queuedHandover) {
-	// A manifest of several times the budget gets as many times maxTurn, up to maxTurns.
+	// The timeout is maxTurn. If the largest manifest has n times handoverBudget, it is n times
+	// maxTurn, with n at most maxTurns.
 	largestManifest := turn[0].size
 	budgets := min(max(largestManifest/handoverBudget, 1), maxTurns)
 	ctx, cancel := context.WithTimeout(m.ctx, maxTurn*time.Duration(budgets))
 	defer cancel()
 	allTakenOver := func() bool { return !slices.ContainsFunc(turn, m.delaysNextTurn) }
 	if m.awaitPlan(ctx, allTakenOver) == nil {
-		// The new leaders need a moment to answer the requests that they have held.
+		// The new leaders need a moment to answer the requests that have waited for the takeovers.
 		_ = retry.Sleep(ctx, requestTime)
 	}
 }
@@ -95,9 +96,11 @@ func (m *Manager) delaysNextTurn(h *queuedHandover) bool {
 	return !h.isLargeSlot() && m.options.Plan.Epoch(h.key) <= int32(h.epoch)
 }
 
-// beginTurn releases the handovers that fit the budget, and at least one if any waits. It returns
-// them with the largest manifest first. The largest get the first turns, because all handovers that
-// still wait at maxHandoverDelay begin together. Large slots share the last turn.
+// beginTurn lets the handovers begin that fit the budget, and at least one if any waits. It returns
+// them with the largest manifest first. Large slots share the last turn.
+//
+// The largest manifests get the first turns. All handovers that still wait at maxHandoverDelay
+// begin at once, and those should be the cheapest.
 func (q *handoverQueue) beginTurn() (turn []*queuedHandover) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
