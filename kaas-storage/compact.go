@@ -1,5 +1,10 @@
 package storage
 
+// This file runs one compaction and commits its result; Partition.compact lists the steps. The
+// inputs are the segments that it reads, and the outputs are those that replace them.
+// compactschedule.go decides when to compact, compactinput.go chooses and surveys the inputs, and
+// compactoutput.go writes the outputs.
+
 import (
 	"context"
 	"errors"
@@ -64,13 +69,13 @@ type uncompacted struct {
 
 // compact runs one compaction and waits for it. Partition.close waits for its goroutine too. When
 // ctx or the leadership ends, the compaction stops within one file call. The caller holds
-// compactions.token.
+// compactions.token, the lock that allows one compaction on a volume at a time.
 //
 // What it does to the disk, and why it is safe:
 //
-//  1. The inputs are closed segments, below an offset that is synced and checked and below every
-//     undecided transaction: they get no more appends, and every later leader finds the same
-//     bytes there.
+//  1. The inputs are closed segments. They lie below every undecided transaction, and a claim
+//     check has followed their sync. So they get no more appends, and every later leader finds
+//     the same bytes there.
 //  2. The outputs get names that no manifest knows. The files are synced, and then the directory.
 //     So after any later crash, a manifest that names them finds them whole.
 //  3. The compaction takes the maintenance lock, which excludes retention, DeleteRecords, other
@@ -84,9 +89,10 @@ type uncompacted struct {
 // store of step 4. Neither sees an input and an output of the same offsets. A crash at any point leaves
 // only files that no manifest names, which the next leader removes.
 //
-// The outputs are named by this leader's epoch and a new generation, so no name is used twice. A
-// leader that is fenced before its claim check has written only files that nobody reads, and removes
-// nothing. If it is fenced after the check, its successor has read its manifest.
+// The outputs are named by this leader's epoch and a generation, which numbers its compactions, so
+// no name is used twice. A leader that is fenced before the claim check of step 3 removes no input,
+// because its successor may have read the earlier manifest. If it is fenced after the check, its
+// successor reads the new one.
 func (p *Partition) compact(ctx context.Context, c compactionCandidate) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -161,7 +167,9 @@ func (r *compactionRun) execute(ctx context.Context) error {
 	return nil
 }
 
-// write is step 2 of Partition.compact. It takes a permit of the volume.
+// write is step 2 of Partition.compact. It takes a permit of the volume, and reads the inputs
+// twice: survey finds the newest offset of each key, and filter copies the records that stay.
+// survey also drops the last inputs from this compaction if their keys do not fit into its memory.
 func (r *compactionRun) write(ctx context.Context) error {
 	if err := r.p.volume.Enter(ctx); err != nil {
 		return err
@@ -195,6 +203,8 @@ func (r *compactionRun) commit(ctx context.Context) error {
 	if err := p.leading(); err != nil {
 		return err
 	}
+	// An upload to the remote store may have begun meanwhile. A tiered log is never compacted,
+	// because that could drop a tombstone whose key still has a value in the store.
 	if !r.inputsLive() || !p.tier.mayCompact() {
 		return errInputsGone
 	}
@@ -205,6 +215,8 @@ func (r *compactionRun) commit(ctx context.Context) error {
 		m.Segments = m.Segments.Replace(r.outputs)
 	})
 	if err != nil {
+		// After most errors the new manifest may be on the disk, so giveUp must keep the outputs.
+		// Only ErrNotReplaced proves that it is not.
 		r.named = r.named && !errors.Is(err, vfs.ErrNotReplaced)
 		return err
 	}
@@ -213,6 +225,8 @@ func (r *compactionRun) commit(ctx context.Context) error {
 	// no fillers of a mirror, which is true only of the outputs.
 	p.cleaned.Store(p.checkpointer.manifest.Cleaned)
 	r.logUnreadable()
+	// lingering counts the inputs that a fetch may still be reading. While there are any, the next
+	// compaction keeps all index entries of aborted transactions, which that fetch may ask for.
 	for _, s := range r.inputs {
 		p.lingering.Add(1)
 		p.remover.discard(s, func() { p.lingering.Add(-1) })

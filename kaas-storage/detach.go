@@ -26,17 +26,20 @@ func (p *Partition) Detach(ctx context.Context) error { return p.detach(ctx, fal
 // It is exported for kaas-broker. Programs that embed a log do not need it.
 func (p *Partition) DetachTiered(ctx context.Context) error { return p.detach(ctx, true) }
 
-// ReadableWith returns the offset from which the local files and a listing of remote segments have
-// every record. It is above LogStart if a segment is missing or truncated. segments are those that
-// the log has from that offset on, or nil if the local files suffice.
+// ReadableWith tells how much of a tiered log can be read with the remote segments in listed. From
+// the offset start on, those and the local files have every record. start is above LogStart if a
+// remote segment is missing or truncated. segments are the listed ones that belong to the log from
+// start on, or nil if the local files suffice.
 //
 // It is exported for kaas-broker. Programs that embed a log do not need it.
 func (i *Inspection) ReadableWith(listed []RemoteSegment) (start int64, segments []RemoteSegment) {
 	v := i.log.Manifest.Tiers()
+	// The store may also have objects that are no part of the log, such as abandoned uploads.
 	served := slices.DeleteFunc(slices.Clone(listed), func(s RemoteSegment) bool { return !v.Serves(s.RemoteKey, max(s.Base, v.LogStart)) })
 	slices.SortFunc(served, func(a, b RemoteSegment) int { return cmp.Compare(a.Base, b.Base) })
-	// The usable segments so far cover the offsets from start to below coveredEnd. A gap below
-	// RemoteEnd, where no local file helps, discards them and moves start past the gap.
+	// The usable segments so far cover the offsets from start to below coveredEnd. The local files
+	// serve only the offsets from RemoteEnd on, so a gap below that discards those segments and
+	// moves start past the gap.
 	start = v.LogStart
 	coveredEnd := v.LogStart
 	for n, s := range served {
@@ -60,7 +63,9 @@ func (i *Inspection) ReadableWith(listed []RemoteSegment) (start int64, segments
 // isTruncatedObject reports whether the object of sorted[n] is too small for its batches.
 func isTruncatedObject(v manifest.TierView, sorted []RemoteSegment, n int) bool {
 	s := sorted[n]
-	// Only the position of its direct successor tells how large a segment must be.
+	// A key says at which byte of its run a segment begins, so the key of its direct successor
+	// tells how large it must be. BeforeTruncated returns nothing if the first segment is too
+	// small.
 	adjacent := sorted[n : n+1]
 	if n+1 < len(sorted) && sorted[n+1].Run == s.Run && sorted[n+1].Base == s.End {
 		adjacent = sorted[n : n+2]
@@ -73,7 +78,7 @@ func (p *Partition) detach(ctx context.Context, keepRemote bool) error {
 		if err := p.forgetOriginal(keepRemote); err != nil {
 			return err
 		}
-		// Manifest.Write explains why the write is safe.
+		// The checkpoint stores the producers as they are now, and so makes their removal durable.
 		return p.checkpointer.checkpoint(ctx, func(next *manifest.Manifest) {
 			if !keepRemote {
 				next.Remote = nil
@@ -102,8 +107,10 @@ func (p *Partition) forgetOriginal(keepRemote bool) error {
 	case local > tiers.LogStart && !keepRemote:
 		return fmt.Errorf("%w: records below offset %d are only in remote storage", errors.ErrUnsupported, local)
 	}
-	// Trim(0) keeps no producer, since none has an open transaction. It returns the offset of their
-	// last marker, which Forget records as it does for expired producers.
+	// Trim(0) spares only producers with an open transaction, and there are none. It returns the
+	// offset of the last transaction marker of those that it drops. Forget records that offset, as
+	// for expired producers, so that a verification of a transaction that began before the marker
+	// is void.
 	p.transactions.Forget(p.producers.Trim(0))
 	return nil
 }

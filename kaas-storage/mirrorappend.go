@@ -1,5 +1,11 @@
 package storage
 
+// This file has the calls through which a mirror copies its source: AppendMirrored adds the
+// source's batches, FollowLogStart and ResetMirror follow its deletions, and NoteCaughtUp and
+// NoteMissed record how well the mirror keeps up. They take effect only in manifest.PhaseCopying.
+// That phase ends for good with a divergence, a repair, or a promotion, which opens the partition
+// to producers; see mirroring.
+
 import (
 	"cmp"
 	"context"
@@ -16,8 +22,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 )
 
-// MaxMirroredEpoch is the highest leader epoch of a mirrored batch. Higher ones are left to the
-// leaders here.
+// MaxMirroredEpoch is the highest leader epoch of a mirrored batch. The mirror's own leaders need
+// epochs above those of its batches, so the higher ones are left to them.
 const MaxMirroredEpoch = 1 << 30
 
 const (
@@ -134,7 +140,8 @@ func (m *mirroring) copyingLocked() error {
 }
 
 // checkLocked checks the leader epoch and the base offset of a batch, which its checksum does not
-// cover.
+// cover. The log's epochs must never fall. So the batch's epoch must not be below the last one, and
+// must be below this leader's own, under which it appends after a promotion.
 func (m *mirroring) checkLocked(b batch.Batch) error {
 	switch epoch, highest := Epoch(b.LeaderEpoch()), min(m.p.claim.Epoch-1, MaxMirroredEpoch); {
 	case epoch > highest:
@@ -157,8 +164,9 @@ func checkGap(end, next int64) error {
 }
 
 // checkTombstonesLocked refuses a batch that shows compaction, by a gap before it or by missing
-// records, if the mirror has been behind for longer than Config.DeleteRetention. By then the source
-// may have removed tombstones and markers that the records here still need.
+// records, if the mirror has not caught up for longer than Config.DeleteRetention. By then the
+// source may have removed tombstones and transaction markers that were never copied. Deleted keys
+// would then stay in the mirror, and transactions would stay open.
 func (m *mirroring) checkTombstonesLocked(b batch.Batch, config *Config, now time.Time) error {
 	end := m.p.logEnd.Load()
 	compacted := !m.emptyLocked() && config.Compact && (b.BaseOffset() > end || b.Count() <= b.LastOffsetDelta())
@@ -185,7 +193,7 @@ func (m *mirroring) admitLocked(size, offset int64) error {
 	if !bytesFit || !inodesFit {
 		return fmt.Errorf("%w: volume %s keeps its remaining space for producers", ErrStorageFull, m.p.volume.ID)
 	}
-	return m.p.mayAppendLocked(size, false)
+	return m.p.mayAppendLocked(size, false) // a mirrored batch is never essential
 }
 
 // fillLocked queues fillers, which are empty batches, for the offsets from the log end up to
@@ -197,18 +205,19 @@ func (m *mirroring) fillLocked(offset, timestamp int64, config *Config, now time
 	}
 }
 
+// addLocked queues a batch or a filler at the log end, and returns the group that commits it.
 func (m *mirroring) addLocked(b batch.Batch, config *Config, now time.Time) *commitGroup {
 	m.state.Note(b)
 	if b.Filler() {
-		m.publish()
+		m.publish() // readers look for fillers only below the published FillersEnd
 	}
 	marker, _ := producers.MarkerOf(b) // intactPrefix has read it
 	return m.p.placeLocked(b, marker, config, AppendOptions{Sync: true}, now)
 }
 
-// NoteCaughtUp records that the log end has reached the high watermark that the source had at a
-// time. From Config.DeleteRetention after the latest such time, a compacted partition refuses
-// batches that the source has compacted. It never waits for a file operation.
+// NoteCaughtUp records that the log end has reached the high watermark that the source had at the
+// given time. Once the latest such time is more than Config.DeleteRetention ago, a compacted
+// partition refuses batches that the source has compacted. It never waits for a file operation.
 func (p *Partition) NoteCaughtUp(at time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -301,8 +310,7 @@ func (m *mirroring) maintain(ctx context.Context, f func() error) error {
 }
 
 // deleteAll drops all records and all producers. One manifest drops both, because records whose
-// transaction was forgotten would be read as committed. Manifest.Write explains why the write is
-// safe.
+// transaction was forgotten would be read as committed. The caller has the maintenance lock.
 func (m *mirroring) deleteAll(ctx context.Context) error {
 	if err := m.p.pause(); err != nil {
 		return err
@@ -326,6 +334,7 @@ func (m *mirroring) deleteAll(ctx context.Context) error {
 	return nil
 }
 
+// fill moves the log end up to offset, with fillers alone.
 func (m *mirroring) fill(offset int64) error {
 	m.p.mu.Lock()
 	defer m.p.mu.Unlock()

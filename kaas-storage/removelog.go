@@ -40,8 +40,9 @@ func RemoveLog(ctx context.Context, filesystem vfs.FS, path string) error {
 	return nil
 }
 
-// removeLogDir takes the steps of DestroyPartition. The first one is atomic: it makes the highest
-// claim, after which no writer can take over. Any process can repeat the others.
+// removeLogDir takes the steps of DestroyPartition: it makes the highest possible claim, removes
+// the files, and then removes that claim and the directory. The first step is atomic, and no writer
+// can take over after it. Any process can repeat the others.
 //
 // The directory itself must go. A new log at the same path starts at the lowest epoch again, so in
 // the same directory a late call of an old writer could replace the new manifest. After the
@@ -65,8 +66,9 @@ func removeLogDir(ctx context.Context, filesystem vfs.FS, dir string) error {
 	return destroyPartition(ctx, nil, parent, path.Base(dir), func(log vfs.Dir) error { return prepareRemoval(ctx, log) })
 }
 
-// prepareRemoval refuses what RemoveLog must not delete, and then removes the probes that crashed
-// calls of OpenLog have left.
+// prepareRemoval runs before each attempt of destroyPartition. It refuses what RemoveLog must not
+// delete, and then removes the probes that crashed calls of OpenLog have left. A probe is a
+// temporary directory that tests whether the file system fences.
 func prepareRemoval(ctx context.Context, dir vfs.Dir) error {
 	entries, err := dir.List()
 	if err != nil {
@@ -80,7 +82,9 @@ func prepareRemoval(ctx context.Context, dir vfs.Dir) error {
 	if err := checkUnbound(dir); err != nil {
 		return err
 	}
-	// If the caller has abandoned a call that hung, dir may be that of the next log.
+	// If a file call has hung and ctx has ended, RemoveLog has already returned. Its caller may
+	// since have repeated it and created a new log, which dir may now be. So nothing may be
+	// removed.
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}

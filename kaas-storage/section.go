@@ -16,6 +16,11 @@ import (
 // Section is a run of bytes of one log file, or of the remote cache: whole batches, except that the
 // last may be cut by ReadOptions.MaxBytes. Its bytes never change. The caller must call Release; the
 // file stays open until then.
+//
+// Two things can make a local section differ from the plain bytes of its file:
+//   - The newest bytes may be in memory. The tail cache has a copy of recent writes, and a write
+//     buffer has bytes that are in a journal but not yet in the file.
+//   - A section leaves out a mirror's fillers, so a position in it may lie further on in the file.
 type Section struct {
 	partition *Partition
 	from      int64          // the offset that was read
@@ -27,12 +32,12 @@ type Section struct {
 	size     int64 // in bytes, without fillers
 	first    int64 // size of the first batch, in bytes
 	more     bool  // see More
-	loaded   bool  // it is the result of a load; see Loads
+	loaded   bool  // a background load has read it (see Loads), so Release starts a read-ahead
 	released atomic.Bool
 
 	cachedEnd int64 // End, if the section was found in the tail cache; otherwise 0
-	// skipped is the result of fillers. It is a pointer because a slice would make Section
-	// incomparable, which would change the public API.
+	// skipped has the positions of the omitted fillers; see the method fillers. It is a pointer
+	// because a slice would make Section incomparable, which would change the public API.
 	skipped *[]int64
 
 	aborted *[]AbortedTransaction // Aborted, if a load has looked it up
@@ -54,9 +59,13 @@ func (s *Section) End() (int64, error) {
 	if s.cached() {
 		return s.cachedEnd, nil
 	}
+	// The section may reach the end of the segment's readable bytes. A commit raises Reaching,
+	// Committed and End in that order, so End alone could be below the section's last batch.
 	if s.fileEnd() >= s.segment.Committed.Load() {
 		return max(s.segment.Reaching.Load(), s.segment.End.Load()), nil
 	}
+	// Otherwise the index gives the last offset of a batch after the section. An entry counts only
+	// if the log agrees with it. The segment's end is always a valid answer.
 	next, found, err := s.segment.Index.After(s.fileEnd(), &s.segment.Offsets)
 	switch {
 	case logdir.IsGone(err): // replaced or removed meanwhile; the section's own file is kept
@@ -146,6 +155,8 @@ func (s *Section) Aborted() ([]AbortedTransaction, error) {
 		return nil, err
 	}
 	found, err := p.AbortedIn(s.from, min(end, p.Offsets().LastStable))
+	// AbortedIn searches only from the log start on. If that has passed the section's first offset
+	// meanwhile, the list may be incomplete, and aborted records would look committed.
 	if start := p.tier.current().LogStart; s.from < start {
 		return nil, belowLogStart(s.from, start)
 	}
@@ -177,7 +188,7 @@ func (s *Section) omitFillers() (next int64, err error) {
 			return false
 		default:
 			s.skipped = new(append(s.fillers(), s.size))
-			s.cachedEnd = 0
+			s.cachedEnd = 0 // a section with fillers is read from the file
 		}
 		return position+size < end
 	})
@@ -251,6 +262,7 @@ func (p *Partition) ScanHeaders(s *Section, buffer []byte, visit func(header bat
 func (s *Section) checkHeader(r *segment.HeaderReader, header batch.Batch, position, next int64) error {
 	_, afterFiller := slices.BinarySearch(s.fillers(), position)
 	contiguous := position > 0 && !afterFiller && !s.segment.Compacted()
+	// end is above every readable batch of the segment; see Section.End.
 	end := max(s.segment.Reaching.Load(), s.segment.End.Load())
 	base := header.BaseOffset()
 	misplaced := base < next || (base > next && contiguous)

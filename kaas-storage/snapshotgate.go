@@ -10,12 +10,19 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 )
 
-// pendingSnapshots are the snapshots that a partition has still to link. They keep the state of a
-// snapshot's instant from being lost:
-//   - While a snapshot is held, appends and users of the maintenance lock wait at its gate.
-//   - After the release, the next append first notes the state that it would change (snapshotNote).
-//   - After the release, the next user of the maintenance lock first links the files
-//     (Snapshot.link).
+// pendingSnapshots are the snapshots that a partition has still to link, that is, to store as hard
+// links in the snapshot's directory (Snapshot.link).
+//
+// A snapshot has the state of many partitions at one instant. Engine.Hold stops them all, and
+// Snapshot.Release lets them continue. The snapshot is "held" between those calls, and then
+// "released". The hold must be short, so the links are made afterward, and each partition preserves
+// the state of the instant until its link. Two things can change that state: appends, and users of
+// the maintenance lock (checkpointer.maintenance), which every writer of the manifest needs.
+//   - While a snapshot is held, both wait at its gate, a channel that is closed when the hold ends.
+//   - Once it is released, the next append first notes the state that it would change; see
+//     snapshotNote and lockForAppend.
+//   - Once it is released, the next user of the maintenance lock first links the files; see
+//     beforeMaintenance.
 type pendingSnapshots struct {
 	p     *Partition
 	parts []*snapshotPart // guarded by Partition.mu
@@ -68,8 +75,8 @@ func (s *pendingSnapshots) leave(part *snapshotPart) {
 func (p *Partition) lockForAppend() {
 	p.mu.Lock()
 	for len(p.snapshots.parts) > 0 && p.err == nil {
-		// No note is taken of a paused partition. It refuses the append anyway, and whoever has
-		// paused it may be in the middle of a change.
+		// No note is taken while a move or ResetMirror has paused the partition, because that call
+		// may be in the middle of a change. A paused partition refuses the append anyway.
 		gate := p.snapshots.passLocked(!p.paused)
 		if gate == nil {
 			return
@@ -83,8 +90,9 @@ func (p *Partition) lockForAppend() {
 	}
 }
 
-// passLocked returns the gate of a snapshot that is held, at which the caller must wait, or nil. If
-// note is true, it also notes the state for released snapshots that have no note yet.
+// passLocked asks whether the caller may pass the snapshots' gates, and returns nil if so.
+// Otherwise it returns the gate of a held snapshot, at which the caller must wait before it asks
+// again. If note is true, it also notes the state for released snapshots that have no note yet.
 func (s *pendingSnapshots) passLocked(note bool) (gate <-chan struct{}) {
 	for _, part := range s.parts {
 		switch phase := part.snapshot.phase.Load(); {
@@ -97,8 +105,9 @@ func (s *pendingSnapshots) passLocked(note bool) (gate <-chan struct{}) {
 	return nil
 }
 
-// maxCopied is the size from which an active segment is closed for a snapshot. A smaller one is
-// copied, or each snapshot would add a segment to every partition that has had one append.
+// maxCopied is the size from which a snapshot seals the last segment, so that the next append
+// begins a new one. A smaller segment stays open and is copied. Otherwise each snapshot would add a
+// segment to every partition that has had one append.
 const maxCopied = 1 << 20
 
 // noteLocked copies the current state. It also seals a last segment that is too large to be copied,
@@ -124,11 +133,12 @@ func (s *pendingSnapshots) noteLocked() *snapshotNote {
 // beforeMaintenance is called by whoever has just taken the maintenance lock. It returns true if no
 // snapshot is in the way, and the caller then keeps the lock.
 //
-// Otherwise the caller has lost the lock: beforeMaintenance has either released it to wait for the
+// Otherwise the caller has lost the lock: beforeMaintenance has either unlocked it to wait for the
 // end of a hold, or passed it on to a link. The caller then tries again, unless there is an error.
 func (s *pendingSnapshots) beforeMaintenance(ctx context.Context) (bool, error) {
 	s.p.mu.Lock()
 	gate := s.passLocked(true)
+	// Only a part of a released snapshot has a note, and it keeps the note until it is linked.
 	var due *snapshotPart
 	if i := slices.IndexFunc(s.parts, func(part *snapshotPart) bool { return part.note != nil }); i >= 0 {
 		due = s.parts[i]
@@ -152,7 +162,7 @@ func (s *pendingSnapshots) beforeMaintenance(ctx context.Context) (bool, error) 
 }
 
 // begin starts the link, unless it has begun already. It takes the maintenance lock over from its
-// caller, and releases it when the link ends. The link runs on its own goroutine, because it must
+// caller, and unlocks it when the link ends. The link runs on its own goroutine, because it must
 // not fail when the request that came first times out.
 func (part *snapshotPart) begin() error {
 	p := part.p
@@ -162,6 +172,7 @@ func (part *snapshotPart) begin() error {
 	}
 	p.mu.Lock()
 	note := part.note
+	// Without a note, there has been no append since the instant.
 	if note == nil {
 		note = p.snapshots.noteLocked()
 	}

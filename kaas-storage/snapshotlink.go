@@ -17,7 +17,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// linker stores one partition in a snapshot's directory.
+// linker stores one partition in a snapshot's directory, as hard links to the live log's files and
+// a manifest of its own. The live log has moved on since the snapshot's instant, so the linker goes
+// by the note, which has the log end and the other state of that instant; see pendingSnapshots.
 type linker struct {
 	p        *Partition
 	snapshot *Snapshot
@@ -35,8 +37,10 @@ type linker struct {
 // It first moves the live recovery point past every byte that it links. A takeover of the live log
 // truncates the last segment to that point, and would otherwise truncate the shared file.
 //
-// Nothing here is atomic, so the directory counts only after a success, and its name is never used
-// again. The last claim check proves that no later leader had acknowledged or removed anything.
+// A failure may leave the directory half filled, so it counts only after a success, and its name is
+// never used again. The claim check at the end of store proves that this leader still led after the
+// links were made. Otherwise a later leader could have acknowledged records that the snapshot
+// lacks, or removed its files.
 func (s *Snapshot) link(p *Partition, note *snapshotNote) (SnapshotPartition, error) {
 	if s.options.Dir == nil {
 		return SnapshotPartition{}, errors.New("SnapshotOptions.Dir is nil")
@@ -62,13 +66,14 @@ func (s *Snapshot) link(p *Partition, note *snapshotNote) (SnapshotPartition, er
 	if err := p.engine.blocking(stalled, p.volume, func() error { return l.store(stalled) }); err != nil {
 		return SnapshotPartition{}, logdir.AsFull(err)
 	}
-	s.spend(callsOfFile * len(l.files)) // later links wait for these calls
+	s.spend(callsOfFile * len(l.files)) // delays later links; see SnapshotOptions.CallsPerSecond
 	slices.SortFunc(l.files, func(a, b SnapshotFile) int { return cmp.Compare(a.Name, b.Name) })
 	return SnapshotPartition{LogStart: l.manifest.LogStart, LogEnd: note.end, LocalStart: l.manifest.FirstLocal(), Files: l.files}, nil
 }
 
-// closedManifest ends the leader's epoch at the noted end. A takeover of the snapshot then has no
-// tail to scan, and so neither reads nor truncates the bytes that the live log does not share.
+// closedManifest turns a copy of the live manifest into the snapshot's. It ends the leader's epoch
+// at the noted end, as the first manifest of a next leader would. A takeover of the snapshot then
+// has no tail to scan, and so neither reads nor truncates what a linked file has after that end.
 func (l *linker) closedManifest(m manifest.Manifest) *manifest.Manifest {
 	n := l.note
 	m.RecoveryPoint = n.end
@@ -81,6 +86,7 @@ func (l *linker) closedManifest(m manifest.Manifest) *manifest.Manifest {
 		m.RecoverySegment = n.last.Base
 		m.Recovery = n.counts
 	}
+	// The transaction index of the last segment may have grown since the note.
 	for i, s := range l.segments {
 		if s == n.last {
 			maps.Copy(m.Aborted, n.aborted)
@@ -130,6 +136,7 @@ func (l *linker) proceed(stalled context.Context, size int64) error {
 	if err := cmp.Or(context.Cause(stalled), l.snapshot.dropped(), l.p.Err()); err != nil {
 		return err
 	}
+	// A snapshot is not essential work, so it must leave some space to appends.
 	if size > 0 && !l.p.volume.Spare(max(size, logdir.FileBlock), false) {
 		return fmt.Errorf("%w: volume %s keeps its remaining space for producers", ErrStorageFull, l.p.volume.ID)
 	}
@@ -140,7 +147,7 @@ func (l *linker) proceed(stalled context.Context, size int64) error {
 // storeSegment links the files of a segment. If the segment still grows, it copies them instead, up
 // to their noted lengths.
 func (l *linker) storeSegment(stalled context.Context, s *segment.Segment) error {
-	// A log does without an offset or time index that was removed.
+	// A missing offset or time index is no error, here and below, because a log works without it.
 	if err := s.MeasureIndexes(); err != nil && !logdir.IsGone(err) {
 		return err
 	}
@@ -158,14 +165,16 @@ func (l *linker) storeSegment(stalled context.Context, s *segment.Segment) error
 	if s == l.note.last {
 		sizes = s.SizesAt(l.note.counts)
 	}
+	// The file that ends an epoch may be longer than the bytes that count, and its rest may change.
 	entry, closed := l.manifest.ClosedEpoch(s.Epoch)
 	endsEpoch := !s.Compacted() && closed && entry.LastSegment == s.Base
 	store := l.linkFile
 	if copied {
 		store = l.copyFile
 	} else if s == l.note.last {
-		// The zeros ahead of the log end are cut before the link. A later cut would change the linked
-		// file, and a backup tool would read it again.
+		// The writer may have extended the file with zeros ahead of the log end. They are cut off
+		// before the link, because a later cut would change the linked file, and a backup tool
+		// would read it again.
 		s.CutEarly()
 		defer s.Log.CloseUnused()
 	}

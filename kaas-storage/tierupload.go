@@ -22,8 +22,13 @@ const (
 // uploadBytes is how many bytes must wait for an upload to become due by size.
 func (c *Config) uploadBytes() int64 { return min(c.SegmentBytes, maxUploadBytes) }
 
-// uploader copies the log to the store, one remote segment at a time. Only a pass uses it. See
-// tiering for the terms "pass" and "run".
+// uploader copies the log to the remote store, one remote segment at a time. A remote segment is
+// one object, and a run is a gapless series of them from one leadership. The manifest lists the
+// runs, and an object is part of the log only if it is in one.
+//
+// An upload has three steps: prepare chooses its bytes and its key, put sends it, and uploadNext
+// adds it to the manifest. The uploader needs no lock, because it is used only in a pass, which is
+// one round of the partition's remote work (tiering.runPass), and passes do not overlap.
 type uploader struct {
 	p       *Partition
 	tier    *tiering
@@ -32,6 +37,7 @@ type uploader struct {
 }
 
 // uploadNext uploads one remote segment if one is due, and commits it by adding it to the manifest.
+// more asks the pass to call it again.
 //
 // The object is garbage until it is committed. After a failed PUT the upload stays pending, and is
 // repeated with the same key and the same bytes. The key has this leader's epoch and a random run
@@ -40,6 +46,8 @@ type uploader struct {
 func (up *uploader) uploadNext(ctx context.Context) (more bool, err error) {
 	enabled := up.p.config.Load().uploads()
 	defer func() { up.tier.uploading.Store(up.pending != nil) }()
+	// A pending upload is given up if uploads were disabled, or if it no longer continues the
+	// remote part of the log, as when the log start has passed it.
 	if up.pending != nil && !(enabled && up.tier.current().ContinuedBy(up.pending.key)) {
 		up.abandonRun()
 	}
@@ -58,7 +66,8 @@ func (up *uploader) uploadNext(ctx context.Context) (more bool, err error) {
 		return false, err // nil if the PUT was only deferred
 	}
 	// The log start and the settings can change during the PUT, so both are checked again with the
-	// lock. If the check fails, the upload stays pending for the next call to judge.
+	// maintenance lock. v is a copy, which changeTiers writes to the manifest only if the function
+	// returns true. Otherwise the upload stays pending for the next call to judge.
 	continues := false
 	err = up.tier.changeTiers(ctx, func(v *manifest.TierView) bool {
 		continues = v.ContinuedBy(u.key) && up.p.config.Load().uploads()
@@ -74,8 +83,9 @@ func (up *uploader) uploadNext(ctx context.Context) (more bool, err error) {
 }
 
 // put sends the object, and sets u.stored once the store has confirmed it. A nil error does not
-// mean success: put sends nothing while this engine does not own the store, or while the rate limit
-// defers the upload. After a failure the next pass repeats the PUT, at least a second later.
+// mean success: put sends nothing while the rate limit defers the upload, or while this engine does
+// not own the store, as on a copy of the volume (RemoteOptions.Owner). After a failure the next
+// pass repeats the PUT, at least a second later.
 func (up *uploader) put(ctx context.Context, u *upload) error {
 	if u.stored || !up.tier.ownsStore() {
 		return nil
@@ -87,6 +97,8 @@ func (up *uploader) put(ctx context.Context, u *upload) error {
 	batches := &uploadReader{ctx: ctx, p: up.p, parts: u.parts}
 	err := up.tier.store.Put(ctx, up.tier.prefix+u.key.String(), u.body(batches))
 	if err == nil {
+		// A PUT to the wrong bucket or directory succeeds too. If it were committed, local
+		// retention would remove records that the right store lacks.
 		err = up.tier.verifyStore(ctx)
 	}
 	u.stored = err == nil
@@ -103,8 +115,9 @@ func (up *uploader) put(ctx context.Context, u *upload) error {
 func (up *uploader) abandonRun() {
 	up.pending = nil
 	up.run = 0
-	// The abandoned object may still arrive in the store. Only a full sweep would find it, so one
-	// is scheduled for when its PUT has probably ended.
+	// The abandoned object may still arrive in the store. Only a full sweep, which lists all of the
+	// partition's objects, would find and delete it. So one is scheduled for when the PUT has
+	// probably ended.
 	if at := up.p.engine.remote.afterLatePuts(); at.Before(up.tier.sweeper.fullAt) {
 		up.tier.sweeper.fullAt = at
 	}
@@ -116,8 +129,9 @@ func (up *uploader) prepare(ctx context.Context) (u *upload, err error) {
 	if due, err := up.due(ctx, bounds); err != nil || !due {
 		return nil, err
 	}
-	// After this sync every later leader has these records and their markers, so the object is
-	// right even if this leader has been deposed.
+	// The upload ends at the last stable offset, but the markers that decide its transactions may
+	// lie above that. After this sync every later leader has both the records and the markers, so
+	// the object is right even if this leader has been fenced.
 	if err := up.p.committer.syncTo(ctx, bounds.HighWatermark); err != nil {
 		return nil, err
 	}
@@ -142,7 +156,7 @@ func (up *uploader) prepare(ctx context.Context) (u *upload, err error) {
 // is not uploaded, and one of these triggers: enough bytes or files wait, the records have waited
 // long enough, or local retention wants to remove their files.
 //
-// When the first records wait, it also writes the manifest; see markStoreInUse.
+// It has one side effect: before the first upload it writes the manifest; see markStoreInUse.
 func (up *uploader) due(ctx context.Context, bounds Offsets) (bool, error) {
 	v := up.tier.current()
 	c := up.p.config.Load()
@@ -171,8 +185,9 @@ func (up *uploader) due(ctx context.Context, bounds Offsets) (bool, error) {
 	if enoughBytes || enoughFiles {
 		return true, nil
 	}
-	// The remaining triggers apply only to records from before this pass. Otherwise a busy log with
-	// short time limits would be uploaded batch by batch.
+	// The remaining triggers are Config.SegmentAge, RemoteOptions.CopyMaxAge (overdue) and local
+	// retention. They apply only to the records below passEnd, which were stable when this pass
+	// began. Otherwise a busy log with short time limits would be uploaded batch by batch.
 	if v.NextUpload() >= up.tier.passEnd {
 		return false, nil
 	}

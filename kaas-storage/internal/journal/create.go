@@ -8,11 +8,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Create makes a new, durable journal below root. The caller must call Run.
+// Create makes a new, durable journal in the directory Dir of root. owner names this process, and
+// begins the journal's name. The caller must call Writer.Run.
 //
 // The journal gets its claim under a temporary name, and appears by one rename. So a journal
 // without a claim is always a fenced one. Its random name is never used again.
 func Create(root vfs.Dir, owner string, o Options) (*Writer, error) {
+	// A sample name tests the owner before anything is created.
 	if !ValidName(newName(owner, "")) {
 		return nil, fmt.Errorf("journal owner %q must be 1 to 64 letters, digits and hyphens", owner)
 	}
@@ -45,6 +47,8 @@ func Create(root vfs.Dir, owner string, o Options) (*Writer, error) {
 	return w, nil
 }
 
+// createIn makes the journal's directory and its witness, and returns the directory and its claim,
+// both open.
 func createIn(parent vfs.Dir, name string) (vfs.Dir, vfs.Claim, error) {
 	if err := prepare(parent, temporaryName(name)); err != nil {
 		return nil, nil, err
@@ -52,8 +56,9 @@ func createIn(parent vfs.Dir, name string) (vfs.Dir, vfs.Claim, error) {
 	if err := parent.Rename(temporaryName(name), name); err != nil {
 		return nil, nil, err
 	}
-	// The witness follows the rename, or List would show a finished journal too early. The error is
-	// ignored, because a journal works without a witness.
+	// The witness must follow the rename. List takes a witness for its journal, and would otherwise
+	// show the journal as complete before it has its name. The error is ignored, because a journal
+	// works without a witness.
 	_ = parent.Mkdir(emptyWitness(name).String())
 	if err := parent.Sync(); err != nil {
 		return nil, nil, err
@@ -85,7 +90,8 @@ func prepare(parent vfs.Dir, name string) error {
 	return dir.Sync()
 }
 
-// removeUnused removes a journal that no manifest has ever named.
+// removeUnused removes a journal whose creation has failed. It has no entries, so no takeover can
+// need it.
 func removeUnused(parent vfs.Dir, name string) error {
 	fenced, err := Fence(parent, name, vfs.Dir.Rmdir)
 	if err != nil {

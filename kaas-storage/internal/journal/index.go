@@ -16,7 +16,12 @@ import (
 const parallelScans = 8
 
 // Index locates the entries of a fenced journal by partition. It holds positions, not batches, and
-// is safe for concurrent use.
+// is safe for concurrent use. Fenced.Index scans the files once, and each takeover then gets its
+// partition's batches from Read.
+//
+// A file can be missing for two reasons. It is lost, which is damage, if the witness says that it
+// must exist. Otherwise it was trimmed or swept, and its entries are no longer needed. That can
+// happen at any time, because a fenced owner may still be trimming.
 type Index struct {
 	journal *Fenced
 	files   []*indexedFile // oldest first
@@ -24,7 +29,7 @@ type Index struct {
 
 type indexedFile struct {
 	name    string
-	least   int64                     // its least size: the bytes that are known to be acknowledged
+	least   int64                     // its acknowledged bytes according to the lengths file, or 0
 	handle  vfs.File                  // reads from the server
 	cached  vfs.File                  // reads through the client's cache; nil without a vfs.Cache
 	checked int64                     // the entries before this position were valid in the cache
@@ -51,6 +56,7 @@ func (f *Fenced) Index() (*Index, error) {
 	if err != nil {
 		return nil, err
 	}
+	// Peek has read the lengths already, because the files of an unfenced journal may still grow.
 	if f.lengths == nil && len(f.files) > 0 {
 		if f.lengths, err = readLengths(f.parent, f.name); err != nil {
 			return nil, err
@@ -205,7 +211,7 @@ func (x *Index) Partitions() []string {
 
 // Records is what a journal has of one partition.
 type Records struct {
-	Batches []byte   // intact and ascending, with gaps where commits were direct or entries are damaged
+	Batches []byte   // intact and ascending, with gaps at damage and where the journal was bypassed
 	End     int64    // offset after the last entry, damaged ones included
 	Damage  *Invalid // the last damage that may have cost the partition records
 	// EndUnknown is set if that damage may have held entries after End.
@@ -213,7 +219,8 @@ type Records struct {
 }
 
 // Read returns those entries of a partition and epoch that end after offset from. It skips files
-// that have been trimmed, so the caller must read the partition's segments afterwards.
+// that have been trimmed meanwhile, whose entries are in the partition's segments by then. So the
+// caller must read the segments after this call, or it could miss those records in both places.
 func (x *Index) Read(partition string, epoch int32, from int64) (Records, error) {
 	var r Records
 	for _, f := range x.files {
@@ -240,6 +247,7 @@ func (f *indexedFile) read(r *Records, partition string, epoch int32, from int64
 			continue
 		}
 		if at.damaged != nil {
+			// These are the batches of the damaged entry that are still intact.
 			r.Batches = append(r.Batches, at.damaged.Entry.Batches...)
 			r.End = at.end
 			r.Damage = at.damaged
@@ -253,7 +261,8 @@ func (f *indexedFile) read(r *Records, partition string, epoch int32, from int64
 		if err := readFull(source, buffer, at.position); err != nil {
 			return fmt.Errorf("read journal file %s at byte %d: %w", f.name, at.position, err)
 		}
-		// A server crash can have dropped an entry that was not synced yet.
+		// The entry was valid during the scan, but a server crash can since have dropped it if it
+		// was not synced yet.
 		entry, _, err := parseEntry(buffer)
 		if err != nil {
 			return fmt.Errorf("journal file %s has changed at byte %d: %w", f.name, at.position, err)

@@ -25,7 +25,8 @@ func Scan(file vfs.File, visit func(Entry, Extent) error) (valid int64, err erro
 	return scanFrom(file, 0, nil, visit)
 }
 
-// scanFrom is Scan from the byte position valid on. turn may delay each read.
+// scanFrom is Scan from the byte position valid on, which it advances past each valid entry. turn
+// may delay each read, and may be nil.
 func scanFrom(file vfs.File, valid int64, turn pace.Turn, visit func(Entry, Extent) error) (int64, error) {
 	size, err := file.Size()
 	if err != nil {
@@ -45,7 +46,7 @@ func scanFrom(file vfs.File, valid int64, turn pace.Turn, visit func(Entry, Exte
 		case errors.Is(err, ErrFutureVersion):
 			return valid, err
 		case errors.Is(err, errInvalid), valid+int64(n) > size:
-			return valid, nil
+			return valid, nil // the entry is invalid, or the file ends before its n bytes
 		}
 		// The next entry is incomplete in the buffer, and needs n bytes. Its unread part moves to the
 		// front of the buffer, and the file fills the rest.

@@ -10,16 +10,21 @@ import (
 
 // Trimming keeps a journal short without a sync of every segment for every commit. A file is
 // removed only when it is finished, and each of its entries is in a synced segment. Files go oldest
-// first, in one goroutine at a time. The longer the journal is, the more segments are synced at
-// once.
+// first, in one goroutine at a time.
+//
+// While the journal is short, trimming only removes files whose segments were synced for other
+// reasons. Once it nears its limit, trimming syncs segments itself, and the longer the journal is,
+// the more of them at once. The limit is Options.MaxBytes, or less with Options.TrimEarly, and its
+// last quarter is the headroom; see parallelSyncs.
 const (
 	// maxTrimSyncs is how many segments are synced at once when the journal is full.
 	maxTrimSyncs = 32
-	// With Options.TrimEarly, trimming begins at trimPerSource bytes for each partition, so that each
-	// sync of a segment is worth its calls, but not below minTrimBytes.
+	// With Options.TrimEarly, the syncs begin when the journal has trimPerSource bytes for each
+	// partition, so that each sync is worth its calls. They never begin below minTrimBytes, unless
+	// Options.MaxBytes requires it.
 	trimPerSource = 256 << 10
 	minTrimBytes  = 16 << 20
-	// Trimming begins when 1/headroomParts of the limit is left.
+	// The headroom is 1/headroomParts of the limit.
 	headroomParts = 4
 	// With Options.TrimEarly, a file is finished at 1/fileParts of the journal's size.
 	fileParts = 4
@@ -39,8 +44,11 @@ func (f *liveFile) unsynced() []Source {
 }
 
 // Trim removes, in the background, the files whose entries are all in synced segments. It asks for
-// those syncs once the journal is long enough, or with drain. Waiting that long lets one
-// sync of a partition release its entries in all files. It also frees idle buffers.
+// those syncs only once the journal is long, so that one sync of a partition covers its entries in
+// many files. It also frees idle buffers.
+//
+// drain is for a volume that is short of space. Until a call without drain, the syncs do not wait,
+// and the current file is finished and trimmed too.
 func (w *Writer) Trim(drain bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -52,7 +60,8 @@ func (w *Writer) Trim(drain bool) {
 	w.startTrimLocked()
 }
 
-// Needed reports whether any entry is not yet in a synced segment. Run must have returned.
+// Needed reports whether any entry is not yet in a synced segment. Run must have returned, because
+// Needed takes no lock.
 func (w *Writer) Needed() bool {
 	return slices.ContainsFunc(w.files, func(f *liveFile) bool { return len(f.unsynced()) > 0 })
 }
@@ -89,6 +98,7 @@ func (w *Writer) trimOldest() bool {
 		}
 		w.syncSegments(file, unsynced)
 	}
+	// A failed sync has closed the writer, and the file may then have the only durable copy.
 	if w.ctx.Err() != nil {
 		return false
 	}
@@ -103,6 +113,7 @@ func (w *Writer) trimOldest() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.files = slices.Delete(w.files, 0, 1)
+	// Partitions that have no entry in a later finished file stop counting for parallelSyncs.
 	maps.DeleteFunc(w.sources, func(_ Source, last int64) bool { return last == file.number })
 	w.resizeLocked(-file.size)
 	return true
@@ -110,7 +121,8 @@ func (w *Writer) trimOldest() bool {
 
 // fileBytesLocked returns the size at which the current file is finished. With Options.TrimEarly, a
 // short journal gets small files, because only whole files are trimmed. The files grow with the
-// journal, so that a full journal has at most lengthSlots of them.
+// journal, so that a full journal has no more of them than the lengths file describes
+// (lengthSlots).
 func (w *Writer) fileBytesLocked() int64 {
 	if !w.options.TrimEarly {
 		return w.options.FileBytes
@@ -126,7 +138,7 @@ func (w *Writer) parallelSyncs() int {
 	defer w.mu.Unlock()
 	limit := w.options.MaxBytes
 	if w.options.TrimEarly {
-		// The limit is lowered so that its headroom, and thus trimming, starts at the size begin.
+		// The limit is lowered so that its headroom, and thus the syncs, start at the size begin.
 		begin := max(int64(len(w.sources))*trimPerSource, minTrimBytes)
 		limit = min(limit, begin/(headroomParts-1)*headroomParts)
 	}

@@ -2,7 +2,8 @@ package manifest
 
 // A manifest's lists grow with the partition's age, and clients wait while a handover and a
 // takeover encode and decode them. This file does that several times faster than encoding/json,
-// with the same bytes. A list in any other form is left to encoding/json.
+// with the same bytes. The decoder knows only the exact form that this release writes: the same
+// fields in the same order, without white space. It leaves any other list to encoding/json.
 
 import (
 	"bytes"
@@ -93,9 +94,13 @@ func unmarshal(body []byte) (*Manifest, error) {
 	return m, json.Unmarshal(body, m)
 }
 
-// cutList decodes the list of a field, and replaces it in body with one empty item, which putBack
-// looks for. It returns nil and changes nothing if the list is empty or in an unknown form, or if
-// the field occurs again.
+// cutList decodes the list of a field, and replaces it in body with the placeholder [{}]. It
+// returns nil and changes nothing if the list is empty or in an unknown form, or if the field's
+// name occurs again.
+//
+// The field is found by a search of the text, so it could belong to a nested object, which a later
+// release may add. The placeholder reveals that: encoding/json gives the manifest's own field a
+// length of 1 only if that is the field that was cut. An empty list would look like an absent one.
 func cutList[T any](body *[]byte, field string, readItem func(*scanner, *T)) []T {
 	before, after, _ := bytes.Cut(*body, []byte(field))
 	s := scanner{data: after}
@@ -107,9 +112,8 @@ func cutList[T any](body *[]byte, field string, readItem func(*scanner, *T)) []T
 	return list
 }
 
-// putBack stores a list from cutList in the manifest's field, and reports whether that field held
-// the one empty item. If not, the list was cut from a field of the same name in a nested object,
-// which a later release may add.
+// putBack stores a list from cutList, if there is one, in the manifest's field. It returns false if
+// that field did not hold the placeholder, so that the list belongs elsewhere.
 func putBack[S ~[]T, T any](field *S, list []T) bool {
 	if list == nil {
 		return true
@@ -180,6 +184,7 @@ type scanner struct {
 	failed bool
 }
 
+// skip advances past text if that comes next, and reports whether it did.
 func (s *scanner) skip(text string) bool {
 	end := s.at + len(text)
 	if end > len(s.data) || string(s.data[s.at:end]) != text {

@@ -12,9 +12,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Versions of manifests. Each feature has a version that releases without the feature refuse. Such
-// a release would serve files that compaction has replaced, miss acknowledged records in a journal,
-// let producers write to a mirror, or report the missing files of a tiered log as damage.
+// Versions of manifests. A release of kaas refuses a version that it does not know. So a manifest
+// gets a higher version only while it uses a feature that a release must not ignore:
+//   - compactedVersion: the release would serve files that compaction has replaced.
+//   - boundVersion: it would miss acknowledged records in a journal.
+//   - followingVersion: it would let producers write to a mirror, or report the missing files of a
+//     tiered log as damage.
 const (
 	plainVersion     = 1
 	compactedVersion = 2
@@ -44,6 +47,9 @@ type ChainEntry struct {
 // records below RecoveryPoint are synced. Later ones are the tail, which a takeover must verify. A
 // leader writes only the manifest of its own epoch, so a fenced leader cannot change its
 // successor's.
+//
+// Some fields were added without a new version. In their comments, "earlier releases" are those
+// from before the field, which may still take the partition over.
 type Manifest struct {
 	Epoch    logdir.Epoch `json:"epoch"`
 	LogStart int64        `json:"logStart"`
@@ -70,8 +76,9 @@ type Manifest struct {
 	Synced int64 `json:"synced,omitempty"`
 	// Aborted has the length and checksum of each transaction index. Earlier releases ignore it.
 	Aborted segment.AbortedSums `json:"abortedSums,omitzero"`
-	// Modified has the time of the last append, in ms since 1970, by the name of a log file. It
-	// lists files without timestamps whose modification time a move has changed.
+	// Modified has the time of the last append, in ms since 1970, by the name of a log file.
+	// Retention judges a file without timestamps by its modification time, which a copy loses. So a
+	// move to another volume, or a snapshot, lists such files here.
 	Modified     map[string]int64     `json:"modified,omitempty"`
 	LeaderEpochs LeaderEpochs         `json:"leaderEpochs"` // up to the recovery point
 	Producers    []producers.Producer `json:"producers"`    // at the recovery point
@@ -210,7 +217,7 @@ func (m *Manifest) validateChain() error {
 }
 
 // validateTransactions requires each open transaction to begin at a distinct offset below the
-// recovery point.
+// recovery point. A Start or a Marker of -1 stands for none.
 func (m *Manifest) validateTransactions() error {
 	starts := make(map[int64]bool)
 	for _, p := range m.Producers {
@@ -225,8 +232,9 @@ func (m *Manifest) validateTransactions() error {
 	return nil
 }
 
-// PruneFiles forgets epochs and compacted files that end at or below the local start, and runs that
-// end at or below the log start.
+// PruneFiles forgets what the log no longer needs: the epochs, compacted files and rows that end at
+// or below the local start, the runs that end at or below the log start, and the oldest epochs if
+// compaction has replaced all of their files. It removes no file.
 func (m *Manifest) PruneFiles() {
 	m.PruneRuns()
 	m.pruneCompacted()
@@ -286,6 +294,8 @@ func Init(dir vfs.Dir, first *Manifest) error {
 	case len(names.Manifests) > 0:
 		return nil
 	case names.Highest > logdir.NoEpoch:
+		// A name with an epoch shows that the partition has had a leader, and thus a manifest. A
+		// new one would present the log as empty.
 		return fmt.Errorf("%s: %w", dir.Path(), logdir.ErrLostManifest)
 	}
 	return first.WriteFirst(dir)
@@ -317,7 +327,8 @@ func ReadHighest(dir vfs.Dir) (*logdir.Listing, *Manifest, error) {
 
 // Successor returns the first manifest of a new leader. The old epoch ends at its recovery point,
 // and the new one begins there, with the takeover's copy of the tail. An old epoch without a batch
-// below that point gets no entry, so a crash loop does not grow the chain.
+// below that point gets no entry, so a crash loop does not grow the chain. Journal and Synced
+// describe only the old epoch, and are not inherited.
 func Successor(old *Manifest, epoch logdir.Epoch) *Manifest {
 	m := &Manifest{
 		Epoch:           epoch,

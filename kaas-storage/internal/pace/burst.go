@@ -16,14 +16,17 @@ const (
 	waitPercent = 75
 )
 
-// Burst lets a commit wait for batches that are about to arrive. A client with five requests in flight
-// sends the next ones when it has the responses. If a sync begins at the first of them, the others
-// wait for it and then for their own, and they stay apart from then on. One wait that is shorter than
-// a sync puts them into one commit again.
+// Burst lets a commit wait for batches that are about to arrive. A client with five requests in
+// flight sends the next ones when it has the responses. If a sync begins as soon as the first
+// request arrives, the other four wait for that sync and then for their own, and the two groups
+// stay apart from then on. One wait that is shorter than a sync puts them into one commit again.
 //
-// Such clients have the same number of batches waiting at the end of each sync. Other traffic with
-// that property makes the wait time out, and Burst then backs off. The zero value waits for nothing.
-// It is not safe for concurrent use.
+// Burst recognizes such clients by their having the same number of unacknowledged batches at the
+// end of each sync, and lets the next commit wait for that many. Other traffic with that property
+// makes the wait time out, and Burst then backs off.
+//
+// The caller reports each sync with Synced, asks Expected before the next commit, and reports any
+// wait with Waited. The zero value waits for nothing. It is not safe for concurrent use.
 type Burst struct {
 	expected int       // the batches that the next commit waits for; 0 if it does not wait
 	deadline time.Time // the end of that wait
@@ -36,7 +39,8 @@ type Burst struct {
 	backoff int // the value that the next timeout gives to skip
 }
 
-// Synced records a sync that has just ended, and the batches that are not yet acknowledged.
+// Synced records a sync that has just ended, and decides whether the next commit waits. batches and
+// bytes count all that is not yet acknowledged: what this sync covered, and what is queued.
 func (b *Burst) Synced(took time.Duration, batches int, bytes int64) {
 	usual := min(took, b.lastSync) // one stall says nothing about the next sync
 	steady := batches == b.lastBatches

@@ -17,7 +17,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Repair describes the repair of a partition; see TakeOptions.Repair.
+// Repair is the report of a partition's repair (storage.TakeOptions.Repair), or of a dry run
+// (storage.Engine.PlanRepair, which calls DryRun).
 type Repair struct {
 	// Findings are what is damaged. Without any, the log is sound and nothing is changed.
 	Findings []Finding `json:"findings"`
@@ -41,10 +42,11 @@ type Repair struct {
 	Committed []int64 `json:"committed,omitempty"`
 	// Saved are the files in the partition's directory that preserve the damaged bytes.
 	Saved []string `json:"saved"`
-	// MissingBytes is how much more free space the repair needs. Only PlanRepair sets it.
+	// MissingBytes is how much more free space the repair needs. Only a dry run sets it.
 	MissingBytes int64 `json:"missingBytes,omitempty"`
 
-	epoch     logdir.Epoch // of the manifest that PlanRepair has read
+	// A dry run leaves these for the repair that gets its report as Options.Plan; see planRepair.
+	epoch     logdir.Epoch // of the manifest that the dry run has read
 	journaled []byte       // the batches that it has found in the journal
 }
 
@@ -54,7 +56,7 @@ type OffsetRange struct {
 	Last  int64 `json:"last"`
 }
 
-// planAttempts bounds how often PlanRepair reads a log that keeps changing.
+// planAttempts bounds how often DryRun reads a log that keeps changing.
 const planAttempts = 4
 
 // DryRun returns what a repair would do now. It makes no claim and changes nothing.
@@ -117,8 +119,11 @@ type repairPlan struct {
 	finalAborts []int64
 }
 
-// planRepair reads the whole log, and decides what a repair writes. c is nil for a dry run.
-// Otherwise it has fenced all lower epochs, and planRepair fences the journal too.
+// planRepair reads the whole log, and decides what a repair writes. It reads the manifest and the
+// journal, chooses the sources, scans their batches, and then works out what the gaps have cost.
+//
+// c is nil for a dry run. Otherwise it is the repair's claim, which has fenced all lower epochs,
+// and planRepair fences the journal too.
 func planRepair(ctx context.Context, dir vfs.Dir, o Options, c *claim.Claim) (*repairPlan, error) {
 	r := &repairPlan{dir: dir, config: o.Config}
 	if err := r.readManifest(); err != nil {
@@ -127,13 +132,16 @@ func planRepair(ctx context.Context, dir vfs.Dir, o Options, c *claim.Claim) (*r
 	if err := r.readJournals(o.Journals, o.Path, c != nil); err != nil {
 		return nil, err
 	}
-	// A handover after the dry run releases the journal, so the dry run's copy of its batches is
-	// used instead. That copy is still right, because an offset is written once within an epoch.
+	// If the leader has handed over since the dry run, the manifest no longer names the journal,
+	// whose batches may be the only intact copy. The dry run's copy of them is used instead. It is
+	// still right, because an offset is written once within an epoch.
 	if o.Plan != nil && o.Plan.epoch == r.old.Epoch && len(r.journal.Batches) == 0 {
 		r.journal.Batches = o.Plan.journaled
 	}
 	var err error
-	if r.names, err = logdir.List(dir); err != nil { // after the fence; see listAfterFence
+	// The listing follows the journal's fence, because until then the old leader can acknowledge
+	// records in new segments; see listAfterFence.
+	if r.names, err = logdir.List(dir); err != nil {
 		return nil, err
 	}
 	if c != nil {
@@ -161,8 +169,9 @@ func planRepair(ctx context.Context, dir vfs.Dir, o Options, c *claim.Claim) (*r
 	return r, nil
 }
 
-// findIncomplete lists the open transactions that may have lost records. It can do so only for
-// losses below the recovery point, because the manifest has the producers of all those batches.
+// findIncomplete lists the open transactions that may have lost records. It can do so only if all
+// losses are below the recovery point. The manifest knows every transaction that was open there,
+// while a loss above it may hide a transaction completely.
 func (r *repairPlan) findIncomplete() {
 	lastLost := int64(-1)
 	for _, lost := range r.report.Lost {
@@ -187,7 +196,8 @@ const marginParts = 4
 // is not the size of the file, so checkSpace does not count it.
 const wholeManifest = maxExamined
 
-// checkSpace sets MissingBytes, by the limit at which Volume.Spare would stop the repair.
+// checkSpace sets MissingBytes, by the limit at which Volume.Spare would stop the repair. It skips
+// the placeholder volume of a log that was opened without one, which has no FS.
 func (r *repairPlan) checkSpace(v *volume.Volume) error {
 	if v.FS == nil || len(r.report.Findings) == 0 {
 		return nil
@@ -229,6 +239,7 @@ func (r *repairPlan) readManifest() error {
 		}
 	}
 	if m != nil {
+		// Records of a later epoch than m's prove that a later manifest has existed.
 		err = MissedManifest(r.dir, names, m.Epoch)
 		successorLost := errors.As(err, new(*logdir.CorruptionError))
 		if successorLost {
@@ -262,7 +273,8 @@ func rebuildNote(names *logdir.Listing) string {
 }
 
 // readJournals sets r.journal from the journal that the manifest names. If the manifest is lost,
-// the partition may have been bound to any journal, so readJournals searches all of them.
+// the partition may have been bound to any journal, so readJournals searches all of them for path,
+// by which entries name the partition. With fence, it fences each journal before it reads it.
 func (r *repairPlan) readJournals(journals *ForeignJournals, path string, fence bool) error {
 	switch {
 	case r.old.Journal != nil && journals == nil:
@@ -278,7 +290,7 @@ func (r *repairPlan) readJournals(journals *ForeignJournals, path string, fence 
 // searchJournals sets r.journal from the journal with the partition's highest leader epoch. Among
 // several of those, it chooses the one that reaches the highest offset.
 //
-// Without the manifest, the partition may have been bound to any journal, so the damage of each counts.
+// Damage in any of the journals counts, because it may hide the partition's last entries.
 func (r *repairPlan) searchJournals(journals *ForeignJournals, path string, fence bool) error {
 	names, err := journals.listJournals()
 	if err != nil {

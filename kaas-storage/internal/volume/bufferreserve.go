@@ -19,8 +19,8 @@ const (
 	// bufferReserveStep is how many bytes are added before the file is closed and measured again.
 	// Other brokers add to it too, and an open file would keep its space after a release.
 	bufferReserveStep = 4 << 20
-	// bufferReserveInterval is the time between two checks of the file. For as long after a release,
-	// its space is left to takeovers.
+	// bufferReserveInterval is the time between two checks of the file. It is also how long the
+	// file is not written again after a release, so that takeovers can use the freed space.
 	bufferReserveInterval = time.Minute
 	// bufferReserveIdle is how long the file must keep its size before another broker continues it.
 	bufferReserveIdle = 5 * time.Second
@@ -30,9 +30,10 @@ const (
 
 var errOtherWriter = errors.New("another broker is enlarging the reserve")
 
-// bufferReserve is the part of the reserve that covers the write buffers of all brokers. A buffered
-// record has no space in its segment yet, so the takeover that replays it frees none. A broker
-// buffers only up to its share of the file.
+// bufferReserve is this broker's view of the file that reserves space for the write buffers of all
+// brokers. A buffered record is durable in a journal, but takes no space in its segment yet. If its
+// broker dies, a takeover must write the record from the journal, even on a full volume, and has no
+// old copy in a segment to free in return. So a broker buffers only up to its share of the file.
 //
 // Like the reserve's other files, it is never read, so all brokers may write it without a fence. It
 // only grows or is removed, and thus has no holes.
@@ -68,14 +69,16 @@ func (r *bufferReserve) justReleased() bool {
 	return at != nil && time.Since(*at) < bufferReserveInterval
 }
 
-// MayBuffer reports whether this process may have so many bytes in write buffers.
+// MayBuffer reports whether this process may have so many bytes in write buffers. There is no limit
+// on a volume whose reserve is so small that it is only meant for manifests.
 func (v *Volume) MayBuffer(bytes int64) bool {
 	return !v.reserveCoversRecords() || bytes*max(v.buffers.brokers.Load(), 1) <= v.buffers.size.Load()
 }
 
-// ReserveForBuffers enlarges the reserve to cover write buffers of each bytes for that many
-// brokers. The whole reserve stays within a third of the volume. Most calls do nothing, because the
-// file is checked once in bufferReserveInterval, or when a broker joins. Calls must not overlap.
+// ReserveForBuffers enlarges the buffer reserve toward each*brokers bytes, where each is the most
+// that one broker buffers. Both reserves together stay within a third of the volume. Most calls do
+// nothing, because the file is checked once in bufferReserveInterval, or when a broker joins. Calls
+// must not overlap.
 func (v *Volume) ReserveForBuffers(ctx context.Context, each, brokers int64) error {
 	r := &v.buffers
 	joined := r.brokers.Swap(brokers) < brokers
@@ -126,6 +129,8 @@ func (v *Volume) ReserveForBuffers(ctx context.Context, each, brokers int64) err
 	return logdir.NilIfGone(err)
 }
 
+// growBufferReserve creates the file if necessary, and adds one step toward the size wanted. It
+// returns errOtherWriter instead if another broker seems to be doing that.
 func (v *Volume) growBufferReserve(ctx context.Context, root vfs.Dir, wanted int64) error {
 	file, err := root.Create(bufferReserveName)
 	created := err == nil
