@@ -25,15 +25,17 @@ type Life struct {
 }
 
 // lives follows the heartbeats of all brokers. It compares them with each other and not with a
-// clock, because a slow volume delays them all. The zero value has seen no broker.
+// clock, because a slow volume delays them all, and a timeout would then declare every broker dead.
+// The zero value has seen no broker.
 type lives struct {
 	known map[int32]*life
 }
 
+// life is what lives knows of one broker's newest process.
 type life struct {
 	heartbeat heartbeat
 	changed   time.Time
-	missed    map[int32]int // how often each other heartbeat has changed since this one did
+	missed    map[int32]int // by node: how often that heartbeat has changed since this one did
 }
 
 // note records a listing. It drops heartbeats that are gone: their brokers have shut down cleanly.
@@ -58,7 +60,7 @@ func (l *lives) note(v view) {
 			renewed = append(renewed, node)
 		}
 	}
-	// Each broker that has not renewed its heartbeat falls one behind each broker that has.
+	// Each broker that has not renewed its heartbeat has missed one beat of each broker that has.
 	for node, known := range l.known {
 		if slices.Contains(renewed, node) {
 			continue

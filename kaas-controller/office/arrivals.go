@@ -12,10 +12,14 @@ import (
 // arrivalsEvery is the interval between two calls of Options.Arrived.
 const arrivalsEvery = time.Second
 
-// arrivals returns partitions that have moved to another volume since the assignment was written. A
-// report proves the move, because no broker can lead a partition in a home before the move there is
-// complete. The home with the highest copy number is the newest, even if its leader has failed. A
-// lower number comes from a replaced leader that has not noticed yet.
+// arrivals returns, for Options.Arrived, the partitions that a broker last reported to lead in a
+// newer home than the assignment has. Such a report proves a move to another volume, because no
+// broker can lead a partition in a home before the move there is complete.
+//
+// If several brokers report a partition, the highest copy number counts, even if its broker has
+// failed since. A lower number comes from a replaced leader that has not noticed yet.
+//
+// After a call that has found any, arrivals returns nil for arrivalsEvery. The caller holds o.mu.
 func (o *Office) arrivals(a *assignment.Assignment, now time.Time) []Led {
 	if now.Before(o.loop.arrivalsAt) {
 		return nil

@@ -9,8 +9,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// change contains the decisions that an assignment lacks. It can be applied repeatedly, and to a
-// later assignment, because it sets absolute values and leaves other writers' fields alone.
+// change is the result of a plan: the decisions that the assignment lacks. Ledger.Tell may apply it
+// repeatedly, and to a later assignment than the plan has read, such as one with other topics. That
+// is safe, because a change sets absolute values and leaves other writers' fields alone.
 type change struct {
 	brokers []assignment.Broker // all of them; nil: no change
 	rows    map[uuid.UUID][]row // by topic; the slots are under uuid.Nil
@@ -27,7 +28,8 @@ type row struct {
 
 func (c change) empty() bool { return c.brokers == nil && len(c.rows) == 0 }
 
-// difference returns the decisions that an assignment lacks.
+// difference returns the decisions that the assignment a lacks. Each table has its partitions
+// twice: now as a has them, and next as the plan has decided. The caller holds o.mu.
 func (o *Office) difference(a *assignment.Assignment, all []table) change {
 	c := change{rows: map[uuid.UUID][]row{}}
 	for _, t := range all {
@@ -50,6 +52,7 @@ func (o *Office) difference(a *assignment.Assignment, all []table) change {
 		b := o.brokers[id]
 		// A new broker enters the assignment only once it is unfenced.
 		if _, known := a.Broker(id); known || b.leads() {
+			// The assignment stores the backoff's count, so that the next controller continues it.
 			b.Failures = b.backoff.count
 			b.Quarantines = 0 // inheritBackoff has merged this count of older releases into the backoff
 			brokers = append(brokers, b.entry())
@@ -66,6 +69,7 @@ func sameBroker(a, b assignment.Broker) bool {
 		a.Standby == b.Standby && a.Failures == b.Failures && a.Quarantines == b.Quarantines && slices.Equal(a.Listeners, b.Listeners)
 }
 
+// apply makes the change in a draft. It skips topics and partitions that the draft does not have.
 func (c change) apply(d *assignment.Draft) {
 	if c.brokers != nil {
 		d.SetBrokers(c.brokers)

@@ -9,9 +9,12 @@ import (
 )
 
 // Confirm returns a version of the assignment that was the cluster's newest at some time after the
-// call, as a later check of the controller's claim has proved. Before a broker takes over a
-// partition, it waits until it has applied that version, and continues only if the partition is
-// still assigned to it.
+// call began. Before a broker takes over a partition, it waits until it has applied that version,
+// and continues only if the partition is still assigned to it. With an outdated assignment it could
+// fence the rightful leader.
+//
+// This controller may have been replaced without noticing. So it answers only after a check of its
+// claim on the cluster directory (Options.Check) has passed.
 //
 // Errors: ErrNotJoined, ErrReplaced, ErrEnded, or that of ctx.
 func (o *Office) Confirm(ctx context.Context, node int32, incarnation int64) (assignment.Version, error) {
@@ -29,7 +32,7 @@ func (o *Office) Confirm(ctx context.Context, node int32, incarnation int64) (as
 	}
 }
 
-// expect returns an error unless that process has a session.
+// expect returns an error unless that incarnation of the broker has a session.
 func (o *Office) expect(node int32, incarnation int64) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -64,6 +67,7 @@ type round struct {
 	err     error
 }
 
+// join returns the round that begins next, and asks Office.check for one if there is none.
 func (c *checks) join() *round {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -74,6 +78,7 @@ func (c *checks) join() *round {
 	return c.next
 }
 
+// begin returns the round that was asked for, and closes it to further callers.
 func (c *checks) begin() *round {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -91,8 +96,8 @@ func (o *Office) check(ctx context.Context) error {
 		case <-o.checks.asked:
 		}
 		r := o.checks.begin()
-		// The version is read first. One that is announced after the check may come from a
-		// controller that was replaced meanwhile.
+		// The version is read first, so that the check proves that this controller was still active
+		// when it read the version. After the check, it may be replaced at any moment.
 		r.version = o.options.Ledger.Current().Version
 		err := o.checkClaim()
 		if err != nil {

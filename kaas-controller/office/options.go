@@ -15,10 +15,10 @@ import (
 // Options configure an Office. Each field is required unless its comment says otherwise.
 type Options struct {
 	Node   int32  // the broker that is controller
-	Ledger Ledger // required
-	// Check fails if the controller has lost its claim. Any error ends the term, even an
-	// inconclusive one. It must return within a few seconds. nil: no other process can be
-	// controller.
+	Ledger Ledger // stores the assignment
+	// Check fails if the controller has lost its claim on the cluster directory, which makes it the
+	// active one. Any error ends the term, even an inconclusive one. It must return within a few
+	// seconds. nil: no other process can be controller.
 	Check func() error
 	// Signs returns the directory heartbeats of all brokers as they were read lately; none if
 	// nothing was read yet. It must not block. nil: none.
@@ -28,17 +28,18 @@ type Options struct {
 	Refuses func(ctx context.Context, address string) bool
 	// Arrived is called with partitions that brokers lead in a home with a higher copy number than
 	// the assignment has: they have been moved to another volume, and the callee must record that.
-	// It must not block. It is called again each second as long as that is so. nil: partitions are
-	// never moved.
+	// It must not block. It is called again each second until the assignment has the new home. nil:
+	// partitions are never moved.
 	Arrived func([]Led)
 	// Sizes is called with each Report.Sizes that is not empty. It must not block. May be nil.
 	Sizes func([]PartitionSize)
-	// Dead lists brokers that count as dead until they join: the replaced controller, if its
-	// heartbeat had stopped or its port refused connections. A controller that removed its
-	// heartbeat is not dead.
+	// Dead lists brokers that count as dead until they join. It is for the replaced controller, if
+	// its heartbeat had stopped or its port refused connections, and not if it removed its
+	// heartbeat itself. May be empty.
 	Dead []int32
-	// Settled is the earliest time at which Run may return ErrCutOff. Without it, brokers that
-	// cannot reach each other would cause constant failovers. Zero: from the start.
+	// Settled is the earliest time at which Run may return ErrCutOff, which asks the controller to
+	// resign because it is cut off from other brokers. Without this delay, brokers that cannot
+	// reach each other would cause constant failovers. Zero: from the start.
 	Settled time.Time
 	// MinLoad is the load above which a broker may shed partitions; see Load. With 0 or less,
 	// partitions never move for load.

@@ -20,6 +20,7 @@ func (o *Office) Remove(node int32) error {
 	if b == nil {
 		return nil
 	}
+	// b.leads means that the broker is not fenced, whether or not it leads a partition.
 	if node == o.options.Node || b.leads() || b.inSession() || isNamed(o.options.Ledger.Current(), node) {
 		return ErrNeeded
 	}

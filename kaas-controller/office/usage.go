@@ -1,5 +1,10 @@
 package office
 
+// This file has the types for byte limits on topics. A limit covers all topics whose names share a
+// prefix, and their partitions have different leaders. So each broker reports the sizes of those
+// that it leads (Report.Sizes), Options.Sizes passes them on to be summed, and the sessions carry
+// the resulting Usage back to the brokers, which enforce the limits.
+
 import "time"
 
 // SizeInterval is how often a session repeats the sizes that have not changed.
@@ -10,7 +15,8 @@ type PartitionSize struct {
 	Key
 	Epoch int32 // of the leader that reports it
 	Bytes int64
-	// Padding is the part of Bytes that only rounds small segments up. v0.0.7 reports none.
+	// Padding is the part of Bytes that is not stored: a small closed segment counts as if it had a
+	// minimum size. A broker of v0.0.7 reports none.
 	Padding int64
 }
 
