@@ -20,20 +20,22 @@ type entry struct {
 
 	// Whether this broker should lead the partition.
 	wanted    bool      // it is assigned to this broker
-	inherited bool      // another broker served it until this one asked for it
-	since     time.Time // when it was assigned to this broker, or released to it; zero once it is open
+	inherited bool      // another broker led it, and was asked for it; see reportFailureLocked
+	since     time.Time // when requests began to wait; restarts after Plan.Vacate; zero once open
 	gone      bool      // the manager has dropped the entry; see endLocked
 
-	// Where its files are.
+	// Where its files are. home is ahead of place while the catalog has not recorded a move. A
+	// takeover that fails in an older home is queued again for the newer one, and has then already
+	// asked the former leader for a handover.
 	place    place           // what the catalog says of it
 	home     assignment.Home // the newest directory that the assignment or a volume has reported
-	followed bool            // a takeover was redirected to home, so the next one skips Plan.Vacate
+	followed bool            // the takeover was queued again for home, and skips Plan.Vacate
 	move     move            // to another volume
 
 	// Its takeover.
 	state     queueState  // whether a takeover is queued, and how urgently
 	read      bool        // it is in queue.reads, because a request other than Produce waits for it
-	load      int64       // from Plan.Load, or raised by MarkBusy; 0 once a takeover has begun
+	load      int64       // from Plan.Load or MarkBusy, for the queue; 0 once a takeover has begun
 	taking    *taking     // the running takeover, or nil
 	repairing bool        // a call of Repair is under way
 	retry     *time.Timer // queues the next takeover after a failure
@@ -43,8 +45,8 @@ type entry struct {
 	// Its newest leadership, which may have ended.
 	partition  *storage.Partition
 	leadership *leadership
-	doubted    *storage.Partition // the partition whose claim is being checked because of the plan
-	restored   *restoration       // the last restoration of a removed segment, or nil
+	doubted    *storage.Partition // equals partition while doubtLocked checks its claim
+	restored   *restoration       // the last end with storage.ErrSegmentRestored, or nil
 
 	changed chan struct{} // closed and replaced at each change
 }
@@ -53,7 +55,7 @@ type entry struct {
 // takeover, because the engine may report its end before the takeover has returned the partition.
 type leadership struct {
 	home    assignment.Home // the partition's directory during this leadership
-	moved   bool            // it has used its only attempt to move the partition; see attempt
+	moved   bool            // it has made its only attempt to move, successful or not; see attempt
 	swept   bool            // a sweep of the partition's former directories has been scheduled
 	lossEnd int64           // the offset after the last one that a planned repair would lose, or 0
 
@@ -68,9 +70,10 @@ type taking struct {
 	// the takeover has opened is closed first.
 	done chan struct{}
 
-	timeout  *time.Timer // renewed by progress; nil for a repair
+	timeout  *time.Timer // cancels a takeover that makes no progress; nil for a repair
 	progress Progress
 
+	// Clients are probably waiting for a takeover that is busy or planned.
 	busy    bool // the partition was busy before its leader failed, or a producer waits for it
 	planned bool // its leader is asked to hand it over
 	asking  bool // that leader has not answered yet
@@ -89,7 +92,8 @@ func (e *entry) announceLocked() {
 	e.changed = make(chan struct{})
 }
 
-// endLocked marks the entry as given up and returns what it had open.
+// endLocked marks the entry as gone, and stops its retry, takeover and move. It returns the entry's
+// partition, which the caller must close, or nil.
 func (e *entry) endLocked(why error) *storage.Partition {
 	p := e.partition
 	e.gone = true

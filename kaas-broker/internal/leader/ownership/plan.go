@@ -1,5 +1,10 @@
 package ownership
 
+// This file connects the manager to the plan of a cluster. steerLocked applies the plan to one
+// partition: it queues a takeover, forgets the partition, checks its claim (doubtLocked) or raises
+// its epoch (renewLocked). Release hands a partition to its next leader, whose Plan.Vacate has
+// asked for it. Led and Own report what this broker leads.
+
 import (
 	"context"
 	"errors"
@@ -21,16 +26,18 @@ type Plan interface {
 	// Load is a partition's load before its leader failed, or 0. It is negative if the loads were
 	// lost with the active controller. It never blocks.
 	Load(k assignment.Key) int64
-	// Outdated reports whether the controller has fenced this broker while it led the partition at
-	// that epoch. Clients may then have been told to expect a higher epoch. It never blocks.
+	// Outdated reports whether the controller has fenced this broker, that is, counted it as dead,
+	// while it led the partition at that epoch. That removes no claim, but clients may have been
+	// told to expect a higher epoch. It never blocks.
 	Outdated(k assignment.Key, epoch int32) bool
 	// Watch sends to ch after each change of the plan, without blocking.
 	Watch(ch chan<- struct{}) (stop func())
 	// Vacate asks the current leader, if there is one, to hand a partition over. It returns after
-	// the handover, or when the takeover should proceed without one.
+	// the handover, or when the takeover should proceed without one. asked reports whether there
+	// was a leader to ask, whatever it answered.
 	Vacate(ctx context.Context, k assignment.Key) (asked bool)
-	// CheckAssigned asks the controller whether this broker may still take a partition, see
-	// storage.TakeOptions.
+	// CheckAssigned asks the controller whether this broker may still take a partition. A takeover
+	// calls it before it fences the current leader; see storage.TakeOptions.Entitled.
 	CheckAssigned(k assignment.Key) error
 	// AwaitLeader returns when any broker leads the partition, or when ctx ends.
 	AwaitLeader(ctx context.Context, k assignment.Key) error
@@ -63,13 +70,14 @@ func (m *Manager) steerLocked(k assignment.Key, label func() string, at place) *
 		if m.options.Plan != nil {
 			e.load = m.options.Plan.Load(k)
 		}
-		m.enqueueLocked(e, false)
+		m.enqueueLocked(e, false) // not urgent
 		m.announceArrivalLocked(k)
 	case e == nil: // it belongs to another broker
 	case !shall && !e.led() && e.taking == nil:
 		m.evictLocked(e)
 		return nil
 	default:
+		// The partition is assigned to this broker, or is still led or being taken over here.
 		e.wanted = shall
 		if e.place != at {
 			configureLocked(e, at)
@@ -113,8 +121,9 @@ func (m *Manager) doubtLocked(e *entry) {
 
 // renewLocked hands a partition over and takes it again, in order to raise its leader epoch. That
 // is needed if the controller has fenced this broker, and the partition has stayed here
-// nevertheless. Leader hints have named the next epoch meanwhile, and Java clients ignore a leader
-// with a lower one.
+// nevertheless. Clients may have been told meanwhile to expect the next epoch, and Java clients
+// ignore a leader with a lower one. A partition that is being moved is left alone, because a
+// takeover would make the move fail.
 func (m *Manager) renewLocked(e *entry) {
 	renewable := m.options.Plan != nil && e.wanted && e.led() && !e.key.IsSlot() && e.move.attempt == nil
 	if !renewable || !m.options.Plan.Outdated(e.key, int32(e.partition.Epoch())) {
@@ -135,7 +144,8 @@ func (m *Manager) renewLocked(e *entry) {
 	})
 }
 
-// evictLocked forgets a partition that is assigned to another broker.
+// evictLocked forgets a partition that is assigned to another broker, and abandons it if it is
+// open.
 func (m *Manager) evictLocked(e *entry) {
 	delete(m.entries, e.key)
 	if p := e.endLocked(ErrElsewhere); p != nil {
@@ -143,7 +153,8 @@ func (m *Manager) evictLocked(e *entry) {
 	}
 }
 
-// announceArrivalLocked wakes the callers that wait for a slot that another broker led.
+// announceArrivalLocked is called for each new entry. If that is a slot, it wakes the callers that
+// wait for a slot to be assigned to this broker.
 func (m *Manager) announceArrivalLocked(k assignment.Key) {
 	if k.IsSlot() {
 		close(m.arrived)
