@@ -10,11 +10,22 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 )
 
+// This file has the steps of one commit. The committer runs them in this order, and its comment has
+// the invariants:
+//
+//   - store, the first stage, writes a group of appends.
+//   - confirm, the second stage, waits until the group is durable and a claim check has passed.
+//   - publishLocked shows the group to readers, and acknowledges it.
+//
+// A direct commit is one that does not copy its group into the journal. The window is the volume's
+// limit on the bytes of large commits in flight.
+
 // commitKind is the way in which a commit ends.
 type commitKind int
 
 const (
-	// withoutSync publishes after the write. Config.FlushMessages above 1 allows it.
+	// withoutSync publishes after the write, with neither a sync nor a claim check.
+	// Config.FlushMessages above 1 allows it.
 	withoutSync commitKind = iota
 	// ownClaim syncs the segments and checks the partition's claim.
 	ownClaim
@@ -31,18 +42,19 @@ type commit struct {
 	journal *ownJournal  // the open journal that the partition is bound to, or nil
 	began   time.Time
 	entry   *journal.Commit   // the group's journal entry; nil if it is not journaled, or was refused
-	turn    *bandwidth.Commit // its share of the volume's bandwidth, or nil; see enterWindow
+	turn    *bandwidth.Commit // its share of the window, or nil; see enterWindow
 
 	// Guarded by Partition.mu.
 	ended  bool // the second stage is over
 	repeat bool // the journal has refused the group or failed, so it needs a direct commit
 }
 
-// store is the first stage of a commit: see committer. It writes the group, and then, depending on
-// the commit's kind, syncs all that is written or copies the group into the journal.
+// store is the first stage of a commit. It writes the group, and then, depending on the commit's
+// kind, syncs all that is written or copies the group into the journal.
 func (c *committer) store(next *commit) (err error) {
 	defer func() {
-		// The journal has yet to send an entry's bytes, so its commit stays in the window until finish.
+		// A commit leaves the window when its bytes are no longer on their way to the server. The
+		// journal has yet to send those of an entry, so such a commit stays until committer.finish.
 		if next.entry == nil {
 			synced := err == nil && next.kind != journaled
 			c.leaveWindow(next, synced)
@@ -149,16 +161,19 @@ func (c *committer) publishLocked(done *commit) {
 		c.synced = p.watermark.Load()
 		c.finishSyncWaitsLocked(nil)
 	case journaled:
-		// synced stays: checkpoints, removal, compaction, moves and trimming need the segment itself
-		// to be durable.
+		// synced stays: only the journal has the group durably. Checkpoints, removal, compaction,
+		// moves and the trimming of the journal need the segment itself to be durable.
 	}
 	p.checkpointer.startIfDueLocked()
 }
 
 // publishGroupLocked moves the watermark past the oldest group, and wakes its producers.
 //
-// The order of the stores matters, because readers take no lock. One that sees the new End must
-// also see the new Committed, and one that sees the new Committed must also see the new Reaching.
+// The order of the stores matters, because readers take no lock. End is the offset, and Committed
+// the byte position, up to which they may read. One that saw the new End with the old Committed
+// would find no bytes for a readable offset. Reaching is a copy of End that is stored first: a
+// read_committed read uses it to learn whether Committed goes past the last stable offset. With an
+// old Reaching, it could return the records of an open transaction.
 func (c *committer) publishGroupLocked(g *commitGroup) {
 	p := c.p
 	p.volume.Space.Written.Add(g.bytes)
@@ -173,7 +188,8 @@ func (c *committer) publishGroupLocked(g *commitGroup) {
 	p.notifyLocked()
 }
 
-// storeJournaled writes or buffers the group without a sync, and copies it into the journal.
+// storeJournaled writes or buffers the group without a sync, and copies it into the journal. If the
+// journal refuses the group, next.entry stays nil, and confirm asks for a direct commit.
 func (c *committer) storeJournaled(next *commit) error {
 	p := c.p
 	g := next.group
@@ -182,7 +198,7 @@ func (c *committer) storeJournaled(next *commit) error {
 	}
 	entry := journal.Entry{Partition: p.journaling.path, Epoch: int32(p.claim.Epoch), End: g.end}
 	next.entry = next.journal.Append(journalSource{p}, entry, g.buffers)
-	c.releaseBuffers(g) // only now: a producer with acks=1 reuses them
+	c.releaseBuffers(g) // not before the copy: a producer with acks=1 then reuses them
 	return nil
 }
 
@@ -210,7 +226,7 @@ func (c *committer) measureIfDue() {
 	if !v.MeasureDue() {
 		return
 	}
-	_ = c.withPermit(c.watch, func() error { // Refresh reports what fails
+	_ = c.withPermit(c.watch, func() error { // housekeeping measures too, and logs a failure
 		_, err := v.Measure()
 		return err
 	})

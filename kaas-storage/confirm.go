@@ -55,6 +55,7 @@ func (g *checkGate) join(notBefore time.Time) (run *checkRun, start bool) {
 	return g.running, true
 }
 
+// finish ends a run, and wakes its waiters. ok says that the check has found the claim.
 func (g *checkGate) finish(run *checkRun, ok bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -72,12 +73,16 @@ func (p *Partition) Confirm(ctx context.Context, notBefore time.Time) error {
 	if err := p.Err(); err != nil || p.checks.since(notBefore) {
 		return err
 	}
+	// A new leader fences the journal of a bound partition too, so a check of the journal's claim
+	// is enough. If the partition is not bound, or that check fails, its own claim decides.
 	switch confirmed, err := p.journaling.confirm(ctx, notBefore); {
 	case err != nil:
 		return err
 	case confirmed:
 		return p.Err()
 	}
+	// A run reports no result. Each round asks the gate again, because the run may have begun
+	// before notBefore. A run that has failed shows in Err.
 	for {
 		if err := p.Err(); err != nil {
 			return err
@@ -111,7 +116,11 @@ func (p *Partition) startCheck(run *checkRun) bool {
 	}) == nil
 }
 
+// checkOnce checks the claim with a permit of the volume. If that takes longer than
+// Options.IODeadline, the leadership ends.
 func (p *Partition) checkOnce() error {
+	// A takeover may have postponed its manifest, so that the partition is not bound yet. After
+	// lazyChecks checks it writes the manifest, in order to share the journal's checks.
 	p.completion.noteCheck()
 	watch := logdir.NewWatchdog(p.engine.options.IODeadline, func() {
 		p.fail(fmt.Errorf("check of %s: %w", p.label, ErrStalled))

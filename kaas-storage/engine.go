@@ -32,8 +32,9 @@ type Options struct {
 	RetentionInterval time.Duration
 	// IdleAfter is the time without an append after which files are closed. Zero means 5 s.
 	IdleAfter time.Duration
-	// Clock determines the age of records and producers, unless the volume's time is earlier. If it
-	// is nil, the engine creates one.
+	// Clock determines the age of records and producers. If the time of the volume's file system is
+	// earlier, that counts instead, so that a clock that is ahead removes nothing too soon. If
+	// Clock is nil, the engine creates one.
 	Clock *clock.Clock
 	// MaxProducers limits the producer states of all partitions together, at 400 bytes each. Zero
 	// means 1,000,000. One partition keeps at most 250,000.
@@ -42,10 +43,10 @@ type Options struct {
 	// CheckpointAfter is how long a partition with under 1 MiB after its recovery point is idle
 	// before a checkpoint; 0 means IdleAfter.
 	CheckpointAfter time.Duration
-	// CheckpointEarly makes those checkpoints after IdleAfter instead: all of them on a local disk,
-	// and on a file server as many as add a few percent to its calls. That helps because damage
-	// after the recovery point can be mistaken for a crash. A manifest above 64 KiB is not written
-	// early for a tail that is smaller than itself.
+	// CheckpointEarly makes those checkpoints after IdleAfter instead, because damage after the
+	// recovery point can be mistaken for a crash. On a local disk it applies to all of them. On a
+	// file server it applies to as many as add a few percent to the server's calls. A manifest
+	// above 64 KiB is not written early for a tail that is smaller than itself.
 	CheckpointEarly bool
 	// MaxOpenPartitions is how many partitions, the most recently appended to, keep their active
 	// segment open while they are idle. That takes one descriptor each, and four at most.
@@ -74,7 +75,8 @@ type Options struct {
 // Cluster tells an engine about the other processes on its volumes. It is asked once a second, and
 // must not block.
 type Cluster interface {
-	// Brokers counts the processes whose write buffers the reserve of a volume must cover.
+	// Brokers counts the processes that may have records in write buffers. Each volume keeps a
+	// reserve, a file that only occupies space, so that those records still fit when it is full.
 	Brokers() int
 	// FailingOver reports whether this process waits for an election or for takeovers. On a saturated
 	// volume, large commits and background work then pause, for at most 10 seconds in a minute.
@@ -111,7 +113,8 @@ func (o Options) withDefaults() Options {
 // commit follows a journal call that has timed out.
 func (o *Options) journalDeadline() time.Duration { return o.IODeadline / 2 }
 
-// Engine owns what the partitions of one process share: background work and its limits.
+// Engine owns what the partitions of one process share: background work and its limits. One
+// goroutine, housekeep, starts the periodic work of its partitions and volumes.
 type Engine struct {
 	options Options
 	metrics *metrics
@@ -131,7 +134,7 @@ type Engine struct {
 	mu         sync.Mutex
 	closed     bool
 	partitions map[*Partition]struct{}
-	roster     *roster // caches the lists of partitions; nil after they have changed
+	roster     *roster // see snapshot; nil after partitions has changed
 	unnamed    *Volume // stands in for the volume of partitions that were given none
 }
 
@@ -194,7 +197,8 @@ func (e *Engine) Close() error {
 	}
 }
 
-// dispose closes an ended partition once its last file operation has returned.
+// dispose removes a partition whose leadership has ended from the engine. It closes the partition
+// in the background, once its last file operation has returned.
 func (e *Engine) dispose(p *Partition) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -253,7 +257,9 @@ func (e *Engine) blocking(ctx context.Context, v *volume.Volume, f func() error,
 type roster struct {
 	all      []*Partition
 	byVolume map[*volume.Volume][]*Partition
-	recency  recency // only Engine.housekeep uses it; the other fields never change
+	// recency is all again, to be sorted by the time of the last append. Only Engine.housekeep uses
+	// it. The other fields never change.
+	recency recency
 }
 
 // snapshot returns the current roster. It is unrelated to the snapshots of logs.
@@ -313,8 +319,10 @@ func (e *Engine) sweep(retain bool) {
 		e.compactIfDue(u.compactions, onVolume)
 		e.reviewBandwidth(v, failingOver)
 		if !v.Space.Limited() {
-			continue
+			continue // its free space is not measured
 		}
+		// A failover must copy all tails. On a file server that is slow, so checkpoints keep their
+		// sum within a budget. FS is nil for Engine.unnamed.
 		if v.FS != nil && !v.Local && v.Space.TailBytes.Load() > tailBudget {
 			shortenTails(onVolume)
 		}

@@ -13,6 +13,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/producers"
 )
 
+// This file has three subjects. It first shows the state of a partition's idempotent producers to
+// callers. Verification to mayJoinLocked then decide whether a batch may join a transaction. The
+// rest bounds the memory for that state, by a limit and by expiry.
+//
+// An epoch here is a producer's epoch, and a marker is the control batch that ends a transaction.
+
 // ProducerState is what a partition knows of one idempotent producer (Kafka's ProducerStateEntry).
 // Its fields are listed at [producers.ProducerState].
 type ProducerState = producers.ProducerState
@@ -36,8 +42,9 @@ func (p *Partition) Producer(id int64) (state ProducerState, found bool) {
 }
 
 // Verification records the producer's state before the transaction coordinator is asked whether the
-// transaction includes this partition (KIP-890). A marker that arrives meanwhile invalidates it.
-// The zero value verifies nothing.
+// transaction includes this partition (KIP-890). A marker that arrives meanwhile invalidates it:
+// the transaction may have ended, and the batch would open one that no coordinator ends. The zero
+// value verifies nothing.
 type Verification struct {
 	partition  *Partition // of this leadership only
 	producerID int64
@@ -49,8 +56,8 @@ type Verification struct {
 
 // Added returns the verification for a partition that the coordinator has added to the transaction
 // on behalf of the batch (the second protocol of KIP-890). The coordinator first waits for the
-// markers of the previous transaction, so markers with an identity below openAt do not invalidate
-// it.
+// markers of the previous transaction, and these must not invalidate the verification. So it
+// returns openAt: a marker whose batch.Marker.Identity is below that ends an earlier transaction.
 //
 // The result is checked even if Config.VerifyTransactions is off. It admits only sequence 0 from an
 // unknown producer, because each transaction has its own epoch.
@@ -69,17 +76,18 @@ func (p *Partition) Verify(producerID int64, epoch int16) (v Verification, open 
 	return Verification{partition: p, producerID: producerID, epoch: epoch, began: p.logEnd.Load()}, p.producers.InTransaction(producerID, epoch)
 }
 
-// unverified is a batch that was not appended because no coordinator could say whether its
-// transaction is open, or because the partition was not promoted yet.
+// unverified is the earliest batch of a producer that NotVerified has recorded, and that the
+// producer has yet to send again.
 type unverified struct {
 	epoch    int16
 	sequence int32 // the first one, of the lowest such batch
 	at       time.Time
 }
 
-// NotVerified records that an idempotent producer's batch was refused with a retriable error,
-// because its transaction could not be verified or because a promotion is under way. Until the
-// producer retries it, later batches are refused as out of order.
+// NotVerified records that an idempotent producer's batch was refused with a retriable error before
+// it reached Append. For example, its transaction could not be verified, or the partition is a
+// mirror that is not promoted yet. Until the producer retries it, later batches are refused as out
+// of order.
 //
 // Otherwise a later batch of an unknown producer would be accepted as its first, and the retry
 // would fail permanently (Kafka's VerificationStateEntry).
@@ -106,6 +114,7 @@ func (p *Partition) skipsLocked(b batch.Batch) bool {
 // recent marker has expired, because that may have been this one.
 func (p *Partition) verifiedLocked(v Verification, b batch.Batch) bool {
 	forBatch := v.partition == p && v.producerID == b.ProducerID() && v.epoch == b.ProducerEpoch()
+	// Forgotten is the offset of the latest marker of any producer whose state was dropped.
 	markerForgotten := p.transactions.Forgotten >= v.began
 	if !forBatch || markerForgotten {
 		return false
@@ -166,7 +175,7 @@ const (
 
 // boundProducers limits the number of remembered producers, in each partition and in all together,
 // because a client can make up a new id for each batch. A partition above its fair share forgets
-// the producers that have been silent longest.
+// the producers that have been silent longest, but none with an open transaction.
 //
 // To a producer that is the same as an expiry of its state: a retry that comes that late is taken
 // for a new batch.
@@ -208,7 +217,8 @@ func fairShare(counts []int, most int) int {
 	return math.MaxInt
 }
 
-// expireProducers is for partitions without appends, which have no checkpoint that would do it.
+// expireProducers drops the producers that have been silent for Config.ProducerExpiry. A checkpoint
+// does that too, but a partition without appends has no checkpoints.
 func (p *Partition) expireProducers() {
 	now := p.now().UnixMilli()
 	p.mu.Lock()
@@ -219,6 +229,7 @@ func (p *Partition) expireProducers() {
 func (p *Partition) expireProducersLocked(now int64) {
 	age := p.Config().ProducerExpiry
 	before := len(p.producers)
+	// Expire returns the last marker of the dropped producers, which verifiedLocked still needs.
 	p.transactions.Forget(p.producers.Expire(now, age.Milliseconds()))
 	// A Go map never gives memory back. So it is rebuilt once more than half of the producers have
 	// gone, in this call or since the last manifest.
@@ -235,6 +246,8 @@ func (p *Partition) producerCount() int {
 	return len(p.producers)
 }
 
+// forgetProducers reduces the number of producers to keep, if it can. It warns once in each
+// leadership.
 func (p *Partition) forgetProducers(keep int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

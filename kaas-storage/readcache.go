@@ -5,12 +5,18 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// The tail cache keeps the latest writes of the engine's partitions in memory, so that a consumer
+// at the end of a log needs no file call. Here "tail" means only that end, and has nothing to do
+// with the recovery point. The committer fills the cache, and reads look there first. A Section is
+// the result of a read: a range of bytes in a segment's file.
+
 const (
 	// maxCached is the size in bytes of the largest write that is copied to the tail cache, and of
 	// the largest section that is served from it. Larger ones are cheaper with sendfile.
 	maxCached = 256 << 10
-	// cachedAfterRead is how many bytes of a partition are copied after a read has reached its end.
-	// A partition without a consumer at the tail then costs no copy.
+	// cachedAfterRead is a partition's allowance: how many bytes of its writes are copied after a
+	// read has reached its end. Partition.toCache is what is left of it. A partition without a
+	// consumer at its end thus costs no copy.
 	cachedAfterRead = 4 * maxCached
 )
 
@@ -56,9 +62,11 @@ func (p *Partition) noteRead(section *Section) {
 // readCached is readSegment without a file call. It returns nil if the cache lacks any of the
 // section.
 //
-// The section keeps the file open like any other section. Removal and compaction therefore wait for
-// it, a deposed leader that has closed the file serves nothing, and an eviction before the section
-// is sent only costs a read. No checksum is verified: these are the bytes that Append was given.
+// The section keeps the file open like any other section, which has three effects. Removal and
+// compaction wait for it. A fenced leader that has closed the file serves nothing. And if the cache
+// evicts the bytes before they are sent, they are read from the file.
+//
+// No checksum is verified, because these are the bytes that Append was given.
 func readCached(s *segment.Segment, file vfs.File, offset, limit int64, o ReadOptions) *Section {
 	r, found := findCached(s, offset, limit, o)
 	if !found {
@@ -99,7 +107,7 @@ func findCached(s *segment.Segment, offset, limit int64, o ReadOptions) (cachedR
 		endPosition = min(endPosition, limitPosition)
 	}
 	readable := endPosition - position
-	size := o.cut(readable, firstBatchSize)
+	size := o.cut(readable, firstBatchSize) // applies ReadOptions.MaxBytes
 	if size > maxCached {
 		return cachedRange{}, false
 	}

@@ -14,6 +14,22 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 )
 
+// A tiered log has two kinds of retention, and each is a step of a pass (tiering.runPass). A step
+// returns more if it should run again in the same pass.
+//
+//   - expireRemote deletes records: it moves the log start past expired remote segments. A later
+//     step removes their objects from the store.
+//   - evictLocal applies local retention: it removes local files whose records the store has.
+//
+// A remote segment is one object, and a run is a gapless series of them from one leadership. The
+// manifest lists only the runs, so single segments are known only from a listing of their keys. A
+// key has the segment's offsets, its largest timestamp, and its byte position in the run. A view is
+// the log start, the runs and the start of the local files, from one manifest. changeTiers writes a
+// changed view if its function returns true.
+//
+// A process on a copy of the volume, such as a restored backup, sees the same objects but does not
+// own the store (ownsStore). It must neither change them nor rely on them.
+
 // oldestSegment describes the remote segment at the log start. tiering remembers it, so that a pass
 // in which nothing expires needs no listing.
 type oldestSegment struct {
@@ -58,6 +74,8 @@ func (t *tiering) expireRemote(ctx context.Context) (more bool, err error) {
 	}
 	// Only the owner of the store expires segments. A restored volume may have outdated settings,
 	// and whatever those had expired would be deleted once the volume adopts the store.
+	//
+	// If nothing may expire, firstRetained still runs, and so notices a missing oldest segment.
 	config.Delete = config.Delete && v.NeedsStore() && !t.p.Following() && t.ownsStore()
 	r := remoteRetention{view: v, config: &config, now: t.p.now()}
 	r.untiered, err = t.untieredBytes(v) // 0 after an error, which keeps more
@@ -94,6 +112,7 @@ func (t *tiering) firstRetained(ctx context.Context, r remoteRetention) (int64, 
 		return start, nil
 	}
 	served, err := t.listServed(ctx, v, start, remote.PageSize)
+	// A missing segment can be uploaded again if the local files still have all records.
 	if errors.Is(err, errMissingSegment) && !v.NeedsStore() {
 		return start, t.uploadAgain(ctx, start, err)
 	}
@@ -119,10 +138,12 @@ func (t *tiering) firstRetained(ctx context.Context, r remoteRetention) (int64, 
 }
 
 // endPositionOf returns the byte position in its run at which served[i], the segment of offset,
-// ends. A key says only where its segment begins, so the end comes from the next key.
+// ends. served are consecutive segments of the log from one listing. A key says only where its
+// segment begins, so the end comes from the next key.
 //
-// known is false after an error. It is also false if served lacks the next key and earlier segments
-// have expired: the caller's next listing then begins with this segment.
+// known is false after an error. It is also false for the last of several listed segments, unless
+// that ends its run. The ones before it have then expired, so the caller's next listing begins with
+// this segment.
 func (t *tiering) endPositionOf(ctx context.Context, v manifest.TierView, served []RemoteSegment, i int, offset int64) (position int64, known bool, err error) {
 	run := v.RunsFrom(offset)[0]
 	switch {
@@ -140,9 +161,10 @@ func (t *tiering) endPositionOf(ctx context.Context, v manifest.TierView, served
 	return next.Position, true, nil
 }
 
-// pastMissing returns the new log start when the store lacks the segments at the current one. Those
-// objects may be restored, so they expire only together, and only if upper bounds of their size and
-// their timestamps do. Until then it returns the error missing.
+// pastMissing returns the new log start when the store lacks the segments at the current one. An
+// operator may still restore those objects, so they must not expire early. Their keys are unknown,
+// so they are judged together, by upper bounds of their size and their timestamps. Until those
+// expire, pastMissing returns the error missing.
 //
 // The position of the next listed segment bounds their size. The largest timestamp of the run
 // bounds their timestamps. The manifest inside the next object has a closer bound: the run's
@@ -155,6 +177,8 @@ func (t *tiering) pastMissing(ctx context.Context, r remoteRetention, missing er
 		return start, err
 	}
 	newest := runs[0].MaxTimestamp
+	// The closer bound is at least next.Timestamp, so the read is of no use unless that has
+	// expired. A size of 0 means that the run has no next object.
 	if next.Size > 0 && r.expired(runs, next.Position, next.Timestamp) {
 		if _, m, err := recovery.ReadObjectData(ctx, t.store, t.prefix, next); err == nil {
 			newest = m.Tiers().LastRun().MaxTimestamp
@@ -242,6 +266,7 @@ func (t *tiering) localRetentionStart(limit int64) (start int64, err error) {
 func (t *tiering) evictLocal(ctx context.Context) (more bool, err error) {
 	v := t.current()
 	allowed := func() bool { return t.p.config.Load().uploads() && t.ownsStore() }
+	// NextUpload is the end of the uploaded records. If the local files begin there, none can go.
 	if !allowed() || v.NextUpload() == v.FirstLocal() {
 		return false, nil
 	}
@@ -259,6 +284,7 @@ func (t *tiering) evictLocal(ctx context.Context) (more bool, err error) {
 		}
 		listed = v.EndOf(s.RemoteKey)
 	}
+	// The listing proves nothing if it came from the wrong bucket or directory.
 	if err := t.verifyStore(ctx); err != nil {
 		return false, err
 	}

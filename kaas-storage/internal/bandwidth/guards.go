@@ -2,8 +2,16 @@ package bandwidth
 
 import "time"
 
+// The gate is the queue of reads and background work, which this file calls reads. A call is one of
+// their transfers. Its cost is its size in bytes, but at least minCost, because even a small call
+// takes a round trip.
+//
+// Two guards each keep a limit on the cost in flight, between minGate and maxGate (1 and 16 MiB). A
+// large call must fit into both. commitGuard watches the syncs of commits, and latencyGuard watches
+// the calls themselves.
+
 const (
-	// syncTolerance is by how much reads may slow down the syncs of commits.
+	// syncTolerance is the factor by which reads may slow down the syncs of commits.
 	syncTolerance = 1.15
 	// commitsIdleAfter is the time without a sync after which reads get the whole gate again.
 	commitsIdleAfter = time.Second
@@ -26,6 +34,7 @@ type commitGuard struct {
 
 func (g *commitGuard) limit() int64 { return maxGate - g.yielded }
 
+// resetIfIdle lifts the limit if no commit has synced for that long.
 func (g *commitGuard) resetIfIdle(after time.Duration) {
 	if time.Since(g.lastSync) > after {
 		g.yielded = 0
@@ -65,7 +74,8 @@ const (
 	toleratedCall = 75 * time.Millisecond
 	// On a server where one read alone is slow, twice its time is tolerated, up to maxToleratedCall.
 	maxToleratedCall = 500 * time.Millisecond
-	// timedCall is the size from which a call's time depends on its bytes, and not on its round trips.
+	// timedCall is the size from which a call's time depends on its bytes, and not on its round
+	// trips. The time of a smaller call is ignored.
 	timedCall = minCost / 2
 	// caution divides the growth of the limit once a call takes 1/caution of the tolerated time. Near
 	// the limit, one read that has passed others proves little.
@@ -80,7 +90,8 @@ type latencyGuard struct {
 	alone time.Duration // the time of the last timed call that ran with at most minGate in flight
 }
 
-// noteCall records a call that has returned. inFlight is that of the gate, just before the return.
+// noteCall records a call that has returned. inFlight is the gate's cost in flight just before the
+// return, and c.inFlight is that at the call's start. Both include the call itself.
 func (g *latencyGuard) noteCall(c *call, took time.Duration, inFlight int64) {
 	// target is the limit that this call supports: at most twice the bytes that were in flight when it
 	// began, and less if that many would have taken longer than is tolerated.

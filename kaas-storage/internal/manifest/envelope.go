@@ -9,7 +9,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 )
 
-// envelope is the file's outer form. The checksum is CRC-32C over the body's bytes.
+// envelope is the outer form of a manifest file. The body is the Manifest as JSON, and the checksum
+// is CRC-32C over the body's bytes.
 type envelope struct {
 	Version  int             `json:"version"`
 	Checksum string          `json:"checksum"`
@@ -28,9 +29,11 @@ func seal(version int, body []byte) []byte {
 	return bytes.Join([][]byte{head, body, []byte("}")}, nil)
 }
 
-// unseal is json.Unmarshal of an envelope, but faster: clients wait for it, and an old partition's
-// manifest can have a megabyte. It assumes the layout that seal writes, and parses only the fields
-// before the body. If the checksum does not confirm that split, it parses the whole file.
+// unseal is json.Unmarshal of an envelope, but faster: clients wait while a takeover reads the
+// manifest, which can have a megabyte. It assumes the layout that seal writes, and parses only the
+// fields before the body. If the checksum does not confirm that split, it parses the whole file.
+//
+// A wrong checksum is no error here. Decode checks it, and the version.
 func unseal(data []byte) (envelope, error) {
 	var quick, scanned envelope
 	head, rest, _ := bytes.Cut(data, []byte(bodyField))

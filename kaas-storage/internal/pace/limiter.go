@@ -33,7 +33,8 @@ func (l *Limiter) SetRate(perSecond float64) {
 	l.changed = make(chan struct{})
 }
 
-// Wait spends tokens, and returns when they are earned, the rate changes, or ctx ends.
+// Wait spends tokens, and returns when they are earned, the rate changes, or ctx ends. The error is
+// the cause of ctx, or nil. The tokens stay spent even after an error.
 func (l *Limiter) Wait(ctx context.Context, tokens int64) error {
 	l.mu.Lock()
 	rate := l.perSecond
@@ -41,6 +42,7 @@ func (l *Limiter) Wait(ctx context.Context, tokens int64) error {
 	debt := 0.0
 	if rate > 0 {
 		burst := rate // the tokens of one second
+		// The balance is already negative by what earlier callers still wait for.
 		debt = float64(tokens) - l.bucket.Refill(rate, burst)
 		l.bucket.Spend(float64(tokens))
 	}

@@ -12,11 +12,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Sweep removes the journals that no takeover needs; see storage.Engine.SweepJournals.
+// Sweep removes the journals that no takeover needs, and returns how many journals are left; see
+// storage.Engine.SweepJournals. A journal's owner is the process that writes it.
 //
 // It considers only journals whose owner is dead, or that are fenced already. It fences each one
 // before it reads it, so that no entry can be added after the decision. A journal stays while any
-// partition with entries in it may still be taken over from a manifest that names it.
+// partition with entries in it may still be taken over from a manifest that names it, because it
+// may have the only durable copy of acknowledged records.
 func (f *ForeignJournals) Sweep(ctx context.Context, dead func(owner string) bool) (left int, err error) {
 	parent, err := f.Volume.OpenDir(f.parentPath())
 	if err != nil {
@@ -51,8 +53,9 @@ func (f *ForeignJournals) Sweep(ctx context.Context, dead func(owner string) boo
 func isFenced(parent vfs.Dir, name string) bool {
 	dir, err := parent.OpenDir(name)
 	if err != nil {
-		// journal.List also shows a removed journal whose witness or lengths file is left beside it.
-		// The sweep must remove those too.
+		// A journal has two entries beside its directory, the witness and the lengths file.
+		// journal.List also shows a removed journal of which one of these is left, and the sweep
+		// must remove it too.
 		return logdir.IsGone(err)
 	}
 	defer dir.Close()
@@ -60,6 +63,7 @@ func isFenced(parent vfs.Dir, name string) bool {
 	return err == nil && !open
 }
 
+// sweepOne fences a journal, and removes it unless it is needed.
 func (f *ForeignJournals) sweepOne(ctx context.Context, j journal.Info) (removed bool, err error) {
 	remove := (*journal.Fenced).Remove
 	if j.Unfinished {
@@ -70,8 +74,9 @@ func (f *ForeignJournals) sweepOne(ctx context.Context, j journal.Info) (removed
 	} else if needed, err := f.needed(ctx, j.Name); needed || err != nil {
 		return false, err
 	}
-	// An index keeps the journal's files open, and NFS only renames a file that is removed while it
-	// is open.
+	// The cached index of a journal keeps its files open. NFS only renames a file that is removed
+	// while it is open, so the directory could not be removed. The 0 closes all unused indexes,
+	// however recently they were used.
 	f.CloseUnused(0)
 	err = f.WithFenced(j.Name, remove)
 	if errors.Is(err, vfs.ErrNotEmpty) {
@@ -132,13 +137,16 @@ func (f *ForeignJournals) neededBy(partition, name string) (bool, error) {
 }
 
 // partitionNeeds reports whether a manifest that a takeover may read, now or after a server crash,
-// names the journal. In doubt it reports true.
+// names the journal. In doubt it reports true. It looks at the highest manifest, at that manifest
+// again once it is durable, and at the older ones if a takeover is under way.
 func partitionNeeds(dir vfs.Dir, name string) (bool, error) {
 	names, m, err := manifest.ReadHighest(dir)
 	switch {
 	case err != nil:
 		return true, err
 	case m == nil:
+		// The manifest may be lost, and a repair then looks for records in the journals. Only a
+		// partition that is being deleted needs none.
 		return names.HighestClaim() != logdir.ClaimDeleted, nil
 	case m.NamesJournal(name):
 		return true, nil
@@ -158,11 +166,14 @@ func partitionNeeds(dir vfs.Dir, name string) (bool, error) {
 		return true, err
 	}
 	if names.Highest <= m.Epoch {
-		return false, nil
+		return false, nil // no name has a later epoch, so no takeover is under way
 	}
-	// A takeover at a higher epoch may be working from an older manifest, which stays until a leader
-	// has passed its claim check. So all manifests count. A listed claim of m's epoch does not show
-	// that m's leader is still unfenced, because a slow takeover can create that name again.
+	// A takeover at a higher epoch may be working from an older manifest, which stays until a
+	// leader has passed its claim check. So all manifests count.
+	//
+	// They count even if the claim of m's epoch is still listed. That would suggest that the
+	// takeover has not fenced m's leader yet, but a slow takeover can create the name of a removed
+	// claim again.
 	for _, epoch := range names.Manifests {
 		if m, err := manifest.Read(dir, epoch); err != nil || m.NamesJournal(name) {
 			return true, err

@@ -15,12 +15,14 @@ const (
 	fenceRecheck = 2 * time.Millisecond
 )
 
-// awaitJournalFence saves a large directory the listing of listAfterFence, if it can.
+// awaitJournalFence delays step 2 of Take in a large directory, in the hope of saving a listing.
+// Only speed depends on it.
 //
-// That listing is needless if the old leader's journal was fenced before the listing of step 2.
-// After a failure, the takeovers of smaller partitions reach that journal soon, so this one waits
-// for them. It has not read the manifest that names the journal yet, so the fence of any journal
-// ends the wait.
+// A bound leader can acknowledge records in new segments until its journal is fenced. So a takeover
+// lists the directory once more after that fence (listAfterFence), unless the fence came before the
+// listing of step 2. After a broker's failure, the takeovers of its smaller partitions soon fence
+// the same journal, so this one waits for them. It has not read the manifest that names the journal
+// yet, so the fence of any journal ends the wait.
 //
 // A wait that is longer than a listing would save nothing. So it is limited to the time that
 // claim.Make took, which includes a listing, and to maxFenceWait.
@@ -29,6 +31,7 @@ func (t *Takeover) awaitJournalFence(ctx context.Context) error {
 		return nil
 	}
 	limit := min(time.Since(t.began), maxFenceWait)
+	// Only the listing of step 2 has to wait. The old leader's claim is removed now.
 	if err := t.Claim.FencePredecessor(); err != nil {
 		return err
 	}

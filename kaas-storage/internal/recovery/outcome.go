@@ -2,7 +2,8 @@ package recovery
 
 import "github.com/kaas-rs/kaas/kaas-codec/batch"
 
-// Outcome is what a repair or a recovery does with the records of a transaction.
+// Outcome is what becomes of a transaction whose marker may be lost. A repair decides it for each
+// fragment, and storage.Partition.SettleTransactions for the open transactions of a restored log.
 type Outcome uint8
 
 // The outcomes of a transaction.
@@ -15,24 +16,26 @@ const (
 
 func (o Outcome) aborts() bool { return o == outcomeAbort || o == OutcomeAbortInDoubt }
 
-// Evidence is what is known about the end of a transaction.
+// Evidence is what is known about the end of a transaction. An index here is a segment's list of
+// aborted transactions, and is verified if its checksum has been confirmed.
 type Evidence struct {
 	// marker is the marker that follows the transaction's records, or nil. It is set only if no other
 	// marker can have been lost in between.
 	marker *batch.Marker
-	// MarkerExpected means that no marker is lost, and that its coordinator or a mirror's source
-	// will send one.
+	// MarkerExpected means that no marker is lost, and that the transaction's coordinator or a
+	// mirror's source will send one.
 	MarkerExpected bool
-	// AbortIndexed means that a verified index lists it as aborted.
+	// AbortIndexed means that a verified index lists the transaction as aborted.
 	AbortIndexed bool
-	// gapsIndexed means that it has ended, and that verified indexes cover every offset at which its
-	// marker can have been. They would list an abort, so it was committed.
+	// gapsIndexed means that the transaction has ended, and that verified indexes cover every
+	// offset at which its marker can have been. They would list an abort, so it was committed.
 	gapsIndexed bool
-	// CommitDecided means that its coordinator has stored the decision to commit.
+	// CommitDecided means that the coordinator has stored the decision to commit.
 	CommitDecided bool
 }
 
-// DecideOutcome is the rule of every repair and recovery: a commit needs evidence.
+// DecideOutcome is the rule of every repair and restore: a commit needs evidence. A wrong commit
+// would show aborted records to consumers, whereas an abort in doubt is reported to the operator.
 func DecideOutcome(e Evidence) Outcome {
 	switch {
 	case e.MarkerExpected:

@@ -10,10 +10,10 @@ import (
 // A repair can leave a committed transaction without some of its records. It cannot undo the
 // commit, so it warns the operator: Repair.Committed names the producers of such transactions.
 //
-// The lost batches cannot be read, so nothing says whose they were. Only sequence numbers can clear
-// a producer: if its next batch after a loss continues its sequence, it had no batch among the lost
-// ones. A marker has no sequence number, so a commit that follows a loss directly is always
-// reported.
+// The lost batches cannot be read, so nothing says whose they were. Only sequence numbers can rule
+// a producer out: if its next batch after a loss continues its sequence, it had no batch among the
+// lost ones. A marker has no sequence number, so a commit is always reported if it is the producer's
+// first batch after a loss.
 
 // producerTrail is what a repair remembers of a transactional producer's last intact batch.
 type producerTrail struct {
@@ -33,6 +33,8 @@ func (r *repairPlan) noteCommit(b batch.Batch) {
 		r.trails = map[int64]producerTrail{}
 	}
 	trail := r.trails[b.ProducerID()]
+	// The scan adds to Lost as it goes, so a longer list means a loss since the producer's last
+	// batch, or since the log start if this is its first.
 	afterLoss := trail.losses < len(r.report.Lost)
 	trail.losses = len(r.report.Lost)
 	if trail.epoch != b.ProducerEpoch() {

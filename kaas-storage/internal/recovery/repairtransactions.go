@@ -19,11 +19,15 @@ import (
 // The goal is that no record counts as committed without evidence. Each gap cuts the open
 // transactions into fragments. After the scan, decideTransactions decides each fragment on its own,
 // and puts new markers at lost offsets, so that no intact batch has to move.
+//
+// The evidence is the surviving markers, and the transaction index of each source, which lists the
+// aborts whose markers lie in it. An index is verified if a checksum proves it. The offset unbounded
+// stands for "none", and is above all others.
 type transactionScan struct {
 	producers    producers.Table
 	transactions *producers.Transactions
 	seen         int64 // time of the scan, in ms since 1970
-	dense        int64 // no batch is missing from this offset on
+	dense        int64 // no batch is missing from this offset on; see indexAgrees
 
 	gaps    []*markerGap
 	broken  []*brokenTransaction         // all that were open at a gap
@@ -53,9 +57,10 @@ type fragment struct {
 	evidence Evidence
 	ended    bool // its transaction ended before the recovery point, so later damage is irrelevant
 
+	// decideTransactions sets these.
 	outcome Outcome
-	limit   int64         // a marker for it must be below this offset
-	marker  int64         // the offset of its new marker, if source is set
+	limit   int64         // a new marker must lie below it, or it would end later records too
+	marker  int64         // the offset of the marker that ends it, once it has one
 	source  *repairSource // that contains marker; nil while it has none
 }
 
@@ -82,11 +87,13 @@ func (t *transactionScan) resume(m *manifest.Manifest) {
 	}
 }
 
+// producer returns a producer's scanned state, or an empty one that is not in the table.
 func (t *transactionScan) producer(id int64) *producers.Producer {
 	return cmp.Or(t.producers[id], &producers.Producer{ID: id})
 }
 
-// noteGap records that markers may be lost from first to end.
+// noteGap records that markers may be lost at the offsets from first up to end. That ends the
+// growing fragment of each open transaction: its last one, to which batches were still being added.
 func (t *transactionScan) noteGap(source *repairSource, first, end int64) {
 	if first >= end {
 		return
@@ -106,6 +113,7 @@ func (t *transactionScan) noteGap(source *repairSource, first, end int64) {
 			f.evidence.gapsIndexed = true // until lacksIndex says otherwise
 		}
 	}
+	// Without a verified index, nothing would show an abort that was lost in this gap.
 	if source.trust != segment.ChecksumVerified {
 		for _, broken := range t.unended {
 			broken.lacksIndex()
@@ -131,6 +139,7 @@ func (t *transactionScan) noteBatch(source *repairSource, b batch.Batch) bool {
 		delete(t.unended, b.ProducerID())
 		return true
 	case b.Transactional() && !b.Control() && broken.growing() == nil:
+		// The producer's first records after a gap begin a new fragment.
 		broken.beginsAt(b.BaseOffset())
 	}
 	return false
@@ -180,7 +189,8 @@ func (b *brokenTransaction) lacksIndex() {
 	}
 }
 
-// newMarker ends a producer's transaction as an administrator's abort does, without an identity.
+// newMarker returns a marker that ends a producer's transaction. Like an administrator's abort, it
+// has no identity, which is the number by which a coordinator's retry of a marker is recognized.
 func (t *transactionScan) newMarker(p *producers.Producer, offset int64, epoch logdir.Epoch, commit bool) batch.Batch {
 	marker := batch.Marker{Commit: commit, CoordinatorEpoch: max(p.TransactionState().CoordinatorEpoch, 0)}
 	b, _ := batch.NewMarkerBatch(marker, p.ID, p.Epoch, t.seen) // fails only for large records
@@ -202,8 +212,12 @@ func findAborted(index []segment.AbortedTransaction, marker int64) (int, bool) {
 // decideTransactions follows the scan. It decides each fragment, and puts a marker between
 // fragments with different outcomes. The batches alone then show every outcome to a later repair.
 func (r *repairPlan) decideTransactions() {
-	// Gaps may have too few free offsets for all markers, so the required ones are placed first. A
-	// committed fragment requires a marker unless the next fragment commits too.
+	// Gaps may have too few free offsets for all markers, so they are placed in the order of need:
+	//
+	//   - A committed fragment requires a marker unless the next fragment commits too.
+	//   - An aborted fragment gets one if an offset is left; see placeAborts.
+	//   - Between two committed fragments a marker is optional, because the later marker commits
+	//     both.
 	var required, optional []*fragment
 	for _, b := range r.scanned.broken {
 		b.decide()
@@ -226,7 +240,7 @@ func (r *repairPlan) decideTransactions() {
 		r.recordOutcomes(b)
 	}
 	for _, f := range optional {
-		if f.outcome == OutcomeCommit {
+		if f.outcome == OutcomeCommit { // placeAborts may have changed it
 			r.placeMarker(f)
 		}
 	}
@@ -253,7 +267,8 @@ func (b *brokenTransaction) decide() {
 	}
 }
 
-// placeMarker ends a fragment at the first free offset of a gap, if there is one below its limit.
+// placeMarker ends a fragment at the first free offset of a gap after its records and below its
+// limit. It reports whether there was such an offset.
 func (r *repairPlan) placeMarker(f *fragment) bool {
 	for _, gap := range r.scanned.gaps {
 		// A segment's indexes hold offsets relative to its base, in 31 bits.
@@ -268,8 +283,9 @@ func (r *repairPlan) placeMarker(f *fragment) bool {
 	return false
 }
 
-// placeAborts gives each aborted fragment a marker. Where no offset is free for one, the abort
-// extends to the next fragment.
+// placeAborts gives each aborted fragment a marker. Where no offset is free for one, the fragment
+// shares the marker of the next, which must then abort too. It also records the marker of the last
+// fragment.
 func (r *repairPlan) placeAborts(b *brokenTransaction) {
 	for i, next := range b.fragments[1:] {
 		f := b.fragments[i]
@@ -294,12 +310,15 @@ func (r *repairPlan) placeAborts(b *brokenTransaction) {
 			b.source.put(asAbort(b.marker))
 		}
 	case last.outcome.aborts():
-		last.marker = r.next + 1 + int64(len(r.finalAborts)) // see closeRepaired
+		// The transaction is open at the log end, and an abort has extended to it. closeRepaired
+		// writes its marker after the log end, behind one empty batch.
+		last.marker = r.next + 1 + int64(len(r.finalAborts))
 		r.finalAborts = append(r.finalAborts, b.producerID)
 	}
 }
 
-// asAbort keeps the identity of a commit marker, so that a retry of it remains a duplicate.
+// asAbort turns a surviving commit marker into an abort at the same offset. It keeps the identity,
+// so that a retry of the commit remains a duplicate.
 func asAbort(commit batch.Batch) batch.Batch {
 	marker, _ := producers.MarkerOf(commit)
 	marker.Commit = false
@@ -351,8 +370,9 @@ func (t *transactionScan) leaveOpen(id, first int64) {
 	}
 }
 
-// put adds a batch to the source, and marks the source for a rewrite. If a part begins at the same
-// offset, that part must be a single batch in memory, and b replaces it.
+// put adds a batch to the parts of which the repaired source will consist, and marks the source for
+// a rewrite. If a part begins at the same offset, that part must be a single batch in memory, and b
+// replaces it.
 func (s *repairSource) put(b batch.Batch) {
 	i, found := slices.BinarySearchFunc(s.parts, b.BaseOffset(), func(p repairPart, offset int64) int { return cmp.Compare(p.offset, offset) })
 	if !found {
@@ -362,7 +382,8 @@ func (s *repairSource) put(b batch.Batch) {
 	s.rewrite = true
 }
 
-// setAborted sets the index entry of a marker. One that aborts no records gets none.
+// setAborted sets the index entry of a marker. A marker that aborts no records, which a FirstOffset
+// of unbounded says, gets none.
 func (s *repairSource) setAborted(entry segment.AbortedTransaction) {
 	switch i, found := findAborted(s.aborted, entry.LastOffset); {
 	case found && entry.FirstOffset == unbounded:

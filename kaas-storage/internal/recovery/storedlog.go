@@ -19,6 +19,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// This file lets a repair use the remote store. Each remote segment is an object, which holds its
+// batches, an index, and a manifest as of its end. The first functions read those.
+//
+// If the local manifest is lost, ReadStoredLog reads the stored log before the repair begins, and
+// attachStoredLog joins it to the local files before the scan. After the scan of any repair,
+// useRemoteCopies replaces lost local records with their remote copies. In a repairPlan, rebuilt
+// means that the manifest is lost, and old is then a substitute that these functions fill in.
+
 // ObjectData lets a partition be rebuilt from its newest object.
 type ObjectData struct {
 	Description string          `json:"description"`
@@ -114,6 +122,7 @@ func (o *Options) ReadStoredLog(ctx context.Context, store remote.Store, prefix 
 	}
 	if len(segments) > 0 {
 		newest := newestSegment(segments)
+		// The epochs of the store must not be used again, even if no local file shows them.
 		o.MinEpoch = max(o.MinEpoch, newest.Epoch+1)
 		_, o.stored.manifest, err = ReadObjectData(ctx, store, prefix, newest)
 		if err == nil {
@@ -123,7 +132,8 @@ func (o *Options) ReadStoredLog(ctx context.Context, store remote.Store, prefix 
 	return err
 }
 
-// attachStoredLog puts the remote segments before the sources that guessSources has found.
+// attachStoredLog gives the substitute manifest the remote segments that precede the sources.
+// guessSources has found those sources from the names of the local files.
 func (r *repairPlan) attachStoredLog(ctx context.Context, o Options) error {
 	if o.stored == nil && o.MayBeTiered {
 		return fmt.Errorf("%w: the manifest is lost, and only a broker that owns the remote store can rebuild it", logdir.ErrRemote)
@@ -135,7 +145,8 @@ func (r *repairPlan) attachStoredLog(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	// Only the lost manifest knew which objects are garbage, and which the only copy of their records.
+	// Only the lost manifest knew which objects are garbage, and which are the only copy of their
+	// records. Objects of the epochs below Adopted are kept until the log start has passed them.
 	v.Adopted = max(v.Adopted, o.stored.manifest.Epoch+1)
 	if next, end := r.sources[0], v.NextUpload(); next.base > end {
 		// Neither tier has the offsets in between. A source without a file stands for them, so that
@@ -145,8 +156,11 @@ func (r *repairPlan) attachStoredLog(ctx context.Context, o Options) error {
 		r.unfinished = unfinishedAborts(o.stored.index)
 	}
 	v.LocalStart = r.sources[0].base
+	// The stored manifest is as old as the last upload, and retention may have deleted objects
+	// since.
 	v.LogStart = max(v.LogStart, min(o.stored.manifest.ExpiredEnd(o.stored.segments), v.LocalStart))
-	// Reads must not begin at missing objects. Retention can have deleted them since the last upload.
+	// Objects may also be missing at the log start without proof that they have expired. Reads must
+	// not begin there, so their offsets are skipped, and reported as lost.
 	if first := o.stored.manifest.FirstStored(o.stored.segments, v.LocalStart); v.LogStart < min(first, v.LocalStart) {
 		o.stored.skipped = []OffsetRange{{v.LogStart, first - 1}}
 		v.LogStart = first
@@ -154,6 +168,7 @@ func (r *repairPlan) attachStoredLog(ctx context.Context, o Options) error {
 	r.sources = slices.DeleteFunc(r.sources, func(s *repairSource) bool { return s.end != segment.OpenEnd && s.end <= v.LogStart })
 	r.old.SetTiers(v)
 	r.old.LeaderEpochs = o.stored.manifest.LeaderEpochs.Below(v.LocalStart)
+	// Uploaded records were durable, so a log that ends before them is damaged, not torn.
 	r.old.Synced = max(r.old.Synced, v.NextUpload())
 	return nil
 }
@@ -231,14 +246,16 @@ func (s *repairSource) eachIntactBatch(ctx context.Context, dir vfs.Dir, visit f
 }
 
 // useRemoteCopies follows the scan. It removes the offsets that the remote store still has from
-// Repair.Lost, and raises RemoteState.Repaired, so that reads take them from the store.
+// Repair.Lost, and raises RemoteState.Repaired, so that reads take them from the store. stored is
+// used only if the manifest is rebuilt.
 func (r *repairPlan) useRemoteCopies(stored *storedLog) {
 	v := r.old.Tiers()
 	if !v.InUse {
 		return
 	}
-	tiered := v.NextUpload()
-	if r.rebuilt { // reads below Repaired use only the store, so it must not pass a missing object
+	tiered := v.NextUpload() // the store has the offsets below this one
+	// Reads below Repaired use only the store, so Repaired must not pass a missing object.
+	if r.rebuilt {
 		if gaps := r.old.MissingRemote(stored.segments, v.FirstLocal(), tiered); len(gaps) > 0 {
 			tiered = gaps[0][0]
 		}

@@ -14,6 +14,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// This file helps a takeover to tell damage from the remains of a crash. damagedBatch judges the
+// invalid bytes at the end of the tail, and MissedManifest detects a lost manifest. Damage fails
+// the takeover, because acknowledged records may be missing. What a crash can explain is left out
+// of the log, and saveDropped keeps a copy of it.
+//
+// A position in a segment is written only once, over zeros or at the end of the file. So whatever a
+// crash loses is absent, or reads as zeros.
+
 const (
 	// checksumAt is the position of a batch's checksum, and checksumFrom the first byte that it
 	// covers.
@@ -27,15 +35,17 @@ const (
 // largest request.
 const maxExamined = 128 << 20
 
-// damagedBatch examines rest, the bytes from the position at which a walk has ended. The batch with
-// the given offset should begin there. If the bytes are a whole batch that no crash can have left,
-// it returns the batch's size and what is wrong with it. Otherwise cause is empty.
+// damagedBatch examines rest, the bytes from the position at which a tailWalk has ended. The batch
+// with the given offset should begin there, with a leader epoch of at most epoch. If the bytes are
+// a whole batch that no crash can have left, it returns the batch's size and what is wrong with it.
+// Otherwise cause is empty.
 func damagedBatch(rest []byte, position, offset int64, epoch logdir.Epoch) (size int64, cause string) {
 	if len(rest) < batch.HeaderSize {
 		return 0, ""
 	}
-	// A sector that a crash has lost reads as zeros. So zeros up to the next sector boundary mean
-	// that the write may be torn, unless they are only the leading zeros of the expected offset.
+	// Zeros from position up to the next sector boundary may be a sector that a crash has lost. But
+	// a batch begins with its offset in eight big-endian bytes. If the boundary lies among the
+	// leading zeros of that number, the zeros are what was written, and explain nothing.
 	expected := binary.BigEndian.AppendUint64(nil, uint64(offset))
 	toBoundary := min(torn.ToSector(position), len(rest))
 	beginsWithZeros := len(torn.TrimZeros(rest[:toBoundary])) == 0
@@ -43,7 +53,7 @@ func damagedBatch(rest []byte, position, offset int64, epoch logdir.Epoch) (size
 		return 0, ""
 	}
 	b := batch.Batch(rest)
-	claimed := segment.BatchSize(rest)
+	claimed := segment.BatchSize(rest) // according to its length field
 	fits := func(size int64) bool { return size >= batch.HeaderSize && size <= int64(len(rest)) }
 	// The checksum covers neither the base offset, the length, the leader epoch nor the magic byte.
 	// placed says that the first and the last of these are as expected.
@@ -55,7 +65,7 @@ func damagedBatch(rest []byte, position, offset int64, epoch logdir.Epoch) (size
 		return claimed, "has a damaged header"
 	}
 	if !placed {
-		return 0, ""
+		return 0, "" // neither the checksum nor the header shows that this is a batch
 	}
 	// A checksum that is right with one bit of the length changed shows that the batch is complete.
 	length := binary.BigEndian.Uint32(rest[segment.LengthAt:])
@@ -73,6 +83,8 @@ func damagedBatch(rest []byte, position, offset int64, epoch logdir.Epoch) (size
 	return claimed, "has a wrong checksum"
 }
 
+// journalDamage is the error for damage in a journal that may have cost the partition records. A
+// negative position stands for a missing file.
 func journalDamage(name string, damage *journal.Invalid) error {
 	cause := "damaged entries may have held acknowledged records of this partition"
 	if damage.Position < 0 {
@@ -95,7 +107,7 @@ func MissedManifest(dir vfs.Dir, names *logdir.Listing, highest logdir.Epoch) er
 		}
 		file, size, err := logdir.OpenSized(dir, name)
 		if logdir.IsGone(err) {
-			continue // that takeover has removed its copy
+			continue // a takeover that failed has removed its copy
 		}
 		if err != nil {
 			return err
@@ -118,7 +130,7 @@ func hasOwnRecords(headers *segment.HeaderReader, epoch logdir.Epoch) bool {
 		if err != nil {
 			return false // the end of the file, or a torn copy
 		}
-		// A repair writes an empty batch and markers before its manifest.
+		// A repair writes an empty batch and markers before its manifest, so those prove no loss.
 		if logdir.Epoch(b.LeaderEpoch()) == epoch && b.Count() > 0 && !b.Control() {
 			return true
 		}
@@ -130,7 +142,7 @@ func readRest(dir vfs.Dir, name logdir.SegmentName, position int64) ([]byte, err
 	return FilePart{name.String(), position, maxExamined}.read(dir)
 }
 
-// FilePart is some bytes of a file; size may reach past its end.
+// FilePart is some bytes of a file. Size may reach past its end.
 type FilePart struct {
 	Name           string
 	Position, Size int64
@@ -163,10 +175,11 @@ func SavedName(file string, position int64) string {
 	return fmt.Sprintf("%s.%d.saved", file, position)
 }
 
-// save copies the part to a file beside it, unless it holds only zeros, and returns its size.
+// save copies the part, without its trailing zeros, to a file beside it. It returns the number of
+// those bytes, even if they could not be written. For a part with only zeros it makes no file.
 //
-// The copy appears by a rename. It is named for a place in a file, which is written only once, so a
-// repetition or another leader writes the same bytes.
+// The file appears by a rename, and needs no fence. It is named for a position in a segment, which
+// is written only once, so a repetition or another leader saves the same bytes.
 func (p FilePart) save(dir vfs.Dir, v *volume.Volume) (int64, error) {
 	data, err := p.read(dir)
 	data = torn.TrimZeros(data)

@@ -21,6 +21,8 @@ import (
 // Its goal is to find every acknowledged record. It visits batches in order and without a gap, each
 // once, from whichever of the two has the next offset. It ends where neither has. What it leaves
 // out must be explained by a crash, or else the log is damaged; see finish.
+//
+// A caller runs segments and then finish. The last epoch is that of old, the highest manifest.
 type tailWalk struct {
 	dir   vfs.Dir
 	old   *manifest.Manifest
@@ -33,7 +35,9 @@ type tailWalk struct {
 	// old leader wrote the next batch, unless it began a new segment.
 	base     int64
 	position int64
-	invalid  bool  // bytes other than zeros follow at position
+	// invalid means that the file may have more than zeros from position on. After segment has run,
+	// those bytes are not the next batch. After roll, they have only not been read yet.
+	invalid  bool
 	replayed int64 // records that only the journal had
 }
 
@@ -59,7 +63,8 @@ func (w *tailWalk) segments() error {
 	}
 }
 
-// roll moves on to the segment that begins at the next offset, if there is one.
+// roll moves on to the segment that begins at the next offset. It reports false if there is none,
+// or if that is the current segment already.
 func (w *tailWalk) roll() bool {
 	_, listed := slices.BinarySearch(w.bases, w.end)
 	if !listed || w.base == w.end {
@@ -78,7 +83,8 @@ func (w *tailWalk) segment() error {
 	if w.base == w.old.RecoverySegment {
 		durable = w.old.Recovery.ValidBytes
 	}
-	// A segment that is wholly below the local log start may have been removed.
+	// If the local start has reached the recovery point, the old leader may have removed that
+	// point's segment, so its absence is no damage.
 	dead := w.base == w.old.RecoverySegment && w.old.RecoveryPoint <= w.old.FirstLocal()
 	w.invalid = false
 	if _, listed := slices.BinarySearch(w.bases, w.base); !listed {
@@ -137,8 +143,9 @@ func (w *tailWalk) pass(run []byte) error {
 }
 
 // replay continues with the batches of a journal, and with the segments again wherever they have
-// what follows: commits of both kinds alternate. The journal has the same bytes as the segments, so
-// the position after a replayed batch is known without a search.
+// what follows. A leader mixes commits through the journal with commits that sync the segment
+// directly, so each may have batches that the other lacks. The journal has the same bytes as the
+// segments, so the position after a replayed batch is known without a search.
 func (w *tailWalk) replay(batches []byte) error {
 	for {
 		// Skip the batches that the segments have had.
@@ -182,7 +189,8 @@ func (w *tailWalk) finish(journaled journal.Records) error {
 		if !w.invalid {
 			break
 		}
-		// Only what is still invalid in a second read, with a new handle, counts.
+		// Invalid bytes count only if a second read, through a new handle, finds them too. The old
+		// leader may still be running, and the first read may have seen half of a write.
 		before = w.end
 		if err := w.segments(); err != nil {
 			return err
@@ -197,10 +205,16 @@ func (w *tailWalk) finish(journaled journal.Records) error {
 			return w.corrupt(w.position, fmt.Sprintf("the batch at offset %d %s", w.end, cause))
 		}
 	}
+	// The bytes at the end may be torn. The log is damaged all the same if it is known, or feared,
+	// to have been longer.
 	switch {
 	case journaled.EndUnknown, journaled.End > w.end && journaled.Damage != nil:
+		// The journal is damaged, and either the damage may hide entries after the last known one,
+		// or the walk has not reached the end of that entry.
 		return journalDamage(w.old.Journal.Name, journaled.Damage)
 	case max(journaled.End, w.old.Synced) > w.end:
+		// The walk has ended below the journal's last entry, or below the offset up to which the
+		// manifest says that the tail was synced.
 		return w.corrupt(w.position, fmt.Sprintf("no valid batch holds offset %d, but the log was durable up to offset %d",
 			w.end, max(journaled.End, w.old.Synced)-1))
 	}

@@ -9,17 +9,19 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// View is a log as its directory shows it, without a claim.
+// View is a log as its directory shows it to a process that makes no claim, and so fences no
+// leader. storage.Inspect builds one, to describe, read or verify a log that may be in use.
 type View struct {
 	Dir      vfs.Dir
-	Journals vfs.Dir // nil if the journal is not to be read
+	Journals vfs.Dir // the parent of the journals; nil if a verification is to ignore them
 	Names    *logdir.Listing
 	Manifest *manifest.Manifest
 	Segments []*segment.Segment
 }
 
-// FindSegments lists the files of the chain and of compaction, as a takeover does, and those of the
-// newest epoch.
+// FindSegments sets Segments from Names and Manifest. It finds the files of the chain and the
+// compacted files as a takeover does. It then adds the segments of the manifest's own epoch, which
+// only the listing shows.
 func (l *View) FindSegments() error {
 	var err error
 	if l.Segments, err = manifest.PlaceSegments(l.Dir, l.Manifest, l.Names); err != nil {
@@ -32,15 +34,18 @@ func (l *View) FindSegments() error {
 			next = bases[number+1]
 		}
 		if l.Manifest.UntilCompacted(base, next) <= l.Manifest.FirstLocal() {
-			continue // dead, and not yet unlinked
+			continue // it ends at or below the local start, and is not unlinked yet
 		}
 		if l.Manifest.Replaced(base) {
-			continue
+			continue // a compacted file has its offsets
 		}
 		s := segment.New(l.Dir, base, l.Manifest.Epoch, segment.FileInherited)
 		if err := inheritOpen(s, l.Dir, l.Manifest, l.Names); err != nil {
 			return err
 		}
+		// Expect compares the index of aborted transactions with what the manifest has recorded of
+		// it. The manifest covers only the segments up to that of the recovery point. If the local
+		// start has reached that point, the index may be gone already; see inheritOpen.
 		if base <= l.Manifest.RecoverySegment && l.Manifest.RecoveryPoint > l.Manifest.FirstLocal() {
 			if err := l.Manifest.Aborted.Expect(s); err != nil {
 				return err
@@ -51,9 +56,11 @@ func (l *View) FindSegments() error {
 	return nil
 }
 
-// inheritOpen measures a segment of the newest epoch, whose leader may still be writing. The whole
-// log file counts. Index entries count only below the recovery point: all entries of an earlier
-// segment, those of the recovery segment that the manifest counts, and none of a later segment.
+// inheritOpen measures a segment of the manifest's own epoch, whose leader may still be writing.
+// The whole log file counts, but index entries count only below the recovery point, where they are
+// synced. The recovery segment is the one in which that point lies. So all entries of an earlier
+// segment count, those of the recovery segment that the manifest counts, and none of a later
+// segment.
 func inheritOpen(s *segment.Segment, dir vfs.Dir, m *manifest.Manifest, names *logdir.Listing) error {
 	size, err := logdir.SizeOf(dir, s.Log.Name)
 	if err != nil {

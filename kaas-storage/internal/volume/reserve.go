@@ -41,8 +41,11 @@ const (
 // It takes appends again once enough space is free and the reserve file is whole (reopen). After a
 // refusal, or if the file had to be written again, the write of a trial file must also succeed.
 //
-// The files are never read, so no step need be atomic. Every process on the volume writes and removes
-// them under the same names, without a fence.
+// A Volume whose FS is nil is the placeholder for partitions that were opened without a volume. It
+// has no files of its own, and so no reserve.
+//
+// The files are never read, so no step need be atomic. Every process on the volume writes and
+// removes them under the same names, without a fence.
 type reserve struct {
 	size    int64                 // of the whole reserve file; 0 if the volume has none
 	full    atomic.Pointer[error] // why appends are refused; nil while they are taken
@@ -84,7 +87,8 @@ func (v *Volume) RetryWhenFull(write func() error) error {
 }
 
 // NoteRefusal marks the volume as full after a write has failed. It releases only half of the
-// reserve: under a quota other brokers go on appending until a write of their own fails.
+// reserve, because under a quota other brokers go on appending until a write of their own fails,
+// and may use up what is released. Further calls do nothing until the volume has reopened.
 func (v *Volume) NoteRefusal(cause error) {
 	if v.FS == nil {
 		return // this Volume stands for all unknown volumes, and only one of them has refused
@@ -107,7 +111,7 @@ func (v *Volume) markRefused(cause error) {
 	v.reserve.full.Store(&err)
 }
 
-// ReleaseReserve frees the whole reserve.
+// ReleaseReserve removes the reserve, the buffer reserve and any trial file.
 func (v *Volume) ReleaseReserve() error {
 	if v.FS == nil {
 		return nil
@@ -118,6 +122,7 @@ func (v *Volume) ReleaseReserve() error {
 	})
 }
 
+// withReserve calls change with the reserve's lock and the volume's root directory.
 func (v *Volume) withReserve(change func(root vfs.Dir) error) error {
 	v.reserve.lock <- struct{}{}
 	defer func() { <-v.reserve.lock }()
@@ -159,6 +164,7 @@ func (v *Volume) Refresh() error {
 		}
 		return nil
 	}
+	// Without a reserve to restore or a refusal to disprove, the measurement alone decides.
 	if v.reserve.size <= 0 && !v.reserve.refused.Load() {
 		v.reserve.full.Store(nil)
 		return nil
@@ -176,8 +182,11 @@ func (v *Volume) ReopensAt() int64 {
 	return addBytes(m.floor, min(room, maxRoom))
 }
 
-// reopen lets appends in if the reserve is whole, or can be made so. Where another broker has
-// released it, this one must not append into that space.
+// reopen lets appends in if the reserve is whole, or can be made so. Refresh calls it whenever the
+// free space suffices, even if the volume is not full: another broker may have released the
+// reserve, and this one must not append into that space.
+//
+// A nil error does not mean that the volume is open. The outcome is in reserve.full.
 func (v *Volume) reopen(root vfs.Dir, m *Measurement) error {
 	r := &v.reserve
 	entry, err := root.Stat(reserveName)
@@ -195,23 +204,30 @@ func (v *Volume) reopen(root vfs.Dir, m *Measurement) error {
 	}
 	switch {
 	case whole && !r.refused.Load():
+		// Nothing needs restoring, and the reported free space can be trusted.
 		r.full.Store(nil)
 		return nil
 	case !whole && m.usage.Free-wanted < r.size-entry.Size:
+		// The missing part of the reserve does not fit. An earlier reason for being full stays.
 		err := v.fullf("has no free space for its reserve of %s", printable.Bytes(r.size))
 		r.full.CompareAndSwap(nil, &err)
 		return nil
 	case time.Now().Before(r.retryAt), time.Since(r.unfinished) < reserveWriteTime:
-		// The last attempt has failed recently, or another broker may still finish the file.
+		// The last attempt has failed recently, or another broker may still finish the file. The
+		// volume stays as it is. A zero r.unfinished is long ago, and so causes no wait.
 		return nil
 	case !whole:
 		err = writeFiller(root, reserveName, r.size)
 	}
+	// The reserve is whole now, but a quota may leave room for nothing more. So a volume that was
+	// full must first take a trial of one margin.
 	if err == nil && (r.refused.Load() || v.Full()) {
 		err = tryWriting(root, m.Margin)
 	}
 	switch {
 	case logdir.IsFull(err):
+		// The reserve or the trial was refused. Their space is released again until the next
+		// attempt.
 		v.markRefused(err)
 		r.trials++
 		r.retryAt = time.Now().Add(retry.Delay(time.Second, maxTrialBackoff, r.trials))
@@ -223,7 +239,7 @@ func (v *Volume) reopen(root vfs.Dir, m *Measurement) error {
 	r.unfinished = time.Time{}
 	r.refused.Store(false)
 	r.full.Store(nil)
-	_, err = v.Measure()
+	_, err = v.Measure() // m does not include a reserve that was just written
 	return err
 }
 

@@ -17,7 +17,8 @@ const (
 	// block each for a claim, a manifest, its copy of the log's tail and that copy's indexes. The rest
 	// allows for the partitions of a failed broker, which this one may have to take over too.
 	partitionMargin = 32 << 10
-	minInodeMargin  = 64
+	// minInodeMargin is the inode margin without partitions. Each adds the files of two segments.
+	minInodeMargin = 64
 	// However many partitions there are, they get at most a sixteenth of the volume's bytes and a
 	// quarter of its inodes as a margin.
 	byteMarginDivisor  = 16
@@ -26,7 +27,8 @@ const (
 	FilesOfSegment = 4
 	// filesOfPartition counts a directory, a claim, a manifest and the one that replaces it.
 	filesOfPartition = 4
-	// minTailLimit keeps a nearly full volume from making a checkpoint for every commit.
+	// minTailLimit is the least Space.TailLimit. It keeps a nearly full volume from making a
+	// checkpoint for every commit.
 	minTailLimit = 64 << 10
 )
 
@@ -122,9 +124,10 @@ func (v *Volume) Measure() (*Measurement, error) {
 	return m, nil
 }
 
-// MeasureDue reports whether this process has used an eighth of what was left above the floor.
-// Other brokers see the same free space, and within a second each could use all of it. A volume
-// that is far from full never gets here.
+// MeasureDue reports whether, since the last measurement, this process has used an eighth of what
+// was left above the floor. Other brokers see the same free space, and each could use all of it
+// before the next periodic measurement, a second later. On a volume that is far from full, that
+// measurement always comes first.
 func (v *Volume) MeasureDue() bool {
 	m := v.Space.last.Load()
 	bytes := v.Space.Written.Load() - m.written
@@ -135,20 +138,22 @@ func (v *Volume) MeasureDue() bool {
 	return v.Space.Limited() && (bytes > byteLimit || files > fileLimit)
 }
 
-// Left returns the bytes and inodes that will be free when all that was admitted is written.
+// Left returns the bytes and inodes that will be free when all that was admitted is written, and
+// the measurement that this estimate starts from.
 func (s *Space) Left() (bytes, inodes int64, m *Measurement) {
 	m = s.last.Load()
 	files := s.Files.Load() - m.made // each takes a block
 	return m.free - (s.Admitted.Load() - m.written) - files*logdir.FileBlock, m.inodes - files, m
 }
 
-// Charge counts bytes that are written at once.
+// Charge counts bytes as admitted and as written in one step. It is for writes whose end is not
+// reported separately.
 func (s *Space) Charge(bytes int64) {
 	s.Admitted.Add(bytes)
 	s.Written.Add(bytes)
 }
 
-// ChargeFiles counts files that are made at once.
+// ChargeFiles is Charge for files.
 func (s *Space) ChargeFiles(files int64) {
 	s.Files.Add(files)
 	s.Made.Add(files)
@@ -157,6 +162,9 @@ func (s *Space) ChargeFiles(files int64) {
 // Admit returns nil if an append of size bytes may be queued. Stopping here keeps the writes that
 // are under way from failing. An essential append may use half of the margin. tail is the number of
 // bytes after the partition's recovery point, which a takeover would have to copy.
+//
+// Admit only checks: the caller adds the bytes to Space.Admitted. It marks the volume as full if the
+// append would go below the floor. Its other refusals concern only this append.
 func (v *Volume) Admit(size, tail int64, essential bool) error {
 	if full := v.FullError(); full != nil && !essential {
 		return full
@@ -179,7 +187,9 @@ func (v *Volume) Admit(size, tail int64, essential bool) error {
 	if tooMuchQueued || tailTooLong {
 		return v.fullf("has little free space, and earlier writes must finish first")
 	}
-	if v.FS == nil && tail+size+copyOverhead > bytes { // no reserve would hold a takeover's copy
+	// The placeholder volume (see LimitTo) has no reserve to release for a takeover, so the copy of
+	// the tail must fit into the free space.
+	if v.FS == nil && tail+size+copyOverhead > bytes {
 		return v.fullf("has too little free space to recover an append of %s", printable.Bytes(size))
 	}
 	return nil
@@ -215,9 +225,9 @@ func (v *Volume) shortage(bytes, inodes int64, m *Measurement) error {
 	return nil
 }
 
-// Spare admits bytes for work that can be done later. Unlike Admit it leaves some space to appends,
-// and does not mark the volume as full. Essential work may go on after appends have stopped, down to
-// a quarter of the margin.
+// Spare reports whether the volume can spare size bytes for work that can be done later, and if so
+// counts them as used. Unlike Admit it leaves some space to appends, and does not mark the volume
+// as full. Essential work may go on after appends have stopped, down to a quarter of the margin.
 func (v *Volume) Spare(size int64, essential bool) bool {
 	bytes, _, m := v.Space.Left()
 	fits := v.Fits(size) || (essential && bytes-size >= m.Margin/4)
@@ -228,19 +238,22 @@ func (v *Volume) Spare(size int64, essential bool) bool {
 }
 
 // SpareAhead is Spare for the blocks or zeros that are allocated ahead of a segment's end. Each
-// request is limited to half of TailLimit, so that all partitions together leave space for records.
+// request is limited to half of TailLimit, which is one partition's share of the free space, so
+// that all partitions together leave space for records.
 func (v *Volume) SpareAhead(size int64) bool {
 	return size <= v.Space.TailLimit()/2 && v.Spare(size, false)
 }
 
-// Fits reports whether so many bytes would leave some space to appends.
+// Fits reports whether so many bytes would leave appends one margin above the floor. It counts
+// nothing as used.
 func (v *Volume) Fits(size int64) bool {
 	bytes, _, m := v.Space.Left()
 	return !v.Full() && bytes-size >= addBytes(m.floor, m.Margin)
 }
 
-// HasJournalSpace is false near the floor, early enough for a trim to free space before appends
-// stop.
+// HasJournalSpace reports whether commits may use a journal, which stores their bytes a second
+// time. It turns false near the floor, early enough that the removal of journal files frees space
+// before appends stop.
 func (v *Volume) HasJournalSpace() bool {
 	return v.Fits(v.Space.Journaled.Load() + v.Space.last.Load().Margin)
 }
