@@ -33,7 +33,10 @@ const lostAfter = time.Minute
 func (c *calls) newLane() *lane { return &lane{calls: c} }
 
 // run returns the call's error, errHung after the deadline, or the context's cause. In the last two
-// cases the call continues, and its result is dropped.
+// cases a call that has begun continues, and its result is dropped.
+//
+// The wait for the lane's previous call has a deadline of its own, so run can take twice as long as
+// deadline. If that wait times out, the new call is not made.
 func (l *lane) run(ctx context.Context, deadline time.Duration, call func() error) error {
 	if l.abandoned != nil && time.Since(l.began) < lostAfter {
 		select {
@@ -47,7 +50,8 @@ func (l *lane) run(ctx context.Context, deadline time.Duration, call func() erro
 	ctx, cancel := context.WithTimeoutCause(ctx, deadline, errHung)
 	defer cancel()
 	began := time.Now()
-	// Discard runs only after an error, and only once the call itself has returned.
+	// Discard runs after any error of Run, as soon as the call is not running. So after an ordinary
+	// failure the channel is closed at once, and only a call that hangs holds up the next one.
 	returned := make(chan struct{})
 	bounded := vfs.BoundedCall{Slots: l.calls.permits, Discard: func() { close(returned) }}
 	err := bounded.Run(ctx, call)
@@ -73,7 +77,8 @@ func runForValue[T any](ctx context.Context, l *lane, deadline time.Duration, ca
 	return value, nil
 }
 
-// drain waits until no call is in flight, and returns false on timeout. No call may begin after it.
+// drain waits until no call is in flight, and returns false on timeout. It takes all permits and
+// never gives them back, so it is only for a shutdown.
 func (c *calls) drain(timeout time.Duration) bool {
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()

@@ -9,7 +9,9 @@ import (
 )
 
 // cluster collects the balancer's input from the tables. It also applies the administrators'
-// choices of leaders, and forgets the moves that have finished.
+// choices of leaders, and forgets the moves that have finished. A row of a table is one partition:
+// Assigned is the broker that should lead it, and Leader is the one that does. A move has finished
+// when the two are equal.
 //
 // The first table has the slots, which are the coordinator's partitions. They are balanced apart
 // from the topics and without racks: each move of a slot interrupts its groups and transactions,
@@ -34,8 +36,8 @@ func (o *Office) cluster(all []table, now time.Time) balancer.Cluster {
 			part := balancer.Partition{
 				Eligible:  eligible[volume],
 				Leader:    &row.Leader,
-				CountsFor: countsFor(*row),
-				Former:    formerOwner(*row, now),
+				CountsFor: countsFor(*row),        // the broker that has shed it, or nil
+				Former:    formerOwner(*row, now), // the broker that has lost it recently, or nil
 			}
 			// An administrator's choice of a leader pins the partition, and replaces an earlier pin.
 			// A pin that keepsPinned refuses is not passed on, so the balancer may move the partition.
@@ -62,15 +64,24 @@ func (o *Office) cluster(all []table, now time.Time) balancer.Cluster {
 		c.Topics = append(c.Topics, owners[first:])
 		c.Partitions = append(c.Partitions, partitions[first:])
 	}
+	// These limit how many partitions this plan may move for drains, and for an even balance.
 	c.Drain, c.Even = o.loop.limits(now, leaving)
+	// The balancer sheds partitions only if it is given loads, so none is shed while a move is
+	// unfinished.
 	if o.loop.overloaded && len(o.loop.moving) == 0 {
 		o.addLoads(&c, all, now)
 	}
 	return c
 }
 
-// describeBrokers sorts the brokers into those that may get partitions, those that only keep theirs
-// (Away), and those that are drained (Leaving). A broker in none of the lists loses all at once.
+// describeBrokers sorts the brokers into the balancer's lists:
+//
+//   - Brokers may get partitions.
+//   - Away are alive, but have no working session. They keep their partitions, and get no new ones.
+//   - Leaving are drained.
+//
+// A broker in none of these lists loses all its partitions at once. Suspects are those with recent
+// write errors, which are left out of balancing.
 func (o *Office) describeBrokers() balancer.Cluster {
 	c := balancer.Cluster{Brokers: o.eligible(assignment.DefaultVolume), Racks: map[int32]string{}}
 	for id, b := range o.brokers {
@@ -86,6 +97,7 @@ func (o *Office) describeBrokers() balancer.Cluster {
 		case b.rank().failsWrites():
 			// Its partitions are offline, so all move at once.
 		case b.rank().isLongAbsence():
+			// It is a standby because it is unstable, or because its storage has had a fault.
 			// A drain normally keeps partitions in their rack. This broker will not be back soon, and
 			// its rack may share the cause, so the balancer is not told the rack.
 			delete(c.Racks, id)
@@ -116,8 +128,11 @@ func (o *Office) keepsPinned(id int32, volume string, eligible []int32, c balanc
 }
 
 // addLoads gives the balancer the loads of brokers and partitions, and marks the partitions that
-// may move off an overloaded broker. It must follow sampleLoads for the same assignment, because it
-// indexes the tables by the partitions that were sampled.
+// may move off an overloaded broker. A partition that was shed may not be shed again within
+// shedCooldown.
+//
+// It must follow sampleLoads for the same assignment, because it indexes the tables by the
+// partitions that were sampled.
 func (o *Office) addLoads(c *balancer.Cluster, all []table, now time.Time) {
 	c.Loads = map[int32]float64{}
 	shedding := map[int32]bool{}

@@ -46,6 +46,9 @@ type Led struct {
 }
 
 // Report is a broker's state. The broker sends it after each change, and otherwise each second.
+//
+// The controller calls a broker available if it is alive, and reports in a session that has not
+// timed out. Only such a broker gets new partitions.
 type Report struct {
 	Applied  assignment.Version // the assignment that it has applied
 	Reached  bool               // clients have reached it lately
@@ -62,11 +65,12 @@ type Report struct {
 	Volumes []string
 	// Standby is why the broker asks to lead nothing; empty if it does not.
 	Standby assignment.Standby
-	// Probes has an entry for each online volume. A broker without any is never found slow or failing.
+	// Probes describes the broker's writes to each online volume. A broker without any entry is
+	// never found slow or failing.
 	Probes []Probe
-	// Evidence is nil for a broker that does not measure its losses. While such a broker is
-	// available, the volumes of all brokers are compared by Probe.Latency, Probe.Failing and
-	// Probe.Streak.
+	// Evidence is the losses by which brokers are compared, or nil if the broker does not measure
+	// them. While such a broker is available, the volumes of all brokers are instead compared by
+	// Probe.Latency, Probe.Failing and Probe.Streak.
 	Evidence *Evidence
 	// Load is the latest measurement; a session sends it only when the pointer changes. While an
 	// available broker reports nil, no partition moves for load.
@@ -89,9 +93,11 @@ type Member interface {
 	// Version is older than all. An error ends the session for good: ErrReplaced, ErrRejoined,
 	// ErrEnded, or that of ctx.
 	Next(ctx context.Context, after assignment.Version) (*assignment.Assignment, error)
-	// Leave says that the session has ended. A second call does nothing. Reset means that the other
-	// end has reset or closed the connection, so that its process may be dead: the controller then
-	// dials the broker for up to a second, and fences it if it refuses. Otherwise the broker gets no
-	// new partitions, and counts as silent after the session timeout. It may join again.
+	// Leave says that the session has ended. A second call does nothing. The broker gets no new
+	// partitions until it joins again, and after the session timeout it is suspected to be dead.
+	//
+	// reset says that the broker's end has reset or closed the connection, so its process may have
+	// died. The controller then dials the broker for up to a second. If the connection is refused,
+	// it fences the broker without waiting for the timeout.
 	Leave(reset bool)
 }

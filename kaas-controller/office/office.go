@@ -14,7 +14,7 @@ var ErrCutOff = errors.New("the controller is cut off from other brokers")
 const (
 	sessionTimeout = 3 * time.Second        // without a report for this long, a broker may be dead
 	decideInterval = 250 * time.Millisecond // how often timeouts are checked
-	stallThreshold = time.Second            // a loop that slept for longer has missed heartbeats
+	stallThreshold = time.Second            // if Run pauses for longer, this process has stalled
 )
 
 // Office is the controller of one epoch. Make it with New.
@@ -37,9 +37,9 @@ const (
 type Office struct {
 	options Options
 	began   time.Time
-	wake    chan struct{} // has one element when Run has something to do
-	ended   chan struct{} // closed when Run has ended
-	checks  checks
+	wake    chan struct{}  // has one element when Run has something to do
+	ended   chan struct{}  // closed when Run has ended
+	checks  checks         // lets the callers of Confirm share a check of this controller's claim
 	work    sync.WaitGroup // the goroutines that Run has started
 	loop    loopState      // only Run uses it
 
@@ -89,6 +89,8 @@ func New(o Options) *Office {
 		close(office.ended) // refuses sessions; Run returns the error
 		return office
 	}
+	// Each broker starts in the state that the last controller has recorded, with a whole session
+	// timeout in which to join.
 	for _, row := range o.Ledger.Current().Brokers {
 		office.brokers[row.ID] = &broker{
 			Broker:        row,
@@ -107,7 +109,8 @@ func New(o Options) *Office {
 }
 
 // Run decides until ctx ends, and then returns nil. ErrCutOff means that the controller should
-// resign; other errors are those of Options.Check. All sessions have ended when it returns.
+// resign. Other errors come from Options.Check, and mean that it may have lost its claim on the
+// cluster directory. All sessions have ended when Run returns.
 func (o *Office) Run(ctx context.Context) error {
 	if o.options.Ledger == nil {
 		return errors.New("run controller: Options.Ledger is nil")
@@ -133,16 +136,19 @@ func (o *Office) Run(ctx context.Context) error {
 			return err
 		case <-tick.C:
 		case <-o.wake:
+			// The delay lets one plan cover many reports.
 			time.Sleep(o.loop.batchDelay())
 		}
 	}
 }
 
-// decide looks at the brokers, and at the partitions if anything has changed.
+// decide is one round of Run. It updates the states of the brokers. If an input has changed or a
+// plan is due, it then plans the leaders and writes the changes to the ledger.
 func (o *Office) decide(ctx context.Context, now time.Time) error {
 	o.loop.dirHeartbeats = indexDirHeartbeats(o.options.Signs(), now)
 	o.mu.Lock()
 	o.probePorts(ctx)
+	// Reports that this process has missed during its own stall must not count against the brokers.
 	if now.Sub(o.loop.looked) > stallThreshold {
 		o.restartTimeouts(now)
 	}
@@ -164,6 +170,7 @@ func (o *Office) decide(ctx context.Context, now time.Time) error {
 	}
 	o.changed = false
 	change := o.plan(present, now)
+	// Arrivals are the partitions that brokers report in a new home.
 	arrived := o.arrivals(present, now)
 	o.mu.Unlock() // the ledger notifies subscribers, which may call this Office
 
@@ -173,8 +180,9 @@ func (o *Office) decide(ctx context.Context, now time.Time) error {
 	if len(arrived) > 0 {
 		o.options.Arrived(arrived)
 	}
-	o.loop.answer()
-	o.loop.seen = present // so that concurrent changes trigger another plan
+	o.loop.answer() // wakes the administrators whose choices are now in the assignment
+	// Any later assignment differs from present, and so causes another plan.
+	o.loop.seen = present
 	return nil
 }
 
