@@ -11,16 +11,20 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// A partition's directory is lost if neither its home nor any other volume has it. Its takeovers
+// then keep failing, until a repair replaces the directory with an empty one.
+
 var (
 	// errNoDirectory means that a partition's home has no directory for it. It may have moved.
 	errNoDirectory = errors.New("the directory is missing")
-	// errLostDirectory wraps errNoDirectory once it is certain that the partition has not moved;
-	// see Manager.locate. Only then may a repair make an empty directory.
+	// errLostDirectory accompanies errNoDirectory once it is certain that the partition has not
+	// moved; see Manager.locate. Only then may a repair make an empty directory, because the leader
+	// of that one would sweep any older directory, which may have the only copy of the records.
 	errLostDirectory = errors.New("no volume has the partition")
 )
 
-// lostAttempts is how many takeovers in a row must fail before a lost directory is reported as
-// damage. Until then, the catalog or a cached lookup may be out of date.
+// lostAttempts is how many takeovers in a row must fail before the health report (health.go) shows
+// a lost directory as damage. Until then, the catalog or a cached lookup may be out of date.
 const lostAttempts = 5
 
 // lostFinding is what a repair reports for a lost directory. Offset -1 stands for whole files.
@@ -53,6 +57,7 @@ func (m *Manager) replaceLost(ctx context.Context, k assignment.Key, at place, h
 	if err != nil {
 		return nil, err
 	}
+	// The partition may have been reassigned, or have moved, since it was found to be lost.
 	if err := m.checkAssigned(k, at, home); err != nil {
 		return nil, fmt.Errorf("replace the lost directory: %w", err)
 	}

@@ -33,7 +33,7 @@ type TakeoverError struct {
 	Partition string
 	// Since is when the former leader released the partition, or else when the takeover was queued.
 	Since time.Time
-	// Throttled says that it is an idle partition of a failover, which follows the busy ones.
+	// Throttled says that the partition is idle, and that a failover takes the busy ones over first.
 	Throttled bool
 }
 
@@ -62,7 +62,9 @@ type Options struct {
 	TakeoverTimeout time.Duration
 	// Slots are the coordinator's partitions, which are kept open too; nil: there are none.
 	Slots *Slots
-	// CheckAssigned is called in each takeover, see storage.TakeOptions. May be nil.
+	// CheckAssigned is called in each takeover before the former leader is fenced, and its error
+	// stops the takeover; see storage.TakeOptions. With a Plan, the plan's check is used instead.
+	// May be nil.
 	CheckAssigned func() error
 	// Admit is called after CheckAssigned or the plan's check, and may refuse a takeover for now.
 	// May be nil.
@@ -140,7 +142,7 @@ type Manager struct {
 
 	mu           sync.Mutex
 	closed       bool
-	pacingEnds   time.Time // see LimitPacing; zero: never
+	pacingEnds   time.Time // when handovers stop waiting for turns, or zero; see LimitPacing
 	entries      map[assignment.Key]*entry
 	topics       map[uuid.UUID]*catalog.Topic
 	departing    map[uuid.UUID]chan struct{} // topics whose files are being closed; see depart
@@ -151,7 +153,7 @@ type Manager struct {
 	usable       map[string]*storage.Volume  // by name, as followVolumes last found them
 	recoveries   int64                       // volumes.Pool.Recoveries, as followVolumes last saw it
 	orphaned     map[uuid.UUID]struct{}      // topics that have left directories behind, see sweep
-	moved        chan struct{}               // wakes tellArrivals
+	moved        chan struct{}               // wakes tellArrivals, which calls Options.Arrived
 	orphansFound chan struct{}               // wakes sweep
 	leading      chan struct{}               // see LeadingChanged
 }
@@ -188,7 +190,8 @@ func New(o Options) *Manager {
 	return m
 }
 
-// Run takes the slots, and follows the catalog, the plan and the volumes until ctx ends.
+// Run takes the slots over, and follows the catalog, the plan and the volumes until ctx ends. The
+// partitions stay open until Shutdown or Close.
 func (m *Manager) Run(ctx context.Context) error {
 	var beside sync.WaitGroup
 	defer beside.Wait()
@@ -236,8 +239,9 @@ func (m *Manager) follow() {
 	}
 }
 
-// adoptLocked creates entries for new partitions, and gives the existing ones the topic's current
-// configuration.
+// adoptLocked records a topic, and steers each of its partitions. To steer is to make an entry
+// follow the catalog and the plan: steerLocked creates the entry and queues its takeover, updates
+// it, or drops it.
 func (m *Manager) adoptLocked(topic *catalog.Topic) {
 	m.topics[topic.ID] = topic
 	for index := range topic.Partitions {
@@ -262,8 +266,9 @@ func (m *Manager) Partition(topic *catalog.Topic, index int32) (*storage.Partiti
 	return m.serveLocked(e)
 }
 
-// Await is Partition, but waits while the partition is being taken over. It returns after the first
-// failure.
+// Await is Partition, but waits while the partition is being taken over. If that takeover fails, it
+// returns the failure, and does not wait for a retry. For a partition of another broker it waits
+// until that has a leader (Plan.AwaitLeader), and then returns ErrElsewhere.
 func (m *Manager) Await(ctx context.Context, topic *catalog.Topic, index int32) (*storage.Partition, error) {
 	for {
 		m.mu.Lock()
@@ -324,10 +329,10 @@ func (m *Manager) entryLocked(topic *catalog.Topic, index int32) (*entry, error)
 
 // serveLocked returns the partition that a request should use, or the reason why there is none. A
 // partition whose leadership has ended is still returned, because it serves reads and reports the
-// end itself. The exceptions are a partition on a refused volume, and one that a broker of a
-// cluster is reopening.
+// end itself. There are two exceptions. One on a refused volume is unavailable. One that a broker
+// of a cluster is reopening counts as being taken over, so that requests can wait for it.
 func (m *Manager) serveLocked(e *entry) (*storage.Partition, error) {
-	m.noteReadLocked(e)
+	m.noteReadLocked(e) // moves a queued takeover ahead of the idle ones
 	switch {
 	case m.options.Plan != nil && e.reopening():
 		return nil, m.takeoverErrorLocked(e)
@@ -341,22 +346,23 @@ func (m *Manager) serveLocked(e *entry) (*storage.Partition, error) {
 }
 
 // reopening reports whether this broker has closed the partition in order to take it over again, as
-// at the end of a move to another volume.
+// at the end of a move to another volume, and no takeover has failed since.
 func (e *entry) reopening() bool {
 	return e.attempts == 0 && errors.Is(e.failure, storage.ErrClosed)
 }
 
 // takeoverErrorLocked returns the TakeoverError for a request that has met a takeover.
 func (m *Manager) takeoverErrorLocked(e *entry) error {
-	// Requests are held for a limited time from e.since. While the former leader has not answered
-	// the request for a handover, that time starts again: clients come here as soon as that leader
-	// stops serving, which is before it answers.
+	// The caller lets a request wait for a limited time from TakeoverError.Since. While this broker
+	// is still asking the former leader for a handover, each request restarts that time. Clients
+	// come here as soon as that leader stops serving, which is before it answers.
 	if e.since.IsZero() || (e.taking != nil && e.taking.asking) {
 		e.since = time.Now()
 	}
 	return &TakeoverError{Partition: e.label, Since: e.since, Throttled: m.queueLocked(e).throttle.limit > 0 && e.idle()}
 }
 
+// configureLocked gives an entry its new place, and its partition the settings of that place.
 func configureLocked(e *entry, at place) {
 	e.place = at
 	if e.partition != nil {

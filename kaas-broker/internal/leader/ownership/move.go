@@ -17,6 +17,18 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// A move begins when the catalog names a target volume for a partition that this broker leads:
+//
+//   1. steerMoveLocked puts the partition in the line for that volume.
+//   2. A worker of the line (moveWaiting) takes it out, and begins an attempt.
+//   3. try runs the attempt. The engine copies the partition while it is served, leaves a pointer
+//      to the copy in the old directory, and ends the leadership.
+//   4. tried records the outcome. After a success it queues the takeover of the new home, and after
+//      a failure it starts a backoff.
+//
+// A leadership may copy only once; see attempt. So the attempt after a failed copy is only a
+// renewal, and the next leadership copies again.
+
 const (
 	// movesPerVolume is how many partitions move to one volume at a time: more would not be faster,
 	// and each that has begun takes disk space twice.
@@ -38,9 +50,10 @@ type move struct {
 	failure  error       // the last one
 }
 
-// attempt is one attempt to move a partition. A leadership makes at most one, because its epoch
-// names the new directory. If two attempts shared a name, a call of the first that hung could take
-// effect in the directory of the second.
+// attempt is one attempt to move a partition. At most one attempt of a leadership makes a copy,
+// because the epoch names the new directory. If two shared a name, a call of the first that hung
+// could take effect in the directory of the second. leadership.moved is set when that attempt
+// begins to copy, whether or not it succeeds.
 type attempt struct {
 	entry      *entry
 	place      topicPlace
@@ -53,7 +66,8 @@ type attempt struct {
 	copied, total atomic.Int64
 }
 
-// errRenewed means that the partition has been handed over, to move in the next leadership.
+// errRenewed is the result of an attempt that has only handed the partition over, so that the next
+// leadership can move it.
 var errRenewed = errors.New("the partition moves in its next leadership")
 
 // Move is a partition that this broker moves to another volume, or will.
@@ -162,7 +176,8 @@ func (m *Manager) moveWaiting(l *line) {
 		if _, offline := m.options.Volumes.Volume(a.to); err != nil && offline != nil {
 			err = offline // the real cause: followVolumes cancels moves to an offline volume
 		}
-		// This is read before tried, after which another worker may begin the next attempt.
+		// The flag is read before tried, after which another worker may begin the next attempt and
+		// set it.
 		mayHaveCopied := a.leadership.moved
 		m.tried(ctx, a, err)
 		a.cancel()
@@ -198,7 +213,8 @@ func (m *Manager) nextMoveLocked(l *line) (*attempt, context.Context) {
 	return nil, nil
 }
 
-// try moves a partition. The leadership may have ended afterwards, whatever the outcome.
+// try runs an attempt, without the mutex. After a success the leadership has ended. After an error
+// it may have ended too, and the partition may even have moved; see storage.Partition.Move.
 func (m *Manager) try(ctx context.Context, a *attempt) error {
 	volume, err := m.options.Volumes.Volume(a.to)
 	if err != nil {
@@ -210,7 +226,7 @@ func (m *Manager) try(ctx context.Context, a *attempt) error {
 		return fmt.Errorf("the partition has %s, and volume %s has %s free: %w", display.Bytes(size), a.to, display.Bytes(usage.Free), storage.ErrStorageFull)
 	}
 	if a.leadership.moved {
-		// This leadership has used its one attempt, so it ends, and the next one moves the partition.
+		// This leadership has used its one copy, so it ends, and the next one moves the partition.
 		// A failed handover abandons the partition, which ends the leadership too.
 		return errors.Join(errRenewed, a.partition.Handover(ctx))
 	}
@@ -288,6 +304,7 @@ func (m *Manager) backOffMoveLocked(e *entry, err error) {
 	timer = time.AfterFunc(delay, func() {
 		m.mu.Lock()
 		defer m.mu.Unlock()
+		// A timer that was stopped too late still runs, and must not end a newer backoff.
 		if e.move.retry == timer {
 			m.retryMoveLocked(e)
 		}

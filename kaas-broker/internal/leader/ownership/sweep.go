@@ -14,11 +14,16 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// A move leaves a directory behind: the old one if it succeeds, and the unfinished copy if it
+// fails. The partition's leader removes those that are dead; see recorded.isDead. Manager.sweep
+// does that in the background for the topics in Manager.orphaned. clearTarget and discardCopy do it
+// before and after an attempt to move.
+
 const (
 	// sweepEvery is the time between two searches of all topics. They find the directories of moves
 	// that a dying broker has left unfinished.
 	sweepEvery = 6 * time.Hour
-	// sweepRetry is when something is tried again that could not be removed.
+	// sweepRetry is the delay before a failed removal is tried again.
 	sweepRetry = time.Minute
 	// sweepReturned is the time from the return of a volume, or its first use, until a sweep. The
 	// takeovers go first.
@@ -27,8 +32,9 @@ const (
 	sweepTimeout = time.Minute
 )
 
-// recorded is a partition that this broker leads in the home that the catalog records. No broker is
-// redirected to another directory of it any more.
+// recorded is the home and the leader epoch of a partition that this broker leads, in the home that
+// the catalog records. Only then may its former directories go. Until the catalog has a new home, a
+// takeover opens the old directory, and follows a pointer there to the new one.
 type recorded struct {
 	home  assignment.Home
 	epoch storage.Epoch
@@ -76,9 +82,8 @@ func (m *Manager) sweep(ctx context.Context) {
 	}
 }
 
-// noteOrphansLocked schedules a sweep for the orphans of a moved partition, which are its former
-// directories. It does so once in each leadership, and only when the catalog has the new home.
-// Until then, other brokers need the pointer in the old directory.
+// noteOrphansLocked schedules a sweep for the orphans of a moved partition. It does so once in each
+// leadership, and only when the catalog has the new home; see recorded.
 func (m *Manager) noteOrphansLocked(e *entry) {
 	if e.led() && e.leadership.home.Copy > 0 && !e.leadership.swept && e.place.home() == e.leadership.home {
 		e.leadership.swept = true
@@ -87,6 +92,7 @@ func (m *Manager) noteOrphansLocked(e *entry) {
 	}
 }
 
+// noteOrphans lists a topic for the next round of sweep, without starting one.
 func (m *Manager) noteOrphans(topic uuid.UUID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -159,11 +165,12 @@ func (m *Manager) clearTarget(ctx context.Context, volume *storage.Volume, a *at
 	}
 }
 
-// discardCopy removes what a failed attempt has made. Its leadership goes on and does not move the
-// partition any more, so no broker is ever redirected there.
+// discardCopy removes what a failed attempt has made. The attempt's leadership must still be
+// running. That shows that the move has not taken effect, and a leadership makes only one attempt,
+// so no broker is ever redirected to the copy. During a shutdown the copy is left to a later sweep.
 func (m *Manager) discardCopy(a *attempt) {
 	m.mu.Lock()
-	closed := m.closed // a shutdown ends the attempts before it ends m.ctx
+	closed := m.closed // m.ctx would not show it: a shutdown ends the attempts first
 	m.mu.Unlock()
 	if closed {
 		return
