@@ -9,20 +9,28 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// A group is the consecutive appends of one commit. If the journal makes a group durable, the group
+// need not be written to its segment's file at once. It can wait in the segment's write buffer, in
+// this process's memory, where reads find it too. This file decides when a group may wait there,
+// and when the buffer must be written and synced.
+
 // A write buffer is synced after one to two times bufferAge. Until then the journal is the only
 // stored copy of its records.
 const bufferAge = 30 * time.Second
 
-// buffersOn reports whether journaled groups on the volume may wait in write buffers, which are in
-// this process's memory. On a file server, a killed process writes back each unsynced file before
-// its sockets close, and so delays the failover. Buffers leave it fewer such files. On a local disk
-// its exit waits for no write-back, so there are no buffers.
+// buffersOn reports whether the partitions of a volume use write buffers. On a file server, a
+// killed process writes back each unsynced file before its sockets close, and so delays the
+// failover. Buffers leave it fewer such files. On a local disk its exit waits for no write-back, so
+// there are no buffers.
 func (e *Engine) buffersOn(v *volume.Volume) bool { return e.buffers.Limit > 0 && !v.Local }
 
 // buffer copies a journaled group into its segment's write buffer. If it reports false, the caller
-// must write the group to the file. That is so for records that are acknowledged before the
-// journal's sync (writeThrough), and while a takeover could need a record of this epoch in the file
-// to notice a lost manifest (needsEvidence).
+// must write the group to the file. Apart from a lack of memory or space, there are two reasons:
+//
+//   - g.writeThrough: the records are acknowledged before the journal's sync, as with acks=1, so a
+//     kill of the process would lose them from a buffer.
+//   - c.needsEvidence: an older leader's manifest may still exist. If this leader's manifest were
+//     lost, a takeover could notice that only by a record of this epoch in a segment's file.
 func (c *committer) buffer(g *commitGroup, file vfs.File) bool {
 	p := c.p
 	if g.writeThrough || !p.engine.buffersOn(p.volume) || c.needsEvidence.Load() {
@@ -35,8 +43,9 @@ func (c *committer) buffer(g *commitGroup, file vfs.File) bool {
 	return g.segment.Buffer(budget, file, g.buffers, g.position, g.bytes)
 }
 
-// scheduleBufferSyncLocked starts the timer for the sync of the write buffer, unless it is running.
-// A hash of the label spreads the delays, because partitions often begin to buffer together.
+// scheduleBufferSyncLocked starts the timer for the sync of the write buffer, unless it is running
+// or commits have stopped. A hash of the partition's label spreads the delays, because partitions
+// often begin to buffer together, and would then all sync together.
 func (c *committer) scheduleBufferSyncLocked() {
 	if c.unsynced.bufferTimer != nil || !c.openLocked() {
 		return
@@ -51,20 +60,22 @@ func (c *committer) scheduleBufferSyncLocked() {
 }
 
 // bufferDueLocked reports whether the commit of g must sync the write buffer: its timer has
-// expired, it has outgrown one sync, or other partitions need its share of the memory.
+// expired, it has more bytes than one sync should send, or other partitions need its share of the
+// memory.
 func (c *committer) bufferDueLocked(g *commitGroup) bool {
 	size := g.segment.Buffered()
 	return c.unsynced.bufferExpired || size > c.largestSync() || c.p.engine.buffers.Crowded(size, g.bytes)
 }
 
-// close releases the unsynced segments after the last commit. An abandoned partition first writes
-// its buffers out: it may wait long for its next leader, and the journal would be the only copy
-// until then. A fenced or failed leader writes nothing more.
+// close lets the files of the unsynced segments be closed, after the last commit. After
+// Partition.Abandon it first writes their buffers out: the partition may wait long for its next
+// leader, and the journal would be the only copy until then. A fenced or failed leader writes
+// nothing more.
 func (c *committer) close() {
 	abandoned := errors.Is(c.p.Err(), ErrClosed)
 	for _, s := range c.unsynced.segments {
 		if abandoned {
-			_ = s.Flush() // the next leader replays the journal
+			_ = s.Flush() // after an error, the next leader finds the records in the journal
 		}
 		s.Unpin()
 	}

@@ -12,6 +12,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// This file has the calls that a commit makes on the segment files; committer describes the whole
+// commit. A group is the consecutive appends of one commit, and is published when readers may see
+// it. The commitKind says how it becomes durable: ownClaim and journalClaim sync the segment,
+// journaled leaves that to the journal, and withoutSync publishes it unsynced.
+//
+// writeGroup and syncWritten are the normal path, and committer.unsynced remembers what the first
+// has left for the second. storeWhenFull handles a full volume, and isUnsynced serves the handling
+// of failed reads.
+
 // writeGroup writes a group at the end of its segment, or into the segment's write buffer. It does
 // not sync. No other bytes were ever written to the group's position, because the position was
 // assigned under Partition.mu, and only the same group may follow a failed write.
@@ -23,6 +32,8 @@ func (c *committer) writeGroup(g *commitGroup, kind commitKind) error {
 	if err := c.leaveSegment(g.segment); err != nil {
 		return err
 	}
+	// A repeated write finds the file that its first attempt has made, but the name still needs a
+	// sync.
 	g.newFile = g.newFile || g.segment.Log.Missing()
 	file, err := g.segment.Log.Acquire()
 	if err != nil {
@@ -40,6 +51,8 @@ func (c *committer) writeGroup(g *commitGroup, kind commitKind) error {
 	g.segment.Preallocate(p.volume, file, g.position, g.bytes, config.SegmentBytes)
 	buffered := kind == journaled && c.buffer(g, file)
 	if !buffered {
+		// Earlier groups may still be in the write buffer. They go first, or the file would have a
+		// hole.
 		if err := g.segment.Flush(); err != nil {
 			return err
 		}
@@ -145,8 +158,12 @@ func (c *committer) syncWritten() error {
 }
 
 // storeWhenFull handles a commit that has failed with ENOSPC or EDQUOT. If mayWriteAgain allows it,
-// the write is repeated once, with the same bytes at the same position. A failed sync is never
-// repeated. The result is nil if the second attempt has stored the commit.
+// the write is repeated once, with the same bytes at the same position. An essential partition
+// (TakeOptions.Essential) first frees the volume's reserve. A failed sync is never repeated,
+// because the second one could report success for lost bytes.
+//
+// The result is nil if the second attempt has stored the commit. After an error the leadership
+// ends, unless Partition.suspend can keep it for reads.
 func (c *committer) storeWhenFull(failed *commit, err error) error {
 	p := c.p
 	g := failed.group
@@ -166,8 +183,8 @@ func (c *committer) storeWhenFull(failed *commit, err error) error {
 	return err
 }
 
-// syncPublished syncs the groups that were published before a refused write. Partition.suspend
-// requires that every published record is synced.
+// syncPublished syncs the groups that were published before a refused write, with a commit that has
+// no group. Partition.suspend keeps the leadership only if every published record is synced.
 func (c *committer) syncPublished() error {
 	flush := &commit{kind: ownClaim}
 	if err := c.store(flush); err != nil {
@@ -184,9 +201,13 @@ func (c *committer) syncPublished() error {
 	return nil
 }
 
-// mayWriteAgain reports whether the failed write of g may be repeated, which requires that the
-// error concerns g alone. On a file server that is certain only if all earlier writes are synced:
-// an NFS client reports the loss of an earlier write as the error of a later one, and only once.
+// mayWriteAgain reports whether the failed write of g may be repeated. g.refused tells a failed
+// open or write of g from other failures, such as that of a sync.
+//
+// The error must also concern g alone, or a successful repetition would hide lost records. On a
+// file server that is certain only if all earlier writes are synced: an NFS client reports the loss
+// of an earlier write as the error of a later one, and only once. A file system without a
+// description, such as one in memory, counts as local.
 func (c *committer) mayWriteAgain(g *commitGroup) bool {
 	if g == nil || !g.refused {
 		return false
@@ -198,8 +219,10 @@ func (c *committer) mayWriteAgain(g *commitGroup) bool {
 	return c.openLocked() && !earlierWritesAtRisk
 }
 
-// isUnsynced reports whether a read has failed in bytes that were published without a sync. If the
-// error has no position, it is enough that its file has such bytes.
+// isUnsynced reports whether a read has failed in bytes that were published without a sync of their
+// segment. If the error has no position, it is enough that its file has such bytes. A crash of the
+// file server can lose those, so Partition.failedRead ends the leadership instead of recording
+// damage.
 func (c *committer) isUnsynced(err error) bool {
 	file, position, found := locateReadError(err)
 	if !found {

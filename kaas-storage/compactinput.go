@@ -11,6 +11,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 )
 
+// This file is the reading side of a compaction; Partition.compact lists all steps. compactable
+// chooses the input segments. A compactionRun then calls prepare, which sets up the plan, and
+// survey, which finds the latest offset of each key. compactoutput.go writes the records that the
+// plan keeps.
+
 // compactionCandidate is the prefix of a log that may be compacted. A record is clean if an earlier
 // compaction has seen its key, and dirty otherwise.
 type compactionCandidate struct {
@@ -21,7 +26,9 @@ type compactionCandidate struct {
 }
 
 // compactable chooses the inputs of a compaction that would begin now: see findCompactable. A
-// tiered log has none.
+// tiered log has none, because compaction could drop a tombstone whose key still has a value in the
+// remote store. The choice reads files, so it takes a permit, and begins again if one of them is
+// removed meanwhile.
 func (p *Partition) compactable(now time.Time) (compactionCandidate, error) {
 	var c compactionCandidate
 	if !p.tier.mayCompact() {
@@ -48,7 +55,7 @@ func (p *Partition) compactable(now time.Time) (compactionCandidate, error) {
 // log would end in a gap, and a consumer that wants to reach the end would wait there.
 func (p *Partition) findCompactable(now time.Time) (compactionCandidate, error) {
 	synced, lastAppended := p.committer.progress()
-	cleaned := p.cleaned.Load()
+	cleaned := p.cleaned.Load() // the records below this offset are clean
 	c := compactionCandidate{firstDirty: max(cleaned, p.logStart.Load())}
 	settledEnd := min(synced, p.Offsets().LastStable)
 	segments := *p.segments.Load()
@@ -85,7 +92,8 @@ func (p *Partition) findCompactable(now time.Time) (compactionCandidate, error) 
 }
 
 // overdue reports whether a dirty input is older than lag, which is Config.MaxCompactionLag
-// (KIP-354). The age of an input is that of the largest timestamp in its first batch.
+// (KIP-354). The age of an input is that of the largest timestamp in its first batch. An input
+// without such a timestamp is never overdue.
 func (c compactionCandidate) overdue(lag time.Duration, now time.Time) (bool, error) {
 	if lag <= 0 {
 		return false, nil
@@ -112,8 +120,10 @@ func (r *compactionRun) prepare() error {
 	p := r.p
 	first := r.inputs[0].Base
 	end := r.inputs[len(r.inputs)-1].End.Load()
-	// A fetch may still be reading files that an earlier compaction has replaced. It can then ask
-	// about aborted records that the inputs no longer have, so every entry must stay.
+	// An entry is normally dropped once the inputs have no record of its transaction. But a fetch
+	// may still be reading files that an earlier compaction has replaced, and find such records
+	// there. Without the entry they would look committed, so every entry stays while such files
+	// linger.
 	oldFilesInUse := p.lingering.Load() != 0
 	overlapping, err := segment.AbortedIn(*p.segments.Load(), first, end)
 	if err != nil {
@@ -169,8 +179,9 @@ func (r *compactionRun) survey(ctx context.Context) error {
 }
 
 // batches calls visit for each batch of an input, and then closes the input's file. A malformed
-// batch or an unexpected offset is a *CorruptionError. Only a compacted input may have gaps: in an
-// output, records that were lost would look like records that compaction has removed.
+// batch or an unexpected offset is a *CorruptionError. Only an input that was compacted before may
+// have gaps. In any other, a gap means lost records, and the output would hide that loss: they
+// would look like records that compaction has removed.
 func (r *compactionRun) batches(ctx context.Context, s *segment.Segment, visit func(b batch.Batch) error) error {
 	defer s.Log.CloseUnused()
 	file, err := s.Log.Acquire()

@@ -9,13 +9,19 @@ import (
 )
 
 // lazyChecks is the number of claim checks after which a lazy takeover writes its manifest without
-// waiting for an append. Until then the partition cannot share the journal's checks, so a waiting
-// consumer costs it a check of its own each second.
+// waiting for an append. Only that manifest binds the partition to the journal, whose partitions
+// share one claim check. Until then, a waiting consumer costs the partition a check of its own each
+// second.
 const lazyChecks = 3
 
-// completion writes the manifest that a lazy takeover (TakeOptions.Lazy) has postponed. Every
-// commit and every user of checkpointer.maintenance waits for that write. The exception is the link
-// of a snapshot, which changes nothing in the partition.
+// completion finishes a lazy takeover (TakeOptions.Lazy), which serves reads before it has written
+// its manifest. That is safe as long as the partition changes nothing, because the previous
+// leader's manifest still describes the log.
+//
+// So every commit calls await first, and so does everything that takes checkpointer.maintenance,
+// the lock for changes of the manifest. The exception is the link of a snapshot, which changes
+// nothing in the partition. In an idle partition, noteCheck or the removal of the takeover's
+// garbage calls await.
 type completion struct {
 	p       *Partition
 	pending atomic.Pointer[pendingManifest] // nil once the manifest is written and the claim checked
@@ -28,6 +34,7 @@ type pendingManifest struct {
 	checks   atomic.Int32  // see lazyChecks
 }
 
+// postpone records the manifest that the takeover has not written.
 func (c *completion) postpone(m *manifest.Manifest, bound *ownJournal) {
 	c.pending.Store(&pendingManifest{manifest: m, bound: bound, writing: make(chan struct{}, 1)})
 }
@@ -35,7 +42,11 @@ func (c *completion) postpone(m *manifest.Manifest, bound *ownJournal) {
 func (c *completion) isPending() bool { return c.pending.Load() != nil }
 
 // await writes the takeover's manifest, unless that is done. An error other than that of ctx has
-// ended the leadership. Manifest.Write explains why the write is safe.
+// ended the leadership.
+//
+// The write is harmless even if this leader has been fenced meanwhile. It creates only the manifest
+// of this epoch, and a successor's manifest has a higher one. The claim check that follows then
+// fails.
 func (c *completion) await(ctx context.Context) error {
 	pending := c.pending.Load()
 	p := c.p
@@ -43,7 +54,7 @@ func (c *completion) await(ctx context.Context) error {
 		return nil
 	}
 	return p.runExclusive(ctx, pending.writing, func() error {
-		if !c.isPending() {
+		if !c.isPending() { // another caller has written it during the wait for the lock
 			return nil
 		}
 		if err := p.volume.RetryWhenFull(func() error { return p.checkpointer.withDeadline(c.write) }); err != nil {
@@ -56,6 +67,8 @@ func (c *completion) await(ctx context.Context) error {
 	})
 }
 
+// write stores the pending manifest, and then checks the claim. Each of the two steps restarts the
+// deadline of watch.
 func (c *completion) write(watch *logdir.Watchdog) error {
 	watch.Begin()
 	size, err := c.pending.Load().manifest.Write(c.p.dir)
@@ -70,7 +83,8 @@ func (c *completion) write(watch *logdir.Watchdog) error {
 }
 
 // noteCheck counts a claim check that was made without a commit, and starts the write of the
-// manifest at lazyChecks. It counts only if the manifest names a journal.
+// manifest at lazyChecks. If the manifest names no journal, writing it would save no check, so
+// nothing is counted.
 func (c *completion) noteCheck() {
 	if pending := c.pending.Load(); pending != nil && pending.bound != nil && pending.checks.Add(1) == lazyChecks {
 		_ = c.p.spawn(func() { _ = c.await(c.p.engine.ctx) }) // the leadership's end reports an error

@@ -15,9 +15,9 @@ import (
 // If the partition has a leader, the view may be inconsistent: files may be missing, and the last
 // batch may be incomplete. To read records, use OpenReader.
 type Inspection struct {
-	Claims       []string        `json:"claims"`
+	Claims       []string        `json:"claims"`            // the names of the claims
 	MovedTo      string          `json:"movedTo,omitempty"` // the volume that it has moved to
-	Manifest     string          `json:"manifest"`          // the current one
+	Manifest     string          `json:"manifest"`          // the name of the current one
 	Journal      string          `json:"journal,omitempty"` // in the manifest; see BoundJournal
 	Epoch        Epoch           `json:"epoch"`
 	LogStart     int64           `json:"logStart"`
@@ -35,7 +35,7 @@ type Inspection struct {
 // RecoveryPoint is where a takeover begins to scan.
 type RecoveryPoint struct {
 	Offset  int64  `json:"offset"`
-	Segment string `json:"segment"` // empty if the newest epoch has no batch before it
+	Segment string `json:"segment"` // its file; empty if the newest epoch has no batch below Offset
 	Bytes   int64  `json:"bytes"`   // position in the segment
 }
 
@@ -45,7 +45,9 @@ type LeaderEpoch struct {
 	First int64 `json:"first"`
 }
 
-// SegmentInfo is one file of the log.
+// SegmentInfo is one file of the log. The newest epoch is open: its leader may still append, so the
+// manifest does not say where its files end. A file of an older epoch can be longer than Valid,
+// because of a tail that a takeover has copied, or the late writes of a fenced leader.
 type SegmentInfo struct {
 	Name  string `json:"name"`
 	Base  int64  `json:"base"`
@@ -55,7 +57,9 @@ type SegmentInfo struct {
 	Bytes int64  `json:"bytes"` // of the file
 }
 
-// Inspect reads the names and the manifest. dir must stay open while the Inspection is used.
+// Inspect lists a partition's directory, reads its current manifest, and measures its segments. dir
+// must stay open while the Inspection is used. With an error it also returns what it has learned so
+// far, such as the claims, unless the first listing has failed.
 //
 // Errors: ErrNoManifest, ErrFutureVersion, *CorruptionError, *StorageError.
 func Inspect(dir vfs.Dir) (*Inspection, error) {
@@ -77,7 +81,8 @@ func Inspect(dir vfs.Dir) (*Inspection, error) {
 		return i, err
 	}
 	i.describe()
-	// A leader may have rolled and written that manifest since the first listing.
+	// Since the first listing, a leader may have begun a segment and rewritten the manifest to
+	// count it. Without a second listing, that segment would seem to be missing.
 	if i.log.Names, err = logdir.List(dir); err != nil {
 		return i, err
 	}
@@ -93,6 +98,7 @@ func Inspect(dir vfs.Dir) (*Inspection, error) {
 	return i, nil
 }
 
+// describe fills in the fields that come from the manifest alone.
 func (i *Inspection) describe() {
 	m := i.log.Manifest
 	i.Manifest = logdir.ManifestName(m.Epoch)
@@ -144,10 +150,10 @@ func (i *Inspection) Batches(index int) iter.Seq2[PlacedBatch, error] {
 	}
 }
 
-// Verify reads the whole log and compares checksums, offsets, the manifest's chain, leader epochs
-// and indexes. It changes nothing. report is called for each finding; the error is a *StorageError
-// when the reading failed. As in a takeover, the tail after the recovery point may end in a torn
-// write. See also UseJournals.
+// Verify reads the whole log. It checks the checksums and offsets of the batches, and compares the
+// batches with the manifest and the indexes. It changes nothing. report is called for each finding;
+// the error is a *StorageError when the reading failed. As in a takeover, the tail may end in a
+// torn write, which is a finding but no damage. See also UseJournals.
 func (i *Inspection) Verify(report func(Finding)) error { return i.log.Verify(report) }
 
 // VerifySegment is Verify for the segment with this index in Segments, and its indexes. It does not
@@ -156,7 +162,8 @@ func (i *Inspection) VerifySegment(index int, report func(Finding)) error {
 	return i.log.VerifySegment(index, report)
 }
 
-// UseJournals makes Verify read the partition's journal too, without a fence. parent is the
+// UseJournals makes Verify read the journal of a bound partition too, which may have the only copy
+// of its last records. The journal is not fenced, so its writer is not disturbed. parent is the
 // JournalDir of the partition's volume, and must stay open.
 func (i *Inspection) UseJournals(parent vfs.Dir) { i.log.Journals = parent }
 

@@ -16,16 +16,18 @@ import (
 // Snapshot stores the log as it is now in the new directory dir, a path in the log's file system.
 // It has every record whose Append returned before the call. Appends and reads go on meanwhile.
 //
-// The snapshot consists of hard links to the log's closed files, so it copies at most 1 MiB of
-// records, and it keeps their space in use until it is removed. Any program can back it up, and
-// OpenLog opens it as an independent log. Do not change its files by other means.
+// The snapshot consists of hard links to the log's closed files, and keeps their space in use until
+// it is removed. A link to the last segment would grow with later appends. So that segment is
+// copied if it is small, at most 1 MiB, and is otherwise closed first. Any program can back the
+// snapshot up, and OpenLog opens it as an independent log. Do not change its files by other means.
 //
 // The directory appears complete or not at all. A crash may leave ".NAME.RANDOM.tmp" beside it,
-// which can be removed. After ErrStalled, the snapshot may still appear.
+// which can be removed. ErrStalled means that ctx has ended while a file call hangs. That call goes
+// on, so the snapshot may still appear.
 //
-// Errors: fs.ErrExist, vfs.ErrName, ErrStorageFull, *StorageError (also where the file system has no
-// hard links), errors.ErrUnsupported for a log that uses a remote store, that of ctx, or the reason
-// why the log has ended.
+// Errors: fs.ErrExist, vfs.ErrName, ErrStorageFull, *StorageError (also where the file system has
+// no hard links), errors.ErrUnsupported for a log that uses a remote store, that of ctx, or the
+// reason why the log has ended.
 func (l *Log) Snapshot(ctx context.Context, dir string) error {
 	if err := unlessHung(ctx, func() error { return l.snapshot(ctx, dir) }); err != nil {
 		return fmt.Errorf("snapshot %s: %w", dir, err)
@@ -75,8 +77,10 @@ func (l *Log) snapshot(ctx context.Context, dir string) error {
 // directory.
 func (l *Log) linkInto(ctx context.Context, parent vfs.Dir, name string) error {
 	p := l.partition
-	// A hold exists to stop several partitions at one instant. With only one, it can end at once,
-	// and needs no time limit.
+	// The engine makes a snapshot in steps: Hold stops the appends of several partitions at one
+	// instant, Release lets them go on, Link stores a partition as it was at that instant, and Drop
+	// ends the snapshot. With only one partition, the hold can end at once, and needs no time
+	// limit.
 	s := p.engine.Hold([]*Partition{p}, SnapshotOptions{MaxHold: math.MaxInt64, Dir: func(*Partition) (vfs.Dir, error) {
 		if err := parent.Mkdir(name); err != nil {
 			return nil, logdir.AsFull(err)
@@ -88,6 +92,7 @@ func (l *Log) linkInto(ctx context.Context, parent vfs.Dir, name string) error {
 		_, err = s.Link(ctx, p)
 	}
 	s.Drop()
+	// Neither Link, after the end of ctx, nor Drop waits for a link that is under way.
 	if part := s.parts[p]; part.begun.Load() {
 		<-part.done
 	}

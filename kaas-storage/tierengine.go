@@ -20,6 +20,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 )
 
+// Tiered storage uploads closed segments to a remote store, and reads them from there once the
+// local files are gone. This file has what all partitions of an engine share for that: the options,
+// the caches and limits (remoteTier), and a wrapper that gives each request to the store a timeout
+// and metrics (watchedStore). The work of one partition begins in tier.go.
+
 // RemoteOptions configure tiered storage for an engine. A partition uses it with
 // TakeOptions.RemotePrefix and Config.Remote.
 type RemoteOptions struct {
@@ -31,8 +36,9 @@ type RemoteOptions struct {
 	// objects. It must not block. nil means always.
 	Owner func() bool
 	// Verify checks that Store still leads to the right bucket or directory. The engine calls it
-	// after each upload, and between a listing and the deletions that rely on it. It must not return
-	// the result of an earlier check. nil means that Store is always right.
+	// after each upload, and between a listing and the deletions that rely on it. Otherwise it
+	// could give up local records whose copy went elsewhere, or delete another store's objects. It
+	// must not return the result of an earlier check. nil means that Store is always right.
 	Verify func(ctx context.Context) error
 	// CacheBytes bounds the memory of remote reads. Zero means 128 MiB.
 	CacheBytes int64
@@ -60,8 +66,9 @@ const (
 	copierShares = 1 << 30
 	// metadataLoads bounds the listings and indexes that are in flight, and so their memory.
 	metadataLoads = 64
-	// copyBurst is the time for which an unused upload rate is saved. Throttled partitions try again
-	// once a second.
+	// copyBurst bounds the credit that builds up while nothing is uploaded, as a time at the full
+	// rate. It must exceed the second after which a throttled partition tries again, or some of the
+	// rate would go unused.
 	copyBurst = 2 * time.Second
 )
 
@@ -76,13 +83,15 @@ const (
 type remoteTier struct {
 	options RemoteOptions
 	store   *watchedStore // nil without a store
-	// Indexes and listings have a cache of their own, so that waiting blocks do not evict them.
-	blocks, metadata         *rangecache.Cache
+	// blocks caches records. Indexes and listings have a cache of their own, metadata, so that
+	// records do not evict them.
+	blocks, metadata *rangecache.Cache
+	// See copierShares and metadataLoads.
 	copiers, metadataPermits *semaphore.Weighted
 	// hashing has a token for each upload that computes checksums. Uploads get half of the cores for
 	// that, or the broker's requests would queue behind all copiers. No token is held during I/O.
 	hashing chan struct{}
-	pinned  atomic.Int64 // the sum of Section.Pinned over the sections that are not released
+	pinned  atomic.Int64 // bytes of blocks that readers still use, and that cannot be evicted
 
 	mu     sync.Mutex
 	share  int64       // one copier's part of copierShares
@@ -127,7 +136,8 @@ func (e *Engine) RemoteStore() remote.Store {
 	return remote.WithRetries(e.remote.store)
 }
 
-// RemoteError returns the error of a kind of store request whose last attempt has failed, or nil.
+// RemoteError returns nil unless the latest put, get, list or delete has failed. Each of the four
+// is remembered separately, so that a successful read does not hide failing uploads.
 func (e *Engine) RemoteError() error {
 	if e.remote.store == nil {
 		return nil
@@ -153,8 +163,10 @@ func (r *remoteTier) enterCopier(ctx context.Context) (leave func(), err error) 
 	}, nil
 }
 
-// admitUpload reports whether an upload may begin, and counts it. As in Kafka, the limit delays
-// whole segments: a store closes a connection that is too slow.
+// admitUpload reports whether an upload of size bytes may begin. If so, it charges the whole size
+// at once, and later uploads are refused until that debt is paid. As in Kafka, the limit thus
+// delays whole segments and never slows one down, because a store closes a connection that is too
+// slow.
 func (r *remoteTier) admitUpload(size int64) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -249,7 +261,9 @@ func (s *watchedStore) Delete(ctx context.Context, key string) error {
 	return r.end(s.store.Delete(r.ctx, key))
 }
 
-// storeRequest is one request, and the body that it sends or receives.
+// storeRequest is one request, and the body that it sends or receives. Each Read of the body
+// restarts the timeout. A get ends when its caller closes the body, and any other request when the
+// store returns.
 type storeRequest struct {
 	store     *watchedStore
 	operation storeOperation
@@ -286,6 +300,8 @@ func (r *storeRequest) Close() error {
 	return cmp.Or(r.end(r.readErr), err)
 }
 
+// explain replaces the error of a request that its timer has canceled, which would otherwise look
+// like a cancellation by the caller.
 func (r *storeRequest) explain(err error) error {
 	if err != nil && errors.Is(context.Cause(r.ctx), errStoreTimeout) {
 		return fmt.Errorf("%s %s: %w (%v)", r.operation.name, r.key, errStoreTimeout, r.operation.timeout)

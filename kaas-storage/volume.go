@@ -9,6 +9,16 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// Volume is the public face of package internal/volume. Its methods have four subjects:
+//
+//   - Identity. The identity file, or stamp, names the cluster and the volume, and says whether
+//     journals are allowed. It tells the volume from an empty mount point or another cluster's
+//     volume.
+//   - Space. A volume is full when it refuses appends. Its reserve is a file that only occupies
+//     space, and is released so that claims and manifests can still be written then.
+//   - Time. The file system's clock is one that all brokers share.
+//   - Safety. The volume must fence, and a lost mount must not look like missing files.
+
 // DefaultReserve is the size of the reserve file in bytes: enough for the claims and manifests
 // of many takeovers.
 const DefaultReserve = volume.DefaultReserve
@@ -18,7 +28,7 @@ type VolumeOptions struct {
 	ClusterID string // must match the identity file; written to a new volume
 	ID        string // likewise
 	Reserve   int64  // bytes set aside for when the volume is full; 0 means none
-	Slots     int    // limit of concurrent blocking file calls; 0 means 64
+	Slots     int    // permits: the limit of concurrent blocking file calls; 0 means 64
 	Relieve   bool   // delete closed segments early when space is low; for volumes in memory
 	// Known requires an existing identity file. Without one the volume is probably not mounted, and
 	// OpenVolume fails with ErrUnstamped.
@@ -43,14 +53,14 @@ func (o VolumeOptions) core() volume.Options {
 // bound on concurrent calls to it. It is safe for concurrent use.
 type Volume struct {
 	core   *volume.Volume
-	upkeep *volumeUpkeep
+	upkeep *volumeUpkeep // the state of the engine's background work on the volume
 }
 
 // state returns the volume's core. For the zero Volume, which programs use as a placeholder, it
 // returns an empty one.
 func (v *Volume) state() *volume.Volume {
 	if v.core == nil {
-		return &volume.Volume{Bandwidth: bandwidth.NewAccount(true)}
+		return &volume.Volume{Bandwidth: bandwidth.NewAccount(true)} // as for a local disk
 	}
 	return v.core
 }
@@ -118,10 +128,11 @@ func (v *Volume) Later(now time.Time) time.Time { return v.state().Later(now) }
 // in case this machine's clock is ahead.
 func (v *Volume) Earlier(now time.Time) time.Time { return v.state().Earlier(now) }
 
-// AllowJournals writes the volume's identity file in version 2, which releases without the journal
-// refuse, or in version 1. Such a release would remove a partition's claim without fencing its
-// journal. So withdraw the permission only when no manifest on the volume names a journal; see
-// BoundJournal.
+// AllowJournals allows or forbids journals on the volume. To allow them, it writes the identity
+// file in version 2, which releases without the journal refuse to open. Such a release would remove
+// a partition's claim without fencing its journal, and would miss the records that only the journal
+// has. So return to version 1, with allow false, only when no manifest on the volume names a
+// journal; see BoundJournal.
 func (v *Volume) AllowJournals(allow bool) error { return v.state().AllowJournals(allow) }
 
 // JournalsAllowed reads the volume's identity file. An engine creates a journal only if the result
@@ -129,8 +140,9 @@ func (v *Volume) AllowJournals(allow bool) error { return v.state().AllowJournal
 func (v *Volume) JournalsAllowed() (bool, error) { return v.state().JournalsAllowed() }
 
 // FencingError returns the last proof that the volume does not fence, an error that matches
-// ErrNotFencing, or nil. It makes no file call. Unless VolumeOptions.AllowUnsafe is set, each
-// takeover after a failure runs CheckFencing first, and one that passes clears the error.
+// ErrNotFencing, or nil. It makes no file call. While there is such an error, and unless
+// VolumeOptions.AllowUnsafe is set, each takeover runs CheckFencing first. A test that passes
+// clears the error.
 func (v *Volume) FencingError() error { return v.state().FencingError() }
 
 // CheckMounted returns nil while the volume can be reached, vfs.ErrMountLost if its mount is dead,

@@ -6,6 +6,10 @@ import (
 	"time"
 )
 
+// An Account has three limits: a window for commits, a window for copies, and the gate for reads
+// and background work. This file has what they share. Each embeds a queue, which counts the bytes
+// in flight, and is that queue's policy, which keeps the waiting transfers and decides which begin.
+
 // maxPause bounds every pause, also if its caller hangs or never calls again.
 const maxPause = 1500 * time.Millisecond
 
@@ -14,7 +18,8 @@ type pausable interface {
 	addPauses(count int)
 }
 
-// pause stops classes of work until resume is called, or for maxPause. resume may be called again.
+// pause stops classes of work until resume is called, or for maxPause. Further calls of resume do
+// nothing.
 func pause(classes ...pausable) (resume func()) {
 	for _, class := range classes {
 		class.addPauses(1)
@@ -89,7 +94,8 @@ func (q *queue) beginLocked(t *transfer) {
 	}
 }
 
-// endLocked does nothing for a transfer that has not begun, or has stopped counting after a hang.
+// endLocked stops counting t. It does nothing for a transfer that has not begun, or has stopped
+// counting after a hang. The caller then calls admitLocked.
 func (q *queue) endLocked(t *transfer) {
 	index := slices.Index(q.counted, t)
 	if index < 0 {
@@ -105,6 +111,7 @@ func (q *queue) endLocked(t *transfer) {
 	}
 }
 
+// watchOldestLocked restarts the hang timeout, for a transfer that has just become the oldest.
 func (q *queue) watchOldestLocked() {
 	q.oldestSince = time.Now()
 	if q.hangTimer == nil {
@@ -114,6 +121,8 @@ func (q *queue) watchOldestLocked() {
 	q.hangTimer.Reset(q.hangTimeout)
 }
 
+// checkForHang runs when hangTimer fires. If the oldest transfer has exceeded the timeout, all
+// transfers in flight stop counting, so that the waiting ones can begin.
 func (q *queue) checkForHang() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -131,11 +140,12 @@ func (q *queue) checkForHang() {
 	q.policy.admitLocked()
 }
 
-// barrier is a class of work that waits only for pauses.
+// barrier is a class of work that waits only for pauses, and has no limit of bytes. Background work
+// passes one before it enters the gate, so that a failover can pause it without pausing the reads.
 type barrier struct {
 	mu      sync.Mutex
 	pauses  int
-	resumed chan struct{} // nil without a pause
+	resumed chan struct{} // closed when the last pause ends; nil without a pause
 }
 
 func (b *barrier) addPauses(count int) {

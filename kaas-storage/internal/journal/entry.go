@@ -48,17 +48,19 @@ var (
 	castagnoli = crc32.MakeTable(crc32.Castagnoli)
 )
 
-// Entry is one commit group of one partition.
+// Entry is consecutive batches of one partition, from one call of Writer.Append.
 type Entry struct {
 	Partition string // path of the partition's directory, relative to the parent of Dir
 	Epoch     int32  // of the leader that appended the batches
 	End       int64  // offset after the last record
 	Batches   []byte
 	// CommitOffset is how many bytes of the same commit precede the entry. Writer.Append sets it.
+	// It lets a reader tell a torn write from damage: a crash tears only the last commit, so
+	// invalid bytes are damage if an intact entry after them belongs to a commit that began later.
 	CommitOffset uint32
 }
 
-// appendEntry encodes e, with batches in place of e.Batches.
+// appendEntry encodes e, with batches in place of e.Batches, which only parseEntry fills in.
 func appendEntry(out []byte, e Entry, batches [][]byte) []byte {
 	start := len(out)
 	out = append(out, make([]byte, headerSize)...)
@@ -77,9 +79,13 @@ func appendEntry(out []byte, e Entry, batches [][]byte) []byte {
 	return out
 }
 
-// parseEntry decodes the entry at the start of data, which e.Batches points into. With errTruncated,
-// size is the number of bytes that the next attempt needs. With a wrong checksum, it is the length that
-// the entry claims.
+// parseEntry decodes the entry at the start of data, which e.Batches points into. The meaning of
+// size depends on the error:
+//
+//   - Without an error, it is the length of the entry, including its header.
+//   - With errTruncated, it is the number of bytes that the next attempt needs.
+//   - With errInvalid for a wrong checksum, it is the length that the entry claims.
+//   - Otherwise it is 0.
 func parseEntry(data []byte) (e Entry, size int, err error) {
 	if len(data) < headerSize {
 		return Entry{}, headerSize, errTruncated
@@ -101,6 +107,7 @@ func parseEntry(data []byte) (e Entry, size int, err error) {
 	return e, size, nil
 }
 
+// parseBody decodes a body that is not empty, and whose checksum is right.
 func parseBody(body []byte) (Entry, error) {
 	switch {
 	case body[0] > entryVersion:

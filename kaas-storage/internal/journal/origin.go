@@ -20,13 +20,15 @@ const (
 
 var originPattern = regexp.MustCompile(`^origin\.[A-Z2-7]{8}$`)
 
-// Origin returns the name of the origin file that Dir had when the named journal was created.
+// Origin returns the name of the origin file that Dir had when the named journal was created. A
+// journal's name is its owner, a dot, the origin's id, and more random characters.
 func Origin(name string) string {
 	_, random, _ := strings.Cut(name, ".")
 	return originPrefix + random[:min(originLength, len(random))]
 }
 
-// ensureOrigin returns the id of a durable origin file of parent.
+// ensureOrigin returns the id of a durable origin file of parent, which is Dir. It creates one if
+// there is none.
 //
 // Two processes may each create one at the same time. Both files stay, and either will do.
 func ensureOrigin(parent vfs.Dir) (id string, err error) {
@@ -46,7 +48,9 @@ func ensureOrigin(parent vfs.Dir) (id string, err error) {
 	if err := parent.Sync(); err != nil {
 		return "", err
 	}
-	// A server crash before the sync can have undone another creator's file.
+	// The file may be one that another process has created and not yet synced. A server crash
+	// before the sync above can have undone it, and the journal would later look lost. Only a
+	// listing after the sync proves that the file is durable.
 	id, err = findOrigin(parent, id)
 	if err == nil && id == "" {
 		err = errors.Join(errors.New("the origin file of the journals has vanished"), fs.ErrNotExist)
@@ -68,7 +72,7 @@ func findOrigin(parent vfs.Dir, prefix string) (string, error) {
 // Lost reports whether both the journal and its origin file are missing. A sweep leaves the origin
 // file, so the journal has then disappeared in some other way.
 func (f *Fenced) Lost() (bool, error) {
-	if f.dir != nil {
+	if f.dir != nil { // the journal's directory existed when f was opened
 		return false, nil
 	}
 	id, err := findOrigin(f.parent, strings.TrimPrefix(Origin(f.name), originPrefix))

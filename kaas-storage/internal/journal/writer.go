@@ -86,7 +86,7 @@ type Writer struct {
 	wake    chan struct{}  // there is work for Run
 	helpers sync.WaitGroup // checks and trimming
 
-	capacity *semaphore.Weighted // the bytes of maxPending that the pending commit has left
+	capacity *semaphore.Weighted // bounds the pending commit to maxPending; Append waits for it
 	large    chan struct{}       // signals that the pending commit is large; sent to under mu
 
 	// Only Run uses these.
@@ -94,15 +94,17 @@ type Writer struct {
 	number   int64       // of the last file
 	checking []*Commit   // synced and perhaps not yet acknowledged, oldest first
 
-	mu       sync.Mutex // never held across a file call
-	pending  *Commit    // takes the next Append
-	spare    spareEntries
-	files    []*liveFile
-	size     int64            // of the entries in files
-	sources  map[Source]int64 // the number of the last finished file with an entry of each partition
-	checks   checks
-	trimming bool
-	draining bool // every file is to be trimmed, the current one too
+	mu      sync.Mutex   // never held across a file call
+	pending *Commit      // takes the next Append
+	spare   spareEntries // the memory of stored commits, for reuse
+	files   []*liveFile  // those that are not yet trimmed, oldest first
+	size    int64        // in bytes, of the entries in files
+	// sources has the number of the last finished file with an entry of each partition. With
+	// Options.TrimEarly, the number of these partitions decides when trimming begins.
+	sources  map[Source]int64
+	checks   checks // numbers the claim checks, so that partitions can share them
+	trimming bool   // a goroutine is removing files
+	draining bool   // every file is to be trimmed, the current one too
 }
 
 // Commit is the entries that share one write, one sync and one claim check.
@@ -110,8 +112,8 @@ type Commit struct {
 	entries // until they are stored
 
 	writer  *Writer
-	weight  int64 // of Writer.capacity
-	durable chan struct{}
+	weight  int64         // the part of Writer.capacity that its entries have taken
+	durable chan struct{} // closed when the commit is acknowledged
 
 	file, end int64 // the number of its file, and the position after it
 }
@@ -144,7 +146,7 @@ func (w *Writer) Name() string { return w.name }
 func (w *Writer) Err() error { return context.Cause(w.ctx) }
 
 // Close fails every commit and check that waits, and all later ones. It makes no file call, and
-// reports whether it was the first.
+// reports whether this call has closed the writer.
 func (w *Writer) Close(cause error) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -160,9 +162,8 @@ func (w *Writer) wakeRun() {
 	}
 }
 
-// Run makes the commits until the writer is closed. It writes and syncs one at a time, so a crash
-// tears one at most. It returns when the last file call has returned and every handle is closed. The
-// journal is then to be fenced.
+// Run makes the commits until the writer is closed. It returns when the last file call has returned
+// and every handle is closed. The caller must then fence the journal.
 func (w *Writer) Run() {
 	defer w.release()
 	watchdog := time.AfterFunc(w.options.Deadline, func() { w.Close(ErrStalled) })
@@ -191,8 +192,14 @@ func (w *Writer) Run() {
 	}
 }
 
-// awaitWork waits until there is work, Options.Interval has passed unless the commit is large, and
-// few enough earlier commits wait for their checks. It returns false once the writer is closed.
+// awaitWork waits for three things in turn:
+//
+//   - There is work.
+//   - Options.Interval has passed since lastCommit, so that more entries share the write. A large
+//     commit does not wait for that.
+//   - Few enough earlier commits wait for their checks: none, unless Options.Overlap allows it.
+//
+// It returns false once the writer is closed.
 func (w *Writer) awaitWork(lastCommit time.Time) bool {
 	select {
 	case <-w.wake:
@@ -222,8 +229,8 @@ func (w *Writer) awaitChecks(left int) bool {
 	return w.ctx.Err() == nil
 }
 
-// commit writes, syncs, checks the claim, and only then acknowledges. A process that fences the
-// journal afterwards finds the entries. It may return before the check does.
+// commit writes, syncs, checks the claim, and only then acknowledges. With Options.Overlap, commit
+// returns after the sync, and leaves the rest to another goroutine.
 func (w *Writer) commit(c *Commit) error {
 	first := w.current == nil
 	if first {
@@ -238,7 +245,8 @@ func (w *Writer) commit(c *Commit) error {
 	if n := len(w.checking); n > 0 {
 		previous = w.checking[n-1]
 	}
-	// The first commit of a file never overlaps, because the witness must follow its check.
+	// The first commit of a file never overlaps. The witness, which is changed below, may name the
+	// file only after a check has passed.
 	if !first && w.mayOverlap() {
 		w.checking = append(w.checking, c)
 		w.helpers.Go(func() { w.watched(func() error { return w.acknowledge(c, previous) }) })

@@ -13,11 +13,12 @@ type epochStart struct {
 }
 
 // LeaderEpochs are the epochs found in batch headers, ascending in both fields (Kafka's
-// LeaderEpochFileCache). Copied batches keep their epochs, so the list says who wrote a record, not
-// which file holds it.
+// LeaderEpochFileCache). A takeover copies the tail into a file of its own epoch, but the copied
+// batches keep their epochs. So the list says who wrote a record, not which file holds it.
 type LeaderEpochs []epochStart
 
-// Note adds the epoch of a batch unless it is the newest already.
+// Note returns the list after a batch of epoch e that begins at the offset first. Only an epoch
+// above the last one adds an entry.
 func (l LeaderEpochs) Note(e logdir.Epoch, first int64) LeaderEpochs {
 	if n := len(l); n > 0 && l[n-1].Epoch >= e {
 		return l
@@ -26,7 +27,8 @@ func (l LeaderEpochs) Note(e logdir.Epoch, first int64) LeaderEpochs {
 }
 
 // withoutEmpty drops a first epoch that has no records. Trim keeps the last epoch of an empty log,
-// and moves its start to the log start. The next epoch can then begin at the same offset.
+// and moves its start to the log start. The next epoch can then begin at the same offset, and a
+// manifest with both entries would not be valid; see ascending.
 func (l LeaderEpochs) withoutEmpty() LeaderEpochs {
 	if len(l) > 1 && l[0].First == l[1].First && l[0].Epoch < l[1].Epoch {
 		return l[1:]
@@ -42,6 +44,8 @@ func (l LeaderEpochs) Last() logdir.Epoch {
 	return l[len(l)-1].Epoch
 }
 
+// ascending reports whether both fields are nonnegative and strictly ascending, as
+// Manifest.Validate requires.
 func (l LeaderEpochs) ascending() bool {
 	for i, e := range l {
 		if e.Epoch < 0 || e.First < 0 {
@@ -80,8 +84,11 @@ func (l LeaderEpochs) At(offset int64) logdir.Epoch {
 }
 
 // End answers OffsetForLeaderEpoch (KIP-101, KIP-279). It returns the largest known epoch that is
-// not above asked, and the offset after that epoch's records. current is the leader's own epoch,
-// which may have no record yet, and which ends at logEnd. (NoEpoch, -1) means unknown.
+// not above asked, and the offset after that epoch's records. If all known epochs are above asked,
+// it returns asked itself and the start of the first of them, as Kafka does.
+//
+// current is the leader's own epoch, which may have no record yet, and which ends at logEnd.
+// (NoEpoch, -1) means unknown.
 func (l LeaderEpochs) End(asked, current logdir.Epoch, logEnd int64) (logdir.Epoch, int64) {
 	switch {
 	case asked < 0 || asked > current:

@@ -13,8 +13,18 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// This file decides which local files form the log below the own segments. There are two kinds. The
+// manifest lists each compacted file. Of a closed epoch it has only the bounds, so that epoch's
+// segments are found in a listing of the directory. Where both kinds have an offset, the compacted
+// file counts.
+//
+// The first functions maintain the list of compacted files. PlaceSegments then puts both kinds in
+// order, and checks for missing files. Garbage names the files that are left over.
+
 // CompactedFile is a file of the log that a compaction or a repair has written. It stands for all
-// offsets in [Base, End), so a record of that range that it lacks is gone for good.
+// offsets in [Base, End), so a record of that range that it lacks is gone for good. Base, Epoch and
+// Generation form its name. Generation is above 0, which tells it from a segment that a leader has
+// appended to.
 type CompactedFile struct {
 	Base       int64        `json:"base"`
 	End        int64        `json:"end"` // exclusive; other files end at Base and begin at End
@@ -23,8 +33,8 @@ type CompactedFile struct {
 	segment.IndexState
 }
 
-// validateCompacted requires the ranges to be in order, above the log start, and below the segment
-// of the recovery point, which a new leader must scan.
+// validateCompacted requires the ranges to be in order, to end above the local start, and to lie
+// below the segment of the recovery point, which a new leader must scan.
 func (m *Manifest) validateCompacted() error {
 	next := int64(0)
 	for _, c := range m.Compacted {
@@ -36,12 +46,15 @@ func (m *Manifest) validateCompacted() error {
 		}
 		next = c.End
 	}
+	// Compaction rewrites every file whose keys it has seen, so Cleaned cannot be above the end of
+	// the last compacted file.
 	if m.Cleaned < 0 || m.Cleaned > next {
 		return errors.New("compaction has seen keys behind its files")
 	}
 	return nil
 }
 
+// pruneCompacted forgets the compacted files that end at or below the local start.
 func (m *Manifest) pruneCompacted() {
 	m.Compacted = slices.DeleteFunc(slices.Clone(m.Compacted), func(c CompactedFile) bool { return c.End <= m.FirstLocal() })
 	if len(m.Compacted) == 0 {
@@ -50,7 +63,8 @@ func (m *Manifest) pruneCompacted() {
 	}
 }
 
-// Replace puts the files of a compaction in the place of those that it read.
+// Replace records the outputs of a compaction, which must be in order and at least one. They take
+// the place of the compacted files in their range. cleaned is the new value of m.Cleaned.
 func (m *Manifest) Replace(outputs []CompactedFile, cleaned int64) {
 	first, end := outputs[0].Base, outputs[len(outputs)-1].End
 	kept := slices.DeleteFunc(slices.Clone(m.Compacted), func(c CompactedFile) bool { return c.Base >= first && c.End <= end })
@@ -69,9 +83,10 @@ func (m *Manifest) Replaced(base int64) bool {
 	return i < len(m.Compacted) && base >= m.Compacted[i].Base
 }
 
-// UntilCompacted returns the end of the file that begins at base: end, or the base of the next
-// compacted file if that is lower. The next file of the epoch may be gone, because compaction has
-// replaced it.
+// UntilCompacted returns the offset at which the segment that begins at base ends. The caller
+// passes the base of the next listed segment, or the epoch's end, as end. That is too high if
+// compaction has replaced and removed the segments in between, so the result is at most the base of
+// the next compacted file.
 func (m *Manifest) UntilCompacted(base, end int64) int64 {
 	if i := sort.Search(len(m.Compacted), func(i int) bool { return m.Compacted[i].Base > base }); i < len(m.Compacted) {
 		return min(m.Compacted[i].Base, end)
@@ -79,8 +94,12 @@ func (m *Manifest) UntilCompacted(base, end int64) int64 {
 	return end
 }
 
-// mergeCompactedEpochs drops the oldest epochs while compaction has replaced all of their files.
-// The next entry takes their offsets, because no release accepts a gap in the chain.
+// mergeCompactedEpochs drops the oldest epochs of the chain while compaction has replaced all of
+// their files. Otherwise the chain of a compacted log would grow with every leadership.
+//
+// The next entry is extended down over the dropped offsets, because validateChain, in this release
+// and in earlier ones, refuses a chain with a gap. No file of its epoch is expected for those
+// offsets, since compacted files cover them.
 func (m *Manifest) mergeCompactedEpochs() {
 	replaced := m.FirstLocal() // compacted files cover all local offsets below this one
 	for _, c := range m.Compacted {
@@ -106,8 +125,8 @@ func (m *Manifest) ClosedEpoch(epoch logdir.Epoch) (ChainEntry, bool) {
 // placement is a file of the log, with the bounds that the manifest gives it.
 type placement struct {
 	segment *segment.Segment
-	counts  segment.IndexState
-	end     int64
+	counts  segment.IndexState // how many of its bytes and index entries are valid
+	end     int64              // the offset after its last record
 }
 
 // PlaceSegments lists the files of the log that m names, in order: compacted ones, and those of the
@@ -144,6 +163,7 @@ func (m *Manifest) PlaceWithRows(dir vfs.Dir, names *logdir.Listing, rows segmen
 		if modified, known := m.Modified[s.Log.Name.String()]; known {
 			s.Modified.Store(modified)
 		}
+		// The segment's transaction index must have all entries that the manifest knows of.
 		if err := m.Aborted.Expect(s); err != nil {
 			return nil, err
 		}
@@ -154,15 +174,19 @@ func (m *Manifest) PlaceWithRows(dir vfs.Dir, names *logdir.Listing, rows segmen
 	}
 	slices.SortFunc(segments, func(a, b *segment.Segment) int { return cmp.Compare(a.Base, b.Base) })
 	for i := len(segments) - 2; i >= 0; i-- {
-		// A compacted file was written after its records were appended. The time of the next
-		// segment is then the better bound for their age.
+		// Retention can judge a segment's age by this time. A compacted file was written after its
+		// records were appended, so the time of the next segment can be the better bound.
 		segments[i].Modified.Store(min(segments[i].Modified.Load(), segments[i+1].Modified.Load()))
 	}
 	return segments, cmp.Or(m.joined(dir, segments), m.keepsAborts(dir, segments, names))
 }
 
-// joined requires a file for every offset from the local start to OwnFirst. A gap would read as if
-// compaction had removed its records.
+// joined requires the ranges of the segments to cover every offset from the local start to
+// OwnFirst. A gap would read as if compaction had removed its records.
+//
+// That does not find a segment that is missing between two others of its epoch. A segment's range
+// ends at the next listed one, so the range before it grows over the hole. Such a loss shows only
+// when a read reaches its offsets; but see keepsAborts.
 func (m *Manifest) joined(dir vfs.Dir, segments []*segment.Segment) error {
 	next := m.FirstLocal()
 	for i, s := range segments {
@@ -177,9 +201,7 @@ func (m *Manifest) joined(dir vfs.Dir, segments []*segment.Segment) error {
 	return nil
 }
 
-// missingSegment returns the damage of a missing file that should begin at offset. A segment that
-// is missing between two others of its epoch is not found here, but when a read reaches its
-// offsets.
+// missingSegment returns the damage of a missing file that should begin at offset.
 func (m *Manifest) missingSegment(dir vfs.Dir, offset int64) error {
 	name := logdir.SegmentName{Base: offset, Suffix: logdir.LogSuffix}
 	for _, entry := range m.Chain {
@@ -191,7 +213,8 @@ func (m *Manifest) missingSegment(dir vfs.Dir, offset int64) error {
 }
 
 // chainSegments finds an epoch's segments by name, between the bounds of its chain entry. Segments
-// wholly below the log start, and those that compacted files stand for, may be gone.
+// wholly below the local start, and those that compacted files stand for, may be gone. Otherwise
+// the epoch's last segment must exist.
 func chainSegments(dir vfs.Dir, entry ChainEntry, names *logdir.Listing, m *Manifest) ([]placement, error) {
 	bases := names.Bases(entry.Epoch, entry.First, entry.LastSegment)
 	segments := make([]placement, 0, len(bases))
@@ -204,6 +227,8 @@ func chainSegments(dir vfs.Dir, entry ChainEntry, names *logdir.Listing, m *Mani
 		if end <= m.FirstLocal() || m.Replaced(base) {
 			continue
 		}
+		// Only an epoch's last segment can have bytes that do not count, such as a tail that was
+		// copied. The others are valid to their end.
 		counts := segment.Uncounted()
 		if base == entry.LastSegment {
 			counts = entry.IndexState
@@ -217,7 +242,8 @@ func chainSegments(dir vfs.Dir, entry ChainEntry, names *logdir.Listing, m *Mani
 }
 
 // keepsAborts refuses a log that lacks a segment with abort markers. Any other missing segment only
-// fails its own reads, but this one would show earlier aborted records to read_committed consumers.
+// fails its own reads. But this one's transaction index also says which records of earlier segments
+// were aborted, and without it read_committed consumers would see them.
 //
 // Such a segment is known by its transaction index, which the manifest or the listing names. The
 // last segment of an epoch needs no check here, because chainSegments requires it.
@@ -238,7 +264,8 @@ func (m *Manifest) keepsAborts(dir vfs.Dir, live []*segment.Segment, names *logd
 	return nil
 }
 
-// KeepModified reduces m.Modified to the files of the live segments.
+// KeepModified reduces m.Modified, the stored times of the last appends, to the files of the live
+// segments.
 func (m *Manifest) KeepModified(live []*segment.Segment) {
 	kept := make(map[string]int64, len(m.Modified))
 	for _, s := range live {
@@ -251,8 +278,12 @@ func (m *Manifest) KeepModified(live []*segment.Segment) {
 }
 
 // Garbage lists the files of older epochs that are no part of the log: their manifests, the tails
-// that were copied, and what fenced leaders have left. It names only epochs below that of m, and n
-// must have been listed before the claim check that followed the sync of m.
+// that were copied, and what fenced leaders have left. live must have all segments of the log. Only
+// epochs below that of m are named, so a successor's files never are.
+//
+// The files may be removed only after m is synced and a claim check has then passed. Until then,
+// the next leader may start from an older manifest, which still needs them. n must have been listed
+// before that check, so that it shows the directory at a time when m's writer was not yet fenced.
 func (m *Manifest) Garbage(n *logdir.Listing, live []*segment.Segment) []string {
 	keep := make(map[logdir.SegmentName]bool, len(live))
 	for _, s := range live {

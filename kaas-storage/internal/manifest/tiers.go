@@ -8,6 +8,19 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 )
 
+// A tiered log has its offsets in two tiers, which overlap:
+//
+//	LogStart           RemoteEnd             NextUpload (the tiered end)
+//	|------------------|---------------------|----------------------->
+//	| read from store  | local and uploaded  | local only
+//
+// RemoteEnd is the local start, unless a repair has removed local records above that. To evict is
+// to raise the local start, so that local files whose records the store has can be removed.
+//
+// A remote segment is one object in the store. The manifest has only the runs, and a listing of the
+// store finds their segments: each object's name, its RemoteKey, has its offsets, its run, and its
+// byte position in that run.
+
 // RemoteState is what a manifest says about the remote store. Its size does not depend on the
 // number of remote segments.
 type RemoteState struct {
@@ -22,12 +35,13 @@ type RemoteState struct {
 	// and that the store still has. Reads below it use the store.
 	Repaired int64 `json:"repaired,omitempty"`
 	// Adopted is above the epochs that the store had when this log was restored, or its manifest
-	// rebuilt. The sweeper deletes objects that are in no run. But an object of a lower epoch may
-	// belong to another copy of the log, so the sweeper keeps it until the log start has passed it.
+	// rebuilt. The leader normally deletes the objects that are in no run. But an object of an
+	// epoch below Adopted may belong to another copy of the log, so it stays until the log start
+	// has passed it.
 	Adopted logdir.Epoch `json:"adopted,omitempty"`
-	// No record below the offset Evicted has a timestamp above EvictedMaxTimestamp, so a lookup of a
-	// later time need not ask the store. Earlier releases drop both fields, and a repair can outdate
-	// them, so they count only while local reads begin at Evicted.
+	// No record below the offset Evicted has a timestamp above EvictedMaxTimestamp, so a lookup of
+	// a later time need not ask the store. Earlier releases drop both fields, and a repair can
+	// outdate them, so they count only while Evicted equals TierView.RemoteEnd.
 	Evicted             int64 `json:"evicted,omitempty"`
 	EvictedMaxTimestamp int64 `json:"evictedMaxTimestamp,omitempty"`
 	// LogStarts is the ascending history of the log start. It is kept if expired objects stay in the
@@ -91,8 +105,8 @@ func (m *Manifest) PruneRuns() {
 // FirstLocal is the first offset that needs a local file.
 func (v TierView) FirstLocal() int64 { return max(v.LogStart, v.LocalStart) }
 
-// RemoteEnd is the offset from which reads use the local files. The store may have later offsets
-// too; see NextUpload.
+// RemoteEnd is the offset from which reads use the local files. It is not the tiered end: the store
+// may have later offsets too; see NextUpload.
 func (v TierView) RemoteEnd() int64 { return max(v.LocalStart, v.Repaired) }
 
 // NeedsStore reports whether only the store has some records.
@@ -137,7 +151,8 @@ func (v TierView) RunsFrom(offset int64) []RemoteRun {
 	return v.Runs[sort.Search(len(v.Runs), func(i int) bool { return v.Runs[i].End > offset }):]
 }
 
-// Contains reports whether the object is part of the log.
+// Contains reports whether the object is part of the log: it ends above the log start, and its run
+// is in the manifest and reaches past the object's base.
 func (v TierView) Contains(k RemoteKey) bool {
 	return k.End > v.LogStart && slices.ContainsFunc(v.RunsFrom(k.Base), func(r RemoteRun) bool { return r.ID == k.Run })
 }
@@ -148,8 +163,8 @@ func (v TierView) Serves(k RemoteKey, offset int64) bool {
 	return len(runs) > 0 && runs[0].ID == k.Run && k.Base <= offset && offset < k.End
 }
 
-// EndOf is where the log continues after one of its segments. That is below k.End if the run was
-// cut.
+// EndOf is where the log continues after the segment k, which must be part of it (Contains). That
+// is below k.End if the run was cut.
 func (v TierView) EndOf(k RemoteKey) int64 {
 	return min(k.End, v.RunsFrom(max(k.Base, v.LogStart))[0].End)
 }
@@ -163,7 +178,8 @@ func (v TierView) ContinuedBy(k RemoteKey) bool {
 	return k.Base == v.LastRun().End
 }
 
-// Add appends a segment with size bytes of batches.
+// Add appends a segment with size bytes of batches. It begins a new run unless k belongs to the
+// last one.
 func (v *TierView) Add(k RemoteKey, size int64) {
 	v.Runs = slices.Clone(v.Runs)
 	if v.LastRun().ID != k.Run {
@@ -175,7 +191,7 @@ func (v *TierView) Add(k RemoteKey, size int64) {
 	run.MaxTimestamp = max(run.MaxTimestamp, k.Timestamp)
 }
 
-// Cut ends the runs at an offset.
+// Cut ends the runs at the offset end. listed is a listing of the store.
 //
 // The size of a shortened run comes from the listed keys. A key has the bytes before its segment,
 // but not the segment's own. So the size leaves out the last listed segment that begins at or below
@@ -195,7 +211,8 @@ func (v *TierView) Cut(end int64, listed []RemoteSegment) {
 	}
 }
 
-// possible reports whether the runs are in order, and cover each offset that has no local file.
+// possible reports whether the runs are in order and without a gap, cover each offset that is read
+// from the store, and end at or below the recovery point.
 func (v TierView) possible(recoveryPoint int64) bool {
 	next := v.LogStart
 	for i, r := range v.Runs {

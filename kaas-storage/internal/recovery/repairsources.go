@@ -16,6 +16,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// This file finds what a repair reads. listSources names the sources from the manifest, and
+// guessSources from the file names alone if the manifest is lost. A salvageReader then finds the
+// intact batches in the file of one source. repairscan.go, called the scan here, decides what to do
+// with them.
+
 // repairSource is one file of the log as a repair reads it. The segment of the recovery point can
 // be two sources: the part below that point, and the part after it.
 type repairSource struct {
@@ -26,15 +31,20 @@ type repairSource struct {
 	// Its batches lie at the byte positions from "from" up to size. size is unbounded if the whole
 	// file counts.
 	from, size int64
-	counts     segment.IndexState
-	tail       bool // it follows the recovery point, so it has no durable indexes
+	// counts is what the manifest says of the valid bytes and index entries, or segment.Uncounted
+	// if the files are valid to their ends.
+	counts segment.IndexState
+	tail   bool // it follows the recovery point, so it has no durable indexes
 
 	rewrite bool         // the repair replaces the file
 	parts   []repairPart // its batches after the repair, ascending by offset
 
 	// stored are the entries of its transaction index, and trust says how far they can be believed:
-	// segment.ChecksumVerified if they are proven, segment.ChecksumUnknown if no checksum covers
-	// them, and segment.ChecksumExpected if the index is wrong or the source is part of the tail.
+	//
+	//   - segment.ChecksumVerified: they are proven.
+	//   - segment.ChecksumUnknown: no checksum covers them.
+	//   - segment.ChecksumExpected: the expected proof is lacking, because the index is wrong or
+	//     the source is part of the tail. stored is then nil.
 	stored []segment.AbortedTransaction
 	trust  segment.AbortedTrust
 	// aborted are the aborted transactions that its batches show. After the scan, they are what its
@@ -60,6 +70,8 @@ func (r *repairPlan) listSources() {
 		name := logdir.SegmentName{Base: c.Base, Epoch: c.Epoch, Generation: c.Generation, Suffix: logdir.LogSuffix}
 		found = append(found, &repairSource{name: name, base: c.Base, end: c.End, size: c.ValidBytes, counts: c.IndexState})
 	}
+	// The manifest's names of transaction indexes reveal a segment even if all of its files are
+	// lost.
 	byEpoch := map[logdir.Epoch][]logdir.SegmentName{}
 	for _, name := range slices.Concat(r.names.Segments, r.old.Aborted.Names()) {
 		byEpoch[name.Epoch] = append(byEpoch[name.Epoch], name)
@@ -124,7 +136,8 @@ func basesOfAnyFile(entry manifest.ChainEntry, names []logdir.SegmentName) []int
 	return slices.Compact(bases)
 }
 
-// guessSources names the files of the log from the listing alone, because the manifest is lost. A
+// guessSources names the files of the log from the listing alone, because the manifest is lost.
+// r.old is then a stand-in for that manifest, and guessSources fills in what the names show. A
 // leader's first segment replaces what earlier leaders wrote from its offset on. At most one file
 // counts for each base offset; compareLogFiles says which is preferred.
 //
@@ -152,14 +165,19 @@ func (r *repairPlan) guessSources() {
 		last = &repairSource{name: name, base: name.Base, end: segment.OpenEnd, size: unbounded, counts: segment.Uncounted()}
 		r.sources = append(r.sources, last)
 	}
-	// A log ends in a compacted file only if the rest is lost, or a repair of that loss was interrupted.
+	// Compaction never takes the last segment, and a repair ends the log with a new one. So a log
+	// ends in a compacted file only if the rest is lost, or a repair of that loss was interrupted.
 	if last == nil || last.name.Generation > 0 {
-		// Nothing says how far the log had come, so it continues above the end of any log. The time
-		// in microseconds is added as a number that keeps rising. If the files are lost again, the
-		// next repair then continues above the offsets that were used in between, as long as the
-		// log has grown by less than a million offsets a second.
+		// Nothing says how far the log had come. If it used an offset again, consumers that are
+		// past that offset would skip the new records. So it continues above resumeWithoutFiles,
+		// which no ordinary log reaches.
+		//
+		// The time in microseconds is added as a number that keeps rising. If the files are lost
+		// again, the next repair then continues above the offsets that were used in between, as
+		// long as the log has grown by less than a million offsets a second.
 		base := resumeWithoutFiles + max(time.Now().UnixMicro(), 0)
 		if last != nil {
+			// The last file's batches can reach this far, since relative offsets have 32 bits.
 			base = max(base, last.base+math.MaxInt32)
 			last.end = base
 		}
@@ -171,6 +189,8 @@ func (r *repairPlan) guessSources() {
 	r.old.LogStart = r.sources[0].base
 	for _, name := range r.names.Segments {
 		if name.Generation == 0 && name.Epoch == newest && name.Base > last.base { // an index has outlived its segment
+			// The log has reached at least this offset. The scan continues it resumeAbove offsets
+			// higher, which is more than a tail can have, so that no offset is used twice.
 			r.old.Synced = name.Base
 			r.report.EndUnknown = true
 		}
@@ -197,15 +217,16 @@ func compareLogFiles(a, b logdir.SegmentName) int {
 type salvageReader struct {
 	file      vfs.File // nil if it is missing
 	size      int64    // in bytes, of the part of the file that counts
-	end       int64    // offset that no batch reaches, or segment.OpenEnd
+	end       int64    // the file's batches lie below this offset; or segment.OpenEnd
 	compacted bool     // offsets may be missing between its batches without any damage
 
 	window   []byte // the bytes that were read last
 	windowAt int64  // their position in the file
 }
 
-// next returns the first intact batch from position on that holds offset or a later one, and its
-// position; nil if there is none. The batch is valid until the next call.
+// next returns the first intact batch from position on that begins at offset or later, and its
+// position; nil if there is none. Damage hides where the next batch begins, so it tries each byte.
+// The batch is valid until the next call.
 func (r *salvageReader) next(ctx context.Context, position, offset int64) (int64, batch.Batch, error) {
 	for at := position; at+batch.HeaderSize <= r.size; at++ {
 		if (at == position || at%segment.ReadChunk == 0) && ctx.Err() != nil {
@@ -228,6 +249,8 @@ func (r *salvageReader) next(ctx context.Context, position, offset int64) (int64
 			continue // no header
 		case skipped < 0, !r.compacted && skipsOffsets != skipsBytes:
 			continue // without compaction, offsets are missing exactly where bytes were skipped
+		// Without a known end, a jump by more than resumeAbove offsets, which no tail can have,
+		// shows a damaged offset.
 		case r.end == segment.OpenEnd && skipped > resumeAbove, r.end != segment.OpenEnd && header.LastOffset() >= r.end:
 			continue // beyond the offsets that the file can have
 		}
@@ -241,9 +264,9 @@ func (r *salvageReader) next(ctx context.Context, position, offset int64) (int64
 
 // intact returns the batch of size bytes at a position if its checksum is right, and otherwise nil.
 //
-// A batch after a gap must also be followed by the header of a later batch, by zeros or by the end
-// of the file. Its checksum alone is not enough: the batch could be part of a record's value, and
-// the checksum does not cover its offset.
+// afterGap means that bytes or offsets were skipped before the batch. It must then also be followed
+// by the header of a later batch, by zeros or by the end of the file. Its checksum alone is not
+// enough: the batch could be part of a record's value, and the checksum does not cover its offset.
 func (r *salvageReader) intact(position, size int64, afterGap bool) (batch.Batch, error) {
 	header, err := r.view(position, batch.HeaderSize)
 	if err != nil {

@@ -18,6 +18,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// A restore runs while all brokers are stopped. Its caller takes the partition over and hands it
+// over again, so that the manifest describes the whole local log. PlanRemoteRestore then compares
+// that log with the store, and RemoteRestore.Apply writes the resulting manifest. The file ends
+// with the functions that save replaced segments.
+//
+// The local log is the one from the backup. The stored log is the one that the manifest in the
+// store's newest segment describes.
+
 // RemoteRestore is a plan that makes a partition agree with its remote segments, after its
 // directory was restored from a backup. The store may have changed in two ways since that backup:
 //
@@ -26,9 +34,11 @@ import (
 //   - Leaders have uploaded records that the restored log lacks. The plan can then rebuild the log:
 //     the manifest in the newest segment replaces the restored one; see remoteRebuild.
 type RemoteRestore struct {
-	// Highest is the highest epoch of any key, or NoEpoch. The next leader must be above it.
+	// Highest is the highest epoch that has uploaded a segment, or NoEpoch. The next leader must be
+	// above it.
 	Highest logdir.Epoch
-	// RemoteEnd is the end of the newest segment, if the log lacks records of it.
+	// RemoteEnd is the end of the newest remote segment if the local log lacks records of it, and
+	// otherwise 0. Only in the first case is a rebuild considered.
 	RemoteEnd int64
 	// Obstacle says why a rebuild would lose local records, or is empty.
 	Obstacle string
@@ -37,7 +47,8 @@ type RemoteRestore struct {
 	// LogStart is the planned one. Expired counts the offsets that it skips, because a leader has
 	// deleted their segments.
 	LogStart, Expired int64
-	// Missing are the ranges of offsets, each without its end, that neither tier has.
+	// Missing are the ranges of offsets, each as [first, end), that neither a local file nor the
+	// store has.
 	Missing [][2]int64
 	// Skipped counts the offsets before LogStart whose segments are missing for an unknown reason. A
 	// rebuild begins after them, so that the log is readable from its start.
@@ -73,6 +84,8 @@ func PlanRemoteRestore(ctx context.Context, dir vfs.Dir, o RemoteRestoreOptions)
 	if err != nil {
 		return nil, err
 	}
+	// With a tail or a journal, the log could have records that the manifest does not count, and
+	// that the comparison would overlook.
 	if m == nil || m.RecoveryPoint != o.LogEnd || m.Journal != nil {
 		return nil, fmt.Errorf("%s was not handed over at offset %d", dir.Path(), o.LogEnd)
 	}
@@ -93,6 +106,8 @@ func PlanRemoteRestore(ctx context.Context, dir vfs.Dir, o RemoteRestoreOptions)
 	v := m.Tiers()
 	v.InUse = true
 	v.LogStart = plan.LogStart
+	// The next leader must not delete the store's objects merely because this manifest does not
+	// know them.
 	v.Adopted = max(v.Adopted, plan.Highest+1)
 	// Objects may be gone whose records are still local. The runs then end before the first of them,
 	// so that the next leader uploads those records again.
@@ -107,14 +122,16 @@ func PlanRemoteRestore(ctx context.Context, dir vfs.Dir, o RemoteRestoreOptions)
 	return plan, m.Validate()
 }
 
-// choose returns the manifest to continue from, and plans its log start.
+// choose returns the manifest to continue from, and fills in the plan r. That is the stored
+// manifest if the local log lacks records, nothing stands against a rebuild, and the caller permits
+// one. Otherwise it is the local manifest.
 func (r *RemoteRestore) choose(ctx context.Context, b *remoteRebuild, names *logdir.Listing) (_ *manifest.Manifest, err error) {
 	newest := newestSegment(b.segments)
 	if _, b.stored, err = ReadObjectData(ctx, b.Store, b.Prefix, newest); err != nil {
 		return nil, err
 	}
 	local, stored := b.local, b.stored
-	deleted := stored.ExpiredEnd(b.segments)
+	deleted := stored.ExpiredEnd(b.segments) // retention has deleted the segments below this offset
 	r.Highest = newest.Epoch
 	// Either manifest can show that retention has deleted objects. The local log start skips those,
 	// but no offset that the store or a local file still has.
@@ -128,6 +145,7 @@ func (r *RemoteRestore) choose(ctx context.Context, b *remoteRebuild, names *log
 	listing := repairPlan{old: local, names: names} // only to list the files of the local log
 	listing.listSources()
 	b.files = slices.DeleteFunc(listing.sources, func(s *repairSource) bool { return s.tail || !names.Has(s.name) })
+	// A rebuilt log would begin at the first offset that the store still has.
 	uploadedStart := stored.LogStart
 	stored.LogStart = stored.FirstStored(b.segments, newest.End)
 	obstacle, save, err := b.compare(ctx)
@@ -139,18 +157,22 @@ func (r *RemoteRestore) choose(ctx context.Context, b *remoteRebuild, names *log
 	r.Rebuilds = true
 	r.save = save
 	r.LogStart = stored.LogStart
-	r.Expired = deleted - uploadedStart
+	r.Expired = deleted - uploadedStart // since the newest segment was uploaded
 	r.Skipped = max(r.LogStart-max(deleted, local.LogStart), 0)
+	// The manifest of the highest epoch counts, so this one supersedes the local one.
 	stored.Epoch = max(names.Highest, newest.Epoch) + 1
 	index, err := readObjectIndex(ctx, b.Store, b.Prefix, newest)
 	if err != nil {
 		return nil, err
 	}
+	// An aborted transaction whose marker was not yet uploaded becomes open again, so that it gets
+	// a new marker.
 	stored.Producers = unfinishedAborts(index)
-	// An empty last block means that the log would end in a gap, and consumers would never reach its
-	// end. So the log gets an open transaction without records, unless it has an open one already.
-	// Partition.SettleTransactions aborts it, and the marker becomes the last batch. A mirror that is
-	// still copying gets its next batch from its source instead.
+	// The index divides the object into blocks of batches. An empty last block means that the log
+	// would end in a gap, and consumers would never reach its end. So the log gets an open
+	// transaction without records, unless it has an open one already. Partition.SettleTransactions
+	// aborts it, and the marker becomes the last batch. A mirror that is still copying gets its
+	// next batch from its source instead.
 	if last := index.Blocks[len(index.Blocks)-1]; last.Size == 0 && stored.Producers == nil && stored.Mirror.Phase != manifest.PhaseCopying {
 		stored.Producers = []producers.Producer{producerWithTransaction(0, newest.End-1)}
 	}
@@ -205,7 +227,9 @@ type remoteRebuild struct {
 	segments      []manifest.RemoteSegment
 }
 
-// compare returns why the log must not be replaced, or else the files to save.
+// compare returns why the log must not be replaced, or else the files to save. There are three
+// obstacles: the leader epochs show that the two logs have diverged, the logs have different
+// batches at one offset, or the store lacks a part of the local log.
 //
 // It compares only the last local batch with the store. If the store has the same batch, the logs
 // count as equal up to there. Otherwise that batch may be from a repair, so the last batch from a
@@ -243,6 +267,8 @@ func (r *remoteRebuild) compare(ctx context.Context) (obstacle string, save []st
 		return fmt.Sprintf("only the volume has offsets %d to %d", gaps[0][0], gaps[0][1]-1), nil, nil
 	}
 	for _, file := range r.files {
+		// The store provably has a file's records only if the logs are equal, and the stored log
+		// begins early enough.
 		if !equal || max(file.base, r.local.LogStart) < r.stored.LogStart {
 			save = append(save, file.name.String())
 		}
@@ -293,17 +319,20 @@ func (r *remoteRebuild) findInStore(ctx context.Context, header batch.Batch) (co
 			// A marker without an identity does not cover the offset: a repair may have put it there
 			// in the place of a lost record.
 			marker, _ := producers.MarkerOf(b)
+			// The markers that a repair writes have no identity (batch.Marker.Identity). Such a
+			// marker does not cover the offset, because it may stand in the place of a lost record.
 			return marker == nil || marker.HasIdentity, bytes.HasPrefix(b, header), nil
 		}
 	}
-	return false, false, nil // a repair of the original has given that offset up
+	return false, false, nil // a repair has dropped that offset from the stored log
 }
 
 // replacedSuffix ends the name of a copy of a segment that a recovery has replaced. No release reads
 // such a file.
 const replacedSuffix = ".replaced.saved"
 
-// saveReplaced copies a segment. A rename would leave the old manifest without its file.
+// saveReplaced copies a segment to its name with replacedSuffix. Renaming the segment instead would
+// leave the old manifest without its file, if the restore stopped before it wrote the new one.
 //
 // The copy appears by a rename, so it is complete if it exists. A repetition writes the same bytes,
 // because the segment is closed and all brokers are stopped.

@@ -14,19 +14,21 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Tail is the part of a log after its recovery point, which the last leader may not have made
-// durable. A new leader copies it into its own first segment, or into several if it does not fit
-// one. It writes the very bytes that it has verified, and rebuilds producers and leader epochs from
-// them.
+// Tail is a new leader's copy of the tail, which the last leader may not have made durable. The
+// copy goes into the new leader's first segment, or into several if it does not fit one.
+//
+// A takeover calls append with the very bytes that it has verified, and then seal. The exported
+// fields begin as the old manifest's state at the recovery point, and each copied batch updates
+// them. They end as the state with which the new leader starts.
 type Tail struct {
-	epoch        logdir.Epoch
-	End          int64 // offset after the last valid batch
+	epoch        logdir.Epoch // of the new leader
+	End          int64        // offset after the last valid batch
 	Epochs       manifest.LeaderEpochs
 	Producers    producers.Table
 	Transactions *producers.Transactions
 	Mirror       manifest.Mirror
 	segments     []*segment.Segment // of the new epoch; empty while nothing was copied
-	seen         int64              // time of the takeover, in ms since 1970
+	seen         int64              // the takeover's time in ms since 1970, for Producer.LastSeen
 	config       SegmentConfig
 	turn         pace.Turn // waits for bandwidth before each sync
 }
@@ -45,9 +47,10 @@ func newTail(old *manifest.Manifest, epoch logdir.Epoch, config SegmentConfig) T
 	}
 }
 
-// append copies a run, which is the bytes of consecutive whole batches. It writes as many as fit a
-// segment in one call, because writing small batches one by one would take longer than reading,
-// checking and syncing them. A run can need several segments, because it may come from many files.
+// append copies a run, which is the bytes of consecutive whole batches. It writes as many batches
+// as fit a segment in one call, because writing small ones one by one would take longer than
+// reading, checking and syncing them. A run can need several segments, because it may come from
+// many files.
 func (t *Tail) append(dir vfs.Dir, run []byte) error {
 	for len(run) > 0 {
 		s, err := t.segmentFor(dir, run)
@@ -67,8 +70,9 @@ func (t *Tail) append(dir vfs.Dir, run []byte) error {
 	return nil
 }
 
-// segmentFor returns the last segment if the first batch of a run fits into it. Otherwise it begins
-// a new segment. It then syncs and closes the last one at once, because a copy may have many.
+// segmentFor returns the last segment if the first batch of a run fits into it. Otherwise it syncs
+// and closes that segment, so that a copy with many segments keeps few files open, and begins a new
+// one.
 func (t *Tail) segmentFor(dir vfs.Dir, run []byte) (*segment.Segment, error) {
 	if last := t.Last(); last != nil {
 		b, _, err := batch.Next(run)
@@ -90,8 +94,8 @@ func (t *Tail) segmentFor(dir vfs.Dir, run []byte) (*segment.Segment, error) {
 	return s, nil
 }
 
-// sealSegment syncs what was copied into a segment, up to the offset end. It does not sync the
-// directory; seal does that.
+// sealSegment syncs what was copied into a segment, and marks all of it as durable and readable.
+// end is the offset after its last record. It does not sync the directory; seal does that.
 func (t *Tail) sealSegment(s *segment.Segment, end int64) error {
 	if err := t.turn.Run(s.Size, s.Sync); err != nil {
 		return err
@@ -111,7 +115,8 @@ func (t *Tail) Last() *segment.Segment {
 	return t.segments[len(t.segments)-1]
 }
 
-// learnFitting learns from the batches that the segment takes, and returns the others.
+// learnFitting calls learn for the leading batches of run that fit into s, and returns the others.
+// That advances s.Size, but writes no batch; the caller does.
 func (t *Tail) learnFitting(s *segment.Segment, run []byte) (others []byte, err error) {
 	for len(run) > 0 {
 		b, rest, err := batch.Next(run)
@@ -124,12 +129,14 @@ func (t *Tail) learnFitting(s *segment.Segment, run []byte) (others []byte, err 
 	return nil, nil
 }
 
-// maxAgedCopies bounds the segments that a copy begins for the age of its records: each costs a
-// sync, and the timestamps are whatever producers have sent.
+// maxAgedCopies is the number of segments from which a copy no longer begins new ones because of
+// the records' timestamps. Each segment costs a sync, and the timestamps are whatever producers
+// have sent.
 const maxAgedCopies = 100
 
-// fits reports whether a copied batch may follow in a segment. The copy keeps old records apart
-// from new ones, as the append did.
+// fits reports whether a copied batch may follow in a segment. Like an append, the copy keeps old
+// records apart from new ones, so that retention need not wait for the new ones to delete the old.
+// Unlike an append, it limits the size only by what the 32-bit fields of the indexes can address.
 func (t *Tail) fits(s *segment.Segment, b batch.Batch) bool {
 	aged := len(t.segments) < maxAgedCopies && s.TooOldFor(b, t.config.SegmentAge, s.Created)
 	return !aged && s.Fits(int64(len(b)), b.LastOffset(), math.MaxInt32)
@@ -145,7 +152,8 @@ func (t *Tail) learn(s *segment.Segment, b batch.Batch) {
 	t.End = b.LastOffset() + 1
 }
 
-// note replays what the batch did to its producer.
+// note applies a batch to its producer and to the open transactions. If the batch aborts one, it
+// adds that to the segment's transaction index.
 func (t *Tail) note(s *segment.Segment, b batch.Batch) {
 	marker, _ := producers.MarkerOf(b) // an append refuses a marker that cannot be parsed
 	if aborted, is := t.Transactions.Note(t.Producers, b, marker, t.seen); is {
@@ -166,7 +174,7 @@ func (t *Tail) seal(dir vfs.Dir) error {
 	if err := dir.Sync(); err != nil {
 		return &logdir.StorageError{Op: "sync directory", Path: dir.Path(), Err: err}
 	}
-	t.Transactions.Advance(t.End)
+	t.Transactions.Advance(t.End) // the copied markers are durable now, so they take effect
 	return nil
 }
 

@@ -13,6 +13,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// A verification has two phases. First a verifier walks every segment, and compares its
+// batches with the manifest, with the two sparse indexes (indexCheck) and with the transaction
+// index. It reports damage below the recovery point and goes on. At the first invalid batch in the
+// tail it stops, because that may be a torn write. Then walkTail reads the tail as a takeover
+// would, and so decides whether it is torn or damaged.
+
 // Finding is an irregularity that Verify has found.
 type Finding struct {
 	File   string `json:"file"`
@@ -35,6 +41,7 @@ func (l *View) Verify(report func(Finding)) error {
 		}
 	}
 	m := l.Manifest
+	// The files must reach the recovery point, unless no offset below that needs a local file.
 	if v.next < m.RecoveryPoint && m.RecoveryPoint > m.FirstLocal() {
 		v.damagedf(logdir.ManifestName(m.Epoch), -1, "the log ends at offset %d, below the recovery point %d", max(v.next, 0), m.RecoveryPoint)
 	}
@@ -64,7 +71,8 @@ func (l *View) VerifySegment(index int, report func(Finding)) error {
 	return err
 }
 
-// walkTail reads what a takeover would copy.
+// walkTail reads what a takeover would copy, and returns the error at which that takeover would
+// stop. It fences nothing and writes nothing.
 func (l *View) walkTail() (err error) {
 	if err := MissedManifest(l.Dir, l.Names, l.Manifest.Epoch); err != nil {
 		return err
@@ -102,6 +110,8 @@ func (v *verifier) damagedf(file string, offset int64, format string, values ...
 	v.report(Finding{file, offset, fmt.Sprintf(format, values...), true})
 }
 
+// segment checks that s continues the log, and then checks its batches and indexes. The error is
+// that of a failed read; findings go to v.report.
 func (v *verifier) segment(s *segment.Segment) error {
 	name := s.Log.Name.String()
 	m := v.log.Manifest
@@ -109,7 +119,7 @@ func (v *verifier) segment(s *segment.Segment) error {
 	switch {
 	case v.next < 0 && s.Base <= max(m.FirstLocal(), m.OwnFirst): // the first segment
 	case v.next == s.Base: // it continues the one before
-	case own && s.Base > m.RecoverySegment:
+	case own && s.Base > m.RecoverySegment: // a gap in the tail, which a crash can leave
 		v.tailEnds(name, -1, fmt.Sprintf("begins at offset %d, the log before it ends at %d", s.Base, v.next))
 		return nil
 	default:
@@ -131,6 +141,7 @@ func (v *verifier) segment(s *segment.Segment) error {
 	offsets.finish(v)
 	times.finish(v)
 	if end := s.End.Load(); end != segment.OpenEnd && v.next != end {
+		// A compacted file may end early, because compaction may have removed its last records.
 		if v.next > end || !s.Compacted() {
 			v.damagedf(name, s.Size, "ends at offset %d, the chain says %d", v.next, end)
 		}
@@ -172,7 +183,9 @@ func (v *verifier) batches(s *segment.Segment, file vfs.File, offsets, times *in
 	return failed
 }
 
-// wrong checks a batch against its position in the log.
+// wrong returns a *CorruptionError if a batch has a wrong checksum, offset or leader epoch. The
+// checksum covers neither of the other two. The manifest knows the epochs only of offsets below the
+// recovery point.
 func (v *verifier) wrong(s *segment.Segment, placed segment.PlacedBatch) error {
 	b := placed.Batch
 	m := v.log.Manifest
@@ -196,6 +209,8 @@ func (v *verifier) isInTail(s *segment.Segment, position int64) bool {
 	return s.Epoch == m.Epoch && (s.Base > m.RecoverySegment || (s.Base == m.RecoverySegment && position >= m.Recovery.ValidBytes))
 }
 
+// tailEnds stops the walk at an invalid place in the tail. The finding is kept in v.torn, because
+// walkTail may yet show that it is damage.
 func (v *verifier) tailEnds(file string, position int64, what string) {
 	v.ended = true
 	v.torn = &Finding{file, position, fmt.Sprintf("the log ends here, at offset %d: %s", max(v.next, 0), what), false}
@@ -213,6 +228,8 @@ func (v *verifier) aborted(s *segment.Segment) error {
 		v.damagedf(name, -1, "holds %d entries of %d that were durable", len(entries), s.Aborted.Stored)
 	}
 	defer s.Transactions.CloseUnused()
+	// This compares the index with the manifest's checksum. A short index was already reported
+	// above.
 	if damage := logdir.AsDamage(s.VerifyAborted()); damage != nil && int64(len(entries)) == s.Aborted.Stored {
 		v.damagedf(name, -1, "%s", damage.Cause)
 	}
@@ -231,7 +248,8 @@ func (v *verifier) aborted(s *segment.Segment) error {
 	return nil
 }
 
-// readEntries reads as many whole entries as count and the file allow.
+// readEntries reads up to count entries of size bytes each from an index file. It returns fewer if
+// the file is short, and none if the file is missing.
 func readEntries(dir vfs.Dir, name string, size, count int64) ([][]byte, error) {
 	if count == 0 {
 		return nil, nil
@@ -279,6 +297,7 @@ type indexedBatch struct {
 	relative uint32
 }
 
+// openIndexes reads the valid entries of a segment's offset index and time index into memory.
 func (v *verifier) openIndexes(s *segment.Segment) (offsets, times *indexCheck, err error) {
 	if err := s.MeasureIndexes(); err != nil {
 		return nil, nil, err
@@ -304,8 +323,9 @@ func (v *verifier) openIndexes(s *segment.Segment) (offsets, times *indexCheck, 
 	return offsets, times, nil
 }
 
-// pass checks the entries up to the next batch, and must see each batch in order. value is the
-// batch's position or timestamp, and relative is its last offset minus the segment's base.
+// pass advances the check past one batch, and checks the entries up to that batch's last offset. It
+// must be called for each batch, in order. value is the batch's position or timestamp, and relative
+// is its last offset minus the segment's base.
 func (c *indexCheck) pass(v *verifier, value int64, relative uint32) {
 	if !c.newest || !c.any || value > c.largest {
 		c.largest = value
@@ -322,7 +342,8 @@ func (c *indexCheck) pass(v *verifier, value int64, relative uint32) {
 	}
 }
 
-// finish is called after the last batch.
+// finish is called after the last batch. An entry that is left names an offset that the segment
+// lacks.
 func (c *indexCheck) finish(v *verifier) {
 	if c.next < len(c.entries) {
 		c.wrong(v, "speaks of offsets behind the segment's end")
