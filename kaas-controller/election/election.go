@@ -81,11 +81,12 @@ type Controller struct {
 //   - Every timeout is measured on this broker's clock. Heartbeats carry no time.
 type Election struct {
 	options    Options
-	calls      *calls
-	self       heartbeat // of this broker
-	heartbeats *clusterdir.Subdir
-	// resignations counts the consecutive terms that this broker has resigned from. A long term
-	// restarts the count. Only attempt uses it.
+	calls      *calls             // makes the lanes, and tracks their file calls
+	self       heartbeat          // of this broker
+	heartbeats *clusterdir.Subdir // the directory signs/
+	// resignations counts the consecutive terms that this broker has resigned from. The broker
+	// waits longer after each, so that others get their turns. A long term restarts the count. Only
+	// attempt uses it.
 	resignations int
 
 	probeNow chan struct{} // has one element when probeController must not wait for its interval
@@ -97,13 +98,14 @@ type Election struct {
 	controller    Controller
 	hasController bool      // there is a controller heartbeat
 	readAt        time.Time // when that listing began
-	lives         lives
+	lives         lives     // the heartbeats of all brokers; see Lives
 
 	// What the network has shown.
 	refusedEpoch storage.Epoch // of the controller that refused the last probe, or noEpoch
-	evidence     crashEvidence
+	evidence     crashEvidence // the resets and refusals that show a crash before any timeout
 
-	// How well this broker writes its own heartbeat.
+	// How well this broker writes its own heartbeat. It claims only soon after a fast beat
+	// (writesQuickly), and it tells the controller of its last steady one (HeartbeatAge).
 	lastFastBeat   time.Time // when it last finished a fast one: a renewal within fastBeatLimit
 	fastBeats      int       // how many in a row were fast
 	lastSteadyBeat time.Time // the value of lastFastBeat when fastBeats was last at least steadyStreak
@@ -112,6 +114,7 @@ type Election struct {
 	watchers map[*watcher]struct{}
 }
 
+// watcher is one call of Watch.
 type watcher struct{ notify chan<- struct{} }
 
 // noEpoch stands for the epoch of a controller or a claim that does not exist.

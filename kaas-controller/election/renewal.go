@@ -25,7 +25,9 @@ func (e *Election) renewBrokerHeartbeat(ctx context.Context, own *heartbeater) {
 	}
 }
 
-// writeBrokerHeartbeat renews the heartbeat once, and records whether that was fast.
+// writeBrokerHeartbeat renews the heartbeat once, and records whether that was fast. The new name
+// also tells the other brokers whether clients reach this one. A series of fast renewals is
+// recorded for HeartbeatAge, which keeps a controller from resigning while no broker can write.
 func (e *Election) writeBrokerHeartbeat(ctx context.Context, own *heartbeater) {
 	word := aloneWord
 	if e.options.Reached() {
@@ -49,8 +51,9 @@ func (e *Election) writeBrokerHeartbeat(ctx context.Context, own *heartbeater) {
 	}
 }
 
-// writesQuickly reports whether this broker has recently written a fast heartbeat. A broker that
-// cannot write to the cluster directory quickly could not serve as controller either.
+// writesQuickly reports whether this broker has recently written a fast heartbeat. Otherwise it
+// does not claim: a broker that cannot write to the cluster directory quickly could not serve as
+// controller either.
 func (e *Election) writesQuickly() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -7,8 +7,8 @@ import (
 )
 
 // Applied waits until all live brokers have applied that version of the assignment, or a newer one.
-// It does not wait for brokers that are fenced or have no session. Errors: ErrEnded, or that of
-// ctx.
+// It does not wait for brokers that are fenced or have no session. Errors: ErrEnded if the term
+// ends first, or that of ctx.
 func (o *Office) Applied(ctx context.Context, version assignment.Version) error {
 	for {
 		o.mu.Lock()
@@ -28,7 +28,8 @@ func (o *Office) Applied(ctx context.Context, version assignment.Version) error 
 	}
 }
 
-// isUnapplied reports whether a broker that Applied waits for has an older version.
+// isUnapplied reports whether a broker that is not fenced (broker.leads) and has a session has last
+// reported an older version. The caller holds o.mu.
 func (o *Office) isUnapplied(version assignment.Version) bool {
 	for _, b := range o.brokers {
 		if b.leads() && b.inSession() && b.said.Applied.Compare(version) < 0 {
@@ -38,7 +39,9 @@ func (o *Office) isUnapplied(version assignment.Version) bool {
 	return false
 }
 
-// advance wakes the callers that wait in Applied and Propagated.
+// advance wakes the callers that wait in Applied and Propagated, so that they look at the brokers
+// again. It is called, with o.mu held, when a broker applies another version, changes its state, or
+// leaves its session.
 func (o *Office) advance() {
 	close(o.progress)
 	o.progress = make(chan struct{})

@@ -6,14 +6,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// broker is the controller's state for one node id. Office.mu guards it.
+// broker is the controller's state for one node id, and outlives the broker's processes and
+// sessions. Office.mu guards it. In the comments of its fields, "it" is the broker.
 type broker struct {
-	assignment.Broker // its desired entry in the assignment
+	assignment.Broker // what the controller has decided, for its entry in the next assignment
 
-	session   *session  // the newest; nil until the broker has joined this controller
-	left      bool      // that session has ended
-	mustProbe bool      // it ended by a reset, so the broker's port must be probed
-	heard     time.Time // its last message, or else the start of this term
+	session   *session  // the newest; nil before it joins this controller, and after end
+	left      bool      // that session's connection has closed
+	mustProbe bool      // the close came without warning, so its port must be probed
+	heard     time.Time // when its last message arrived, or else the start of this term
 
 	reported bool   // its process has sent a report; until then, the assignment is trusted
 	said     Report // the last report
@@ -27,23 +28,30 @@ type broker struct {
 	// neither of them; see reachDiffers.
 	alikeAt time.Time
 
-	fencedIn assignment.Version // the first version that shows it fenced, or zero
+	// fencedIn is the first version of the assignment that shows it fenced, or zero. Once it has
+	// applied that version, it knows that it must renew the leaderships that it keeps; see
+	// knowsOfFence.
+	fencedIn assignment.Version
 
-	mayServeUntil time.Time // while it is fenced, it may still serve clients until then
+	// A fenced broker may not know that it is fenced, and may serve clients until mayServeUntil. So
+	// Propagated asks for its confirmation until then. The time is zero after a clean shutdown.
+	mayServeUntil time.Time
 
 	// These decide whether it is a standby; see Office.updateStandbys.
 	joined     time.Time             // when its process first joined this controller
 	writes     map[string]writeState // by volume
-	losses     map[subject]loss      // of its last report
+	losses     map[subject]loss      // of its last report, for each volume and for its timers
 	peaks      map[subject]peak      // what is remembered of the losses in earlier reports
-	worseSince time.Time             // since when findSuspects names it; else zero
-	fault      assignment.Standby    // the reason of findSuspects, once that is confirmed
+	worseSince time.Time             // since when it has been a suspect; else zero
+	fault      assignment.Standby    // why it is a suspect, once that is confirmed
 	backoff    backoff
-	erratic    bool // it has had write errors recently, and is one of balancer.Cluster.Suspects
+	erratic    bool // it has had write errors recently, so balancing leaves it out
 
 	load brokerLoad
 
-	dnsWaitWaived bool // its process must lead, although it reports assignment.Settling
+	// A new process reports assignment.Settling while it waits for DNS, and is a standby meanwhile.
+	// dnsWaitWaived overrules that report when no better broker can lead; see waiveDNSWaits.
+	dnsWaitWaived bool
 
 	heartbeats []Heartbeat   // the most recent ones, for operators; no decision uses them
 	changes    []StateChange // likewise
@@ -51,7 +59,7 @@ type broker struct {
 
 func (b *broker) inSession() bool { return b.session != nil && !b.left }
 
-// end ends the session, if there is one, and passes err to the broker.
+// end ends the session from the controller's side, if there is one, and passes err to the broker.
 func (b *broker) end(err error) {
 	if b.session != nil {
 		b.session.err = err

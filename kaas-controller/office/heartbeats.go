@@ -8,6 +8,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
+// This file shows operators the state of each broker, and how it came about. No decision depends on
+// it. A heartbeat here is a Report that has arrived over the broker's session, unless it is called
+// a directory heartbeat.
+
 // The history of each broker is bounded: about a minute of heartbeats, and 10 KiB in all.
 const (
 	heartbeatsKept = 64
@@ -20,8 +24,8 @@ type Heartbeat struct {
 	Previous    time.Time     // when the heartbeat before arrived; zero for the first
 	RoundTrip   time.Duration // see Report
 	Incarnation int64
-	Applied     assignment.Version
-	Leading     int // partitions and slots
+	Applied     assignment.Version // the assignment that the broker had applied
+	Leading     int                // how many partitions and slots it led
 
 	Reached, Stalled, Draining bool // see Report
 }
@@ -44,8 +48,8 @@ type BrokerStatus struct {
 	assignment.Broker
 	Reason string    // for its state
 	Last   Heartbeat // zero if this controller has received none
-	// Slow is set while it waits for a volume far longer than another broker. It may stay a standby
-	// for longer.
+	// Slow is set while the broker waits for a volume far longer than another broker does. After
+	// that, a backoff may still keep the broker a standby.
 	Slow bool
 	// CannotWrite is set while it cannot write to a volume that another broker can write to.
 	CannotWrite bool
@@ -92,11 +96,11 @@ func (b *broker) status() BrokerStatus {
 	return s
 }
 
-// reason explains the present state. b.why explains only the last change, which does not say why a
-// broker without heartbeats has not been fenced.
+// reason explains the broker's present state. b.why explains only the last change of state, so it
+// cannot say why a broker whose reports have stopped is still not fenced.
 func (b *broker) reason() string {
 	switch {
-	case b.State == assignment.Fenced && b.why == "":
+	case b.State == assignment.Fenced && b.why == "": // its state has never changed
 		return "it is joining for the first time"
 	case b.State == assignment.Fenced:
 		return b.why
@@ -125,7 +129,8 @@ func (b *broker) recordHeartbeat(r Report, now time.Time) {
 	})
 }
 
-// recordChange is called before b.State changes.
+// recordChange adds a change of state to the history. It must be called while b.State is still the
+// old state.
 func (b *broker) recordChange(to assignment.BrokerState, reason string, dirHeartbeat Sign, now time.Time) {
 	b.changes = appendBounded(b.changes, changesKept, StateChange{
 		Time: now, From: b.State, To: to, Reason: reason, Incarnation: b.Incarnation,
@@ -133,7 +138,7 @@ func (b *broker) recordChange(to assignment.BrokerState, reason string, dirHeart
 	})
 }
 
-// appendBounded drops the oldest element of a full list.
+// appendBounded appends element, and first drops the oldest one if the list has limit elements.
 func appendBounded[T any](list []T, limit int, element T) []T {
 	if len(list) == limit {
 		list = slices.Delete(list, 0, 1)
