@@ -13,8 +13,17 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 )
 
+// This file keeps entry.home up to date. A newer home becomes known in three ways:
+//
+//   - The catalog reports it, from the assignment (updateHomeLocked).
+//   - A takeover finds a pointer to it, which a move has left in the old home, and fails with a
+//     storage.MovedError (followLocked).
+//   - A takeover finds neither the partition nor a pointer (isLost), so all volumes are searched
+//     (locate). A successful search also ends in a storage.MovedError.
+
 // later returns the newer of two homes of one partition. Each move has a higher copy number than
-// those before it, so the assignment may be behind what was found on the volumes, or ahead of it.
+// those before it. The source of a home says nothing about its age: the assignment may be older
+// than what was found on the volumes, or newer.
 func later(known, reported assignment.Home) assignment.Home {
 	if reported.Copy >= known.Copy {
 		return reported
@@ -28,13 +37,13 @@ func (m *Manager) updateHomeLocked(e *entry, home assignment.Home) {
 	before := e.home
 	e.home = later(e.home, home)
 	if e.home != before && e.failure != nil {
-		m.enqueueLocked(e, false)
+		m.enqueueLocked(e, false) // not urgent
 	}
 }
 
 // followLocked handles a takeover that has failed in the home tried. If a newer home is known, from
-// err or from the catalog, and the partition is still assigned to this broker, it queues a takeover
-// in that home and returns true.
+// err or from the catalog, and the partition is still assigned to this broker, it queues an urgent
+// takeover in that home and returns true. After false, the caller counts the takeover as failed.
 //
 // The worker does not simply try again, because the new home may be on another volume. Each volume
 // has its own queue and workers, so that one volume cannot delay the takeovers on another.
@@ -47,7 +56,7 @@ func (m *Manager) followLocked(e *entry, tried assignment.Home, err error) bool 
 	if !hasNewerHome || !e.wanted {
 		return false
 	}
-	e.followed = true
+	e.followed = true // the next takeover does not ask the former leader for a handover again
 	m.enqueueLocked(e, true)
 	return true
 }
@@ -101,6 +110,8 @@ func (m *Manager) search(ctx context.Context, at topicPlace, home assignment.Hom
 			searchedAll = false
 			continue
 		}
+		// A directory that has never had a leader is no home: it may be the incomplete target of a
+		// failed move.
 		if found.wasLed {
 			last = later(last, assignment.Home{Volume: member.Name, Copy: found.ledCopy})
 		}
@@ -133,6 +144,8 @@ type foundOnVolume struct {
 func searchVolume(ctx context.Context, volume *storage.Volume, at topicPlace) (foundOnVolume, error) {
 	var lastLed topicdir.Copy
 	var exists, led bool
+	// The calls may hang, so aside makes them on another goroutine, and abandons them when ctx
+	// ends.
 	err := aside(ctx, func() error {
 		copies, err := topicdir.Copies(volume, at.directories())
 		exists = slices.ContainsFunc(copies, func(c topicdir.Copy) bool { return c.Partition == at.index })

@@ -7,6 +7,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
+// This file lists what the broker leads, in two forms. Leading has only the partitions of topics,
+// named as clients name them. Leadership also has the slots, and the home of each partition, as a
+// snapshot needs them. Both leave out a partition whose takeover is still running, or whose
+// leadership is known to have ended.
+
 // Leading is a topic's partition that this broker leads.
 type Leading struct {
 	Topic     string
@@ -22,8 +27,9 @@ func (m *Manager) Leading() []Leading {
 	return m.appendLeadingLocked(make([]Leading, 0, len(m.entries)), func(*storage.Partition) bool { return true })
 }
 
-// Failing is Leading for only the partitions that have an error, and allocates nothing for the
-// others. errorOf must not block.
+// Failing is like Leading, but lists only the partitions for which errorOf returns an error, and
+// allocates nothing for the others. errorOf runs with the manager's mutex held, so it must not
+// block.
 func (m *Manager) Failing(errorOf func(*storage.Partition) error) []Leading {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -39,7 +45,8 @@ func (m *Manager) appendLeadingLocked(led []Leading, wanted func(*storage.Partit
 	return led
 }
 
-// LeadingChanged signals to a single receiver that a leadership has begun or ended.
+// LeadingChanged signals to a single receiver that a leadership has begun or ended. One signal can
+// stand for several changes, so the receiver must list the partitions again.
 func (m *Manager) LeadingChanged() <-chan struct{} { return m.leading }
 
 // Leadership is a partition of a topic or of the coordinator that this broker leads.
@@ -50,8 +57,7 @@ type Leadership struct {
 	Partition *storage.Partition
 }
 
-// Leaderships lists the partitions and slots that this broker leads, in no order. The takeover of
-// each has ended.
+// Leaderships lists the partitions and slots that this broker leads, in no order.
 func (m *Manager) Leaderships() []Leadership {
 	m.mu.Lock()
 	defer m.mu.Unlock()
