@@ -11,6 +11,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// This file connects the engine to package bandwidth, which decides when a large transfer to or
+// from a volume may begin, so that small calls such as heartbeats stay fast. It has the public
+// settings and reports, then the wait of a commit for bandwidth, and last the pacing of a
+// compaction's files.
+
 // SetIOLimits shares the bandwidth of the engine's volumes. Zero or less disables a limit, which is
 // the default.
 //
@@ -37,7 +42,8 @@ func (v *Volume) QueueTime() time.Duration { return v.state().Bandwidth.QueueTim
 func (v *Volume) Quiesce(ctx context.Context, probe func()) { v.state().Bandwidth.Quiesce(ctx, probe) }
 
 // reviewBandwidth reports a volume's traffic to the metrics, and logs when its saturation begins or
-// ends. It runs once a second for each volume that has partitions here.
+// ends. It runs once a second for each volume that has partitions here. failingOver says that this
+// process waits for an election or for takeovers, for which large transfers may then pause.
 func (e *Engine) reviewBandwidth(v *volume.Volume, failingOver bool) {
 	report := v.Bandwidth.Review(failingOver, e.options.IODeadline)
 	for _, usage := range report.Usage {
@@ -64,9 +70,9 @@ func (c *committer) queueTime() time.Duration {
 	return time.Duration(c.p.engine.commitQueue.Load())
 }
 
-// largestSync returns the limit in bytes for a commit group and for a write buffer. The volume's
-// window (see enterWindow) always admits one commit, however large, so the size of a commit needs a
-// limit of its own.
+// largestSync returns the limit in bytes for a commit group, and for a write buffer, which keeps a
+// segment's journaled records in memory until its next sync. The volume's window (see enterWindow)
+// always admits one commit, however large, so the size of a commit needs a limit of its own.
 func (c *committer) largestSync() int64 {
 	if queue := c.queueTime(); queue > 0 {
 		return c.p.volume.Bandwidth.CommitLimit(queue)
@@ -75,8 +81,11 @@ func (c *committer) largestSync() int64 {
 }
 
 // enterWindow waits until the commit fits into the volume's window, which is the limit on the bytes
-// of large commits in flight. The caller must not have a permit of the volume, because the commits
-// in flight may need one to finish.
+// of large commits in flight. The commit then has a share of the window (commit.turn) until
+// leaveWindow. The error is ErrClosed if the leadership ends first.
+//
+// The caller must not have a permit of the volume, because the commits in flight may need one to
+// finish.
 func (c *committer) enterWindow(next *commit) error {
 	queue := c.queueTime()
 	bytes := c.unsent(next)
@@ -124,6 +133,7 @@ type pacedFile struct {
 	wait   func(bytes int) error // blocks until the rate limit allows that many bytes
 }
 
+// paced wraps a file of the compaction. Essential partitions are exempt from the rate limit.
 func (r *compactionRun) paced(ctx context.Context, file vfs.File) pacedFile {
 	p := r.p
 	wait := func(bytes int) error {

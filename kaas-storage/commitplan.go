@@ -7,7 +7,19 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 )
 
-// planLocked returns the commit that can begin now, if there is one. It changes nothing.
+// This file decides what a partition's next commit is; committer describes how commits run. A
+// commit takes the oldest queued group of appends, or has no group and only syncs earlier writes.
+// It is in flight until it is published. planLocked asks three questions:
+//
+//   - Must the commit be durable before it is published (syncDueLocked)? If not, its kind is
+//     withoutSync.
+//   - If it must, how does it become durable (chooseLocked)? A journaled commit shares a sync of
+//     the journal. A direct one syncs the segment, and then checks the partition's claim (ownClaim)
+//     or shares a check of the journal's (journalClaim).
+//   - May it begin while earlier commits are in flight (mayOverlapLocked)?
+
+// planLocked returns the commit that can begin now, if there is one. Its kind is withoutSync, the
+// zero value, unless a sync is due. It changes nothing.
 func (c *committer) planLocked() (next commit, possible bool) {
 	if !c.openLocked() {
 		return commit{}, false
@@ -37,7 +49,8 @@ func (c *committer) mayOverlapLocked(next commit) bool {
 	switch {
 	case len(c.inFlight) >= pace.MaxInFlight, !c.p.engine.mayOverlap(c.p.volume):
 		return false
-	case last.repeat: // the journal must not have a group after one that it lacks
+	case last.repeat:
+		// The journal lacks the last group, and must not get a later one: a replay stops at a gap.
 		return false
 	case next.group == nil, last.group == nil, next.kind == withoutSync:
 		return false
@@ -60,7 +73,8 @@ func (c *committer) syncDueLocked(g *commitGroup) bool {
 		return false
 	}
 	if g != nil {
-		// A group that is written already has failed in the journal, and was promised a sync.
+		// A queued group that is already written (inSegment) has failed in the journal, and its
+		// producers still wait for it to be durable.
 		if flush <= 1 || g.sync || g.inSegment {
 			return true
 		}
@@ -72,8 +86,9 @@ func (c *committer) syncDueLocked(g *commitGroup) bool {
 	return requested || atLimit
 }
 
-// noteSyncLocked tells pace.Burst how many batches are unacknowledged at the end of a sync. With
-// Config.FlushMessages above 1 it reports none, because producers then do not wait for syncs.
+// noteSyncLocked tells pace.Burst how many batches are unacknowledged at the end of a sync, from
+// which it learns how many the next commit should wait for. With Config.FlushMessages above 1 it
+// reports none, because producers then do not wait for syncs.
 func (c *committer) noteSyncLocked(took time.Duration) {
 	batches := 0
 	bytes := int64(0)
@@ -87,17 +102,20 @@ func (c *committer) noteSyncLocked(took time.Duration) {
 }
 
 // chooseLocked decides how a commit that must be durable ends: through the journal if that saves
-// calls, and else directly.
+// calls, and else directly. It also returns the open journal that the partition is bound to, or
+// nil.
 func (c *committer) chooseLocked(g *commitGroup) (commitKind, *ownJournal) {
-	// The binding is loaded under Partition.mu. If a rebind clears it later, the checkpoint of that
-	// rebind waits for this commit before it writes a manifest without the journal.
+	// A commit may use a journal only while the manifest names it, or the next leader would neither
+	// fence nor replay that journal. The binding is loaded under Partition.mu, so if a rebind
+	// clears it later, the checkpoint of that rebind waits for this commit before it writes a
+	// manifest without the journal.
 	b := c.p.journaling.binding.Load()
 	o := &c.p.engine.options
 	if b == nil || b.journal.Err() != nil {
 		return ownClaim, nil
 	}
-	// The journal saves calls only if other partitions commit at the same time. Its count includes
-	// this partition if that has commits in flight.
+	// The journal saves calls only if other partitions commit at the same time. committing counts
+	// the partitions that have commits in flight, which may include this one.
 	others := b.journal.committing.Load()
 	if len(c.inFlight) > 0 && c.inFlight[0].journal == b.journal {
 		others--
@@ -109,14 +127,16 @@ func (c *committer) chooseLocked(g *commitGroup) (commitKind, *ownJournal) {
 	case shared || b.journal.remote:
 		return journalClaim, b.journal
 	}
-	// The partition commits alone, and not to a file server. Its own check then asks no server, and
-	// is cheaper than a shared one.
+	// The partition commits alone, and not to a file server. A check of its own claim then asks no
+	// server, and is cheaper than a shared one.
 	return ownClaim, b.journal
 }
 
 // mayJournalLocked reports whether g may be acknowledged without a sync of its segment.
 func (c *committer) mayJournalLocked(g *commitGroup, j *ownJournal) bool {
 	p := c.p
+	// The segment needs a sync if the commit is nothing but that, if the journal has failed to
+	// store g, or if the records that the segment buffers in memory are due.
 	if g == nil || g.inSegment || c.bufferDueLocked(g) {
 		return false
 	}
@@ -126,7 +146,8 @@ func (c *committer) mayJournalLocked(g *commitGroup, j *ownJournal) bool {
 		return false
 	}
 	// The first group of a segment is committed directly:
-	//   - after a roll, so that at most one segment waits for the journal's trim;
+	//   - after a roll (lastWritten is set), because that syncs the previous segment, so that at
+	//     most one has records that are durable only in the journal;
 	//   - on a file server, because a killed process writes back each unsynced file before its
 	//     sockets close, which after a new topic's first records would delay the failover by
 	//     seconds;

@@ -15,10 +15,12 @@ import (
 )
 
 // DestroyPartition deletes a partition's directory under parent. It can be interrupted at any
-// point, and any process can finish it. It first makes the highest possible claim, which fences
-// every leader and takeover, then removes the manifests, and removes that claim last. The caller
-// must first raise the cluster's epoch floor above HighestEpoch, so that a new topic of the same
-// name starts above it.
+// point, and any process can finish it. It first makes the deletion claim, which is above every
+// epoch, so that no takeover succeeds any more. It then removes the other claims, the manifests and
+// the other files, and the deletion claim last.
+//
+// The caller must first raise the cluster's epoch floor (see InitPartition) above HighestEpoch, so
+// that a new topic of the same name starts above it.
 //
 // If a former leader creates a file meanwhile, the removal starts again, until ctx ends. A file
 // that keeps coming back, or is not the engine's, results in vfs.ErrNotEmpty.
@@ -37,7 +39,9 @@ func (v *Volume) DestroyPartition(ctx context.Context, parent vfs.Dir, name stri
 	return destroyPartition(ctx, v.core, parent, name, nil)
 }
 
-// destroyPartition calls prepare, which may be nil, before each attempt changes the directory.
+// destroyPartition repeats destroyOnce while other processes disturb it. v is nil if the volume is
+// unknown. prepare, which may be nil, is called before each attempt changes the directory, and can
+// refuse the deletion with an error.
 func destroyPartition(ctx context.Context, v *volume.Volume, parent vfs.Dir, name string, prepare func(vfs.Dir) error) error {
 	if err := context.Cause(ctx); err != nil {
 		return fmt.Errorf("delete partition: %w", err)
@@ -58,7 +62,8 @@ func destroyPartition(ctx context.Context, v *volume.Volume, parent vfs.Dir, nam
 // destroyTries is more than the leaders and other deleters that can be at work on one partition.
 const destroyTries = 16
 
-// destroyOnce fails when another process removes the directory, or adds to it, meanwhile.
+// destroyOnce is one attempt to delete a partition. It fails when another process removes the
+// directory, or adds to it, meanwhile.
 func destroyOnce(v *volume.Volume, parent vfs.Dir, name string, prepare func(vfs.Dir) error) error {
 	dir, err := parent.OpenDir(name)
 	if logdir.IsGone(err) {
@@ -85,6 +90,7 @@ func destroyOnce(v *volume.Volume, parent vfs.Dir, name string, prepare func(vfs
 	return syncRemoval(parent)
 }
 
+// syncRemoval makes the removal of a directory from parent durable.
 func syncRemoval(parent vfs.Dir) error {
 	if err := parent.Sync(); err != nil && !logdir.IsGone(err) {
 		return &StorageError{Op: "sync directory", Path: parent.Path(), Err: err}
@@ -92,13 +98,13 @@ func syncRemoval(parent vfs.Dir) error {
 	return nil
 }
 
-// emptyPartition removes everything from a partition's directory. It first makes the deletion
-// claim, which is above every epoch and so fences all leaders, and it removes that claim last.
+// emptyPartition removes everything from a partition's directory, in the order that
+// DestroyPartition describes. The deletion claim goes last, because it keeps takeovers out.
 func emptyPartition(v *volume.Volume, dir vfs.Dir) error {
 	err := claimForDeletion(v, dir)
 	if logdir.IsFull(err) {
 		// Not even the claim fits, so the files go first. A takeover that finds space meanwhile can
-		// only lead what is being deleted, until the second pass fences it.
+		// only lead what is being deleted, until the second call of removeLog fences it.
 		if err = removeLog(v, dir); err == nil {
 			err = claimForDeletion(v, dir)
 		}
@@ -120,8 +126,8 @@ func emptyPartition(v *volume.Volume, dir vfs.Dir) error {
 	return nil
 }
 
-// claimForDeletion makes the deletion claim unless it exists. On a full volume it uses the reserve
-// of v, unless v is nil.
+// claimForDeletion makes the deletion claim unless it exists. On a full volume it makes room by
+// giving up the reserve file of v, unless v is nil.
 func claimForDeletion(v *volume.Volume, dir vfs.Dir) error {
 	mkdir := func() error {
 		if err := dir.Mkdir(logdir.ClaimName(logdir.ClaimDeleted)); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -135,7 +141,8 @@ func claimForDeletion(v *volume.Volume, dir vfs.Dir) error {
 	return v.RetryWhenFull(mkdir)
 }
 
-// removeLog removes the leaders' claims, then the manifests, then the other files.
+// removeLog removes the leaders' claims, then the manifests, then the other files. Each step is
+// synced before the next, so a crash leaves no manifest whose files are missing.
 func removeLog(v *volume.Volume, dir vfs.Dir) error {
 	names, err := removeOtherClaims(dir)
 	if err != nil {
@@ -190,8 +197,9 @@ func removeOtherClaims(dir vfs.Dir) (*logdir.Listing, error) {
 	}
 }
 
-// fenceBoundJournal stops a leader that checks its journal's claim instead of the partition's. names
-// was listed after the claims were removed. v is nil if the volume is unknown.
+// fenceBoundJournal stops a leader that checks its journal's claim instead of the partition's.
+// names must have been listed after the claims were removed, because until then a leader can bind
+// to a journal with a new manifest. v is nil if the volume is unknown.
 func fenceBoundJournal(v *volume.Volume, dir vfs.Dir, names *logdir.Listing) error {
 	if len(names.Manifests) == 0 {
 		// Manifests are removed only after this step, so an earlier attempt has fenced any journal.
@@ -206,8 +214,9 @@ func fenceBoundJournal(v *volume.Volume, dir vfs.Dir, names *logdir.Listing) err
 	case v == nil && err == nil:
 		return fmt.Errorf("%s: %w", dir.Path(), recovery.ErrNeedsVolume)
 	case v == nil:
-		return nil // without a volume there are no journals to fence
+		return nil // the manifest is unreadable, and journals cannot be found without a volume
 	case err == nil:
+		// The manifest names a journal. WithFenced fences it, and nothing more is needed of it.
 		err = recovery.JournalPlace{Volume: v, Root: "."}.WithFenced(m.Journal.Name, func(*journal.Fenced) error { return nil })
 		if damage := (*CorruptionError)(nil); errors.As(err, &damage) {
 			return nil // the journal is lost, and its claim with it
@@ -223,8 +232,8 @@ func fenceBoundJournal(v *volume.Volume, dir vfs.Dir, names *logdir.Listing) err
 	return FenceJournals(root)
 }
 
-// removeMoved removes the marker that names the volume to which the partition has moved. Until
-// then, the marker tells other processes that the log has moved and is not lost.
+// removeMoved removes the marker that names the volume to which the partition has moved. The marker
+// outlasts the files, because it tells other processes that the log has moved and is not lost.
 func removeMoved(dir vfs.Dir) error {
 	names, err := logdir.List(dir)
 	if err != nil || names.Moved == nil {

@@ -10,6 +10,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// The functions of this file prepare or read a partition's directory without taking the partition
+// over.
+
 // Epoch numbers the leaderships of one partition: each takeover chooses one above all that came
 // before. On the wire it is Kafka's leader epoch. Valid epochs are 0 to math.MaxInt32.
 type Epoch = logdir.Epoch
@@ -17,9 +20,10 @@ type Epoch = logdir.Epoch
 // NoEpoch is Kafka's -1: the epoch is unknown, or is not checked.
 const NoEpoch = logdir.NoEpoch
 
-// InitPartition writes the first manifest of an empty partition. Its leaders start above floor, the
-// cluster's epoch floor. A directory that has a manifest is left unchanged, so the call can be
-// repeated.
+// InitPartition writes the first manifest of an empty partition. Its leaders start above floor. A
+// cluster keeps that epoch floor above the epochs of its deleted partitions, so that a topic which
+// is created again does not reuse them. A directory that has a manifest is left unchanged, so the
+// call can be repeated.
 //
 // Errors: ErrNoManifest if the directory has had a leader but has no manifest, because an empty log
 // would hide the loss; ErrDeleted if it is being deleted.
@@ -27,10 +31,10 @@ func InitPartition(dir vfs.Dir, floor Epoch) error {
 	return manifest.Init(dir, &manifest.Manifest{Epoch: floor})
 }
 
-// InitEmptyPartition is InitPartition without its listing, for a directory that the caller's own
-// Mkdir has made. That Mkdir proves what the listing would: the directory was empty at one moment.
-// It also succeeds if another caller has initialized the partition meanwhile, and the first leader
-// has removed this caller's temporary file as garbage.
+// InitEmptyPartition is InitPartition for a directory that the caller's own Mkdir has made. It
+// saves the listing by which InitPartition makes sure that the directory has had no leader, because
+// that Mkdir proves the same. It also succeeds if another caller has initialized the partition
+// meanwhile, and the first leader has removed this caller's temporary file as garbage.
 //
 // It is exported for the other packages of this module. Programs do not need it.
 func InitEmptyPartition(dir vfs.Dir, floor Epoch) error {
@@ -39,7 +43,7 @@ func InitEmptyPartition(dir vfs.Dir, floor Epoch) error {
 
 // InitFollowingPartition is InitPartition for a partition that follows a source: see
 // Partition.AppendMirrored. floor must be above every leader epoch that the source will reach.
-// Releases without mirrors refuse the partition until it is promoted.
+// Versions of this software from before mirrors refuse the partition until it is promoted.
 func InitFollowingPartition(dir vfs.Dir, floor Epoch) error {
 	return manifest.Init(dir, &manifest.Manifest{Epoch: floor, Mirror: manifest.Mirror{Phase: manifest.PhaseCopying, CaughtUp: time.Now().UnixMilli()}})
 }
@@ -79,7 +83,8 @@ func ReadMirrorState(dir vfs.Dir) (MirrorState, error) {
 	return describeMirror(&m.Mirror), nil
 }
 
-// ReadRemoteState returns nil if the partition does not use the remote store. It changes nothing.
+// ReadRemoteState returns what a partition's manifest says of its remote segments, or nil if the
+// partition does not use the remote store. It changes nothing.
 //
 // Errors: ErrNoManifest, ErrDeleted, ErrFutureVersion, *CorruptionError, *StorageError.
 func ReadRemoteState(dir vfs.Dir) (*RemoteState, error) {

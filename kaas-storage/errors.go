@@ -32,8 +32,8 @@ var (
 	// ErrRewritten: a repair or a restore has replaced the last record that a Reader has returned, or
 	// the log was removed and created again. Open a new Reader to start over.
 	ErrRewritten = logdir.ErrRewritten
-	// ErrNotCached: the records are being loaded, from the remote store or for Loads. Read again when
-	// Partition.Watch signals.
+	// ErrNotCached: the records are being loaded in the background, from the remote store or, with
+	// ReadOptions.Loads, from a file server. Read again when Partition.Watch signals.
 	ErrNotCached = errors.New("records are not loaded from the remote store yet")
 	// ErrRemote: the remote store has failed, or an object is missing or damaged. The leadership goes
 	// on, and a later call may succeed. From a Reader: only the remote store has the records.
@@ -44,16 +44,19 @@ var (
 	// ErrProducerEpoch: the producer's epoch is below the one seen last (Kafka's
 	// INVALID_PRODUCER_EPOCH).
 	ErrProducerEpoch = logdir.ErrProducerEpoch
-	// ErrInvalidTransaction: a transactional batch whose transaction is not verified, a plain one
-	// of a producer that has a transaction open, or a marker of no producer (Kafka's
+	// ErrInvalidTransaction: the append is a transactional batch whose transaction the coordinator
+	// has not confirmed (AppendOptions.Verified), a plain batch of a producer that has a
+	// transaction open, or a marker with a negative producer id or epoch (Kafka's
 	// INVALID_TXN_STATE).
 	ErrInvalidTransaction = errors.New("batch is not part of the producer's transaction")
-	// ErrCoordinatorEpoch: a marker without an identity has a lower coordinator epoch than the
-	// producer's last marker (Kafka's TRANSACTION_COORDINATOR_FENCED).
+	// ErrCoordinatorEpoch: a transaction marker without batch.Marker.Identity, such as an
+	// administrator's abort, has a lower coordinator epoch than the producer's last marker (Kafka's
+	// TRANSACTION_COORDINATOR_FENCED).
 	ErrCoordinatorEpoch = errors.New("marker is of an earlier coordinator")
 	// ErrFollowing: the partition is a mirror, and refuses local writes until it is promoted.
 	ErrFollowing = errors.New("partition is a read-only mirror")
-	// ErrNotFollowing: the partition is no mirror, or is sealed or promoted; see MirrorState.
+	// ErrNotFollowing: the partition is no mirror, or has stopped taking its source's batches; see
+	// MirrorState.
 	ErrNotFollowing = errors.New("partition does not follow a source")
 	// ErrNoManifest: the directory was never prepared as a partition, or lost its manifests. It is
 	// never taken over.
@@ -66,8 +69,8 @@ var (
 	ErrFutureVersion = logdir.ErrFutureVersion
 	// ErrForeignVolume: the volume's identity file names another cluster or another volume.
 	ErrForeignVolume = logdir.ErrForeignVolume
-	// ErrUnstamped: the volume's identity file is missing, usually because the volume is not
-	// mounted.
+	// ErrUnstamped: the volume's identity file, or stamp, is missing, usually because the volume is
+	// not mounted.
 	ErrUnstamped = logdir.ErrUnstamped
 	// ErrNotFencing: on this file system a leader would not notice a takeover, so no log is stored
 	// on it.

@@ -10,12 +10,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// fenceTries is more than the takeovers and deleters that can be at work on one partition.
+// fenceTries bounds the attempts of FencePartition. A concurrent takeover or deletion can make one
+// fail, so the bound is above the number of those that can be at work on one partition.
 const fenceTries = 16
 
 // FencePartition stops the leader of the partition under parent, and any takeover that has made its
 // claim, without becoming the leader. They acknowledge nothing more once it returns nil. If the
-// partition is bound to a journal in the volume's root, that journal is fenced too.
+// partition is bound to a journal in the volume's root, that journal is fenced too, because the
+// leader may check the journal's claim instead of its own.
 //
 // The records are neither read nor changed, so the log may be damaged. A partition that has moved or
 // is gone has no leader here. The call leaves what an interrupted takeover leaves, a claim that
@@ -34,6 +36,7 @@ func (v *Volume) FencePartition(parent vfs.Dir, name string) error {
 	}
 }
 
+// fenceOnce is one attempt of FencePartition.
 func fenceOnce(v *volume.Volume, parent vfs.Dir, name string) error {
 	dir, err := parent.OpenDir(name)
 	if logdir.IsGone(err) {
@@ -45,7 +48,8 @@ func fenceOnce(v *volume.Volume, parent vfs.Dir, name string) error {
 	defer dir.Close()
 	names, err := outclaim(v, dir)
 	if errors.Is(err, ErrDeleted) {
-		// The deleter has the highest claim, but it may not have removed the others yet.
+		// The partition is being deleted, and no claim can be above the deleter's. But the deleter
+		// may not have removed the leader's claim yet.
 		names, err = removeOtherClaims(dir)
 	}
 	if err != nil {
@@ -54,7 +58,8 @@ func fenceOnce(v *volume.Volume, parent vfs.Dir, name string) error {
 	return fenceBoundJournal(v, dir, names)
 }
 
-// outclaim takes the first two steps of a takeover, and returns the listing that follows them.
+// outclaim does what a takeover does first: it makes a claim above all others, and removes those.
+// It returns a listing of the directory from after the removal.
 func outclaim(v *volume.Volume, dir vfs.Dir) (*logdir.Listing, error) {
 	const withoutManifest = true // a leader can outlive the loss of its manifest
 	var c *claim.Claim
@@ -66,6 +71,6 @@ func outclaim(v *volume.Volume, dir vfs.Dir) (*logdir.Listing, error) {
 		return nil, err
 	}
 	defer c.Close()
-	c.OnUnnoticed = v.NoteNotFencing
+	c.OnUnnoticed = v.NoteNotFencing // decides whether to go on if the volume does not fence
 	return c.FenceLowerEpochs()
 }

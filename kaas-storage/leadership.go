@@ -14,6 +14,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
 )
 
+// This file has the ways in which a leadership stops taking appends, and the helpers that tie
+// goroutines and locks to its lifetime.
+//
+//   - It ends for good in fail. Abandon and Handover call fail too, and then close the files.
+//   - It is paused while work such as a move needs a fixed log end, and can resume.
+//   - It is suspended when a commit finds no space, and serves reads until endSuspended ends it.
+
 // Done is closed when this leadership ends; Err then says why. Reads below the high watermark work
 // until Abandon or Handover.
 func (p *Partition) Done() <-chan struct{} { return p.ended }
@@ -41,8 +48,9 @@ func (p *Partition) leading() error {
 	return p.err
 }
 
-// fail ends the leadership: every waiter gets err, and nothing more is appended or acknowledged at
-// this epoch. Nothing is retried: after a failed sync, a second one may falsely succeed.
+// fail ends the leadership, unless it has already ended: every waiter gets err, and nothing more is
+// appended or acknowledged at this epoch. Nothing is retried: after a failed sync, a second one may
+// falsely succeed.
 func (p *Partition) fail(err error) {
 	err = logdir.AsFull(err)
 	p.mu.Lock()
@@ -51,7 +59,8 @@ func (p *Partition) fail(err error) {
 		p.err = err
 		close(p.ended)
 		p.committer.failLocked(err)
-		// No checkpoint will make the index files that the volume still expects.
+		// The volume keeps inodes free for the index files of new segments, which no checkpoint
+		// will make now.
 		p.checkpointer.indexedLocked(p.checkpointer.dirty.segments)
 		p.notifyLocked()
 	}
@@ -92,9 +101,9 @@ func (p *Partition) Abandon() {
 func (p *Partition) Handover(ctx context.Context) error {
 	p.mu.Lock()
 	p.handover = true
-	p.committer.urgent.Store(true)
+	p.committer.urgent.Store(true) // the last commits go first when they wait for bandwidth
 	p.mu.Unlock()
-	p.journaling.never.Store(true)
+	p.journaling.never.Store(true) // it must not bind to a journal again
 	err := p.handOver(ctx)
 	p.Abandon()
 	return err
@@ -102,9 +111,12 @@ func (p *Partition) Handover(ctx context.Context) error {
 
 func (p *Partition) handOver(ctx context.Context) error {
 	err := p.checkpointer.maintain(ctx, func() error {
+		// The partition unbinds, so that the next leader need not fence and replay a journal that
+		// other partitions still use.
 		if err := p.journaling.bind(ctx, nil); err != nil {
 			return err
 		}
+		// A checkpoint is needed if the log has a tail, or the manifest is outdated in another way.
 		if p.checkpointer.behindRecoveryPoint() || p.checkpointer.noteOutdated() {
 			return p.checkpointer.checkpoint(ctx, func(*manifest.Manifest) {})
 		}
@@ -119,8 +131,8 @@ func (p *Partition) handOver(ctx context.Context) error {
 	if err := p.Err(); !errors.Is(err, ErrClosed) {
 		return fmt.Errorf("hand over %s: %w", p.label, err)
 	}
-	// The manifest keeps this epoch's name in the directory, so removing the claim cannot free the
-	// epoch for another.
+	// A takeover chooses an epoch above those in all names of the directory. The manifest's name
+	// has this epoch, so it is not used again after Release has removed the claim.
 	return p.engine.blocking(ctx, p.volume, p.claim.Release)
 }
 
@@ -197,7 +209,7 @@ func (p *Partition) acquire(ctx context.Context, lock chan struct{}) error {
 	}
 }
 
-// pause refuses appends until resume. The caller holds maintenance.
+// pause refuses appends until resume. The caller holds checkpointer.maintenance.
 func (p *Partition) pause() error {
 	if err := p.leading(); err != nil {
 		return err
@@ -206,6 +218,7 @@ func (p *Partition) pause() error {
 	return nil
 }
 
+// pauseAndSync refuses appends until resume, and waits until the accepted ones are synced.
 func (p *Partition) pauseAndSync(ctx context.Context) error {
 	p.setPaused(true)
 	return p.committer.syncTo(ctx, p.logEnd.Load())
@@ -221,16 +234,19 @@ func (p *Partition) setPaused(paused bool) {
 }
 
 // suspension is the state of a leadership whose commit has found no space. Its offsets, producers
-// and indexes are ahead of its files, so it never appends again. But a takeover needs space too, so
-// it serves reads until there is some.
+// and indexes are ahead of its files, so it never appends again. Only a new takeover lets the
+// partition append. That needs space too, so this leadership serves reads until there is some.
 type suspension struct {
-	err    error // nil while the partition is not suspended
-	urgent bool  // a write that is allowed on a full volume waits for the takeover
+	err error // nil while the partition is not suspended
+	// urgent is set if a write that is allowed on a full volume, such as a transaction marker or a
+	// move of the log start, waits for the takeover.
+	urgent bool
 }
 
 // suspend handles a commit that has found no space: it fails the queued appends, and lets reads go
-// on. It reports false if the leadership must end instead. That is so for any other error, and if
-// readers can see unsynced records, which the failure may have lost.
+// on. It reports false if the leadership must end instead. That is so for any other error, on an
+// unknown volume, whose space endSuspended cannot test, and if readers can see unsynced records,
+// which the failure may have lost.
 func (p *Partition) suspend(cause error) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -17,13 +17,13 @@ import (
 // Only with Config.FlushMessages above 1 does it succeed before the sync. A crash of the machine can
 // then lose up to a second or 64 MiB of records, unless Sync or Close has succeeded since.
 //
-// If ctx has already ended, nothing is written. After any other error the records may have been:
-// canceling ctx does not cancel a write that has begun, and a disk can fail after it. A retry can
-// therefore create duplicates, which AppendAt prevents. A disk error or ErrFenced ends the log:
+// If ctx has already ended, nothing is written. After any other error the records may be in the
+// log: canceling ctx does not cancel a write that has begun, and a disk can fail after it. A retry
+// can therefore create duplicates, which AppendAt prevents. A disk error or ErrFenced ends the log:
 // close it and open it again to continue.
 //
-// Shortly before the disk is full, it fails with ErrStorageFull, writes nothing, and leaves the log
-// open for Trim. If the write itself finds no space, as under a quota, that is a disk error.
+// Shortly before the disk is full, Append fails with ErrStorageFull, writes nothing, and leaves the
+// log open for Trim. If the write itself finds no space, as under a quota, that is a disk error.
 //
 // With Config.Compact, a record without a key is [batch.ErrInvalidRecord], and nothing is written.
 // A call without records fails too.
@@ -61,6 +61,9 @@ func (l *Log) Sync(ctx context.Context) error {
 	return nil
 }
 
+// appendAt appends the records as one batch if the log ends at offset, or regardless for anyOffset.
+// It then waits in Ticket.WaitDurable, which includes the sync unless Config.FlushMessages allows
+// less.
 func (l *Log) appendAt(ctx context.Context, offset int64, records []Record, o AppendOptions) (int64, error) {
 	if err := context.Cause(ctx); err != nil {
 		return 0, fmt.Errorf("append: %w", err)
@@ -70,6 +73,8 @@ func (l *Log) appendAt(ctx context.Context, offset int64, records []Record, o Ap
 		return 0, fmt.Errorf("append: %w", err)
 	}
 	ticket, err := l.partition.appendAt(offset, b, o)
+	// A log from the package's OpenLog, which has an engine to itself, tries once more on a full
+	// volume. That needs a volume whose free space is measured (Limited).
 	ownsEngine := l.engine != nil
 	if errors.Is(err, ErrStorageFull) && ownsEngine && l.partition.volume.Space.Limited() {
 		if l.recheckSpace(ctx) == nil {
@@ -78,20 +83,21 @@ func (l *Log) appendAt(ctx context.Context, offset int64, records []Record, o Ap
 	}
 	if errors.Is(err, ErrConflict) {
 		// ErrConflict is reported only when it is certain. The append that came first can still
-		// fail, so it must be durable. A fenced log does not know its real end, so the claim must
-		// pass a check.
+		// fail, so this call waits for it: ticket is that of the log's last append. A fenced log
+		// does not know its real end, so the claim must also pass a check.
 		return 0, cmp.Or(ticket.WaitDurable(ctx), l.partition.Confirm(ctx, time.Now()), err)
 	}
 	if err != nil {
 		return 0, err
 	}
-	defer l.noteAppend(len(b))
+	defer l.noteAppend(len(b)) // may start a retention pass
 	return ticket.Result().BaseOffset, ticket.WaitDurable(ctx)
 }
 
 // recheckSpace removes the temporary causes of ErrStorageFull before an append is repeated. It
-// checkpoints a long tail, waits until trimmed files are removed, and measures the free space
-// again. A broker does not need this, because its clients retry.
+// checkpoints the tail, for whose copy the volume keeps space free, waits until trimmed files are
+// removed, and measures the free space again. A broker does not need this, because its clients
+// retry.
 func (l *Log) recheckSpace(ctx context.Context) error {
 	p := l.partition
 	err := p.checkpointer.maintain(ctx, func() error {
@@ -103,7 +109,7 @@ func (l *Log) recheckSpace(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p.remover.wait(ctx, false)
+	p.remover.wait(ctx, false) // false: without a new retention pass
 	return p.engine.blocking(ctx, p.volume, p.volume.Refresh)
 }
 

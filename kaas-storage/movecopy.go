@@ -22,6 +22,10 @@ import (
 // This file copies a partition's files for a move to another volume; move.go has the protocol.
 // Segment files only grow, so a copy is a prefix of its original, and each round appends the rest.
 // Nobody reads the copies before the move is decided, so an unfinished one is only garbage.
+//
+// The rounds run while the partition takes appends. For the last bytes the move pauses appends
+// (mover.paused), and calls copySegment, addPending and syncAll. Producers wait during that pause,
+// so the copy then waits for no bandwidth. mover.call gives a file call a permit and a deadline.
 
 // copyChunk is how many bytes are read and written at once, at most.
 const copyChunk = 1 << 20
@@ -36,6 +40,7 @@ type fileCopy struct {
 	pieces   pace.Writer // divides the writes into turns of the target's bandwidth
 }
 
+// copyOf returns the state of a file's copy. The copy itself is made by its first write.
 func (m *mover) copyOf(name string) *fileCopy {
 	c := m.copies[name]
 	if c == nil {
@@ -53,7 +58,8 @@ func (m *mover) size(name logdir.SegmentName) int64 {
 	return 0
 }
 
-// left returns how many bytes are still to be copied, and updates total.
+// left returns how many bytes are still to be copied, and updates the total that
+// MoveOptions.Progress gets.
 func (m *mover) left() int64 {
 	var left int64
 	for _, s := range *m.p.segments.Load() {
@@ -66,7 +72,8 @@ func (m *mover) left() int64 {
 }
 
 // round copies the bytes that are not copied yet, and syncs them. It skips a segment that
-// retention, DeleteRecords or compaction removes meanwhile; its partial copy is garbage.
+// retention, DeleteRecords or compaction removes meanwhile, and the partial copy of that is
+// garbage.
 func (m *mover) round(ctx context.Context) error {
 	segments := *m.p.segments.Load()
 	for i, s := range segments {
@@ -97,7 +104,7 @@ func (m *mover) copySegment(ctx context.Context, s *segment.Segment) error {
 	if err := s.MeasureIndexes(); err != nil {
 		return err
 	}
-	counted := s.FileSizes()
+	counted := s.FileSizes() // the bytes of each file that are part of the log
 	for _, file := range s.Files() {
 		if err := m.copyFile(ctx, file, counted[file]); err != nil {
 			return err
@@ -126,6 +133,8 @@ func (m *mover) copyFile(ctx context.Context, file *segment.File, until int64) e
 	return nil
 }
 
+// read fills data from a source file. Unless appends are paused, it reads in pieces, each of which
+// waits for the source's bandwidth.
 func (m *mover) read(ctx context.Context, file *segment.File, data []byte, position int64) error {
 	v := m.p.volume
 	readFull := func(piece []byte, at int64) error {
@@ -138,8 +147,8 @@ func (m *mover) read(ctx context.Context, file *segment.File, data []byte, posit
 }
 
 // writer returns the writer of an open copy, whose calls end with ctx. Unless appends are paused,
-// each call first waits for its turn in the target's bandwidth. Only then does it take a permit and
-// start its deadline, so that the wait does not count as a stall.
+// each call first waits for its turn in the target's bandwidth. Only then does the call take a
+// permit and start its deadline, so that the wait does not count as a stall.
 func (m *mover) writer(ctx context.Context, c *fileCopy) pace.File {
 	file := boundedFile{c.file, func(f func() error) error { return m.call(ctx, m.target, f) }}
 	if m.paused {
@@ -257,7 +266,9 @@ func (m *mover) closeCopy(ctx context.Context, c *fileCopy) error {
 	return nil
 }
 
-// addPending adds the index entries that the source has in memory only.
+// addPending completes the copies of a segment's indexes with the entries below the offset end that
+// the source has in memory only. The copy's manifest puts the recovery point at end, so the next
+// leader will not rebuild them.
 func (m *mover) addPending(ctx context.Context, s *segment.Segment, end int64) error {
 	offsets, times := s.Index.Pending(end - s.Base)
 	for _, add := range []struct {
@@ -336,8 +347,9 @@ func (m *mover) close() {
 	}
 }
 
-// copySaved copies the bytes that takeovers and repairs have saved for the operator. No file of
-// that kind appears during a leadership, but the operator may delete one at any time.
+// copySaved copies the .saved files, in which takeovers and repairs keep the bytes that they have
+// dropped from the log, for the operator. No file of that kind appears during a leadership, but the
+// operator may delete one at any time.
 func (m *mover) copySaved(ctx context.Context) error {
 	var entries []vfs.Entry
 	err := m.call(ctx, m.p.volume, func() (err error) {

@@ -20,13 +20,14 @@ import (
 // when a file operation fails or takes too long, or when it is closed; a new leadership is a new
 // Partition. All methods are safe for concurrent use.
 //
-// Lock order: checkpointer.maintenance, then mu, then the locks inside segments. mu is never held
-// across a file operation. maintenance is, so it is a channel, and a wait for it ends with the
-// context or the leadership. Neither is held during a wait for the hold of a snapshot.
+// Lock order: checkpointer.maintenance, which serializes the writers of the manifest, then mu, then
+// the locks inside segments. mu is never held across a file operation. maintenance is, so it is a
+// channel, and a wait for it ends with the context or the leadership. A caller that waits for
+// Snapshot.Release has neither lock.
 type Partition struct {
 	engine *Engine
 	volume *volume.Volume
-	upkeep *volumeUpkeep
+	upkeep *volumeUpkeep // the background work that the volume's partitions share
 	dir    *claim.Dir
 	label  string
 	claim  *claim.Claim
@@ -36,15 +37,15 @@ type Partition struct {
 	essential bool  // see TakeOptions.Essential
 	previous  Epoch // see PreviousEpoch
 
-	checkpointer checkpointer
-	completion   completion
-	remover      remover
-	journaling   journaling
-	mirror       mirroring
-	tier         tiering
-	loader       loader
-	snapshots    pendingSnapshots
-	damage       damagedFiles
+	checkpointer checkpointer                // writes the manifest
+	completion   completion                  // writes a lazy takeover's postponed manifest
+	remover      remover                     // applies retention and unlinks files
+	journaling   journaling                  // binds the partition to a journal
+	mirror       mirroring                   // tracks the copying of a source's log
+	tier         tiering                     // uses the remote store
+	loader       loader                      // reads in the background; see Loads
+	snapshots    pendingSnapshots            // the snapshots that have yet to link the files
+	damage       damagedFiles                // the damage that has been found
 	uncompacted  atomic.Pointer[uncompacted] // see CompactionError
 	repaired     *Repair                     // see Repaired
 
@@ -57,9 +58,9 @@ type Partition struct {
 	toCache   atomic.Int64 // bytes of further writes that go to the tail cache; see cachedAfterRead
 
 	mu           sync.Mutex
-	err          error         // why the leadership ended
-	ended        chan struct{} // closed when err is set
-	suspended    suspension
+	err          error            // why the leadership ended
+	ended        chan struct{}    // closed when err is set
+	suspended    suspension       // set once a commit has found no space
 	handover     bool             // Handover has begun, so no further appends
 	paused       bool             // no appends until a move or ResetMirror has ended or failed
 	active       *segment.Segment // nil: the next append begins a segment
@@ -67,7 +68,7 @@ type Partition struct {
 	transactions *producers.Transactions
 	unverified   map[int64]unverified // by producer id; see NotVerified
 	epochs       manifest.LeaderEpochs
-	committer    *committer
+	committer    *committer // takes appends to the disk
 	lastOwn      ownEnd
 	watchers     map[chan<- struct{}]struct{} // see Watch
 	onChange     map[*func()]struct{}         // see OnChange
@@ -79,14 +80,14 @@ type Partition struct {
 	acknowledged atomic.Pointer[commitGroup] // see NoteAcknowledged
 
 	cleaned   atomic.Int64 // the offset below which compaction has seen every key; written with maintenance
-	lingering atomic.Int64 // files that compaction has replaced and a section still holds
+	lingering atomic.Int64 // files that compaction has replaced and a reader's Section keeps open
 
 	work   sync.WaitGroup // the partition's goroutines, for which close waits
-	closed chan struct{}  // closed once all handles are, except those of sections being sent
+	closed chan struct{}  // see Closed
 }
 
-// ownEnd is the last segment of this leader's epoch that has a batch, and its size in bytes. The
-// manifest's recovery position comes from it.
+// ownEnd is the last segment of this leader's epoch that has a batch, and its size in bytes. A
+// checkpoint stores both as the place of the recovery point.
 type ownEnd struct {
 	segment *segment.Segment
 	size    int64
@@ -109,7 +110,8 @@ type Offsets struct {
 	LogEnd        int64 // offset of the next append
 }
 
-// newPartition builds a Partition from the result of a takeover.
+// newPartition builds a Partition from the result of a takeover. journals are those of the volume,
+// and bound is the one that the takeover's manifest names, or nil.
 func newPartition(e *Engine, dir *claim.Dir, o TakeOptions, t *recovery.Takeover, journals *journalSet, bound *ownJournal) *Partition {
 	p := &Partition{
 		engine: e,
@@ -142,6 +144,8 @@ func newPartition(e *Engine, dir *claim.Dir, o TakeOptions, t *recovery.Takeover
 	p.watermark.Store(t.Tail.End)
 	p.checkpointer.dirty.limit = p.volume.LongestTail()
 	if s := t.Tail.Last(); s != nil {
+		// The takeover has copied the tail into segments of this epoch. The last becomes the active
+		// one.
 		p.active = s
 		p.lastOwn = ownEnd{s, s.Size}
 		p.checkpointer.dirty = dirtyBytes{bytes: t.Tail.Size(), limit: p.checkpointer.dirty.limit, last: time.Now()}
@@ -157,6 +161,8 @@ func newPartition(e *Engine, dir *claim.Dir, o TakeOptions, t *recovery.Takeover
 	p.journaling.path = o.Path
 	p.completion.p = p
 	if t.Incomplete {
+		// The takeover was lazy: it has not written its manifest. Commits may use the journal only
+		// once a manifest names it.
 		p.completion.postpone(t.Manifest, bound)
 	} else {
 		p.journaling.use(bound)
@@ -177,7 +183,8 @@ func (p *Partition) Label() string { return p.label }
 func (p *Partition) Epoch() Epoch { return p.claim.Epoch }
 
 // PreviousEpoch is the epoch that this leadership took the log over from; after a repair it may be
-// 0. Any epochs in between belong to takeovers that failed, or were lazy and changed nothing.
+// 0. Any epochs in between belong to takeovers that failed, or that were lazy (TakeOptions.Lazy)
+// and changed nothing.
 func (p *Partition) PreviousEpoch() Epoch { return p.previous }
 
 // Offsets returns the log's bounds without taking a lock.
@@ -195,7 +202,7 @@ func (p *Partition) Config() Config { return *p.config.Load() }
 // SetConfig replaces the configuration, for later appends and the next retention pass.
 func (p *Partition) SetConfig(c Config) {
 	p.config.Store(new(c.withDefaults()))
-	p.checkLiteral(c)
+	p.checkLiteral(c) // may warn of retention settings that have no effect
 }
 
 // Size returns the readable bytes of all local segments.
@@ -273,7 +280,8 @@ func (p *Partition) writing() *segment.Segment {
 	return p.active
 }
 
-// doneWith closes the files of a segment that is inactive and synced.
+// doneWith is called after work on a segment. It closes the segment's unused files, so that open
+// files do not pile up, unless the segment is active or has unsynced records.
 func (p *Partition) doneWith(s *segment.Segment) {
 	p.mu.Lock()
 	complete := s != p.active && s.End.Load() <= p.committer.synced
@@ -290,8 +298,8 @@ func (p *Partition) doneWith(s *segment.Segment) {
 func (p *Partition) now() time.Time { return p.volume.Earlier(p.engine.options.Clock.Now()) }
 
 // enterVolume waits for a permit of the volume, which bounds the concurrent file calls. The caller
-// returns it with volume.Leave. The wait has no timeout of its own: the watchdog ends it by ending
-// the leadership.
+// returns it with volume.Leave. The wait has no timeout of its own: a caller that has a deadline
+// ends the leadership when that passes, and so ends the wait.
 func (p *Partition) enterVolume() error {
 	select {
 	case p.volume.Permits <- struct{}{}:
@@ -351,6 +359,7 @@ func (p *Partition) OnChange(changed func()) (stop func()) {
 	}
 }
 
+// notify tells the callers of Watch and OnChange of an event.
 func (p *Partition) notify() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

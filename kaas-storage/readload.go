@@ -14,30 +14,31 @@ import (
 
 // Loads lets one request read many partitions of a file server concurrently. With
 // ReadOptions.Loads, a Read that would wait for the server starts a load and returns ErrNotCached.
-// The load opens the segment, finds the batch, brings the section into the page cache, and reads
-// ahead of a sequential consumer. Read again after Wait, or when Partition.Watch signals.
+// The load opens the segment, finds the batch, brings the bytes of the Section into the page cache,
+// and reads ahead of a sequential consumer. Read again after Wait, or when Partition.Watch signals.
 //
 // Records that were just written, and those on a local disk, need no load. A Loads is for one
 // goroutine, and holds nothing that must be released.
 type Loads struct {
-	// MaxBytes bounds the loads that the reads between two calls of Wait start or find running. The
-	// last may exceed it.
+	// MaxBytes bounds the bytes of the loads that the reads between two calls of Wait start or find
+	// running. Once it is reached, reads start no further load. The last load may exceed it.
 	MaxBytes int
-	// MaxWait bounds all calls of Wait together.
+	// MaxWait bounds all calls of Wait together. Each subtracts the time that it has taken.
 	MaxWait time.Duration
 
 	started []*load // since the last Wait
 	bytes   int64   // counted against MaxBytes since the last Wait
-	// taken keeps each partition's last result, because a long poll reads the same offset repeatedly.
+	// taken keeps each partition's last result, because a long poll, which is a request that waits
+	// for more records, reads the same offset repeatedly.
 	taken map[*Partition]*load
 }
 
 // Started reports whether a load has started since the last Wait.
 func (l *Loads) Started() bool { return len(l.started) > 0 }
 
-// Wait returns when those loads have ended, MaxWait is used up, or ctx ends. It does not wait for the
-// loads of earlier requests, so a load that hangs delays only one. Call it after each pass over the
-// partitions, even if no load has started.
+// Wait returns when the loads that Started reports have ended, MaxWait is used up, or ctx ends. It
+// does not wait for the loads of earlier requests, so a load that hangs delays only the request
+// that has started it. Call it after each pass over the partitions, even if no load has started.
 func (l *Loads) Wait(ctx context.Context) {
 	l.bytes = 0
 	if !l.Started() {
@@ -69,7 +70,7 @@ const (
 	// sectionExpiry is how long a section and its open file wait for a request. A consumer that takes
 	// longer needs another load, and may miss that one too while its other partitions have records.
 	sectionExpiry = time.Minute
-	// errorExpiry is the same for a load that has found no section.
+	// errorExpiry is how long the result of a load that has failed or found no section is kept.
 	errorExpiry = time.Second
 )
 
@@ -77,25 +78,26 @@ const (
 type loader struct {
 	p             *Partition
 	files, remote source
-	streams       readahead.Streams
-	fresh         atomic.Int64 // the high watermark of freshSeconds ago
+	streams       readahead.Streams // brings bytes into the page cache, and reads ahead
+	fresh         atomic.Int64      // the high watermark of freshSeconds ago
 
 	mu         sync.Mutex
 	watermarks [freshSeconds]int64 // the high watermark at each of the last ticks, the oldest first
 	loads      map[loadKey]*load   // running, or not taken yet
 }
 
-// source is where loads find records.
+// source is where loads find records: the files on a file server, or the remote store.
 type source struct {
 	// load blocks. ErrNotCached means that it has no result to keep, and Read must look again.
 	load func(*load) (*Section, error)
 	free int // how many more loads may run; guarded by loader.mu
 }
 
+// loadKey identifies the reads that can share a load.
 type loadKey struct {
 	source    *source
 	offset    int64
-	committed bool
+	committed bool // ReadOptions.Committed
 }
 
 // load is one read in the background.
@@ -107,10 +109,12 @@ type load struct {
 	done    chan struct{}
 
 	// Guarded by loader.mu until it has ended.
-	since   time.Time // when it started, was reported as stalled, or ended
-	size    int64     // counts against Loads.MaxBytes
-	ended   bool
-	section *Section // released, so that it keeps no file from being removed
+	since time.Time // when it started, was reported as stalled, or ended
+	size  int64     // counts against Loads.MaxBytes
+	ended bool
+	// section is already released, so that it keeps no file from being removed. It only describes
+	// the bytes, and result makes a usable Section from it.
+	section *Section
 	err     error
 }
 
@@ -194,9 +198,10 @@ func (l *loader) read(from *source, s *segment.Segment, offset int64, o ReadOpti
 // ErrStalled if the load hangs on a file server. Loads from the store have their own timeouts.
 func (l *loader) joinLocked(d *load, s *segment.Segment, request *Loads) error {
 	if s != nil && time.Since(d.since) >= l.p.engine.options.IODeadline {
-		// Only one request in each IODeadline gets the error, or clients would retry in a loop. The
-		// load no longer counts against Loads.MaxBytes, because no timer would wake the polls that
-		// it blocks.
+		// Resetting since gives the error to only one request in each IODeadline, or clients would
+		// retry in a loop. But the reset also makes the load look younger than slowLoad, so its
+		// size is cleared. It would otherwise count against Loads.MaxBytes again, and the timer in
+		// run, which wakes the long polls that it blocks, fires only once.
 		d.since = time.Now()
 		d.size = 0
 		err := s.WrapError(segment.OpReadLog, ErrStalled)
@@ -280,16 +285,17 @@ func (l *loader) expire(d *load) {
 // otherwise nil.
 func (l *loader) coldSegment(offset int64, o ReadOptions) *segment.Segment {
 	p := l.p
+	// Records from fresh on are assumed to be in the page cache.
 	if o.Loads == nil || p.volume.Local || offset >= l.fresh.Load() {
 		return nil
 	}
 	bounds := p.Offsets()
 	segments := segment.From(*p.segments.Load(), offset)
 	if offset < bounds.LogStart || offset >= o.limit(bounds) || len(segments) == 0 {
-		return nil
+		return nil // there is nothing to load
 	}
 	if _, cached := findCached(segments[0], offset, o.limit(bounds), o); cached && segments[0].Log.Opened.Load() {
-		return nil
+		return nil // the records are in memory, and their file is open
 	}
 	if d := o.Loads.taken[p]; d != nil && d.offset == offset && d.section != nil && !d.section.more && o.limit(bounds) > d.limit {
 		return nil // the long poll has caught up, and what follows was just written
@@ -322,8 +328,9 @@ func (l *loader) loadFile(d *load) (section *Section, err error) {
 	return section, nil
 }
 
-// result cuts the section of a load that has ended to the options of a later Read. It is not valid
-// if that needs another load. limit is the readable end of the log.
+// result cuts the section of a load that has ended to the options of a later Read. valid is false
+// if that Read needs another load. A valid result without a section means that the Read gets no
+// records, or the load's error. limit is the readable end of the log.
 func (d *load) result(o ReadOptions, limit int64) (section *Section, valid bool) {
 	s := d.section
 	if s == nil {
@@ -333,8 +340,8 @@ func (d *load) result(o ReadOptions, limit int64) (section *Section, valid bool)
 		return nil, d.err != nil || (limit == d.limit && asksNoMore)
 	}
 	size := o.cut(s.size, s.first)
-	// This read allows nothing of the first batch, or needs more of it than was loaded. "No
-	// section" is a valid answer only if the load has the whole first batch.
+	// Either this read has no room for the first batch, or it wants that batch whole and the load
+	// has only a part. Only a load with the whole batch is worth keeping for a later read.
 	if size == 0 || size > s.size {
 		return nil, s.first <= s.size
 	}
@@ -348,8 +355,8 @@ func (d *load) result(o ReadOptions, limit int64) (section *Section, valid bool)
 	}, true
 }
 
-// readAhead is called when a loaded section has been sent. Earlier, its reads would compete with
-// that response; now they overlap with the consumer's work.
+// readAhead is called when a loaded section has been sent. At that time its reads overlap with the
+// consumer's work. Any earlier, they would compete with the response.
 func (l *loader) readAhead(sent *Section) {
 	if segments := segment.From(*l.p.segments.Load(), sent.segment.Base); len(segments) > 0 {
 		l.streams.ReadAhead(segments, sent.offset)

@@ -16,6 +16,13 @@ import (
 )
 
 // remover applies retention, moves the log start, and unlinks the files that have left the log.
+// Records leave in three steps:
+//
+//   - A retention pass (retain) or DeleteRecords chooses a new log start.
+//   - moveLogStart stores it in the manifest, and then takes the segments below it off the log.
+//   - discard waits until no reader has their files open, and queues those for removeDiscarded.
+//
+// The remover also removes the files that earlier leaders have left; see removeInheritedGarbage.
 type remover struct {
 	p *Partition
 
@@ -30,7 +37,7 @@ type remover struct {
 // too. An offset at or below the log start changes nothing.
 //
 // Errors: ErrOffsetOutOfRange above the high watermark or below -1, ErrStorageFull if not even the
-// reserve has space for a manifest, ErrFollowing, or why the leadership ended.
+// volume's reserve has space for a manifest, ErrFollowing, or why the leadership ended.
 func (p *Partition) DeleteRecords(ctx context.Context, offset int64) (int64, error) {
 	if p.Following() {
 		return 0, ErrFollowing
@@ -45,7 +52,8 @@ func (p *Partition) DeleteRecords(ctx context.Context, offset int64) (int64, err
 	return p.remover.moveLogStart(ctx, offset)
 }
 
-// startRetentionLocked reports false if a pass is already running.
+// startRetentionLocked starts a retention pass in the background. It reports false, and does
+// nothing, if one is already running.
 func (r *remover) startRetentionLocked() bool {
 	if r.retaining != nil {
 		return false
@@ -55,8 +63,8 @@ func (r *remover) startRetentionLocked() bool {
 	return true
 }
 
-// wait returns when no file is left to unlink. With retain, it first makes a new retention pass,
-// which logs its errors.
+// wait returns when no retention pass runs and no file is queued to be unlinked, or when ctx or the
+// leadership ends. With retain, it first starts a new pass, which logs its errors.
 func (r *remover) wait(ctx context.Context, retain bool) {
 	// A pass that is already running does not count as the new one, so the loop first waits for it.
 	for started := !retain; ctx.Err() == nil; {
@@ -82,7 +90,7 @@ func (r *remover) wait(ctx context.Context, retain bool) {
 // segments. It corresponds to UnifiedLog.deleteOldSegments in Kafka.
 func (r *remover) retain() {
 	r.p.expireProducers()
-	r.p.checkpointer.noteOutdated()
+	r.p.checkpointer.noteOutdated() // many expired producers make a checkpoint due
 	start, err := r.lookForExpired(r.p.now())
 	if err == nil && start > r.p.logStart.Load() {
 		freed := r.p.bytesBelow(start)
@@ -109,6 +117,8 @@ func (p *Partition) bytesBelow(offset int64) (size int64) {
 	return size
 }
 
+// lookForExpired calls retentionStart with the permits that it needs, because finding the age of a
+// segment can take file calls.
 func (r *remover) lookForExpired(now time.Time) (start int64, err error) {
 	err = r.p.withManyFiles(func() (err error) {
 		start, err = r.retentionStart(r.p.Config(), now)
@@ -117,11 +127,12 @@ func (r *remover) lookForExpired(now time.Time) (start int64, err error) {
 	return start, err
 }
 
-// retentionStart is the offset below which no record is kept. Retention goes oldest first, so the
-// files wait while the remote store has earlier records.
+// retentionStart returns the log start that retention asks for. Retention goes oldest first, so it
+// removes no file while there are earlier records that only the remote store has.
 func (r *remover) retentionStart(c Config, now time.Time) (int64, error) {
-	// The segments are loaded before the view of the tiers, because local retention changes the
-	// view first and the segments afterwards.
+	// The segments are loaded before tier.current, which says what only the store has. The removal
+	// of uploaded files changes the two in the opposite order. So a list that lacks those files is
+	// never taken for the whole log, which could move the log start past the records in the store.
 	start, segments := r.p.logStart.Load(), *r.p.segments.Load()
 	if !c.Delete || r.p.Following() || r.p.tier.current().NeedsStore() {
 		return start, nil
@@ -164,7 +175,8 @@ func removableEnd(segments []*segment.Segment, bytes, limit int64, tooOld func(*
 
 // moveLogStart records the new log start in the manifest, synced and checked, and only then
 // publishes it and removes files. Even a fenced leader thus removes only files that no later leader
-// needs, because each of those reads this manifest or one that follows it.
+// needs, because every later leader reads this manifest or one that follows it. It returns the log
+// start.
 func (r *remover) moveLogStart(ctx context.Context, offset int64) (int64, error) {
 	start := int64(0)
 	err := r.p.checkpointer.maintain(ctx, func() error {
@@ -178,7 +190,10 @@ func (r *remover) moveLogStart(ctx context.Context, offset int64) (int64, error)
 	return start, nil
 }
 
-// advanceLogStart is moveLogStart for a caller that has the maintenance lock.
+// advanceLogStart is moveLogStart for a caller that holds checkpointer.maintenance.
+//
+// A partition that a full volume has suspended (see suspension) moves its log start at most to the
+// recovery point. If offset is higher, it goes that far, and returns the error of the suspension.
 func (r *remover) advanceLogStart(ctx context.Context, offset int64) (int64, error) {
 	if err := r.p.leading(); err != nil {
 		return 0, err
@@ -210,7 +225,8 @@ func (r *remover) advanceLogStart(ctx context.Context, offset int64) (int64, err
 }
 
 // showLogStart publishes a log start to readers, and discards the segments that the log no longer
-// needs. The manifest with the new log start or local start must be written first.
+// needs. Those include the segments below the manifest's local start, whose records are in the
+// remote store. The manifest with the new log start or local start must be written first.
 func (r *remover) showLogStart(start int64) {
 	r.p.logStart.Store(start)
 	for _, s := range r.detachBelow(max(start, r.p.checkpointer.manifest.FirstLocal())) {
@@ -218,8 +234,8 @@ func (r *remover) showLogStart(start int64) {
 	}
 }
 
-// detachBelow takes the segments that end at or below offset off the log. An active segment that is
-// wholly below is replaced by a new one.
+// detachBelow takes the segments that end at or below offset off the log. If the active segment is
+// among them, the next append begins a new one.
 func (r *remover) detachBelow(offset int64) []*segment.Segment {
 	r.p.mu.Lock()
 	defer r.p.mu.Unlock()
@@ -240,9 +256,9 @@ func (r *remover) detachBelow(offset int64) []*segment.Segment {
 	return dead
 }
 
-// discard unlinks a segment's files once the last section of it is released: NFS would only rename
-// an open file. If the leadership ends first, the next leader finds them as garbage. released is
-// called when the last read of the log file has ended, and no other can begin.
+// discard unlinks a segment's files once no read or Section has them open, because NFS would only
+// rename an open file. If the leadership ends first, the next leader finds them as garbage.
+// released is called when the last read of the log file has ended, and no other can begin.
 func (r *remover) discard(s *segment.Segment, released func()) {
 	for _, file := range s.Files() {
 		name := file.Name.String()
@@ -292,9 +308,8 @@ const (
 	manyTakeoversRecheck = 100 * time.Millisecond
 )
 
-// removeInheritedGarbage cleans up after a takeover. It writes the manifest that a lazy takeover
-// still owes, truncates the tails that takeovers have copied (dead), and unlinks the files that are
-// no longer needed (names).
+// removeInheritedGarbage cleans up after a takeover. It truncates the tails that takeovers have
+// copied (dead), and unlinks the files that are no longer needed (names).
 //
 // One partition of the volume does that at a time, and none begins during a failover, whose
 // takeovers need the file server's calls.
@@ -309,6 +324,8 @@ func (r *remover) removeInheritedGarbage(names []string, dead []recovery.DeadTai
 				return
 			}
 		}
+		// A lazy takeover has postponed its manifest. That must be written first, because until
+		// then the next leader needs the old manifest and its files.
 		if r.p.completion.await(r.p.engine.ctx) != nil {
 			return
 		}
@@ -325,7 +342,8 @@ func (r *remover) removeInheritedGarbage(names []string, dead []recovery.DeadTai
 		allRemoved := r.unlink(names)
 		r.syncRemovals()
 		if allRemoved {
-			// The write buffer was off because of the older manifests, which were among names.
+			// The older manifests were among names. No takeover can fall back to one now, so
+			// journaled records may wait in memory; see committer.needsEvidence.
 			r.p.committer.needsEvidence.Store(false)
 		}
 	case <-r.p.ended:
@@ -333,9 +351,9 @@ func (r *remover) removeInheritedGarbage(names []string, dead []recovery.DeadTai
 }
 
 // syncRemovals syncs the directory of a journaled partition after older manifests were removed.
-// Otherwise a power cut could bring one back. That would hide the loss of the newest manifest while
-// its leader's records are only in the journal. A file server needs no sync, because its removals
-// are durable when they return.
+// Otherwise a power cut could bring one back. If the newest manifest were then lost, a takeover
+// would use the older one, and could not notice that it misses records that are only in the
+// journal. A file server needs no sync, because its removals are durable when they return.
 func (r *remover) syncRemovals() {
 	if !r.p.journaling.named.Load() {
 		return

@@ -12,6 +12,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// This file has the steps that a broker's tools take after volumes were restored from backups. The
+// backups may be from different times, so a partition can disagree with its directories on other
+// volumes, with the remote store, and with the transaction coordinator.
+
 // DirState is the state of a partition's directory, as its file names show it. Restored volumes may
 // hold several directories of one partition, from different times.
 //
@@ -42,8 +46,8 @@ func ReadDirState(dir vfs.Dir) (DirState, error) {
 // UndoMove lets the old directory of a moved partition be taken over again. It is only for restored
 // volumes on which the new directory has never had a leader. Otherwise two logs would exist.
 //
-// It is one rename, and a repetition only syncs. Nothing fences other writers, so all brokers must be
-// stopped. That also makes it safe to give the claim its former name back.
+// The move has renamed its leader's claim to a marker that names the new volume. UndoMove renames
+// that back, and a repetition only syncs. It fences nobody, so all brokers must be stopped.
 //
 // It is exported for kaas-broker. Programs that embed a log do not need it.
 func UndoMove(dir vfs.Dir) error {
@@ -91,8 +95,8 @@ func DescribeRemote(ctx context.Context, store remote.Store, prefix string) (Rem
 	return recovery.DescribeRemote(ctx, store, prefix)
 }
 
-// HasUnexpiredFiles reports whether the volume may have a record within Config.RetentionAge. If the
-// files cannot be read, it may.
+// HasUnexpiredFiles reports whether the partition's local files may have a record within
+// Config.RetentionAge. It reports true if they cannot be read.
 //
 // Deprecated: PlanRemoteRestore no longer needs it.
 func (p *Partition) HasUnexpiredFiles() bool {
@@ -114,9 +118,10 @@ func (p *Partition) HasUnexpiredFiles() bool {
 }
 
 // SettleTransactions ends the open transactions of a restored partition, which no coordinator will
-// end. commitDecided reports whether the coordinator had decided to commit one. report is called
-// for each one that is aborted without evidence, before its marker is written, so that an
-// interruption cannot hide it. A partition that follows a mirror stays unchanged.
+// end. commitDecided reports whether the coordinator had decided to commit one. The others are
+// aborted. report is called for each abort that is in doubt, because nothing shows how the
+// transaction really ended. The call precedes the marker, so that an interruption cannot hide the
+// abort. A partition that follows a mirror stays unchanged.
 //
 // It is exported for kaas-broker. Programs that embed a log do not need it.
 func (p *Partition) SettleTransactions(ctx context.Context, commitDecided func(ProducerState) bool, report func(ProducerState)) error {
@@ -125,7 +130,7 @@ func (p *Partition) SettleTransactions(ctx context.Context, commitDecided func(P
 	}
 	for _, open := range p.Producers() {
 		if open.TransactionStart < 0 {
-			continue
+			continue // the producer has no open transaction
 		}
 		// Records are uploaded only after their transaction has ended. So one that is open although
 		// it begins in the remote store was left open by a recovery from that store, whose indexes

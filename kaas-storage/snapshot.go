@@ -14,6 +14,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// This file has the phases of a snapshot. Hold changes nothing in a partition except to register
+// the snapshot there. Each append, and each writer of a manifest, looks at the phase itself: it
+// waits while the snapshot is held, and after the release it first preserves what it would change.
+// snapshotgate.go has that side, and snapshotlink.go makes the files.
+
 // ErrHoldExpired means that a snapshot was not released within SnapshotOptions.MaxHold.
 var ErrHoldExpired = errors.New("the snapshot was not released in time")
 
@@ -63,12 +68,12 @@ type SnapshotFile struct {
 // each, then Link for each partition, and Drop in any case. It is safe for concurrent use.
 type Snapshot struct {
 	options SnapshotOptions
-	parts   map[*Partition]*snapshotPart
-	ctx     context.Context // ended by Drop
+	parts   map[*Partition]*snapshotPart // never changed after Hold
+	ctx     context.Context              // ended by Drop
 	stop    context.CancelCauseFunc
 
-	phase  atomic.Int32  // changed with mu
-	gate   chan struct{} // closed when the hold ends
+	phase  atomic.Int32  // written under mu; partitions read it without
+	gate   chan struct{} // closed when the hold ends, which wakes those who wait
 	mu     sync.Mutex    // no other lock is taken while it is held
 	expiry *time.Timer   // drops the snapshot after SnapshotOptions.MaxHold
 	credit pace.Bucket   // of file calls, for SnapshotOptions.CallsPerSecond
@@ -76,10 +81,10 @@ type Snapshot struct {
 
 // The phases of a snapshot, in their order.
 const (
-	snapshotPreparing int32 = iota
-	snapshotHeld
-	snapshotReleased
-	snapshotDropped
+	snapshotPreparing int32 = iota // Hold is registering it with the partitions
+	snapshotHeld                   // appends and writers of a manifest wait
+	snapshotReleased               // they go on, and Link may be called
+	snapshotDropped                // by Drop, or by the timer of MaxHold
 )
 
 // Hold begins a snapshot of partitions of this engine. Until Snapshot.Release, their appends wait,
@@ -95,7 +100,8 @@ func (e *Engine) Hold(partitions []*Partition, o SnapshotOptions) *Snapshot {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	// This one write holds all partitions, so that the hold does not grow with their number.
+	// The hold begins with this store, for all partitions at once. The time of the loop above,
+	// which grows with their number, thus delays no append.
 	s.phase.Store(snapshotHeld)
 	maxHold := cmp.Or(max(o.MaxHold, 0), defaultMaxHold)
 	s.expiry = time.AfterFunc(maxHold, func() { s.drop(ErrHoldExpired, snapshotHeld) })
@@ -135,7 +141,8 @@ func (s *Snapshot) endHoldLocked(next int32) {
 }
 
 // Link stores one partition of a released snapshot in the directory from SnapshotOptions.Dir. After
-// a success the files are durable, and this leadership is known to have led at the instant.
+// a success the files are durable, and a claim check has shown that no other leader had taken over
+// by the snapshot's instant.
 //
 // Retention, compaction, Handover and every other writer of the manifest link the partition before
 // they change it. Link then returns their result, even after the leadership has ended. Abandon does
@@ -153,7 +160,7 @@ func (s *Snapshot) Link(ctx context.Context, p *Partition) (SnapshotPartition, e
 		err = errNotReleased
 	case phase == snapshotDropped:
 		err = s.dropped()
-	case !part.begun.Load():
+	case !part.begun.Load(): // a link that a writer of the manifest has begun is not paced
 		err = retry.Sleep(ctx, s.spend(callsOfLink))
 	}
 	if err == nil {
@@ -186,7 +193,7 @@ func (s *Snapshot) spend(calls int) time.Duration {
 	return time.Duration(max(-balance, 0) / rate * float64(time.Second))
 }
 
-// Drop ends the hold if it still lasts, and frees the partitions from their links. A link under way
+// Drop ends the hold if it still lasts, and cancels the links that have not begun. A link under way
 // stops before its next file. Drop waits for no file call and removes no file. It can be repeated.
 func (s *Snapshot) Drop() { s.drop(errSnapshotDropped, snapshotReleased) }
 

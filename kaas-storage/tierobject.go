@@ -22,10 +22,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 )
 
+// This file builds one remote segment from local files; see tiering for the terms. uploader.build
+// verifies the batches, chooses where the object ends, and computes its index and checksum. An
+// uploadReader reads the batches for that, and later again as the body of the PUT.
+
 // upload is an object for the store. Its batches stay in the files, which are read twice: to check
 // them and build the index, and to send them. A mirror's fillers are left out.
 type upload struct {
-	key    RemoteKey
+	key    RemoteKey // its End and Timestamp advance while batches are added
 	parts  []uploadPart
 	index  object.Index
 	aborts int       // abort markers among the batches
@@ -46,10 +50,11 @@ func (u *upload) body(batches io.Reader) remote.Body {
 }
 
 // build describes the next remote segment, which ends at or below the offset limit. It returns nil
-// if the log start has passed that segment.
+// if there is nothing to upload, or if the log start has passed that segment.
 func (up *uploader) build(ctx context.Context, limit int64) (*upload, error) {
-	// The segments are loaded before the view. Retention changes the view before it removes segments,
-	// so the list has every file from the view's log start on.
+	// The segments are loaded before the view (tier.current), which has the log start and says what
+	// is uploaded. Retention changes the view before it removes segments, so the list has every
+	// file from the view's log start on.
 	segments := *up.p.segments.Load()
 	key := up.nextKey(up.tier.current())
 	key.End = key.Base
@@ -68,6 +73,7 @@ func (up *uploader) build(ctx context.Context, limit int64) (*upload, error) {
 			return nil, err
 		}
 		modified = s.Modified.Load()
+		// If the upload ends below end, it is full or has met damage.
 		if u.key.End < end || len(u.parts) == maxUploadFiles {
 			break
 		}
@@ -107,6 +113,7 @@ func (up *uploader) addFile(ctx context.Context, u *upload, s *segment.Segment, 
 		return err
 	}
 	reader := uploadReader{ctx: ctx, p: up.p, parts: []uploadPart{part}, hashing: up.p.engine.remote.hashing}
+	// The token limits how many uploads compute checksums at once, which leaves cores to requests.
 	reader.hashing <- struct{}{}
 	defer func() { <-reader.hashing }()
 	// The reader has a copy of the whole part. From here on, part covers only the accepted batches.
@@ -125,7 +132,7 @@ func (up *uploader) addFile(ctx context.Context, u *upload, s *segment.Segment, 
 			return s.Corrupt(part.to, fmt.Sprintf("no batch holds offset %d", next))
 		case !b.ValidCRC():
 			return s.WrongChecksum(part.to, b)
-		case !u.add(b, s):
+		case !u.add(b, s): // the upload is full
 			return nil
 		}
 		part.to += int64(len(b))
@@ -148,7 +155,8 @@ func (u *upload) continuedBy(b batch.Batch, s *segment.Segment, end int64) bool 
 	return true
 }
 
-// add appends a batch of s to the upload. It reports false, and adds nothing, if the upload is full.
+// add appends a batch of s to the upload. It reports false, and adds nothing, if the upload is
+// full: it has reached its limit of bytes, or of the aborted transactions that its index lists.
 func (u *upload) add(b batch.Batch, s *segment.Segment) bool {
 	size := u.index.Bytes()
 	tooLarge := size > 0 && size+int64(len(b)) > maxUploadBytes // a first batch may have any size
@@ -165,6 +173,8 @@ func (u *upload) add(b batch.Batch, s *segment.Segment) bool {
 	if marker, _ := producers.MarkerOf(b); marker != nil && !marker.Commit {
 		u.aborts++
 	}
+	// Records without a timestamp count as written when their file was last modified. Otherwise
+	// retention would judge them by the other records of the object, which may be older.
 	if timestamp < 0 && !b.Control() && b.Count() > 0 {
 		timestamp = s.Modified.Load()
 	}
@@ -207,7 +217,7 @@ type uploadReader struct {
 	err            error       // of Read
 }
 
-// next returns nil after the last batch. The batch is valid until the next call.
+// next returns the next batch, or nil after the last one. The batch is valid until the next call.
 func (r *uploadReader) next() (batch.Batch, error) {
 	for {
 		b, rest, err := batch.Next(r.unread)
@@ -253,6 +263,7 @@ func (r *uploadReader) fill(size int64) error {
 		ctx, cancel := context.WithTimeoutCause(r.ctx, r.p.engine.options.IODeadline, ErrStalled)
 		defer cancel()
 		return r.p.engine.blocking(ctx, v, func() error {
+			// After the last piece of a part, its file can be closed.
 			if at+int64(len(piece)) == part.to {
 				defer r.p.doneWith(part.segment)
 			}
@@ -261,6 +272,7 @@ func (r *uploadReader) fill(size int64) error {
 	})
 }
 
+// Read returns the bytes of the batches as the object has them, without fillers.
 func (r *uploadReader) Read(p []byte) (n int, err error) {
 	for n < len(p) && r.err == nil {
 		if len(r.unsent) == 0 {
@@ -280,8 +292,9 @@ func (r *uploadReader) Read(p []byte) (n int, err error) {
 }
 
 // recoveryData encodes what an object stores for the recovery of a lost or restored log: a manifest
-// of the log as if it ended with this upload. It must be called while the index of u still ends
-// with its last batch, that is, before Index.Extend.
+// of the log as if it ended with this upload. It must be called before Index.Extend, because it
+// takes the end of the source's last batch from the index, and Extend can move that end past
+// fillers.
 func (up *uploader) recoveryData(v manifest.TierView, u *upload) ([]byte, error) {
 	end := u.key.End
 	m := &manifest.Manifest{Epoch: up.p.claim.Epoch, OwnFirst: end, RecoveryPoint: end, RecoverySegment: end}
@@ -291,6 +304,8 @@ func (up *uploader) recoveryData(v manifest.TierView, u *upload) ([]byte, error)
 	if m.Mirror.LastEnd > end {
 		m.Mirror.LastEpoch, m.Mirror.LastEnd = m.LeaderEpochs.Last(), u.index.End()
 	}
+	// v is a copy. It is changed to describe a log that is wholly in the store, this upload
+	// included.
 	v.Add(u.key, u.index.Bytes())
 	v.LocalStart = end
 	v.Repaired = 0

@@ -14,7 +14,8 @@ const (
 	saturatedSeconds = 30
 	// recoveryFactor is how many saturated seconds one quiet second undoes.
 	recoveryFactor = 3
-	// staleAfter is the time without a Review that shows that the volume has no partitions here.
+	// staleAfter is the time without a Review after which its results are void. Reviews stop when
+	// this process leads no partition on the volume.
 	staleAfter = 5 * time.Second
 
 	// A failover pauses commits once some have been waiting for pauseAfterSeconds in a row. The
@@ -22,7 +23,8 @@ const (
 	pauseAfterSeconds   = 2
 	maxPausedSeconds    = 10
 	pauseHistorySeconds = 60
-	// deadlineFactor keeps the pauses below a third of the deadline of a commit.
+	// deadlineFactor further limits those pauses to a third of the deadline of a commit, so that a
+	// paused commit is not taken for one that hangs.
 	deadlineFactor = 3
 )
 
@@ -30,15 +32,16 @@ const (
 //
 //   - score counts the seconds in which work has lacked bandwidth. The volume is reported as saturated
 //     from when that reaches saturatedSeconds until it is back at zero, so the report does not flap.
-//   - A pause gives a failover the next second. Its budget bounds what producers lose if failovers
-//     never end.
+//   - During a failover, a pause keeps commits and background work from beginning in the next
+//     second, so that the failover's calls do not wait behind them. A budget of paused seconds
+//     bounds what producers lose if failovers never end.
 type saturation struct {
 	mu       sync.Mutex
 	reviewed time.Time     // when the last Review ran
 	syncs    int64         // the count of Account.Syncs at that time
 	synced   time.Duration // the total duration of those syncs
 
-	score int
+	score int                // from 0 to saturatedSeconds
 	cause string             // describes the traffic of a saturated volume; otherwise empty
 	since time.Time          // when cause was last set or cleared
 	bytes [kindsOfWork]int64 // transferred since then
@@ -75,8 +78,9 @@ func (a *Account) Saturation() (waiting bool, cause string) {
 	return s.score > 0, s.cause
 }
 
-// Review must be called once a second. It updates Saturation, and pauses for a failover. deadline is
-// that of a commit.
+// Review must be called once a second. It updates Saturation, and decides whether the next second
+// is paused. failingOver says that this process waits for an election or for takeovers. deadline is
+// how long a commit may take before it counts as hanging.
 func (a *Account) Review(failingOver bool, deadline time.Duration) Report {
 	s := &a.saturation
 	s.mu.Lock()
@@ -113,6 +117,7 @@ func (a *Account) Review(failingOver bool, deadline time.Duration) Report {
 	return report
 }
 
+// collect returns the usage since its last call, and resets the counters.
 func (a *Account) collect() (usage [kindsOfWork]Usage) {
 	for work := range kindsOfWork {
 		counter := &a.counters[work]
@@ -127,6 +132,8 @@ func (a *Account) collect() (usage [kindsOfWork]Usage) {
 func (a *Account) lacksBandwidth(usage []Usage, syncs int64, synced time.Duration) bool {
 	waited := slices.ContainsFunc(usage, func(u Usage) bool { return u.Waited > 0 })
 	slowSyncs := synced > time.Duration(syncs)*slowTransfer
+	// Commits lack bandwidth if some are waiting now, or if any work has waited in a second whose
+	// average sync was slow.
 	commitsWait := a.saturation.queuedSeconds > 0 || (waited && slowSyncs)
 	if syncs > 0 && commitsWait {
 		return true
@@ -135,7 +142,8 @@ func (a *Account) lacksBandwidth(usage []Usage, syncs int64, synced time.Duratio
 	return moved && a.reads.queueTime() > slowTransfer
 }
 
-// renewPause begins the next pause before it ends the last one, so that nothing is admitted between.
+// renewPause ends the last second's pause, and begins another if paused is set. It begins the new
+// one first, so that nothing is admitted between.
 func (a *Account) renewPause(paused bool) {
 	s := &a.saturation
 	endLast := s.resume
@@ -150,7 +158,7 @@ func (a *Account) renewPause(paused bool) {
 
 func (s *saturation) isStale() bool { return time.Since(s.reviewed) > staleAfter }
 
-// decidePause decides whether a failover gets the next second, and records that.
+// decidePause reports whether the next second is paused, and records that.
 func (s *saturation) decidePause(failingOver bool, deadline time.Duration) bool {
 	// A failover counts for one more review after its end, which bridges the gap between the election
 	// and the takeovers.
@@ -169,7 +177,9 @@ func (s *saturation) decidePause(failingOver bool, deadline time.Duration) bool 
 	return s.paused[0]
 }
 
-// updateCause changes the cause at most twice a minute, because it ends up in Kubernetes resources.
+// updateCause sets the cause when the score reaches saturatedSeconds, and clears it at zero. In
+// between it rewrites the text at most twice a minute, because that ends up in Kubernetes
+// resources.
 func (s *saturation) updateCause() {
 	seconds := time.Since(s.since).Seconds()
 	switch {

@@ -10,17 +10,21 @@ import (
 )
 
 // Dir is the directory of a partition that this process leads. It is closed while the partition is
-// idle, and reopened through the claim's handle. That finds the directory in which the claim was
-// made, despite any rename or recreation, and fails once the claim is gone. So an idle partition
-// keeps one descriptor, and a leader that was fenced while idle cannot reach the files again.
+// idle, and reopened as the parent of the claim's handle. That finds the directory in which the
+// claim was made, despite any rename or recreation, and fails once the claim is gone. So an idle
+// partition keeps one descriptor, and a leader that was fenced while idle cannot reach the files
+// again.
+//
+// The embedded SharedHandle counts the users of the open directory, and calls OpenHandle when it
+// needs to open it again. Each file call is one such use; see through.
 type Dir struct {
 	logdir.SharedHandle[vfs.Dir]
 
 	path     string
 	mount    vfs.Description
 	claim    *Claim      // set by ReopenThrough
-	OnFenced func(error) // called when the claim turns out to be gone; set by newPartition
-	OnCall   func()      // called after each file call until ReopenThrough; may be nil
+	OnFenced func(error) // called if a reopening finds the claim gone; set before the first one
+	OnCall   func()      // reports a takeover's progress after each file call; may be nil
 
 	made   atomic.Int64 // counts the calls that create a name, which only a sync makes durable
 	synced atomic.Int64 // how many of them are durable
@@ -29,7 +33,8 @@ type Dir struct {
 	failed  error         // the first error of a sync; guarded by syncing
 }
 
-// NewDir takes over an opened directory. It stays open until ReopenThrough.
+// NewDir wraps an opened directory, which Close closes. It must stay open until ReopenThrough,
+// because there is no claim to reopen it through.
 func NewDir(dir vfs.Dir) *Dir {
 	d := &Dir{path: dir.Path(), syncing: make(chan struct{}, 1)}
 	d.mount, _ = vfs.Describe(dir)
@@ -40,24 +45,24 @@ func NewDir(dir vfs.Dir) *Dir {
 // Description lets vfs.Describe see the mount. It is the zero value if that is unknown.
 func (d *Dir) Description() vfs.Description { return d.mount }
 
-// ReopenThrough allows the directory to be closed whenever it is unused, and closes it now. A
-// process that takes over thousands of partitions at its start cannot keep them all open until they
-// count as idle.
+// ReopenThrough allows the directory to be closed whenever it is unused, and closes it now. It also
+// ends the calls of OnCall. A process that takes over thousands of partitions at its start cannot
+// keep them all open until they count as idle.
 func (d *Dir) ReopenThrough(c *Claim) {
 	d.claim = c
 	d.OnCall = nil
 	d.CloseUnused()
 }
 
-// CloseIdle closes the directory if it has not been used since the last call.
+// CloseIdle closes the directory if it has not been used since the last call, and is not unsynced.
 func (d *Dir) CloseIdle() { d.CloseIdleUnless(d.unsynced) }
 
-// CloseUnused closes the directory if it is not in use.
+// CloseUnused closes the directory if it is neither in use nor unsynced.
 func (d *Dir) CloseUnused() { d.CloseUnless(d.unsynced) }
 
 // unsynced reports whether a name created through this handle may not be durable yet. The handle
-// stays open until it is: if the server loses the name, only a sync on an older handle reports
-// that.
+// then stays open. If the server loses the name, a sync reports that only on a handle that was open
+// before the loss.
 func (d *Dir) unsynced() bool { return d.made.Load() != d.synced.Load() }
 
 // OpenHandle reopens the directory after it was closed.
@@ -83,6 +88,7 @@ func through[R any](d *Dir, call func(vfs.Dir) (R, error)) (result R, err error)
 	return call(dir)
 }
 
+// change is through for a call that returns only an error.
 func (d *Dir) change(call func(vfs.Dir) error) error {
 	_, err := through(d, func(dir vfs.Dir) (struct{}, error) { return struct{}{}, call(dir) })
 	return err

@@ -44,8 +44,9 @@ func IsProbe(entry vfs.Entry) bool { return entry.IsDir && strings.HasPrefix(ent
 
 func probeName() string { return probePrefix + strings.ToLower(rand.Text()) }
 
-// FileSystemTime returns the time by the file system's own clock. It makes a directory, and reads
-// its modification time.
+// FileSystemTime returns the time by the file system's own clock. It makes a directory with a
+// probe's name, reads its modification time, and removes it. If a crash leaves the directory
+// behind, CheckFencing removes it like any old probe.
 func FileSystemTime(dir vfs.Dir) (time.Time, error) {
 	name := probeName()
 	if err := dir.Mkdir(name); err != nil {
@@ -94,9 +95,10 @@ func probe(dir vfs.Dir, name string) error {
 	return nil
 }
 
-// checkRemoved makes the claim check of a removed probe, and repeats it after an error that gives no
-// answer. NFS-Ganesha occasionally fails such a check with "remote I/O error". A leader
-// acknowledges nothing after any error, so that is no reason to refuse the volume.
+// checkRemoved makes the claim check of a removed probe, and repeats it after any error but
+// vfs.ErrUnlinked, which is the expected result. NFS-Ganesha occasionally fails such a check with
+// "remote I/O error". A leader acknowledges nothing after any error, so an occasional one is no
+// reason to refuse the volume.
 func checkRemoved(handle vfs.Claim) (err error) {
 	const attempts = 3
 	for range attempts {
@@ -108,8 +110,12 @@ func checkRemoved(handle vfs.Claim) (err error) {
 	return err
 }
 
-// lookLinked uses the claim as a leader does: it makes the check and, by way of the claim, finds the
-// directory that it is in. Only after that does an NFS client show whether it caches the claim.
+// lookLinked uses a probe that still exists as a leader uses its claim: it makes the check, and
+// opens the parent directory through the handle, as Dir.OpenHandle does.
+//
+// Opening the parent can make an NFS client answer later checks from its cache, which would hide a
+// removal. So vfs.DetectCaches comes last. If it finds such a cache, it moves the claims of the
+// mount to a stronger check.
 func lookLinked(handle vfs.Claim) error {
 	if err := handle.Check(); err != nil {
 		return err

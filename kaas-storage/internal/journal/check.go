@@ -13,17 +13,22 @@ import (
 //
 // A check proves only that the claim existed at some time after the check began. So a waiter needs
 // a check that began late enough, not one that returned late enough. Checks are numbered as they
-// begin, and may return in any order. At most one runs for waiters, beside those of the commits.
+// begin, and may return in any order. The callers of Check and Confirm are the waiters. They start
+// at most one check at a time, which runs beside those of the commits.
+//
+// A check that fails or hangs closes the Writer, and the waiters then get Writer.Err. Writer.mu
+// guards the fields.
 type checks struct {
 	begun    uint64        // how many have begun
-	passed   uint64        // the number of the latest that succeeded
+	passed   uint64        // the highest number of a check that has succeeded; 0 if none has
 	passedAt time.Time     // when that one began
-	running  bool          // one is under way outside of a commit
+	running  bool          // checkForWaiters is under way
 	progress chan struct{} // closed and replaced when one has returned
 }
 
-// Check returns nil once a claim check that began after this call has succeeded. It counts checks,
-// because two clock readings can be equal.
+// Check returns nil once a claim check that began after this call has succeeded. Unlike Confirm, it
+// compares the numbers of checks and not their times, because a check that began just before the
+// call can have the same clock reading.
 func (w *Writer) Check(ctx context.Context) error {
 	w.mu.Lock()
 	before := w.checks.begun
@@ -31,7 +36,8 @@ func (w *Writer) Check(ctx context.Context) error {
 	return w.awaitCheck(ctx, func() bool { return w.checks.passed > before })
 }
 
-// Confirm returns nil once a claim check that began at notBefore or later has succeeded.
+// Confirm returns nil once a claim check that began at notBefore or later has succeeded. If one
+// already has, it makes no file call.
 func (w *Writer) Confirm(ctx context.Context, notBefore time.Time) error {
 	return w.awaitCheck(ctx, func() bool { return w.checks.passed > 0 && !w.checks.passedAt.Before(notBefore) })
 }
@@ -59,6 +65,8 @@ func (w *Writer) awaitCheck(ctx context.Context, enoughLocked func() bool) error
 	}
 }
 
+// checkForWaiters makes one check. It then wakes the waiters even if check has done so, because
+// those for whom it began too early can start the next only once running is false.
 func (w *Writer) checkForWaiters() {
 	w.watched(w.check)
 	w.mu.Lock()

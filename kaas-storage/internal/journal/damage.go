@@ -11,9 +11,17 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// This file judges the invalid bytes at which the scan of a journal file has stopped. A torn write
+// was never acknowledged, so the file simply ends there. Damage may have hit acknowledged records,
+// so it is reported, with what can be salvaged, and the scan goes on after it.
+//
+// An entry is a length and a checksum (headerSize bytes), and then the body that the checksum
+// covers. The body names the partition, the epoch and the end offset, which the comments here call
+// the entry's header, and then has the batches.
+
 const (
 	// damageWindow is how many bytes examine reads. They reach past the rest of one commit and the
-	// first entry of the next.
+	// first entry of the next, which would prove that the invalid bytes were synced.
 	damageWindow = maxPending + 2*maxBodySize
 	// maxChecked bounds the bytes that findEntries checksums in vain, for data that only looks like
 	// an entry.
@@ -39,8 +47,9 @@ type Invalid struct {
 // torn write or damage. synced says that the bytes at position are known to have been synced,
 // unless they are the zeros after the last entry.
 //
-// invalid is nil at the end of the file, for zeros, and for an entry that is valid now. next is the
-// position at which the scan continues, or -1 if the scan is over.
+// invalid is nil at the end of the file, for zeros, and for an entry that has become valid since
+// the scan, as when a fenced owner was still writing it. next is the position at which the scan
+// continues, or -1 if the scan is over.
 func examine(file vfs.File, position int64, synced bool) (invalid *Invalid, next int64, err error) {
 	size, err := file.Size()
 	if err != nil || size <= position {
@@ -109,7 +118,8 @@ func findEntries(rest []byte, used int) (first int, laterCommit bool) {
 		if first == 0 {
 			first = at
 		}
-		// This entry's commit began after the first invalid byte.
+		// This entry's commit began CommitOffset bytes before it. If that is after the start of
+		// rest, the invalid bytes belong to an earlier commit.
 		if int64(entry.CommitOffset) < int64(at) {
 			return first, true
 		}
@@ -119,7 +129,8 @@ func findEntries(rest []byte, used int) (first int, laterCommit bool) {
 }
 
 // wholeSize returns the size of the invalid entry that rest begins with, or 0 if rest does not hold
-// all of it. It corrects one wrong bit in the length.
+// all of it. If the checksum is right with one bit of the stored length changed, it uses that
+// length.
 func wholeSize(rest []byte) int {
 	if len(rest) < headerSize {
 		return 0
@@ -172,8 +183,10 @@ func salvage(data []byte) *Entry {
 	// because other damage can look like one wrong bit.
 	damaged := body[len(body)-len(entry.Batches):]
 	intact, ordered, sameEpoch := intactBatches(entry, damaged)
-	// The header is trusted if the damage is found elsewhere, or can be undone: it is one wrong bit,
-	// it was in the length field and so the checksum is right, or a batch fails its own checksum.
+	// The header is trusted only if the damage is accounted for in one of three ways:
+	//   - It is one wrong bit, which has been corrected.
+	//   - The checksum is right, so only the length field was wrong.
+	//   - A batch fails its own checksum, and the batches agree with the header.
 	inRecords := ordered && len(intact) != len(damaged)
 	if !oneBit && !hasChecksum(data) && !inRecords {
 		return nil

@@ -8,13 +8,15 @@ import (
 )
 
 const (
+	// The size of a piece begins at firstPiece bytes, and stays between the other two.
 	minPiece, firstPiece, maxPiece = 128 << 10, 256 << 10, 32 << 20
 	// probePiece is so small that its time is the server's latency.
 	probePiece = 4 << 10
-	// A piece should delay other calls by between pieceDelay and twice that. The active controller
-	// counts a wait of 100 ms against a broker.
+	// A piece should delay other calls by between pieceDelay and twice that. This stays well below
+	// 100 ms, from which the cluster's controller takes a wait as a sign of a slow broker.
 	pieceDelay = 25 * time.Millisecond
-	// pieceExpiry is the idle time after which the bandwidth may have changed.
+	// pieceExpiry is the idle time after which the bandwidth may have changed, so that a larger
+	// size falls back to firstPiece.
 	pieceExpiry = 2 * time.Second
 	// targetDelay is the middle between pieceDelay and twice that.
 	targetDelay = 1.5 * float64(pieceDelay)
@@ -74,9 +76,11 @@ func (p *Pieces) Done(bytes int64, took time.Duration) {
 	p.delay = pieceDecay*p.delay + float64(delay)
 	switch {
 	case delay > 2*pieceDelay:
+		// The piece was slow. fitting is the size that would take targetDelay at its rate.
 		fitting := float64(bytes) * targetDelay / float64(delay)
 		p.size = max(min(p.size, int64(fitting)), minPiece)
 	case delay < pieceDelay:
+		// The piece was fast. Here fitting follows from the rate of all recent transfers.
 		fitting := p.bytes * targetDelay / max(p.delay, 1)
 		p.size = max(p.size, int64(min(fitting, float64(2*bytes), maxPiece)))
 	}
@@ -93,6 +97,8 @@ func (t Turn) Run(bytes int64, transfer func() error) error {
 	return t(bytes, transfer)
 }
 
+// transfer runs call in its turn, and records its time, without the wait for the turn, if it
+// succeeds.
 func (p *Pieces) transfer(turn Turn, bytes int64, call func() error) error {
 	return turn.Run(bytes, func() error {
 		began := time.Now()
@@ -108,6 +114,7 @@ func (p *Pieces) transfer(turn Turn, bytes int64, call func() error) error {
 func (p *Pieces) Read(turn Turn, data []byte, position int64, readFull func([]byte, int64) error) error {
 	for len(data) > 0 {
 		n := int64(len(data))
+		// A small rest is read whole, even if the probe is due.
 		if n > minPiece {
 			n = min(n, p.Size())
 		}
@@ -126,14 +133,15 @@ type File interface {
 	Sync() error
 }
 
-// Writer syncs a file after each piece. Its first error is final, because a repeated sync can report
-// success for lost bytes. It is not safe for concurrent use.
+// Writer syncs a file after each piece. A write only fills the page cache, so the sync is the
+// transfer that waits for Turn and is timed. Its first error is final, because a repeated sync can
+// report success for lost bytes. It is not safe for concurrent use.
 type Writer struct {
 	File   File
 	Pieces *Pieces
 	Turn   Turn
 
-	written, unsynced int64
+	written, unsynced int64 // bytes in all, and since the last sync
 	err               error
 }
 

@@ -9,7 +9,8 @@ import (
 
 // mayPostpone reports whether a takeover may be lazy: it then serves reads before it has written
 // its own manifest. That saves file calls in a failover, when thousands of partitions wait for
-// them. The leader still writes the manifest before it changes the log.
+// them. The leader still writes the manifest before it changes the log. old is the manifest that
+// the takeover has started from, and walk has read the tail after it.
 //
 // The risk is that this leader fails before then. The next one starts from the old manifest again,
 // and must arrive at a log that has everything that this one has served. Each condition below rules
@@ -17,22 +18,26 @@ import (
 func (t *Takeover) mayPostpone(dir vfs.Dir, old *manifest.Manifest, walk *tailWalk) bool {
 	switch {
 	case t.Tail.End != old.RecoveryPoint, len(walk.dropped()) > 0:
-		// The log has a tail, which the old leader may not have synced. Only a new manifest makes
-		// the synced copy count. Without a tail, each record is below a recovery point, and so
-		// durable.
+		// The log has a tail, which the old leader may not have synced, or bytes to drop after its
+		// end. Only a new manifest makes the synced copy count. Without a tail, each record is
+		// below a recovery point, and so durable.
 		return false
 	case !t.Claim.FollowsLeader, old.Epoch != t.Claim.Epoch-1:
-		// An epoch may lie in between. If its takeover is only frozen, it can still put a manifest
-		// in place, which the next leader would prefer to the old one. Or the old leader has handed
-		// over, and then an append usually follows at once, so nothing would be saved.
+		// This takeover does not directly follow a leader that failed with its claim in place,
+		// which leaves two cases:
+		//   - Another takeover has claimed an epoch in between. If it is only frozen, it can still
+		//     put a manifest in place, which the next leader would prefer to the old one.
+		//   - The old leader has handed over. An append then usually follows at once, so nothing
+		//     would be saved.
 		return false
 	case old.Mirror.Following():
-		// The fenced leader can still replace its own manifest. That is harmless as long as the new
-		// version continues the log, but a mirror can be reset.
+		// The partition is a mirror of another log. A fenced leader can still replace its own
+		// manifest, which is harmless as long as the new version continues the log. But the reset
+		// of a mirror discards the log.
 		return false
 	}
 	// A server crash can bring back an earlier version of the old manifest. That must be either
-	// harmless or impossible.
+	// harmless (onlyGrew) or impossible (isDurable).
 	return onlyGrew(old) || isDurable(dir, old)
 }
 

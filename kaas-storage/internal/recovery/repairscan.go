@@ -15,9 +15,18 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/torn"
 )
 
+// This file is the part of a repair that reads the batches. It writes nothing, and only fills in
+// the repairPlan. In that plan, old is the last manifest, or a substitute if the manifest is lost,
+// in which case rebuilt is set.
+//
+// sourceScan.run reads one source. It passes each intact batch to accept, and the damage between
+// two of them to bridge. After the last batch, endSource checks that the source is complete, or
+// endLog decides where the log ends.
+
 const (
 	// resumeAbove is the number of offsets that a log skips if its end is unknown. It is more than
-	// the records in the 16 MiB that can follow a recovery point, so no offset is used twice.
+	// the records in the 16 MiB that can follow a recovery point, so no offset is used twice. The
+	// comments call this skip the jump.
 	resumeAbove = 1_000_000_000
 	// resumeWithoutFiles is the least offset at which a log continues if no file shows how far it
 	// had come. It is above the end of any log, and exact as a JavaScript number.
@@ -26,9 +35,10 @@ const (
 
 // sourceScan reads one source of a repair, from one intact batch to the next.
 //
-// Within the source, repairPlan.next only rises. Each offset that it passes is either accepted with
-// its batch, or given up by skipTo. A source whose batches and indexes are all sound keeps its
-// files, unless it is part of the tail. Any other is marked for a rewrite.
+// Within the source, repairPlan.next, the offset that is expected next, only rises. Each offset
+// that it passes is either accepted with its batch, or given up by skipTo. A source whose batches
+// and indexes are all sound keeps its files, unless it is part of the tail. Any other is marked for
+// a rewrite.
 type sourceScan struct {
 	*repairPlan
 
@@ -36,10 +46,10 @@ type sourceScan struct {
 	file      *salvageReader
 	journaled []batch.Batch // repairPlan.journal, split into batches
 	indexes   *indexAudit   // nil for a source without durable indexes
-	// standIns counts the markers that the scan has just accepted in a row, and that may be from an
-	// interrupted repair: they are in a compacted file, and lack batch.Marker.HasIdentity. A repair
-	// puts such markers at lost offsets, so skipTo reports their offsets as lost too. They are
-	// counted only if the manifest is lost.
+	// standIns counts the markers that the scan has just accepted in a row, and that an earlier,
+	// interrupted repair may have put in place of lost batches. If a gap follows them, skipTo
+	// reports their offsets as lost too. Such a marker is in a compacted file, and lacks
+	// batch.Marker.HasIdentity. They are counted only if the manifest is lost.
 	standIns int64
 }
 
@@ -60,6 +70,8 @@ func (r *repairPlan) scan(ctx context.Context) error {
 	r.epochs = slices.Clone(r.old.LeaderEpochs)
 	for _, source := range r.sources {
 		if source.tail && source.base == r.old.RecoveryPoint && !r.rebuilt {
+			// The manifest has the producers' state at this offset, complete even if earlier
+			// batches are lost.
 			r.scanned.resume(r.old)
 		}
 		r.next = source.base
@@ -73,7 +85,8 @@ func (r *repairPlan) scan(ctx context.Context) error {
 	}
 	r.report.NextOffset = r.next
 	if len(r.report.Findings) > 0 {
-		r.report.NextOffset += 1 + int64(len(r.finalAborts)) // see closeRepaired
+		// closeRepaired appends an empty batch and these abort markers.
+		r.report.NextOffset += 1 + int64(len(r.finalAborts))
 	}
 	return nil
 }
@@ -143,8 +156,10 @@ func (s *sourceScan) endSource(position, size int64) error {
 	return nil
 }
 
-// endLog decides where the log ends, by the rules of tailWalk.finish. position is the byte after
-// the last intact batch of the last source, and size is that of its file.
+// endLog decides where the log ends, by the rules of tailWalk.finish. The log continues with the
+// journal's batches, and reaches at least the ends that the journal and the manifest (Synced)
+// prove. If damage hides how far it reached, the end is unknown, and the log jumps. position is the
+// byte after the last intact batch of the last source, and size is that of its file.
 func (s *sourceScan) endLog(position, size int64) error {
 	name := s.source.name.String()
 	dead := s.old.RecoveryPoint <= s.old.FirstLocal() // no record below the recovery point is needed
@@ -166,6 +181,7 @@ func (s *sourceScan) endLog(position, size int64) error {
 	}
 	end := max(s.next, s.journal.End, s.old.Synced) // the log is known to have reached this offset
 	used := int64(len(torn.TrimZeros(rest)))        // bytes after the last intact batch
+	// cause is empty unless rest begins with a whole batch that is damaged and not torn.
 	damagedSize, cause := damagedBatch(rest, position, s.next, s.old.Epoch)
 	switch b := batch.Batch(rest); {
 	case cause != "" && used <= damagedSize && b.Count() > 0 && b.Count() == b.LastOffsetDelta()+1:
@@ -219,16 +235,20 @@ func (s *sourceScan) bridge(from, to, end int64) error {
 			return err
 		}
 	}
+	// The journal is the first choice. It is of no use for a compacted file, because it has the
+	// batches as they were before the compaction.
 	for _, b := range s.journaledFrom(s.next) {
 		if b.LastOffset() >= end || s.file.compacted {
 			break
 		}
-		s.skipTo(b.BaseOffset(), true)
+		s.skipTo(b.BaseOffset(), true) // the offsets before b may have had markers
 		s.accept(b, notInFile)
 	}
 	if s.next == end && lossesBefore == len(s.report.Lost) && s.source.tail {
 		return nil // no damage: a power cut can leave such a gap, and the journal has filled it
 	}
+	// The bytes stand for the offsets from first on, so a mended batch fits only if the journal has
+	// supplied none of those.
 	mended, markerless := mend(data, s.next, end)
 	if mended != nil && s.next == first && !s.file.compacted {
 		s.accept(mended, notInFile)
@@ -236,6 +256,8 @@ func (s *sourceScan) bridge(from, to, end int64) error {
 	s.skipTo(end, !markerless)
 	switch {
 	case s.file.file == nil && (!s.source.tail || s.source.from > 0):
+		// The file has batches below the recovery point. The absence of a file that is wholly in
+		// the tail is left to the next cases.
 		s.damagedf(part.Name, -1, "the file is missing")
 	case part.Size > 0:
 		s.damagedf(part.Name, from, "%d bytes hold no intact batch", part.Size)
@@ -302,13 +324,13 @@ func (s *sourceScan) skipTo(end int64, mayHoldMarkers bool) {
 		s.scanned.noteGap(s.source, s.next, end)
 	}
 	s.next = end
-	s.scanned.dense = end
+	s.scanned.dense = end // no batch is missing from here on, so far
 	s.standIns = 0
 }
 
 // restoreAborts puts back the lost abort markers below end that the source's transaction index
-// lists. It drops an index that no checksum has verified, because a log with a gap cannot confirm
-// it.
+// lists. It drops an index (source.stored) that no checksum has verified, because a log with a gap
+// cannot confirm it.
 func (s *sourceScan) restoreAborts(end int64) {
 	if s.source.trust != segment.ChecksumVerified {
 		s.source.stored = nil
@@ -349,11 +371,13 @@ func (s *sourceScan) accept(b batch.Batch, position int64) {
 	s.mirror.Note(b)
 	s.noteCommit(b)
 	s.hasRecords = s.hasRecords || b.Count() > 0
+	// The parts say where the rewritten file gets its bytes: from a batch in memory, or from a
+	// range of the old file, which grows while batches are adjacent.
 	parts := s.source.parts
 	switch n := len(parts); {
 	case position < 0:
 		s.source.put(b)
-	case mayChange: // a part of its own, which placeAborts can replace
+	case mayChange: // a marker that the repair may yet turn into an abort; see placeAborts
 		s.source.parts = append(parts, repairPart{offset: b.BaseOffset(), batch: slices.Clone(b)})
 	case n > 0 && parts[n-1].batch == nil && parts[n-1].position+parts[n-1].size == position:
 		parts[n-1].size += int64(len(b))

@@ -12,6 +12,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// This file guards against two ways in which a file system can mislead a leader:
+//
+//   - It may not fence, so that two leaders could both acknowledge records. CheckFencing tests
+//     that, and NoteNotFencing records the proofs that turn up later.
+//   - It may report a name as missing that exists, because the mount is dead or a lookup is cached.
+//     A caller would then take a partition for deleted. CheckMounted and the functions after it
+//     confirm such an answer.
+
 // fencingState is what is known about whether the claims of a volume fence.
 type fencingState struct {
 	allowUnsafe bool                  // the volume is used even if it does not fence
@@ -29,10 +37,13 @@ func (v *Volume) FencingError() error {
 	return nil
 }
 
-// NoteNotFencing records a failure, and returns it unless the volume is to be used regardless.
+// NoteNotFencing records a proof that the volume does not fence. It returns that error, or nil if
+// allowUnsafe tolerates it.
 func (v *Volume) NoteNotFencing(failure error) error {
 	if v.FS == nil {
-		return failure // this Volume stands for all unknown volumes, and only one of them has failed
+		// Partitions whose volume is unknown all share the Volume without an FS. The failure
+		// concerns only one of their file systems, so it is not recorded.
+		return failure
 	}
 	v.fencing.failure.Store(&failure)
 	// Unless the failure is tolerated, the next CheckFencing runs the probe again.
@@ -94,7 +105,8 @@ func (v *Volume) CheckMounted() error {
 	return vfs.CheckMounted(root, identityName)
 }
 
-// OpenDir opens a directory of the volume.
+// OpenDir opens a directory of the volume. Like the result (see Guard), it reports a name as
+// missing only while the volume is mounted.
 func (v *Volume) OpenDir(path string) (vfs.Dir, error) {
 	dir, err := v.FS.OpenDir(path)
 	if err == nil {
@@ -116,8 +128,12 @@ func (v *Volume) Guard(dir vfs.Dir) vfs.Dir {
 	return vfs.Guard(dir, v.CheckMounted)
 }
 
-// UnlessMissing returns err, an error of opening a directory, unless a fresh listing confirms that
-// the directory does not exist.
+// UnlessMissing is for callers to whom a missing directory is no failure. err is the error of
+// opening the directory at. The result is nil if a fresh listing confirms that the directory does
+// not exist, and otherwise err in a *StorageError.
+//
+// The failed open alone is no proof, because a client can answer it from its cache. On that
+// evidence, a sweep could remove a journal that the directory's partition still needs.
 func (v *Volume) UnlessMissing(at string, err error) error {
 	if logdir.IsGone(err) {
 		if missing, _ := v.Lacks(at); missing {
