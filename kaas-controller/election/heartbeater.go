@@ -14,21 +14,21 @@ import (
 // heartbeater renews one heartbeat. One goroutine uses it.
 type heartbeater struct {
 	calls     *lane
-	dir       *clusterdir.Subdir
-	heartbeat heartbeat
-	// known is set while the directory's name matches heartbeat. It is false before the first beat,
-	// and after a beat whose outcome is unknown.
+	dir       *clusterdir.Subdir // signs/, which has all heartbeats
+	heartbeat heartbeat          // as the last beat has tried to name it
+	// known is set while the heartbeat's entry in dir is known to have the name heartbeat.name().
+	// It is false before the first beat, and after a beat whose outcome is unknown.
 	known bool
 }
 
 // beat increments the heartbeat, in one rename. That takes no space, so that a full volume stops no
-// heartbeat.
+// heartbeat. detail ends the new name: a controller's address, or whether a broker is reached.
 //
 // No other process renews this entry, because its name has the node id and the incarnation. A
 // failed rename may still take effect, so the next beat looks up the current name.
 func (p *heartbeater) beat(ctx context.Context, detail string) error {
-	// A beat is not canceled with the context, so that it cannot take effect after the heartbeat's
-	// removal.
+	// A beat is not canceled with the context, so that it is not still under way when the caller
+	// goes on to remove the heartbeat, which it could bring back.
 	ctx = context.WithoutCancel(ctx)
 	from := p.heartbeat.name()
 	known := p.known
@@ -69,7 +69,8 @@ func (p *heartbeater) call(ctx context.Context, work func(vfs.Dir) error) error 
 }
 
 // renewByListing gives an owner's heartbeat a name when its current name, or its existence, is
-// unknown. It renames the first entry of that owner and removes the others, or else creates one.
+// unknown. owner is the prefix of the name that no beat changes. It renames the first entry of that
+// owner and removes the others, or else creates one.
 func renewByListing(dir vfs.Dir, owner, name string) error {
 	entries, err := dir.List()
 	if err != nil {

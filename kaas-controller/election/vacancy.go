@@ -25,8 +25,9 @@ const (
 	// maxGap caps the time that counts between two listings. A listing that hung is no evidence
 	// against the controller.
 	maxGap = time.Second
-	// claimReads is the most time from a candidate's last listing until other brokers can see its
-	// claim. Like crashReads and slowReads, it is a multiple of the time that one listing takes.
+	// claimReads is the most time from the last listing of a candidate, which is a broker that
+	// claims, until other brokers can see its claim. Its unit, like that of crashReads and
+	// slowReads, is the time that one listing takes.
 	claimReads = 3
 	// crashReads is claimReads from the moment of a crash. The candidate first finishes its listing,
 	// and makes another.
@@ -34,15 +35,15 @@ const (
 	// slowReads is the time, in listings, that a new claim gets for its first heartbeat. A
 	// candidate makes about that many file calls in between.
 	slowReads = 6
-	// maxOvertaken caps vacancy.overtaken, and so the time that a new claim gets, at 48 s. That is
-	// more than claimTimeout.
+	// maxOvertaken caps vacancy.overtaken, so that the doubled time of a new claim stops at 48 s.
+	// That is more than claimTimeout, after which its candidate gives up anyway.
 	maxOvertaken = 4
 )
 
 // probe is what the network has shown of the controller.
 type probe struct {
 	refused bool      // its address refuses connections, or denies being the controller
-	crashed time.Time // when crashEvidence showed its crash; otherwise zero
+	crashed time.Time // when a reset and then a refusal showed its crash; otherwise zero
 }
 
 // vacancy decides when this broker may claim the role of the controller. Its inputs are the
@@ -105,7 +106,8 @@ func (v *vacancy) note(now view) (alive bool) {
 	if !v.seen || now.claimed != before.claimed {
 		v.claimedAt = now.began
 	}
-	// A claim that has not ended the controller's heartbeat by now was abandoned by its candidate.
+	// A claim that goes through fences the controller, whose heartbeat then stops. If that still
+	// beats heartbeatTimeout after the claim, the candidate has given up, and is not waited for.
 	if alive && now.began.Sub(v.claimedAt) >= heartbeatTimeout {
 		v.accounted = max(v.accounted, now.claimed)
 	}
@@ -122,7 +124,11 @@ func (v *vacancy) note(now view) (alive bool) {
 }
 
 // remaining is the time left of the election timeout. At 0 or less the broker may claim, provided
-// that confirmed is set. lastInLine is Options.LastInLine.
+// that confirmed is set. The timeout is a base that depends on why the controller seems absent,
+// plus one turn for each broker that may claim first.
+//
+// self is this broker's heartbeat. With lastInLine, it lets all others go first if no controller
+// has a heartbeat.
 func (v *vacancy) remaining(self heartbeat, probed probe, lastInLine bool, brokers []Life) time.Duration {
 	last := v.last
 	timeout := heartbeatTimeout
@@ -135,8 +141,8 @@ func (v *vacancy) remaining(self heartbeat, probed probe, lastInLine bool, broke
 		// The controller has resigned or stopped, or there has never been one.
 		timeout = 0
 		if lastInLine {
-			// It waits for the turns of all brokers, and for one more, because they do not list the
-			// directory at the same moment.
+			// This broker waits for the turns of all brokers, and for one more, because they do not
+			// list the directory at the same moment.
 			place += len(brokers) + 1
 		}
 	case probed.crashed.After(v.aliveAfter):
@@ -156,7 +162,8 @@ func (v *vacancy) remaining(self heartbeat, probed probe, lastInLine bool, broke
 		timeout = 0
 		place = 0
 	default:
-		// The last controller was an earlier process of this broker, which is never probed.
+		// The last controller was an earlier process of this broker. That is never probed, but this
+		// process has replaced it, which counts like a refusal.
 		timeout = refusalTimeout
 	}
 	turns := time.Duration(place) * max(turn, claimReads*last.took)

@@ -9,28 +9,31 @@ import (
 )
 
 const (
-	// maxBackoff caps the wait.
+	// maxBackoff caps the wait, which is the time for which a backoff keeps a broker a standby.
 	maxBackoff = time.Hour
-	// backoffResetTime is how long a broker must go without a wait or a fault for its count to be
-	// reset.
+	// backoffResetTime is how long a broker must go without a wait or a fault for backoff.count to
+	// be reset.
 	backoffResetTime = maxBackoff / 2
 	// repeatedFailures is the count from which a broker has to wait. A single failure is forgiven.
 	repeatedFailures = 2
 )
 
-// backoff keeps a node id a standby after it has lost its partitions against its will, whatever the
-// cause. It outlasts the process, because a crash loop is one of the causes.
+// backoff keeps a node id a standby after it has lost its partitions against its will. That happens
+// in two ways: the broker is fenced after a failure (see fenced), or it is alive but has a fault,
+// such as slow storage (see observe). A backoff outlasts the broker's process, because a crash loop
+// is one of the causes.
 //
 // The goal is that a broker which keeps failing disturbs clients less and less often. The wait
-// starts when a fault ends, and doubles with count up to maxBackoff. The assignment stores the
-// count, so a controller failover does not reset it.
+// starts when the broker comes back or its fault ends, and doubles with count up to maxBackoff. The
+// assignment stores the count, so a controller failover does not reset it.
 type backoff struct {
-	count  int                // of the failures since the last reset
-	reason assignment.Standby // empty unless it is waiting
-	since  time.Time          // when it last came back or was a suspect, or its wait ended
+	count  int                // of the failures and faults since the last reset
+	reason assignment.Standby // why it is a standby; empty once the wait has ended
+	since  time.Time          // when the wait began, or without a reason, when it ended
 }
 
-// inheritBackoff continues the count of an earlier controller, and its wait if there was one.
+// inheritBackoff continues the count of an earlier controller, and starts its wait again if there
+// was one. Quarantines is a second count that only an older release stores.
 func inheritBackoff(row assignment.Broker, now time.Time) backoff {
 	b := backoff{count: max(row.Failures, row.Quarantines), since: now}
 	switch {
@@ -52,8 +55,9 @@ func isFault(reason assignment.Standby) bool {
 }
 
 // fenced records that the broker has been fenced after a failure. From repeatedFailures on, it must
-// wait, and only a failure that has cost it partitions doubles the wait. Other failures just
-// restart the wait, so that it does not grow far beyond the time between two failures.
+// wait, and only a failure that has cost it partitions doubles the wait. A broker that fails again
+// during its wait normally has none, and just starts the wait again. The wait thus stops growing
+// once it is longer than the time between two failures.
 func (b *backoff) fenced(lostPartitions bool) {
 	if lostPartitions || b.count < repeatedFailures {
 		b.count++
@@ -83,14 +87,15 @@ func (b *backoff) observe(fault assignment.Standby, needed bool, now time.Time) 
 	}
 }
 
-// wait is how long the broker stays a standby after its fault. It leaves out rebalanceDelay, which
-// passes anyway before the broker gets partitions, so it is 0 after the first failure.
+// wait is how long the broker stays a standby after its fault. The broker's whole time without
+// partitions begins at rebalanceDelay, and doubles with count. One rebalanceDelay passes anyway
+// after the wait, so it is subtracted, and the first wait is 0.
 func (b *backoff) wait() time.Duration {
 	return retry.Delay(rebalanceDelay, maxBackoff, b.count) - rebalanceDelay
 }
 
 // countFailure updates the backoff of a broker whose state is about to change to next. It must
-// follow setServingDeadline, whose result tells a clean shutdown from a failure.
+// follow setServingDeadline, which leaves b.mayServeUntil zero only after a clean shutdown.
 func (o *Office) countFailure(b *broker, next assignment.BrokerState, now time.Time) {
 	switch {
 	case b.State == assignment.Fenced:
@@ -107,6 +112,7 @@ func (o *Office) countFailure(b *broker, next assignment.BrokerState, now time.T
 	}
 }
 
-// leftOut reports whether a broker takes no part in balancing because of its faults. Its changes then
-// do not postpone the balancing of the others.
+// leftOut reports whether a broker takes no part in balancing because it has a backoff or recent
+// write errors. Balancing waits until the brokers are stable, and the changes of such a broker do
+// not prolong that wait.
 func (b *broker) leftOut() bool { return b.backoff.reason != "" || b.erratic }

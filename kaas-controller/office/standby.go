@@ -8,8 +8,17 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// confirmTime is how long findSuspects must name a broker before that counts as a fault. If all
-// brokers have the fault, the others report it within this time, and the suspicion ends.
+// This file decides which brokers may lead. updateStandbys gives each broker a standby reason, or
+// none. That reason determines its rank, and eligible picks the brokers of the best rank.
+//
+// A reason has one of two origins. The broker reports some itself, such as a drain, in its last
+// report (broker.said). The controller imposes the others through the broker's backoff, after
+// repeated failures or a fault. A fault is a suspicion that has been confirmed, or being blocked on
+// the default volume.
+
+// confirmTime is how long findSuspects must name a broker before that counts as a fault. A suspect
+// is only worse than other brokers. If all have the same trouble, the others report it within this
+// time, and the suspicion ends.
 const confirmTime = 3 * time.Second
 
 // rank orders brokers by their fitness to lead, the fittest first. Of the available brokers, only
@@ -17,21 +26,21 @@ const confirmTime = 3 * time.Second
 type rank int
 
 const (
-	rankOrdinary rank = iota // it is no standby
-	rankOutsideRacks
-	rankUnstable
-	rankWaitingForDNS
-	rankNoAddress
-	rankDrained         // it is drained, or unreachable for other brokers
-	rankRecovered       // a fault of its storage has ended, but its backoff has not
-	rankSlow            // its storage has a fault now, but it reports no failing writes
-	rankFailing         // its storage has a fault now, and it reports failing writes
-	rankBlocked         // it cannot write to the default volume, and another broker can
-	rankBlockedOnVolume // the same for the volume in question; only eligible uses it
+	rankOrdinary        rank = iota // it is no standby
+	rankOutsideRacks                // it is outside the preferred racks
+	rankUnstable                    // it has failed repeatedly
+	rankWaitingForDNS               // it has restarted, and DNS caches may have its old address
+	rankNoAddress                   // an external listener lacks its address or certificate
+	rankDrained                     // it is drained, or unreachable for other brokers
+	rankRecovered                   // a fault of its storage has ended, but its backoff has not
+	rankSlow                        // its storage has a fault now, but it reports no failing writes
+	rankFailing                     // its storage has a fault now, and it reports failing writes
+	rankBlocked                     // it cannot write to the default volume, and another broker can
+	rankBlockedOnVolume             // the same for the volume in question; only eligible uses it
 )
 
 // keepsPins reports whether a broker keeps the partitions that are pinned to it, even as a standby.
-// An administrator's choice outweighs the reasons below rankDrained.
+// An administrator's choice outweighs the reasons that are milder than rankDrained.
 func (r rank) keepsPins() bool { return r < rankDrained }
 
 // failsWrites reports whether a broker's writes fail or hang now.
@@ -70,14 +79,15 @@ func (b *broker) rank() rank {
 	return rankDrained // also for a reason that only a later release knows
 }
 
-// available reports whether a broker can be given partitions now.
+// available reports whether a broker can be given partitions now: it is alive, and has sent a
+// report on a session that has neither ended nor timed out.
 func (b *broker) available() bool {
 	return b.State == assignment.Alive && b.inSession() && b.reported && !b.silent
 }
 
 // uses reports whether a broker has a volume. A volume that has gone offline still counts, because
-// compareWrites decides whether that is this broker's fault. For a release that does not probe its
-// volumes, only online ones count.
+// compareWrites decides whether that is this broker's fault. If the broker runs an older release,
+// which reports no trial writes (Probes), only online volumes count.
 func (b *broker) uses(volume string) bool {
 	_, known := b.writes[volume]
 	return b.said.online(volume) || (known && len(b.said.Probes) > 0)
@@ -124,18 +134,20 @@ func (o *Office) updateStandbys(now time.Time) {
 		oldCount := b.backoff.count
 		wasErratic := b.erratic
 
-		// A broker that was a suspect before needs no confirmTime. Early in a term, that is assumed
-		// of every broker with write errors. It may be the former controller, which has made itself
-		// a standby, but whose write errors kept that out of the stored assignment.
+		// A suspect that already has a backoff needs no confirmTime. Early in a term, the same
+		// applies to every suspect with write errors. Such a broker may be the former controller,
+		// which gave itself a backoff but could not write that to the stored assignment.
 		maybeUnstored := suspects[id] == assignment.WriteErrors && now.Sub(o.began) < confirmTime
 		known := b.backoff.reason != "" || maybeUnstored
 		b.confirm(suspects[id], known, now)
 		switch {
 		case reportOnly && !b.blocked():
+			// With Options.ReportOnly, only a blocked broker gets a backoff.
 			b.backoff = backoff{}
 		case b.fault != "" || o.mayAssign(now):
 			// Faults are found by comparison. Until the other brokers have reported to a new
-			// controller, the absence of a fault proves nothing, and must not end a backoff.
+			// controller (mayAssign), the absence of a fault proves nothing, and must not end a
+			// backoff.
 			b.backoff.observe(b.fault, needed, now)
 		}
 		// Recent write errors do not make a broker a standby. It keeps its partitions, but balancing
@@ -147,7 +159,9 @@ func (o *Office) updateStandbys(now time.Time) {
 				Msg("a broker's standby reason changes")
 			b.Standby = standby
 			o.changed = true
-			// A broker that keeps failing must not postpone the balancing of the others.
+			// The change postpones balancing, except that a broker which keeps failing must not
+			// postpone that of the others. A broker that stops being a standby counts as one that
+			// has joined.
 			if b.backoff.reason == "" {
 				o.loop.brokersChanged(now, standby == "")
 			}
@@ -158,9 +172,10 @@ func (o *Office) updateStandbys(now time.Time) {
 	}
 }
 
-// needsStandbys reports whether a leader has a fault now, and only standbys can replace it. The
-// backoffs of recovered brokers then end at once, because they are the best brokers that are left.
-// A broker that is a standby only because of its rack is healthy, and counts as a replacement.
+// needsStandbys reports whether a broker that is not fenced has a fault now, and only standbys can
+// replace it. The backoffs of recovered brokers then end at once, because they are the best brokers
+// that are left. A broker that is a standby only because of its rack is healthy, and counts as a
+// replacement.
 func (o *Office) needsStandbys() (needed bool) {
 	for _, b := range o.brokers {
 		if b.State == assignment.Alive && b.rank() <= rankOutsideRacks {
