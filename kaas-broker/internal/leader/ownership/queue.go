@@ -17,26 +17,31 @@ type queueState uint8
 const (
 	queuedNowhere queueState = iota
 	queuedNormal             // in queue.normal
-	queuedUrgent             // in queue.urgent or queue.busy
+	queuedUrgent             // in queue.urgent or queue.busy, even if it is only rarely used
 )
 
 // queue orders the takeovers on one volume. A file server takes only so many calls a second, so the
 // goal is to spend them first on the partitions that clients are waiting for:
 //
-//  1. slots, partitions that a producer waits for, and those that are reopened or redirected;
+//  1. slots, partitions that a producer waits for, those whose leadership here has just failed, and
+//     those that have got a new home;
 //  2. those that were busy before a failover;
-//  3. from here on under the throttle: the other partitions of the waiting producers' topics;
+//  3. the other partitions of the waiting producers' topics;
 //  4. those that other requests wait for, of which one wide consumer can name thousands;
 //  5. those that were rarely used, the topics that clients have asked about, and the rest.
 //
-// Classes 4 and 5 also wait while a steadily used partition is being taken over; see reserved.
+// Classes 3 to 5 wait while the throttle is full. Classes 4 and 5 also wait while a busy partition
+// is being taken over; see reserved.
+//
+// entry.load is the partition's load before the failover: 0 without one, and negative if it is
+// unknown. It also serves as a priority, which MarkBusy raises and push clears.
 //
 // An entry can be in several lists, because it is not removed from one when it joins another. Only
 // entry.state says whether it is still queued, so it is taken once, and skipped in the other lists.
 // The manager's mutex guards a queue.
 type queue struct {
 	volume  string
-	running int // workers
+	running int // the workers, each of which runs one takeover at a time
 
 	urgent  []*entry    // class 1
 	busy    []*entry    // those with a known load, the highest first: class 2, then the rarely used
@@ -57,8 +62,9 @@ const (
 	maxReserved = time.Second
 	// reservedRecheck is how often a worker looks at a queue whose entries are being kept back.
 	reservedRecheck = 10 * time.Millisecond
-	// steadyLoad is the load of one append a second, because an append weighs 64 KiB in office.Load.
-	// With this load a partition is busy. With less, probably no producer is waiting yet.
+	// steadyLoad is the load of one append a second, because the controller's measure of load
+	// (office.Load) counts an append as 64 KiB. With this load a partition is busy. With less,
+	// probably no producer is waiting yet.
 	steadyLoad = 64 << 10
 )
 
@@ -74,10 +80,13 @@ func (q *queue) push(e *entry, urgent bool) {
 	urgent = urgent || e.key.IsSlot()
 	switch {
 	case e.load > 0 && e.state == queuedNowhere:
+		// The load decides the place of a new entry, whether or not it is urgent.
 		e.state = queuedUrgent
 		at := sort.Search(len(q.busy), func(i int) bool { return q.busy[i].load < e.load })
 		q.busy = slices.Insert(q.busy, at, e)
 	case urgent && (e.state != queuedUrgent || e.rarelyUsed()):
+		// An entry that is already in class 1 or 2 stays there. A rarely used one has the same
+		// state, but is in class 5.
 		e.load = 0 // it no longer counts as rarely used, so another push does not add it again
 		e.state = queuedUrgent
 		q.urgent = append(q.urgent, e)
@@ -88,8 +97,9 @@ func (q *queue) push(e *entry, urgent bool) {
 	}
 }
 
-// pop returns the next entry in the order of the classes, or nil. It returns one of class 5 only if
-// background is set.
+// pop returns the next entry in the order of the classes, or nil. It returns one of class 5, which
+// no request waits for, only if background is set. A worker sets that unless the queue has more
+// workers than Options.Background.
 func (q *queue) pop(background bool) *entry {
 	if e := dequeue(&q.urgent); e != nil {
 		return e
@@ -175,13 +185,13 @@ func (m *Manager) noteReadLocked(e *entry) {
 		q := m.queueLocked(e)
 		e.read = true
 		q.reads = append(q.reads, e)
-		m.startWorkerLocked(q, true)
+		m.startWorkerLocked(q, true) // a client waits, so the higher limit of workers applies
 	}
 }
 
 // MarkBusy gives priority to a partition for whose takeover a producer waits. The other partitions
 // of its topic come next: the producer may need them too, but this broker cannot see its further
-// requests while the first one is held.
+// requests while the first one waits.
 func (m *Manager) MarkBusy(topic *catalog.Topic, index int32) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -194,12 +204,13 @@ func (m *Manager) MarkBusy(topic *catalog.Topic, index int32) {
 	if e.taking != nil {
 		e.taking.busy = true
 	} else if e.state != queuedNowhere {
-		m.enqueueLocked(e, true)
-		e.load = steadyLoad // after enqueueLocked, which clears the load
+		m.enqueueLocked(e, true) // urgent
+		e.load = steadyLoad      // after enqueueLocked, which clears the load
 	}
 }
 
-// idle reports whether no producer is known to wait for the takeover.
+// idle reports whether no producer is known to wait for the takeover. One may wait if the partition
+// is busy, or if its leader has been asked to hand it over (planned).
 func (e *entry) idle() bool {
 	awaited := e.taking != nil && (e.taking.busy || e.taking.planned)
 	return e.load < steadyLoad && !awaited
@@ -215,7 +226,8 @@ func (m *Manager) Prefer(topic *catalog.Topic) {
 	}
 }
 
-// TakingOver reports whether a takeover is queued or under way, without a look at each partition.
+// TakingOver reports whether a takeover is queued or under way. It looks only at the workers,
+// because a queue with waiting entries always has one.
 func (m *Manager) TakingOver() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
