@@ -64,13 +64,19 @@
 //     handover ends it cleanly.
 //   - A claim is an empty directory that a leader keeps open. The next leader fences it by removing
 //     the claim, and a claim check asks the file system whether that has happened.
-//   - A commit makes a group of consecutive appends durable, and then checks the claim.
+//   - A commit makes a group of consecutive appends durable, and then checks the claim. With
+//     Config.FlushMessages above 1, most commits only write, and leave both to a later one.
 //   - The manifest is the file that says which segments form the log.
 //   - The recovery point is the offset below which the manifest guarantees that records and indexes
 //     are synced. A checkpoint writes a manifest to advance it.
 //   - The tail is the log from the recovery point on, which a takeover verifies and copies.
 //   - A journal lets the small commits of many partitions share one sync. A partition is bound
 //     while its manifest names a journal.
+//   - A write buffer keeps the newest bytes of a segment in memory. A journal has their durable copy.
+//   - A lazy takeover serves reads before it has written its manifest.
+//   - The maintenance lock of a partition serializes the writers of its manifest.
+//   - A leadership is suspended after a commit has found no space. It then serves only reads.
+//   - The local start is where the files of a tiered log begin. Older records are in a remote store.
 //   - A volume is a file system that stores partitions. A permit is a place in the semaphore that
 //     bounds its blocking file calls.
 //   - A mirror copies a source's log at the same offsets, and a filler is an empty batch that
