@@ -26,7 +26,9 @@ type Dir struct {
 	OnFenced func(error) // called if a reopening finds the claim gone; set before the first one
 	OnCall   func()      // reports a takeover's progress after each file call; may be nil
 
-	made   atomic.Int64 // counts the calls that create a name, which only a sync makes durable
+	// made counts the calls that create a name, which only a sync makes durable. A call counts when
+	// it returns, because a sync that begins earlier may not cover its name.
+	made   atomic.Int64
 	synced atomic.Int64 // how many of them are durable
 
 	syncing chan struct{} // holds a token during a sync
@@ -105,7 +107,7 @@ func (d *Dir) OpenDir(name string) (vfs.Dir, error) {
 // Mkdir implements vfs.Dir.
 func (d *Dir) Mkdir(name string) error {
 	return d.change(func(dir vfs.Dir) error {
-		d.made.Add(1)
+		defer d.made.Add(1)
 		return dir.Mkdir(name)
 	})
 }
@@ -123,7 +125,7 @@ func (d *Dir) Remove(name string) error {
 // Rename implements vfs.Dir.
 func (d *Dir) Rename(oldName, newName string) error {
 	return d.change(func(dir vfs.Dir) error {
-		d.made.Add(1)
+		defer d.made.Add(1)
 		return dir.Rename(oldName, newName)
 	})
 }
@@ -141,7 +143,7 @@ func (d *Dir) Move(name string, to vfs.Dir, newName string) error {
 // Create implements vfs.Dir.
 func (d *Dir) Create(name string) (vfs.File, error) {
 	return through(d, func(dir vfs.Dir) (vfs.File, error) {
-		d.made.Add(1)
+		defer d.made.Add(1)
 		return dir.Create(name)
 	})
 }
