@@ -73,7 +73,7 @@ func (c *completion) write(watch *logdir.Watchdog) error {
 	watch.Begin()
 	size, err := c.pending.Load().manifest.Write(c.p.dir)
 	if err != nil {
-		return c.p.claim.Explain(err)
+		return err
 	}
 	c.p.mu.Lock()
 	c.p.checkpointer.stored.bytes = int64(size)

@@ -195,3 +195,28 @@ func TestAFailedManifestEndsTheEpochOfACancelledRequest(t *testing.T) {
 	}
 	f.clear()
 }
+
+// The next leader removes the files of older epochs, including the manifest that is being written.
+func TestHandoverReportsAFenceWhereverItIsOvertaken(t *testing.T) {
+	for n, reached := int32(1), true; reached; n++ {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFaulty(16 << 20)
+			b := newBench(t, f, storage.Options{})
+			old := b.take()
+			appendDurable(t, old, records(t, "a", 1, 1))
+			synctest.Wait()
+			var calls atomic.Int32
+			nth := func(op vfs.Op) bool { return !op.After && calls.Add(1) == n }
+			f.set(at(nth, func() {
+				b.take()
+				synctest.Wait()
+			}))
+			if err := old.Handover(t.Context()); err != nil && !errors.Is(err, storage.ErrFenced) {
+				t.Errorf("overtaken at call %d: %v", n, err)
+			}
+			f.clear()
+			reached = calls.Load() >= n
+			<-old.Closed()
+		})
+	}
+}
