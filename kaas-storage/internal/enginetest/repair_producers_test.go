@@ -2,8 +2,11 @@ package enginetest_test
 
 import (
 	"errors"
+	"math"
+	"slices"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -45,5 +48,37 @@ func TestRetryOfALostBatchIsNoDuplicate(t *testing.T) {
 				t.Errorf("the next sequence gets offset %d, %v; want %d", offset, err, next)
 			}
 		})
+	}
+}
+
+// The abort marker of one transaction is lost with the first batch of the next. The repair restores
+// the marker from the transaction index, which must not hide the rest of the gap.
+func TestRepairNamesACommitThatLostABatchAfterARestoredAbort(t *testing.T) {
+	const producer = 7
+	b := newBench(t, vfs.NewMem(16<<20), storage.Options{RetentionInterval: -1})
+	b.config.SegmentAge = math.MaxInt64 // The markers are much newer than the records.
+	p := b.take()
+	store := func(ticket storage.Ticket) { must.Succeed(t, ticket.WaitDurable(t.Context())) }
+	store(sendTransactional(t, p, producer, 0))
+	store(sendMarker(t, p, producer, false, 1))
+	store(sendTransactional(t, p, producer, 1))
+	store(sendTransactional(t, p, producer, 2))
+	store(sendMarker(t, p, producer, true, 2))
+	must.Succeed(t, p.Handover(t.Context()))
+	file, position := b.logs()[0], int64(0)
+	for rest, i := b.content(file), 0; i < 3; i++ {
+		next, more, err := batch.Next(rest)
+		must.Succeed(t, err)
+		if i > 0 {
+			b.flip(file, position+batch.HeaderSize)
+		}
+		rest, position = more, position+int64(len(next))
+	}
+
+	p, err := b.engine.Take(t.Context(), b.dir(), storage.TakeOptions{Config: b.config, Repair: true})
+	must.Succeed(t, err)
+	defer p.Abandon()
+	if report := p.Repaired(); !slices.Equal(report.Committed, []int64{producer}) {
+		t.Errorf("offsets %v are lost, and the incomplete commits are those of %v", report.Lost, report.Committed)
 	}
 }

@@ -17,7 +17,7 @@ import (
 
 // producerTrail is what a repair remembers of a transactional producer's last intact batch.
 type producerTrail struct {
-	losses       int // len(Repair.Lost) at that batch
+	end          int64 // the offset after that batch
 	epoch        int16
 	nextSequence int32 // that the producer's next batch begins with, if none is lost
 	mayLack      bool  // the producer's current transaction may have lost records
@@ -33,10 +33,11 @@ func (r *repairPlan) noteCommit(b batch.Batch) {
 		r.trails = map[int64]producerTrail{}
 	}
 	trail := r.trails[b.ProducerID()]
-	// The scan adds to Lost as it goes, so a longer list means a loss since the producer's last
-	// batch, or since the log start if this is its first.
-	afterLoss := trail.losses < len(r.report.Lost)
-	trail.losses = len(r.report.Lost)
+	// The scan adds to Lost as it goes, so the newest range shows a loss since the producer's last
+	// batch. That batch may itself lie in the range, if it is a restored abort marker.
+	lost := r.report.Lost
+	afterLoss := len(lost) > 0 && lost[len(lost)-1].Last >= trail.end
+	trail.end = b.LastOffset() + 1
 	if trail.epoch != b.ProducerEpoch() {
 		trail.epoch = b.ProducerEpoch()
 		trail.nextSequence = 0 // each producer epoch begins anew
