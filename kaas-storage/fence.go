@@ -61,10 +61,11 @@ func fenceOnce(v *volume.Volume, parent vfs.Dir, name string) error {
 // outclaim does what a takeover does first: it makes a claim above all others, and removes those.
 // It returns a listing of the directory from after the removal.
 func outclaim(v *volume.Volume, dir vfs.Dir) (*logdir.Listing, error) {
-	const withoutManifest = true // a leader can outlive the loss of its manifest
+	const anyEpoch = 0
+	const asForRepair = true // accepts a lost manifest, which a leader can outlive
 	var c *claim.Claim
 	err := v.RetryWhenFull(func() (err error) {
-		c, err = claim.Make(dir, 0, withoutManifest)
+		c, err = claim.Make(dir, anyEpoch, asForRepair)
 		return err
 	})
 	if err != nil {

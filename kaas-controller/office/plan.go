@@ -6,10 +6,22 @@ package office
 //
 // The balancer keeps no state, so the assignment remembers two brokers for it in assignment.Move:
 //
-//   - CountsFor is set by a move for load, which the balancer's reasons Overloaded and Returned
-//     mark. It names the broker that has shed the partition; see countsFor.
+//   - CountsFor is set by a move for load. It names the broker that has shed the partition, and the
+//     balancer counts the partition for that broker when it evens out the numbers. The reason
+//     Overloaded sheds a partition. The reason Returned gives one back, because a broker may lead
+//     only a limited number that count for others.
 //   - Former names the broker that has lost the partition, for example by a failure. The move that
 //     gives the partition back has the reason Restored; see formerAfter.
+//
+// These are the two fields in the life of a partition that begins on broker 1:
+//
+//	event                      reason      assigned to  CountsFor  Former
+//	broker 1 is overloaded     Overloaded  2            1          -
+//	broker 2 is overloaded     Overloaded  3            1          -
+//	broker 3 has too many      Returned    1            -          -
+//	broker 1 fails             Placed      2            -          1
+//	broker 2 fails too         Placed      3            -          1
+//	broker 1 is back           Restored    1            -          -
 
 import (
 	"cmp"
@@ -98,9 +110,11 @@ func (o *Office) findLeaders(all []table) {
 }
 
 // assign asks the balancer for moves, and records them. A move whose From and To are equal leaves
-// the partition in place, and changes only what the balancer remembers of it.
+// the partition in place. The balancer makes one to end CountsFor or Former, for example because
+// the broker that the partition counts for is gone.
 //
-// The assignment shares its Moved values with the tables, so they are copied before a change.
+// The assignment shares its Moved values with the tables, so they are copied before a change. The
+// broker of From is nil if the partition was unassigned, and the methods that get it accept that.
 func (o *Office) assign(all []table, now time.Time) {
 	c := o.cluster(all, now)
 	for _, m := range balancer.Plan(c) {
@@ -130,9 +144,9 @@ func (o *Office) assign(all []table, now time.Time) {
 
 		movedForLoad := m.Reason == balancer.Overloaded || m.Reason == balancer.Returned
 		if movedForLoad {
-			o.loop.weights[t.topic][m.Partition].shed = now
+			o.loop.weights[t.topic][m.Partition].shed = now // It is not shed again for shedCooldown.
 			if *origin != m.To {
-				row.Moved.CountsFor = origin
+				row.Moved.CountsFor = origin // recordMove has made a Moved that is not shared.
 			}
 			continue
 		}
@@ -185,8 +199,10 @@ func formerOwner(row assignment.Partition, now time.Time) *int32 {
 
 // formerAfter returns the new assignment.Move.Former of a partition that moves: the broker that
 // should get it back later, or nil. That is the first broker that has lost the partition. It stays
-// so through further moves. The result is nil if that broker is removed, gets the partition now, or
-// is eligible for it and still does not get it.
+// so through further moves. The result is nil if that broker is removed, or gets the partition now.
+//
+// It is also nil if that broker is eligible, which means that it could lead the partition now. The
+// move is then deliberate, as one for load is, and the balancer would undo it in favor of Former.
 func (o *Office) formerAfter(m balancer.Move, c *balancer.Cluster) *int32 {
 	before := c.Partitions[m.Topic][m.Partition]
 	former := cmp.Or(before.Former, &m.From)

@@ -22,6 +22,12 @@ import (
 // sourceScan.run reads one source. It passes each intact batch to accept, and the damage between
 // two of them to bridge. After the last batch, endSource checks that the source is complete, or
 // endLog decides where the log ends.
+//
+// A repair writes its result as compacted files, which may have gaps, and it may put transaction
+// markers of its own at lost offsets. If it is interrupted, those files stay without a manifest that
+// names them. The next repair normally ignores them. But if the old manifest is lost, it chooses its
+// sources by their names, and may read them. Several cases below keep it from overlooking the losses
+// that such a file hides.
 
 const (
 	// resumeAbove is the number of offsets that a log skips if its end is unknown. It is more than
@@ -48,8 +54,8 @@ type sourceScan struct {
 	indexes   *indexAudit   // nil for a source without durable indexes
 	// standIns counts the markers that the scan has just accepted in a row, and that an earlier,
 	// interrupted repair may have put in place of lost batches. If a gap follows them, skipTo
-	// reports their offsets as lost too. Such a marker is in a compacted file, and lacks
-	// batch.Marker.HasIdentity. They are counted only if the manifest is lost.
+	// reports their offsets as lost too. A repair's marker is recognized by its compacted file, and
+	// by the lack of the number that coordinators give their markers (batch.Marker.HasIdentity).
 	standIns int64
 }
 
@@ -142,9 +148,9 @@ func (s *sourceScan) endSource(position, size int64) error {
 	whole := s.file.file != nil && position == s.file.size && (s.source.size == unbounded || size >= s.source.size)
 	switch {
 	case s.file.compacted && whole && (!s.rebuilt || s.config.Compact):
-		// An undamaged compacted file may end below the source's end. But if the manifest is lost
-		// and the topic is not compacted, the gap counts as a loss: one that an earlier repair has
-		// left looks like a missing file.
+		// Nothing is lost: an undamaged compacted file may end below the source's end. This case is
+		// not taken if the manifest is lost and the topic is not compacted. The missing offsets may
+		// then have been in a file that is gone, so the next case reports them.
 	case s.next < s.source.end:
 		return s.bridge(position, max(s.file.size, position), s.source.end)
 	case !whole && !s.source.tail && !s.rebuilt:
@@ -185,8 +191,8 @@ func (s *sourceScan) endLog(position, size int64) error {
 	damagedSize, cause := damagedBatch(rest, position, s.next, s.old.Epoch)
 	switch b := batch.Batch(rest); {
 	case cause != "" && used <= damagedSize && b.Count() > 0 && b.Count() == b.LastOffsetDelta()+1:
-		// One damaged batch ends the file, and two fields of its header agree on its number of
-		// records.
+		// One damaged batch ends the file. Its checksum has failed, but two fields of its header agree
+		// on its number of records, so that number is believed.
 		used = damagedSize
 		end = max(end, s.next+int64(b.Count()))
 	case cause != "", end > s.next && used > 0:
@@ -194,7 +200,9 @@ func (s *sourceScan) endLog(position, size int64) error {
 		// held.
 		s.report.EndUnknown = true
 	case end > s.next && s.old.Synced > s.next:
-		s.report.EndUnknown = true // the file is cut short, so later commits may be missing too
+		// The file ends below an offset that was synced in it, so it has been cut short. Synced is
+		// only a lower bound, and later commits may be missing too.
+		s.report.EndUnknown = true
 	}
 	if s.report.EndUnknown {
 		end += resumeAbove
@@ -204,7 +212,9 @@ func (s *sourceScan) endLog(position, size int64) error {
 		return s.bridge(position, position+used, end)
 	}
 	if used > 0 && len(s.report.Findings) > 0 {
-		s.save(FilePart{name, position, used}) // a torn write
+		// These bytes are a torn write, which is no damage. A repair without a finding continues as a
+		// normal takeover, which saves nothing.
+		s.save(FilePart{name, position, used})
 	}
 	return nil
 }
@@ -256,8 +266,8 @@ func (s *sourceScan) bridge(from, to, end int64) error {
 	s.skipTo(end, !markerless)
 	switch {
 	case s.file.file == nil && (!s.source.tail || s.source.from > 0):
-		// The file has batches below the recovery point. The absence of a file that is wholly in
-		// the tail is left to the next cases.
+		// The file should have had batches below the recovery point. The absence of a file that is
+		// wholly in the tail is left to the next cases.
 		s.damagedf(part.Name, -1, "the file is missing")
 	case part.Size > 0:
 		s.damagedf(part.Name, from, "%d bytes hold no intact batch", part.Size)
@@ -314,7 +324,9 @@ func (s *sourceScan) skipTo(end int64, mayHoldMarkers bool) {
 	}
 	last := end - 1
 	if s.report.EndUnknown && s.source == s.sources[len(s.sources)-1] && end == s.source.end {
-		last -= resumeAbove // the offsets of the jump are not reported as lost
+		// This is the last gap of the log, to whose end endLog has added the jump. The offsets of the
+		// jump never had records, so they are not reported as lost.
+		last -= resumeAbove
 	}
 	if first := max(s.next-s.standIns, s.old.FirstLocal()); first <= last {
 		s.report.Lost = append(s.report.Lost, OffsetRange{first, last})
@@ -324,7 +336,9 @@ func (s *sourceScan) skipTo(end int64, mayHoldMarkers bool) {
 		s.scanned.noteGap(s.source, s.next, end)
 	}
 	s.next = end
-	s.scanned.dense = end // no batch is missing from here on, so far
+	// An entry of a transaction index can be checked only against a log without gaps, which begins
+	// again here.
+	s.scanned.dense = end
 	s.standIns = 0
 }
 
