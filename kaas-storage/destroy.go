@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
@@ -144,7 +145,7 @@ func claimForDeletion(v *volume.Volume, dir vfs.Dir) error {
 // removeLog removes the leaders' claims, then the manifests, then the other files. Each step is
 // synced before the next, so a crash leaves no manifest whose files are missing.
 func removeLog(v *volume.Volume, dir vfs.Dir) error {
-	names, err := removeOtherClaims(dir)
+	names, err := removeOtherClaims(v, dir)
 	if err != nil {
 		return err
 	}
@@ -167,7 +168,7 @@ func removeLog(v *volume.Volume, dir vfs.Dir) error {
 // removeOtherClaims removes every claim except the deletion claim, and returns the first listing
 // that shows no other. It must list again after a removal, as a new leader does: a takeover that
 // listed before the deletion claim existed may have made its claim since.
-func removeOtherClaims(dir vfs.Dir) (*logdir.Listing, error) {
+func removeOtherClaims(v *volume.Volume, dir vfs.Dir) (*logdir.Listing, error) {
 	// The deletion claim must be durable before a leader's claim is removed. A crash could otherwise
 	// keep only the removal, and leave that epoch free for a second takeover.
 	if err := dir.Sync(); err != nil {
@@ -176,6 +177,9 @@ func removeOtherClaims(dir vfs.Dir) (*logdir.Listing, error) {
 	for {
 		names, err := logdir.List(dir)
 		if err != nil {
+			return nil, err
+		}
+		if err := fenceUnknownJournal(v, names); err != nil {
 			return nil, err
 		}
 		others := 0
@@ -203,6 +207,7 @@ func removeOtherClaims(dir vfs.Dir) (*logdir.Listing, error) {
 func fenceBoundJournal(v *volume.Volume, dir vfs.Dir, names *logdir.Listing) error {
 	if len(names.Manifests) == 0 {
 		// Manifests are removed only after this step, so an earlier attempt has fenced any journal.
+		// If they were lost instead, fenceUnknownJournal has done it.
 		return nil
 	}
 	m, err := manifest.Read(dir, names.Manifests[len(names.Manifests)-1])
@@ -223,7 +228,21 @@ func fenceBoundJournal(v *volume.Volume, dir vfs.Dir, names *logdir.Listing) err
 		}
 		return err
 	}
-	// The manifest is unreadable, and could name any journal.
+	return fenceAllJournals(v) // The manifest is unreadable, and could name any journal.
+}
+
+// fenceUnknownJournal stops a leader whose manifest is lost, and so could have named any journal.
+// Only its claim shows that there may be such a leader, so names is listed before that is removed.
+func fenceUnknownJournal(v *volume.Volume, names *logdir.Listing) error {
+	// No leader has epoch 0, which FencePartition claims in an empty directory.
+	ofLeader := func(number uint32) bool { return number != 0 && number != logdir.ClaimDeleted }
+	if v == nil || len(names.Manifests) > 0 || !slices.ContainsFunc(names.Claims, ofLeader) {
+		return nil
+	}
+	return fenceAllJournals(v)
+}
+
+func fenceAllJournals(v *volume.Volume) error {
 	root, err := v.OpenDir(".")
 	if err != nil {
 		return &StorageError{Op: "open volume", Path: ".", Err: err}

@@ -50,7 +50,7 @@ func fenceOnce(v *volume.Volume, parent vfs.Dir, name string) error {
 	if errors.Is(err, ErrDeleted) {
 		// The partition is being deleted, and no claim can be above the deleter's. But the deleter
 		// may not have removed the leader's claim yet.
-		names, err = removeOtherClaims(dir)
+		names, err = removeOtherClaims(v, dir)
 	}
 	if err != nil {
 		return err
@@ -61,10 +61,17 @@ func fenceOnce(v *volume.Volume, parent vfs.Dir, name string) error {
 // outclaim does what a takeover does first: it makes a claim above all others, and removes those.
 // It returns a listing of the directory from after the removal.
 func outclaim(v *volume.Volume, dir vfs.Dir) (*logdir.Listing, error) {
+	before, err := logdir.List(dir)
+	if err != nil {
+		return nil, err
+	}
+	if err := fenceUnknownJournal(v, before); err != nil {
+		return nil, err
+	}
 	const anyEpoch = 0
 	const asForRepair = true // accepts a lost manifest, which a leader can outlive
 	var c *claim.Claim
-	err := v.RetryWhenFull(func() (err error) {
+	err = v.RetryWhenFull(func() (err error) {
 		c, err = claim.Make(dir, anyEpoch, asForRepair)
 		return err
 	})

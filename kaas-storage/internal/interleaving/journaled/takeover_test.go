@@ -2,6 +2,7 @@ package journaled
 
 import (
 	"errors"
+	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -228,21 +229,27 @@ func TestDeletionFencesTheJournal(t *testing.T) {
 	}
 }
 
-// The next takeover audits the log, so it shows that the fence has kept the journal's records.
-func TestFenceStopsABoundLeaderAndKeepsItsRecords(t *testing.T) {
-	fence := step{"fence", func(b *broker) error {
+func fence(number int) step {
+	return step{fmt.Sprintf("fence %d", number), func(b *broker) error {
 		parent, err := b.volumes[firstVolume].OpenDir(path.Join(b.world.root, topic))
 		if err != nil {
 			return err
 		}
 		defer parent.Close()
-		return b.volumes[firstVolume].FencePartition(parent, path.Base(partitionPath(0, 0)))
+		return b.volumes[firstVolume].FencePartition(parent, path.Base(partitionPath(number, 0)))
 	}}
-	refused := step{"produce after the fence", func(b *broker) error {
-		err := produce(0).run(b)
+}
+
+func produceInVain(number int) step {
+	return step{"produce after the fence", func(b *broker) error {
+		err := produce(number).run(b)
 		b.world.expect(err != nil, "a fenced leader acknowledges a record")
 		return err
 	}}
+}
+
+// The next takeover audits the log, so it shows that the fence has kept the journal's records.
+func TestFenceStopsABoundLeaderAndKeepsItsRecords(t *testing.T) {
 	for name, between := range map[string]func(*world){
 		"at once":              func(*world) {},
 		"after a server crash": func(w *world) { w.crash(nothing) },
@@ -251,10 +258,26 @@ func TestFenceStopsABoundLeaderAndKeepsItsRecords(t *testing.T) {
 			directed(t, largeFiles(), func(w *world, a *broker) {
 				w.do(a, required(produceLarge(0)), acked(0))
 				b := w.broker("b")
-				w.do(b, required(fence), required(fence))
+				w.do(b, required(fence(0)), required(fence(0)))
 				between(w)
-				w.do(a, refused)
+				w.do(a, produceInVain(0))
 				w.do(b, required(take(0)), acked(0))
+			})
+		})
+	}
+}
+
+func TestBoundLeaderIsFencedAfterTheLossOfItsManifest(t *testing.T) {
+	for name, stop := range map[string]step{"fence": fence(0), "deletion": destroy(0)} {
+		t.Run(name, func(t *testing.T) {
+			directed(t, largeFiles(), func(w *world, a *broker) {
+				w.do(a, required(produceLarge(0)), acked(0))
+				w.damaged = true
+				w.withDir(partitionPath(0, 0), func(dir vfs.Dir) error { return dir.Remove("manifest.00000001") })
+				b := w.broker("b")
+				w.do(b, required(stop))
+				w.do(a, produceInVain(0))
+				w.do(b, required(destroy(0))) // No takeover could audit this log.
 			})
 		})
 	}
