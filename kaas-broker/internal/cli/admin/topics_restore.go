@@ -111,7 +111,7 @@ func onlyDeleted(deleted []adminapi.DeletedTopic, name string) (id uuid.UUID, er
 	switch len(ids) {
 	case 0:
 		return id, fmt.Errorf("%s is not among the soft-deleted topics%s; a deletion through Kafka's API is final without kaas.topic.soft.delete.ms, "+
-			"but --backup latest restores a topic from a backup", name, didYouMean(name, names))
+			"after that time, or on a full volume, but --backup latest restores a topic from a backup", name, didYouMean(name, names))
 	case 1:
 		return id, nil
 	default:
