@@ -166,10 +166,8 @@ func (s *Store) cloned(draft *assignment.Draft, c *Clone) (*assignment.Topic, er
 	if err := s.checkClone(draft, c.NewClone); err != nil {
 		return nil, err
 	}
-	for _, other := range draft.Topics() {
-		if _, covered := c.before.Topic(other.ID); other.Name == c.Name && !covered {
-			return nil, errNameChanged
-		}
+	if hasNewNamesake(draft, c.before, c.Name) {
+		return nil, errNameChanged
 	}
 	row := &assignment.Topic{
 		Name: c.Name, ID: c.Dirs.ID, State: assignment.Live, Config: c.config(), Request: c.Request,

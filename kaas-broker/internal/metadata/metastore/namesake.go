@@ -127,6 +127,8 @@ type returning struct {
 	row func(*assignment.Draft) (*assignment.Topic, error)
 	// undeclared leaves out the namesake's declaration, so that the next one applies as a whole.
 	undeclared bool
+	// beforeFence has the topics that fenceDeleted knew. putInService sets it.
+	beforeFence *assignment.Assignment
 }
 
 // putInService adds the live row of a topic. That takes over the declaration and the guard of its
@@ -153,6 +155,7 @@ func (s *Store) putInService(ctx context.Context, r returning) error {
 			return err
 		}
 	}
+	r.beforeFence = s.options.Ledger.Current()
 	if err := s.fenceDeleted(ctx, topicdir.Topic{Name: r.name, ID: r.id})[0]; err != nil {
 		return err
 	}
@@ -170,6 +173,9 @@ func (r returning) put(draft *assignment.Draft) error {
 	if held && (r.namesake == nil || holder.ID != r.namesake.ID || holder.State != assignment.Making) {
 		return errNameChanged
 	}
+	if hasNewNamesake(draft, r.beforeFence, r.name) {
+		return errNameChanged
+	}
 	deleteNamesake(draft, holder)
 	row, err := r.row(draft)
 	if err != nil {
@@ -180,6 +186,17 @@ func (r returning) put(draft *assignment.Draft) error {
 	}
 	draft.Put(row)
 	return nil
+}
+
+// hasNewNamesake reports whether a topic of the name was created after an earlier assignment, even
+// if it has been deleted since.
+func hasNewNamesake(draft *assignment.Draft, earlier *assignment.Assignment, name string) bool {
+	for _, t := range draft.Topics() {
+		if _, known := earlier.Topic(t.ID); t.Name == name && !known {
+			return true
+		}
+	}
+	return false
 }
 
 // deleteNamesake does nothing for nil.

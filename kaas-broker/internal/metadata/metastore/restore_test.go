@@ -1,7 +1,9 @@
 package metastore_test
 
 import (
+	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -9,6 +11,8 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
+	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -51,5 +55,46 @@ func TestRepeatedSoftDeletionKeepsTheTopic(t *testing.T) {
 	must.Succeed(t, next.DeletePermanently(t.Context(), made.ID))
 	if left, _ := next.SoftDeleted(); len(left) > 0 {
 		t.Errorf("after a permanent deletion: %v", left)
+	}
+}
+
+func TestRestoreFencesANamesakeThatCameAndWentMeanwhile(t *testing.T) {
+	var meanwhile atomic.Pointer[func()]
+	p := start(t, vfs.NewMem(64<<20), func(o *metastore.Options) {
+		o.SoftDelete = time.Hour
+		o.Abandon = func(context.Context, uuid.UUID) error {
+			if interrupt := meanwhile.Swap(nil); interrupt != nil {
+				(*interrupt)()
+			}
+			return nil
+		}
+	})
+	engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1})
+	must.Succeed(t, err)
+	defer engine.Close()
+	var ids []uuid.UUID
+	var leaders []*storage.Partition // which never hear of a deletion
+	comeAndGo := func() {
+		made, err := p.create("orders", 1, nil)
+		must.Succeed(t, err)
+		dir, err := topicdir.OpenPartition(p.volume, topicdir.Topic{Name: "orders", ID: made.ID}, 0, 0)
+		must.Succeed(t, err)
+		leader, err := engine.Take(t.Context(), dir, storage.TakeOptions{Volume: p.volume, Config: storage.DefaultConfig()})
+		must.Succeed(t, err)
+		ids, leaders = append(ids, made.ID), append(leaders, leader)
+		must.Succeed(t, p.remove("orders"))
+	}
+	comeAndGo()
+	comeAndGo()
+	meanwhile.Store(&comeAndGo)
+	must.Succeed(t, p.RestoreTopic(t.Context(), "orders", ids[0], false).Err)
+	if len(leaders) != 3 {
+		t.Fatal("the restore was not interrupted")
+	}
+	for i, leader := range leaders {
+		if err := leader.Confirm(t.Context(), time.Now()); !errors.Is(err, storage.ErrFenced) {
+			t.Errorf("the leader of topic %d sees %v", i, err)
+		}
+		leader.Abandon()
 	}
 }
