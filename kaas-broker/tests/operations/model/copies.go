@@ -185,8 +185,8 @@ func (s *step) restoreCluster() error {
 		if live != nil && live.is(tiered) {
 			t.uploadedPartitions = len(live.Partitions)
 		}
-		// Objects whose deletion has only begun look like a loss, and the restore then requires a step.
-		s.unspecifiedIf(len(lost) > 0 && live != nil && !live.is(tiered) && live.is(deleteOnDisable))
+		// Objects that disabled tiering has deleted look like a loss, and the restore then requires a step.
+		s.unspecifiedIf(len(lost) > 0 && !s.untiered[t.Serial].Before(snapshot.taken))
 		// So do those that the operator has deleted on the advice of an earlier restore.
 		s.unspecifiedIf(len(lost) > 0 && snapshot.restores != s.restores && (live == nil || !live.is(tiered)))
 		s.touch(t)

@@ -102,6 +102,7 @@ func (s *step) reconfigure(t *Topic, config map[string]string) error {
 	if err := s.validate(t); err != nil || !before.is(tiered) || t.is(tiered) {
 		return err
 	}
+	s.untiered[t.Serial] = s.began
 	for _, p := range t.Partitions { // more records may have left the volume since the last check
 		for _, r := range p.records {
 			r.optional, p.trimmed = r.optional || p.evicted, p.trimmed || p.evicted

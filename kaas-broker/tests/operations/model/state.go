@@ -29,6 +29,8 @@ type Model struct {
 	serial   int             // of the last topic
 	restores int             // of the whole cluster
 	usedIDs  map[string]bool // of topics
+	// untiered is when each topic's tiering was last disabled, by its serial.
+	untiered map[int]time.Time
 	// The cluster does not own the repository after a restore or a repair, until it adopts it.
 	backedUp, disowned bool
 	saved              int // the number of the last backup in the repository
@@ -181,7 +183,7 @@ func New(setup Setup, now time.Time) *Model {
 	source := Setup{Brokers: 1, Volumes: []string{defaultVolume}, OffsetsRetention: year, Level: StreamsLevel}
 	return &Model{
 		Here: newCluster(setup), Source: newCluster(source), Backups: map[string]*Snapshot{},
-		clock: clock{now: now, began: now, started: now}, usedIDs: map[string]bool{},
+		clock: clock{now: now, began: now, started: now}, usedIDs: map[string]bool{}, untiered: map[int]time.Time{},
 	}
 }
 
