@@ -74,7 +74,7 @@ func (o TakeOptions) withDefaults(e *Engine) TakeOptions {
 func (o *TakeOptions) recoveryOptions(journals *journalSet) recovery.Options {
 	r := recovery.Options{
 		Volume: o.Volume.core, Path: o.Path, MinEpoch: o.MinEpoch, StillAssigned: o.Entitled,
-		Repair: o.Repair, Plan: o.Plan, Following: o.Following, Lazy: o.Lazy,
+		Repair: o.Repair, Plan: o.Plan, Following: o.Following, Lazy: o.Lazy, DropsRemote: o.Config.Remote.dropsRecords(),
 		Config: recovery.SegmentConfig{SegmentAge: o.Config.SegmentAge, IndexInterval: o.Config.IndexInterval, Compact: o.Config.Compact},
 	}
 	if journals != nil {

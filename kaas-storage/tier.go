@@ -250,23 +250,25 @@ func (t *tiering) changeTiers(ctx context.Context, change func(*manifest.TierVie
 	})
 }
 
+// dropsRecords reports whether the settings ask for the deletion of the remote records.
+func (c RemoteConfig) dropsRecords() bool { return !c.Enabled && c.DeleteOnDisable }
+
 // applyDisabling drops the runs, and the records that only they have, if tiering is disabled and
 // RemoteConfig.DeleteOnDisable is set. Disabling alone is not enough, because after a restore the
 // settings can be older than the log.
 func (t *tiering) applyDisabling(ctx context.Context) (more bool, err error) {
 	c := t.p.Config().Remote
-	drops := func(c RemoteConfig) bool { return !c.Enabled && c.DeleteOnDisable }
 	switch {
 	case len(t.current().Runs) == 0, c.Enabled && t.store != nil:
 		t.warned = false
-	case drops(c) && t.store != nil:
+	case c.dropsRecords() && t.store != nil:
 		t.uploader.abandonRun()
 		err = t.changeTiers(ctx, func(v *manifest.TierView) bool {
 			v.LogStart = v.FirstLocal()
 			v.Runs = nil
 			v.Repaired = 0
 			// The settings may have changed during the wait for the maintenance lock.
-			return drops(t.p.Config().Remote) && t.ownsStore()
+			return t.p.Config().Remote.dropsRecords() && t.ownsStore()
 		})
 	case !t.warned:
 		t.warned = true

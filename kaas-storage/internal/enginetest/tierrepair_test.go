@@ -74,3 +74,20 @@ func TestLostManifestOfARepairedLog(t *testing.T) {
 		f.repairWithout(f.manifest())
 	})
 }
+
+// Once tiering is disabled, the store's copy of a record is about to be deleted.
+func TestRepairDoesNotCountOnRemoteRecordsThatAreDropped(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newTiered(t)
+		f.set(func(c *storage.Config) { c.Remote.LocalRetentionBytes = -1 })
+		f.upload(1, 2, 3)
+		must.Succeed(t, f.Handover(t.Context()))
+		synctest.Wait()
+		must.Succeed(t, f.dir().Remove("00000000000000000001.00000065.log"))
+		f.options.Config.Remote.Enabled = false
+		f.options.Config.Remote.DeleteOnDisable = true
+		f.options.Repair = true
+		f.take()
+		f.is("[{1 1}]", f.Repaired().Lost)
+	})
+}

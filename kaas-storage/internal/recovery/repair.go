@@ -164,7 +164,7 @@ func planRepair(ctx context.Context, dir vfs.Dir, o Options, c *claim.Claim) (*r
 	if err := r.scan(ctx); err != nil {
 		return nil, err
 	}
-	r.useRemoteCopies(o.stored)
+	r.useRemoteCopies(o)
 	r.findIncomplete()
 	return r, nil
 }

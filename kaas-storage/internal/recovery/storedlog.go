@@ -246,9 +246,9 @@ func (s *repairSource) eachIntactBatch(ctx context.Context, dir vfs.Dir, visit f
 }
 
 // useRemoteCopies follows the scan. It removes the offsets that the remote store still has from
-// Repair.Lost, and raises RemoteState.Repaired, so that reads take them from the store. stored is
-// used only if the manifest is rebuilt.
-func (r *repairPlan) useRemoteCopies(stored *storedLog) {
+// Repair.Lost, and raises RemoteState.Repaired, so that reads take them from the store.
+func (r *repairPlan) useRemoteCopies(o Options) {
+	stored := o.stored // It is set only if the manifest is rebuilt.
 	v := r.old.Tiers()
 	if !v.InUse {
 		return
@@ -261,7 +261,7 @@ func (r *repairPlan) useRemoteCopies(stored *storedLog) {
 		}
 	}
 	for i := range r.report.Lost {
-		if lost := &r.report.Lost[i]; lost.First < tiered {
+		if lost := &r.report.Lost[i]; lost.First < tiered && !o.DropsRemote {
 			lost.First = min(lost.Last+1, tiered)
 			v.Repaired = max(v.Repaired, lost.First)
 		}

@@ -39,6 +39,7 @@ type Options struct {
 	Plan        *Repair    // the result of an earlier DryRun, or nil
 	Following   bool       // a lost manifest is rebuilt as that of a mirror
 	MayBeTiered bool       // a lost manifest can be rebuilt only after ReadStoredLog
+	DropsRemote bool       // the remote records are about to be deleted, so they replace no lost one
 	stored      *storedLog // set by ReadStoredLog
 }
 
