@@ -31,15 +31,23 @@ func (p *Partition) DetachTiered(ctx context.Context) error { return p.detach(ct
 // remote segment is missing or truncated. segments are the listed ones that belong to the log from
 // start on, or nil if the local files suffice.
 //
+// For example, the log starts at 0, its local files serve the offsets from 300 on, and it has
+// remote segments of 100 offsets each at 0, 100 and 200:
+//
+//	listed and whole   start   segments
+//	0, 100, 200        0       0, 100, 200
+//	0, 200             200     200
+//	0, 100             300     nil
+//
 // It is exported for kaas-broker. Programs that embed a log do not need it.
 func (i *Inspection) ReadableWith(listed []RemoteSegment) (start int64, segments []RemoteSegment) {
 	v := i.log.Manifest.Tiers()
 	// The store may also have objects that are no part of the log, such as abandoned uploads.
 	served := slices.DeleteFunc(slices.Clone(listed), func(s RemoteSegment) bool { return !v.Serves(s.RemoteKey, max(s.Base, v.LogStart)) })
 	slices.SortFunc(served, func(a, b RemoteSegment) int { return cmp.Compare(a.Base, b.Base) })
-	// The usable segments so far cover the offsets from start to below coveredEnd. The local files
-	// serve only the offsets from RemoteEnd on, so a gap below that discards those segments and
-	// moves start past the gap.
+	// The usable segments so far cover the offsets from start to below coveredEnd. RemoteEnd is the
+	// offset from which the local files serve. They cannot fill a gap below it, so such a gap
+	// discards the segments so far, and moves start past the gap.
 	start = v.LogStart
 	coveredEnd := v.LogStart
 	for n, s := range served {

@@ -62,7 +62,8 @@ type RemoteOptions struct {
 
 const (
 	// copierShares is the size of the semaphore of copiers. Each copier acquires an equal share of
-	// it, so that SetRemoteLimits can change their number by changing the share.
+	// it, such as a tenth for ten copiers. A semaphore cannot be resized, so SetRemoteLimits changes
+	// their number by changing the share.
 	copierShares = 1 << 30
 	// metadataLoads bounds the listings and indexes that are in flight, and so their memory.
 	metadataLoads = 64
@@ -93,6 +94,7 @@ type remoteTier struct {
 	hashing chan struct{}
 	pinned  atomic.Int64 // bytes of blocks that readers still use, and that cannot be evicted
 
+	// NewEngine sets share and rate through SetRemoteLimits.
 	mu     sync.Mutex
 	share  int64       // one copier's part of copierShares
 	rate   float64     // the limit of all uploads, in bytes per second

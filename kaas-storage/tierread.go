@@ -1,6 +1,9 @@
 package storage
 
-// This file serves the records that only the remote store has, in two ways:
+// This file serves the records that only the remote store has. In a view (manifest.TierView), those
+// are the offsets from LogStart to below RemoteEnd. The local files serve the later ones, even if
+// they are uploaded too. Retention raises LogStart, and local retention raises RemoteEnd, both at
+// any time during a read. There are two kinds of reads:
 //
 //   - Reads by offset (read) use only the cache, and never wait for the store.
 //   - Lookups by time (firstSince, raiseNewest) wait for the store. They narrow the search by the
@@ -71,14 +74,16 @@ func (r *remoteReader) read(offset int64, o ReadOptions) (section *Section, next
 	first := r.blocks.Pin(offset)
 	if first == nil {
 		if err = r.p.Err(); err == nil {
-			// The load belongs to no request, because the store must not delay other records.
+			// The loader returns ErrNotCached, or the error of a load that has recently failed. It
+			// gets an empty Loads, so that a slow store does not use up the request's limit on
+			// loads, and delay its other partitions.
 			_, err = r.p.loader.read(&r.p.loader.remote, nil, offset, ReadOptions{AtLeastOneBatch: true, Loads: &Loads{}})
 		}
 		return nil, 0, err
 	}
-	// All responses share one limit, or a few stalled consumers would pin the whole cache. Only the
-	// first block of a response, for which o.Pinned is 0, is exempt, so that every consumer makes
-	// progress.
+	// All responses share one limit, or a few stalled consumers would pin the whole cache. o.Pinned
+	// is what this response has pinned so far. Only its first block, for which that is 0, is exempt,
+	// so that every consumer makes progress. A later one that exceeds the limit counts as not cached.
 	shared := r.p.engine.remote
 	data := blockOf(first).from(offset)
 	pinLimit := shared.options.CacheBytes / 4
@@ -194,7 +199,8 @@ func (b *remoteBlock) from(offset int64) []byte {
 }
 
 // searchTiers calls search with the current view, and repeats it with a new view in two cases:
-//   - Local retention has removed files meanwhile, so the search may have skipped their records.
+//   - Local retention has removed files meanwhile. The records between the old and the new
+//     RemoteEnd may then have been searched in neither tier. Only a result below them is certain.
 //   - The search has failed while the log start moved, so retention may have caused the error.
 func (r *remoteReader) searchTiers(ctx context.Context, search func(manifest.TierView) (TimestampOffset, error)) (TimestampOffset, error) {
 	for {

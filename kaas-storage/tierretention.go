@@ -25,7 +25,15 @@ import (
 // manifest lists only the runs, so single segments are known only from a listing of their keys. A
 // key has the segment's offsets, its largest timestamp, and its byte position in the run. A view is
 // the log start, the runs and the start of the local files, from one manifest. changeTiers writes a
-// changed view if its function returns true.
+// changed view if its function returns true. A view divides the log like this:
+//
+//	LogStart           RemoteEnd             NextUpload
+//	|------------------|---------------------|------------------->
+//	| read from store  | local and uploaded  | local only
+//
+// expireRemote raises LogStart, and evictLocal raises RemoteEnd, at most to NextUpload. NeedsStore
+// means that the first part is not empty. RemoteEnd is where the local files begin (FirstLocal),
+// unless a repair has removed records from them that the store still has.
 //
 // A process on a copy of the volume, such as a restored backup, sees the same objects but does not
 // own the store (ownsStore). It must neither change them nor rely on them.
@@ -51,6 +59,10 @@ type remoteRetention struct {
 // expired reports whether retention deletes the bytes of runs[0] below a byte position. timestamp
 // is the largest one of those records. They expire if the rest of the log still has
 // Config.RetentionBytes, or if they are older than Config.RetentionAge.
+//
+// A run's positions and its Bytes include the segments that have already expired. For example, the
+// only run has three segments of 100 bytes, and 50 bytes are not uploaded. The second segment ends
+// at position 200, so the rest is 300 - 200 + 50 bytes, whether or not the first one has expired.
 func (r remoteRetention) expired(runs []RemoteRun, position, timestamp int64) bool {
 	rest := r.untiered - min(position, runs[0].Bytes)
 	for _, run := range runs {
@@ -238,7 +250,8 @@ func (t *tiering) localRetentionStart(limit int64) (start int64, err error) {
 	}
 	age := t.localRetentionAge()
 	// A file also expires by the time of its last append. Otherwise one future timestamp would keep
-	// all later files (KAFKA-20609).
+	// all later files (KAFKA-20609). The age that localRetentionAge borrows from ordinary retention
+	// applies only to that time, and not to the timestamps of the records.
 	expired := func(s *segment.Segment) (bool, error) {
 		if age >= 0 && now.UnixMilli()-s.Modified.Load() > age.Milliseconds() {
 			return true, nil
@@ -336,6 +349,7 @@ func (t *tiering) uploadAgain(ctx context.Context, offset int64, missing error) 
 	if !t.ownsStore() {
 		return nil // reads use the local files, and only the owner removes those
 	}
+	// Cut needs the keys to compute the size of the run that it shortens.
 	listed, err := ListRemoteSegments(ctx, t.store, t.prefix)
 	if err == nil {
 		err = t.verifyStore(ctx)

@@ -47,6 +47,9 @@ func (p *Partition) Tiers() Tiers {
 		t.RemoteBytes -= min(oldest.Position, v.Runs[0].Bytes)
 	}
 	if p.config.Load().uploads() {
+		// NextUpload is the first offset that is not uploaded. It may lie inside a file, and finding
+		// its byte would take a read. So the place that untieredBytes last found stands in for it,
+		// although that may belong to an earlier offset.
 		at := logPosition{offset: v.NextUpload()}
 		if known := p.tier.boundary.Load(); known != nil {
 			at.segment = known.segment
@@ -64,7 +67,8 @@ type logPosition struct {
 	position int64 // in bytes, within the log file of segment
 }
 
-// bytesFrom is the size of the local batches from a position on.
+// bytesFrom is the size of the local batches from a position on. If at.offset lies inside a segment
+// other than at.segment, as it can in the estimate of Tiers, that segment is left out.
 func (t *tiering) bytesFrom(at logPosition) (size int64) {
 	for _, s := range segment.From(*t.p.segments.Load(), at.offset) {
 		if s.Base >= at.offset {

@@ -19,6 +19,9 @@ import (
 // the repairPlan. In that plan, old is the last manifest, or a substitute if the manifest is lost,
 // in which case rebuilt is set.
 //
+// A source (repairSource) should have the offsets from base to below end, in the bytes of its file
+// between the positions from and size. Only the last source has an unknown end (segment.OpenEnd).
+//
 // sourceScan.run reads one source. It passes each intact batch to accept, and the damage between
 // two of them to bridge. After the last batch, endSource checks that the source is complete, or
 // endLog decides where the log ends.
@@ -56,6 +59,10 @@ type sourceScan struct {
 	// interrupted repair may have put in place of lost batches. If a gap follows them, skipTo
 	// reports their offsets as lost too. A repair's marker is recognized by its compacted file, and
 	// by the lack of the number that coordinators give their markers (batch.Marker.HasIdentity).
+	//
+	// For example, a repair loses the offsets 10 to 19, puts an abort marker at 10, and is
+	// interrupted. The next one reads its file, and finds only 11 to 19 missing. With standIns at 1,
+	// it still reports 10 to 19.
 	standIns int64
 }
 
@@ -162,10 +169,25 @@ func (s *sourceScan) endSource(position, size int64) error {
 	return nil
 }
 
-// endLog decides where the log ends, by the rules of tailWalk.finish. The log continues with the
-// journal's batches, and reaches at least the ends that the journal and the manifest (Synced)
-// prove. If damage hides how far it reached, the end is unknown, and the log jumps. position is the
-// byte after the last intact batch of the last source, and size is that of its file.
+// endLog decides where the log ends. position is the byte after the last intact batch of the last
+// source, and size is that of its file.
+//
+// The log first continues with the journal's batches. It may still fall short of the proven end,
+// which is the higher of the journal's end and the offset that the manifest calls Synced. The
+// question is then whether offsets beyond those that are known can have been acknowledged. If so,
+// the end is unknown, and the log jumps. The answer depends on the bytes after the last batch:
+//
+//	bytes                           proven end           the log ends
+//	none, zeros or a torn write     reached              after the last batch, without a loss
+//	only one damaged batch, with a  any                  after that batch or at the proven end,
+//	credible count of records                            whichever is higher
+//	any other damaged batch         any                  with the jump
+//	any other bytes but zeros       not reached          with the jump
+//	none or zeros                   Synced not reached   with the jump
+//	none or zeros                   only Synced reached  at the journal's end
+//
+// The log also jumps if an earlier step has set EndUnknown, or if the file ends before the recovery
+// point while records below that point are needed.
 func (s *sourceScan) endLog(position, size int64) error {
 	name := s.source.name.String()
 	dead := s.old.RecoveryPoint <= s.old.FirstLocal() // no record below the recovery point is needed
@@ -191,8 +213,7 @@ func (s *sourceScan) endLog(position, size int64) error {
 	damagedSize, cause := damagedBatch(rest, position, s.next, s.old.Epoch)
 	switch b := batch.Batch(rest); {
 	case cause != "" && used <= damagedSize && b.Count() > 0 && b.Count() == b.LastOffsetDelta()+1:
-		// One damaged batch ends the file. Its checksum has failed, but two fields of its header agree
-		// on its number of records, so that number is believed.
+		// The number of records is credible because two fields of the header agree on it.
 		used = damagedSize
 		end = max(end, s.next+int64(b.Count()))
 	case cause != "", end > s.next && used > 0:
