@@ -33,8 +33,19 @@ const (
 // Classes 3 to 5 wait while the throttle is full. Classes 4 and 5 also wait while a busy partition
 // is being taken over; see reserved.
 //
-// entry.load is the partition's load before the failover: 0 without one, and negative if it is
-// unknown. It also serves as a priority, which MarkBusy raises and push clears.
+// entry.load is the partition's load before the failover: 0 if it had none, and negative if it is
+// unknown. push places an entry that is not queued yet by that load and by its urgency:
+//
+//	load                 urgent   list     state          class
+//	steadyLoad or more   either   busy     queuedUrgent   2
+//	less, but above 0    either   busy     queuedUrgent   5, as rarely used
+//	0 or unknown         yes      urgent   queuedUrgent   1
+//	0 or unknown         no       normal   queuedNormal   5
+//
+// A queued entry of classes 3 to 5 moves to class 1 if it is pushed again as urgent. An entry of
+// normal rises to class 3 while its topic is in written, and any of class 5 rises to class 4
+// through noteReadLocked. MarkBusy pushes an entry as urgent, and then sets its load to steadyLoad,
+// so that its takeover counts as busy for the reservation and the throttle.
 //
 // An entry can be in several lists, because it is not removed from one when it joins another. Only
 // entry.state says whether it is still queued, so it is taken once, and skipped in the other lists.
@@ -80,13 +91,10 @@ func (q *queue) push(e *entry, urgent bool) {
 	urgent = urgent || e.key.IsSlot()
 	switch {
 	case e.load > 0 && e.state == queuedNowhere:
-		// The load decides the place of a new entry, whether or not it is urgent.
 		e.state = queuedUrgent
 		at := sort.Search(len(q.busy), func(i int) bool { return q.busy[i].load < e.load })
 		q.busy = slices.Insert(q.busy, at, e)
 	case urgent && (e.state != queuedUrgent || e.rarelyUsed()):
-		// An entry that is already in class 1 or 2 stays there. A rarely used one has the same
-		// state, but is in class 5.
 		e.load = 0 // it no longer counts as rarely used, so another push does not add it again
 		e.state = queuedUrgent
 		q.urgent = append(q.urgent, e)
