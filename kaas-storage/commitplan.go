@@ -13,10 +13,21 @@ import (
 //
 //   - Must the commit be durable before it is published (syncDueLocked)? If not, its kind is
 //     withoutSync.
-//   - If it must, how does it become durable (chooseLocked)? A journaled commit shares a sync of
-//     the journal. A direct one syncs the segment, and then checks the partition's claim (ownClaim)
-//     or shares a check of the journal's (journalClaim).
+//   - If it must, how does it become durable (chooseLocked)?
 //   - May it begin while earlier commits are in flight (mayOverlapLocked)?
+//
+// A durable commit costs a sync and a claim check. The kinds differ in which of the two they share
+// with other partitions. The two kinds that sync the segment are called direct.
+//
+//	kind          syncs         checks the claim of  typical case
+//	journaled     the journal   the journal          small groups of many partitions at once
+//	journalClaim  the segment   the journal          bulk data of a bound partition
+//	ownClaim      the segment   the partition        no journal, or alone on a local disk
+//
+// The journal's claim can stand in for that of a bound partition, because a takeover fences the
+// journal that the manifest names before it reads the tail. The takeover then replays the journal:
+// it continues the log with the journal's batches, up to the first gap in their offsets. So a group
+// may be journaled only if every earlier record is synced or journaled too.
 
 // planLocked returns the commit that can begin now, if there is one. Its kind is withoutSync, the
 // zero value, unless a sync is due. It changes nothing.
@@ -50,7 +61,8 @@ func (c *committer) mayOverlapLocked(next commit) bool {
 	case len(c.inFlight) >= pace.MaxInFlight, !c.p.engine.mayOverlap(c.p.volume):
 		return false
 	case last.repeat:
-		// The journal lacks the last group, and must not get a later one: a replay stops at a gap.
+		// The journal has refused the last group or failed, so that group will be committed again,
+		// directly. A later group in the journal would follow a gap.
 		return false
 	case next.group == nil, last.group == nil, next.kind == withoutSync:
 		return false
@@ -156,7 +168,7 @@ func (c *committer) mayJournalLocked(g *commitGroup, j *ownJournal) bool {
 	if g.position == 0 && (c.lastWritten != nil || j.remote || p.config.Load().Compact) {
 		return false
 	}
-	// Every earlier record must be synced or journaled, because a replay stops at the first gap. If
-	// a caller waits for a sync anyway, the group shares that sync.
+	// A group that was published without a sync or a journal entry (unjournaled) would be a gap for
+	// the replay. If a caller waits for a sync anyway, g shares that sync.
 	return !c.unsynced.unjournaled && len(c.syncWaits) == 0 && p.volume.HasJournalSpace()
 }

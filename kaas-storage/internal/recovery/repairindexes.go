@@ -103,10 +103,15 @@ func (s *sourceScan) judgeIndexes() {
 // indexAgrees reports whether the stored transaction index has each abort that the batches show. An
 // index that is already known to be wrong never agrees.
 //
-// The two may differ only for a transaction of which batches may be missing, which the code calls
-// sparse. That is any transaction in a compacted file, and one that begins below dense, the offset
-// from which the log has no gap. A verified index is then believed. An unverified one must still
-// list the abort, but may give an earlier first offset.
+// The scan takes a transaction's first surviving batch for its start, so the index may know better.
+// For example, the index says that a transaction began at 10, but retention has removed the offsets
+// below 20, and the scan finds its first batch at 25. That is no damage.
+//
+// So the two may differ for a transaction of which batches may be missing. The code calls it
+// sparse, which has nothing to do with the sparse indexes. That is any transaction in a compacted
+// file, and one that begins below dense, the offset from which the local log has no gap. If the
+// batches show a sparse transaction, a verified index is believed. Otherwise the index must list
+// the abort with the same first offset, or with an earlier one that makes the transaction sparse.
 func (s *repairSource) indexAgrees(dense int64) bool {
 	sparse := func(a segment.AbortedTransaction) bool { return a.FirstOffset < dense || s.name.Generation > 0 }
 	for _, found := range s.aborted {
@@ -129,10 +134,13 @@ func (s *repairSource) indexAgrees(dense int64) bool {
 }
 
 // finishTransactionIndexes restores the rule by which a read stops searching: no transaction that
-// is aborted later begins below an entry's last stable offset. Otherwise the read would miss an
-// abort, and its records would seem committed. It goes backward through the log, and lowers each
-// last stable offset to the earliest start of a later or still open transaction. A changed index
-// needs a rewrite.
+// is aborted later begins below an entry's last stable offset. It goes backward through the log,
+// and lowers each last stable offset to the earliest start of a transaction that is aborted later
+// or still open. A changed index needs a rewrite.
+//
+// For example, one entry has its marker at 50 and the last stable offset 51, and the next entry is
+// for a transaction from 40 to 70. A read of the offsets below 45 would stop at the first entry,
+// and the records from 40 on would seem committed. So 51 is lowered to 40.
 func (r *repairPlan) finishTransactionIndexes() {
 	earliest := producers.NewTransactions(r.scanned.producers).FirstUnstable()
 	for _, source := range slices.Backward(r.sources) {

@@ -26,6 +26,24 @@ import (
 // attachStoredLog joins it to the local files before the scan. After the scan of any repair,
 // useRemoteCopies replaces lost local records with their remote copies. In a repairPlan, rebuilt
 // means that the manifest is lost, and old is then a substitute that these functions fill in.
+//
+// Their result is a manifest.TierView, which divides the offsets like this:
+//
+//	LogStart           RemoteEnd                  NextUpload
+//	|------------------|--------------------------|------------>
+//	| read from store  | local, and also uploaded | local only
+//
+// RemoteEnd is LocalStart, where the local files begin, or Repaired if that is higher. The runs
+// list the remote segments up to NextUpload.
+//
+// For example, the manifest is lost, and the stored log has the offsets 0 to 299:
+//
+//	local files                  objects            LogStart  LocalStart  Repaired  lost
+//	from 200                     all                0         200         -         none
+//	from 200, 250-259 damaged    all                0         200         260       none
+//	from 400                     all                0         300         -         300-399
+//	from 200                     0-99 have expired  100       200         -         none
+//	from 200                     0-99 are missing   100       200         -         0-99
 
 // ObjectData lets a partition be rebuilt from its newest object.
 type ObjectData struct {
@@ -133,7 +151,8 @@ func (o *Options) ReadStoredLog(ctx context.Context, store remote.Store, prefix 
 }
 
 // attachStoredLog gives the substitute manifest the remote segments that precede the sources.
-// guessSources has found those sources from the names of the local files.
+// guessSources has found those sources from the names of the local files. There is always at least
+// one, because it adds an empty source if no file is left.
 func (r *repairPlan) attachStoredLog(ctx context.Context, o Options) error {
 	if o.stored == nil && o.MayBeTiered {
 		return fmt.Errorf("%w: the manifest is lost, and only a broker that owns the remote store can rebuild it", logdir.ErrRemote)
@@ -174,8 +193,12 @@ func (r *repairPlan) attachStoredLog(ctx context.Context, o Options) error {
 }
 
 // sharedTiers returns the part of the stored log that the local batches do not contradict. After a
-// restore, the newest object can be from a history that was abandoned. Two logs are equal up to a
-// batch that has the same epoch in both.
+// restore, the newest object can be from a history that was abandoned. For example, epoch 4 has
+// uploaded the offsets 200 to 299, the log was restored to offset 200, and epoch 6 has written
+// other records there. The stored log then stays only below 200.
+//
+// An epoch has only one writer, so two logs are equal up to a batch that has the same offsets and
+// epoch in both. Such a batch therefore overrules all earlier ones that disagree.
 func (r *repairPlan) sharedTiers(ctx context.Context, stored *storedLog) (manifest.TierView, error) {
 	m := stored.manifest
 	v := m.Tiers()
@@ -246,7 +269,8 @@ func (s *repairSource) eachIntactBatch(ctx context.Context, dir vfs.Dir, visit f
 }
 
 // useRemoteCopies follows the scan. It removes the offsets that the remote store still has from
-// Repair.Lost, and raises RemoteState.Repaired, so that reads take them from the store.
+// Repair.Lost, and raises RemoteState.Repaired, so that reads take them from the store. Repaired is
+// a single offset, so the intact local records below it are then read from the store too.
 func (r *repairPlan) useRemoteCopies(o Options) {
 	stored := o.stored // It is set only if the manifest is rebuilt.
 	v := r.old.Tiers()
@@ -271,7 +295,8 @@ func (r *repairPlan) useRemoteCopies(o Options) {
 		r.report.Lost = slices.Concat(stored.skipped, r.report.Lost)
 		v.Repaired = max(v.Repaired, r.rewrittenEnd(tiered))
 		// Only the lost manifest knew whether the newest objects are copies of the local files. So
-		// the runs keep only the offsets that must be read from the store.
+		// the runs keep only the offsets that must be read from the store, and the next upload
+		// begins at RemoteEnd.
 		v.Cut(v.RemoteEnd(), stored.segments)
 	}
 	r.old.SetTiers(v)
