@@ -5,6 +5,15 @@ package office
 // broker's reports are reduced to an outage, which is a series of reports of failures, and a
 // healthy period since the last failure (recordWrites). A broker is blocked once its outage has
 // overlapped another broker's healthy period for writeTimeout (compareWrites).
+//
+// In these examples, the times are the seconds of the reports. A healthy period begins
+// ProbeInterval (5 s) after the last failure, and writeTimeout is 6 s.
+//
+//	A fails    B fails    B is healthy  A is blocked
+//	from 0 on  never      all the time  at 6
+//	from 0 on  from 3 on  until 3       never: the overlap is only 3 s
+//	0 to 24    0 to 20    from 25 on    never: A has only recovered a little later
+//	from 0 on  0 to 20    from 25 on    at 31
 
 import (
 	"maps"
@@ -72,6 +81,13 @@ func (b *broker) recordWrites(r *Report, now time.Time) {
 
 // writeFailures says for each volume whether it is offline, hangs, or has new errors. The cluster
 // directory counts as the default volume, because all partitions need both.
+//
+// The meaning of Probe.Streak depends on Probe.Failing:
+//
+//	Failing  Streak   meaning
+//	true     any      writes fail, and Streak is the time from the first error to the latest
+//	false    above 0  writes have succeeded for that long
+//	false    0        the broker cannot tell, for example while a file call hangs
 func (b *broker) writeFailures(r *Report) map[string]bool {
 	failed := map[string]bool{assignment.DefaultVolume: false}
 	volumes := slices.AppendSeq(slices.Clone(r.Volumes), maps.Keys(b.writes))
