@@ -27,9 +27,15 @@ import (
 //  3. taken records the outcome. A failure is retried with a backoff, or at once in a newer home.
 //  4. The engine calls ended when the leadership ends, which usually leads back to step 1.
 //
-// Two things keep queued entries back during a failover, so that the file server has calls left for
-// busy partitions. One is the throttle. The other is the reservation (queue.reserved), which makes
-// the least urgent takeovers wait while that of a busy partition runs.
+// The queue orders its entries by urgency; see queue. In a failover, entry.load is the partition's
+// load under its former leader, and decides whether it is busy. Two things then keep other entries
+// back, so that the file server has calls left for the busy partitions:
+//
+//   - The throttle limits how many takeovers of idle partitions run at once. It is off while its
+//     limit is 0. takeUnlocking switches it on at minThrottled, the limit grows while takeovers
+//     stay fast, and the queue's last worker switches it off.
+//   - The reservation (queue.reserved) makes the least urgent takeovers wait while that of a busy
+//     partition runs, for up to maxReserved after the last such one began.
 
 // enqueueLocked queues a takeover, and starts a worker if the volume has fewer than its limit. It
 // does nothing while the partition is being moved: a takeover would make the move fail, and the end
@@ -378,7 +384,8 @@ func (m *Manager) ended(e *entry, at place, t *leadership, err error) {
 
 // resumeLocked decides what follows the end of a leadership. After a failed file operation, a new
 // takeover starts at once. After a fence it is delayed, or left out if this broker has yielded the
-// partition, so that two processes do not keep fencing each other.
+// partition, so that two processes do not keep fencing each other. Only a broker without a cluster
+// yields: it leaves the partition to the process that may have taken it, and stops; see yields.
 func (m *Manager) resumeLocked(e *entry) {
 	fenced := errors.Is(e.failure, storage.ErrFenced)
 	switch {
