@@ -20,7 +20,16 @@ import (
 // A direct commit is one that does not copy its group into the journal. The window is the volume's
 // limit on the bytes of large commits in flight.
 
-// commitKind is the way in which a commit ends.
+// commitKind is the way in which a commit ends. planLocked chooses it.
+//
+//	kind          store, after the write   confirm waits for                 committer.synced
+//	withoutSync   does nothing more        nothing                           stays
+//	ownClaim      syncs the segments       a check of the partition's claim  advances
+//	journalClaim  syncs the segments       a check of the journal's claim    advances
+//	journaled     appends to the journal   the journal's sync and check      stays
+//
+// The journal's claim can stand for the partition's, because a takeover of a bound partition fences
+// the journal too before it reads the log. One check then serves many partitions.
 type commitKind int
 
 const (
@@ -38,7 +47,7 @@ const (
 // commit is one group on its way to the disk.
 type commit struct {
 	kind    commitKind
-	group   *commitGroup // nil if only a sync is due
+	group   *commitGroup // nil if only a sync is due, so never for withoutSync or journaled
 	journal *ownJournal  // the open journal that the partition is bound to, or nil
 	began   time.Time
 	entry   *journal.Commit   // the group's journal entry; nil if it is not journaled, or was refused
@@ -158,6 +167,7 @@ func (c *committer) publishLocked(done *commit) {
 		c.scheduleSyncLocked()
 		return
 	case ownClaim, journalClaim:
+		// The sync has also covered the groups that earlier commits published unsynced.
 		c.synced = p.watermark.Load()
 		c.finishSyncWaitsLocked(nil)
 	case journaled:

@@ -120,6 +120,8 @@ func (p *Partition) endOfFile(name string) int64 {
 	if !ok {
 		return math.MaxInt64
 	}
+	// The file may have left the list, as after a compaction, so no base need be equal to its own.
+	// The last segment that begins at or below it then gives the end.
 	end := file.Base + 1
 	for _, s := range *p.segments.Load() {
 		if s.Base <= file.Base {
@@ -157,15 +159,20 @@ func (c *checkpointer) storeDamage() error {
 	return err
 }
 
-// damagedFiles lists a partition's damage by ascending end offset.
+// damagedFiles is not a complete list of a partition's damage. It keeps enough to tell whether any
+// damage ends above a given offset, such as the log start or the start of a transaction. So a new
+// entry is added only if it ends above all others, and the list ascends by end offset.
+//
+// For example, reads find damage in segments that end at 200, 100 and 300, in that order. The list
+// gets 200 and 300. Partition.Damage reports the first of them until retention has deleted its
+// segment, and with it the one that ends at 100. It then reports the second.
 type damagedFiles struct {
 	mu    sync.Mutex
 	found []manifest.Damage // shared with manifests, so it is replaced and never changed
 }
 
-// add records damage in a segment that ends at the offset end, and reports whether it did. It skips
-// a file that is already listed. It also skips damage that ends no later than a listed one, which
-// keeps the partition reported as damaged for at least as long.
+// add records damage in a segment that ends at the offset end, and reports whether it did. A file
+// that is already listed keeps its entry, even if its segment has grown since.
 func (d *damagedFiles) add(err *CorruptionError, end int64) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()

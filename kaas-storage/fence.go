@@ -36,7 +36,18 @@ func (v *Volume) FencePartition(parent vfs.Dir, name string) error {
 	}
 }
 
-// fenceOnce is one attempt of FencePartition.
+// fenceOnce is one attempt of FencePartition. A leader checks either its own claim or that of the
+// journal which its manifest names, so both must go. The order of the steps matters:
+//
+//  1. If the directory has a leader's claim but no manifest, that leader could be bound to any
+//     journal, so all are fenced (fenceUnknownJournal). This comes first, because step 2 removes
+//     the only sign of such a leader, and a repeated attempt would miss it.
+//  2. The leaders' claims are removed, under a higher claim: a new one, or that of a deleter.
+//  3. The journal that the newest manifest names is fenced, or all of them if that manifest is
+//     unreadable (fenceBoundJournal). This comes last, because until step 2 the leader can bind to
+//     another journal.
+//
+// Both outclaim and removeOtherClaims take the first two steps.
 func fenceOnce(v *volume.Volume, parent vfs.Dir, name string) error {
 	dir, err := parent.OpenDir(name)
 	if logdir.IsGone(err) {

@@ -41,9 +41,16 @@ func (p *Partition) Producer(id int64) (state ProducerState, found bool) {
 	return known.State(), true
 }
 
-// Verification records the producer's state before the transaction coordinator is asked whether the
-// transaction includes this partition (KIP-890). A marker that arrives meanwhile invalidates it:
-// the transaction may have ended, and the batch would open one that no coordinator ends. The zero
+// Verification guards a batch that opens a transaction in this partition (KIP-890). The broker
+// calls Verify, asks the coordinator whether the transaction includes the partition, and then calls
+// Append. The answer can be outdated by then:
+//
+//  1. Verify notes the log end.
+//  2. The coordinator confirms the transaction.
+//  3. The transaction times out, and its abort marker is appended here.
+//  4. Append gets the batch, which would open a transaction that no coordinator ends.
+//
+// So a marker of the producer at or after the noted offset invalidates the verification. The zero
 // value verifies nothing.
 type Verification struct {
 	partition  *Partition // of this leadership only
@@ -55,9 +62,11 @@ type Verification struct {
 }
 
 // Added returns the verification for a partition that the coordinator has added to the transaction
-// on behalf of the batch (the second protocol of KIP-890). The coordinator first waits for the
-// markers of the previous transaction, and these must not invalidate the verification. So it
-// returns openAt: a marker whose batch.Marker.Identity is below that ends an earlier transaction.
+// on behalf of the batch (the second protocol of KIP-890). Before it answers, the coordinator waits
+// for the markers of the previous transaction. These can arrive after Verify, but must not
+// invalidate the verification. They are recognized by batch.Marker.Identity, a number that rises
+// from each marker of a producer to the next. openAt comes with the coordinator's answer: a marker
+// whose identity is below it ends an earlier transaction.
 //
 // The result is checked even if Config.VerifyTransactions is off. It admits only sequence 0 from an
 // unknown producer, because each transaction has its own epoch.
@@ -128,7 +137,10 @@ func (p *Partition) verifiedLocked(v Verification, b batch.Batch) bool {
 //
 // If both checks fail, a wrong producer epoch takes precedence. Otherwise, as in Kafka, a
 // transactional batch without a verified transaction gets ErrInvalidTransaction instead of the
-// sequence error.
+// sequence error. A batch that passes both is still refused if it skips one (see NotVerified).
+//
+// A transactional batch needs no verification if its transaction is already open here, because a
+// marker would have closed it. A plain batch is refused while its producer has a transaction open.
 func (p *Partition) mayJoinLocked(b batch.Batch, v Verification, config *Config, sequence error) error {
 	switch {
 	case b.ProducerID() < 0 || b.Control() || errors.Is(sequence, ErrProducerEpoch):

@@ -62,7 +62,25 @@ type repairPart struct {
 // unbounded stands for an offset, a size or a count that has no limit.
 const unbounded = math.MaxInt64
 
-// listSources names the files that the manifest says there are, whether they exist or not.
+// listSources names the files that the manifest says there are, whether they exist or not. The
+// chain gives only the bounds of each epoch and its last segment, so the other segments are found
+// by their file names, and each ends where the next begins.
+//
+// For example, epoch 3 wrote the segments 0, 100 and 200, and ended at offset 300. Compaction has
+// replaced segment 0. Epoch 5 wrote 300, 400 and 500, and its manifest has the recovery point 450:
+//
+//	offsets     file            bytes that count
+//	0 to 100    compacted file  the valid bytes in m.Compacted
+//	100 to 200  segment 100     all
+//	200 to 300  segment 200     the valid bytes in m.Chain; a dead tail may follow
+//	300 to 400  segment 300     all
+//	400 to 450  segment 400     those below m.Recovery.ValidBytes
+//	450 to 500  segment 400     the rest (tail)
+//	from 500    segment 500     all (tail)
+//
+// A segment can vanish without leaving a name. Its offsets then count as part of the previous
+// segment of its epoch, whose file lacks them. If no source covers them, as for segment 100 or 300,
+// they get one with a made-up file name.
 func (r *repairPlan) listSources() {
 	m := r.old
 	var found []*repairSource
@@ -86,6 +104,8 @@ func (r *repairPlan) listSources() {
 				s.end = bases[i+1]
 				s.counts = segment.Uncounted()
 			}
+			// Compacted files take precedence: a segment ends where the next of them begins, and is
+			// left out if one has replaced it.
 			s.end = m.UntilCompacted(base, s.end)
 			s.size = s.counts.ValidBytes
 			if s.end > m.FirstLocal() && !m.Replaced(base) {
@@ -114,7 +134,7 @@ func (r *repairPlan) listTailSources() {
 	last := &repairSource{name: name, base: m.RecoveryPoint, end: segment.OpenEnd, from: m.Recovery.ValidBytes, size: unbounded, tail: true}
 	for _, base := range r.names.Bases(m.Epoch, m.RecoverySegment+1, unbounded) {
 		last.end = base
-		if last.end > last.base {
+		if last.end > last.base { // false if the recovery point is at the end of its segment
 			r.sources = append(r.sources, last)
 		}
 		name.Base = base
@@ -143,6 +163,10 @@ func basesOfAnyFile(entry manifest.ChainEntry, names []logdir.SegmentName) []int
 //
 // A file that a leader has appended to has generation 0. Compactions and repairs write higher
 // generations.
+//
+// For example, epoch 3 has left the segments 0, 100 and 200, and epoch 5 the segment 150. Then the
+// takeover of epoch 5 has copied the tail from offset 150 on. The sources are 0, 100 (which ends at
+// 150) and 150, while 200 is superseded.
 func (r *repairPlan) guessSources() {
 	logs := slices.DeleteFunc(slices.Clone(r.names.Segments), func(s logdir.SegmentName) bool {
 		return s.Suffix != logdir.LogSuffix || s.Epoch > r.old.Epoch
