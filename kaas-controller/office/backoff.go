@@ -24,12 +24,23 @@ const (
 // is one of the causes.
 //
 // The goal is that a broker which keeps failing disturbs clients less and less often. The wait
-// starts when the broker comes back or its fault ends, and doubles with count up to maxBackoff. The
-// assignment stores the count, so a controller failover does not reset it.
+// starts when the broker comes back or its fault ends, and grows with count:
+//
+//	count                      1     2     3     4    ...  11 or more
+//	wait                       0     5 s  15 s  35 s  ...  maxBackoff - 5 s
+//	with the rebalanceDelay    5 s  10 s  20 s  40 s  ...  maxBackoff
+//
+// For example, a broker crashes 30 s after each start. Up to a count of 3, it gets partitions in
+// time to lose them again, so each crash raises the count. At 4 it is still waiting when it crashes.
+// It then disturbs no client, so the count stays at 4, and each start begins the same wait again.
+//
+// A backoff has two states. While reason is set, the broker is a standby, and since is the start of
+// its wait. Otherwise it may lead, and since is the start of the backoffResetTime after which its
+// count is forgotten. The assignment stores the count, so a controller failover does not reset it.
 type backoff struct {
 	count  int                // of the failures and faults since the last reset
 	reason assignment.Standby // why it is a standby; empty once the wait has ended
-	since  time.Time          // when the wait began, or without a reason, when it ended
+	since  time.Time          // when the broker last came back, had a fault, or ended a wait
 }
 
 // inheritBackoff continues the count of an earlier controller, and starts its wait again if there
@@ -55,9 +66,7 @@ func isFault(reason assignment.Standby) bool {
 }
 
 // fenced records that the broker has been fenced after a failure. From repeatedFailures on, it must
-// wait, and only a failure that has cost it partitions doubles the wait. A broker that fails again
-// during its wait normally has none, and just starts the wait again. The wait thus stops growing
-// once it is longer than the time between two failures.
+// wait, and only a failure that has cost it partitions raises the count further.
 func (b *backoff) fenced(lostPartitions bool) {
 	if lostPartitions || b.count < repeatedFailures {
 		b.count++
@@ -87,9 +96,9 @@ func (b *backoff) observe(fault assignment.Standby, needed bool, now time.Time) 
 	}
 }
 
-// wait is how long the broker stays a standby after its fault. The broker's whole time without
-// partitions begins at rebalanceDelay, and doubles with count. One rebalanceDelay passes anyway
-// after the wait, so it is subtracted, and the first wait is 0.
+// wait is how long the broker stays a standby after its fault. It is the whole time without
+// partitions that doubles with count. Balancing adds one rebalanceDelay to the wait, so that is
+// subtracted here.
 func (b *backoff) wait() time.Duration {
 	return retry.Delay(rebalanceDelay, maxBackoff, b.count) - rebalanceDelay
 }
