@@ -12,8 +12,24 @@ import (
 )
 
 // This file names the objects in the remote store, and finds the remote segment of an offset. The
-// manifest lists only runs (see tiering), so that takes a listing of the store. A segment serves an
-// offset if it has that offset, and belongs to the run that the manifest names for it.
+// manifest lists only runs, which are gapless series of segments from one leadership, so that takes
+// a listing of the store. A key has the segment's offsets and its run, and keys sort by end offset.
+// A segment serves an offset if it has that offset, and belongs to the run that the manifest names
+// for it.
+//
+// The first key that ends above an offset usually serves it. This listing shows the two exceptions.
+// The manifest has run A for [0, 150) and run B for [150, 400), because a repair or a restore has
+// cut A inside its last segment (TierView.Cut):
+//
+//	key            serves
+//	[0, 100)    A  [0, 100)
+//	[150, 200)  B  [150, 200)
+//	[150, 250)  C  nothing: the manifest lacks its run, as after an upload by a fenced leader
+//	[100, 300)  A  [100, 150): the key has kept its old end, and so sorts after a later segment
+//	[200, 400)  B  [200, 400)
+//
+// A search for offset 120 begins at the second key, and finds its segment at the fourth. So a later
+// segment of the log does not prove that the wanted one is missing.
 
 // RemoteTopicPrefix is the prefix of all keys of a topic.
 func RemoteTopicPrefix(clusterID, topic, topicID string) string {
@@ -63,16 +79,12 @@ func (t *tiering) listServed(ctx context.Context, v manifest.TierView, offset in
 	if t.store == nil {
 		return nil, errNoStore
 	}
-	// Keys begin with a segment's end offset. The store also has objects that are not part of the
-	// log, such as the uploads of fenced leaders, and the search skips those.
 	after := t.keysAbove(offset)
 	next := offset           // the offset that the next segment of served must have
 	beyondGap := 0           // listed segments of the log that do not continue served
 	gapEnd := v.FirstLocal() // where the log has records again, for the error message
-	// The wanted key usually comes first among those of the log. The exception is a run that was
-	// cut: the manifest now ends it inside its last segment (TierView.Cut). That segment's key
-	// keeps its old end, and can sort after later segments. So the search gives up only after a
-	// whole page of those.
+	// The key of a cut segment can sort after later segments of the log, so the search gives up only
+	// after a whole page of those.
 	for beyondGap < remote.PageSize {
 		page, err := t.store.List(ctx, t.prefix, after, pageSize)
 		if err != nil {

@@ -24,7 +24,17 @@ import (
 // with the functions that save replaced segments.
 //
 // The local log is the one from the backup. The stored log is the one that the manifest in the
-// store's newest segment describes.
+// store's newest segment describes, as of that segment's upload. For example:
+//
+//	offset       0      100     200     300     400     600
+//	local log    |------ store only ----|-files-|
+//	stored log          |-------------------------------|
+//	objects                     |-----------------------|
+//
+// Without a rebuild, the plan keeps the local log, and moves its start to 200 if retention has
+// provably deleted the objects before that; see Manifest.ExpiredEnd. With a rebuild, the log
+// becomes [200, 600) and has no local files. The offsets [100, 200) then count as Expired if there
+// is such a proof, and otherwise as Skipped.
 
 // RemoteRestore is a plan that makes a partition agree with its remote segments, after its
 // directory was restored from a backup. The store may have changed in two ways since that backup:
@@ -45,7 +55,7 @@ type RemoteRestore struct {
 	// Rebuilds means that the remote segments replace the log. Otherwise only the log start moves.
 	Rebuilds bool
 	// LogStart is the planned one. Expired counts the offsets that it skips, because a leader has
-	// deleted their segments.
+	// deleted their segments. It counts from the log start of the manifest that the plan continues.
 	LogStart, Expired int64
 	// Missing are the ranges of offsets, each as [first, end), that neither a local file nor the
 	// store has.
@@ -133,8 +143,9 @@ func (r *RemoteRestore) choose(ctx context.Context, b *remoteRebuild, names *log
 	local, stored := b.local, b.stored
 	deleted := stored.ExpiredEnd(b.segments) // retention has deleted the segments below this offset
 	r.Highest = newest.Epoch
-	// Either manifest can show that retention has deleted objects. The local log start skips those,
-	// but no offset that the store or a local file still has.
+	// Either manifest can show that retention has deleted objects, but each only for the runs that it
+	// knows. The first argument is the local manifest's proof. The second applies the stored one's to
+	// the local log, and stops at the first offset that an object or a local file still has.
 	r.LogStart = max(local.ExpiredEnd(b.segments), local.FirstStored(b.segments, min(deleted, local.FirstLocal())))
 	r.Expired = r.LogStart - local.LogStart
 	if !local.Lacks(newest) {
@@ -227,13 +238,24 @@ type remoteRebuild struct {
 	segments      []manifest.RemoteSegment
 }
 
-// compare returns why the log must not be replaced, or else the files to save. There are three
-// obstacles: the leader epochs show that the two logs have diverged, the logs have different
-// batches at one offset, or the store lacks a part of the local log.
+// compare returns why the log must not be replaced, or else the files to save.
 //
-// It compares only the last local batch with the store. If the store has the same batch, the logs
-// count as equal up to there. Otherwise that batch may be from a repair, so the last batch from a
-// producer is compared instead.
+// One batch stands for the whole local log: if the store has the same batch at the same offset, the
+// logs count as equal up to there. That is the last local batch. If the store does not have it, it
+// may be from a repair, so the last batch from a producer is used instead. The cases are:
+//
+//	finding                                              result
+//	the store has the same batch                         equal
+//	its epoch is above that of the store's last leader   obstacle: a second history
+//	the store has another batch at its offset            obstacle: the logs differ
+//	the store has no batch at its offset                 unknown
+//	no batch is from a producer, and the epochs differ   obstacle: a second history
+//	no batch is from a producer otherwise                unknown
+//
+// In the last two rows, the epochs are those of the two logs just below the local start. An equal
+// or unknown result still becomes an obstacle if the stored log has a gap where the local files
+// have records. Otherwise, all files are saved if the result is unknown, and if it is equal, only
+// those with records before the stored log's start.
 func (r *remoteRebuild) compare(ctx context.Context) (obstacle string, save []string, err error) {
 	last := batch.Batch(r.LastHeader)
 	_, equal, err := r.findInStore(ctx, last)
@@ -267,8 +289,6 @@ func (r *remoteRebuild) compare(ctx context.Context) (obstacle string, save []st
 		return fmt.Sprintf("only the volume has offsets %d to %d", gaps[0][0], gaps[0][1]-1), nil, nil
 	}
 	for _, file := range r.files {
-		// The store provably has a file's records only if the logs are equal, and the stored log
-		// begins early enough.
 		if !equal || max(file.base, r.local.LogStart) < r.stored.LogStart {
 			save = append(save, file.name.String())
 		}
@@ -316,8 +336,6 @@ func (r *remoteRebuild) findInStore(ctx context.Context, header batch.Batch) (co
 	}
 	for b, rest, err := batch.Next(data); err == nil; b, rest, err = batch.Next(rest) {
 		if b.BaseOffset() <= last && last <= b.LastOffset() && b.Count() > 0 {
-			// A marker without an identity does not cover the offset: a repair may have put it there
-			// in the place of a lost record.
 			marker, _ := producers.MarkerOf(b)
 			// The markers that a repair writes have no identity (batch.Marker.Identity). Such a
 			// marker does not cover the offset, because it may stand in the place of a lost record.

@@ -22,7 +22,22 @@ import (
 // once, from whichever of the two has the next offset. It ends where neither has. What it leaves
 // out must be explained by a crash, or else the log is damaged; see finish.
 //
-// A caller runs segments and then finish. The last epoch is that of old, the highest manifest.
+// A caller runs segments and then finish. The last epoch is that of old, the highest manifest. For
+// example, with a recovery point of 10:
+//
+//	offsets    10-19    20-29    30-39    40-49
+//	segment    valid    zeros    valid    torn
+//	journal    valid    valid    -        -
+//
+// The walk takes four steps:
+//
+//  1. segments visits 10-19, and stops at the zeros. Other bytes follow them, so it sets invalid.
+//  2. finish calls replay, which skips 10-19 and visits 20-29. Those batches have the same size in
+//     the journal as in the segment, so position now points at offset 30 in the file.
+//  3. Because invalid is set, replay tries the file again. It visits 30-39, and stops at the torn
+//     bytes. The journal has no offset 40 either.
+//  4. finish checks that those bytes are torn and not damaged, and that neither the journal nor
+//     the manifest knows of a durable offset 40. The log then ends at 40.
 type tailWalk struct {
 	dir   vfs.Dir
 	old   *manifest.Manifest
@@ -144,8 +159,7 @@ func (w *tailWalk) pass(run []byte) error {
 
 // replay continues with the batches of a journal, and with the segments again wherever they have
 // what follows. A leader mixes commits through the journal with commits that sync the segment
-// directly, so each may have batches that the other lacks. The journal has the same bytes as the
-// segments, so the position after a replayed batch is known without a search.
+// directly, so each may have batches that the other lacks.
 func (w *tailWalk) replay(batches []byte) error {
 	for {
 		// Skip the batches that the segments have had.

@@ -8,6 +8,20 @@ package volume
 //     for a partition with a large manifest.
 //   - A budget allows checkpoints before they are due; see TakeEarlyCheckpoint.
 //   - A gate keeps concurrent copies from filling the volume; see copyGate.
+//
+// The less space there is, the more a takeover does for its copy. With a quarter of the free space
+// as the copies' share, the cases are:
+//
+//	condition                         the takeover
+//	HasPlenty (16 GiB are free)       copies at once, without measuring its tail
+//	the copy fits into the share      copies beside others, between EnterCopy and LeaveCopy
+//	the copy is larger than that      waits to copy alone, and fails if the space is too small
+//
+// In the last two cases, IsScarce tells the takeover to free the old tail itself, instead of
+// leaving that to the background.
+//
+// After the volume has refused a write (reserve.refused), as under a quota, its reported free space
+// proves nothing. Until it reopens, it never has plenty, each copy runs alone, and space is scarce.
 
 import (
 	"context"
@@ -109,9 +123,7 @@ type copyGate struct {
 	changed chan struct{} // closed when one ends; nil while no takeover waits
 }
 
-// HasPlenty reports whether a takeover may copy its tail without EnterCopy. After the volume has
-// refused a write, as under a quota, its reported free space proves nothing. Here and below, the
-// volume then counts as short of space.
+// HasPlenty reports whether a takeover may copy its tail without EnterCopy.
 func (v *Volume) HasPlenty() bool {
 	free, _, _ := v.Space.Left()
 	return free >= plentyOfSpace && !v.reserve.refused.Load()
@@ -182,6 +194,8 @@ func (v *Volume) awaitCopy(ctx context.Context, size int64, beforeWait func()) (
 
 // takeForCopy counts a copy's bytes as admitted. For a copy that runs alone it first measures the
 // free space, and refuses one that cannot fit, which would only make the writes of others fail.
+// Even a refused copy is counted, because LeaveCopy adds its size to Space.Written, which must
+// match Space.Admitted.
 func (v *Volume) takeForCopy(size int64, shares bool) (err error) {
 	if !shares {
 		_, err = v.Measure()
