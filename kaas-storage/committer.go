@@ -46,6 +46,18 @@ const maxGroup = 4 << 20
 //
 // An idle partition has no goroutine. An append starts a writer, which gives that role up for the
 // second stage, so that another goroutine can store the next group.
+//
+// A commit is in flight from begin until it is published or dropped. planLocked (commitplan.go)
+// lets several be in flight only if they have the same segment, kind and journal. For example, the
+// groups A, B and C are journaled, and the journal fails after it has stored A:
+//
+//	Event                   inFlight                 groups
+//	all three are stored    A, B, C                  A, B, C
+//	B ends, not durable     A, B (repeat), C         A, B, C
+//	A ends, is published    B (repeat), C            B, C
+//	C ends, not durable     none                     B, C
+//
+// B and C are then queued again, and the next writer commits them directly.
 type committer struct {
 	p          *Partition
 	work       func()                          // calls run; made once, because every burst of appends starts it
@@ -219,7 +231,8 @@ func (c *committer) begin() *commit {
 		next.group.started = true
 	}
 	// committing counts the partitions that have commits in flight, so only the first commit adds
-	// to it. From that count, chooseLocked learns whether the journal would save calls.
+	// to it; the later ones have the same journal. From that count, chooseLocked learns whether the
+	// journal would save calls.
 	if len(c.inFlight) == 0 && next.journal != nil {
 		next.journal.committing.Add(1)
 	}
@@ -233,8 +246,9 @@ func (c *committer) finish(stored *commit) (writer bool) {
 	c.confirming.Add(1)
 	defer c.confirming.Done()
 
-	// The next group can be stored while this one waits for its check. A refusal by the journal is
-	// recorded first, so that the next writer does not journal a later group.
+	// The next group can be stored while this one waits for its check. A refusal by the journal,
+	// which leaves the commit without an entry, is recorded first. The next writer must not journal
+	// a later group, because a replay stops at a gap.
 	mu.Lock()
 	stored.repeat = stored.kind == journaled && stored.entry == nil
 	c.writing = false

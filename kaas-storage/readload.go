@@ -75,6 +75,16 @@ const (
 )
 
 // loader is the table of a partition's loads: the reads of records that are not in memory.
+//
+// A load belongs to the partition, so that it can outlive the request that has started it:
+//
+//  1. A Read misses, and starts the load. It is now in loads, where other requests for the same
+//     offset find it and start no second one.
+//  2. The load ends, and wakes the partition's watchers. Its result stays in loads.
+//  3. The first request that can use the result moves it to its own Loads.taken. That may be the
+//     consumer's next request, if the first has stopped waiting.
+//
+// A result that no request takes is dropped after sectionExpiry or errorExpiry.
 type loader struct {
 	p             *Partition
 	files, remote source
@@ -152,11 +162,7 @@ func (l *loader) tick() {
 
 // read returns the result of a load for the request o.Loads. Until there is one, it returns
 // ErrNotCached, and starts a load if none runs and the limits allow it. s is the segment of offset,
-// or nil for the remote store.
-//
-// A load passes through three places. It runs in loader.loads, where all requests for its offset
-// find it. It stays there after its end. The first request that can use its result then moves it
-// to that request's Loads.taken.
+// or nil for the remote store. A nil section without an error means that the read gets no records.
 func (l *loader) read(from *source, s *segment.Segment, offset int64, o ReadOptions) (*Section, error) {
 	if o.MaxBytes <= 0 && !o.AtLeastOneBatch {
 		return nil, nil
@@ -328,20 +334,26 @@ func (l *loader) loadFile(d *load) (section *Section, err error) {
 	return section, nil
 }
 
-// result cuts the section of a load that has ended to the options of a later Read. valid is false
-// if that Read needs another load. A valid result without a section means that the Read gets no
-// records, or the load's error. limit is the readable end of the log.
+// result answers a Read from a load that has ended. The two may differ in their options, and in
+// limit, the readable end of the log. valid is false if the Read needs another load.
+//
+//	The load has         The Read                                     Answer
+//	an error             any                                          nil; the caller returns d.err
+//	no section           has the same limit, and allows no more       nil: no records
+//	no section           any other                                    another load
+//	a whole first batch  has no room for a section                    nil: no records
+//	a part of a batch    has no room, or wants that batch whole       another load
+//	a section            any other                                    the section, cut to the Read
+//
+// The last case too needs another load if the file was closed meanwhile, because opening it blocks.
 func (d *load) result(o ReadOptions, limit int64) (section *Section, valid bool) {
 	s := d.section
 	if s == nil {
-		// The load has found no section. That also answers this read if the load has failed, or if
-		// the log has not grown and this read allows no more than the load did.
 		asksNoMore := d.options.AtLeastOneBatch || (!o.AtLeastOneBatch && o.MaxBytes <= d.options.MaxBytes)
 		return nil, d.err != nil || (limit == d.limit && asksNoMore)
 	}
 	size := o.cut(s.size, s.first)
-	// Either this read has no room for the first batch, or it wants that batch whole and the load
-	// has only a part. Only a load with the whole batch is worth keeping for a later read.
+	// Only a load with the whole first batch is worth keeping for a later read.
 	if size == 0 || size > s.size {
 		return nil, s.first <= s.size
 	}

@@ -18,8 +18,18 @@ import (
 )
 
 // linker stores one partition in a snapshot's directory, as hard links to the live log's files and
-// a manifest of its own. The live log has moved on since the snapshot's instant, so the linker goes
-// by the note, which has the log end and the other state of that instant; see pendingSnapshots.
+// a manifest of its own. A snapshot shows one instant, at which Engine.Hold has stopped all of its
+// partitions. The live log has moved on since, so the linker goes by the note, which has the log
+// end and the other state of that instant; see pendingSnapshots.
+//
+// A link shares its bytes with the live log, so the bytes that count must never change. That gives
+// three kinds of segment:
+//
+//   - The last one is copied up to its noted lengths if it still takes appends. It is small,
+//     because the note has sealed a large one.
+//   - Any other that ends an epoch is linked, and marked SnapshotFile.MayBeLonger. The manifest
+//     says how many of its bytes count, and the live log may still truncate the rest.
+//   - All others are complete, and are linked.
 type linker struct {
 	p        *Partition
 	snapshot *Snapshot
@@ -55,8 +65,8 @@ func (s *Snapshot) link(p *Partition, note *snapshotNote) (SnapshotPartition, er
 	l.segments = slices.DeleteFunc(slices.Clone(*p.segments.Load()), func(later *segment.Segment) bool { return later.Base >= note.end })
 	l.manifest = l.closedManifest(*c.manifest)
 	if err := l.manifest.Validate(); err != nil {
-		// A ResetMirror that began before the hold can have removed records from after the instant.
-		// Nothing else can do that.
+		// A ResetMirror that began before Engine.Hold can have moved the log start past the noted
+		// end. Nothing else can do that.
 		return SnapshotPartition{}, fmt.Errorf("the log was reset during the snapshot: %w", err)
 	}
 	stalled, stall := context.WithCancelCause(context.Background())
@@ -144,8 +154,7 @@ func (l *linker) proceed(stalled context.Context, size int64) error {
 	return nil
 }
 
-// storeSegment links the files of a segment. If the segment still grows, it copies them instead, up
-// to their noted lengths.
+// storeSegment links or copies the files of a segment, as linker describes.
 func (l *linker) storeSegment(stalled context.Context, s *segment.Segment) error {
 	// A missing offset or time index is no error, here and below, because a log works without it.
 	if err := s.MeasureIndexes(); err != nil && !logdir.IsGone(err) {
@@ -165,7 +174,6 @@ func (l *linker) storeSegment(stalled context.Context, s *segment.Segment) error
 	if s == l.note.last {
 		sizes = s.SizesAt(l.note.counts)
 	}
-	// The file that ends an epoch may be longer than the bytes that count, and its rest may change.
 	entry, closed := l.manifest.ClosedEpoch(s.Epoch)
 	endsEpoch := !s.Compacted() && closed && entry.LastSegment == s.Base
 	store := l.linkFile

@@ -19,7 +19,11 @@ const (
 var errNotOwner = errors.New("this broker no longer owns the remote store")
 
 // sweeper deletes the garbage in the remote store: the objects that are no part of the log. It runs
-// only as a step of tiering.runPass, so it needs no lock of its own. See tiering for the terms.
+// only as a step of tiering.runPass, so it needs no lock of its own.
+//
+// An object is one uploaded segment, and its key has its offsets and the uploader's epoch. It is
+// part of the log only if it is in one of the manifest's runs, which are gapless series of objects
+// from one leadership. Garbage comes from a log start that rises, and from abandoned uploads.
 //
 // An object that the log start has passed is spared for RemoteOptions.DeleteDelay, because a backup
 // of the volume may refer to it. So deletions follow the delayed log start, which is the log start
@@ -158,8 +162,19 @@ func (w *sweeper) sweepPage(ctx context.Context, s *sweep) (more bool, err error
 
 // isGarbage reports whether an object may be deleted, and counts in s the objects that are spared
 // or have diverged. The caller has the maintenance lock.
+//
+// An object is garbage unless one of these may need it, in the order of the checks:
+//
+//   - This log: the object is in the manifest, is the pending upload, or is from a later leader.
+//   - A backup of the volume: the log start has passed some of its records only within the delay.
+//     The object is spared.
+//   - Another history of the log, which a restore from an older backup has left in the store. The
+//     object may be the only copy of its records, so it stays until the log start has passed it.
+//
+// There are two signs of another history. The object has diverged if it reaches beyond the end of
+// its epoch in this log: for example, epoch 3 ends at offset 500 here, and an object of epoch 3
+// ends at 800. Or its epoch is below RemoteState.Adopted, and so from before the restore.
 func (w *sweeper) isGarbage(k RemoteKey, s *sweep) bool {
-	// An object stays if it is from a later leader, in the manifest, or the pending upload.
 	if pending := w.tier.uploader.pending; k.Epoch > w.p.claim.Epoch || w.p.checkpointer.manifest.Contains(k) || (pending != nil && pending.key == k) {
 		return false
 	}
@@ -167,16 +182,10 @@ func (w *sweeper) isGarbage(k RemoteKey, s *sweep) bool {
 		s.spared++
 		return false
 	}
-	// The object has diverged if it reaches beyond the end of its epoch in this log, as after a
-	// restore from an older backup. It may be the only copy of those records, so it stays until the
-	// log start has passed it.
 	if _, end := w.p.OffsetForLeaderEpoch(k.Epoch); k.End > max(end, w.p.checkpointer.manifest.LogStart) {
 		s.diverged++
 		return false
 	}
-	// What remains is garbage, with one exception. An epoch below RemoteState.Adopted is from
-	// before a restore, so its object may belong to another history of the log. That one too stays
-	// until the log start has passed it.
 	return k.End <= w.p.checkpointer.manifest.LogStart || k.Epoch >= w.p.checkpointer.manifest.Tiers().Adopted
 }
 

@@ -27,9 +27,12 @@ type Fenced struct {
 	lengths map[string]int64 // the acknowledged bytes of each file; nil until readLengths has run
 }
 
-// Fence durably removes the claim of the journal name in parent, with removeClaim. A journal that a
-// fresh listing of parent lacks has been removed, and the result is then an empty journal. parent
-// must stay open as long as the result.
+// Fence durably removes the claim of the journal name in parent, with removeClaim. The owner
+// acknowledges a commit only if a check after its sync finds the claim. So the files, which are
+// listed after the removal, have every acknowledged entry that has not been trimmed.
+//
+// A journal that a fresh listing of parent lacks has been removed, and the result is then an empty
+// journal. parent must stay open as long as the result.
 //
 // Any process may fence a journal, any number of times, because its claim is never made again.
 func Fence(parent vfs.Dir, name string, removeClaim func(dir vfs.Dir, name string) error) (*Fenced, error) {
@@ -134,6 +137,10 @@ func (f *Fenced) Close() {
 // unlessTrimmed returns err, an error of reading a file, or nil if a fresh listing shows that the
 // file or the whole journal has been removed. The file's entries are then in synced segments, or no
 // longer needed.
+//
+// confirmGone returns nil if a listing lacks the name, the listing's error if that fails, and else
+// the error that it was given. So an error that still says "gone" after the first call may be about
+// the journal's directory itself, and the second call looks for that in the parent.
 func (f *Fenced) unlessTrimmed(file string, err error) error {
 	if err == nil {
 		return nil

@@ -135,15 +135,19 @@ func (t *Takeover) begin(ctx context.Context, dir vfs.Dir, o Options) error {
 			return fmt.Errorf("take %s: no longer assigned to this process: %w", dir.Path(), err)
 		}
 	}
-	// The wait only saves a large directory a second listing. Explain turns an error into ErrFenced
-	// if a higher leader may have caused it by removing files.
+	// In a large directory, step 2 waits briefly for another takeover to fence the old leader's
+	// journal. That can save the second listing in succeed, and only speed depends on it.
+	//
+	// Explain turns an error into ErrFenced if a higher leader's removals may have caused it.
 	if err := t.awaitJournalFence(ctx); err != nil {
 		return t.Claim.Explain(err)
 	}
 	return t.Claim.Explain(t.succeed(ctx, dir, o))
 }
 
-// succeed runs the steps 2 to 5.
+// succeed runs the steps 2 to 5, which make this process the old leader's successor. It then saves
+// the torn bytes that it has left out of the log, and sees to the space of the replaced files.
+// Neither of those can fail the takeover.
 func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 	// A bound leader checks its journal's claim instead of its own, so it can add segments until
 	// that journal is fenced. The listing of step 2 is therefore complete only if the journal was
