@@ -125,7 +125,19 @@ func (v *vacancy) note(now view) (alive bool) {
 
 // remaining is the time left of the election timeout. At 0 or less the broker may claim, provided
 // that confirmed is set. The timeout is a base that depends on why the controller seems absent,
-// plus one turn for each broker that may claim first.
+// plus one turn for each broker that may claim first. For example, broker 1 of three was the
+// controller, and listings are fast. The others then wait this long:
+//
+//	What they see                      Counted from      Broker 2   Broker 3
+//	its heartbeat has stopped          the last change   3 s        3.5 s
+//	the same, and its port refuses     the last change   1.5 s      2 s
+//	it has crashed (crashEvidence)     the crash         0          0.1 s
+//	its heartbeat is gone              the last change   0.5 s      1 s
+//	a claim above its heartbeat        the last change              3.5 s
+//
+// A change is a listing that resets quiet. In the fourth row, the listing names no last controller,
+// so broker 1 has the first turn as long as it seems alive. In the last row, broker 2 has
+// claimed, and broker 3 follows only if no first heartbeat appears in that time.
 //
 // self is this broker's heartbeat. With lastInLine, it lets all others go first if no controller
 // has a heartbeat.

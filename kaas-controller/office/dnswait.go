@@ -2,7 +2,16 @@ package office
 
 // After a restart, a broker's name may still resolve to its old address. The broker then asks to be
 // a standby, with the reason assignment.Settling, until DNS caches have expired. The controller
-// waives that wait if no better broker is left.
+// waives that wait if no better broker is left, as after a restart of the whole cluster.
+//
+// The wait is recorded in three places:
+//
+//   - broker.said is the broker's last report. It says Settling until the broker's own wait ends,
+//     with or without a waiver.
+//   - broker.dnsWaitWaived is this controller's decision to ignore that reason. It is cleared for a
+//     new process of the broker.
+//   - The broker's row in the assignment is how the next controller learns of the waiver. The row
+//     has no field for it, so a live broker without a standby reason counts as waived.
 
 import (
 	"time"
@@ -24,8 +33,7 @@ func (b *broker) ownStandby() assignment.Standby {
 
 func (b *broker) waitsForDNS() bool { return b.ownStandby() == assignment.Settling }
 
-// isPastDNSWait reports whether the assignment shows a broker that does not wait. That carries the
-// result of waiveDNSWaits over to the next controller.
+// isPastDNSWait reports whether a new controller that reads this row sets dnsWaitWaived.
 func isPastDNSWait(row assignment.Broker) bool {
 	return row.State == assignment.Alive && row.Standby == ""
 }
