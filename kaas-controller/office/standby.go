@@ -11,10 +11,20 @@ import (
 // This file decides which brokers may lead. updateStandbys gives each broker a standby reason, or
 // none. That reason determines its rank, and eligible picks the brokers of the best rank.
 //
-// A reason has one of two origins. The broker reports some itself, such as a drain, in its last
-// report (broker.said). The controller imposes the others through the broker's backoff, after
-// repeated failures or a fault. A fault is a suspicion that has been confirmed, or being blocked on
-// the default volume.
+// The goal is to take partitions from a broker only if another one would serve them better. So a
+// broker's trouble counts only in comparison with others, and becomes a reason in stages:
+//
+//  1. findSuspects names the broker, for its recent history.
+//  2. After confirmTime, the suspicion becomes broker.fault. A broker that compareWrites has
+//     blocked on the default volume has a fault at once.
+//  3. The fault becomes the reason of the broker's backoff, which can outlast it. Repeated failures
+//     of the broker start a backoff too.
+//  4. broker.Standby is the graver of that reason and one that the broker gives itself, such as a
+//     drain, in its last report (broker.said).
+//
+// For example, a broker with slow storage keeps rankOrdinary until the suspicion is confirmed. It
+// then has rankSlow while the fault lasts, and rankRecovered for the rest of its backoff. Even as a
+// standby it leads if no better broker is available.
 
 // confirmTime is how long findSuspects must name a broker before that counts as a fault. A suspect
 // is only worse than other brokers. If all have the same trouble, the others report it within this
@@ -115,12 +125,6 @@ func (o *Office) eligible(volume string) (ids []int32) {
 }
 
 // updateStandbys decides which brokers are standbys. One that is not available keeps its reason.
-//
-// The goal is to take partitions from a broker only if another one would serve them better. So a
-// fault is found by comparing brokers, in two ways: compareWrites has compared their present
-// writes, and findSuspects compares their recent history. A confirmed fault starts the broker's
-// backoff, whose reason competes with the one that the broker reports itself. Being a standby only
-// lowers a broker's rank, so it still leads if no better broker is available.
 func (o *Office) updateStandbys(now time.Time) {
 	o.waiveDNSWaits(now)
 	ids := slices.Sorted(maps.Keys(o.brokers))
@@ -150,8 +154,8 @@ func (o *Office) updateStandbys(now time.Time) {
 			// backoff.
 			b.backoff.observe(b.fault, needed, now)
 		}
-		// Recent write errors do not make a broker a standby. It keeps its partitions, but balancing
-		// leaves it out.
+		// Write errors alone are no fault, because all brokers may have them. They only make the
+		// broker erratic: it keeps its partitions, but balancing leaves it out.
 		b.erratic = b.hasNewOutage(now) || (b.said.failing() && !reportOnly)
 
 		if standby := b.standby(); standby != b.Standby {

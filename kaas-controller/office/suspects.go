@@ -15,7 +15,9 @@ import (
 // that has lost clearly less on the same subject in the same span of time. A subject is a volume,
 // or the pauses of the process. Links are judged in the same way, against the best link.
 //
-// Brokers report their losses of the last EvidenceWindow, at a resolution of EvidenceStep.
+// Brokers report their losses of the last EvidenceWindow (5 min), at a resolution of EvidenceStep
+// (10 s), and tolerated is 6 s. Doubt favors the accused broker: it is charged the least that it
+// may have lost (worseThanAny), and the other broker the most (isBetterThan).
 
 const (
 	// betterFactor is the factor by which a broker or a link must lose less time to be the better
@@ -55,7 +57,8 @@ type brokerEvidence struct {
 // or in pauses.
 //
 // time leaves out the longest outage once it is over, so that a single outage is forgiven. recent
-// includes that outage, so the loss of a short span can be higher than time.
+// includes it. After one hang of 20 s and no other loss, time is 0, and recent has 20 s for each
+// span that covers the hang. That broker is no suspect, but it does not pass for a fast one either.
 type loss struct {
 	time   time.Duration
 	reason assignment.Standby // the kind of loss; empty if the broker only knows that its writes succeed
@@ -78,8 +81,13 @@ func (l loss) within(span time.Duration) time.Duration {
 // is pure. At least one broker is never a suspect.
 //
 // It compares the brokers' losses over spans of time that end now, from minSpan up to
-// EvidenceWindow. A broker that is a suspect for one span is left out of all longer ones. Otherwise
-// a broker that is bad now but was good earlier could make a suspect of one that has recovered.
+// EvidenceWindow. A broker that is a suspect for one span is left out of all longer ones. For
+// example, A was slow until two minutes ago, and B has been slow for one minute:
+//
+//	span    A's loss   B's loss
+//	30 s     0 s        6 s       B is a suspect.
+//	5 min   60 s       12 s       B is left out, or it would make a suspect of A.
+//
 // Last, it compares the links between the remaining brokers.
 func findSuspects(all []brokerEvidence) map[int32]assignment.Standby {
 	suspects := map[int32]assignment.Standby{}
