@@ -47,7 +47,14 @@ type recorded struct {
 // A move names its directory after its leader's epoch. If that move has succeeded, every leader
 // with a higher epoch leads there, or where the partition has moved next. So such a directory is
 // the present home, a former home, or the remains of a failed move. Neither later leaders nor
-// frozen earlier ones can change that.
+// frozen earlier ones can change that. For a leader of epoch 9 whose home is copy 5:
+//
+//	copy 0    dead: the original directory
+//	copy 3    dead: a former home, or a failed move
+//	copy 5    kept: the present home
+//	copy 7    dead: had that move succeeded, this leader would not be in copy 5
+//	copy 9    kept: this leader may be moving there
+//	copy 10   kept: a later leader may have replaced this one, and moved there
 func (r recorded) isDead(home assignment.Home) bool {
 	fromEarlierEpoch := home.Copy < int32(r.epoch)
 	madeByMove := home.Copy > 0
@@ -157,7 +164,8 @@ func (m *Manager) sweepTopic(ctx context.Context, topic *catalog.Topic) error {
 }
 
 // clearTarget removes what earlier moves of a partition have left on the target volume, to free
-// that space for this attempt.
+// that space for this attempt. An attempt begins only in the home that the catalog records
+// (entry.mayMove), as recorded requires.
 func (m *Manager) clearTarget(ctx context.Context, volume *storage.Volume, a *attempt) {
 	partitions := map[int32]recorded{a.place.index: {a.leadership.home, a.partition.Epoch()}}
 	if err := removeDead(ctx, volume, a.to, a.place.directories(), partitions); err != nil {
