@@ -52,10 +52,17 @@ func (e *Engine) tendPartitions(partitions recency, retain bool) {
 // startIfIdle starts a checkpoint if the partition has been idle for Options.IdleAfter, and has a
 // tail or an outdated manifest.
 //
-// A checkpoint saves a takeover little if its tail is short, or smaller than a large manifest. If
-// Options.CheckpointAfter is above IdleAfter, such a checkpoint is called late: it waits for
-// CheckpointAfter, unless Options.CheckpointEarly allows it sooner. It also needs mayBeLate, with
-// which the caller limits their number. The result reports whether a late one has started.
+// If Options.CheckpointAfter is above IdleAfter, a checkpoint that would save a takeover little
+// waits longer, and is called late. The first row that matches gives the idle time that it needs:
+//
+//	the tail is                     late   idle time
+//	smaller than a large manifest   yes    CheckpointAfter
+//	below shortTail                 yes    CheckpointAfter, or IdleAfter if it may be early
+//	any other                       no     IdleAfter
+//
+// It may be early with Options.CheckpointEarly, as far as the volume's budget allows. A late
+// checkpoint starts only with mayBeLate, by which the caller limits their number, and one that is
+// made early still counts as late. The result reports whether a late one has started.
 func (c *checkpointer) startIfIdle(mayBeLate bool) (late bool) {
 	c.p.mu.Lock()
 	defer c.p.mu.Unlock()

@@ -21,6 +21,8 @@ import (
 //   - The newest bytes may be in memory. The tail cache has a copy of recent writes, and a write
 //     buffer has bytes that are in a journal but not yet in the file.
 //   - A section leaves out a mirror's fillers, so a position in it may lie further on in the file.
+//     If the file has a batch of 100 bytes, a filler of 61 and a batch of 50, the section has 150
+//     bytes. Its filler is at position 100, and so is its second batch, which the file has at 161.
 type Section struct {
 	partition *Partition
 	from      int64          // the offset that was read
@@ -59,8 +61,9 @@ func (s *Section) End() (int64, error) {
 	if s.cached() {
 		return s.cachedEnd, nil
 	}
-	// The section may reach the end of the segment's readable bytes. A commit raises Reaching,
-	// Committed and End in that order, so End alone could be below the section's last batch.
+	// Committed is the segment's readable bytes, and Reaching and End are both the offset after
+	// them. A commit stores Reaching, Committed and End in that order, and readers take no lock. So
+	// End may lag behind a section that reaches Committed, but Reaching does not.
 	if s.fileEnd() >= s.segment.Committed.Load() {
 		return max(s.segment.Reaching.Load(), s.segment.End.Load()), nil
 	}
@@ -174,8 +177,9 @@ func (s *Section) cached() bool { return s.cachedEnd > 0 }
 // that its source lacks. Fillers are in the file, but a section leaves them out.
 const fillerSize = batch.HeaderSize
 
-// omitFillers takes the fillers out of the section, and ends it where an error occurs. If it begins
-// with a filler it becomes empty, and next is the offset after that filler.
+// omitFillers takes the fillers out of a section that has just been read. If the section begins
+// with a filler, it becomes empty, and the caller reads again at next, the offset after that
+// filler. Otherwise next is 0. After an error, the section keeps the batches before it.
 func (s *Section) omitFillers() (next int64, err error) {
 	end := s.offset + s.size
 	s.size = 0

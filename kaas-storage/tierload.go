@@ -28,16 +28,21 @@ const (
 	elementMemory = 56
 )
 
-// remoteReader is a partition's share of the remote cache, and the loads that fill it. See tiering
-// for the terms. A read of an offset needs three things, each of which is cached by offset range:
+// remoteReader is a partition's share of the remote cache, and the loads that fill it. A remote
+// segment is one object in the store, and a run is a gapless series of them. The manifest lists
+// only the runs, of which a manifest.TierView is a copy. So a read of an offset needs three things,
+// each of which is cached by offset range:
 //   - A listing of the store says which remote segment has the offset (segmentAt).
 //   - That segment's index says which of its blocks has the offset (indexOf).
 //   - The block has the batches, under one checksum (loadBlock). The offsets after a segment's last
 //     batch have an empty block.
 //
 // load fetches them for a read that has missed the cache. fillWindow reads ahead of a consumer, so
-// that its next reads do not miss. A cache entry is pinned, and so cannot be evicted, until
-// Release.
+// that its next reads do not miss.
+//
+// A block's cache entry is created before its download, so that all its readers share one GET. It
+// cannot be evicted while a caller has pinned it, which lasts until Release. Once loaded, it is
+// also protected from eviction until a reader has consumed it, or for rangecache.Protection.
 type remoteReader struct {
 	p    *Partition
 	tier *tiering
@@ -286,14 +291,16 @@ func (r *remoteReader) fillWindow(offset, window int64) {
 	}
 }
 
-// loadAhead starts the GETs for about the given number of bytes, starting at offset. It stops
-// silently at an error, which the reader's own load reports.
+// loadAhead starts the GETs for about the given number of bytes, starting at offset, which is the
+// window's first uncached offset. window is the size of the whole window, and decides only how far
+// ahead indexes are loaded. loadAhead stops silently at an error, which the reader's own load
+// reports.
 func (r *remoteReader) loadAhead(ctx context.Context, offset, bytes, window int64) {
 	v := r.tier.current()
 	var segments []RemoteSegment
-	// The first loop finds the segments of about one window beyond the segment of offset, and loads
-	// their indexes in parallel, so that they are cached before their blocks are due. The second
-	// loop loads only the blocks that fit into bytes.
+	// The first loop finds the segment of offset, and about one window of segments after it. It
+	// loads the indexes of the latter in parallel, so that they are cached before their blocks are
+	// due. The second loop loads only the blocks that fit into bytes.
 	for next, left := offset, window; next >= v.LogStart && next < v.RemoteEnd() && left > 0 && len(segments) < aheadSegments; {
 		s, err := r.segmentAt(ctx, v, next)
 		if err != nil {

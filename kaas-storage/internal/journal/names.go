@@ -6,9 +6,13 @@ package journal
 //	<name>/                   a journal
 //	<name>/open/              its claim
 //	<name>/<number>.journal   its files
+//	<name>.lengths            its lengths file
+//	<witness>/                its witness
 //	.<name>.tmp/              a journal that is being created
+//	origin.<origin>           the origin file
 //
-// The witnesses, the lengths files and the origin file lie beside the journals.
+// A witness is named <owner>.22222222<origin><random><first><last>, with file numbers in letters.
+// That is also a valid name of a journal, so that older releases remove it; see witnessPattern.
 
 import (
 	"crypto/rand"
@@ -49,7 +53,8 @@ type Info struct {
 }
 
 // List returns the journals in parent, which is a Dir, from a fresh listing. That includes those of
-// which only the witness or the lengths file is left.
+// which only the witness or the lengths file is left. A journal's directory, witness and lengths
+// file together yield one Info.
 func List(parent vfs.Dir) ([]Info, error) {
 	entries, err := parent.List()
 	if err != nil {
@@ -57,8 +62,8 @@ func List(parent vfs.Dir) ([]Info, error) {
 	}
 	var journals []Info
 	for _, entry := range entries {
-		// A lengths file stands for its journal. So does a witness, whose name is a valid name of a
-		// journal, and which NameOf resolves below.
+		// A lengths file is treated as its journal's directory. A witness passes the tests below as
+		// it is, and NameOf then turns its name into the journal's.
 		if journal, is := strings.CutSuffix(entry.Name, lengthsSuffix); is && !entry.IsDir {
 			entry = vfs.Entry{Name: journal, IsDir: true}
 		}

@@ -3,6 +3,13 @@ package recovery
 // This file manages the space and the bandwidth of a takeover's copy. The tail exists twice until
 // the old one is cut off, so admitCopy first reserves space for the copy. The reservation ends in
 // removeCopy if the takeover fails, and in freeReplaced if it succeeds.
+//
+// For example, epoch 8 takes over from epoch 7, whose recovery point is offset 150:
+//
+//	segment 100 of epoch 7   offsets 100 to 149   stay in the log
+//	                         offsets 150 to 199   become a dead tail, which is cut off
+//	segment 200 of epoch 7   offsets 200 to 229   become garbage, which is removed
+//	segments of epoch 8      offsets 150 to 229   are the copy
 
 import (
 	"context"
@@ -26,7 +33,8 @@ type copySpace struct {
 }
 
 // admitCopy waits until the volume has space for a copy of the old manifest's tail. journaled is
-// the size in bytes of the partition's batches in the journal. The caller has a permit of v.
+// the size in bytes of the partition's batches in the journal. The tail may have the same batches,
+// so the estimate is the larger size and not the sum. The caller has a permit of v.
 func (t *Takeover) admitCopy(ctx context.Context, dir vfs.Dir, v *volume.Volume, old *manifest.Manifest, names *logdir.Listing, journaled int) error {
 	if v.HasPlenty() {
 		t.space.volume = v
@@ -102,10 +110,14 @@ const recentEpochs = 4
 // A dead tail below 1/tailParts of the largest possible tail is not worth the calls to cut it.
 const tailParts = 256
 
-// freeReplaced handles the space of the files that the takeover has replaced, and lists the dead
-// tails that are worth cutting in t.Dead. If space is scarce and the new manifest is synced and
-// checked, it frees them at once. Otherwise it leaves that to remover.removeInheritedGarbage in
-// package storage.
+// freeReplaced ends a successful copy, in three steps:
+//
+//  1. It charges the volume for what the copy has used beyond its reservation.
+//  2. It lists in t.Dead the files that may have a dead tail worth cutting. The candidates are the
+//     last segments of the closed epochs (Manifest.Chain). It does not measure them; CutTails does.
+//  3. If space is scarce and the new manifest is synced and checked, it frees the garbage and the
+//     dead tails at once. Otherwise package storage does so later, in
+//     remover.removeInheritedGarbage.
 func (t *Takeover) freeReplaced(dir vfs.Dir, old *manifest.Manifest) {
 	defer t.space.release()
 	v := t.space.volume
@@ -125,7 +137,8 @@ func (t *Takeover) freeReplaced(dir vfs.Dir, old *manifest.Manifest) {
 		case len(live) == 0 || live[0].Log.Name != name:
 			// The file is no longer part of the log.
 		case c.Epoch == old.Epoch && c.ValidBytes+copied >= segment.Preallocated:
-			// The file is always cut, because its size does not show preallocated blocks.
+			// The old leader's file may have grown large enough to preallocate blocks. Its size
+			// does not show those, so it is always cut.
 			t.Dead = append(t.Dead, DeadTail{name.String(), c.ValidBytes, 0})
 		case copied >= least || !v.HasPlenty():
 			// The file is cut if it turns out to have enough dead bytes. After a small copy on a
