@@ -1,12 +1,17 @@
 package storage
 
-// A checkpoint costs several syncs, so it needs a reason. This file has three of the reasons:
+// A checkpoint shortens the tail, whose size is checkpointer.dirty.bytes. That leaves a takeover
+// less to copy, and shows the records to Readers. But it costs several syncs and writes the whole
+// manifest, so it needs a reason. The usual one, that a tail has reached its limit, is in
+// checkpointer.startIfDueLocked. The three parts of this file each serve another reason:
 //
-//   - The timer of WithCheckpointInterval has expired, so new records must be shown to Readers.
-//   - The partition is idle. startIfIdle then decides, from the manifestSummary that is kept here.
-//   - The tails on a file server are together too long for a quick failover; see shortenTails.
-//
-// The usual reason, that one tail has reached its limit, is in startIfDueLocked.
+//  1. New records have waited long enough to be shown to Readers; see checkpointTimer.
+//  2. The partition is idle. startIfIdle, in housekeeping.go, then weighs the manifest against the
+//     tail, by the manifestSummary that is kept here. It delays a checkpoint that writes more than
+//     it saves (outweighsTailLocked), and starts one even without a tail if the manifest is
+//     outdated (noteOutdated).
+//  3. The tails on a volume of a file server are together too long for a quick failover; see
+//     shortenTails.
 
 import (
 	"cmp"
@@ -133,12 +138,14 @@ func (c *checkpointer) noteOutdated() bool {
 }
 
 const (
-	// tailBudget is how many bytes a failover of this engine should copy on one file server.
+	// tailBudget is how many bytes a failover of this engine should copy on a volume of a file
+	// server. Local volumes have no budget.
 	tailBudget = 16 << 20
 	// tailCheckpoints is how many checkpoints may run at once to keep that budget.
 	tailCheckpoints = 16
-	// shortenTails leaves a tail alone if it is smaller than shortTail, or than
-	// manifestsPerLongTail times the partition's manifest. Its checkpoint would save too little.
+	// shortenTails leaves a tail alone if it is smaller than manifestsPerLongTail times the
+	// partition's manifest, or than shortTail, which a takeover copies with one read and one write.
+	// Its checkpoint would save too little.
 	manifestsPerLongTail = 8
 )
 

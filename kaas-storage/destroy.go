@@ -1,5 +1,26 @@
 package storage
 
+// A deletion must first stop every writer, and only then remove files. Its steps are:
+//
+//  1. Make the deletion claim, which keeps new leaders out (claimForDeletion).
+//  2. Remove the other claims, which fences the present leader (removeOtherClaims).
+//  3. Fence the partition's journal, because a bound leader checks that journal's claim instead of
+//     its own (fenceBoundJournal).
+//  4. Remove the manifests, and then the other files (removeLog, which also calls steps 2 and 3).
+//  5. Remove the marker of a move, the deletion claim and the directory.
+//
+// Any step may be repeated, by this process or by another one. Only the newest manifest says which
+// journal to fence, and journals can be found only through the volume, so there are these cases:
+//
+//	the manifest        with the volume     without it
+//	names no journal    fence none          fence none
+//	names a journal     fence that one      fail with ErrNeedsVolume
+//	is unreadable       fence all           fence none
+//	is lost             fence all           fence none
+//
+// A manifest counts as lost if there is a leader's claim but no manifest. Step 2 removes that
+// evidence, so it handles the last case itself (fenceUnknownJournal).
+
 import (
 	"context"
 	"errors"
@@ -17,14 +38,14 @@ import (
 
 // DestroyPartition deletes a partition's directory under parent. It can be interrupted at any
 // point, and any process can finish it. It first makes the deletion claim, which is above every
-// epoch, so that no takeover succeeds any more. It then removes the other claims, the manifests and
-// the other files, and the deletion claim last.
+// epoch, so that no takeover succeeds any more. It then fences the leader and removes the files.
 //
 // The caller must first raise the cluster's epoch floor (see InitPartition) above HighestEpoch, so
 // that a new topic of the same name starts above it.
 //
-// If a former leader creates a file meanwhile, the removal starts again, until ctx ends. A file
-// that keeps coming back, or is not the engine's, results in vfs.ErrNotEmpty.
+// If a former leader creates a file meanwhile, the removal starts again, a limited number of times
+// and only until ctx ends. A file that keeps coming back, or is not the engine's, results in
+// vfs.ErrNotEmpty.
 //
 // A partition that is bound to a journal needs Volume.DestroyPartition.
 func DestroyPartition(ctx context.Context, parent vfs.Dir, name string) error {
@@ -99,8 +120,8 @@ func syncRemoval(parent vfs.Dir) error {
 	return nil
 }
 
-// emptyPartition removes everything from a partition's directory, in the order that
-// DestroyPartition describes. The deletion claim goes last, because it keeps takeovers out.
+// emptyPartition removes everything from a partition's directory, in the order of the steps above.
+// The deletion claim goes last, because it keeps takeovers out.
 func emptyPartition(v *volume.Volume, dir vfs.Dir) error {
 	err := claimForDeletion(v, dir)
 	if logdir.IsFull(err) {
@@ -201,9 +222,9 @@ func removeOtherClaims(v *volume.Volume, dir vfs.Dir) (*logdir.Listing, error) {
 	}
 }
 
-// fenceBoundJournal stops a leader that checks its journal's claim instead of the partition's.
-// names must have been listed after the claims were removed, because until then a leader can bind
-// to a journal with a new manifest. v is nil if the volume is unknown.
+// fenceBoundJournal is step 3, and follows the table at the top of this file. names must have been
+// listed after the claims were removed, because until then a leader can bind to a journal with a
+// new manifest. v is nil if the volume is unknown.
 func fenceBoundJournal(v *volume.Volume, dir vfs.Dir, names *logdir.Listing) error {
 	if len(names.Manifests) == 0 {
 		// Manifests are removed only after this step, so an earlier attempt has fenced any journal.

@@ -172,9 +172,20 @@ func (p *Partition) Tier(ctx context.Context) error {
 	return nil
 }
 
-// runPass repeats its steps in rounds until no step reports more work. A round makes at most one
-// upload and one page of deletions, so that a backlog delays neither the other steps nor other
-// partitions.
+// runPass first ends an active segment that is older than local retention (sealIfOld). It then
+// repeats these steps in rounds until none reports more work:
+//
+//  1. applyDisabling drops the runs if the settings ask for that.
+//  2. expireRemote moves the log start past the remote segments that have expired.
+//  3. uploadNext uploads one remote segment, and adds it to the runs.
+//  4. evictLocal moves the local start past uploaded files that local retention no longer keeps.
+//  5. startDelay makes the manifest record the log start in its history, from which
+//     RemoteOptions.DeleteDelay counts.
+//  6. sweepNext deletes the garbage on one page of a listing of the store.
+//
+// Only the last step deletes objects. The steps write the manifest through changeTiers. A round
+// makes at most one upload and one page of deletions, so that a backlog delays neither the other
+// steps nor other partitions.
 //
 // A step that fails is skipped for the rest of the pass. After a failure, new rounds begin only
 // during the first minute of the pass, so that the next pass soon retries that step.
@@ -233,10 +244,10 @@ func (t *tiering) changeTiers(ctx context.Context, change func(*manifest.TierVie
 			return nil
 		}
 		apply := func(m *manifest.Manifest) { m.SetTiers(v) }
-		// Normally err is nil, and a checkpoint writes the view. An error means that the partition
-		// is suspended: a commit has found no space, so the recovery point cannot move. The view is
-		// then written with the present recovery point (state.end) if its runs end at or below
-		// that. Otherwise the error is returned.
+		// recoveredState returns an error only if the partition is suspended, and only then is state
+		// valid. A suspended partition cannot checkpoint, but it can write a manifest with the
+		// present recovery point, state.end. That works for a view whose runs end at or below that
+		// point. For any other view, the error of the suspension is returned.
 		state, err := t.p.checkpointer.recoveredState(v.NextUpload())
 		if err == nil {
 			err = t.p.checkpointer.checkpoint(ctx, apply)

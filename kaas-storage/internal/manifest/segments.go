@@ -18,6 +18,17 @@ import (
 // segments are found in a listing of the directory. Where both kinds have an offset, the compacted
 // file counts.
 //
+// A segment's name has its base but not its end. It ends where the next listed segment of its epoch
+// begins, or at the epoch's End, and at the latest where the next compacted file begins. For
+// example, let the chain have epoch 3 with First 0, LastSegment 200 and End 250, and let a repair
+// have replaced that epoch's segment at 100:
+//
+//	file in the directory    offsets       why
+//	segment 0 of epoch 3     [0, 100)      the compacted file begins before the next segment
+//	compacted file 100       [100, 200)    Compacted says so
+//	segment 200 of epoch 3   [200, 250)    it is the last, and counts only up to ValidBytes
+//	segment 270 of epoch 3   none          it is above LastSegment, and so is garbage
+//
 // The first functions maintain the list of compacted files. PlaceSegments then puts both kinds in
 // order, and checks for missing files. Garbage names the files that are left over.
 

@@ -43,7 +43,8 @@ func (t *Takeover) repair(ctx context.Context, dir vfs.Dir, o Options) error {
 	}
 	t.space.volume = o.Volume // makes removeCopy remove the new files if the repair fails
 	m := &manifest.Manifest{Epoch: t.Claim.Epoch, LogStart: r.old.LogStart, Remote: r.old.Remote, Modified: r.old.Modified, Aborted: segment.AbortedSums{}}
-	// The new manifest begins without files, and placeSource adds them in order.
+	// The new manifest begins without files, and placeSource adds them in order. The chain will
+	// begin at this offset, so it must include both the local start and the first file's base.
 	m.OwnFirst = min(m.FirstLocal(), r.sources[0].base)
 	m.LogID = r.old.LogID
 	for _, source := range r.sources {
@@ -81,7 +82,16 @@ func (t *Takeover) repair(ctx context.Context, dir vfs.Dir, o Options) error {
 // offset at which the new leader's epoch follows them. These ranges must leave no gap, although
 // compacted files are listed apart, in m.Compacted. So only an uncompacted segment advances
 // OwnFirst, and a new entry begins there. An entry thus also spans the compacted files before it,
-// and the new leader's epoch spans those after the last entry.
+// and the new leader's epoch spans those after the last entry. For example:
+//
+//	source                         added to m                 OwnFirst afterwards
+//	[0, 100), rewritten            compacted file             0
+//	[100, 200) of epoch 3, kept    chain entry [0, 200)       200
+//	[200, 300), rewritten          compacted file             200
+//	[300, 400) of epoch 5, kept    chain entry [200, 400)     400
+//	[400, 450), the tail           compacted file             400
+//
+// closeRepaired then begins the new leader's first segment at 450.
 func placeSource(m *manifest.Manifest, name logdir.SegmentName, source *repairSource) {
 	if name.Generation > 0 { // a compacted file
 		m.Compacted = append(m.Compacted, manifest.CompactedFile{Base: source.base, End: source.end, Epoch: name.Epoch, Generation: name.Generation, IndexState: source.counts})
@@ -97,8 +107,8 @@ func placeSource(m *manifest.Manifest, name logdir.SegmentName, source *repairSo
 	m.OwnFirst = source.end
 }
 
-// rewrite writes the parts of a source to s, with new indexes, and adds the new files to r.names.
-// It syncs the files, but not the directory.
+// rewrite writes the parts of a source to s, with new indexes. It syncs the files, but not the
+// directory. It adds them to the listing r.names, from which commit builds the log's segments.
 func (r *repairPlan) rewrite(ctx context.Context, source *repairSource, s *segment.Segment, v *volume.Volume) error {
 	defer s.Close()
 	file, err := s.Log.Acquire()

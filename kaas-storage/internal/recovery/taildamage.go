@@ -39,6 +39,19 @@ const maxExamined = 128 << 20
 // with the given offset should begin there, with a leader epoch of at most epoch. If the bytes are
 // a whole batch that no crash can have left, it returns the batch's size and what is wrong with it.
 // Otherwise cause is empty.
+//
+// A crash can tear any unsynced write, so damage is reported only on evidence that the batch was
+// written whole. The first row that matches decides:
+//
+//	rest begins with                                      verdict
+//	less than a header, or zeros of a lost sector         torn
+//	a right checksum, offset, magic byte and epoch        valid: written since the walk
+//	a right checksum, but one of the others wrong         damaged header
+//	a wrong offset or magic byte                          not known to be a batch: taken as torn
+//	a right checksum once a bit of the length is flipped  damaged length
+//	a length that is too small, or passes the end         torn
+//	a batch with zeros that a lost piece can explain      torn
+//	any other batch                                       damaged: wrong checksum
 func damagedBatch(rest []byte, position, offset int64, epoch logdir.Epoch) (size int64, cause string) {
 	if len(rest) < batch.HeaderSize {
 		return 0, ""
@@ -75,8 +88,6 @@ func damagedBatch(rest []byte, position, offset int64, epoch logdir.Epoch) (size
 			return size, "has a damaged length"
 		}
 	}
-	// A crash explains a batch that the file cuts short, or one with zeros where a piece of the write
-	// may be lost.
 	if !fits(claimed) || (torn.Record{Data: rest, Position: position, Size: int(claimed), Covered: checksumFrom, Checksum: b.CRC()}).Possible() {
 		return 0, ""
 	}
