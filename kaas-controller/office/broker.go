@@ -8,13 +8,27 @@ import (
 
 // broker is the controller's state for one node id, and outlives the broker's processes and
 // sessions. Office.mu guards it. In the comments of its fields, "it" is the broker.
+//
+// A new controller begins with the brokers of the last assignment, which have no session and no
+// report yet. The fields up to cutOff then record what happens:
+//
+//	event                               effect
+//	a process joins                     session is replaced; left, mustProbe and gone are cleared
+//	that process is a new one           reported and said are cleared too
+//	a report arrives                    reported and said are set
+//	the connection closes               left is set, and mustProbe if there was no warning
+//	the probe finds the port closed     gone is set
+//	no message for sessionTimeout       silent is set, and perhaps cutOff, until it is heard again
+//
+// These are only observations. Office.judge derives State from them and from the directory
+// heartbeat. It fences a broker that is gone at once, but a silent one only on further evidence.
 type broker struct {
 	assignment.Broker // what the controller has decided, for its entry in the next assignment
 
 	session   *session  // the newest; nil before it joins this controller, and after end
 	left      bool      // that session's connection has closed
 	mustProbe bool      // the close came without warning, so its port must be probed
-	heard     time.Time // when its last message arrived, or else the start of this term
+	heard     time.Time // when its session timeout last began, normally at its last message
 
 	reported bool   // its process has sent a report; until then, the assignment is trusted
 	said     Report // the last report
