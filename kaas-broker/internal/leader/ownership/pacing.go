@@ -32,7 +32,8 @@ const (
 	maxTurn = 400 * time.Millisecond
 	// A manifest that is far above the budget gets a longer turn, of at most maxTurns times maxTurn.
 	maxTurns = 3
-	// A replay waits for others at most about four times as long as it takes, within these limits.
+	// A replay waits for other takeovers at most replayDelayPerRecord for each of its records, which
+	// is about four times as long as it takes. That limit is kept between the next two constants.
 	replayDelayPerRecord = 20 * time.Microsecond
 	minReplayDelay       = 300 * time.Millisecond
 	maxReplayDelay       = 2 * time.Second
@@ -130,8 +131,15 @@ func (m *Manager) awaitedTakeovers() (done []chan struct{}) {
 }
 
 // vacate asks a partition's leader, if there is one, to hand it over. It is a step of the entry's
-// running takeover, which counts as planned from the start of the request, and stays so if there
-// was a leader to ask.
+// running takeover, and the new leader's side of a paced handover: the answer can take until that
+// handover has had its turn. vacate records three things for the rest of the manager:
+//
+//   - planned says that clients probably wait for the takeover, so that awaitReplayTurn lets it go
+//     first. It is set during the request, and stays set if there was a leader to ask.
+//   - asking says that the answer is outstanding. The limited time for which a client's request is
+//     held does not run out meanwhile; see takeoverErrorLocked.
+//   - inherited says that another broker has served the partition, so that a failed takeover may be
+//     this broker's fault; see reportFailureLocked.
 func (m *Manager) vacate(ctx context.Context, e *entry) {
 	m.mu.Lock()
 	t := e.taking
