@@ -6,9 +6,9 @@ import "time"
 // their transfers. Its cost is its size in bytes, but at least minCost, because even a small call
 // takes a round trip.
 //
-// Two guards each keep a limit on the cost in flight, between minGate and maxGate (1 and 16 MiB). A
-// large call must fit into both. commitGuard watches the syncs of commits, and latencyGuard watches
-// the calls themselves.
+// Two guards each keep a limit on the cost in flight. A large call must fit into the lower one,
+// which is between minGate and maxGate (1 and 16 MiB). commitGuard watches the syncs of commits,
+// and latencyGuard watches the calls themselves.
 
 const (
 	// syncTolerance is the factor by which reads may slow down the syncs of commits.
@@ -83,8 +83,17 @@ const (
 )
 
 // latencyGuard is the limit of the gate that protects heartbeats, also on a broker without commits.
-// After each call it moves towards the bytes in flight that would have taken the tolerated time. It
-// falls there at once, and rises by the call's cost at most, which doubles it in each round trip.
+//
+// It assumes that the time of a call is proportional to the cost in flight when it began. Each call
+// thus gives a target: the cost in flight that would have taken the tolerated time. The limit falls
+// to a target at once. It rises by the call's cost at most, which doubles it in each round trip.
+//
+// For example, the limit is 4 MiB, 75 ms are tolerated, and a read of 1 MiB fills the gate:
+//
+//	the read takes  target  new limit
+//	10 ms           8 MiB   5 MiB      (a target is at most twice the cost in flight)
+//	50 ms           6 MiB   4.25 MiB   (the growth is divided by caution)
+//	150 ms          2 MiB   2 MiB
 type latencyGuard struct {
 	limit int64
 	alone time.Duration // the time of the last timed call that ran with at most minGate in flight
@@ -93,8 +102,7 @@ type latencyGuard struct {
 // noteCall records a call that has returned. inFlight is the gate's cost in flight just before the
 // return, and c.inFlight is that at the call's start. Both include the call itself.
 func (g *latencyGuard) noteCall(c *call, took time.Duration, inFlight int64) {
-	// target is the limit that this call supports: at most twice the bytes that were in flight when it
-	// began, and less if that many would have taken longer than is tolerated.
+	// A fast call in a nearly empty gate proves nothing about a full one.
 	target := 2 * c.inFlight
 	growth := c.cost
 	if c.bytes >= timedCall {

@@ -56,7 +56,8 @@ func (f *Fenced) Index() (*Index, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Peek has read the lengths already, because the files of an unfenced journal may still grow.
+	// f.lengths is already set if f comes from Peek, which opens a journal without a fence. Its
+	// files may still grow, so a length that was read only now could look like a lost end.
 	if f.lengths == nil && len(f.files) > 0 {
 		if f.lengths, err = readLengths(f.parent, f.name); err != nil {
 			return nil, err
@@ -88,12 +89,22 @@ func (f *Fenced) Index() (*Index, error) {
 	return x, nil
 }
 
-// load indexes a file, and continues after damage. Two flags say which bytes must have been synced,
-// so that invalid bytes there are damage and not a torn write:
+// load indexes a file, and continues after damage. A crash can tear only bytes that were not
+// synced, and three facts prove a sync:
 //
 //   - finished means that a later file exists. The whole file was synced before that one was
 //     created.
 //   - witnessed means that the journal's witness names the file. Its first entry was synced.
+//   - The bytes below f.least were acknowledged.
+//
+// Where the valid entries stop, the verdict depends on what follows them:
+//
+//	                            invalid bytes    only zeros, or the end of the file
+//	short of a proved length    damage           damage
+//	else, in a finished file    damage           the normal end
+//	else                        examine decides  the normal end
+//
+// The first row covers the last two facts. finished proves no length.
 func (f *indexedFile) load(j *Fenced, finished, witnessed bool) (err error) {
 	dir, scanned := j.dir, j.Scanned
 	if err := f.open(dir); err != nil {
@@ -271,7 +282,8 @@ func (f *indexedFile) read(r *Records, partition string, epoch int32, from int64
 		r.End = at.end
 	}
 	// Damage that names no partition may have held entries of this one. Its end is known only if one
-	// of its entries follows the damage.
+	// of its entries follows the damage, in this file or a later one. A lost file has no entries
+	// and the position -1, which is still above last.
 	for _, invalid := range f.invalid {
 		if invalid.OfAnyPartition() {
 			r.Damage = &invalid

@@ -14,8 +14,18 @@ import (
 //
 // While the journal is short, trimming only removes files whose segments were synced for other
 // reasons. Once it nears its limit, trimming syncs segments itself, and the longer the journal is,
-// the more of them at once. The limit is Options.MaxBytes, or less with Options.TrimEarly, and its
-// last quarter is the headroom; see parallelSyncs.
+// the more of them at once. The syncs begin in the last quarter of the limit, the headroom, and
+// reach maxTrimSyncs at the limit.
+//
+// The limit is Options.MaxBytes. Options.TrimEarly lowers it for a journal of few partitions, which
+// few syncs keep short, so that the takeovers after a failure have less to read. Append still
+// refuses only at MaxBytes. With a MaxBytes of 128 MiB:
+//
+//	TrimEarly  partitions in finished files  syncs begin at  limit
+//	no         any number                    96 MiB          128 MiB
+//	yes        up to 64                      16 MiB          21.3 MiB
+//	yes        192                           48 MiB          64 MiB
+//	yes        384 or more                   96 MiB          128 MiB
 const (
 	// maxTrimSyncs is how many segments are synced at once when the journal is full.
 	maxTrimSyncs = 32
@@ -113,7 +123,8 @@ func (w *Writer) trimOldest() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.files = slices.Delete(w.files, 0, 1)
-	// Partitions that have no entry in a later finished file stop counting for parallelSyncs.
+	// w.sources has each partition's last finished file. Those that have no entry in a later one
+	// stop counting for parallelSyncs.
 	maps.DeleteFunc(w.sources, func(_ Source, last int64) bool { return last == file.number })
 	w.resizeLocked(-file.size)
 	return true

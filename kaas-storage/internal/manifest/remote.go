@@ -78,8 +78,13 @@ func ListRemoteSegments(ctx context.Context, store remote.Store, prefix string) 
 // cases:
 //
 //   - The log, which counts up to its recovery point, ends before the segment does.
-//   - The log has the segment's last offset, but from a later leader than the uploader. An earlier
-//     repair can have given the offsets of those records to its transaction markers.
+//   - The log has the segment's last offset, but from a later leader than the uploader. A leader
+//     uploads only records of its own epoch or earlier ones, so the two have different batches
+//     there.
+//
+// For an example of the second case, epoch 7 has uploaded the offsets up to 101, and a backup has
+// them only up to 99. A repair of the backup under epoch 8 then gives 100 to 102 to an empty batch
+// and two transaction markers. The log is now long enough, but still lacks the records 100 and 101.
 func (m *Manifest) Lacks(s RemoteSegment) bool {
 	return s.End > m.RecoveryPoint || (s.End > m.LogStart && m.LeaderEpochs.At(s.End-1) > s.Epoch)
 }
@@ -98,7 +103,9 @@ func (m *Manifest) FirstStored(segments []RemoteSegment, limit int64) int64 {
 //
 // A missing segment alone proves no deletion, since it may be in another store. But all segments of
 // a run are written to one store. So if the oldest listed segment is not the first of its run, a
-// later log start has passed those before it.
+// later log start has passed those before it. For example, m starts at 0, and the oldest listed
+// segment of its runs begins at 200. If its Position is above 0, the offsets below 200 have
+// expired. If it is 0, the segment begins a run, and nothing is known of the earlier runs.
 func (m *Manifest) ExpiredEnd(segments []RemoteSegment) int64 {
 	if m.Remote == nil {
 		return m.LogStart

@@ -19,7 +19,16 @@ import (
 //
 // A remote segment is one object in the store. The manifest has only the runs, and a listing of the
 // store finds their segments: each object's name, its RemoteKey, has its offsets, its run, and its
-// byte position in that run.
+// byte position in that run. For example, a run with First 0, End 300 and Bytes 12000 may have
+// these segments:
+//
+//	Base  End  Position  bytes of batches
+//	0     100  0         4000
+//	100   200  4000      5000
+//	200   300  9000      3000
+//
+// No key has the last column. It follows from the next key, or from the run's Bytes for the last
+// segment.
 
 // RemoteState is what a manifest says about the remote store. Its size does not depend on the
 // number of remote segments.
@@ -127,7 +136,8 @@ func (v TierView) MaxTimestampBelow(end int64) int64 {
 }
 
 // Evict moves the local start to start, past files whose timestamps are at most newest. It updates
-// EvictedMaxTimestamp, which must also cover the records of earlier evictions.
+// EvictedMaxTimestamp, which must also cover the records of earlier evictions. The runs alone give
+// a poor bound, because a run's MaxTimestamp includes newer records that are still local.
 func (v *TierView) Evict(start, newest int64) {
 	newest = max(newest, v.MaxTimestampBelow(v.RemoteEnd()))
 	v.LocalStart = start
@@ -195,7 +205,8 @@ func (v *TierView) Add(k RemoteKey, size int64) {
 //
 // The size of a shortened run comes from the listed keys. A key has the bytes before its segment,
 // but not the segment's own. So the size leaves out the last listed segment that begins at or below
-// end, and retention by size then keeps more, never less.
+// end, and retention by size then keeps more, never less. In the example at the top of this file, a
+// cut at 200 leaves the exact 9000 bytes, and a cut at 150 leaves 4000.
 func (v *TierView) Cut(end int64, listed []RemoteSegment) {
 	v.Runs = slices.DeleteFunc(slices.Clone(v.Runs), func(r RemoteRun) bool { return r.First >= end })
 	if v.LastRun().End <= end {
@@ -225,7 +236,9 @@ func (v TierView) possible(recoveryPoint int64) bool {
 }
 
 // BeforeTruncated returns the segments before the first object that is too small for its batches,
-// as after an interrupted copy of the store. The segments must be consecutive.
+// as after an interrupted copy of the store. The segments must be consecutive, and part of the log
+// (Contains), so that each has a run. In the example at the top of this file, the second object is
+// truncated if it has 5000 bytes or fewer.
 func (v TierView) BeforeTruncated(segments []RemoteSegment) []RemoteSegment {
 	for i, s := range segments {
 		// end is the byte of the run at which the batches of s end. If neither the run nor a next

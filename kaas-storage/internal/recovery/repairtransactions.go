@@ -21,8 +21,29 @@ import (
 // and puts new markers at lost offsets, so that no intact batch has to move.
 //
 // The evidence is the surviving markers, and the transaction index of each source, which lists the
-// aborts whose markers lie in it. An index is verified if a checksum proves it. The offset unbounded
-// stands for "none", and is above all others.
+// aborts whose markers lie in it. An index is verified if a checksum proves it. DecideOutcome has
+// the rule:
+//
+//   - The last fragment follows the surviving marker, or stays open if there is none.
+//   - An earlier fragment commits if verified indexes cover every offset at which its abort could
+//     have been, and list none (Evidence.gapsIndexed). Otherwise it is aborted in doubt.
+//
+// For example, a producer has the fragment A at offsets 10 to 12, and B at 15 to 17. The offsets 13
+// and 14 are lost, and a marker survives at 18:
+//
+//	marker at 18             index of the gap  A                B        new marker at 13
+//	commit                   verified          commits          commits  commit, optional
+//	commit                   not verified      aborts in doubt  commits  abort
+//	abort, indexed from 15   verified          commits          aborts   commit, required
+//	abort, indexed from 10   either            aborts           aborts   none
+//
+// In the last row the index proves that A and B are one transaction, so beginsAt joins them. The
+// manifest can prove the same of a transaction that is open at the recovery point; see resume. A
+// lost abort that a verified index lists needs no decision, because sourceScan.restoreAborts puts
+// it back during the scan.
+//
+// The scan calls noteBatch, noteGap and resume in the order of the log. The offset unbounded stands
+// for "none", and is above all others.
 type transactionScan struct {
 	producers    producers.Table
 	transactions *producers.Transactions
@@ -113,7 +134,8 @@ func (t *transactionScan) noteGap(source *repairSource, first, end int64) {
 			f.evidence.gapsIndexed = true // until lacksIndex says otherwise
 		}
 	}
-	// Without a verified index, nothing would show an abort that was lost in this gap.
+	// Without a verified index, nothing would show an abort that was lost in this gap. That abort
+	// could reach back across earlier gaps, so the older fragments lose their evidence too.
 	if source.trust != segment.ChecksumVerified {
 		for _, broken := range t.unended {
 			broken.lacksIndex()
@@ -183,6 +205,7 @@ func (b *brokenTransaction) growing() *fragment {
 }
 
 // lacksIndex records that the fragments so far may have been aborted without an index saying so.
+// Those that resume has found ended keep their evidence, because no later abort can reach them.
 func (b *brokenTransaction) lacksIndex() {
 	for _, f := range b.fragments {
 		f.evidence.gapsIndexed = f.evidence.gapsIndexed && f.ended
@@ -248,7 +271,8 @@ func (r *repairPlan) decideTransactions() {
 }
 
 // decide sets the outcome and the limit of each fragment. It first ensures a last fragment that
-// reaches the marker or the log end. Without records, that one begins at unbounded.
+// reaches the marker or the log end. Without records, that one begins at unbounded. If it reaches
+// the log end, no gap follows it, so its marker is not lost but still to come.
 func (b *brokenTransaction) decide() {
 	if b.growing() == nil {
 		b.beginsAt(unbounded)
@@ -284,8 +308,11 @@ func (r *repairPlan) placeMarker(f *fragment) bool {
 }
 
 // placeAborts gives each aborted fragment a marker. Where no offset is free for one, the fragment
-// shares the marker of the next, which must then abort too. It also records the marker of the last
-// fragment.
+// shares the marker of the next, which must then abort too. In the second row of the example at
+// transactionScan, if other markers had taken 13 and 14, the commit at 18 would become an abort.
+// Left alone, it would commit A without evidence.
+//
+// placeAborts also records the marker of the last fragment.
 func (r *repairPlan) placeAborts(b *brokenTransaction) {
 	for i, next := range b.fragments[1:] {
 		f := b.fragments[i]
@@ -328,7 +355,9 @@ func asAbort(commit batch.Batch) batch.Batch {
 	return abort
 }
 
-// recordOutcomes updates the transaction indexes, the report and the producer's state.
+// recordOutcomes updates the transaction indexes, the report and the producer's state. In the
+// repaired log, the fragments up to each marker are one transaction, which gets an index entry if
+// it aborts records. The fragments after the last marker are the producer's open transaction.
 func (r *repairPlan) recordOutcomes(b *brokenTransaction) {
 	// These describe the records since the last marker that are not committed.
 	first := int64(unbounded)
