@@ -87,7 +87,17 @@ type subject struct {
 
 // losses returns the broker's loss for each subject. Each has the standby reason that the broker
 // gets if that loss makes it a suspect. A volume can have a measured and an estimated entry, and
-// evidenceOf chooses between them.
+// evidenceOf chooses between them. The measured one needs Report.Evidence.
+//
+//	the probe shows           reason       measured  estimated
+//	Failing                   WriteErrors  Lost      the weighted Latency, or Streak if higher
+//	else Latency or Lost      Slow         Lost      the weighted Latency
+//	else only a Streak        none         0         0
+//	nothing                   none         no entry  0
+//
+// The entries also decide whether this broker can be the better one, which makes a suspect of
+// another. Without a reason its speed is unknown, so it can only be better than a broker whose
+// writes fail. With an unsure entry, or without an entry, it is never better.
 func (r *Report) losses() map[subject]loss {
 	all := map[subject]loss{}
 	if r.Evidence != nil {
@@ -100,8 +110,6 @@ func (r *Report) losses() map[subject]loss {
 		} else if p.Latency == 0 && p.Lost == 0 {
 			estimate.reason = "" // the speed of this volume is unknown
 		}
-		// A measured loss counts only if the broker knows something of the volume: its speed, that
-		// writes fail, or that they succeed.
 		if r.Evidence != nil && (estimate.reason != "" || p.Streak > 0) {
 			all[subject{volume: p.Volume}] = loss{time: p.Lost, recent: r.Evidence.Recent[p.Volume], reason: estimate.reason}
 		}
@@ -121,8 +129,13 @@ type peak struct {
 	cleanAt, lossyAt time.Time
 }
 
-// recordLosses stores the losses of a report, and adds what only earlier reports can tell: how far
-// each loss has fallen from its peak, and its age, which is the time since cleanAt.
+// recordLosses stores the losses of a report, and adds what only earlier reports can tell:
+//
+//   - fallen is how far a loss is below its peak. It is added back when the broker is considered as
+//     the better one; see peakTime.
+//   - age is how long ago the loss began, which is the time since cleanAt. It stands in for
+//     Evidence.Recent where that is missing, to tell whether another broker was measuring then. A
+//     loss that is present in the first report has no cleanAt, and is as old as the whole window.
 func (b *broker) recordLosses(r *Report, now time.Time) {
 	b.losses = r.losses()
 	for s, l := range b.losses {
