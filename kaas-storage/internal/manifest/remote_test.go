@@ -48,3 +48,15 @@ func TestExpiredEndAfterARunWasCut(t *testing.T) {
 		t.Errorf("without the older segments the log starts at %d, want 70", got)
 	}
 }
+
+func TestEmptyObjectIsTruncatedAlsoAtTheCutOfItsRun(t *testing.T) {
+	var v manifest.TierView
+	v.Runs = []manifest.RemoteRun{{ID: 1, First: 0, End: 150}, {ID: 2, First: 150, End: 300, Bytes: 10}}
+	served := []manifest.RemoteSegment{
+		{RemoteKey: manifest.RemoteKey{Run: 1, Base: 100, End: 200, Position: 4000}},
+		{RemoteKey: manifest.RemoteKey{Run: 2, Base: 150, End: 300}, Size: 20},
+	}
+	if whole := v.BeforeTruncated(served); len(whole) != 0 {
+		t.Errorf("%d objects count as whole", len(whole))
+	}
+}

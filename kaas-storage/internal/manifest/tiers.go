@@ -246,7 +246,7 @@ func (v TierView) BeforeTruncated(segments []RemoteSegment) []RemoteSegment {
 		end := s.Position
 		if run := v.RunsFrom(s.Base)[0]; s.End == run.End {
 			end = run.Bytes
-		} else if i+1 < len(segments) {
+		} else if i+1 < len(segments) && segments[i+1].Run == s.Run {
 			end = segments[i+1].Position
 		}
 		if s.Size <= end-s.Position { // a whole object also has an index
