@@ -6,9 +6,9 @@
 // It also moves partitions to the volumes that the catalog names, while it serves them, and finds
 // those that others have moved.
 //
-// It decides nothing about who should lead: in the modes of one broker that is always this one.
-// Safety does not depend on it either: the claims of the log engine fence, whatever is believed
-// here.
+// It does not decide who should lead. In a cluster the Plan says that, and a single broker leads
+// every partition. Safety does not depend on that decision, because the claims of the log engine
+// fence a leader whatever it believes.
 //
 // The package uses these terms:
 //
