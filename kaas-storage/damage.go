@@ -171,12 +171,16 @@ type damagedFiles struct {
 	found []manifest.Damage // shared with manifests, so it is replaced and never changed
 }
 
-// add records damage in a segment that ends at the offset end, and reports whether it did. A file
-// that is already listed keeps its entry, even if its segment has grown since.
+// add records damage in a segment that ends at the offset end, and reports whether it did. A segment
+// that has grown gets another entry only for damage at a later position. Otherwise each repeated
+// read would extend the damage to the transactions that have begun since.
 func (d *damagedFiles) add(err *CorruptionError, end int64) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if slices.ContainsFunc(d.found, func(f manifest.Damage) bool { return f.End >= end || f.File == err.File }) {
+	covers := func(f manifest.Damage) bool {
+		return f.End >= end || (f.File == err.File && f.Position >= err.Offset)
+	}
+	if slices.ContainsFunc(d.found, covers) {
 		return false
 	}
 	d.found = append(slices.Clip(d.found), manifest.Damage{File: err.File, Position: err.Offset, Cause: err.Cause, End: end})

@@ -448,3 +448,51 @@ func TestRetentionDoesNotTrustADamagedTimeIndex(t *testing.T) {
 		})
 	}
 }
+
+// The file has lost more than its damaged batch, so nothing shows how far the log had come.
+func TestRepairReusesNoOffsetOfAFileThatIsCutAfterADamagedBatch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBroker(t, newDisk(), false)
+		p := b.create("p")
+		for range 4 {
+			b.produce(p, -1, 100)
+		}
+		b = newBroker(t, b.stop(vfs.SurviveAll), false)
+		p = b.mustTake("p") // Its manifest says that four records are synced.
+		var last int64
+		for range 4 {
+			last = b.produce(p, -1, 100)
+		}
+		disk := b.stop(vfs.SurviveAll)
+		rewrite(t, disk, onlyLog(t, disk), func(data []byte) []byte {
+			_, to := place(t, data, 1)
+			data[to-10] ^= 1
+			return data[:to]
+		})
+		if report := newBroker(t, disk, false).repair("p").Repaired(); report.NextOffset <= last {
+			t.Errorf("offset %d was acknowledged, and the log continues at %d", last, report.NextOffset)
+		}
+	})
+}
+
+func TestLaterDamageOfTheActiveSegmentCountsForLaterTransactions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const producer = 7
+		b := newBroker(t, newDisk(), false)
+		p := b.create("p")
+		b.produce(p, -1, 100)
+		file := path.Base(onlyLog(t, b.fs))
+		expectAfterDamageAt := func(position int64, want bool) {
+			t.Helper()
+			must.Succeed(t, p.ReportDamage(t.Context(), storage.Finding{File: file, Offset: position}, 0))
+			if got := p.TransactionDamaged(producer); got != want {
+				t.Errorf("after damage at byte %d, the transaction is damaged: %t", position, got)
+			}
+		}
+		expectAfterDamageAt(0, false)
+		second := p.Size()
+		b.produce(p, producer, 100)
+		expectAfterDamageAt(0, false)
+		expectAfterDamageAt(second, true)
+	})
+}

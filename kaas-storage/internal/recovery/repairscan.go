@@ -179,8 +179,8 @@ func (s *sourceScan) endSource(position, size int64) error {
 //
 //	bytes                           proven end           the log ends
 //	none, zeros or a torn write     reached              after the last batch, without a loss
-//	only one damaged batch, with a  any                  after that batch or at the proven end,
-//	credible count of records                            whichever is higher
+//	only one damaged batch, with a  Synced reached with  after that batch or at the journal's
+//	credible count of records       that batch           end, whichever is higher
 //	any other damaged batch         any                  with the jump
 //	any other bytes but zeros       not reached          with the jump
 //	none or zeros                   Synced not reached   with the jump
@@ -211,9 +211,11 @@ func (s *sourceScan) endLog(position, size int64) error {
 	used := int64(len(torn.TrimZeros(rest)))        // bytes after the last intact batch
 	// cause is empty unless rest begins with a whole batch that is damaged and not torn.
 	damagedSize, cause := damagedBatch(rest, position, s.next, s.old.Epoch)
-	switch b := batch.Batch(rest); {
-	case cause != "" && used <= damagedSize && b.Count() > 0 && b.Count() == b.LastOffsetDelta()+1:
-		// The number of records is credible because two fields of the header agree on it.
+	b := batch.Batch(rest)
+	// The number of records is credible if two fields of the header agree on it.
+	oneBatch := cause != "" && used <= damagedSize && b.Count() > 0 && b.Count() == b.LastOffsetDelta()+1
+	switch {
+	case oneBatch && s.next+int64(b.Count()) >= s.old.Synced:
 		used = damagedSize
 		end = max(end, s.next+int64(b.Count()))
 	case cause != "", end > s.next && used > 0:
