@@ -27,7 +27,8 @@ var ErrRepairing = errors.New("a repair of the partition is under way")
 //
 // These are the steps. A dry run ends after the second, in which it only lists the transactions.
 //
-//  1. planRepair finds the damage, and storeFinding stores it for later leaders.
+//  1. planRepair finds the damage, and storeFinding stores it for later leaders. From then on
+//     (notePlannedLoss), transactions that may lose records cannot commit, even after a dry run.
 //  2. Options.FenceTransactions aborts the open transactions that may lose records, so that none of
 //     them commits with a part missing.
 //  3. rewriteSlot has the coordinator append a slot's state, which it still has in memory.
@@ -94,7 +95,7 @@ func (m *Manager) storeFinding(ctx context.Context, e *entry, plan storage.Repai
 	if !led {
 		return
 	}
-	end := lossEnd(p, plan)
+	end := lossEnd(p, plan) // It is 0 if no record is lost.
 	i := slices.IndexFunc(plan.Findings, func(f storage.Finding) bool {
 		return (path.Ext(f.File) == ".log" && end > 0) || path.Ext(f.File) == ".txnindex"
 	})
@@ -172,6 +173,7 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 	dir, o, err := openToTake(ctx, e, at, home)
 	lost := false
 	if errors.Is(err, errNoDirectory) {
+		// The directory is not at its home. It counts as lost only if no other volume can have it.
 		err = m.locate(ctx, at, home, err)
 		switch {
 		case !errors.Is(err, errLostDirectory): // it may be on another volume, so err is returned
