@@ -28,7 +28,8 @@ func TestPerformancePage(t *testing.T) {
 		"benchmarks/share.json":        shareTable(t),
 	})
 	checkTables(t, "performance.md", map[string]string{
-		"benchmarks": "All timed tables were measured at " + strings.Join(origins(t), ", or at ") + ".\n",
+		"benchmarks":                "All timed tables but those of failovers were measured at " + strings.Join(origins(t, false), ", or at ") + ".\n",
+		"benchmarks/failover*.json": "All timed tables of this section were measured at " + strings.Join(origins(t, true), ", or at ") + ".\n",
 	})
 	checkTables(t, "../README.md", map[string]string{"docs/benchmarks": readmeTable(t)})
 }
@@ -45,10 +46,13 @@ func TestPerformancePageOfFailovers(t *testing.T) {
 	}
 }
 
-// The page names one commit and one processor, so its tables can be compared with one another.
+// The failover tables share one commit and one processor, and so do all others. Tables that a reader
+// may compare with one another thus have one origin.
 func TestPublishedRunsHaveOneOrigin(t *testing.T) {
-	if found := origins(t); len(found) != 1 {
-		t.Errorf("docs/benchmarks has runs of %q; publish.sh without arguments measures them all", found)
+	for _, failovers := range []bool{false, true} {
+		if found := origins(t, failovers); len(found) != 1 {
+			t.Errorf("docs/benchmarks has runs of %q; publish.sh without arguments measures them all", found)
+		}
 	}
 }
 
@@ -61,14 +65,17 @@ func checkResults(t *testing.T, tables map[string]string) {
 	checkTables(t, "performance.md", tables)
 }
 
-// origins lists the commits and processors of all published runs.
-func origins(t *testing.T) (found []string) {
+// origins lists the commits and processors of the published failovers, or of all other runs.
+func origins(t *testing.T, failovers bool) (found []string) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(docsDir, "benchmarks", "*.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, file := range files {
+		if strings.HasPrefix(filepath.Base(file), "failover") != failovers {
+			continue
+		}
 		var run struct{ Machine machine }
 		readRun(t, filepath.Base(file), &run)
 		origin := fmt.Sprintf("commit `%.8s` on an %s", run.Machine.Commit, strings.ReplaceAll(run.Machine.Processor, "(R)", ""))
@@ -91,7 +98,7 @@ func checkTables(t *testing.T, name string, tables map[string]string) {
 	page := string(text)
 	for source, want := range tables {
 		marker := "<!-- generated from " + source + " -->\n"
-		place := regexp.MustCompile(regexp.QuoteMeta(marker) + `(\n(\|.*\n)+)?(\n(Data:|All timed tables were measured) .*\n)?`)
+		place := regexp.MustCompile(regexp.QuoteMeta(marker) + `(\n(\|.*\n)+)?(\n(Data:|All timed tables) .*\n)?`)
 		if !place.MatchString(page) {
 			t.Fatalf("%s has no %q", name, marker)
 		}
