@@ -203,3 +203,21 @@ func TestWriterBetweenTheStepsOfAReader(t *testing.T) {
 		})
 	}
 }
+
+// The section ends before the segment does, and the commit of its batches has not stored End yet.
+func TestSectionEndsAboveItsBatchesDuringACommit(t *testing.T) {
+	s := newStepped(t)
+	size := s.active.Committed.Load()
+	s.plain()
+	s.plain()
+	section, err := s.Read(0, ReadOptions{MaxBytes: int(2 * size)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer section.Release()
+	s.active.End.Store(1)
+	if end, err := section.End(); end < 2 || err != nil || section.Size() != 2*size {
+		t.Errorf("a section of %d batches ends at %d, %v", section.Size()/size, end, err)
+	}
+	s.active.End.Store(3)
+}
