@@ -127,7 +127,10 @@ func (e *Engine) compactOne(p *Partition) {
 	}
 	defer func() { <-p.upkeep.compactions.token }()
 	candidate, worth, err := p.worthCompacting(p.now())
-	if err == nil && worth {
+	if err == nil && !worth {
+		return // The next pass ends the report of an earlier failure.
+	}
+	if err == nil {
 		err = p.compact(e.ctx, candidate)
 	}
 	if err != nil {
