@@ -28,6 +28,8 @@ type Repair struct {
 	// continues far above it, so that no offset is used twice.
 	EndUnknown bool  `json:"endUnknown"`
 	NextOffset int64 `json:"nextOffset"` // of the next append
+	// LogEnd is the offset after the log as it was found, before the batches that the repair appends.
+	LogEnd int64 `json:"-"`
 	// Aborted are the transactions that the repair aborts, because their marker may be lost.
 	Aborted []segment.AbortedTransaction `json:"aborted"`
 	// Incomplete are the producers whose open transaction began at or before a lost offset. The

@@ -154,3 +154,27 @@ func TestRepairSparesADirectoryOnAnotherVolume(t *testing.T) {
 		}
 	})
 }
+
+// The cut is above the last checkpoint, so the files alone look like those of a crash.
+func TestDryRunReportsACutTailBehindOtherDamage(t *testing.T) {
+	bubble(t, ownership.Options{}, func(b *bench) {
+		topic, key := b.damaged()
+		dir, err := topicdir.OpenPartition(b.volume, dirs(topic), 0, 0)
+		must.Succeed(t, err)
+		defer dir.Close()
+		names := b.names(topic, 0)
+		file, err := dir.OpenWrite(names[slices.IndexFunc(names, func(name string) bool { return strings.HasSuffix(name, ".log") })])
+		must.Succeed(t, err)
+		defer file.Close()
+		size, err := file.Size()
+		must.Succeed(t, err)
+		must.Succeed(t, write(t, b.led(topic, 0)))
+		must.Succeed(t, file.(vfs.Extender).Truncate(size))
+
+		report, err := b.Repair(b.t.Context(), key, true)
+		want := []storage.OffsetRange{{First: 0, Last: 0}, {First: 3, Last: 3}}
+		if err != nil || !slices.Equal(report.Lost, want) || report.NextOffset != 5 {
+			t.Errorf("%+v, %v; want the loss of %v", report, err, want)
+		}
+	})
+}
