@@ -57,10 +57,6 @@ func (e *Engine) reviewBandwidth(v *volume.Volume, failingOver bool) {
 	}
 }
 
-// smallCommit is the size in bytes up to which a commit never waits for bandwidth. It is below the
-// default batch of the Java producer, whose floods would otherwise bypass the limit.
-const smallCommit = 8 << 10
-
 // queueTime returns the commitQueue of SetIOLimits, or 0 if the partition is exempt from that
 // limit. Large commits wait for bandwidth only if it is positive.
 func (c *committer) queueTime() time.Duration {
@@ -92,7 +88,7 @@ func (c *committer) enterWindow(next *commit) error {
 	// With Options.CommitInterval, a journaled commit waits for the journal's next sync. The window
 	// would mistake that wait for a queue on the server.
 	delayed := next.kind == journaled && c.p.engine.options.CommitInterval > 0
-	if queue <= 0 || bytes <= smallCommit || next.kind == withoutSync || delayed {
+	if queue <= 0 || bytes <= bandwidth.SmallCommit || next.kind == withoutSync || delayed {
 		return nil
 	}
 	next.turn = &bandwidth.Commit{Bytes: bytes, Queue: queue, Urgent: &c.urgent, Deadline: c.watch.Deadline, Stalled: c.watch.Expired}

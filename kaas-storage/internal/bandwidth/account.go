@@ -34,6 +34,14 @@ func (w Work) String() string {
 	return [kindsOfWork]string{"produce", "journal", "fetch", "compaction", "move", "upload", "takeover", "reserve"}[w]
 }
 
+const (
+	// SmallCommit is the size in bytes up to which a commit never waits for bandwidth. It is below the
+	// default batch of the Java producer, whose floods would otherwise bypass the limit.
+	SmallCommit = 8 << 10
+	// SmallCopy is the size in bytes up to which a takeover's read or sync never waits for bandwidth.
+	SmallCopy = 32 << 10
+)
+
 // Account shares the bandwidth of one volume, and counts its use. The package comment has its rules.
 // It is safe for concurrent use, and makes no file call.
 type Account struct {
@@ -44,7 +52,7 @@ type Account struct {
 	commits    *window
 	copies     *window // for the reads and syncs of takeovers
 	reads      *gate   // for reads and background work
-	background barrier // holds background work back during a failover, before it enters the gate
+	background barrier // pauses background work during a failover, before it enters the gate
 
 	counters   [kindsOfWork]struct{ bytes, waited atomic.Int64 } // since the last Review
 	syncs      atomic.Int64                                      // see Syncs

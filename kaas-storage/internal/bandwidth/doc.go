@@ -24,10 +24,22 @@
 // what no request waits for: compactions, moves, uploads and the reserve. A queue with nothing in
 // flight admits a transfer of any size.
 //
-// Callers let small commits and copies, essential partitions and local disks bypass the windows.
-// Three limits are elsewhere, because they do not count this volume's bytes in flight: pace.Burst and
-// pace.Overlap save calls of one partition, the rate limits of pace.Limiter and pace.Bucket are
-// settings, and the broker bounds how many takeovers run at once.
+// # What does not wait here
+//
+// Local disks and essential partitions bypass the windows. So do a commit of at most 8 KiB
+// (SmallCommit), a copy of at most 32 KiB (SmallCopy), and a journaled commit that waits for the
+// engine's commit interval. A repair and the rescue of a removed segment are rare and urgent, so
+// they write in pieces but take no turn.
+//
+// Other limits can delay a transfer too, but none counts the volume's bandwidth:
+//
+//   - pace.Burst and pace.Overlap save calls of one partition.
+//   - pace.Limiter and pace.Bucket apply rates that an operator has set.
+//   - readahead.Budget bounds the bytes that are read in vain. It omits a read-ahead, and never waits.
+//   - Volume.EnterCopy guards the free space of a volume that is nearly full. A copy then also waits
+//     for all earlier ones.
+//   - The broker bounds how many takeovers run at once. Those are mostly small calls, and only the
+//     broker knows which partition a client waits for.
 //
 // # Inputs
 //
@@ -48,6 +60,9 @@
 // If the oldest transfer of a queue does not end within the queue's hang timeout, the transfers in
 // flight stop counting, so that one file that hangs blocks no other. The timeout is 5 s for a window.
 // For the gate it is twice the longest recent call, from 100 ms to 10 s.
+//
+// That rule only admits more work. Whether a commit has failed is for its partition to decide, which
+// the window tells when no commit at all has completed for Commit.Deadline.
 //
 // # The worst wait
 //

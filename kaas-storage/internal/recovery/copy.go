@@ -180,9 +180,6 @@ func CutTails(dir vfs.Dir, tails []DeadTail) error {
 	return nil
 }
 
-// smallCopy is the size in bytes up to which a takeover's read or sync never waits for bandwidth.
-const smallCopy = 32 << 10
-
 // copyTurn limits the bytes that all takeovers on a file server have in flight. Dozens of tails at
 // once would delay the heartbeats of the surviving brokers. The result is nil if no limit applies.
 func (t *Takeover) copyTurn(ctx context.Context, o *Options) pace.Turn {
@@ -190,7 +187,7 @@ func (t *Takeover) copyTurn(ctx context.Context, o *Options) pace.Turn {
 		return nil
 	}
 	return func(bytes int64, transfer func() error) error {
-		if bytes <= smallCopy {
+		if bytes <= bandwidth.SmallCopy {
 			return transfer()
 		}
 		// The caller of Take detects a hang, from the lack of progress.
