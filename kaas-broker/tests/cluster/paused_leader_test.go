@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
@@ -20,6 +21,14 @@ import (
 func TestPausedLeaderOnNFS(t *testing.T) {
 	c := harness.FindRig(t).StartCluster(t, 2, harness.Options{})
 	newPausedLeader(t, c).play()
+}
+
+// Soft deletion keeps the topic's files, and nobody takes a deleted topic over. So only the fence
+// before the name is used again can stop the paused leader.
+func TestLeaderOfADeletedTopicOnNFS(t *testing.T) {
+	options := harness.Options{Overrides: map[string]string{"kaas.topic.soft.delete.ms": "3600000"}}
+	c := harness.FindRig(t).StartCluster(t, 2, options)
+	newPausedLeader(t, c).playWithNewTopic()
 }
 
 // pausedLeader has a topic whose partitions two brokers share.
@@ -107,6 +116,35 @@ func (p *pausedLeader) play() {
 		}
 	}
 	p.cluster.Settle(p.t)
+	p.check()
+}
+
+// playWithNewTopic deletes the topic and creates it again during the pause.
+func (p *pausedLeader) playWithNewTopic() {
+	p.t.Helper()
+	admin := &administrator{
+		faultRun: &faultRun{t: p.t, cluster: p.cluster},
+		client:   connect(p.t, p.successor.Bootstrap(), kgo.RequestRetries(0)),
+	}
+	p.old.Pause(p.t)
+	admin.delete(pausedTopic)
+	admin.create(pausedTopic, partitions)
+	p.ledger = ledger.New(pausedTopic, p.t.Errorf)
+	pending := map[int32]func() error{}
+	for partition, conn := range p.connections {
+		pending[partition] = p.send(conn, partition)
+	}
+	p.old.Unpause(p.t)
+	for partition, receive := range pending {
+		p.t.Logf("the resumed broker answers for partition %d: %v", partition, receive())
+	}
+	p.cluster.Settle(p.t)
+	p.check()
+}
+
+// check requires that the topic has all acknowledged records.
+func (p *pausedLeader) check() {
+	p.t.Helper()
 	p.ledger.Check(readAll(p.t, p.cluster.Bootstrap(), pausedTopic), ledger.Rules{
 		Order: func(int) ledger.Order { return ledger.Retries },
 	})
