@@ -204,7 +204,8 @@ type Move struct {
 // Clone returns a copy that may be changed.
 func (t *Topic) Clone() *Topic {
 	clone := *t
-	clone.Config, clone.Partitions = maps.Clone(t.Config), slices.Clone(t.Partitions)
+	clone.Config = maps.Clone(t.Config)
+	clone.Partitions = slices.Clone(t.Partitions)
 	clone.Replicas = maps.Clone(t.Replicas)
 	return &clone
 }

@@ -20,20 +20,26 @@ func (l *Ledger) startLocked() {
 func (l *Ledger) commit() {
 	for {
 		l.mu.Lock()
-		batch, ended := l.waiting, l.ended
-		l.waiting, l.announced = nil, nil
-		if ended != nil || len(batch) == 0 && !l.due {
+		batch := l.waiting
+		ended := l.ended
+		l.waiting = nil
+		l.announced = nil
+		idle := len(batch) == 0 && !l.due
+		if ended != nil || idle {
 			l.busy = false
 			l.mu.Unlock()
 			refuse(batch, ended)
 			return
 		}
-		base, unsaved := l.Current(), l.unsaved
-		l.unsaved, l.due = false, false
+		base := l.Current()
+		unsaved := l.unsaved
+		l.unsaved = false
+		l.due = false
 		l.mu.Unlock()
 
 		next := edited(base, batch)
-		err := l.settle(next, unsaved || next != base)
+		needsWrite := unsaved || next != base
+		err := l.settle(next, needsWrite)
 		if errors.Is(err, vfs.ErrNotReplaced) {
 			l.postpone(unsaved)
 			refuse(batch, fmt.Errorf("%w: %w", ErrNotWritten, err))
@@ -60,7 +66,8 @@ func edited(base *Assignment, batch []*change) *Assignment {
 	draft := base.draft()
 	for _, c := range batch {
 		branch := draft.branch()
-		if c.err = c.edit(branch); c.err == nil {
+		c.err = c.edit(branch)
+		if c.err == nil {
 			draft = branch
 		}
 	}
@@ -69,8 +76,8 @@ func edited(base *Assignment, batch []*change) *Assignment {
 
 // settle makes an assignment durable, and then checks the claim. It checks even if nothing has
 // changed, because the refusal of a change also tells a client which topics exist.
-func (l *Ledger) settle(next *Assignment, write bool) error {
-	if write {
+func (l *Ledger) settle(next *Assignment, needsWrite bool) error {
+	if needsWrite {
 		return l.write(next)
 	}
 	return l.check()

@@ -24,7 +24,8 @@ func (a *Assignment) draft() *Draft {
 // branch returns a copy of the draft that can be changed without affecting d.
 func (d *Draft) branch() *Draft {
 	branch := *d
-	branch.topics, branch.names = maps.Clone(d.topics), maps.Clone(d.names)
+	branch.topics = maps.Clone(d.topics)
+	branch.names = maps.Clone(d.names)
 	return &branch
 }
 
@@ -125,6 +126,8 @@ func (d *Draft) finish() *Assignment {
 	}
 	next := *d.base
 	next.Generation++
-	next.Brokers, next.Slots, next.Policy = d.Brokers(), d.Slots(), d.policy
+	next.Brokers = d.Brokers()
+	next.Slots = d.Slots()
+	next.Policy = d.policy
 	return next.indexed(d.merged())
 }

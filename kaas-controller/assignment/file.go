@@ -121,7 +121,8 @@ func (e *encoder) encode(a *Assignment) ([]byte, error) {
 	for i, t := range a.sorted {
 		line, known := e.lines[t]
 		if !known {
-			if line, err = json.Marshal(t); err != nil {
+			line, err = json.Marshal(t)
+			if err != nil {
 				return nil, err
 			}
 		}

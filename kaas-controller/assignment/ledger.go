@@ -106,7 +106,9 @@ func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 		return nil, err
 	}
 	next := *a
-	next.Epoch, next.Generation, next.Controller = o.Epoch, a.Generation+1, o.Controller
+	next.Epoch = o.Epoch
+	next.Generation = a.Generation + 1
+	next.Controller = o.Controller
 	if err := l.save(&next); err != nil {
 		return nil, err
 	}

@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -120,7 +119,8 @@ func (l *Ledger) attempt(batch []*request) (*Policy, error) {
 	if err := l.Err(); err != nil {
 		return nil, err
 	}
-	base, alone := l.Current(), len(batch) == 1
+	base := l.Current()
+	alone := len(batch) == 1
 	next, data, refusal := edited(base, batch)
 	if next == base && l.Unsaved() { // success must mean that the policy is stored
 		data, refusal = base.Encode()
@@ -128,8 +128,11 @@ func (l *Ledger) attempt(batch []*request) (*Policy, error) {
 	if refusal != nil && !alone {
 		return nil, refusal
 	}
-	if err := cmp.Or(l.settle(next, data, alone), refusal); err != nil {
+	if err := l.settle(next, data, alone); err != nil {
 		return nil, err
+	}
+	if refusal != nil {
+		return nil, refusal
 	}
 	return next, nil
 }
@@ -142,7 +145,8 @@ func edited(base *Policy, batch []*request) (*Policy, []byte, error) {
 			return nil, nil, err
 		}
 	}
-	next.Version, next.Salt = base.Version, base.Salt
+	next.Version = base.Version
+	next.Salt = base.Salt
 	d := diff(base, next)
 	if !d.changes(base) {
 		return base, nil, nil

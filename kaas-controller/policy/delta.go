@@ -41,8 +41,11 @@ func (p *Policy) ApplyDelta(data []byte) (*Policy, error) {
 		return nil, fmt.Errorf("a change of users and ACLs applies to version %v, not to %v", d.Base, p.Version)
 	}
 	next := d.Rest.Policy
-	next.Users, next.Groups, next.Declared = d.Users.apply(p.Users), d.Groups.apply(p.Groups), d.Declared.apply(p.Declared)
-	next.Rules, next.Quotas = d.Rules.apply(p.Rules), d.Quotas.apply(p.Quotas)
+	next.Users = d.Users.apply(p.Users)
+	next.Groups = d.Groups.apply(p.Groups)
+	next.Declared = d.Declared.apply(p.Declared)
+	next.Rules = d.Rules.apply(p.Rules)
+	next.Quotas = d.Quotas.apply(p.Quotas)
 	return &next, nil
 }
 
@@ -70,7 +73,11 @@ func sameVerifiers(a, b map[string]auth.Verifier) bool {
 
 func restOf(p *Policy) content {
 	rest := *p
-	rest.Users, rest.Groups, rest.Declared, rest.Rules, rest.Quotas = nil, nil, nil, nil, nil
+	rest.Users = nil
+	rest.Groups = nil
+	rest.Declared = nil
+	rest.Rules = nil
+	rest.Quotas = nil
 	return content{p.format(), *rest.Clone()} // so that nil and empty maps are equal
 }
 

@@ -67,7 +67,8 @@ func (p *Policy) Encode() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode the file of users and ACLs: %w", err)
 	}
-	if data = jsonsum.Add(data); len(data) >= MaxSize {
+	data = jsonsum.Add(data)
+	if len(data) >= MaxSize {
 		return nil, ErrTooLarge
 	}
 	return append(data, '\n'), nil

@@ -85,7 +85,8 @@ func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 		return nil, err
 	}
 	next := new(*p)
-	next.Epoch, next.Generation = o.Epoch, p.Generation+1
+	next.Epoch = o.Epoch
+	next.Generation = p.Generation + 1
 	if len(next.Salt) == 0 {
 		next.Salt = newSalt()
 	}
@@ -133,8 +134,10 @@ func (l *Ledger) settle(next *Policy, data []byte, alone bool) error {
 	} else {
 		err = l.save(next, data)
 	}
-	if base := l.Current(); alone && nospace.Untouched(err) && (next == base || next.revokes(base)) {
-		if err = l.check(); err == nil {
+	base := l.Current()
+	if alone && nospace.Untouched(err) && (next == base || next.revokes(base)) {
+		err = l.check()
+		if err == nil {
 			l.unsaved.Store(true)
 			l.publish(next)
 			return ErrNotStored

@@ -55,7 +55,9 @@ type MirrorDeclaration struct {
 func cloneMirrors(mirrors map[string]Mirror) map[string]Mirror {
 	clone := make(map[string]Mirror, len(mirrors))
 	for name, m := range mirrors {
-		m.Promoted, m.Promotions, m.Declared.Promote = slices.Clone(m.Promoted), slices.Clone(m.Promotions), slices.Clone(m.Declared.Promote)
+		m.Promoted = slices.Clone(m.Promoted)
+		m.Promotions = slices.Clone(m.Promotions)
+		m.Declared.Promote = slices.Clone(m.Declared.Promote)
 		for i, topics := range m.Promotions {
 			m.Promotions[i] = slices.Clone(topics)
 		}

@@ -56,9 +56,13 @@ func newSalt() []byte {
 // replaced as a whole.
 func (p *Policy) Clone() *Policy {
 	clone := *p
-	clone.Users, clone.Settings, clone.Subscriptions = cloneNested(p.Users), cloneNested(p.Settings), cloneNested(p.Subscriptions)
-	clone.Groups, clone.Mirrors = cloneNested(p.Groups), cloneMirrors(p.Mirrors)
-	clone.Rules, clone.Quotas = slices.Clone(p.Rules), slices.Clone(p.Quotas)
+	clone.Users = cloneNested(p.Users)
+	clone.Settings = cloneNested(p.Settings)
+	clone.Subscriptions = cloneNested(p.Subscriptions)
+	clone.Groups = cloneNested(p.Groups)
+	clone.Mirrors = cloneMirrors(p.Mirrors)
+	clone.Rules = slices.Clone(p.Rules)
+	clone.Quotas = slices.Clone(p.Quotas)
 	clone.Declared = make(map[string]Declaration, len(p.Declared))
 	maps.Copy(clone.Declared, p.Declared)
 	return &clone

@@ -11,6 +11,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// writeAttempts is how often Write tries to replace a file.
+const writeAttempts = 2
+
 // Write replaces a file durably, and then checks the claim. A lost claim outranks a failed write:
 // the new controller removes the old one's temporary file, and clients must retry on the new one.
 //
@@ -19,12 +22,13 @@ import (
 // reported errors: it can still take effect, after a newer one.
 func Write(dir vfs.Dir, name string, data []byte, check func() error) error {
 	var writeErr, syncErr error
-	for range 2 {
+	for range writeAttempts {
 		attempt := &renameRetrier{Dir: dir, check: check}
 		writeErr = vfs.WriteFileAtomic(attempt, name, data)
-		switch err := check(); {
-		case writeErr == nil || errors.Is(err, clusterdir.ErrFenced):
-			return err
+		claimErr := check()
+		switch {
+		case writeErr == nil || errors.Is(claimErr, clusterdir.ErrFenced):
+			return claimErr
 		case attempt.renamed:
 			syncErr = writeErr // the file has changed, so ErrNotReplaced is no longer true
 		case !errors.Is(writeErr, vfs.ErrNotReplaced):
@@ -43,12 +47,20 @@ type renameRetrier struct {
 	renamed bool
 }
 
+// Rename returns the error of the first attempt, unless one of the two succeeds.
 func (r *renameRetrier) Rename(from, to string) error {
+	r.renamed = false
 	err := r.Dir.Rename(from, to)
-	if r.renamed = err == nil || r.check() == nil && r.Dir.Rename(from, to) == nil; r.renamed {
-		return nil
+	if err != nil {
+		if claimErr := r.check(); claimErr != nil {
+			return err
+		}
+		if retryErr := r.Dir.Rename(from, to); retryErr != nil {
+			return err
+		}
 	}
-	return err
+	r.renamed = true
+	return nil
 }
 
 // CheckEpoch refuses a writer whose epoch is below the stored one: its file would never be read.
