@@ -2,6 +2,10 @@ package balancer
 
 import "slices"
 
+// unevenGap is the smallest difference between two brokers' partition counts that a move reduces.
+// With a difference of one, a move only swaps the two counts.
+const unevenGap = 2
+
 // evenBrokersFreely evens out the brokers with partitions that have to move anyway.
 func (l *layout) evenBrokersFreely() {
 	for moved := true; moved; {
@@ -36,11 +40,11 @@ func (l *layout) lighter(t, from int) int {
 // evenBrokers moves partitions from the broker that has the most to the one that has the fewest,
 // until they differ by one. It reports whether it got that far within the limit of moves.
 func (l *layout) evenBrokers() bool {
-	least := 2 // a topic's minimum imbalance; topics that also become more even go first
+	least := unevenGap // a topic's minimum imbalance; topics that also become more even go first
 	for {
 		from := slices.Index(l.total, slices.Max(l.total))
 		to := l.receiver(from)
-		if l.total[from]-l.total[to] < 2 {
+		if l.total[from]-l.total[to] < unevenGap {
 			return true
 		}
 		t, found := l.searchAt(from, func(t int) bool { return l.count[t][from]-l.count[t][to] >= least })
@@ -63,7 +67,7 @@ func (l *layout) evenTopics() {
 	for t := range l.owners {
 		for {
 			from, to := l.most(t), l.fewest(t)
-			if l.count[t][from]-l.count[t][to] < 2 || l.cost(t, from) > l.even {
+			if l.count[t][from]-l.count[t][to] < unevenGap || l.cost(t, from) > l.even {
 				break
 			}
 			if l.total[from] > l.total[to] {

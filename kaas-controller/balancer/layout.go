@@ -46,11 +46,14 @@ func newLayout(brokers []int32, c Cluster) *layout {
 	for _, ids := range c.Topics {
 		partitions += len(ids)
 	}
-	owners, moving := make([]int, partitions), make([]bool, partitions)
+	owners := make([]int, partitions)
+	moving := make([]bool, partitions)
 	drain := c.Drain
 	for t, ids := range c.Topics {
-		l.owners[t], owners = owners[:len(ids)], owners[len(ids):]
-		l.moving[t], moving = moving[:len(ids)], moving[len(ids):]
+		l.owners[t] = owners[:len(ids)]
+		owners = owners[len(ids):]
+		l.moving[t] = moving[:len(ids)]
+		moving = moving[len(ids):]
 		for p, id := range ids {
 			owner, known := number[id]
 			switch {
@@ -105,9 +108,11 @@ func (l *layout) place(c Cluster) {
 				continue
 			}
 			if rack, stays := l.drainRack(c, c.Topics[t][p]); stays {
-				owners[p], l.even = l.fewestIn(t, rack), 0 // evening out would undo this choice
+				owners[p] = l.fewestIn(t, rack)
+				l.even = 0 // evening out would undo this choice
 			} else {
-				owners[p], l.moving[t][p] = l.fewestAcrossRacks(t), true
+				owners[p] = l.fewestAcrossRacks(t)
+				l.moving[t][p] = true
 				l.free[t][owners[p]]++
 			}
 			l.count[t][owners[p]]++
@@ -155,7 +160,8 @@ func (l *layout) move(t, from, to int) {
 	l.even -= l.cost(t, from)
 	free := l.free[t][from] > 0
 	p := l.take(t, from, free)
-	l.owners[t][p], l.moving[t][p] = to, true
+	l.owners[t][p] = to
+	l.moving[t][p] = true
 	if free {
 		l.free[t][from]--
 	}

@@ -128,7 +128,8 @@ func (p *planner) move(at position, to int32, reason Reason) {
 
 // add decides a pinned partition, and puts any other into its pool.
 func (p *planner) add(at position) {
-	owner, part := p.Topics[at.topic][at.partition], p.partition(at)
+	owner := p.Topics[at.topic][at.partition]
+	part := p.partition(at)
 	if part.Pin != nil {
 		if *part.Pin != owner || part.CountsFor != nil {
 			p.move(at, *part.Pin, Pinned)
@@ -146,7 +147,8 @@ func (p *planner) add(at position) {
 	default:
 		p.move(at, owner, Kept)
 	}
-	pool.members, pool.owners = append(pool.members, at), append(pool.owners, owner)
+	pool.members = append(pool.members, at)
+	pool.owners = append(pool.owners, owner)
 }
 
 func (p *planner) exists(in *pool, id int32) bool {

@@ -58,9 +58,12 @@ func (p *planner) balance(in *pool) {
 		c.Even = 0
 	}
 	var starts []int // of each topic of c, in in.members
-	for start, end := 0, 1; end <= len(in.members); end++ {
+	start := 0
+	for end := 1; end <= len(in.members); end++ {
 		if end == len(in.members) || in.members[end].topic != in.members[start].topic {
-			c.Topics, starts, start = append(c.Topics, in.owners[start:end]), append(starts, start), end
+			c.Topics = append(c.Topics, in.owners[start:end])
+			starts = append(starts, start)
+			start = end
 		}
 	}
 	l := newLayout(in.brokers, c)

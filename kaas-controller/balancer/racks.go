@@ -57,7 +57,9 @@ func (l *layout) fewestAcrossRacks(t int) int {
 // receiver is the broker that gets a partition from the fullest one: the emptiest of its rack if that
 // is below its share, and otherwise the emptiest of all.
 func (l *layout) receiver(from int) int {
-	near, far, sum := from, 0, 0
+	near := from
+	far := 0
+	sum := 0
 	for b, total := range l.total {
 		sum += total
 		if total < l.total[far] {

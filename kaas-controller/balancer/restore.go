@@ -7,7 +7,8 @@ import "slices"
 // Clients that have chosen their partitions by rack would then read across racks.
 func (p *planner) restore(in *pool) {
 	for i, at := range in.members {
-		former, owner := p.partition(at).Former, in.owners[i]
+		former := p.partition(at).Former
+		owner := in.owners[i]
 		if former == nil || *former == owner || !slices.Contains(in.brokers, *former) {
 			continue
 		}

@@ -26,7 +26,8 @@ func (p *planner) shed(in *pool) {
 	}
 	guests := map[int32][]position{} // by broker: its partitions that count for others
 	for _, at := range in.members {
-		owner, part := p.Topics[at.topic][at.partition], p.partition(at)
+		owner := p.Topics[at.topic][at.partition]
+		part := p.partition(at)
 		if i, found := slices.BinarySearch(in.brokers, owner); found && part.Sheddable {
 			brokers[i].Movable = append(brokers[i].Movable, Weighted{at.topic, at.partition, part.Weight})
 		}
@@ -108,15 +109,18 @@ func gain(from, to *LoadedBroker, weight float64) float64 {
 
 // best returns the partition with the greatest gain, or a nil broker if none is worth a move.
 func (s *shedding) best() (from *LoadedBroker, index int) {
-	to, most := s.lightest(anyBroker), minShedGain*s.mean
+	to := s.lightest(anyBroker)
+	bestGain := minShedGain * s.mean
 	for b := range s.brokers {
 		candidate := &s.brokers[b]
 		if candidate.Load <= shedDownTo*s.mean {
 			continue
 		}
 		for i, p := range candidate.Movable {
-			if g := gain(candidate, to, p.Weight); g > most {
-				from, index, most = candidate, i, g
+			if g := gain(candidate, to, p.Weight); g > bestGain {
+				from = candidate
+				index = i
+				bestGain = g
 			}
 		}
 	}

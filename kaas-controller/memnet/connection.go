@@ -79,7 +79,7 @@ func (w *wire) read(p []byte) (int, error) {
 func (w *wire) write(p []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.ended || w.left && !w.held {
+	if w.ended || (w.left && !w.held) {
 		return 0, net.ErrClosed
 	}
 	w.buffer = append(w.buffer, p...)
@@ -97,7 +97,8 @@ func (w *wire) end() { w.change(func() { w.ended = true }) }
 
 func (w *wire) abandon() {
 	w.change(func() {
-		w.left, w.buffer = true, nil
+		w.left = true
+		w.buffer = nil
 		if w.alarm != nil {
 			w.alarm.Stop()
 		}
@@ -108,7 +109,8 @@ func (w *wire) hold(held bool) { w.change(func() { w.held = held }) }
 
 func (w *wire) readUntil(deadline time.Time) {
 	w.change(func() {
-		if w.deadline = deadline; w.alarm != nil {
+		w.deadline = deadline
+		if w.alarm != nil {
 			w.alarm.Stop()
 			w.alarm = nil
 		}

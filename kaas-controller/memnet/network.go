@@ -10,6 +10,11 @@ import (
 	"syscall"
 )
 
+const (
+	portsAbove = 40_000 // the ports that the network chooses begin above this one
+	backlog    = 128    // how many connections may wait for a listener's Accept
+)
+
 // Network connects hosts.
 type Network struct {
 	mu        sync.Mutex
@@ -28,7 +33,7 @@ func New() *Network {
 		listeners: map[netip.AddrPort]*listener{},
 		cuts:      map[link]chan struct{}{},
 		open:      map[*connection]struct{}{},
-		lastPort:  40_000,
+		lastPort:  portsAbove,
 	}
 }
 
@@ -108,7 +113,7 @@ func (h *Host) Listen(_ context.Context, address string) (net.Listener, error) {
 	if n.listeners[at] != nil {
 		return nil, &net.OpError{Op: "listen", Net: "tcp", Err: syscall.EADDRINUSE}
 	}
-	l := &listener{network: n, at: at, waiting: make(chan net.Conn, 128), closed: make(chan struct{})}
+	l := &listener{network: n, at: at, waiting: make(chan net.Conn, backlog), closed: make(chan struct{})}
 	n.listeners[at] = l
 	return l, nil
 }
@@ -120,7 +125,8 @@ func (h *Host) Dial(ctx context.Context, _, address string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	from, n := h.ip, h.network
+	from := h.ip
+	n := h.network
 	if to.Addr().IsLoopback() {
 		from = to.Addr()
 		to = netip.AddrPortFrom(h.ip, to.Port())

@@ -104,7 +104,8 @@ func (c *Client) Run(ctx context.Context) error {
 	defer applying.Wait()
 	defer cancel()
 	applying.Go(func() { c.apply(ctx) })
-	backoff, missing := retry.Backoff{Initial: shortestWait, Max: longestWait}, newOutage(c.options.Logger)
+	backoff := retry.Backoff{Initial: shortestWait, Max: longestWait}
+	missing := newOutage(c.options.Logger)
 	for ctx.Err() == nil {
 		controller, known := c.options.Controller()
 		if !known {
@@ -151,7 +152,9 @@ func (c *Client) apply(ctx context.Context) {
 		case <-c.notify:
 		}
 		c.mu.Lock()
-		newest, applied, decided := c.newest, c.applied, c.decided
+		newest := c.newest
+		applied := c.applied
+		decided := c.decided
 		c.decided = nil
 		c.mu.Unlock()
 		if decided != nil {
@@ -224,7 +227,8 @@ func (c *Client) Confirm(ctx context.Context) error {
 	}
 	for {
 		c.mu.Lock()
-		applied, changed := c.applied, c.changed
+		applied := c.applied
+		changed := c.changed
 		c.mu.Unlock()
 		if applied.Compare(newest) >= 0 {
 			return nil

@@ -65,13 +65,15 @@ func (s service) GetAssignment(context.Context, *controllerv1.GetAssignmentReque
 // GetPartition implements the service.
 func (s service) GetPartition(ctx context.Context, r *controllerv1.GetPartitionRequest) (*controllerv1.GetPartitionResponse, error) {
 	a, d := s.newest()
-	rows, key := a.Slots, office.Slot(r.GetPartition())
+	rows := a.Slots
+	key := office.Slot(r.GetPartition())
 	if r.GetTopic() != "" {
 		t, found := a.Named(r.GetTopic())
 		if !found {
 			return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("there is no topic %q", r.GetTopic()))
 		}
-		rows, key.Topic = t.Partitions, t.ID
+		rows = t.Partitions
+		key.Topic = t.ID
 	}
 	if key.Partition < 0 || int(key.Partition) >= len(rows) {
 		return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("there is no partition %d, they are numbered from 0 and there are %d", key.Partition, len(rows)))

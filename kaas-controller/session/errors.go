@@ -28,7 +28,7 @@ func Unanswered(err error) bool {
 		return false
 	}
 	var timeout net.Error
-	return errors.Is(err, errSilent) || errors.As(err, &timeout) && timeout.Timeout()
+	return errors.Is(err, errSilent) || (errors.As(err, &timeout) && timeout.Timeout())
 }
 
 // meanings maps Connect codes to the errors of package office that they stand for on the wire.

@@ -104,8 +104,10 @@ func (e heartbeatEncoder) broker(b office.BrokerStatus) *controllerv1.Broker {
 	m := encodeBroker(b.Broker)
 	m.Reason = &b.Reason
 	if last := b.Last; !last.Time.IsZero() {
-		m.LastHeartbeat, m.HeartbeatAge = timestamppb.New(last.Time), elapsed(last.Time, e.now)
-		m.RoundTrip, m.Applied = e.roundTrip(b.ID, last), encodeVersion(last.Applied)
+		m.LastHeartbeat = timestamppb.New(last.Time)
+		m.HeartbeatAge = elapsed(last.Time, e.now)
+		m.RoundTrip = e.roundTrip(b.ID, last)
+		m.Applied = encodeVersion(last.Applied)
 	}
 	return m
 }

@@ -27,7 +27,8 @@ func (c *Client) join(ctx context.Context, controller Controller) (joined bool, 
 	defer work.Wait()
 	defer cancel(nil)
 	c.mu.Lock()
-	c.joining, c.rejoin = controller, cancel
+	c.joining = controller
+	c.rejoin = cancel
 	hello := c.hello
 	c.mu.Unlock()
 	defer c.leave()
@@ -102,7 +103,8 @@ func (c *Client) joinHere(ctx context.Context, work *sync.WaitGroup, d *activeSt
 		if err != nil {
 			return joined, err
 		}
-		joined, last = true, next.Version
+		joined = true
+		last = next.Version
 	}
 }
 
@@ -161,7 +163,8 @@ func (c *Client) send(ctx context.Context, stream *clientStream, hello office.He
 		report := known.encode(r)
 		report.Sizes = sizes.encode(r.Sizes)
 		if r.Load != nil && r.Load != sentLoad {
-			report.Load, sentLoad = encodeLoad(r.Load), r.Load
+			report.Load = encodeLoad(r.Load)
+			sentLoad = r.Load
 		}
 		return stream.Send(&controllerv1.SessionRequest{
 			Content: &controllerv1.SessionRequest_Report{Report: report},
@@ -218,7 +221,9 @@ func (c *Client) accept(controller calls, next *assignment.Assignment) error {
 	if c.calls == nil {
 		c.options.Logger.Info().Int32("controller", c.joining.Node).Str("address", c.joining.Address).Msg("this broker has joined the controller")
 	}
-	c.calls, c.newest, c.renewed = controller, next, time.Now()
+	c.calls = controller
+	c.newest = next
+	c.renewed = time.Now()
 	select {
 	case c.notify <- struct{}{}:
 	default: // apply has not yet seen the last one, and will see this one
@@ -242,5 +247,6 @@ func (c *Client) leave() {
 	if _, inside := c.calls.(here); inside {
 		c.heard = time.Now()
 	}
-	c.calls, c.roundTrip = nil, nil
+	c.calls = nil
+	c.roundTrip = nil
 }

@@ -32,7 +32,8 @@ func encodeEvidence(e *office.Evidence) *controllerv1.Evidence {
 	for node, lost := range e.Links {
 		m.LinksMs[node] = lost.Milliseconds()
 	}
-	m.ObservedMs, m.Recent = e.Observed.Milliseconds(), map[string]*controllerv1.RecentLosses{}
+	m.ObservedMs = e.Observed.Milliseconds()
+	m.Recent = map[string]*controllerv1.RecentLosses{}
 	for volume, lost := range e.Recent {
 		m.Recent[volume] = &controllerv1.RecentLosses{LostMs: mapAll(lost, time.Duration.Milliseconds)}
 	}
@@ -48,7 +49,8 @@ func decodeEvidence(m *controllerv1.Evidence) *office.Evidence {
 	for node, lost := range m.GetLinksMs() {
 		e.Links[node] = time.Duration(lost) * time.Millisecond
 	}
-	e.Observed, e.Recent = fromMillis(m.GetObservedMs()), map[string][]time.Duration{}
+	e.Observed = fromMillis(m.GetObservedMs())
+	e.Recent = map[string][]time.Duration{}
 	for volume, lost := range m.GetRecent() {
 		e.Recent[volume] = mapAll(lost.GetLostMs(), fromMillis)
 	}

@@ -58,5 +58,5 @@ func (o *outage) lasts(controller Controller, err error) {
 func onlyItsMachine(address string) bool {
 	host, _, err := net.SplitHostPort(address)
 	ip := net.ParseIP(host)
-	return err == nil && (host == "localhost" || ip != nil && ip.IsLoopback())
+	return err == nil && (host == "localhost" || (ip != nil && ip.IsLoopback()))
 }

@@ -128,7 +128,8 @@ func (r *reports) decode(m *controllerv1.Report) (office.Report, error) {
 	if err != nil {
 		return office.Report{}, err
 	}
-	if r.load, err = decodeLoad(m.GetLoad(), r.load); err != nil {
+	r.load, err = decodeLoad(m.GetLoad(), r.load)
+	if err != nil {
 		return office.Report{}, err
 	}
 	return office.Report{

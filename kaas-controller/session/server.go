@@ -124,7 +124,7 @@ func callerOf(ctx context.Context) caller {
 // mustBe returns an error unless the caller is the broker with that node id.
 func (c caller) mustBe(node int32) error {
 	switch {
-	case c.believed || c.proved && c.node == node:
+	case c.believed || (c.proved && c.node == node):
 		return nil
 	case c.proved:
 		return connect.NewError(connect.CodePermissionDenied, fmt.Errorf("the certificate is of node %d, not %d", c.node, node))
@@ -153,7 +153,8 @@ func (s *Server) present() (*activeState, error) {
 // at most. Brokers see its heartbeat before that, and their backoff would prolong the failover.
 func (s *Server) awaitOpen(ctx context.Context) {
 	s.mu.Lock()
-	active, opened := s.active, s.opened
+	active := s.active
+	opened := s.opened
 	s.mu.Unlock()
 	if active != nil || !s.options.InOffice() {
 		return

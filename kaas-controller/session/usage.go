@@ -20,7 +20,8 @@ type sentSizes struct {
 // which the controller tells an idle partition from one whose leader reports no sizes.
 func (s *sentSizes) encode(all []office.PartitionSize) (changed []*controllerv1.PartitionSize) {
 	if time.Since(s.since) >= office.SizeInterval {
-		s.sizes, s.since = make(map[office.Key]office.PartitionSize, len(all)), time.Now()
+		s.sizes = make(map[office.Key]office.PartitionSize, len(all))
+		s.since = time.Now()
 	}
 	for _, size := range all {
 		if s.sizes[size.Key] != size {
@@ -55,7 +56,7 @@ func (s *sentUsage) encode(heartbeat bool) *controllerv1.Usage {
 		return nil
 	}
 	usage := s.newest()
-	if usage == nil || usage == s.last && !heartbeat {
+	if usage == nil || (usage == s.last && !heartbeat) {
 		return nil
 	}
 	s.last = usage

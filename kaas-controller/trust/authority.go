@@ -74,7 +74,8 @@ func (a authority) issue(node int32, now time.Time) (*tls.Certificate, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make a key: %w", err)
 	}
-	serial := make([]byte, 16)
+	const serialBytes = 16
+	serial := make([]byte, serialBytes)
 	_, _ = rand.Read(serial) // never fails
 	template := &x509.Certificate{
 		SerialNumber: new(big.Int).SetBytes(serial),

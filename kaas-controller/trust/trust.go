@@ -99,16 +99,18 @@ func (t *Trust) Run(ctx context.Context) {
 		}
 		// After an error, the last keys stay in use.
 		err := t.refresh()
-		if err == nil || err.Error() == logged && time.Since(loggedAt) < tellAgain {
+		if err == nil || (err.Error() == logged && time.Since(loggedAt) < tellAgain) {
 			continue
 		}
-		logged, loggedAt = err.Error(), time.Now()
+		logged = err.Error()
+		loggedAt = time.Now()
 		t.options.Logger.Warn().Err(err).Msg("peer keys could not be read again")
 	}
 }
 
 func (t *Trust) refresh() error {
-	now, present := t.options.Now(), t.present.Load()
+	now := t.options.Now()
+	present := t.present.Load()
 	var known []key
 	if present != nil {
 		known = present.keys
@@ -133,7 +135,8 @@ func (t *Trust) refresh() error {
 		if i > 0 {
 			continue
 		}
-		if next.own, err = a.issue(t.options.Node, now); err != nil {
+		next.own, err = a.issue(t.options.Node, now)
+		if err != nil {
 			return err
 		}
 	}
@@ -151,7 +154,8 @@ func (t *Trust) ServerTLS() *tls.Config {
 		present := t.present.Load()
 		c := outer.Clone()
 		c.GetConfigForClient = nil
-		c.Certificates, c.ClientCAs = []tls.Certificate{*present.own}, present.authorities
+		c.Certificates = []tls.Certificate{*present.own}
+		c.ClientCAs = present.authorities
 		c.ClientAuth = tls.RequireAndVerifyClientCert
 		if isLoopback(hello.Conn.RemoteAddr()) {
 			c.ClientAuth = tls.VerifyClientCertIfGiven
@@ -169,7 +173,9 @@ const Anyone int32 = -1
 func (t *Trust) ClientTLS(node int32) *tls.Config {
 	present := t.present.Load()
 	c := t.config()
-	c.ServerName, c.RootCAs, c.Certificates = nodeName(node), present.authorities, []tls.Certificate{*present.own}
+	c.ServerName = nodeName(node)
+	c.RootCAs = present.authorities
+	c.Certificates = []tls.Certificate{*present.own}
 	return c
 }
 
