@@ -39,7 +39,7 @@ func (l *Ledger) commit() {
 
 		next := edited(base, batch)
 		needsWrite := unsaved || next != base
-		err := l.settle(next, needsWrite)
+		err := l.writeAndCheck(next, needsWrite)
 		if errors.Is(err, vfs.ErrNotReplaced) {
 			l.postpone(unsaved)
 			refuse(batch, fmt.Errorf("%w: %w", ErrNotWritten, err))
@@ -74,9 +74,9 @@ func edited(base *Assignment, batch []*change) *Assignment {
 	return draft.finish()
 }
 
-// settle makes an assignment durable, and then checks the claim. It checks even if nothing has
-// changed, because the refusal of a change also tells a client which topics exist.
-func (l *Ledger) settle(next *Assignment, needsWrite bool) error {
+// writeAndCheck makes an assignment durable, and then checks the claim. It checks even if nothing
+// has changed, because the refusal of a change also tells a client which topics exist.
+func (l *Ledger) writeAndCheck(next *Assignment, needsWrite bool) error {
 	if needsWrite {
 		return l.write(next)
 	}
@@ -84,7 +84,7 @@ func (l *Ledger) settle(next *Assignment, needsWrite bool) error {
 }
 
 func (l *Ledger) save(a *Assignment) error {
-	if err := l.settle(a, true); err != nil {
+	if err := l.writeAndCheck(a, true); err != nil {
 		return fmt.Errorf("write assignment: %w", err)
 	}
 	return nil

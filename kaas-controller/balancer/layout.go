@@ -8,8 +8,8 @@ import (
 // Values of layout.owners that are not brokers.
 const (
 	unassigned = -1 // to be placed
-	held       = -2 // stays with its broker, which is not in layout.brokers
-	leaving    = -3 // becomes unassigned or held, as Cluster.Drain allows
+	staying    = -2 // stays with its broker, which is not in layout.brokers
+	leaving    = -3 // becomes unassigned or staying, as Cluster.Drain allows
 )
 
 // layout maps partitions to brokers while a plan is made. Brokers are numbered from 0 in order of
@@ -63,7 +63,7 @@ func newLayout(brokers []int32, c Cluster) *layout {
 				owner = unassigned
 				drain--
 			case owner == leaving:
-				owner = held
+				owner = staying
 			}
 			l.owners[t][p] = owner
 			if owner >= 0 {
@@ -79,7 +79,7 @@ func newLayout(brokers []int32, c Cluster) *layout {
 func numbers(brokers []int32, c Cluster) map[int32]int {
 	number := make(map[int32]int, len(brokers)+len(c.Leaving)+len(c.Away))
 	for _, id := range c.Away {
-		number[id] = held
+		number[id] = staying
 	}
 	for _, id := range c.Leaving {
 		number[id] = leaving

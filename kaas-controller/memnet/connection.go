@@ -45,7 +45,7 @@ type wire struct {
 	buffer   []byte
 	ended    bool // closed by the writer: the reader gets EOF after the last byte
 	left     bool // closed by the reader
-	held     bool // the link is cut, so nothing arrives
+	cut      bool // nothing arrives while the link is cut
 	deadline time.Time
 	alarm    *time.Timer
 }
@@ -65,11 +65,11 @@ func (w *wire) read(p []byte) (int, error) {
 			return 0, net.ErrClosed
 		case !w.deadline.IsZero() && !time.Now().Before(w.deadline):
 			return 0, os.ErrDeadlineExceeded
-		case !w.held && len(w.buffer) > 0:
+		case !w.cut && len(w.buffer) > 0:
 			n := copy(p, w.buffer)
 			w.buffer = w.buffer[n:]
 			return n, nil
-		case !w.held && w.ended:
+		case !w.cut && w.ended:
 			return 0, io.EOF
 		}
 		w.changed.Wait()
@@ -79,7 +79,7 @@ func (w *wire) read(p []byte) (int, error) {
 func (w *wire) write(p []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.ended || (w.left && !w.held) {
+	if w.ended || (w.left && !w.cut) {
 		return 0, net.ErrClosed
 	}
 	w.buffer = append(w.buffer, p...)
@@ -105,7 +105,7 @@ func (w *wire) abandon() {
 	})
 }
 
-func (w *wire) hold(held bool) { w.change(func() { w.held = held }) }
+func (w *wire) setCut(cut bool) { w.change(func() { w.cut = cut }) }
 
 func (w *wire) readUntil(deadline time.Time) {
 	w.change(func() {

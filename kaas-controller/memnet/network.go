@@ -63,14 +63,14 @@ func (n *Network) set(cut bool, links ...link) {
 			close(n.cuts[l])
 			delete(n.cuts, l)
 		}
-		n.hold(l, cut)
+		n.setWiresCut(l, cut)
 	}
 }
 
-func (n *Network) hold(pair link, held bool) {
+func (n *Network) setWiresCut(pair link, cut bool) {
 	for c := range n.open {
 		if c.link == pair {
-			c.in.hold(held)
+			c.in.setCut(cut)
 		}
 	}
 }

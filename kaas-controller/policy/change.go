@@ -128,7 +128,7 @@ func (l *Ledger) attempt(batch []*request) (*Policy, error) {
 	if refusal != nil && !alone {
 		return nil, refusal
 	}
-	if err := l.settle(next, data, alone); err != nil {
+	if err := l.writeAndCheck(next, data, alone); err != nil {
 		return nil, err
 	}
 	if refusal != nil {

@@ -120,14 +120,14 @@ func (l *Ledger) Rewrite(ctx context.Context) error {
 
 func (l *Ledger) end() { <-l.turn }
 
-// settle writes a policy if there is data. Otherwise it only checks the claim, because the refusal
-// of a change also tells a client what the policy contains.
+// writeAndCheck writes a policy if there is data. Otherwise it only checks the claim, because the
+// refusal of a change also tells a client what the policy contains.
 //
 // A failure before the file was touched does not end the epoch: a full volume must not cost the
 // cluster its controller. Any other failure does, since the file's content is unknown. A full
 // volume must not block a revocation either, so a change that revokes access is published without
 // the write, if it is alone: a batch may also grant access.
-func (l *Ledger) settle(next *Policy, data []byte, alone bool) error {
+func (l *Ledger) writeAndCheck(next *Policy, data []byte, alone bool) error {
 	var err error
 	if data == nil {
 		err = l.check()

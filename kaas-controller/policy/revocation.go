@@ -37,7 +37,8 @@ func lacksAny(rules, others []auth.Rule, permission auth.Permission) bool {
 // newest file: the previous controller has published it with ErrNotStored. A new controller calls
 // it before Open, which would undo the revocation. epoch is that of its claim.
 //
-// The four questions have the answers of Open, which writes the same file next.
+// The file appears by a rename, under the name that Open writes next. That name has the epoch, so a
+// later controller's file outranks what a replaced controller writes here.
 func StoreUnsaved(dir vfs.Dir, epoch int32, known *Policy) error {
 	stored, err := Read(dir)
 	if err != nil || stored.Epoch != known.Epoch || stored.Generation >= known.Generation {
