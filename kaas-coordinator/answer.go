@@ -78,25 +78,26 @@ func (c *Coordinator) all() []*leadership {
 	return served
 }
 
-// settled does work in the slot of a group, and returns when what it saw and appended there is
-// certain.
-func (c *Coordinator) settled(ctx context.Context, id string, notBefore time.Time, work func(*leadership)) error {
+// runAndAwaitCertain does work in the slot of a group, and returns when what it saw and appended
+// there is certain.
+func (c *Coordinator) runAndAwaitCertain(ctx context.Context, id string, notBefore time.Time, work func(*leadership)) error {
 	led, err := c.find(id)
 	if err != nil {
 		return err
 	}
-	return led.settled(ctx, notBefore, func() { work(led) })
+	return led.runAndAwaitCertain(ctx, notBefore, func() { work(led) })
 }
 
-// settled does work under the slot's lock, and returns when what it saw and appended is certain.
-func (l *leadership) settled(ctx context.Context, notBefore time.Time, work func()) error {
+// runAndAwaitCertain does work under the slot's lock, and returns when what it saw and appended is
+// certain.
+func (l *leadership) runAndAwaitCertain(ctx context.Context, notBefore time.Time, work func()) error {
 	if err := l.enter(); err != nil {
 		return err
 	}
 	work()
 	rests := l.Barrier()
 	l.Unlock()
-	return settle(ctx, l, rests, notBefore)
+	return awaitCertain(ctx, l, rests, notBefore)
 }
 
 // inGroupSlot does work under the lock of a group's slot, with the id as it is stored. It returns
@@ -111,7 +112,7 @@ func inGroupSlot[T any](ctx context.Context, c *Coordinator, id string, work fun
 	result, refusal := work(led, id)
 	answer := committed{refusal: refusal, rests: led.Barrier(), appended: led.slot.Next() > next}
 	led.Unlock()
-	if _, err := answer.settle(ctx, led, arrived); err != nil {
+	if _, err := answer.awaitCertain(ctx, led, arrived); err != nil {
 		return none, err
 	}
 	return result, nil
@@ -138,7 +139,7 @@ func (c *Coordinator) inGroupSlots(ctx context.Context, ids []string, work func(
 						led.Unlock()
 					}
 				}
-				err = led.settled(ctx, arrived, func() {}) // also fails if a group was skipped
+				err = led.runAndAwaitCertain(ctx, arrived, func() {}) // also fails if a group was skipped
 			}
 			if err != nil {
 				for _, i := range indexes {
@@ -151,9 +152,9 @@ func (c *Coordinator) inGroupSlots(ctx context.Context, ids []string, work func(
 	return results
 }
 
-// settle waits until an answer is certain: what it rests on is durable, and the claim was checked
-// at or after notBefore.
-func settle(ctx context.Context, led *leadership, rests slot.Pending, notBefore time.Time) error {
+// awaitCertain waits until an answer is certain: what it rests on is durable, and the claim was
+// checked at or after notBefore.
+func awaitCertain(ctx context.Context, led *leadership, rests slot.Pending, notBefore time.Time) error {
 	if err := rests.Wait(ctx); err != nil {
 		return waitError(ctx, err)
 	}

@@ -16,24 +16,25 @@ import (
 )
 
 const (
-	// holdLease ends the hold of a caller that has failed.
-	holdLease = 10 * time.Second
+	// blockLease ends the block of a caller that has failed.
+	blockLease = 10 * time.Second
 	// rejoinTimeout exceeds the longest heartbeat interval that Kafka's defaults allow, 15 s.
 	rejoinTimeout = 17 * time.Second
 	// A held OffsetFetch waits, because some clients have only a few retries.
 	heldFetchTimeout = 3 * time.Second
 )
 
-var errHeld = fmt.Errorf("%w: the topic is being restored", ErrLoading)
+var errBlocked = fmt.Errorf("%w: the topic is being restored", ErrLoading)
 
-// holds are a group's topics that are about to return. They are not stored.
-type holds struct {
+// topicBlocks are a group's topics that are about to return. While a topic is blocked, the group
+// refuses joins, and a Fetch of the topic's offsets is held. Blocks are not stored.
+type topicBlocks struct {
 	until map[string]time.Time // by the topic's name
 	// Evicted members return with new ids, so the group's former size shows that they are back.
 	size     int
 	rejoinBy time.Time
-	// joining are the members whose joins are held. former are the ids of the classic members from
-	// before the eviction, whose joins do not show that they have given up a position.
+	// joining are the members whose joins are blocked. former are the ids of the classic members
+	// from before the eviction, whose joins do not show that they have given up a position.
 	joining, former map[string]bool
 	// released is closed to wake the Fetch calls that wait. It is nil until one does.
 	released chan struct{}
@@ -49,100 +50,102 @@ type holds struct {
 func (c *Coordinator) HoldMembers(ctx context.Context, number int, topic string, topicID uuid.UUID) (ready bool, err error) {
 	ready = true
 	err = c.eachGroupOf(ctx, number, topic, topicID, func(led *leadership, e *entry) {
-		ready = led.hold(e, topic) && ready
+		ready = led.block(e, topic) && ready
 	})
 	return ready && err == nil, err
 }
 
-// hold needs the lock.
-func (l *leadership) hold(e *entry, topic string) (ready bool) {
+// block begins or renews the block of a topic in one group. The caller holds the lock.
+func (l *leadership) block(e *entry, topic string) (ready bool) {
 	now, size := time.Now(), e.size()
-	if e.holds == nil {
-		e.holds = &holds{until: map[string]time.Time{}}
+	if e.blocks == nil {
+		e.blocks = &topicBlocks{until: map[string]time.Time{}}
 		if empty := l.wall().Sub(e.use().EmptySince); empty < rejoinTimeout && empty > now.Sub(l.began) {
-			e.holds.size, e.holds.rejoinBy = 1, now.Add(rejoinTimeout-empty) // the last leader may have evicted them
+			e.blocks.size, e.blocks.rejoinBy = 1, now.Add(rejoinTimeout-empty) // the last leader may have evicted them
 		}
 	}
-	h := e.holds
-	if !h.isActive() {
-		h.joining, h.former = map[string]bool{}, map[string]bool{}
+	b := e.blocks
+	if !b.isActive() {
+		b.joining, b.former = map[string]bool{}, map[string]bool{}
 		for _, m := range e.describe().Members {
-			h.former[m.MemberID] = true
+			b.former[m.MemberID] = true
 		}
 	}
-	if size+len(h.joining) >= h.size || !now.Before(h.rejoinBy) {
-		h.size = 0
+	if size+len(b.joining) >= b.size || !now.Before(b.rejoinBy) {
+		b.size = 0
 	}
-	if !h.has(topic) && size > 0 {
-		if e.evict(topic); e.size() < size {
-			h.size, h.rejoinBy = max(h.size, size+len(h.joining)), now.Add(rejoinTimeout)
+	if !b.has(topic) && size > 0 {
+		e.evict(topic)
+		if e.size() < size {
+			b.size, b.rejoinBy = max(b.size, size+len(b.joining)), now.Add(rejoinTimeout)
 		}
 	}
-	h.until[topic] = now.Add(holdLease)
-	return h.size == 0
+	b.until[topic] = now.Add(blockLease)
+	return b.size == 0
 }
 
-// holdsJoin reports whether a classic join must wait. The group would assign the partitions of the
+// blocksJoin reports whether a classic join must wait. The group would assign the partitions of the
 // topic that is replaced, and librdkafka does not join again when their number changes. The first
 // join of a dynamic member passes, to get the id by which its retries are counted once.
-func (l *leadership) holdsJoin(id string, r group.JoinRequest) bool {
+func (l *leadership) blocksJoin(id string, r group.JoinRequest) bool {
 	e, member := l.groups[id], r.MemberID
-	if e == nil || !e.holds.isActive() || e.holds.former[member] {
+	if e == nil || !e.blocks.isActive() || e.blocks.former[member] {
 		return false
 	}
 	if r.InstanceID != nil {
 		member = *r.InstanceID
 	}
 	if member != "" {
-		e.holds.noteJoin(member)
+		e.blocks.noteJoin(member)
 	}
 	return member != ""
 }
 
-// holdsHeartbeat reports whether a heartbeat could assign the topic that is replaced. Java would
+// blocksHeartbeat reports whether a heartbeat could assign the topic that is replaced. Java would
 // keep asking for the offsets of that topic id. An evicted member must get its usual error.
-func (l *leadership) holdsHeartbeat(id, member string, epoch int32) bool {
+func (l *leadership) blocksHeartbeat(id, member string, epoch int32) bool {
 	switch e := l.groups[id]; {
-	case e == nil || !e.holds.isActive() || epoch < consumer.JoinEpoch:
+	case e == nil || !e.blocks.isActive() || epoch < consumer.JoinEpoch:
 		return false
 	case e.usesEpochs(member):
 		return true
 	case epoch == consumer.JoinEpoch:
-		e.holds.noteJoin(member)
+		e.blocks.noteJoin(member)
 		return true
 	default:
 		return false
 	}
 }
 
-func (h *holds) noteJoin(member string) {
-	if len(h.joining) < h.size {
-		h.joining[strings.Clone(member)] = true
+func (b *topicBlocks) noteJoin(member string) {
+	if len(b.joining) < b.size {
+		b.joining[strings.Clone(member)] = true
 	}
 }
 
 // isActive accepts a nil receiver.
-func (h *holds) isActive() bool {
-	return h != nil && slices.ContainsFunc(slices.Collect(maps.Keys(h.until)), h.has)
+func (b *topicBlocks) isActive() bool {
+	return b != nil && slices.ContainsFunc(slices.Collect(maps.Keys(b.until)), b.has)
 }
 
 // has accepts a nil receiver.
-func (h *holds) has(topic string) bool { return h != nil && time.Now().Before(h.until[topic]) }
+func (b *topicBlocks) has(topic string) bool { return b != nil && time.Now().Before(b.until[topic]) }
 
-// release reports whether the topic was held. The wait for evicted members stays, for a retry.
-func (h *holds) release(topic string) (held bool) {
-	if held = h.has(topic); h != nil {
-		delete(h.until, topic)
+// release reports whether the topic was blocked. The wait for evicted members stays, for a retry.
+func (b *topicBlocks) release(topic string) (blocked bool) {
+	blocked = b.has(topic)
+	if b != nil {
+		delete(b.until, topic)
 	}
-	h.wakeFetches()
-	return held
+	b.wakeFetches()
+	return blocked
 }
 
 // wakeFetches accepts a nil receiver.
-func (h *holds) wakeFetches() {
-	if h != nil && h.released != nil {
-		close(h.released)
-		h.released = nil
+func (b *topicBlocks) wakeFetches() {
+	if b != nil && b.released != nil {
+		close(b.released)
+		b.released = nil
 	}
 }
 
@@ -152,24 +155,24 @@ type fetchHold struct {
 	expires         time.Time
 }
 
-// holdOfFetch returns nil unless a topic of the partitions is held. It needs the lock.
+// holdOfFetch returns nil unless a topic of the partitions is blocked. It needs the lock.
 func (l *leadership) holdOfFetch(id string, partitions []offset.Partition) *fetchHold {
 	e := l.groups[id]
-	if e == nil || e.holds == nil {
+	if e == nil || e.blocks == nil {
 		return nil
 	}
-	h := e.holds
-	i := slices.IndexFunc(partitions, func(at offset.Partition) bool { return h.has(at.Topic) })
+	b := e.blocks
+	i := slices.IndexFunc(partitions, func(at offset.Partition) bool { return b.has(at.Topic) })
 	if i < 0 {
 		return nil
 	}
-	if h.released == nil {
-		h.released = make(chan struct{})
+	if b.released == nil {
+		b.released = make(chan struct{})
 	}
-	return &fetchHold{released: h.released, ended: l.ctx.Done(), expires: h.until[partitions[i].Topic]}
+	return &fetchHold{released: b.released, ended: l.ctx.Done(), expires: b.until[partitions[i].Topic]}
 }
 
-// await sleeps until the hold may have ended, and reports whether the Fetch should try again.
+// await sleeps until the block may have ended, and reports whether the Fetch should try again.
 func (h *fetchHold) await(ctx context.Context, arrived time.Time) bool {
 	left := heldFetchTimeout - time.Since(arrived)
 	if left <= 0 {

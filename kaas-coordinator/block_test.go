@@ -14,7 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
 
-func TestHeldFetchWakesWhenItsHoldEnds(t *testing.T) {
+func TestHeldFetchWakesWhenTheBlockEnds(t *testing.T) {
 	const (
 		id    = "readers"
 		event = 1234 * time.Millisecond
@@ -22,7 +22,7 @@ func TestHeldFetchWakesWhenItsHoldEnds(t *testing.T) {
 	)
 	topicID, number := uuid.UUID{1}, slot.Of(id, slot.DefaultCount)
 	for name, c := range map[string]struct {
-		age  time.Duration // of the hold when the Fetch arrives
+		age  time.Duration // of the block when the Fetch arrives
 		end  func(*testing.T, *process)
 		took time.Duration
 		err  error
@@ -31,7 +31,7 @@ func TestHeldFetchWakesWhenItsHoldEnds(t *testing.T) {
 		"group deleted": {0, func(t *testing.T, p *process) { must.Succeed(t, p.Delete(t.Context(), id)) }, event, nil},
 		"slot closed":   {0, func(_ *testing.T, p *process) { p.stop() }, event, coordinator.ErrNotCoordinator},
 		"expired":       {lease - event, func(*testing.T, *process) {}, event, nil},
-		"still held":    {0, func(*testing.T, *process) {}, 3 * time.Second, coordinator.ErrLoading},
+		"still blocked": {0, func(*testing.T, *process) {}, 3 * time.Second, coordinator.ErrLoading},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -75,7 +75,7 @@ func (c *Coordinator) Commit(ctx context.Context, id string, r CommitRequest) ([
 	if err != nil {
 		return nil, err
 	}
-	return c.settleInTime(ctx, led, answer, arrived)
+	return c.awaitCertainInTime(ctx, led, answer, arrived)
 }
 
 // committed is the answer to a commit.
@@ -86,14 +86,14 @@ type committed struct {
 	appended bool
 }
 
-// settle waits until the answer is certain. The sync and check of the commit's own append are all
-// that it needs.
-func (a committed) settle(ctx context.Context, led *leadership, arrived time.Time) ([]error, error) {
+// awaitCertain waits until the answer is certain. The sync and check of the commit's own append are
+// all that it needs.
+func (a committed) awaitCertain(ctx context.Context, led *leadership, arrived time.Time) ([]error, error) {
 	var err error
 	if a.appended {
 		err = waitError(ctx, a.rests.Wait(ctx))
 	} else {
-		err = settle(ctx, led, a.rests, arrived)
+		err = awaitCertain(ctx, led, a.rests, arrived)
 	}
 	if err != nil {
 		return nil, err
@@ -105,7 +105,7 @@ func (a committed) settle(ctx context.Context, led *leadership, arrived time.Tim
 // commit appends the valid offsets. The caller holds the lock.
 func (c *Coordinator) commit(led *leadership, id string, r CommitRequest, now time.Time) (committed, error) {
 	if refusal := led.checkCommitter(id, r); refusal != nil {
-		return committed{refusal: refusal, rests: led.Barrier()}, nil //nolint:nilerr // a refusal is settled first
+		return committed{refusal: refusal, rests: led.Barrier()}, nil //nolint:nilerr // a refusal must be certain too
 	}
 	answer, accepted := c.judge(led, id, r, false)
 	if len(accepted) == 0 {

@@ -38,8 +38,8 @@ func (l *leadership) consumerHeartbeat(id string, r *consumergroup.Request) (res
 	if !l.consumers.enabled() {
 		return result, ErrFeatureDisabled
 	}
-	if l.holdsHeartbeat(id, r.MemberID, r.Epoch) {
-		return result, errHeld
+	if l.blocksHeartbeat(id, r.MemberID, r.Epoch) {
+		return result, errBlocked
 	}
 	env := l.env(id)
 	g := l.consumerGroup(id)

@@ -21,7 +21,7 @@ import (
 func (c *Coordinator) Delete(ctx context.Context, id string) error {
 	id = normal(id)
 	var refusal error
-	if err := c.settled(ctx, id, time.Now(), func(led *leadership) { refusal = led.delete(id) }); err != nil {
+	if err := c.runAndAwaitCertain(ctx, id, time.Now(), func(led *leadership) { refusal = led.delete(id) }); err != nil {
 		return err
 	}
 	return refusal
@@ -53,7 +53,7 @@ func (l *leadership) removeAll(id string, e *entry) error {
 		l.noteChange(slot.Key{Kind: slot.KindGroup, ID: id})
 	}
 	e.close(group.ErrNotAvailable)
-	e.holds.wakeFetches()
+	e.blocks.wakeFetches()
 	delete(l.groups, id)
 	return nil
 }
@@ -93,7 +93,7 @@ func (c *Coordinator) DeleteOffsets(ctx context.Context, id string, partitions [
 	}
 	var results []error
 	var refusal error
-	err = c.settled(ctx, id, time.Now(), func(led *leadership) { results, refusal = c.deleteOffsets(led, id, partitions) })
+	err = c.runAndAwaitCertain(ctx, id, time.Now(), func(led *leadership) { results, refusal = c.deleteOffsets(led, id, partitions) })
 	if err != nil {
 		return nil, err
 	}
@@ -161,7 +161,7 @@ func (c *Coordinator) forgetTopic(ctx context.Context, number int, topic string,
 		return fmt.Errorf("coordinator partition %d: %w", number, err)
 	}
 	var failure error
-	if err := led.settled(ctx, arrived, func() { failure = led.deleteTopic(topic, id) }); err != nil {
+	if err := led.runAndAwaitCertain(ctx, arrived, func() { failure = led.deleteTopic(topic, id) }); err != nil {
 		return fmt.Errorf("coordinator partition %d: %w", number, err)
 	}
 	return failure

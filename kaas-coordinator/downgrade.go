@@ -51,7 +51,7 @@ func (c *Coordinator) listInSlot(ctx context.Context, number int, list func(*lea
 		return nil, err
 	}
 	var ids []string
-	if err := led.settled(ctx, time.Now(), func() { ids = list(led) }); err != nil {
+	if err := led.runAndAwaitCertain(ctx, time.Now(), func() { ids = list(led) }); err != nil {
 		return nil, err
 	}
 	return ids, nil
@@ -67,7 +67,7 @@ func (c *Coordinator) DeleteDisabledShareGroups(ctx context.Context, number int)
 		return err
 	}
 	var failure error
-	err = led.settled(ctx, time.Now(), func() {
+	err = led.runAndAwaitCertain(ctx, time.Now(), func() {
 		for _, id := range led.shareGroups() {
 			if failure == nil && !c.options.Features().ShareGroups {
 				c.log.Warn().Str("group", id).Msg("deleting a share group, because share groups are disabled")

@@ -19,7 +19,7 @@ const (
 	// fullEchoInterval is how often unchanged offsets are sent again. With a receiver that forgets
 	// older ones, that repairs lost removals and the late writes of a replaced coordinator.
 	fullEchoInterval = time.Hour
-	// echoPiece is how many offsets are read under one hold of the slot's lock.
+	// echoPiece is how many offsets are read each time that the slot's lock is taken.
 	echoPiece = 512
 	// fullEchoPiece is about how many unchanged offsets are sent at once, which bounds their
 	// memory.
@@ -131,7 +131,8 @@ func (e *echo) send() {
 		rests = e.led.Barrier()
 		e.led.Unlock()
 	}
-	if e.failed = changes; settle(e.led.ctx, e.led, rests, began) == nil {
+	e.failed = changes
+	if awaitCertain(e.led.ctx, e.led, rests, began) == nil {
 		slices.SortFunc(changes, func(a, b OffsetChange) int { return cmp.Compare(a.Kind, b.Kind) })
 		e.failed = e.options.Echo.Send(e.led.ctx, changes)
 	}

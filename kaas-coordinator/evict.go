@@ -15,12 +15,12 @@ import (
 // EvictMembers removes the members that may be assigned a topic's name, from those groups of a slot
 // that have an offset for the topic's id. A consumer keeps its position when the name passes to
 // another topic, and would skip records or commit over that offset. An evicted one joins again, and
-// fetches the offset. For a group that HoldMembers still holds, it only ends that hold.
+// fetches the offset. For a group that HoldMembers still blocks, it only ends that block.
 //
 // Errors: ErrLoading, ErrNotCoordinator, and ctx's.
 func (c *Coordinator) EvictMembers(ctx context.Context, number int, topic string, topicID uuid.UUID) error {
 	return c.eachGroupOf(ctx, number, topic, topicID, func(_ *leadership, e *entry) {
-		if !e.holds.release(topic) && e.size() > 0 {
+		if !e.blocks.release(topic) && e.size() > 0 {
 			e.evict(topic)
 		}
 	})
@@ -33,7 +33,7 @@ func (c *Coordinator) eachGroupOf(ctx context.Context, number int, topic string,
 	if err != nil {
 		return err
 	}
-	return led.settled(ctx, arrived, func() {
+	return led.runAndAwaitCertain(ctx, arrived, func() {
 		for _, e := range led.groups {
 			if len(e.offsets.OfTopic(topic, topicID)) > 0 {
 				visit(led, e)

@@ -41,21 +41,21 @@ type FetchedOffset struct {
 func (c *Coordinator) Fetch(ctx context.Context, id string, r FetchRequest) ([]FetchedOffset, error) {
 	for arrived := time.Now(); ; {
 		fetched, hold, err := c.tryFetch(ctx, normal(id), r)
-		if !errors.Is(err, errHeld) || !hold.await(ctx, arrived) {
+		if !errors.Is(err, errBlocked) || !hold.await(ctx, arrived) {
 			return fetched, err
 		}
 	}
 }
 
-// tryFetch returns a hold with errHeld.
+// tryFetch returns a hold with errBlocked.
 func (c *Coordinator) tryFetch(ctx context.Context, id string, r FetchRequest) ([]FetchedOffset, *fetchHold, error) {
 	var stored []found
 	var hold *fetchHold
 	var refusal error
-	err := c.settled(ctx, id, time.Now(), func(led *leadership) {
+	err := c.runAndAwaitCertain(ctx, id, time.Now(), func(led *leadership) {
 		hold = led.holdOfFetch(id, r.Partitions)
 		if e := led.groups[id]; hold != nil {
-			refusal = errHeld
+			refusal = errBlocked
 		} else if e != nil && r.Member != nil {
 			refusal = e.checkFetch(*r.Member)
 		}
@@ -135,8 +135,8 @@ func (c *Coordinator) look(offsets *offset.Offsets, at offset.Partition, stable 
 }
 
 // resolve prefers a candidate whose topic is not gone. This process may not have heard of that
-// topic yet, and a consumer that gets no offset resets its position. The answers of TopicGone hold
-// only for one request, because a deleted topic can return.
+// topic yet, and a consumer that gets no offset resets its position. The answers of TopicGone are
+// valid only for one request, because a deleted topic can return.
 func (c *Coordinator) resolve(ctx context.Context, stored []found, all bool) ([]FetchedOffset, error) {
 	gone := map[uuid.UUID]bool{}
 	fetched := make([]FetchedOffset, 0, len(stored))

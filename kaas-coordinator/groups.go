@@ -17,7 +17,7 @@ import (
 func (c *Coordinator) Describe(ctx context.Context, id string) (group.Description, error) {
 	id = normal(id)
 	d := group.Description{State: group.Dead}
-	err := c.settled(ctx, id, time.Now(), func(led *leadership) {
+	err := c.runAndAwaitCertain(ctx, id, time.Now(), func(led *leadership) {
 		if e := led.groups[id]; e != nil {
 			d = e.describe()
 		}
@@ -59,7 +59,7 @@ func (c *Coordinator) List(ctx context.Context) ([]Listed, error) {
 // list is empty for a slot that is lost meanwhile.
 func (l *leadership) list(ctx context.Context, arrived time.Time) []Listed {
 	var list []Listed
-	err := l.settled(ctx, arrived, func() {
+	err := l.runAndAwaitCertain(ctx, arrived, func() {
 		for id, e := range l.groups {
 			list = append(list, Listed{ID: id, ProtocolType: e.protocolType(), State: e.state(), Type: e.groupType()})
 		}

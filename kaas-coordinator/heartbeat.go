@@ -23,7 +23,7 @@ func runHeartbeat[R any](
 	if refusal == nil && !exclusive {
 		arrived = arrived.Add(-heartbeatGrace)
 	}
-	if _, err := c.settleInTime(ctx, led, answer, arrived); err != nil {
+	if _, err := c.awaitCertainInTime(ctx, led, answer, arrived); err != nil {
 		return none, err
 	}
 	return result, nil

@@ -86,8 +86,8 @@ func (c *Coordinator) importGroup(led *leadership, from offset.Snapshot, g Group
 		}
 	}
 	for i, o := range g.Offsets {
-		held, local := led.held(id, o)
-		result.Offsets[i] = HeldOffset{Offset: held.Offset, Local: local}
+		stored, local := led.storedOffset(id, o)
+		result.Offsets[i] = HeldOffset{Offset: stored.Offset, Local: local}
 	}
 	return result
 }
@@ -99,13 +99,13 @@ func (c *Coordinator) appendImported(led *leadership, id string, from offset.Sna
 	values := make(map[offset.Partition]offset.Committed, len(offsets))
 	var records []slot.Record
 	for _, o := range offsets {
-		held, local := led.held(id, o)
-		if local || !from.After(held.Imported) || !c.isCurrentTopic(o) {
+		stored, local := led.storedOffset(id, o)
+		if local || !from.After(stored.Imported) || !c.isCurrentTopic(o) {
 			continue
 		}
-		if held.Offset == o.Offset && held.Metadata == o.Metadata && held.CommitTime > refreshBefore {
-			held.Imported = from // only in memory, so that an idle group costs no writes
-			led.group(id).offsets.Replace(o.Partition, held)
+		if stored.Offset == o.Offset && stored.Metadata == o.Metadata && stored.CommitTime > refreshBefore {
+			stored.Imported = from // only in memory, so that an idle group costs no writes
+			led.group(id).offsets.Replace(o.Partition, stored)
 			continue
 		}
 		// A Java consumer hangs on a leader epoch that is above that of the partition's leader.
@@ -130,17 +130,17 @@ func (c *Coordinator) isCurrentTopic(o CommitOffset) bool {
 	return known && (id == o.TopicID || id == uuid.Nil)
 }
 
-// held returns a group's offset for the partition of o, or -1. The caller holds the lock.
-func (l *leadership) held(id string, o CommitOffset) (held offset.Committed, local bool) {
+// storedOffset returns a group's offset for the partition of o, or -1. The caller holds the lock.
+func (l *leadership) storedOffset(id string, o CommitOffset) (stored offset.Committed, local bool) {
 	e := l.groups[id]
 	if e == nil {
 		return offset.Committed{Offset: -1}, false
 	}
 	// An import after a staged offset would win over it when the transaction commits.
 	_, staged := e.offsets.GetStaged(o.Partition, o.TopicID)
-	held, found := e.offsets.Get(o.Partition, o.TopicID)
+	stored, found := e.offsets.Get(o.Partition, o.TopicID)
 	if !found {
 		return offset.Committed{Offset: -1}, staged
 	}
-	return held, staged || held.Imported == offset.Snapshot{}
+	return stored, staged || stored.Imported == offset.Snapshot{}
 }

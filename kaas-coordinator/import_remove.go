@@ -23,7 +23,7 @@ func (c *Coordinator) ImportedOffsets(ctx context.Context, slots []int, topics [
 	for _, number := range slots {
 		led, err := c.findSlot(number)
 		if err == nil {
-			err = led.settled(ctx, arrived, func() {
+			err = led.runAndAwaitCertain(ctx, arrived, func() {
 				for id := range led.groups {
 					offsets := slices.DeleteFunc(led.removableImports(id), func(o CommitOffset) bool { return !wanted[o.TopicID] })
 					if len(offsets) > 0 {
@@ -55,12 +55,12 @@ func (l *leadership) removableImports(id string) (offsets []CommitOffset) {
 		}
 	}
 	for _, at := range e.offsets.Partitions() {
-		if _, local := l.held(id, CommitOffset{Partition: at}); local && e.protocolType() != "" { // it has had members
+		if _, local := l.storedOffset(id, CommitOffset{Partition: at}); local && e.protocolType() != "" { // it has had members
 			return nil
 		}
 		for _, version := range e.offsets.Versions(at) {
 			o := CommitOffset{Partition: at, TopicID: version.TopicID, Offset: version.Offset}
-			if _, local := l.held(id, o); !local {
+			if _, local := l.storedOffset(id, o); !local {
 				offsets = append(offsets, o)
 			}
 		}
@@ -80,8 +80,8 @@ func (l *leadership) removeImported(id string, from offset.Snapshot, g GroupImpo
 	}
 	var targets []offset.Target
 	for _, o := range g.Removed {
-		if held, local := l.held(id, o); !local && supersedes(from, held.Imported) {
-			targets = append(targets, offset.Target{Partition: o.Partition, TopicID: held.TopicID})
+		if stored, local := l.storedOffset(id, o); !local && supersedes(from, stored.Imported) {
+			targets = append(targets, offset.Target{Partition: o.Partition, TopicID: stored.TopicID})
 		}
 	}
 	return l.remove(id, l.groups[id], targets)
@@ -90,7 +90,7 @@ func (l *leadership) removeImported(id string, from offset.Snapshot, g GroupImpo
 func (g *shareGroup) removeImported(from offset.Snapshot, offsets []CommitOffset) error {
 	removed := shareStates{}
 	for _, o := range offsets {
-		if held := g.states[o.sharePartition()]; held != nil && supersedes(from, held.Imported) {
+		if stored := g.states[o.sharePartition()]; stored != nil && supersedes(from, stored.Imported) {
 			removed[o.sharePartition()] = nil
 		}
 	}

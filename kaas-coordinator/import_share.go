@@ -41,13 +41,13 @@ func (c *Coordinator) storeImportedStarts(g *shareGroup, from offset.Snapshot, o
 	changes, epoch := shareStates{}, g.led.slot.Next()
 	for _, o := range offsets {
 		p := o.sharePartition()
-		switch held := g.states[p]; {
-		case from == offset.Snapshot{}, held != nil && !supersedes(from, held.Imported), !c.isCurrentTopic(o):
-		case held != nil && held.Start() == o.Offset: // only in memory, so that an idle group costs no writes
-			g.states[p] = new(*held)
+		switch stored := g.states[p]; {
+		case from == offset.Snapshot{}, stored != nil && !supersedes(from, stored.Imported), !c.isCurrentTopic(o):
+		case stored != nil && stored.Start() == o.Offset: // only in memory, so that an idle group costs no writes
+			g.states[p] = new(*stored)
 			g.states[p].Imported = from
 		default:
-			changes[p] = new(share.Reset(held, o.Offset, epoch))
+			changes[p] = new(share.Reset(stored, o.Offset, epoch))
 			changes[p].Imported = from
 		}
 	}

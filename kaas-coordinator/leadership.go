@@ -65,7 +65,7 @@ type entry struct {
 	staging map[int64]int16
 	// recommitted is when a standalone consumer last replaced an offset.
 	recommitted time.Time
-	holds       *holds // nil for most groups
+	blocks      *topicBlocks // nil for most groups
 }
 
 // enter takes the lock while the slot is led here. The caller leaves it by Unlock.

@@ -41,7 +41,7 @@ func await[T any](ctx context.Context, led *leadership, parked pending[T], relea
 	}
 	answer, err := parked.Wait(ctx)
 	if err == nil {
-		_, err = committed{rests: answer.Rests}.settle(ctx, led, answer.At)
+		_, err = committed{rests: answer.Rests}.awaitCertain(ctx, led, answer.At)
 	}
 	return answer.Result, err
 }
@@ -67,8 +67,8 @@ func (l *leadership) checkJoin(id string, r group.JoinRequest) error {
 	if l.groups[id] == nil && r.MemberID != "" {
 		return group.ErrUnknownMember
 	}
-	if l.holdsJoin(id, r) {
-		return errHeld
+	if l.blocksJoin(id, r) {
+		return errBlocked
 	}
 	return nil
 }
@@ -143,7 +143,7 @@ func (c *Coordinator) Leave(ctx context.Context, id string, members []group.Leav
 		return nil, err
 	}
 	var results []error
-	if err := c.settled(ctx, id, time.Now(), func(led *leadership) { results = led.leave(id, members) }); err != nil {
+	if err := c.runAndAwaitCertain(ctx, id, time.Now(), func(led *leadership) { results = led.leave(id, members) }); err != nil {
 		return nil, err
 	}
 	return results, nil

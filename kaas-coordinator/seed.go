@@ -56,7 +56,7 @@ func (l *leadership) seed(id string, offsets []CommitOffset, now time.Time) erro
 	var values []offset.Committed
 	var records []slot.Record
 	for _, o := range offsets {
-		if held, found := stored.Get(o.Partition, o.TopicID); found && held.TopicID == o.TopicID {
+		if existing, found := stored.Get(o.Partition, o.TopicID); found && existing.TopicID == o.TopicID {
 			continue
 		}
 		o.CommitTime, o.Metadata = -1, normal(o.Metadata)

@@ -74,7 +74,7 @@ func (c *Coordinator) StageOffsets(ctx context.Context, id string, r StageReques
 	if err != nil {
 		return nil, err
 	}
-	return c.settleInTime(ctx, led, answer, arrived)
+	return c.awaitCertainInTime(ctx, led, answer, arrived)
 }
 
 // isStaging reports whether the producer is known to have an open transaction here. The caller
@@ -112,7 +112,7 @@ func (c *Coordinator) admitGroup(ctx context.Context, id string, r StageRequest)
 // stage appends what can be taken. The caller holds the lock.
 func (c *Coordinator) stage(ctx context.Context, led *leadership, id string, r StageRequest, now time.Time) (committed, error) {
 	if refusal := led.checkCommitter(id, CommitRequest{Identity: r.Identity, RequireGroup: r.ExactErrors}); refusal != nil {
-		return committed{refusal: refusal, rests: led.Barrier()}, nil //nolint:nilerr // a refusal is settled first
+		return committed{refusal: refusal, rests: led.Barrier()}, nil //nolint:nilerr // a refusal must be certain too
 	}
 	answer, accepted := c.judge(led, id, CommitRequest{Identity: r.Identity, Offsets: r.Offsets, Abandoned: r.Abandoned}, true)
 	if !r.ExactErrors && errors.Is(answer.refusal, consumer.ErrStaleEpoch) {

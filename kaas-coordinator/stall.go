@@ -32,22 +32,23 @@ func (c *Coordinator) enterUnlessStalled(id string) (*leadership, error) {
 	return led, err
 }
 
-// settleInTime is settle with OffsetConfig.CommitTimeout. An append stays queued after a timeout.
-func (c *Coordinator) settleInTime(ctx context.Context, led *leadership, a committed, arrived time.Time) ([]error, error) {
+// awaitCertainInTime is awaitCertain with OffsetConfig.CommitTimeout. An append stays queued after
+// a timeout.
+func (c *Coordinator) awaitCertainInTime(ctx context.Context, led *leadership, a committed, arrived time.Time) ([]error, error) {
 	timeout := c.options.Offsets.CommitTimeout
 	if timeout <= 0 {
-		return a.settle(ctx, led, arrived)
+		return a.awaitCertain(ctx, led, arrived)
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, errStalled)
 	defer cancel()
-	results, err := a.settle(ctx, led, arrived)
+	results, err := a.awaitCertain(ctx, led, arrived)
 	if errors.Is(err, errStalled) {
-		led.stallUntilSettled(a, arrived)
+		led.stallUntilCertain(a, arrived)
 	}
 	return results, err
 }
 
-func (l *leadership) stallUntilSettled(a committed, arrived time.Time) {
+func (l *leadership) stallUntilCertain(a committed, arrived time.Time) {
 	l.Lock()
 	defer l.Unlock()
 	if l.ended || l.stalled {
@@ -55,7 +56,7 @@ func (l *leadership) stallUntilSettled(a committed, arrived time.Time) {
 	}
 	l.stalled = true
 	l.timers.Go(func() {
-		_, _ = a.settle(l.ctx, l, arrived) // a failure ends the leadership
+		_, _ = a.awaitCertain(l.ctx, l, arrived) // a failure ends the leadership
 		l.Lock()
 		defer l.Unlock()
 		l.stalled = false

@@ -39,8 +39,8 @@ func (l *leadership) streamsHeartbeat(id string, r *streamsgroup.Request) (resul
 	switch e, g := l.groups[id], l.streams[id]; {
 	case !l.consumers.features().StreamsGroups:
 		err = ErrFeatureDisabled
-	case l.holdsHeartbeat(id, r.MemberID, r.Epoch):
-		err = errHeld
+	case l.blocksHeartbeat(id, r.MemberID, r.Epoch):
+		err = errBlocked
 	case g != nil:
 		env := l.streamsEnv(id)
 		result, err = g.machine.Heartbeat(env, r)

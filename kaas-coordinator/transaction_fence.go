@@ -34,7 +34,7 @@ func (c *Coordinator) FenceTransactions(ctx context.Context, number int, choose 
 		return err
 	}
 	var failure error
-	err = led.settled(ctx, time.Now(), func() {
+	err = led.runAndAwaitCertain(ctx, time.Now(), func() {
 		for id, known := range led.open {
 			t := known.Transaction
 			if !choose(id, t) || t.State != txn.Ongoing {

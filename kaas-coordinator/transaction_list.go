@@ -145,7 +145,7 @@ func (c *Coordinator) isLoading() bool {
 
 func (l *leadership) listTransactions(ctx context.Context, f TransactionFilter, now, arrived time.Time) ([]ListedTransaction, error) {
 	var list []ListedTransaction
-	err := l.settled(ctx, arrived, func() {
+	err := l.runAndAwaitCertain(ctx, arrived, func() {
 		for id, t := range l.transactions {
 			if f.wants(t.Transaction, now) {
 				list = append(list, ListedTransaction{ID: id, ProducerID: t.Producer.ID, State: t.State})

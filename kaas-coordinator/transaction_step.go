@@ -103,7 +103,7 @@ func (c *Coordinator) step(
 	case step.Changed:
 		err = waitError(ctx, rests.Wait(ctx))
 	default:
-		err = settle(ctx, led, rests, arrived)
+		err = awaitCertain(ctx, led, rests, arrived)
 	}
 	if err != nil {
 		return txn.Transaction{}, err

@@ -109,7 +109,7 @@ func (s *Slot) Unlock() {
 }
 
 // Append appends the records as one batch: after a crash either all of them are there or none. It
-// never waits. The caller holds the slot's lock and makes the change in memory under the same hold,
+// never waits. The caller holds the slot's lock and makes the change in memory before it unlocks,
 // after Append succeeded. The records' values are copied.
 //
 // Errors: ErrClosed, storage.ErrStorageFull (the slot goes on), or why the leadership ended;

@@ -84,7 +84,7 @@ func (s *Slot) Trim(ctx context.Context) error {
 	return nil
 }
 
-// carryBytes is about how much is appended again under one hold of the lock. The slot's
+// carryBytes is about how much is appended again each time that the lock is taken. The slot's
 // batch.Builder keeps a buffer of that size, and would grow a larger one anew for each batch.
 const carryBytes = 8 << 10
 
@@ -105,8 +105,8 @@ func (s *Slot) liveRecords(live []written) iter.Seq2[Record, error] {
 	}
 }
 
-// carry appends each record under the hold of the lock in which it was read, so that it replaces no
-// later one. It returns the bytes that it has written.
+// carry appends each record before it releases the lock under which it was read, so that it
+// replaces no later one. It returns the bytes that it has written.
 func (s *Slot) carry(ctx context.Context, live iter.Seq2[Record, error]) (carried int64, _ error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

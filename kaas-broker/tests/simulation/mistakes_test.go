@@ -92,7 +92,7 @@ func TestGroupMistakesAreFound(t *testing.T) {
 		},
 		"a heartbeat is answered before it is durable and the claim is checked": {
 			File: coordinator + "heartbeat.go",
-			Old:  "c.settleInTime(ctx, led, answer, arrived); err != nil {",
+			Old:  "c.awaitCertainInTime(ctx, led, answer, arrived); err != nil {",
 			New:  "answer, answer.refusal; err != nil {",
 		},
 		"a member's epoch and assignment are stored only with its subscription": {

@@ -7,8 +7,8 @@ import "slices"
 func (m *Machine) reconcile(env Env, before *member, owned grants) *member {
 	current := m.members.Rows[before.id]
 	// Another member of a new process may hold some of its tasks.
-	settled := current.isReconciled(m.header.AssignmentEpoch) && current.ProcessID == before.ProcessID
-	if settled || current.mayOwnRevoked(owned) {
+	upToDate := current.isReconciled(m.header.AssignmentEpoch) && current.ProcessID == before.ProcessID
+	if upToDate || current.mayOwnRevoked(owned) {
 		return current
 	}
 	next := m.revoke(current)
