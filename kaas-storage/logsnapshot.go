@@ -79,7 +79,7 @@ func (l *Log) linkInto(ctx context.Context, parent vfs.Dir, name string) error {
 	p := l.partition
 	// The engine makes a snapshot in steps: Hold stops the appends of several partitions at one
 	// instant, Release lets them go on, Link stores a partition as it was at that instant, and Drop
-	// ends the snapshot. With only one partition, the hold can end at once, and needs no time
+	// ends the snapshot. With only one partition, the freeze can end at once, and needs no time
 	// limit.
 	s := p.engine.Hold([]*Partition{p}, SnapshotOptions{MaxHold: math.MaxInt64, Dir: func(*Partition) (vfs.Dir, error) {
 		if err := parent.Mkdir(name); err != nil {

@@ -16,10 +16,10 @@ import (
 
 // This file has the phases of a snapshot. Hold changes nothing in a partition except to register
 // the snapshot there. Each append, and each writer of a manifest, looks at the phase itself: it
-// waits while the snapshot is held, and after the release it first preserves what it would change.
-// snapshotgate.go has that side, and snapshotlink.go makes the files.
+// waits while the snapshot is frozen, and after the release it first preserves what it would
+// change. snapshotgate.go has that side, and snapshotlink.go makes the files.
 
-// ErrHoldExpired means that a snapshot was not released within SnapshotOptions.MaxHold.
+// ErrHoldExpired means that a snapshot's freeze was not released within SnapshotOptions.MaxHold.
 var ErrHoldExpired = errors.New("the snapshot was not released in time")
 
 var (
@@ -27,8 +27,8 @@ var (
 	errNotReleased     = errors.New("the snapshot is not released")
 )
 
-// defaultMaxHold applies where SnapshotOptions.MaxHold is not positive.
-const defaultMaxHold = 250 * time.Millisecond
+// defaultMaxFreeze applies where SnapshotOptions.MaxHold is not positive.
+const defaultMaxFreeze = 250 * time.Millisecond
 
 // SnapshotOptions describe a snapshot of several partitions.
 type SnapshotOptions struct {
@@ -37,7 +37,8 @@ type SnapshotOptions struct {
 	// most once for each partition, from any goroutine, and must not wait for the partition. The
 	// engine closes the result.
 	Dir func(*Partition) (vfs.Dir, error)
-	// MaxHold is the time after which a snapshot that is not released is dropped. Zero means 250 ms.
+	// MaxHold limits the freeze: a snapshot that is not released within this time is dropped. Zero
+	// means 250 ms.
 	MaxHold time.Duration
 	// CallsPerSecond paces Snapshot.Link by an estimate of its file calls. Zero means no limit.
 	CallsPerSecond int
@@ -64,8 +65,9 @@ type SnapshotFile struct {
 // their closed files. Each partition's directory then has what a crash at that instant would have
 // left if all queued appends had become durable, and Engine.Take opens it.
 //
-// The instant is shared by all engines whose holds overlap: call Engine.Hold on each, then Release on
-// each, then Link for each partition, and Drop in any case. It is safe for concurrent use.
+// The instant is shared by all engines whose freezes overlap: call Engine.Hold on each, then
+// Release on each, then Link for each partition, and Drop in any case. It is safe for concurrent
+// use.
 type Snapshot struct {
 	options SnapshotOptions
 	parts   map[*Partition]*snapshotPart // never changed after Hold
@@ -73,7 +75,7 @@ type Snapshot struct {
 	stop    context.CancelCauseFunc
 
 	phase  atomic.Int32  // written under mu; partitions read it without
-	gate   chan struct{} // closed when the hold ends, which wakes those who wait
+	gate   chan struct{} // closed when the freeze ends, which wakes those who wait
 	mu     sync.Mutex    // no other lock is taken while it is held
 	expiry *time.Timer   // drops the snapshot after SnapshotOptions.MaxHold
 	credit pace.Bucket   // of file calls, for SnapshotOptions.CallsPerSecond
@@ -82,13 +84,14 @@ type Snapshot struct {
 // The phases of a snapshot, in their order.
 const (
 	snapshotPreparing int32 = iota // Hold is registering it with the partitions
-	snapshotHeld                   // appends and writers of a manifest wait
+	snapshotFrozen                 // appends and writers of a manifest wait
 	snapshotReleased               // they go on, and Link may be called
 	snapshotDropped                // by Drop, or by the timer of MaxHold
 )
 
-// Hold begins a snapshot of partitions of this engine. Until Snapshot.Release, their appends wait,
-// and so does everything that writes a manifest. Reads and commits go on. Hold makes no file call.
+// Hold begins a snapshot by freezing partitions of this engine. The freeze, which the exported
+// names call a hold, lasts until Snapshot.Release. During it the partitions' appends wait, and so
+// does everything that writes a manifest. Reads and commits go on. Hold makes no file call.
 // Snapshots may overlap.
 func (e *Engine) Hold(partitions []*Partition, o SnapshotOptions) *Snapshot {
 	s := &Snapshot{options: o, parts: make(map[*Partition]*snapshotPart, len(partitions)), gate: make(chan struct{})}
@@ -100,23 +103,23 @@ func (e *Engine) Hold(partitions []*Partition, o SnapshotOptions) *Snapshot {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	// The hold begins with this store, for all partitions at once. The time of the loop above,
+	// The freeze begins with this store, for all partitions at once. The time of the loop above,
 	// which grows with their number, thus delays no append.
-	s.phase.Store(snapshotHeld)
-	maxHold := cmp.Or(max(o.MaxHold, 0), defaultMaxHold)
-	s.expiry = time.AfterFunc(maxHold, func() { s.drop(ErrHoldExpired, snapshotHeld) })
+	s.phase.Store(snapshotFrozen)
+	maxFreeze := cmp.Or(max(o.MaxHold, 0), defaultMaxFreeze)
+	s.expiry = time.AfterFunc(maxFreeze, func() { s.drop(ErrHoldExpired, snapshotFrozen) })
 	return s
 }
 
-// Release ends the hold. It waits for no partition, and can be repeated.
+// Release ends the freeze. It waits for no partition, and can be repeated.
 //
 // Errors: ErrHoldExpired, and ErrClosed after Drop.
 func (s *Snapshot) Release() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch s.phase.Load() {
-	case snapshotHeld:
-		s.endHoldLocked(snapshotReleased)
+	case snapshotFrozen:
+		s.endFreezeLocked(snapshotReleased)
 	case snapshotDropped:
 		return s.dropped()
 	}
@@ -132,9 +135,9 @@ func (s *Snapshot) dropped() error {
 	return ErrClosed
 }
 
-// endHoldLocked moves to the phase next, and opens the gate if the snapshot was held.
-func (s *Snapshot) endHoldLocked(next int32) {
-	if s.phase.Swap(next) == snapshotHeld {
+// endFreezeLocked moves to the phase next, and opens the gate if the snapshot was frozen.
+func (s *Snapshot) endFreezeLocked(next int32) {
+	if s.phase.Swap(next) == snapshotFrozen {
 		s.expiry.Stop()
 		close(s.gate)
 	}
@@ -156,7 +159,7 @@ func (s *Snapshot) Link(ctx context.Context, p *Partition) (SnapshotPartition, e
 	switch phase := s.phase.Load(); {
 	case part == nil:
 		err = errors.New("the snapshot does not have this leadership")
-	case phase == snapshotHeld:
+	case phase == snapshotFrozen:
 		err = errNotReleased
 	case phase == snapshotDropped:
 		err = s.dropped()
@@ -193,18 +196,19 @@ func (s *Snapshot) spend(calls int) time.Duration {
 	return time.Duration(max(-balance, 0) / rate * float64(time.Second))
 }
 
-// Drop ends the hold if it still lasts, and cancels the links that have not begun. A link under way
-// stops before its next file. Drop waits for no file call and removes no file. It can be repeated.
+// Drop ends the freeze if it still lasts, and cancels the links that have not begun. A link under
+// way stops before its next file. Drop waits for no file call and removes no file. It can be
+// repeated.
 func (s *Snapshot) Drop() { s.drop(errSnapshotDropped, snapshotReleased) }
 
 // drop drops the snapshot, unless it is already in a later phase than last. The timer of
-// SnapshotOptions.MaxHold passes snapshotHeld, so that it never drops a released snapshot.
+// SnapshotOptions.MaxHold passes snapshotFrozen, so that it never drops a released snapshot.
 func (s *Snapshot) drop(cause error, last int32) {
 	s.mu.Lock()
 	drops := s.phase.Load() <= last
 	if drops {
 		s.stop(cause)
-		s.endHoldLocked(snapshotDropped)
+		s.endFreezeLocked(snapshotDropped)
 	}
 	s.mu.Unlock()
 	if drops {

@@ -13,12 +13,14 @@ import (
 // pendingSnapshots are the snapshots that a partition has still to link, that is, to store as hard
 // links in the snapshot's directory (Snapshot.link).
 //
-// A snapshot has the state of many partitions at one instant. Engine.Hold stops them all, and
-// Snapshot.Release lets them continue. The snapshot is "held" between those calls, and then
-// "released". The hold must be short, so the links are made afterward, and each partition preserves
-// the state of the instant until its link. Two things can change that state: appends, and users of
-// the maintenance lock (checkpointer.maintenance), which every writer of the manifest needs.
-//   - While a snapshot is held, both wait at its gate, a channel that is closed when the hold ends.
+// A snapshot has the state of many partitions at one instant. Engine.Hold freezes them all, and
+// Snapshot.Release lets them continue. The snapshot is "frozen" between those calls, and then
+// "released". The freeze must be short, so the links are made afterward, and each partition
+// preserves the state of the instant until its link. Two things can change that state: appends, and
+// users of the maintenance lock (checkpointer.maintenance), which every writer of the manifest
+// needs.
+//   - While a snapshot is frozen, both wait at its gate, a channel that is closed when the freeze
+//     ends.
 //   - Once it is released, the next append first notes the state that it would change; see
 //     snapshotNote and lockForAppend.
 //   - Once it is released, the next user of the maintenance lock first links the files; see
@@ -70,8 +72,8 @@ func (s *pendingSnapshots) leave(part *snapshotPart) {
 	part.note = nil
 }
 
-// lockForAppend takes mu for an append. It waits while a snapshot is held, and notes the state for
-// the snapshots that are released.
+// lockForAppend takes mu for an append. It waits while a snapshot is frozen, and notes the state
+// for the snapshots that are released.
 func (p *Partition) lockForAppend() {
 	p.mu.Lock()
 	for len(p.snapshots.parts) > 0 && p.err == nil {
@@ -91,12 +93,12 @@ func (p *Partition) lockForAppend() {
 }
 
 // passLocked asks whether the caller may pass the snapshots' gates, and returns nil if so.
-// Otherwise it returns the gate of a held snapshot, at which the caller must wait before it asks
+// Otherwise it returns the gate of a frozen snapshot, at which the caller must wait before it asks
 // again. If note is true, it also notes the state for released snapshots that have no note yet.
 func (s *pendingSnapshots) passLocked(note bool) (gate <-chan struct{}) {
 	for _, part := range s.parts {
 		switch phase := part.snapshot.phase.Load(); {
-		case phase == snapshotHeld:
+		case phase == snapshotFrozen:
 			return part.snapshot.gate
 		case phase == snapshotReleased && note && part.note == nil:
 			part.note = s.noteLocked()
@@ -134,7 +136,8 @@ func (s *pendingSnapshots) noteLocked() *snapshotNote {
 // snapshot is in the way, and the caller then keeps the lock.
 //
 // Otherwise the caller has lost the lock: beforeMaintenance has either unlocked it to wait for the
-// end of a hold, or passed it on to a link. The caller then tries again, unless there is an error.
+// end of a freeze, or passed it on to a link. The caller then tries again, unless there is an
+// error.
 func (s *pendingSnapshots) beforeMaintenance(ctx context.Context) (bool, error) {
 	s.p.mu.Lock()
 	gate := s.passLocked(true)

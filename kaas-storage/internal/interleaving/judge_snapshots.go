@@ -101,13 +101,13 @@ func (w *world) restore(s *snapshot) error {
 	if err != nil {
 		return err
 	}
-	// Retention that had begun before the hold counts as before the instant.
+	// Retention that had begun before the freeze counts as before the instant.
 	bounds := p.Offsets()
 	if bounds.LogEnd != s.offsets.LogEnd || bounds.LogStart < s.offsets.LogStart || bounds.LogStart > s.offsets.LogStart && !w.plan.Background {
 		return fmt.Errorf("it has %+v, and its leader had %+v", bounds, s.offsets)
 	}
 	if bounds.LogEnd < s.acked {
-		return fmt.Errorf("it ends at %d, but offset %d was acknowledged before the hold", bounds.LogEnd, s.acked-1)
+		return fmt.Errorf("it ends at %d, but offset %d was acknowledged before the freeze", bounds.LogEnd, s.acked-1)
 	}
 	if got := p.Producers(); !slices.Equal(got, s.producers) {
 		return fmt.Errorf("it has the producers %+v, and its leader had %+v", got, s.producers)

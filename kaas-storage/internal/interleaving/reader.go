@@ -41,13 +41,13 @@ func Checkpoint() Step {
 			return
 		}
 		p := o.lead.partition
-		held := o.engine.Hold([]*storage.Partition{p}, storage.SnapshotOptions{
+		frozen := o.engine.Hold([]*storage.Partition{p}, storage.SnapshotOptions{
 			Dir: func(*storage.Partition) (vfs.Dir, error) { return nil, errors.ErrUnsupported },
 		})
-		defer held.Drop()
-		err := held.Release()
+		defer frozen.Drop()
+		err := frozen.Release()
 		if err == nil {
-			_, err = held.Link(context.Background(), p) // fails after its checkpoint
+			_, err = frozen.Link(context.Background(), p) // fails after its checkpoint
 		}
 		o.note("checkpoint ends", "", err)
 	}}

@@ -11,7 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// snapshot is one attempt, with what was true when its hold began.
+// snapshot is one attempt, with what was true when its freeze began.
 type snapshot struct {
 	name      string // of its directory
 	lead      *leadership
@@ -24,29 +24,29 @@ type snapshot struct {
 	bytes  map[string]string // what counts of each file; nil until the link has succeeded
 }
 
-// Snapshot holds the owner's partition. The release and the link follow in turns of their own, beside
-// the owner's next steps.
+// Snapshot freezes the owner's partition. The release and the link follow in turns of their own,
+// beside the owner's next steps.
 func Snapshot() Step {
 	return Step{"hold", func(o *Owner) {
 		if o.lead == nil {
 			return
 		}
-		s := o.world.judge.held(o.lead)
-		held := o.engine.Hold([]*storage.Partition{s.lead.partition}, storage.SnapshotOptions{
+		s := o.world.judge.noteFreeze(o.lead)
+		frozen := o.engine.Hold([]*storage.Partition{s.lead.partition}, storage.SnapshotOptions{
 			Dir: func(*storage.Partition) (vfs.Dir, error) { return o.makeCopy(s.name) },
 		})
 		o.work.Go(func() {
-			defer held.Drop()
+			defer frozen.Drop()
 			err := o.Pause("* release " + s.name)
 			if err == nil {
-				err = held.Release()
+				err = frozen.Release()
 				o.note("release", s.name, err)
 			}
 			close(s.released)
 			if err != nil || o.Pause("* link "+s.name) != nil {
 				return
 			}
-			result, err := held.Link(context.Background(), s.lead.partition)
+			result, err := frozen.Link(context.Background(), s.lead.partition)
 			o.note("link ends", s.name, err)
 			o.world.judge.linked(s, result, err)
 		})
@@ -66,7 +66,7 @@ func (o *Owner) awaitRelease() {
 	}
 }
 
-func (j *judge) held(l *leadership) *snapshot {
+func (j *judge) noteFreeze(l *leadership) *snapshot {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	s := &snapshot{

@@ -5,9 +5,9 @@ func snapshotRule(name, test, file, old, replacement string) mutation {
 }
 
 var snapshots = []mutation{
-	snapshotRule("appends pass the hold", "TestBarrierOfTwoEngines", "snapshotgate.go", "if gate == nil {", "if gate == nil || p.err == nil {"),
-	snapshotRule("maintenance passes the hold", "TestBarrierOfTwoEngines", "snapshotgate.go", "case gate != nil:", "case gate != nil && due != nil:"),
-	snapshotRule("an expired hold counts", "TestBarrierOfTwoEngines", "snapshot.go", "s.drop(ErrHoldExpired, snapshotHeld)", "_ = s.Release()"),
+	snapshotRule("appends pass the freeze", "TestBarrierOfTwoEngines", "snapshotgate.go", "if gate == nil {", "if gate == nil || p.err == nil {"),
+	snapshotRule("maintenance passes the freeze", "TestBarrierOfTwoEngines", "snapshotgate.go", "case gate != nil:", "case gate != nil && due != nil:"),
+	snapshotRule("an expired freeze counts", "TestBarrierOfTwoEngines", "snapshot.go", "s.drop(ErrHoldExpired, snapshotFrozen)", "_ = s.Release()"),
 	snapshotRule("an append precedes the note", "TestSnapshotSchedules", "snapshotgate.go", "passLocked(!p.paused)", "passLocked(false)"),
 	snapshotRule("maintenance precedes the link", "TestSnapshotSchedules", "snapshotgate.go", "case due != nil:", "case due != nil && gate != nil:"),
 	snapshotRule("a growing segment is linked", "TestSnapshotSchedules", "snapshotgate.go", "n.grows = !last.Sealed", "n.grows = false"),
