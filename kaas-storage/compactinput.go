@@ -57,12 +57,12 @@ func (p *Partition) findCompactable(now time.Time) (compactionCandidate, error) 
 	synced, lastAppended := p.committer.progress()
 	cleaned := p.cleaned.Load() // the records below this offset are clean
 	c := compactionCandidate{firstDirty: max(cleaned, p.logStart.Load())}
-	settledEnd := min(synced, p.Offsets().LastStable)
+	syncedStableEnd := min(synced, p.Offsets().LastStable)
 	segments := *p.segments.Load()
 	for i, s := range segments {
 		end := s.End.Load()
 		isLast := s == lastAppended || i+1 == len(segments)
-		if end > settledEnd || isLast {
+		if end > syncedStableEnd || isLast {
 			break
 		}
 		nextHasSyncedRecords := segments[i+1].Base < synced

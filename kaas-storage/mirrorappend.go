@@ -330,7 +330,7 @@ func (m *mirroring) deleteAll(ctx context.Context) error {
 	defer m.p.mu.Unlock()
 	clear(m.p.producers)
 	m.p.transactions.Ongoing = nil
-	m.p.transactions.Settle()
+	m.p.transactions.RecomputeUnstable()
 	return nil
 }
 

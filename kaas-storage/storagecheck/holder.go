@@ -213,7 +213,7 @@ func (h *holder) lead(ctx context.Context, r request, acked map[int64]string) er
 // errNotStopped is evidence of a loss only if the taker's takeover has succeeded.
 var errNotStopped = errors.New("the holder acknowledged a record after it was replaced")
 
-// freezer holds up every file call of a log. To the file system that is a stopped process: its
+// freezer blocks every file call of a log. To the file system that is a stopped process: its
 // files stay open, and it gives nothing up.
 type freezer struct{ thawed atomic.Pointer[chan struct{}] }
 

@@ -101,7 +101,7 @@ func (l *transactionLog) note(b batch.Batch) {
 	}
 }
 
-// checkProducers holds what each producer is said to have open against the log. What is queued
+// checkProducers compares what each producer is said to have open with the log. What is queued
 // behind the watermark the log does not tell.
 func (l *transactionLog) checkProducers(p *storage.Partition) error {
 	if o := p.Offsets(); o.LogEnd != o.HighWatermark {

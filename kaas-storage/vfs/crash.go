@@ -211,7 +211,7 @@ func (d *memDir) namesOf(file *memFile) (names []string) {
 
 func (c *Crash) changedLocked(dir *memDir, changed *change) {
 	if move := c.moves.byChild[changed.child]; move != nil {
-		c.settleLocked(move.dir, move) // or the child could survive in two directories
+		c.persistLocked(move.dir, move) // or the child could survive in two directories
 	}
 	changed.sequence, changed.dir = c.nextLocked(), dir
 	dir.shadow.modified = time.Now()
@@ -221,11 +221,12 @@ func (c *Crash) changedLocked(dir *memDir, changed *change) {
 func (c *Crash) syncedDir(dir *memDir) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.settleLocked(dir, nil)
+	c.persistLocked(dir, nil)
 }
 
-// settleLocked makes the pending changes of a directory durable up to one of them, or all for nil.
-func (c *Crash) settleLocked(dir *memDir, until *change) {
+// persistLocked makes the pending changes of a directory durable up to one of them, or all of them
+// for nil.
+func (c *Crash) persistLocked(dir *memDir, until *change) {
 	for len(dir.shadow.pending) > 0 {
 		changed := dir.shadow.pending[0]
 		dir.shadow.pending = dir.shadow.pending[1:]
@@ -236,7 +237,7 @@ func (c *Crash) settleLocked(dir *memDir, until *change) {
 			if other == dir {
 				other = changed.dir
 			}
-			c.settleLocked(other, changed)
+			c.persistLocked(other, changed)
 		}
 		if changed == until {
 			return

@@ -11,7 +11,7 @@
 //     macOS on Linux, for tests.
 //   - [Mem] keeps everything in memory, within a budget of bytes.
 //   - [Fault] wraps another one and calls a hook around every operation, which
-//     may fail it, shorten it or hold it.
+//     may fail it, shorten it or block it.
 //   - [Crash] is a memory file system that knows what has been synced and can
 //     show what a power cut leaves behind.
 //   - [Stale] wraps another one and hides the removal of a claim, as the clients

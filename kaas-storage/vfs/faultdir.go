@@ -92,7 +92,7 @@ func (d *faultDir) Hold(name string) (Claim, error) {
 
 func (d *faultDir) Close() error { return d.fault.closing(d.op(OpCloseDir, ""), d.inner) }
 
-// faultClaim is a held directory of a Fault.
+// faultClaim is a Claim of a Fault.
 type faultClaim struct {
 	fault *Fault
 	inner Claim

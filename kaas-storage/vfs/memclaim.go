@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 )
 
-// memClaim is a held memDir.
+// memClaim is a Claim on a memDir.
 type memClaim struct {
 	fs     *Mem
 	node   *memDir

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// osClaim is a held directory of the real file system. Its handle has O_PATH, which keeps no state
+// osClaim is a Claim on the real file system. Its handle has O_PATH, which keeps no state
 // on any file server. On NFS, where a readable handle keeps none either, a listing replaces it.
 type osClaim struct {
 	handle   *descriptor

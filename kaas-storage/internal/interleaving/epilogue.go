@@ -12,7 +12,7 @@ import (
 // epilogue ends all faults and looks whether the partition can still be led, and what its log
 // holds.
 func (w *world) epilogue() error {
-	if err := w.settle(); err != nil {
+	if err := w.runOutTimers(); err != nil {
 		return err
 	}
 	w.tellf("faults end; all processes finish their work")
@@ -58,7 +58,7 @@ func (w *world) ledAgain(final *Owner) error {
 		if final.lead != nil {
 			return w.do(final, Append(0), Append(1))
 		}
-		if err := w.settle(); err != nil {
+		if err := w.runOutTimers(); err != nil {
 			return err
 		}
 	}

@@ -19,7 +19,7 @@ type call struct {
 
 func (c *call) String() string { return c.owner.name + ": " + c.text }
 
-// gate holds every call until the scheduler lets one go.
+// gate blocks every call until the scheduler lets one go.
 type gate struct {
 	mu      sync.Mutex
 	waiting []*call

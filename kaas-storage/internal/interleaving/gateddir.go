@@ -91,16 +91,16 @@ func (d *gatedDir) Stat(name string) (entry vfs.Entry, err error) {
 	return entry, err
 }
 
-func (d *gatedDir) Hold(name string) (held vfs.Claim, err error) {
+func (d *gatedDir) Hold(name string) (claim vfs.Claim, err error) {
 	err = d.owner.run(d.op(vfs.OpHold, name), func() (string, error) {
 		inner, err := d.inner.Hold(name)
-		held = &gatedClaim{owner: d.owner, inner: inner, path: d.inner.Path(), name: name}
+		claim = &gatedClaim{owner: d.owner, inner: inner, path: d.inner.Path(), name: name}
 		return "", err
 	})
 	if err != nil {
 		return nil, err
 	}
-	return held, nil
+	return claim, nil
 }
 
 type gatedClaim struct {

@@ -25,7 +25,7 @@ type Owner struct {
 	lead        *leadership // the latest; only the owner's goroutine changes it, while no other process runs
 	work        sync.WaitGroup
 	reading     reading
-	// unchecked is the claim that the owner has held last, until its first check.
+	// unchecked is the claim that the owner has opened last, until its first check.
 	unchecked atomic.Pointer[watchedClaim]
 
 	mu         sync.Mutex
@@ -167,7 +167,7 @@ func (o *Owner) compact(l *leadership) {
 }
 
 // Destroy tries once to delete the partition's directory: files that another process of the same
-// client holds keep it.
+// client has open keep it.
 func Destroy() Step {
 	return Step{"delete partition", func(o *Owner) {
 		o.world.judge.destroying.Store(true)

@@ -200,8 +200,8 @@ func (w *world) end() {
 	}
 }
 
-// settle lets caches and timers expire, and finishes the work that they start.
-func (w *world) settle() error {
+// runOutTimers lets caches and timers expire, and finishes the work that they start.
+func (w *world) runOutTimers() error {
 	for range 3 {
 		time.Sleep(fileserver.CacheLifetime + time.Millisecond)
 		if err := w.drain(); err != nil {

@@ -32,11 +32,11 @@ type watchedDir struct {
 func (d watchedDir) OpenDir(name string) (vfs.Dir, error) { return watch(d.owner)(d.Dir.OpenDir(name)) }
 
 func (d watchedDir) Hold(name string) (vfs.Claim, error) {
-	held, err := d.Dir.Hold(name)
+	inner, err := d.Dir.Hold(name)
 	if err != nil {
 		return nil, err
 	}
-	claim := &watchedClaim{Claim: held, owner: d.owner, name: name}
+	claim := &watchedClaim{Claim: inner, owner: d.owner, name: name}
 	d.owner.unchecked.Store(claim)
 	return claim, nil
 }

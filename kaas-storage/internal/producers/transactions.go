@@ -65,7 +65,7 @@ func NewTransactions(producers Table) *Transactions {
 		}
 	}
 	slices.SortFunc(t.Ongoing, func(a, b OpenTransaction) int { return cmp.Compare(a.First, b.First) })
-	t.Settle()
+	t.RecomputeUnstable()
 	return t
 }
 
@@ -117,12 +117,12 @@ func (t *Transactions) Advance(watermark int64) {
 	}
 	if n > 0 {
 		t.decided = slices.Delete(t.decided, 0, n)
-		t.Settle()
+		t.RecomputeUnstable()
 	}
 }
 
-// Settle recomputes FirstUnstable.
-func (t *Transactions) Settle() {
+// RecomputeUnstable derives FirstUnstable anew from the open and the decided transactions.
+func (t *Transactions) RecomputeUnstable() {
 	first := int64(math.MaxInt64)
 	if len(t.Ongoing) > 0 {
 		first = t.Ongoing[0].First

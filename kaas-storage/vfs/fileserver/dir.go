@@ -170,7 +170,7 @@ func (d *dir) Sync() error {
 		d.lost = lost
 		return pathError("sync", d.path, "", syscall.EIO)
 	}
-	d.node.settle(nil)
+	d.node.persist(nil)
 	return nil
 }
 
@@ -195,7 +195,7 @@ func (d *dir) Close() error {
 	return nil
 }
 
-// claim is a held directory. Its handle names the inode, so that it survives a crash of the server
+// claim is a vfs.Claim. Its handle names the inode, so that it survives a crash of the server
 // as long as the directory does.
 type claim struct {
 	process *Process

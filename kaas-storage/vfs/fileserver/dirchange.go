@@ -13,7 +13,7 @@ import (
 
 func (d *dir) changed(kind vfs.ChangeKind, name string, child *inode) *change {
 	if t := child.transfer; t != nil {
-		t.sides[0].settle(t) // or the child could survive in two directories
+		t.sides[0].persist(t) // or the child could survive in two directories
 	}
 	c := &change{Change: Change{Client: d.process.client.name, Kind: kind, Name: name}, client: d.process.client, child: child}
 	if kind == vfs.ChangeRename && child.links > 1 {

@@ -80,8 +80,9 @@ type transfer struct {
 	decided, survives bool // by a crash
 }
 
-// settle makes the pending changes of a directory durable up to a transfer, or all of them for nil.
-func (n *inode) settle(until *transfer) {
+// persist makes the pending changes of a directory durable up to a transfer, or all of them for
+// nil.
+func (n *inode) persist(until *transfer) {
 	for len(n.pending) > 0 {
 		c := n.pending[0]
 		n.pending = n.pending[1:]
@@ -89,7 +90,7 @@ func (n *inode) settle(until *transfer) {
 		if t := c.transfer; t != nil {
 			if c.child.transfer == t {
 				c.child.transfer = nil
-				t.other(n).settle(t)
+				t.other(n).persist(t)
 			}
 			if t == until {
 				return
