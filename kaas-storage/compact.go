@@ -45,7 +45,8 @@ func (p *Partition) compactNow(ctx context.Context) error {
 	if err != nil || len(candidate.inputs) == 0 {
 		return err
 	}
-	if err = p.compact(ctx, candidate); errors.Is(err, errInputsGone) {
+	err = p.compact(ctx, candidate)
+	if errors.Is(err, errInputsGone) {
 		return nil // what is left may be compacted the next time
 	}
 	return err

@@ -86,7 +86,12 @@ func (c *completion) write(watch *logdir.Watchdog) error {
 // manifest at lazyChecks. If the manifest names no journal, writing it would save no check, so
 // nothing is counted.
 func (c *completion) noteCheck() {
-	if pending := c.pending.Load(); pending != nil && pending.bound != nil && pending.checks.Add(1) == lazyChecks {
+	pending := c.pending.Load()
+	if pending == nil || pending.bound == nil {
+		return
+	}
+	checks := pending.checks.Add(1)
+	if checks == lazyChecks {
 		_ = c.p.spawn(func() { _ = c.await(c.p.engine.ctx) }) // the leadership's end reports an error
 	}
 }

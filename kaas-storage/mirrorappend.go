@@ -320,7 +320,11 @@ func (m *mirroring) deleteAll(ctx context.Context) error {
 	if m.p.logStart.Load() == end && m.p.producerCount() == 0 {
 		return nil
 	}
-	if err := m.p.checkpointer.checkpoint(ctx, func(next *manifest.Manifest) { next.LogStart, next.Producers = end, nil }); err != nil {
+	emptyLog := func(next *manifest.Manifest) {
+		next.LogStart = end
+		next.Producers = nil
+	}
+	if err := m.p.checkpointer.checkpoint(ctx, emptyLog); err != nil {
 		return err
 	}
 	// The log start rises first. Forgetting the open transactions raises the last stable offset, and

@@ -134,7 +134,10 @@ func newPartition(e *Engine, dir *claim.Dir, o TakeOptions, t *recovery.Takeover
 		repaired:     t.Repaired,
 	}
 	p.checkpointer = checkpointer{p: p, maintenance: make(chan struct{}, 1), manifest: t.Manifest, stored: summarize(t.Manifest, t.ManifestBytes)}
-	p.remover.p, p.journaling.p, p.mirror.p, p.snapshots.p = p, p, p, p
+	p.remover.p = p
+	p.journaling.p = p
+	p.mirror.p = p
+	p.snapshots.p = p
 	p.committer = newCommitter(p, t.Tail.End)
 	// Copies, because a pointer to a field would keep all of o and t in memory.
 	p.config.Store(new(o.Config))

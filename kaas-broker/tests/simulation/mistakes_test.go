@@ -66,8 +66,8 @@ func TestStorageMistakesAreFound(t *testing.T) {
 		},
 		"a full volume never takes appends again": {
 			File: engine + "internal/volume/reserve.go",
-			Old:  "; v.Full() && (m.usage.Free",
-			New:  "; v.Full() || (m.usage.Free",
+			Old:  "if v.Full() && (m.usage.Free",
+			New:  "if v.Full() || (m.usage.Free",
 		},
 	}, playSeed)
 }

@@ -64,7 +64,8 @@ func open(parent vfs.Dir, name string, list func(vfs.Dir) ([]string, error)) (*F
 	f := &Fenced{parent: parent, name: name}
 	dir, err := parent.OpenDir(name)
 	if err == nil {
-		if f.files, err = list(dir); err == nil {
+		f.files, err = list(dir)
+		if err == nil {
 			f.dir = dir
 			return f, nil
 		}
@@ -145,7 +146,8 @@ func (f *Fenced) unlessTrimmed(file string, err error) error {
 	if err == nil {
 		return nil
 	}
-	if err = confirmGone(f.dir, file, err); vfs.IsGone(err) {
+	err = confirmGone(f.dir, file, err)
+	if vfs.IsGone(err) {
 		return confirmGone(f.parent, f.name, err)
 	}
 	return err

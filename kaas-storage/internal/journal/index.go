@@ -59,7 +59,8 @@ func (f *Fenced) Index() (*Index, error) {
 	// f.lengths is already set if f comes from Peek, which opens a journal without a fence. Its
 	// files may still grow, so a length that was read only now could look like a lost end.
 	if f.lengths == nil && len(f.files) > 0 {
-		if f.lengths, err = readLengths(f.parent, f.name); err != nil {
+		f.lengths, err = readLengths(f.parent, f.name)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -184,7 +184,8 @@ func (f *ForeignJournals) load(name string, turn pace.Turn, shared *sharedIndex)
 		f.Volume.ScannedEntries.Add(1)
 		f.Volume.Bandwidth.Count(bandwidth.Takeover, int64(at.Size))
 	}
-	if shared.index, err = indexJournal(fenced, f.Root, name); err != nil {
+	shared.index, err = indexJournal(fenced, f.Root, name)
+	if err != nil {
 		closeFenced()
 		return f.readError(name, err)
 	}

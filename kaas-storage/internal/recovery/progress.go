@@ -47,6 +47,8 @@ func (p *Progress) Poll() (measured, total int, advanced bool) {
 	othersAdvanced := waiting && all != p.polledAll
 	scanAdvanced := (waiting || p.scanning.Load()) && entries != p.polledEntries
 	advanced = own != p.polledOwn || othersAdvanced || scanAdvanced
-	p.polledOwn, p.polledAll, p.polledEntries = own, all, entries
+	p.polledOwn = own
+	p.polledAll = all
+	p.polledEntries = entries
 	return int(p.measured.Load()), int(p.total.Load()), advanced
 }

@@ -102,7 +102,8 @@ func Take(ctx context.Context, dir vfs.Dir, o Options) (*Takeover, error) {
 		return nil, err
 	}
 	c.OnUnnoticed = o.Volume.NoteNotFencing
-	t := &Takeover{Claim: c, began: began, journals: o.Journals, progress: cmp.Or(o.Progress, NewProgress(o.Volume))}
+	progress := cmp.Or(o.Progress, NewProgress(o.Volume))
+	t := &Takeover{Claim: c, began: began, journals: o.Journals, progress: progress}
 	// Other takeovers share the scan of a journal, so it must not end when this one is canceled.
 	t.scanTurn = t.copyTurn(context.WithoutCancel(ctx), &o)
 	if err := t.begin(ctx, dir, o); err != nil {
@@ -197,7 +198,8 @@ func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 		defer t.progress.Step()
 		return t.Tail.append(dir, run)
 	})
-	walk.turn, t.Tail.turn = t.copyTurn(ctx, &o), t.copyTurn(ctx, &o)
+	walk.turn = t.copyTurn(ctx, &o)
+	t.Tail.turn = t.copyTurn(ctx, &o)
 	if err := walk.segments(); err != nil {
 		return err
 	}

@@ -153,7 +153,8 @@ func (v *Volume) Refresh() error {
 		return nil
 	}
 	// A full volume opens with more free space than it stopped at, so that it does not flap.
-	if inodes := m.InodeMargin + m.InodeMargin/2; v.Full() && (m.usage.Free < v.ReopensAt() || m.inodes < inodes) {
+	inodes := m.InodeMargin + m.InodeMargin/2
+	if v.Full() && (m.usage.Free < v.ReopensAt() || m.inodes < inodes) {
 		wanted := printable.Bytes(v.ReopensAt()) + " of free space"
 		if m.inodes < inodes {
 			wanted = fmt.Sprint(inodes, " free inodes")

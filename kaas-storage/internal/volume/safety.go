@@ -88,7 +88,12 @@ func (v *Volume) CheckFencing() error {
 
 // WarnIfNotFencing logs, once for each volume, a failure that AllowUnsafe has let pass.
 func (v *Volume) WarnIfNotFencing(log *zerolog.Logger) {
-	if err := v.FencingError(); err != nil && v.fencing.allowUnsafe && !v.fencing.logged.Swap(true) {
+	err := v.FencingError()
+	if err == nil || !v.fencing.allowUnsafe {
+		return
+	}
+	alreadyLogged := v.fencing.logged.Swap(true)
+	if !alreadyLogged {
 		log.Error().Err(err).Str("volume", v.ID).
 			Msg("volume does not fence, and is used because unsafe storage is allowed: acknowledged records can be lost")
 	}

@@ -112,7 +112,8 @@ func (v *Volume) Measure() (*Measurement, error) {
 		return nil, &logdir.StorageError{Op: "measure free space", Path: ".", Err: vfs.MountError(err)}
 	}
 	partitions := s.Partitions.Load()
-	m.usage, m.free = usage, usage.Free-s.Journaled.Load()
+	m.usage = usage
+	m.free = usage.Free - s.Journaled.Load()
 	forPartitions := min(partitions*partitionMargin, usage.Total/byteMarginDivisor)
 	m.Margin = max(v.reserve.size/2, MinMargin, forPartitions)
 	m.floor = max(m.Margin, s.minFree, usage.Total/100*int64(min(s.percent, 100)))

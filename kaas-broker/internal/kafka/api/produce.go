@@ -102,7 +102,8 @@ type pendingAppend struct {
 
 func (h *Handlers) produce(ctx context.Context, r *protocol.Request, request *kmsg.ProduceRequest) protocol.FinishFunc {
 	call := &produceCall{handlers: h, conn: r.Conn, request: request}
-	call.stats.Received, call.stats.Bytes = r.Received, r.Size
+	call.stats.Received = r.Received
+	call.stats.Bytes = r.Size
 	call.response.Default()
 	call.response.SetVersion(request.Version)
 	timeout := time.Duration(request.TimeoutMillis) * time.Millisecond
@@ -132,7 +133,8 @@ func (c *produceCall) find() {
 	rows := c.row[:0]
 	c.appends = c.pending[:0]
 	if count > 1 {
-		rows, c.appends = make([]kmsg.ProduceResponseTopicPartition, 0, count), make([]pendingAppend, 0, count)
+		rows = make([]kmsg.ProduceResponseTopicPartition, 0, count)
+		c.appends = make([]pendingAppend, 0, count)
 	}
 	c.response.Topics = make([]kmsg.ProduceResponseTopic, 0, len(c.request.Topics))
 	snapshot := c.handlers.Catalog.Snapshot()
@@ -188,7 +190,10 @@ func (c *produceCall) topic(snapshot *catalog.Snapshot, wanted *kmsg.ProduceRequ
 
 func newProduceRow(partition int32) kmsg.ProduceResponseTopicPartition {
 	row := kmsg.NewProduceResponseTopicPartition()
-	row.Partition, row.BaseOffset, row.LogAppendTime, row.LogStartOffset = partition, -1, -1, -1
+	row.Partition = partition
+	row.BaseOffset = -1
+	row.LogAppendTime = -1
+	row.LogStartOffset = -1
 	return row
 }
 
@@ -207,7 +212,9 @@ func (c *produceCall) writable(topic *catalog.Topic, index int32) (*storage.Part
 
 // found records the result of looking for the partition.
 func (p *pendingAppend) found(partition *storage.Partition, err error, limits *usage.Limits) {
-	if p.partition, p.err = partition, err; err != nil {
+	p.partition = partition
+	p.err = err
+	if err != nil {
 		return
 	}
 	if partition.Following() {

@@ -85,7 +85,8 @@ func (c *produceCall) waitAll(ctx context.Context) error {
 			pending.partition.NoteAcknowledged(pending.ticket)
 		}
 		result := pending.ticket.Result()
-		pending.row.BaseOffset, pending.row.LogStartOffset = result.BaseOffset, result.LogStartOffset
+		pending.row.BaseOffset = result.BaseOffset
+		pending.row.LogStartOffset = result.LogStartOffset
 		pending.row.LogAppendTime = result.AppendTime
 	}
 	c.bytesInUse = bytesInUse
@@ -109,7 +110,8 @@ func (c *produceCall) fail(pending *pendingAppend, err error) {
 	row := pending.row
 	row.ErrorCode = codeFor(keyProduce, c.request.Version, err)
 	if c.request.Version >= produceWithRecordErrors {
-		row.ErrorRecords, row.ErrorMessage = recordErrors(err), messageOf(err)
+		row.ErrorRecords = recordErrors(err)
+		row.ErrorMessage = messageOf(err)
 	}
 	if pending.partition != nil && tellsLogStart(err) {
 		row.LogStartOffset = pending.partition.Offsets().LogStart
@@ -121,7 +123,8 @@ func (c *produceCall) fail(pending *pendingAppend, err error) {
 	if !known {
 		return
 	}
-	row.CurrentLeader.LeaderID, row.CurrentLeader.LeaderEpoch = hint.leader.NodeID, hint.epoch
+	row.CurrentLeader.LeaderID = hint.leader.NodeID
+	row.CurrentLeader.LeaderEpoch = hint.epoch
 	if !slices.ContainsFunc(c.response.Brokers, func(b kmsg.ProduceResponseBroker) bool { return b.NodeID == hint.leader.NodeID }) {
 		c.response.Brokers = append(c.response.Brokers, kmsg.ProduceResponseBroker(hint.leader))
 	}
@@ -141,7 +144,8 @@ func recordErrors(err error) []kmsg.ProduceResponseTopicPartitionErrorRecord {
 	rows := make([]kmsg.ProduceResponseTopicPartitionErrorRecord, len(rejected.Records))
 	for i, bad := range rejected.Records {
 		rows[i] = kmsg.NewProduceResponseTopicPartitionErrorRecord()
-		rows[i].RelativeOffset, rows[i].ErrorMessage = bad.Index, shortened(bad.Message)
+		rows[i].RelativeOffset = bad.Index
+		rows[i].ErrorMessage = shortened(bad.Message)
 	}
 	return rows
 }

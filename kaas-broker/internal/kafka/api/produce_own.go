@@ -23,7 +23,8 @@ func (h *Handlers) Append(ctx context.Context, to peer.Key, records batch.Batch)
 	}
 	pending := pendingAppend{sent: &kmsg.ProduceRequestTopicPartition{Partition: to.Partition, Records: records}, topic: topic}
 	partition, err := h.partition(topic, to.Partition)
-	if pending.found(partition, err, h.Limits); pending.err != nil {
+	pending.found(partition, err, h.Limits)
+	if pending.err != nil {
 		return pending.err
 	}
 	valid, err := h.decodes.validate(ctx, records, topic.Effective.Rules(math.MaxInt16, h.Now()), h.DecodeCounters)

@@ -17,7 +17,8 @@ func (c *produceCall) validate(ctx context.Context, pending *pendingAppend) (bat
 	if c.sender == nil {
 		c.sender = c.handlers.senders.of(c.conn)
 	}
-	sender, records := c.sender, pending.sent.Records
+	sender := c.sender
+	records := pending.sent.Records
 	rules := pending.topic.Effective.Rules(c.request.Version, c.handlers.Now())
 	rules.AlwaysDecompress = rules.AlwaysDecompress || !sender.sampled || sender.faulty
 	var header [batch.HeaderSize]byte

@@ -108,7 +108,7 @@ var trimming = []mutation{
 	one("the journal has no size limit", "TestFullJournalCommitsDirectly",
 		journal+"queue.go", " || w.size >= w.options.MaxBytes", ""),
 	one("journaled bytes count once against free space", "TestJournaledBytesCountAgainstFreeSpace",
-		engine+"internal/volume/space.go", "usage.Free-s.Journaled.Load()", "usage.Free"),
+		engine+"internal/volume/space.go", "usage.Free - s.Journaled.Load()", "usage.Free"),
 	one("the journal is not trimmed near the floor", "TestJournalIsEmptiedNearTheFloor",
 		engine+"journalset.go", "current.Trim(!h.Volume.HasJournalSpace())", "current.Trim(false)"),
 	one("commits are journaled near the floor", "TestJournalIsEmptiedNearTheFloor",
