@@ -419,12 +419,15 @@ func (c *committer) awaitInterval() {
 	}
 }
 
+// minBurst is the least number of expected batches that is worth a wait.
+const minBurst = 2
+
 // awaitBurst lets the next group grow to the number of batches that pace.Burst expects. A client
 // sends several requests as soon as it has its responses, and a short wait lets them share one
 // sync.
 func (c *committer) awaitBurst() {
 	batches, deadline := c.burst.Expected()
-	if batches < 2 || !time.Now().Before(deadline) {
+	if batches < minBurst || !time.Now().Before(deadline) {
 		return
 	}
 	c.p.mu.Lock()

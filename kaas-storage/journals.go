@@ -45,16 +45,27 @@ type JournalOptions struct {
 	BufferBytes int64
 }
 
+// These are the defaults of JournalOptions, and the limit of its FileBytes.
+const (
+	defaultJournalBytes      = 128 << 20
+	defaultJournalGroupBytes = 32 << 10
+	// defaultJournalFiles is how many files of the default size fit into MaxBytes.
+	defaultJournalFiles = 8
+	// minJournalFiles is how many files must fit into MaxBytes. The current file is never trimmed,
+	// so there must be room for another.
+	minJournalFiles = 2
+)
+
 func (o JournalOptions) withDefaults() JournalOptions {
 	if o.MaxBytes <= 0 {
-		o.MaxBytes = 128 << 20
+		o.MaxBytes = defaultJournalBytes
 	}
 	if o.FileBytes <= 0 {
-		o.FileBytes = o.MaxBytes / 8
+		o.FileBytes = o.MaxBytes / defaultJournalFiles
 	}
-	o.FileBytes = min(o.FileBytes, o.MaxBytes/2) // the current file is never trimmed, so two must fit
+	o.FileBytes = min(o.FileBytes, o.MaxBytes/minJournalFiles)
 	if o.MaxGroupBytes <= 0 {
-		o.MaxGroupBytes = 32 << 10
+		o.MaxGroupBytes = defaultJournalGroupBytes
 	}
 	o.MaxGroupBytes = min(o.MaxGroupBytes, journal.MaxBatchBytes)
 	return o

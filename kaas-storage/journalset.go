@@ -21,7 +21,8 @@ const (
 	// stableJournal is the age from which a journal has proved to work. Its failure then begins a
 	// new series of failures, whereas that of a younger one continues the series and its backoff.
 	stableJournal = time.Minute
-	// maxJournalBackoff is the longest wait before the next attempt to create a journal.
+	// These bound the backoff before the next attempt to create a journal.
+	minJournalBackoff = time.Second
 	maxJournalBackoff = 30 * time.Second
 	// immediateRetries is how many failures in a row are retried without a backoff.
 	immediateRetries = 2
@@ -104,7 +105,7 @@ func (h *journalSet) usableLocked() *ownJournal {
 func (h *journalSet) backOffLocked() {
 	h.failures++
 	if h.failures > immediateRetries {
-		h.retryAt = time.Now().Add(retry.Delay(time.Second, maxJournalBackoff, h.failures-immediateRetries))
+		h.retryAt = time.Now().Add(retry.Delay(minJournalBackoff, maxJournalBackoff, h.failures-immediateRetries))
 	}
 }
 

@@ -226,12 +226,19 @@ func (p *Partition) NoteCaughtUp(at time.Time) {
 	}
 }
 
+// The stored time at which a mirror had caught up may lag by an eighth of Config.DeleteRetention,
+// and in any case by minCaughtUpLag.
+const (
+	caughtUpLagDivisor = 8
+	minCaughtUpLag     = time.Minute
+)
+
 func (m *mirroring) noteCaughtUpLocked(at time.Time) {
 	config := m.p.config.Load()
 	m.state.CaughtUp = max(m.state.CaughtUp, at.UnixMilli())
 	// An idle partition writes no manifest, and would look far behind to its next leader. So a
 	// checkpoint starts when the stored time lags by more than a small part of the retention.
-	maxLag := max(config.DeleteRetention/8, time.Minute).Milliseconds()
+	maxLag := max(config.DeleteRetention/caughtUpLagDivisor, minCaughtUpLag).Milliseconds()
 	if config.Compact && m.state.CaughtUp-m.storedCaughtUp > maxLag {
 		m.p.checkpointer.startLocked()
 	}

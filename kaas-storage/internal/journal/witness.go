@@ -153,13 +153,16 @@ func without(names, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(others, name) })
 }
 
+// listingsPerRemoval is how many listings in a row must lack a witness that is being removed.
+const listingsPerRemoval = 2
+
 // removeWitness durably removes the journal's witness. It succeeds only when two listings in a row
 // lack the witness, with a sync between them. One listing can miss a witness that its owner is
 // renaming, and a server crash can undo a removal. A witness that survived would make the files
 // that the caller removes next count as lost.
 func (f *Fenced) removeWitness() error {
 	missed := false // the previous listing lacked the witness
-	for range 2 * fenceAttempts {
+	for range listingsPerRemoval * fenceAttempts {
 		w, found, err := findWitness(f.parent, f.name)
 		if err != nil || (!found && missed) {
 			return err

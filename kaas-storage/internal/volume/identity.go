@@ -15,6 +15,9 @@ import (
 
 const identityName = ".kaas-volume.json"
 
+// maxIdentityBytes bounds a read of the identity file.
+const maxIdentityBytes = 1 << 16
+
 // Versions of the identity file; see Volume.AllowJournals.
 const (
 	plainVersion   = 1
@@ -26,6 +29,8 @@ const (
 const (
 	damagedIdentityRetries = 6
 	staleIdentityRetries   = 3
+	minIdentityBackoff     = 50 * time.Millisecond
+	maxIdentityBackoff     = 2 * time.Second
 )
 
 // identity is the content of a volume's identity file. It lets a wrong mount be noticed before
@@ -93,7 +98,7 @@ func readIdentity(root vfs.Dir) (identity, error) {
 		var damage *logdir.CorruptionError
 		switch {
 		case errors.As(err, &damage) && attempt < damagedIdentityRetries:
-			time.Sleep(retry.Delay(50*time.Millisecond, 2*time.Second, attempt+1))
+			time.Sleep(retry.Delay(minIdentityBackoff, maxIdentityBackoff, attempt+1))
 		case errors.Is(err, syscall.ESTALE) && attempt < staleIdentityRetries:
 		default:
 			return s, err
@@ -103,7 +108,7 @@ func readIdentity(root vfs.Dir) (identity, error) {
 }
 
 func readIdentityOnce(root vfs.Dir) (identity, error) {
-	data, err := vfs.ReadFile(root, identityName, 1<<16)
+	data, err := vfs.ReadFile(root, identityName, maxIdentityBytes)
 	if err != nil {
 		return identity{}, &logdir.StorageError{Op: "read the volume's identity file", Path: root.Path(), Err: err}
 	}

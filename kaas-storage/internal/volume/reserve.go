@@ -24,7 +24,10 @@ const (
 	reserveName = ".kaas-reserve"
 	// trialName is written and removed to learn whether a quota leaves space.
 	trialName       = ".kaas-reserve.trial"
+	minTrialBackoff = time.Second
 	maxTrialBackoff = 10 * time.Second
+	// fillBlockBytes is the size of one write of random bytes.
+	fillBlockBytes = 1 << 20
 	// reserveWriteTime is how long another broker may take to write the reserve. On a slow file
 	// server, brokers would otherwise replace each other's unfinished files for ever.
 	reserveWriteTime = 30 * time.Second
@@ -231,7 +234,7 @@ func (v *Volume) reopen(root vfs.Dir, m *Measurement) error {
 		// attempt.
 		v.markRefused(err)
 		r.trials++
-		r.retryAt = time.Now().Add(retry.Delay(time.Second, maxTrialBackoff, r.trials))
+		r.retryAt = time.Now().Add(retry.Delay(minTrialBackoff, maxTrialBackoff, r.trials))
 		return removeReserve(root)
 	case err != nil:
 		return err
@@ -293,7 +296,7 @@ func writeFiller(root vfs.Dir, name string, size int64) error {
 
 // fillRandom writes and syncs the bytes between two positions.
 func fillRandom(file pace.File, from, to int64) error {
-	block := make([]byte, min(to-from, 1<<20))
+	block := make([]byte, min(to-from, fillBlockBytes))
 	for at := from; at < to; at += int64(len(block)) {
 		rand.Read(block) // each block anew, or deduplication would store only one
 		if _, err := file.WriteAt(block[:min(int64(len(block)), to-at)], at); err != nil {

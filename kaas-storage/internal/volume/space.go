@@ -30,6 +30,16 @@ const (
 	// minTailLimit is the least Space.TailLimit. It keeps a nearly full volume from making a
 	// checkpoint for every commit.
 	minTailLimit = 64 << 10
+	// Essential appends go on down to half of the margin, and essential work down to a quarter.
+	essentialAppendDivisor = 2
+	essentialWorkDivisor   = 4
+	// An estimate is trusted for an eighth of what the last measurement has left. MeasureDue trusts
+	// it for at least a sixteenth of the margin.
+	trustedDivisor       = 8
+	trustedMarginDivisor = 16
+	// othersQueuedFactor is how many bytes Admit assumes that other brokers have queued for each
+	// byte that this one has.
+	othersQueuedFactor = 2
 )
 
 // Space estimates a volume's free space between two measurements, without a file call.
@@ -134,8 +144,8 @@ func (v *Volume) MeasureDue() bool {
 	bytes := v.Space.Written.Load() - m.written
 	files := v.Space.Made.Load() - m.made
 	// Near the floor, the lower bound keeps every small write from causing a measurement.
-	byteLimit := max((m.free-m.floor)/8, m.Margin/16)
-	fileLimit := max(m.inodes-m.InodeMargin, 0) / 8
+	byteLimit := max((m.free-m.floor)/trustedDivisor, m.Margin/trustedMarginDivisor)
+	fileLimit := max(m.inodes-m.InodeMargin, 0) / trustedDivisor
 	return v.Space.Limited() && (bytes > byteLimit || files > fileLimit)
 }
 
@@ -172,7 +182,7 @@ func (v *Volume) Admit(size, tail int64, essential bool) error {
 	}
 	bytes, inodes, m := v.Space.Left()
 	bytes -= size
-	if essential && bytes >= m.Margin/2 && inodes >= m.InodeMargin/2 {
+	if essential && bytes >= m.Margin/essentialAppendDivisor && inodes >= m.InodeMargin/essentialAppendDivisor {
 		return nil
 	}
 	if err := v.shortage(bytes, inodes, m); err != nil {
@@ -182,7 +192,7 @@ func (v *Volume) Admit(size, tail int64, essential bool) error {
 	// Other brokers have queued appends too, which no measurement shows. If theirs are twice as large
 	// as this broker's, they must not reach more than half of the margin below the floor.
 	queued := v.Space.Admitted.Load() - v.Space.Written.Load()
-	tooMuchQueued := bytes-2*queued < m.floor-m.Margin/2
+	tooMuchQueued := bytes-othersQueuedFactor*queued < m.floor-m.Margin/2
 	// A slow checkpoint must not let a tail outgrow the space for its copy.
 	tailTooLong := tail > bytes/2
 	if tooMuchQueued || tailTooLong {
@@ -202,7 +212,7 @@ func (v *Volume) AdmitPartitions(n int) error {
 	files := int64(n) * filesOfPartition
 	bytes, inodes, m := v.Space.Left()
 	// As in MeasureDue, the estimate is trusted only for an eighth of what is left.
-	if files*logdir.FileBlock > (bytes-m.Margin)/8 || files > (inodes-m.InodeMargin)/8 {
+	if files*logdir.FileBlock > (bytes-m.Margin)/trustedDivisor || files > (inodes-m.InodeMargin)/trustedDivisor {
 		if _, err := v.Measure(); err != nil {
 			return err
 		}
@@ -231,7 +241,7 @@ func (v *Volume) shortage(bytes, inodes int64, m *Measurement) error {
 // as full. Essential work may go on after appends have stopped, down to a quarter of the margin.
 func (v *Volume) Spare(size int64, essential bool) bool {
 	bytes, _, m := v.Space.Left()
-	fits := v.Fits(size) || (essential && bytes-size >= m.Margin/4)
+	fits := v.Fits(size) || (essential && bytes-size >= m.Margin/essentialWorkDivisor)
 	if fits {
 		v.Space.Charge(size)
 	}

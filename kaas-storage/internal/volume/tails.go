@@ -44,6 +44,20 @@ import (
 // size would make recovery slower.
 const CheckpointBytes = 16 << 20
 
+const (
+	// A tail may fill tailReserveParts of the reserve's reserveParts. The rest is for a manifest.
+	reserveParts     = 8
+	tailReserveParts = 7
+	// minReserveForRecords is the smallest reserve, in bytes, that is meant for the copy of a tail.
+	minReserveForRecords = CheckpointBytes / 4
+	// copyShareDivisor gives the copies of all tails a quarter of the free space.
+	copyShareDivisor = 4
+	// minTailsInShare is the least number of tails among which TailLimit divides that share.
+	minTailsInShare = 4
+	// plentyTailBytes is the tail that each permit can copy when there is plentyOfSpace.
+	plentyTailBytes = 4 * CheckpointBytes
+)
+
 // LongestTail is the size of a tail at which a checkpoint is due on this volume. That is at most
 // CheckpointBytes, and at most seven eighths of the reserve, which leaves room for a manifest.
 // Under a quota, the reserve is the only space that a takeover can count on.
@@ -51,18 +65,19 @@ func (v *Volume) LongestTail() int64 {
 	if !v.reserveCoversRecords() {
 		return CheckpointBytes
 	}
-	return min(CheckpointBytes, v.reserve.size/8*7)
+	return min(CheckpointBytes, v.reserve.size/reserveParts*tailReserveParts)
 }
 
 // reserveCoversRecords is false for a small reserve, which is only meant for manifests.
-func (v *Volume) reserveCoversRecords() bool { return v.reserve.size >= CheckpointBytes/4 }
+func (v *Volume) reserveCoversRecords() bool { return v.reserve.size >= minReserveForRecords }
 
 // TailLimit is how many bytes a partition may have after its recovery point. A takeover copies
 // them, so all tails of this process get a quarter of the free space, and a single tail at most a
 // sixteenth. The limit is never below minTailLimit.
 func (s *Space) TailLimit() int64 {
 	bytes, _, _ := s.Left()
-	return max(bytes/4/max(s.Tails.Load(), 4), minTailLimit)
+	tails := max(s.Tails.Load(), minTailsInShare)
+	return max(bytes/copyShareDivisor/tails, minTailLimit)
 }
 
 // An early checkpoint is one that is made before it is due. A volume earns one for each
@@ -102,8 +117,8 @@ func (v *Volume) TakeEarlyCheckpoint() bool {
 
 const (
 	// plentyOfSpace is the free space in bytes from which a takeover spends no file call on its
-	// space: a quarter of it holds a tail of four times CheckpointBytes for each permit.
-	plentyOfSpace = 4 * defaultPermits * 4 * CheckpointBytes
+	// space: the copies' share of it holds a tail of plentyTailBytes for each permit.
+	plentyOfSpace = copyShareDivisor * defaultPermits * plentyTailBytes
 	// copyOverhead is what a takeover needs beside its copy, in bytes: a manifest, and whole blocks.
 	copyOverhead = 64 << 10
 )
@@ -134,7 +149,7 @@ func (v *Volume) HasPlenty() bool {
 // copies' quarter of the free space, or if the volume has refused a write.
 func (v *Volume) IsScarce(size int64) bool {
 	free, _, _ := v.Space.Left()
-	return size > free/4/defaultPermits || v.reserve.refused.Load()
+	return size > free/copyShareDivisor/defaultPermits || v.reserve.refused.Load()
 }
 
 // EnterCopy waits until a copy may begin, and takes size bytes of the free space. Unless it fails,
@@ -176,7 +191,7 @@ func (v *Volume) awaitCopy(ctx context.Context, size int64, beforeWait func()) (
 	for {
 		g.mu.Lock()
 		free, _, _ := v.Space.Left()
-		shares = g.bytes+size <= free/4 && !v.reserve.refused.Load()
+		shares = g.bytes+size <= free/copyShareDivisor && !v.reserve.refused.Load()
 		if shares || g.bytes == 0 {
 			g.bytes += size
 			g.mu.Unlock()

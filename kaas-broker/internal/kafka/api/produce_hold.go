@@ -112,5 +112,5 @@ func (p *pendingAppend) knowsProducer(b batch.Batch) bool {
 }
 
 func isIdempotent(records []byte) bool {
-	return len(records) >= batch.HeaderSize && records[magicAt] == 2 && batch.Batch(records).ProducerID() >= 0
+	return hasBatchHeader(records) && batch.Batch(records).ProducerID() >= 0
 }

@@ -16,11 +16,20 @@ import (
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
-// magicAt is where every record format has its version.
-const magicAt = 16
+const (
+	// magicAt is where every record format has its version.
+	magicAt = 16
+	// batchMagic is the version of record batches. The older formats are message sets.
+	batchMagic = 2
+)
+
+// hasBatchHeader reports whether records begin with the whole header of a record batch.
+func hasBatchHeader(records []byte) bool {
+	return len(records) >= batch.HeaderSize && records[magicAt] == batchMagic
+}
 
 func isTransactional(records []byte) bool {
-	return len(records) >= batch.HeaderSize && records[magicAt] == 2 && batch.Batch(records).Transactional()
+	return hasBatchHeader(records) && batch.Batch(records).Transactional()
 }
 
 // verify asks about the batches that are not yet known to be part of the transaction they claim.

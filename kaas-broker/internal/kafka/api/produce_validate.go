@@ -27,7 +27,7 @@ func (c *produceCall) validate(ctx context.Context, pending *pendingAppend) (bat
 	switch sent := batch.Batch(header[:]); {
 	case err != nil:
 		sender.faulty = true
-	case sent[magicAt] != 2: // the older formats are always decoded
+	case sent[magicAt] != batchMagic: // the older formats are always decoded
 	case corrected(sent, valid):
 		sender.faulty = true
 	case sent.Compression() != batch.None:
