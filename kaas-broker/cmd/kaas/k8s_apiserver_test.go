@@ -20,6 +20,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-k8s/identity"
@@ -56,9 +57,9 @@ func TestPodReportsAMissingToken(t *testing.T) {
 func runPod(t *testing.T, api client.WithWatch) (expectAfter func(time.Duration, string)) {
 	p := &pod{Pod: &identity.Pod{Name: "kaas-0", Namespace: "data", Cluster: "kaas", Set: "kaas"}, api: api, log: zerolog.Nop()}
 	c, err := config.Load(config.Input{Args: []string{"--listeners", "PLAINTEXT://10.0.0.1:9092", "--health-addr", "off"}})
-	succeed(t, err)
+	must.Succeed(t, err)
 	b, err := broker.Open(t.Context(), broker.Options{Config: c, Listen: memnet.New().Host("10.0.0.1").Listen})
-	succeed(t, err)
+	must.Succeed(t, err)
 	var work sync.WaitGroup
 	t.Cleanup(work.Wait)
 	work.Go(func() {

@@ -11,18 +11,13 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 func TestASecondReleaseStaysRefused(t *testing.T) {
 	t.Setenv("KUBERNETES_SERVICE_HOST", "") // the refusal needs no API server
 	dir := t.TempDir()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	takeOverFrom := ""
 	open := func(namespace, name string) (*broker.Broker, error) {
 		p, o := new(pod), broker.Options{}
@@ -30,10 +25,10 @@ func TestASecondReleaseStaysRefused(t *testing.T) {
 			"POD_NAME=" + name, "POD_NAMESPACE=" + namespace, "KAAS_DATA_DIR=" + dir, "KAAS_TAKE_OVER_FROM=" + takeOverFrom,
 			"KAAS_LISTENERS=PLAINTEXT://127.0.0.1:0", "KAAS_PEER_LISTENER=127.0.0.1:0", "KAAS_HEALTH_ADDR=off",
 		})
-		must(err)
+		must.Succeed(t, err)
 		o.Config, err = config.Load(config.Input{Environ: environ})
-		must(err)
-		must(p.prepare(t.Context(), &o))
+		must.Succeed(t, err)
+		must.Succeed(t, p.prepare(t.Context(), &o))
 		b, err := broker.Open(t.Context(), o)
 		if err == nil {
 			t.Cleanup(func() { b.Close() })
@@ -45,7 +40,7 @@ func TestASecondReleaseStaysRefused(t *testing.T) {
 		return names
 	}
 	first, err := open("production", "kaas-0")
-	must(err)
+	must.Succeed(t, err)
 	before := incarnations()
 	for _, other := range [][2]string{{"staging", "kaas-0"}, {"staging", "kaas-1"}, {"production", "second-0"}} {
 		if _, err := open(other[0], other[1]); !errors.Is(err, clusterdir.ErrInUse) || !strings.Contains(err.Error(), `broker 0 of "production/kaas"`) {
@@ -56,12 +51,12 @@ func TestASecondReleaseStaysRefused(t *testing.T) {
 		t.Errorf("the incarnations were %v, and are %v", before, after)
 	}
 	peer, err := open("production", "kaas-1")
-	must(err)
-	must(errors.Join(peer.Close(), first.Close()))
+	must.Succeed(t, err)
+	must.Succeed(t, errors.Join(peer.Close(), first.Close()))
 	if _, err := open("staging", "kaas-0"); !errors.Is(err, clusterdir.ErrInUse) {
 		t.Fatalf("while production is down: %v", err)
 	}
 	takeOverFrom = "production/kaas"
 	_, err = open("staging", "kaas-0")
-	must(err)
+	must.Succeed(t, err)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
@@ -27,25 +28,19 @@ import (
 // A controller starts without the API server, and then finds no operator.
 func TestPodReportsWhatHoldsUpRevocations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		must := func(err error) {
-			t.Helper()
-			if err != nil {
-				t.Fatal(err)
-			}
-		}
 		back := make(chan struct{})
 		p := &pod{Pod: &identity.Pod{Name: "kaas-0", Namespace: "data", Cluster: "kaas", Operator: true}, api: kubernetes(t, back), log: zerolog.Nop()}
 		spec := v1alpha1.KafkaUserSpec{Authentication: &v1alpha1.UserAuthentication{Type: v1alpha1.AuthenticationScramSHA512}}
-		must(p.api.Create(t.Context(), &v1alpha1.KafkaUser{ObjectMeta: metav1.ObjectMeta{Namespace: "data", Name: "ada"}, Spec: spec}))
-		must(p.api.Create(t.Context(), &v1alpha1.KafkaCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "data", Name: "kaas"}}))
+		must.Succeed(t, p.api.Create(t.Context(), &v1alpha1.KafkaUser{ObjectMeta: metav1.ObjectMeta{Namespace: "data", Name: "ada"}, Spec: spec}))
+		must.Succeed(t, p.api.Create(t.Context(), &v1alpha1.KafkaCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "data", Name: "kaas"}}))
 		encoded, err := json.Marshal(spec)
-		must(err)
+		must.Succeed(t, err)
 		verifier, err := scram.NewVerifier(auth.ScramSHA512, "pencil", 0)
-		must(err)
+		must.Succeed(t, err)
 		ada := declare.DeclaredUser{Name: "ada", Spec: encoded, Password: &auth.Credential{Revision: "a", Mechanism: auth.ScramSHA512, Verifier: verifier}}
 
 		c, err := config.Load(config.Input{Args: []string{"--listeners", "PLAINTEXT://10.0.0.1:9092", "--health-addr", "off"}})
-		must(err)
+		must.Succeed(t, err)
 		b, err := broker.Open(t.Context(), broker.Options{
 			Config: c, Listen: memnet.New().Host("10.0.0.1").Listen,
 			Elected: func(ctx context.Context, term *broker.Term) {
@@ -55,12 +50,12 @@ func TestPodReportsWhatHoldsUpRevocations(t *testing.T) {
 				p.elected(ctx, term)
 			},
 		})
-		must(err)
+		must.Succeed(t, err)
 		p.broker.Store(b)
 		ended := make(chan error)
 		ctx, stop := context.WithCancel(t.Context())
 		go func() { ended <- b.Run(ctx) }()
-		defer func() { stop(); must(<-ended) }()
+		defer func() { stop(); must.Succeed(t, <-ended) }()
 
 		expect := func(text string, want bool) {
 			t.Helper()

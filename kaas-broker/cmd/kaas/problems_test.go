@@ -26,6 +26,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/command"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
@@ -85,17 +86,17 @@ func showProblem(t *testing.T, class declare.ProblemClass) shownProblem {
 	c, err := config.Load(config.Input{Args: []string{
 		"--listeners", "PLAINTEXT://127.0.0.1:0", "--health-addr", "127.0.0.1:0", "--data-dir", "/in-memory", "--override", "kaas.storage.reserve.bytes=0",
 	}})
-	succeed(t, err)
+	must.Succeed(t, err)
 	metrics, err := telemetry.New(t.Context(), telemetry.Options{})
-	succeed(t, err)
+	must.Succeed(t, err)
 	b, err := broker.Open(t.Context(), broker.Options{
 		Config: c, Memory: vfs.NewMem(1 << 30), MeterProvider: metrics.MeterProvider(), MetricsHandler: metrics.Handler(),
 	})
-	succeed(t, err)
+	must.Succeed(t, err)
 	b.SetProblems("test", []declare.Problem{{Kind: class.Kind, Volume: "default", Message: problemText}})
 	ended := make(chan error, 1)
 	go func() { ended <- b.Run(t.Context()) }()
-	t.Cleanup(func() { succeed(t, errors.Join(<-ended, metrics.Close())) })
+	t.Cleanup(func() { must.Succeed(t, errors.Join(<-ended, metrics.Close())) })
 	s := shownProblem{class, b}
 	for _, path := range []string{"/readyz", "/status/overview"} {
 		for deadline := time.Now().Add(time.Minute); !strings.HasPrefix(s.get(t, path), "200"); time.Sleep(10 * time.Millisecond) {
@@ -111,10 +112,10 @@ func showProblem(t *testing.T, class declare.ProblemClass) shownProblem {
 func (s shownProblem) get(t *testing.T, path string) string {
 	address, _ := s.broker.HealthAddr()
 	response, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Get("http://" + address.String() + path)
-	succeed(t, err)
+	must.Succeed(t, err)
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
-	succeed(t, err)
+	must.Succeed(t, err)
 	return response.Status + "\n" + string(body)
 }
 
@@ -185,7 +186,7 @@ func (s shownProblem) inAlert(t *testing.T) {
 		severity = "critical"
 	}
 	file := filepath.Join(t.TempDir(), "test.yaml")
-	succeed(t, os.WriteFile(file, fmt.Appendf(nil, `
+	must.Succeed(t, os.WriteFile(file, fmt.Appendf(nil, `
 rule_files: [%q]
 evaluation_interval: 5m
 tests:
@@ -204,7 +205,7 @@ tests:
 func (s shownProblem) inKubernetes(t *testing.T) {
 	listed, complete := s.broker.ClusterProblems(t.Context())
 	options, err := clientOptions()
-	succeed(t, err)
+	must.Succeed(t, err)
 	synctest.Test(t, func(t *testing.T) {
 		cluster, events := &v1alpha1.KafkaCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "data", Name: "kaas"}}, &corev1.EventList{}
 		api := fake.NewClientBuilder().WithScheme(options.Scheme).WithObjects(cluster).WithStatusSubresource(cluster).Build()
@@ -215,7 +216,7 @@ func (s shownProblem) inKubernetes(t *testing.T) {
 				Client: api, Cluster: client.ObjectKeyFromObject(cluster), Pod: "kaas-0",
 				Problems: func(context.Context) ([]declare.Problem, bool) { return listed, complete },
 			}, emptyTerm{})
-			succeed(t, errors.Join(api.Get(t.Context(), client.ObjectKeyFromObject(cluster), cluster), api.List(t.Context(), events)))
+			must.Succeed(t, errors.Join(api.Get(t.Context(), client.ObjectKeyFromObject(cluster), cluster), api.List(t.Context(), events)))
 			return meta.FindStatusCondition(cluster.Status.Conditions, s.Condition())
 		}
 		expectParts(t, runForAMinute().String(), "True", problemText)
@@ -235,7 +236,7 @@ func (emptyTerm) Partitions() (all, leaderless int) { return 0, 0 }
 
 func inRepository(t *testing.T, name string) string {
 	path, err := filepath.Abs(filepath.Join(repository, name))
-	succeed(t, err)
+	must.Succeed(t, err)
 	if _, err := os.Stat(path); err != nil {
 		t.Skip("needs " + name)
 	}
@@ -248,12 +249,5 @@ func expectParts(t *testing.T, text string, parts ...string) {
 		if !strings.Contains(text, part) {
 			t.Errorf("%q is missing from:\n%s", part, text)
 		}
-	}
-}
-
-func succeed(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
 	}
 }

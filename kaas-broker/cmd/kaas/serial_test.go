@@ -20,15 +20,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 )
 
 func TestClientCertificateWithANegativeSerialNumber(t *testing.T) {
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	// One self-signed certificate is the CA and the broker's. All certificates share its key.
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	ca := &x509.Certificate{
@@ -36,20 +32,20 @@ func TestClientCertificateWithANegativeSerialNumber(t *testing.T) {
 		IsCA: true, BasicConstraintsValid: true, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
 	}
 	caDER, err := x509.CreateCertificate(nil, ca, ca, key.Public(), key)
-	must(err)
+	must.Succeed(t, err)
 	keyDER, err := x509.MarshalPKCS8PrivateKey(key)
-	must(err)
+	must.Succeed(t, err)
 	caPEM := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: caDER})
 	caFile, keystore := filepath.Join(t.TempDir(), "ca.crt"), filepath.Join(t.TempDir(), "broker.pem")
-	must(os.WriteFile(caFile, caPEM, 0o600))
-	must(os.WriteFile(keystore, slices.Concat(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}), caPEM), 0o600))
+	must.Succeed(t, os.WriteFile(caFile, caPEM, 0o600))
+	must.Succeed(t, os.WriteFile(keystore, slices.Concat(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}), caPEM), 0o600))
 
 	// Go creates no negative serial number, so the test sets the sign bit and signs again.
 	ada := &x509.Certificate{SerialNumber: big.NewInt(0x7abbccdd), Subject: pkix.Name{CommonName: "ada"}, NotAfter: ca.NotAfter}
 	der, err := x509.CreateCertificate(nil, ada, ca, key.Public(), key)
-	must(err)
+	must.Succeed(t, err)
 	positive, err := x509.ParseCertificate(der)
-	must(err)
+	must.Succeed(t, err)
 	der[bytes.Index(der, ada.SerialNumber.Bytes())] |= 0x80
 	copy(der[len(der)-ed25519.SignatureSize:], ed25519.Sign(key, positive.RawTBSCertificate)) // a slice of der
 
@@ -70,7 +66,7 @@ func TestClientCertificateWithANegativeSerialNumber(t *testing.T) {
 	client := connectClient(t, addresses["SSL"], nil, kgo.DialTLSConfig(encryption), kgo.RequestRetries(0))
 	// Only the super user may ask this.
 	response, err := kmsg.NewPtrDescribeUserSCRAMCredentialsRequest().RequestWith(ctx, client)
-	if must(err); response.ErrorCode != 0 {
+	if must.Succeed(t, err); response.ErrorCode != 0 {
 		t.Errorf("the principal is not User:CN=ada: error %d", response.ErrorCode)
 	}
 }
