@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // comparison is one task, as a command of kaas and of a tool of Kafka 4.3.1. NAME stands for a new
@@ -84,22 +85,15 @@ func compare(t *testing.T, tool string, prepare func(*trial), outcome func(*tria
 	}
 }
 
-func (r *trial) must(err error) {
-	r.t.Helper()
-	if err != nil {
-		r.t.Fatal(err)
-	}
-}
-
 func (r *trial) records() (all []*kgo.Record) {
 	ctx, cancel := context.WithTimeout(r.t.Context(), time.Minute)
 	defer cancel()
 	ends, err := r.admin.ListEndOffsets(ctx, r.name)
-	r.must(err)
+	must.Succeed(r.t, err)
 	r.client.AddConsumeTopics(r.name)
 	for int64(len(all)) < ends[r.name][0].Offset {
 		fetches := r.client.PollFetches(ctx)
-		r.must(fetches.Err())
+		must.Succeed(r.t, fetches.Err())
 		all = append(all, fetches.Records()...)
 	}
 	return all
@@ -125,9 +119,9 @@ func fill(r *trial) {
 	for i, record := range records {
 		record.Timestamp = time.Date(2026, 1, 1, 0, 0, i, 0, time.UTC)
 	}
-	r.must(r.client.ProduceSync(r.t.Context(), records...).FirstErr())
+	must.Succeed(r.t, r.client.ProduceSync(r.t.Context(), records...).FirstErr())
 	_, err := r.admin.DeleteRecords(r.t.Context(), kadm.Offsets{r.name: {0: {Topic: r.name, At: 1}}})
-	r.must(err)
+	must.Succeed(r.t, err)
 }
 
 func TestProduceLikeKafka(t *testing.T) {
@@ -195,7 +189,7 @@ func TestResetOffsetsLikeKafka(t *testing.T) {
 	stamp.kafkaDiffers = "at 5 with a warning"
 	compare(t, "kafka-consumer-groups", func(r *trial) {
 		fill(r)
-		r.must(r.admin.CommitAllOffsets(r.t.Context(), r.name, kadm.Offsets{r.name: {0: {Topic: r.name, At: 3, LeaderEpoch: -1}}}))
+		must.Succeed(r.t, r.admin.CommitAllOffsets(r.t.Context(), r.name, kadm.Offsets{r.name: {0: {Topic: r.name, At: 3, LeaderEpoch: -1}}}))
 	}, func(r *trial) string {
 		// Both tools warn of an offset that is out of range, but only kaas warns of skipped records.
 		warnings := strings.ReplaceAll(r.Stderr, "warning: the group skips", "")
@@ -220,10 +214,10 @@ func TestConfigLikeKafka(t *testing.T) {
 	const kafka = "--alter --topic NAME "
 	compare(t, "kafka-configs", func(r *trial) {
 		_, err := r.admin.AlterTopicConfigs(r.t.Context(), []kadm.AlterConfig{{Name: "retention.ms", Value: new("7")}}, r.name)
-		r.must(err)
+		must.Succeed(r.t, err)
 	}, func(r *trial) string {
 		described, err := r.admin.DescribeTopicConfigs(r.t.Context(), r.name)
-		r.must(err)
+		must.Succeed(r.t, err)
 		var set []string
 		for _, c := range described[0].Configs {
 			if c.Source == kmsg.ConfigSourceDynamicTopicConfig {

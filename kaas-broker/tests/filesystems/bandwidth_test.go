@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 var (
@@ -23,26 +24,23 @@ func TestCompactionWithLimitedBandwidthOnNFS(t *testing.T) {
 	rig := harness.FindRig(t)
 	brokers := rig.Clients(t)
 	c := rig.StartCluster(t, brokers, harness.Options{Overrides: map[string]string{"log.cleaner.backoff.ms": "1000", "kaas.log.format": "json"}})
-	must := func(_ any, err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	client, err := kgo.NewClient(kgo.SeedBrokers(c.Brokers[0].Bootstrap()), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.UnknownTopicRetries(-1))
-	must(nil, err)
+	must.Succeed(t, err)
 	defer client.Close()
 	admin := kadm.NewClient(client)
-	must(admin.CreateTopic(t.Context(), 1, -1, nil, "state"))
-	must(admin.CreateTopic(t.Context(), int32(brokers), -1, nil, "small"))
+	_, err = admin.CreateTopic(t.Context(), 1, -1, nil, "state")
+	must.Succeed(t, err)
+	_, err = admin.CreateTopic(t.Context(), int32(brokers), -1, nil, "small")
+	must.Succeed(t, err)
 	value, old := make([]byte, size), time.Now().Add(-24*time.Hour)
 	for key := 0; key < records; {
 		var batch []*kgo.Record
 		for end := key + 50; key < end; key++ {
 			batch = append(batch, &kgo.Record{Topic: "state", Key: []byte(strconv.Itoa(key)), Value: value, Timestamp: old})
 		}
-		must(client.ProduceSync(t.Context(), batch...).First())
+		_, err = client.ProduceSync(t.Context(), batch...).First()
+		must.Succeed(t, err)
 	}
 
 	c.Settle(t)
@@ -53,22 +51,25 @@ func TestCompactionWithLimitedBandwidthOnNFS(t *testing.T) {
 	rig.Do(t, "rate", "server", megabytesPerSecond)
 	defer rig.Do(t, "rate", "server", "0")
 	// The next record then closes the segment, whose records are a day older.
-	must(admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{
+	_, err = admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{
 		{Name: "cleanup.policy", Value: new("compact")}, {Name: "segment.ms", Value: new("3600000")},
-	}, "state"))
+	}, "state")
+	must.Succeed(t, err)
 	began, longest := time.Now(), time.Duration(0)
 	for kept, tick := 0.0, time.Tick(time.Second); kept < records*size && !t.Failed(); <-tick {
 		if time.Since(began) > 5*time.Minute {
 			t.Fatal("the compaction does not end")
 		}
-		must(client.ProduceSync(t.Context(), &kgo.Record{Topic: "state", Key: []byte("new"), Value: value[:1]}).First())
+		_, err = client.ProduceSync(t.Context(), &kgo.Record{Topic: "state", Key: []byte("new"), Value: value[:1]}).First()
+		must.Succeed(t, err)
 		for i, b := range c.Brokers {
 			sent := time.Now()
-			must(client.ProduceSync(t.Context(), &kgo.Record{Topic: "small", Partition: int32(i)}).First())
+			_, err = client.ProduceSync(t.Context(), &kgo.Record{Topic: "small", Partition: int32(i)}).First()
+			must.Succeed(t, err)
 			longest = max(longest, time.Since(sent))
 			if match := keptBytes.FindStringSubmatch(b.Metrics(t)); match != nil {
 				own, err := strconv.ParseFloat(match[1], 64)
-				must(nil, err)
+				must.Succeed(t, err)
 				kept = max(kept, own)
 			}
 			if line := blameLine.FindString(b.Log()[logged[i]:]); line != "" {

@@ -19,6 +19,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // The benchmarks of a file server run on rigs/filer, so its counts must be those of a real server.
@@ -117,12 +118,6 @@ func readFilerCalls(t *testing.T, file string) map[string]int {
 func countCalls(t *testing.T, b bed) map[string]float64 {
 	t.Helper()
 	const partitions, commits, commitRounds = 60, 20, 5
-	must := func(_ any, err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	during := func(work func()) (total float64) {
 		before := b.calls()
 		work()
@@ -149,14 +144,16 @@ func countCalls(t *testing.T, b bed) map[string]float64 {
 		awaitLeaders(t, client)
 	}
 	write := func(partition int32) {
-		must(client.ProduceSync(t.Context(), &kgo.Record{Partition: partition, Value: []byte("record")}).First())
+		_, err := client.ProduceSync(t.Context(), &kgo.Record{Partition: partition, Value: []byte("record")}).First()
+		must.Succeed(t, err)
 	}
 
 	calls := map[string]float64{}
 	takeOver(1)
 	withoutPartitions := during(func() { takeOver(2) })
 	calls["a new partition"] = during(func() {
-		must(kadm.NewClient(client).CreateTopic(t.Context(), partitions, 1, nil, topic))
+		_, err := kadm.NewClient(client).CreateTopic(t.Context(), partitions, 1, nil, topic)
+		must.Succeed(t, err)
 		awaitLeaders(t, client)
 	}) / partitions
 	for partition := range int32(partitions) {

@@ -19,6 +19,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/launch"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 const (
@@ -100,22 +101,15 @@ func newBenchCopy(b *testing.B, kaas, kafka, topic string, partitions int32) *be
 	c.kaas, c.kafka = c.connect(kaas), c.connect(kafka)
 	for _, client := range []*kgo.Client{c.kaas, c.kafka} {
 		_, err := kadm.NewClient(client).CreateTopic(b.Context(), partitions, 1, nil, topic)
-		c.must(err)
+		must.Succeed(c.B, err)
 	}
 	return c
-}
-
-func (c *benchCopy) must(err error) {
-	c.Helper()
-	if err != nil {
-		c.Fatal(err)
-	}
 }
 
 func (c *benchCopy) connect(address string, options ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(address), kgo.DefaultProduceTopic(c.topic), kgo.UnknownTopicRetries(-1),
 		kgo.RecordPartitioner(kgo.RoundRobinPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.MaxBufferedRecords(50_000))...)
-	c.must(err)
+	must.Succeed(c.B, err)
 	c.Cleanup(client.Close)
 	return client
 }
@@ -133,7 +127,7 @@ func (c *benchCopy) produce(count int) {
 }
 
 func (c *benchCopy) awaitCopy() {
-	c.must(c.kaas.Flush(c.Context()))
+	must.Succeed(c.B, c.kaas.Flush(c.Context()))
 	for deadline := time.Now().Add(5 * time.Minute); ; time.Sleep(50 * time.Millisecond) {
 		ends, err := kadm.NewClient(c.kafka).ListEndOffsets(c.Context(), c.topic)
 		var copied int64
@@ -147,9 +141,9 @@ func (c *benchCopy) awaitCopy() {
 
 func (c *benchCopy) measure(command *exec.Cmd) {
 	c.produce(backlogRecords)
-	c.must(c.kaas.Flush(c.Context()))
+	must.Succeed(c.B, c.kaas.Flush(c.Context()))
 	copier, err := launch.Start(command, filepath.Join(c.TempDir(), "log"))
-	c.must(err)
+	must.Succeed(c.B, err)
 	defer copier.End(syscall.SIGKILL)
 	c.awaitCopy()
 
@@ -157,11 +151,11 @@ func (c *benchCopy) measure(command *exec.Cmd) {
 	var rates []float64
 	before := c.cpuSeconds(copier.PID())
 	for range backlogs {
-		c.must(copier.Signal(syscall.SIGSTOP))
+		must.Succeed(c.B, copier.Signal(syscall.SIGSTOP))
 		c.produce(backlogRecords)
-		c.must(c.kaas.Flush(c.Context()))
+		must.Succeed(c.B, c.kaas.Flush(c.Context()))
 		began := time.Now()
-		c.must(copier.Signal(syscall.SIGCONT))
+		must.Succeed(c.B, copier.Signal(syscall.SIGCONT))
 		c.awaitCopy()
 		rates = append(rates, megabytes/time.Since(began).Seconds())
 	}
@@ -176,7 +170,7 @@ func (c *benchCopy) measure(command *exec.Cmd) {
 	var peak float64
 	_, status, _ := strings.Cut(c.procFile(copier.PID(), "status"), "VmHWM:")
 	_, err = fmt.Sscan(status, &peak)
-	c.must(err)
+	must.Succeed(c.B, err)
 	c.ReportMetric(peak/1000, "peak-MB")
 	c.ReportMetric(0, "ns/op")
 }
@@ -184,7 +178,7 @@ func (c *benchCopy) measure(command *exec.Cmd) {
 // follow returns the sorted times from Produce on kaas until a consumer of Kafka has the record.
 func (c *benchCopy) follow() (lags []time.Duration) {
 	ends, err := kadm.NewClient(c.kafka).ListEndOffsets(c.Context(), c.topic)
-	c.must(err)
+	must.Succeed(c.B, err)
 	consumer := c.connect(c.target, kgo.ConsumePartitions(ends.KOffsets()))
 	ctx, cancel := context.WithTimeout(c.Context(), mirrorcli.Timeout)
 	defer cancel()
@@ -201,14 +195,14 @@ func (c *benchCopy) follow() (lags []time.Duration) {
 		c.produce(followRate / perSecond)
 	}
 	<-done
-	c.must(ctx.Err())
+	must.Succeed(c.B, ctx.Err())
 	slices.Sort(lags)
 	return lags
 }
 
 func (c *benchCopy) procFile(pid int, name string) string {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, name))
-	c.must(err)
+	must.Succeed(c.B, err)
 	return string(text)
 }
 
@@ -216,6 +210,6 @@ func (c *benchCopy) cpuSeconds(pid int) float64 {
 	_, stat, _ := strings.Cut(c.procFile(pid, "stat"), ") ")
 	var user, system float64
 	_, err := fmt.Sscan(strings.Join(strings.Fields(stat)[11:13], " "), &user, &system)
-	c.must(err)
+	must.Succeed(c.B, err)
 	return (user + system) / 100
 }

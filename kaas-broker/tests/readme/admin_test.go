@@ -7,6 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 func (c *client) createTopic(name string, settings map[string]string) {
@@ -18,8 +20,8 @@ func (c *client) createTopic(name string, settings map[string]string) {
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.Topics = append(request.Topics, topic)
 	response, err := request.RequestWith(c.t.Context(), c)
-	c.must(err)
-	c.must(kerr.ErrorForCode(response.Topics[0].ErrorCode))
+	must.Succeed(c.t, err)
+	must.Succeed(c.t, kerr.ErrorForCode(response.Topics[0].ErrorCode))
 }
 
 // settings returns the settings that a topic has of its own.
@@ -28,8 +30,8 @@ func (c *client) settings(topic string) map[string]string {
 	request := kmsg.NewPtrDescribeConfigsRequest()
 	request.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic}}
 	response, err := request.RequestWith(c.t.Context(), c)
-	c.must(err)
-	c.must(kerr.ErrorForCode(response.Resources[0].ErrorCode))
+	must.Succeed(c.t, err)
+	must.Succeed(c.t, kerr.ErrorForCode(response.Resources[0].ErrorCode))
 	own := map[string]string{}
 	for _, entry := range response.Resources[0].Configs {
 		if entry.Source == kmsg.ConfigSourceDynamicTopicConfig {
@@ -46,16 +48,16 @@ func (c *client) createACLs(lines ...string) {
 	for _, line := range lines {
 		words := strings.Fields(line)
 		acl := kmsg.CreateACLsRequestCreation{Principal: words[0], Host: words[1], ResourceName: words[6]}
-		c.must(acl.PermissionType.UnmarshalText([]byte(words[2])))
-		c.must(acl.Operation.UnmarshalText([]byte(words[3])))
-		c.must(acl.ResourceType.UnmarshalText([]byte(words[4])))
-		c.must(acl.ResourcePatternType.UnmarshalText([]byte(words[5])))
+		must.Succeed(c.t, acl.PermissionType.UnmarshalText([]byte(words[2])))
+		must.Succeed(c.t, acl.Operation.UnmarshalText([]byte(words[3])))
+		must.Succeed(c.t, acl.ResourceType.UnmarshalText([]byte(words[4])))
+		must.Succeed(c.t, acl.ResourcePatternType.UnmarshalText([]byte(words[5])))
 		request.Creations = append(request.Creations, acl)
 	}
 	response, err := request.RequestWith(c.t.Context(), c)
-	c.must(err)
+	must.Succeed(c.t, err)
 	for _, result := range response.Results {
-		c.must(kerr.ErrorForCode(result.ErrorCode))
+		must.Succeed(c.t, kerr.ErrorForCode(result.ErrorCode))
 	}
 }
 
@@ -66,8 +68,8 @@ func (c *client) acls() []string {
 	request.ResourceType, request.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
 	request.Operation, request.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
 	response, err := request.RequestWith(c.t.Context(), c)
-	c.must(err)
-	c.must(kerr.ErrorForCode(response.ErrorCode))
+	must.Succeed(c.t, err)
+	must.Succeed(c.t, kerr.ErrorForCode(response.ErrorCode))
 	var lines []string
 	for _, resource := range response.Resources {
 		for _, acl := range resource.ACLs {
@@ -87,16 +89,16 @@ func (c *client) setQuota(user, key string, value float64) {
 		Ops:    []kmsg.AlterClientQuotasRequestEntryOp{{Key: key, Value: value}},
 	}}
 	response, err := request.RequestWith(c.t.Context(), c)
-	c.must(err)
-	c.must(kerr.ErrorForCode(response.Entries[0].ErrorCode))
+	must.Succeed(c.t, err)
+	must.Succeed(c.t, kerr.ErrorForCode(response.Entries[0].ErrorCode))
 }
 
 // quotas returns the values by user and key.
 func (c *client) quotas() map[string]float64 {
 	c.t.Helper()
 	response, err := kmsg.NewPtrDescribeClientQuotasRequest().RequestWith(c.t.Context(), c)
-	c.must(err)
-	c.must(kerr.ErrorForCode(response.ErrorCode))
+	must.Succeed(c.t, err)
+	must.Succeed(c.t, kerr.ErrorForCode(response.ErrorCode))
 	values := map[string]float64{}
 	for _, entry := range response.Entries {
 		for _, value := range entry.Values {

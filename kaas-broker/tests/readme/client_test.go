@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // partitions is the size of each topic that a client creates.
@@ -41,13 +42,6 @@ func connect(t *testing.T, address string, options ...kgo.Opt) *client {
 	return &client{inner, t, address}
 }
 
-func (c *client) must(err error) {
-	c.t.Helper()
-	if err != nil {
-		c.t.Fatal(err)
-	}
-}
-
 // produce spreads numbered records over the partitions.
 func (c *client) produce(topic, value string, count int) []*kgo.Record {
 	c.t.Helper()
@@ -58,7 +52,7 @@ func (c *client) produce(topic, value string, count int) []*kgo.Record {
 			Headers: []kgo.RecordHeader{{Key: "number", Value: fmt.Append(nil, i)}},
 		})
 	}
-	c.must(c.ProduceSync(c.t.Context(), records...).FirstErr())
+	must.Succeed(c.t, c.ProduceSync(c.t.Context(), records...).FirstErr())
 	return records
 }
 
@@ -66,9 +60,9 @@ func (c *client) produce(topic, value string, count int) []*kgo.Record {
 func (c *client) transact(topic, value string, end kgo.TransactionEndTry) {
 	c.t.Helper()
 	producer := connect(c.t, c.address, kgo.TransactionalID(value))
-	c.must(producer.BeginTransaction())
+	must.Succeed(c.t, producer.BeginTransaction())
 	records := producer.produce(topic, value, partitions)
-	c.must(producer.EndTransaction(c.t.Context(), end))
+	must.Succeed(c.t, producer.EndTransaction(c.t.Context(), end))
 	harness.Eventually(c.t, recipeTimeout, func() error {
 		return equal("ends of "+topic, c.ends(topic), map[int32]int64{0: records[0].Offset + 2, 1: records[1].Offset + 2})
 	})
@@ -79,7 +73,7 @@ func (c *client) poll() []*kgo.Record {
 	ctx, cancel := context.WithTimeout(c.t.Context(), recipeTimeout)
 	defer cancel()
 	fetches := c.PollFetches(ctx)
-	c.must(fetches.Err())
+	must.Succeed(c.t, fetches.Err())
 	return fetches.Records()
 }
 
@@ -92,7 +86,7 @@ func (c *client) consume(group, topic string, count int) []*kgo.Record {
 	for len(records) < count {
 		records = append(records, member.poll()...)
 	}
-	c.must(member.CommitRecords(c.t.Context(), records...))
+	must.Succeed(c.t, member.CommitRecords(c.t.Context(), records...))
 	return records
 }
 
@@ -121,8 +115,8 @@ func (c *client) unread(group, topic string) []*kgo.Record {
 	request := kmsg.NewPtrOffsetFetchRequest()
 	request.Group, request.Topics = group, []kmsg.OffsetFetchRequestTopic{{Topic: topic, Partitions: []int32{0, 1}}}
 	response, err := request.RequestWith(c.t.Context(), c)
-	c.must(err)
-	c.must(kerr.ErrorForCode(response.ErrorCode))
+	must.Succeed(c.t, err)
+	must.Succeed(c.t, kerr.ErrorForCode(response.ErrorCode))
 	positions := map[int32]int64{}
 	for _, partition := range response.Topics[0].Partitions {
 		if partition.Offset < 0 {
@@ -170,10 +164,10 @@ func (c *client) ends(topic string) map[int32]int64 {
 			kmsg.ListOffsetsRequestTopicPartition{Partition: i, CurrentLeaderEpoch: -1, Timestamp: -1})
 	}
 	response, err := request.RequestWith(c.t.Context(), c)
-	c.must(err)
+	must.Succeed(c.t, err)
 	ends := map[int32]int64{}
 	for _, partition := range response.Topics[0].Partitions {
-		c.must(kerr.ErrorForCode(partition.ErrorCode))
+		must.Succeed(c.t, kerr.ErrorForCode(partition.ErrorCode))
 		ends[partition.Partition] = partition.Offset
 	}
 	return ends
@@ -186,8 +180,8 @@ func (c *client) deleteRecords(topic string, before int64) {
 		{Partition: 0, Offset: before}, {Partition: 1, Offset: before},
 	}}}
 	response, err := request.RequestWith(c.t.Context(), c)
-	c.must(err)
+	must.Succeed(c.t, err)
 	for _, partition := range response.Topics[0].Partitions {
-		c.must(kerr.ErrorForCode(partition.ErrorCode))
+		must.Succeed(c.t, kerr.ErrorForCode(partition.ErrorCode))
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // Groups of the migration. A sink of Connect has a group that MirrorMaker skips by default.
@@ -68,9 +69,9 @@ func moveIn(t *testing.T, kaas securedKaas, old, moved *client) {
 
 	compare(t, old, moved)
 	for topic := range migratedSettings {
-		moved.must(equal("offsets of "+topic, offsets(moved.log(topic)), offsets(old.log(topic))))
+		must.Succeed(moved.t, equal("offsets of "+topic, offsets(moved.log(topic)), offsets(old.log(topic))))
 	}
-	moved.must(equal("unread offsets", offsets(moved.unread(laggingGroup, "orders")), offsets(old.unread(laggingGroup, "orders"))))
+	must.Succeed(moved.t, equal("unread offsets", offsets(moved.unread(laggingGroup, "orders")), offsets(old.unread(laggingGroup, "orders"))))
 	shop := connect(t, kaas.sasl, kgo.SASL(scram.Auth{User: "shop", Pass: "as-before"}.AsSha512Mechanism()))
 	continues(t, old, moved, shop.produce("orders", "on-kaas", 10))
 	denied := shop.ProduceSync(t.Context(), &kgo.Record{Topic: "payments", Key: []byte("k")}).FirstErr()
@@ -101,11 +102,11 @@ func goBack(t *testing.T, kaas securedKaas, moved, old *client) {
 	r.run("push --target-config old.properties\n", "type=LogAppendTime", "copy-acls")
 
 	for topic := range migratedSettings {
-		old.must(equal("records of "+topic, contents(old.log(topic)), contents(moved.log(topic))))
-		old.must(equal("offsets of "+topic, offsets(old.log(topic)), offsets(moved.log(topic))))
+		must.Succeed(old.t, equal("records of "+topic, contents(old.log(topic)), contents(moved.log(topic))))
+		must.Succeed(old.t, equal("offsets of "+topic, offsets(old.log(topic)), offsets(moved.log(topic))))
 	}
 	harness.Eventually(t, recipeTimeout, func() error { return equal("ACLs", old.acls(), moved.acls()) })
-	old.must(equal("unread offsets", offsets(old.unread(laggingGroup, "orders")), offsets(moved.unread(laggingGroup, "orders"))))
+	must.Succeed(old.t, equal("unread offsets", offsets(old.unread(laggingGroup, "orders")), offsets(moved.unread(laggingGroup, "orders"))))
 	continues(t, moved, old, old.produce("orders", "back", 10))
 }
 

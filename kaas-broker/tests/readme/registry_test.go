@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // TestRecipeSchemaRegistry moves a registry from Kafka to kaas, kills the leader of its topic, and
@@ -95,7 +96,7 @@ func journalLeader(t *testing.T, kaas *harness.Cluster) *harness.Broker {
 	request := kmsg.NewPtrMetadataRequest()
 	request.Topics = []kmsg.MetadataRequestTopic{{Topic: new("kafkasql-journal")}}
 	response, err := request.RequestWith(t.Context(), c)
-	c.must(err)
+	must.Succeed(c.t, err)
 	return kaas.Brokers[response.Topics[0].Partitions[0].Leader-1]
 }
 

@@ -17,6 +17,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
 // Three brokers are secured under a producer and a consumer group. Neither gets an error, and the
@@ -94,7 +95,7 @@ func keepOrdering(t *testing.T, address string, shop, billing []kgo.Opt) (stop f
 	t.Helper()
 	producer := connect(t, address, shop...)
 	consumer := connect(t, address, append(billing, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"))...)
-	producer.must(passOrder(producer, consumer, 0))
+	must.Succeed(producer.t, passOrder(producer, consumer, 0))
 	stopping, result := make(chan struct{}), make(chan error, 1)
 	go func() {
 		var err error
