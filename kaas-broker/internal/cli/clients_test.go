@@ -36,7 +36,7 @@ func expectOnSite(s *clustertest.Site, line string, code int, texts ...string) {
 func connectToEach(s *clustertest.Site, options ...kgo.Opt) {
 	for _, seed := range s.NewClient(append(options, kgo.ConnIdleTimeout(10*time.Minute))...).SeedBrokers() {
 		_, err := kmsg.NewPtrMetadataRequest().RequestWith(s.T.Context(), seed)
-		s.Must(err)
+		must.Succeed(s.T, err)
 	}
 }
 
@@ -48,7 +48,7 @@ func TestClientsOfAllBrokers(t *testing.T) {
 		connectToEach(s, kgo.ClientID("idle"), kgo.SoftwareNameAndVersion("old-lib", "0.9"), kgo.Dialer(s.Client(7)))
 		connectToEach(s, kgo.ClientID("odd\n\t\x1b[2J\xff"+strings.Repeat("x", 245)), kgo.Dialer(s.Client(8)))
 		plain := kgo.ProducerBatchCompression(kgo.NoCompression())
-		s.Must(s.NewClient(kgo.ClientID("greedy"), plain).ProduceSync(s.T.Context(), &kgo.Record{Topic: "orders", Value: make([]byte, 9000)}).FirstErr())
+		must.Succeed(s.T, s.NewClient(kgo.ClientID("greedy"), plain).ProduceSync(s.T.Context(), &kgo.Record{Topic: "orders", Value: make([]byte, 9000)}).FirstErr())
 		busy := s.NewClient(kgo.ClientID("busy"), plain)
 		for range 120 {
 			busy.Produce(s.T.Context(), &kgo.Record{Topic: "orders", Value: make([]byte, 1000)}, nil)

@@ -289,7 +289,7 @@ func TestDoctorNamesASlowProducer(t *testing.T) {
 			for end := time.Now().Add(5 * time.Second); time.Now().Before(end); time.Sleep(pause) {
 				client.Produce(s.T.Context(), &kgo.Record{Topic: "orders", Value: make([]byte, 1000)}, nil)
 			}
-			s.Must(client.Flush(s.T.Context()))
+			must.Succeed(s.T, client.Flush(s.T.Context()))
 		}
 		output, _ := s.Try("doctor --accept quotas")
 		if !strings.Contains(output, `client id "busy", topic orders: full batches of 1`) || !strings.Contains(output, "batch.size=262144") ||

@@ -8,34 +8,30 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // storeTopics makes a data directory with these topics, and returns their partitions' directories.
 func storeTopics(t *testing.T, data string, topics []*assignment.Topic) (partitions []string) {
-	check := func(err error) {
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	for _, topic := range topics {
 		partition := filepath.Join(data, topic.Name, topic.ID.String(), "0")
-		check(os.MkdirAll(filepath.Join(partition, "leader.00000002"), 0o700))
+		must.Succeed(t, os.MkdirAll(filepath.Join(partition, "leader.00000002"), 0o700))
 		for _, name := range []string{"manifest.00000001", "00000000000000000000.00000001.log"} {
-			check(os.WriteFile(filepath.Join(partition, name), []byte("content"), 0o600))
+			must.Succeed(t, os.WriteFile(filepath.Join(partition, name), []byte("content"), 0o600))
 		}
 		partitions = append(partitions, partition)
 	}
 	disk, err := vfs.OS(data)
-	check(err)
+	must.Succeed(t, err)
 	defer disk.Close()
-	check(disk.MkdirAll("__cluster"))
+	must.Succeed(t, disk.MkdirAll("__cluster"))
 	cluster, err := disk.OpenDir("__cluster")
-	check(err)
+	must.Succeed(t, err)
 	defer cluster.Close()
 	ledger, err := assignment.Open(cluster, assignment.Options{Import: func() ([]*assignment.Topic, error) { return topics, nil }})
-	check(err)
+	must.Succeed(t, err)
 	ledger.Close()
 	return partitions
 }

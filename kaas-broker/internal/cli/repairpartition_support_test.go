@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -46,13 +47,6 @@ func newSite(t *testing.T, brokers int, overrides ...string) *site {
 	s.start()
 	s.Expect("topics create orders --partitions 2", 0)
 	return s
-}
-
-func (s *site) must(err error) {
-	s.t.Helper()
-	if err != nil {
-		s.t.Fatal(err)
-	}
 }
 
 func (s *site) start() {
@@ -94,14 +88,14 @@ func (s *site) kill() {
 			s.dir = image
 			return
 		}
-		s.must(s.ctx.Err())
+		must.Succeed(s.t, s.ctx.Err())
 	}
 }
 
 func (s *site) client(options ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(s.address), kgo.MetadataMinAge(20*time.Millisecond), kgo.DefaultProduceTopic("orders"),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerLinger(0))...)
-	s.must(err)
+	must.Succeed(s.t, err)
 	s.t.Cleanup(client.Close)
 	return client
 }
@@ -111,7 +105,7 @@ func (s *site) produce(client *kgo.Client, partition int32, prefix string, count
 	s.t.Helper()
 	for n := range count {
 		r := &kgo.Record{Partition: partition, Value: fmt.Appendf(nil, "%s-%d.%s", prefix, n, strings.Repeat("x", padding))}
-		s.must(client.ProduceSync(s.ctx, r).FirstErr())
+		must.Succeed(s.t, client.ProduceSync(s.ctx, r).FirstErr())
 		if _, used := s.acknowledged[partition][r.Offset]; used {
 			s.t.Errorf("offset %d is used twice", r.Offset)
 		}
@@ -134,10 +128,10 @@ func (s *site) flip(pattern, text string) {
 	s.t.Helper()
 	for _, path := range s.files(pattern) {
 		content, err := os.ReadFile(path)
-		s.must(err)
+		must.Succeed(s.t, err)
 		if at := bytes.LastIndex(content, []byte(text)); at >= 0 {
 			content[at+len(text)-1] ^= 1
-			s.must(os.WriteFile(path, content, 0o600))
+			must.Succeed(s.t, os.WriteFile(path, content, 0o600))
 			return
 		}
 	}
@@ -146,7 +140,7 @@ func (s *site) flip(pattern, text string) {
 
 func (s *site) repair(arguments string) (result admin.Repairs) {
 	s.t.Helper()
-	s.must(json.Unmarshal([]byte(s.Expect("repair-partition -o json "+arguments, 0).Stdout), &result))
+	must.Succeed(s.t, json.Unmarshal([]byte(s.Expect("repair-partition -o json "+arguments, 0).Stdout), &result))
 	return result
 }
 
@@ -159,7 +153,7 @@ func (s *site) read(partition int32) map[int64]string {
 	values := map[int64]string{}
 	for values[end] == "" {
 		fetches := consumer.PollFetches(s.ctx)
-		s.must(fetches.Err())
+		must.Succeed(s.t, fetches.Err())
 		fetches.EachRecord(func(r *kgo.Record) { values[r.Offset] = string(r.Value) })
 	}
 	return values
@@ -180,7 +174,7 @@ func (s *site) expectKept(r admin.Repair, missing func(offset int64) bool) {
 	}
 	for _, file := range r.Saved {
 		_, err := os.Stat(filepath.Join(r.Directory, file))
-		s.must(err)
+		must.Succeed(s.t, err)
 	}
 	s.Expect(fmt.Sprint("repair-partition orders ", r.Partition), 0, "no damage found")
 }

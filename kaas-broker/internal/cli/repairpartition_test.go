@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
@@ -40,7 +41,7 @@ func TestRepairContinuesAboveALostEpoch(t *testing.T) {
 	}
 	s.stop()
 	s.remove(s.files("orders/*/0/manifest.*"))
-	s.must(os.RemoveAll(s.files("orders/*/1")[0]))
+	must.Succeed(s.t, os.RemoveAll(s.files("orders/*/1")[0]))
 	s.start()
 	for _, partition := range []string{"0", "1"} {
 		s.Await("repair-partition orders "+partition, 0, "repaired")
@@ -81,7 +82,7 @@ func TestRepairALostSegment(t *testing.T) {
 			s := newSite(t, 1)
 			s.produce(s.producer, 0, "order", 5, 0)
 			s.stop()
-			s.must(damage(s.files(segments)[0]))
+			must.Succeed(s.t, damage(s.files(segments)[0]))
 			s.start()
 			s.expectKept(s.repair("orders 0").Partitions[0], func(offset int64) bool { return offset < 5 })
 		})
@@ -93,7 +94,7 @@ func TestRepairALostDirectory(t *testing.T) {
 	s.produce(s.producer, 0, "order", 5, 0)
 	s.stop()
 	directory := filepath.Dir(s.files(segments)[0])
-	s.must(os.RemoveAll(directory))
+	must.Succeed(s.t, os.RemoveAll(directory))
 	s.start()
 	s.Expect("repair-partition orders 0 --dry-run", 0, "the directory is missing", "the offsets jump", "warning: orders-0 may lose records")
 	if _, err := os.Stat(directory); err == nil {
@@ -102,7 +103,7 @@ func TestRepairALostDirectory(t *testing.T) {
 	first := s.repair("orders 0").Partitions[0]
 	s.expectKept(first, func(offset int64) bool { return offset < 5 })
 	s.stop()
-	s.must(os.RemoveAll(directory))
+	must.Succeed(s.t, os.RemoveAll(directory))
 	s.start()
 	if second := s.repair("orders 0").Partitions[0]; second.NextOffset <= first.NextOffset {
 		t.Errorf("offset %d is used again after a second loss", second.NextOffset)
@@ -113,7 +114,7 @@ func TestRepairALostDirectory(t *testing.T) {
 func TestRepairATailThatIsCutShortUnderItsLeader(t *testing.T) {
 	s := newSite(t, 1, noJournal)
 	s.produce(s.producer, 0, "order", 5, 0)
-	s.must(os.Truncate(s.files(segments)[0], 100))
+	must.Succeed(s.t, os.Truncate(s.files(segments)[0], 100))
 	s.Expect("repair-partition orders 0 --dry-run", 0, "Lost offsets: 1 to 4", "warning: orders-0 loses the records of 4 offsets")
 	s.expectKept(s.repair("orders 0").Partitions[0], func(offset int64) bool { return offset > 0 && offset < 5 })
 }
@@ -136,14 +137,14 @@ func TestRepairAfterAPowerCut(t *testing.T) {
 		missing func(int64) bool
 	}{
 		"wrong bit in the journal": {func(s *site) { s.flip(journalFiles, "order-4") }, only(4)},
-		"journal file deleted":     {func(s *site) { s.must(os.Remove(s.holder())) }, func(offset int64) bool { return offset < 10 }},
-		"journal deleted":          {func(s *site) { s.must(os.RemoveAll(filepath.Dir(s.holder()))) }, func(offset int64) bool { return offset < 10 }},
+		"journal file deleted":     {func(s *site) { must.Succeed(s.t, os.Remove(s.holder())) }, func(offset int64) bool { return offset < 10 }},
+		"journal deleted":          {func(s *site) { must.Succeed(s.t, os.RemoveAll(filepath.Dir(s.holder()))) }, func(offset int64) bool { return offset < 10 }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSite(t, 1, alwaysJournal)
 			s.produce(s.producer, 0, "order", 10, 0)
 			s.kill()
-			s.must(os.Truncate(s.files(segments)[0], 0)) // it was never synced
+			must.Succeed(s.t, os.Truncate(s.files(segments)[0], 0)) // it was never synced
 			c.damage(s)
 			s.start()
 			s.Await("status", 1, "orders-0 is damaged and offline")
@@ -164,7 +165,7 @@ func (s *site) holder() string {
 // begin opens a transaction with one record in each partition.
 func (s *site) begin(producer *kgo.Client, value string) {
 	s.t.Helper()
-	s.must(producer.BeginTransaction())
+	must.Succeed(s.t, producer.BeginTransaction())
 	s.produce(producer, 0, value, 1, 0)
 	s.produce(producer, 1, value, 1, 0)
 }
@@ -198,7 +199,7 @@ func TestRepairACoordinatorPartition(t *testing.T) {
 	number := slot.Of("payments", slot.DefaultCount)
 	producer := s.client(kgo.TransactionalID("payments"))
 	s.begin(producer, "committed")
-	s.must(producer.EndTransaction(s.ctx, kgo.TryCommit))
+	must.Succeed(s.t, producer.EndTransaction(s.ctx, kgo.TryCommit))
 	s.begin(producer, "open")
 	s.Expect("groups reset-offsets payments -t orders --to 1", 0)
 	s.stop()
@@ -209,7 +210,7 @@ func TestRepairACoordinatorPartition(t *testing.T) {
 	s.Await("groups describe payments", 0, "orders 0 1 ")
 	producer = s.client(kgo.TransactionalID("payments"))
 	s.begin(producer, "restarted")
-	s.must(producer.EndTransaction(s.ctx, kgo.TryCommit))
+	must.Succeed(s.t, producer.EndTransaction(s.ctx, kgo.TryCommit))
 	s.expectCommitted(0, "committed-0.", "restarted-0.")
 	s.expectCommitted(1, "committed-0.", "restarted-0.")
 }
@@ -220,7 +221,7 @@ func TestRepairNamesATransactionThatNoCoordinatorKnows(t *testing.T) {
 	number := slot.Of("payments", slot.DefaultCount)
 	s.begin(s.client(kgo.TransactionalID("payments")), "open")
 	s.stop()
-	s.must(os.Remove(s.files(fmt.Sprintf("__cluster/__coordinator/%d/*.log", number))[0]))
+	must.Succeed(s.t, os.Remove(s.files(fmt.Sprintf("__cluster/__coordinator/%d/*.log", number))[0]))
 	s.start()
 	s.Expect(fmt.Sprint("repair-partition __coordinator ", number), 1, "repaired", "kaas transactions abort --topic orders --partition 1 --start-offset 0")
 	s.produce(s.producer, 1, "later", 1, 0)

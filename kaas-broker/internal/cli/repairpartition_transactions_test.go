@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
@@ -30,7 +31,7 @@ func (s *site) commit(producerID int64, epoch int16) error {
 	request := kmsg.NewPtrEndTxnRequest()
 	request.TransactionalID, request.ProducerID, request.ProducerEpoch, request.Commit = "payments", producerID, epoch, true
 	response, err := request.RequestWith(s.ctx, s.producer)
-	s.must(err)
+	must.Succeed(s.t, err)
 	return kerr.ErrorForCode(response.ErrorCode)
 }
 
@@ -54,7 +55,7 @@ func TestRepairFencesATransactionThatLosesRecords(t *testing.T) {
 			producer := s.transactional("payments")
 			s.begin(producer, "open")
 			id, epoch, err := producer.ProducerID(s.ctx)
-			s.must(err)
+			must.Succeed(s.t, err)
 			c.damage(s)
 			s.Await("transactions list", 0, "Ongoing")
 			s.Expect("repair-partition --dry-run "+c.arguments, 0, c.says, "(transactional id payments)", "!is fenced")
@@ -78,12 +79,12 @@ func TestRepairSparesTransactionsThatLoseNothing(t *testing.T) {
 	s.produce(s.producer, 0, "plain", 1, 0)
 	later, elsewhere := s.transactional("later"), s.transactional("elsewhere")
 	s.begin(later, "later")
-	s.must(elsewhere.BeginTransaction())
+	must.Succeed(s.t, elsewhere.BeginTransaction())
 	s.produce(elsewhere, 1, "elsewhere", 1, 0)
 	s.flip(segments, "plain-0")
 	s.Expect("repair-partition orders 0", 0, "Lost offsets: 0 to 0", "!Aborted:")
-	s.must(later.EndTransaction(s.ctx, kgo.TryCommit))
-	s.must(elsewhere.EndTransaction(s.ctx, kgo.TryCommit))
+	must.Succeed(s.t, later.EndTransaction(s.ctx, kgo.TryCommit))
+	must.Succeed(s.t, elsewhere.EndTransaction(s.ctx, kgo.TryCommit))
 	s.expectCommitted(0, "later-0.")
 	s.expectCommitted(1, "elsewhere-0.", "later-0.")
 }
@@ -101,7 +102,7 @@ func TestNoCommitIsDecidedWithKnownDamage(t *testing.T) {
 			producer := s.transactional("payments")
 			s.begin(producer, "open")
 			id, epoch, err := producer.ProducerID(s.ctx)
-			s.must(err)
+			must.Succeed(s.t, err)
 			if c.offline {
 				s.restartWithout(segments)
 			} else {
@@ -109,7 +110,7 @@ func TestNoCommitIsDecidedWithKnownDamage(t *testing.T) {
 				s.Expect("consume -e -t orders --isolation-level read_uncommitted", 1)
 				later := s.transactional("later")
 				s.begin(later, "later")
-				s.must(later.EndTransaction(s.ctx, kgo.TryCommit))
+				must.Succeed(s.t, later.EndTransaction(s.ctx, kgo.TryCommit))
 			}
 			s.Await("status", 1, "is damaged")
 			if err := s.commit(id, epoch); !errors.Is(err, kerr.ConcurrentTransactions) {
@@ -121,7 +122,7 @@ func TestNoCommitIsDecidedWithKnownDamage(t *testing.T) {
 				request.Topics = []kmsg.ElectLeadersRequestTopic{}
 				adminapi.Put(&request.UnknownTags, adminapi.RepairRequest{Topic: "orders", Partition: c.partition})
 				_, err := request.RequestWith(s.ctx, broker)
-				s.must(err)
+				must.Succeed(s.t, err)
 			}
 			if err := s.commit(id, epoch); !errors.Is(err, kerr.ProducerFenced) {
 				t.Fatalf("after the repair, the commit gets %v", err)
@@ -144,10 +145,10 @@ func TestNoCommitIsDecidedWithDamagedOffsets(t *testing.T) {
 	producer := s.transactional("payments")
 	s.begin(producer, "open")
 	id, epoch, err := producer.ProducerID(s.ctx)
-	s.must(err)
+	must.Succeed(s.t, err)
 	added, err := (&kmsg.AddOffsetsToTxnRequest{TransactionalID: "payments", ProducerID: id, ProducerEpoch: epoch, Group: group}).RequestWith(s.ctx, producer)
-	s.must(err)
-	s.must(kerr.ErrorForCode(added.ErrorCode))
+	must.Succeed(s.t, err)
+	must.Succeed(s.t, kerr.ErrorForCode(added.ErrorCode))
 	s.stop()
 	s.flip("__cluster/__coordinator/"+fmt.Sprint(slot.Of(group, slot.DefaultCount))+"/*.log", group)
 	s.start()
@@ -165,7 +166,7 @@ func TestRepairNamesACommittedTransactionThatLosesRecords(t *testing.T) {
 	for _, id := range []string{"earlier", "payments", "later"} {
 		producer := s.transactional(id)
 		s.begin(producer, id)
-		s.must(producer.EndTransaction(s.ctx, kgo.TryCommit))
+		must.Succeed(s.t, producer.EndTransaction(s.ctx, kgo.TryCommit))
 		s.read(0) // waits for the marker
 	}
 	s.flip(segments, "payments-0")

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -19,7 +20,7 @@ func (s *site) repairVolumesLine() string {
 func (s *site) remove(paths []string) {
 	s.t.Helper()
 	for _, path := range paths {
-		s.must(os.RemoveAll(path))
+		must.Succeed(s.t, os.RemoveAll(path))
 	}
 }
 
@@ -53,7 +54,7 @@ func TestAdviceOnALostClusterDirectory(t *testing.T) {
 	s.produce(s.producer, 0, "order", 5, 0)
 	id := strings.Fields(s.Await("status", 0).Stdout)[1]
 	s.stop()
-	s.must(os.RemoveAll(filepath.Join(s.dir, "__cluster")))
+	must.Succeed(s.t, os.RemoveAll(filepath.Join(s.dir, "__cluster")))
 
 	s.Expect(s.repairVolumesLine()+" --rebuild-assignment", 1, "run kaas repair-volumes --rebuild-cluster-dir")
 	s.Expect(s.repairVolumesLine()+" --rebuild-cluster-dir", 0, "cluster id "+id, "warning: users and ACLs: are LOST",
@@ -72,8 +73,8 @@ func TestRebuildOfAWrongClusterDirectory(t *testing.T) {
 	rebuild, other := s.repairVolumesLine()+" --rebuild-cluster-dir --cluster-dir ", t.TempDir()
 	s.Expect(rebuild+filepath.Join(other, "typo"), 1, "does not exist", "create it as an empty directory")
 
-	s.must(os.WriteFile(filepath.Join(other, ".kaas-volume.json"), []byte(`{"version":1,"clusterId":"other","volumeId":"default"}`), 0o600))
-	s.must(os.Mkdir(filepath.Join(other, "__cluster"), 0o700))
+	must.Succeed(s.t, os.WriteFile(filepath.Join(other, ".kaas-volume.json"), []byte(`{"version":1,"clusterId":"other","volumeId":"default"}`), 0o600))
+	must.Succeed(s.t, os.Mkdir(filepath.Join(other, "__cluster"), 0o700))
 	for _, dir := range []string{other, filepath.Join(other, "__cluster")} {
 		s.Expect(rebuild+dir, 1, "belongs to the cluster other")
 		if _, err := os.Stat(filepath.Join(dir, "cluster.json")); err == nil {
@@ -88,10 +89,10 @@ func TestRestoredCopyNamesNoBrokerOfTheOriginal(t *testing.T) {
 	snapshot := strings.TrimSpace(s.Await("snapshots create nightly --replace", 0).Stdout)
 	s.Expect("snapshots restore "+snapshot+" --override kaas.storage.reserve.bytes=0 --new-cluster-id --data-dir "+restored, 0)
 	root, err := stores.Opener(nil).Dir(restored, "__cluster")
-	s.must(err)
+	must.Succeed(s.t, err)
 	defer root.Close()
 	a, err := assignment.Read(root)
-	s.must(err)
+	must.Succeed(s.t, err)
 	if len(a.Brokers) == 0 || slices.ContainsFunc(a.Brokers, func(b assignment.Broker) bool { return b.State != assignment.Fenced }) {
 		t.Errorf("want only fenced brokers, got %+v", a.Brokers)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 )
@@ -55,13 +56,13 @@ func TestRotateKeysRefusesOutdatedUsers(t *testing.T) {
 	s.stop()
 	older := s.files("__cluster/users.*.json")[0]
 	text, err := os.ReadFile(older)
-	s.must(err)
+	must.Succeed(s.t, err)
 	s.start()
 	s.Await("users add ada", 0)
 	s.Expect("topics create later", 0)
 	s.stop()
 	s.remove(s.files("__cluster/users.*.json"))
-	s.must(os.WriteFile(older, text, 0o600))
+	must.Succeed(s.t, os.WriteFile(older, text, 0o600))
 	for _, flag := range []string{"--dry-run", ""} {
 		s.Expect("rotate-keys "+flag+" --override kaas.storage.reserve.bytes=0 --data-dir "+s.dir, 1, "is outdated")
 	}

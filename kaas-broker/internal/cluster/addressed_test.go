@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/logdirs"
@@ -25,7 +26,7 @@ import (
 // connect returns a client that knows the brokers, as that of the command line does.
 func (s *scene) connect() *kgo.Client {
 	client := s.client()
-	s.must(client.Ping(s.t.Context()))
+	must.Succeed(s.t, client.Ping(s.t.Context()))
 	return client
 }
 
@@ -175,7 +176,7 @@ func TestForwardedDrainIsAuthorizedAndAuditedOnce(t *testing.T) {
 			ResourceType: kmsg.ACLResourceTypeCluster, ResourceName: "kafka-cluster", ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
 			Principal: "User:ANONYMOUS", Host: "10.9.9.9", Operation: kmsg.ACLOperationAlter, PermissionType: kmsg.ACLPermissionTypeAllow,
 		}}})
-		s.must(err)
+		must.Succeed(s.t, err)
 		o = s.setDrained(hidden, false)
 		if time.Sleep(10 * time.Second); !strings.Contains(o.Error, "CLUSTER_AUTHORIZATION_FAILED") || s.leads(hidden) || log.count("DENIED", "ALTER", by, address) != 1 {
 			s.t.Errorf("without the ACL: %+v; leaders %v", o, s.leaders())

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
@@ -16,7 +17,7 @@ func (s *scene) listedBrokers(node int, software, version string) int {
 	client := s.client(kgo.SeedBrokers(s.Bootstrap()[node-1]), kgo.SoftwareNameAndVersion(software, version))
 	defer client.Close()
 	metadata, err := kmsg.NewPtrMetadataRequest().RequestWith(s.within(time.Second), client.SeedBrokers()[0])
-	s.must(err)
+	must.Succeed(s.t, err)
 	return len(metadata.Brokers)
 }
 
@@ -27,7 +28,7 @@ func TestLibrdkafkaKeepsACrashedBrokerBriefly(t *testing.T) {
 	}{
 		"killed":  {func(s *scene, node int) { s.Process(node).Kill() }, 3},
 		"frozen":  {func(s *scene, node int) { s.Inject(s.Process(node).Freeze) }, 2},
-		"stopped": {func(s *scene, node int) { s.must(s.Process(node).Stop()) }, 2},
+		"stopped": {func(s *scene, node int) { must.Succeed(s.t, s.Process(node).Stop()) }, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			play(t, testcluster.Options{Brokers: 3}, func(s *scene) {
@@ -35,7 +36,7 @@ func TestLibrdkafkaKeepsACrashedBrokerBriefly(t *testing.T) {
 				asked := victim%3 + 1
 				test.end(s, victim)
 				for ctx := s.within(time.Minute); s.assignment().Brokers[victim-1].State != assignment.Fenced; time.Sleep(50 * time.Millisecond) {
-					s.must(ctx.Err())
+					must.Succeed(s.t, ctx.Err())
 				}
 				time.Sleep(time.Second)
 				got := [4]int{

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 )
@@ -23,10 +24,10 @@ func TestBrokerWithAHangingMountFollowsTheNextController(t *testing.T) {
 		time.Sleep(12 * time.Second)
 		client := s.client()
 		defer client.Close()
-		s.must(client.Ping(s.within(time.Second)))
+		must.Succeed(s.t, client.Ping(s.within(time.Second)))
 		for range 60 {
 			metadata, err := kmsg.NewPtrMetadataRequest().RequestWith(s.within(5*time.Second), client.SeedBrokers()[(sick+s.Size()-s.seed)%s.Size()])
-			s.must(err)
+			must.Succeed(s.t, err)
 			if now := s.Controller(); now == sick || int(metadata.ControllerID) != now || s.leads(sick) {
 				s.t.Fatalf("broker %d names the controller %d, which is %d; the leaders are %v", sick, metadata.ControllerID, now, s.leaders())
 			}
@@ -56,7 +57,7 @@ func TestProducerDoesNotWaitForAReplacedLeaderWhoseMountHangs(t *testing.T) {
 		defer client.Close()
 		partition := int32(slices.Index(s.leaders(), s.controller))
 		produce := func() {
-			s.must(client.ProduceSync(s.t.Context(), &kgo.Record{Topic: "orders", Partition: partition}).FirstErr())
+			must.Succeed(s.t, client.ProduceSync(s.t.Context(), &kgo.Record{Topic: "orders", Partition: partition}).FirstErr())
 		}
 		produce()
 		s.Inject(s.Process(s.controller).Mount(testcluster.Data).Hang)

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 )
 
@@ -41,8 +42,8 @@ func TestDynamicSettingsWithoutEffectAreLogged(t *testing.T) {
 				Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: c.key, Value: &c.value}},
 			}}}
 			response, err := request.RequestWith(s.within(10*time.Second), client)
-			s.must(err)
-			s.must(kerr.ErrorForCode(response.Resources[0].ErrorCode))
+			must.Succeed(s.t, err)
+			must.Succeed(s.t, kerr.ErrorForCode(response.Resources[0].ErrorCode))
 			time.Sleep(time.Second)
 			for i, want := range c.want {
 				if got := log.count(`"warn"`, "has no effect", c.key, fmt.Sprint(`"by":`, i+1)); got != want {

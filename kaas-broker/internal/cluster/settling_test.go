@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
@@ -22,7 +23,7 @@ func playSettling(t *testing.T, brokers int, test func(s *scene)) {
 
 func (s *scene) restart(nodes ...int) {
 	for _, node := range nodes {
-		s.must(s.Process(node).Stop())
+		must.Succeed(s.t, s.Process(node).Stop())
 	}
 	for _, node := range nodes {
 		time.Sleep(2 * time.Second)
@@ -37,7 +38,7 @@ func (s *scene) expectSettling(nodes ...int) {
 	client := s.client()
 	defer client.Close()
 	metadata, err := kmsg.NewPtrMetadataRequest().RequestWith(s.within(time.Second), client.SeedBrokers()[0])
-	s.must(err)
+	must.Succeed(s.t, err)
 	for _, b := range s.assignment().Brokers {
 		node, want := int(b.ID), assignment.Standby("")
 		if slices.Contains(nodes, node) {
@@ -121,7 +122,7 @@ func TestWhichBrokersSettle(t *testing.T) {
 		"the last leader stops early": {func(s *scene) {
 			s.restart(3, 2)
 			time.Sleep(time.Second)
-			s.must(s.Process(1).Stop())
+			must.Succeed(s.t, s.Process(1).Stop())
 			time.Sleep(15 * time.Second)
 			s.StartBroker(1)
 		}, []int{1}},
@@ -148,7 +149,7 @@ func TestSettlingDoesNotDelayTheReadinessOfAColdStart(t *testing.T) {
 	for _, brokers := range []int{1, 3} {
 		playSettling(t, brokers, func(s *scene) {
 			for node := 1; node <= brokers; node++ {
-				s.must(s.Process(node).Stop())
+				must.Succeed(s.t, s.Process(node).Stop())
 			}
 			s.StartBroker(1) // the last broker to stop may still be listed as alive
 			for range 200 {
@@ -157,7 +158,7 @@ func TestSettlingDoesNotDelayTheReadinessOfAColdStart(t *testing.T) {
 					s.t.Fatalf("the first of %d brokers waits: %+v", brokers, s.assignment().Brokers)
 				}
 			}
-			s.must(s.Process(1).Broker().Ready())
+			must.Succeed(s.t, s.Process(1).Broker().Ready())
 		})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 )
 
@@ -97,7 +98,7 @@ func TestLastBrokerServesUntilItsSuccessorHasSettled(t *testing.T) {
 	for _, first := range []int{1, 2} { // one of them is the active controller
 		playSettling(t, 2, func(s *scene) {
 			end := s.produce()
-			s.must(s.Process(first).Stop())
+			must.Succeed(s.t, s.Process(first).Stop())
 			time.Sleep(2 * time.Second)
 			s.startBehindDNSCache(first)
 			time.Sleep(5 * time.Second)
@@ -123,7 +124,7 @@ func TestLastBrokerServesUntilThePlatformHasStartedASuccessor(t *testing.T) {
 	}
 	playWithPlatform(t, pending, func(s *scene) {
 		end := s.produce()
-		s.must(s.Process(1).Stop())
+		must.Succeed(s.t, s.Process(1).Stop())
 		took := s.stop(2)
 		time.Sleep(10 * time.Second)
 		s.startBehindDNSCache(1)
@@ -142,7 +143,7 @@ func TestWaitForASuccessorLeavesTimeForTheHandover(t *testing.T) {
 		return true
 	}
 	playWithPlatform(t, never, func(s *scene) {
-		s.must(s.Process(1).Stop())
+		must.Succeed(s.t, s.Process(1).Stop())
 		time.Sleep(7 * time.Second)
 		const timeout = 80 * time.Second
 		if took := s.stop(2)(); took < timeout/2 || took > timeout*3/4 {

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/health"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
@@ -37,7 +38,7 @@ func play(t *testing.T, o testcluster.Options, test func(s *scene)) {
 		s := &scene{Cluster: testcluster.Start(t, o), t: t}
 		defer s.End()
 		time.Sleep(8 * time.Second)
-		s.must(s.Process(1).Broker().CreateTopic(t.Context(), "orders", partitions, nil))
+		must.Succeed(s.t, s.Process(1).Broker().CreateTopic(t.Context(), "orders", partitions, nil))
 		time.Sleep(7 * time.Second)
 		s.controller, s.seed = s.Controller(), 1
 		for node := 1; node <= o.Brokers; node++ {
@@ -47,13 +48,6 @@ func play(t *testing.T, o testcluster.Options, test func(s *scene)) {
 		}
 		test(s)
 	})
-}
-
-func (s *scene) must(err error) {
-	s.t.Helper()
-	if err != nil {
-		s.t.Fatal(err)
-	}
 }
 
 func (s *scene) client(options ...kgo.Opt) *kgo.Client {
@@ -71,7 +65,7 @@ func (s *scene) within(d time.Duration) context.Context {
 func (s *scene) assignment() *assignment.Assignment {
 	s.t.Helper()
 	a, err := s.Assignment()
-	s.must(err)
+	must.Succeed(s.t, err)
 	return a
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 )
 
@@ -16,19 +17,13 @@ func TestCommitFromAClosedConnectionLowersNoOffset(t *testing.T) {
 	metrics := &counts{sums: map[string]int64{}}
 	b, ctx := open(t, broker.Options{MeterProvider: metrics}), within(t)
 	serve(t, b)
-	must := func(_ any, err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	closed := func() (sum int64) {
 		for _, count := range metrics.of("kaas.connections.closed") {
 			sum += count
 		}
 		return sum
 	}
-	must(nil, b.CreateTopic(ctx, "orders", 2, nil))
+	must.Succeed(t, b.CreateTopic(ctx, "orders", 2, nil))
 	client := newClient(t, b, kgo.MaxVersions(kversion.V2_8_0()), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	// The broker drops the whole request if it notices the close first. Then the test tries again.
 	for end, executed := int64(0), false; !executed; end++ {
@@ -37,18 +32,20 @@ func TestCommitFromAClosedConnectionLowersNoOffset(t *testing.T) {
 		}}
 		before := closed()
 		old, err := net.Dial("tcp", b.Addr("PLAINTEXT").String())
-		must(nil, err)
+		must.Succeed(t, err)
 		// The last request keeps the broker from reading the end of the stream.
 		for _, request := range []kmsg.Request{held, commitOfOrders(5585, 7), &kmsg.ApiVersionsRequest{}} {
-			must(old.Write(new(kmsg.RequestFormatter).AppendRequest(nil, request, 1)))
+			_, err = old.Write(new(kmsg.RequestFormatter).AppendRequest(nil, request, 1))
+			must.Succeed(t, err)
 		}
-		must(nil, old.Close())
-		must(commitOfOrders(5682).RequestWith(ctx, client))
-		must(nil, client.ProduceSync(ctx, &kgo.Record{Topic: "orders"}).FirstErr())
+		must.Succeed(t, old.Close())
+		_, err = commitOfOrders(5682).RequestWith(ctx, client)
+		must.Succeed(t, err)
+		must.Succeed(t, client.ProduceSync(ctx, &kgo.Record{Topic: "orders"}).FirstErr())
 		testwait.Until(t, waitTimeout, "the old connection has ended", func() bool { return closed() > before })
 
 		fetched, err := (&kmsg.OffsetFetchRequest{Group: "g"}).RequestWith(ctx, client)
-		must(nil, err)
+		must.Succeed(t, err)
 		offsets := fetched.Topics[0].Partitions
 		if executed = len(offsets) == 2; offsets[0].Offset != 5682 {
 			t.Fatalf("the offset went back to %d", offsets[0].Offset)

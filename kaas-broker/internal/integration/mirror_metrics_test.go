@@ -9,6 +9,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -17,29 +18,23 @@ func TestMirrorGaugesInDevMode(t *testing.T) {
 	ctx, source, target := within(t), open(t, broker.Options{}), open(t, broker.Options{MeterProvider: &metrics})
 	serve(t, source)
 	serve(t, target)
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	change := func(keys map[string]string) {
 		response, err := adminapi.MirrorChangeRequest("old", keys).RequestWith(ctx, newClient(t, target))
-		must(err)
-		must(adminapi.MirrorChangeResult(response))
+		must.Succeed(t, err)
+		must.Succeed(t, adminapi.MirrorChangeResult(response))
 	}
 	await := func(gauge string, want map[string]int64) {
 		t.Helper()
 		for !maps.Equal(metrics.read(gauge), want) {
-			must(retry.Sleep(ctx, 10*time.Millisecond))
+			must.Succeed(t, retry.Sleep(ctx, 10*time.Millisecond))
 		}
 	}
-	must(source.CreateTopic(ctx, "t", 1, nil))
+	must.Succeed(t, source.CreateTopic(ctx, "t", 1, nil))
 	change(map[string]string{adminapi.KeyCreate: "true", adminapi.KeySource: "bootstrap.servers=" + source.Addr("PLAINTEXT").String()})
 	await("kaas.mirror.lag.records", map[string]int64{"old": 0})
 	change(map[string]string{adminapi.KeyForcePromote: "t"})
 	await("kaas.mirror.lag.records", nil)
-	must(newClient(t, source).ProduceSync(ctx, &kgo.Record{Topic: "t"}).FirstErr())
+	must.Succeed(t, newClient(t, source).ProduceSync(ctx, &kgo.Record{Topic: "t"}).FirstErr())
 	change(map[string]string{adminapi.KeyGroups: ""}) // new options make the controller read the source at once
 	await("kaas.mirror.records.left_behind", map[string]int64{"old": 1})
 }

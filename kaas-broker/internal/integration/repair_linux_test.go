@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -72,7 +73,7 @@ func snapshots(t *testing.T) (early, late site) {
 	r.begin("billing", "bills", "late")(kgo.TryCommit)
 	r.begin("billing", "bills", "open")
 	r.until("the decided transaction has its marker", func() bool { return r.stable("decided") })
-	r.must(r.stop())
+	must.Succeed(r.T, r.stop())
 	return early, late
 }
 
@@ -150,13 +151,13 @@ func TestRepairUndoesAMove(t *testing.T) {
 	r := runOn(t, s.options(t))
 	r.create("orders", "a")
 	r.write("orders", 0, "one")
-	r.must(r.stop())
+	must.Succeed(r.T, r.stop())
 	dirs, err := filepath.Glob(filepath.Join(s.path("a"), "orders", "*", "0"))
-	r.must(err)
-	r.must(os.Mkdir(filepath.Join(dirs[0], "moved.00000009.b"), 0o700))
+	must.Succeed(r.T, err)
+	must.Succeed(r.T, os.Mkdir(filepath.Join(dirs[0], "moved.00000009.b"), 0o700))
 
 	_, err = repairIn(t, s.options(t))
-	r.must(err)
+	must.Succeed(r.T, err)
 	if got := runOn(t, s.options(t)).read("orders", 0); !slices.Equal(got, []string{"one"}) {
 		t.Errorf("got %q", got)
 	}
@@ -182,17 +183,17 @@ func TestRepairRefuses(t *testing.T) {
 	if err := broker.RepairVolumes(t.Context(), s.options(t), func(string) {}); !errors.Is(err, clusterdir.ErrInUse) {
 		t.Errorf("beside a running broker: %v", err)
 	}
-	r.must(r.stop())
+	must.Succeed(r.T, r.stop())
 
 	refused(broker.Options{Config: load(t, "--data-dir", s.path("data"))}, "stored on the volume a")
-	r.must(errors.Join(os.Rename(s.path("a"), s.path("aside")), os.Mkdir(s.path("a"), 0o700)))
+	must.Succeed(r.T, errors.Join(os.Rename(s.path("a"), s.path("aside")), os.Mkdir(s.path("a"), 0o700)))
 	refused(s.options(t), s.path("a"))
-	r.must(errors.Join(os.Remove(s.path("a")), os.Rename(s.path("aside"), s.path("a"))))
+	must.Succeed(r.T, errors.Join(os.Remove(s.path("a")), os.Rename(s.path("aside"), s.path("a"))))
 
 	manifests, err := filepath.Glob(filepath.Join(s.path("a"), "orders", "*", "0", "manifest.*"))
-	r.must(err)
+	must.Succeed(r.T, err)
 	for _, name := range manifests {
-		r.must(os.Remove(name))
+		must.Succeed(r.T, os.Remove(name))
 	}
 	refused(s.options(t), "segments and no manifest")
 }

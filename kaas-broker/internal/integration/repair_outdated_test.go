@@ -8,6 +8,7 @@ import (
 	"time"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -41,7 +42,7 @@ func TestRepairRecoversWhatACopyHasExpired(t *testing.T) {
 	runDrill(t, func(d *drill) {
 		volume := vfs.NewCrash(0)
 		b := d.start(volume, d.store)
-		d.must(b.broker.CreateTopic(d.Context(), "t", 1, map[string]string{"retention.ms": "60000", "local.retention.ms": "1000"}))
+		must.Succeed(d.T, b.broker.CreateTopic(d.Context(), "t", 1, map[string]string{"retention.ms": "60000", "local.retention.ms": "1000"}))
 		b.write("t", 0, "a")
 		backup := volume.PowerCut(vfs.SurviveAll)
 		b.set("t", "retention.ms", "-1")

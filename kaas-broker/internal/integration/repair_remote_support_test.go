@@ -15,6 +15,7 @@ import (
 	"go.opentelemetry.io/otel/metric"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
@@ -37,13 +38,6 @@ func runDrill(t *testing.T, play func(*drill)) {
 		t.Cleanup(func() { time.Sleep(time.Minute) }) // lets abandoned connections end too
 		play(&drill{T: t, network: memnet.New(), store: remotetest.NewFault(remote.NewFS(vfs.NewMem(0)), nil)})
 	})
-}
-
-func (d *drill) must(err error) {
-	d.Helper()
-	if err != nil {
-		d.Fatal(err)
-	}
 }
 
 func (d *drill) options(volume vfs.FS, store remote.Store, arguments ...string) broker.Options {
@@ -92,7 +86,7 @@ func (d *drill) expectRepair(want error, volume vfs.FS, mode broker.RemoteRepair
 // segments are the keys in the store, without the tokens.
 func (d *drill) segments() (keys []string) {
 	for object, err := range remote.All(d.Context(), d.store, "", "") {
-		if d.must(err); object.Size > 0 {
+		if must.Succeed(d.T, err); object.Size > 0 {
 			keys = append(keys, object.Key)
 		}
 	}
@@ -126,8 +120,8 @@ func (d *drill) start(volume vfs.FS, store remote.Store, arguments ...string) *d
 	b.admin = kadm.NewClient(b.client)
 	b.stop = func() {
 		b.client.Close()
-		d.must(stop())
-		d.must(b.broker.Close())
+		must.Succeed(d.T, stop())
+		must.Succeed(d.T, b.broker.Close())
 	}
 	time.Sleep(time.Second)
 	return b
@@ -135,7 +129,7 @@ func (d *drill) start(volume vfs.FS, store remote.Store, arguments ...string) *d
 
 func (b *drilled) create(topic string, partitions int32) {
 	b.Helper()
-	b.must(b.broker.CreateTopic(b.Context(), topic, partitions, map[string]string{
+	must.Succeed(b.T, b.broker.CreateTopic(b.Context(), topic, partitions, map[string]string{
 		"remote.storage.enable": "true", "local.retention.ms": "1000", "retention.ms": "86400000",
 	}))
 	b.client.PurgeTopicsFromClient(topic)
@@ -144,21 +138,21 @@ func (b *drilled) create(topic string, partitions int32) {
 func (b *drilled) set(topic, key, value string) {
 	b.Helper()
 	results, err := b.admin.AlterTopicConfigs(b.Context(), []kadm.AlterConfig{{Name: key, Value: &value}}, topic)
-	b.must(err)
-	b.must(results[0].Err)
+	must.Succeed(b.T, err)
+	must.Succeed(b.T, results[0].Err)
 }
 
 func (b *drilled) setting(topic, key string) string {
 	b.Helper()
 	results, err := b.admin.DescribeTopicConfigs(b.Context(), topic)
-	b.must(err)
-	b.must(results[0].Err)
+	must.Succeed(b.T, err)
+	must.Succeed(b.T, results[0].Err)
 	return *results[0].Configs[slices.IndexFunc(results[0].Configs, func(c kadm.Config) bool { return c.Key == key })].Value
 }
 
 func (b *drilled) write(topic string, partition int32, value string) {
 	b.Helper()
-	b.must(b.client.ProduceSync(within(b.T), &kgo.Record{Topic: topic, Partition: partition, Value: []byte(value)}).FirstErr())
+	must.Succeed(b.T, b.client.ProduceSync(within(b.T), &kgo.Record{Topic: topic, Partition: partition, Value: []byte(value)}).FirstErr())
 }
 
 // tier writes a record, and waits until it has left the volume.
@@ -173,9 +167,9 @@ func (b *drilled) awaitTiered(topic string, partition int32) {
 	for range 20 {
 		time.Sleep(30 * time.Second)
 		local, err := b.admin.ListLocalLogStartOffsets(b.Context(), topic)
-		b.must(err)
+		must.Succeed(b.T, err)
 		end, err := b.admin.ListEndOffsets(b.Context(), topic)
-		b.must(err)
+		must.Succeed(b.T, err)
 		if local[topic][partition].Offset == end[topic][partition].Offset {
 			return
 		}
@@ -188,14 +182,14 @@ func (b *drilled) deleteRecords(topic string, before int64) {
 	var offsets kadm.Offsets
 	offsets.AddOffset(topic, 0, before, -1)
 	results, err := b.admin.DeleteRecords(b.Context(), offsets)
-	b.must(err)
-	b.must(results.Error())
+	must.Succeed(b.T, err)
+	must.Succeed(b.T, results.Error())
 }
 
 func (b *drilled) delete(topic string) {
 	b.Helper()
 	_, err := b.admin.DeleteTopic(b.Context(), topic)
-	b.must(err)
+	must.Succeed(b.T, err)
 }
 
 // read returns the committed records, as "TOPIC-PARTITION@OFFSET VALUE".

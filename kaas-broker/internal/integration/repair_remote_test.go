@@ -14,6 +14,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
@@ -70,7 +71,7 @@ func TestCopyOfAVolumeLeavesTheStoreUnchanged(t *testing.T) {
 			}
 		}
 		_, err := d.repair(released, wrong, broker.ReleaseRemote)
-		d.must(err)
+		must.Succeed(d.T, err)
 		copies = append(copies, d.start(refused, guarded), d.start(released, guarded))
 		d.expect("a released copy", copies[len(copies)-1].read("orders"), []string{"orders-0@0 a"})
 
@@ -144,7 +145,7 @@ func TestRepairRecoversALostVolume(t *testing.T) {
 	testtier.Change(t)
 	runDrill(t, func(d *drill) {
 		source := d.start(vfs.NewMem(0), d.store, "--override", "kaas.cluster.id=c291cmNlLWNsdXN0ZXItMQ")
-		d.must(source.broker.CreateTopic(d.Context(), "mirrored", 1, nil))
+		must.Succeed(d.T, source.broker.CreateTopic(d.Context(), "mirrored", 1, nil))
 		source.write("mirrored", 0, "m0")
 
 		volume := vfs.NewCrash(0)
@@ -152,8 +153,8 @@ func TestRepairRecoversALostVolume(t *testing.T) {
 		response, err := adminapi.MirrorChangeRequest("old", map[string]string{
 			adminapi.KeyCreate: "true", adminapi.KeySource: "bootstrap.servers=10.9.0.1:9092\n",
 		}).RequestWith(d.Context(), b.client)
-		d.must(err)
-		d.must(adminapi.MirrorChangeResult(response))
+		must.Succeed(d.T, err)
+		must.Succeed(d.T, adminapi.MirrorChangeResult(response))
 		b.create("orders", 1)
 		b.tier("orders", 0, "a")
 		b.set("mirrored", "remote.storage.enable", "true")
@@ -162,9 +163,9 @@ func TestRepairRecoversALostVolume(t *testing.T) {
 		backup := volume.PowerCut(vfs.SurviveAll)
 
 		producer := newClient(d.T, b.broker, b.dial, kgo.TransactionalID("t"))
-		d.must(producer.BeginTransaction())
-		d.must(producer.ProduceSync(d.Context(), &kgo.Record{Topic: "orders", Value: []byte("aborted")}).FirstErr())
-		d.must(producer.EndTransaction(d.Context(), kgo.TryAbort))
+		must.Succeed(d.T, producer.BeginTransaction())
+		must.Succeed(d.T, producer.ProduceSync(d.Context(), &kgo.Record{Topic: "orders", Value: []byte("aborted")}).FirstErr())
+		must.Succeed(d.T, producer.EndTransaction(d.Context(), kgo.TryAbort))
 		producer.Close()
 		source.write("mirrored", 0, "m1")
 		b.create("reused", 1)
@@ -307,7 +308,7 @@ func TestRepairKeepsRecordsThatOnlyTheVolumeHas(t *testing.T) {
 		d.incompleteRepair(written, broker.RecoverRemote, "it was written to after an earlier restore", "run --adopt-remote")
 		d.mustRepair(written, broker.AdoptRemote, "keeps the volume's records")
 
-		d.must(d.store.Delete(d.Context(), d.segments()[2]))
+		must.Succeed(d.T, d.store.Delete(d.Context(), d.segments()[2]))
 		d.incompleteRepair(backup, broker.RecoverRemote, "only the volume has offsets 2 to 2")
 		want := []string{"t-0@0 a", "t-0@1 b", "t-0@2 c", "t-0@3 x"}
 		d.expect("after a write", d.start(written, d.store).read("t"), want)

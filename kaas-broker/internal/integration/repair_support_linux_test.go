@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 )
@@ -76,13 +77,6 @@ func (r *running) volumesAreOpen() bool {
 	return err == nil && !slices.ContainsFunc(response.Dirs, func(d kmsg.DescribeLogDirsResponseDir) bool { return d.ErrorCode != 0 })
 }
 
-func (r *running) must(err error) {
-	r.Helper()
-	if err != nil {
-		r.Fatal(err)
-	}
-}
-
 func (r *running) until(what string, holds func() bool) {
 	r.Helper()
 	testwait.Until(r, waitTimeout, what, holds)
@@ -105,16 +99,16 @@ func (r *running) write(topic string, partition int32, value string) {
 	r.Helper()
 	producer := r.client()
 	defer producer.Close()
-	r.must(producer.ProduceSync(within(r.T), &kgo.Record{Topic: topic, Partition: partition, Value: []byte(value)}).FirstErr())
+	must.Succeed(r.T, producer.ProduceSync(within(r.T), &kgo.Record{Topic: topic, Partition: partition, Value: []byte(value)}).FirstErr())
 }
 
 // begin writes in a transaction, and leaves it open.
 func (r *running) begin(id, topic, value string) (end func(kgo.TransactionEndTry)) {
 	r.Helper()
 	producer := r.client(kgo.TransactionalID(id), kgo.TransactionTimeout(15*time.Minute))
-	r.must(producer.BeginTransaction())
-	r.must(producer.ProduceSync(within(r.T), &kgo.Record{Topic: topic, Value: []byte(value)}).FirstErr())
-	return func(how kgo.TransactionEndTry) { r.must(producer.EndTransaction(within(r.T), how)) }
+	must.Succeed(r.T, producer.BeginTransaction())
+	must.Succeed(r.T, producer.ProduceSync(within(r.T), &kgo.Record{Topic: topic, Value: []byte(value)}).FirstErr())
+	return func(how kgo.TransactionEndTry) { must.Succeed(r.T, producer.EndTransaction(within(r.T), how)) }
 }
 
 // read appends a last record, and returns the committed records before it.
@@ -170,7 +164,7 @@ func (r *running) partitions(topic string) int {
 	request := kmsg.NewPtrMetadataRequest()
 	request.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
 	response, err := request.RequestWith(within(r.T), r.admin)
-	r.must(err)
+	must.Succeed(r.T, err)
 	return len(response.Topics[0].Partitions)
 }
 
@@ -179,8 +173,8 @@ func (r *running) grow(topic string, count int32) {
 	request := kmsg.NewPtrCreatePartitionsRequest()
 	request.TimeoutMillis, request.Topics = 60_000, []kmsg.CreatePartitionsRequestTopic{{Topic: topic, Count: count}}
 	response, err := request.RequestWith(within(r.T), r.admin)
-	r.must(err)
-	r.must(kerr.ErrorForCode(response.Topics[0].ErrorCode))
+	must.Succeed(r.T, err)
+	must.Succeed(r.T, kerr.ErrorForCode(response.Topics[0].ErrorCode))
 }
 
 func (r *running) delete(topic string) {
@@ -188,8 +182,8 @@ func (r *running) delete(topic string) {
 	request := kmsg.NewPtrDeleteTopicsRequest()
 	request.TimeoutMillis, request.TopicNames, request.Topics = 60_000, []string{topic}, []kmsg.DeleteTopicsRequestTopic{{Topic: &topic}}
 	response, err := request.RequestWith(within(r.T), r.admin)
-	r.must(err)
-	r.must(kerr.ErrorForCode(response.Topics[0].ErrorCode))
+	must.Succeed(r.T, err)
+	must.Succeed(r.T, kerr.ErrorForCode(response.Topics[0].ErrorCode))
 }
 
 func (r *running) move(topic, to string) {
@@ -197,8 +191,8 @@ func (r *running) move(topic, to string) {
 	request := kmsg.NewPtrAlterReplicaLogDirsRequest()
 	request.Dirs = []kmsg.AlterReplicaLogDirsRequestDir{{Dir: to, Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: topic, Partitions: []int32{0}}}}}
 	response, err := request.RequestWith(within(r.T), r.admin)
-	r.must(err)
-	r.must(kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode))
+	must.Succeed(r.T, err)
+	must.Succeed(r.T, kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode))
 }
 
 func (r *running) awaitRemoval(path string) {

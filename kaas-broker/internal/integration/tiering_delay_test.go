@@ -6,6 +6,7 @@ import (
 	"time"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -63,7 +64,7 @@ func TestRepairAdvisesNoDeletionOfReadableRecords(t *testing.T) {
 			backup := d.backedUp(func(*drilled) {})
 			segments := d.segments()
 			for _, i := range lost {
-				d.must(d.store.Delete(d.Context(), segments[i]))
+				must.Succeed(d.T, d.store.Delete(d.Context(), segments[i]))
 			}
 			report, _ := d.repair(backup, d.store, broker.AdoptRemote)
 			if !strings.Contains(report, want) || strings.Count(report, "delete-records") > strings.Count(want, "delete-records") {
@@ -78,11 +79,11 @@ func TestDrillServesLocalRecordsWhoseObjectsAreGone(t *testing.T) {
 	runDrill(t, func(d *drill) {
 		volume := vfs.NewCrash(0)
 		b := d.start(volume, d.store)
-		d.must(b.broker.CreateTopic(d.Context(), "t", 1, map[string]string{"remote.storage.enable": "true", "segment.ms": "1000"}))
+		must.Succeed(d.T, b.broker.CreateTopic(d.Context(), "t", 1, map[string]string{"remote.storage.enable": "true", "segment.ms": "1000"}))
 		b.write("t", 0, "a")
 		time.Sleep(3 * time.Minute)
 		b.stop()
-		d.must(d.store.Delete(d.Context(), d.segments()[0]))
+		must.Succeed(d.T, d.store.Delete(d.Context(), d.segments()[0]))
 
 		d.mustRepair(volume, broker.ReleaseRemote)
 		b = d.start(volume, d.store)

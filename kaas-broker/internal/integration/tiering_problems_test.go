@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -52,9 +53,9 @@ func TestDamagedObjectIsReported(t *testing.T) {
 			d.store.Set(nil)
 			put := <-uploaded
 			key, whole := put.Key, put.Data
-			d.must(d.store.Delete(d.Context(), key))
+			must.Succeed(d.T, d.store.Delete(d.Context(), key))
 			if data := map[string][]byte{"flipped": append([]byte{1}, whole[1:]...), "truncated": whole[:len(whole)-1]}[topic]; data != nil {
-				d.must(d.store.Put(d.Context(), key, remote.Bytes(data)))
+				must.Succeed(d.T, d.store.Put(d.Context(), key, remote.Bytes(data)))
 			}
 
 			const series = "kaas.storage.remote.requests get damaged"
@@ -67,7 +68,7 @@ func TestDamagedObjectIsReported(t *testing.T) {
 
 			switch topic {
 			case "flipped":
-				d.must(d.store.Put(d.Context(), key, remote.Bytes(whole)))
+				must.Succeed(d.T, d.store.Put(d.Context(), key, remote.Bytes(whole)))
 				b.read(topic)
 			case "truncated":
 				b.deleteRecords(topic, 2)

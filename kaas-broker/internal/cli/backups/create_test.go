@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/backups"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restic"
@@ -30,7 +31,7 @@ func (s *site) addForeign(cluster string, at time.Time) {
 
 func (s *site) clusterID() string {
 	state, _, err := s.admin.Backups(s.t.Context())
-	s.must(err)
+	must.Succeed(s.t, err)
 	return state.ClusterID
 }
 
@@ -108,7 +109,7 @@ func TestAnEmptyClusterWithTheSameIDAdoptsOnlyByForce(t *testing.T) {
 		s.repository = first
 		refused()
 		_, err := backups.Adopt(s.t.Context(), s.admin, s.series(), true, false)
-		s.must(err)
+		must.Succeed(s.t, err)
 		s.succeed()
 	})
 }
@@ -116,7 +117,7 @@ func TestAnEmptyClusterWithTheSameIDAdoptsOnlyByForce(t *testing.T) {
 func TestARepairedClusterAdoptsWithoutForce(t *testing.T) {
 	play(t, single, func(s *site) {
 		dir, err := s.Volume(testcluster.Data).Direct.OpenDir("__cluster")
-		s.must(err)
+		must.Succeed(s.t, err)
 		defer dir.Close()
 		repairTwice := func(want bool) {
 			for range 2 {
@@ -129,7 +130,7 @@ func TestARepairedClusterAdoptsWithoutForce(t *testing.T) {
 		s.addForeign(s.clusterID(), time.Now())
 		s.fail("before this cluster was restored or repaired", "foreign")
 		_, err = backups.Adopt(s.t.Context(), s.admin, s.series(), false, false)
-		s.must(err)
+		must.Succeed(s.t, err)
 		s.succeed()
 		s.succeed()
 		s.addForeign(s.clusterID(), time.Now().Add(time.Millisecond))
@@ -144,13 +145,13 @@ func TestNoBackupIsRemovedDuringARestoreOfTopics(t *testing.T) {
 		name := snapshots.NewImportName()
 		s.on("backup", func(ctx context.Context) int {
 			_, err := s.admin.CreateSnapshot(ctx, name, adminapi.CreateSnapshot{Import: &adminapi.NewImport{}}, func(string) {})
-			s.must(err)
+			must.Succeed(s.t, err)
 			return 0
 		})
 		if result := s.succeed(); result.Kept != 2 || !strings.Contains(strings.Join(result.Warnings, " "), name) {
 			s.t.Errorf("during the restore: %+v", result)
 		}
-		s.must(s.admin.DeleteImport(s.t.Context(), name))
+		must.Succeed(s.t, s.admin.DeleteImport(s.t.Context(), name))
 		if result := s.succeed(); result.Kept != 1 || len(result.Warnings) > 0 {
 			s.t.Errorf("after the restore: %+v", result)
 		}
@@ -205,7 +206,7 @@ func TestAFailedRunLeavesNoBackupAndNoSnapshot(t *testing.T) {
 			s.fail(text, "1")
 		}
 		s.on("backup", func(context.Context) int {
-			s.must(s.admin.DeleteSnapshot(s.t.Context(), "backup", adminapi.DeleteSnapshot{}))
+			must.Succeed(s.t, s.admin.DeleteSnapshot(s.t.Context(), "backup", adminapi.DeleteSnapshot{}))
 			return 0
 		})
 		s.fail("was replaced, deleted or damaged", "1")
@@ -223,12 +224,12 @@ func TestAReplacedSnapshotDoesNotCount(t *testing.T) {
 		s.on("backup", func(ctx context.Context) int {
 			var err error
 			next, err = s.admin.CreateSnapshot(ctx, "backup", adminapi.CreateSnapshot{Keep: time.Hour, Replace: true}, func(string) {})
-			s.must(err)
+			must.Succeed(s.t, err)
 			return 0
 		})
 		s.fail("was replaced")
 		for range 2 { // the other snapshot is still there, and a repeat after a lost response succeeds
-			s.must(s.admin.DeleteSnapshot(s.t.Context(), "backup", adminapi.DeleteSnapshot{ID: next.ID, BackedUp: true}))
+			must.Succeed(s.t, s.admin.DeleteSnapshot(s.t.Context(), "backup", adminapi.DeleteSnapshot{ID: next.ID, BackedUp: true}))
 		}
 		s.expectProblem("")
 	})
@@ -262,7 +263,7 @@ func TestALockOfAKilledResticIsAwaited(t *testing.T) {
 }
 
 func (s *site) begin(run string) {
-	s.must(s.admin.ChangeBackup(s.t.Context(), adminapi.BackupChange{Step: adminapi.BackupBegin, Run: run}))
+	must.Succeed(s.t, s.admin.ChangeBackup(s.t.Context(), adminapi.BackupChange{Step: adminapi.BackupBegin, Run: run}))
 }
 
 func TestAKilledRunIsReportedAndFollowed(t *testing.T) {
@@ -379,15 +380,15 @@ func TestAFindingAboutOldBackupsOutlastsARepair(t *testing.T) {
 
 func (s *site) repairAndAdopt(restored bool) {
 	dir, err := s.Volume(testcluster.Data).Direct.OpenDir("__cluster")
-	s.must(err)
+	must.Succeed(s.t, err)
 	defer dir.Close()
 	if restored {
-		s.must(dir.Remove("backup.json"))
+		must.Succeed(s.t, dir.Remove("backup.json"))
 	}
 	_, err = backupstate.Clear(dir)
-	s.must(err)
+	must.Succeed(s.t, err)
 	_, err = backups.Adopt(s.t.Context(), s.admin, s.series(), true, false)
-	s.must(err)
+	must.Succeed(s.t, err)
 }
 
 func TestAFindingOutlastsItsRun(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/backups"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restic"
@@ -108,18 +109,11 @@ func play(t *testing.T, o testcluster.Options, test func(s *site)) {
 		defer s.End()
 		time.Sleep(10 * time.Second)
 		client, err := kgo.NewClient(kgo.SeedBrokers(s.Bootstrap()...), kgo.Dialer(s.Client(1)))
-		s.must(err)
+		must.Succeed(s.t, err)
 		defer client.Close()
 		s.admin = admin.New(client, 30*time.Second)
 		test(s)
 	})
-}
-
-func (s *site) must(err error) {
-	s.t.Helper()
-	if err != nil {
-		s.t.Fatal(err)
-	}
 }
 
 func (s *site) create(ctx context.Context) (backups.Result, error) {
@@ -134,7 +128,7 @@ func (s *site) succeed() backups.Result {
 	s.t.Helper()
 	time.Sleep(time.Second)
 	result, err := s.create(s.t.Context())
-	s.must(err)
+	must.Succeed(s.t, err)
 	s.expectProblem("")
 	if _, last, err := s.admin.Backups(s.t.Context()); err != nil || !last.Equal(result.Snapshot.Created) {
 		s.t.Errorf("the last backup is of %v, want %v: %v", last, result.Snapshot.Created, err)

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -127,8 +128,8 @@ func TestARestoreKeepsTheClusterOfABrokerThatIgnoresTheLock(t *testing.T) {
 	inBothModes(t, "", func(t *testing.T, s *site) {
 		target, finish := verifying(t, s)
 		dir, err := clusterdir.Open(t.Context(), target.Volume(testcluster.Data).Direct, clusterdir.Options{Path: "__cluster"})
-		s.must(err)
-		s.must(dir.Close())
+		must.Succeed(s.t, err)
+		must.Succeed(s.t, dir.Close())
 		finish(1, "is not empty")
 	})
 }
@@ -137,7 +138,7 @@ func TestAFrozenBrokerAcknowledgesNothingAfterACommand(t *testing.T) {
 	for _, line := range []string{rotate, repair} {
 		inBothModes(t, strings.Fields(line)[0], func(t *testing.T, s *site) {
 			frozen, producer := s.Process(1), s.producer()
-			s.must(producer.ProduceSync(t.Context(), kgo.StringRecord("before")).FirstErr())
+			must.Succeed(s.t, producer.ProduceSync(t.Context(), kgo.StringRecord("before")).FirstErr())
 			// The broker's heartbeat, which would end it at once, comes late.
 			heal := s.Inject(frozen.Mount(testcluster.Data).HangCalls(func(op vfs.Op) bool { return op.Kind == vfs.OpRename && isLock(op) }))
 			thaw := s.Inject(frozen.Freeze)

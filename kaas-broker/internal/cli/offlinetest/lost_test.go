@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -144,9 +145,9 @@ func TestARebuildKeepsTheNumberOfCoordinatorPartitions(t *testing.T) {
 			s.empty("/data/__cluster")
 			if test.earlierRelease {
 				root, err := s.Volume(testcluster.Data).Direct.OpenDir(".")
-				s.must(err)
+				must.Succeed(s.t, err)
 				defer root.Close()
-				s.must(vfs.WriteFileAtomic(root, ".kaas-assignment", []byte(`{"epoch":0,"generation":2}`)))
+				must.Succeed(s.t, vfs.WriteFileAtomic(root, ".kaas-assignment", []byte(`{"epoch":0,"generation":2}`)))
 			}
 			s.expect(rebuild, 0, test.want+": are missing")
 			s.start()

@@ -13,6 +13,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
@@ -69,13 +70,6 @@ func (s *site) expect(line string, code int, texts ...string) {
 	}
 }
 
-func (s *site) must(err error) {
-	s.t.Helper()
-	if err != nil {
-		s.t.Fatal(err)
-	}
-}
-
 // withHook returns another machine, whose file calls pass a hook.
 func (s *site) withHook(hook vfs.Hook) *site {
 	other := *s
@@ -95,7 +89,7 @@ func (s *site) inBackground(line string) <-chan clitest.Result {
 
 func (s *site) producer(options ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(s.Bootstrap()...), kgo.Dialer(s.Client(2)), kgo.DefaultProduceTopic("orders"))...)
-	s.must(err)
+	must.Succeed(s.t, err)
 	s.t.Cleanup(client.Close)
 	return client
 }
@@ -104,21 +98,21 @@ func (s *site) producer(options ...kgo.Opt) *kgo.Client {
 func (s *site) empty(path string, except ...string) {
 	s.t.Helper()
 	disk, err := s.machine.OpenFS(path)
-	s.must(err)
+	must.Succeed(s.t, err)
 	dir, err := disk.OpenDir(".")
-	s.must(err)
+	must.Succeed(s.t, err)
 	defer dir.Close()
 	entries, err := dir.List()
-	s.must(err)
+	must.Succeed(s.t, err)
 	for _, e := range entries {
 		if slices.Contains(except, e.Name) {
 			continue
 		}
 		if e.IsDir {
 			s.empty(path + "/" + e.Name)
-			s.must(dir.Rmdir(e.Name))
+			must.Succeed(s.t, dir.Rmdir(e.Name))
 		} else {
-			s.must(dir.Remove(e.Name))
+			must.Succeed(s.t, dir.Remove(e.Name))
 		}
 	}
 }

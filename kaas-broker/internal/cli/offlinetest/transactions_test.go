@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -25,8 +26,8 @@ func withOpenTransaction(t *testing.T, between func(s *site)) {
 		s.expect("topics create orders", 0)
 		s.expect("topics create other", 0)
 		producer := s.producer(kgo.TransactionalID("billing"), kgo.TransactionTimeout(15*time.Minute))
-		s.must(producer.BeginTransaction())
-		s.must(producer.ProduceSync(t.Context(), kgo.StringRecord("paid")).FirstErr())
+		must.Succeed(s.t, producer.BeginTransaction())
+		must.Succeed(s.t, producer.ProduceSync(t.Context(), kgo.StringRecord("paid")).FirstErr())
 		s.stop()
 		between(s)
 		s.start()

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -100,12 +101,6 @@ func TestRealDirectoryIsReplaced(t *testing.T) {
 	directory := t.TempDir()
 	path, aside := filepath.Join(directory, "a"), filepath.Join(directory, "aside")
 	synctest.Test(t, func(t *testing.T) {
-		must := func(err error) {
-			t.Helper()
-			if err != nil {
-				t.Fatal(err)
-			}
-		}
 		m := newMachine()
 		m.directory = directory
 		p, _ := m.start(t, true)
@@ -113,17 +108,17 @@ func TestRealDirectoryIsReplaced(t *testing.T) {
 		if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("a missing directory was made: %v", err)
 		}
-		must(os.Mkdir(path, 0o700))
+		must.Succeed(t, os.Mkdir(path, 0o700))
 		time.Sleep(longest)
 		usable(t, p, "a")
-		must(os.Rename(path, aside))
-		must(os.Mkdir(path, 0o700))
+		must.Succeed(t, os.Rename(path, aside))
+		must.Succeed(t, os.Mkdir(path, 0o700))
 		time.Sleep(longest)
 		if _, err := p.Volume("a"); !errors.Is(err, storage.ErrUnstamped) {
 			t.Errorf("replaced by an empty directory: %v", err)
 		}
-		must(os.Remove(path)) // it is still empty
-		must(os.Rename(aside, path))
+		must.Succeed(t, os.Remove(path)) // it is still empty
+		must.Succeed(t, os.Rename(aside, path))
 		time.Sleep(longest)
 		usable(t, p, "a")
 	})

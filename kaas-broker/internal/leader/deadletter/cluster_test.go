@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster/clustertest"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
@@ -53,7 +54,7 @@ func (q queue) produce(partition int32, values ...string) {
 	for _, value := range values {
 		records = append(records, &kgo.Record{Topic: "jobs", Partition: partition, Key: []byte("k"), Value: []byte(value)})
 	}
-	q.Must(q.NewClient(kgo.ProducerBatchMaxBytes(20<<20)).ProduceSync(q.T.Context(), records...).FirstErr())
+	must.Succeed(q.T, q.NewClient(kgo.ProducerBatchMaxBytes(20<<20)).ProduceSync(q.T.Context(), records...).FirstErr())
 }
 
 // take returns the next records of the group, and a function that rejects them.
@@ -68,7 +69,7 @@ func (q queue) take(count int) (reject func()) {
 	}
 	return func() {
 		fetches.EachRecord(func(r *kgo.Record) { r.Ack(kgo.AckReject) })
-		q.Must(worker.FlushAcks(q.T.Context()))
+		must.Succeed(q.T, worker.FlushAcks(q.T.Context()))
 		worker.Close()
 	}
 }
@@ -328,7 +329,7 @@ func TestMirrorKeepsTheSettings(t *testing.T) {
 		q := queue{clustertest.Start(source.T, testcluster.Options{Brokers: 2, Beside: source.Cluster, Settings: []string{"kaas.mirror.allowed.networks=10.0.0.0/8"}}), "workers"}
 		defer q.End()
 		properties := filepath.Join(q.T.TempDir(), "source.properties")
-		q.Must(os.WriteFile(properties, []byte("bootstrap.servers="+source.Process(1).Address()), 0o600))
+		must.Succeed(q.T, os.WriteFile(properties, []byte("bootstrap.servers="+source.Process(1).Address()), 0o600))
 		q.Kaas("mirror create old --source-config=" + properties)
 		q.Expect("groups describe workers", "Dead-letter topic: dlq.jobs")
 		q.Expect("mirror check old", "kaas.offsets.topic.enable=true")

@@ -19,6 +19,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster/clustertest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -44,7 +45,7 @@ func (s site) commit(group string, partition int32, at int64) {
 	s.T.Helper()
 	var offsets kadm.Offsets
 	offsets.AddOffset("orders", partition, at, -1)
-	s.Must(kadm.NewClient(s.NewClient()).CommitAllOffsets(s.T.Context(), group, offsets))
+	must.Succeed(s.T, kadm.NewClient(s.NewClient()).CommitAllOffsets(s.T.Context(), group, offsets))
 }
 
 // expect compares the last record of each key. An offset has the key GROUP/PARTITION, and a removal
@@ -58,13 +59,13 @@ func (s site) expect(want map[string]int64) {
 		var key kmsg.OffsetCommitKey
 		value := kmsg.OffsetCommitValue{Offset: -1}
 		if r.Value != nil {
-			s.Must(value.ReadFrom(r.Value))
+			must.Succeed(s.T, value.ReadFrom(r.Value))
 		}
 		if binary.BigEndian.Uint16(r.Key) == 2 {
-			s.Must(group.ReadFrom(r.Key))
+			must.Succeed(s.T, group.ReadFrom(r.Key))
 			got[group.Group] = value.Offset
 		} else {
-			s.Must(key.ReadFrom(r.Key))
+			must.Succeed(s.T, key.ReadFrom(r.Key))
 			got[fmt.Sprint(key.Group, "/", key.Partition)] = value.Offset
 		}
 	}
@@ -83,7 +84,7 @@ func TestCommitsAndRemovalsAreEchoed(t *testing.T) {
 
 		admin := kadm.NewClient(s.NewClient())
 		_, err := admin.DeleteOffsets(s.T.Context(), "billing", kadm.TopicsSet{"orders": {1: {}}})
-		s.Must(err)
+		must.Succeed(s.T, err)
 		s.Kaas("groups delete audit")
 		s.expect(map[string]int64{"billing/0": 2, "billing/1": -1, "audit/0": -1, "audit": -1})
 
@@ -98,14 +99,14 @@ func TestTransactionsAreEchoedAfterTheirCommit(t *testing.T) {
 	play(t, testcluster.Options{Brokers: 1, Settings: []string{on}}, func(s site) {
 		session, err := kgo.NewGroupTransactSession(kgo.SeedBrokers(s.Bootstrap()...), kgo.Dialer(s.Client(1)), kgo.DisableClientMetrics(),
 			kgo.TransactionalID("copier"), kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"))
-		s.Must(err)
+		must.Succeed(s.T, err)
 		defer session.Close()
 		s.Kaas("produce --topic=orders --partition=0 a b")
 		for end, want := range []map[string]int64{{}, {"billing/0": 2}} {
-			s.Must(session.Begin())
-			s.Must(session.PollFetches(s.T.Context()).Err())
+			must.Succeed(s.T, session.Begin())
+			must.Succeed(s.T, session.PollFetches(s.T.Context()).Err())
 			_, err := session.End(s.T.Context(), end == 1)
-			s.Must(err)
+			must.Succeed(s.T, err)
 			s.expect(want)
 		}
 	})
@@ -120,7 +121,7 @@ func TestTopicIsTheBrokers(t *testing.T) {
 			}
 		}
 		_, err := kadm.NewClient(s.NewClient()).DeleteTopic(s.T.Context(), topic)
-		s.Must(err)
+		must.Succeed(s.T, err)
 		s.expect(map[string]int64{"billing/0": 1})
 	})
 }
@@ -164,7 +165,7 @@ func TestSwitchingOffDeletesTheTopic(t *testing.T) {
 	}}
 	play(t, o, func(s site) {
 		restart := func() {
-			s.Must(s.Process(1).Stop())
+			must.Succeed(s.T, s.Process(1).Stop())
 			s.Revive()
 			time.Sleep(10 * time.Second)
 		}
@@ -197,9 +198,9 @@ func TestTopicStaysWhileBrokersDisagree(t *testing.T) {
 		restart := func(node int, setting bool) {
 			p := s.Process(node)
 			c, err := config.Load(config.Input{Args: append(s.Flags(node, p.IP), "--override", fmt.Sprint("kaas.offsets.topic.enable=", setting))})
-			s.Must(err)
+			must.Succeed(s.T, err)
 			changed.Store(node, c)
-			s.Must(p.Stop())
+			must.Succeed(s.T, p.Stop())
 			time.Sleep(time.Minute)
 			s.Revive()
 			time.Sleep(90 * time.Second)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -95,8 +96,8 @@ func TestBrokersWithoutLimits(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		s.do("topics create shop.orders -p 2")
 		on := map[int]int32{s.leader("shop.orders", 0): 0, s.leader("shop.orders", 1): 1}
-		s.must(s.write("shop.orders", on[old], 600*kib))
-		s.must(s.write("shop.orders", on[old], 600*kib))
+		must.Succeed(s.t, s.write("shop.orders", on[old], 600*kib))
+		must.Succeed(s.t, s.write("shop.orders", on[old], 600*kib))
 		time.Sleep(40 * time.Second)
 		if err := s.write("shop.orders", on[current], 1); !isFull(err) {
 			s.t.Fatalf("the partition of the earlier release does not count: %v", err)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -15,8 +16,8 @@ import (
 func (s *site) overfill() {
 	s.t.Helper()
 	s.do("topics create shop.orders billing.invoices shopping -p 3", "topics create shop.big -p 2")
-	s.must(s.write("shop.big", 0, 600*kib))
-	s.must(s.write("shop.big", 1, 600*kib))
+	must.Succeed(s.t, s.write("shop.big", 0, 600*kib))
+	must.Succeed(s.t, s.write("shop.big", 1, 600*kib))
 	s.expectFull("shop.orders", true)
 }
 
@@ -47,11 +48,11 @@ func TestFullTeamCanDoAllButWrite(t *testing.T) {
 	inBothModes(t, func(s *site) {
 		s.do("topics create shop.events -p 1")
 		open := s.client(kgo.TransactionalID("shop.open"))
-		s.must(open.BeginTransaction())
-		s.must(open.ProduceSync(s.t.Context(), &kgo.Record{Topic: "shop.events", Value: []byte("committed")}).FirstErr())
+		must.Succeed(s.t, open.BeginTransaction())
+		must.Succeed(s.t, open.ProduceSync(s.t.Context(), &kgo.Record{Topic: "shop.events", Value: []byte("committed")}).FirstErr())
 		s.overfill()
 
-		s.must(open.EndTransaction(s.t.Context(), kgo.TryCommit))
+		must.Succeed(s.t, open.EndTransaction(s.t.Context(), kgo.TryCommit))
 		s.do("groups reset-offsets shop.readers -t shop.events --to 0")
 		s.expect("consume -t shop.events -g shop.readers -n 1 --isolation-level read_committed", 0, "committed")
 		s.expect("groups describe shop.readers", 0, "shop.events")
@@ -68,7 +69,7 @@ func TestProducersResumeInOrder(t *testing.T) {
 	play(t, three, func(s *site) {
 		s.overfill()
 		plain, transactional := s.client(), s.client(kgo.TransactionalID("shop.t"))
-		s.must(transactional.BeginTransaction())
+		must.Succeed(s.t, transactional.BeginTransaction())
 		for _, value := range []string{"a", "b", "c"} {
 			for partition, client := range []*kgo.Client{plain, transactional} {
 				client.Produce(s.t.Context(), &kgo.Record{Topic: "shop.orders", Partition: int32(partition), Value: []byte(value)}, nil)
@@ -77,9 +78,9 @@ func TestProducersResumeInOrder(t *testing.T) {
 		}
 		s.expect("consume -t shop.orders -e", 0, "!a b c")
 		s.setLimit("shop", 4*mib)
-		s.must(plain.Flush(s.t.Context()))
-		s.must(transactional.Flush(s.t.Context()))
-		s.must(transactional.EndTransaction(s.t.Context(), kgo.TryCommit))
+		must.Succeed(s.t, plain.Flush(s.t.Context()))
+		must.Succeed(s.t, transactional.Flush(s.t.Context()))
+		must.Succeed(s.t, transactional.EndTransaction(s.t.Context(), kgo.TryCommit))
 		time.Sleep(time.Second)
 		s.expect("consume -t shop.orders -e -p 0", 0, "a b c")
 		s.expect("consume -t shop.orders -e -p 1 --isolation-level read_committed", 0, "a b c")

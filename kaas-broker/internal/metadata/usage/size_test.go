@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 )
@@ -38,8 +39,8 @@ func TestPaddingRefusesRecordsButPurgesNothing(t *testing.T) {
 		s.fill("shop.live", 100*kib)
 		for i, name := range []string{"shop.first", "shop.second"} {
 			s.fill(name, kib, "segment.bytes=1500")
-			s.must(s.write(name, 0, kib))
-			s.must(s.write(name, 0, kib))
+			must.Succeed(s.t, s.write(name, 0, kib))
+			must.Succeed(s.t, s.write(name, 0, kib))
 			s.expectFull("shop.live", true)
 			s.expect("status", 0, "It stores only 10")
 			s.do("topics delete " + name)

@@ -19,6 +19,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/health"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
@@ -105,13 +106,6 @@ func (s *site) removeTeam(team string) {
 	delete(s.limits, team+".")
 }
 
-func (s *site) must(err error) {
-	s.t.Helper()
-	if err != nil {
-		s.t.Fatal(err)
-	}
-}
-
 // run executes a line without the leading "kaas".
 func (s *site) run(line string) clitest.Result {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 2*time.Minute)
@@ -146,7 +140,7 @@ func (s *site) client(options ...kgo.Opt) *kgo.Client {
 		kgo.SeedBrokers(s.Bootstrap()...), kgo.Dialer(s.Client(2)), kgo.DisableClientMetrics(), kgo.AlwaysRetryEOF(),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.MetadataMinAge(time.Second),
 	}, options...)...)
-	s.must(err)
+	must.Succeed(s.t, err)
 	s.t.Cleanup(client.Close)
 	return client
 }
@@ -154,7 +148,7 @@ func (s *site) client(options ...kgo.Opt) *kgo.Client {
 func (s *site) topic(name string) *assignment.Topic {
 	s.t.Helper()
 	a, err := s.Assignment()
-	s.must(err)
+	must.Succeed(s.t, err)
 	topic, exists := a.Named(name)
 	if !exists {
 		s.t.Fatalf("there is no topic %s", name)
@@ -167,7 +161,7 @@ func (s *site) leader(topic string, partition int32) int {
 	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
 	defer cancel()
 	response, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}}).RequestWith(ctx, s.probe)
-	s.must(err)
+	must.Succeed(s.t, err)
 	for _, p := range response.Topics[0].Partitions {
 		if p.Partition == partition {
 			return int(p.Leader)
@@ -181,7 +175,7 @@ func (s *site) send(leader int, topic string, partition int32, size int, at time
 	builder := batch.NewBuilder()
 	builder.Add(at.UnixMilli(), nil, make([]byte, size))
 	records, err := builder.Build()
-	s.must(err)
+	must.Succeed(s.t, err)
 	request := &kmsg.ProduceRequest{Acks: -1, TimeoutMillis: 5000, Topics: []kmsg.ProduceRequestTopic{{
 		Topic: topic, TopicID: s.topic(topic).ID, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: partition, Records: records}},
 	}}}
@@ -206,7 +200,7 @@ func (s *site) write(topic string, partition int32, size int) error {
 func (s *site) fill(topic string, size int, settings ...string) {
 	s.t.Helper()
 	s.do("topics create -p 1 " + topic + strings.Join(append([]string{""}, settings...), " -c "))
-	s.must(s.write(topic, 0, size))
+	must.Succeed(s.t, s.write(topic, 0, size))
 }
 
 func isFull(err error) bool {

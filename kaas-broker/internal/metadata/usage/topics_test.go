@@ -8,6 +8,7 @@ import (
 	"time"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
@@ -38,7 +39,7 @@ func TestTeamLosesItsOldestSoftDeletedTopics(t *testing.T) {
 		s.do("topics delete shop.a-second")
 		s.setLimit("shop", mib)
 		s.expectFull("shop.live", false)
-		s.must(s.write("shop.live", 0, 200*kib))
+		must.Succeed(s.t, s.write("shop.live", 0, 200*kib))
 		s.expectDeleted("!shop.z-first", "shop.a-second", "billing.old")
 		s.expectFull("shop.live", false)
 	})
@@ -53,7 +54,7 @@ func TestLoweredLimitWaitsForCurrentSizes(t *testing.T) {
 			s.setLimit("shop", 2*mib)
 			time.Sleep(heartbeats + 100*time.Millisecond)
 			for partition := range int32(3) {
-				s.must(s.write("shop.live", partition, 20*kib))
+				must.Succeed(s.t, s.write("shop.live", partition, 20*kib))
 			}
 			s.setLimit("shop", int64(round*60+50)*kib)
 			time.Sleep(heartbeats)
@@ -104,10 +105,10 @@ func TestMirrorCountsAndIsNotStopped(t *testing.T) {
 	play(t, single, func(source *site) {
 		source.removeTeam("shop")
 		source.fill("shop.orders", 600*kib)
-		source.must(source.write("shop.orders", 0, 600*kib))
+		must.Succeed(source.t, source.write("shop.orders", 0, 600*kib))
 		s := start(source.t, testcluster.Options{Brokers: 1, Beside: source.Cluster, Settings: []string{"kaas.mirror.allowed.networks=10.0.0.0/8"}})
 		file := filepath.Join(source.t.TempDir(), "old.properties")
-		s.must(os.WriteFile(file, []byte("bootstrap.servers="+source.Process(1).Address()), 0o600))
+		must.Succeed(s.t, os.WriteFile(file, []byte("bootstrap.servers="+source.Process(1).Address()), 0o600))
 		s.do("mirror create old --source-config " + file)
 		time.Sleep(15 * time.Second)
 		if !s.lists(declare.TeamFull) {
@@ -128,13 +129,13 @@ func TestRemoteBytesDoNotCountAndAreNotPurged(t *testing.T) {
 	}
 	play(t, o, func(s *site) {
 		s.fill("shop.tiered", 600*kib, "remote.storage.enable=true", "segment.bytes=1048576")
-		s.must(s.write("shop.tiered", 0, 600*kib))
+		must.Succeed(s.t, s.write("shop.tiered", 0, 600*kib))
 		s.expectFull("shop.tiered", true)
 		s.do("topics alter shop.tiered -c local.retention.bytes=0")
 		time.Sleep(time.Minute)
 		s.expectFull("shop.tiered", false)
 
-		s.must(s.write("shop.tiered", 0, 10*kib))
+		must.Succeed(s.t, s.write("shop.tiered", 0, 10*kib))
 		s.do("topics delete shop.tiered", "topics create shop.live")
 		s.setLimit("shop", 5*kib)
 		s.expectDeleted("shop.tiered")

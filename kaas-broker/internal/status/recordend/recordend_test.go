@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/recordend"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -42,24 +43,18 @@ func TestEnd(t *testing.T) {
 }
 
 func partitionWith(t *testing.T, log string) *storage.Partition {
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1})
-	must(err)
-	t.Cleanup(func() { must(engine.Close()) })
+	must.Succeed(t, err)
+	t.Cleanup(func() { must.Succeed(t, engine.Close()) })
 	volume, err := storage.OpenVolume(vfs.NewMem(0), storage.VolumeOptions{ClusterID: "cluster", ID: "default"})
-	must(err)
+	must.Succeed(t, err)
 	topic, config := topicdir.Topic{Name: "t", ID: uuid.New(), Partitions: 1}, storage.DefaultConfig()
-	must(topicdir.Create(t.Context(), volume, topic, 0, 0))
+	must.Succeed(t, topicdir.Create(t.Context(), volume, topic, 0, 0))
 	dir, err := topicdir.OpenPartition(volume, topic, 0, 0)
-	must(err)
+	must.Succeed(t, err)
 	config.VerifyTransactions = false
 	p, err := engine.Take(t.Context(), dir, storage.TakeOptions{Label: "t-0", Volume: volume, Config: config})
-	must(err)
+	must.Succeed(t, err)
 	sequences := map[int64]int32{}
 	for step := range strings.FieldsSeq(log) {
 		switch id := int64(step[0]); {
@@ -70,8 +65,8 @@ func partitionWith(t *testing.T, log string) *storage.Partition {
 			sequences[id] += 3
 		default:
 			ticket, err := p.AppendMarker(storage.MarkerAppend{ProducerID: id, Marker: batch.Marker{Commit: step[1] == 'c'}})
-			must(err)
-			must(ticket.WaitDurable(t.Context()))
+			must.Succeed(t, err)
+			must.Succeed(t, ticket.WaitDurable(t.Context()))
 		}
 	}
 	return p

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 )
@@ -49,14 +50,6 @@ func (s *Site) End() {
 		client.Close()
 	}
 	s.Cluster.End()
-}
-
-// Must fails the test if err is not nil.
-func (s *Site) Must(err error) {
-	s.T.Helper()
-	if err != nil {
-		s.T.Fatal(err)
-	}
 }
 
 // Try runs a command line without its leading "kaas".
@@ -99,7 +92,7 @@ func (s *Site) NewClient(options ...kgo.Opt) *kgo.Client {
 	client, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(s.Bootstrap()...), kgo.Dialer(s.Client(1)), kgo.DisableClientMetrics(), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 	}, options...)...)
-	s.Must(err)
+	must.Succeed(s.T, err)
 	s.clients = append(s.clients, client)
 	return client
 }
@@ -124,7 +117,7 @@ func (s *Site) Read(topic string) (records []*kgo.Record) {
 func (s *Site) Leader(topic string, partition int32) int {
 	s.T.Helper()
 	topics, err := kadm.NewClient(s.NewClient()).ListTopicsWithInternal(s.T.Context(), topic)
-	s.Must(err)
+	must.Succeed(s.T, err)
 	return int(topics[topic].Partitions[partition].Leader)
 }
 
@@ -134,7 +127,7 @@ func (s *Site) Lead(topic string, partition int32, node int) {
 	var moves kadm.AlterPartitionAssignmentsReq
 	moves.Assign(topic, partition, []int32{int32(node)})
 	_, err := kadm.NewClient(s.NewClient()).AlterPartitionAssignments(s.T.Context(), moves)
-	s.Must(err)
+	must.Succeed(s.T, err)
 	if time.Sleep(5 * time.Second); s.Leader(topic, partition) != node {
 		s.T.Fatalf("broker %d does not lead %s-%d", node, topic, partition)
 	}

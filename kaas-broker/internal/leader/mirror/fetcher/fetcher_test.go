@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
@@ -140,7 +141,7 @@ func TestLocalRecordsAreNotTheSources(t *testing.T) {
 		m := b.source(1)
 		m.noSessions = true // each reply has the partition
 		m.follow(nil)
-		b.must(m.local(0).Promote(b.Context()))
+		must.Succeed(b.T, m.local(0).Promote(b.Context()))
 		storagetest.Append(b, m.local(0), storagetest.Records(b, "local", 1, 1))
 		if pass(time.Second); m.progress(0).SourceHighWatermark != 0 {
 			b.Errorf("%+v", m.progress(0))

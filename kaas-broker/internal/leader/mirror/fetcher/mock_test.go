@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
@@ -73,7 +74,7 @@ func (m *mock) write(partition, batches, size int) {
 			builder.Add(time.Now().UnixMilli(), []byte("a"), []byte("value"))
 			builder.Add(time.Now().UnixMilli(), []byte("b"), make([]byte, size))
 			b, err := builder.Build()
-			m.must(err)
+			must.Succeed(m.T, err)
 			log.batches, log.end = append(log.batches, b), log.end+2
 		}
 	})

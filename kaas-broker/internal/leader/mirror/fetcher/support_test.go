@@ -18,6 +18,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/progress"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/traffic"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/mirror/fetcher"
@@ -52,14 +53,14 @@ func runOn(t *testing.T, volumeBytes, reserveBytes int64, test func(b *bench)) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &bench{T: t, network: memnet.New(), catalog: catalog.New(), policy: policy.New()}
 		engine, err := storage.NewEngine(storage.Options{RetentionInterval: -1, CompactionInterval: -1})
-		b.must(err)
+		must.Succeed(b.T, err)
 		b.volume, err = storage.OpenVolume(vfs.NewFault(vfs.NewMem(volumeBytes), func(op vfs.Op) error {
 			if hook := b.onSync.Load(); hook != nil && op.Kind == vfs.OpSync && !op.After {
 				return (*hook)(op.Path + "/")
 			}
 			return nil
 		}), storage.VolumeOptions{ClusterID: "here", ID: assignment.DefaultVolume, Reserve: reserveBytes})
-		b.must(err)
+		must.Succeed(b.T, err)
 		b.partitions = ownership.New(ownership.Options{Engine: engine, Catalog: b.catalog, Volumes: volumes.Fixed(
 			[]config.Volume{{Name: assignment.DefaultVolume}}, map[string]*storage.Volume{assignment.DefaultVolume: b.volume})})
 		b.fetcher = fetcher.New(fetcher.Options{
@@ -73,17 +74,10 @@ func runOn(t *testing.T, volumeBytes, reserveBytes int64, test func(b *bench)) {
 		b.work.Go(func() { b.fetcher.Run(t.Context()) })
 		t.Cleanup(func() {
 			b.work.Wait()
-			b.must(errors.Join(b.partitions.Shutdown(context.Background()), engine.Close()))
+			must.Succeed(b.T, errors.Join(b.partitions.Shutdown(context.Background()), engine.Close()))
 		})
 		test(b)
 	})
-}
-
-func (b *bench) must(err error) {
-	b.Helper()
-	if err != nil {
-		b.Fatal(err)
-	}
 }
 
 func pass(d time.Duration) {
@@ -107,7 +101,7 @@ func (b *bench) source(partitions int) *mock {
 
 func (m *mock) listen(ip string) {
 	listener, err := m.network.Host(ip).Listen(m.Context(), ip+":9092")
-	m.must(err)
+	must.Succeed(m.T, err)
 	m.Cleanup(func() { listener.Close() })
 	m.work.Go(func() {
 		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
@@ -127,14 +121,14 @@ func (m *mock) define(edit func(*policy.Mirror)) {
 // follow creates the mirror topic, or replaces it as a resync does.
 func (m *mock) follow(settings map[string]string) {
 	effective, err := topicconfig.Resolve(config.Values{}, settings)
-	m.must(err)
+	must.Succeed(m.T, err)
 	topic := &catalog.Topic{
 		Name: m.name, ID: uuid.New(), Partitions: int32(len(m.logs)), Effective: effective,
 		Mirror: assignment.Mirror{Name: m.name, State: assignment.Following, SourceID: m.id},
 	}
 	growth := topicdir.From(topicdir.Topic{Name: topic.Name, ID: topic.ID, Partitions: topic.Partitions}, 0)
 	growth.Following = true
-	m.must(errors.Join(topicdir.CreateAll(m.Context(), m.volume, []topicdir.Growth{growth}, 1<<20)...))
+	must.Succeed(m.T, errors.Join(topicdir.CreateAll(m.Context(), m.volume, []topicdir.Growth{growth}, 1<<20)...))
 	m.catalog.Update([]*catalog.Topic{topic}, nil)
 	pass(2 * time.Second)
 }
@@ -180,7 +174,7 @@ func (m *mock) changeLeader() {
 
 func (m *mock) local(partition int) *storage.Partition {
 	p, err := m.partitions.Await(m.Context(), m.topic(), int32(partition))
-	m.must(err)
+	must.Succeed(m.T, err)
 	return p
 }
 
@@ -203,7 +197,7 @@ func (m *mock) expectEqual() {
 				continue
 			}
 			section, err := m.local(i).Read(want.LastOffset(), storage.ReadOptions{MaxBytes: len(want)})
-			m.must(err)
+			must.Succeed(m.T, err)
 			got := make([]byte, section.Size())
 			section.ReadAt(got, 0)
 			if section.Release(); !bytes.Equal(got, want) {

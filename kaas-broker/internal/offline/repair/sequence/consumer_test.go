@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"testing/synctest"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 )
@@ -16,7 +17,7 @@ func (w *world) check() {
 	for _, committed := range []bool{false, true} {
 		for _, maxBytes := range []int{200, 1 << 20} {
 			read, end := w.consume(committed, maxBytes)
-			w.must(w.ledger.judge(read, committed, end))
+			must.Succeed(w.T, w.ledger.judge(read, committed, end))
 		}
 	}
 }
@@ -30,7 +31,7 @@ func (w *world) consume(committed bool, maxBytes int) (read map[int64]int, end i
 	}
 	for offset := bounds.LogStart; offset < end; {
 		section, err := w.log.ReadWait(w.Context(), offset, storage.ReadOptions{MaxBytes: maxBytes, AtLeastOneBatch: true, Committed: committed})
-		if w.must(err); section == nil && end < bounds.HighWatermark {
+		if must.Succeed(w.T, err); section == nil && end < bounds.HighWatermark {
 			break // in a gap before an open transaction
 		}
 		if section == nil {
@@ -38,11 +39,11 @@ func (w *world) consume(committed bool, maxBytes int) (read map[int64]int, end i
 		}
 		data := make([]byte, section.Size())
 		_, err = section.ReadAt(data, 0)
-		w.must(err)
+		must.Succeed(w.T, err)
 		var aborted []storage.AbortedTransaction
 		if committed {
 			aborted, err = section.Aborted()
-			w.must(err)
+			must.Succeed(w.T, err)
 		}
 		section.Release()
 		next := w.parse(data, offset, aborted, read)
@@ -69,7 +70,7 @@ func (w *world) parse(data []byte, offset int64, aborted []storage.AbortedTransa
 		for r := range b.Records(nil, batch.SiteTool, 1<<20) {
 			if at := b.BaseOffset() + int64(r.OffsetDelta); !b.Control() && !skipped[b.ProducerID()] && at >= offset {
 				value, err := strconv.Atoi(string(r.Value))
-				w.must(err)
+				must.Succeed(w.T, err)
 				read[at] = value
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing/synctest"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -56,19 +57,19 @@ func (w *world) some(names []string) []string {
 func (w *world) remove(names ...string) {
 	w.Log("remove", names)
 	for _, name := range names {
-		w.must(w.dir().Remove(name))
+		must.Succeed(w.T, w.dir().Remove(name))
 	}
-	w.must(w.dir().Sync())
+	must.Succeed(w.T, w.dir().Sync())
 }
 
 func (w *world) loseDirectory() {
 	w.remove(w.files("")...)
 	claims, err := w.dir().List()
-	w.must(err)
+	must.Succeed(w.T, err)
 	for _, claim := range claims {
-		w.must(w.dir().Rmdir(claim.Name))
+		must.Succeed(w.T, w.dir().Rmdir(claim.Name))
 	}
-	w.must(w.dir().Sync())
+	must.Succeed(w.T, w.dir().Sync())
 }
 
 // spoil overwrites a part of one batch in each file.
@@ -83,7 +84,7 @@ func (w *world) spoil(names ...string) {
 			b := batches[w.random.IntN(len(batches))]
 			w.Logf("spoil offset %d", b.BaseOffset())
 			copy(b[len(b)-7:], "spoiled")
-			w.must(vfs.WriteFileAtomic(w.dir(), name, data))
+			must.Succeed(w.T, vfs.WriteFileAtomic(w.dir(), name, data))
 		}
 	}
 }
@@ -155,7 +156,7 @@ func (w *world) repairPartition(interrupted bool) {
 func (w *world) requireSound() {
 	w.Helper()
 	plan, err := w.engine.PlanRepair(w.Context(), w.dir(), w.options(false))
-	if w.must(err); len(plan.Findings) > 0 {
+	if must.Succeed(w.T, err); len(plan.Findings) > 0 {
 		w.Fatalf("another repair finds %+v", *plan)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 )
@@ -60,7 +61,7 @@ func (w *world) produce(id int64, count int) {
 		builder.Add(time.Now().UnixMilli(), fmt.Append(nil, records[i].key), fmt.Appendf(nil, "%08d", len(w.ledger.written)+i))
 	}
 	built, err := builder.Build()
-	w.must(err)
+	must.Succeed(w.T, err)
 	offset := w.log.Offsets().LogEnd
 	if w.following {
 		w.appendToSource(built)
@@ -68,10 +69,10 @@ func (w *world) produce(id int64, count int) {
 		w.fence(id) // its last batches are lost
 		return
 	} else {
-		w.must(err)
+		must.Succeed(w.T, err)
 	}
 	w.Logf("@%d: %d records of producer %d", offset, count, id)
-	w.must(w.ledger.acknowledge(offset, records))
+	must.Succeed(w.T, w.ledger.acknowledge(offset, records))
 }
 
 func (w *world) await(ticket storage.Ticket, err error) error {
@@ -88,10 +89,10 @@ func (w *world) end(id int64, commit bool) {
 	w.Logf("@%d: marker of producer %d, commit=%t", w.log.Offsets().LogEnd, id, commit)
 	if marker := (batch.Marker{Commit: commit, Identity: w.markers, HasIdentity: true}); w.following {
 		built, err := batch.NewMarkerBatch(marker, id, p.epoch, time.Now().UnixMilli())
-		w.must(err)
+		must.Succeed(w.T, err)
 		w.appendToSource(built)
 	} else {
-		w.must(w.await(w.log.AppendMarker(storage.MarkerAppend{ProducerID: id, Epoch: p.epoch, Marker: marker})))
+		must.Succeed(w.T, w.await(w.log.AppendMarker(storage.MarkerAppend{ProducerID: id, Epoch: p.epoch, Marker: marker})))
 	}
 	if p.open != nil {
 		p.open.committed, p.open.aborted, p.open = commit, !commit, nil
@@ -122,7 +123,7 @@ func (w *world) catchUp() {
 	for _, b := range w.source {
 		if b.BaseOffset() >= w.log.Offsets().LogEnd {
 			ticket, _, err := w.log.AppendMirrored(slices.Clone(b))
-			w.must(w.await(ticket, err))
+			must.Succeed(w.T, w.await(ticket, err))
 		}
 	}
 }
@@ -134,7 +135,7 @@ func (w *world) promote() {
 			w.ledger.reportAborted(p.ID, p.TransactionStart, endless)
 		}
 	}
-	w.must(w.log.Promote(w.Context()))
+	must.Succeed(w.T, w.log.Promote(w.Context()))
 	w.following = false
 	w.restartProducers()
 }
@@ -143,7 +144,7 @@ func (w *world) maintain() {
 	switch c := w.config; {
 	case c.Compact:
 		w.Log("compact")
-		w.must(w.log.Compact(w.Context()))
+		must.Succeed(w.T, w.log.Compact(w.Context()))
 		w.ledger.compact()
 	case c.Remote.Enabled:
 		if c.Remote.LocalRetentionBytes = []int64{0, 600, -1}[w.random.IntN(3)]; w.oneIn(6) {
@@ -161,7 +162,7 @@ func (w *world) tier(c storage.Config) {
 		w.Log(err)
 		err = w.log.Tier(w.Context())
 	}
-	w.must(err)
+	must.Succeed(w.T, err)
 	w.log.SetConfig(w.config)
 	if c.RetentionBytes >= 0 || c.Remote.DeleteOnDisable {
 		w.ledger.deleteBelow(w.log.Offsets().LogStart)
@@ -175,7 +176,7 @@ func (w *world) switchTieringOffAndOn() {
 	c.Remote.Enabled, c.Remote.DeleteOnDisable = false, true
 	w.Log("switch tiering off and on")
 	state, err := storage.ReadRemoteState(w.dir())
-	if w.must(err); state != nil {
+	if must.Succeed(w.T, err); state != nil {
 		w.ledger.deleteBelow(state.Repaired) // since a repair, these are remote records too
 	}
 	w.tier(c)
@@ -191,10 +192,10 @@ func (w *world) deleteRecords() {
 func (w *world) moveLogStart(offset int64) {
 	w.Logf("delete records below %d", offset)
 	if w.following {
-		w.must(w.log.FollowLogStart(w.Context(), offset))
+		must.Succeed(w.T, w.log.FollowLogStart(w.Context(), offset))
 	} else {
 		_, err := w.log.DeleteRecords(w.Context(), offset)
-		w.must(err)
+		must.Succeed(w.T, err)
 	}
 	synctest.Wait()
 }

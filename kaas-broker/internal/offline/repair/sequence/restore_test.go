@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"testing/synctest"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
@@ -91,9 +92,9 @@ func (w *world) rollBack(recovers bool) {
 
 func (w *world) repairVolumes(mode repair.RemoteMode) (output string) {
 	dir, err := vfs.NewMem(0).OpenDir(".")
-	w.must(err)
+	must.Succeed(w.T, err)
 	topics, err := assignment.Open(dir, assignment.Options{Epoch: 1})
-	w.must(err)
+	must.Succeed(w.T, err)
 	defer topics.Close()
 	row := &assignment.Topic{Name: topic.Name, ID: topic.ID, State: assignment.Live, Partitions: make([]assignment.Partition, 1)}
 	if w.following {
@@ -109,7 +110,7 @@ func (w *world) repairVolumes(mode repair.RemoteMode) (output string) {
 	synctest.Wait()
 	w.Logf("repair-volumes %s:\n%s", mode, output)
 	if incomplete := missingLine.MatchString(output) || mode == repair.Recover && moveAdvice.MatchString(output); !incomplete {
-		w.must(err)
+		must.Succeed(w.T, err)
 	} else if !errors.Is(err, repair.ErrIncomplete) {
 		w.Fatalf("an incomplete repair returns %v", err)
 	}
@@ -121,6 +122,6 @@ func (w *world) repairVolumes(mode repair.RemoteMode) (output string) {
 
 func (w *world) number(text string) int64 {
 	n, err := strconv.ParseInt(text, 10, 64)
-	w.must(err)
+	must.Succeed(w.T, err)
 	return n
 }

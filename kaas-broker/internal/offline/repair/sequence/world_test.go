@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -59,19 +60,12 @@ func newWorld(t *testing.T, random *rand.Rand, k kind, segmentBytes int64) *worl
 	c := &w.config
 	c.SegmentBytes, c.VerifyTransactions, c.Compact, c.Delete, c.RetentionAge = segmentBytes, false, k.compacted, true, -1
 	c.Remote.Enabled, c.Remote.LocalRetentionBytes, c.Remote.Description = k.tiered, 0, remoteowner.Describe(nil, 1)
-	t.Cleanup(func() { w.must(w.engine.Close()) })
+	t.Cleanup(func() { must.Succeed(w.T, w.engine.Close()) })
 	w.boot(w.disk)
-	w.must(topicdir.CreateAll(t.Context(), w.volume, []topicdir.Growth{{Topic: topic, New: []int32{0}, Following: k.mirror}}, epochFloor)[0])
+	must.Succeed(w.T, topicdir.CreateAll(t.Context(), w.volume, []topicdir.Growth{{Topic: topic, New: []int32{0}, Following: k.mirror}}, epochFloor)[0])
 	w.take(false)
 	w.takeBackup()
 	return w
-}
-
-func (w *world) must(err error) {
-	w.Helper()
-	if err != nil {
-		w.Fatal(err)
-	}
 }
 
 func (w *world) oneIn(n int) bool { return w.random.IntN(n) == 0 }
@@ -79,22 +73,22 @@ func (w *world) oneIn(n int) bool { return w.random.IntN(n) == 0 }
 // boot replaces the process.
 func (w *world) boot(disk vfs.FS) {
 	if w.engine != nil {
-		w.must(w.engine.Close())
+		must.Succeed(w.T, w.engine.Close())
 		<-time.After(time.Hour) // a log without files continues at an offset that the clock gives
 	}
 	var err error
 	w.volume, err = storage.OpenVolume(disk, storage.VolumeOptions{ClusterID: clusterID, ID: assignment.DefaultVolume})
-	w.must(err)
+	must.Succeed(w.T, err)
 	w.engine, err = storage.NewEngine(storage.Options{
 		RetentionInterval: -1, CompactionInterval: -1, CompactionMemory: 4 << 10, Remote: storage.RemoteOptions{Store: w.store, TaskInterval: -1},
 	})
-	w.must(err)
+	must.Succeed(w.T, err)
 }
 
 // stop leaves the disk as a shutdown or a kill does.
 func (w *world) stop(clean bool) {
 	if clean {
-		w.must(w.log.Handover(w.Context()))
+		must.Succeed(w.T, w.log.Handover(w.Context()))
 	}
 	synctest.Wait()
 	w.disk = w.disk.PowerCut(vfs.SurviveAll)
@@ -103,7 +97,7 @@ func (w *world) stop(clean bool) {
 
 func (w *world) dir() vfs.Dir {
 	dir, err := topicdir.OpenPartition(w.volume, topic, 0)
-	w.must(err)
+	must.Succeed(w.T, err)
 	return dir
 }
 
@@ -118,7 +112,7 @@ func (w *world) take(repair bool) {
 	w.Helper()
 	var err error
 	w.log, err = w.engine.Take(w.Context(), w.dir(), w.options(repair))
-	w.must(err)
+	must.Succeed(w.T, err)
 	w.epoch = w.log.Epoch()
 	synctest.Wait()
 }
@@ -126,7 +120,7 @@ func (w *world) take(repair bool) {
 // files returns the partition's file names that end with a suffix, in order.
 func (w *world) files(suffix string) (names []string) {
 	entries, err := w.dir().List()
-	w.must(err)
+	must.Succeed(w.T, err)
 	for _, entry := range entries {
 		if !entry.IsDir && strings.HasSuffix(entry.Name, suffix) {
 			names = append(names, entry.Name)
@@ -140,6 +134,6 @@ func (w *world) manifest() string { return fmt.Sprintf("manifest.%08x", w.epoch)
 
 func (w *world) read(name string) []byte {
 	data, err := vfs.ReadFile(w.dir(), name, 1<<30)
-	w.must(err)
+	must.Succeed(w.T, err)
 	return data
 }
