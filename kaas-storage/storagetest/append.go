@@ -7,6 +7,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 )
 
 func appendTests() []test {
@@ -25,7 +26,7 @@ func appendTests() []test {
 			p := s.take()
 			s.append(p, "a", 3)
 			section, err := p.Read(3, storage.ReadOptions{MaxBytes: 100})
-			s.ok(err)
+			must.Succeed(s.T, err)
 			if section != nil {
 				s.Fatalf("%d bytes at the end", section.Size())
 			}
@@ -60,10 +61,10 @@ func byteForByte(s *scene) {
 	want.SetLeaderEpoch(int32(p.Epoch()))
 	for range 2 {
 		section, err := p.Read(7, storage.ReadOptions{MaxBytes: 1 << 20})
-		s.ok(err)
+		must.Succeed(s.T, err)
 		got := make([]byte, section.Size())
 		_, err = section.ReadAt(got, 0)
-		s.ok(err)
+		must.Succeed(s.T, err)
 		section.Release()
 		if !bytes.Equal(got, want) {
 			s.Fatalf("read\n%x, appended was\n%x", got, want)
@@ -90,7 +91,7 @@ func sizesOfReads(s *scene) {
 		{limit: int(one) + 5, whole: true, want: one + 5},
 	} {
 		section, err := p.Read(0, storage.ReadOptions{MaxBytes: c.limit, AtLeastOneBatch: c.whole})
-		s.ok(err)
+		must.Succeed(s.T, err)
 		if section.Size() != c.want {
 			s.Errorf("at most %d bytes, first batch whole %t: %d bytes, want %d", c.limit, c.whole, section.Size(), c.want)
 		}

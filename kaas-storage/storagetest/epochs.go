@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 )
 
 func epochTests() []test {
@@ -47,12 +48,12 @@ func manyEpochs(s *scene) {
 		}
 	}
 	_, err := p.DeleteRecords(context.Background(), 4)
-	s.ok(err)
+	must.Succeed(s.T, err)
 	s.epochs(p, map[storage.Epoch]epochEnd{1: {1, 4}, 3: {3, 4}, 5: {5, 5}, 6: {6, 9}, 7: {7, 9}})
 	p = s.handedOver(p) // epoch 8
 	s.epochs(p, map[storage.Epoch]epochEnd{1: {1, 4}, 3: {3, 4}, 5: {5, 5}, 6: {6, 9}, 7: {6, 9}, 8: {8, 9}, 9: {-1, -1}})
 	_, err = p.DeleteRecords(context.Background(), -1)
-	s.ok(err)
+	must.Succeed(s.T, err)
 	p = s.again(p)
 	s.append(p, "r", 1)
 	s.epochs(p, map[storage.Epoch]epochEnd{5: {5, 9}, 6: {6, 9}, 8: {6, 9}, 9: {9, 10}})

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 )
 
 func moveTests() []test {
@@ -13,7 +14,7 @@ func moveTests() []test {
 			first := s.take()
 			s.append(first, "a", 3)
 			epoch := first.Epoch()
-			s.ok(s.move(first))
+			must.Succeed(s.T, s.move(first))
 			s.holds(first, 0, "a-0", "a-1", "a-2")
 			s.want(tryAppend(first, Records(s, "late", 1, 1)), storage.ErrClosed)
 			_, err := s.tryTake(s.newEngine())
@@ -22,7 +23,7 @@ func moveTests() []test {
 				s.Fatalf("takeover of the old directory: %v", err)
 			}
 			second, err := s.engine.Take(context.Background(), s.openDir("copy"), storage.TakeOptions{Label: "p", Config: s.config})
-			s.ok(err)
+			must.Succeed(s.T, err)
 			s.append(second, "b", 1)
 			s.holds(second, 0, "a-0", "a-1", "a-2", "b-0")
 		}},
@@ -37,14 +38,14 @@ func moveTests() []test {
 		{name: "then deletion of the old directory", run: func(s *scene) {
 			first := s.take()
 			s.append(first, "a", 1)
-			s.ok(s.move(first))
+			must.Succeed(s.T, s.move(first))
 			first.Abandon()
 			<-first.Closed()
 			root := s.openDir(".")
 			defer root.Close()
-			s.ok(storage.DestroyPartition(context.Background(), root, "p"))
+			must.Succeed(s.T, storage.DestroyPartition(context.Background(), root, "p"))
 			second, err := s.engine.Take(context.Background(), s.openDir("copy"), storage.TakeOptions{Label: "p", Config: s.config})
-			s.ok(err)
+			must.Succeed(s.T, err)
 			s.holds(second, 0, "a-0")
 		}},
 	}
@@ -54,7 +55,7 @@ func moveTests() []test {
 func (s *scene) move(p *storage.Partition) error {
 	s.Helper()
 	other, err := storage.OpenVolume(s.fs, storage.VolumeOptions{ClusterID: "cluster", ID: "other"})
-	s.ok(err)
-	s.ok(s.fs.MkdirAll("copy"))
+	must.Succeed(s.T, err)
+	must.Succeed(s.T, s.fs.MkdirAll("copy"))
 	return p.Move(context.Background(), storage.MoveOptions{Volume: other, Dir: s.openDir("copy")})
 }

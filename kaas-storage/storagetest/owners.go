@@ -6,6 +6,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 )
 
 func ownerTests() []test {
@@ -14,12 +15,12 @@ func ownerTests() []test {
 		{name: "the second fences the first, another process", run: func(s *scene) { fence(s, s.newEngine()) }},
 		{name: "a fenced owner confirms nothing", run: func(s *scene) {
 			first := s.take()
-			s.ok(first.Confirm(context.Background(), time.Now()))
+			must.Succeed(s.T, first.Confirm(context.Background(), time.Now()))
 			second := s.takeBy(s.newEngine())
 			s.want(first.Confirm(context.Background(), time.Now()), storage.ErrFenced)
 			<-first.Done()
 			s.want(first.Err(), storage.ErrFenced)
-			s.ok(second.Confirm(context.Background(), time.Now()))
+			must.Succeed(s.T, second.Confirm(context.Background(), time.Now()))
 		}},
 		{name: "a fenced owner deletes nothing", run: func(s *scene) {
 			first := s.take()
@@ -41,7 +42,7 @@ func ownerTests() []test {
 		{name: "after a handover", run: func(s *scene) {
 			first := s.take()
 			s.append(first, "a", 3)
-			s.ok(first.Handover(context.Background()))
+			must.Succeed(s.T, first.Handover(context.Background()))
 			s.want(first.Err(), storage.ErrClosed)
 			s.want(tryAppend(first, Records(s, "late", 1, 1)), storage.ErrClosed)
 			second := s.takeBy(s.newEngine())
@@ -102,7 +103,7 @@ func deletionTests() []test {
 		}},
 		{name: "begun and not finished", run: func(s *scene) {
 			s.take().Abandon()
-			s.ok(s.fs.MkdirAll("p/leader.ffffffff"))
+			must.Succeed(s.T, s.fs.MkdirAll("p/leader.ffffffff"))
 			_, err := s.tryTake(s.engine)
 			s.want(err, storage.ErrDeleted)
 			s.destroy()
@@ -112,10 +113,10 @@ func deletionTests() []test {
 			highest := p.Epoch()
 			s.append(p, "a", 3)
 			s.destroy()
-			s.ok(s.fs.MkdirAll("p"))
+			must.Succeed(s.T, s.fs.MkdirAll("p"))
 			dir := s.openDir("p")
-			s.ok(storage.InitPartition(dir, highest))
-			s.ok(dir.Close())
+			must.Succeed(s.T, storage.InitPartition(dir, highest))
+			must.Succeed(s.T, dir.Close())
 			s.want(tryAppend(p, Records(s, "zombie", 1, 1)), storage.ErrFenced)
 			next := s.take()
 			if next.Epoch() <= highest {
@@ -130,5 +131,5 @@ func (s *scene) destroy() {
 	s.Helper()
 	root := s.openDir(".")
 	defer root.Close()
-	s.ok(storage.DestroyPartition(context.Background(), root, "p"))
+	must.Succeed(s.T, storage.DestroyPartition(context.Background(), root, "p"))
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 )
 
 // sequenceStep is one append of an idempotent producer and what must come of it.
@@ -57,7 +58,7 @@ func producerTests() []test {
 			p := s.take()
 			Append(s, p, Sequenced(s, 1, 0, 0, 5))
 			_, err := p.DeleteRecords(context.Background(), -1)
-			s.ok(err)
+			must.Succeed(s.T, err)
 			p = s.handedOver(p)
 			s.want(tryAppend(p, Sequenced(s, 1, 0, 7, 1)), storage.ErrOutOfOrderSequence)
 			states := p.Producers()
@@ -95,7 +96,7 @@ func (s *scene) sequence(steps []sequenceStep, takeover bool) {
 			s.Fatalf("step %d: error %v, want %v", i, err, step.err)
 		}
 		if err == nil {
-			s.ok(ticket.WaitDurable(context.Background()))
+			must.Succeed(s.T, ticket.WaitDurable(context.Background()))
 			if r := ticket.Result(); r.BaseOffset != step.offset || r.Duplicate != step.duplicate {
 				s.Fatalf("step %d: %+v, want offset %d, duplicate %t", i, r, step.offset, step.duplicate)
 			}

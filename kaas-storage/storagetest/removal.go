@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 )
 
 func deleteRecordsTests() []test {
@@ -70,11 +71,11 @@ func keepsSections(s *scene) {
 	s.append(p, "a", 5)
 	s.append(p, "b", 1)
 	section, err := p.Read(0, storage.ReadOptions{MaxBytes: 1000})
-	s.ok(err)
+	must.Succeed(s.T, err)
 	s.deleteRecords(p, -1, 6)
 	data := make([]byte, section.Size())
 	_, err = section.ReadAt(data, 0)
-	s.ok(err)
+	must.Succeed(s.T, err)
 	section.Release()
 	r := reader{t: s}
 	r.batches(data)
@@ -86,7 +87,7 @@ func keepsSections(s *scene) {
 func (s *scene) deleteRecords(p *storage.Partition, offset, want int64) {
 	s.Helper()
 	start, err := p.DeleteRecords(context.Background(), offset)
-	s.ok(err)
+	must.Succeed(s.T, err)
 	if start != want {
 		s.Fatalf("log start %d, want %d", start, want)
 	}

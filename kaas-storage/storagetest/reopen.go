@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 )
 
 func segmentTests() []test {
@@ -75,7 +76,7 @@ func reopenTests() []test {
 			p := s.take()
 			s.append(p, "a", 5)
 			_, err := p.DeleteRecords(context.Background(), -1)
-			s.ok(err)
+			must.Succeed(s.T, err)
 			for range 3 {
 				p = s.again(p)
 				s.bounds(p, 5, 5)
@@ -86,7 +87,7 @@ func reopenTests() []test {
 			s.holds(p, 5, "b-0")
 		}},
 		{name: "a directory that was never prepared", run: func(s *scene) {
-			s.ok(s.fs.MkdirAll("q"))
+			must.Succeed(s.T, s.fs.MkdirAll("q"))
 			_, err := s.engine.Take(context.Background(), s.openDir("q"), storage.TakeOptions{Label: "q", Config: s.config})
 			s.want(err, storage.ErrNoManifest)
 		}},
@@ -105,7 +106,7 @@ func reopenMany(s *scene) {
 		}
 		switch round % 3 {
 		case 0:
-			s.ok(p.Handover(context.Background()))
+			must.Succeed(s.T, p.Handover(context.Background()))
 		case 1:
 			p.Abandon()
 		}
@@ -113,7 +114,7 @@ func reopenMany(s *scene) {
 	}
 	p := s.take()
 	start, err := p.DeleteRecords(context.Background(), 101)
-	s.ok(err)
+	must.Succeed(s.T, err)
 	if start != 101 {
 		s.Fatalf("log start %d", start)
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -31,10 +32,10 @@ func newScene(t *testing.T, filesystem vfs.FS) *scene {
 		}
 	})
 	s.engine = s.newEngine()
-	s.ok(filesystem.MkdirAll("p"))
+	must.Succeed(s.T, filesystem.MkdirAll("p"))
 	dir := s.openDir("p")
 	defer dir.Close()
-	s.ok(storage.InitPartition(dir, 0))
+	must.Succeed(s.T, storage.InitPartition(dir, 0))
 	return s
 }
 
@@ -42,20 +43,13 @@ func newScene(t *testing.T, filesystem vfs.FS) *scene {
 func (s *scene) newEngine() *storage.Engine {
 	s.Helper()
 	engine, err := storage.NewEngine(storage.Options{RetentionInterval: time.Minute})
-	s.ok(err)
+	must.Succeed(s.T, err)
 	s.Cleanup(func() {
 		if err := engine.Close(); err != nil {
 			s.Errorf("close the engine: %v", err)
 		}
 	})
 	return engine
-}
-
-func (s *scene) ok(err error) {
-	s.Helper()
-	if err != nil {
-		s.Fatal(err)
-	}
 }
 
 func (s *scene) want(err, target error) {
@@ -68,7 +62,7 @@ func (s *scene) want(err, target error) {
 func (s *scene) openDir(path string) vfs.Dir {
 	s.Helper()
 	dir, err := s.fs.OpenDir(path)
-	s.ok(err)
+	must.Succeed(s.T, err)
 	return dir
 }
 
@@ -81,7 +75,7 @@ func (s *scene) take() *storage.Partition {
 func (s *scene) takeBy(engine *storage.Engine) *storage.Partition {
 	s.Helper()
 	p, err := s.tryTake(engine)
-	s.ok(err)
+	must.Succeed(s.T, err)
 	return p
 }
 
@@ -101,7 +95,7 @@ func (s *scene) again(p *storage.Partition) *storage.Partition {
 // handedOver ends a leadership in good order and begins the next.
 func (s *scene) handedOver(p *storage.Partition) *storage.Partition {
 	s.Helper()
-	s.ok(p.Handover(context.Background()))
+	must.Succeed(s.T, p.Handover(context.Background()))
 	<-p.Closed()
 	return s.take()
 }
@@ -133,7 +127,7 @@ func (s *scene) logs() []string {
 	dir := s.openDir("p")
 	defer dir.Close()
 	entries, err := dir.List()
-	s.ok(err)
+	must.Succeed(s.T, err)
 	var names []string
 	for _, entry := range entries {
 		if strings.HasSuffix(entry.Name, ".log") {

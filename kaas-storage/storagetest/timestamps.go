@@ -6,6 +6,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 )
 
 func timestampTests() []test {
@@ -32,7 +33,7 @@ func timestampTests() []test {
 			p := s.take()
 			Append(s, p, Stamped(s, 50))
 			marker, err := batch.NewMarkerBatch(batch.Marker{Commit: true}, 1, 0, 900)
-			s.ok(err)
+			must.Succeed(s.T, err)
 			Append(s, p, marker)
 			s.largest(p, 2, 0, 50)
 		}},
@@ -51,7 +52,7 @@ func timestampTests() []test {
 func (s *scene) lookUp(p *storage.Partition, ms int64) storage.TimestampOffset {
 	s.Helper()
 	found, err := p.OffsetForTimestamp(context.Background(), ms, p.Offsets().HighWatermark)
-	s.ok(err)
+	must.Succeed(s.T, err)
 	return found
 }
 
@@ -99,7 +100,7 @@ func (s *scene) lookUps() {
 		}
 	}
 	_, err := p.DeleteRecords(context.Background(), 9)
-	s.ok(err)
+	must.Succeed(s.T, err)
 	for ms, offset := range map[int64]int64{0: 9, 120: 9, 205: 10, 211: 11, 600: 12, 601: -1} {
 		if found := s.lookUp(p, ms); found.Offset != offset {
 			s.Errorf("%d behind a deleted prefix: %+v, want offset %d", ms, found, offset)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 )
 
 // Transactional builds a batch of n records that belong to the open transaction of a producer.
@@ -29,7 +30,7 @@ func data(id int64, epoch int16, sequence int32, n int) transactionStep {
 	return func(s *scene, p *storage.Partition) {
 		s.Helper()
 		verified, _ := p.Verify(id, epoch)
-		s.ok(tryAppendWith(p, Transactional(s, id, epoch, sequence, n), storage.AppendOptions{Verified: verified}))
+		must.Succeed(s.T, tryAppendWith(p, Transactional(s, id, epoch, sequence, n), storage.AppendOptions{Verified: verified}))
 	}
 }
 
@@ -41,7 +42,7 @@ func plain(id int64, sequence int32, n int) transactionStep {
 			s.append(p, "plain", n)
 			return
 		}
-		s.ok(tryAppend(p, Sequenced(s, id, 0, sequence, n)))
+		must.Succeed(s.T, tryAppend(p, Sequenced(s, id, 0, sequence, n)))
 	}
 }
 
@@ -68,8 +69,8 @@ func marks(m storage.MarkerAppend, duplicate bool) transactionStep {
 		s.Helper()
 		end := p.Offsets().LogEnd
 		ticket, err := p.AppendMarker(m)
-		s.ok(err)
-		s.ok(ticket.WaitDurable(context.Background()))
+		must.Succeed(s.T, err)
+		must.Succeed(s.T, ticket.WaitDurable(context.Background()))
 		r := ticket.Result()
 		if r.Duplicate != duplicate || !duplicate && r.BaseOffset != end || duplicate && p.Offsets().LogEnd != end {
 			s.Fatalf("marker: %+v at log end %d", r, end)
@@ -100,7 +101,7 @@ func aborted(from, to int64, want ...[3]int64) transactionStep {
 	return func(s *scene, p *storage.Partition) {
 		s.Helper()
 		found, err := p.AbortedIn(from, to)
-		s.ok(err)
+		must.Succeed(s.T, err)
 		var got [][3]int64
 		for _, a := range found {
 			got = append(got, [3]int64{a.ProducerID, a.FirstOffset, a.LastOffset})
@@ -126,7 +127,7 @@ func deleteTo(offset int64) transactionStep {
 	return func(s *scene, p *storage.Partition) {
 		s.Helper()
 		_, err := p.DeleteRecords(context.Background(), offset)
-		s.ok(err)
+		must.Succeed(s.T, err)
 	}
 }
 
@@ -184,8 +185,8 @@ func transactionScripts() map[string][]transactionStep {
 		"not verified":                                 {refused(invalid, transactional(1, 0, 0)), data(1, 0, 0, 1), ends(1, 0, true), refused(invalid, transactional(1, 0, 1)), stable(2)},
 		"not verified and out of order":                {plain(1, 0, 1), refused(invalid, transactional(1, 0, 5))},
 		"not verified at the raised epoch":             {data(1, 0, 0, 1), refused(invalid, transactional(1, 1, 0)), stable(0)},
-		"open here needs no verification":              {data(1, 0, 0, 1), func(s *scene, p *storage.Partition) { s.ok(tryAppend(p, Transactional(s, 1, 0, 1, 1))) }, stable(0)},
-		"a retry of a batch of a decided one":          {data(1, 0, 0, 1), ends(1, 0, true), func(s *scene, p *storage.Partition) { s.ok(tryAppend(p, Transactional(s, 1, 0, 0, 1))) }, stable(2)},
+		"open here needs no verification":              {data(1, 0, 0, 1), func(s *scene, p *storage.Partition) { must.Succeed(s.T, tryAppend(p, Transactional(s, 1, 0, 1, 1))) }, stable(0)},
+		"a retry of a batch of a decided one":          {data(1, 0, 0, 1), ends(1, 0, true), func(s *scene, p *storage.Partition) { must.Succeed(s.T, tryAppend(p, Transactional(s, 1, 0, 0, 1))) }, stable(2)},
 		"a marker again":                               {data(1, 0, 0, 1), decided(1, 0, false, 10, false), decided(1, 0, false, 10, true), decided(1, 0, true, 4, true), stable(2)},
 		"a marker again after the next one began":      {data(1, 0, 0, 1), decided(1, 0, true, 10, false), data(1, 0, 1, 1), decided(1, 0, true, 10, true), stable(2), decided(1, 0, false, 11, false), stable(4)},
 		"an administrator's abort does not count":      {data(1, 0, 0, 1), ends(1, 0, false), decided(1, 0, false, 0, false), decided(1, 0, false, 0, true), ends(1, 0, false), stable(4)},

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 )
 
 func verificationTests() []test {
@@ -21,13 +22,13 @@ func verificationTests() []test {
 			if open {
 				s.Fatal("a transaction is open")
 			}
-			s.ok(s.tryVerified(p, verified, 1, 0, 1))
+			must.Succeed(s.T, s.tryVerified(p, verified, 1, 0, 1))
 		}},
 		{name: "a verification stands after a marker of another producer", run: func(s *scene) {
 			p := s.take()
 			verified, _ := p.Verify(1, 0)
 			ends(2, 0, true)(s, p)
-			s.ok(s.tryVerified(p, verified, 1, 0, 0))
+			must.Succeed(s.T, s.tryVerified(p, verified, 1, 0, 0))
 		}},
 		{name: "a verification is void after a marker of an unknown producer", run: func(s *scene) {
 			p := s.take()
@@ -51,7 +52,7 @@ func verificationTests() []test {
 			s.want(s.tryVerified(p, verified, 1, 0, 6), storage.ErrOutOfOrderSequence)
 			s.want(s.tryVerified(p, storage.Verification{}, 1, 0, 4), storage.ErrInvalidTransaction)
 			other, _ := p.Verify(2, 0)
-			s.ok(s.tryVerified(p, other, 2, 0, 7))
+			must.Succeed(s.T, s.tryVerified(p, other, 2, 0, 7))
 		}},
 		{name: "a batch that could not be verified comes again", run: func(s *scene) {
 			p := s.take()
@@ -59,21 +60,21 @@ func verificationTests() []test {
 			p.NotVerified(Transactional(s, 1, 0, 5, 1))
 			p.NotVerified(Transactional(s, 1, 0, 4, 1))
 			s.want(s.tryVerified(p, verified, 1, 0, 5), storage.ErrOutOfOrderSequence)
-			s.ok(s.tryVerified(p, verified, 1, 0, 4))
-			s.ok(s.tryVerified(p, verified, 1, 0, 5))
+			must.Succeed(s.T, s.tryVerified(p, verified, 1, 0, 4))
+			must.Succeed(s.T, s.tryVerified(p, verified, 1, 0, 5))
 		}},
 		{name: "a batch that could not be verified, and then another epoch", run: func(s *scene) {
 			p := s.take()
 			p.NotVerified(Transactional(s, 1, 0, 4, 1))
 			verified, _ := p.Verify(1, 1)
-			s.ok(s.tryVerified(p, verified, 1, 1, 8))
+			must.Succeed(s.T, s.tryVerified(p, verified, 1, 1, 8))
 			p.NotVerified(Transactional(s, 2, 1, 4, 1))
 			p.NotVerified(Transactional(s, 2, 0, 1, 1))
 			verified, _ = p.Verify(2, 1)
 			s.want(s.tryVerified(p, verified, 2, 1, 5), storage.ErrOutOfOrderSequence)
 			ends(2, 1, false)(s, p)
 			verified, _ = p.Verify(2, 1)
-			s.ok(s.tryVerified(p, verified, 2, 1, 0))
+			must.Succeed(s.T, s.tryVerified(p, verified, 2, 1, 0))
 		}},
 		{name: "an add stands after an earlier marker only", run: func(s *scene) {
 			s.config.VerifyTransactions = false
@@ -81,13 +82,13 @@ func verificationTests() []test {
 			verified, _ := p.Verify(1, 1)
 			decided(1, 1, true, 10, false)(s, p)
 			s.want(s.tryVerified(p, verified.Added(10), 1, 1, 0), storage.ErrInvalidTransaction)
-			s.ok(s.tryVerified(p, verified.Added(11), 1, 1, 0))
+			must.Succeed(s.T, s.tryVerified(p, verified.Added(11), 1, 1, 0))
 		}},
 		{name: "an added partition begins at sequence 0", run: func(s *scene) {
 			p := s.take()
 			verified, _ := p.Verify(1, 3)
 			s.want(s.tryVerified(p, verified.Added(0), 1, 3, 1), storage.ErrOutOfOrderSequence)
-			s.ok(s.tryVerified(p, verified.Added(0), 1, 3, 0))
+			must.Succeed(s.T, s.tryVerified(p, verified.Added(0), 1, 3, 0))
 		}},
 		{name: "open means this epoch", run: func(s *scene) {
 			p := s.take()
@@ -101,9 +102,9 @@ func verificationTests() []test {
 		{name: "verification switched off", run: func(s *scene) {
 			s.config.VerifyTransactions = false
 			p := s.take()
-			s.ok(tryAppend(p, Transactional(s, 1, 0, 0, 1)))
+			must.Succeed(s.T, tryAppend(p, Transactional(s, 1, 0, 0, 1)))
 			s.want(tryAppend(p, Sequenced(s, 1, 0, 1, 1)), storage.ErrInvalidTransaction)
-			s.ok(p.Handover(context.Background()))
+			must.Succeed(s.T, p.Handover(context.Background()))
 		}},
 	}
 }

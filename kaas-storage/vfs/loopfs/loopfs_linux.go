@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 )
 
 const (
@@ -37,7 +39,7 @@ func New(t testing.TB, kind string, size, inodes int64) *Disk {
 	}
 	dir := t.TempDir()
 	d := &Disk{Path: filepath.Join(dir, "mount"), t: t}
-	d.must(os.Mkdir(d.Path, 0o755))
+	must.Succeed(d.t, os.Mkdir(d.Path, 0o755))
 	if kind == "tmpfs" {
 		d.mount = []string{"-t", kind, "-o", fmt.Sprintf("size=%d,nr_inodes=%d", size, inodes), "tmpfs", d.Path}
 	} else {
@@ -71,22 +73,22 @@ func (d *Disk) format(kind, image string, size, inodes int64) {
 			arguments = append(arguments, "-N", strconv.FormatInt(inodes, 10))
 		}
 	}
-	d.must(errors.Join(os.WriteFile(image, nil, 0o600), os.Truncate(image, size)))
-	d.must(d.run("mkfs."+kind, append(arguments, image)...))
+	must.Succeed(d.t, errors.Join(os.WriteFile(image, nil, 0o600), os.Truncate(image, size)))
+	must.Succeed(d.t, d.run("mkfs."+kind, append(arguments, image)...))
 }
 
 // shrink gives the space above size to a hidden file.
 func (d *Disk) shrink(size int64) {
 	d.t.Helper()
 	var stat unix.Statfs_t
-	d.must(unix.Statfs(d.Path, &stat))
+	must.Succeed(d.t, unix.Statfs(d.Path, &stat))
 	excess := int64(stat.Bavail)*int64(stat.Bsize) - size //nolint:unconvert // the types differ between platforms
 	if excess <= 0 {
 		return
 	}
 	ballast, err := os.Create(filepath.Join(d.Path, ".ballast"))
-	d.must(err)
-	d.must(errors.Join(unix.Fallocate(int(ballast.Fd()), 0, 0, excess), ballast.Sync(), ballast.Close()))
+	must.Succeed(d.t, err)
+	must.Succeed(d.t, errors.Join(unix.Fallocate(int(ballast.Fd()), 0, 0, excess), ballast.Sync(), ballast.Close()))
 }
 
 // PowerCut stops ext4 or xfs at once: what is not synced is lost, and every later call fails until
@@ -94,15 +96,15 @@ func (d *Disk) shrink(size int64) {
 func (d *Disk) PowerCut() {
 	d.t.Helper()
 	root, err := os.Open(d.Path)
-	d.must(err)
-	d.must(errors.Join(unix.IoctlSetPointerInt(int(root.Fd()), shutdownRequest, noLogFlush), root.Close()))
+	must.Succeed(d.t, err)
+	must.Succeed(d.t, errors.Join(unix.IoctlSetPointerInt(int(root.Fd()), shutdownRequest, noLogFlush), root.Close()))
 }
 
 // Remount mounts ext4 or xfs again, as after a reboot. All of its files must be closed.
 func (d *Disk) Remount() {
 	d.t.Helper()
-	d.must(unix.Unmount(d.Path, 0))
-	d.must(d.run("mount", d.mount...))
+	must.Succeed(d.t, unix.Unmount(d.Path, 0))
+	must.Succeed(d.t, d.run("mount", d.mount...))
 }
 
 func (d *Disk) run(program string, arguments ...string) error {
@@ -110,11 +112,4 @@ func (d *Disk) run(program string, arguments ...string) error {
 		return fmt.Errorf("%s: %w: %s", program, err, output)
 	}
 	return nil
-}
-
-func (d *Disk) must(err error) {
-	d.t.Helper()
-	if err != nil {
-		d.t.Fatal(err)
-	}
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -80,7 +81,7 @@ func concurrencyTests() []test {
 
 func wholeFile(s *scene) {
 	content := func(i int) []byte { return bytes.Repeat([]byte{byte('a' + i%26)}, 1_000) }
-	s.ok(vfs.WriteFileAtomic(s.root, "f", content(0)))
+	must.Succeed(s.T, vfs.WriteFileAtomic(s.root, "f", content(0)))
 	s.parallel(func(worker int) error {
 		for round := range 10 {
 			if worker%2 == 0 {

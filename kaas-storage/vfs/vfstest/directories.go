@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -16,13 +17,13 @@ func directoryTests() []test {
 			for _, name := range []string{"b", ".hidden", "a", "c.log"} {
 				s.create(s.root, name, name)
 			}
-			s.ok(s.root.Mkdir("aa"))
+			must.Succeed(s.T, s.root.Mkdir("aa"))
 			s.names(s.root, ".hidden", "a", "aa/", "b", "c.log")
 		}},
 		{"a listing leaves sizes out", func(s *scene) {
 			s.create(s.root, "f", "content")
 			entries, err := s.root.List()
-			s.ok(err)
+			must.Succeed(s.T, err)
 			if entries[0] != (vfs.Entry{Name: "f"}) {
 				s.Fatalf("entry is %+v", entries[0])
 			}
@@ -32,7 +33,7 @@ func directoryTests() []test {
 			for first := byte('a'); first <= 'z'; first++ {
 				for second := byte('a'); second <= 'z'; second++ {
 					name := "00000000000000000000000000000000" + string([]byte{first, second})
-					s.ok(s.root.Mkdir(name))
+					must.Succeed(s.T, s.root.Mkdir(name))
 					want = append(want, name+"/")
 				}
 			}
@@ -40,7 +41,7 @@ func directoryTests() []test {
 		}},
 		{"a taken name", func(s *scene) {
 			s.create(s.root, "f", "")
-			s.ok(s.root.Mkdir("d"))
+			must.Succeed(s.T, s.root.Mkdir("d"))
 			for _, name := range []string{"f", "d"} {
 				s.want(s.root.Mkdir(name), fs.ErrExist)
 				_, err := s.root.Create(name)
@@ -51,21 +52,21 @@ func directoryTests() []test {
 			dir := s.mkdir(s.root, "d")
 			s.create(dir, "f", "")
 			s.want(s.root.Rmdir("d"), vfs.ErrNotEmpty)
-			s.ok(dir.Remove("f"))
-			s.ok(s.root.Rmdir("d"))
+			must.Succeed(s.T, dir.Remove("f"))
+			must.Succeed(s.T, s.root.Rmdir("d"))
 			s.want(s.root.Rmdir("d"), fs.ErrNotExist)
 			s.names(s.root)
 		}},
 		{"removal minds the kind", func(s *scene) {
 			s.create(s.root, "f", "")
-			s.ok(s.root.Mkdir("d"))
+			must.Succeed(s.T, s.root.Mkdir("d"))
 			s.want(s.root.Rmdir("f"), syscall.ENOTDIR)
 			s.want(s.root.Remove("d"), syscall.EISDIR)
 			s.want(s.root.Remove("none"), fs.ErrNotExist)
 		}},
 		{"opening minds the kind", func(s *scene) {
 			s.create(s.root, "f", "")
-			s.ok(s.root.Mkdir("d"))
+			must.Succeed(s.T, s.root.Mkdir("d"))
 			_, err := s.root.Open("d")
 			s.want(err, syscall.EISDIR)
 			_, err = s.root.OpenWrite("d")
@@ -77,7 +78,7 @@ func directoryTests() []test {
 		}},
 		{"missing names", missingNames},
 		{"attributes", attributes},
-		{"sync", func(s *scene) { s.ok(s.root.Sync()) }},
+		{"sync", func(s *scene) { must.Succeed(s.T, s.root.Sync()) }},
 		{"paths of handles", func(s *scene) {
 			dir := s.mkdir(s.root, "d")
 			if want := path.Join(s.root.Path(), "d"); dir.Path() != want {
@@ -113,24 +114,24 @@ func missingNames(s *scene) {
 
 func attributes(s *scene) {
 	s.create(s.root, "f", "content")
-	s.ok(s.root.Mkdir("d"))
+	must.Succeed(s.T, s.root.Mkdir("d"))
 	file, err := s.root.Stat("f")
-	s.ok(err)
+	must.Succeed(s.T, err)
 	if file.Name != "f" || file.IsDir || file.Size != 7 || time.Since(file.ModTime).Abs() > time.Minute {
 		s.Fatalf("file is %+v", file)
 	}
 	dir, err := s.root.Stat("d")
-	s.ok(err)
+	must.Succeed(s.T, err)
 	if dir.Name != "d" || !dir.IsDir || dir.Size != 0 || time.Since(dir.ModTime).Abs() > time.Minute {
 		s.Fatalf("directory is %+v", dir)
 	}
 }
 
 func closedDirectory(s *scene) {
-	s.ok(s.root.Mkdir("d"))
+	must.Succeed(s.T, s.root.Mkdir("d"))
 	dir, err := s.root.OpenDir("d")
-	s.ok(err)
-	s.ok(dir.Close())
+	must.Succeed(s.T, err)
+	must.Succeed(s.T, dir.Close())
 	_, err = dir.List()
 	s.want(err, fs.ErrClosed)
 	_, err = dir.Open("f")
@@ -146,20 +147,20 @@ func removedTests() []test {
 	return []test{
 		{"names in a removed directory do not exist", func(s *scene) {
 			dir := s.mkdir(s.root, "d")
-			s.ok(s.root.Rmdir("d"))
+			must.Succeed(s.T, s.root.Rmdir("d"))
 			s.removed(dir)
 		}},
 		{"a directory made anew is another one", func(s *scene) {
 			old := s.mkdir(s.root, "d")
-			s.ok(s.root.Rmdir("d"))
+			must.Succeed(s.T, s.root.Rmdir("d"))
 			s.create(s.mkdir(s.root, "d"), "f", "new")
 			s.removed(old)
 			s.names(s.openDir("d"), "f")
 		}},
 		{"a handle follows a renamed directory", func(s *scene) {
 			dir := s.mkdir(s.root, "d")
-			s.ok(s.root.Rename("d", "e"))
-			s.ok(s.root.Mkdir("d"))
+			must.Succeed(s.T, s.root.Rename("d", "e"))
+			must.Succeed(s.T, s.root.Mkdir("d"))
 			s.create(dir, "f", "")
 			s.names(s.openDir("d"))
 			s.names(s.openDir("e"), "f")

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"io"
 	"io/fs"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 )
 
 func fileTests() []test {
@@ -12,7 +14,7 @@ func fileTests() []test {
 			file := s.create(s.root, "f", "hello")
 			buffer := make([]byte, 3)
 			n, err := file.ReadAt(buffer, 1)
-			s.ok(err)
+			must.Succeed(s.T, err)
 			if n != 3 || string(buffer) != "ell" {
 				s.Fatalf("read %q", buffer[:n])
 			}
@@ -22,19 +24,19 @@ func fileTests() []test {
 		{"overwrite", func(s *scene) {
 			file := s.create(s.root, "f", "hello")
 			_, err := file.WriteAt([]byte("ipp"), 1)
-			s.ok(err)
+			must.Succeed(s.T, err)
 			s.size(file, 5)
 			s.content(s.root, "f", "hippo")
 		}},
 		{"a gap reads as zeros", func(s *scene) {
 			file := s.create(s.root, "f", "x")
 			_, err := file.WriteAt([]byte("y"), 3<<20)
-			s.ok(err)
+			must.Succeed(s.T, err)
 			s.size(file, 3<<20+1)
 			s.content(s.root, "f", "x"+string(make([]byte, 3<<20-1))+"y")
 			used := bytes.Repeat([]byte("u"), 1<<20)
 			_, err = file.ReadAt(used, 1<<20)
-			s.ok(err)
+			must.Succeed(s.T, err)
 			if !bytes.Equal(used, make([]byte, 1<<20)) {
 				s.Fatal("a used buffer keeps bytes where the gap is")
 			}
@@ -59,19 +61,19 @@ func fileTests() []test {
 			s.content(s.root, "f", "x")
 		}},
 		{"opened for writing again", func(s *scene) {
-			s.ok(s.create(s.root, "f", "hello").Close())
+			must.Succeed(s.T, s.create(s.root, "f", "hello").Close())
 			file, err := s.root.OpenWrite("f")
-			s.ok(err)
+			must.Succeed(s.T, err)
 			defer file.Close()
 			s.size(file, 5)
 			_, err = file.WriteAt([]byte("!"), 5)
-			s.ok(err)
+			must.Succeed(s.T, err)
 			s.content(s.root, "f", "hello!")
 		}},
 		{"a removed file lives in its handles", removedFile},
 		{"a name made anew is another file", func(s *scene) {
 			old := s.create(s.root, "f", "old")
-			s.ok(s.root.Remove("f"))
+			must.Succeed(s.T, s.root.Remove("f"))
 			s.create(s.root, "f", "anew")
 			s.size(old, 3)
 			s.content(s.root, "f", "anew")
@@ -81,8 +83,8 @@ func fileTests() []test {
 			if file.Name() != "f" {
 				s.Fatalf("name is %q", file.Name())
 			}
-			s.ok(file.Sync())
-			s.ok(s.open(s.root, "f").Sync())
+			must.Succeed(s.T, file.Sync())
+			must.Succeed(s.T, s.open(s.root, "f").Sync())
 		}},
 		{"a closed file", closedFile},
 	}
@@ -104,7 +106,7 @@ func endOfFile(s *scene) {
 		}
 	}
 	n, err = file.ReadAt(buffer[:2], 3)
-	s.ok(err)
+	must.Succeed(s.T, err)
 	if n != 2 {
 		s.Fatalf("%d bytes read", n)
 	}
@@ -116,14 +118,14 @@ func oddSizes(s *scene) {
 	for size := 1; len(want) < 5<<20; size = size*2 + 7 {
 		piece := bytes.Repeat([]byte{byte(size) | 1}, size)
 		_, err := file.WriteAt(piece, int64(len(want)))
-		s.ok(err)
+		must.Succeed(s.T, err)
 		want = append(want, piece...)
 	}
 	s.content(s.root, "f", string(want))
 	for off := 0; off < len(want); off += 99_991 {
 		part := make([]byte, min(70_001, len(want)-off))
 		_, err := file.ReadAt(part, int64(off))
-		s.ok(err)
+		must.Succeed(s.T, err)
 		if !bytes.Equal(part, want[off:off+len(part)]) {
 			s.Fatalf("bytes at %d differ", off)
 		}
@@ -133,14 +135,14 @@ func oddSizes(s *scene) {
 func removedFile(s *scene) {
 	file := s.create(s.root, "f", "hello")
 	reader := s.open(s.root, "f")
-	s.ok(s.root.Remove("f"))
+	must.Succeed(s.T, s.root.Remove("f"))
 	s.names(s.root)
 	_, err := file.WriteAt([]byte("J"), 0)
-	s.ok(err)
-	s.ok(file.Close())
+	must.Succeed(s.T, err)
+	must.Succeed(s.T, file.Close())
 	buffer := make([]byte, 5)
 	_, err = reader.ReadAt(buffer, 0)
-	s.ok(err)
+	must.Succeed(s.T, err)
 	if string(buffer) != "Jello" {
 		s.Fatalf("read %q", buffer)
 	}
@@ -148,7 +150,7 @@ func removedFile(s *scene) {
 
 func closedFile(s *scene) {
 	file := s.create(s.root, "f", "x")
-	s.ok(file.Close())
+	must.Succeed(s.T, file.Close())
 	_, err := file.ReadAt(make([]byte, 1), 0)
 	s.want(err, fs.ErrClosed)
 	_, err = file.WriteAt([]byte("y"), 0)

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"syscall"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -16,7 +17,7 @@ func (s *scene) twoDirectories() (from, to vfs.Dir) {
 	if errors.Is(vfs.Link(from, "missing", to, "g"), errors.ErrUnsupported) {
 		s.Skip("the directories do not implement vfs.Linker")
 	}
-	s.ok(s.create(from, "f", "content").Close())
+	must.Succeed(s.T, s.create(from, "f", "content").Close())
 	return from, to
 }
 
@@ -24,20 +25,20 @@ func linkTests() []test {
 	return []test{
 		{"a link shares the bytes", func(s *scene) {
 			from, to := s.twoDirectories()
-			s.ok(vfs.Link(from, "f", to, "g"))
+			must.Succeed(s.T, vfs.Link(from, "f", to, "g"))
 			file, err := from.OpenWrite("f")
-			s.ok(err)
+			must.Succeed(s.T, err)
 			_, err = file.WriteAt([]byte("C"), 0)
-			s.ok(errors.Join(err, file.Close()))
+			must.Succeed(s.T, errors.Join(err, file.Close()))
 			s.names(from, "f")
 			s.content(to, "g", "Content")
 		}},
 		{"a link outlives the first name", func(s *scene) {
 			from, to := s.twoDirectories()
-			s.ok(vfs.Link(from, "f", to, "g"))
-			s.ok(vfs.Link(from, "f", from, "h"))
-			s.ok(from.Remove("f"))
-			s.ok(vfs.WriteFileAtomic(from, "h", []byte("new")))
+			must.Succeed(s.T, vfs.Link(from, "f", to, "g"))
+			must.Succeed(s.T, vfs.Link(from, "f", from, "h"))
+			must.Succeed(s.T, from.Remove("f"))
+			must.Succeed(s.T, vfs.WriteFileAtomic(from, "h", []byte("new")))
 			s.content(to, "g", "content")
 		}},
 		{"a link replaces nothing", func(s *scene) {
@@ -45,7 +46,7 @@ func linkTests() []test {
 			s.create(to, "other", "other")
 			s.want(vfs.Link(from, "f", to, "other"), fs.ErrExist)
 			s.content(to, "other", "other")
-			s.ok(vfs.Link(from, "f", to, "g"))
+			must.Succeed(s.T, vfs.Link(from, "f", to, "g"))
 			s.want(vfs.Link(from, "f", to, "g"), fs.ErrExist)
 		}},
 		{"a directory cannot be linked", func(s *scene) {
@@ -54,21 +55,21 @@ func linkTests() []test {
 		}},
 		{"a moved file replaces another", func(s *scene) {
 			from, to := s.twoDirectories()
-			s.ok(s.create(to, "g", "old").Close())
-			s.ok(vfs.Move(from, "f", to, "g"))
+			must.Succeed(s.T, s.create(to, "g", "old").Close())
+			must.Succeed(s.T, vfs.Move(from, "f", to, "g"))
 			s.names(from)
 			s.content(to, "g", "content")
 		}},
 		{"handles follow a moved directory", func(s *scene) {
 			from, to := s.twoDirectories()
-			s.ok(vfs.Move(s.root, "from", to, "below"))
+			must.Succeed(s.T, vfs.Move(s.root, "from", to, "below"))
 			s.names(s.root, "to/")
 			s.create(from, "new", "")
 			s.names(s.openDir("to/below"), "f", "new")
 		}},
 		{"a move replaces no directory with entries", func(s *scene) {
 			_, to := s.twoDirectories()
-			s.ok(to.Mkdir("d"))
+			must.Succeed(s.T, to.Mkdir("d"))
 			s.want(vfs.Move(to, "d", s.root, "from"), vfs.ErrNotEmpty)
 		}},
 		{"a directory cannot move below itself", func(s *scene) {
@@ -78,10 +79,10 @@ func linkTests() []test {
 		{"links and moves check names and handles", func(s *scene) {
 			from, to := s.twoDirectories()
 			removed, closed := s.mkdir(s.root, "removed"), s.mkdir(s.root, "closed")
-			s.ok(s.root.Rmdir("removed"))
-			s.ok(closed.Close())
+			must.Succeed(s.T, s.root.Rmdir("removed"))
+			must.Succeed(s.T, closed.Close())
 			foreign, err := vfs.NewMem(0).OpenDir(".")
-			s.ok(err)
+			must.Succeed(s.T, err)
 			for _, call := range []func(vfs.Dir, string, vfs.Dir, string) error{vfs.Link, vfs.Move} {
 				s.want(call(from, "missing", to, "g"), fs.ErrNotExist)
 				s.want(call(from, "../from/f", to, "g"), vfs.ErrName)

@@ -5,18 +5,19 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 func pathTests() []test {
 	return []test{
 		{"a deep path is made and opened", func(s *scene) {
-			s.ok(s.fs.MkdirAll("a/b/c"))
+			must.Succeed(s.T, s.fs.MkdirAll("a/b/c"))
 			s.names(s.openDir("a/b"), "c/")
-			s.ok(s.fs.MkdirAll("a/b/d"))
+			must.Succeed(s.T, s.fs.MkdirAll("a/b/d"))
 			s.names(s.openDir("a/b"), "c/", "d/")
-			s.ok(s.fs.MkdirAll("a/b/c"))
-			s.ok(s.fs.MkdirAll("."))
+			must.Succeed(s.T, s.fs.MkdirAll("a/b/c"))
+			must.Succeed(s.T, s.fs.MkdirAll("."))
 		}},
 		{"a missing path", func(s *scene) {
 			_, err := s.fs.OpenDir("a/b")
@@ -39,11 +40,11 @@ func pathTests() []test {
 		{"bad names", badNames},
 		{"a long name", func(s *scene) {
 			s.want(s.root.Mkdir(strings.Repeat("n", 256)), syscall.ENAMETOOLONG)
-			s.ok(s.root.Mkdir(strings.Repeat("n", 255)))
+			must.Succeed(s.T, s.root.Mkdir(strings.Repeat("n", 255)))
 		}},
 		{"usage", func(s *scene) {
 			usage, err := s.fs.Usage()
-			s.ok(err)
+			must.Succeed(s.T, err)
 			if usage.Total <= 0 || usage.Free < 0 || usage.Free > usage.Total {
 				s.Fatalf("usage is %+v", usage)
 			}
@@ -52,7 +53,7 @@ func pathTests() []test {
 }
 
 func badNames(s *scene) {
-	s.ok(s.root.Mkdir("good"))
+	must.Succeed(s.T, s.root.Mkdir("good"))
 	operations := map[string]func(name string) error{
 		"OpenDir":   func(name string) error { _, err := s.root.OpenDir(name); return err },
 		"Mkdir":     s.root.Mkdir,

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -33,7 +34,7 @@ func Run(t *testing.T, open func(t *testing.T) vfs.FS) {
 					fsys := open(t)
 					s := &scene{T: t, fs: fsys}
 					s.root = s.openDir(".")
-					t.Cleanup(func() { s.ok(fsys.Close()) })
+					t.Cleanup(func() { must.Succeed(s.T, fsys.Close()) })
 					test.run(s)
 				})
 			}
@@ -55,13 +56,6 @@ type scene struct {
 	root vfs.Dir
 }
 
-func (s *scene) ok(err error) {
-	s.Helper()
-	if err != nil {
-		s.Fatal(err)
-	}
-}
-
 func (s *scene) want(err, target error) {
 	s.Helper()
 	if !errors.Is(err, target) {
@@ -79,16 +73,16 @@ func (s *scene) wantAny(err error) {
 func (s *scene) openDir(path string) vfs.Dir {
 	s.Helper()
 	dir, err := s.fs.OpenDir(path)
-	s.ok(err)
+	must.Succeed(s.T, err)
 	s.Cleanup(func() { dir.Close() })
 	return dir
 }
 
 func (s *scene) mkdir(parent vfs.Dir, name string) vfs.Dir {
 	s.Helper()
-	s.ok(parent.Mkdir(name))
+	must.Succeed(s.T, parent.Mkdir(name))
 	dir, err := parent.OpenDir(name)
-	s.ok(err)
+	must.Succeed(s.T, err)
 	s.Cleanup(func() { dir.Close() })
 	return dir
 }
@@ -96,7 +90,7 @@ func (s *scene) mkdir(parent vfs.Dir, name string) vfs.Dir {
 func (s *scene) hold(parent vfs.Dir, name string) vfs.Claim {
 	s.Helper()
 	claim, err := parent.Hold(name)
-	s.ok(err)
+	must.Succeed(s.T, err)
 	s.Cleanup(func() { claim.Close() })
 	return claim
 }
@@ -104,7 +98,7 @@ func (s *scene) hold(parent vfs.Dir, name string) vfs.Claim {
 func (s *scene) parent(claim vfs.Claim) vfs.Dir {
 	s.Helper()
 	parent, err := claim.Parent()
-	s.ok(err)
+	must.Succeed(s.T, err)
 	s.Cleanup(func() { parent.Close() })
 	return parent
 }
@@ -112,10 +106,10 @@ func (s *scene) parent(claim vfs.Claim) vfs.Dir {
 func (s *scene) create(dir vfs.Dir, name, content string) vfs.File {
 	s.Helper()
 	file, err := dir.Create(name)
-	s.ok(err)
+	must.Succeed(s.T, err)
 	s.Cleanup(func() { file.Close() })
 	n, err := file.WriteAt([]byte(content), 0)
-	s.ok(err)
+	must.Succeed(s.T, err)
 	if n != len(content) {
 		s.Fatalf("%d bytes written, want %d", n, len(content))
 	}
@@ -125,7 +119,7 @@ func (s *scene) create(dir vfs.Dir, name, content string) vfs.File {
 func (s *scene) open(dir vfs.Dir, name string) vfs.File {
 	s.Helper()
 	file, err := dir.Open(name)
-	s.ok(err)
+	must.Succeed(s.T, err)
 	s.Cleanup(func() { file.Close() })
 	return file
 }
@@ -133,7 +127,7 @@ func (s *scene) open(dir vfs.Dir, name string) vfs.File {
 func (s *scene) content(dir vfs.Dir, name, want string) {
 	s.Helper()
 	got, err := vfs.ReadFile(dir, name, 1<<30)
-	s.ok(err)
+	must.Succeed(s.T, err)
 	if string(got) != want {
 		s.Fatalf("%s holds %.80q, want %.80q", name, got, want)
 	}
@@ -142,7 +136,7 @@ func (s *scene) content(dir vfs.Dir, name, want string) {
 func (s *scene) size(file vfs.File, want int64) {
 	s.Helper()
 	size, err := file.Size()
-	s.ok(err)
+	must.Succeed(s.T, err)
 	if size != want {
 		s.Fatalf("size is %d, want %d", size, want)
 	}
@@ -152,7 +146,7 @@ func (s *scene) size(file vfs.File, want int64) {
 func (s *scene) names(dir vfs.Dir, want ...string) {
 	s.Helper()
 	entries, err := dir.List()
-	s.ok(err)
+	must.Succeed(s.T, err)
 	got := []string{}
 	for _, entry := range entries {
 		if entry.IsDir {

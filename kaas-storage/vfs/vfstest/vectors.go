@@ -3,6 +3,8 @@ package vfstest
 import (
 	"bytes"
 	"fmt"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 )
 
 func vectorTests() []test {
@@ -37,7 +39,7 @@ func vectorTests() []test {
 func (s *scene) writeVec(write func([][]byte, int64) (int64, error), bufs [][]byte, off int64) {
 	s.Helper()
 	n, err := write(bufs, off)
-	s.ok(err)
+	must.Succeed(s.T, err)
 	if want := len(bytes.Join(bufs, nil)); n != int64(want) {
 		s.Fatalf("%d bytes written, want %d", n, want)
 	}
