@@ -10,28 +10,29 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 )
 
 func TestDumpShowsUncommittedBatchesOnlyWithAll(t *testing.T) {
 	root := t.TempDir()
-	check := func(_ any, err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	log, err := storage.OpenLog(t.Context(), openDisk(t, root), "p", storage.WithConfig(storage.Config{Delete: true}))
-	check(nil, err)
+	must.Succeed(t, err)
 	defer log.Close(t.Context())
 	p := log.Partition()
-	check(log.Append(t.Context(), storage.Record{}))
-	check(p.Append(storagetest.Transactional(t, 1, 0, 0, 1), storage.AppendOptions{}))
-	check(p.AppendMarker(storage.MarkerAppend{ProducerID: 1}))
-	check(log.Append(t.Context(), storage.Record{Value: []byte("three")}))
-	check(p.Append(storagetest.Transactional(t, 2, 0, 0, 1), storage.AppendOptions{}))
-	check(nil, log.Trim(t.Context(), 1))
-	check(log.Append(t.Context(), storage.Record{}))
+	_, err = log.Append(t.Context(), storage.Record{})
+	must.Succeed(t, err)
+	_, err = p.Append(storagetest.Transactional(t, 1, 0, 0, 1), storage.AppendOptions{})
+	must.Succeed(t, err)
+	_, err = p.AppendMarker(storage.MarkerAppend{ProducerID: 1})
+	must.Succeed(t, err)
+	_, err = log.Append(t.Context(), storage.Record{Value: []byte("three")})
+	must.Succeed(t, err)
+	_, err = p.Append(storagetest.Transactional(t, 2, 0, 0, 1), storage.AppendOptions{})
+	must.Succeed(t, err)
+	must.Succeed(t, log.Trim(t.Context(), 1))
+	_, err = log.Append(t.Context(), storage.Record{})
+	must.Succeed(t, err)
 
 	expect := func(code int, offsets, says string, flags ...string) {
 		t.Helper()
@@ -50,9 +51,9 @@ func TestDumpShowsUncommittedBatchesOnlyWithAll(t *testing.T) {
 
 	segment := filepath.Join(root, "p/00000000000000000000.00000001.log")
 	data, err := os.ReadFile(segment)
-	check(nil, err)
+	must.Succeed(t, err)
 	data[bytes.Index(data, []byte("three"))] ^= 1
-	check(nil, os.WriteFile(segment, data, 0o600))
+	must.Succeed(t, os.WriteFile(segment, data, 0o600))
 	expect(exitBad, "2", `DAMAGED .*00000001.log at byte \d+: .*wrong checksum.*repair-partition`)
 	expect(exitOK, "012345", "CHECKSUM IS WRONG", "--all")
 }

@@ -14,22 +14,16 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 )
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func journalingEngine(t *testing.T, root string) (*storage.Engine, *storage.Volume) {
 	t.Helper()
 	volume, err := storage.OpenVolume(openDisk(t, root), storage.VolumeOptions{ClusterID: "c", ID: "v"})
-	check(t, err)
-	check(t, volume.AllowJournals(true))
+	must.Succeed(t, err)
+	must.Succeed(t, volume.AllowJournals(true))
 	engine, err := storage.NewEngine(storage.Options{IdleAfter: 1 << 62, Journal: storage.JournalOptions{Always: true, FileBytes: 1}})
-	check(t, err)
+	must.Succeed(t, err)
 	engine.EnableJournal("3-17")
 	return engine, volume
 }
@@ -41,23 +35,23 @@ func writeJournal(t *testing.T) (root, dir string, files []string) {
 	root = t.TempDir()
 	engine, volume := journalingEngine(t, root)
 	for _, path := range []string{"t/0", "t/1"} {
-		check(t, volume.FS().MkdirAll(path))
+		must.Succeed(t, volume.FS().MkdirAll(path))
 		partitionDir, err := volume.OpenDir(path)
-		check(t, err)
-		check(t, storage.InitPartition(partitionDir, 0))
+		must.Succeed(t, err)
+		must.Succeed(t, storage.InitPartition(partitionDir, 0))
 		p, err := engine.Take(t.Context(), partitionDir, storage.TakeOptions{Volume: volume, Config: storage.DefaultConfig(), Path: path})
-		check(t, err)
+		must.Succeed(t, err)
 		for _, value := range []string{"first of " + path, "second of " + path} {
 			builder := batch.NewBuilder()
 			builder.Add(1000, nil, []byte(value))
 			b, err := builder.Build()
-			check(t, err)
+			must.Succeed(t, err)
 			ticket, err := p.Append(b, storage.AppendOptions{})
-			check(t, err)
-			check(t, ticket.WaitDurable(t.Context()))
+			must.Succeed(t, err)
+			must.Succeed(t, ticket.WaitDurable(t.Context()))
 		}
 	}
-	check(t, engine.Close())
+	must.Succeed(t, engine.Close())
 	files, err := filepath.Glob(filepath.Join(root, storage.JournalDir, "*", "*.journal"))
 	if err != nil || len(files) != 4 {
 		t.Fatalf("journal files %v, %v", files, err)
@@ -94,7 +88,7 @@ func TestDumpOfAJournal(t *testing.T) {
 	wantOutput(t, exitFailed, []string{"dump", partition, "--partition", "t/0"}, "needs a journal")
 
 	copied := filepath.Join(t.TempDir(), "copy")
-	check(t, errors.Join(os.Remove(filepath.Join(dir, "open")), os.Rename(dir, copied)))
+	must.Succeed(t, errors.Join(os.Remove(filepath.Join(dir, "open")), os.Rename(dir, copied)))
 	wantOutput(t, exitOK, []string{"dump", copied}, "state         fenced", "partition t/1")
 }
 
@@ -102,7 +96,7 @@ func TestVerifyOfAJournal(t *testing.T) {
 	root, dir, _ := writeJournal(t)
 	wantOutput(t, exitOK, []string{"verify", root}, "1 journals, 0 damaged", "2 partitions, 0 damaged", "bound to journal "+filepath.Base(dir))
 	var verdicts []verdict
-	check(t, json.Unmarshal([]byte(wantOutput(t, exitOK, []string{"verify", "--json", root})), &verdicts))
+	must.Succeed(t, json.Unmarshal([]byte(wantOutput(t, exitOK, []string{"verify", "--json", root})), &verdicts))
 	if len(verdicts) != 3 || !verdicts[0].IsJournal || verdicts[1].BoundTo != filepath.Base(dir) {
 		t.Errorf("verdicts %+v", verdicts)
 	}
@@ -136,10 +130,10 @@ func TestVerifyOfADamagedJournal(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			root, _, files := writeJournal(t)
 			data, err := os.ReadFile(files[c.file])
-			check(t, err)
+			must.Succeed(t, err)
 			data = append(data, make([]byte, 100)...)
 			c.change(data)
-			check(t, os.WriteFile(files[c.file], data, 0o600))
+			must.Succeed(t, os.WriteFile(files[c.file], data, 0o600))
 			wantOutput(t, c.code, []string{"verify", root}, filepath.Base(files[c.file]), c.says, fmt.Sprintf("2 partitions, %d damaged", c.stopped))
 		})
 	}
@@ -148,44 +142,44 @@ func TestVerifyOfADamagedJournal(t *testing.T) {
 func TestJournaledMirror(t *testing.T) {
 	root := t.TempDir()
 	engine, volume := journalingEngine(t, root)
-	check(t, volume.FS().MkdirAll("t/0"))
+	must.Succeed(t, volume.FS().MkdirAll("t/0"))
 	dir, err := volume.OpenDir("t/0")
-	check(t, err)
-	check(t, storage.InitFollowingPartition(dir, 100))
+	must.Succeed(t, err)
+	must.Succeed(t, storage.InitFollowingPartition(dir, 100))
 	p, err := engine.Take(t.Context(), dir, storage.TakeOptions{Volume: volume, Config: storage.DefaultConfig(), Path: "t/0"})
-	check(t, err)
+	must.Succeed(t, err)
 	builder := batch.NewBuilder()
 	builder.BaseOffset, builder.LeaderEpoch = 5, 3
 	builder.Add(1000, nil, nil)
 	b, err := builder.Build()
-	check(t, err)
+	must.Succeed(t, err)
 	ticket, _, err := p.AppendMirrored(b)
-	check(t, err)
-	check(t, ticket.WaitDurable(t.Context()))
-	check(t, engine.Close())
+	must.Succeed(t, err)
+	must.Succeed(t, ticket.WaitDurable(t.Context()))
+	must.Succeed(t, engine.Close())
 	wantOutput(t, exitOK, []string{"verify", root}, "1 journals, 0 damaged")
 	wantOutput(t, exitOK, []string{"dump", "--all", filepath.Join(root, "t/0")}, "following", "offset 0 to 4", ", filler")
 }
 
 func TestVerifyNoticesALostJournal(t *testing.T) {
 	root, dir, _ := writeJournal(t)
-	check(t, os.RemoveAll(dir))
+	must.Succeed(t, os.RemoveAll(dir))
 	wantOutput(t, exitBad, []string{"verify", root}, "1 journals, 1 damaged", "2 partitions, 2 damaged", "was not trimmed")
 	witnesses, err := filepath.Glob(filepath.Join(filepath.Dir(dir), "*.22222222*"))
-	check(t, err)
-	check(t, os.Remove(witnesses[0])) // as the sweeper does
+	must.Succeed(t, err)
+	must.Succeed(t, os.Remove(witnesses[0])) // as the sweeper does
 	wantOutput(t, exitOK, []string{"verify", root}, "2 partitions, 0 damaged")
-	check(t, os.RemoveAll(filepath.Dir(dir)))
+	must.Succeed(t, os.RemoveAll(filepath.Dir(dir)))
 	wantOutput(t, exitBad, []string{"verify", root}, "2 partitions, 2 damaged", "is missing")
 }
 
 func TestVerifyTellsDamageFromATornEnd(t *testing.T) {
 	root, _, files := writeJournal(t)
 	data, err := os.ReadFile(files[3])
-	check(t, err)
+	must.Succeed(t, err)
 	entry := data[:8+binary.BigEndian.Uint32(data)]
 	data = append(bytes.Clone(entry), entry...)
 	clear(data[:len(entry)])
-	check(t, os.WriteFile(files[3], data, 0o600))
+	must.Succeed(t, os.WriteFile(files[3], data, 0o600))
 	wantOutput(t, exitBad, []string{"verify", root}, "invalid entries, of unknown partitions")
 }
