@@ -7,17 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 func TestReplacedDirectoryIsRefused(t *testing.T) {
-	must := func(errs ...error) {
-		t.Helper()
-		if err := errors.Join(errs...); err != nil {
-			t.Fatal(err)
-		}
-	}
 	list := func(store remote.Store) error {
 		_, err := store.List(t.Context(), "a/", "", 9)
 		return err
@@ -35,16 +30,16 @@ func TestReplacedDirectoryIsRefused(t *testing.T) {
 			}
 		}
 	}
-	must(os.Mkdir(root, 0o700), put(t.Context(), writer), list(reader))
+	must.Succeed(t, errors.Join(os.Mkdir(root, 0o700), put(t.Context(), writer), list(reader)))
 
-	must(os.Rename(root, unmounted), os.Mkdir(root, 0o700))
+	must.Succeed(t, errors.Join(os.Rename(root, unmounted), os.Mkdir(root, 0o700)))
 	expectRefusals()
 	if left, _ := os.ReadDir(root); len(left) > 0 {
 		t.Errorf("the mount point has %v", left)
 	}
-	must(put(t.Context(), remote.NewDirectory(root, vfs.Modes{}))) // another store, with the same key
+	must.Succeed(t, put(t.Context(), remote.NewDirectory(root, vfs.Modes{}))) // another store, with the same key
 	expectRefusals()
 
 	// A new mount may have other device and inode numbers.
-	must(os.RemoveAll(root), os.CopyFS(root, os.DirFS(unmounted)), put(t.Context(), writer), list(reader))
+	must.Succeed(t, errors.Join(os.RemoveAll(root), os.CopyFS(root, os.DirFS(unmounted)), put(t.Context(), writer), list(reader)))
 }

@@ -117,27 +117,27 @@ func TestCopyIsMadeWhileTheLastOneGoes(t *testing.T) {
 		files := vfs.NewMem(0)
 		v := volume(t, files)
 		create(t, v, topic, 0, 3)
-		must := func(err error) {
+		checkStep := func(err error) {
 			t.Helper()
 			if err != nil {
 				t.Fatalf("before operation %d: %v", operation, err)
 			}
 		}
-		must(topicdir.DestroyCopy(t.Context(), v, topic, topicdir.Copy{Partition: 1}))
+		checkStep(topicdir.DestroyCopy(t.Context(), v, topic, topicdir.Copy{Partition: 1}))
 		count := 0
 		interrupted := vfs.NewFault(files, func(op vfs.Op) error {
 			if op.After {
 				return nil
 			}
 			if count++; count == operation {
-				must(topicdir.DestroyCopy(t.Context(), v, topic, topicdir.Copy{}))
+				checkStep(topicdir.DestroyCopy(t.Context(), v, topic, topicdir.Copy{}))
 			}
 			return nil
 		})
 		opened := volume(t, interrupted)
 		dir, err := topicdir.MakeCopy(opened, topic, next.Partition, next.Of)
-		must(err)
-		must(dir.Close())
+		checkStep(err)
+		checkStep(dir.Close())
 		if got := copies(t, v, topic); !slices.Contains(got, next) {
 			t.Fatalf("before operation %d: copies %v", operation, got)
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
@@ -30,19 +31,12 @@ func crashables() map[string]crashable {
 	}
 }
 
-func succeed(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func threeDirectories(t *testing.T, fsys vfs.FS) (dirs [3]vfs.Dir) {
 	t.Helper()
 	for i, name := range []string{"a", "b", "c"} {
-		succeed(t, fsys.MkdirAll(name))
+		must.Succeed(t, fsys.MkdirAll(name))
 		dir, err := fsys.OpenDir(name)
-		succeed(t, err)
+		must.Succeed(t, err)
 		dirs[i] = dir
 	}
 	return dirs
@@ -75,11 +69,11 @@ func TestWhatACrashLeavesOfLinksAndMoves(t *testing.T) {
 				for seed := range uint64(32) {
 					fsys := crashables()[model]
 					dirs := threeDirectories(t, fsys)
-					succeed(t, vfs.WriteFileAtomic(dirs[0], "f", []byte("content")), test.change(dirs[0], dirs[1], dirs[2]))
+					must.Succeed(t, errors.Join(vfs.WriteFileAtomic(dirs[0], "f", []byte("content")), test.change(dirs[0], dirs[1], dirs[2])))
 					var names []string
 					for _, dir := range threeDirectories(t, fsys.crash(seed)) {
 						entries, err := dir.List()
-						succeed(t, err)
+						must.Succeed(t, err)
 						for _, entry := range entries {
 							if data, err := vfs.ReadFile(dir, entry.Name, 100); string(data) != "content" {
 								t.Fatalf("%s holds %q: %v", entry.Name, data, err)
@@ -102,17 +96,17 @@ func TestLinksShareTheirSpaceAfterAPowerCut(t *testing.T) {
 	const size = 1 << 20
 	before := vfs.NewCrash(4 * size)
 	dirs := threeDirectories(t, before)
-	succeed(t, vfs.WriteFileAtomic(dirs[0], "f", make([]byte, size)), vfs.Link(dirs[0], "f", dirs[1], "f"))
+	must.Succeed(t, errors.Join(vfs.WriteFileAtomic(dirs[0], "f", make([]byte, size)), vfs.Link(dirs[0], "f", dirs[1], "f")))
 	after := before.PowerCut(vfs.SurviveAll)
 	dirs = threeDirectories(t, after)
 	for i, want := range []int64{1, 1, 0} {
 		usage, err := after.Usage()
-		succeed(t, err)
+		must.Succeed(t, err)
 		if files := (usage.Total - usage.Free) / size; files != want {
 			t.Errorf("after %d removals the space of %d files is in use, want %d", i, files, want)
 		}
 		if want > 0 {
-			succeed(t, dirs[i].Remove("f"))
+			must.Succeed(t, dirs[i].Remove("f"))
 		}
 	}
 }

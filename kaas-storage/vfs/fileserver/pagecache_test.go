@@ -5,6 +5,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
@@ -16,11 +17,11 @@ func dirtyFile(t *testing.T, delay bool) (p *pair, client *fileserver.Client, fi
 	client = p.server.Client("writer")
 	p.a = p.root(client.Process("writer"))
 	file, err := p.a.Create("f")
-	p.ok(err)
+	must.Succeed(p.T, err)
 	_, err = file.WriteAt([]byte("synced"), 0)
-	p.ok(errors.Join(err, file.Sync()))
+	must.Succeed(p.T, errors.Join(err, file.Sync()))
 	_, err = file.WriteAt([]byte("tail"), 6)
-	p.ok(err)
+	must.Succeed(p.T, err)
 	return p, client, file
 }
 
@@ -40,7 +41,7 @@ func TestPowerOffLosesUnsentWrites(t *testing.T) {
 	} {
 		p, client, file := dirtyFile(t, true)
 		client.PowerOff(survives)
-		p.ok(file.Close())
+		must.Succeed(p.T, file.Close())
 		p.othersRead(want)
 	}
 }
@@ -50,19 +51,19 @@ func TestFailedWriteBackIsReportedOnceAndOnlyToOpenHandles(t *testing.T) {
 		p, client, file := dirtyFile(t, delay)
 		client.FailWriteBack(func(fileserver.Change) bool { return true })
 		later, err := p.a.OpenWrite("f")
-		p.ok(err)
-		p.ok(later.Sync())
+		must.Succeed(p.T, err)
+		must.Succeed(p.T, later.Sync())
 		if err := file.Sync(); !errors.Is(err, syscall.EIO) {
 			t.Fatalf("sync through the writing handle: %v, want EIO", err)
 		}
-		p.ok(file.Sync())
+		must.Succeed(p.T, file.Sync())
 		p.othersRead("synced")
 	}
 }
 
 func TestWriterReadsItsUnsyncedWritesAfterAServerCrash(t *testing.T) {
 	p, _, _ := dirtyFile(t, false)
-	p.ok(p.a.Sync())
+	must.Succeed(p.T, p.a.Sync())
 	p.server.Crash(func(fileserver.Change) bool { return false })
 	p.othersRead("synced")
 	if got, err := vfs.ReadFile(p.a, "f", 100); err != nil || string(got) != "syncedtail" {

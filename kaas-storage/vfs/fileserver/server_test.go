@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
@@ -31,15 +32,8 @@ func newPair(t *testing.T, policy fileserver.Policy) *pair {
 func (p *pair) root(fsys vfs.FS) vfs.Dir {
 	p.Helper()
 	dir, err := fsys.OpenDir(".")
-	p.ok(err)
+	must.Succeed(p.T, err)
 	return dir
-}
-
-func (p *pair) ok(err error) {
-	p.Helper()
-	if err != nil {
-		p.Fatal(err)
-	}
 }
 
 func (p *pair) want(err, target error) {
@@ -52,16 +46,16 @@ func (p *pair) want(err, target error) {
 func (p *pair) write(dir vfs.Dir, name, content string) vfs.File {
 	p.Helper()
 	file, err := dir.Create(name)
-	p.ok(err)
+	must.Succeed(p.T, err)
 	_, err = file.WriteAt([]byte(content), 0)
-	p.ok(err)
+	must.Succeed(p.T, err)
 	return file
 }
 
 func (p *pair) content(dir vfs.Dir, name, want string) {
 	p.Helper()
 	got, err := vfs.ReadFile(dir, name, 1<<20)
-	p.ok(err)
+	must.Succeed(p.T, err)
 	if string(got) != want {
 		p.Fatalf("%s holds %q, want %q", name, got, want)
 	}
@@ -70,7 +64,7 @@ func (p *pair) content(dir vfs.Dir, name, want string) {
 func (p *pair) size(dir vfs.Dir, name string, want int64) {
 	p.Helper()
 	entry, err := dir.Stat(name)
-	p.ok(err)
+	must.Succeed(p.T, err)
 	if entry.Size != want {
 		p.Fatalf("size of %s is %d, want %d", name, entry.Size, want)
 	}
@@ -83,9 +77,9 @@ func TestAnotherClientsSyncMakesNothingDurable(t *testing.T) {
 	p.write(p.a, "f", "data")
 	p.content(p.b, "f", "data")
 	file, err := p.b.Open("f")
-	p.ok(err)
-	p.ok(file.Sync())
-	p.ok(p.b.Sync()) // the name, regardless of its creator
+	must.Succeed(p.T, err)
+	must.Succeed(p.T, file.Sync())
+	must.Succeed(p.T, p.b.Sync()) // the name, regardless of its creator
 	p.server.Crash(nothing)
 	p.content(p.b, "f", "")
 }
@@ -93,9 +87,9 @@ func TestAnotherClientsSyncMakesNothingDurable(t *testing.T) {
 func TestWhatAClientStillHasIsSentAgain(t *testing.T) {
 	p := newPair(t, fileserver.Policy{})
 	file := p.write(p.a, "f", "data")
-	p.ok(p.a.Sync())
+	must.Succeed(p.T, p.a.Sync())
 	p.server.Crash(nothing)
-	p.ok(file.Sync())
+	must.Succeed(p.T, file.Sync())
 	p.server.Crash(nothing)
 	p.content(p.b, "f", "data")
 }
@@ -106,8 +100,8 @@ func TestALostEntryIsReported(t *testing.T) {
 	p.server.Crash(nothing)
 	p.want(file.Sync(), syscall.ESTALE)
 	p.want(p.a.Sync(), syscall.EIO)
-	p.ok(p.a.Sync())
-	p.ok(p.b.Sync())
+	must.Succeed(p.T, p.a.Sync())
+	must.Succeed(p.T, p.b.Sync())
 }
 
 func TestDelayedWrites(t *testing.T) {
@@ -115,7 +109,7 @@ func TestDelayedWrites(t *testing.T) {
 	file := p.write(p.a, "f", "data")
 	p.content(p.a, "f", "data")
 	p.content(p.b, "f", "")
-	p.ok(file.Close())
+	must.Succeed(p.T, file.Close())
 	p.content(p.b, "f", "data")
 }
 
@@ -124,14 +118,14 @@ func TestStaleAttributes(t *testing.T) {
 		p := newPair(t, fileserver.Policy{Stale: always, Attributes: always})
 		file := p.write(p.a, "f", "data")
 		_, err := p.b.List()
-		p.ok(err)
+		must.Succeed(p.T, err)
 		_, err = file.WriteAt([]byte("more"), 4)
-		p.ok(err)
+		must.Succeed(p.T, err)
 		p.size(p.b, "f", 4)
 		p.content(p.b, "f", "datamore") // opening asks
 		p.size(p.b, "f", 8)
 		_, err = file.WriteAt([]byte("most"), 8)
-		p.ok(err)
+		must.Succeed(p.T, err)
 		p.size(p.b, "f", 8)
 		time.Sleep(fileserver.CacheLifetime)
 		p.size(p.b, "f", 12)
@@ -146,22 +140,22 @@ func TestStaleNames(t *testing.T) {
 	_, err = p.b.Open("f")
 	p.want(err, fs.ErrNotExist)
 	_, err = p.b.List()
-	p.ok(err)
+	must.Succeed(p.T, err)
 	p.content(p.b, "f", "data")
 }
 
 func TestRemovedElsewhere(t *testing.T) {
 	p := newPair(t, fileserver.Policy{})
-	p.ok(p.a.Mkdir("d"))
+	must.Succeed(p.T, p.a.Mkdir("d"))
 	mine, err := p.a.OpenDir("d")
-	p.ok(err)
+	must.Succeed(p.T, err)
 	theirs, err := p.b.OpenDir("d")
-	p.ok(err)
+	must.Succeed(p.T, err)
 	held, err := p.b.Hold("d")
-	p.ok(err)
+	must.Succeed(p.T, err)
 	file := p.write(p.b, "f", "data")
-	p.ok(p.a.Rmdir("d"))
-	p.ok(p.a.Remove("f"))
+	must.Succeed(p.T, p.a.Rmdir("d"))
+	must.Succeed(p.T, p.a.Remove("f"))
 	_, err = mine.List()
 	p.want(err, fs.ErrNotExist)
 	_, err = theirs.List()
@@ -173,36 +167,36 @@ func TestRemovedElsewhere(t *testing.T) {
 
 func TestAFileThatAnotherProcessHasOpenIsRenamed(t *testing.T) {
 	p := newPair(t, fileserver.Policy{})
-	p.ok(p.a.Mkdir("d"))
+	must.Succeed(p.T, p.a.Mkdir("d"))
 	mine, err := p.a.OpenDir("d")
-	p.ok(err)
+	must.Succeed(p.T, err)
 	other, err := p.second.OpenDir("d")
-	p.ok(err)
+	must.Succeed(p.T, err)
 	file := p.write(other, "f", "data")
-	p.ok(mine.Remove("f"))
+	must.Succeed(p.T, mine.Remove("f"))
 	entries, err := mine.List()
-	p.ok(err)
+	must.Succeed(p.T, err)
 	if len(entries) != 1 || entries[0].Name[:4] != ".nfs" {
 		t.Fatalf("entries are %v", entries)
 	}
 	p.want(p.a.Rmdir("d"), vfs.ErrNotEmpty)
-	p.ok(file.Close())
-	p.ok(p.a.Rmdir("d"))
+	must.Succeed(p.T, file.Close())
+	must.Succeed(p.T, p.a.Rmdir("d"))
 }
 
 func TestClaimsSurviveACrash(t *testing.T) {
 	p := newPair(t, fileserver.Policy{})
-	p.ok(p.a.Mkdir("kept"))
-	p.ok(p.a.Sync())
-	p.ok(p.a.Mkdir("lost"))
+	must.Succeed(p.T, p.a.Mkdir("kept"))
+	must.Succeed(p.T, p.a.Sync())
+	must.Succeed(p.T, p.a.Mkdir("lost"))
 	kept, err := p.a.Hold("kept")
-	p.ok(err)
+	must.Succeed(p.T, err)
 	lost, err := p.a.Hold("lost")
-	p.ok(err)
-	p.ok(p.b.Rmdir("kept"))
+	must.Succeed(p.T, err)
+	must.Succeed(p.T, p.b.Rmdir("kept"))
 	p.want(kept.Check(), vfs.ErrUnlinked)
 	p.server.Crash(nothing) // undoes the removal, too
-	p.ok(kept.Check())
+	must.Succeed(p.T, kept.Check())
 	p.want(lost.Check(), vfs.ErrUnlinked)
 }
 
