@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/election"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/must"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -24,12 +25,10 @@ import (
 
 // These tests cover the options of the whole module, because this package depends on most others.
 
-func succeed[T any](value T, err error) func(*testing.T) T {
+func valueOf[T any](value T, err error) func(*testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.Succeed(t, err)
 		return value
 	}
 }
@@ -52,17 +51,17 @@ func runFor(t *testing.T, limit time.Duration, run func(context.Context) error) 
 
 func TestAssignmentZeroOptions(t *testing.T) {
 	eachField(t, func(t *testing.T, field string, leaveOut func(*assignment.Options)) {
-		dir := succeed(vfs.NewMem(0).OpenDir("."))(t)
-		succeed(assignment.Open(dir, assignment.Options{Epoch: 1}))(t).Close()
+		dir := valueOf(vfs.NewMem(0).OpenDir("."))(t)
+		valueOf(assignment.Open(dir, assignment.Options{Epoch: 1}))(t).Close()
 		o := assignment.Options{Epoch: 2, Controller: 1}
 		leaveOut(&o)
 		ledger, err := assignment.Open(dir, o)
 		if isRefused(t, err, field, "Epoch") {
 			return
 		}
-		succeed(ledger.Change(t.Context(), func(d *assignment.Draft) error { d.Put(topic("t", 1)); return nil }))(t)
+		valueOf(ledger.Change(t.Context(), func(d *assignment.Draft) error { d.Put(topic("t", 1)); return nil }))(t)
 		ledger.Close()
-		next := succeed(assignment.Open(dir, assignment.Options{Epoch: 3}))(t)
+		next := valueOf(assignment.Open(dir, assignment.Options{Epoch: 3}))(t)
 		defer next.Close()
 		if len(next.Current().Topics()) != 1 {
 			t.Error("the topic is lost")
@@ -72,20 +71,20 @@ func TestAssignmentZeroOptions(t *testing.T) {
 
 func TestPolicyZeroOptions(t *testing.T) {
 	eachField(t, func(t *testing.T, field string, leaveOut func(*policy.Options)) {
-		dir := succeed(vfs.NewMem(0).OpenDir("."))(t)
-		succeed(policy.Open(dir, policy.Options{Epoch: 1}))(t).Close()
+		dir := valueOf(vfs.NewMem(0).OpenDir("."))(t)
+		valueOf(policy.Open(dir, policy.Options{Epoch: 1}))(t).Close()
 		o := policy.Options{Epoch: 2}
 		leaveOut(&o)
 		ledger, err := policy.Open(dir, o)
 		if isRefused(t, err, field, "Epoch") {
 			return
 		}
-		succeed(ledger.Change(t.Context(), func(p *policy.Policy) error {
+		valueOf(ledger.Change(t.Context(), func(p *policy.Policy) error {
 			p.Settings = map[string]map[string]string{"1": {"a": "b"}}
 			return nil
 		}))(t)
 		ledger.Close()
-		next := succeed(policy.Open(dir, policy.Options{Epoch: 3}))(t)
+		next := valueOf(policy.Open(dir, policy.Options{Epoch: 3}))(t)
 		defer next.Close()
 		if len(next.Current().Settings) != 1 {
 			t.Error("the setting is lost")
@@ -95,8 +94,8 @@ func TestPolicyZeroOptions(t *testing.T) {
 
 func TestTrustZeroOptions(t *testing.T) {
 	eachField(t, func(t *testing.T, field string, leaveOut func(*trust.Options)) {
-		o := trust.Options{Root: succeed(vfs.NewMem(0).OpenDir("."))(t), ClusterID: "c", Node: 1, Now: time.Now}
-		succeed(0, trust.MakeKey(o.Root, 1))(t)
+		o := trust.Options{Root: valueOf(vfs.NewMem(0).OpenDir("."))(t), ClusterID: "c", Node: 1, Now: time.Now}
+		must.Succeed(t, trust.MakeKey(o.Root, 1))
 		leaveOut(&o)
 		_, err := trust.Open(t.Context(), o)
 		isRefused(t, err, field, "Root")
@@ -110,7 +109,7 @@ func TestElectionZeroOptions(t *testing.T) {
 			disk, no := vfs.NewMem(0), func() bool { return false }
 			var served [3]atomic.Bool
 			options := func(node int32) election.Options {
-				dir := succeed(clusterdir.Open(t.Context(), disk, clusterdir.Options{}))(t)
+				dir := valueOf(clusterdir.Open(t.Context(), disk, clusterdir.Options{}))(t)
 				t.Cleanup(func() { dir.Close() })
 				return election.Options{
 					Dir: dir, Node: node, Incarnation: int64(node), Address: "broker:9094", Reached: no, InSession: no,
@@ -147,10 +146,10 @@ func TestSessionZeroOptions(t *testing.T) {
 			t.Skip("the default, TCP, does not reach a network in memory")
 		}
 		synctest.Test(t, func(t *testing.T) {
-			dir, network := succeed(vfs.NewMem(0).OpenDir("."))(t), memnet.New()
-			ledger := succeed(assignment.Open(dir, assignment.Options{Epoch: 1, Controller: 1}))(t)
+			dir, network := valueOf(vfs.NewMem(0).OpenDir("."))(t), memnet.New()
+			ledger := valueOf(assignment.Open(dir, assignment.Options{Epoch: 1, Controller: 1}))(t)
 			defer ledger.Close()
-			policies := succeed(policy.Open(dir, policy.Options{Epoch: 1}))(t)
+			policies := valueOf(policy.Open(dir, policy.Options{Epoch: 1}))(t)
 			defer policies.Close()
 			orders := topic("orders", 1)
 			orders.Partitions[0] = assignment.Partition{Assigned: assignment.NoBroker, Leader: assignment.NoBroker}
@@ -169,7 +168,7 @@ func TestSessionZeroOptions(t *testing.T) {
 			web := session.NewHTTPClient(nil, b.host.Dial)
 			defer web.CloseIdleConnections()
 			operator := controllerv1.NewControllerServiceClient(web, "http://"+c.address())
-			succeed(operator.DescribeCluster(t.Context(), &controllerv1.DescribeClusterRequest{}))(t)
+			valueOf(operator.DescribeCluster(t.Context(), &controllerv1.DescribeClusterRequest{}))(t)
 
 			active, ended := office.New(o.Office), make(chan error, 1)
 			defer c.server.Open(active, ledger.Current, policies.Current)()
