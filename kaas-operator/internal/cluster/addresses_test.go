@@ -5,6 +5,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 )
 
 const nodePorts = `bootstrap: {nodePort: 30009}, brokers: [{broker: 0, nodePort: 30000}, {broker: 1, nodePort: 30001}]`
@@ -33,7 +35,7 @@ func TestAddresses(t *testing.T) {
 			f := newFixture(t)
 			f.schedule("kaas-0", "192.0.2.1")
 			f.schedule("kaas-1", "2001:db8::2")
-			f.must(f.Admin.Create(t.Context(), &corev1.Node{
+			must.Succeed(f.t, f.Admin.Create(t.Context(), &corev1.Node{
 				ObjectMeta: metav1.ObjectMeta{Name: "node"},
 				Status:     corev1.NodeStatus{Addresses: []corev1.NodeAddress{{Type: "ExternalDNS", Address: "node.test"}}},
 			}))
@@ -73,7 +75,7 @@ func TestBrokerMovesToAnotherNode(t *testing.T) {
 	f.converge()
 
 	f.Writes = 0
-	f.must(f.Admin.Delete(t.Context(), &corev1.Pod{ObjectMeta: named("kaas-0")}))
+	must.Succeed(f.t, f.Admin.Delete(t.Context(), &corev1.Pod{ObjectMeta: named("kaas-0")}))
 	f.converge()
 	f.equal("writes while the pod is away", f.Writes, "0")
 

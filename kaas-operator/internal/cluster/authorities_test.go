@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/util/cert"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/pki"
 )
@@ -27,7 +28,7 @@ func (f *fixture) putCA(name string, ca *operatortest.CA, issuers ...*operatorte
 		}
 		return nil
 	})
-	f.must(err)
+	must.Succeed(f.t, err)
 }
 
 // expectCAWarning checks the condition CAExpiring. Empty words mean that it must be absent.
@@ -91,7 +92,7 @@ func TestBrokerCertificateEndsWithItsCA(t *testing.T) {
 		f.clusterCA = "mine"
 		lifetime := func() int {
 			chain, err := cert.ParseCertsPEM(get(f, "kaas-a-tls", &corev1.Secret{}).Data["tls.crt"])
-			f.must(err)
+			must.Succeed(f.t, err)
 			return int(time.Until(chain[0].NotAfter) / pki.Day)
 		}
 		for _, step := range []struct{ root, signer, want int }{
@@ -145,7 +146,7 @@ func TestListenerWarnsBeforeItsPublishedCAExpires(t *testing.T) {
 						}
 					}
 					f.served = []string{certManager}
-					f.must(f.Admin.Create(t.Context(), &corev1.Secret{ObjectMeta: named("kaas-a-issued"), Data: data}))
+					must.Succeed(f.t, f.Admin.Create(t.Context(), &corev1.Secret{ObjectMeta: named("kaas-a-issued"), Data: data}))
 					time.Sleep(test.later)
 					f.declare(1, "name: a, port: 9093, tls: true, type: internal, configuration: {"+source+"}")
 					f.expectCAWarning(test.want)

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 )
 
 func TestBackupJobsThatTheBrokersCannotSee(t *testing.T) {
@@ -52,12 +53,12 @@ func TestBackupJobsThatTheBrokersCannotSee(t *testing.T) {
 			f.declare(1, "name: plain, port: 9092, type: internal")
 			cluster := get(f, "kaas", &v1alpha1.KafkaCluster{})
 			cluster.Status, f.Warnings = c.status, nil
-			f.must(f.Admin.Status().Update(t.Context(), cluster))
+			must.Succeed(f.t, f.Admin.Status().Update(t.Context(), cluster))
 			for _, j := range c.jobs {
 				status := j.Status
-				f.must(f.Admin.Create(t.Context(), &j))
+				must.Succeed(f.t, f.Admin.Create(t.Context(), &j))
 				j.Status = status
-				f.must(f.Admin.Status().Update(t.Context(), &j))
+				must.Succeed(f.t, f.Admin.Status().Update(t.Context(), &j))
 			}
 			f.converge()
 			conditions, got := get(f, "kaas", &v1alpha1.KafkaCluster{}).Status.Conditions, ""

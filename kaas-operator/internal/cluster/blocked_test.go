@@ -14,6 +14,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/cluster"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/owned"
 )
 
@@ -69,12 +70,12 @@ func (f *fixture) create(manifests ...string) {
 	times := strings.NewReplacer("NOW", ago(0), "EARLIER", ago(time.Minute), "LONG_AGO", ago(20*time.Minute))
 	for _, manifest := range manifests {
 		o := &unstructured.Unstructured{}
-		f.must(yaml.Unmarshal([]byte(times.Replace(manifest)), &o.Object))
+		must.Succeed(f.t, yaml.Unmarshal([]byte(times.Replace(manifest)), &o.Object))
 		status, hasStatus := o.Object["status"]
-		f.must(f.Admin.Create(f.t.Context(), o))
+		must.Succeed(f.t, f.Admin.Create(f.t.Context(), o))
 		if hasStatus {
 			o.Object["status"] = status
-			f.must(f.Admin.Status().Update(f.t.Context(), o))
+			must.Succeed(f.t, f.Admin.Status().Update(f.t.Context(), o))
 		}
 	}
 }
@@ -225,7 +226,7 @@ func TestWarningsFollowTheConditions(t *testing.T) {
 	f.runBroker("kaas-1", "ErrImagePull")
 	c := get(f, "kaas", &v1alpha1.KafkaCluster{})
 	meta.SetStatusCondition(&c.Status.Conditions, metav1.Condition{Type: "VolumeAlmostFull", Status: metav1.ConditionTrue})
-	f.must(f.Admin.Status().Update(t.Context(), c))
+	must.Succeed(f.t, f.Admin.Status().Update(t.Context(), c))
 	f.converge()
 	f.equal("warnings", f.status().Warnings, "Blocked,VolumeAlmostFull")
 

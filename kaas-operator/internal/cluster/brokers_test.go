@@ -13,6 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/cluster"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/owned"
 )
 
@@ -29,7 +30,7 @@ func (f *fixture) runBroker(name, waiting string) *corev1.Pod {
 	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: ready}}
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "kaas", State: state, RestartCount: 3}}
 	_ = f.Admin.Delete(f.t.Context(), pod.DeepCopy())
-	f.must(f.Admin.Create(f.t.Context(), pod))
+	must.Succeed(f.t, f.Admin.Create(f.t.Context(), pod))
 	return pod
 }
 
@@ -38,7 +39,7 @@ func (f *fixture) report(controller string, leaderless int32) {
 	c := get(f, "kaas", &v1alpha1.KafkaCluster{})
 	c.Status.Controller, c.Status.Partitions, c.Status.LeaderlessPartitions = controller, 6, &leaderless
 	c.Status.Version = "1.2.3"
-	f.must(f.Admin.Status().Update(f.t.Context(), c))
+	must.Succeed(f.t, f.Admin.Status().Update(f.t.Context(), c))
 }
 
 // expectColumns converges, and compares brokers, controller and leaderless partitions (-1: absent).
@@ -78,9 +79,9 @@ func TestReadyFollowsTheBrokers(t *testing.T) {
 
 	stuck := f.runBroker("kaas-0", "")
 	stuck.Finalizers = []string{"example.com/hold"}
-	f.must(f.Admin.Update(t.Context(), stuck))
-	f.must(f.Admin.Delete(t.Context(), stuck))
-	f.must(f.Admin.Delete(t.Context(), &corev1.Pod{ObjectMeta: named("kaas-1")}))
+	must.Succeed(f.t, f.Admin.Update(t.Context(), stuck))
+	must.Succeed(f.t, f.Admin.Delete(t.Context(), stuck))
+	must.Succeed(f.t, f.Admin.Delete(t.Context(), &corev1.Pod{ObjectMeta: named("kaas-1")}))
 	f.expectColumns("BrokersStarting", "pod kaas-0: Terminating", `0/2 "" 6`)
 	f.leaseIsStale = true
 	f.expectColumns("NoBrokerReady", "pod kaas-0: Terminating", `0/2 "" 6`)
@@ -95,7 +96,7 @@ func TestFencedBrokerIsNotCounted(t *testing.T) {
 	f.report("kaas-1", 0)
 	c := get(f, "kaas", &v1alpha1.KafkaCluster{})
 	c.Status.FencedBrokers = []int32{0, 7}
-	f.must(f.Admin.Status().Update(t.Context(), c))
+	must.Succeed(f.t, f.Admin.Status().Update(t.Context(), c))
 	f.expectColumns("ListenersReady", "", `1/2 "kaas-1" 0`)
 	f.runBroker("kaas-1", "CrashLoopBackOff") // its list is out of date now
 	f.expectColumns("ListenersReady", "", `1/2 "" -1`)
@@ -110,7 +111,7 @@ func TestStorageFaultsMakeTheClusterNotReady(t *testing.T) {
 	for _, kind := range v1alpha1.FaultConditions() {
 		c := get(f, "kaas", &v1alpha1.KafkaCluster{})
 		c.Status.Conditions = []metav1.Condition{{Type: kind, Status: metav1.ConditionTrue, Reason: kind, Message: "the cause"}}
-		f.must(f.Admin.Status().Update(t.Context(), c))
+		must.Succeed(f.t, f.Admin.Status().Update(t.Context(), c))
 		f.converge()
 		ready := meta.FindStatusCondition(f.status().Conditions, v1alpha1.ConditionReady)
 		f.equal(kind, fmt.Sprintf("%s %s %.20s", ready.Status, ready.Reason, ready.Message), "False "+kind+" the cause | 2 of 6 p")
@@ -119,7 +120,7 @@ func TestStorageFaultsMakeTheClusterNotReady(t *testing.T) {
 	c := get(f, "kaas", &v1alpha1.KafkaCluster{})
 	c.Status.Conditions = nil
 	pod.Status.Conditions = []corev1.PodCondition{{Type: "kaas.rs/PartitionsReady", Status: corev1.ConditionFalse, Reason: "VolumeFull", Message: "/data is full"}}
-	f.must(errors.Join(f.Admin.Status().Update(t.Context(), c), f.Admin.Status().Update(t.Context(), pod)))
+	must.Succeed(f.t, errors.Join(f.Admin.Status().Update(t.Context(), c), f.Admin.Status().Update(t.Context(), pod)))
 	f.converge()
 	f.expectReason("VolumeFull", "pod kaas-0: /data is full")
 }

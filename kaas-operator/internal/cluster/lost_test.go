@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
 )
 
@@ -13,7 +14,7 @@ func TestLostFieldDeletesNoService(t *testing.T) {
 	c := get(f, "kaas", &v1alpha1.KafkaCluster{})
 	c.Spec.Listeners[0].Type = v1alpha1.ListenerInternal
 	c.ManagedFields = operatortest.Managing("maxReplicas")
-	f.must(f.Admin.Update(t.Context(), c))
+	must.Succeed(f.t, f.Admin.Update(t.Context(), c))
 	f.converge()
 	f.expectReason("FieldsLost", "spec.maxReplicas")
 	f.equal("Services", f.names("v1", "Service"), "[kaas-a-0 kaas-a-bootstrap]")

@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/pki"
 )
@@ -52,7 +53,7 @@ func TestServices(t *testing.T) {
 	}, "[lb Local [IPv6] [192.0.2.0/24] false 192.0.2.9]")
 
 	s.Annotations["cloud"], s.Spec.Ports[0].NodePort = "id", 31000
-	f.must(f.Admin.Update(t.Context(), s))
+	must.Succeed(f.t, f.Admin.Update(t.Context(), s))
 	f.declare(1, listener)
 	s = get(f, "kaas-a-0", &corev1.Service{})
 	f.equal("what others have set", []any{s.Annotations["cloud"], s.Spec.Ports[0].NodePort}, "[id 31000]")
@@ -63,7 +64,7 @@ func TestForeignServiceStays(t *testing.T) {
 	f := newFixture(t)
 	foreign := &corev1.Service{ObjectMeta: named("kaas-a-0")}
 	foreign.Labels = map[string]string{"kaas.rs/listener": "a"}
-	f.must(f.Admin.Create(t.Context(), foreign))
+	must.Succeed(f.t, f.Admin.Create(t.Context(), foreign))
 	const other = "name: b, port: 9093, type: cluster-ip"
 	f.declare(1, "name: a, port: 9092, type: cluster-ip", other)
 	f.expectReason("NameConflict", "Service/kaas-a-0")
@@ -144,11 +145,11 @@ func TestOwnSecret(t *testing.T) {
 		"a key in ca.crt":   {leaf, slices.Concat(ca, key), ca},
 	} {
 		own := &corev1.Secret{ObjectMeta: named("own"), Data: map[string][]byte{"c": test.chain, "k": key, "ca.crt": test.ca}}
-		f.must(f.Admin.Create(t.Context(), own))
+		must.Succeed(f.t, f.Admin.Create(t.Context(), own))
 		f.converge()
 		f.expectReason("ListenersReady", "")
 		f.equal(name, strings.Join(f.status().Listeners[1].Certificates, ""), string(test.trusted))
-		f.must(f.Admin.Delete(t.Context(), own))
+		must.Succeed(f.t, f.Admin.Delete(t.Context(), own))
 	}
 }
 
@@ -171,7 +172,7 @@ func TestOwnCertificateExpires(t *testing.T) {
 			"name: b, port: 9093, tls: true, type: internal, configuration: {brokerCertChainAndKey: {secretName: own}}")
 		for range 2 { // the second Secret is the renewal
 			own := &corev1.Secret{ObjectMeta: named("own"), Data: get(f, "kaas-a-tls", &corev1.Secret{}).Data}
-			f.must(f.Admin.Create(t.Context(), own))
+			must.Succeed(f.t, f.Admin.Create(t.Context(), own))
 			f.converge()
 			f.expectReason("ListenersReady", "")
 			time.Sleep(800 * pki.Day)
@@ -180,7 +181,7 @@ func TestOwnCertificateExpires(t *testing.T) {
 			if last := f.Events[len(f.Events)-1]; !strings.Contains(last, "CertificateExpired") {
 				t.Errorf("the last event is %q", last)
 			}
-			f.must(f.Admin.Delete(t.Context(), own))
+			must.Succeed(f.t, f.Admin.Delete(t.Context(), own))
 		}
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 )
 
 const (
@@ -25,7 +26,7 @@ func (f *fixture) scale(replicas int32) {
 		set.Spec.Replicas = &replicas
 		return nil
 	})
-	f.must(err)
+	must.Succeed(f.t, err)
 	f.converge()
 }
 
@@ -65,14 +66,14 @@ func TestServiceOutlivesItsPod(t *testing.T) {
 		for range 2 { // a pod that returns restarts the retention
 			pod := f.runBroker("kaas-2", "")
 			after(time.Hour, both, "a=b2.test:443")
-			f.must(f.Admin.Delete(t.Context(), pod))
+			must.Succeed(f.t, f.Admin.Delete(t.Context(), pod))
 			after(9*time.Minute, both, "")
 		}
 		after(time.Minute, "[kaas-a-0 kaas-a-bootstrap]", "")
 
 		pod := f.runBroker("kaas-2", "")
 		f.converge()
-		f.must(f.Admin.Delete(t.Context(), pod))
+		must.Succeed(f.t, f.Admin.Delete(t.Context(), pod))
 		f.declare(1, plain) // the objects of a removed listener are not retained
 		after(0, "[]", "")
 	})
@@ -84,7 +85,7 @@ func TestCertificateNamesAllBrokersOfAnAutoscaler(t *testing.T) {
 		f.declare(1, listener)
 		c := get(f, "kaas", &v1alpha1.KafkaCluster{})
 		c.Spec.MaxReplicas = 6
-		f.must(f.Admin.Update(t.Context(), c))
+		must.Succeed(f.t, f.Admin.Update(t.Context(), c))
 		f.converge()
 		f.expectTrusted(host)
 		f.equal("Services", f.names("v1", "Service"), "[kaas-a-0 kaas-a-bootstrap]")
@@ -100,7 +101,7 @@ func TestNamedBrokerIsPendingWithoutItsLoadBalancer(t *testing.T) {
 	f.balance("kaas-a-0", corev1.LoadBalancerIngress{IP: "192.0.2.1"})
 	const want = "|Service kaas-a-1 has no load balancer yet"
 	f.equal("pending", f.pending("kaas-0")+"|"+f.pending("kaas-1"), want)
-	f.must(f.Admin.Create(t.Context(), &corev1.Service{ObjectMeta: named("kaas-a-2")}))
+	must.Succeed(f.t, f.Admin.Create(t.Context(), &corev1.Service{ObjectMeta: named("kaas-a-2")}))
 	f.scale(3)
 	f.expectReason("AddressPending", "another owner")
 	f.equal("pending while the listener fails", f.pending("kaas-0")+"|"+f.pending("kaas-1"), want)

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/pki"
 )
@@ -69,7 +70,7 @@ func TestWaitForANewCA(t *testing.T) {
 			f.expectSigner("after half of the time", renewed, false)
 		},
 		"ends with the bundle": func(f *fixture, _, renewed *operatortest.CA) {
-			f.must(f.Admin.Delete(f.t.Context(), &corev1.Secret{ObjectMeta: named("kaas-cluster-ca-cert")}))
+			must.Succeed(f.t, f.Admin.Delete(f.t.Context(), &corev1.Secret{ObjectMeta: named("kaas-cluster-ca-cert")}))
 			f.converge()
 			f.expectSigner("deleted", renewed, false)
 			f.equal("trusted", f.status().Listeners[0].Certificates[0], string(renewed.Certificate))

@@ -22,6 +22,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/condition"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/owned"
 )
@@ -53,13 +54,6 @@ func brokerLabels() map[string]string {
 
 func named(name string) metav1.ObjectMeta { return metav1.ObjectMeta{Namespace: "ns", Name: name} }
 
-func (f *fixture) must(err error) {
-	f.t.Helper()
-	if err != nil {
-		f.t.Fatal(err)
-	}
-}
-
 func (f *fixture) equal(what string, got any, want string) {
 	f.t.Helper()
 	if fmt.Sprint(got) != want {
@@ -75,7 +69,7 @@ func (f *fixture) declare(replicas int32, listeners ...string) {
 		c.Spec = v1alpha1.KafkaClusterSpec{Replicas: replicas, PodSelector: brokerLabels()}
 		return yaml.UnmarshalStrict([]byte("[{"+strings.Join(listeners, "}, {")+"}]"), &c.Spec.Listeners)
 	})
-	f.must(err)
+	must.Succeed(f.t, err)
 	f.converge()
 }
 
@@ -115,13 +109,13 @@ func (f *fixture) converge() {
 
 func get[T client.Object](f *fixture, name string, o T) T {
 	f.t.Helper()
-	f.must(f.Admin.Get(f.t.Context(), client.ObjectKey{Namespace: "ns", Name: name}, o))
+	must.Succeed(f.t, f.Admin.Get(f.t.Context(), client.ObjectKey{Namespace: "ns", Name: name}, o))
 	return o
 }
 
 func (f *fixture) list(apiVersion, kind string) []unstructured.Unstructured {
 	list := &unstructured.UnstructuredList{Object: map[string]any{"apiVersion": apiVersion, "kind": kind + "List"}}
-	f.must(f.Admin.List(f.t.Context(), list))
+	must.Succeed(f.t, f.Admin.List(f.t.Context(), list))
 	return list.Items
 }
 
@@ -136,16 +130,16 @@ func (f *fixture) names(apiVersion, kind string) (names []string) {
 func (f *fixture) answer(apiVersion, kind, status string) {
 	for _, o := range f.list(apiVersion, kind) {
 		var value map[string]any
-		f.must(yaml.Unmarshal([]byte(status), &value))
+		must.Succeed(f.t, yaml.Unmarshal([]byte(status), &value))
 		o.Object["status"] = value
 		o.SetGeneration(2)
-		f.must(f.Admin.Update(f.t.Context(), &o))
+		must.Succeed(f.t, f.Admin.Update(f.t.Context(), &o))
 	}
 	f.converge()
 }
 
 func (f *fixture) schedule(pod, hostIP string) {
-	f.must(f.Admin.Create(f.t.Context(), &corev1.Pod{
+	must.Succeed(f.t, f.Admin.Create(f.t.Context(), &corev1.Pod{
 		ObjectMeta: named(pod), Spec: corev1.PodSpec{NodeName: "node"}, Status: corev1.PodStatus{HostIP: hostIP},
 	}))
 }
@@ -153,7 +147,7 @@ func (f *fixture) schedule(pod, hostIP string) {
 func (f *fixture) balance(name string, ingress corev1.LoadBalancerIngress) {
 	service := get(f, name, &corev1.Service{})
 	service.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{ingress}
-	f.must(f.Admin.Status().Update(f.t.Context(), service))
+	must.Succeed(f.t, f.Admin.Status().Update(f.t.Context(), service))
 	f.converge()
 }
 
@@ -186,11 +180,11 @@ func (f *fixture) expectTrusted(hosts ...string) {
 	f.t.Helper()
 	l := f.status().Listeners[0]
 	roots, err := cert.NewPoolFromBytes([]byte(strings.Join(l.Certificates, "")))
-	f.must(err)
+	must.Succeed(f.t, err)
 	chain, err := cert.ParseCertsPEM(get(f, "kaas-"+l.Name+"-tls", &corev1.Secret{}).Data["tls.crt"])
-	f.must(err)
+	must.Succeed(f.t, err)
 	for _, host := range hosts {
 		_, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, DNSName: host})
-		f.must(err)
+		must.Succeed(f.t, err)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/objectcache"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
 )
@@ -29,13 +30,6 @@ func metadata(name string, managed bool) metav1.ObjectMeta {
 		meta.Labels = map[string]string{"app.kubernetes.io/managed-by": "kaas-operator"}
 	}
 	return meta
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func TestForeignObjectsKeepOnlyTheirNames(t *testing.T) {
@@ -56,9 +50,9 @@ func TestForeignObjectsKeepOnlyTheirNames(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			reduced, err := objectcache.Options("ns", "kaas").DefaultTransform(c.object)
-			must(t, err)
+			must.Succeed(t, err)
 			text, err := json.Marshal(reduced)
-			must(t, err)
+			must.Succeed(t, err)
 			if strings.Contains(string(text), payload) != c.kept || !strings.Contains(string(text), `"`+c.object.GetName()+`"`) {
 				t.Errorf("the cache has %s", text)
 			}
@@ -104,7 +98,7 @@ func TestListsAreReducedPageByPage(t *testing.T) {
 	cache.WaitForCacheSync(t.Context().Done(), informer.HasSynced)
 
 	stored, err := json.Marshal(informer.GetStore().List())
-	must(t, err)
+	must.Succeed(t, err)
 	if count, whole := len(informer.GetStore().List()), strings.Count(string(stored), payload); count != total || whole != 1 {
 		t.Errorf("the cache has %d Secrets, %d of them whole; want %d and 1", count, whole, total)
 	}
@@ -134,21 +128,21 @@ func TestForeignSecretIsReadOnceForEachVersion(t *testing.T) {
 	expect := func(name, want string, wantRequests int) {
 		t.Helper()
 		secret := &corev1.Secret{}
-		must(t, client.IgnoreNotFound(c.Get(t.Context(), client.ObjectKey{Namespace: "ns", Name: name}, secret)))
+		must.Succeed(t, client.IgnoreNotFound(c.Get(t.Context(), client.ObjectKey{Namespace: "ns", Name: name}, secret)))
 		if got := string(secret.Data["password"]); got != want || requests != wantRequests {
 			t.Errorf("%s has %q after %d requests, want %q after %d", name, got, requests, want, wantRequests)
 		}
 		clear(secret.Data) // a reconciler may change what it gets
 	}
 	foreign := &corev1.Secret{ObjectMeta: metadata("foreign", false), Data: map[string][]byte{"password": []byte("one")}}
-	must(t, api.Create(t.Context(), foreign))
-	must(t, api.Create(t.Context(), &corev1.Secret{ObjectMeta: metadata("own", true), Data: foreign.Data}))
+	must.Succeed(t, api.Create(t.Context(), foreign))
+	must.Succeed(t, api.Create(t.Context(), &corev1.Secret{ObjectMeta: metadata("own", true), Data: foreign.Data}))
 	expect("own", "one", 0)
 	expect("foreign", "one", 1)
 	expect("foreign", "one", 1)
 	foreign.Data["password"] = []byte("two")
-	must(t, api.Update(t.Context(), foreign))
+	must.Succeed(t, api.Update(t.Context(), foreign))
 	expect("foreign", "two", 2)
-	must(t, api.Delete(t.Context(), foreign))
+	must.Succeed(t, api.Delete(t.Context(), foreign))
 	expect("foreign", "", 2)
 }

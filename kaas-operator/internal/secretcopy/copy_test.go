@@ -17,6 +17,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/condition"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/owned"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/secretcopy"
@@ -46,7 +47,7 @@ func install(t *testing.T, api *operatortest.API, namespace string, targets ...s
 		Writer: writer, Cache: limited, Reporter: reporter, Namespace: namespace,
 		Allowed: []string{"shop", "billing", "missing", namespace}, Source: r.users.Published,
 	}
-	r.must(api.Admin.Create(t.Context(), &v1alpha1.KafkaUser{ObjectMeta: adaIn(namespace), Spec: v1alpha1.KafkaUserSpec{
+	must.Succeed(r.t, api.Admin.Create(t.Context(), &v1alpha1.KafkaUser{ObjectMeta: adaIn(namespace), Spec: v1alpha1.KafkaUserSpec{
 		Authentication: &v1alpha1.UserAuthentication{Type: v1alpha1.AuthenticationScramSHA512}, SecretNamespaces: targets,
 	}}))
 	r.settle()
@@ -55,13 +56,6 @@ func install(t *testing.T, api *operatortest.API, namespace string, targets ...s
 
 func adaIn(namespace string) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Namespace: namespace, Name: "ada"}
-}
-
-func (r *release) must(err error) {
-	r.t.Helper()
-	if err != nil {
-		r.t.Fatal(err)
-	}
 }
 
 func (r *release) settle() {
@@ -80,7 +74,7 @@ func (r *release) settle() {
 }
 
 func read[O client.Object](r *release, o O) O {
-	r.must(client.IgnoreNotFound(r.Admin.Get(r.t.Context(), client.ObjectKeyFromObject(o), o)))
+	must.Succeed(r.t, client.IgnoreNotFound(r.Admin.Get(r.t.Context(), client.ObjectKeyFromObject(o), o)))
 	return o
 }
 
@@ -95,12 +89,12 @@ func (r *release) secret(namespace string) *corev1.Secret {
 func (r *release) edit(change func(*v1alpha1.KafkaUser)) {
 	ada := r.ada()
 	change(ada)
-	r.must(r.Admin.Update(r.t.Context(), ada))
+	must.Succeed(r.t, r.Admin.Update(r.t.Context(), ada))
 	r.settle()
 }
 
 func (r *release) remove(o client.Object) {
-	r.must(r.Admin.Delete(r.t.Context(), o))
+	must.Succeed(r.t, r.Admin.Delete(r.t.Context(), o))
 	r.settle()
 }
 

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
 )
 
@@ -24,7 +25,7 @@ func TestLostFieldsDeleteNoSecret(t *testing.T) {
 			if r.Writes != written || !bytes.Equal(r.secret("shop").Data["password"], password) {
 				t.Errorf("%d writes, and the copy has %d keys", r.Writes-written, len(r.secret("shop").Data))
 			}
-			r.must(r.Admin.Delete(t.Context(), r.secret("kafka")))
+			must.Succeed(r.t, r.Admin.Delete(t.Context(), r.secret("kafka")))
 			revision := r.ada().Status.PasswordRevision
 			if r.settle(); r.ada().Status.PasswordRevision == revision {
 				t.Error("the password of a deleted Secret is not revoked")
@@ -32,7 +33,7 @@ func TestLostFieldsDeleteNoSecret(t *testing.T) {
 			if field == "secretNamespaces" && !bytes.Equal(r.secret("shop").Data["password"], r.secret("kafka").Data["password"]) {
 				t.Error("the copy does not follow the new password")
 			}
-			r.must(r.Admin.Delete(t.Context(), r.ada()))
+			must.Succeed(r.t, r.Admin.Delete(t.Context(), r.ada()))
 			if r.settle(); r.secret("shop").Data != nil {
 				t.Error("the copy outlives its user")
 			}

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
 )
 
@@ -165,7 +166,7 @@ func (r *release) put(name, value, label string) {
 	if label != "" {
 		secret.Labels = map[string]string{copyLabel: label}
 	}
-	r.must(r.Admin.Create(r.t.Context(), secret))
+	must.Succeed(r.t, r.Admin.Create(r.t.Context(), secret))
 	r.settle()
 }
 
@@ -173,7 +174,7 @@ func (r *release) put(name, value, label string) {
 func (r *release) applyPassword() {
 	ada := r.ada()
 	ada.Status.AppliedPasswordRevision = ada.Status.PasswordRevision
-	r.must(r.Admin.Status().Update(r.t.Context(), ada))
+	must.Succeed(r.t, r.Admin.Status().Update(r.t.Context(), ada))
 	r.settle()
 }
 
@@ -186,10 +187,10 @@ func (r *release) dropSources() {
 		OverlapEnd json.RawMessage `json:"overlapEnd,omitempty"`
 	}
 	secret := r.secret("kafka")
-	r.must(json.Unmarshal(secret.Data["kaas.state"], &state))
+	must.Succeed(r.t, json.Unmarshal(secret.Data["kaas.state"], &state))
 	stored, err := json.Marshal(state)
-	r.must(err)
+	must.Succeed(r.t, err)
 	secret.Data["kaas.state"] = stored
-	r.must(r.Admin.Update(r.t.Context(), secret))
+	must.Succeed(r.t, r.Admin.Update(r.t.Context(), secret))
 	r.settle()
 }

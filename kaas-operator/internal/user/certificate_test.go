@@ -10,6 +10,7 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/pki"
 )
@@ -19,13 +20,13 @@ func (n *namespace) certificate() *x509.Certificate {
 	n.t.Helper()
 	data := n.secret("ada").Data
 	certificate, _, err := pki.Pair{Certificate: data["user.crt"], Key: data["user.key"]}.Parse()
-	n.must(err)
+	must.Succeed(n.t, err)
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(n.secret("kaas-clients-ca-cert").Data["ca.crt"])
 	_, err = certificate.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}})
-	n.must(err)
+	must.Succeed(n.t, err)
 	_, stored, err := pkcs12.Decode(data["user.p12"], string(data["user.password"]))
-	n.must(err)
+	must.Succeed(n.t, err)
 	if !stored.Equal(certificate) || certificate.Subject.String() != "CN=ada" {
 		n.t.Fatalf("user.p12 differs from user.crt, or the subject is wrong: %s", certificate.Subject)
 	}
@@ -55,7 +56,7 @@ func TestCertificateIsIssuedAndRenewed(t *testing.T) {
 func TestCertificateFromElsewhereIsChecked(t *testing.T) {
 	n := newNamespace(t, operatortest.New(t))
 	ca, err := pki.Ensure(t.Context(), n.reconciler.Writer, "kafka", "elsewhere")
-	n.must(err)
+	must.Succeed(n.t, err)
 	n.put("mine", "tls.crt", "\ufeff"+string(ca.Bundle))
 	n.create(authentication{Type: v1alpha1.AuthenticationTLSExternal, CertificateRef: &v1alpha1.NameReference{Name: "mine"}})
 	if !strings.HasSuffix(n.condition(), `set spec.principal to "User:CN=elsewhere,O=kaas"`) {

@@ -9,13 +9,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
 )
 
 func TestGatewayThatTerminatesTLS(t *testing.T) {
 	for listener, want := range map[v1alpha1.ListenerType]string{v1alpha1.ListenerTLSRoute: "SASL_SSL", v1alpha1.ListenerNodePort: "SASL_PLAINTEXT"} {
 		n := newNamespace(t, operatortest.New(t))
-		n.must(n.Admin.Create(t.Context(), &v1alpha1.KafkaCluster{ObjectMeta: named("kaas"), Spec: v1alpha1.KafkaClusterSpec{
+		must.Succeed(n.t, n.Admin.Create(t.Context(), &v1alpha1.KafkaCluster{ObjectMeta: named("kaas"), Spec: v1alpha1.KafkaClusterSpec{
 			Listeners: []v1alpha1.Listener{{Name: "a", Type: listener, Authentication: &v1alpha1.ListenerAuthentication{Type: string(sha512)}}},
 		}}))
 		n.create(authentication{Type: sha512})
@@ -32,7 +33,7 @@ func TestBrokersTrustANewCABeforeItSigns(t *testing.T) {
 		n.putCA("mine")
 		n.create(authentication{Type: v1alpha1.AuthenticationTLS})
 		renewed := operatortest.NewCA(t, "renewed", nil)
-		n.must(n.Admin.Update(t.Context(), &corev1.Secret{ObjectMeta: named("mine"), Data: renewed.Data()}))
+		must.Succeed(n.t, n.Admin.Update(t.Context(), &corev1.Secret{ObjectMeta: named("mine"), Data: renewed.Data()}))
 		n.settle()
 		if issuer := n.certificate().Issuer.CommonName; issuer != "mine" || !strings.Contains(n.value("kaas-clients-ca-cert", "ca.crt"), string(renewed.Certificate)) {
 			t.Errorf("the issuer is %s, or the new CA is not published", issuer)

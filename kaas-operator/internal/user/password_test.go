@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
 )
 
@@ -81,13 +82,13 @@ func TestDeletionEndsAPasswordAtOnce(t *testing.T) {
 	n := newNamespace(t, operatortest.New(t))
 	n.create(authentication{Type: sha512})
 	old := n.password()
-	n.must(n.Admin.Delete(t.Context(), n.secret("ada")))
+	must.Succeed(n.t, n.Admin.Delete(t.Context(), n.secret("ada")))
 	n.settle()
 	if n.accepts(old) {
 		t.Error("the password of a deleted Secret works")
 	}
 	old = n.password()
-	n.must(n.Admin.Delete(t.Context(), n.ada()))
+	must.Succeed(n.t, n.Admin.Delete(t.Context(), n.ada()))
 	n.create(authentication{Type: sha512})
 	if n.accepts(old) {
 		t.Error("a new user has the password of a deleted one")
@@ -108,7 +109,7 @@ func TestProblemKeepsNoRevokedPasswordAlive(t *testing.T) {
 		if n.accepts(old) {
 			t.Error("the overlap does not end")
 		}
-		n.must(n.Admin.Delete(t.Context(), n.secret("ada")))
+		must.Succeed(n.t, n.Admin.Delete(t.Context(), n.secret("ada")))
 		n.settle()
 		if n.ada().Status.PasswordRevision != "" {
 			t.Error("the password of a deleted Secret stays in force")
@@ -134,7 +135,7 @@ func TestRefusedSecretWriteShowsInTheStatus(t *testing.T) {
 		happens func(n *namespace)
 		revoked bool
 	}{
-		"the Secret is deleted": {func(n *namespace) { n.must(n.Admin.Delete(n.t.Context(), n.secret("ada"))) }, true},
+		"the Secret is deleted": {func(n *namespace) { must.Succeed(n.t, n.Admin.Delete(n.t.Context(), n.secret("ada"))) }, true},
 		"the password changes":  {func(n *namespace) { n.put("mine", "key", "third") }, false},
 		"the overlap ends":      {func(*namespace) { time.Sleep(overlap) }, false},
 	} {
@@ -196,8 +197,8 @@ func TestRestoredSecretKeepsItsPassword(t *testing.T) {
 	n.create(authentication{Type: sha512})
 	restored, old := n.secret("ada"), n.password()
 	restored.OwnerReferences = nil
-	n.must(n.Admin.Update(t.Context(), restored))
-	n.must(n.Admin.Delete(t.Context(), n.ada()))
+	must.Succeed(n.t, n.Admin.Update(t.Context(), restored))
+	must.Succeed(n.t, n.Admin.Delete(t.Context(), n.ada()))
 	n.create(authentication{Type: sha512})
 	if n.password() != old || n.secret("ada").OwnerReferences[0].UID != n.ada().UID {
 		t.Errorf("the Secret was not adopted: %s", n.condition())
@@ -207,7 +208,7 @@ func TestRestoredSecretKeepsItsPassword(t *testing.T) {
 func TestVerifierFromTheSpec(t *testing.T) {
 	n := newNamespace(t, operatortest.New(t))
 	v, err := scram.NewVerifier(auth.ScramSHA512, "pencil", 5000)
-	n.must(err)
+	must.Succeed(n.t, err)
 	n.create(authentication{Type: sha512, Scram: &v1alpha1.ScramCredential{
 		Salt: v.Salt, StoredKey: v.StoredKey, ServerKey: v.ServerKey, Iterations: 5000,
 	}})
@@ -251,7 +252,7 @@ func TestVerifiersSpillIntoFurtherSecrets(t *testing.T) {
 	for i := range others {
 		other := n.secret("ada")
 		other.Name, other.OwnerReferences[0].Name, other.ResourceVersion = name(i), name(i), ""
-		n.must(n.Admin.Create(t.Context(), other))
+		must.Succeed(n.t, n.Admin.Create(t.Context(), other))
 	}
 	n.settle()
 	first, second := len(n.secret("kaas-credentials").Data), len(n.secret("kaas-credentials-1").Data)
@@ -259,7 +260,7 @@ func TestVerifiersSpillIntoFurtherSecrets(t *testing.T) {
 		t.Errorf("%d and %d verifiers", first, second)
 	}
 	for i := range others {
-		n.must(n.Admin.Delete(t.Context(), n.secret(name(i))))
+		must.Succeed(n.t, n.Admin.Delete(t.Context(), n.secret(name(i))))
 	}
 	n.settle()
 	if len(n.secret("kaas-credentials").Data) != 1 || n.secret("kaas-credentials-1").ResourceVersion != "" {

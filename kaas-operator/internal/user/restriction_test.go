@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
 )
 
@@ -23,7 +24,7 @@ func TestRestrictedCertificateWaitsForTheBrokers(t *testing.T) {
 	} {
 		ada := n.ada()
 		ada.Status.Username, ada.Status.ObservedGeneration = step.username, ada.Generation-step.behind
-		n.must(n.Admin.Status().Update(t.Context(), ada))
+		must.Succeed(n.t, n.Admin.Status().Update(t.Context(), ada))
 		n.settle()
 		if (n.value("ada", "user.crt") != "") != step.issued || strings.HasPrefix(n.condition(), "Unknown WaitingForBrokers") == step.issued {
 			t.Errorf("%s: %s", step.name, n.condition())

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
 )
 
@@ -40,7 +41,7 @@ func TestTemplateRemovesOnlyItsOwnKeys(t *testing.T) {
 	n.create(authentication{Type: sha512})
 	secret := n.secret("ada")
 	secret.Labels["theirs"], secret.Annotations["theirs"] = "x", "x"
-	n.must(n.Admin.Update(t.Context(), secret))
+	must.Succeed(n.t, n.Admin.Update(t.Context(), secret))
 	for _, key := range []string{"first", "second"} {
 		n.edit(func(ada *v1alpha1.KafkaUser) {
 			added := map[string]string{key: "x"}
@@ -60,12 +61,12 @@ func TestSecretDescribesTheListener(t *testing.T) {
 	cluster := &v1alpha1.KafkaCluster{ObjectMeta: named("kaas"), Spec: v1alpha1.KafkaClusterSpec{Listeners: []v1alpha1.Listener{
 		{Name: "open"}, {Name: "apps", TLS: true, Authentication: authn}, {Name: "outside", Authentication: authn},
 	}}}
-	n.must(n.Admin.Create(t.Context(), cluster))
+	must.Succeed(n.t, n.Admin.Create(t.Context(), cluster))
 	cluster.Status.Listeners = []v1alpha1.ListenerStatus{
 		{Name: "apps", BootstrapServers: "apps:9093", Certificates: []string{"a", "b"}},
 		{Name: "outside", BootstrapServers: "outside:443"},
 	}
-	n.must(n.Admin.Status().Update(t.Context(), cluster))
+	must.Succeed(n.t, n.Admin.Status().Update(t.Context(), cluster))
 	n.put("mine", "key", "\ufeff"+`"ë\`) // the byte order mark is no part of the password
 	n.create(fromSecret("mine"))
 	const want = `bootstrap.servers=apps:9093
@@ -100,13 +101,13 @@ func TestUserIsNotReadyWithoutTheListenersAddress(t *testing.T) {
 		cluster := &v1alpha1.KafkaCluster{ObjectMeta: named("kaas"), Spec: v1alpha1.KafkaClusterSpec{Listeners: []v1alpha1.Listener{
 			{Name: "apps", Authentication: &v1alpha1.ListenerAuthentication{Type: string(authn)}},
 		}}}
-		n.must(n.Admin.Create(t.Context(), cluster))
+		must.Succeed(n.t, n.Admin.Create(t.Context(), cluster))
 		n.create(authentication{Type: authn})
 		if !strings.HasPrefix(n.condition(), "Unknown AddressPending") {
 			t.Errorf("%s without an address: %s", authn, n.condition())
 		}
 		cluster.Status.Listeners = []v1alpha1.ListenerStatus{{Name: "apps", BootstrapServers: "apps:9093"}}
-		n.must(n.Admin.Status().Update(t.Context(), cluster))
+		must.Succeed(n.t, n.Admin.Status().Update(t.Context(), cluster))
 		n.settle()
 		if !strings.HasPrefix(n.condition(), "True") || n.value("ada", "bootstrap.servers") != "apps:9093" {
 			t.Errorf("%s with an address: %s", authn, n.condition())

@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/condition"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/owned"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/user"
@@ -51,13 +52,6 @@ func newNamespace(t *testing.T, api *operatortest.API) *namespace {
 
 func named(name string) metav1.ObjectMeta { return metav1.ObjectMeta{Namespace: "kafka", Name: name} }
 
-func (n *namespace) must(err error) {
-	n.t.Helper()
-	if err != nil {
-		n.t.Fatal(err)
-	}
-}
-
 // settle lets the operator and the brokers work until neither writes.
 func (n *namespace) settle() {
 	n.t.Helper()
@@ -79,7 +73,7 @@ func (n *namespace) runBrokers() {
 	json.Unmarshal([]byte(n.value("kaas-credentials", "ada")), &shared)
 	if ada := n.ada(); !n.brokersDown && shared.Revision != "" && shared.Revision == ada.Status.PasswordRevision {
 		n.brokers, ada.Status.AppliedPasswordRevision = shared, shared.Revision
-		n.must(n.Admin.Status().Update(n.t.Context(), ada))
+		must.Succeed(n.t, n.Admin.Status().Update(n.t.Context(), ada))
 	}
 }
 
@@ -91,7 +85,7 @@ func (n *namespace) create(a authentication) {
 	n.t.Helper()
 	ada := &v1alpha1.KafkaUser{ObjectMeta: named("ada"), Spec: v1alpha1.KafkaUserSpec{Authentication: &a}}
 	ada.UID = types.UID(rand.Text())
-	n.must(n.Admin.Create(n.t.Context(), ada))
+	must.Succeed(n.t, n.Admin.Create(n.t.Context(), ada))
 	n.settle()
 }
 
@@ -99,7 +93,7 @@ func (n *namespace) edit(change func(*v1alpha1.KafkaUser)) {
 	n.t.Helper()
 	ada := n.ada()
 	change(ada)
-	n.must(n.Admin.Update(n.t.Context(), ada))
+	must.Succeed(n.t, n.Admin.Update(n.t.Context(), ada))
 	n.settle()
 }
 
@@ -112,12 +106,12 @@ func (n *namespace) annotate(key, value string) {
 func (n *namespace) put(name, key, value string) {
 	secret := &corev1.Secret{ObjectMeta: named(name), Data: map[string][]byte{key: []byte(value)}}
 	n.Admin.Delete(n.t.Context(), secret)
-	n.must(n.Admin.Create(n.t.Context(), secret))
+	must.Succeed(n.t, n.Admin.Create(n.t.Context(), secret))
 }
 
 // read leaves an object empty if it does not exist.
 func read[O client.Object](n *namespace, o O) O {
-	n.must(client.IgnoreNotFound(n.Admin.Get(n.t.Context(), client.ObjectKeyFromObject(o), o)))
+	must.Succeed(n.t, client.IgnoreNotFound(n.Admin.Get(n.t.Context(), client.ObjectKeyFromObject(o), o)))
 	return o
 }
 

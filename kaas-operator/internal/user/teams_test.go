@@ -17,6 +17,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/teams"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/user"
 )
@@ -31,14 +32,14 @@ type withTeams struct {
 func startWithTeams(t *testing.T, api *operatortest.API, more string) *withTeams {
 	n := newNamespace(t, api)
 	all, err := teams.Parse([]byte(`{"teams": [{"namespace": "shop"}, {"namespace": "billing"}`+more+`}`), "kafka")
-	n.must(err)
+	must.Succeed(n.t, err)
 	n.reconciler.Teams, n.reconciler.Restricted = all, true
 	w := &withTeams{n, map[string]*user.Reconciler{"kafka": n.reconciler}}
 	for _, team := range all.All() {
 		w.byNamespace[team.Namespace] = n.reconciler.ForTeam(team, api.Client)
 	}
 	_, err = n.reconciler.ReconcileVerifiers(t.Context(), reconcile.Request{})
-	n.must(err)
+	must.Succeed(n.t, err)
 	return w
 }
 
@@ -55,9 +56,9 @@ func (w *withTeams) reconcile(namespace, name string) {
 func (w *withTeams) apply(namespace, name string, spec v1alpha1.KafkaUserSpec) string {
 	w.t.Helper()
 	o := &v1alpha1.KafkaUser{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, UID: types.UID(namespace + name)}, Spec: spec}
-	w.must(w.Admin.Create(w.t.Context(), o))
+	must.Succeed(w.t, w.Admin.Create(w.t.Context(), o))
 	o.Status = v1alpha1.KafkaUserStatus{Username: name, ObservedGeneration: o.Generation, Secret: name}
-	w.must(w.Admin.Status().Update(w.t.Context(), o))
+	must.Succeed(w.t, w.Admin.Status().Update(w.t.Context(), o))
 	w.reconcile(namespace, name)
 	ready := meta.FindStatusCondition(read(w.namespace, o).Status.Conditions, v1alpha1.ConditionCredentialsReady)
 	return ready.Reason + ": " + ready.Message
@@ -101,7 +102,7 @@ func TestTeamGetsNoCredentialsOfAnother(t *testing.T) {
 			forged.Namespace, forged.Name, forged.ResourceVersion = c.namespace, c.user, ""
 			forged.Annotations["kaas.rs/owner"] = "KafkaUser/" + c.user
 			forged.OwnerReferences[0].Name, forged.OwnerReferences[0].UID = c.user, types.UID(c.namespace+c.user)
-			w.must(w.Admin.Create(t.Context(), forged))
+			must.Succeed(w.t, w.Admin.Create(t.Context(), forged))
 			w.reconcile(c.namespace, c.user)
 			if says := w.apply(c.namespace, c.user, c.spec); !strings.Contains(says, c.says) {
 				t.Errorf("the user says %q, want %q", says, c.says)
@@ -129,7 +130,7 @@ func TestTeamReadsOnlyItsOwnSecrets(t *testing.T) {
 	}
 	w.apply("shop", "shop.web", authenticating(authentication{Type: v1alpha1.AuthenticationTLS}))
 	var secrets corev1.SecretList
-	w.must(w.Admin.List(t.Context(), &secrets, client.InNamespace("shop")))
+	must.Succeed(w.t, w.Admin.List(t.Context(), &secrets, client.InNamespace("shop")))
 	if len(secrets.Items) != 1 || secrets.Items[0].Data["user.crt"] == nil || w.secret("kaas-clients-ca").Data == nil {
 		t.Errorf("want one certificate from the CA beside the brokers, and the team has %v", secrets.Items)
 	}
@@ -149,8 +150,8 @@ func TestVerifiersOfATeam(t *testing.T) {
 	}
 	large := w.secretIn("shop", "shop.0")
 	large.Data["kaas.state"] = []byte(strings.Replace(string(large.Data["kaas.state"]), `"revision":"`, `"revision":"`+strings.Repeat("x", 1000), 1))
-	w.must(w.Admin.Update(t.Context(), large))
-	w.must(w.Admin.Delete(t.Context(), &v1alpha1.KafkaUser{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "shop.1"}}))
+	must.Succeed(w.t, w.Admin.Update(t.Context(), large))
+	must.Succeed(w.t, w.Admin.Delete(t.Context(), &v1alpha1.KafkaUser{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "shop.1"}}))
 
 	w = startWithTeams(t, api, "]")
 	if got := w.shared(); len(got) != 5 {

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
 )
 
@@ -41,9 +42,9 @@ func TestStatusTellsWhetherTheListenerTrustsTheCertificate(t *testing.T) {
 				})
 				statuses = append(statuses, v1alpha1.ListenerStatus{Name: name, BootstrapServers: name})
 			}
-			n.must(n.Admin.Create(t.Context(), cluster))
+			must.Succeed(n.t, n.Admin.Create(t.Context(), cluster))
 			cluster.Status.Listeners = statuses
-			n.must(n.Admin.Status().Update(t.Context(), cluster))
+			must.Succeed(n.t, n.Admin.Status().Update(t.Context(), cluster))
 			n.create(authentication{Type: v1alpha1.AuthenticationTLS})
 			n.annotate(v1alpha1.AnnotationListener, test.annotation)
 			if got := n.value("ada", "bootstrap.servers"); got != test.listener || !strings.HasPrefix(n.condition(), test.status) {
@@ -56,7 +57,7 @@ func TestStatusTellsWhetherTheListenerTrustsTheCertificate(t *testing.T) {
 func (n *namespace) putCA(name string) {
 	data := operatortest.NewCA(n.t, name, nil).Data()
 	data["key"] = []byte("a key on one line")
-	n.must(n.Admin.Create(n.t.Context(), &corev1.Secret{ObjectMeta: named(name), Data: data}))
+	must.Succeed(n.t, n.Admin.Create(n.t.Context(), &corev1.Secret{ObjectMeta: named(name), Data: data}))
 }
 
 func TestStatusFollowsTheProvidedCA(t *testing.T) {
@@ -105,7 +106,7 @@ func TestPlatformSecretIsNoPassword(t *testing.T) {
 		"example.com/password":               false,
 	} {
 		n := newNamespace(t, operatortest.New(t))
-		n.must(n.Admin.Create(t.Context(), &corev1.Secret{
+		must.Succeed(n.t, n.Admin.Create(t.Context(), &corev1.Secret{
 			ObjectMeta: named("source"), Type: secretType, Data: map[string][]byte{"key": []byte("pencil")},
 		}))
 		n.create(fromSecret("source"))
