@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/must"
 )
 
 const (
@@ -77,7 +78,7 @@ var attempts = []struct {
 func TestTeamGetsNothingOfAnother(t *testing.T) {
 	inCluster(t, twoTeams, func(c *cluster) {
 		verifier, err := scram.NewVerifier("SCRAM-SHA-512", "pencil", 0)
-		c.must(err)
+		must.Succeed(c.t, err)
 		c.verifiers.Store("billing.app", auth.Credential{Revision: "own", Mechanism: "SCRAM-SHA-512", Verifier: verifier})
 		c.applyTopic(home, "legacy", "")
 		c.applyTopic("billing", "billing.invoices", "")
@@ -137,7 +138,7 @@ func TestTeamHasItsOwn(t *testing.T) {
 			{resource: {type: group, name: shop.app}, operations: [Read]},
 			{resource: {type: transactionalId, name: shop.t, patternType: prefix}, operations: [Write]},
 			{resource: {type: cluster}, operations: [All], type: deny}]}}`)
-		c.must(c.create("shop.by-client", 7))
+		must.Succeed(c.t, c.create("shop.by-client", 7))
 		c.settle()
 		c.expectReady("shop", "orders", "Served")
 		c.expectReady("shop", "shop.app", "Applied")
@@ -148,7 +149,7 @@ func TestTeamHasItsOwn(t *testing.T) {
 		if c.create("shop.more", 1) == nil || c.createsAutomatically("shop.more") || c.create("billing.fast", 1, "kaas.volumes", "premium") == nil {
 			c.t.Error("a client exceeds the team's limits")
 		}
-		c.must(c.create("unlimited", 11))
+		must.Succeed(c.t, c.create("unlimited", 11))
 		c.setTeams("{namespace: shop, maxPartitions: 1}")
 		c.expectReady("shop", "orders", "Served")
 		c.deleteTopic("shop", "orders")

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -17,7 +18,7 @@ func (c *cluster) produce(topic string, size int) {
 	c.t.Helper()
 	value := make([]byte, size)
 	rand.Read(value) // does not compress
-	c.must(c.client.ProduceSync(c.t.Context(), &kgo.Record{Topic: topic, Value: value}).FirstErr())
+	must.Succeed(c.t, c.client.ProduceSync(c.t.Context(), &kgo.Record{Topic: topic, Value: value}).FirstErr())
 	c.wait(15 * time.Second)
 }
 

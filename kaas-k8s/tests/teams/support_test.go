@@ -29,6 +29,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/teams"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-k8s/topics"
 	"github.com/kaas-rs/kaas/kaas-k8s/users"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -77,7 +78,7 @@ func inCluster(t *testing.T, list string, test func(c *cluster)) {
 			"--override", "authorizer.class.name=" + config.StandardAuthorizer, "--override", "super.users=User:ANONYMOUS",
 			"--override", "kaas.storage.reserve.bytes=0",
 		}})
-		c.must(err)
+		must.Succeed(c.t, err)
 		elected := make(chan *broker.Term, 1)
 		b, err := broker.Open(t.Context(), broker.Options{
 			Config: loaded, Listen: network.Host("10.0.0.1").Listen, Memory: c.volume.Client("broker").Process("broker"),
@@ -85,7 +86,7 @@ func inCluster(t *testing.T, list string, test func(c *cluster)) {
 			Elected:     func(_ context.Context, term *broker.Term) { elected <- term },
 			MissingData: func() ([]string, bool) { return c.topics.Load().MissingData() }, TopicLimit: c.topicLimit,
 		})
-		c.must(err)
+		must.Succeed(c.t, err)
 		ctx, cancel := context.WithCancel(context.Background())
 		ended := make(chan error, 1)
 		go func() { ended <- b.Run(ctx) }()
@@ -94,7 +95,7 @@ func inCluster(t *testing.T, list string, test func(c *cluster)) {
 		c.client, err = kgo.NewClient(kgo.SeedBrokers("10.0.0.1:9092"), kgo.Dialer(func(ctx context.Context, network, host string) (net.Conn, error) {
 			return dial(ctx, network, host)
 		}))
-		c.must(err)
+		must.Succeed(c.t, err)
 		defer func() {
 			c.stop()
 			c.client.Close()
@@ -124,9 +125,9 @@ func (c *cluster) setTeams(list string) {
 	c.t.Helper()
 	c.stop()
 	file, err := yaml.YAMLToJSON([]byte("teams: [" + list + "]"))
-	c.must(err)
+	must.Succeed(c.t, err)
 	all, err := teams.Parse(file, home)
-	c.must(err)
+	must.Succeed(c.t, err)
 	c.teams.Store(all)
 	c.topics.Store(topics.New(topics.Options{
 		Client: c.apiServer, Namespace: home, Cluster: "kaas", Teams: all, ArgoCD: &topics.ArgoCD{Application: "kaas"}, Pruning: c.pruning,
@@ -158,14 +159,14 @@ func (c *cluster) wait(d time.Duration) {
 func (c *cluster) applyTopic(namespace, name, text string) {
 	c.t.Helper()
 	o := &v1alpha1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
-	c.must(yaml.UnmarshalStrict([]byte("{"+text+"}"), o))
+	must.Succeed(c.t, yaml.UnmarshalStrict([]byte("{"+text+"}"), o))
 	if o.Status.TopicName == "" && o.Status.TopicID == "" {
-		c.must(c.Create(c.t.Context(), o))
+		must.Succeed(c.t, c.Create(c.t.Context(), o))
 		return
 	}
 	placeholder := &v1alpha1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
 	metav1.SetMetaDataAnnotation(&placeholder.ObjectMeta, v1alpha1.AnnotationPause, "true")
-	c.must(c.Create(c.t.Context(), placeholder))
+	must.Succeed(c.t, c.Create(c.t.Context(), placeholder))
 	c.in(namespace).topics.Edit(name, func(stored *v1alpha1.KafkaTopic) {
 		stored.Annotations, stored.Spec, stored.Status = o.Annotations, o.Spec, o.Status
 	})
@@ -174,9 +175,9 @@ func (c *cluster) applyTopic(namespace, name, text string) {
 func (c *cluster) applyUser(namespace, name, text string) {
 	c.t.Helper()
 	o := &v1alpha1.KafkaUser{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
-	c.must(yaml.UnmarshalStrict([]byte("{"+text+"}"), o))
+	must.Succeed(c.t, yaml.UnmarshalStrict([]byte("{"+text+"}"), o))
 	status := o.Status
-	c.must(c.Create(c.t.Context(), o))
+	must.Succeed(c.t, c.Create(c.t.Context(), o))
 	c.in(namespace).users.Edit(name, func(stored *v1alpha1.KafkaUser) { stored.Status = status })
 }
 
@@ -189,12 +190,12 @@ func reading(topic string) string { return allowing("type: topic, name: "+topic,
 
 func (c *cluster) deleteTopic(namespace, name string) {
 	c.t.Helper()
-	c.must(c.Delete(c.t.Context(), c.in(namespace).topics.Find(name)))
+	must.Succeed(c.t, c.Delete(c.t.Context(), c.in(namespace).topics.Find(name)))
 }
 
 func (c *cluster) deleteUser(namespace, name string) {
 	c.t.Helper()
-	c.must(c.Delete(c.t.Context(), c.in(namespace).users.Find(name)))
+	must.Succeed(c.t, c.Delete(c.t.Context(), c.in(namespace).users.Find(name)))
 }
 
 // topic is nil for one that clients do not see.
@@ -231,8 +232,8 @@ func (c *cluster) acls() (all []string) {
 	request.ResourceType, request.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
 	request.Operation, request.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAllow
 	response, err := request.RequestWith(c.t.Context(), c.client)
-	c.must(err)
-	c.must(kerr.ErrorForCode(response.ErrorCode))
+	must.Succeed(c.t, err)
+	must.Succeed(c.t, kerr.ErrorForCode(response.ErrorCode))
 	for _, resource := range response.Resources {
 		for _, acl := range resource.ACLs {
 			all = append(all, fmt.Sprint(strings.TrimPrefix(acl.Principal, "User:"), " ", acl.Operation, " ", resource.ResourceName))
@@ -260,7 +261,7 @@ func (c *cluster) create(name string, partitions int32, settings ...string) erro
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.Topics = append(request.Topics, asked)
 	response, err := request.RequestWith(c.t.Context(), c.client)
-	c.must(err)
+	must.Succeed(c.t, err)
 	return kerr.ErrorForCode(response.Topics[0].ErrorCode)
 }
 
@@ -270,14 +271,7 @@ func (c *cluster) createsAutomatically(name string) bool {
 	request := kmsg.NewPtrMetadataRequest()
 	request.AllowAutoTopicCreation, request.Topics = true, []kmsg.MetadataRequestTopic{{Topic: &name}}
 	_, err := request.RequestWith(c.t.Context(), c.client)
-	c.must(err)
+	must.Succeed(c.t, err)
 	c.settle()
 	return c.topic(name) != nil
-}
-
-func (c *cluster) must(err error) {
-	c.t.Helper()
-	if err != nil {
-		c.t.Fatal(err)
-	}
 }

@@ -108,7 +108,7 @@ func TestOldListBringsNoTopicBack(t *testing.T) {
 		c.apply("orders", v1alpha1.KafkaTopicSpec{})
 		c.settle()
 		old := &v1alpha1.KafkaTopicList{}
-		c.must(c.api.List(t.Context(), old, &client.ListOptions{Raw: &metav1.ListOptions{}}))
+		c.failUnlessCanceled(c.api.List(t.Context(), old, &client.ListOptions{Raw: &metav1.ListOptions{}}))
 		c.drop("orders")
 		c.settle()
 		c.api.Age(old) // its watch is late, too
@@ -127,7 +127,7 @@ func TestRestoredAPIServer(t *testing.T) {
 		c.apply("orders", v1alpha1.KafkaTopicSpec{Partitions: 1})
 		c.settle()
 		backup := &v1alpha1.KafkaTopicList{}
-		c.must(c.api.List(t.Context(), backup, &client.ListOptions{Raw: &metav1.ListOptions{}}))
+		c.failUnlessCanceled(c.api.List(t.Context(), backup, &client.ListOptions{Raw: &metav1.ListOptions{}}))
 		c.api.Edit("orders", func(o *v1alpha1.KafkaTopic) { o.Spec.Partitions = 2 })
 		c.create("late", 1, nil)
 		c.settle()
@@ -136,7 +136,7 @@ func TestRestoredAPIServer(t *testing.T) {
 		}
 		c.settle()
 
-		c.must(c.api.Restore(backup))
+		c.failUnlessCanceled(c.api.Restore(backup))
 		c.settle()
 		if got := c.ready("late"); !strings.HasPrefix(got, "True") || c.topic("late") == nil {
 			t.Errorf("the topic without a resource in the backup: %s", got)

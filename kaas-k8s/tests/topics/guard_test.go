@@ -31,7 +31,7 @@ func (c *cluster) tryDrop(name string) error {
 	request := kmsg.NewPtrDeleteTopicsRequest()
 	request.Topics = []kmsg.DeleteTopicsRequestTopic{{Topic: &name}}
 	response, err := request.RequestWith(c.t.Context(), c.client)
-	c.must(err)
+	c.failUnlessCanceled(err)
 	return answer(response.Topics[0].ErrorCode, response.Topics[0].ErrorMessage)
 }
 
@@ -39,7 +39,7 @@ func (c *cluster) tryGrow(name string, partitions int32) error {
 	request := kmsg.NewPtrCreatePartitionsRequest()
 	request.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: name, Count: partitions}}
 	response, err := request.RequestWith(c.t.Context(), c.client)
-	c.must(err)
+	c.failUnlessCanceled(err)
 	return answer(response.Topics[0].ErrorCode, response.Topics[0].ErrorMessage)
 }
 
@@ -55,7 +55,7 @@ func (c *cluster) tryConfig(name string, config map[string]string) error {
 	request := kmsg.NewPtrAlterConfigsRequest()
 	request.Resources = []kmsg.AlterConfigsRequestResource{resource}
 	response, err := request.RequestWith(c.t.Context(), c.client)
-	c.must(err)
+	c.failUnlessCanceled(err)
 	return answer(response.Resources[0].ErrorCode, response.Resources[0].ErrorMessage)
 }
 
@@ -82,7 +82,7 @@ func TestGitWins(t *testing.T) {
 		c.restart()
 		c.settle()
 		c.expectViolation("my-orders", c.tryDrop("orders"), c.tryGrow("orders", 2), c.tryRetention("orders", "5"))
-		c.must(c.tryRetention("orders", "1000")) // changes nothing
+		c.failUnlessCanceled(c.tryRetention("orders", "1000")) // changes nothing
 		c.api.Refuse(nil)
 
 		c.api.Edit("my-orders", func(o *v1alpha1.KafkaTopic) { o.Spec.Partitions = 3 })
@@ -93,7 +93,7 @@ func TestGitWins(t *testing.T) {
 
 		c.annotate("my-orders", v1alpha1.AnnotationPause, "true")
 		c.settle()
-		c.must(c.tryRetention("orders", "5"))
+		c.failUnlessCanceled(c.tryRetention("orders", "5"))
 		c.annotate("my-orders", v1alpha1.AnnotationPause, "false")
 		c.settle()
 		if got := c.topic("orders").Config["retention.ms"]; got != "1000" {
@@ -128,7 +128,7 @@ func TestGitWinsKeepsCleanupPaused(t *testing.T) {
 			c.settle()
 			c.annotate("orders", v1alpha1.AnnotationPause, "true")
 			c.settle()
-			c.must(c.tryConfig("orders", map[string]string{"retention.ms": "5", paused: "true"}))
+			c.failUnlessCanceled(c.tryConfig("orders", map[string]string{"retention.ms": "5", paused: "true"}))
 			c.annotate("orders", v1alpha1.AnnotationPause, "false")
 			c.settle()
 			c.restart()
@@ -164,7 +164,7 @@ func TestGitWinsLeavesTopicsOfClients(t *testing.T) {
 				c.create("scratch", 1, nil)
 				c.create("orders", 1, nil)
 				c.settle()
-				c.must(errors.Join(c.tryGrow("scratch", 2), c.tryRetention("scratch", "5"), c.tryDrop("scratch")))
+				c.failUnlessCanceled(errors.Join(c.tryGrow("scratch", 2), c.tryRetention("scratch", "5"), c.tryDrop("scratch")))
 				c.api.Edit("orders", adopt)
 				c.settle()
 				c.expectViolation("orders", c.tryDrop("orders"))
@@ -181,7 +181,7 @@ func TestChangeOfAClientMakesAnEvent(t *testing.T) {
 			do           func()
 			reason, text string
 		}{
-			{func() { c.must(c.tryGrow("orders", 2)) }, "ChangedByClient", "partitions from 1 to 2"},
+			{func() { c.failUnlessCanceled(c.tryGrow("orders", 2)) }, "ChangedByClient", "partitions from 1 to 2"},
 			{func() { c.configure("orders", "retention.ms", "") }, "ChangedByClient", `retention.ms from "1000" to the default`},
 			{func() { c.drop("orders") }, "DeletedByClient", "orders"},
 		} {

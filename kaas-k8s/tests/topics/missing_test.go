@@ -36,7 +36,7 @@ func (c *cluster) expectMetadata(topic string, want error, problem string) {
 	request := kmsg.NewPtrMetadataRequest()
 	request.Topics, request.AllowAutoTopicCreation = []kmsg.MetadataRequestTopic{{Topic: &topic}}, true
 	response, err := request.RequestWith(c.t.Context(), c.client.SeedBrokers()[0])
-	c.must(err)
+	c.failUnlessCanceled(err)
 	if got := kerr.ErrorForCode(response.Topics[0].ErrorCode); !errors.Is(got, want) || (c.topic(topic) == nil) != (want != nil) {
 		c.t.Errorf("Metadata for %s: %v, want %v; the topic is %+v", topic, got, want, c.topic(topic))
 	}

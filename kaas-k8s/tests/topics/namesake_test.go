@@ -16,7 +16,7 @@ import (
 
 func (c *cluster) produce(topic string) {
 	c.t.Helper()
-	c.must(c.client.ProduceSync(c.t.Context(), &kgo.Record{Topic: topic}).FirstErr())
+	c.failUnlessCanceled(c.client.ProduceSync(c.t.Context(), &kgo.Record{Topic: topic}).FirstErr())
 }
 
 func (c *cluster) expiring(name string) string {
@@ -49,7 +49,7 @@ func TestRevertedResourceAnnouncesExpiringRecords(t *testing.T) {
 		_, rest, _ := strings.Cut(message, "expire at ")
 		stamp, _, _ := strings.Cut(rest, ".")
 		deadline, err := time.Parse(time.RFC3339, stamp)
-		c.must(err)
+		c.failUnlessCanceled(err)
 		time.Sleep(time.Until(deadline) - time.Second)
 		if c.state(id) != assignment.Kept || c.expiring("orders") != message {
 			c.t.Errorf("before %s, the topic is %s: %s", stamp, c.state(id), c.expiring("orders"))

@@ -26,7 +26,7 @@ func TestTopicMovesToAnotherVolume(t *testing.T) {
 	inCluster(t, newAPIServer(), topics.Options{}, func(c *cluster) {
 		c.apply("orders", v1alpha1.KafkaTopicSpec{Partitions: 2, Storage: &v1alpha1.TopicStorage{Volumes: []string{"default"}}})
 		c.settle()
-		c.must(c.client.ProduceSync(c.t.Context(), &kgo.Record{Topic: "orders", Value: []byte("one")}).FirstErr())
+		c.failUnlessCanceled(c.client.ProduceSync(c.t.Context(), &kgo.Record{Topic: "orders", Value: []byte("one")}).FirstErr())
 		if status := c.api.Find("orders").Status; status.Volume != "default" || status.PartitionsOutsideSpec != 0 {
 			t.Errorf("status before: %+v", status)
 		}

@@ -87,7 +87,7 @@ func TestGuardsOutlastARestoreWithoutStatus(t *testing.T) {
 			c.settle()
 			c.annotate("orders", v1alpha1.AnnotationPause, "true") // the resource does not learn of the next change
 			c.settle()
-			c.must(c.tryConfig("orders", map[string]string{"retention.ms": "1000", paused: "true"}))
+			c.failUnlessCanceled(c.tryConfig("orders", map[string]string{"retention.ms": "1000", paused: "true"}))
 		}, "--data-dir", volume)
 		// In the second round, the resource is older than the one that has followed the pause.
 		for round := range 2 {

@@ -24,7 +24,7 @@ func TestSoftDeletionByAClient(t *testing.T) {
 				c.t.Fatalf("the deleted topic is %s, its resource %v", c.state(id), c.api.Find("orders"))
 			}
 			_, err := c.term.Restore(c.t.Context(), id)
-			c.must(err)
+			c.failUnlessCanceled(err)
 			c.api.Refuse(nil)
 			c.settle()
 			if got := c.ready("orders"); c.state(id) != assignment.Live || !strings.HasPrefix(got, "True") {

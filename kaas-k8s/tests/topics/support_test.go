@@ -191,7 +191,7 @@ func (c *cluster) create(name string, partitions int32, config map[string]string
 	if err == nil {
 		err = kerr.ErrorForCode(response.Topics[0].ErrorCode)
 	}
-	c.must(err)
+	c.failUnlessCanceled(err)
 }
 
 // drop deletes a topic, as a client.
@@ -204,7 +204,7 @@ func (c *cluster) drop(name string) {
 	if err == nil {
 		err = kerr.ErrorForCode(response.Topics[0].ErrorCode)
 	}
-	c.must(err)
+	c.failUnlessCanceled(err)
 }
 
 // configure sets a configuration of a topic, as a client; an empty value removes it.
@@ -222,7 +222,7 @@ func (c *cluster) configure(name, key, value string) {
 	if err == nil {
 		err = kerr.ErrorForCode(response.Resources[0].ErrorCode)
 	}
-	c.must(err)
+	c.failUnlessCanceled(err)
 }
 
 // warning returns the Warning condition of a resource as "reason: message".
@@ -233,7 +233,7 @@ func (c *cluster) warning(name string) string {
 	return "no condition"
 }
 
-func (c *cluster) must(err error) {
+func (c *cluster) failUnlessCanceled(err error) {
 	c.t.Helper()
 	if err != nil && !errors.Is(err, context.Canceled) {
 		c.t.Fatal(err)

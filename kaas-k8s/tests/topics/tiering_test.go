@@ -24,14 +24,14 @@ func TestResourceEnablesTiering(t *testing.T) {
 			c.api.Edit("orders", func(o *v1alpha1.KafkaTopic) { o.Spec.Config = config })
 			c.settle()
 			found, err := filepath.Glob(filepath.Join(store, "*", "orders", "*", "0", "*"))
-			c.must(err)
+			c.failUnlessCanceled(err)
 			if got := c.ready("orders"); !strings.Contains(got, ready) || len(found) != objects {
 				c.t.Errorf("got %q and %q, want %q and %d objects", got, found, ready, objects)
 			}
 		}
 		c.apply("orders", v1alpha1.KafkaTopicSpec{Partitions: 1})
 		c.settle()
-		c.must(c.client.ProduceSync(c.t.Context(), &kgo.Record{Topic: "orders"}).FirstErr())
+		c.failUnlessCanceled(c.client.ProduceSync(c.t.Context(), &kgo.Record{Topic: "orders"}).FirstErr())
 		on := v1alpha1.TextValue("true")
 		configure(v1alpha1.TopicConfig{"remote.storage.enable": on, "local.retention.ms": v1alpha1.TextValue("1")}, "True Served", 1)
 		configure(nil, "invalid to disable remote storage", 1)
@@ -54,8 +54,8 @@ func TestProblemsShowInTheTopicsThatTheyAffect(t *testing.T) {
 		c.apply("local", v1alpha1.KafkaTopicSpec{})
 		c.settle()
 		prefixes, err := filepath.Glob(filepath.Join(store, "[^.]*"))
-		c.must(err)
-		c.must(os.Rename(prefixes[0], aside)) // as with a wrong prefix
+		c.failUnlessCanceled(err)
+		c.failUnlessCanceled(os.Rename(prefixes[0], aside)) // as with a wrong prefix
 		c.broker.SetProblems("test", []declare.Problem{{Kind: declare.CompactionFailing, Topic: "local", Message: "odd"}})
 		c.settle()
 		c.expectReady("without its store", "orders", "False TieringStopped")
@@ -64,7 +64,7 @@ func TestProblemsShowInTheTopicsThatTheyAffect(t *testing.T) {
 		if !warns() || !c.api.Told("TieringStopped", "tiered storage") || !c.api.Told("CompactionFailing", "odd") {
 			t.Error("the warning or an event is missing")
 		}
-		c.must(os.Rename(aside, prefixes[0]))
+		c.failUnlessCanceled(os.Rename(aside, prefixes[0]))
 		c.broker.SetProblems("test", nil)
 		c.settle()
 		if c.expectReady("with its store", "orders", "True"); warns() {

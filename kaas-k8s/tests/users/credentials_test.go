@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-k8s/users"
 )
 
@@ -38,7 +39,7 @@ func (s *withSecrets) Get(_ context.Context, key client.ObjectKey, o client.Obje
 // iterations tells a user's verifiers apart, as Kafka's tools see them; 0 means no password.
 func (c *cluster) iterations(user string) int32 {
 	response, err := kmsg.NewPtrDescribeUserSCRAMCredentialsRequest().RequestWith(c.t.Context(), c.client)
-	c.must(err)
+	must.Succeed(c.t, err)
 	for _, row := range response.Results {
 		if row.User == user {
 			return row.CredentialInfos[0].Iterations
@@ -50,9 +51,9 @@ func (c *cluster) iterations(user string) int32 {
 // handOver puts a verifier of ada into the shared Secrets, as the operator does.
 func (c *cluster) handOver(secrets *withSecrets, revision string, iterations int) {
 	verifier, err := scram.NewVerifier(auth.ScramSHA512, "pencil", iterations)
-	c.must(err)
+	must.Succeed(c.t, err)
 	entry, err := json.Marshal(auth.Credential{Revision: revision, Mechanism: auth.ScramSHA512, Verifier: verifier})
-	c.must(err)
+	must.Succeed(c.t, err)
 	secrets.data.Store("kaas-credentials", map[string][]byte{"other": []byte("garbage")})
 	secrets.data.Store("kaas-credentials-1", map[string][]byte{"ada": entry})
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/must"
 )
 
 // pending returns the messages of the pending revocations that the broker lists.
@@ -116,7 +117,7 @@ func TestManyPendingRevocationsAreCounted(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		for i := range 12 {
 			o := &v1alpha1.KafkaUser{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("user-", i), Namespace: namespace}, Spec: reads("orders")}
-			c.must(c.api.Create(c.t.Context(), o))
+			must.Succeed(c.t, c.api.Create(c.t.Context(), o))
 		}
 		time.Sleep(time.Second)
 		for i := range 12 {

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/must"
 )
 
 var errWebhook = apierrors.NewInternalError(errors.New(`failed calling webhook "users.example.com": no endpoints available`))
@@ -64,7 +65,7 @@ func withPassword(t *testing.T, test func(c *cluster, secrets *withSecrets)) {
 		spec := reads("orders")
 		spec.Authentication = &v1alpha1.UserAuthentication{Type: v1alpha1.AuthenticationScramSHA512}
 		c.handOver(secrets, "a", 5001)
-		c.must(c.api.Create(c.t.Context(), &v1alpha1.KafkaUser{ObjectMeta: metav1.ObjectMeta{Name: "ada", Namespace: namespace}, Spec: spec}))
+		must.Succeed(c.t, c.api.Create(c.t.Context(), &v1alpha1.KafkaUser{ObjectMeta: metav1.ObjectMeta{Name: "ada", Namespace: namespace}, Spec: spec}))
 		c.announce("a", metav1.ConditionTrue)
 		time.Sleep(5 * time.Second)
 		c.expectAccess("at the start", "orders", 5001)

@@ -26,6 +26,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources/fakeapi"
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/must"
 	"github.com/kaas-rs/kaas/kaas-k8s/users"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -68,7 +69,7 @@ func inCluster(t *testing.T, test func(c *cluster), with ...func(*users.Options)
 			"--listeners", "PLAINTEXT://10.0.0.1:9092", "--health-addr", "off",
 			"--override", "authorizer.class.name=" + config.StandardAuthorizer, "--override", "super.users=User:ANONYMOUS",
 		}})
-		c.must(err)
+		must.Succeed(c.t, err)
 		pauses, resumes := make(chan struct{}), make(chan struct{})
 		c.pause = func() func() {
 			pauses <- struct{}{}
@@ -87,7 +88,7 @@ func inCluster(t *testing.T, test func(c *cluster), with ...func(*users.Options)
 				})
 			},
 		})
-		c.must(err)
+		must.Succeed(c.t, err)
 		c.broker = b
 		opened.Store(b)
 		ctx, cancel := context.WithCancel(context.Background())
@@ -97,7 +98,7 @@ func inCluster(t *testing.T, test func(c *cluster), with ...func(*users.Options)
 		c.client, err = kgo.NewClient(kgo.SeedBrokers("10.0.0.1:9092"), kgo.Dialer(func(ctx context.Context, network, host string) (net.Conn, error) {
 			return dial(ctx, network, host)
 		}))
-		c.must(err)
+		must.Succeed(c.t, err)
 		defer func() {
 			c.client.Close()
 			cancel()
@@ -140,13 +141,13 @@ func (c *cluster) settle() {
 // apply makes a resource, as people do.
 func (c *cluster) apply(name string, spec v1alpha1.KafkaUserSpec) {
 	c.t.Helper()
-	c.must(c.api.Create(c.t.Context(), &v1alpha1.KafkaUser{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: namespace}, Spec: spec}))
+	must.Succeed(c.t, c.api.Create(c.t.Context(), &v1alpha1.KafkaUser{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: namespace}, Spec: spec}))
 	c.settle()
 }
 
 func (c *cluster) delete(name string) {
 	c.t.Helper()
-	c.must(c.api.Delete(c.t.Context(), c.api.Find(name)))
+	must.Succeed(c.t, c.api.Delete(c.t.Context(), c.api.Find(name)))
 }
 
 // condition returns one of a resource as "status reason: message".
@@ -170,8 +171,8 @@ func (c *cluster) acls(principal string) string {
 	request.ResourceType, request.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
 	request.Operation, request.PermissionType, request.Principal = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny, &principal
 	response, err := request.RequestWith(c.t.Context(), c.client)
-	c.must(err)
-	c.must(kerr.ErrorForCode(response.ErrorCode))
+	must.Succeed(c.t, err)
+	must.Succeed(c.t, kerr.ErrorForCode(response.ErrorCode))
 	var names []string
 	for _, row := range response.Resources {
 		names = append(names, row.ResourceName)
@@ -193,13 +194,6 @@ func (c *cluster) grant(principal string, kind kmsg.ACLResourceType, name string
 	request := kmsg.NewPtrCreateACLsRequest()
 	request.Creations = append(request.Creations, row)
 	response, err := request.RequestWith(c.t.Context(), c.client)
-	c.must(err)
-	c.must(kerr.ErrorForCode(response.Results[0].ErrorCode))
-}
-
-func (c *cluster) must(err error) {
-	c.t.Helper()
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.Succeed(c.t, err)
+	must.Succeed(c.t, kerr.ErrorForCode(response.Results[0].ErrorCode))
 }
