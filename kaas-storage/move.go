@@ -201,7 +201,7 @@ func (m *mover) copyServed(ctx context.Context) error {
 func (m *mover) copyRest(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, maxPause, errLongPause)
 	defer cancel()
-	state := m.p.checkpointer.freeze()
+	state := m.p.checkpointer.capture()
 	if err := m.p.committer.syncTo(ctx, state.end); err != nil {
 		return err
 	}
@@ -228,7 +228,7 @@ func (m *mover) copyRest(ctx context.Context) error {
 
 // manifest is the one that a checkpoint at the log end would write, with the files as they are in
 // the copy.
-func (m *mover) manifest(state frozen) (*manifest.Manifest, error) {
+func (m *mover) manifest(state captured) (*manifest.Manifest, error) {
 	next := m.p.checkpointer.nextManifest(state)
 	next.LeaderEpochs = next.LeaderEpochs.Trim(next.LogStart)
 	next.PruneFiles()

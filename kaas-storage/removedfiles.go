@@ -28,11 +28,11 @@ const removalCheckInterval = time.Minute
 const segmentsPerOpen = 40
 
 // checkFiles looks for removed files with records below state.end, the log end that the checkpoint
-// has frozen. The caller holds the lock c.maintenance.
+// has captured. The caller holds the lock c.maintenance.
 //
 // If a removed log file is still open, it is copied back and the leadership ends. Any other loss is
 // only recorded as damage.
-func (c *checkpointer) checkFiles(ctx context.Context, state frozen) error {
+func (c *checkpointer) checkFiles(ctx context.Context, state captured) error {
 	var removed []*segment.Segment
 	var first *segment.File
 	err := c.withDeadline(func(*logdir.Watchdog) (err error) {
@@ -56,7 +56,7 @@ func (c *checkpointer) checkFiles(ctx context.Context, state frozen) error {
 // findRemoved returns the segments whose log file was removed, and a missing file to report. Only
 // log files and transaction indexes count, because a takeover can do without offset and time
 // indexes. The reported file is the oldest missing log file, or else the oldest missing index.
-func (c *checkpointer) findRemoved(state frozen) (removed []*segment.Segment, first *segment.File, _ error) {
+func (c *checkpointer) findRemoved(state captured) (removed []*segment.Segment, first *segment.File, _ error) {
 	if len(state.segments) == 0 {
 		return nil, nil, nil
 	}
@@ -71,7 +71,7 @@ func (c *checkpointer) findRemoved(state frozen) (removed []*segment.Segment, fi
 	// names lacks is only a candidate, and IsRemoved decides by opening it.
 	for _, s := range slices.Backward(segments) {
 		switch {
-		case s.Base >= state.end: // it has no record below the frozen log end
+		case s.Base >= state.end: // it has no record below the captured log end
 		case !names.Has(s.Log.Name) && s.Log.IsRemoved():
 			removed = append(removed, s)
 			first = &s.Log
