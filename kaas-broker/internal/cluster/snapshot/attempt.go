@@ -54,7 +54,7 @@ type attempt struct {
 	instant    time.Time
 	assignment *assignment.Assignment
 	policy     *policy.Policy
-	held       reports
+	frozen     reports
 	chosen     map[assignment.Key]leadership
 	missing    []string
 }
@@ -175,8 +175,8 @@ func (a *attempt) demandOn(ctx context.Context, v *storage.Volume) (demand, erro
 // cutAndLink returns each broker's last response to Link.
 func (a *attempt) cutAndLink(ctx context.Context) (reports, error) {
 	defer func() {
-		// After a failed hold this lets the appends go on. A broker that misses it times out.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), snapshotpart.MaxHold)
+		// After a failed freeze this lets the appends go on. A broker that misses it times out.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), snapshotpart.MaxFreeze)
 		defer cancel()
 		_, _ = a.askAll(ctx, a.brokers, snapshotpart.Request{Step: snapshotpart.Drop, Attempt: a.id})
 	}()
@@ -186,13 +186,13 @@ func (a *attempt) cutAndLink(ctx context.Context) (reports, error) {
 	return a.link(ctx)
 }
 
-// cut finds the instant. No broker is released before all are held, so no append in the snapshot can
-// depend on one that it lacks.
+// cut finds the instant. No broker is released before all are frozen, so no append in the snapshot
+// can depend on one that it lacks.
 func (a *attempt) cut(ctx context.Context) (err error) {
-	holding, cancel := context.WithTimeout(ctx, snapshotpart.MaxHold)
+	freezing, cancel := context.WithTimeout(ctx, snapshotpart.MaxFreeze)
 	defer cancel()
-	hold := snapshotpart.Request{Step: snapshotpart.Hold, Attempt: a.id, Only: a.only, CallsPerSecond: max(callsPerSecond/max(len(a.brokers), 1), 1)}
-	if _, failures := a.askAll(holding, a.brokers, hold); len(failures) > 0 {
+	freeze := snapshotpart.Request{Step: snapshotpart.Freeze, Attempt: a.id, Only: a.only, CallsPerSecond: max(callsPerSecond/max(len(a.brokers), 1), 1)}
+	if _, failures := a.askAll(freezing, a.brokers, freeze); len(failures) > 0 {
 		return failures.first()
 	}
 	// The assignment names a policy, so it is read first.
@@ -201,11 +201,11 @@ func (a *attempt) cut(ctx context.Context) (err error) {
 	releasing, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	var failures failures
-	if a.held, failures = a.askAll(releasing, a.brokers, snapshotpart.Request{Step: snapshotpart.Release, Attempt: a.id}); len(failures) > 0 {
+	if a.frozen, failures = a.askAll(releasing, a.brokers, snapshotpart.Request{Step: snapshotpart.Release, Attempt: a.id}); len(failures) > 0 {
 		return failures.first()
 	}
 	var lacking []partition
-	a.chosen, lacking = a.choose(a.assignment, a.held)
+	a.chosen, lacking = a.choose(a.assignment, a.frozen)
 	for _, p := range lacking {
 		if !a.offline[p.key] {
 			return fmt.Errorf("partition %s had no leader at the instant", p.name)
@@ -246,7 +246,7 @@ func (a *attempt) link(ctx context.Context) (reports, error) {
 
 func (a *attempt) linkOn(ctx context.Context, b assignment.Broker, progress func(int32, snapshotpart.Response)) error {
 	request := snapshotpart.Request{Step: snapshotpart.Link, Attempt: a.id}
-	for _, l := range a.held[b.ID].Leaderships {
+	for _, l := range a.frozen[b.ID].Leaderships {
 		if chosen, needed := a.chosen[l.Key]; !needed || chosen.node != b.ID {
 			request.Skip = append(request.Skip, l.Key)
 		}

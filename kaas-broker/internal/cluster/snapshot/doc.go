@@ -3,9 +3,9 @@
 // An attempt takes these steps. Each try has a new id and new directories.
 //
 //  1. Wait until every partition has a leader, and create the attempt's directories.
-//  2. Hold: each broker stops the appends to the partitions that it leads.
+//  2. Freeze: each broker stops the appends to the partitions that it leads.
 //  3. When all have answered, keep the assignment and the policy, and release the brokers. That is
-//     the instant: no partition has taken an append between its hold and now.
+//     the instant: no partition has taken an append between its freeze and now.
 //  4. Link: each broker links its partitions as they were at the instant. A link ends with a claim
 //     check, which proves that the broker was the leader then.
 //  5. Write the cluster directory's files, and publish the directories by renaming them.

@@ -41,7 +41,7 @@ type part struct {
 	directories map[string]*snapshots.Attempt    // by volume; nil after close
 }
 
-func holdPart(o Options, r Request) *part {
+func freezePart(o Options, r Request) *part {
 	p := &part{
 		options: o, attempt: r.Attempt, leaderships: o.Partitions.Leaderships(),
 		linked: map[string][]snapshots.Partition{}, directories: map[string]*snapshots.Attempt{}, remote: map[string]bool{},
@@ -54,7 +54,7 @@ func holdPart(o Options, r Request) *part {
 	for i, l := range p.leaderships {
 		partitions[i], p.byPartition[l.Partition] = l.Partition, &p.leaderships[i]
 	}
-	p.snapshot = o.Engine.Hold(partitions, storage.SnapshotOptions{Dir: p.makeDir, MaxHold: MaxHold, CallsPerSecond: r.CallsPerSecond})
+	p.snapshot = o.Engine.Hold(partitions, storage.SnapshotOptions{Dir: p.makeDir, MaxHold: MaxFreeze, CallsPerSecond: r.CallsPerSecond})
 	return p
 }
 

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// MaxHold is how long appends wait for the controller's release.
-	MaxHold = 250 * time.Millisecond
+	// MaxFreeze is how long appends wait for the controller's release.
+	MaxFreeze = 250 * time.Millisecond
 	// idleTimeout is after how long without a call an attempt is dropped. Until then, each maintenance
 	// of a partition links it first.
 	idleTimeout = 15 * time.Second
@@ -35,7 +35,7 @@ type Participant struct {
 	options Options
 
 	mu      sync.Mutex // never held across a file call
-	newest  Attempt    // a delayed Hold of an earlier one is refused
+	newest  Attempt    // a delayed Freeze of an earlier one is refused
 	current *part      // nil between attempts
 	idle    *time.Timer
 }
@@ -60,16 +60,16 @@ func describe(all []ownership.Leadership) []Leadership {
 	return described
 }
 
-// hold covers only takeovers that have ended by now. A later one may adopt appends from after the
+// freeze covers only takeovers that have ended by now. A later one may adopt appends from after the
 // instant.
-func (p *Participant) hold(r Request) error {
+func (p *Participant) freeze(r Request) error {
 	p.mu.Lock()
 	if !p.newest.before(r.Attempt) {
 		p.mu.Unlock()
 		return errors.New("a later attempt has begun")
 	}
 	previous := p.endLocked()
-	p.newest, p.current = r.Attempt, holdPart(p.options, r)
+	p.newest, p.current = r.Attempt, freezePart(p.options, r)
 	p.idle = time.AfterFunc(idleTimeout, func() { p.drop(r.Attempt) })
 	p.mu.Unlock()
 	previous.close()
@@ -77,45 +77,45 @@ func (p *Participant) hold(r Request) error {
 }
 
 func (p *Participant) release(a Attempt) ([]Leadership, error) {
-	held, done, err := p.use(a)
+	current, done, err := p.use(a)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	if err := held.snapshot.Release(); err != nil {
+	if err := current.snapshot.Release(); err != nil {
 		return nil, err
 	}
-	return describe(held.leaderships), nil
+	return describe(current.leaderships), nil
 }
 
 func (p *Participant) link(ctx context.Context, r Request) (Response, error) {
-	held, done, err := p.use(r.Attempt)
+	current, done, err := p.use(r.Attempt)
 	if err != nil {
 		return Response{}, err
 	}
 	defer done()
-	return held.link(ctx, r.Skip)
+	return current.link(ctx, r.Skip)
 }
 
 // use returns the part of an attempt, and suspends its timeout until done is called.
 func (p *Participant) use(a Attempt) (_ *part, done func(), _ error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	held := p.current
-	if held == nil || held.attempt != a {
+	current := p.current
+	if current == nil || current.attempt != a {
 		return nil, nil, errNoAttempt
 	}
 	p.idle.Stop()
-	return held, func() {
+	return current, func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		if p.current == held {
+		if p.current == current {
 			p.idle.Reset(idleTimeout)
 		}
 	}, nil
 }
 
-// drop also refuses a Hold of this attempt that is still on its way.
+// drop also refuses a Freeze of this attempt that is still on its way.
 func (p *Participant) drop(a Attempt) {
 	p.mu.Lock()
 	var ended *part
@@ -137,14 +137,14 @@ func (p *Participant) endLocked() *part {
 	return ended
 }
 
-// LinkNow links a partition that is about to be abandoned, if the current attempt holds it. So the
-// deletion of a topic does not fail the attempt.
+// LinkNow links a partition that is about to be abandoned, if the current attempt has frozen it.
+// So the deletion of a topic does not fail the attempt.
 func (p *Participant) LinkNow(ctx context.Context, partition *storage.Partition) {
 	p.mu.Lock()
-	held := p.current
+	current := p.current
 	p.mu.Unlock()
-	if held != nil && held.byPartition[partition] != nil {
-		_, _ = held.snapshot.Link(ctx, partition) // the step Link gets the same result
+	if current != nil && current.byPartition[partition] != nil {
+		_, _ = current.snapshot.Link(ctx, partition) // the step Link gets the same result
 	}
 }
 

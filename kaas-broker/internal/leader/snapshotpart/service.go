@@ -23,10 +23,10 @@ type Step string
 const (
 	// Survey reports the leaderships, and why assigned partitions are offline. It needs no attempt.
 	Survey Step = "survey"
-	// Hold stops the appends to all leaderships.
-	Hold Step = "hold"
-	// Release lets them go on, and reports the leaderships that were held. It fails if the hold has
-	// ended by itself.
+	// Freeze stops the appends to all leaderships. Its value is the one that earlier releases know.
+	Freeze Step = "hold"
+	// Release lets them go on, and reports the leaderships that were frozen. It fails if the
+	// freeze has ended by itself.
 	Release Step = "release"
 	// Link links partitions for about a second. The controller repeats it until Response.Done.
 	Link Step = "link"
@@ -52,11 +52,12 @@ type Request struct {
 	// Node is the broker that is meant. Another one may have its address by now.
 	Node    int32   `json:"node"`
 	Attempt Attempt `json:"attempt"`
-	// CallsPerSecond goes with Hold, and limits this broker's file calls for links.
+	// CallsPerSecond goes with Freeze, and limits this broker's file calls for links.
 	CallsPerSecond int `json:"callsPerSecond,omitzero"`
-	// Only goes with Hold, and limits it to this topic and the coordinator partitions.
+	// Only goes with Freeze, and limits it to this topic and the coordinator partitions.
 	Only uuid.UUID `json:"only,omitzero"`
-	// Skip goes with Link, and lists held partitions that the snapshot does not need from this broker.
+	// Skip goes with Link, and lists frozen partitions that the snapshot does not need from this
+	// broker.
 	Skip []assignment.Key `json:"skip,omitempty"`
 }
 
@@ -111,8 +112,8 @@ func (p *Participant) Serve(ctx context.Context, r Request) (response Response) 
 		err = fmt.Errorf("its address leads to broker %d", p.options.Node)
 	case r.Step == Survey:
 		response = p.survey()
-	case r.Step == Hold:
-		err = p.hold(r)
+	case r.Step == Freeze:
+		err = p.freeze(r)
 	case r.Step == Release:
 		response.Leaderships, err = p.release(r.Attempt)
 	case r.Step == Link:
