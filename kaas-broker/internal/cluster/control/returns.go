@@ -27,8 +27,8 @@ func (r returns) Fence(ctx context.Context, t *assignment.Topic, partition int32
 	return end, nil
 }
 
-func (r returns) HoldMembers(ctx context.Context, name string, id uuid.UUID) (stop func()) {
-	stop, err := r.term.positions().Hold(ctx, name, id)
+func (r returns) BlockJoins(ctx context.Context, name string, id uuid.UUID) (stop func()) {
+	stop, err := r.term.positions().BlockJoins(ctx, name, id)
 	if err != nil && ctx.Err() == nil {
 		r.term.Logger.Warn().Err(err).Str("topic", name).Msg("consumers may read finished records of this topic again")
 	}

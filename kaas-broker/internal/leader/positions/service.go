@@ -27,16 +27,16 @@ type request struct {
 	ID    uuid.UUID              `json:"id"`
 	Seed  *adminapi.GroupOffsets `json:"seed,omitempty"`
 	Evict bool                   `json:"evict,omitzero"`
-	// Hold comes with Evict, which is all that v0.0.8 does.
-	Hold bool `json:"hold,omitzero"`
+	// BlockJoins comes with Evict, which is all that v0.0.8 does.
+	BlockJoins bool `json:"hold,omitzero"`
 }
 
 type response struct {
 	// Error is worth a retry. Skipped says why the group cannot have these offsets.
 	Error   string `json:"error,omitempty"`
 	Skipped string `json:"skipped,omitempty"`
-	// Held confirms a hold. Waiting means that evicted members may still be reading.
-	Held    bool `json:"held,omitzero"`
+	// Blocked confirms BlockJoins. Waiting means that evicted members may still be reading.
+	Blocked bool `json:"held,omitzero"`
 	Waiting bool `json:"waiting,omitzero"`
 }
 
@@ -51,10 +51,10 @@ func serve(ctx context.Context, local *dataplane.Ref, r request) response {
 	case err != nil:
 	case r.Seed != nil:
 		err = plane.Groups.SeedOffsets(ctx, []coordinator.GroupSeed{r.seed()})[0]
-	case r.Hold:
+	case r.BlockJoins:
 		var ready bool
 		if ready, err = plane.Groups.HoldMembers(ctx, r.Slot, r.Topic, r.ID); err == nil {
-			return response{Held: true, Waiting: !ready}
+			return response{Blocked: true, Waiting: !ready}
 		}
 	case r.Evict:
 		err = plane.Groups.EvictMembers(ctx, r.Slot, r.Topic, r.ID)

@@ -33,9 +33,9 @@ type Returns interface {
 	// Fence takes over a partition of a topic that is out of service, at minEpoch or above, and
 	// hands it back. It returns the log end offset, to which no earlier leader can add.
 	Fence(ctx context.Context, t *assignment.Topic, partition int32, minEpoch storage.Epoch) (int64, error)
-	// HoldMembers waits until the consumers of a name have given up their positions. They get no
+	// BlockJoins waits until the consumers of a name have given up their positions. They get no
 	// new ones until the caller calls stop, and then EvictMembers.
-	HoldMembers(ctx context.Context, name string, id uuid.UUID) (stop func())
+	BlockJoins(ctx context.Context, name string, id uuid.UUID) (stop func())
 	// EvictMembers makes the consumers of a name fetch their groups' offsets for the topic with
 	// this id.
 	EvictMembers(ctx context.Context, name string, id uuid.UUID)
@@ -141,7 +141,7 @@ func (s *Store) putInService(ctx context.Context, r returning) error {
 	evict := func(context.Context) {}
 	if r.evict && s.options.Returns != nil {
 		// First, so that the namesake stays in service during the wait for heartbeats.
-		stop := s.options.Returns.HoldMembers(ctx, r.name, r.id)
+		stop := s.options.Returns.BlockJoins(ctx, r.name, r.id)
 		evict = func(ctx context.Context) { s.options.Returns.EvictMembers(ctx, r.name, r.id) }
 		defer func() { stop(); evict(context.WithoutCancel(ctx)) }()
 		if err := context.Cause(ctx); err != nil {
@@ -169,20 +169,20 @@ func (s *Store) putInService(ctx context.Context, r returning) error {
 }
 
 func (r returning) put(draft *assignment.Draft) error {
-	holder, held := draft.Named(r.name)
-	if held && (r.namesake == nil || holder.ID != r.namesake.ID || holder.State != assignment.Making) {
+	named, taken := draft.Named(r.name)
+	if taken && (r.namesake == nil || named.ID != r.namesake.ID || named.State != assignment.Making) {
 		return errNameChanged
 	}
 	if hasNewNamesake(draft, r.beforeFence, r.name) {
 		return errNameChanged
 	}
-	deleteNamesake(draft, holder)
+	deleteNamesake(draft, named)
 	row, err := r.row(draft)
 	if err != nil {
 		return err
 	}
-	if held && !r.undeclared {
-		row.Declared, row.Guard = holder.Declared, holder.Guard
+	if taken && !r.undeclared {
+		row.Declared, row.Guard = named.Declared, named.Guard
 	}
 	draft.Put(row)
 	return nil
