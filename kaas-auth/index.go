@@ -7,29 +7,29 @@ import (
 	"strings"
 )
 
-// holder is the principal of an ACL: a user, a group, or all users.
-type holder struct {
+// grantee is the principal of an ACL: a user, a group, or all users.
+type grantee struct {
 	super  bool
 	scopes [User + 1]*scope // by type of resource
 }
 
 // scope returns what the rules give on resources of a type; nil for nothing.
-func (h *holder) scope(t ResourceType) *scope {
-	if h == nil || int(uint8(t)) >= len(h.scopes) {
+func (g *grantee) scope(t ResourceType) *scope {
+	if g == nil || int(uint8(t)) >= len(g.scopes) {
 		return nil
 	}
-	return h.scopes[t]
+	return g.scopes[t]
 }
 
 // own is scope, made when there is none yet. The type must be one that rules have.
-func (h *holder) own(t ResourceType) *scope {
-	if h.scopes[t] == nil {
-		h.scopes[t] = &scope{}
+func (g *grantee) own(t ResourceType) *scope {
+	if g.scopes[t] == nil {
+		g.scopes[t] = &scope{}
 	}
-	return h.scopes[t]
+	return g.scopes[t]
 }
 
-// scope is what rules give one holder on resources of one type.
+// scope is what rules give one grantee on resources of one type.
 type scope struct {
 	anywhere names
 	// networks are for clients of some addresses only; a single one is a network, too. The zero

@@ -24,21 +24,21 @@ type RulesOptions struct {
 // its configuration may describe that; denying these does not deny describing. What any rule denies
 // is denied, whatever others allow, except to super users.
 type Rules struct {
-	holders      map[string]*holder
-	anyPrincipal *holder
-	ruled        *holder // has a right on all that any rule holds for; nil unless AllowUnruled
+	grantees     map[string]*grantee
+	anyPrincipal *grantee
+	ruled        *grantee // has a right on all that any rule holds for; nil unless AllowUnruled
 }
 
 var _ Authorizer = (*Rules)(nil)
 
 // NewRules indexes rules. It keeps none of what it is given.
 func NewRules(rules []Rule, o RulesOptions) *Rules {
-	r := &Rules{holders: map[string]*holder{}}
+	r := &Rules{grantees: map[string]*grantee{}}
 	for _, principal := range o.SuperUsers {
-		r.holder(principal).super = true
+		r.grantee(principal).super = true
 	}
 	if o.AllowUnruled {
-		r.ruled = &holder{}
+		r.ruled = &grantee{}
 	}
 	ordered := make([]*Rule, len(rules))
 	for i := range rules {
@@ -48,15 +48,15 @@ func NewRules(rules []Rule, o RulesOptions) *Rules {
 	for _, rule := range ordered {
 		r.add(rule)
 	}
-	r.anyPrincipal = r.holders[Everybody]
+	r.anyPrincipal = r.grantees[Everybody]
 	return r
 }
 
-func (r *Rules) holder(principal string) *holder {
-	found := r.holders[principal]
+func (r *Rules) grantee(principal string) *grantee {
+	found := r.grantees[principal]
 	if found == nil {
-		found = &holder{}
-		r.holders[principal] = found
+		found = &grantee{}
+		r.grantees[principal] = found
 	}
 	return found
 }
@@ -66,7 +66,7 @@ func (r *Rules) add(rule *Rule) {
 	if rule.Resource < Topic || rule.Resource > User || rule.Pattern != Literal && rule.Pattern != Prefixed {
 		return
 	}
-	r.holder(rule.Principal).own(rule.Resource).add(rule, accessOf(rule))
+	r.grantee(rule.Principal).own(rule.Resource).add(rule, accessOf(rule))
 	if r.ruled != nil {
 		r.ruled.own(rule.Resource).anywhere.add(rule, access{allowed: 1})
 	}
@@ -123,13 +123,13 @@ const scopesOnStack = 16
 // about adds all that holds for the subject on resources of the type, unless it is a super user.
 func (r *Rules) about(all []*names, s *Subject, t ResourceType) (_ []*names, super bool) {
 	client := s.Addr.Unmap()
-	h := r.holders[s.Principal]
-	all = h.scope(t).appendTo(all, client)
-	super = h != nil && h.super
+	g := r.grantees[s.Principal]
+	all = g.scope(t).appendTo(all, client)
+	super = g != nil && g.super
 	for _, group := range s.Groups {
-		h := r.holders[group]
-		all = h.scope(t).appendTo(all, client)
-		super = super || h != nil && h.super
+		g := r.grantees[group]
+		all = g.scope(t).appendTo(all, client)
+		super = super || g != nil && g.super
 	}
 	return r.anyPrincipal.scope(t).appendTo(all, client), super
 }

@@ -12,11 +12,11 @@ import (
 // the subject's groups and networks that the rules name.
 func (r *Rules) SubjectKey(s *Subject, t ResourceType) string {
 	client := s.Addr.Unmap()
-	parts := r.holders[s.Principal].scope(t).appendNetworks(nil, client)
+	parts := r.grantees[s.Principal].scope(t).appendNetworks(nil, client)
 	parts = r.anyPrincipal.scope(t).appendNetworks(parts, client)
 	for _, group := range s.Groups {
-		if h := r.holders[group]; h != nil && (h.super || h.scope(t) != nil) {
-			parts = h.scope(t).appendNetworks(append(parts, strconv.Quote(group)), client)
+		if g := r.grantees[group]; g != nil && (g.super || g.scope(t) != nil) {
+			parts = g.scope(t).appendNetworks(append(parts, strconv.Quote(group)), client)
 		}
 	}
 	if len(parts) == 0 && !strings.HasPrefix(s.Principal, `"`) {

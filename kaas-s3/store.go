@@ -98,7 +98,7 @@ func checkRange(output *sdk.GetObjectOutput, offset, length int64) error {
 	return nil
 }
 
-// exactReader holds a response to its length, also if it has no Content-Length.
+// exactReader checks the length of a response, also if it has no Content-Length.
 type exactReader struct {
 	io.ReadCloser
 	left int64

@@ -51,17 +51,17 @@ func concernsWhole(code int16) bool {
 func carries(response kmsg.Response, code int16) bool {
 	received := kmsg.ResponseForKey(response.Key())
 	received.SetVersion(response.GetVersion())
-	return received.ReadFrom(codec.AppendResponseBody(nil, response)) == nil && holds(reflect.ValueOf(received).Elem(), code)
+	return received.ReadFrom(codec.AppendResponseBody(nil, response)) == nil && hasErrorCode(reflect.ValueOf(received).Elem(), code)
 }
 
-func holds(row reflect.Value, code int16) bool {
+func hasErrorCode(row reflect.Value, code int16) bool {
 	if field, has := codeOf(row); has && field.Int() == int64(code) {
 		return true
 	}
 	for i := range row.NumField() {
 		if rows := row.Field(i); listOfStructs(rows.Type()) {
 			for j := range rows.Len() {
-				if holds(rows.Index(j), code) {
+				if hasErrorCode(rows.Index(j), code) {
 					return true
 				}
 			}

@@ -42,7 +42,7 @@ func (c *Config) paths() []string {
 	return all
 }
 
-// volumes reads NAME=PATH[:LABEL=VALUE][:reserved][:cordoned],... and holds it against the other
+// volumes reads NAME=PATH[:LABEL=VALUE][:reserved][:cordoned],... and checks it against the other
 // directories.
 func (b *builder) volumes(c *Config) (data Volume, others []Volume) {
 	data = Volume{Name: dataVolume, Path: c.DataDir}

@@ -32,7 +32,7 @@ func (f *forwarder) receive(ctx context.Context, r peer.Request) ([]byte, error)
 			}
 		}
 	}
-	if !f.incumbent.holds(ctx) {
+	if !f.incumbent.isActive(ctx) {
 		controller, known := f.cluster.activeController()
 		if !known || controller.Node == f.node {
 			controller.Node = assignment.NoBroker

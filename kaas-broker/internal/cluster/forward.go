@@ -120,7 +120,7 @@ func (f *forwarder) send(ctx context.Context, request kmsg.Request, envelope pee
 	ctx, cancel := context.WithDeadline(ctx, received.Add(envelope.Timeout))
 	defer cancel()
 	var uncertain error
-	for !f.incumbent.holds(ctx) {
+	for !f.incumbent.isActive(ctx) {
 		body, err := f.attempt(ctx, envelope)
 		if err == nil {
 			return decodeResponse(request, body)

@@ -31,9 +31,10 @@ func newIncumbency(elected func() bool, checkClaim func() error) incumbency {
 	return incumbency{elected: elected, checkClaim: checkClaim, permits: make(chan struct{}, maxClaimChecks)}
 }
 
-// holds reports whether this broker is elected and has not lost its claim. A check that fails for
-// another reason says nothing about a successor, and leaves the error to the request's own write.
-func (i incumbency) holds(ctx context.Context) bool {
+// isActive reports whether this broker is elected and has not lost its claim. A check that fails
+// for another reason says nothing about a successor, and leaves the error to the request's own
+// write.
+func (i incumbency) isActive(ctx context.Context) bool {
 	if !i.elected() {
 		return false
 	}

@@ -20,9 +20,9 @@ func (r *Reconciler) checkFields(ctx context.Context, o client.Object, unused ..
 	return err
 }
 
-// hold leaves a user's credentials as they are. It writes the status only to revoke a password,
-// because that write erases the lost fields.
-func (r *Reconciler) hold(ctx context.Context, user *v1alpha1.KafkaUser) error {
+// keepCredentials leaves a user's credentials as they are. It writes the status only to revoke a
+// password, because that write erases the lost fields.
+func (r *Reconciler) keepCredentials(ctx context.Context, user *v1alpha1.KafkaUser) error {
 	if revision, err := r.keepPassword(ctx, user); err != nil || revision == user.Status.PasswordRevision {
 		return err
 	}

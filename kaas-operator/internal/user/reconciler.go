@@ -109,7 +109,7 @@ func (r *Reconciler) reconcileUser(ctx context.Context, request reconcile.Reques
 		return requeueAt(time.Time{}, err)
 	}
 	if errors.Is(err, errFieldsLost) {
-		return requeueAt(time.Now().Add(pruning.Recheck), r.hold(ctx, user))
+		return requeueAt(time.Now().Add(pruning.Recheck), r.keepCredentials(ctx, user))
 	}
 	if err != nil {
 		return requeueAt(time.Now().Add(problemRetry), r.reportFailure(ctx, user, err))

@@ -210,12 +210,12 @@ func (c *Client) ResyncTopics(ctx context.Context, name string, names []string, 
 			return nil, fmt.Errorf("there is no topic %s here to replace: %s", t.Name, cmp.Or(t.Note, string(t.State)))
 		}
 		ids[i], outcomes[i] = t.ID.String(), Outcome{Name: t.Name, Action: Resynced, Done: !dryRun}
-		held := c.takeStock(counting, t.Name)
-		if !held.isEmpty() {
-			outcomes[i].warnf("the resync soft-deletes %s, of which only those that the source has come back", held.all())
+		contents := c.takeStock(counting, t.Name)
+		if !contents.isEmpty() {
+			outcomes[i].warnf("the resync soft-deletes %s, of which only those that the source has come back", contents.all())
 		}
 		if dryRun {
-			outcomes[i].Changes = held.removal()
+			outcomes[i].Changes = contents.removal()
 		}
 	}
 	return outcomes, c.setMirror(ctx, name, map[string]string{adminapi.KeyResync: strings.Join(ids, ",")}, dryRun)
@@ -258,12 +258,12 @@ func (c *Client) planResyncEmpty(ctx context.Context, s *adminapi.MirrorStatus) 
 		if t.State != adminapi.StateBlocked || t.ID == uuid.Nil {
 			continue
 		}
-		held := c.takeStock(ctx, t.Name)
-		o := Outcome{Name: t.Name, Action: Resynced, Changes: held.removal()}
+		contents := c.takeStock(ctx, t.Name)
+		o := Outcome{Name: t.Name, Action: Resynced, Changes: contents.removal()}
 		switch {
-		case held.err != nil:
+		case contents.err != nil:
 			o.warnf("%s is replaced only if it is empty, and its records cannot be counted", t.Name)
-		case held.records > 0:
+		case contents.records > 0:
 			continue
 		}
 		outcomes = append(outcomes, o)

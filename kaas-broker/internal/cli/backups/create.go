@@ -86,10 +86,10 @@ func Create(ctx context.Context, cluster *admin.Client, o Options) (Result, erro
 	if err := r.begin(ctx); err != nil {
 		return Result{}, err
 	}
-	held, stopRenewing := r.lease.keep(ctx)
-	failure, err := r.takeSteps(ctx, held)
-	if err != nil && r.taken.ID != "" && !r.counted && held.Err() == nil {
-		r.forgetUnverified(held)
+	leased, stopRenewing := r.lease.keep(ctx)
+	failure, err := r.takeSteps(ctx, leased)
+	if err != nil && r.taken.ID != "" && !r.counted && leased.Err() == nil {
+		r.forgetUnverified(leased)
 	}
 	stopRenewing()
 	if err != nil && r.taken.ID != "" && !r.counted {
@@ -138,8 +138,8 @@ func (r *run) begin(ctx context.Context) (err error) {
 }
 
 // takeSteps returns a failure twice: for the cluster, which shows it to users who may not know the names
-// of topics or of the repository, and in full. held is ctx while the run has the lease.
-func (r *run) takeSteps(ctx, held context.Context) (summary string, _ error) {
+// of topics or of the repository, and in full. leased is ctx while the run has the lease.
+func (r *run) takeSteps(ctx, leased context.Context) (summary string, _ error) {
 	for _, step := range []struct {
 		activity string
 		take     func(context.Context) error
@@ -150,16 +150,16 @@ func (r *run) takeSteps(ctx, held context.Context) (summary string, _ error) {
 		{"preparing the included files", r.prepare},
 		{"saving the snapshot", r.save},
 		{"verifying the backup", r.verifyBackup},
-		{"publishing the backup", func(held context.Context) error { return r.publish(ctx, held) }},
+		{"publishing the backup", func(leased context.Context) error { return r.publish(ctx, leased) }},
 		{"reading all of the repository, which was damaged", r.recheck},
 		{"removing old backups", r.removeOld},
 	} {
 		r.activity = step.activity
-		err := step.take(held)
+		err := step.take(leased)
 		if _, refused := errors.AsType[refusalError](err); refused {
 			return err.Error(), err
 		} else if err != nil {
-			if err = cmp.Or(context.Cause(held), err); errors.Is(ctx.Err(), context.Canceled) {
+			if err = cmp.Or(context.Cause(leased), err); errors.Is(ctx.Err(), context.Canceled) {
 				err = context.Canceled
 			}
 			return "while " + step.activity + ", " + summarize(err), fmt.Errorf("%s has failed: %w", step.activity, err)

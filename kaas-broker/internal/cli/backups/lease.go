@@ -42,17 +42,17 @@ func takeLease(ctx context.Context, cluster *admin.Client) (*lease, error) {
 
 // keep renews the lease until stop is called. The context ends if the lease is lost, but not while the
 // brokers are merely unreachable: restic does not need them.
-func (l *lease) keep(ctx context.Context) (held context.Context, stop func()) {
-	held, cancel := context.WithCancelCause(ctx)
+func (l *lease) keep(ctx context.Context) (leased context.Context, stop func()) {
+	leased, cancel := context.WithCancelCause(ctx)
 	var renewals sync.WaitGroup
 	renewals.Go(func() {
-		for retry.Sleep(held, adminapi.BackupRenewal) == nil {
-			if err := l.send(held, adminapi.BackupChange{Step: adminapi.BackupRenew}); errors.Is(err, errLeaseLost) {
+		for retry.Sleep(leased, adminapi.BackupRenewal) == nil {
+			if err := l.send(leased, adminapi.BackupChange{Step: adminapi.BackupRenew}); errors.Is(err, errLeaseLost) {
 				cancel(errLeaseLost)
 			}
 		}
 	})
-	return held, func() {
+	return leased, func() {
 		cancel(nil)
 		renewals.Wait()
 	}

@@ -82,11 +82,11 @@ func asChanged(err error) error {
 
 // publish adds the verified backup to the series, and has the controller record it. Only restic
 // needs the lease.
-func (r *run) publish(ctx, held context.Context) error {
+func (r *run) publish(ctx, leased context.Context) error {
 	defer r.Progress(r.activity)()
-	err := r.runLocking(held, nil, "rewrite", "--quiet", "--new-host="+r.Host, r.unverified.ID)
+	err := r.runLocking(leased, nil, "rewrite", "--quiet", "--new-host="+r.Host, r.unverified.ID)
 	if resticSays(err, "unknown command", "unknown flag") { // before restic 0.17
-		err = r.backUp(held, r.Host, r.unverified)
+		err = r.backUp(leased, r.Host, r.unverified)
 	}
 	if err != nil {
 		return r.discard(ctx, err)

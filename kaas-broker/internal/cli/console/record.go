@@ -56,25 +56,25 @@ func (p *Production) KeyLines(lines Input) Input {
 	}
 	return func(limit int, warn func(string)) iter.Seq2[[]byte, error] {
 		return func(yield func([]byte, error) bool) {
-			const maxHeld = 1000 // for an endless input
-			var held [][]byte
+			const maxBlanks = 1000 // for an endless input
+			var blanks [][]byte
 			checksSpace := len(separator) == 0
 			for line, err := range lines(limit, warn) {
 				blank := len(bytes.TrimSpace(line)) == 0 && (len(separator) == 0 || !bytes.Contains(line, separator))
-				if err == nil && blank && len(held) < maxHeld {
-					held = append(held, line)
+				if err == nil && blank && len(blanks) < maxBlanks {
+					blanks = append(blanks, line)
 					continue
 				}
 				if checksSpace && len(bytes.TrimSpace(line)) < len(line) {
 					checksSpace = false
 					warn(fmt.Sprintf("the key %.200q begins or ends with white space, which is kept", line))
 				}
-				for _, earlier := range held {
+				for _, earlier := range blanks {
 					if !yield(earlier, nil) {
 						return
 					}
 				}
-				if held = nil; !yield(line, err) {
+				if blanks = nil; !yield(line, err) {
 					return
 				}
 			}

@@ -148,13 +148,13 @@ func (c *cutover) advance(ctx context.Context, topics []string) error {
 
 // waitForAny reports whether a topic has an obstacle. The others then wait for that topic.
 func (c *cutover) waitForAny(rows []*assignment.Topic, obstacle func(*assignment.Topic) string) bool {
-	var held []string
+	var blocked []string
 	for _, row := range rows {
 		if note := obstacle(row); note != "" {
-			c.waits[row.ID], held = note, append(held, row.Name)
+			c.waits[row.ID], blocked = note, append(blocked, row.Name)
 		}
 	}
-	return len(held) > 0 && c.waitForAll(rows, "it is promoted together with "+some(held))
+	return len(blocked) > 0 && c.waitForAll(rows, "it is promoted together with "+some(blocked))
 }
 
 // waitForAll gives topics a note, and reports whether there is one.

@@ -180,12 +180,12 @@ func (m *mirror) importOffsets(
 
 func (g *groupImport) compare(wanted []coordinator.CommitOffset, result coordinator.ImportResult) {
 	g.local = result.HasMembers
-	for i, held := range result.Offsets {
-		g.local = g.local || held.Local
-		mayLead := held.Local || result.HasMembers
-		if held.Offset > wanted[i].Offset && mayLead {
+	for i, stored := range result.Offsets {
+		g.local = g.local || stored.Local
+		mayLead := stored.Local || result.HasMembers
+		if stored.Offset > wanted[i].Offset && mayLead {
 			g.passed = append(g.passed, wanted[i])
-		} else if held.Offset != wanted[i].Offset && g.differing == nil {
+		} else if stored.Offset != wanted[i].Offset && g.differing == nil {
 			g.differing = &wanted[i]
 		}
 	}

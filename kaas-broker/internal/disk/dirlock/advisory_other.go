@@ -4,6 +4,6 @@ package dirlock
 
 import "github.com/kaas-rs/kaas/kaas-storage/vfs"
 
-func holdAdvisoryLock(vfs.File) {}
+func takeAdvisoryLock(vfs.File) {}
 
 func hasAdvisoryLock(vfs.File) bool { return false }

@@ -10,8 +10,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// holdAdvisoryLock locks a file until it is closed, if the file system can.
-func holdAdvisoryLock(file vfs.File) { _ = flock(file, syscall.LOCK_EX) }
+// takeAdvisoryLock locks a file until it is closed, if the file system can.
+func takeAdvisoryLock(file vfs.File) { _ = flock(file, syscall.LOCK_EX) }
 
 func hasAdvisoryLock(file vfs.File) bool {
 	return errors.Is(flock(file, syscall.LOCK_SH), syscall.EWOULDBLOCK)

@@ -114,7 +114,7 @@ func (e *entry) tryCreate() (err error) {
 	}
 	if e.dir, e.current = dir, next; err == nil {
 		e.file = file
-		holdAdvisoryLock(file)
+		takeAdvisoryLock(file)
 	}
 	return nil
 }

@@ -165,7 +165,7 @@ func VolumePath(snapshotPath string) string { return filepath.Dir(filepath.Dir(s
 // that snapshot names the volume that has the files now.
 func (s *Snapshot) ReadImported(work func(*Snapshot) error) error {
 	var dirs []vfs.Dir
-	holders := make(map[vfs.Dir]string)
+	volumeOf := make(map[vfs.Dir]string)
 	for _, v := range s.Inventory.Volumes {
 		err := within(s.dirs[v.Name], copyPath, func(copies vfs.Dir) error {
 			entries, err := copies.List()
@@ -174,7 +174,7 @@ func (s *Snapshot) ReadImported(work func(*Snapshot) error) error {
 				if err != nil {
 					return err
 				}
-				dirs, holders[dir] = append(dirs, dir), v.Name
+				dirs, volumeOf[dir] = append(dirs, dir), v.Name
 				if _, err := dir.List(); err != nil { // another machine has written the files
 					return err
 				}
@@ -192,7 +192,7 @@ func (s *Snapshot) ReadImported(work func(*Snapshot) error) error {
 	}
 	for n := range copied.Partitions {
 		p := &copied.Partitions[n]
-		p.origin, p.Volume = p.Volume, holders[copied.dirs[p.Volume]]
+		p.origin, p.Volume = p.Volume, volumeOf[copied.dirs[p.Volume]]
 	}
 	return work(copied)
 }

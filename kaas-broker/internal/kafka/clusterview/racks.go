@@ -26,7 +26,7 @@ type LeaderRacks struct {
 	mu         sync.Mutex
 	assignment *assignment.Assignment
 	snapshot   *consumer.Racks
-	heldUntil  time.Time // known partitions keep their racks until then
+	keepUntil  time.Time // known partitions keep their racks until then
 	outdated   bool      // the snapshot may be behind the assignment
 }
 
@@ -42,7 +42,7 @@ func (r *LeaderRacks) Apply(a *assignment.Assignment) {
 	r.catchUp()
 	stable := r.snapshot.Stable
 	if !slices.EqualFunc(r.assignment.Brokers, a.Brokers, sameRole) {
-		stable, r.heldUntil = false, time.Now().Add(rackDelay)
+		stable, r.keepUntil = false, time.Now().Add(rackDelay)
 	}
 	r.assignment, r.outdated = a, true
 	r.update(stable, false)
@@ -62,12 +62,12 @@ func sameRole(a, b assignment.Broker) bool {
 }
 
 func (r *LeaderRacks) catchUp() {
-	if !r.outdated || time.Now().Before(r.heldUntil) {
+	if !r.outdated || time.Now().Before(r.keepUntil) {
 		return
 	}
 	r.outdated = false
 	if r.update(true, true) {
-		r.heldUntil = time.Now().Add(rackDelay)
+		r.keepUntil = time.Now().Add(rackDelay)
 	}
 }
 

@@ -40,7 +40,7 @@ type Cache struct {
 
 	mutex    sync.Mutex
 	sessions map[int32]*session
-	held     int64 // bytes of all sessions
+	bytes    int64 // bytes of all sessions
 	oldest   *session
 	newest   *session // ends of the list in order of last use
 }
@@ -74,7 +74,7 @@ func (c *Cache) Begin(r Request) (*Fetch, error) {
 	case s.byID != r.ByID:
 		return nil, ErrTopicIDs
 	}
-	if c.held+s.growth(r.Wanted) > maxBytes {
+	if c.bytes+s.growth(r.Wanted) > maxBytes {
 		// A client that gets this error starts a new session, and learns then whether the cache is
 		// full.
 		c.removeLocked(s)
@@ -82,7 +82,7 @@ func (c *Cache) Begin(r Request) (*Fetch, error) {
 	}
 	before := s.bytes
 	wanted := s.advance(r)
-	c.held += s.bytes - before
+	c.bytes += s.bytes - before
 	if len(s.index) == 0 {
 		c.removeLocked(s)
 		return &Fetch{cache: c, request: r}, nil
@@ -103,7 +103,7 @@ func (c *Cache) create(r Request, results []Result) int32 {
 		s.id = rand.Int32N(math.MaxInt32)
 	}
 	c.sessions[s.id] = s
-	c.held += s.bytes
+	c.bytes += s.bytes
 	c.touchLocked(s)
 	return s.id
 }
@@ -111,7 +111,7 @@ func (c *Cache) create(r Request, results []Result) int32 {
 // evictForLocked evicts the session used longest ago if that is long enough, as Kafka does, so that
 // a client that opens one session after another does not push out those of others.
 func (c *Cache) evictForLocked(fresh *session) bool {
-	for len(c.sessions) >= c.slots || c.held+fresh.bytes > maxBytes {
+	for len(c.sessions) >= c.slots || c.bytes+fresh.bytes > maxBytes {
 		victim := c.oldest
 		if victim == nil || time.Since(victim.used) < protectedFor {
 			victim = c.smallerLocked(len(fresh.index))
@@ -149,7 +149,7 @@ func (c *Cache) remove(id int32) {
 func (c *Cache) removeLocked(s *session) {
 	s.close()
 	delete(c.sessions, s.id)
-	c.held -= s.bytes
+	c.bytes -= s.bytes
 	c.unlinkLocked(s)
 }
 

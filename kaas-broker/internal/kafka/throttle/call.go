@@ -80,7 +80,7 @@ func (c *call) settle(reply *protocol.Reply) {
 	if wait <= 0 {
 		return
 	}
-	c.throttle.held.add(Held{Kind: kind, Client: meters.Owner(kind, c.client)}, wait)
+	c.throttle.totals.add(Throttled{Kind: kind, Client: meters.Owner(kind, c.client)}, wait)
 	reply.Throttle = wait
 	if response, is := reply.Message.(kmsg.SetThrottleResponse); is {
 		response.SetThrottle(Milliseconds(wait))

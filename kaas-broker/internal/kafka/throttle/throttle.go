@@ -38,7 +38,7 @@ const (
 // Throttle counts for one broker. Make it with New. It is safe for concurrent use.
 type Throttle struct {
 	meters *quota.Meters
-	held   held
+	totals totals
 }
 
 // New returns a Throttle without any quota. A nil clock is time.Now.
@@ -46,14 +46,14 @@ func New(now func() time.Time) *Throttle {
 	if now == nil {
 		now = time.Now
 	}
-	return &Throttle{meters: quota.New(now), held: held{now: now, rows: make(map[Held]*heldRow)}}
+	return &Throttle{meters: quota.New(now), totals: totals{now: now, rows: make(map[Throttled]*totalRow)}}
 }
 
 // Apply takes over the quotas of a policy.
 func (t *Throttle) Apply(p *policy.Policy) { t.meters.Apply(p.Quotas) }
 
-// Held lists who was held back, and for how long in all.
-func (t *Throttle) Held() map[Held]time.Duration { return t.held.all() }
+// Totals lists who was throttled, and for how long in all.
+func (t *Throttle) Totals() map[Throttled]time.Duration { return t.totals.all() }
 
 // Allowance is how many bytes of records the answer to a Fetch request may have, and how long the
 // client has to wait if it gets none.

@@ -108,14 +108,14 @@ func TestLongestWaitCounts(t *testing.T) {
 				t.Errorf("%s: muted for %s, told %s, want %s", c.name, reply.Throttle, reported, c.want)
 			}
 		}
-		held := by.Held()
+		totals := by.Totals()
 		for kind, want := range map[quota.Kind]time.Duration{quota.Work: time.Second, quota.Fetch: 2 * time.Second} {
-			if got := held[throttle.Held{Kind: kind, Client: quota.Client{User: "ada"}}]; got != want {
-				t.Errorf("ada was held back for %s by the quota %s, want %s", got, kind, want)
+			if got := totals[throttle.Throttled{Kind: kind, Client: quota.Client{User: "ada"}}]; got != want {
+				t.Errorf("ada was throttled for %s by the quota %s, want %s", got, kind, want)
 			}
 		}
 		time.Sleep(time.Hour)
-		if left := by.Held(); len(left) > 0 {
+		if left := by.Totals(); len(left) > 0 {
 			t.Errorf("%v is remembered for too long", left)
 		}
 	})

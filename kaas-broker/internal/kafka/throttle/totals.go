@@ -9,60 +9,60 @@ import (
 )
 
 const (
-	// maxHeld is how many owners of quotas are told apart.
-	maxHeld = 1000
-	// Others stands for the owners beyond maxHeld.
+	// maxOwners is how many owners of quotas are told apart.
+	maxOwners = 1000
+	// Others stands for the owners beyond maxOwners.
 	Others = "(others)"
-	// heldFor is how long an owner is remembered that is not held back any more.
-	heldFor = time.Hour
+	// forgetAfter is how long an owner is remembered that is no longer throttled.
+	forgetAfter = time.Hour
 	// maxName bounds the names of clients in metrics, in bytes: they choose them freely.
 	maxName = 100
 )
 
-// Held is who was held back: the owner of a quota, and of which kind that is.
-type Held struct {
+// Throttled is who was throttled: the owner of a quota, and of which kind that is.
+type Throttled struct {
 	Kind   quota.Kind
 	Client quota.Client
 }
 
-// held adds up for how long owners were held back.
-type held struct {
+// totals adds up for how long owners were throttled.
+type totals struct {
 	now func() time.Time
 
 	mutex sync.Mutex
-	rows  map[Held]*heldRow
+	rows  map[Throttled]*totalRow
 }
 
-type heldRow struct {
+type totalRow struct {
 	total time.Duration
 	last  time.Time
 }
 
-func (h *held) add(who Held, wait time.Duration) {
+func (t *totals) add(who Throttled, wait time.Duration) {
 	who.Client = quota.Client{User: label(who.Client.User), ID: label(who.Client.ID)}
-	h.mutex.Lock()
-	defer h.mutex.Unlock()
-	row := h.rows[who]
-	if row == nil && len(h.rows) >= maxHeld {
+	t.mutex.Lock()
+	defer t.mutex.Unlock()
+	row := t.rows[who]
+	if row == nil && len(t.rows) >= maxOwners {
 		who.Client = quota.Client{User: Others, ID: Others}
-		row = h.rows[who]
+		row = t.rows[who]
 	}
 	if row == nil {
-		row = &heldRow{}
-		h.rows[who] = row
+		row = &totalRow{}
+		t.rows[who] = row
 	}
 	row.total += wait
-	row.last = h.now()
+	row.last = t.now()
 }
 
-// all returns the sums, and forgets who has not been held back for long.
-func (h *held) all() map[Held]time.Duration {
-	h.mutex.Lock()
-	defer h.mutex.Unlock()
-	sums, now := make(map[Held]time.Duration, len(h.rows)), h.now()
-	for who, row := range h.rows {
-		if now.Sub(row.last) >= heldFor {
-			delete(h.rows, who)
+// all returns the sums, and forgets who has not been throttled for long.
+func (t *totals) all() map[Throttled]time.Duration {
+	t.mutex.Lock()
+	defer t.mutex.Unlock()
+	sums, now := make(map[Throttled]time.Duration, len(t.rows)), t.now()
+	for who, row := range t.rows {
+		if now.Sub(row.last) >= forgetAfter {
+			delete(t.rows, who)
 			continue
 		}
 		sums[who] = row.total

@@ -88,8 +88,8 @@ func (s mirrorServer) ImportOffsets(ctx context.Context, r *peerv1.ImportOffsets
 	response := &peerv1.ImportOffsetsResponse{}
 	for _, result := range s.service.ImportOffsets(ctx, from, groups) {
 		message := &peerv1.ImportResult{Failure: failureOf(result.Err), HasMembers: result.HasMembers}
-		for _, held := range result.Offsets {
-			message.Offsets = append(message.Offsets, &peerv1.HeldOffset{Offset: held.Offset, Local: held.Local})
+		for _, stored := range result.Offsets {
+			message.Offsets = append(message.Offsets, &peerv1.HeldOffset{Offset: stored.Offset, Local: stored.Local})
 		}
 		response.Results = append(response.Results, message)
 	}
@@ -117,8 +117,8 @@ func importResultFrom(message *peerv1.ImportResult, offsets int) coordinator.Imp
 	if result.Err == nil && len(message.GetOffsets()) != offsets {
 		return coordinator.ImportResult{Err: errNoResult}
 	}
-	for _, held := range message.GetOffsets() {
-		result.Offsets = append(result.Offsets, coordinator.HeldOffset{Offset: held.GetOffset(), Local: held.GetLocal()})
+	for _, stored := range message.GetOffsets() {
+		result.Offsets = append(result.Offsets, coordinator.HeldOffset{Offset: stored.GetOffset(), Local: stored.GetLocal()})
 	}
 	return result
 }

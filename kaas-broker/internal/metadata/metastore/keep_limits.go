@@ -49,8 +49,8 @@ func (s *Store) observeLimits(a *assignment.Assignment, now time.Time) time.Dura
 	return next
 }
 
-// holdings are the live and soft-deleted topics of one prefix.
-type holdings struct {
+// prefixUsage adds up the live and soft-deleted topics of one prefix.
+type prefixUsage struct {
 	limit declare.TopicLimit
 
 	livePartitions, deletedPartitions int
@@ -61,54 +61,54 @@ type holdings struct {
 
 // firstOverLimit returns a soft-deleted topic that its prefix has no room for, or nil.
 func (s *Store) firstOverLimit(a *assignment.Assignment, now time.Time) *assignment.Topic {
-	var h holdings
+	var u prefixUsage
 	for _, t := range a.Topics() { // by name, so those of a prefix are adjacent
-		if limit := s.limitOf(t.Name); limit.Prefix != h.limit.Prefix {
-			if h.mustPurge() {
+		if limit := s.limitOf(t.Name); limit.Prefix != u.limit.Prefix {
+			if u.mustPurge() {
 				break
 			}
 			seen := s.byteLimits[limit.Prefix]
-			h = holdings{limit: limit, partial: seen.maxBytes != limit.MaxBytes || seen.from.After(now)}
+			u = prefixUsage{limit: limit, partial: seen.maxBytes != limit.MaxBytes || seen.from.After(now)}
 		}
-		if h.limit.Prefix != "" {
-			s.addHolding(&h, t, now)
+		if u.limit.Prefix != "" {
+			s.addUsage(&u, t, now)
 		}
 	}
-	if h.mustPurge() {
-		return h.first
+	if u.mustPurge() {
+		return u.first
 	}
 	return nil
 }
 
-func (s *Store) addHolding(h *holdings, t *assignment.Topic, now time.Time) {
+func (s *Store) addUsage(u *prefixUsage, t *assignment.Topic, now time.Time) {
 	switch t.State {
 	case assignment.Live:
-		h.livePartitions += len(t.Partitions)
+		u.livePartitions += len(t.Partitions)
 	case assignment.Kept:
-		h.deletedPartitions += len(t.Partitions)
+		u.deletedPartitions += len(t.Partitions)
 	default:
 		return
 	}
 	var bytes int64
-	if h.limit.MaxBytes > 0 && s.options.Usage != nil {
+	if u.limit.MaxBytes > 0 && s.options.Usage != nil {
 		var complete bool
 		bytes, complete = s.options.Usage.Size(t)
-		h.bytes, h.partial = h.bytes+bytes, h.partial || !complete
+		u.bytes, u.partial = u.bytes+bytes, u.partial || !complete
 	}
 	if !isPurgeable(t) {
 		return
 	}
-	h.purgeableBytes += bytes
-	if h.first == nil || s.countdownOf(t, now).timeLeft(now) < s.countdownOf(h.first, now).timeLeft(now) {
-		h.first = t
+	u.purgeableBytes += bytes
+	if u.first == nil || s.countdownOf(t, now).timeLeft(now) < s.countdownOf(u.first, now).timeLeft(now) {
+		u.first = t
 	}
 }
 
 // mustPurge is false for a limit that the live topics exceed by themselves. So a limit that is
 // mistyped far too low purges nothing.
-func (h *holdings) mustPurge() bool {
-	maxBytes, maxPartitions := h.limit.MaxBytes, h.limit.MaxPartitions
-	forBytes := !h.partial && h.bytes >= maxBytes && h.bytes-h.purgeableBytes < maxBytes
-	forPartitions := maxPartitions > 0 && h.deletedPartitions > maxPartitions && h.livePartitions <= maxPartitions
-	return h.first != nil && (forBytes || forPartitions)
+func (u *prefixUsage) mustPurge() bool {
+	maxBytes, maxPartitions := u.limit.MaxBytes, u.limit.MaxPartitions
+	forBytes := !u.partial && u.bytes >= maxBytes && u.bytes-u.purgeableBytes < maxBytes
+	forPartitions := maxPartitions > 0 && u.deletedPartitions > maxPartitions && u.livePartitions <= maxPartitions
+	return u.first != nil && (forBytes || forPartitions)
 }

@@ -8,7 +8,7 @@ import (
 // observeQuotas shows the throttle time by quota. A user's quota has an empty client id, and a client
 // id's quota has an empty user.
 func (g *Gauges) observeQuotas(o metric.Observer) {
-	for who, total := range g.broker.Throttle.Held() {
+	for who, total := range g.broker.Throttle.Totals() {
 		o.ObserveFloat64(g.throttled, total.Seconds(), attributes(
 			attribute.String("quota", who.Kind.String()), attribute.String("user", who.Client.User), attribute.String("client", who.Client.ID),
 		))

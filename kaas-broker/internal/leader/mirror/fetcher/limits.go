@@ -69,14 +69,14 @@ func (r *reservation) release() {
 // backlog is the memory that a partition's uncommitted records keep in use. Each of them holds its
 // whole reply.
 type backlog struct {
-	replies []heldReply
+	replies []uncommittedReply
 	bytes   int64
 }
 
-type heldReply struct{ end, size int64 }
+type uncommittedReply struct{ end, size int64 }
 
 func (b *backlog) add(end, size int64) {
-	b.replies, b.bytes = append(b.replies, heldReply{end, size}), b.bytes+size
+	b.replies, b.bytes = append(b.replies, uncommittedReply{end, size}), b.bytes+size
 }
 
 // above returns the bytes that are still in use at a high watermark.

@@ -26,12 +26,12 @@ const (
 
 // link fetches partitions from one broker of the source, with one request in flight.
 type link struct {
-	mirror   *mirror
-	memory   *memory
-	address  string
-	woken    chan struct{} // by new partitions and by commits
-	assigned []*partition  // guarded by mirror.mu
-	held     atomic.Int64  // bytes of uncommitted replies
+	mirror      *mirror
+	memory      *memory
+	address     string
+	woken       chan struct{} // by new partitions and by commits
+	assigned    []*partition  // guarded by mirror.mu
+	uncommitted atomic.Int64  // bytes of uncommitted replies
 
 	broker  *source.Broker // nil while disconnected
 	session session
@@ -51,7 +51,7 @@ func (l *link) run(ctx context.Context) {
 	defer l.memory.links.Add(-1)
 	defer l.disconnect(nil)
 	for ctx.Err() == nil {
-		idle := len(l.session.partitions)+len(l.leftOut) == 0 && l.held.Load() == 0
+		idle := len(l.session.partitions)+len(l.leftOut) == 0 && l.uncommitted.Load() == 0
 		assigned, end := l.mirror.takeAssigned(l, idle)
 		if end {
 			return
@@ -86,7 +86,7 @@ func (l *link) drop(ctx context.Context, p *partition, err error) {
 func (l *link) step(ctx context.Context) error {
 	share := l.memory.share()
 	l.balance(share)
-	free, size := share-l.held.Load(), l.mirror.limit.requestBytes(share/repliesPerShare)
+	free, size := share-l.uncommitted.Load(), l.mirror.limit.requestBytes(share/repliesPerShare)
 	// Half a request is kept for the reply's other fields.
 	if len(l.session.partitions) == 0 || free < size+size/2 {
 		await(ctx, l.woken, pollInterval)
@@ -167,7 +167,7 @@ func (l *link) receive(ctx context.Context, reply *source.FetchReply, reserved *
 			p.fetched(mark{max(row.HighWatermark, p.log.Mirror().End), now})
 		}
 	}
-	l.holdUntilDurable(ctx, tickets, reserved)
+	l.releaseWhenDurable(ctx, tickets, reserved)
 	// A throttled reply leaves out partitions that have changed.
 	if now.Sub(l.swept) >= sweepInterval && (reply.ThrottleMillis == 0 || received > 0) {
 		l.sweep(ctx, now, reply.SessionID != 0)
@@ -207,18 +207,18 @@ func (m *mirror) count(p *partition, batches []byte) {
 	m.fetcher.copied.add(p.mirror, int64(len(batches)))
 }
 
-func (l *link) holdUntilDurable(ctx context.Context, tickets []storage.Ticket, reserved *reservation) {
+func (l *link) releaseWhenDurable(ctx context.Context, tickets []storage.Ticket, reserved *reservation) {
 	if len(tickets) == 0 {
 		reserved.release()
 		return
 	}
-	l.held.Add(reserved.size)
+	l.uncommitted.Add(reserved.size)
 	l.mirror.work.Go(func() {
 		for _, ticket := range tickets {
 			_ = ticket.WaitDurable(ctx) // a failure ends the leadership; the next starts at its own log end
 		}
 		reserved.release()
-		l.held.Add(-reserved.size)
+		l.uncommitted.Add(-reserved.size)
 		wake(l.woken)
 	})
 }
