@@ -55,10 +55,10 @@ type connection struct {
 	claimedUser atomic.Pointer[string] // in the latest SASL exchange
 
 	// Only the reader uses these:
-	used     bool          // a request has come that needs authentication on a SASL listener
-	settling bool          // the last request was a SASL request
-	begun    [2]uint64     // bit n: a request of key n has come
-	unread   *bufio.Reader // what has been read from the stream
+	used      bool          // a request has come that needs authentication on a SASL listener
+	afterSASL bool          // the last request was a SASL request
+	begun     [2]uint64     // bit n: a request of key n has come
+	unread    *bufio.Reader // what has been read from the stream
 
 	reasoned sync.Once
 	reason   error       // set once, by because

@@ -51,9 +51,9 @@ func (c *connection) readLoop(ctx context.Context) error {
 // mayRead reports whether the next frame may be read. After a SASL request that is when it has been
 // answered: the answer decides what may come next, how large, and in which form.
 func (c *connection) mayRead(now time.Time) readiness {
-	if c.settling {
-		if settled := c.pipeline.mayStart(false); !settled.ready {
-			return settled
+	if c.afterSASL {
+		if answered := c.pipeline.mayStart(false); !answered.ready {
+			return answered
 		}
 	}
 	return c.pipeline.mayRead(now)
@@ -180,7 +180,7 @@ func (c *connection) newExchange(chosen *row, header codec.RequestHeader, messag
 func (c *connection) start(ctx context.Context, x *exchange) {
 	x.row.meter.started(ctx, x.request.Header.Version, x.request.Size)
 	c.used = c.used || !x.row.allowedBeforeAuth()
-	c.settling = x.row.isSASL()
+	c.afterSASL = x.row.isSASL()
 	c.pipeline.begin(x)
 	x.beginSpan(ctx)
 	if err := c.runStart(ctx, x); err != nil {

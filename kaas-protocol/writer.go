@@ -69,9 +69,9 @@ func (c *connection) answer(ctx context.Context, out *outbox, x *exchange) (clos
 		_ = out.watchdog.guard(reply.release) // the last user of a removed file closes it
 	}
 	c.failed(ctx, x, err)
-	recycle, unsettled := c.runSettle(ctx, x, reply)
-	c.failed(ctx, x, unsettled)
-	x.endSpan(reply, cmp.Or(err, unsettled))
+	recycle, settleErr := c.runSettle(ctx, x, reply)
+	c.failed(ctx, x, settleErr)
+	x.endSpan(reply, cmp.Or(err, settleErr))
 	if recycle && err == nil {
 		c.server.frames.put(x.frame)
 	}

@@ -97,8 +97,8 @@ func (r *reporter) look(ctx context.Context) {
 	} else if err != nil {
 		now = state{corev1.ConditionFalse, reasonNotReady, err.Error()}
 	}
-	settled := now == r.reported && r.failures == 0 && time.Now().After(r.unsureUntil)
-	if settled || now.status == r.reported.status && time.Since(r.reportedAt) < minUpdateInterval || time.Now().Before(r.retryAt) {
+	upToDate := now == r.reported && r.failures == 0 && time.Now().After(r.unsureUntil)
+	if upToDate || now.status == r.reported.status && time.Since(r.reportedAt) < minUpdateInterval || time.Now().Before(r.retryAt) {
 		return
 	}
 	err := r.patch(ctx, now)

@@ -56,10 +56,10 @@ func (s *Source) Outlive(ctx context.Context) (meant, known bool) {
 }
 
 // CheckDeletions finds out which deletions are intentional, until ctx ends. D is a set of
-// deletions: unchecked returns those that have not been verified, and settle receives the verdict
+// deletions: unchecked returns those that have not been verified, and record receives the verdict
 // on them. reported signals new ones. stays tells the log what an unintended deletion leaves in
 // place.
-func CheckDeletions[D any](ctx context.Context, s *Source, reported <-chan struct{}, unchecked func() D, settle func(all D, meant bool), stays string) {
+func CheckDeletions[D any](ctx context.Context, s *Source, reported <-chan struct{}, unchecked func() D, record func(all D, meant bool), stays string) {
 	for {
 		select {
 		case <-reported:
@@ -74,7 +74,7 @@ func CheckDeletions[D any](ctx context.Context, s *Source, reported <-chan struc
 		if !meant {
 			s.options.Logger.Warn().Msgf("%s resources were deleted together with their kind or namespace: %s", s.options.Kind, stays)
 		}
-		settle(all, meant)
+		record(all, meant)
 	}
 }
 

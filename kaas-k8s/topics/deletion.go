@@ -19,7 +19,7 @@ type deletion struct {
 
 // checkDeletions finds out which deletions are meant.
 func (r *reconciler) checkDeletions(ctx context.Context) {
-	resources.CheckDeletions(ctx, r.source, r.view.reported, r.view.unchecked, r.view.settle, "their topics stay")
+	resources.CheckDeletions(ctx, r.source, r.view.reported, r.view.unchecked, r.view.recordVerdict, "their topics stay")
 }
 
 // unchecked are the deletions that have not been verified.
@@ -35,8 +35,8 @@ func (v *view) unchecked() []*deletion {
 	return all
 }
 
-// settle notes whether deletions were meant. Those that were not are forgotten.
-func (v *view) settle(all []*deletion, meant bool) {
+// recordVerdict notes whether deletions were meant. Those that were not are forgotten.
+func (v *view) recordVerdict(all []*deletion, meant bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for _, d := range all {

@@ -73,7 +73,7 @@ func inheritGuard(o *v1alpha1.KafkaTopic, guard assignment.Guard) {
 
 // spare keeps a protected topic whose resource was deleted. The resource then counts as lost.
 func (r *reconciler) spare(ctx context.Context, s *situation) {
-	r.view.settle([]*deletion{s.deletion}, false)
+	r.view.recordVerdict([]*deletion{s.deletion}, false)
 	r.tell(ctx, s.deletion.object, corev1.EventTypeWarning, reasonProtected, fmt.Sprintf("topic %s is protected from deletion, "+
 		"so it stays and keeps a KafkaTopic. To delete it, first remove the annotation %s", s.topic, v1alpha1.AnnotationDeletionProtection))
 }

@@ -146,9 +146,9 @@ func (s *sender) run(ctx context.Context, p *Production) error {
 	if err := s.Flush(sending); err != nil {
 		if !errors.Is(context.Cause(sending), errSilent) {
 			// Batches of other partitions may be in flight, and belong into the count.
-			settling, cancel := context.WithTimeout(context.WithoutCancel(ctx), answerTime)
+			draining, cancel := context.WithTimeout(context.WithoutCancel(ctx), answerTime)
 			defer cancel()
-			_ = s.Flush(settling)
+			_ = s.Flush(draining)
 		}
 		return context.Cause(sending)
 	}

@@ -191,10 +191,10 @@ func (p *Push) supervise(ctx context.Context, plans []*plan) error {
 	attempts, comparedAt := p.newAttempts(p.Follow), time.Now()
 	for {
 		// The last round begins when all is copied, so it sees the final settings and offsets.
-		last, began := p.isSettled(), time.Now()
+		last, began := p.isFinished(), time.Now()
 		all := last || time.Since(comparedAt) >= settingsInterval
 		err := p.round(ctx, all)
-		if last = last && p.isSettled(); err == nil && last && !p.Follow {
+		if last = last && p.isFinished(); err == nil && last && !p.Follow {
 			err = p.finish(ctx)
 		}
 		p.mu.Lock()
@@ -203,7 +203,7 @@ func (p *Push) supervise(ctx context.Context, plans []*plan) error {
 		switch {
 		case err != nil:
 			err = attempts.failed(ctx, err)
-		case last && p.isSettled():
+		case last && p.isFinished():
 			return nil
 		default:
 			if attempts.succeeded(); all {
@@ -266,9 +266,9 @@ func (p *Push) start(ctx context.Context, plans []*plan) {
 	}
 }
 
-// isSettled reports whether the command may end: all that can be copied is, and kaas is quiet. With
-// Follow, it ends only when errors have stopped every partition.
-func (p *Push) isSettled() bool {
+// isFinished reports whether the command may end: all that can be copied is, and kaas is quiet.
+// With Follow, it ends only when errors have stopped every partition.
+func (p *Push) isFinished() bool {
 	changedAt, completeAt, running, failed := p.changedAt, time.Now(), false, false
 	for _, t := range p.topics {
 		failed = failed || t.err != nil

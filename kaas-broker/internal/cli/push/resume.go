@@ -12,7 +12,7 @@ var errOpenTransaction = errors.New("the target has an open transaction: stop it
 
 // resume sets the position from what the target has. It writes nothing.
 func (p *partition) resume(ctx context.Context) error {
-	target, err := p.settledTarget(ctx)
+	target, err := p.searchableTarget(ctx)
 	if err != nil {
 		return err
 	}
@@ -44,8 +44,8 @@ func (p *partition) resume(ctx context.Context) error {
 	return nil
 }
 
-// settledTarget fails while the target has records that a search cannot see.
-func (p *partition) settledTarget(ctx context.Context) (span, error) {
+// searchableTarget fails while the target has records that a search cannot see.
+func (p *partition) searchableTarget(ctx context.Context) (span, error) {
 	end, err := p.target.offset(ctx, appended, latest)
 	if err != nil {
 		return span{}, err

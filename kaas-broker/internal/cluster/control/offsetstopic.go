@@ -33,7 +33,7 @@ func (t *Term) keepOffsetsTopic(ctx context.Context) {
 	defer t.Watch(changed)()
 	backoff, began := retry.Backoff{Initial: time.Second, Max: time.Minute}, time.Now()
 	for ctx.Err() == nil {
-		if err := t.settleOffsetsTopic(ctx, began); err != nil && ctx.Err() == nil {
+		if err := t.createOrDeleteOffsetsTopic(ctx, began); err != nil && ctx.Err() == nil {
 			t.Logger.Warn().Err(err).Str("topic", catalog.OffsetsTopic).Msg("the topic could not be made to follow kaas.offsets.topic.enable; retrying")
 			_ = retry.Sleep(ctx, backoff.Next()) // the loop checks ctx
 			continue
@@ -46,7 +46,7 @@ func (t *Term) keepOffsetsTopic(ctx context.Context) {
 	}
 }
 
-func (t *Term) settleOffsetsTopic(ctx context.Context, began time.Time) error {
+func (t *Term) createOrDeleteOffsetsTopic(ctx context.Context, began time.Time) error {
 	switch row, exists := t.Assignment().Named(catalog.OffsetsTopic); {
 	case t.Config.Groups.OffsetsTopic && !exists:
 		// Each offset is written again every hour, so retention removes only what is stale.

@@ -103,7 +103,7 @@ func (b *cloneBuilder) build(ctx context.Context, roots snapshots.Roots) (err er
 	if err != nil || b.clone == nil {
 		return err
 	}
-	return b.each(ctx, "cloning", b.source.partitions, func(ctx context.Context, p snapshots.Located) error { return b.settle(ctx, p, commits) })
+	return b.each(ctx, "cloning", b.source.partitions, func(ctx context.Context, p snapshots.Located) error { return b.endTransactions(ctx, p, commits) })
 }
 
 // plan returns the id that names the stages. It leaves b.clone nil if only the groups are wanted.
@@ -204,8 +204,8 @@ func (b *cloneBuilder) replaySlots(ctx context.Context) (slotreplay.Commits, err
 	return commits, nil
 }
 
-// settle ends a partition's open transactions: no coordinator knows the clone's id.
-func (b *cloneBuilder) settle(ctx context.Context, p snapshots.Located, commits slotreplay.Commits) error {
+// endTransactions ends a partition's open transactions: no coordinator knows the clone's id.
+func (b *cloneBuilder) endTransactions(ctx context.Context, p snapshots.Located, commits slotreplay.Commits) error {
 	partition, err := b.take(ctx, p, storage.TakeOptions{Config: b.clone.Storage, MinEpoch: b.clone.MinEpoch})
 	if err != nil {
 		return err

@@ -76,14 +76,14 @@ func (p *Prover) Run(ctx context.Context, controllerChanged <-chan struct{}) {
 		work.Go(func() { p.runTrials(ctx, m) })
 		work.Go(func() { p.runProbes(ctx, m) })
 	}
-	var settled <-chan time.Time
+	var trialsDue <-chan time.Time
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-controllerChanged:
-			settled = time.After(failoverDelay)
-		case <-settled:
+			trialsDue = time.After(failoverDelay)
+		case <-trialsDue:
 			for _, m := range p.mounts {
 				m.askForRound()
 			}

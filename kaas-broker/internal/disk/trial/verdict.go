@@ -76,7 +76,7 @@ func (p *Prover) round(ctx context.Context, m *mount) error {
 		peerUnsafe, err := p.trial(ctx, m, peer)
 		switch {
 		case errors.Is(err, ErrUnsafe):
-			inconclusive = errors.Join(inconclusive, p.settle(ctx, m, peer, peerUnsafe, err))
+			inconclusive = errors.Join(inconclusive, p.assignBlame(ctx, m, peer, peerUnsafe, err))
 		case isUnsupported(err):
 			p.options.Logger.Debug().Int32("peer", peer.Node).Msg("broker runs a release without storage trials")
 		case err != nil:
@@ -120,9 +120,9 @@ func (p *Prover) trial(ctx context.Context, m *mount, peer Peer) (peerUnsafe boo
 	return peerUnsafe, err
 }
 
-// settle follows a definite failure with a peer. Afterwards at least one of the two has found the
-// volume unsafe.
-func (p *Prover) settle(ctx context.Context, m *mount, peer Peer, peerUnsafe bool, failure error) error {
+// assignBlame follows a definite failure with a peer. Afterwards at least one of the two has found
+// the volume unsafe.
+func (p *Prover) assignBlame(ctx context.Context, m *mount, peer Peer, peerUnsafe bool, failure error) error {
 	p.recheck(ctx, m, failure)
 	if peerUnsafe {
 		return nil

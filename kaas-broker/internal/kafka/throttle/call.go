@@ -54,14 +54,14 @@ func (c *call) begin(ctx context.Context, r *protocol.Request, start protocol.St
 			c.work.Run(c.mutations.within(ctx, c.key), func(ctx context.Context) { reply, err = finish(ctx) })
 		}
 		if err == nil {
-			c.settle(&reply)
+			c.applyQuotas(&reply)
 		}
 		return reply, err
 	}
 }
 
-// settle has the client wait for the longest that any quota asks for.
-func (c *call) settle(reply *protocol.Reply) {
+// applyQuotas has the client wait for the longest that any quota asks for.
+func (c *call) applyQuotas(reply *protocol.Reply) {
 	meters := c.throttle.meters
 	kind, wait := quota.Work, min(meters.Use(quota.Work, c.client, c.work.Worked().Seconds()), maxRequestThrottle)
 	consider := func(of quota.Kind, its time.Duration) {

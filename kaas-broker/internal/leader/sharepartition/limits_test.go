@@ -10,7 +10,7 @@ import (
 func TestBrokerLimits(t *testing.T) {
 	m := New(Options{})
 	load := func(progress share.Progress) *Partition {
-		p := &Partition{manager: m, group: &group{}, phase: loaded, ranges: newRanges(progress), settled: make(chan struct{})}
+		p := &Partition{manager: m, group: &group{}, phase: loaded, ranges: newRanges(progress), progressed: make(chan struct{})}
 		p.changedLocked(tally{})
 		return p
 	}

@@ -179,7 +179,7 @@ func (m *Manager) findOrAdd(of Source) *Partition {
 	}
 	p := &Partition{
 		manager: m, group: g, source: of, start: share.NoStart, used: time.Now(),
-		reading: make(chan struct{}, 1), settled: make(chan struct{}), watchers: map[chan<- struct{}]struct{}{},
+		reading: make(chan struct{}, 1), progressed: make(chan struct{}), watchers: map[chan<- struct{}]struct{}{},
 	}
 	g.partitions[of.Partition] = p
 	m.count++

@@ -48,7 +48,7 @@ type Partition struct {
 	sequence, stored int64         // of the last change, and of the last durable one
 	queued           bool          // for a write
 	sent, confirmed  Mark          // when the last call began, and the last successful one
-	settled          chan struct{} // closed when confirmed rises or the partition is unloaded
+	progressed       chan struct{} // closed when confirmed rises or the partition is unloaded
 }
 
 // Ticket stands for acknowledgements that may not be durable yet. The zero Ticket has none.
@@ -65,7 +65,7 @@ func (t Ticket) Wait(ctx context.Context) error {
 	}
 	for {
 		p.mu.Lock()
-		confirmed, phase, settled := p.confirmed, p.phase, p.settled
+		confirmed, phase, progressed := p.confirmed, p.phase, p.progressed
 		p.mu.Unlock()
 		switch {
 		case confirmed > t.applied:
@@ -74,7 +74,7 @@ func (t Ticket) Wait(ctx context.Context) error {
 			return ErrUnloaded
 		}
 		select {
-		case <-settled:
+		case <-progressed:
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
@@ -179,5 +179,5 @@ func (p *Partition) unloadLocked() {
 	p.manager.remove(p)
 	p.changedLocked(tally{})
 	p.wakeLocked()
-	close(p.settled)
+	close(p.progressed)
 }

@@ -83,8 +83,8 @@ func (p *Partition) endWrite(w *share.Write, err error) bool {
 }
 
 func (p *Partition) confirmLocked(sent Mark) {
-	close(p.settled)
-	p.confirmed, p.settled = sent, make(chan struct{})
+	close(p.progressed)
+	p.confirmed, p.progressed = sent, make(chan struct{})
 	if p.awaited {
 		p.wakeLocked()
 	}

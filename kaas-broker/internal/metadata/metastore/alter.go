@@ -160,7 +160,7 @@ func (s *Store) putGrown(draft *assignment.Draft, id uuid.UUID, g Growth, volume
 	}
 	next := row.Clone()
 	next.Partitions = append(next.Partitions, make([]assignment.Partition, g.Total-present)...)
-	settle(next, volumes[len(volumes)-int(g.Total-present):])
+	setVolumes(next, volumes[len(volumes)-int(g.Total-present):])
 	s.place(draft, next, present)
 	inheritReplicas(next, present)
 	for i, replicas := range g.Replicas {

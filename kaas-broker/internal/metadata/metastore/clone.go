@@ -174,7 +174,7 @@ func (s *Store) cloned(draft *assignment.Draft, c *Clone) (*assignment.Topic, er
 		Partitions: make([]assignment.Partition, len(c.Volumes)), ReplicationFactor: c.Source.ReplicationFactor,
 		Replicas: maps.Clone(c.Source.Replicas),
 	}
-	settle(row, c.Volumes)
+	setVolumes(row, c.Volumes)
 	s.place(draft, row, 0)
 	return row, nil
 }

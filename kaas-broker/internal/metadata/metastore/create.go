@@ -116,7 +116,7 @@ func (c *checks) newRow(n NewTopic, request string) (*assignment.Topic, error) {
 		Name: n.Name, ID: id, State: assignment.Making, Config: n.Config, Partitions: make([]assignment.Partition, n.Partitions), Request: request,
 		Declared: n.Declared, ReplicationFactor: n.ReplicationFactor,
 	}
-	settle(row, volumes)
+	setVolumes(row, volumes)
 	c.store.place(c.draft, row, 0)
 	for i, replicas := range n.Replicas {
 		c.store.assign(row, int32(i), replicas)

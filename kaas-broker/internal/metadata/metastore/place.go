@@ -60,8 +60,8 @@ func (c *checks) choose(config map[string]string, present []assignment.Partition
 	return affinity.Spread(eligible, own, c.load, int(n)), nil
 }
 
-// settle records volumes for the last partitions of a row.
-func settle(row *assignment.Topic, volumes []string) {
+// setVolumes records volumes for the last partitions of a row.
+func setVolumes(row *assignment.Topic, volumes []string) {
 	for i, volume := range volumes {
 		row.Partitions[len(row.Partitions)-len(volumes)+i].Volume = recorded(volume)
 	}

@@ -25,8 +25,8 @@ func (r *repair) repairMirror(t *topic) {
 	}
 }
 
-// settleTransactions leaves no transaction open, unless its marker will come from a mirror's source.
-func (r *repair) settleTransactions(ctx context.Context, p *storage.Partition, t *topic, index int32, state *coordinatorState) error {
+// endTransactions leaves no transaction open, unless its marker will come from a mirror's source.
+func (r *repair) endTransactions(ctx context.Context, p *storage.Partition, t *topic, index int32, state *coordinatorState) error {
 	report := func(open storage.ProducerState) {
 		r.reportLossf("partition %s: aborted the transaction that was open from offset %d (producer %d)", p.Label(), open.TransactionStart, open.ID)
 	}

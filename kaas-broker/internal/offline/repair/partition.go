@@ -23,7 +23,7 @@ func (r *repair) repairPartition(ctx context.Context, t *topic, index int32, sta
 	if err != nil {
 		return err
 	}
-	if err := r.settleTransactions(ctx, p, t, index, state); err != nil {
+	if err := r.endTransactions(ctx, p, t, index, state); err != nil {
 		p.Abandon()
 		return err
 	}

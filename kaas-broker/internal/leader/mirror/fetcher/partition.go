@@ -110,7 +110,7 @@ func (p *partition) fetched(watermark mark) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.verified, p.problem, p.sourceEnd = true, nil, watermark
-	p.settleLocked()
+	p.updateCaughtUpLocked()
 	p.watermarks.add(watermark)
 }
 
@@ -121,13 +121,13 @@ func (p *partition) unchanged(at time.Time) bool {
 	defer p.mu.Unlock()
 	if p.verified {
 		p.sourceEnd.at = at
-		p.settleLocked()
+		p.updateCaughtUpLocked()
 	}
 	return p.verified
 }
 
-// settleLocked finds the newest high watermark of the source that is durable here.
-func (p *partition) settleLocked() {
+// updateCaughtUpLocked finds the newest high watermark of the source that is durable here.
+func (p *partition) updateCaughtUpLocked() {
 	durable := p.log.Offsets().HighWatermark
 	reached, _ := p.watermarks.take(func(m mark) bool { return m.offset <= durable })
 	if p.sourceEnd.offset <= durable {
@@ -153,7 +153,7 @@ func (p *partition) progress() progress.Partition {
 		return report
 	}
 	report.Verified, report.Behind = p.verified, -1
-	switch p.settleLocked(); {
+	switch p.updateCaughtUpLocked(); {
 	case !p.caughtUp.IsZero():
 		report.Behind = time.Since(p.caughtUp)
 	case stored.CaughtUp.IsZero():
