@@ -78,10 +78,9 @@ func (m *monitor) keepKnown(ctx context.Context) {
 
 // open opens a volume, and stamps a new one.
 //
-// Four questions: the rename of the stamp is the atomic step; the same is written again if a crash
-// comes before the volume is known; only the holder of the cluster directory's claim stamps, so
-// that a broker on which the volume is not mounted does not take another directory for it; and a
-// name that is known is never stamped again.
+// Only the holder of the cluster directory's claim stamps, and never a volume that is already
+// known, so a broker on which the volume is not mounted does not take another directory for it. The
+// volume is recorded as known after it is stamped, so a crash in between only repeats this step.
 func (m *monitor) open(fs vfs.FS, o storage.VolumeOptions) (*storage.Volume, error) {
 	cluster := m.pool.options.Cluster
 	known, err := cluster.VolumeKnown(o.ID)
