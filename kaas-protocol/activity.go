@@ -46,7 +46,8 @@ func (a *activity) advance(now, mutedUntil time.Time) {
 		return
 	}
 	start := a.current.start.Add(elapsed.Truncate(rateWindow))
-	if a.previous = a.current; elapsed >= 2*rateWindow {
+	a.previous = a.current
+	if elapsed >= 2*rateWindow {
 		a.previous = a.windowAt(start.Add(-rateWindow), mutedUntil)
 	}
 	a.current = a.windowAt(start, mutedUntil)

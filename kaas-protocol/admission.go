@@ -138,7 +138,8 @@ func (a *admission) forgetAddress(address netip.Addr) {
 	}
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
-	if a.addresses[address]--; a.addresses[address] == 0 {
+	a.addresses[address]--
+	if a.addresses[address] == 0 {
 		delete(a.addresses, address)
 	}
 }

@@ -50,7 +50,8 @@ func (g *gate) startAPIVersions(ctx context.Context, r *Request) FinishFunc {
 	response := kmsg.NewPtrApiVersionsResponse()
 	response.Version = request.Version
 	if request.Version >= 3 {
-		if response.ErrorCode = g.checkClient(request); response.ErrorCode != 0 {
+		response.ErrorCode = g.checkClient(request)
+		if response.ErrorCode != 0 {
 			return answer(response)
 		}
 		r.Conn.SetClientSoftware(request.ClientSoftwareName, request.ClientSoftwareVersion)

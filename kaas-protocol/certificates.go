@@ -195,7 +195,8 @@ func (f tlsFiles) build(c TLSConfig) (*tls.Config, error) {
 	if c.ClientAuth == ClientAuthNone {
 		return config, nil
 	}
-	if config.ClientCAs, err = certPool(f.authorities); err != nil {
+	config.ClientCAs, err = certPool(f.authorities)
+	if err != nil {
 		return nil, fmt.Errorf("load client CAs%s: %w", fromFiles(c.ClientCAFile), err)
 	}
 	config.ClientAuth = tls.RequireAndVerifyClientCert

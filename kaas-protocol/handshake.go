@@ -73,7 +73,8 @@ func (c *connection) awaitTurn(ctx context.Context, begun bool) (err error) {
 }
 
 func (s *tlsSocket) beginTurn() error {
-	if s.refused = s.await(s.begun); s.refused != nil {
+	s.refused = s.await(s.begun)
+	if s.refused != nil {
 		s.resetOnClose()
 		s.Close() // before TLS sends an alert, which Java clients would not retry
 		return s.refused

@@ -68,7 +68,8 @@ func (h *handshakeTurns) grantLocked() {
 		return
 	}
 	queue := &h.begun
-	if h.begunInRow++; h.begun.Len() == 0 || h.hellos.Len() > 0 && h.begunInRow > maxBegunInRow {
+	h.begunInRow++
+	if h.begun.Len() == 0 || h.hellos.Len() > 0 && h.begunInRow > maxBegunInRow {
 		queue, h.begunInRow = &h.hellos, 0
 	}
 	t := queue.Remove(queue.Front()).(*turn)

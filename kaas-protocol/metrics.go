@@ -122,7 +122,8 @@ func (m *meters) forAPI(spec codec.ApiSpec) *apiMeter {
 		meters: m, lowest: spec.MinVersion, name: name,
 		add: []metric.AddOption{metric.WithAttributeSet(set)}, record: []metric.RecordOption{metric.WithAttributeSet(set)},
 	}
-	if a.response = responseKind(spec.Key); a.response != nil {
+	a.response = responseKind(spec.Key)
+	if a.response != nil {
 		a.codes = errorCodesOf(a.response)
 	}
 	for version := spec.MinVersion; version <= spec.MaxVersion; version++ {

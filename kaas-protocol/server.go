@@ -87,7 +87,8 @@ func New(config Config) (*Server, error) {
 		if listening.TLS != nil {
 			var err error
 			log := config.Logger.With().Str("listener", listening.Name).Logger()
-			if l.certificates, err = loadCertificates(*listening.TLS, log); err != nil {
+			l.certificates, err = loadCertificates(*listening.TLS, log)
+			if err != nil {
 				problems = append(problems, fmt.Errorf("listener %s: %w", listening.Name, err))
 				continue
 			}
@@ -96,7 +97,8 @@ func New(config Config) (*Server, error) {
 		s.listeners = append(s.listeners, l)
 	}
 	var err error
-	if s.meters, err = newMeters(config.MeterProvider); err != nil {
+	s.meters, err = newMeters(config.MeterProvider)
+	if err != nil {
 		problems = append(problems, fmt.Errorf("create metrics: %w", err))
 	}
 	if config.ErrorName != nil {

@@ -59,7 +59,8 @@ func (w *watchdog) guard(call func()) (err error) {
 	defer func() {
 		w.mutex.Lock()
 		defer w.mutex.Unlock()
-		if w.calling = false; w.abandoned {
+		w.calling = false
+		if w.abandoned {
 			err = errStalled
 		}
 	}()
@@ -70,10 +71,12 @@ func (w *watchdog) guard(call func()) (err error) {
 func (w *watchdog) look() {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
-	if w.armed = w.calling && !w.abandoned; !w.armed {
+	w.armed = w.calling && !w.abandoned
+	if !w.armed {
 		return
 	}
-	if w.looks++; w.looks <= int(stallTimeout/lookInterval) || !w.abandon() {
+	w.looks++
+	if w.looks <= int(stallTimeout/lookInterval) || !w.abandon() {
 		w.timer.Reset(lookInterval)
 	} else {
 		w.abandoned = true

@@ -38,7 +38,8 @@ func (c *connection) wait(ctx context.Context, ready func(now time.Time) readine
 			}
 		}
 		now = time.Now()
-		if state = ready(now); state.ready {
+		state = ready(now)
+		if state.ready {
 			return nil
 		}
 		timer.Reset(recheckDelay(state, now))

@@ -23,7 +23,8 @@ func (c *connection) writeLoop(ctx context.Context) {
 			close(c.closing)
 			c.wake()
 		}
-		if out.exchange = nil; out.watchdog.abandoned {
+		out.exchange = nil
+		if out.watchdog.abandoned {
 			c.server.stalled.Add(-1)
 			return
 		}

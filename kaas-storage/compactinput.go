@@ -129,7 +129,8 @@ func (r *compactionRun) prepare() error {
 	if err != nil {
 		return err
 	}
-	if r.aborted, err = newAbortedFilter(r.inputs, oldFilesInUse); err != nil {
+	r.aborted, err = newAbortedFilter(r.inputs, oldFilesInUse)
+	if err != nil {
 		return err
 	}
 	scope := compaction.Scope{

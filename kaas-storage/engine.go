@@ -156,7 +156,8 @@ func NewEngine(o Options) (*Engine, error) {
 	e.remote = newRemoteTier(o.Remote, &m.remote)
 	e.SetRemoteLimits(o.Remote.Copiers, o.Remote.CopyBytesPerSecond)
 	e.SetCompaction(o.CompactionInterval, o.CompactionMemory)
-	if m.gauges, err = e.registerGauges(m.meter); err != nil {
+	m.gauges, err = e.registerGauges(m.meter)
+	if err != nil {
 		return nil, fmt.Errorf("storage metrics: %w", err)
 	}
 	e.ctx, e.stop = context.WithCancel(context.Background())

@@ -77,13 +77,15 @@ func Inspect(dir vfs.Dir) (*Inspection, error) {
 	if len(names.Manifests) == 0 {
 		return i, names.NoManifest(dir)
 	}
-	if i.log.Manifest, err = manifest.Read(dir, names.Manifests[len(names.Manifests)-1]); err != nil {
+	i.log.Manifest, err = manifest.Read(dir, names.Manifests[len(names.Manifests)-1])
+	if err != nil {
 		return i, err
 	}
 	i.describe()
 	// Since the first listing, a leader may have begun a segment and rewritten the manifest to
 	// count it. Without a second listing, that segment would seem to be missing.
-	if i.log.Names, err = logdir.List(dir); err != nil {
+	i.log.Names, err = logdir.List(dir)
+	if err != nil {
 		return i, err
 	}
 	if err := i.log.FindSegments(); err != nil {

@@ -114,7 +114,8 @@ func (l *linker) store(stalled context.Context) (err error) {
 	if err := l.proceed(stalled, logdir.FileBlock); err != nil {
 		return err
 	}
-	if l.dir, err = l.snapshot.options.Dir(l.p); err != nil {
+	l.dir, err = l.snapshot.options.Dir(l.p)
+	if err != nil {
 		return err
 	}
 	defer l.dir.Close()

@@ -246,7 +246,8 @@ func (s *watchedStore) Put(ctx context.Context, key string, body remote.Body) er
 
 func (s *watchedStore) Get(ctx context.Context, key string, offset, length int64) (_ io.ReadCloser, err error) {
 	r := s.begin(ctx, storeGet, key)
-	if r.body, err = s.store.Get(r.ctx, key, offset, length); err != nil {
+	r.body, err = s.store.Get(r.ctx, key, offset, length)
+	if err != nil {
 		return nil, r.end(err)
 	}
 	return r, nil

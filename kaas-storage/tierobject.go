@@ -197,7 +197,8 @@ func (up *uploader) partFrom(s *segment.Segment, offset int64) (part uploadPart,
 		return part, s.WrapError("open segment", err)
 	}
 	defer s.Log.Release()
-	if part.from, _, err = s.Locate(file, offset); errors.Is(err, io.EOF) {
+	part.from, _, err = s.Locate(file, offset)
+	if errors.Is(err, io.EOF) {
 		return uploadPart{segment: s}, nil
 	}
 	return part, err

@@ -47,7 +47,8 @@ func (l *ledger) record(r Record, offset int64) {
 	l.bytes -= int64(before.bytes)
 	if r.Value == nil {
 		l.peak = max(l.peak, len(l.keys))
-		if delete(l.keys, r.Key); len(l.keys) < l.peak/4 { // a map never shrinks
+		delete(l.keys, r.Key)
+		if len(l.keys) < l.peak/4 { // a map never shrinks
 			l.keys, l.peak = maps.Collect(maps.All(l.keys)), 0
 		}
 		return

@@ -99,26 +99,31 @@ func (d *Dir) open(ctx context.Context, o Options) error {
 		return err
 	}
 	var err error
-	if d.root, err = openMade(d.fs, o.Path); err != nil {
+	d.root, err = openMade(d.fs, o.Path)
+	if err != nil {
 		return err
 	}
 	// The version is checked before anything else is made in a directory that may be of a later
 	// format.
-	if d.clusterID, err = clusterIdentity(ctx, d.root, o); err != nil {
+	d.clusterID, err = clusterIdentity(ctx, d.root, o)
+	if err != nil {
 		return err
 	}
 	d.unguarded = d.root
 	d.root = vfs.Guard(d.unguarded, d.CheckMounted)
-	if d.floor.dir, err = d.OpenSubdir(floorName); err != nil {
+	d.floor.dir, err = d.OpenSubdir(floorName)
+	if err != nil {
 		return err
 	}
 	d.floor.format = epochFormat
-	if d.producers.dir, err = d.OpenSubdir(producerName); err != nil {
+	d.producers.dir, err = d.OpenSubdir(producerName)
+	if err != nil {
 		return err
 	}
 	d.producers.format = blockFormat
 	d.producers.resume = d.resumeLost(producerName)
-	if d.incarnations.dir, err = d.OpenSubdir(incarnationName); err != nil {
+	d.incarnations.dir, err = d.OpenSubdir(incarnationName)
+	if err != nil {
 		return err
 	}
 	d.incarnations.format = incarnationFormat

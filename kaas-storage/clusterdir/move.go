@@ -109,10 +109,12 @@ type move struct {
 }
 
 func (m *move) readState() (err error) {
-	if m.source, err = durableIdentity(m.from); err != nil {
+	m.source, err = durableIdentity(m.from)
+	if err != nil {
 		return fmt.Errorf("source: %w", err)
 	}
-	if m.target, err = durableIdentity(m.to); err != nil {
+	m.target, err = durableIdentity(m.to)
+	if err != nil {
 		return fmt.Errorf("target: %w", err)
 	}
 	if m.target != (identity{}) {

@@ -88,7 +88,8 @@ func (c *clientActivity) recent() bool {
 type timestamp struct{ at atomic.Pointer[time.Time] }
 
 func (t *timestamp) advance(to time.Time) (by time.Duration) {
-	if by = to.Sub(t.load()); by >= requestResolution {
+	by = to.Sub(t.load())
+	if by >= requestResolution {
 		t.at.Store(new(to))
 	}
 	return by

@@ -114,7 +114,8 @@ func (f *forwarder) sendInternal(ctx context.Context, request kmsg.Request) (kms
 // the sender. The error is errLocal if the caller has to handle the request, and
 // assignment.ErrUncertain if a controller may have begun.
 func (f *forwarder) send(ctx context.Context, request kmsg.Request, envelope peer.Request, received time.Time) (kmsg.Response, error) {
-	if f.complete(&envelope, request); envelope.Body == nil {
+	f.complete(&envelope, request)
+	if envelope.Body == nil {
 		return nil, fmt.Errorf("pass %s on to the controller: a field is too long", kmsg.NameForKey(request.Key()))
 	}
 	ctx, cancel := context.WithDeadline(ctx, received.Add(envelope.Timeout))

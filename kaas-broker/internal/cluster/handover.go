@@ -72,7 +72,8 @@ func (h *handover) run(ctx context.Context) {
 		fit := h.check(ctx)
 		ranks = append(ranks[1:], fit.Rank)
 		h.steady.Store(new(slices.Max(ranks)))
-		if outranked++; fit.Rank == fitness.Fit || !h.hasCandidate(ctx, fit.Rank) {
+		outranked++
+		if fit.Rank == fitness.Fit || !h.hasCandidate(ctx, fit.Rank) {
 			outranked = 0
 		}
 		h.outranked.Store(outranked > 0 || fit.Unwritable && h.hasCandidate(ctx, fitness.Unable))

@@ -22,10 +22,12 @@ const slowJoin = 10 * time.Second
 func join(ctx context.Context, o Options) (*Member, error) {
 	m := &Member{membership: &membership{options: &o, started: time.Now()}}
 	var err error
-	if m.incarnation, err = o.Stores.Cluster.NextIncarnation(ctx); err != nil {
+	m.incarnation, err = o.Stores.Cluster.NextIncarnation(ctx)
+	if err != nil {
 		return nil, o.Stores.ClusterDirError(err)
 	}
-	if m.listener, m.address, err = listenForPeers(ctx, &o); err != nil {
+	m.listener, m.address, err = listenForPeers(ctx, &o)
+	if err != nil {
 		return nil, err
 	}
 	m.connect()

@@ -35,7 +35,8 @@ type peerClient struct {
 
 // measure must precede open.
 func (p *peerClient) measure(o peerlink.Options) {
-	if o.Dial = p.dial; o.Dial == nil {
+	o.Dial = p.dial
+	if o.Dial == nil {
 		o.Dial = new(net.Dialer).DialContext
 	}
 	o.DialTLS = p.dialTLS("http/1.1")

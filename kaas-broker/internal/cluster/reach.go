@@ -143,12 +143,14 @@ func (m *membership) watchReach(ctx context.Context) {
 		began := time.Now()
 		asking, cancel := context.WithTimeout(ctx, 2*pingTimeout)
 		problem, err := m.peers.at(controller.Address).Reach(asking, m.options.Config.BrokerID, m.address)
-		if cancel(); err != nil || problem == "" {
+		cancel()
+		if err != nil || problem == "" {
 			failingSince = time.Time{}
 			continue
 		}
 		// This broker or the controller may have been frozen during one timeout.
-		if failingSince = cmp.Or(failingSince, began); problem != noAnswer || time.Since(failingSince) >= reachWarning {
+		failingSince = cmp.Or(failingSince, began)
+		if problem != noAnswer || time.Since(failingSince) >= reachWarning {
 			warned = time.Now()
 			m.options.Logger.Warn().Str("address", m.address).Int32("asked", controller.Node).Str("problem", problem).
 				Msg("other brokers cannot reach this one; --peer-listener HOST:PORT must give an address that they can connect to")

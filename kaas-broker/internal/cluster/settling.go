@@ -70,7 +70,8 @@ func (m *membership) settle(ctx context.Context) {
 	defer cancel()
 	for overruled := 0; overruled < 2 && retry.Sleep(ctx, settlePoll) == nil; {
 		self, _ := m.Assignment().Broker(m.options.Config.BrokerID)
-		if overruled++; self.Incarnation != m.incarnation || self.State != assignment.Alive || self.Standby != "" {
+		overruled++
+		if self.Incarnation != m.incarnation || self.State != assignment.Alive || self.Standby != "" {
 			overruled = 0
 		}
 	}

@@ -58,7 +58,8 @@ func (m *Member) awaitReleases(ctx context.Context, partitions *ownership.Manage
 	left := len(partitions.Led())
 	fewest, progressed := left, time.Now()
 	for left > 0 && m.hasSuccessors() && time.Since(progressed) < drainStallTimeout && retry.Sleep(ctx, drainPoll) == nil {
-		if left = len(partitions.Led()); left < fewest {
+		left = len(partitions.Led())
+		if left < fewest {
 			fewest, progressed = left, time.Now()
 		}
 	}

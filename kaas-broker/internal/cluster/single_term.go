@@ -51,7 +51,8 @@ func (g *governor) run(ctx context.Context) {
 	backoff := retry.Backoff{Initial: firstTermBackoff, Max: maxTermBackoff}
 	for {
 		if g.term != nil {
-			if g.failure = g.term.Run(ctx); ctx.Err() != nil {
+			g.failure = g.term.Run(ctx)
+			if ctx.Err() != nil {
 				return
 			}
 			g.term.End()
@@ -66,7 +67,8 @@ func (g *governor) run(ctx context.Context) {
 		if retry.Sleep(ctx, delay) != nil {
 			return
 		}
-		if g.failure = g.options.Stores.Claim.Renew(ctx); g.failure == nil {
+		g.failure = g.options.Stores.Claim.Renew(ctx)
+		if g.failure == nil {
 			g.begin(ctx)
 		}
 	}

@@ -119,7 +119,8 @@ func targetErrors(targets []metastore.Target, response *kmsg.AlterReplicaLogDirs
 	errs := make([]error, len(targets))
 	for i, t := range targets {
 		code, answered := codes[key{t.Topic, t.Partition}]
-		if errs[i] = kerr.ErrorForCode(code); !answered {
+		errs[i] = kerr.ErrorForCode(code)
+		if !answered {
 			errs[i] = kerr.UnknownServerError
 		}
 	}

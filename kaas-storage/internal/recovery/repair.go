@@ -143,7 +143,8 @@ func planRepair(ctx context.Context, dir vfs.Dir, o Options, c *claim.Claim) (*r
 	var err error
 	// The listing follows the journal's fence, because until then the old leader can acknowledge
 	// records in new segments; see listAfterFence.
-	if r.names, err = logdir.List(dir); err != nil {
+	r.names, err = logdir.List(dir)
+	if err != nil {
 		return nil, err
 	}
 	if c != nil {

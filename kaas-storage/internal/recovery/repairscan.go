@@ -116,7 +116,8 @@ func (s *sourceScan) run(ctx context.Context) error {
 		defer file.Close()
 	}
 	s.file = &salvageReader{file: file, size: min(size, source.size), end: source.end, compacted: source.name.Generation > 0}
-	if s.indexes, err = s.auditIndexes(); err != nil {
+	s.indexes, err = s.auditIndexes()
+	if err != nil {
 		return err
 	}
 	truncated := source.size != unbounded && size < source.size

@@ -110,7 +110,8 @@ func PlanRemoteRestore(ctx context.Context, dir vfs.Dir, o RemoteRestoreOptions)
 			return nil, err
 		}
 	}
-	if plan.Saved, err = listReplaced(dir, plan.save); err != nil {
+	plan.Saved, err = listReplaced(dir, plan.save)
+	if err != nil {
 		return nil, err
 	}
 	v := m.Tiers()
@@ -137,7 +138,8 @@ func PlanRemoteRestore(ctx context.Context, dir vfs.Dir, o RemoteRestoreOptions)
 // one. Otherwise it is the local manifest.
 func (r *RemoteRestore) choose(ctx context.Context, b *remoteRebuild, names *logdir.Listing) (_ *manifest.Manifest, err error) {
 	newest := newestSegment(b.segments)
-	if _, b.stored, err = ReadObjectData(ctx, b.Store, b.Prefix, newest); err != nil {
+	_, b.stored, err = ReadObjectData(ctx, b.Store, b.Prefix, newest)
+	if err != nil {
 		return nil, err
 	}
 	local, stored := b.local, b.stored

@@ -24,7 +24,8 @@ type View struct {
 // only the listing shows.
 func (l *View) FindSegments() error {
 	var err error
-	if l.Segments, err = manifest.PlaceSegments(l.Dir, l.Manifest, l.Names); err != nil {
+	l.Segments, err = manifest.PlaceSegments(l.Dir, l.Manifest, l.Names)
+	if err != nil {
 		return err
 	}
 	bases := l.Names.Bases(l.Manifest.Epoch, l.Manifest.OwnFirst, math.MaxInt64)

@@ -48,7 +48,8 @@ func (t *Term) isRemoved(ctx context.Context, kind epochfile.Kind) bool {
 	name, removed := kind.Name(t.assignments.Current().Epoch), false
 	err := vfs.BoundedCall{}.Run(ctx, func() error {
 		_, err := t.Stores.Cluster.Root().Stat(name)
-		if removed = errors.Is(err, fs.ErrNotExist); removed {
+		removed = errors.Is(err, fs.ErrNotExist)
+		if removed {
 			return t.Stores.Claim.Check()
 		}
 		return nil

@@ -107,11 +107,13 @@ func setOptions(d *policy.Mirror, keys map[string]string) error {
 			}
 			*patterns[key] = value
 		case adminapi.KeyMaxBytesPerSecond:
-			if d.MaxBytesPerSecond, err = strconv.ParseInt(value, 10, 64); err != nil || d.MaxBytesPerSecond < 0 {
+			d.MaxBytesPerSecond, err = strconv.ParseInt(value, 10, 64)
+			if err != nil || d.MaxBytesPerSecond < 0 {
 				return refuse("%s must be a number of bytes, or 0 for no limit", key)
 			}
 		case adminapi.KeyPaused:
-			if d.Paused, err = strconv.ParseBool(value); err != nil {
+			d.Paused, err = strconv.ParseBool(value)
+			if err != nil {
 				return refuse("%s must be true or false", key)
 			}
 		default:
@@ -166,12 +168,14 @@ func (g *Manager) create(ctx context.Context, name string, keys map[string]strin
 	if err := (vfs.BoundedCall{}).Run(ctx, o.CheckLevel); err != nil {
 		return explainLevel(err)
 	}
-	if d.ClusterID, err = o.identify(ctx, d); err != nil || validateOnly {
+	d.ClusterID, err = o.identify(ctx, d)
+	if err != nil || validateOnly {
 		return err
 	}
 	// Producers that move without a restart keep the source's ids, which must not be given out here.
 	err = vfs.BoundedCall{}.Run(ctx, func() (err error) {
-		if d.ProducerIDsUsed, err = o.ProducerIDs.ProducerIDsUsed(); err != nil {
+		d.ProducerIDsUsed, err = o.ProducerIDs.ProducerIDsUsed()
+		if err != nil {
 			return err
 		}
 		return o.ProducerIDs.SkipProducerIDs(time.Now())

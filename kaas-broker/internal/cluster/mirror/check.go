@@ -40,8 +40,11 @@ func (g *Manager) Check(ctx context.Context, name string, askSource bool) ([]adm
 	if !askSource {
 		c.warn(adminapi.NotChecked, "the source was not asked for new topics and partitions, or for its settings, groups and ACLs",
 			"run kaas mirror check "+name+" when it is reachable")
-	} else if c.remote, c.listing, err = m.openSource(ctx); err == nil {
-		defer c.remote.close()
+	} else {
+		c.remote, c.listing, err = m.openSource(ctx)
+		if err == nil {
+			defer c.remote.close()
+		}
 	}
 	m.observe(func(o *observations) {
 		current := *o // the mirror's own listing is seconds old, or as old as a pause

@@ -25,7 +25,8 @@ func (s *session) copyDeadLetterSettings(ctx context.Context, groups []groupImpo
 		if !g.share || g.local || len(g.offsets) == 0 || len(g.name) > groupconfig.MaxIDBytes || !utf8.ValidString(g.name) {
 			continue
 		}
-		if readAt[g.name] = s.lettersReadAt[g.name]; time.Since(readAt[g.name]) >= topicsInterval {
+		readAt[g.name] = s.lettersReadAt[g.name]
+		if time.Since(readAt[g.name]) >= topicsInterval {
 			due, readAt[g.name] = append(due, g.name), time.Now()
 		}
 	}

@@ -39,7 +39,8 @@ func (m *mirror) checkExclusion(topics []string, e policy.MirrorExclusion) error
 func (m *mirror) exclude(ctx context.Context, topics []string, e policy.MirrorExclusion) error {
 	d := m.definition()
 	if !isAll(topics) {
-		if e.Topics = d.Excluded.Topics; len(d.Promotions) > 0 {
+		e.Topics = d.Excluded.Topics
+		if len(d.Promotions) > 0 {
 			e.Groups = cmp.Or(e.Groups, d.Excluded.Groups)
 		}
 	}

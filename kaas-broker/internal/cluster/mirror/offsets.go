@@ -105,7 +105,8 @@ func (s *session) latePartitions(ctx context.Context, snap *snapshot, led map[as
 		complete := true
 		for _, key := range snap.listing.sourcePartitionsOf(row) {
 			end, known := snap.watermarks[key]
-			if complete = complete && known; !known || led[key].LastStable < end || led[key].Failure != "" {
+			complete = complete && known
+			if !known || led[key].LastStable < end || led[key].Failure != "" {
 				late = append(late, fmt.Sprintf("%s-%d", row.Name, key.Partition))
 			}
 		}

@@ -130,7 +130,8 @@ func (r offsetReader) read(ctx context.Context, groups []*sourceGroup) error {
 			return fmt.Errorf("read group offsets: %w", err)
 		}
 		for _, g := range chunk {
-			if count += len(g.offsets); count > maxOffsets {
+			count += len(g.offsets)
+			if count > maxOffsets {
 				return fmt.Errorf("the groups have more than %d offsets; select fewer with kaas mirror alter --groups", maxOffsets)
 			}
 		}

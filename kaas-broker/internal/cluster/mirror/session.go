@@ -87,7 +87,8 @@ func (s *session) run(ctx context.Context) {
 		return
 	}
 	var err error
-	if s.remote, err = connect(ctx, s.Dialer, s.scope); err != nil {
+	s.remote, err = connect(ctx, s.Dialer, s.scope)
+	if err != nil {
 		s.noteError(topicsTask, err)
 		return
 	}
@@ -125,7 +126,8 @@ func (s *session) noteError(t task, err error) {
 	s.record(func(o *observations) {
 		before = cmp.Or(o.errors[:]...)
 		o.errors[t] = err
-		if after = cmp.Or(o.errors[:]...); before == nil {
+		after = cmp.Or(o.errors[:]...)
+		if before == nil {
 			o.failingSince = time.Now()
 		}
 	})

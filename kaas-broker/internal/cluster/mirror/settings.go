@@ -60,7 +60,8 @@ func (t translator) translate(described kmsg.DescribeConfigsResponseResource) (o
 	}
 	overrides = map[string]string{}
 	for _, name := range slices.SortedFunc(maps.Keys(wanted), retentionFirst) {
-		if overrides[name] = wanted[name]; topicconfig.Validate(t.broker, overrides) != nil {
+		overrides[name] = wanted[name]
+		if topicconfig.Validate(t.broker, overrides) != nil {
 			delete(overrides, name)
 			skipped = append(skipped, name)
 		}

@@ -40,7 +40,8 @@ func (s *session) takeSnapshot(ctx context.Context, rows []*assignment.Topic, fo
 		return nil, err
 	}
 	// After the offsets, so that it shows whether they are of the right cluster and topics.
-	if snap.listing, snap.watermarks, err = s.readWatermarks(ctx); err != nil {
+	snap.listing, snap.watermarks, err = s.readWatermarks(ctx)
+	if err != nil {
 		return nil, err
 	}
 	s.record(func(o *observations) {

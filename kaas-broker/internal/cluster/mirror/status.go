@@ -73,7 +73,8 @@ func (v *view) build() adminapi.MirrorStatus {
 	excluded := matcher(d.Excluded.Topics)
 	for i := range s.Topics {
 		t := &s.Topics[i]
-		if t.Excluded = t.State != adminapi.StatePromoted && excluded(t.Name); t.Excluded {
+		t.Excluded = t.State != adminapi.StatePromoted && excluded(t.Name)
+		if t.Excluded {
 			t.Note = cmp.Or(t.Note, "excluded from the promotion; delete the topic here, or keep it with kaas mirror promote --force")
 		}
 	}

@@ -109,7 +109,8 @@ func (m *mirror) createMissing(ctx context.Context, l listing, copies map[string
 	}
 	for i, outcome := range m.Topics.CreateMirrored(ctx, m.name, topics) {
 		c := copies[topics[i].Name]
-		if c.err = outcome.Err; c.err == nil {
+		c.err = outcome.Err
+		if c.err == nil {
 			m.log.Info().Str("topic", c.Name).Int32("partitions", c.Partitions).Msg("mirror topic created")
 		}
 		copies[c.Name] = c

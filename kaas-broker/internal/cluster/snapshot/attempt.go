@@ -146,7 +146,8 @@ func (a *attempt) prepare(ctx context.Context) error {
 		partitions[l.Home.Volume]++
 	}
 	return a.onRoots(ctx, func(roots snapshots.Roots) (err error) {
-		if a.format, err = a.Stores.Cluster.Format(); err != nil {
+		a.format, err = a.Stores.Cluster.Format()
+		if err != nil {
 			return err
 		}
 		for _, v := range a.online {
@@ -201,7 +202,8 @@ func (a *attempt) cut(ctx context.Context) (err error) {
 	releasing, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	var failures failures
-	if a.frozen, failures = a.askAll(releasing, a.brokers, snapshotpart.Request{Step: snapshotpart.Release, Attempt: a.id}); len(failures) > 0 {
+	a.frozen, failures = a.askAll(releasing, a.brokers, snapshotpart.Request{Step: snapshotpart.Release, Attempt: a.id})
+	if len(failures) > 0 {
 		return failures.first()
 	}
 	var lacking []partition
@@ -258,7 +260,8 @@ func (a *attempt) linkOn(ctx context.Context, b assignment.Broker, progress func
 		if err != nil {
 			return err
 		}
-		if progress(b.ID, response); response.Done {
+		progress(b.ID, response)
+		if response.Done {
 			return nil
 		}
 	}
@@ -276,7 +279,8 @@ func (a *attempt) publish(ctx context.Context, parts reports) error {
 		if err != nil {
 			return err
 		}
-		if inventory.ClusterFiles, err = a.writeClusterFiles(ctx, roots[0].Dir); err != nil {
+		inventory.ClusterFiles, err = a.writeClusterFiles(ctx, roots[0].Dir)
+		if err != nil {
 			return err
 		}
 		for _, file := range inventory.ClusterFiles {

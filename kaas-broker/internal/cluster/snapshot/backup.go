@@ -185,12 +185,14 @@ func (m *Manager) recordBackup(roots snapshots.Roots, backedUp adminapi.Snapshot
 	return m.editBackupStateInTurn(roots, func(s *backupstate.State) error {
 		// A later time stays, unless a wrong clock has dated it.
 		if !backedUp.Created.Before(s.LastBackup) || s.LastBackup.After(m.earlier()) {
-			if s.LastElsewhere = cmp.Or(s.LastElsewhere, new(s.LastBackup)); !sameFileSystem {
+			s.LastElsewhere = cmp.Or(s.LastElsewhere, new(s.LastBackup))
+			if !sameFileSystem {
 				s.LastElsewhere = nil
 			}
 			s.LastBackup = backedUp.Created
 		}
-		if s.Confirmed = backedUp.ID; s.Run == "" { // a run can still fail, and reports its own result
+		s.Confirmed = backedUp.ID
+		if s.Run == "" { // a run can still fail, and reports its own result
 			m.endBackup(s, "")
 		}
 		return nil

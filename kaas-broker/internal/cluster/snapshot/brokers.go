@@ -55,7 +55,8 @@ func (m *Manager) askAll(ctx context.Context, brokers []assignment.Broker, r sna
 
 // ask returns an error that wraps peerjson.ErrNotServed for a broker of an earlier release.
 func (m *Manager) ask(ctx context.Context, b assignment.Broker, r snapshotpart.Request) (response snapshotpart.Response, err error) {
-	if r.Node = b.ID; b.ID != m.Config.BrokerID {
+	r.Node = b.ID
+	if b.ID != m.Config.BrokerID {
 		response, err = peerjson.Call[snapshotpart.Response](ctx, m.Peers(), b.Peer, snapshotpart.Path, r)
 	} else if plane, starting := m.DataPlane.Get(); starting != nil {
 		err = peerjson.ErrStarting

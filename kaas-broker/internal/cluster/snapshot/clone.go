@@ -131,7 +131,8 @@ func (a *attempt) clone(ctx context.Context, request adminapi.CloneTopic) error 
 		return readPublished(roots, request, work)
 	}
 	var err error
-	if a.online = a.volumes(); request.Snapshot == "" {
+	a.online = a.volumes()
+	if request.Snapshot == "" {
 		read, err = a.snapshotSource(ctx, request)
 	} else {
 		err = a.measureSpace(ctx)
@@ -143,7 +144,8 @@ func (a *attempt) clone(ctx context.Context, request adminapi.CloneTopic) error 
 	if err := b.run(ctx, read); err != nil {
 		return err
 	}
-	if a.creation.result = b.result; b.clone == nil {
+	a.creation.result = b.result
+	if b.clone == nil {
 		return nil // only the groups were wanted
 	}
 	if request.SeedGroups {

@@ -95,7 +95,8 @@ func (b *cloneBuilder) build(ctx context.Context, roots snapshots.Roots) (err er
 		}
 	}
 	// The broker's own engine would apply retention, and report these partitions in its metrics.
-	if b.engine, err = storage.NewEngine(storage.Options{Logger: b.Logger, RetentionInterval: -1, CompactionInterval: -1}); err != nil {
+	b.engine, err = storage.NewEngine(storage.Options{Logger: b.Logger, RetentionInterval: -1, CompactionInterval: -1})
+	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, b.engine.Close()) }()
@@ -117,10 +118,14 @@ func (b *cloneBuilder) plan(ctx context.Context, first snapshots.Root) (id uuid.
 	}
 	if imported != nil && imported.GroupsOnly {
 		id = uuid.New()
-	} else if b.clone, err = b.Topics.PlanClone(ctx, b.source.newClone(b.request)); err == nil {
-		id = b.clone.Dirs.ID
+	} else {
+		b.clone, err = b.Topics.PlanClone(ctx, b.source.newClone(b.request))
+		if err == nil {
+			id = b.clone.Dirs.ID
+		}
 	}
-	if b.setCloneID(id); err == nil && b.clone != nil && b.clone.ID != uuid.Nil {
+	b.setCloneID(id)
+	if err == nil && b.clone != nil && b.clone.ID != uuid.Nil {
 		err = b.useReservation(ctx, first)
 	}
 	return id, err

@@ -58,7 +58,8 @@ func (a *attempt) seedGroups(ctx context.Context, clone *metastore.Clone) (err e
 	permitted := slices.DeleteFunc(result.Groups, func(g adminapi.GroupOffsets) bool { return !a.creation.mayRead(g.Group) })
 	result.DeniedGroups, clone.HasGroups = all-len(permitted), len(permitted) > 0
 	a.reportf("writing the offsets of %d groups", len(permitted))
-	if result.Seeded, result.Groups, err = a.Positions.Seed(ctx, clone.Name, clone.Dirs.ID, permitted); err != nil {
+	result.Seeded, result.Groups, err = a.Positions.Seed(ctx, clone.Name, clone.Dirs.ID, permitted)
+	if err != nil {
 		return adminapi.Refuse(kerr.CoordinatorNotAvailable, "the topic is not created, because its groups' offsets cannot be written: %v; see kaas status", err)
 	}
 	return nil

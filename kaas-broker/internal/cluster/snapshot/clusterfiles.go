@@ -49,10 +49,12 @@ func (a *attempt) clusterFiles(ctx context.Context) (map[string][]byte, error) {
 		return nil, err
 	}
 	epoch := a.assignment.Epoch
-	if files[epochfile.Kind("assignment").Name(epoch)], err = a.linkedAssignment().Encode(); err != nil {
+	files[epochfile.Kind("assignment").Name(epoch)], err = a.linkedAssignment().Encode()
+	if err != nil {
 		return nil, err
 	}
-	if files[epochfile.Kind("users").Name(epoch)], err = a.policy.Encode(); err != nil {
+	files[epochfile.Kind("users").Name(epoch)], err = a.policy.Encode()
+	if err != nil {
 		return nil, err
 	}
 	name, layout, err := a.Stores.Slots.Layout()
@@ -75,7 +77,8 @@ func (a *attempt) linkedAssignment() *assignment.Assignment {
 		if !linked {
 			return
 		}
-		if row.Epoch = max(row.Epoch, l.Epoch); !k.IsSlot() && l.Home != row.Home() {
+		row.Epoch = max(row.Epoch, l.Epoch)
+		if !k.IsSlot() && l.Home != row.Home() {
 			row.Volume, row.Copy = l.Home.Volume, l.Home.Copy
 		}
 		if row.Volume == assignment.DefaultVolume {

@@ -27,7 +27,8 @@ const (
 // publishImport is an attempt to publish an import. It is a snapshot without partitions, so every
 // release with snapshots lists, expires and deletes it.
 func (a *attempt) publishImport(ctx context.Context, request adminapi.NewImport) (err error) {
-	if a.online, err = a.importVolumes(request); err != nil {
+	a.online, err = a.importVolumes(request)
+	if err != nil {
 		return err
 	}
 	if err := a.measureSpace(ctx); err != nil {

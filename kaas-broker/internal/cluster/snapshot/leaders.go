@@ -56,7 +56,8 @@ func (a *attempt) awaitLeaders(ctx context.Context) error {
 		a.online = a.volumes()
 		a.brokers = slices.DeleteFunc(live, func(b assignment.Broker) bool { return len(surveys[b.ID].Leaderships) == 0 })
 		var lacking []partition
-		if a.chosen, lacking = a.choose(current, surveys); len(lacking) == 0 {
+		a.chosen, lacking = a.choose(current, surveys)
+		if len(lacking) == 0 {
 			return nil
 		}
 		if err := refuseEarlierRelease(lacking, failed); err != nil {

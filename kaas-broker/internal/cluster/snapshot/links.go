@@ -82,7 +82,8 @@ func (a *attempt) measureVolume(ctx context.Context, v *storage.Volume, budget i
 			return err
 		}
 		defer attempt.Close()
-		if cost, err = storagecheck.MeasureLinks(ctx, v.FS(), attempt.Dir(), budget); err != nil && ctx.Err() == nil {
+		cost, err = storagecheck.MeasureLinks(ctx, v.FS(), attempt.Dir(), budget)
+		if err != nil && ctx.Err() == nil {
 			a.Logger.Warn().Err(err).Str("volume", v.ID()).Msg("cannot measure whether hard links take space")
 		}
 		return ctx.Err()

@@ -41,7 +41,8 @@ func (m *Manager) delete(ctx context.Context, name string, o adminapi.DeleteSnap
 		return nil // a full volume can refuse the fence, and this deletion frees space
 	})
 	if errors.Is(err, snapshots.ErrNotFound) {
-		if err = nil; !canceled {
+		err = nil
+		if !canceled {
 			return errNotFound()
 		}
 	}
@@ -164,7 +165,8 @@ func (m *Manager) maintain(ctx context.Context) {
 		err := errors.Join(m.expire(ctx, time.Since(began)), m.expireBackup(ctx), m.checkDamage(ctx))
 		if online := m.volumes(); !slices.Equal(online, swept) {
 			unswept := m.sweep(ctx)
-			if err = errors.Join(err, unswept); unswept == nil {
+			err = errors.Join(err, unswept)
+			if unswept == nil {
 				swept = online
 			}
 		}

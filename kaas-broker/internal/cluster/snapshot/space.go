@@ -71,7 +71,8 @@ func (m *Manager) checkSpace(v *storage.Volume, d demand) error {
 	if m.chargesLinks(v) {
 		needed, advice = usage.Total/marginShare+d.linked, quotaAdvice
 	}
-	if needed += m.floor(v) + d.written; usage.Total > 0 && usage.Free < needed {
+	needed += m.floor(v) + d.written
+	if usage.Total > 0 && usage.Free < needed {
 		return adminapi.Refuse(kerr.PolicyViolation, "volume %s has %s free, and %s needs %s; %s",
 			v.ID(), display.Bytes(usage.Free), d.what, display.Bytes(needed), advice)
 	}

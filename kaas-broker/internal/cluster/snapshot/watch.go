@@ -76,7 +76,8 @@ func (a *attempt) watched(ctx context.Context, work func(context.Context) error)
 	shortage := make(chan error, 1)
 	go func() { // ends with ctx
 		err := a.awaitShortage(ctx, a.watch)
-		if shortage <- err; err != nil {
+		shortage <- err
+		if err != nil {
 			cancel()
 		}
 	}()
@@ -94,7 +95,8 @@ func (a *attempt) watchPublished(term context.Context) {
 	for term.Err() == nil {
 		ctx, cancel := context.WithTimeout(term, watchTime)
 		shortage := a.awaitShortage(ctx, a.watch)
-		if cancel(); shortage != nil {
+		cancel()
+		if shortage != nil {
 			a.abandon(term, shortage)
 			return
 		}

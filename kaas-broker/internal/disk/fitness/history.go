@@ -83,14 +83,19 @@ func (h *History) Checked(c Check) {
 	defer h.mu.Unlock()
 	now := time.Now()
 	state, cause := classify(cmp.Or(c.Mount, c.Write))
-	if cause = cmp.Or(c.Offline, cause); cause != nil {
+	cause = cmp.Or(c.Offline, cause)
+	if cause != nil {
 		h.addErrorLocked(cause, nil)
 	}
 	h.streak.open = cause != nil
 	if c.Offline == nil && (c.Mount == nil || state != Dead) {
 		h.lost = time.Time{}
-	} else if h.lost = cmp.Or(h.lost, now); c.Offline != nil || h.deadLocked() || now.Sub(h.lost) >= deadAfter {
-		h.deadAt, h.deadBy = now, cmp.Or(c.Offline, c.Mount)
+	} else {
+		h.lost = cmp.Or(h.lost, now)
+		if c.Offline != nil || h.deadLocked() || now.Sub(h.lost) >= deadAfter {
+			h.deadAt = now
+			h.deadBy = cmp.Or(c.Offline, c.Mount)
+		}
 	}
 	if c.Latency > 0 && h.healthy.IsZero() && !h.streak.failing() {
 		h.healthy = now
@@ -100,7 +105,8 @@ func (h *History) Checked(c Check) {
 	}
 	h.syncs.add(c.Sync)
 	h.netWrites.add(c.Latency - c.Queued)
-	if h.writes.add(c.Latency); c.Latency == 0 {
+	h.writes.add(c.Latency)
+	if c.Latency == 0 {
 		h.writes, h.netWrites = nil, nil
 	}
 }
@@ -111,8 +117,10 @@ func (h *History) Waited(d, queued time.Duration) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	// The usual time of a slow volume is no hang. Describe counts it by the median.
-	if h.waited = d; d >= evidence.Late+4*h.writes.median() {
-		if h.waits.Add(time.Now().Add(-d)); d > queued {
+	h.waited = d
+	if d >= evidence.Late+4*h.writes.median() {
+		h.waits.Add(time.Now().Add(-d))
+		if d > queued {
 			h.netWaits.Add(time.Now().Add(-d))
 		}
 	}
@@ -143,7 +151,8 @@ func (h *History) addErrorLocked(err error, partition *assignment.Key) {
 		from = s.last
 	}
 	s.last, s.err, s.partition, s.probed = time.Now(), err, cmp.Or(s.partition, partition), s.probed || partition == nil
-	if s.confirmed = s.confirmed || partition == nil || *partition != *s.partition; s.confirmed {
+	s.confirmed = s.confirmed || partition == nil || *partition != *s.partition
+	if s.confirmed {
 		h.healthy = time.Time{}
 		h.errors.AddWithin(from, gap)
 	}
@@ -176,7 +185,9 @@ func (h *History) Describe(name string, role Role, offline error) Volume {
 	v.Unwritable = offline != nil || h.streak.failing() || h.hangsLocked()
 	switch {
 	case offline != nil || h.deadLocked():
-		if v.State, v.Cause = Dead, cmp.Or(offline, h.deadBy); role == Other && !v.Recurs {
+		v.State = Dead
+		v.Cause = cmp.Or(offline, h.deadBy)
+		if role == Other && !v.Recurs {
 			v.Probe = office.Probe{} // only this volume's partitions should leave
 		}
 	case v.Probe.Failing:

@@ -46,14 +46,16 @@ func (s *Sweeper) Run(ctx context.Context) {
 		delay = 0
 	}
 	for failures := 0; retry.Sleep(ctx, delay) == nil; {
-		if delay = sweepInterval; !s.Enabled() {
+		delay = sweepInterval
+		if !s.Enabled() {
 			continue
 		}
 		grown, err := s.sweep(ctx, failures > 1)
 		if err != nil && failures > 0 && ctx.Err() == nil {
 			s.Logger.Warn().Err(err).Msg("unused journals could not be removed; this is retried")
 		}
-		if failures++; len(s.met) == 0 && err == nil {
+		failures++
+		if len(s.met) == 0 && err == nil {
 			failures = 0
 		}
 		if !grown {

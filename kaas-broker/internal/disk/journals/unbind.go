@@ -153,7 +153,8 @@ func (u *Unbinder) each(ctx context.Context, all []partition, needsTakeover take
 			continue
 		}
 		running.Go(func() error {
-			if errs[i] = ctx.Err(); errs[i] == nil {
+			errs[i] = ctx.Err()
+			if errs[i] == nil {
 				errs[i] = bounded(ctx, func(ctx context.Context) error { return u.unbind(ctx, p, needsTakeover) })
 			}
 			if errs[i] == nil {

@@ -64,10 +64,12 @@ func (f *files) prepare() (err error) {
 	if err := f.trials.Mkdir(f.name); err != nil {
 		return err
 	}
-	if f.dir, err = f.trials.OpenDir(f.name); err != nil {
+	f.dir, err = f.trials.OpenDir(f.name)
+	if err != nil {
 		return err
 	}
-	if f.data, err = f.dir.Create(dataName); err != nil {
+	f.data, err = f.dir.Create(dataName)
+	if err != nil {
 		return err
 	}
 	if err := f.write(0); err != nil {
@@ -89,13 +91,15 @@ func (f *files) makeClaim() (violated bool, err error) {
 	if found, err := lists(f.trials, f.name); err != nil || !found {
 		return err == nil, err
 	}
-	if f.dir, err = f.trials.OpenDir(f.name); err != nil {
+	f.dir, err = f.trials.OpenDir(f.name)
+	if err != nil {
 		return false, err
 	}
 	if err := f.dir.Mkdir(claimName); err != nil {
 		return false, err
 	}
-	if f.claim, err = f.dir.Hold(claimName); err != nil {
+	f.claim, err = f.dir.Hold(claimName)
+	if err != nil {
 		return false, err
 	}
 	if err := f.dir.Sync(); err != nil {

@@ -100,7 +100,8 @@ func (m *mount) advance(name string, step peerv1.TrialStep, answer *peerv1.StepR
 		return errOrder
 	}
 	if first {
-		if f.trials, err = openTrials(m.Open); err != nil {
+		f.trials, err = openTrials(m.Open)
+		if err != nil {
 			return err
 		}
 	}

@@ -52,7 +52,8 @@ func confirm(attempt func() error) error {
 		switch err := attempt(); {
 		case errors.Is(err, ErrUnsafe):
 			violation = err
-			if violations++; violations == definiteAfter {
+			violations++
+			if violations == definiteAfter {
 				return err
 			}
 		case err != nil || violation == nil:

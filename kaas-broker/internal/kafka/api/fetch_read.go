@@ -172,13 +172,15 @@ func (r *fetchRow) unknown() bool {
 // readOne reads one partition; taken is what the ones before it have used of the response's limit.
 func (c *fetchCall) readOne(ctx context.Context, i int, snapshot *catalog.Snapshot, taken int) (err error) {
 	row, wanted := &c.rows[i], &c.session.Wanted()[i]
-	if row.topic, err = c.topic(snapshot, wanted); err != nil {
+	row.topic, err = c.topic(snapshot, wanted)
+	if err != nil {
 		return err
 	}
 	if err := c.readable(row.topic); err != nil {
 		return err
 	}
-	if row.partition, err = c.handlers.partition(row.topic, wanted.Partition); err != nil {
+	row.partition, err = c.handlers.partition(row.topic, wanted.Partition)
+	if err != nil {
 		return err
 	}
 	c.poll.watch(i, row.partition)

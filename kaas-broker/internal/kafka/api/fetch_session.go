@@ -16,7 +16,8 @@ func (c *fetchCall) unpark(all bool) {
 }
 
 func (c *fetchCall) unparkAll() (added bool) {
-	if added = c.parked > 0; added {
+	added = c.parked > 0
+	if added {
 		c.unpark(true)
 	}
 	return added

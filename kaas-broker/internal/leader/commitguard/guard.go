@@ -82,7 +82,8 @@ func ask[Q, R any](ctx context.Context, g Guard, path string, all request[Q], an
 	var calls sync.WaitGroup
 	for address, keys := range byAddress {
 		a, part := &answers[next], request[Q]{keys, all.Query}
-		if next++; address == "" {
+		next++
+		if address == "" {
 			a.Value = answer(ctx, &g.Local, part)
 		} else {
 			calls.Go(func() { a.Value, a.Err = peerjson.Call[R](ctx, g.Peers.PeerClient(), address, path, part) })

@@ -173,9 +173,13 @@ func (l *Links) probe(ctx context.Context, k *link) {
 	// A round trip waits for the CPU at both ends, so a probe's first part is no loss of the link.
 	lostFrom := began.Add(3 * evidence.Late)
 	if answered {
-		k.failures, k.older = 0, header.Get(comparesHeader) == ""
-	} else if k.failures++; k.down() {
-		lostFrom = time.Now().Add(-evidence.Round)
+		k.failures = 0
+		k.older = header.Get(comparesHeader) == ""
+	} else {
+		k.failures++
+		if k.down() {
+			lostFrom = time.Now().Add(-evidence.Round)
+		}
 	}
 	if time.Since(lostFrom) > 0 || !answered {
 		k.meter.Add(lostFrom)

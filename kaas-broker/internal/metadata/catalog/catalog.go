@@ -47,7 +47,8 @@ func (c *Catalog) update(put []*Topic, removed []string, replaced []*Topic) *Sna
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	next := c.current.Load().with(put, removed)
-	if next.replaced = replaced; len(replaced) > 0 {
+	next.replaced = replaced
+	if len(replaced) > 0 {
 		next.advertised = next.with(replaced, nil)
 	}
 	c.current.Store(next)

@@ -41,7 +41,8 @@ func (s *Store) CreatePartitions(ctx context.Context, growths []Growth, validate
 		checks := s.checksOf(draft)
 		for i, g := range growths {
 			if row, found := draft.Named(g.Topic); found {
-				if all[i].Err = s.mayGrow(row, g); all[i].Err != nil {
+				all[i].Err = s.mayGrow(row, g)
+				if all[i].Err != nil {
 					continue
 				}
 			}
@@ -192,7 +193,8 @@ func (s *Store) AlterConfigs(ctx context.Context, alterations []Alteration, vali
 	err := s.change(ctx, func(draft *assignment.Draft) error {
 		for i, a := range alterations {
 			next, err := s.altered(draft, a)
-			if all[i].Err = err; err != nil {
+			all[i].Err = err
+			if err != nil {
 				continue
 			}
 			ids[i] = next.ID

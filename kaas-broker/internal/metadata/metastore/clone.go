@@ -74,8 +74,10 @@ func (s *Store) CheckClone(ctx context.Context, n NewClone) error {
 
 // prepareClone checks a clone, and finds its namesake.
 func (s *Store) prepareClone(ctx context.Context, c *Clone) (err error) {
-	if c.before = s.awaitNamesake(ctx, c.Name); c.ReplaceEmpty {
-		if c.namesake, err = s.emptyNamesake(ctx, c.before, c.Name, c.Source.ID); err != nil {
+	c.before = s.awaitNamesake(ctx, c.Name)
+	if c.ReplaceEmpty {
+		c.namesake, err = s.emptyNamesake(ctx, c.before, c.Name, c.Source.ID)
+		if err != nil {
 			return refuseIfExists(err)
 		}
 	}
@@ -135,11 +137,13 @@ func (s *Store) PlanClone(ctx context.Context, n NewClone) (*Clone, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.MinEpoch, err = s.epochAbove(ctx, n.Name, c.namesake); err != nil {
+	c.MinEpoch, err = s.epochAbove(ctx, n.Name, c.namesake)
+	if err != nil {
 		return nil, err
 	}
 	c.Storage = effective.Storage()
-	if c.Dirs.ID = n.ID; n.ID == uuid.Nil {
+	c.Dirs.ID = n.ID
+	if n.ID == uuid.Nil {
 		c.Dirs.ID, err = newTopicID()
 	} else if _, taken := c.before.Topic(n.ID); taken {
 		err = &CloneRefusedError{fmt.Errorf("%w: another topic has the id %s", ErrTopicExists, n.ID)}

@@ -55,18 +55,21 @@ func (s *Store) CreateTopics(ctx context.Context, topics []NewTopic, validateOnl
 		checks := s.checksOf(draft)
 		deleted := deletedSince(draft, requestOf(ctx))
 		for i, n := range topics {
-			if all[i].Err = checks.newTopic(n); all[i].Err != nil || validateOnly {
+			all[i].Err = checks.newTopic(n)
+			if all[i].Err != nil || validateOnly {
 				continue
 			}
 			if deleted[n.Name] || n.Declared != nil && outlived(draft, n.Declared.UID) {
 				all[i].Err = ErrUnknownTopic
 				continue
 			}
-			if all[i].Err = mayCreate(n.Name); all[i].Err != nil {
+			all[i].Err = mayCreate(n.Name)
+			if all[i].Err != nil {
 				continue
 			}
 			row, err := checks.newRow(n, requestOf(ctx))
-			if all[i].Err = err; err != nil {
+			all[i].Err = err
+			if err != nil {
 				continue
 			}
 			ids[i] = row.ID

@@ -41,7 +41,8 @@ func (s *Store) observeLimits(a *assignment.Assignment, now time.Time) time.Dura
 		if known.maxBytes != limit.MaxBytes {
 			known = seenLimit{limit.MaxBytes, now.Add(limitDelay)}
 		}
-		if seen[limit.Prefix] = known; known.from.After(now) {
+		seen[limit.Prefix] = known
+		if known.from.After(now) {
 			next = min(next, known.from.Sub(now))
 		}
 	}

@@ -70,7 +70,8 @@ func (s *Store) CreateMirrored(ctx context.Context, mirror string, topics []Mirr
 				continue
 			}
 			row, err := checks.putMirrored(mirror, m)
-			if errs[i] = err; err == nil {
+			errs[i] = err
+			if err == nil {
 				ids[i], rows = row.ID, append(rows, row)
 			}
 		}
@@ -171,7 +172,8 @@ func (s *Store) UpdateMirrored(ctx context.Context, mirror string, topics []Mirr
 				errs[i] = ErrUnknownTopic
 				continue
 			}
-			if errs[i] = m.checkSourceOf(row, mirror); errs[i] != nil {
+			errs[i] = m.checkSourceOf(row, mirror)
+			if errs[i] != nil {
 				continue
 			}
 			errs[i] = s.copySettings(draft, row, m)

@@ -75,7 +75,8 @@ func (s *Store) restore(ctx context.Context, row *assignment.Topic, undeclared b
 		if err != nil {
 			return err
 		}
-		if r.undeclared = undeclared; r.evict {
+		r.undeclared = undeclared
+		if r.evict {
 			if err := s.postponeExpiry(ctx, row.ID); err != nil {
 				return err
 			}
@@ -101,7 +102,8 @@ func (s *Store) planRestore(ctx context.Context, row *assignment.Topic) (r retur
 		evict: slices.ContainsFunc(a.Topics(), func(t *assignment.Topic) bool { return t.Name == row.Name && t.ID != row.ID }),
 		row:   func(draft *assignment.Draft) (*assignment.Topic, error) { return s.restored(draft, row.ID, request) },
 	}
-	if r.namesake, err = s.emptyNamesake(ctx, a, row.Name, row.ID); err == nil {
+	r.namesake, err = s.emptyNamesake(ctx, a, row.Name, row.ID)
+	if err == nil {
 		a.Edit(func(draft *assignment.Draft) {
 			deleteNamesake(draft, r.namesake)
 			err = s.checkRestore(draft, row)
@@ -142,7 +144,8 @@ func (s *Store) raiseEpochs(ctx context.Context, row, namesake *assignment.Topic
 	}
 	errs := make([]error, len(row.Partitions))
 	inTurns(len(errs), func(i int) {
-		if errs[i] = ctx.Err(); errs[i] == nil {
+		errs[i] = ctx.Err()
+		if errs[i] == nil {
 			_, errs[i] = s.options.Returns.Fence(ctx, row, int32(i), epoch)
 		}
 	})

@@ -136,7 +136,8 @@ func (l *Limits) compareLocked() {
 			continue
 		}
 		team := Team{Name: cmp.Or(limit.Team, p.Prefix), Prefix: p.Prefix, Used: p.Bytes, Limit: limit.MaxBytes, Padding: p.Padding}
-		if teams = append(teams, team); team.Used >= team.Limit {
+		teams = append(teams, team)
+		if team.Used >= team.Limit {
 			full = append(full, &FullError{team})
 		}
 	}

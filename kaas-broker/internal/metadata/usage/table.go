@@ -135,7 +135,8 @@ func (t *Table) Publish() {
 	if changed {
 		t.usage.Store(&office.Usage{Prefixes: sums})
 	}
-	if t.options.Limits.Apply(t.usage.Load()); changed && t.options.Limits.full.Load() != nil {
+	t.options.Limits.Apply(t.usage.Load())
+	if changed && t.options.Limits.full.Load() != nil {
 		t.options.Full()
 	}
 }
@@ -188,7 +189,9 @@ func (t *Table) measure(ctx context.Context) {
 			// A report that has arrived meanwhile is at least as new.
 			if entries := t.topics[topic.ID]; int(partition) < len(entries) && !entries[partition].updated.After(began) {
 				e := &entries[partition]
-				if e.updated, e.failed = time.Now(), err != nil; err == nil {
+				e.updated = time.Now()
+				e.failed = err != nil
+				if err == nil {
 					e.size, e.source = size, measured
 				}
 			}

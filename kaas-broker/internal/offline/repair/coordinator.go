@@ -33,7 +33,8 @@ func readSlots(ctx context.Context, partitions []*storage.Partition) (*coordinat
 	for number, p := range partitions {
 		s := &slotState{State: slotreplay.New()}
 		var err error
-		if s.log, err = slot.Open(ctx, p, s.Apply, slot.Options{}); err != nil {
+		s.log, err = slot.Open(ctx, p, s.Apply, slot.Options{})
+		if err != nil {
 			state.close()
 			return nil, fmt.Errorf("read coordinator partition %d: %w", number, adviseRepair(err, declare.CoordinatorTopic, number))
 		}

@@ -42,7 +42,8 @@ type metadata struct {
 func readMetadata(ctx context.Context, s *stores.Stores, rebuild bool) (m metadata, err error) {
 	root := s.Cluster.Root()
 	m.assignment, err = assignment.ReadAtLeast(root, s.AssignmentVersion(ctx))
-	if m.outdated = rebuild || errors.Is(err, assignment.ErrOutdated); m.outdated {
+	m.outdated = rebuild || errors.Is(err, assignment.ErrOutdated)
+	if m.outdated {
 		m.assignment, err = assignment.Read(root)
 	}
 	switch missing := errors.Is(err, fs.ErrNotExist); {
@@ -156,7 +157,8 @@ func (r *repair) openLedger(ctx context.Context, s *stores.Stores, o assignment.
 		}
 		r.reportf("assignment: is rebuilt from the volumes; the damaged file is saved as %s.saved", name)
 	}
-	if r.Ledger, err = assignment.Open(s.Cluster.Root(), o); err != nil {
+	r.Ledger, err = assignment.Open(s.Cluster.Root(), o)
+	if err != nil {
 		return err
 	}
 	if err := s.RecordAssignmentVersion(ctx, r.Ledger.Stored()); err != nil {

@@ -47,7 +47,8 @@ func (r *repair) take(ctx context.Context, t *topic, index int32) (*storage.Part
 	if plan := r.plan(t, index); plan != nil {
 		highest = max(highest, plan.Highest)
 	}
-	if row.Volume, row.Copy = home.Volume, home.Copy; home.Volume == assignment.DefaultVolume {
+	row.Volume, row.Copy = home.Volume, home.Copy
+	if home.Volume == assignment.DefaultVolume {
 		row.Volume = ""
 	}
 	if row.Target == home.Volume {

@@ -55,7 +55,8 @@ func (r *repair) listStore(ctx context.Context) ([]*storedTopic, error) {
 		}
 		for _, object := range page {
 			name, id, index, ok := r.parseKey(object.Key)
-			if after = object.Key; !ok {
+			after = object.Key
+			if !ok {
 				continue
 			}
 			if found[id] == nil {
@@ -124,7 +125,8 @@ func parseDescription(text string) (d remoteowner.Description, _ error) {
 func (r *repair) addStored(ctx context.Context, topics []*topic, stored []*storedTopic) ([]*topic, error) {
 	byID, taken := make(map[uuid.UUID]*topic), make(map[string]*topic)
 	for _, t := range topics {
-		if byID[t.row.ID] = t; t.row.HoldsName() {
+		byID[t.row.ID] = t
+		if t.row.HoldsName() {
 			taken[catalog.Fold(t.row.Name)] = t
 		}
 	}
@@ -147,7 +149,8 @@ func (r *repair) addStored(ctx context.Context, topics []*topic, stored []*store
 	for _, s := range stored {
 		t := byID[s.id]
 		if t == nil {
-			if t = r.addTopic(s, taken); t == nil {
+			t = r.addTopic(s, taken)
+			if t == nil {
 				continue
 			}
 			topics = append(topics, t)
@@ -198,7 +201,8 @@ func (r *repair) addTopic(s *storedTopic, names map[string]*topic) *topic {
 // their load, so that a repeated repair finds the directories that it has created.
 func (r *repair) addPartitions(t *topic, count int) error {
 	first := len(t.row.Partitions)
-	if t.growTo(count); first >= count || len(r.Members) == 0 {
+	t.growTo(count)
+	if first >= count || len(r.Members) == 0 {
 		return nil
 	}
 	eligible, err := affinity.Of(t.row.Config).Eligible(r.Members)

@@ -35,7 +35,8 @@ func (r *repair) fill(ctx context.Context, s *stores.Stores) (err error) {
 		return s.ClusterDirError(err)
 	}
 	var unstamped []string
-	if r.Volumes, unstamped, err = s.Volumes.OpenAll(ctx); err != nil {
+	r.Volumes, unstamped, err = s.Volumes.OpenAll(ctx)
+	if err != nil {
 		return err
 	} else if len(unstamped) > 0 {
 		return s.ClusterDirError(stores.ErrFenced)
@@ -43,7 +44,8 @@ func (r *repair) fill(ctx context.Context, s *stores.Stores) (err error) {
 	if err := r.restore.Fill(ctx, s, r.Volumes); err != nil {
 		return err
 	}
-	if r.before, err = readMetadata(ctx, s, false); err != nil {
+	r.before, err = readMetadata(ctx, s, false)
+	if err != nil {
 		return err
 	}
 	r.before.assignment = r.before.assignment.Edit(r.prepareRestored)

@@ -74,7 +74,8 @@ func runLocked(ctx context.Context, o stores.Options, choices Choices, report fu
 	if err := o.Lock.Fence(); err != nil {
 		return err
 	}
-	if r.restore = choices.Restore; r.restore != nil && !r.restore.ClusterDirOnly {
+	r.restore = choices.Restore
+	if r.restore != nil && !r.restore.ClusterDirOnly {
 		err = r.fill(ctx, s)
 	} else {
 		err = r.claim(ctx, s, choices)
@@ -155,13 +156,15 @@ func (r *repair) claim(ctx context.Context, s *stores.Stores, choices Choices) e
 			return err
 		}
 	}
-	if r.before, err = readMetadata(ctx, s, choices.RebuildAssignment); err != nil {
+	r.before, err = readMetadata(ctx, s, choices.RebuildAssignment)
+	if err != nil {
 		return err
 	}
 	for _, name := range unstamped {
 		r.reportf("volume %s: has no identity file, and is set up as a new volume", name)
 	}
-	if r.Volumes, unstamped, err = s.Volumes.OpenAll(ctx); len(unstamped) > 0 {
+	r.Volumes, unstamped, err = s.Volumes.OpenAll(ctx)
+	if len(unstamped) > 0 {
 		return s.ClusterDirError(stores.ErrFenced)
 	}
 	return err
@@ -171,7 +174,8 @@ func (r *repair) runClaimed(ctx context.Context, s *stores.Stores, log zerolog.L
 	if err := s.Cluster.SkipProducerIDs(time.Now()); err != nil {
 		return err
 	}
-	if r.Floor, err = s.Cluster.EpochFloor(); err != nil {
+	r.Floor, err = s.Cluster.EpochFloor()
+	if err != nil {
 		return err
 	}
 	err = r.openLedger(ctx, s, assignment.Options{Epoch: int32(s.Claim.Epoch()), Controller: assignment.NoBroker, Check: s.Claim.Check, Logger: log})
@@ -182,11 +186,13 @@ func (r *repair) runClaimed(ctx context.Context, s *stores.Stores, log zerolog.L
 	if err := r.replaceRestoredKeys(ctx, s); err != nil {
 		return s.ClusterDirError(err)
 	}
-	if r.Engine, err = storage.NewEngine(storage.Options{Logger: log, RetentionInterval: -1, CompactionInterval: -1}); err != nil {
+	r.Engine, err = storage.NewEngine(storage.Options{Logger: log, RetentionInterval: -1, CompactionInterval: -1})
+	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, r.Engine.Close()) }()
-	if r.Slots, err = r.takeSlots(ctx, s); err != nil {
+	r.Slots, err = r.takeSlots(ctx, s)
+	if err != nil {
 		return err
 	}
 	err = r.run(ctx)
