@@ -187,26 +187,8 @@ func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 		}
 		t.ReplayedFrom = old.Journal.Name
 	}
-	// Step 4 is interleaved with the rest of step 3: once the volume has space, the walk passes
-	// each verified run of the old tail to the copy. finish adds the batches that only the journal
-	// has, and seal syncs the copy.
-	if err := t.admitCopy(ctx, dir, o.Volume, old, names, len(journaled.Batches)); err != nil {
-		return err
-	}
-	t.Tail = newTail(old, t.Claim.Epoch, o.Config)
-	walk := newTailWalk(dir, old, names, func(run []byte) error {
-		defer t.progress.Step()
-		return t.Tail.append(dir, run)
-	})
-	walk.turn = t.copyTurn(ctx, &o)
-	t.Tail.turn = t.copyTurn(ctx, &o)
-	if err := walk.segments(); err != nil {
-		return err
-	}
-	if err := walk.finish(journaled); err != nil {
-		return err
-	}
-	if err := t.Tail.seal(dir); err != nil {
+	walk, err := t.copyTail(ctx, dir, o, old, names, journaled)
+	if err != nil {
 		return err
 	}
 	t.Manifest = t.nextManifest(old, o)
@@ -219,6 +201,34 @@ func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 	t.saveDropped(dir, walk.dropped())
 	t.freeReplaced(dir, old)
 	return nil
+}
+
+// copyTail runs step 4, interleaved with the rest of step 3. Once the volume has space, the walk
+// passes each verified run of the old tail to the copy. finish adds the batches that only the journal
+// has, and seal syncs the copy.
+func (t *Takeover) copyTail(
+	ctx context.Context, dir vfs.Dir, o Options, old *manifest.Manifest, names *logdir.Listing, journaled journal.Records,
+) (*tailWalk, error) {
+	if err := t.admitCopy(ctx, dir, o.Volume, old, names, len(journaled.Batches)); err != nil {
+		return nil, err
+	}
+	t.Tail = newTail(old, t.Claim.Epoch, o.Config)
+	walk := newTailWalk(dir, old, names, func(run []byte) error {
+		defer t.progress.Step()
+		return t.Tail.append(dir, run)
+	})
+	walk.turn = t.copyTurn(ctx, &o)
+	t.Tail.turn = t.copyTurn(ctx, &o)
+	if err := walk.segments(); err != nil {
+		return nil, err
+	}
+	if err := walk.finish(journaled); err != nil {
+		return nil, err
+	}
+	if err := t.Tail.seal(dir); err != nil {
+		return nil, err
+	}
+	return walk, nil
 }
 
 // nextManifest returns the new leader's manifest, once the tail is copied and synced.
