@@ -113,7 +113,8 @@ func (l *leadership) lockedGroups() iter.Seq2[string, *entry] {
 			}
 			e := l.groups[id]
 			more := e == nil || yield(id, e)
-			if l.Unlock(); !more {
+			l.Unlock()
+			if !more {
 				return
 			}
 		}

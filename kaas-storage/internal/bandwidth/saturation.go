@@ -111,7 +111,8 @@ func (a *Account) Review(failingOver bool, deadline time.Duration) Report {
 	case !wasPaused: // a paused second says nothing about the volume
 		s.score = max(s.score-recoveryFactor, 0)
 	}
-	s.syncs, s.synced = syncs, synced
+	s.syncs = syncs
+	s.synced = synced
 	s.updateCause()
 	report.Cause = s.cause
 	return report

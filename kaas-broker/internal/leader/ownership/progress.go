@@ -40,7 +40,8 @@ func (m *Manager) beginTimedLocked(e *entry) (context.Context, func(context.Cont
 func (m *Manager) noteProgress(e *entry, measured, total int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	e.taking.progress.Measured, e.taking.progress.Total = measured, total
+	e.taking.progress.Measured = measured
+	e.taking.progress.Total = total
 	if e.taking.timeout != nil {
 		e.taking.timeout.Reset(m.options.TakeoverTimeout)
 	}
