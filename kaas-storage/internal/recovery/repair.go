@@ -28,8 +28,6 @@ type Repair struct {
 	// continues far above it, so that no offset is used twice.
 	EndUnknown bool  `json:"endUnknown"`
 	NextOffset int64 `json:"nextOffset"` // of the next append
-	// LogEnd is the offset after the log as it was found, before the batches that the repair appends.
-	LogEnd int64 `json:"-"`
 	// Aborted are the transactions that the repair aborts, because their marker may be lost.
 	Aborted []segment.AbortedTransaction `json:"aborted"`
 	// Incomplete are the producers whose open transaction began at or before a lost offset. The
@@ -50,6 +48,28 @@ type Repair struct {
 	// A dry run leaves these for the repair that gets its report as Options.Plan; see planRepair.
 	epoch     logdir.Epoch // of the manifest that the dry run has read
 	journaled []byte       // the batches that it has found in the journal
+
+	logEnd int64 // the offset after the log as it was found, without the repair's own batches
+}
+
+// ExpectEnd corrects the plan for a partition that is led, and whose high watermark was end before
+// the plan was made. A log that ends below that has lost records. The files alone do not show it,
+// because a short tail looks like a crash. The repair will see it, because the leader's handover
+// records the true end.
+func (r *Repair) ExpectEnd(end int64) {
+	if r.EndUnknown || r.logEnd >= end {
+		return
+	}
+	if len(r.Findings) == 0 {
+		r.NextOffset++ // A repair writes an empty batch, which takes an offset.
+	}
+	cut := Finding{File: "*.log", Offset: -1, What: "the log ends below its high watermark", Damage: true}
+	r.Findings = append(r.Findings, cut)
+	r.Lost = append(r.Lost, OffsetRange{First: r.logEnd, Last: end - 1})
+	// The repair finds a file that ends before the recovery point (see endLog).
+	r.EndUnknown = true
+	r.IncompleteKnown = false
+	r.NextOffset += end - r.logEnd + resumeAbove
 }
 
 // OffsetRange is the offsets from First to Last, both included.

@@ -96,7 +96,7 @@ func (r *repairPlan) scan(ctx context.Context) error {
 	if r.rebuilt && !r.hasRecords && r.next >= resumeWithoutFiles {
 		r.report.EndUnknown = true // an interrupted repair has made the jump, and may not have reported it
 	}
-	r.report.LogEnd = r.next
+	r.report.logEnd = r.next
 	r.report.NextOffset = r.next
 	if len(r.report.Findings) > 0 {
 		// closeRepaired appends an empty batch and these abort markers.

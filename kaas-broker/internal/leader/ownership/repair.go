@@ -195,25 +195,9 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 	if lost {
 		plan.Findings = []storage.Finding{lostFinding()}
 	}
-	addCutTail(plan, highWatermark)
+	plan.ExpectEnd(highWatermark)
 	report.Repair = *plan
 	return report, nil
-}
-
-// addCutTail adds to a plan the records that are lost because the log ends below its high watermark.
-// The engine has no finding for them, because a short tail looks like a crash. The repair itself
-// does, because the handover before it records the true end.
-func addCutTail(plan *storage.Repair, highWatermark int64) {
-	if plan.EndUnknown || plan.LogEnd >= highWatermark {
-		return
-	}
-	if len(plan.Findings) == 0 {
-		plan.NextOffset++ // A repair writes an empty batch, which takes an offset.
-	}
-	plan.NextOffset += highWatermark - plan.LogEnd
-	cut := storage.Finding{File: "*.log", Offset: -1, What: "the log ends below its high watermark", Damage: true}
-	plan.Findings = append(plan.Findings, cut)
-	plan.Lost = append(plan.Lost, storage.OffsetRange{First: plan.LogEnd, Last: highWatermark - 1})
 }
 
 // takeToRepair runs the takeover of a repair. That is recorded as the entry's running takeover, so

@@ -173,8 +173,12 @@ func TestDryRunReportsACutTailBehindOtherDamage(t *testing.T) {
 
 		report, err := b.Repair(b.t.Context(), key, true)
 		want := []storage.OffsetRange{{First: 0, Last: 0}, {First: 3, Last: 3}}
-		if err != nil || !slices.Equal(report.Lost, want) || report.NextOffset != 5 {
+		if err != nil || !slices.Equal(report.Lost, want) {
 			t.Errorf("%+v, %v; want the loss of %v", report, err, want)
+		}
+		done, err := b.Repair(b.t.Context(), key, false)
+		if err != nil || done.NextOffset != report.NextOffset || !slices.Equal(done.Lost, want) {
+			t.Errorf("the repair: %+v, %v; the dry run: %+v", done, err, report)
 		}
 	})
 }
