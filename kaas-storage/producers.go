@@ -111,6 +111,14 @@ func (p *Partition) NotVerified(b batch.Batch) {
 	p.unverified[b.ProducerID()] = unverified{b.ProducerEpoch(), b.BaseSequence(), time.Now()}
 }
 
+// endRefusalLocked forgets what NotVerified has recorded of a producer, once a batch of it is
+// accepted or found to be a duplicate. From then on, the producer's own state checks the order.
+func (p *Partition) endRefusalLocked(b batch.Batch) {
+	if len(p.unverified) > 0 {
+		delete(p.unverified, b.ProducerID())
+	}
+}
+
 // skipsLocked reports whether a batch would overtake one that NotVerified has recorded.
 func (p *Partition) skipsLocked(b batch.Batch) bool {
 	missing, known := p.unverified[b.ProducerID()]

@@ -262,6 +262,7 @@ func (r *repairPlan) decideTransactions() {
 		r.placeAborts(b)
 		r.recordOutcomes(b)
 	}
+	// An optional marker changes no outcome, so it may follow recordOutcomes.
 	for _, f := range optional {
 		if f.outcome == OutcomeCommit { // placeAborts may have changed it
 			r.placeMarker(f)

@@ -13,9 +13,8 @@ func (p *pendingAppend) refuseFull(reason error) {
 		return // the append fails too, and sends the client to the new leader
 	}
 	p.err = refuse(kerr.KafkaStorageError, "%v", reason)
-	// The next batch of a producer that the log does not know could overtake this one. A known
-	// producer must not be recorded: its batch may be a duplicate, whose retry appends nothing and so
-	// would keep all later batches out.
+	// The next batch of a producer that the log does not know could overtake this one. For a known
+	// producer, the log checks the order itself.
 	if b := batch.Batch(p.sent.Records); isIdempotent(b) && !p.knowsProducer(b) {
 		p.partition.NotVerified(b)
 	}
