@@ -21,8 +21,11 @@ type Move struct {
 // in memory, so of the moves under earlier controllers it has only the last one, which the
 // assignment stores.
 func (o *Office) Moves(key Key) []Move {
-	rows := o.options.Ledger.Current().Slots
-	if t, found := o.options.Ledger.Current().Topic(key.Topic); found {
+	current := o.options.Ledger.Current()
+	var rows []assignment.Partition
+	if key.IsSlot() {
+		rows = current.Slots
+	} else if t, found := current.Topic(key.Topic); found {
 		rows = t.Partitions
 	}
 	o.mu.Lock()

@@ -32,6 +32,9 @@ func TestMovesSayWhy(t *testing.T) {
 		if after := w.present().Moves(office.Slot(0)); len(after) != 1 || after[0] != last {
 			t.Errorf("the next controller tells %+v", after)
 		}
+		if moves := w.present().Moves(office.Key{Topic: [16]byte{0xff}}); len(moves) > 0 {
+			t.Errorf("an unknown topic has the moves %v", moves)
+		}
 	})
 }
 
