@@ -62,7 +62,7 @@ func (s *Section) End() (int64, error) {
 		return s.cachedEnd, nil
 	}
 	if s.fileEnd() >= s.segment.Committed.Load() {
-		return s.segmentEnd(), nil
+		return s.segment.ReadableEnd(), nil
 	}
 	// Otherwise the index gives the last offset of a batch after the section. An entry counts only
 	// if the log agrees with it. The segment's end is always a valid answer.
@@ -74,16 +74,7 @@ func (s *Section) End() (int64, error) {
 	case found && s.segment.Agrees(segment.NewHeaderReader(s.file, s.segment.Committed.Load()), next):
 		return s.segment.Base + int64(next.Relative), nil
 	}
-	return s.segmentEnd(), nil
-}
-
-// segmentEnd returns an offset above every readable batch of the segment.
-//
-// Committed is the segment's readable bytes, and Reaching and End are both the offset after them. A
-// commit stores Reaching, Committed and End in that order, and readers take no lock. So End may lag
-// behind a section, but Reaching does not.
-func (s *Section) segmentEnd() int64 {
-	return max(s.segment.Reaching.Load(), s.segment.End.Load())
+	return s.segment.ReadableEnd(), nil
 }
 
 // fileEnd is the position in the file after the section.
@@ -272,7 +263,7 @@ func (p *Partition) ScanHeaders(s *Section, buffer []byte, visit func(header bat
 func (s *Section) checkHeader(r *segment.HeaderReader, header batch.Batch, position, next int64) error {
 	_, afterFiller := slices.BinarySearch(s.fillers(), position)
 	contiguous := position > 0 && !afterFiller && !s.segment.Compacted()
-	end := s.segmentEnd()
+	end := s.segment.ReadableEnd()
 	base := header.BaseOffset()
 	misplaced := base < next || (base > next && contiguous)
 	if misplaced || base >= end || header.LastOffset() >= end {

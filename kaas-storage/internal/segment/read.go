@@ -225,10 +225,19 @@ func (s *Segment) checkBatches(file vfs.File, position, size int64) (int64, erro
 	}
 }
 
+// ReadableEnd returns an offset above every batch that readers may see.
+//
+// Committed is the segment's readable bytes, and Reaching and End are both the offset after them. A
+// commit stores Reaching, Committed and End in that order, and readers take no lock. So End may lag
+// behind the bytes that a reader has seen, but Reaching does not.
+func (s *Segment) ReadableEnd() int64 {
+	return max(s.Reaching.Load(), s.End.Load())
+}
+
 // CheckBatch verifies the batch at position before its records are decoded. The checksum does not
 // cover its offsets, so it must begin at next, or later in a compacted file, and end in the segment.
 func (s *Segment) CheckBatch(b batch.Batch, position, next int64) error {
-	switch base, end := b.BaseOffset(), max(s.Reaching.Load(), s.End.Load()); {
+	switch base, end := b.BaseOffset(), s.ReadableEnd(); {
 	case !b.ValidCRC():
 		return s.WrongChecksum(position, b)
 	case base < next, base > next && !s.Compacted(), base >= end, b.LastOffset() >= end:
