@@ -33,6 +33,10 @@ type TakeOptions struct {
 	// Plan is what PlanRepair has returned, or nil. It has the journal's copies of damaged batches.
 	// After a handover before the repair, the journal would no longer provide them.
 	Plan *Repair
+	// HighWatermark tells PlanRepair the high watermark of the running leader, as read before the
+	// call. The plan then reports a tail that was cut after the last checkpoint, which the files alone
+	// do not tell from a crash. Take ignores it.
+	HighWatermark int64
 	// Lazy lets Take return before the new leader's manifest is written, if the previous leader was
 	// killed after a checkpoint of its last record. That saves a third of the file calls before the
 	// partition is served. The manifest follows before the first change, or in the background. If
@@ -255,6 +259,7 @@ func (e *Engine) PlanRepair(ctx context.Context, directory vfs.Dir, o TakeOption
 	v := o.Volume.core
 	dir := v.Guard(directory)
 	r := o.recoveryOptions(e.journalsAt(v, o.JournalRoot))
+	r.HighWatermark = o.HighWatermark
 	if err := e.findStoredLog(ctx, dir, o, &r); err != nil {
 		return nil, fmt.Errorf("plan repair of %s: %w", o.Label, err)
 	}

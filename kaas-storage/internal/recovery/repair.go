@@ -48,28 +48,6 @@ type Repair struct {
 	// A dry run leaves these for the repair that gets its report as Options.Plan; see planRepair.
 	epoch     logdir.Epoch // of the manifest that the dry run has read
 	journaled []byte       // the batches that it has found in the journal
-
-	logEnd int64 // the offset after the log as it was found, without the repair's own batches
-}
-
-// ExpectEnd corrects the plan for a partition that is led, and whose high watermark was end before
-// the plan was made. A log that ends below that has lost records. The files alone do not show it,
-// because a short tail looks like a crash. The repair will see it, because the leader's handover
-// records the true end.
-func (r *Repair) ExpectEnd(end int64) {
-	if r.EndUnknown || r.logEnd >= end {
-		return
-	}
-	if len(r.Findings) == 0 {
-		r.NextOffset++ // A repair writes an empty batch, which takes an offset.
-	}
-	cut := Finding{File: "*.log", Offset: -1, What: "the log ends below its high watermark", Damage: true}
-	r.Findings = append(r.Findings, cut)
-	r.Lost = append(r.Lost, OffsetRange{First: r.logEnd, Last: end - 1})
-	// The repair finds a file that ends before the recovery point (see endLog).
-	r.EndUnknown = true
-	r.IncompleteKnown = false
-	r.NextOffset += end - r.logEnd + resumeAbove
 }
 
 // OffsetRange is the offsets from First to Last, both included.
@@ -126,6 +104,8 @@ type repairPlan struct {
 	journal journal.Records // the partition's batches in a journal
 	saved   []FilePart      // damaged bytes that are to be preserved
 
+	highWatermark int64 // see Options.HighWatermark
+
 	// The scan advances these with each batch that it accepts for the repaired log.
 	next    int64 // offset after the last batch or gap
 	epochs  manifest.LeaderEpochs
@@ -147,7 +127,7 @@ type repairPlan struct {
 // c is nil for a dry run. Otherwise it is the repair's claim, which has fenced all lower epochs,
 // and planRepair fences the journal too.
 func planRepair(ctx context.Context, dir vfs.Dir, o Options, c *claim.Claim) (*repairPlan, error) {
-	r := &repairPlan{dir: dir, config: o.Config}
+	r := &repairPlan{dir: dir, config: o.Config, highWatermark: o.HighWatermark}
 	if err := r.readManifest(); err != nil {
 		return nil, err
 	}

@@ -96,7 +96,6 @@ func (r *repairPlan) scan(ctx context.Context) error {
 	if r.rebuilt && !r.hasRecords && r.next >= resumeWithoutFiles {
 		r.report.EndUnknown = true // an interrupted repair has made the jump, and may not have reported it
 	}
-	r.report.logEnd = r.next
 	r.report.NextOffset = r.next
 	if len(r.report.Findings) > 0 {
 		// closeRepaired appends an empty batch and these abort markers.
@@ -190,6 +189,9 @@ func (s *sourceScan) endSource(position, size int64) error {
 //
 // The log also jumps if an earlier step has set EndUnknown, or if the file ends before the recovery
 // point while records below that point are needed.
+//
+// A running leader's high watermark counts as Synced. Its handover before the repair will store
+// that offset in the manifest, so the dry run predicts what the repair will find.
 func (s *sourceScan) endLog(position, size int64) error {
 	name := s.source.name.String()
 	dead := s.old.RecoveryPoint <= s.old.FirstLocal() // no record below the recovery point is needed
@@ -209,22 +211,23 @@ func (s *sourceScan) endLog(position, size int64) error {
 		position += int64(len(b))
 		rest = rest[min(len(b), len(rest)):]
 	}
-	end := max(s.next, s.journal.End, s.old.Synced) // the log is known to have reached this offset
-	used := int64(len(torn.TrimZeros(rest)))        // bytes after the last intact batch
+	synced := max(s.old.Synced, s.highWatermark)
+	end := max(s.next, s.journal.End, synced) // the log is known to have reached this offset
+	used := int64(len(torn.TrimZeros(rest)))  // bytes after the last intact batch
 	// cause is empty unless rest begins with a whole batch that is damaged and not torn.
 	damagedSize, cause := damagedBatch(rest, position, s.next, s.old.Epoch)
 	b := batch.Batch(rest)
 	// The number of records is credible if two fields of the header agree on it.
 	oneBatch := cause != "" && used <= damagedSize && b.Count() > 0 && b.Count() == b.LastOffsetDelta()+1
 	switch {
-	case oneBatch && s.next+int64(b.Count()) >= s.old.Synced:
+	case oneBatch && s.next+int64(b.Count()) >= synced:
 		used = damagedSize
 		end = max(end, s.next+int64(b.Count()))
 	case cause != "", end > s.next && used > 0:
 		// The bytes after the last intact batch are damaged, and do not show how many offsets they
 		// held.
 		s.report.EndUnknown = true
-	case end > s.next && s.old.Synced > s.next:
+	case end > s.next && synced > s.next:
 		// The file ends below an offset that was synced in it, so it has been cut short. Synced is
 		// only a lower bound, and later commits may be missing too.
 		s.report.EndUnknown = true

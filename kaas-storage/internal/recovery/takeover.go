@@ -33,6 +33,9 @@ type Options struct {
 	Progress *Progress
 	// CopyQueue is how long the copies of all takeovers may occupy a file server; 0 is no limit.
 	CopyQueue time.Duration
+	// HighWatermark is that of the running leader before a DryRun began, or 0. It proves that the log
+	// has reached this offset.
+	HighWatermark int64
 
 	Lazy        bool       // the manifest may be written later; see mayPostpone
 	Repair      bool       // damage is repaired instead of failing the takeover

@@ -188,6 +188,7 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 		return adminapi.RepairReport{}, err
 	}
 	report := adminapi.RepairReport{Volume: home.Volume, Directory: dir.Path()}
+	o.HighWatermark = highWatermark
 	plan, err := m.options.Engine.PlanRepair(ctx, dir, o)
 	if err != nil {
 		return adminapi.RepairReport{}, err
@@ -195,7 +196,6 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 	if lost {
 		plan.Findings = []storage.Finding{lostFinding()}
 	}
-	plan.ExpectEnd(highWatermark)
 	report.Repair = *plan
 	return report, nil
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
@@ -155,30 +156,60 @@ func TestRepairSparesADirectoryOnAnotherVolume(t *testing.T) {
 	})
 }
 
-// The cut is above the last checkpoint, so the files alone look like those of a crash.
-func TestDryRunReportsACutTailBehindOtherDamage(t *testing.T) {
-	bubble(t, ownership.Options{}, func(b *bench) {
-		topic, key := b.damaged()
-		dir, err := topicdir.OpenPartition(b.volume, dirs(topic), 0, 0)
-		must.Succeed(t, err)
-		defer dir.Close()
-		names := b.names(topic, 0)
-		file, err := dir.OpenWrite(names[slices.IndexFunc(names, func(name string) bool { return strings.HasSuffix(name, ".log") })])
-		must.Succeed(t, err)
-		defer file.Close()
-		size, err := file.Size()
-		must.Succeed(t, err)
-		must.Succeed(t, write(t, b.led(topic, 0)))
-		must.Succeed(t, file.(vfs.Extender).Truncate(size))
+// writeAndCut commits one more batch, and then cuts it from the file. The cut is above the last
+// checkpoint, so the files alone look like those of a crash.
+func (b *bench) writeAndCut(topic *catalog.Topic) {
+	dir, err := topicdir.OpenPartition(b.volume, dirs(topic), 0, 0)
+	must.Succeed(b.t, err)
+	defer dir.Close()
+	names := b.names(topic, 0)
+	file, err := dir.OpenWrite(names[slices.IndexFunc(names, func(name string) bool { return strings.HasSuffix(name, ".log") })])
+	must.Succeed(b.t, err)
+	defer file.Close()
+	size, err := file.Size()
+	must.Succeed(b.t, err)
+	must.Succeed(b.t, write(b.t, b.led(topic, 0)))
+	must.Succeed(b.t, file.(vfs.Extender).Truncate(size))
+}
 
-		report, err := b.Repair(b.t.Context(), key, true)
-		want := []storage.OffsetRange{{First: 0, Last: 0}, {First: 3, Last: 3}}
-		if err != nil || !slices.Equal(report.Lost, want) {
-			t.Errorf("%+v, %v; want the loss of %v", report, err, want)
+func TestDryRunPredictsTheRepairOfACutTail(t *testing.T) {
+	sound := func(b *bench) (*catalog.Topic, assignment.Key) {
+		topic := b.publish("t", 1)
+		for range 3 {
+			must.Succeed(b.t, write(b.t, b.led(topic, 0)))
 		}
-		done, err := b.Repair(b.t.Context(), key, false)
-		if err != nil || done.NextOffset != report.NextOffset || !slices.Equal(done.Lost, want) {
-			t.Errorf("the repair: %+v, %v; the dry run: %+v", done, err, report)
-		}
-	})
+		return topic, assignment.Key{Topic: topic.ID}
+	}
+	for _, c := range []struct {
+		name    string
+		prepare func(*bench) (*catalog.Topic, assignment.Key)
+		lost    []storage.OffsetRange
+	}{
+		{"alone", sound, []storage.OffsetRange{{First: 3, Last: 3}}},
+		{"behind other damage", (*bench).damaged, []storage.OffsetRange{{First: 0, Last: 0}, {First: 3, Last: 3}}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			var fenced storage.Repair
+			fence := func(_ context.Context, _ assignment.Key, plan storage.Repair, _ bool) ([]adminapi.UnfinishedTransaction, error) {
+				fenced = plan
+				return nil, nil
+			}
+			bubble(t, ownership.Options{FenceTransactions: fence}, func(b *bench) {
+				topic, key := c.prepare(b)
+				b.writeAndCut(topic)
+
+				planned, err := b.Repair(b.t.Context(), key, true)
+				if err != nil || !slices.Equal(planned.Lost, c.lost) {
+					t.Errorf("%+v, %v; want the loss of %v", planned, err, c.lost)
+				}
+				done, err := b.Repair(b.t.Context(), key, false)
+				if err != nil || done.NextOffset != planned.NextOffset || !slices.Equal(done.Lost, c.lost) {
+					t.Errorf("the repair: %+v, %v; the dry run: %+v", done, err, planned)
+				}
+				if !fenced.EndUnknown || fenced.IncompleteKnown {
+					t.Errorf("not every open transaction is aborted for the plan %+v", fenced)
+				}
+			})
+		})
+	}
 }
