@@ -15,7 +15,7 @@ func TestHoldersOfADeletedTopicGoByTheSubscription(t *testing.T) {
 	expect := func(when string, want map[string][]string) {
 		t.Helper()
 		for topic, ids := range want {
-			if got := r.m.Holders(r.topics, topic); !slices.Equal(got, ids) {
+			if got := r.m.Grantees(r.topics, topic); !slices.Equal(got, ids) {
 				t.Errorf("%s, the holders of %s are %q, want %q", when, topic, got, ids)
 			}
 		}
