@@ -190,8 +190,9 @@ func (s *sourceScan) endSource(position, size int64) error {
 // The log also jumps if an earlier step has set EndUnknown, or if the file ends before the recovery
 // point while records below that point are needed.
 //
-// A running leader's high watermark counts as Synced. Its handover before the repair will store
-// that offset in the manifest, so the dry run predicts what the repair will find.
+// In a dry run, the running leader's high watermark counts as Synced, so a cut file is found. The
+// handover before the repair makes that offset the recovery point, and the repair then jumps only
+// for a cut file. So a dry run can predict a jump that turns out to be needless.
 func (s *sourceScan) endLog(position, size int64) error {
 	name := s.source.name.String()
 	dead := s.old.RecoveryPoint <= s.old.FirstLocal() // no record below the recovery point is needed

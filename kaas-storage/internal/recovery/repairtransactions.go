@@ -42,8 +42,8 @@ import (
 // lost abort that a verified index lists needs no decision, because sourceScan.restoreAborts puts
 // it back during the scan.
 //
-// A transaction that is still open never commits by the second rule. If its gap is below the
-// recovery point, resume joins its fragments into the last one. Above that point no index is
+// A transaction that is still open never commits for lack of an indexed abort. If its gap is below
+// the recovery point, resume joins its fragments into the last one. Above that point no index is
 // verified, so its earlier fragments are aborted in doubt.
 //
 // The scan calls noteBatch, noteGap and resume in the order of the log. The offset unbounded stands
