@@ -50,10 +50,10 @@
 //
 // # Pauses
 //
-// A pause stops classes of work from beginning, and ends by itself after maxPause. Pauses can overlap.
-// Quiesce pauses all large transfers, so that the broker can time a call on a quiet mount. Review
-// pauses commits and background work for a failover, whose calls are serial and would each wait behind
-// a full window. An urgent commit ignores every pause.
+// A pause stops classes of work from beginning, and ends by itself after maxPause (1.5 s). Pauses
+// can overlap. Quiesce pauses all large transfers, so that the broker can time a call on a quiet
+// mount. Review pauses commits and background work for a failover, whose calls are serial and would
+// each wait behind a full window. An urgent commit ignores every pause.
 //
 // # Hangs
 //
