@@ -60,7 +60,7 @@ func (g *classicGroup) evict(topic string) {
 }
 
 func (g *consumerGroup) evict(topic string) {
-	forceLeave(g, g.machine.Holders(g.led.consumers.config.Topics(), topic), topic)
+	forceLeave(g, g.machine.Grantees(g.led.consumers.config.Topics(), topic), topic)
 }
 
 func (g *streamsGroup) evict(topic string) {

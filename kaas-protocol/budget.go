@@ -23,7 +23,7 @@ type budget struct {
 	mutex   sync.Mutex
 	used    int64
 	waited  int64 // of the used bytes, those that were waited for
-	held    int64 // of the waited ones, those of requests that wait for more
+	kept    int64 // of the waited ones, those of requests that wait for more
 	waiters []*reservation
 }
 
@@ -36,7 +36,7 @@ type share struct {
 // reservation is a place in the queue; granted is closed when the bytes are taken.
 type reservation struct {
 	size    int64
-	held    int64 // what the same request has waited for before
+	kept    int64 // what the same request has waited for before
 	since   time.Time
 	granted chan struct{}
 
@@ -54,16 +54,16 @@ func (b *budget) take(size int64) {
 // reserve charges size bytes: at once (nil), or when the returned reservation is granted.
 func (b *budget) reserve(size int64) *reservation { return b.reserveMore(0, size) }
 
-// reserveMore is reserve for a request that has waited for held bytes before, and keeps them while
+// reserveMore is reserve for a request that has waited for kept bytes before, and keeps them while
 // it waits.
-func (b *budget) reserveMore(held, size int64) *reservation {
-	return b.reservePiece(held, size, false)
+func (b *budget) reserveMore(kept, size int64) *reservation {
+	return b.reservePiece(kept, size, false)
 }
 
 // reservePiece is reserveMore for a piece of a frame. Only the last piece of a Produce request
 // may overtake. A request that waits again would stay above the limit, and win in furthest against
 // the requests that it overtook.
-func (b *budget) reservePiece(held, size int64, mayOvertake bool) *reservation {
+func (b *budget) reservePiece(kept, size int64, mayOvertake bool) *reservation {
 	b.mutex.Lock()
 	defer b.mutex.Unlock()
 	if len(b.waiters) == 0 && b.used+size <= b.limit {
@@ -71,9 +71,9 @@ func (b *budget) reservePiece(held, size int64, mayOvertake bool) *reservation {
 		b.waited += size
 		return nil
 	}
-	waiter := &reservation{size: size, held: held, since: time.Now(), granted: make(chan struct{}), mayOvertake: mayOvertake}
+	waiter := &reservation{size: size, kept: kept, since: time.Now(), granted: make(chan struct{}), mayOvertake: mayOvertake}
 	b.waiters = append(b.waiters, waiter)
-	b.held += held
+	b.kept += kept
 	b.grantLocked()
 	if b.fulfilled(waiter) {
 		return nil
@@ -104,7 +104,7 @@ func (b *budget) cancel(waiter *reservation) {
 	for at, queued := range b.waiters {
 		if queued == waiter {
 			b.waiters = append(b.waiters[:at], b.waiters[at+1:]...)
-			b.held -= waiter.held
+			b.kept -= waiter.kept
 			b.grantLocked()
 			return
 		}
@@ -128,7 +128,7 @@ func (b *budget) grantLocked() {
 		switch {
 		case b.used+b.waiters[0].size <= b.limit:
 			b.admitLocked(0)
-		case b.waited == b.held:
+		case b.waited == b.kept:
 			size := b.admitLocked(b.furthest())
 			b.overtakeLocked(min(size, b.limit) / overtakeDivisor)
 		default:
@@ -154,7 +154,7 @@ func (b *budget) admitLocked(at int) int64 {
 	b.waiters = slices.Delete(b.waiters, at, at+1)
 	b.used += waiter.size
 	b.waited += waiter.size
-	b.held -= waiter.held
+	b.kept -= waiter.kept
 	close(waiter.granted)
 	return waiter.size
 }
@@ -167,7 +167,7 @@ func (b *budget) admitLocked(at int) int64 {
 func (b *budget) furthest() int {
 	furthest := 0
 	for at, waiter := range b.waiters {
-		if waiter.held > b.waiters[furthest].held {
+		if waiter.kept > b.waiters[furthest].kept {
 			furthest = at
 		}
 	}

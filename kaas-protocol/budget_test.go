@@ -75,8 +75,8 @@ func TestBudgetEndsTheWaitOfRequestsForOneAnother(t *testing.T) {
 	}
 	b.release(share{235, 235})
 	b.release(share{30, 0})
-	if b.used != 0 || b.waited != 0 || b.held != 0 {
-		t.Errorf("%d bytes in use and %d held at the end, want 0", b.used, b.held)
+	if b.used != 0 || b.waited != 0 || b.kept != 0 {
+		t.Errorf("%d bytes in use and %d held at the end, want 0", b.used, b.kept)
 	}
 }
 
@@ -107,11 +107,11 @@ func TestBudgetLetsTheSameRequestOn(t *testing.T) {
 				answered++
 				continue
 			}
-			held := int64(0)
+			kept := int64(0)
 			for _, step := range steps[1 : next[i]-1] {
-				held += step
+				kept += step
 			}
-			waiting[i] = b.reserveMore(held, steps[next[i]-1])
+			waiting[i] = b.reserveMore(kept, steps[next[i]-1])
 		}
 		if b.used > limit+total+parked {
 			t.Fatalf("%d bytes in use, more than one request above the limit", b.used)
@@ -120,8 +120,8 @@ func TestBudgetLetsTheSameRequestOn(t *testing.T) {
 			t.Fatal("all wait for one another")
 		}
 	}
-	if b.used != parked || b.waited != 0 || b.held != 0 {
-		t.Errorf("%d bytes in use, %d waited for and %d held at the end, want 7, 0 and 0", b.used, b.waited, b.held)
+	if b.used != parked || b.waited != 0 || b.kept != 0 {
+		t.Errorf("%d bytes in use, %d waited for and %d held at the end, want 7, 0 and 0", b.used, b.waited, b.kept)
 	}
 }
 

@@ -25,8 +25,8 @@ type pace struct {
 }
 
 // newPace is nil for an answer that holds no more than every request may.
-func newPace(budget *budget, held int64) *pace {
-	if held <= smallRequest {
+func newPace(budget *budget, kept int64) *pace {
+	if kept <= smallRequest {
 		return nil
 	}
 	return &pace{budget: budget}

@@ -102,7 +102,7 @@ func TestGroupMistakesAreFound(t *testing.T) {
 		},
 		"a commit is not fenced by the member epoch": {
 			File: coordinator + "internal/consumergroup/offsets.go",
-			Old:  " && member.holdsSince(who.Generation, partitions)",
+			Old:  " && member.grantedSince(who.Generation, partitions)",
 		},
 		"a new coordinator forgets the group's topics": {
 			File: coordinator + "internal/consumergroup/restore.go",
@@ -160,7 +160,7 @@ func TestShareMistakesAreFound(t *testing.T) {
 		},
 		"a fetch takes locked records": {
 			File: leader + "selection.go",
-			Old:  "!unfinished.held()",
+			Old:  "!unfinished.isAcquired()",
 			New:  "true",
 		},
 	}, playShareGroup)

@@ -11,7 +11,7 @@ import (
 type ledger struct {
 	pools    []pool
 	loads    []int32    // by member: the sum of its shares
-	holdings [][]*share // by member
+	byMember [][]*share // by member
 	shares   map[[2]int32]*share
 }
 
@@ -32,22 +32,22 @@ func newLedger(members, pools int) *ledger {
 	return &ledger{
 		pools:    make([]pool, pools),
 		loads:    make([]int32, members),
-		holdings: make([][]*share, members),
+		byMember: make([][]*share, members),
 		shares:   make(map[[2]int32]*share, members+pools),
 	}
 }
 
 // share returns the member's share of the pool, which it creates on first use.
 func (l *ledger) share(member, pool int32) *share {
-	if held := l.holdings[member]; len(held) == 1 && held[0].pool == pool { // most groups have one pool
-		return held[0]
+	if own := l.byMember[member]; len(own) == 1 && own[0].pool == pool { // most groups have one pool
+		return own[0]
 	}
 	key := [2]int32{member, pool}
 	s := l.shares[key]
 	if s == nil {
 		s = &share{member: member, pool: pool}
 		l.shares[key] = s
-		l.holdings[member] = append(l.holdings[member], s)
+		l.byMember[member] = append(l.byMember[member], s)
 		l.pools[pool].shares = append(l.pools[pool].shares, s)
 	}
 	return s

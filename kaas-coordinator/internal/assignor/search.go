@@ -155,19 +155,19 @@ func (s *search) measure(members []int32, t transfer) {
 }
 
 func (s *search) measureMember(m int32) {
-	s.remaining -= len(s.holdings[m])
-	for _, held := range s.holdings[m] {
-		if length, capacity := held.releasable(); capacity > 0 {
-			s.relax(s.poolNode(held.pool), s.nodes[m].distance+length)
+	s.remaining -= len(s.byMember[m])
+	for _, portion := range s.byMember[m] {
+		if length, capacity := portion.releasable(); capacity > 0 {
+			s.relax(s.poolNode(portion.pool), s.nodes[m].distance+length)
 		}
 	}
 }
 
 func (s *search) measurePool(p *pool, distance int64) {
 	s.remaining -= len(p.shares) + len(p.subscribers)
-	for _, held := range p.shares {
-		if held.has < held.had {
-			s.relax(held.member, distance+1-moveCost)
+	for _, portion := range p.shares {
+		if portion.has < portion.had {
+			s.relax(portion.member, distance+1-moveCost)
 		}
 	}
 	for _, m := range p.subscribers {
@@ -204,15 +204,15 @@ func (s *share) releasable() (length int64, capacity int32) {
 
 // release sends up to n of a member's partitions along one cheapest path, and returns how many.
 func (s *search) release(m, n int32, t transfer) int32 {
-	for from := &s.nodes[m]; from.edge < len(s.holdings[m]); from.edge++ {
+	for from := &s.nodes[m]; from.edge < len(s.byMember[m]); from.edge++ {
 		s.remaining--
-		held := s.holdings[m][from.edge]
-		length, capacity := held.releasable()
-		if capacity == 0 || s.nodes[s.poolNode(held.pool)].distance != from.distance+length {
+		portion := s.byMember[m][from.edge]
+		length, capacity := portion.releasable()
+		if capacity == 0 || s.nodes[s.poolNode(portion.pool)].distance != from.distance+length {
 			continue
 		}
-		if sent := s.offer(held.pool, min(n, capacity), t); sent > 0 {
-			s.add(held, -sent)
+		if sent := s.offer(portion.pool, min(n, capacity), t); sent > 0 {
+			s.add(portion, -sent)
 			return sent
 		}
 	}
@@ -229,8 +229,8 @@ func (s *search) offer(pool, n int32, t transfer) int32 {
 		if from.edge < len(p.subscribers) {
 			m = p.subscribers[from.edge]
 		} else {
-			held := p.shares[from.edge-len(p.subscribers)]
-			m, length, capacity = held.member, 1-moveCost, min(n, held.had-held.has)
+			portion := p.shares[from.edge-len(p.subscribers)]
+			m, length, capacity = portion.member, 1-moveCost, min(n, portion.had-portion.has)
 		}
 		if capacity <= 0 || s.nodes[m].distance != from.distance+length {
 			continue

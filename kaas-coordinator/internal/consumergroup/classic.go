@@ -203,9 +203,9 @@ func (m *Machine) awaitJoin(env Env, member *member) {
 	}
 }
 
-// isTargetFree reports whether no other member holds a partition that a member waits for.
+// isTargetFree reports whether no other member is granted a partition that a member waits for.
 func (m *Machine) isTargetFree(member *member) bool {
 	return !slices.ContainsFunc(grantsOf(member.target, 0), func(g grant) bool {
-		return !member.Assigned.has(g.partition) && m.isHeldByOther(member, g.partition)
+		return !member.Assigned.has(g.partition) && m.isGrantedToOther(member, g.partition)
 	})
 }

@@ -4,7 +4,7 @@
 // Three epochs order all changes. The group epoch rises when subscriptions, members or topics
 // change. The assignment epoch is the group epoch for which the target assignment was computed. A
 // member reaches that epoch once it has revoked what the target takes from it, and is granted a
-// partition only when no other member holds it.
+// partition only when no other member has it.
 //
 // A [Machine] does no I/O, has no clock and draws no ids. Each event is a transaction: the caller
 // appends [Machine.Changes] as one batch and then calls [Machine.Commit], or calls

@@ -7,9 +7,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/pattern"
 )
 
-// Holders lists the members that have partitions of a topic with this name. A deleted topic's name
+// Grantees lists the members that have partitions of a topic with this name. A deleted topic's name
 // is unknown, so the member's subscription decides for its partitions.
-func (m *Machine) Holders(snapshot consumer.Topics, topic string) []string {
+func (m *Machine) Grantees(snapshot consumer.Topics, topic string) []string {
 	var ids []string
 	for _, id := range m.members.Names() {
 		member := m.members.Rows[id]

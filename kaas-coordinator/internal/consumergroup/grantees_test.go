@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestHoldersOfADeletedTopicGoByTheSubscription(t *testing.T) {
+func TestGranteesOfADeletedTopicGoByTheSubscription(t *testing.T) {
 	r := newRig(t)
 	r.expect(join("named", "a"), "2 a0 a1 a2 a3")
 	r.expect(matching("[bc]", join("matched")), "2")

@@ -18,7 +18,7 @@ type partition struct {
 	index int32
 }
 
-// grant is a partition that a member holds, and the member epoch since which it does. Commits of
+// grant is a partition that a member has, and the member epoch since which it has it. Commits of
 // that epoch and later ones are accepted for the partition (KIP-1251).
 type grant struct {
 	partition

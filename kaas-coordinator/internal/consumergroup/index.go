@@ -9,7 +9,7 @@ import (
 // index is derived from the tables. It counts wherever it can, so that the order in which rows are
 // restored or undone does not matter.
 type index struct {
-	holders        groupstate.Counts[partition] // above 1 only if a classic leader assigned a partition twice
+	grantees       groupstate.Counts[partition] // above 1 only if a classic leader assigned a partition twice
 	revokingTopics groupstate.Counts[string]
 	subscribed     groupstate.Counts[string] // topic names, of members and of matches
 	regexes        groupstate.Counts[string]
@@ -30,7 +30,7 @@ type index struct {
 func newIndex(groupID string) index {
 	type names = groupstate.Counts[string]
 	return index{
-		holders: groupstate.Counts[partition]{}, subscribed: names{}, regexes: names{}, patterns: names{},
+		grantees: groupstate.Counts[partition]{}, subscribed: names{}, regexes: names{}, patterns: names{},
 		assignors: names{}, protocols: names{}, revokingTopics: names{}, memberRacks: names{},
 		instances: map[string]string{}, topicNames: map[uuid.UUID]string{}, keyBytes: len(groupID),
 	}
@@ -86,10 +86,10 @@ func (x *index) countProgress(p *progress, by int) {
 		return
 	}
 	for _, g := range p.Assigned {
-		x.holders.Add(g.partition, by)
+		x.grantees.Add(g.partition, by)
 	}
 	for _, g := range p.Revoking {
-		x.holders.Add(g.partition, by)
+		x.grantees.Add(g.partition, by)
 	}
 	for _, name := range p.RevokingTopics {
 		x.revokingTopics.Add(name, by)

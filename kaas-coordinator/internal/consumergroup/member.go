@@ -54,7 +54,7 @@ type memberState string
 const (
 	stable     memberState = "stable"     // it has the target of its epoch
 	unrevoked  memberState = "unrevoked"  // it must revoke partitions before its epoch rises
-	unreleased memberState = "unreleased" // other members still hold a part of its target
+	unreleased memberState = "unreleased" // other members still have a part of its target
 )
 
 // progress is how far a member has come towards its target.
@@ -64,7 +64,7 @@ type progress struct {
 	PreviousEpoch int32       `json:"previous_epoch"`
 	Assigned      grants      `json:"assigned,omitempty"`
 	Revoking      grants      `json:"revoking,omitempty"`
-	// RevokingTopics names the topics of which a classic member held partitions that the catalog did
+	// RevokingTopics names the topics of which a classic member had partitions that the catalog did
 	// not show at the upgrade. No partition of them is granted until the member has revoked those.
 	RevokingTopics []string `json:"revoking_topics,omitempty"` // sorted
 

@@ -93,7 +93,7 @@ func (m *Machine) adopt(env Env, s *group.Snapshot, classic group.MemberSnapshot
 // adoptRevocations keeps the partitions that a member owned and that are assigned to no member. In
 // a cooperative rebalance it may consume them until it joins again.
 func (m *Machine) adoptRevocations(id string, owned grants) {
-	revoking, _ := owned.split(func(p partition) bool { return m.holders[p] == 0 })
+	revoking, _ := owned.split(func(p partition) bool { return m.grantees[p] == 0 })
 	if len(revoking) == 0 {
 		return
 	}

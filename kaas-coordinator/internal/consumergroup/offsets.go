@@ -11,7 +11,7 @@ import (
 )
 
 // CheckCommit says whether a client may commit offsets of these partitions, given by topic id. An
-// older member epoch is accepted for partitions that the member has held since then, so a commit
+// older member epoch is accepted for partitions that the member has had since then, so a commit
 // does not fail just because it raced with a heartbeat (KIP-1251).
 func (m *Machine) CheckCommit(who group.Identity, transactional bool, partitions iter.Seq2[uuid.UUID, int32]) error {
 	if groupstate.NeedsNoMember(who, transactional, m.Size()) {
@@ -21,7 +21,7 @@ func (m *Machine) CheckCommit(who group.Identity, transactional bool, partitions
 	if err != nil || who.Generation == member.Epoch {
 		return err
 	}
-	if who.Generation < member.Epoch && member.holdsSince(who.Generation, partitions) {
+	if who.Generation < member.Epoch && member.grantedSince(who.Generation, partitions) {
 		return nil
 	}
 	return member.staleEpoch()
@@ -50,13 +50,13 @@ func (m *Machine) TopicID(name string) uuid.UUID {
 	return uuid.Nil
 }
 
-func (p *progress) holdsSince(epoch int32, partitions iter.Seq2[uuid.UUID, int32]) bool {
+func (p *progress) grantedSince(epoch int32, partitions iter.Seq2[uuid.UUID, int32]) bool {
 	for id, index := range partitions {
-		held, found := p.Assigned.find(partition{id, index})
+		granted, found := p.Assigned.find(partition{id, index})
 		if !found {
-			held, found = p.Revoking.find(partition{id, index})
+			granted, found = p.Revoking.find(partition{id, index})
 		}
-		if !found || held.epoch > epoch {
+		if !found || granted.epoch > epoch {
 			return false
 		}
 	}

@@ -52,9 +52,9 @@ func (m *Machine) approachTarget(member *member, owned []consumer.TopicPartition
 	}
 	next := &progress{State: stable, Epoch: epoch, PreviousEpoch: member.Epoch}
 	for _, wanted := range target {
-		if held, found := kept.find(wanted.partition); found {
-			next.Assigned = append(next.Assigned, held)
-		} else if m.isHeldByOther(member, wanted.partition) {
+		if granted, found := kept.find(wanted.partition); found {
+			next.Assigned = append(next.Assigned, granted)
+		} else if m.isGrantedToOther(member, wanted.partition) {
 			next.State = unreleased
 		} else {
 			next.Assigned = append(next.Assigned, wanted)
@@ -80,13 +80,13 @@ func (m *Machine) revokeUnsubscribed(member *member, owned []consumer.TopicParti
 	return next
 }
 
-// isHeldByOther is for a partition that is not assigned to the member.
-func (m *Machine) isHeldByOther(member *member, p partition) bool {
-	holders := m.holders[p]
+// isGrantedToOther is for a partition that is not assigned to the member.
+func (m *Machine) isGrantedToOther(member *member, p partition) bool {
+	grantees := m.grantees[p]
 	if member.Revoking.has(p) {
-		holders--
+		grantees--
 	}
-	return holders > 0 || m.revokingTopics[m.topicNames[p.topic]] > 0
+	return grantees > 0 || m.revokingTopics[m.topicNames[p.topic]] > 0
 }
 
 // subscriptionOf returns a test for the partitions that a member subscribes to.

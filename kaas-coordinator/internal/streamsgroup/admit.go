@@ -76,8 +76,8 @@ func (p *progress) checkEpoch(epoch int32, owned grants) error {
 // contradicts reports whether a task is not assigned in the role that a member of the previous
 // epoch reports. Unlike Kafka it excuses a standby that the lost response has promoted.
 func (p *progress) contradicts(running grant) bool {
-	held, found := p.Assigned.find(running.task)
-	return !found || (held.isActive() != running.isActive() && held.epoch != p.Epoch)
+	granted, found := p.Assigned.find(running.task)
+	return !found || (granted.isActive() != running.isActive() && granted.epoch != p.Epoch)
 }
 
 // replace gives the place of a static member to its next incarnation, without a new group epoch.

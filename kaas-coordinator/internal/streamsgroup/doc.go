@@ -3,7 +3,7 @@
 // each as active or as standby. Counting tasks that are being revoked, two invariants hold:
 //
 //   - A task is active on at most one member.
-//   - A process holds a task on at most one member, because its threads share a state directory.
+//   - A process has a task on at most one member, because its threads share a state directory.
 //
 // A [Machine] does no I/O, has no clock, and is not safe for concurrent use.
 package streamsgroup

@@ -49,8 +49,8 @@ func (g grants) has(t task) bool {
 
 // exceededBy reports whether a task is not among the grants, or is active in place of a standby.
 func (g grants) exceededBy(other grant) bool {
-	held, found := g.find(other.task)
-	return !found || (other.isActive() && !held.isActive())
+	granted, found := g.find(other.task)
+	return !found || (other.isActive() && !granted.isActive())
 }
 
 func (g grants) equalRoles(other grants) bool {

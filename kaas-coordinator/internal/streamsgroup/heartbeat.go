@@ -117,7 +117,7 @@ func (m *Machine) updateMember(r *Request, before *member) {
 	m.members.Put(after.id, &after)
 }
 
-// checkTasks refuses tasks outside of a ready topology. A member may still hold some, if a source
+// checkTasks refuses tasks outside of a ready topology. A member may still have some, if a source
 // was created again with fewer partitions.
 func (m *Machine) checkTasks(member *member, reported []streams.Tasks) error {
 	if !m.isReady() {
@@ -132,7 +132,7 @@ func (m *Machine) checkTasks(member *member, reported []streams.Tasks) error {
 			if partition >= 0 && partition < count {
 				continue
 			}
-			if _, held := member.holds(task{number, partition}); !held {
+			if _, granted := member.findGrant(task{number, partition}); !granted {
 				return invalidf("Task %d for subtopology %s is invalid. Number of tasks for this subtopology: %d", partition, tasks.Subtopology, count)
 			}
 		}

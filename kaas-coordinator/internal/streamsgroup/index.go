@@ -60,7 +60,7 @@ func (x *index) countTasks(m *member, by int) {
 	if m == nil {
 		return
 	}
-	for g := range m.held {
+	for g := range m.allGrants {
 		x.local.Add(processTask{m.ProcessID, g.task}, by)
 		if g.isActive() {
 			x.active.Add(g.task, by)
@@ -71,7 +71,7 @@ func (x *index) countTasks(m *member, by int) {
 // isFree reports whether both invariants allow a member to have a task in a role.
 func (x *index) isFree(m *member, wanted grant) bool {
 	local, active := x.local[processTask{m.ProcessID, wanted.task}], x.active[wanted.task]
-	if own, found := m.holds(wanted.task); found {
+	if own, found := m.findGrant(wanted.task); found {
 		local--
 		if own.isActive() {
 			active--

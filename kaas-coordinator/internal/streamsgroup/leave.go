@@ -39,7 +39,7 @@ func (m *Machine) suspend(static member) {
 // Evict is the event that removes the members whose active tasks consume a topic.
 func (m *Machine) Evict(env Env, topic string) {
 	for _, id := range m.members.Names() {
-		for g := range m.members.Rows[id].held {
+		for g := range m.members.Rows[id].allGrants {
 			if _, reads := slices.BinarySearch(m.layout.readers[topic], g.subtopology); reads && g.isActive() {
 				m.remove(env, id, "was evicted because topic "+topic+" is being restored")
 				break

@@ -42,7 +42,7 @@ type progress struct {
 	Assigned      grants `json:"assigned,omitempty"`
 	// Revoking has a demoted task as active, while Assigned already has it as standby.
 	Revoking grants `json:"revoking,omitempty"`
-	Waiting  bool   `json:"waiting,omitempty"` // other members still hold a part of its target
+	Waiting  bool   `json:"waiting,omitempty"` // other members still have a part of its target
 
 	revokeBy time.Time // the rebalance timeout for Revoking; not stored
 }
@@ -84,8 +84,8 @@ func (p *progress) equal(other *progress) bool {
 		slices.Equal(p.Assigned, other.Assigned) && slices.Equal(p.Revoking, other.Revoking)
 }
 
-// held yields each task that the member may run once, in its highest role.
-func (p *progress) held(yield func(grant) bool) {
+// allGrants yields each task that the member may run once, in its highest role.
+func (p *progress) allGrants(yield func(grant) bool) {
 	for _, g := range p.Revoking {
 		if !yield(g) {
 			return
@@ -98,8 +98,8 @@ func (p *progress) held(yield func(grant) bool) {
 	}
 }
 
-// holds finds a task among those of held.
-func (p *progress) holds(t task) (grant, bool) {
+// findGrant finds a task among those of allGrants.
+func (p *progress) findGrant(t task) (grant, bool) {
 	if g, found := p.Revoking.find(t); found {
 		return g, true
 	}

@@ -28,7 +28,7 @@ func (m *Machine) CheckCommit(who group.Identity, transactional bool, partitions
 			return consumer.ErrStaleEpoch
 		}
 		// Kafka Streams lets only one subtopology consume a topic.
-		if held, found := member.holds(task{readers[0], partition}); !found || !held.isActive() || held.epoch > who.Generation {
+		if granted, found := member.findGrant(task{readers[0], partition}); !found || !granted.isActive() || granted.epoch > who.Generation {
 			return consumer.ErrStaleEpoch
 		}
 	}

@@ -6,7 +6,7 @@ import "slices"
 // was admitted. owned is what it says that it runs; nil if it does not say.
 func (m *Machine) reconcile(env Env, before *member, owned grants) *member {
 	current := m.members.Rows[before.id]
-	// Another member of a new process may hold some of its tasks.
+	// Another member of a new process may have some of its tasks.
 	upToDate := current.isReconciled(m.header.AssignmentEpoch) && current.ProcessID == before.ProcessID
 	if upToDate || current.mayOwnRevoked(owned) {
 		return current
@@ -42,14 +42,14 @@ func (m *Machine) revoke(member *member) *progress {
 	if len(member.Revoking) > 0 { // Kafka gives a second revocation in a row its own epoch
 		next.Epoch = min(member.Epoch+1, m.header.AssignmentEpoch)
 	}
-	for _, held := range member.Assigned {
-		switch wanted, found := member.target.find(held.task); {
-		case !found || !m.isFree(member, held):
-			next.Revoking = append(next.Revoking, held)
-		case held.isActive() && !wanted.isActive():
-			next.Revoking, next.Assigned = append(next.Revoking, held), append(next.Assigned, wanted)
+	for _, granted := range member.Assigned {
+		switch wanted, found := member.target.find(granted.task); {
+		case !found || !m.isFree(member, granted):
+			next.Revoking = append(next.Revoking, granted)
+		case granted.isActive() && !wanted.isActive():
+			next.Revoking, next.Assigned = append(next.Revoking, granted), append(next.Assigned, wanted)
 		default:
-			next.Assigned = append(next.Assigned, held)
+			next.Assigned = append(next.Assigned, granted)
 		}
 	}
 	return next
@@ -63,16 +63,16 @@ func (m *Machine) grantTarget(member *member, kept grants) *progress {
 		if wanted.isActive() {
 			wanted.epoch = next.Epoch
 		}
-		held, has := kept.find(wanted.task)
+		granted, has := kept.find(wanted.task)
 		switch {
-		case has && held.isActive() == wanted.isActive():
+		case has && granted.isActive() == wanted.isActive():
 		case m.isFree(member, wanted):
-			held, has = wanted, true
+			granted, has = wanted, true
 		default:
 			next.Waiting = true
 		}
 		if has {
-			next.Assigned = append(next.Assigned, held)
+			next.Assigned = append(next.Assigned, granted)
 		}
 	}
 	return next

@@ -66,7 +66,7 @@ func (s *Stored) Check() error {
 		if s.profiles[id] == nil || p.Epoch > h.AssignmentEpoch {
 			return fmt.Errorf("assignment of member %q does not fit the group: %w", id, slot.ErrCorrupt)
 		}
-		for g := range p.held {
+		for g := range p.allGrants {
 			if unknown(g) || (g.isActive() && active[g.task]) {
 				return fmt.Errorf("member %q has an unknown task, or another member's: %w", id, slot.ErrCorrupt)
 			}

@@ -31,7 +31,7 @@ func (m *Machine) assign(env Env) (delay string) {
 	return ""
 }
 
-// runAssignor starts from the tasks that members hold: they may never have seen their last target.
+// runAssignor starts from the tasks that members have: they may never have seen their last target.
 func (m *Machine) runAssignor(ids []string) []taskassignor.Assignment {
 	if !m.isReady() {
 		return make([]taskassignor.Assignment, len(ids))

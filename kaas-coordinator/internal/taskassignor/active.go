@@ -7,7 +7,7 @@ func (g *group) assignActive(members []Member) {
 	// The remainder goes to the first members that can use one task more.
 	quota, remainder := len(g.tasks)/len(members), len(g.tasks)%len(members)
 	offer := func(t *task, m *member) {
-		if len(t.holders) > 0 || m.load > quota || m.load == quota && remainder == 0 {
+		if len(t.assignees) > 0 || m.load > quota || m.load == quota && remainder == 0 {
 			return
 		}
 		if m.load == quota {

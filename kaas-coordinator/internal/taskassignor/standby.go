@@ -8,10 +8,10 @@ const maxBalancingRounds = 16
 // There is no quota, because processes of unequal sizes cannot always meet one. Standbys stay where
 // their state is, and move only where that evens out the load.
 func (g *group) assignStandbys(count int) {
-	needsStandby := func(t *task) bool { return t.stateful && len(t.holders) <= count }
+	needsStandby := func(t *task) bool { return t.stateful && len(t.assignees) <= count }
 	for _, t := range g.tasks {
 		for _, state := range t.copies {
-			if needsStandby(t) && !t.heldBy(state.member.process) {
+			if needsStandby(t) && !t.assignedTo(state.member.process) {
 				g.assign(t, state.member)
 			}
 		}
@@ -19,9 +19,9 @@ func (g *group) assignStandbys(count int) {
 	total := 0
 	for _, t := range g.tasks {
 		for needsStandby(t) {
-			g.assign(t, g.leastLoadedOutside(t.heldBy))
+			g.assign(t, g.leastLoadedOutside(t.assignedTo))
 		}
-		total += len(t.holders)
+		total += len(t.assignees)
 	}
 	// Members above an even share give first, so that no other gives one standby and takes another.
 	share := total / len(g.members)
@@ -37,12 +37,12 @@ func (g *group) assignStandbys(count int) {
 // moveStandbys relieves the members with more than limit tasks, and reports whether it moved any.
 func (g *group) moveStandbys(limit int) (moved bool) {
 	for _, t := range g.interleaved {
-		standbys := t.holders[1:]
+		standbys := t.assignees[1:]
 		for i, from := range standbys {
 			if from.load <= limit {
 				continue
 			}
-			to := g.leastLoadedOutside(func(p *process) bool { return p != from.process && t.heldBy(p) })
+			to := g.leastLoadedOutside(func(p *process) bool { return p != from.process && t.assignedTo(p) })
 			if to.load+1 < from.load {
 				g.addLoad(from, -1)
 				g.addLoad(to, 1)

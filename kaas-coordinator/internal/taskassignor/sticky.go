@@ -21,7 +21,7 @@ type Assignment struct{ Active, Standby []streams.Task }
 // Member is one thread of a process. Unknown tasks in Current and Offsets are ignored.
 type Member struct {
 	ID, Process string
-	Current     Assignment // the tasks that it holds
+	Current     Assignment // the tasks that it has
 	Offsets     []streams.TaskOffset
 }
 
@@ -40,9 +40,9 @@ func Sticky(members []Member, subtopologies []Subtopology, standbys int) []Assig
 	g.assignStandbys(min(standbys, g.processes.Len()-1))
 	assignments := make([]Assignment, len(members))
 	for _, t := range g.tasks {
-		active := &assignments[t.holders[0].index]
+		active := &assignments[t.assignees[0].index]
 		active.Active = append(active.Active, t.Task)
-		for _, m := range t.holders[1:] {
+		for _, m := range t.assignees[1:] {
 			assignments[m.index].Standby = append(assignments[m.index].Standby, t.Task)
 		}
 	}
@@ -59,9 +59,9 @@ type group struct {
 
 type task struct {
 	streams.Task
-	stateful bool
-	copies   []stateCopy // the best first
-	holders  []*member   // the active member, then the standbys
+	stateful  bool
+	copies    []stateCopy // the best first
+	assignees []*member   // the active member, then the standbys
 }
 
 // stateCopy says that a member has state of a task, and so would not restore all of it.
@@ -115,10 +115,10 @@ func (g *group) listTasks(members []Member, subtopologies []Subtopology) {
 }
 
 func (g *group) assign(t *task, m *member) {
-	t.holders = append(t.holders, m)
+	t.assignees = append(t.assignees, m)
 	g.addLoad(m, 1)
 }
 
-func (t *task) heldBy(p *process) bool {
-	return slices.ContainsFunc(t.holders, func(m *member) bool { return m.process == p })
+func (t *task) assignedTo(p *process) bool {
+	return slices.ContainsFunc(t.assignees, func(m *member) bool { return m.process == p })
 }

@@ -98,7 +98,7 @@ func TestPropertiesThroughRandomChanges(t *testing.T) {
 }
 
 func violation(members []Member, subtopologies []Subtopology, standbys int, got []Assignment) string {
-	processes, owners, holders := map[string]bool{}, map[streams.Task][]int{}, map[streams.Task][]string{}
+	processes, owners, assignees := map[string]bool{}, map[streams.Task][]int{}, map[streams.Task][]string{}
 	for i, m := range members {
 		processes[m.Process] = true
 		if !slices.IsSortedFunc(got[i].Active, streams.Task.Compare) || !slices.IsSortedFunc(got[i].Standby, streams.Task.Compare) {
@@ -108,10 +108,10 @@ func violation(members []Member, subtopologies []Subtopology, standbys int, got 
 			owners[id] = append(owners[id], i)
 		}
 		for _, id := range slices.Concat(got[i].Active, got[i].Standby) {
-			if slices.Contains(holders[id], m.Process) {
+			if slices.Contains(assignees[id], m.Process) {
 				return fmt.Sprint(id, " is twice in a process")
 			}
-			holders[id] = append(holders[id], m.Process)
+			assignees[id] = append(assignees[id], m.Process)
 		}
 	}
 	total := 0
@@ -122,8 +122,8 @@ func violation(members []Member, subtopologies []Subtopology, standbys int, got 
 			want = min(1+standbys, len(processes))
 		}
 		for partition := range s.Tasks {
-			if id := (streams.Task{Subtopology: s.ID, Partition: partition}); len(owners[id]) != 1 || len(holders[id]) != want {
-				return fmt.Sprint(id, " has the owners ", owners[id], " and the holders ", holders[id])
+			if id := (streams.Task{Subtopology: s.ID, Partition: partition}); len(owners[id]) != 1 || len(assignees[id]) != want {
+				return fmt.Sprint(id, " has the owners ", owners[id], " and the holders ", assignees[id])
 			}
 		}
 	}
@@ -144,14 +144,14 @@ func violation(members []Member, subtopologies []Subtopology, standbys int, got 
 		}
 		for _, id := range got[i].Standby {
 			for j, other := range members {
-				if load(j)+1 < load(i) && (other.Process == m.Process || !slices.Contains(holders[id], other.Process)) {
+				if load(j)+1 < load(i) && (other.Process == m.Process || !slices.Contains(assignees[id], other.Process)) {
 					return fmt.Sprint("standby ", id, " should move to member ", j)
 				}
 			}
 		}
 	}
-	if keepable += min(above, total%len(members)); kept != keepable || len(holders) != total {
-		return fmt.Sprintf("%d of %d tasks stay, not %d of %d", kept, len(holders), keepable, total)
+	if keepable += min(above, total%len(members)); kept != keepable || len(assignees) != total {
+		return fmt.Sprintf("%d of %d tasks stay, not %d of %d", kept, len(assignees), keepable, total)
 	}
 	return ""
 }

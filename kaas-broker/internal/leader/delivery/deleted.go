@@ -122,8 +122,8 @@ func (d *Deleted) checkClosed(id uuid.UUID) error {
 func (d *Deleted) lock(ctx context.Context, key peer.Key) (unlock func(), err error) {
 	released := make(chan struct{})
 	for ctx.Err() == nil {
-		other, held := d.busy.LoadOrStore(key, released)
-		if !held {
+		other, taken := d.busy.LoadOrStore(key, released)
+		if !taken {
 			return func() {
 				d.busy.Delete(key)
 				close(released)

@@ -14,7 +14,7 @@ type lock struct {
 	expires time.Time
 }
 
-func (l lock) held() bool { return l.member != "" }
+func (l lock) isAcquired() bool { return l.member != "" }
 
 // span is a run of unfinished records in the same state. Deliveries includes the current one.
 type span struct {
@@ -70,7 +70,7 @@ func newRanges(p share.Progress) ranges {
 func (r *ranges) progress() share.Progress {
 	p := share.Progress{End: r.end}
 	for _, s := range r.spans {
-		if s.held() {
+		if s.isAcquired() {
 			s.Deliveries--
 		} else if s.waiting() {
 			s.Deliveries = share.AwaitsDeadLetter
@@ -118,7 +118,7 @@ func (s *span) clip(first, last int64) bool {
 // unlock ends the locks that match, and counts their records under why.
 func (r *ranges) unlock(match func(lock) bool, why outcome, by rules) (t tally) {
 	*r = r.rewrite(func(s *span) bool {
-		return !s.held() || !match(s.lock) || s.release(why, by, &t)
+		return !s.isAcquired() || !match(s.lock) || s.release(why, by, &t)
 	})
 	return t
 }
@@ -145,7 +145,7 @@ func (s *span) giveUp(cause deadletter.Cause, by rules) (keep bool) {
 // nextExpiry returns when the first lock expires, and false if there is none.
 func (r *ranges) nextExpiry() (first time.Time, locked bool) {
 	for _, s := range r.spans {
-		if s.held() && (!locked || s.expires.Before(first)) {
+		if s.isAcquired() && (!locked || s.expires.Before(first)) {
 			first, locked = s.expires, true
 		}
 	}

@@ -37,7 +37,7 @@ func (m *model) fetch(log []modelBatch, logStart int64, l limits, holder lock) m
 	for offset := int64(0); offset <= log[len(log)-1].last; offset++ {
 		record, unfinished := m.records[offset]
 		fresh := offset >= m.end
-		if !fresh && (!unfinished || record.held() || record.cause != 0) {
+		if !fresh && (!unfinished || record.isAcquired() || record.cause != 0) {
 			continue
 		}
 		b := log[slices.IndexFunc(log, func(b modelBatch) bool { return b.last >= offset })]
@@ -116,7 +116,7 @@ func (m *model) reload(cut int64) {
 	for offset, record := range m.records {
 		if offset >= cut {
 			delete(m.records, offset)
-		} else if record.held() {
+		} else if record.isAcquired() {
 			m.records[offset] = modelRecord{deliveries: record.deliveries - 1}
 		} else if record.cause != 0 {
 			m.records[offset] = modelRecord{deliveries: share.AwaitsDeadLetter, cause: deadletter.Unknown}
@@ -191,7 +191,7 @@ func FuzzRanges(f *testing.F) {
 				match := func(l lock) bool { return l.expires.Unix() <= step || kind == 13 && l.member == holder.member }
 				r.unlock(match, expired, rules{m.limit, m.letters})
 				for offset, record := range m.records {
-					if record.held() && match(record.lock) {
+					if record.isAcquired() && match(record.lock) {
 						m.release(offset)
 					}
 				}

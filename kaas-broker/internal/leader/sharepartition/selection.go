@@ -33,7 +33,7 @@ type selection struct {
 func (r *ranges) selection(l limits) *selection {
 	s := &selection{limits: l, end: r.end}
 	for _, unfinished := range r.spans {
-		if !unfinished.held() && !unfinished.waiting() {
+		if !unfinished.isAcquired() && !unfinished.waiting() {
 			s.available = append(s.available, unfinished.Range)
 		}
 	}
