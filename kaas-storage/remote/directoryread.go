@@ -190,7 +190,8 @@ func readDir(fsys vfs.FS, name string) (vfs.Dir, []string, error) {
 	}
 	names := make([]string, len(entries))
 	for i, entry := range entries {
-		if names[i] = entry.Name; entry.IsDir {
+		names[i] = entry.Name
+		if entry.IsDir {
 			names[i] += "/"
 		}
 	}

@@ -135,7 +135,8 @@ func (r *resumingReader) Read(p []byte) (n int, err error) {
 
 func (r *resumingReader) Close() error {
 	body := r.body
-	if r.body = nil; body == nil {
+	r.body = nil
+	if body == nil {
 		return nil
 	}
 	return body.Close()

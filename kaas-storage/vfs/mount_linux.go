@@ -45,7 +45,8 @@ func describeMount(key mountKey, forced ClaimCheck, mountinfo string) *osMount {
 	if text, err := os.ReadFile(mountinfo); err == nil {
 		m.Mount = findMount(string(text), key)
 	}
-	if m.Check = forced; forced == CheckAuto {
+	m.Check = forced
+	if forced == CheckAuto {
 		m.Check = m.Mount.NeededCheck()
 	}
 	if m.Mount.nfs() {

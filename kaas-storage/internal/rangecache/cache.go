@@ -82,7 +82,8 @@ func (c *Cache) reserve(e *Entry) bool {
 			return false
 		}
 		victim := entryOf(next)
-		if next = next.Next(); victim.pins == 0 {
+		next = next.Next()
+		if victim.pins == 0 {
 			victim.remove()
 		}
 	}

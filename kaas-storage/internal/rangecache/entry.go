@@ -87,7 +87,8 @@ func (e *Entry) moveTo(l *list.List) {
 	if e.list != nil {
 		e.list.Remove(e.element)
 	}
-	if e.list = l; l != nil {
+	e.list = l
+	if l != nil {
 		e.element = l.PushBack(e)
 	}
 }

@@ -55,7 +55,8 @@ func (r *Reader) Bounds() (bounds Bounds, err error) {
 func (r *Reader) Read(ctx context.Context, from int64, visit func(*Run) error) error {
 	var stopped error
 	err := r.withView(func(v *view) (progressed bool, err error) {
-		if stopped = context.Cause(ctx); stopped != nil {
+		stopped = context.Cause(ctx)
+		if stopped != nil {
 			return false, nil
 		}
 		for run, err := range v.runs(from) {

@@ -122,7 +122,8 @@ func (v *view) readSegment(s *segment.Segment, from, end int64, yield func(*Run,
 	}
 	defer file.Close()
 	c := cursor{segment: s, file: file, next: located, end: min(end, s.End.Load())}
-	if c.position, c.size, err = s.Locate(file, from); errors.Is(err, io.EOF) {
+	c.position, c.size, err = s.Locate(file, from)
+	if errors.Is(err, io.EOF) {
 		return nil // compaction has removed the rest
 	} else if err != nil {
 		return err
@@ -132,7 +133,8 @@ func (v *view) readSegment(s *segment.Segment, from, end int64, yield func(*Run,
 		if err != nil {
 			return err
 		}
-		if v.readSize = min(max(4*v.readSize, minRunBytes), maxRunBytes); run == nil {
+		v.readSize = min(max(4*v.readSize, minRunBytes), maxRunBytes)
+		if run == nil {
 			break
 		}
 		if transactional {
@@ -142,7 +144,8 @@ func (v *view) readSegment(s *segment.Segment, from, end int64, yield func(*Run,
 			}
 			slices.SortFunc(run.aborted, byProducer)
 		}
-		if from = run.end; !yield(run, nil) {
+		from = run.end
+		if !yield(run, nil) {
 			return errBreak
 		}
 	}
@@ -180,12 +183,14 @@ func (c *cursor) read(want int64) (run *Run, transactional bool, err error) {
 	rest, taken := data[:n], int64(0)
 	for c.next < c.end {
 		var b batch.Batch
-		if b, err = c.check(rest, c.position+taken); err != nil || b.BaseOffset() >= c.end {
+		b, err = c.check(rest, c.position+taken)
+		if err != nil || b.BaseOffset() >= c.end {
 			break
 		}
 		rest, taken, c.next, transactional = rest[len(b):], taken+int64(len(b)), b.LastOffset()+1, transactional || b.Transactional()
 	}
-	if c.size = 0; len(rest) >= batch.HeaderSize {
+	c.size = 0
+	if len(rest) >= batch.HeaderSize {
 		c.size = segment.BatchSize(rest)
 	}
 	switch {

@@ -66,7 +66,8 @@ func (v *view) close() {
 	for _, s := range v.segments {
 		s.Close()
 	}
-	if v.segments = nil; v.dir != nil {
+	v.segments = nil
+	if v.dir != nil {
 		_ = v.dir.Close()
 	}
 }

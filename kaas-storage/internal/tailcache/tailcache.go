@@ -79,7 +79,8 @@ func (c *Cache) evictLocked() {
 	evicted, f := c.oldest, c.oldest.file
 	c.oldest, c.size = evicted.next, c.size-evicted.cost()
 	f.chunks[0] = nil
-	if f.chunks = f.chunks[1:]; len(f.chunks) == 0 {
+	f.chunks = f.chunks[1:]
+	if len(f.chunks) == 0 {
 		f.chunks = nil
 	}
 	if c.oldest == nil {

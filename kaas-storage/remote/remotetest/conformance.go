@@ -149,7 +149,8 @@ func (s suite) eitherOrder() {
 				got, after = append(got, object.Key), object.Key
 			}
 		}
-		if slices.Sort(got); !slices.Equal(got, keys) {
+		slices.Sort(got)
+		if !slices.Equal(got, keys) {
 			s.Errorf("pages of %d have %v, want %v", limit, got, keys)
 		}
 	}

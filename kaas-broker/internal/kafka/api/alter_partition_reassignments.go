@@ -122,7 +122,8 @@ func (h *Handlers) reassign(ctx context.Context, client requestDeadline, all []*
 	var failed error
 	late := client.change(ctx, func(ctx context.Context) {
 		// Lists that are still being written need their leaders too. Assign begins even if ctx has ended.
-		if failed = timely(ctx, h.Topics.SetReplicas(ctx, lists)); failed == nil || errors.Is(failed, assignment.ErrUncertain) {
+		failed = timely(ctx, h.Topics.SetReplicas(ctx, lists))
+		if failed == nil || errors.Is(failed, assignment.ErrUncertain) {
 			failed = cmp.Or(h.Office.Assign(ctx, leaders), failed)
 		}
 	})

@@ -47,7 +47,8 @@ func (h *Handlers) shareStarts(
 	topics := make([]kmsg.AlterShareGroupOffsetsResponseTopic, len(request.Topics))
 	for t, wanted := range request.Topics {
 		topic, err := h.topicFor(conn, snapshot, auth.Read, wanted.Topic)
-		if topics[t].Topic = wanted.Topic; err == nil {
+		topics[t].Topic = wanted.Topic
+		if err == nil {
 			topics[t].TopicID = topic.ID
 		}
 		topics[t].Partitions = make([]kmsg.AlterShareGroupOffsetsResponseTopicPartition, len(wanted.Partitions))
@@ -69,7 +70,8 @@ func (h *Handlers) shareStarts(
 
 // shareOffsetsError is the error of a whole request that changes offsets. It always has a message.
 func shareOffsetsError(err error) (code int16, message *string) {
-	if message = groupMessage(err); message == nil {
+	message = groupMessage(err)
+	if message == nil {
 		return plainly(err)
 	}
 	return codeOf(err), message

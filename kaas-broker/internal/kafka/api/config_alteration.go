@@ -129,7 +129,8 @@ func (h *Handlers) alterSettings(ctx context.Context, all []*alteration, validat
 		outcome := errNothingNew
 		for _, a := range planned {
 			var changed bool
-			if changed, a.err = h.alterPolicy(next, a); changed {
+			changed, a.err = h.alterPolicy(next, a)
+			if changed {
 				outcome = nil
 			}
 		}
@@ -183,7 +184,8 @@ func replaced(table map[string]map[string]string, key string, settings map[strin
 	if maps.Equal(settings, table[key]) {
 		return false
 	}
-	if table[key] = settings; len(settings) == 0 {
+	table[key] = settings
+	if len(settings) == 0 {
 		delete(table, key)
 	}
 	return true

@@ -32,7 +32,8 @@ func (h *Handlers) createACLs(ctx context.Context, r *protocol.Request, request 
 	var rules []auth.Rule
 	for i := range request.Creations {
 		rule := wantedRule(&request.Creations[i])
-		if errs[i] = cmp.Or(refused, checkRule(rule)); errs[i] == nil {
+		errs[i] = cmp.Or(refused, checkRule(rule))
+		if errs[i] == nil {
 			rules = append(rules, rule)
 		}
 	}

@@ -119,7 +119,8 @@ func (h *Handlers) planTopic(snapshot *catalog.Snapshot, wanted *kmsg.CreateTopi
 	if plan.Config, err = h.topicOverrides(wanted.Configs); err != nil {
 		return plan, err
 	}
-	if plan.Partitions, err = h.partitionsOf(wanted); err != nil || len(wanted.ReplicaAssignment) == 0 {
+	plan.Partitions, err = h.partitionsOf(wanted)
+	if err != nil || len(wanted.ReplicaAssignment) == 0 {
 		return plan, err
 	}
 	plan.Replicas = make([][]int32, plan.Partitions)

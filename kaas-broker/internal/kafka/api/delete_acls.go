@@ -74,7 +74,8 @@ func (h *Handlers) removeRules(ctx context.Context, deletions []ruleDeletion) er
 				if !deletions[i].filter.Matches(rule) {
 					continue
 				}
-				if listed++; listed > mostDeleted {
+				listed++
+				if listed > mostDeleted {
 					return refuse(kerr.InvalidRequest, "the filters match more than %d ACLs together; delete them in several requests", mostDeleted)
 				}
 				gone[at] = true

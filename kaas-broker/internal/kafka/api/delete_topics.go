@@ -69,7 +69,8 @@ func (h *Handlers) checkDeletion(ctx context.Context, conn *protocol.Conn, clien
 		return refuse(kerr.TopicDeletionDisabled, "delete.topic.enable is false")
 	}
 	one := &removal{name: &name}
-	if h.resolveRemovals(ctx, conn, []*removal{one}); one.err != nil {
+	h.resolveRemovals(ctx, conn, []*removal{one})
+	if one.err != nil {
 		return one.err
 	}
 	ctx, cancel := context.WithDeadline(ctx, client.until)

@@ -107,7 +107,8 @@ func (h *Handlers) sizeOfConfigs(request *kmsg.DescribeConfigsRequest) int {
 		if seen[resource] {
 			repeats++
 		}
-		if seen[resource] = true; repeats > maxRepeats {
+		seen[resource] = true
+		if repeats > maxRepeats {
 			return size
 		}
 		keys := len(h.Levels.Names())

@@ -51,7 +51,8 @@ func (h *Handlers) describeShareGroupOffsets(
 	inParallel(len(request.Groups), func(i int) {
 		wanted, row := &request.Groups[i], &response.Groups[i]
 		topics, stored, err := h.shareOffsetsOf(ctx, r.Conn, budget, wanted.GroupID, wanted.Topics)
-		if row.GroupID, row.Topics = wanted.GroupID, topics; err != nil {
+		row.GroupID, row.Topics = wanted.GroupID, topics
+		if err != nil {
 			row.ErrorCode, row.ErrorMessage = codeOf(err), groupMessage(err)
 		} else if adminapi.Has(&wanted.UnknownTags) {
 			h.addDeadLetters(r.Conn, row, stored)

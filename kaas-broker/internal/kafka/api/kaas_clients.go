@@ -76,7 +76,8 @@ func (h *Handlers) queryClients(conn *protocol.Conn, query adminapi.ClientsQuery
 		if client.ID == conn.ID() || client.ID == query.Except || !matches(client) {
 			continue
 		}
-		if answer.Count++; closes {
+		answer.Count++
+		if closes {
 			client.Disconnect()
 		}
 		if !query.CountOnly {

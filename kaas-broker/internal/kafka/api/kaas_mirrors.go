@@ -87,7 +87,8 @@ func (h *Handlers) mirrorsEntry(ctx context.Context, conn *protocol.Conn, name s
 		}
 	default:
 		key, value = adminapi.KeyStatus, []adminapi.MirrorStatus{}
-		if err = h.mayReadMirror(conn, auth.Describe, name); err == nil && h.mayHaveMirrors() {
+		err = h.mayReadMirror(conn, auth.Describe, name)
+		if err == nil && h.mayHaveMirrors() {
 			value, err = h.Mirrors.Describe(ctx, name)
 		}
 	}

@@ -48,7 +48,8 @@ func (h *Handlers) restoreTopics(ctx context.Context, client requestDeadline, cr
 			outcome := h.Topics.RestoreTopic(ctx, c.wanted.Topic, c.restore, validateOnly)
 			c.topic, c.err = outcome.Topic, timely(ctx, outcome.Err)
 		})
-		if c.err = cmp.Or(err, c.err); errors.Is(c.err, metastore.ErrUnknownTopic) {
+		c.err = cmp.Or(err, c.err)
+		if errors.Is(c.err, metastore.ErrUnknownTopic) {
 			c.err = refuse(kerr.UnknownTopicOrPartition, "no soft-deleted topic has this name and the id %s", c.restore)
 		}
 	}

@@ -38,7 +38,8 @@ func brokerRoles(a *assignment.Assignment) (roles []adminapi.BrokerRole) {
 	partitions := map[int32]int{}
 	count := func(rows []assignment.Partition) {
 		for _, row := range rows {
-			if partitions[row.Assigned]++; row.Leader != row.Assigned {
+			partitions[row.Assigned]++
+			if row.Leader != row.Assigned {
 				partitions[row.Leader]++
 			}
 		}

@@ -18,7 +18,8 @@ func (h *Handlers) alterLevels(all []*alteration, validateOnly bool) {
 			continue
 		}
 		levels, err := h.levelsOf(a.changes)
-		if a.err = err; err != nil || validateOnly {
+		a.err = err
+		if err != nil || validateOnly {
 			continue
 		}
 		for _, level := range levels {

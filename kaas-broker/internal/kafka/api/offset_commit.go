@@ -91,7 +91,8 @@ func (h *Handlers) sortOut(conn *protocol.Conn, c *commitCall) {
 	errs := make([]error, len(c.request.Topics))
 	for t, topic := range c.request.Topics {
 		var name string
-		if name, errs[t] = h.offsetTopic(conn, snapshot, auth.Read, c.request.Version >= offsetsWithTopicIDs, topic.Topic, topic.TopicID); errs[t] == nil {
+		name, errs[t] = h.offsetTopic(conn, snapshot, auth.Read, c.request.Version >= offsetsWithTopicIDs, topic.Topic, topic.TopicID)
+		if errs[t] == nil {
 			found[t], errs[t] = findTopic(snapshot, name)
 			c.request.Topics[t].Topic = name // for the audit log: v10 has only the id
 		}

@@ -96,7 +96,8 @@ func (c *shareCall) acknowledge(ctx context.Context, epoch int32, renews bool) (
 		}
 		source, err := c.source(snapshot, id)
 		row.log = source.Log
-		if row.ackErr = cmp.Or(sharepartition.Validate(row.batches, renews), err); row.ackErr == nil {
+		row.ackErr = cmp.Or(sharepartition.Validate(row.batches, renews), err)
+		if row.ackErr == nil {
 			row.ticket, row.ackErr = h.SharePartitions.Acknowledge(source, c.key.Member, row.batches)
 		}
 	}

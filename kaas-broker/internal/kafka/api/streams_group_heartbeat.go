@@ -53,7 +53,8 @@ func (h *Handlers) streamsGroupHeartbeat(
 		response.ErrorCode, response.ErrorMessage = codeOf(err), groupMessage(err)
 		return response, ctx.Err()
 	}
-	if response.MemberID, response.MemberEpoch = result.MemberID, result.Epoch; result.Epoch < 0 {
+	response.MemberID, response.MemberEpoch = result.MemberID, result.Epoch
+	if result.Epoch < 0 {
 		return response, nil
 	}
 	response.HeartbeatIntervalMillis = int32(result.Interval.Milliseconds())

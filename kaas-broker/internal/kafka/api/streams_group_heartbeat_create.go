@@ -85,7 +85,8 @@ func (h *Handlers) planInternalTopics(ctx context.Context, topics []streams.Inte
 			c.err = errTooManyPartitions
 		}
 		if c.err == nil {
-			if total.add(c.new.Partitions); total.tooMany() {
+			total.add(c.new.Partitions)
+			if total.tooMany() {
 				break
 			}
 			c.err = metastore.TakeQuota(ctx, c.new.Partitions, false)

@@ -60,7 +60,8 @@ func (h *Handlers) markTopic(
 	distinct := once(partitions)
 	errs := make([]error, len(distinct))
 	inParallel(len(distinct), func(i int) {
-		if errs[i] = refused; refused == nil {
+		errs[i] = refused
+		if refused == nil {
 			errs[i] = h.asLeader(ctx, r, topic, distinct[i], func(p *storage.Partition) error { return writeMarker(ctx, marker, p) })
 		}
 	})

@@ -45,7 +45,8 @@ func (w *Writer) destination(ctx context.Context, r *Request) (*catalog.Topic, e
 	if err := w.options.Refresh(ctx); err != nil {
 		return nil, fmt.Errorf("ask the active controller about the topic: %w", err)
 	}
-	if topic, err = w.find(r.Settings.Topic); errors.Is(err, errMissing) && r.Settings.Create {
+	topic, err = w.find(r.Settings.Topic)
+	if errors.Is(err, errMissing) && r.Settings.Create {
 		return w.create(ctx, r)
 	}
 	return topic, err

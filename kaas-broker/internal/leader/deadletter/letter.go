@@ -52,8 +52,10 @@ func (c *cursor) more() bool { return len(c.ranges) > 0 }
 
 func (c *cursor) pop() letter {
 	l := letter{offset: c.next, deliveries: c.ranges[0].Deliveries, cause: c.ranges[0].Cause}
-	if c.next++; c.next > c.ranges[0].Last {
-		if c.ranges = c.ranges[1:]; c.more() {
+	c.next++
+	if c.next > c.ranges[0].Last {
+		c.ranges = c.ranges[1:]
+		if c.more() {
 			c.next = c.ranges[0].First
 		}
 	}

@@ -13,7 +13,8 @@ func (c *controller) losses(ctx context.Context, level clusterdir.Level) (l admi
 		return l
 	}
 	inUse, err := c.groupsInUse(ctx)
-	if l.StreamsLockedOut = inUse.streams.String(); err != nil {
+	l.StreamsLockedOut = inUse.streams.String()
+	if err != nil {
 		l.Incomplete = err.Error()
 	}
 	if level < clusterdir.ShareLevel {

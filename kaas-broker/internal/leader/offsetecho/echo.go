@@ -88,7 +88,8 @@ func (e *Echo) write(ctx context.Context, topic *catalog.Topic, index int32, cha
 		builder, now, size, taken := batch.NewBuilder(), e.options.Now().UnixMilli(), batch.HeaderSize, 0
 		for ; taken < len(changes); taken++ {
 			key, value := encode(&changes[taken])
-			if size += recordOverhead + len(key) + len(value); size > limit && taken > 0 {
+			size += recordOverhead + len(key) + len(value)
+			if size > limit && taken > 0 {
 				break
 			}
 			builder.Add(now, key, value)

@@ -31,7 +31,8 @@ func (c Client) BlockJoins(ctx context.Context, topic string, id uuid.UUID) (sto
 			for answer.Waiting && retry.Sleep(ctx, blockInterval) == nil {
 				answer, err = c.ask(ctx, blockTimeout, r)
 			}
-			if errs[number] = err; !answer.Blocked {
+			errs[number] = err
+			if !answer.Blocked {
 				return
 			}
 			renewing.Go(func() {

@@ -63,7 +63,8 @@ const locksDropped = "the locks were dropped by a change of the leader or a rese
 // renewal.
 func (r *ranges) acknowledge(batches []Batch, renewed lock, by rules) (t tally, err error) {
 	if last := batches[len(batches)-1].Last; last >= r.end {
-		if err = ErrInvalidBatch; r.unfinished == 0 { // as in Kafka
+		err = ErrInvalidBatch
+		if r.unfinished == 0 { // as in Kafka
 			err = ErrRecordState
 		}
 		return t, fmt.Errorf("%w: offset %d was never acquired, or %s", err, last, locksDropped)

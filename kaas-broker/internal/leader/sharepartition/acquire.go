@@ -87,7 +87,8 @@ func (p *Partition) lockReading(ctx context.Context) bool {
 }
 
 func (p *Partition) unlockReading() {
-	if <-p.reading; p.skipped.Swap(false) {
+	<-p.reading
+	if p.skipped.Swap(false) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.wakeLocked()
@@ -116,7 +117,8 @@ func (p *Partition) acquireOnce(ctx context.Context, f *Fetch, settings groupcon
 	if chosen == nil {
 		return nil, false, ErrPending
 	}
-	if chosen.skipTo(log.Offsets().LogStart); chosen.wants() {
+	chosen.skipTo(log.Offsets().LogStart)
+	if chosen.wants() {
 		if stalled := f.Request.Guard(ctx, func() { records, err = p.read(chosen, f, settings.ReadCommitted) }); stalled != nil {
 			if records != nil {
 				records.Release()

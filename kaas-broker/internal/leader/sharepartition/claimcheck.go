@@ -28,7 +28,8 @@ func (p *Partition) checkClaim(ctx context.Context) error {
 	if p.slowCheck != nil {
 		select {
 		case result := <-p.slowCheck:
-			if p.slowCheck = nil; time.Since(result.ended) < maxClaimAge {
+			p.slowCheck = nil
+			if time.Since(result.ended) < maxClaimAge {
 				return cmp.Or(result.err, log.Err())
 			}
 			// The consumer is too slow for a background check, and would never get this partition.

@@ -191,7 +191,8 @@ func (m *Manager) remove(p *Partition) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.count--
-	if delete(p.group.partitions, p.source.Partition); len(p.group.partitions) == 0 {
+	delete(p.group.partitions, p.source.Partition)
+	if len(p.group.partitions) == 0 {
 		delete(m.groups, p.source.Group)
 	}
 }

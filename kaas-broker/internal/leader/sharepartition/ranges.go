@@ -96,7 +96,8 @@ func (r *ranges) rewrite(edit func(s *span) (keep bool)) ranges {
 	var part span
 	for _, rest := range r.spans {
 		for ; rest.First <= rest.Last; rest.First = part.Last + 1 {
-			if part = rest; edit(&part) {
+			part = rest
+			if edit(&part) {
 				next.add(part)
 			}
 		}
@@ -130,7 +131,8 @@ func (s *span) release(why outcome, by rules, t *tally) (keep bool) {
 		s.lock = lock{}
 		return true
 	}
-	if t.records[dropped] += length(s.Range); !by.deadLetters {
+	t.records[dropped] += length(s.Range)
+	if !by.deadLetters {
 		t.dropped = appendRange(t.dropped, s.Range)
 	}
 	return s.giveUp(deadletter.DeliveryLimit, by)

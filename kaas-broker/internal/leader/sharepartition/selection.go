@@ -94,7 +94,8 @@ func (s *selection) offer(first, last int64, deliverable bool) (taken, more bool
 		s.skipTo(last + 1)
 		return false, true
 	}
-	if s.skipTo(first); !s.wants() {
+	s.skipTo(first)
+	if !s.wants() {
 		return false, s.next() > last
 	}
 	for s.next() <= last && s.allowed() > 0 {
@@ -102,7 +103,8 @@ func (s *selection) offer(first, last int64, deliverable bool) (taken, more bool
 		r := s.pop(s.next() + min(last-s.next(), s.allowed()-1))
 		r.Deliveries = min(r.Deliveries, math.MaxInt16-1) + 1
 		s.acquired, s.accompanied, taken = appendRange(s.acquired, r), true, true
-		if s.records -= length(r); alone {
+		s.records -= length(r)
+		if alone {
 			s.records, s.overshoot = 0, 0
 		}
 		if r.First >= s.end {

@@ -86,7 +86,8 @@ func (p *part) directory(volume string) (*snapshots.Attempt, error) {
 		return nil, fmt.Errorf("volume %s: %w", volume, err)
 	}
 	p.mu.Lock()
-	if known = p.directories[volume]; known == nil && p.directories != nil {
+	known = p.directories[volume]
+	if known == nil && p.directories != nil {
 		p.directories[volume] = opened
 		p.mu.Unlock()
 		return opened, nil

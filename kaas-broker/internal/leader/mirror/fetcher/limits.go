@@ -48,7 +48,8 @@ type reservation struct {
 // reserve waits only if the reply does not fit into the link's share.
 func (r *reservation) reserve(ctx context.Context, size int64) error {
 	r.release()
-	if r.size = max(size, minReplyBytes); size <= r.free {
+	r.size = max(size, minReplyBytes)
+	if size <= r.free {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, oversizeTimeout)

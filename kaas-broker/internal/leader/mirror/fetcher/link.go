@@ -184,7 +184,8 @@ func (p *partition) append(row *source.Fetched, first bool) (ticket storage.Tick
 	case row.HighWatermark < 0:
 		err = source.ErrMalformed
 	case len(row.Records) > 0:
-		if ticket, n, err = p.log.AppendMirrored(row.Records); err == nil && n == 0 && first {
+		ticket, n, err = p.log.AppendMirrored(row.Records)
+		if err == nil && n == 0 && first {
 			err = source.ErrMalformed
 		}
 		p.refused = err != nil || p.refused && n == 0
@@ -197,7 +198,8 @@ func (m *mirror) count(p *partition, batches []byte) {
 	var records int64
 	for rest := batches; len(rest) > 0; {
 		var b batch.Batch
-		if b, rest, _ = batch.Next(rest); b != nil && !b.Control() {
+		b, rest, _ = batch.Next(rest)
+		if b != nil && !b.Control() {
 			records += int64(b.Count())
 		}
 	}

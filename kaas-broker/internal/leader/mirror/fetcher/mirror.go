@@ -167,7 +167,8 @@ func (m *mirror) takeAssigned(l *link, idle bool) (partitions []*partition, end 
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	partitions, l.assigned = l.assigned, nil
-	if end = idle && len(partitions) == 0; end {
+	end = idle && len(partitions) == 0
+	if end {
 		delete(m.links, l.address)
 	}
 	return partitions, end

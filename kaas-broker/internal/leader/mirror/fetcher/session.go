@@ -37,7 +37,8 @@ func (s *session) find(row *source.Fetched) *partition {
 // request returns the next request. Within a session, the source rotates the partitions itself.
 func (s *session) request(maxBytes int64) source.FetchRequest {
 	listed := s.advanced
-	if s.advanced = s.advanced[:0]; s.epoch == 0 {
+	s.advanced = s.advanced[:0]
+	if s.epoch == 0 {
 		listed = slices.SortedFunc(maps.Values(s.partitions), func(a, b *partition) int {
 			return cmp.Or(cmp.Compare(a.turn, b.turn), compareKeys(a, b))
 		})
@@ -64,7 +65,8 @@ func (s *session) request(maxBytes int64) source.FetchRequest {
 
 // answered takes the session id of a reply, which is 0 if the source keeps no session.
 func (s *session) answered(id int32) {
-	if s.id, s.epoch = id, s.epoch%math.MaxInt32+1; id == 0 {
+	s.id, s.epoch = id, s.epoch%math.MaxInt32+1
+	if id == 0 {
 		s.epoch = 0
 	}
 }
