@@ -5,11 +5,11 @@ go 1.26.0
 require (
 	connectrpc.com/connect v1.21.1
 	github.com/google/uuid v1.6.0
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270105183416-dd82f8a71584
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270105184109-265cb729cd86
 	github.com/pavlo-v-chernykh/keystore-go/v4 v4.6.0
 	github.com/rs/zerolog v1.35.1
 	github.com/spf13/cobra v1.10.2
@@ -39,7 +39,7 @@ require (
 
 require (
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270105183416-dd82f8a71584
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270105184109-265cb729cd86
 	github.com/klauspost/compress v1.20.5 // indirect
 	github.com/mattn/go-colorable v0.1.14 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect

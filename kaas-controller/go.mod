@@ -5,7 +5,7 @@ go 1.26.0
 require (
 	connectrpc.com/connect v1.21.1
 	github.com/google/uuid v1.6.0
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270105183416-dd82f8a71584
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270105184109-265cb729cd86
 	github.com/rs/zerolog v1.35.1
 	google.golang.org/protobuf v1.36.12
 )
@@ -13,8 +13,8 @@ require (
 require (
 	connectrpc.com/grpcreflect v1.3.1
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270105183416-dd82f8a71584 // indirect
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270105184109-265cb729cd86 // indirect
 	github.com/klauspost/compress v1.20.5 // indirect
 	github.com/mattn/go-colorable v0.1.14 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect

@@ -4,7 +4,7 @@ go 1.26.0
 
 require (
 	github.com/go-logr/logr v1.4.4
-	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270105183416-dd82f8a71584
+	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270105184109-265cb729cd86
 	github.com/rs/zerolog v1.35.1
 	go.opentelemetry.io/otel v1.47.0
 	go.opentelemetry.io/otel/trace v1.47.0
@@ -66,8 +66,8 @@ require (
 	github.com/google/gnostic-models v0.7.0 // indirect
 	github.com/google/uuid v1.6.0 // indirect
 	github.com/json-iterator/go v1.1.12 // indirect
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-telemetry v0.0.0-20270105183416-dd82f8a71584
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-telemetry v0.0.0-20270105184109-265cb729cd86
 	github.com/klauspost/compress v1.20.4 // indirect
 	github.com/mattn/go-colorable v0.1.14 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect

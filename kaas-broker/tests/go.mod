@@ -5,14 +5,14 @@ go 1.26.0
 require (
 	github.com/IBM/sarama v1.61.1
 	github.com/google/uuid v1.6.0
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270105183416-dd82f8a71584
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270105184109-265cb729cd86
 	github.com/prometheus/otlptranslator v1.0.0
 	github.com/rcrowley/go-metrics v0.0.0-20250401214520-65e299d6c5c9
 	github.com/rs/zerolog v1.35.1
@@ -66,7 +66,7 @@ require (
 	github.com/jcmturner/gokrb5/v8 v8.4.4 // indirect
 	github.com/jcmturner/rpc/v2 v2.0.3 // indirect
 	github.com/json-iterator/go v1.1.12 // indirect
-	github.com/kaas-rs/kaas/kaas-s3 v0.0.0-20270105183416-dd82f8a71584
+	github.com/kaas-rs/kaas/kaas-s3 v0.0.0-20270105184109-265cb729cd86
 	github.com/klauspost/compress v1.20.5 // indirect
 	github.com/mattn/go-colorable v0.1.14 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect

@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-k8s/tests
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270105183416-dd82f8a71584
+	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270105184109-265cb729cd86
 	github.com/twmb/franz-go v1.22.5
 	github.com/twmb/franz-go/pkg/kmsg v1.15.3
 	github.com/yuin/gopher-lua v1.1.1
@@ -60,13 +60,13 @@ require (
 	github.com/go-logr/logr v1.4.4 // indirect
 	github.com/google/uuid v1.6.0
 	github.com/json-iterator/go v1.1.12 // indirect
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270105183416-dd82f8a71584 // indirect
-	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270105183416-dd82f8a71584 // indirect
-	github.com/kaas-rs/kaas/kaas-k8s v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270105183416-dd82f8a71584 // indirect
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270105183416-dd82f8a71584
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270105184109-265cb729cd86 // indirect
+	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270105184109-265cb729cd86 // indirect
+	github.com/kaas-rs/kaas/kaas-k8s v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270105184109-265cb729cd86 // indirect
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270105184109-265cb729cd86
 	github.com/klauspost/compress v1.20.5 // indirect
 	github.com/mattn/go-colorable v0.1.14 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect

@@ -3,9 +3,9 @@ module github.com/kaas-rs/kaas/kaas-broker/cmd/kaas
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-s3 v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-telemetry v0.0.0-20270105183416-dd82f8a71584
+	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-s3 v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-telemetry v0.0.0-20270105184109-265cb729cd86
 	go.opentelemetry.io/otel v1.47.0
 	k8s.io/api v0.37.2
 	k8s.io/apimachinery v0.37.2
@@ -84,14 +84,14 @@ require (
 	github.com/go-logr/stdr v1.2.2 // indirect
 	github.com/google/uuid v1.6.0 // indirect
 	github.com/grpc-ecosystem/grpc-gateway/v2 v2.30.0 // indirect
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270105183416-dd82f8a71584 // indirect
-	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270105183416-dd82f8a71584 // indirect
-	github.com/kaas-rs/kaas/kaas-k8s v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270105183416-dd82f8a71584
-	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270105183416-dd82f8a71584 // indirect
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270105183416-dd82f8a71584
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270105184109-265cb729cd86 // indirect
+	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20270105184109-265cb729cd86 // indirect
+	github.com/kaas-rs/kaas/kaas-k8s v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20270105184109-265cb729cd86
+	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20270105184109-265cb729cd86 // indirect
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20270105184109-265cb729cd86
 	github.com/klauspost/compress v1.20.5 // indirect
 	github.com/mattn/go-colorable v0.1.14 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect
