@@ -6,7 +6,7 @@
 ARG BINARY=compiled
 
 # Without BuildKit, Docker sets no platform arguments, and builds every stage whether it is used or not.
-FROM --platform=${BUILDPLATFORM:-linux} golang:1.26 AS compiled
+FROM --platform=${BUILDPLATFORM:-linux} golang:1.27 AS compiled
 ARG TARGETOS
 ARG TARGETARCH
 # What kaas --version prints.

@@ -18,7 +18,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-go@v6
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
           cache: false
       - run: echo "VERSION=${GITHUB_REF_NAME##*/v}" >>"$GITHUB_ENV"

@@ -30,7 +30,7 @@ jobs:
           fetch-depth: 0 # tests and checks build released commits
       - uses: actions/setup-go@v6
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
           cache-dependency-path: "**/go.sum"
       - uses: actions/setup-java@v5

@@ -1,6 +1,6 @@
 module github.com/kaas-rs/kaas/rigs/logbench
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/armon/go-metrics v0.4.1 // indirect

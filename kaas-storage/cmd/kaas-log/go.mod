@@ -1,6 +1,6 @@
 module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20270105184109-265cb729cd86
