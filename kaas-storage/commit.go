@@ -208,7 +208,7 @@ func (c *committer) storeJournaled(next *commit) error {
 	}
 	entry := journal.Entry{Partition: p.journaling.path, Epoch: int32(p.claim.Epoch), End: g.end}
 	next.entry = next.journal.Append(journalSource{p}, entry, g.buffers)
-	c.releaseBuffers(g) // not before the copy: a producer with acks=1 then reuses them
+	c.releaseBuffers(g) // not before the copy: the callers of Append then reuse them
 	return nil
 }
 

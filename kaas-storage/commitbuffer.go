@@ -25,15 +25,12 @@ const bufferAge = 30 * time.Second
 func (e *Engine) buffersOn(v *volume.Volume) bool { return e.buffers.Limit > 0 && !v.Local }
 
 // buffer copies a journaled group into its segment's write buffer. If it reports false, the caller
-// must write the group to the file. Apart from a lack of memory or space, there are two reasons:
-//
-//   - g.writeThrough: the records are acknowledged before the journal's sync, as with acks=1, so a
-//     kill of the process would lose them from a buffer.
-//   - c.needsEvidence: an older leader's manifest may still exist. If this leader's manifest were
-//     lost, a takeover could notice that only by a record of this epoch in a segment's file.
+// must write the group to the file. Apart from a lack of memory or space, the reason is
+// c.needsEvidence: an older leader's manifest may still exist. If this leader's manifest were lost,
+// a takeover could notice that only by a record of this epoch in a segment's file.
 func (c *committer) buffer(g *commitGroup, file vfs.File) bool {
 	p := c.p
-	if g.writeThrough || !p.engine.buffersOn(p.volume) || c.needsEvidence.Load() {
+	if !p.engine.buffersOn(p.volume) || c.needsEvidence.Load() {
 		return false
 	}
 	budget := &p.engine.buffers

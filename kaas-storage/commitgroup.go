@@ -26,8 +26,6 @@ type commitGroup struct {
 	sync     bool  // an append has asked for a sync, whatever FlushMessages says
 	started  bool  // the committer has begun its commit, so no append may join
 
-	writeThrough bool // an append has set AppendOptions.WriteThrough
-
 	expected int           // the batches that committer.awaitBurst waits for; 0 if it does not
 	grown    chan struct{} // closed when the group has them
 

@@ -34,7 +34,6 @@ type JournalOptions struct {
 	Always bool
 	// BufferBytes bounds the memory of the write buffers, in which journaled batches wait for up to
 	// a minute before they go to their segments. Zero means no buffers, and local disks have none.
-	// See AppendOptions.WriteThrough.
 	//
 	// Buffers shorten a failover. A killed process writes back each dirty file before its sockets
 	// close, and only then do others notice its death. With buffers, few files are dirty.

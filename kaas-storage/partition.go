@@ -77,8 +77,6 @@ type Partition struct {
 	unreadable   int64                        // batches that the last compaction could not read; only compaction uses it
 	forgetful    bool                         // the eviction of producers has been logged
 
-	acknowledged atomic.Pointer[commitGroup] // see NoteAcknowledged
-
 	cleaned   atomic.Int64 // the offset below which compaction has seen every key; written with maintenance
 	lingering atomic.Int64 // files that compaction has replaced and a reader's Section keeps open
 

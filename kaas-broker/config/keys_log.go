@@ -34,7 +34,7 @@ var logKeys = []Key{
 	served("log.dirs", configdef.TypeString, null, static, nil,
 		"The data directory, like kaas.data.dir. It takes one directory; kaas.log.dirs adds volumes."),
 	served("log.flush.interval.messages", configdef.TypeLong, "1", dynamic, configdef.AtLeast(1),
-		"Number of records that may wait for an fsync. With 1, the default in kaas, acks=all is acknowledged only after the fsync. With more, acknowledged records can be lost."),
+		"Number of records that may wait for an fsync. With 1, the default in kaas, a record is acknowledged only after the fsync. With more, acknowledged records can be lost."),
 	served("log.flush.interval.ms", configdef.TypeLong, null, dynamic, nil,
 		"Longest time that written records wait for an fsync if log.flush.interval.messages is above 1. kaas waits one second at most."),
 	ignored("log.flush.offset.checkpoint.interval.ms", configdef.TypeInt, "60000", static),

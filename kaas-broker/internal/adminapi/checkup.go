@@ -133,7 +133,7 @@ type ProducerTrait string
 const (
 	Writes        ProducerTrait = "writes"
 	NoQuota       ProducerTrait = "no-quota"  // no producer_byte_rate applies at the time of the query
-	WeakAcks      ProducerTrait = "weak-acks" // acks is 0 or 1
+	NoAcks        ProducerTrait = "weak-acks" // acks is 0
 	NotIdempotent ProducerTrait = "not-idempotent"
 	SmallBatches  ProducerTrait = "small-batches" // full batches wait for the syncs of earlier ones
 )

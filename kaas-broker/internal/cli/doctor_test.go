@@ -47,7 +47,8 @@ func TestDoctorOnASingleBroker(t *testing.T) {
 	sh.Await("status", 0, "No problems.")
 	sh.Await("doctor", 1, "Finding: authentication - broker 0: listener PLAINTEXT admits clients without credentials Risk: ",
 		"Remedy: ", "docs/operate/backup.md", "never been backed up", "only one broker", "Finding: cluster-volume", "in topic logs",
-		`client id "odd\n\x1b[2J", topic logs: acks is 0 or 1`, "!\x1b", "!SASL_PLAINTEXT admits", "!Finding: key-files", "!Finding: problems")
+		`client id "odd\n\x1b[2J", topic logs: it is not idempotent`, "!Finding: acks",
+		"!\x1b", "!SASL_PLAINTEXT admits", "!Finding: key-files", "!Finding: problems")
 	sh.Expect("doctor -o json --accept backup", 1, `"ok": false`, `"name": "backup", "state": "accepted"`, `"name": "acls", "state": "failed"`)
 	sh.Expect("doctor --accept "+strings.Join(doctor.Names(), ","), 0, "Accepted: ", "0 failed", "!Finding")
 	sh.Expect("doctor --accept bakup", 2, `no check "bakup" (did you mean backup?)`)

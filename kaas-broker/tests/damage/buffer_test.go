@@ -27,7 +27,7 @@ func TestKillDiscardsOnlyBufferedRecordsFromSegments(t *testing.T) {
 		buffered bool
 	}{
 		"acks=all":  {acks: -1, buffered: true},
-		"acks=1":    {acks: 1},
+		"acks=1":    {acks: 1, buffered: true},
 		"no buffer": {acks: -1, settings: []string{"kaas.journal.buffer.bytes=0"}},
 	} {
 		t.Run(name, func(t *testing.T) {

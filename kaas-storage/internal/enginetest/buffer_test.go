@@ -140,38 +140,30 @@ func TestNothingIsBufferedBesideAManifestThatCannotBeRemoved(t *testing.T) {
 }
 
 func TestAcknowledgedWithoutASyncSurvivesAKill(t *testing.T) {
-	for name, acknowledge := range map[string]func(*bufferScene, *storage.Partition) storage.Ticket{
-		"acks=1": func(s *bufferScene, p *storage.Partition) storage.Ticket {
-			return s.send(p, 10, storage.AppendOptions{WriteThrough: true})
-		},
-		"flush.messages": func(s *bufferScene, p *storage.Partition) storage.Ticket {
-			config := p.Config()
-			config.FlushMessages = 100
-			p.SetConfig(config)
-			return s.send(p, 10, storage.AppendOptions{})
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			playBuffered(t, defaultBuffer, 1, func(t *testing.T, s *bufferScene) {
-				s.mustBuffer(10, s.logs...)
-				killed := false
-				s.intercept(func(op vfs.Op) error {
-					if killed = killed || strings.HasSuffix(op.Name, ".journal"); killed {
-						return syscall.EIO
-					}
-					return nil
-				})
-				must.Succeed(t, acknowledge(s, s.logs[0]).WaitWritten(t.Context()))
-				s.failOver("b")
-			})
+	playBuffered(t, defaultBuffer, 1, func(t *testing.T, s *bufferScene) {
+		p := s.logs[0]
+		s.mustBuffer(10, p)
+		killed := false
+		s.intercept(func(op vfs.Op) error {
+			killed = killed || strings.HasSuffix(op.Name, ".journal")
+			if killed {
+				return syscall.EIO
+			}
+			return nil
 		})
-	}
+		config := p.Config()
+		config.FlushMessages = 100
+		p.SetConfig(config)
+		must.Succeed(t, s.send(p, 10, storage.AppendOptions{}).WaitWritten(t.Context()))
+		s.failOver("b")
+	})
 }
 
 func TestBufferedAndWrittenGroupsAlternate(t *testing.T) {
 	playBuffered(t, defaultBuffer, 1, func(t *testing.T, s *bufferScene) {
-		for i := range 6 {
-			must.Succeed(t, s.send(s.logs[0], 100, storage.AppendOptions{WriteThrough: i%2 == 1}).WaitDurable(t.Context()))
+		const tooLargeForTheJournal = 40 << 10
+		for _, size := range slices.Repeat([]int{100, tooLargeForTheJournal}, 3) {
+			must.Succeed(t, s.send(s.logs[0], size, storage.AppendOptions{}).WaitDurable(t.Context()))
 			s.expectAll(s.logs...)
 		}
 		s.mustBuffer(100, s.logs...)

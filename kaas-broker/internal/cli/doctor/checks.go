@@ -81,11 +81,11 @@ func producerChecks() []check {
 		name: "acks", goal: "Producers wait for the sync.", page: "concepts/guarantees.md#clients-and-settings",
 		risk:   "A crash or a failover can lose records that these producers count as written.",
 		remedy: "Set acks=all in these producers." + lasts,
-		run:    producers(adminapi.WeakAcks, func(adminapi.Producer) string { return "acks is 0 or 1" }),
+		run:    producers(adminapi.NoAcks, func(adminapi.Producer) string { return "acks is 0" }),
 	}, {
 		name: "idempotence", goal: "Retries cause no duplicates.", page: "concepts/guarantees.md#clients-and-settings",
 		risk:   "A retry, as during a failover, can duplicate or reorder records.",
-		remedy: "Set enable.idempotence=true in these producers." + lasts,
+		remedy: "Set enable.idempotence=true and acks=all in these producers." + lasts,
 		run:    producers(adminapi.NotIdempotent, func(adminapi.Producer) string { return "it is not idempotent" }),
 	}, {
 		name: "batch-size", goal: "Small batches slow no producer.", page: "operate/production.md#slow-producers",

@@ -64,7 +64,7 @@ func TestEachCheckFindsOnlyItsFault(t *testing.T) {
 		{"auto-create", "true", func(b *checkup) { b.AutoCreate = true }},
 		{"soft-delete", "is 0", func(b *checkup) { b.SoftDelete = 0 }},
 		{"record-validation", "may not describe", func(b *checkup) { b.Unvalidated.Topics = []string{""} }},
-		{"acks", `"a\nb"`, producer(adminapi.WeakAcks)},
+		{"acks", `"a\nb"`, producer(adminapi.NoAcks)},
 		{"idempotence", "topic t", producer(adminapi.NotIdempotent)},
 		{"batch-size", "batch.size=262144", producer(adminapi.SmallBatches)},
 		{"quotas", "no producer_byte_rate", func(b *checkup) {

@@ -94,11 +94,6 @@ func (h *Handlers) deleteBefore(ctx context.Context, r *protocol.Request, topic 
 		if !topic.Effective.Delete {
 			return kerr.PolicyViolation
 		}
-		if offset == -1 || offset > p.Offsets().HighWatermark { // may include records that acks=1 has answered
-			if err := p.Acknowledged().WaitDurable(ctx); err != nil {
-				return err
-			}
-		}
 		start, err = p.DeleteRecords(ctx, offset)
 		return err
 	})

@@ -82,6 +82,7 @@ func (c *produceCall) measure() {
 		return
 	}
 	c.stats.Principal, c.stats.ClientID = c.conn.Principal(), c.conn.ClientID()
-	c.stats.AcksAll, c.stats.Answered = c.request.Acks == acksAll, time.Now()
+	c.stats.Acknowledged = c.request.Acks != acksNone
+	c.stats.Answered = time.Now()
 	c.sender.meter.Add(&c.handlers.producers, &c.stats)
 }

@@ -5,8 +5,7 @@ package api
 // Timestamp -1 is the end of the log (the last stable offset for read_committed), -2 is the
 // log start, and -3 is the first record with the largest timestamp. Any other value finds the first
 // record at or after that time. As in Kafka 3.7, all versions accept these. Each response waits for
-// a fence check that began after the request arrived. Except for the log start, a lookup also waits
-// until the records that were acknowledged with acks=1 before the request are synced.
+// a fence check that began after the request arrived.
 //
 // Searches cover both tiers of a tiered topic. -4 is its local log start, -5 (from v9) the last tiered
 // offset, and -6 (from v11) the next offset to upload. For other topics these are the log start, -1
@@ -70,7 +69,7 @@ func isSearch(timestamp int64) bool {
 func (h *Handlers) listOffsets(ctx context.Context, r *protocol.Request, request *kmsg.ListOffsetsRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.ListOffsetsResponse](request)
 	snapshot := h.Catalog.Snapshot()
-	acknowledged := h.beginListOffsets(ctx, r, snapshot, request)
+	h.beginListOffsets(ctx, r, snapshot, request)
 	lookups, cancel := withListOffsetsTimeout(ctx, r, request)
 	defer cancel()
 	twice := namedTwice(request)
@@ -87,7 +86,7 @@ func (h *Handlers) listOffsets(ctx context.Context, r *protocol.Request, request
 			row.Default()
 			row.Partition = partition.Partition
 			name := partitionName{wanted.Topic, partition.Partition}
-			ticket, found := acknowledged[name], err
+			found := err
 			switch {
 			case !errors.Is(err, kerr.TopicAuthorizationFailed) && !twice[name] && !supportsTime(request.Version, partition.Timestamp):
 				found = kerr.UnsupportedVersion
@@ -98,15 +97,15 @@ func (h *Handlers) listOffsets(ctx context.Context, r *protocol.Request, request
 				found = kerr.UnknownServerError
 			case h.searchesRemote(topic, partition.Partition, partition.Timestamp):
 				remote = append(remote, func(ctx context.Context) {
-					row.ErrorCode = codeOf(h.offsetsOf(ctx, r, request, topic, partition, ticket, row))
+					row.ErrorCode = codeOf(h.offsetsOf(ctx, r, request, topic, partition, row))
 				})
 			case isSearch(partition.Timestamp) && topic.HasPartition(partition.Partition):
 				searches.add(topic.Home(partition.Partition).Volume, func() {
-					row.ErrorCode = codeOf(h.offsetsOf(lookups, r, request, topic, partition, ticket, row))
+					row.ErrorCode = codeOf(h.offsetsOf(lookups, r, request, topic, partition, row))
 				})
 				continue
 			default:
-				found = h.offsetsOf(lookups, r, request, topic, partition, ticket, row)
+				found = h.offsetsOf(lookups, r, request, topic, partition, row)
 			}
 			row.ErrorCode = codeOf(found)
 		}
@@ -158,12 +157,9 @@ func namedTwice(request *kmsg.ListOffsetsRequest) map[partitionName]bool {
 	return seen
 }
 
-// beginListOffsets begins the fence checks of all partitions, so that they run at the same time. It
-// returns what each has acknowledged by now: asked in turn, each busy partition would add a sync.
-func (h *Handlers) beginListOffsets(
-	ctx context.Context, r *protocol.Request, snapshot *catalog.Snapshot, request *kmsg.ListOffsetsRequest,
-) map[partitionName]storage.Ticket {
-	ended, acknowledged := endedContext(ctx), map[partitionName]storage.Ticket{}
+// beginListOffsets begins the fence checks of all partitions, so that they run at the same time.
+func (h *Handlers) beginListOffsets(ctx context.Context, r *protocol.Request, snapshot *catalog.Snapshot, request *kmsg.ListOffsetsRequest) {
+	ended := endedContext(ctx)
 	for _, wanted := range request.Topics {
 		topic, known := snapshot.ByName(wanted.Topic)
 		if !known || !h.seesTopic(r.Conn, wanted.Topic) {
@@ -172,22 +168,17 @@ func (h *Handlers) beginListOffsets(
 		for _, partition := range wanted.Partitions {
 			if p, err := h.partition(topic, partition.Partition); err == nil {
 				_ = p.Confirm(ended, r.Received)
-				acknowledged[partitionName{wanted.Topic, partition.Partition}] = p.Acknowledged()
 			}
 		}
 	}
-	return acknowledged
 }
 
 func (h *Handlers) offsetsOf(ctx context.Context, r *protocol.Request, request *kmsg.ListOffsetsRequest, topic *catalog.Topic,
-	wanted *kmsg.ListOffsetsRequestTopicPartition, acknowledged storage.Ticket, row *kmsg.ListOffsetsResponseTopicPartition,
+	wanted *kmsg.ListOffsetsRequestTopicPartition, row *kmsg.ListOffsetsResponseTopicPartition,
 ) error {
 	found := *row
 	err := h.asLeader(ctx, r, topic, wanted.Partition, func(p *storage.Partition) error {
 		err := compareLeaderEpoch(p, wanted.CurrentLeaderEpoch)
-		if err == nil && wanted.Timestamp != timeEarliest && wanted.Timestamp != timeEarliestLocal {
-			err = acknowledged.WaitDurable(ctx)
-		}
 		if err != nil {
 			return err
 		}

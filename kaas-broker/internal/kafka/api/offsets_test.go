@@ -83,53 +83,6 @@ func TestListOffsets(t *testing.T) {
 	}
 }
 
-func TestLookupsWaitForRecordsAcknowledgedBeforeTheirSync(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		fs, block := stall(t)
-		b := newBench(t, func(s *setup) { s.fs = fs })
-		topic := b.topic("t", 1)
-		list := func(request *kmsg.ListOffsetsRequest) kmsg.ListOffsetsResponseTopicPartition {
-			return ask[*kmsg.ListOffsetsResponse](b, request).Topics[0].Partitions[0]
-		}
-		// unsynced appends a record whose sync takes a few seconds, and returns its offset.
-		unsynced := func(acks int16) int64 {
-			time.AfterFunc(3*time.Second, block(opSync))
-			request := produceRequest(10, acks, "t", 0, records(t, "x"))
-			request.TimeoutMillis = 100
-			return ask[*kmsg.ProduceResponse](b, request).Topics[0].Partitions[0].BaseOffset
-		}
-		b.write("t", 0, "first")
-		committed, limited := listRequest(8, "t", 0, -1), listRequest(10, "t", 0, -1)
-		committed.IsolationLevel, limited.TimeoutMillis = 1, 1000
-		for name, end := range map[string]func() int64{
-			"latest":         func() int64 { return list(listRequest(8, "t", 0, -1)).Offset },
-			"v0":             func() int64 { return list(listRequest(0, "t", 0, -1)).OldStyleOffsets[0] },
-			"read_committed": func() int64 { return list(committed).Offset },
-			"DeleteRecords": func() int64 {
-				return ask[*kmsg.DeleteRecordsResponse](b, deleteRequest("t", 0, -1)).Topics[0].Partitions[0].LowWatermark
-			},
-		} {
-			offset := unsynced(1)
-			if high := b.partition(topic, 0).Offsets().HighWatermark; high != offset {
-				t.Errorf("offset %d is visible before its sync: the high watermark is %d", offset, high)
-			}
-			if got := end(); got != offset+1 {
-				t.Errorf("%s after offset %d is %d", name, offset, got)
-			}
-			time.Sleep(time.Minute)
-		}
-		offset := unsynced(1)
-		expectCode(t, "earliest", list(listRequest(8, "t", 0, -2)).ErrorCode, nil)
-		expectCode(t, "a short timeout", list(limited).ErrorCode, kerr.RequestTimedOut)
-		time.Sleep(time.Minute)
-		unsynced(-1)
-		if row := list(limited); row.Offset != offset+1 {
-			t.Errorf("behind a record that was not acknowledged: %+v", row)
-		}
-		time.Sleep(time.Minute)
-	})
-}
-
 func TestListOffsetsOfOldClients(t *testing.T) {
 	b := newBench(t)
 	topic := b.topic("t", 1)

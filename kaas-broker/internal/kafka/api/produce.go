@@ -5,9 +5,9 @@ package api
 // Requests are pipelined: batches are appended when the request is read, and awaited when its
 // response is due. Each partition succeeds or fails by itself.
 //
-// acks=-1 waits until the batch is durable and the leader's claim is confirmed, and acks=1 until it
-// is written. acks=0 has no response: any error closes the connection, so that the client refreshes
-// its metadata. timeout_ms bounds the wait, not the append: a batch that was not acknowledged in
+// acks=-1 and acks=1 both wait until the batch is durable and the leader's claim is confirmed.
+// acks=0 has no response: any error closes the connection, so that the client refreshes its
+// metadata. timeout_ms bounds the wait, not the append: a batch that was not acknowledged in
 // time may still be in the log. A refusal waits for a claim check, because a replaced leader has
 // outdated producer state. The first batch of a transaction in a partition is accepted once the
 // coordinator confirms that the partition is part of it (KIP-890).
@@ -253,7 +253,7 @@ func (c *produceCall) appendOne(ctx context.Context, pending *pendingAppend) (st
 	if err != nil {
 		return storage.Ticket{}, err
 	}
-	options := storage.AppendOptions{WriteThrough: c.request.Acks == acksLeader}
+	var options storage.AppendOptions
 	if pending.verification != nil {
 		options.Verified = *pending.verification
 	}

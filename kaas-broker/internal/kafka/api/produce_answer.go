@@ -81,9 +81,6 @@ func (c *produceCall) waitAll(ctx context.Context) error {
 			c.fail(pending, err)
 			continue
 		}
-		if c.request.Acks != acksAll {
-			pending.partition.NoteAcknowledged(pending.ticket)
-		}
 		result := pending.ticket.Result()
 		pending.row.BaseOffset = result.BaseOffset
 		pending.row.LogStartOffset = result.LogStartOffset
@@ -93,10 +90,12 @@ func (c *produceCall) waitAll(ctx context.Context) error {
 	return nil
 }
 
+// wait waits until an append may be acknowledged. A request without a response promises nothing, so
+// it only waits until the log has taken its bytes.
 func (c *produceCall) wait(ctx context.Context, ticket storage.Ticket) error {
-	wait, done := ticket.WaitWritten, ticket.Written()
-	if c.request.Acks == acksAll {
-		wait, done = ticket.WaitDurable, ticket.Durable()
+	wait, done := ticket.WaitDurable, ticket.Durable()
+	if c.request.Acks == acksNone {
+		wait, done = ticket.WaitWritten, ticket.Written()
 	}
 	if err := c.handlers.timers.wait(ctx, done, c.deadline); err != nil {
 		return err

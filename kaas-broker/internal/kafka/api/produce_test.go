@@ -274,6 +274,31 @@ func stall(t testing.TB) (fs vfs.FS, block func(kind vfs.OpKind) (release func()
 	}
 }
 
+func TestAcknowledgementWaitsForTheSync(t *testing.T) {
+	const syncTime = 3 * time.Second
+	for name, acks := range map[string]int16{"acks=1": 1, "acks=all": -1} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				fs, block := stall(t)
+				b := newBench(t, func(s *setup) { s.fs = fs })
+				b.topic("t", 1)
+				b.write("t", 0, "first")
+				time.AfterFunc(syncTime, block(opSync))
+				began := time.Now()
+				row := ask[*kmsg.ProduceResponse](b, produceRequest(10, acks, "t", 0, records(t, "x"))).Topics[0].Partitions[0]
+				if took := time.Since(began); row.ErrorCode != 0 || took < syncTime {
+					t.Errorf("error %d after %v, and the sync takes %v", row.ErrorCode, took, syncTime)
+				}
+				end := ask[*kmsg.ListOffsetsResponse](b, listRequest(8, "t", 0, -1)).Topics[0].Partitions[0].Offset
+				if end != row.BaseOffset+1 {
+					t.Errorf("the log ends at %d after offset %d was acknowledged", end, row.BaseOffset)
+				}
+				time.Sleep(syncTime)
+			})
+		})
+	}
+}
+
 func TestProduceTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fs, block := stall(t)

@@ -33,7 +33,7 @@ type Request struct {
 	Principal, ClientID string
 	Received, Answered  time.Time
 	Bytes               int
-	AcksAll             bool
+	Acknowledged        bool // acks is not 0
 	// Largest is its largest batch.
 	Largest Batch
 }
@@ -69,15 +69,15 @@ func (m *Meter) Add(table *Table, r *Request) {
 	if m.requests == 0 {
 		m.began = r.Answered
 		table.add(r.observation(adminapi.Writes))
-		if !r.AcksAll {
-			table.add(r.observation(adminapi.WeakAcks))
-		} else if !r.Largest.Idempotent { // which needs acks=all first
+		if !r.Acknowledged {
+			table.add(r.observation(adminapi.NoAcks))
+		} else if !r.Largest.Idempotent { // which needs acknowledgements first
 			table.add(r.observation(adminapi.NotIdempotent))
 		}
 	}
 	wait, size := r.Answered.Sub(r.Received), float64(r.Largest.Bytes)
 	// A batch that is not full takes records until it is sent, so its newest record is fresh.
-	if r.AcksAll && wait >= slowSync && r.Largest.MaxTimestamp <= r.Received.Add(-wait).UnixMilli() {
+	if r.Acknowledged && wait >= slowSync && r.Largest.MaxTimestamp <= r.Received.Add(-wait).UnixMilli() {
 		m.queued++
 	}
 	m.requests, m.waited, m.requestBytes = m.requests+1, m.waited+wait, m.requestBytes+r.Bytes

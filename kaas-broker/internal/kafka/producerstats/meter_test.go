@@ -49,7 +49,7 @@ func TestAdvice(t *testing.T) {
 				now = now.Add(l.wait / time.Duration(l.inFlight))
 				size := l.sizes[i%len(l.sizes)]
 				meter.Add(&table, &Request{
-					Received: now, Answered: now.Add(l.wait), Bytes: size * l.partitions, AcksAll: true,
+					Received: now, Answered: now.Add(l.wait), Bytes: size * l.partitions, Acknowledged: true,
 					Largest: Batch{Bytes: size, MaxBytes: l.maxBytes, Idempotent: true, MaxTimestamp: now.Add(-l.age).UnixMilli()},
 				})
 			}
@@ -88,7 +88,7 @@ func TestTableIsBoundedAndForgets(t *testing.T) {
 func BenchmarkAdd(b *testing.B) {
 	var table Table
 	var meter Meter
-	r := Request{Received: time.Now(), AcksAll: true, Largest: Batch{Bytes: 16000}}
+	r := Request{Received: time.Now(), Acknowledged: true, Largest: Batch{Bytes: 16000}}
 	b.ReportAllocs()
 	for b.Loop() {
 		r.Answered = time.Now()

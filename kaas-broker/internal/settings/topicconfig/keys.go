@@ -52,7 +52,7 @@ var keys = []Key{
 	key("file.delete.delay.ms", configdef.TypeLong, "60000", "log.segment.delete.delay.ms", configdef.AtLeast(0),
 		"No effect: kaas deletes an expired file when its last reader is done."),
 	key("flush.messages", configdef.TypeLong, "1", "log.flush.interval.messages", configdef.AtLeast(1),
-		"Number of records that may wait for an fsync. With 1, the default in kaas, acks=all is acknowledged only after the fsync. With more, acknowledged records can be lost."),
+		"Number of records that may wait for an fsync. With 1, the default in kaas, a record is acknowledged only after the fsync. With more, acknowledged records can be lost."),
 	key("flush.ms", configdef.TypeLong, forever, "log.flush.interval.ms", configdef.AtLeast(0),
 		"Longest time that written records wait for an fsync if flush.messages is above 1. kaas waits one second at most."),
 	key("follower.replication.throttled.replicas", configdef.TypeList, "", "", throttledReplicas,

@@ -14,7 +14,7 @@ import (
 
 // traffic commits to every partition at once, so that they share journal writes.
 func traffic() []step {
-	return []step{async(produce(0)), async(produceAcks1(1)), produceInTransaction(2), produce(1), endTransaction(2, false), produce(0)}
+	return []step{async(produce(0)), async(produceAcks0(1)), produceInTransaction(2), produce(1), endTransaction(2, false), produce(0)}
 }
 
 // overlapScenario is the one in which claim checks take time.

@@ -86,9 +86,9 @@ func TestMarkerCoversRecordsThatWereNotFlushed(t *testing.T) {
 	})
 }
 
-func TestAcks1BufferCanBeReused(t *testing.T) {
+func TestAcks0BufferCanBeReused(t *testing.T) {
 	directed(t, largeFiles(), func(w *world, a *broker) {
-		w.do(a, required(produceAcks1(0)), acked(0))
+		w.do(a, required(produceAcks0(0)), acked(0))
 		w.blackout(nothing)
 	})
 }

@@ -144,7 +144,7 @@ func randomSteps(r *rand.Rand, count, period int, deletes bool) (steps []step) {
 			s = oneOf(r, endTransaction(number, r.IntN(2) == 0), confirm(number), consume(number), idle(), idle(),
 				deleteRecords(number, int64(r.IntN(8))))
 		default:
-			s = oneOf(r, produce, produce, produce, produceBurst, produceAcks1, produceAcks1, produceSynced, produceLarge, produceInTransaction)(number)
+			s = oneOf(r, produce, produce, produce, produceBurst, produceAcks0, produceAcks0, produceSynced, produceLarge, produceInTransaction)(number)
 		}
 		if r.IntN(3) == 0 {
 			s = async(s)

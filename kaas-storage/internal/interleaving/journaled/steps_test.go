@@ -149,10 +149,10 @@ func produceInTransaction(number int) step {
 	})
 }
 
-// produceAcks1 overwrites its buffer as soon as the batch counts as written.
-func produceAcks1(number int) step {
-	return onLeader("produce with acks=1 to", number, func(l *leadership) error {
-		buffer, ticket, err := l.append(idempotent, 0, storage.AppendOptions{WriteThrough: true})
+// produceAcks0 overwrites its buffer as soon as the batch counts as written.
+func produceAcks0(number int) step {
+	return onLeader("produce with acks=0 to", number, func(l *leadership) error {
+		buffer, ticket, err := l.append(idempotent, 0, storage.AppendOptions{})
 		if err != nil {
 			return err
 		}

@@ -7,8 +7,7 @@ func bufferRule(name, test, file, old, replacement string) mutation {
 }
 
 var buffers = []mutation{
-	bufferRule("acks=1 is buffered", "TestAcknowledgedWithoutASyncSurvivesAKill/acks=1", engine+"commitbuffer.go", "g.writeThrough || ", ""),
-	bufferRule("a group without a journal entry is buffered", "TestAcknowledgedWithoutASyncSurvivesAKill/flush.messages",
+	bufferRule("a group without a journal entry is buffered", "TestAcknowledgedWithoutASyncSurvivesAKill",
 		engine+"commitwrite.go", "kind == journaled && ", ""),
 	bufferRule("a write overtakes the buffer", "TestBufferedAndWrittenGroupsAlternate", engine+"commitwrite.go", "g.segment.Flush()", "error(nil)"),
 	bufferRule("a sync omits the buffer", "TestBufferedAndWrittenGroupsAlternate", engine+"internal/segment/write.go", "s.Flush()", "error(nil)"),

@@ -36,7 +36,7 @@ var commits = []mutation{
 		journal+"writer.go", "w.check()", "error(nil)"),
 	one("a group is journaled after unflushed records", "TestMarkerCoversRecordsThatWereNotFlushed",
 		engine+"commitplan.go", "!c.unsynced.unjournaled && ", ""),
-	one("a group counts as written before it is copied", "TestAcks1BufferCanBeReused",
+	one("a group counts as written before it is copied", "TestAcks0BufferCanBeReused",
 		engine+"commit.go", "	entry := journal.Entry{", "	g.written.reach(nil)\n	time.Sleep(time.Millisecond)\n	entry := journal.Entry{"),
 	{name: "commits are acknowledged out of file order", test: "TestCommitsAreAcknowledgedInFileOrder", edits: []edit{
 		{journal + "writer.go", "if err := w.commit(c); err != nil {", "if w.current != nil {\ngo w.commit(c)\n} else if err := w.commit(c); err != nil {"},
