@@ -27,7 +27,7 @@ CHECKS ?= check-modules lint-modules suite-unit suite-race fuzz
 # The suite that `make test` runs; `make help-all` lists them.
 SUITE ?= $(if $(RACE),race,unit)
 # Which of its tests run: quick, change, nightly or soak. See CONTRIBUTING.md.
-TIER ?= $(OLD_TIER)
+TIER ?=
 # The branch or commit that `make precommit`, and the race suite of a change, compare with; origin/main unless set.
 BASE ?=
 # RACE=1 is short for SUITE=race.
@@ -83,13 +83,6 @@ export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 
 # Not empty in the tiers that run a suite whole, instead of a sample.
 WHOLE = $(filter nightly soak,$(TIER))
-
-# The variables that TIER has replaced.
-FULL  ?=
-THIRD ?=
-OLD_UNIT = $(and $(filter test test-stress precommit,$(MAKECMDGOALS)),$(filter unit,$(SUITE)))
-OLD_TIER = $(or $(if $(KAAS_SOAK)$(KAAS_HOSTILE)$(KAAS_MUTATE),soak),$(if $(KAAS_LONG),$(if $(OLD_UNIT),nightly,soak)),$\
-	$(if $(FULL),$(if $(OLD_UNIT),change,nightly)),$(THIRD:%=change))
 
 # All targets compile with one set of flags and in the workspace, so Go compiles each package once.
 # The linters include vet. With -trimpath, clones in other directories share the build cache.
@@ -167,7 +160,7 @@ help-all: ## Lists all targets and test suites
 ##@ Suites of `make test SUITE=NAME`
 
 SUITES := $(shell sed -n 's/^suite-\([a-z0-9-]*\):.* \#\# .*/\1/p' Makefile)
-.PHONY: $(SUITES:%=suite-%) $(SUITES:%=test-%)
+.PHONY: $(SUITES:%=suite-%)
 
 suite-unit: dependencies ## The unit tests; MODULES=kaas-storage selects
 	scripts/each-module.sh $(if $(filter-out quick,$(TIER))$(MODULES),units,core) test
@@ -284,9 +277,6 @@ suite-hostile: build ## Sends malformed and excessive requests to bin/kaas; 15 m
 
 suite-%:
 	@echo 'SUITE is "$*": want one of $(SUITES)' >&2; exit 2
-
-# Each suite once had a target of its own.
-$(SUITES:%=test-%): test-%: check-tier suite-% ;
 
 ##@ Other tests
 
@@ -407,20 +397,14 @@ check-generated: ## Checks that no generated file is stale
 	scripts/generate-testtier.sh check
 	$(TIMED) "generated reference" scripts/generate-reference.sh check
 
-.PHONY: check-tier print-tier
+.PHONY: check-tier
 check-tier:
-	@[[ '$(TIER)' =~ ^(quick|change(/[012])?|nightly|soak)?$$ ]] || \
+	@[[ '$(TIER)' =~ ^(quick|change|nightly|soak)?$$ ]] || \
 		{ echo 'TIER is "$(TIER)": want quick, change, nightly or soak' >&2; exit 2; }
-
-print-tier: check-tier
-	@echo '$(TIER)'
 
 .PHONY: check-docs
 check-docs: ## Checks links, cited paths and commands of the manual, and the names in each DESIGN.md
 	$(TIMED) documentation scripts/check-docs.sh
-
-.PHONY: check-designs
-check-designs: check-docs ## An alias of check-docs
 
 .PHONY: check-api
 check-api: ## Checks that the APIs of all releases still work

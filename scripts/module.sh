@@ -20,7 +20,7 @@ if [[ -e go.work ]]; then export GOWORK=$PWD/go.work; else export GOWORK=off; fi
 export GOGC=${GOGC:-400}
 sample='' whole='' timeout=20m
 case ${TIER:-} in
-  change | change/[012]) sample=1 ;;
+  change) sample=1 ;;
   nightly | soak) whole=1 timeout=3h ;;
 esac
 

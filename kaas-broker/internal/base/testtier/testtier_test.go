@@ -38,17 +38,13 @@ func TestSelection(t *testing.T) {
 		{"", "TestOne", "false", "change nightly"},
 		{"quick", "TestOne", "false", "short"},
 		{"change", "", "false", "change"},
-		{"change/0", "TestOne", "true", "change short"},
-		{"change/1", "", "false", "change"},
+		{"change", "TestOne", "true", "change short"},
 		{"nightly", "", "false", "change nightly long"},
 		{"nightly", "", "true", "change nightly short"},
 		{"soak", "", "false", "change nightly soak long"},
 	} {
 		t.Run(c.tier+" "+c.run+" "+c.short, func(t *testing.T) {
 			t.Setenv("TIER", c.tier)
-			for _, old := range []string{"KAAS_LONG", "KAAS_SOAK", "KAAS_HOSTILE", "KAAS_MUTATE"} {
-				t.Setenv(old, "")
-			}
 			setFlag(t, "test.run", c.run)
 			setFlag(t, "test.short", c.short)
 			var got []string
@@ -86,18 +82,5 @@ func TestWrongVariableIsAnError(t *testing.T) {
 		if output, err := command.CombinedOutput(); err == nil || !strings.Contains(string(output), want) {
 			t.Errorf("%s: %v\n%s", variable, err, output)
 		}
-	}
-}
-
-func TestOldVariablesSelectATier(t *testing.T) {
-	for _, name := range []string{"TIER", "KAAS_SOAK", "KAAS_HOSTILE", "KAAS_MUTATE"} {
-		t.Setenv(name, "")
-	}
-	setFlag(t, "test.short", "false")
-	if t.Setenv("KAAS_LONG", "1"); !testtier.Long() || testtier.Soaking() {
-		t.Error("KAAS_LONG does not select the nightly tier")
-	}
-	if t.Setenv("KAAS_SOAK", "1"); !testtier.Soaking() {
-		t.Error("KAAS_SOAK does not select the soak tier")
 	}
 }

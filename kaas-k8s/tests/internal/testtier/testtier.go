@@ -81,16 +81,11 @@ func Race() bool {
 func selected() int {
 	switch tier := os.Getenv("TIER"); tier {
 	case "":
-		switch { // the variables that TIER has replaced still work
-		case os.Getenv("KAAS_SOAK")+os.Getenv("KAAS_HOSTILE")+os.Getenv("KAAS_MUTATE") != "":
-			return soak
-		case os.Getenv("KAAS_LONG") != "":
-			return nightly
-		case named():
+		if named() {
 			return change
 		}
 	case "quick":
-	case "change", "change/0", "change/1", "change/2": // the last three are aliases
+	case "change":
 		return change
 	case "nightly":
 		return nightly
