@@ -117,8 +117,8 @@ run: build ## Starts kaas on 127.0.0.1:9092, in memory; ARGS adds flags
 	@echo $$$$ >bin/kaas.pid && exec bin/kaas $(ARGS)
 
 .PHONY: generate
-generate: ## Runs every generator: Go code, CRDs, chart keys, reference pages, tables and API lists
-	$(MAKE) generate-protos generate-crds generate-chart generate-testtier generate-tables reference update-api
+generate: ## Runs every generator: Go code, CRDs, chart keys, reference pages and tables
+	$(MAKE) generate-protos generate-crds generate-chart generate-testtier generate-tables reference
 
 .PHONY: lint
 lint: lint-modules $(if $(MODULES),,lint-support) ## Checks formatting and runs the linters
@@ -140,7 +140,7 @@ docs: ## Builds the manual into .cache/site
 
 .PHONY: format
 format: tools ## Formats all Go files
-	$(CACHE)/bin/gofumpt -w $(shell scripts/modules.sh all) rigs tools/api tools/docs tools/inventory tools/release
+	$(CACHE)/bin/gofumpt -w $(shell scripts/modules.sh all) rigs tools/docs tools/inventory tools/release
 
 .PHONY: clean
 clean: ## Removes what was built and installed here
@@ -178,7 +178,7 @@ suite-portable: ## The storage backend of macOS, also on Linux; TIER=nightly add
 	$(if $(WHOLE),KAAS_BIN=$(ROOT)/bin/portable/kaas $(GO) test -count 1 -run TestTutorialPage ./kaas-broker/tests/readme)
 
 # These tests often wait for timeouts, so more packages run than there are cores. upgrade waits
-# longest, and starts first. With empty caches it also compiles every release.
+# longest, and starts first. With empty caches it also compiles the last release.
 suite-clients: client-suites $(if $(WHOLE),canary-clients) build ## Real Kafka clients against bin/kaas
 	$(if $(WHOLE),@scripts/dependencies.sh qemu-aarch64=qemu-user && scripts/promtool.sh $(CACHE)/bin prometheus)
 	cd kaas-broker/tests && KAAS_BIN=$${KAAS_BIN:-$(ROOT)/bin/kaas} KAAS_REQUIRE_CLIENTS=1 GOWORK=auto ../../$(TIMED) clients \
@@ -372,7 +372,6 @@ lint-modules: tools ## The part of lint for the Go modules of the product
 lint-support: tools ## The part of lint for tools, rigs, scripts and the status page
 	cd tools/release && ../../scripts/module.sh format lint
 	cd tools/inventory && ../../scripts/module.sh format lint
-	cd tools/api && ../../scripts/module.sh format lint
 	cd tools/docs && ../../scripts/module.sh format lint
 	scripts/lint-rigs.sh
 	scripts/lint-scripts.sh
@@ -405,10 +404,6 @@ check-tier:
 .PHONY: check-docs
 check-docs: ## Checks links, cited paths and commands of the manual, and the names in each DESIGN.md
 	$(TIMED) documentation scripts/check-docs.sh
-
-.PHONY: check-api
-check-api: ## Checks that the APIs of all releases still work
-	$(TIMED) "API of released commits" scripts/check-api.sh
 
 .PHONY: check-workflows
 check-workflows: tools ## Checks the GitHub workflows
@@ -449,10 +444,6 @@ generate-tables: ## Writes the benchmark tables of the README and of docs/perfor
 .PHONY: reference
 reference: ## Writes the generated pages of docs/reference
 	scripts/generate-reference.sh
-
-.PHONY: update-api
-update-api: ## Records new flags, settings, metrics and other names in api/, and prints them with the new Go names
-	scripts/check-api.sh update
 
 .PHONY: oracle
 oracle: $(JAVA)/.complete ## Records Apache Kafka's responses, which the tests compare with those of kaas

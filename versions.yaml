@@ -22,7 +22,6 @@ modules:
 # Tools for working on kaas. Like the modules below rigs/, they are outside of the workspace.
 untagged:
   - tools/actionlint
-  - tools/api
   - tools/collector
   - tools/controller-gen
   - tools/crds

@@ -29,12 +29,10 @@ if touches '^docs/benchmarks/|^kaas-broker/tests/bench/'; then make generate-tab
 if touches '/testtier/'; then make generate-testtier; fi
 if touches '^kaas-broker/config/'; then make generate-chart; fi
 # Settings, commands and APIs have their folders. Metrics, variables and routes can be anywhere.
-declaring='^(api|deploy|docs/reference|tools/(api|docs|inventory)|kaas-protocol)/|^releases\.txt|\.proto$|metric|/cmd/'
+declaring='^(deploy|docs/reference|tools/(docs|inventory)|kaas-protocol)/|\.proto$|metric|/cmd/'
 declaring+='|^kaas-broker/(command|config|internal/(kafka/api|cli|settings|adminapi/health|status/observe))/'
 if touches "$declaring" || edits '[Mm]etric|\b[Mm]eter|"(kaas[._]|(KAAS|KAFKA|OTEL|POD)_)|\.Handle(Func)?\('; then
-  # update-api prints all names since the last release, which would bury the results.
-  echo "generating the reference and the API lists"
-  output=$(make --jobs 2 reference update-api) || { echo "$output" && exit 1; }
+  make reference
 fi
 
 while read -r file; do

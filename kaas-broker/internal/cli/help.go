@@ -40,7 +40,7 @@ func keepFlagOrder(cmd *cobra.Command) {
 }
 
 // printHelp prints the first paragraph of Long, the usage lines, the examples, the flags, and the
-// rest of Long. The API guard in tools/api reads the usage lines and the flags.
+// rest of Long.
 func printHelp(out io.Writer, cmd *cobra.Command) {
 	if !cmd.HasParent() {
 		fmt.Fprint(out, config.Usage())

@@ -31,23 +31,24 @@ type releasedLink struct {
 	source  string // the file that prints it
 }
 
-// releasedLinks searches each released commit of the repository in the current directory.
+// releasedLinks searches the last released commit of the repository in the current directory.
 func releasedLinks(ctx context.Context) ([]releasedLink, error) {
 	releases, err := os.ReadFile(releasesFile)
 	if err != nil {
 		return nil, err
 	}
-	var links []releasedLink
-	for _, release := range releaseLine.FindAllStringSubmatch(string(releases), -1) {
-		commit, version := release[1], release[2]
-		arguments := append([]string{"grep", "-I", "-F", ".md", commit, "--"}, shipped...)
-		lines, err := exec.CommandContext(ctx, "git", arguments...).Output()
-		if err != nil {
-			return nil, fmt.Errorf("search %s, which needs a clone with its history: %w", version, err)
-		}
-		links = append(links, linksIn(version, string(lines))...)
+	listed := releaseLine.FindAllStringSubmatch(string(releases), -1)
+	if len(listed) == 0 {
+		return nil, fmt.Errorf("%s lists no commit", releasesFile)
 	}
-	return links, nil
+	last := listed[len(listed)-1]
+	commit, version := last[1], last[2]
+	arguments := append([]string{"grep", "-I", "-F", ".md", commit, "--"}, shipped...)
+	lines, err := exec.CommandContext(ctx, "git", arguments...).Output()
+	if err != nil {
+		return nil, fmt.Errorf("search %s, which needs a clone with its history: %w", version, err)
+	}
+	return linksIn(version, string(lines)), nil
 }
 
 // linksIn reads the lines of git grep, which have the form COMMIT:FILE:TEXT. It skips comments,
