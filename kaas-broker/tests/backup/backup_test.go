@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/url"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -227,64 +225,4 @@ func TestASecondBackupReadsLittle(t *testing.T) {
 	broker.Kill(t)
 	broker.Resume(t)
 	again("a new leader epoch and another 1 %")
-}
-
-// lastWithoutSnapshots is v0.0.5.
-const lastWithoutSnapshots harness.Release = "eedccd71b38d7942a43ac630e98d4ecc0c485025"
-
-func TestAnEarlierReleaseBesideSnapshots(t *testing.T) {
-	testtier.Nightly(t)
-	t.Parallel()
-	harness.NeedKaas(t)
-	old, broker := lastWithoutSnapshots.Binary(t), harness.Start(t, harness.Options{Rollback: true})
-	at := " -b " + broker.Bootstrap()
-	kaas(t, "produce -t orders one"+at)
-	client := connect(t, broker.Bootstrap())
-	for range 20 { // enough for the snapshot to link the segment
-		must.Succeed(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: make([]byte, 100_000)}).FirstErr())
-	}
-	snapshot := strings.TrimSpace(kaas(t, "snapshots create nightly"+at))
-	kaas(t, "produce -t orders two"+at)
-	broker.Kill(t)
-
-	broker.ResumeAs(t, old)
-	kaas(t, "produce -t orders three"+at)
-	if got := kaas(t, "consume -t orders --partition 0 --offset 21 --max-messages 2"+at); got != "two\nthree\n" {
-		t.Errorf("the earlier release serves %q", got)
-	}
-	if got := kaas(t, "topics list"+at); strings.Contains(got, "snapshots") {
-		t.Errorf("the earlier release lists\n%s", got)
-	}
-	kaas(t, "topics delete orders"+at)
-	broker.Stop(t)
-
-	copied := filepath.Join(t.TempDir(), "copy")
-	must.Succeed(t, os.CopyFS(copied, os.DirFS(snapshot)))
-	start := harness.Command{Program: old, Arguments: []string{"--data-dir", copied, "--listeners", "PLAINTEXT://127.0.0.1:0", "--health-addr", "off"}}
-	if result := start.Try(t); result.Status == 0 || !strings.Contains(result.Errors, "cluster.json") {
-		t.Errorf("on a snapshot, the earlier release exits with %d: %s", result.Status, result.Errors)
-	}
-
-	// It also runs on what this release restores, after it has deleted the topic's live files.
-	restored := filepath.Join(t.TempDir(), "data")
-	kaas(t, "snapshots restore "+snapshot+" --data-dir "+restored)
-	at = " -b " + harness.Start(t, harness.Options{Dir: restored, Binary: old}).Bootstrap()
-	if got := kaas(t, "consume -t orders --from-beginning --max-messages 1"+at); got != "one\n" {
-		t.Errorf("after the restore, the earlier release serves %q", got)
-	}
-}
-
-func TestSnapshotIsRefusedDuringAnUpgrade(t *testing.T) {
-	testtier.Nightly(t)
-	t.Parallel()
-	c := harness.StartCluster(t, 2, harness.Options{Binary: lastWithoutSnapshots.Binary(t)})
-	left := len(c.Brokers)
-	c.RollTo(t, harness.Binary(t), func() {
-		left--
-		create := harness.Command{Program: harness.Binary(t), Arguments: []string{"snapshots", "create", "nightly", "-b", c.Bootstrap()}}
-		result := create.Try(t)
-		if refused := result.Status != 0 && strings.Contains(result.Errors, "earlier release"); left > 0 && !refused || left == 0 && result.Status != 0 {
-			t.Errorf("with %d old brokers: %+v", left, result)
-		}
-	})
 }

@@ -11,11 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
-
-// firstWithBackups is v0.0.6, whose chart ran restic itself.
-const firstWithBackups harness.Release = "a48f640677731b9d018241c6d899f103ef9f4ca9"
 
 // console runs kaas and restic on one repository, for the host of the release kaas in the namespace kafka.
 type console struct {
@@ -81,23 +77,11 @@ func (c *console) restoreLatest(original string) *harness.Broker {
 	return harness.Start(c.t, harness.Options{Dir: data})
 }
 
-// backUpLikeTheOldChart takes the steps of v0.0.6's CronJob.
-func (c *console) backUpLikeTheOldChart(b *harness.Broker) {
+// backUpAsTheLastRelease runs the backup with the last release's program.
+func (c *console) backUpAsTheLastRelease(b *harness.Broker) {
 	c.t.Helper()
-	old := func(line string) string {
-		return harness.Command{Program: firstWithBackups.Binary(c.t), Arguments: strings.Fields(line + " -b " + b.Bootstrap())}.Run(c.t)
-	}
-	resources, groupBy := filepath.Join(c.t.TempDir(), "resources.json"), " --group-by host"
-	must.Succeed(c.t, os.WriteFile(resources, []byte("{}"), 0o600))
-	if !strings.Contains(c.restic("backup --help"), "--group-by") { // before restic 0.16
-		groupBy = ""
-	}
-	c.restic("unlock")
-	dirs := old("snapshots create backup --replace --keep 86400s")
-	c.restic("backup --ignore-inode" + host + groupBy + " " + dirs + " " + resources)
-	old("snapshots delete backup --backed-up")
-	c.restic("unlock")
-	c.restic("forget --prune" + host + " --group-by host --keep-daily 7 --keep-weekly 4")
+	arguments := strings.Fields(create + " -b " + b.Bootstrap())
+	harness.Command{Program: harness.LastRelease(c.t).Binary(c.t), Arguments: arguments, Env: c.env}.Run(c.t)
 }
 
 const (
@@ -120,11 +104,9 @@ func TestOwnershipOnS3(t *testing.T) {
 }
 
 func ownership(t *testing.T, repository string) {
-	c, original := newConsole(t, repository), harness.Start(t, harness.Options{Binary: firstWithBackups.Binary(t)})
+	c, original := newConsole(t, repository), harness.Start(t, harness.Options{Binary: harness.LastRelease(t).Binary(t)})
 	c.expect(original, "produce -t orders one", 0)
-	c.backUpLikeTheOldChart(original)
-	c.expect(original, create, 1, "earlier release")
-	c.expect(original, "snapshots delete backup --backed-up --id x", 1, "earlier release")
+	c.backUpAsTheLastRelease(original)
 	original.Stop(t)
 	original.ResumeAs(t, harness.Binary(t))
 
@@ -145,9 +127,9 @@ func ownership(t *testing.T, repository string) {
 
 	// A rollback reads the state and backs up, and the next upgrade continues.
 	original.Stop(t)
-	original.ResumeAs(t, firstWithBackups.Binary(t))
+	original.ResumeAs(t, harness.LastRelease(t).Binary(t))
 	c.expect(original, "status", 0, "Last backup")
-	c.backUpLikeTheOldChart(original)
+	c.backUpAsTheLastRelease(original)
 	original.Stop(t)
 	original.ResumeAs(t, harness.Binary(t))
 	c.expect(original, create, 0)

@@ -12,15 +12,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
-// firstWithTopicRestores is v0.0.7, which saves backups without verifying them.
-const firstWithTopicRestores harness.Release = "a9c7a3a1d24fdeb4725cc5a6addd048e58ee1e52"
-
 func TestABackupAfterAMistakeKeepsTheOneBefore(t *testing.T) {
 	testtier.Nightly(t)
 	t.Parallel()
-	c, b := newConsole(t, t.TempDir()), harness.Start(t, harness.Options{Rollback: true})
+	c, b := newConsole(t, t.TempDir()), harness.Start(t, harness.Options{})
 	old := func(line string) {
-		harness.Command{Program: firstWithTopicRestores.Binary(t), Arguments: strings.Fields(line + " -b " + b.Bootstrap()), Env: c.env}.Run(t)
+		harness.Command{Program: harness.LastRelease(t).Binary(t), Arguments: strings.Fields(line + " -b " + b.Bootstrap()), Env: c.env}.Run(t)
 	}
 	c.expect(b, "produce -t orders one", 0)
 	c.expect(b, "produce -t part.0.json part", 0)

@@ -22,8 +22,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
@@ -188,40 +186,6 @@ func TestTopicsReturnFromARepository(t *testing.T) {
 	expect("orders=chosen --dry-run --backup "+backups[1].ID[:8], 0, "chosen: would be restored")
 	if listed := kaas(t, "snapshots"+at); strings.Contains(listed, "import-") {
 		t.Errorf("an import is left:\n%s", listed)
-	}
-}
-
-// lastWithoutImports is v0.0.6.
-const lastWithoutImports harness.Release = "a48f640677731b9d018241c6d899f103ef9f4ca9"
-
-func TestAnEarlierReleaseBesideImports(t *testing.T) {
-	t.Parallel()
-	harness.NeedKaas(t)
-	old, broker := lastWithoutImports.Binary(t), harness.Start(t, harness.Options{Rollback: true})
-	at := " -b " + broker.Bootstrap()
-	kaas(t, "produce -t orders one two"+at)
-	line := strings.Fields("topics restore orders=copy --from " + strings.TrimSpace(kaas(t, "snapshots create nightly"+at)) + at)
-	kaas(t, strings.Join(line, " "))
-	// This import stays, as that of a killed command does.
-	_, err := admin.New(connect(t, broker.Bootstrap()), timeout).CreateSnapshot(t.Context(), "import-left",
-		adminapi.CreateSnapshot{Import: &adminapi.NewImport{}}, func(string) {})
-	must.Succeed(t, err)
-	broker.Stop(t)
-
-	broker.ResumeAs(t, old)
-	if got := kaas(t, "consume -e -t copy"+at); got != "one\ntwo\n" {
-		t.Errorf("the earlier release serves %q", got)
-	}
-	if listed := (harness.Command{Program: old, Arguments: strings.Fields("snapshots" + at)}).Try(t); !strings.Contains(listed.Output, "import-left") || listed.Errors != "" {
-		t.Errorf("the earlier release lists %+v", listed)
-	}
-	kaas(t, "snapshots delete import-left"+at)
-	line[2] = "orders=again"
-	if result := (harness.Command{Program: harness.Binary(t), Arguments: line}).Try(t); result.Status != 1 || !strings.Contains(result.Errors, "earlier release") {
-		t.Errorf("with the earlier release as controller: %+v", result)
-	}
-	if listed := kaas(t, "topics"+at) + kaas(t, "snapshots"+at); strings.Contains(listed, "again") || strings.Contains(listed, "import-") {
-		t.Errorf("the refused restore has left\n%s", listed)
 	}
 }
 

@@ -19,7 +19,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
-	"github.com/kaas-rs/kaas/kaas-protocol"
+	protocol "github.com/kaas-rs/kaas/kaas-protocol"
 )
 
 // limitedBroker runs in the test's process, because kaas reads teams only in a pod. The topics that
@@ -138,29 +138,4 @@ func countRefusals(count *atomic.Int64) func(protocol.API) protocol.API {
 		}
 		return api
 	}
-}
-
-// The last release without byte limits joins a controller that has them, takes over, and leads a new
-// broker in turn.
-func TestLimitBesideAnEarlierRelease(t *testing.T) {
-	testtier.Nightly(t)
-	t.Parallel()
-	const topic, release = "shop.orders", harness.Release("a48f640677731b9d018241c6d899f103ef9f4ca9")
-	var limit atomic.Int64
-	limit.Store(1)
-	dir, earlier := t.TempDir(), &harness.Cluster{}
-	b := startLimited(t, dir, "2", &limit, nil)
-	earlier.Add(t, harness.Options{Dir: dir, Binary: release.Binary(t)})
-	createTopic(t, b.address, topic, 1)
-	want := numbered("before", 10)
-	franzProduce(t, b.address, topic, want)
-	b.awaitFull(t)
-
-	b.stop()
-	after := numbered("after", 10)
-	franzProduce(t, earlier.Bootstrap(), topic, after)
-	b = startLimited(t, dir, "2", &limit, nil)
-	compare(t, franzConsume(t, b.address, topic, 20), append(want, after...))
-	earlier.Brokers[0].Stop(t)
-	b.awaitFull(t)
 }

@@ -23,8 +23,8 @@
 // group of the consumer protocol (KIP-848). judge_test.go defines what their histories must
 // satisfy.
 //
-// TestRollingUpgradeAndRollback (upgrade_test.go) plays a run in which the brokers change from a
-// released commit to this build and back.
+// TestRollingUpgradeAndRollback (upgrade_test.go) plays a run in which the brokers change from the
+// last release to this build and back.
 //
 // TestClusterOnNFS and TestBrokerOnNFS (rig_test.go) have brokers in virtual machines and a real
 // NFS server, and fewer clients: `make nfs`. So do the tests of a paused leader, of directory

@@ -44,8 +44,7 @@ func TestSaramaLosesNoSendInACrash(t *testing.T) {
 func TestControllerCrashesBesideTheLastRelease(t *testing.T) {
 	testtier.Nightly(t)
 	harness.NeedKaas(t)
-	releases := harness.Releases(t)
-	released := releases[len(releases)-1].Binary(t)
+	released := harness.LastRelease(t).Binary(t)
 	c, dir := &harness.Cluster{}, t.TempDir()
 	for _, binary := range []string{released, harness.Binary(t), released} {
 		c.Add(t, harness.Options{Dir: dir, Binary: binary})

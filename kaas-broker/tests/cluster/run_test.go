@@ -30,16 +30,15 @@ var enough = int64(24 / harness.ScaleTimeout(1))
 
 // faultRun is one round of all faults, with topics and clients of its own.
 type faultRun struct {
-	t            *testing.T
-	cluster      *harness.Cluster
-	settle       func() // waits until what runs of the cluster leads everything
-	random       *rand.Rand
-	records      string // the topic of most producers
-	ledger       *timedLedger
-	workers      []*worker
-	producers    sync.WaitGroup
-	others       sync.WaitGroup
-	olderBrokers bool // see ledger.Ledger
+	t         *testing.T
+	cluster   *harness.Cluster
+	settle    func() // waits until what runs of the cluster leads everything
+	random    *rand.Rand
+	records   string // the topic of most producers
+	ledger    *timedLedger
+	workers   []*worker
+	producers sync.WaitGroup
+	others    sync.WaitGroup
 	// planned says that the present fault is a planned move, in which no error may reach an
 	// application.
 	planned atomic.Bool
@@ -123,7 +122,6 @@ func (l *faultRun) play(number int) {
 	}
 	l.ledger = newLedger(l.t, l.records)
 	ordersLedger := newLedger(l.t, orders)
-	l.ledger.OlderBrokers, ordersLedger.OlderBrokers = l.olderBrokers, l.olderBrokers
 
 	producing, endProducing := context.WithCancel(l.t.Context())
 	working, endWorking := context.WithCancel(l.t.Context())

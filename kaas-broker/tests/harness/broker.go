@@ -1,7 +1,6 @@
 package harness
 
 import (
-	"fmt"
 	"maps"
 	"os"
 	"slices"
@@ -34,8 +33,6 @@ type Options struct {
 	Address string
 	// Dir is the data directory; empty means a new one that is removed after the test.
 	Dir string
-	// Rollback keeps kaas at format level 4, so that v0.0.4 to v0.0.7 can open its directory.
-	Rollback bool
 	// Overrides are settings under Kafka's own names.
 	Overrides map[string]string
 	// Listeners are further ones beside the plaintext one of Bootstrap, as NAME://HOST:PORT. Apache
@@ -146,9 +143,6 @@ func (o Options) plain() bool {
 // settings are the overrides as key=value, in a fixed order.
 func (o Options) settings() []string {
 	var list []string
-	if o.Rollback {
-		list = append(list, fmt.Sprint("kaas.format.level=", rollbackLevel))
-	}
 	for _, key := range slices.Sorted(maps.Keys(o.Overrides)) {
 		list = append(list, key+"="+o.Overrides[key])
 	}

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
 // Release is the full hash of a commit in releases.txt.
@@ -24,15 +22,12 @@ const lastWithoutLevels Release = "d57227ad3e270156c40de2fcfe7b0b688b4a24a0"
 // group protocol and the second transaction protocol.
 func (r Release) HasLevel3() bool { return r != FirstRelease && r != lastWithoutLevels }
 
-// LastWithoutLevel4 is the only release whose highest format level is 3.
-const LastWithoutLevel4 Release = "73daf552f768be8906f232131ffcf48ba1db61ac"
+// lastWithoutLevel4 is the only release whose highest format level is 3.
+const lastWithoutLevel4 Release = "73daf552f768be8906f232131ffcf48ba1db61ac"
 
 // HasLevel4 reports whether the release supports format level 4: mirrors, tiered storage and share
 // groups.
-func (r Release) HasLevel4() bool { return r.HasLevel3() && r != LastWithoutLevel4 }
-
-// rollbackLevel is the highest format level of v0.0.4 to v0.0.7.
-const rollbackLevel = 4
+func (r Release) HasLevel4() bool { return r.HasLevel3() && r != lastWithoutLevel4 }
 
 // HasSnapshots reports whether the release has snapshots and clones, as all since v0.0.6 do.
 func (r Release) HasSnapshots() bool {
@@ -45,12 +40,11 @@ func (r Release) HasLevel5() bool {
 	return r.HasSnapshots() && r != "a48f640677731b9d018241c6d899f103ef9f4ca9" && r != "a9c7a3a1d24fdeb4725cc5a6addd048e58ee1e52"
 }
 
-// NightlyUnlessLast leaves a slow test of an earlier release to the nightly tier.
-func (r Release) NightlyUnlessLast(t testing.TB) {
+// LastRelease is the only release with which a rolling upgrade and a rollback must work.
+func LastRelease(t testing.TB) Release {
 	t.Helper()
-	if releases := Releases(t); r != releases[len(releases)-1] {
-		testtier.Nightly(t)
-	}
+	releases := Releases(t)
+	return releases[len(releases)-1]
 }
 
 // Releases lists the released commits, oldest first.
@@ -97,11 +91,7 @@ func (r Release) Binary(t testing.TB) string {
 	}
 	Command{Program: "tar", Arguments: []string{"-xf", archive, "-C", sources}}.Run(t)
 
-	// The program's module finds its siblings by a go.work of its own, or else by replace directives.
-	program, workspace := filepath.Join(sources, programDir), "GOWORK=off"
-	if _, err := os.Stat(filepath.Join(program, "go.work")); err == nil {
-		workspace = "GOWORK=auto"
-	}
+	program := filepath.Join(sources, programDir)
 	if err := os.MkdirAll(cache, 0o750); err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +102,7 @@ func (r Release) Binary(t testing.TB) string {
 	}
 	defer os.RemoveAll(private)
 	built := filepath.Join(private, "kaas")
-	Command{Program: "go", Arguments: []string{"build", "-o", built, "."}, Dir: program, Env: []string{workspace}, Timeout: 20 * time.Minute}.Run(t)
+	Command{Program: "go", Arguments: []string{"build", "-o", built, "."}, Dir: program, Env: []string{"GOWORK=auto"}, Timeout: 20 * time.Minute}.Run(t)
 	if err := os.Rename(built, binary); err != nil {
 		t.Fatal(err)
 	}

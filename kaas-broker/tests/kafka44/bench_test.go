@@ -87,7 +87,7 @@ func (s *site) drain(number, records int, decision kgo.AckStatus, settings ...st
 func BenchmarkAccepting(b *testing.B) {
 	const records = 1_000_000
 	ours := newQueue(b, harness.Start(b, harness.Options{Overrides: quickStart}), records)
-	theirs := newQueue(b, harness.Start(b, harness.Options{Overrides: quickStart, Binary: lastWithout(b)}), records)
+	theirs := newQueue(b, harness.Start(b, harness.Options{Overrides: quickStart, Binary: harness.LastRelease(b).Binary(b)}), records)
 	compare(b, 1, 9,
 		func(i int) float64 { return ours.drain(i, records, kgo.AckAccept, withLetters...) },
 		func(i int) float64 { return theirs.drain(i, records, kgo.AckAccept) })
@@ -147,5 +147,5 @@ func BenchmarkCommitting(b *testing.B) {
 		}
 	}
 	echoing := harness.Options{Overrides: map[string]string{"kaas.offsets.topic.enable": "true"}, Decodes: []string{"compact-keys"}}
-	compare(b, 1, 11, rate(echoing), rate(harness.Options{Binary: lastWithout(b)}))
+	compare(b, 1, 11, rate(echoing), rate(harness.Options{Binary: harness.LastRelease(b).Binary(b)}))
 }

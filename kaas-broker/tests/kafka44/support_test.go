@@ -17,12 +17,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
-// lastWithout is the last release without these features.
-func lastWithout(t testing.TB) string {
-	releases := harness.Releases(t)
-	return releases[slices.IndexFunc(releases, func(r harness.Release) bool { return r.String() == "a48f640" })].Binary(t)
-}
-
 // site is a client of one cluster.
 type site struct {
 	t       testing.TB

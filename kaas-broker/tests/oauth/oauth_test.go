@@ -16,9 +16,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
-// lastWithoutOAuth is v0.0.7.
-const lastWithoutOAuth harness.Release = "a9c7a3a1d24fdeb4725cc5a6addd048e58ee1e52"
-
 func kaas(t *testing.T, address, line string) harness.Command {
 	return harness.Command{Program: harness.Binary(t), Arguments: append(strings.Fields(line), "-b", address)}
 }
@@ -82,38 +79,6 @@ func TestClientsOutliveTheirTokens(t *testing.T) {
 				await(t, remote.Bootstrap(), "clients", "it runs Apache Kafka")
 			}
 		})
-	}
-}
-
-func TestRollbackStopsOnlyTheMirrorWithOAuth(t *testing.T) {
-	harness.NeedKaas(t)
-	tokens := startIssuer(t)
-	source, guarded := tokens.startKaas(t)
-	target := harness.Start(t, harness.Options{Rollback: true})
-	here := target.Bootstrap()
-	write := func(value string) {
-		kaas(t, source.Bootstrap(), "produce -t token "+value).Run(t)
-		kaas(t, source.Bootstrap(), "produce -t plain "+value).Run(t)
-	}
-	write("first-value")
-	mirrorcli.Create(t, source.Bootstrap(), here, "--topics", "plain")
-	kaas(t, here, "mirror create oauth --topics token --source-config "+tokens.properties(t, guarded, secret)).Run(t)
-	await(t, here, "consume -e -t token", "first-value")
-
-	target.Stop(t)
-	target.ResumeAs(t, lastWithoutOAuth.Binary(t))
-	write("second-value")
-	await(t, here, "consume -e -t plain", "second-value")
-	await(t, here, "consume -e -t token", "first-value")
-	await(t, here, "mirror describe oauth", "is not supported for a mirror")
-	await(t, here, "clients close --user ada", "before v0.1.0")
-	kaas(t, here, "users add ada").Run(t) // rewrites the file that has the mirrors
-
-	target.Stop(t)
-	target.ResumeAs(t, harness.Binary(t))
-	await(t, here, "consume -e -t token", "second-value")
-	if strings.Contains(target.Log(), secret) {
-		t.Errorf("the secret is in the log:\n%s", target.Log())
 	}
 }
 

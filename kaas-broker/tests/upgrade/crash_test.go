@@ -18,30 +18,19 @@ import (
 // A producer keeps its requests in flight through the crash, and the release must recognize its
 // retries. One partition commits directly, and many use the journal. Commits overlap if TMPDIR is
 // on a file server.
-func TestReleaseOpensADirectoryAfterACrashUnderLoad(t *testing.T) {
+func TestLastReleaseOpensADirectoryAfterACrashUnderLoad(t *testing.T) {
 	harness.NeedKaas(t)
-	for _, release := range harness.Releases(t) {
-		if !release.HasLevel3() {
-			continue
-		}
-		for _, partitions := range []int{1, 20} {
-			t.Run(fmt.Sprint(release, "/", partitions), func(t *testing.T) {
-				release.NightlyUnlessLast(t)
-				crashUnderLoad(t, release, partitions)
-			})
-		}
+	for _, partitions := range []int{1, 20} {
+		t.Run(fmt.Sprint(partitions), func(t *testing.T) { crashUnderLoad(t, partitions) })
 	}
 }
 
-func crashUnderLoad(t *testing.T, release harness.Release, partitions int) {
+func crashUnderLoad(t *testing.T, partitions int) {
 	const topic, records = "load", 4000
-	released := release.Binary(t)
-	b := harness.Start(t, harness.Options{Dir: t.TempDir(), Rollback: release.HasLevel4() && !release.HasLevel5()})
+	released := harness.LastRelease(t).Binary(t)
+	b := harness.Start(t, harness.Options{Dir: t.TempDir()})
 	c := connect(t, b.Bootstrap(), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0),
 		kgo.ProducerBatchMaxBytes(1024), kgo.MaxBufferedRecords(100))
-	if !release.HasLevel4() {
-		must.Succeed(t, c.lowerLevel(3, safeDowngrade))
-	}
 	c.do(&kmsg.CreateTopicsRequest{TimeoutMillis: timeoutMillis, Topics: []kmsg.CreateTopicsRequestTopic{
 		{Topic: topic, NumPartitions: int32(partitions), ReplicationFactor: 1},
 	}})

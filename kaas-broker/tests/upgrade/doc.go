@@ -17,8 +17,6 @@
 // (workload_test.go) and add a section to the observation (observation_test.go). A fixture is
 // compared in the sections that it has.
 //
-// rollback_test.go checks the other direction: a release opens what this build leaves, at a format
-// level that it supports. The package cluster tests a rolling upgrade and a rollback under load.
-//
-// partial_faults_linux_test.go gives one broker of a mixed cluster a fault that comes and goes.
+// rollback_test.go checks the other direction: the last release opens what this build leaves. The
+// package cluster tests a rolling upgrade and a rollback under load.
 package upgrade

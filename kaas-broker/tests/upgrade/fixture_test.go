@@ -100,7 +100,6 @@ func (f *fixture) fill(t *testing.T, binary, dir string) (cluster *harness.Clust
 	for _, n := range f.nodes(t, dir) {
 		cluster.Brokers = append(cluster.Brokers, harness.Start(t, harness.Options{
 			Binary: binary, Dir: filepath.Join(dir, dataVolume), Listeners: n.listeners, Flags: n.flags, Decodes: harness.ForcedSites(),
-			Rollback: !f.Release.HasLevel5() && binary == harness.Binary(t),
 		}))
 	}
 	settle := func() *client {

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -110,4 +111,64 @@ func (c *client) consumerGroup(observation) (found lines) {
 		}
 	}
 	return append(found, c.configs(kmsg.ConfigResourceTypeGroupConfig, consumerGroup, kmsg.ConfigSourceGroupConfig)...)
+}
+
+// The groups of format level 3: one commits as a member, and one in transactions.
+const (
+	consumerGroup = "consumer-protocol"
+	pipelineGroup = "pipeline"
+)
+
+func (c *client) useConsumerProtocol() member {
+	c.t.Helper()
+	c.set(kmsg.ConfigResourceTypeGroupConfig, consumerGroup, "consumer.session.timeout.ms", "50000")
+	c.set(kmsg.ConfigResourceTypeBroker, "", "compression.gzip.level", "5") // allowed at any level
+	m := c.consumerHeartbeat(0)
+	c.commit(consumerGroup, m, payments, 5)
+	return m
+}
+
+func (c *client) set(kind kmsg.ConfigResourceType, name, key, value string) {
+	c.t.Helper()
+	c.do(&kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+		ResourceType: kind, ResourceName: name, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: key, Value: &value}},
+	}}})
+}
+
+// consumerHeartbeat joins the group with epoch 0, and leaves it with -1.
+func (c *client) consumerHeartbeat(epoch int32) member {
+	c.t.Helper()
+	request := kmsg.NewPtrConsumerGroupHeartbeatRequest()
+	request.Group, request.MemberID, request.MemberEpoch = consumerGroup, "member-1", epoch
+	if epoch == 0 {
+		request.RebalanceTimeoutMillis, request.SubscribedTopicNames = timeoutMillis, []string{payments.topic}
+		request.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
+	}
+	return member{ID: request.MemberID, Generation: ask[*kmsg.ConsumerGroupHeartbeatResponse](c, request).MemberEpoch}
+}
+
+// useSecondTransactionProtocol commits one transaction, aborts one, and leaves one open.
+func (c *client) useSecondTransactionProtocol(to partition) *producer {
+	c.t.Helper()
+	p := c.newProducer(new(secondProtocol))
+	for i, outcome := range []string{"committed", "aborted", "open"} {
+		c.produce(batch{to: to, from: p, at: time.Now(), records: []string{outcome + "=1"}})
+		c.do(&kmsg.TxnOffsetCommitRequest{
+			TransactionalID: *p.TransactionalID, ProducerID: p.ID, ProducerEpoch: p.Epoch, Group: pipelineGroup + outcome, Generation: -1,
+			Topics: []kmsg.TxnOffsetCommitRequestTopic{{
+				Topic: payments.topic, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Partition: payments.index, Offset: int64(10 + i)}},
+			}},
+		})
+		if outcome == "open" {
+			break
+		}
+		ended := ask[*kmsg.EndTxnResponse](c, &kmsg.EndTxnRequest{
+			TransactionalID: *p.TransactionalID, ProducerID: p.ID, ProducerEpoch: p.Epoch, Commit: outcome == "committed",
+		})
+		if ended.ProducerEpoch != p.Epoch+1 {
+			c.t.Fatalf("EndTxn v%d took the epoch from %d to %d", ended.Version, p.Epoch, ended.ProducerEpoch)
+		}
+		p.Epoch, p.Sequence = ended.ProducerEpoch, 0
+	}
+	return p
 }

@@ -1,13 +1,10 @@
 package upgrade
 
 import (
-	"context"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
@@ -22,11 +19,10 @@ func TestSingleBrokerOfTheFirstReleaseBecomesACluster(t *testing.T) {
 	f.check(t, dir, nodes)
 }
 
-// The first release would apply its outdated manifests, and delete records by their retention.
-func TestFirstReleaseRefusesAnImportedDirectory(t *testing.T) {
+// Users would otherwise edit manifests that have no effect.
+func TestImportedManifestsAreSetAside(t *testing.T) {
 	testtier.Nightly(t)
 	harness.NeedKaas(t)
-	binary := harness.FirstRelease.Binary(t)
 	f, dir := restore(t, harness.FirstRelease)
 	nodes, cluster := f.nodes(t, dir), filepath.Join(dir, dataVolume, "__cluster")
 	manifest, err := os.ReadFile(filepath.Join(cluster, "topics", "orders.yaml"))
@@ -39,15 +35,6 @@ func TestFirstReleaseRefusesAnImportedDirectory(t *testing.T) {
 	}
 	if !strings.Contains(importing.log.String(), `"to":"topics.imported"`) {
 		t.Error("the log does not say where the manifests are")
-	}
-
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-	defer cancel()
-	old := exec.CommandContext(ctx, binary,
-		"--data-dir", filepath.Join(dir, dataVolume), "--listeners", "PLAINTEXT://"+harness.FreeAddress(t), "--health-addr", "off")
-	old.Env = []string{} // it would read the test's KAAS_ variables
-	if output, err := old.CombinedOutput(); err == nil || !strings.Contains(string(output), "open directory topics") {
-		t.Fatalf("release %s did not refuse the directory: %v\n%s", harness.FirstRelease, err, output)
 	}
 
 	connect(t, f.start(t, dir, nodes).address("PLAINTEXT")).compare(f.Seen)

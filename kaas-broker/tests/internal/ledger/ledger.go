@@ -70,10 +70,6 @@ type span struct {
 
 // Ledger holds the responses that the clients of one topic got.
 type Ledger struct {
-	// OlderBrokers is set before the first fetch if brokers of v0.0.7 or earlier take part. Their
-	// responses can have a record at the high watermark.
-	OlderBrokers bool
-
 	topic  string
 	report func(format string, arguments ...any)
 
@@ -124,7 +120,7 @@ func (l *Ledger) Consumer() func(kgo.FetchTopicPartition) {
 		} else if p.Err == nil && p.HighWatermark < at.offset {
 			l.violatedLockedf(Lost, "%v: the high watermark went back to %d", at, p.HighWatermark)
 		}
-		if n := len(p.Records); n > 0 && p.Records[n-1].Offset >= p.HighWatermark && !l.OlderBrokers {
+		if n := len(p.Records); n > 0 && p.Records[n-1].Offset >= p.HighWatermark {
 			l.violatedLockedf(Visible, "%v: the high watermark is %d", position{p.Partition, p.Records[n-1].Offset}, p.HighWatermark)
 		}
 		watermarks[p.Partition] = max(at.offset, p.HighWatermark)

@@ -68,10 +68,10 @@ func TestBrokerServesTheOldCluster(t *testing.T) {
 }
 
 func TestLastReleaseServesTheOldClusterAtLevel4(t *testing.T) {
-	dir, releases := t.TempDir(), harness.Releases(t)
+	dir := t.TempDir()
 	if err := oldcluster.Write(t.Context(), dir, oldcluster.Spec{Scale: 0.002, Topics: []string{"a"}, Partitions: 1, Level: 4}); err != nil {
 		t.Fatal(err)
 	}
-	cluster := harness.StartCluster(t, 1, harness.Options{Dir: dir, Binary: releases[len(releases)-1].Binary(t)})
+	cluster := harness.StartCluster(t, 1, harness.Options{Dir: dir, Binary: harness.LastRelease(t).Binary(t)})
 	harness.Command{Program: harness.Binary(t), Arguments: []string{"groups", "describe", "console-consumer-9", "-b", cluster.Bootstrap()}}.Run(t)
 }
