@@ -25,13 +25,11 @@ MODULES ?=
 # The targets that `make module` runs.
 CHECKS ?= check-modules lint-modules suite-unit suite-race fuzz
 # The suite that `make test` runs; `make help-all` lists them.
-SUITE ?= $(if $(RACE),race,unit)
+SUITE ?= unit
 # Which of its tests run: quick, change, nightly or soak. See CONTRIBUTING.md.
 TIER ?=
 # The branch or commit that `make precommit`, and the race suite of a change, compare with; origin/main unless set.
 BASE ?=
-# RACE=1 is short for SUITE=race.
-RACE ?=
 # Arguments for the program that `make run` starts, for example ARGS='--data-dir /var/lib/kaas'.
 ARGS ?=
 # The directory and the first port of the brokers that `make cluster` starts.
