@@ -41,9 +41,6 @@ func (l *faultRun) copyUntilError(ctx context.Context, w *worker, from, to, id s
 		return
 	}
 	defer program.Close()
-	ctx, end := context.WithCancel(ctx)
-	defer end()
-	l.copiers.Store(id, end)
 	for ctx.Err() == nil {
 		fetches := program.PollRecords(ctx, 200)
 		if fetches.NumRecords() == 0 {
@@ -57,13 +54,6 @@ func (l *faultRun) copyUntilError(ctx context.Context, w *worker, from, to, id s
 		if committed {
 			w.progress.Add(int64(fetches.NumRecords()))
 		}
-	}
-}
-
-// restartCopiers ends the processes of transform after their present transactions.
-func (l *faultRun) restartCopiers() {
-	for _, end := range l.copiers.Range {
-		end.(context.CancelFunc)()
 	}
 }
 

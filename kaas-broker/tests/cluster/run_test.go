@@ -43,8 +43,6 @@ type faultRun struct {
 	// application.
 	planned atomic.Bool
 	errors  atomic.Int64
-	// copiers has the function that ends each transactional program's process, by transactional id.
-	copiers sync.Map
 	// storage is the volumes among which partitions move all the time; nil: they stay.
 	storage *storage
 	moves   int
