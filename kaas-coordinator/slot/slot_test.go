@@ -63,12 +63,12 @@ func TestRecordsAreReadable(t *testing.T) {
 	v := newVolume(t, vfs.NewMem(64<<20))
 	s, p, _ := v.open(slot.Options{})
 	keys := map[string]slot.Key{
-		`{"kind":"offset","id":"g","topic":"t","partition":3}`:                    slot.OffsetKey("g", "t", 3),
-		`{"kind":"pending","id":"g","producer_id":9,"topic":"t","partition":3}`:   slot.PendingKey("g", 9, "t", 3),
-		`{"kind":"group","id":"é \"g\""}`:                                         slot.GroupKey(`é "g"`),
-		`{"kind":"transaction","id":"tx"}`:                                        slot.TransactionKey("tx"),
-		`{"kind":"marker","producer_id":9}`:                                       slot.MarkerKey(9),
-		`{"kind":"offset","id":"\u003cg\u003eé\ufffd","topic":"t","partition":0}`: slot.OffsetKey("<g>é\xff", "t", 0),
+		`{"kind":"offset","id":"g","topic":"t","partition":3}`:                  slot.OffsetKey("g", "t", 3),
+		`{"kind":"pending","id":"g","producer_id":9,"topic":"t","partition":3}`: slot.PendingKey("g", 9, "t", 3),
+		`{"kind":"group","id":"é \"g\""}`:                                       slot.GroupKey(`é "g"`),
+		`{"kind":"transaction","id":"tx"}`:                                      slot.TransactionKey("tx"),
+		`{"kind":"marker","producer_id":9}`:                                     slot.MarkerKey(9),
+		`{"kind":"offset","id":"\u003cg\u003eé�","topic":"t","partition":0}`:    slot.OffsetKey("<g>é\xff", "t", 0),
 	}
 	for _, key := range keys {
 		put(t, s, key, `{"version":1}`)

@@ -21,7 +21,10 @@ var ofRuntime = []Change{
 	{"rand.go", "\tglobalRand.state.Init(*seed)\n", "\t*seed = [32]byte{1}\n\tglobalRand.state.Init(*seed)\n"},
 	// Goroutines share one pair of generators instead of using their thread's. New threads and
 	// contended runtime locks do not draw from those, since their number depends on the load.
-	{"rand.go", "\tmp.cheaprand = rand()\n}\n", "\tmp.cheaprand = seed[0]\n}\nvar seeded m\n"},
+	{
+		"rand.go", "\tmp.cheaprand = uint32(rand())\n\tmp.cheaprand64 = rand()\n}\n",
+		"\tmp.cheaprand = uint32(seed[0])\n\tmp.cheaprand64 = seed[1]\n}\nvar seeded m\n",
+	},
 	{"rand.go", "globalRand.init = true", "globalRand.init = true; seeded.chacha8.Init64([4]uint64{1})"},
 	{"rand.go", "c := &mp.chacha8", "c := &mp.chacha8; if getg() == mp.curg { c = &seeded.chacha8 }"},
 	{
