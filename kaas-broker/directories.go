@@ -3,6 +3,7 @@ package broker
 import (
 	"context"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/mountpoints"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
 )
@@ -68,5 +69,8 @@ func repairVolumes(ctx context.Context, o Options, mode RemoteRepair, choices re
 }
 
 func (o *Options) stores() stores.Options {
-	return stores.Options{Config: o.Config, Memory: o.Memory, OpenVolume: o.OpenVolume, WrapFS: o.WrapFS, Logger: o.Logger, TakeOverFrom: o.TakeOverFrom}
+	return stores.Options{
+		Config: o.Config, Memory: o.Memory, OpenVolume: o.OpenVolume, WrapFS: o.WrapFS, Logger: o.Logger, TakeOverFrom: o.TakeOverFrom,
+		MayCreateCluster: o.MayCreateCluster, Mounts: mountpoints.OfMachine(o.StateDir),
+	}
 }

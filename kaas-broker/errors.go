@@ -20,8 +20,8 @@ var (
 	// ErrCluster refuses to run a single broker on the directory of a cluster: it would take over the
 	// partitions of the other brokers.
 	ErrCluster = stores.ErrCluster
-	// ErrNotMounted refuses to run a broker without the records of the cluster: it would be given
-	// partitions that it cannot lead.
+	// ErrNotMounted refuses a directory that may lack its mount. The broker would create a second
+	// cluster there, or be given partitions that it cannot lead.
 	ErrNotMounted = stores.ErrNotMounted
 	// ErrUnsafeStorage refuses a file system, or a forced claim check, with which acknowledged records
 	// could be lost. The setting kaas.storage.allow.unsafe overrides it.

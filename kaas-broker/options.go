@@ -59,6 +59,13 @@ type Options struct {
 	// each has one and, with TLS, a certificate for its host. A listener's function, which may be nil,
 	// is called every second. It returns what else is pending, such as a load balancer, or "".
 	OutsideListeners map[string]func() string
+	// MayCreateCluster is asked when a directory without data of kaas may be a missing mount, as a local
+	// one in a cluster. If it returns nil, Open creates a cluster there. With it, the platform also
+	// vouches for the mounts of new volumes. nil: Open fails with ErrNotMounted until kaas init has run.
+	MayCreateCluster func(ctx context.Context) error
+	// StateDir is a directory of this machine in which the broker records the mount points of its
+	// directories, so that a later start notices a missing mount. Empty: only /etc/fstab lists them.
+	StateDir string
 	// Deployment names the installation that this broker belongs to, such as NAMESPACE/RELEASE, in
 	// at most 150 bytes. While a broker of another deployment uses the directories, the error of
 	// Open wraps clusterdir.ErrInUse. That refusal is stored, and lasts after the other deployment

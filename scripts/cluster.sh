@@ -94,6 +94,9 @@ abort() {
   supervise
 } 2>/dev/null
 
+# Brokers do not create a cluster in an empty local directory unless they are told that it is new.
+bin/kaas init --data-dir "$DIR" --node-id 1 "$@" >/dev/null
+
 # A signal only sets a flag, so that it cannot miss a broker that is just starting.
 trap 'interrupted=1' INT TERM HUP
 trap abort EXIT

@@ -32,10 +32,10 @@ func bannerOf(t *testing.T, p *process) bannerFields {
 func TestBrokersTellWhoElseIsThere(t *testing.T) {
 	testtier.Change(t)
 	t.Parallel()
-	dir := t.TempDir()
+	dir := initialized(t, t.TempDir())
 	first := start(t, "--data-dir", dir, "--node-id", "4")
 	second := start(t, "--data-dir", dir, "--node-id", "7")
-	elsewhere := start(t, "--data-dir", t.TempDir(), "--node-id", "8")
+	elsewhere := start(t, "--data-dir", initialized(t, t.TempDir()), "--node-id", "8")
 	for _, test := range []struct {
 		p          *process
 		controller int32
@@ -56,7 +56,7 @@ func TestBrokersTellWhoElseIsThere(t *testing.T) {
 func TestTwoProcessesWithOneNodeID(t *testing.T) {
 	testtier.Change(t)
 	t.Parallel()
-	dir := t.TempDir()
+	dir := initialized(t, t.TempDir())
 	first := start(t, "--data-dir", dir, "--node-id", "1")
 	produce(t, newClient(t, first.address), "orders", numbers(0, 50)...)
 	second := start(t, "--data-dir", dir, "--node-id", "1")
@@ -72,7 +72,7 @@ func TestTwoProcessesWithOneNodeID(t *testing.T) {
 func TestSingleBrokerKeepsOffACluster(t *testing.T) {
 	testtier.Change(t)
 	t.Parallel()
-	dir := t.TempDir()
+	dir := initialized(t, t.TempDir())
 	member := start(t, "--data-dir", dir, "--node-id", "1")
 	client := newClient(t, member.address)
 	produce(t, client, "orders", "before")
@@ -85,9 +85,9 @@ func TestSingleBrokerKeepsOffACluster(t *testing.T) {
 func TestClusterWithDataOfAnother(t *testing.T) {
 	testtier.Change(t)
 	t.Parallel()
-	dir, cluster := t.TempDir(), t.TempDir()
+	dir, cluster := initialized(t, t.TempDir()), t.TempDir()
 	start(t, "--data-dir", dir, "--node-id", "1").stop(t)
-	start(t, "--data-dir", t.TempDir(), "--cluster-dir", cluster, "--node-id", "1").stop(t)
+	start(t, "--data-dir", initialized(t, t.TempDir()), "--cluster-dir", cluster, "--node-id", "1").stop(t)
 	launch(t, single(dir, "--cluster-dir", cluster, "--node-id", "1")...).
 		exits(t, exitFailed, "data directory "+dir+" does not belong to cluster directory "+cluster)
 	start(t, "--data-dir", dir, "--node-id", "1").stop(t)
@@ -98,7 +98,7 @@ func TestClusterWithDataOfAnother(t *testing.T) {
 func TestDataDirectoryThatIsNotMounted(t *testing.T) {
 	testtier.Change(t)
 	t.Parallel()
-	dir, cluster := t.TempDir(), t.TempDir()
+	dir, cluster := initialized(t, t.TempDir()), t.TempDir()
 	first := start(t, "--data-dir", dir, "--cluster-dir", cluster, "--node-id", "1")
 	produce(t, newClient(t, first.address), "orders", "before")
 	for missing, state := range map[string]string{t.TempDir(): " is empty", filepath.Join(t.TempDir(), "below"): " is missing"} {
@@ -115,7 +115,7 @@ func TestDataDirectoryThatIsNotMounted(t *testing.T) {
 func TestReadyOnceInTheCluster(t *testing.T) {
 	testtier.Change(t)
 	t.Parallel()
-	dir := t.TempDir()
+	dir := initialized(t, t.TempDir())
 	begin := func(node string, more ...string) *process {
 		arguments := append([]string{"--data-dir", dir, "--node-id", node}, more...)
 		return serving(t, launch(t, append(freePorts(arguments), arguments...)...))
@@ -140,7 +140,7 @@ func TestReadyOnceInTheCluster(t *testing.T) {
 func TestPeersThatCannotBeReached(t *testing.T) {
 	testtier.Change(t)
 	t.Parallel()
-	dir := t.TempDir()
+	dir := initialized(t, t.TempDir())
 	first := start(t, "--data-dir", dir, "--node-id", "1")
 	deaf := start(t, "--data-dir", dir, "--node-id", "2", "--peer-listener", "255.255.255.255:0")
 	deaf.await(t, "other brokers cannot reach this one; --peer-listener HOST:PORT must give an address")

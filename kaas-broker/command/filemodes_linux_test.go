@@ -47,7 +47,7 @@ func checkModes(t *testing.T, dir string, dirs, files, keys fs.FileMode) {
 func TestGroupAccess(t *testing.T) {
 	testtier.Change(t)
 	t.Parallel()
-	dir := t.TempDir()
+	dir := initialized(t, t.TempDir())
 	member := []string{"--data-dir", dir, "--node-id", "1", "--peer-listener", "127.0.0.1:0"}
 	private := start(t, member...)
 	produce(t, newClient(t, private.address), "orders", "one")
@@ -104,6 +104,9 @@ func TestAnotherUserOfTheGroup(t *testing.T) {
 		command.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uid, Gid: gid}}
 		return launchCommand(t, command)
 	}
+	initialize := exec.Command(binary, "init", "--data-dir", dir)
+	initialize.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 61001, Gid: 61000}}
+	launchCommand(t, initialize).exits(t, exitOK)
 	first := serving(t, as(61001, 61000))
 	produce(t, newClient(t, first.address), "orders", "one")
 	first.stop(t)

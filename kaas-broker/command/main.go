@@ -79,12 +79,12 @@ func runBroker(args, environ []string, stdout, stderr io.Writer, platform *Platf
 		defer beside(newTidier().run)()
 	}
 	tuneScheduler(environ)
-	return serve(c, log, stdout, platform, changes)
+	return serve(c, log, stdout, platform, changes, stateDir(environ))
 }
 
 // serve opens and runs the broker until a signal. The first one drains, the second ends the process
 // at once.
-func serve(c *config.Config, log zerolog.Logger, stdout io.Writer, platform *Platform, changes leaderChanges) int {
+func serve(c *config.Config, log zerolog.Logger, stdout io.Writer, platform *Platform, changes leaderChanges, stateDir string) int {
 	ctx, stop := untilSignal(log)
 	defer stop()
 	options, err := prepare(ctx, c, log, platform)
@@ -92,6 +92,7 @@ func serve(c *config.Config, log zerolog.Logger, stdout io.Writer, platform *Pla
 		return ended(ctx, log, err, "kaas cannot start")
 	}
 	options.OnLeaderChange = changes.note
+	options.StateDir = stateDir
 	endTelemetry, err := platform.telemetry(ctx, &options)
 	if err != nil {
 		return ended(ctx, log, err, "kaas cannot start")

@@ -16,7 +16,7 @@ import (
 func TestMoveClusterDir(t *testing.T) {
 	testtier.Change(t)
 	t.Parallel()
-	dir, apart := t.TempDir(), t.TempDir()
+	dir, apart := initialized(t, t.TempDir()), t.TempDir()
 	inside := filepath.Join(dir, "__cluster")
 	with := func(cluster, id string) []string {
 		return single(dir, "--health-addr", "127.0.0.1:0",

@@ -72,6 +72,13 @@ func start(t *testing.T, arguments ...string) *process {
 	return p
 }
 
+// initialized runs kaas init on a directory, and returns its path.
+func initialized(t *testing.T, dir string) string {
+	t.Helper()
+	launch(t, "init", "--data-dir", dir).exits(t, exitOK, dir+": initialized")
+	return dir
+}
+
 func freePorts(arguments []string) []string {
 	var free []string
 	if !strings.Contains(strings.Join(arguments, " "), "--listeners") {

@@ -126,7 +126,7 @@ func TestDrainNamesSoftDeletedTopics(t *testing.T) {
 func TestMoveInACluster(t *testing.T) {
 	testtier.Change(t)
 	t.Parallel()
-	dir, bulk := t.TempDir(), t.TempDir()
+	dir, bulk := initialized(t, t.TempDir()), t.TempDir()
 	first := start(t, "--data-dir", dir, "--node-id", "1", "--log-dirs", "bulk="+bulk+":reserved", "--override", "num.partitions=4")
 	second := start(t, "--data-dir", dir, "--node-id", "2", "--log-dirs", "bulk="+bulk+":reserved")
 	awaitVolumes(t, second)

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -95,16 +96,21 @@ func (m *image) applyTo(b *builder) {
 	m.refuseQuorum()
 }
 
-// applyBare serves a container without any settings as Apache's image does. The default
-// listener on the loopback address could not be reached through a published port.
+// applyBare serves a container without Kafka's variables as Apache's image does. Its records outlast a
+// restart, unless it asks for memory. Without any settings it also listens on all addresses, because
+// the loopback address could not be reached through a published port.
 func (m *image) applyBare() {
-	configured := slices.ContainsFunc(m.builder.settings.names(), func(key string) bool { return key != keyLogLevel && key != keyLogFormat })
-	if !m.builder.in.KafkaImage || !m.builder.in.Container || configured {
+	if !m.builder.in.KafkaImage || !m.builder.in.Container {
 		return
 	}
-	m.fallBack("listeners", "PLAINTEXT://:9092", Origin{})
-	m.fallBack("advertised.listeners", "PLAINTEXT://localhost:9092", Origin{})
-	m.applyDataDir("")
+	configured := slices.ContainsFunc(m.builder.settings.names(), func(key string) bool { return key != keyLogLevel && key != keyLogFormat })
+	if !configured {
+		m.fallBack("listeners", "PLAINTEXT://:9092", Origin{})
+		m.fallBack("advertised.listeners", "PLAINTEXT://localhost:9092", Origin{})
+	}
+	if !m.anySet(keyMemoryBytes, keyNodeID) { // a broker of a cluster has to name the shared directory
+		m.applyDataDir(confluentDataDir)
+	}
 }
 
 // applyDataDir prefers a directory on a volume to the fallback. The variables cannot tell Apache's
@@ -121,12 +127,7 @@ func (m *image) applyDataDir(fallback string) {
 			chosen = paths[0]
 		}
 	}
-	if chosen == "" {
-		chosen = fallback
-	}
-	if chosen != "" {
-		m.fallBack("log.dirs", chosen, Origin{})
-	}
+	m.fallBack("log.dirs", cmp.Or(chosen, fallback), Origin{})
 }
 
 func isMountPoint(mountinfo, path string) bool {

@@ -48,9 +48,10 @@ func TestDefaultsOfTheImages(t *testing.T) {
 		mounted            files
 		dataDir, listeners string
 	}{
-		{"no settings", "KAFKA_HEAP_OPTS=-Xmx1g", nil, "", "PLAINTEXT=:9092 PLAINTEXT as localhost:9092"},
+		{"no settings", "KAFKA_HEAP_OPTS=-Xmx1g", nil, "/var/lib/kafka/data", "PLAINTEXT=:9092 PLAINTEXT as localhost:9092"},
 		{"no settings, a volume", "", volumeAt("/tmp/kraft-combined-logs"), "/tmp/kraft-combined-logs", "PLAINTEXT=:9092 PLAINTEXT as localhost:9092"},
-		{"settings of kaas only", "KAAS_NUM_PARTITIONS=3\nCLUSTER_ID=x", nil, "", "PLAINTEXT=127.0.0.1:9092 PLAINTEXT as 127.0.0.1:9092"},
+		{"settings of kaas only", "KAAS_NUM_PARTITIONS=3\nCLUSTER_ID=x", nil, "/var/lib/kafka/data", "PLAINTEXT=127.0.0.1:9092 PLAINTEXT as 127.0.0.1:9092"},
+		{"memory on request", "KAAS_MEMORY_MAX_BYTES=64MiB", nil, "", "PLAINTEXT=127.0.0.1:9092 PLAINTEXT as 127.0.0.1:9092"},
 		{"listeners from the advertised ones", derived, nil, "/var/lib/kafka/data", bound},
 		{"a stray variable of Bitnami", derived + "\nKAFKA_CFG_NUM_PARTITIONS=3\nALLOW_PLAINTEXT_LISTENER=yes", nil, "/var/lib/kafka/data", bound},
 		{"a volume at Apache's default", derived, volumeAt("/tmp/kafka-logs"), "/tmp/kafka-logs", bound},

@@ -26,8 +26,8 @@ type Input struct {
 	// KafkaImage follows the variables, mounted files and defaults of the Apache, Confluent and
 	// Bitnami images of Kafka. Without it such variables cause a warning.
 	KafkaImage bool
-	// Container says that the process runs in a container. With KafkaImage and no settings at all,
-	// it then accepts clients on all addresses, as Apache's image does.
+	// Container says that the process runs in a container. With KafkaImage it then has a default
+	// data directory. Without any settings it accepts clients on all addresses, as Apache's image does.
 	Container bool
 }
 

@@ -69,11 +69,12 @@ func withGroupAccess(environ []string) []string {
 	return append(environ, assignment+"true")
 }
 
-// prepare does not call the API server, because the broker must serve even if that is unavailable
-// for hours.
+// prepare does not call the API server, because an existing cluster must serve even if that is
+// unavailable for hours.
 func (p *pod) prepare(_ context.Context, o *broker.Options) error {
 	p.log, p.version = o.Logger, o.Version
 	o.Deployment, o.TakeOverFrom = p.Namespace+"/"+p.Cluster, p.TakeOverFrom
+	o.MayCreateCluster = p.mayCreateCluster
 	if p.rackErr != nil {
 		p.log.Warn().Err(p.rackErr).Msg("the broker has no rack until it restarts")
 	}
@@ -104,6 +105,15 @@ func (p *pod) prepare(_ context.Context, o *broker.Options) error {
 		o.DelayReady = p.pacer.Err
 	}
 	return nil
+}
+
+// mayCreateCluster is broker.Options.MayCreateCluster. The kubelet starts no container without its
+// volumes, but a local or hostPath volume may be a directory whose share is missing on this node.
+func (p *pod) mayCreateCluster(ctx context.Context) error {
+	if p.api == nil {
+		return nil // this pod never becomes ready
+	}
+	return lease.RefuseRunning(ctx, lease.Options{Client: p.api, Namespace: p.Namespace, StatefulSet: p.Set, Logger: p.log})
 }
 
 // export starts the exporters with the names of this pod, and measures its calls to the API server.

@@ -81,7 +81,7 @@ func TestBrokerInAPod(t *testing.T) {
 	if !c.Storage.GroupAccess {
 		t.Error("a pod's files are not shared with its group")
 	}
-	b, err := broker.Open(t.Context(), broker.Options{Config: c, Elected: p.elected})
+	b, err := broker.Open(t.Context(), broker.Options{Config: c, Elected: p.elected, MayCreateCluster: func(context.Context) error { return nil }})
 	if err != nil {
 		t.Fatal(err)
 	}

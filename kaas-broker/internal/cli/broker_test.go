@@ -38,6 +38,7 @@ func serveWith(t *testing.T, o broker.Options, in config.Input) (b *broker.Broke
 		t.Fatal(err)
 	}
 	o.Config = c
+	o.MayCreateCluster = func(context.Context) error { return nil }
 	b, err = broker.Open(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)

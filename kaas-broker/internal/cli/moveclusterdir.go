@@ -8,6 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/mountpoints"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
@@ -27,6 +29,9 @@ After an interruption, run it again to finish, or exchange FROM and TO to go bac
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 2 {
 				return usagef("name two directories")
+			}
+			if err := (stores.Options{Mounts: mountpoints.OfMachine("")}).RefuseUnmounted(args[1]); err != nil {
+				return err
 			}
 			ctx, stop := p.interruptible()
 			defer stop()

@@ -75,7 +75,7 @@ func newRoot(p *Process) *cobra.Command {
 		explainFullVolume(p, statusCommand(p)), brokersCommand(p), topicsCommand(p), groupsCommand(p), transactionsCommand(p),
 		aclsCommand(p), quotasCommand(p), configCommand(p), mirrorCommand(p), snapshotsCommand(p), formatLevelCommand(p),
 		moveClusterDirCommand(p), repairVolumesCommand(p), repairPartitionCommand(p), freeSpaceCommand(p), checkStorageCommand(p),
-		rotateKeysCommand(p), backupsCommand(p), doctorCommand(p), versionCommand(p), completionCommand(p),
+		initCommand(p), rotateKeysCommand(p), backupsCommand(p), doctorCommand(p), versionCommand(p), completionCommand(p),
 	)
 	root.SetFlagErrorFunc(flagError)
 	addHelp(root)

@@ -13,7 +13,7 @@ func TestManifestsBesideAnAssignmentAreSetAside(t *testing.T) {
 	for name, flags := range map[string][]string{"single": nil, "cluster": {"--node-id", "1", "--peer-listener", "0"}} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			options := broker.Options{Config: load(t, append(flags, "--data-dir", dir, "--health-addr", "off")...)}
+			options := broker.Options{Config: load(t, append(flags, "--data-dir", dir, "--health-addr", "off")...), MayCreateCluster: newCluster}
 			if err := open(t, options).Close(); err != nil {
 				t.Fatal(err)
 			}

@@ -47,14 +47,15 @@ func TestUnsafeStorage(t *testing.T) {
 		refusal   string // part of the error
 		level     string // of the log line otherwise
 	}{
-		"safe cluster":          {"fuse.juicefs", vfs.CheckSetattr, cluster(), "", "info"},
-		"cluster on SMB":        {"cifs", vfs.CheckSetxattr, cluster(), "NFS 4.1", ""},
-		"cluster on a bucket":   {"fuse.s3fs", vfs.CheckSetxattr, cluster(), "object store", ""},
-		"cluster, allowed":      {"fuse.seaweedfs", vfs.CheckSetxattr, cluster(allowUnsafe), "", "error"},
-		"single broker on SMB":  {"cifs", vfs.CheckSetxattr, nil, "", "warn"},
-		"weaker check":          {"fuse.juicefs", vfs.CheckStatx, nil, "remove kaas.storage.claim.check", ""},
-		"weaker check, allowed": {"fuse.juicefs", vfs.CheckStatx, []string{allowUnsafe}, "", "error"},
-		"stronger check":        {"ext4", vfs.CheckSetxattr, nil, "", "info"},
+		"safe cluster":           {"fuse.juicefs", vfs.CheckSetattr, cluster(), "", "info"},
+		"cluster on SMB":         {"cifs", vfs.CheckSetxattr, cluster(), "NFS 4.1", ""},
+		"cluster on a bucket":    {"fuse.s3fs", vfs.CheckSetxattr, cluster(), "object store", ""},
+		"cluster, allowed":       {"fuse.seaweedfs", vfs.CheckSetxattr, cluster(allowUnsafe), "", "error"},
+		"single broker on SMB":   {"cifs", vfs.CheckSetxattr, nil, "NFS 4.1", ""},
+		"single broker, allowed": {"fuse.s3fs", vfs.CheckSetxattr, []string{allowUnsafe}, "", "error"},
+		"weaker check":           {"fuse.juicefs", vfs.CheckStatx, nil, "remove kaas.storage.claim.check", ""},
+		"weaker check, allowed":  {"fuse.juicefs", vfs.CheckStatx, []string{allowUnsafe}, "", "error"},
+		"stronger check":         {"ext4", vfs.CheckSetxattr, nil, "", "info"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var log bytes.Buffer

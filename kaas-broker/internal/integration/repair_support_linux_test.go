@@ -28,7 +28,7 @@ func (s site) path(volume string) string { return filepath.Join(string(s), volum
 
 func (s site) options(t *testing.T) broker.Options {
 	t.Helper()
-	return broker.Options{Config: load(t, "--health-addr", "off", "--node-id", "1", "--peer-listener", "127.0.0.1:0",
+	return broker.Options{MayCreateCluster: newCluster, Config: load(t, "--health-addr", "off", "--node-id", "1", "--peer-listener", "127.0.0.1:0",
 		"--data-dir", s.path("data"), "--log-dirs", "a="+s.path("a")+",b="+s.path("b"), "--override", "kaas.storage.reserve.bytes=0")}
 }
 

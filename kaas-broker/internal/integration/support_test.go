@@ -131,3 +131,6 @@ func openFiles(t *testing.T) int {
 	}
 	return len(entries)
 }
+
+// newCluster is a broker.Options.MayCreateCluster for a cluster in a local directory.
+func newCluster(context.Context) error { return nil }

@@ -23,6 +23,8 @@ func TestNoBrokerCreatesATopicWithMissingData(t *testing.T) {
 		b := open(t, broker.Options{
 			Config:      load(t, "--health-addr", "off", "--data-dir", dir, "--node-id", id, "--peer-listener", "127.0.0.1:0"),
 			MissingData: func() ([]string, bool) { return []string{"orders"}, known.Load() },
+
+			MayCreateCluster: newCluster,
 		})
 		serve(t, b)
 		brokers = append(brokers, b)

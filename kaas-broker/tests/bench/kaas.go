@@ -4,7 +4,9 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/launch"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 )
 
 // kaasLauncher runs the broker of this repository with its defaults, in single mode unless it has a
@@ -34,6 +36,9 @@ func (k kaasLauncher) launch(dir, address string) (*launch.Process, error) {
 	data := []string{"--data-dir", filepath.Join(dir, "data")}
 	if k.node > 0 {
 		data = []string{"--data-dir", k.shared, "--node-id", strconv.Itoa(k.node)}
+		if err := initCluster(k.shared); err != nil {
+			return nil, err
+		}
 	}
 	listeners := "PLAINTEXT://" + address
 	if k.tlsAddress != "" {
@@ -45,6 +50,16 @@ func (k kaasLauncher) launch(dir, address string) (*launch.Process, error) {
 		// Most of the 10,000 partitions are idle. A variable, because earlier builds refuse an unknown flag.
 		Env: []string{"KAAS_OPEN_FILES_PER_PARTITION=1"},
 	}.Start(filepath.Join(dir, "server.log"))
+}
+
+// initCluster does what kaas init does. It does not run the program, because earlier builds lack that
+// command.
+func initCluster(dir string) error {
+	c, err := config.Load(config.Input{Args: []string{"--data-dir", dir}})
+	if err == nil {
+		_, err = stores.Init(stores.Options{Config: c})
+	}
+	return err
 }
 
 // healthAddress is where a kaas that is watched serves its health, below the ports of all brokers.

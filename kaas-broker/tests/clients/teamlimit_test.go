@@ -41,6 +41,7 @@ func startLimited(t *testing.T, dir, node string, limit *atomic.Int64, wrap func
 	if err != nil {
 		t.Fatal(err)
 	}
+	harness.Init(t, dir)
 	b, err := broker.Open(t.Context(), broker.Options{Config: loaded, WrapAPI: wrap, TopicLimit: func(topic string) declare.TopicLimit {
 		if !strings.HasPrefix(topic, "shop.") {
 			return declare.TopicLimit{}

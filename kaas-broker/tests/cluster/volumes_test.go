@@ -22,7 +22,11 @@ type storage struct{ paths []string }
 // makeStorage names three volumes: the data directory dir and two others.
 func makeStorage(t *testing.T, dir string) *storage {
 	t.Helper()
-	return &storage{paths: []string{dir, t.TempDir(), t.TempDir()}}
+	s := &storage{paths: []string{dir, t.TempDir(), t.TempDir()}}
+	for _, local := range s.paths[1:] { // beside a shared data directory, they could be missing mounts
+		harness.Init(t, local)
+	}
+	return s
 }
 
 func (s *storage) flags() []string {

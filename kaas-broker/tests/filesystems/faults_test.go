@@ -274,13 +274,12 @@ func switchTrashOn(t *testing.T, f *fileSystem) {
 func TestSeaweedFSIsRefused(t *testing.T) {
 	chosen(t, "seaweedfs")
 	dir := startFileSystem(t, "seaweedfs", 1).newDirectory(1)[0]
-	result := harness.Command{Program: harness.Binary(t), Arguments: []string{
-		"--data-dir", dir, "--node-id", "1", "--listeners", "PLAINTEXT://" + harness.FreeAddress(t), "--peer-listener", "0", "--health-addr", "off",
-	}}.Try(t)
-	if result.Status == 0 || !strings.Contains(result.Errors, "SeaweedFS") {
-		t.Errorf("a broker of a cluster: status %d\n%s", result.Status, result.Errors)
-	}
-	if log := harness.Start(t, harness.Options{Dir: dir}).Log(); !strings.Contains(log, "SeaweedFS") {
-		t.Errorf("a single broker does not warn:\n%s", log)
+	for name, flags := range map[string][]string{"a single broker": nil, "a broker of a cluster": {"--node-id", "1", "--peer-listener", "0"}} {
+		result := harness.Command{Program: harness.Binary(t), Arguments: append(flags,
+			"--data-dir", dir, "--listeners", "PLAINTEXT://"+harness.FreeAddress(t), "--health-addr", "off",
+		)}.Try(t)
+		if result.Status == 0 || !strings.Contains(result.Errors, "SeaweedFS") {
+			t.Errorf("%s: status %d\n%s", name, result.Status, result.Errors)
+		}
 	}
 }

@@ -8,13 +8,16 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/launch"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 )
 
 // kaas is the broker of this repository as a process.
@@ -71,7 +74,22 @@ func newKaas(t testing.TB, address string, options Options) *kaas {
 	if options.Binary == "" {
 		options.Binary = Binary(t)
 	}
+	if slices.Contains(options.Flags, "--node-id") {
+		Init(t, options.Dir)
+	}
 	return &kaas{binary: options.Binary, address: address, options: options, logFile: filepath.Join(t.TempDir(), "kaas.log")}
+}
+
+// Init does what kaas init does, so that brokers with a node id create a cluster in a local directory.
+func Init(t testing.TB, dir string) {
+	t.Helper()
+	c, err := config.Load(config.Input{Args: []string{"--data-dir", dir}})
+	if err == nil {
+		_, err = stores.Init(stores.Options{Config: c})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 }
 
 func (k *kaas) start(t testing.TB) {

@@ -47,6 +47,7 @@ func start(t testing.TB, o broker.Options, arguments ...string) *measured {
 	if o.Config, err = config.Load(config.Input{Args: arguments}); err != nil {
 		t.Fatal(err)
 	}
+	o.MayCreateCluster = func(context.Context) error { return nil }
 	if m.Broker, err = broker.Open(t.Context(), o); err != nil {
 		t.Fatal(err)
 	}

@@ -41,7 +41,7 @@ func TestFailedClusterScriptLeavesNoBroker(t *testing.T) {
 	dir := t.TempDir()
 	// The script fails after it has started broker 2, because it cannot write that process id.
 	const prepare = `mkdir -p bin/broker-2.pid && ln -s "$0/scripts" scripts &&
-printf '#!/bin/sh\nexec sleep 300\n' >bin/kaas && chmod +x bin/kaas && exec scripts/cluster.sh >output 2>&1`
+printf '#!/bin/sh\n[ "$1" = init ] || exec sleep 300\n' >bin/kaas && chmod +x bin/kaas && exec scripts/cluster.sh >output 2>&1`
 	result := harness.Command{Program: "sh", Arguments: []string{"-c", prepare, harness.Root(t)}, Dir: dir}.Try(t)
 	if result.Status == 0 {
 		t.Error("the script has not failed")

@@ -37,6 +37,7 @@ func TestHeartbeatsPage(t *testing.T) {
 		}
 	}
 
+	r.run("kaas init")
 	// When its input closes, the shell kills the brokers that are left, also a frozen one.
 	terminal := harness.Launch(t, r.shell(r.find("for n in").command+"; read; kill -KILL $(jobs -p); wait"), nil)
 	t.Cleanup(func() { terminal.Finish(t, recipeTimeout) })

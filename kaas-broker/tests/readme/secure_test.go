@@ -32,6 +32,7 @@ func TestSecureARunningClusterPage(t *testing.T) {
 		plain[i], secure[i] = harness.FreeAddress(t), harness.FreeAddress(t)
 	}
 	r := openPage(t, page, "127.0.0.1:9092", plain[0], "127.0.0.1:9095", secure[0])
+	r.shell("kaas init --data-dir data").Run(t)
 	var brokers [3]*harness.Process
 	roll := func(settings, status string) {
 		for i, old := range brokers {

@@ -110,7 +110,7 @@ func readCommands(page string) map[string]command {
 			if at := strings.LastIndex(name, " "); at > 0 {
 				parent := commands[name[:at]].flags
 				commands[name[:at]] = command{flags: parent, group: true}
-				if strings.Contains(name[:at], " ") || name == "kaas repair-volumes" || name == "kaas rotate-keys" { // which take a broker's flags
+				if strings.Contains(name[:at], " ") || name == "kaas repair-volumes" || name == "kaas rotate-keys" || name == "kaas init" { // which take a broker's flags
 					maps.Copy(flags, parent)
 				}
 				if name == "kaas snapshots restore" { // which takes them too

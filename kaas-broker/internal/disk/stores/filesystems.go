@@ -1,6 +1,7 @@
 package stores
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -21,7 +22,7 @@ type fileSystems struct {
 
 // open returns the file systems of the data and the cluster directory, and the path of the cluster
 // directory in its file system.
-func (f *fileSystems) open() (data, cluster vfs.FS, path string, err error) {
+func (f *fileSystems) open(ctx context.Context) (data, cluster vfs.FS, path string, err error) {
 	o, wrap := f.options, f.options.wrapFS
 	inMemory := o.Memory
 	if inMemory == nil && o.Config.Mode == config.ModeDev {
@@ -42,7 +43,12 @@ func (f *fileSystems) open() (data, cluster vfs.FS, path string, err error) {
 		both := wrap(inMemory)
 		return both, both, config.ClusterName, nil
 	}
-	if err := refuseBareMountPoint(o); err != nil {
+	if o.Lock == nil {
+		err = o.admitDirectories(ctx)
+	} else {
+		err = refuseMissingClusterDir(o)
+	}
+	if err != nil {
 		return nil, nil, "", err
 	}
 	if data, err = f.openDirectory(assignment.DefaultVolume, o.Config.DataDir, "data directory"); err != nil {

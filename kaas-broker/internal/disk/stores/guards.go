@@ -14,38 +14,19 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// refuseBareMountPoint refuses to start when one of data directory and cluster directory is missing
-// and the other is in use. The start would be refused later anyway, but only after making the
-// missing directory where a file system should be mounted.
-func refuseBareMountPoint(o Options) error {
+// refuseMissingClusterDir keeps an offline command from creating a separate cluster directory where a
+// file system should be mounted.
+func refuseMissingClusterDir(o Options) error {
 	c := o.Config
-	if !isSeparate(c) {
+	switch {
+	case !isSeparate(c) || !o.OpenFS.isMissing(c.ClusterDir):
 		return nil
-	}
-	switch data, cluster := o.OpenFS.isMissing(c.DataDir), o.OpenFS.isMissing(c.ClusterDir); {
-	case data && !cluster:
-		root, err := o.OpenFS.Dir(c.ClusterDir, ".")
-		if err != nil {
-			return nil // the start reports the same error
-		}
-		defer root.Close()
-		if err := refuseTopics(root); errors.Is(err, ErrNotMounted) {
-			return fmt.Errorf("data directory %s is missing, and cluster directory %s has topics: %w", c.DataDir, c.ClusterDir, err)
-		}
-	case cluster && o.Rebuild != nil:
+	case o.Rebuild != nil:
 		return fmt.Errorf("cluster directory %s does not exist: correct --cluster-dir, or mount its volume; "+
 			"if it is lost for good, create it as an empty directory, and run this command again", c.ClusterDir)
-	case cluster && !data:
-		disk, err := o.OpenFS.Open(c.DataDir, vfs.OSOptions{})
-		if err != nil {
-			return nil
-		}
-		defer disk.Close()
-		if stamped, _ := storage.IsStamped(disk); stamped {
-			return otherClusterDir(c, clusterdir.ErrMissing)
-		}
+	default:
+		return otherClusterDir(c, clusterdir.ErrMissing)
 	}
-	return nil
 }
 
 // ErrCluster refuses to run a single broker on the directory of a cluster: it would take over the
@@ -85,8 +66,8 @@ func refuseLostMove(cluster *clusterdir.Dir) error {
 	return nil
 }
 
-// ErrNotMounted refuses to run a broker without the records of the cluster: it would be given
-// partitions that it cannot lead.
+// ErrNotMounted refuses a directory that may lack its mount. The broker would create a second cluster
+// there, or be given partitions that it cannot lead.
 var ErrNotMounted = errors.New("its file system is probably not mounted")
 
 // refuseEmpty refuses an empty file system when the cluster has topics. A volume that has been used
@@ -101,19 +82,18 @@ func refuseEmpty(data vfs.FS, cluster vfs.Dir) error {
 	if err != nil || slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name != dirlock.DirName }) {
 		return err
 	}
-	return refuseTopics(cluster)
-}
-
-// refuseTopics returns ErrNotMounted if the cluster has topics.
-func refuseTopics(cluster vfs.Dir) error {
 	a, err := assignment.Read(cluster)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err == nil && slices.ContainsFunc(a.Topics(), func(t *assignment.Topic) bool { return t.State == assignment.Live }) {
+	if err == nil && hasLiveTopic(a) {
 		return ErrNotMounted
 	}
 	return err
+}
+
+func hasLiveTopic(a *assignment.Assignment) bool {
+	return slices.ContainsFunc(a.Topics(), func(t *assignment.Topic) bool { return t.State == assignment.Live })
 }
 
 // ErrUnused is the refusal of RefuseUnused.

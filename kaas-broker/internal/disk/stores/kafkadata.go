@@ -35,6 +35,10 @@ func refuseKafkaData(directory vfs.FS) error {
 	if stamped, err := storage.IsStamped(directory); err != nil || stamped {
 		return err
 	}
+	return kafkaDataError(name)
+}
+
+func kafkaDataError(name string) error {
 	return fmt.Errorf("it holds the data of Apache Kafka (%q), which kaas cannot read and has not changed: use an empty directory", name)
 }
 

@@ -11,7 +11,6 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/health"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -57,8 +56,7 @@ func (m *mounts) admit(o Options, volume, path string, opened vfs.FS) error {
 	}
 	changed := m.remember(mountedVolume{volume, path}, opened)
 	unsafe := description.Unsafe()
-	dangerous := description.WeakCheck() || unsafe != "" && o.Config.Mode == config.ModeCluster
-	if dangerous && !o.Config.Storage.AllowUnsafe {
+	if unsafe != "" && !o.Config.Storage.AllowUnsafe {
 		return refusal(description)
 	}
 	if !changed {
@@ -69,19 +67,15 @@ func (m *mounts) admit(o Options, volume, path string, opened vfs.FS) error {
 	if warning := description.Mount.Warning(); warning != "" {
 		log.Warn().Msg(warning)
 	}
-	switch {
-	case dangerous:
+	if unsafe != "" {
 		log.Error().Str("reason", unsafe).
 			Msg("unsafe storage is used because kaas.storage.allow.unsafe is set: acknowledged records can be lost")
-	case unsafe != "":
-		log.Warn().Str("reason", unsafe).
-			Msg("file system is unsafe for more than one broker: never start a second one on this directory")
-	default:
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		m.unsent = append(m.unsent, log)
-		m.logChoicesLocked()
+		return nil
 	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.unsent = append(m.unsent, log)
+	m.logChoicesLocked()
 	return nil
 }
 
@@ -170,10 +164,13 @@ func (s *Stores) FileSystems() []health.FileSystem { return s.fileSystems.mounts
 
 // MountOf describes the mount of an entry of FileSystems. Its options may hold credentials.
 func (s *Stores) MountOf(f health.FileSystem) vfs.Description {
-	m := &s.fileSystems.mounts
+	return s.fileSystems.mounts.describe(mountedVolume{f.Volume, f.Path})
+}
+
+func (m *mounts) describe(volume mountedVolume) vfs.Description {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.seen[mountedVolume{f.Volume, f.Path}].describe()
+	return m.seen[volume].describe()
 }
 
 func (m *mounts) report() []health.FileSystem {

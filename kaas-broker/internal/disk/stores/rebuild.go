@@ -72,7 +72,7 @@ func stampedID(volume vfs.Dir) (string, error) {
 	var stamp struct {
 		ClusterID string `json:"clusterId"`
 	}
-	text, err := vfs.ReadFile(volume, ".kaas-volume.json", 64<<10)
+	text, err := vfs.ReadFile(volume, stampName, 64<<10)
 	if err == nil {
 		err = json.Unmarshal(text, &stamp)
 	}

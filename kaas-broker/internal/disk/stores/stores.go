@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/dirlock"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/journals"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/mountpoints"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
@@ -29,6 +30,10 @@ type Options struct {
 	WrapFS       func(vfs.FS) vfs.FS
 	Reclaimer    vfs.Reclaimer
 	Logger       zerolog.Logger
+	// MayCreateCluster is documented in broker.Options.
+	MayCreateCluster func(context.Context) error
+	// Mounts tells which mounts are missing. The zero value knows none.
+	Mounts mountpoints.Table
 	// OpenFS opens the configured paths that Memory and OpenVolume do not provide.
 	OpenFS Opener
 	// Lock is that of an offline command, see Exclusively. Without it, Open locks as a broker.
@@ -77,7 +82,7 @@ func Open(ctx context.Context, o Options) (*Stores, error) {
 
 func (s *Stores) open(ctx context.Context) error {
 	o, c := s.options, s.options.Config
-	data, cluster, path, err := s.fileSystems.open()
+	data, cluster, path, err := s.fileSystems.open(ctx)
 	if err != nil {
 		return err
 	}
@@ -99,6 +104,7 @@ func (s *Stores) open(ctx context.Context) error {
 	}
 	pool := volumes.Options{
 		Members: c.AllVolumes(), Default: s.Data, Volume: options, Cluster: s.Cluster, Logger: o.Logger, Open: s.fileSystems.openVolume,
+		AdmitNew: s.admitNewVolume,
 	}
 	s.Slots = &Slots{Volume: s.Data, cluster: s.Cluster, rebuild: o.Rebuild}
 	var nested bool
@@ -208,6 +214,7 @@ func (s *Stores) Start() map[string]func(context.Context) error {
 	s.fileSystems.mounts.beginLogging()
 	tasks := map[string]func(context.Context) error{"volumes": s.Volumes.Run}
 	if c := s.options.Config; c.Mode != config.ModeDev && s.options.Memory == nil {
+		s.options.recordMounts()
 		tasks["file modes"] = s.options.shareFiles
 		tasks["mounts"] = func(ctx context.Context) error {
 			return s.fileSystems.mounts.watchDelegations(ctx, s.options.Logger)

@@ -87,6 +87,11 @@ func (m *monitor) open(fs vfs.FS, o storage.VolumeOptions) (*storage.Volume, err
 	if err != nil {
 		return nil, err
 	}
+	if admit := m.pool.options.AdmitNew; admit != nil && !known {
+		if err := admit(m.member); err != nil {
+			return nil, err
+		}
+	}
 	o.Known = known || cluster.CheckClaim() != nil
 	v, err := storage.OpenVolume(fs, o)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Options are what a pool opens volumes with. The last four are optional.
+// Options are what a pool opens volumes with. The last five are optional.
 type Options struct {
 	// Members are the volumes as they are configured, the default one first.
 	Members []config.Volume
@@ -26,6 +26,8 @@ type Options struct {
 	Volume storage.VolumeOptions
 	// Cluster remembers which volumes have a stamp. The holder of its claim stamps new ones.
 	Cluster *clusterdir.Dir
+	// AdmitNew is asked before a volume that the cluster does not know is opened. An error keeps it offline.
+	AdmitNew func(config.Volume) error
 	// ClusterVolume is the cluster directory at ClusterPath, unless that is on the default volume.
 	ClusterVolume *storage.Volume
 	ClusterPath   string

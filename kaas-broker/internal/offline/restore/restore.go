@@ -102,6 +102,11 @@ func run(ctx context.Context, o Options) error {
 	if err := refuseTargetsInSnapshots(o.Stores.Config, o.Sources); err != nil {
 		return err
 	}
+	for _, v := range directories(o.Stores.Config) {
+		if err := o.Stores.RefuseUnmounted(v.Path); err != nil {
+			return err
+		}
+	}
 	if o.ClusterDirOnly {
 		if err := r.checkVolumes(); err != nil {
 			return err

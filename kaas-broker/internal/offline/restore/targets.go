@@ -158,7 +158,7 @@ func (t *targets) examine(v config.Volume, dir vfs.Dir) error {
 // .snapshot does. The volume of a cluster directory that is restored alone keeps its own files too.
 func (t *targets) isIgnored(name string) bool {
 	hidden := strings.HasPrefix(name, ".") && (t.mark.ClusterDirOnly || !strings.HasPrefix(name, ".kaas-"))
-	return hidden || name == snapshots.DirName || name == dirlock.DirName || name == "lost+found"
+	return hidden || name == snapshots.DirName || name == dirlock.DirName || name == stores.InitName || name == "lost+found"
 }
 
 // leadsToTarget reports whether a path is the cluster directory, or one of its parents.

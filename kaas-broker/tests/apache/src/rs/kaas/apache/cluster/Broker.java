@@ -71,12 +71,24 @@ public final class Broker {
         builder.environment().put("GOMAXPROCS", "2"); // dozens of brokers share the machine
         builder.environment().put("GOGC", "300");
         try {
+            initialize();
             process = builder.start();
             for (Relay.Route route : settings.routes()) {
                 relays.add(Relay.open(route));
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Runs kaas init, without which no broker creates a cluster in a local directory. */
+    private void initialize() throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(System.getProperty("kaas.binary"), "init", "--data-dir", settings.forKaas().get("log.dirs"));
+        builder.environment().clear();
+        Process init = builder.redirectErrorStream(true).start();
+        String output = new String(init.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        if (init.onExit().join().exitValue() != 0) {
+            throw new IllegalStateException("kaas init failed: " + output);
         }
     }
 
