@@ -13,7 +13,6 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -140,7 +139,7 @@ func open(ctx context.Context, o broker.Options) (*broker.Broker, error) {
 
 // ended logs why the broker is not there, and chooses the exit code.
 func ended(ctx context.Context, log zerolog.Logger, err error, message string) int {
-	err = stores.ExplainRemoteIO(err)
+	err = vfs.ExplainDelegationError(err)
 	switch {
 	case errors.Is(err, vfs.ErrMountLost):
 		log.Error().Err(err).Msg("kaas ends: its directory is gone or its mount is dead; mount the volume again and restart")

@@ -22,8 +22,8 @@ const (
 	unsafeText = "Do not keep logs on this volume: acknowledged records could be lost on it."
 
 	delegationsText = "With Linux 6.19 or later, NFS directory delegations can hide that a leader was replaced. " +
-		"Set the sysctl fs.leases-enable=0 on the server, or boot every node with nfsv4.directory_delegations=N, " +
-		"and repeat the check (docs/operate/nfs.md#directory-delegations)."
+		"Boot every node with nfsv4.directory_delegations=N, or set the sysctl fs.leases-enable=0 on a server " +
+		"with Linux 7.0.10 or later, and repeat the check (docs/operate/nfs.md#directory-delegations)."
 )
 
 // step is the result of one part of the check.

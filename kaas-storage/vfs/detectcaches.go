@@ -20,6 +20,6 @@ func DelegationWarning(fsys FS) string {
 		return ""
 	}
 	return "NFS directory delegations are in use, so a failover can wait for the server's lease, " +
-		"90 s by default. Set the sysctl fs.leases-enable=0 on the server, or boot every node with " +
-		"nfsv4.directory_delegations=N (docs/operate/nfs.md#directory-delegations)"
+		"90 s by default. Boot every node with nfsv4.directory_delegations=N, or set the sysctl " +
+		"fs.leases-enable=0 on a server with Linux 7.0.10 or later (docs/operate/nfs.md#directory-delegations)"
 }

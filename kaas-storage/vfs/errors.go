@@ -35,7 +35,7 @@ var (
 )
 
 func pathError(operation, directory, name string, err error) error {
-	return &fs.PathError{Op: operation, Path: path.Join(directory, name), Err: err}
+	return &fs.PathError{Op: operation, Path: path.Join(directory, name), Err: ExplainDelegationError(err)}
 }
 
 // IsGone reports whether err says that a file or directory does not exist. On NFS, one that another

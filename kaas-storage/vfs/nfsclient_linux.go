@@ -4,14 +4,11 @@ package vfs
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
-
-	"golang.org/x/sys/unix"
 )
 
 // nfsClient knows which reads of a claim this kernel's NFS client may answer from its cache. While
@@ -30,7 +27,7 @@ type nfsClient struct {
 // thisKernel is shared by all file systems of the process, because brokers open a volume again and
 // again, and what one handle has learned must not be forgotten with it.
 var thisKernel = &nfsClient{delegations: sync.OnceValue(func() *delegationSwitch {
-	return openDelegationSwitch("/sys/module/nfsv4", kernelRelease())
+	return openDelegationSwitch(nfsModule, kernelRelease())
 })}
 
 // trust returns the state of one mount.
@@ -100,27 +97,4 @@ func (s *delegationSwitch) alwaysOff() bool {
 		return false
 	}
 	return true
-}
-
-// The first release of Linux whose NFS client asks for directory delegations.
-const firstDelegatingMajor, firstDelegatingMinor = 6, 19
-
-func predatesDirectoryDelegations(release string) bool {
-	var major, minor int
-	if _, err := fmt.Sscanf(release, "%d.%d", &major, &minor); err != nil {
-		return false
-	}
-	if major != firstDelegatingMajor {
-		return major < firstDelegatingMajor
-	}
-	return minor < firstDelegatingMinor
-}
-
-// kernelRelease is empty if it is unknown.
-func kernelRelease() string {
-	var name unix.Utsname
-	if err := unix.Uname(&name); err != nil {
-		return ""
-	}
-	return unix.ByteSliceToString(name.Release[:])
 }

@@ -59,6 +59,7 @@ add_module() {
 	for dependency in $(tr '\0' '\n' <"$file" | sed -n 's/^depends=//p' | tr , ' '); do add_module "$dependency"; done
 }
 for module in virtio_pci virtio_net virtio_blk ext4 xfs nfsv3 nfsv4 nfsd ceph fuse; do add_module $module; done
+[ -f "needed/$modules/nfsv4.ko" ] || { echo "build: the archive no longer has the modules of Linux $version" >&2; exit 1; }
 busybox depmod -b needed "$version"
 (cd needed && find . | cpio -o -H newc --quiet -R 0:0) >result/modules.cpio
 cp "$(find all -type f -name 'vmlinuz*' -print -quit)" result/vmlinuz

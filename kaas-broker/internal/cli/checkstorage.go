@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remotestore"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-storage/storagecheck"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // exitIncomplete is the exit code of a storage check without a verdict. 1 means unsafe.
@@ -47,7 +47,7 @@ func checkStorageCommand(p *Process) *cobra.Command {
 			case errors.Is(err, remotestore.ErrUnsafe):
 				return err
 			default:
-				p.notice(cmd)(stores.ExplainRemoteIO(err).Error())
+				p.notice(cmd)(vfs.ExplainDelegationError(err).Error())
 				return exitError(exitIncomplete)
 			}
 		},

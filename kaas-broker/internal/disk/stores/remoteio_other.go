@@ -1,6 +1,0 @@
-//go:build !linux
-
-package stores
-
-// ExplainRemoteIO returns err. Only Linux has the error that it explains.
-func ExplainRemoteIO(err error) error { return err }
