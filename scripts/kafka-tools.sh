@@ -22,6 +22,7 @@ export KAFKA_HOME=${KAFKA_HOME:-$root/.cache/kafka-tools/${KAFKA_VERSION:-3.7.2}
 clients=("$KAFKA_HOME"/libs/kafka-clients-*.jar)
 [[ -e ${clients[0]} ]] || die "$KAFKA_HOME/libs has no jars of Apache Kafka; make kafka-tools installs them"
 KAFKA_VERSION=$(basename "${clients[0]##*/kafka-clients-}" .jar)
+PATH=$("$root/rigs/kafka/java.sh" "$KAFKA_VERSION"):$PATH
 PREFIX=kaas-tools-$(od -An -N4 -tx4 /dev/urandom | tr -d ' ')-
 export KAFKA_VERSION PREFIX
 unset KAAS_BOOTSTRAP_SERVER KAAS_COMMAND_CONFIG

@@ -16,6 +16,7 @@ source "$(dirname "$0")/require-bash.sh" 4.4
 [[ -z ${KAAS_LIVE_CHART:-} ]] || KAAS_LIVE_CHART=$(cd "$KAAS_LIVE_CHART" && pwd)
 caller=$PWD
 cd "$(dirname "$0")/.."
+[[ -z ${KAFKA_HOME:-} ]] || PATH=$(rigs/kafka/java.sh "${KAFKA_HOME##*/}"):$PATH
 rig=$PWD/rigs/k8s-rig
 home=${KAAS_RIG_HOME:-$HOME/.cache/kaas-rig}
 made=$PWD/.cache/kubernetes

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -28,7 +29,7 @@ func JavaSource(t testing.TB, version, program string, arguments ...string) Comm
 		libraries = filepath.Join(filepath.Dir(ShellTools(t, version)), "libs", "*")
 	}
 	return Command{
-		Program: Find(t, "java"),
+		Program: javaFor(t, version),
 		Arguments: append([]string{
 			// These programs run for seconds, so the JVM's start is most of their cost.
 			"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData",
@@ -37,4 +38,12 @@ func JavaSource(t testing.TB, version, program string, arguments ...string) Comm
 			"-cp", filepath.Join(folder, "classes") + ":" + libraries, program,
 		}, arguments...),
 	}
+}
+
+// javaFor returns a java program that runs that version of Kafka's libraries.
+func javaFor(t testing.TB, version string) string {
+	t.Helper()
+	Find(t, "java")
+	folder := Command{Program: RigFile(t, "kafka/java.sh"), Arguments: []string{version}}.Run(t)
+	return filepath.Join(strings.TrimSpace(folder), "java")
 }
