@@ -173,6 +173,7 @@ func (c *Coordinator) acquireAndServe(ctx context.Context, number int) (*storage
 func (c *Coordinator) serve(number int, led *leadership) {
 	led.Lock()
 	defer led.Unlock()
+	led.returned = c.past[number].Load() != nil
 	c.setSeat(number, &seat{led: led})
 	c.resume(led)
 }

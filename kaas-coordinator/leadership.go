@@ -34,6 +34,7 @@ type leadership struct {
 	transactionBytes int64         // of the records of all transactional ids
 
 	stalled       bool // a request has timed out, and the volume has not responded since
+	returned      bool // this process has led the slot before
 	began         time.Time
 	answeredAfter atomic.Int64 // from began to the last response; needs no lock
 
@@ -49,7 +50,7 @@ type leadership struct {
 	marks        map[int64]txn.Mark            // by producer id
 	uptime       uptime
 
-	stagingOrders map[int64]*stagingOrder // by producer id
+	stagingSets map[int64]*stagingSet // by producer id
 
 	ctx        context.Context // ends deliveries and lookups; set by load, ended by close
 	cancel     context.CancelFunc
@@ -66,6 +67,9 @@ type entry struct {
 	// recommitted is when a standalone consumer last replaced an offset.
 	recommitted time.Time
 	blocks      *topicBlocks // nil for most groups
+	// unsubscribed has the topics with old offsets that no member subscribes to, and since when every
+	// sweep has found that.
+	unsubscribed map[string]time.Time
 }
 
 // enter takes the lock while the slot is led here. The caller leaves it by Unlock.

@@ -187,7 +187,7 @@ func (r *replayed) applyMark(producerID int64, value []byte) (err error) {
 func (l *leadership) fill(loaded replayed, today time.Time) {
 	l.transactions, l.marks, l.uptime = loaded.transactions, loaded.marks, loaded.uptime
 	l.open, l.stagedGroups = map[string]*openTransaction{}, map[int64]map[string]struct{}{}
-	l.stagingOrders = map[int64]*stagingOrder{}
+	l.stagingSets = map[int64]*stagingSet{}
 	for id, t := range l.transactions {
 		l.transactionBytes += int64(t.bytes)
 		t.inherited = true

@@ -71,7 +71,9 @@ func (l *leadership) place(m Marker, now time.Time) (rests slot.Pending, whole b
 		}
 		delete(l.stagedGroups, m.ProducerID)
 		l.marks[m.ProducerID] = mark
-		l.forgetRefusedStaging(m.ProducerID)
+		if !m.Commit {
+			l.suspectStaging(m.ProducerID)
+		}
 	}
 	return rests, whole, nil
 }

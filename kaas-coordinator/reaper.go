@@ -84,7 +84,7 @@ func (l *leadership) forget(now time.Time, o TransactionOptions) (int, error) {
 		}
 	}
 	l.pruneStaged()
-	l.pruneStagingOrders()
+	l.pruneStagingSets()
 	for producer, mark := range l.marks {
 		if l.stagedGroups[producer] == nil && mark.IsExpired(forMarks, o.ProducerExpiry) {
 			expired = append(expired, slot.Record{Key: slot.MarkerKey(producer)})
@@ -107,7 +107,7 @@ func (l *leadership) forget(now time.Time, o TransactionOptions) (int, error) {
 	}
 	if forgotten > (len(l.transactions)+len(l.marks))/8 {
 		l.transactions, l.open, l.marks, l.stagedGroups = shrunk(l.transactions), shrunk(l.open), shrunk(l.marks), shrunk(l.stagedGroups)
-		l.stagingOrders = shrunk(l.stagingOrders)
+		l.stagingSets = shrunk(l.stagingSets)
 	}
 	return forgotten, nil
 }

@@ -14,8 +14,8 @@ type transaction struct {
 	bytes  int32 // about the size of that record
 	stale  bool  // a later state may have been lost, see retireProducer
 
-	inherited   bool             // its epoch was given out before this leadership began
-	connections *connectionOrder // nil if none is known, see keepConnections
+	inherited   bool           // its epoch was given out before this leadership began
+	connections *connectionSet // nil if none is known, see keepConnections
 }
 
 // transactionKeyBytes is about what a record takes beside its id and value.

@@ -44,7 +44,7 @@ func (c *Coordinator) awaitMarkers(ctx context.Context, id string) error {
 // moment is what a step knows beside its transaction.
 type moment struct {
 	txn.Moment
-	connections *connectionOrder // the step may change it
+	connections *connectionSet // the step may change it
 }
 
 // change is stepKnown for requests that would change something if no markers were owed.

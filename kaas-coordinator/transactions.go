@@ -126,7 +126,7 @@ func (c *Coordinator) EndTransaction(ctx context.Context, id string, p Producer,
 		} else {
 			step = c.fenceDowngraded(t, commit, t.EndDowngraded(p, commit, fresh, at.Moment))
 		}
-		return at.connections.checkEnd(ctx, t, commit, step)
+		return at.connections.checkEnd(ctx, t, step)
 	})
 	return err
 }

@@ -36,7 +36,7 @@ func TestLateRequestsOfEachClient(t *testing.T) {
 			s.ordinary()
 			if c.retries {
 				s.lateCopies()
-				s.olderConnection()
+				s.otherConnection()
 			}
 			s.move()
 			s.judge()
@@ -135,15 +135,14 @@ func (s *lateScene) lateCopies() {
 	s.expectErrors("beside late copies", nil)
 }
 
-// olderConnection makes the client's own requests look late, as a pool of connections can.
-func (s *lateScene) olderConnection() {
+// otherConnection lets a second connection carry copies of the client's requests, as in a pool. The
+// client's own TxnOffsetCommit then looks late, but not its EndTxn, whose connection has added to the
+// transaction.
+func (s *lateScene) otherConnection() {
 	s.relay.before(kmsg.TxnOffsetCommit, func() { s.relay.repeat(kmsg.TxnOffsetCommit) })
 	s.relay.before(kmsg.EndTxn, func() { s.relay.repeat(kmsg.AddPartitionsToTxn) })
 	s.transact(func() {})
-	s.expectErrors("on an older connection", map[relayedError]int{
-		{kmsg.TxnOffsetCommit, kerr.CoordinatorLoadInProgress.Code}: 1,
-		{kmsg.EndTxn, kerr.ConcurrentTransactions.Code}:             1,
-	})
+	s.expectErrors("beside another connection", map[relayedError]int{{kmsg.TxnOffsetCommit, kerr.CoordinatorLoadInProgress.Code}: 1})
 }
 
 // move stops the coordinator of an open transaction. The client has written to a partition of the

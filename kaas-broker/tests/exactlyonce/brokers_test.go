@@ -77,8 +77,8 @@ func TestMistakesOverBrokersAreFound(t *testing.T) {
 		},
 		"a late EndTxn is served": {
 			File: "../../../kaas-coordinator/late_requests.go",
-			Old:  "case decides && !o.admit(from, commit):",
-			New:  "case false:",
+			Old:  "if decides && !s.admit(from) {",
+			New:  "if false {",
 		},
 		"a batch does not add its partition": {
 			File: "../../../kaas-coordinator/txn/v2.go",

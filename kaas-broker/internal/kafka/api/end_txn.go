@@ -11,9 +11,11 @@ package api
 //
 // Deviations:
 //   - Below v5, a request that may be a delayed one of an earlier transaction gets
-//     CONCURRENT_TRANSACTIONS, and is served if its connection repeats it (KAFKA-17754). That
-//     applies to connections that are older than the producer's newest, or than the coordinator's
-//     takeover of the open transaction.
+//     CONCURRENT_TRANSACTIONS, and the next one on its connection is served (KAFKA-17754). That
+//     applies to connections that were open when the transaction began or the coordinator took it
+//     over, and that have added nothing to it since.
+//   - A commit waits until the leader of each of the transaction's partitions has said that it knows
+//     of no damage. With known damage it gets CONCURRENT_TRANSACTIONS.
 //   - When the epochs are exhausted, the response with the new producer id follows the markers.
 //   - A v5 request with the previous epoch counts as a retry only if the second protocol raised
 //     that epoch, and otherwise gets PRODUCER_FENCED.

@@ -11,15 +11,22 @@ import (
 const lastKafkaJSVersion = 1
 
 // withConnection lets the coordinator recognize a request that the network has delayed.
-//
-// KafkaJS repeats neither EndTxn nor TxnOffsetCommit after the coordinator's retriable error. It can
-// only be recognized by what it lacks: a software name (KIP-511), and later request versions.
 func withConnection(ctx context.Context, r *protocol.Request) context.Context {
-	software, _ := r.Conn.ClientSoftware()
 	return coordinator.WithConnection(ctx, coordinator.Connection{
 		ID:       r.Conn.ID(),
 		Accepted: r.Conn.Accepted(),
-		Retries:  software != "" || r.Header.Version > lastKafkaJSVersion,
+		Retries:  retriesTransactionalRequests(r),
 		Closed:   abandoned(ctx, r),
 	})
+}
+
+// retriesTransactionalRequests is false for KafkaJS and kafka-go, which repeat neither EndTxn nor
+// TxnOffsetCommit after a retriable error. Both lack a software name (KIP-511). kafka-go sends
+// ApiVersions on each connection, and KafkaJS, which does not, has only old request versions.
+func retriesTransactionalRequests(r *protocol.Request) bool {
+	if software, _ := r.Conn.ClientSoftware(); software != "" {
+		return true
+	}
+	_, negotiated := r.Conn.FeaturesEpoch()
+	return !negotiated && r.Header.Version > lastKafkaJSVersion
 }
