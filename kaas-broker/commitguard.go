@@ -16,7 +16,10 @@ import (
 
 // commitGuard needs the data plane.
 func (b *Broker) commitGuard() commitguard.Guard {
-	g := commitguard.Guard{Node: b.config.BrokerID, Slots: b.stores.Slots.Count(), Local: dataplane.Plane{Partitions: b.partitions, Groups: b.groups}}
+	g := commitguard.Guard{
+		Node: b.config.BrokerID, Slots: b.stores.Slots.Count(), Local: dataplane.Plane{Partitions: b.partitions, Groups: b.groups},
+		Catalog: b.catalog, Refresh: b.cluster.Refresh,
+	}
 	if b.config.Mode == config.ModeCluster {
 		g.Peers = b.cluster
 	}

@@ -11,15 +11,17 @@ import (
 // OpenTransaction returns the ongoing transaction of an id whose slot is served here. Unlike
 // DescribeTransaction it does not check the slot's claim, so the result may be outdated. The caller
 // must not change its slices.
-func (c *Coordinator) OpenTransaction(id string) (_ txn.Transaction, found bool) {
+//
+// Errors: ErrLoading and ErrNotCoordinator.
+func (c *Coordinator) OpenTransaction(id string) (_ txn.Transaction, found bool, _ error) {
 	id = normal(id)
 	led, err := c.enter(id)
 	if err != nil {
-		return txn.Transaction{}, false
+		return txn.Transaction{}, false, err
 	}
 	defer led.Unlock()
 	t, _ := led.transaction(id)
-	return t, t.State == txn.Ongoing
+	return t, t.State == txn.Ongoing, nil
 }
 
 // FenceTransactions calls choose for each transaction of a slot that is ongoing or waits for its

@@ -3,14 +3,12 @@ package operations
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"path"
 	"strings"
 	"time"
 
 	"github.com/google/uuid"
-	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/operations/model"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -31,8 +29,12 @@ func (w *world) damage(ctx context.Context, l model.Line) outcome {
 		}
 	})
 	w.wait(10 * time.Second)
-	if records, err := w.readAtLeader(topic, index, offset); err == nil && l.Has("commit") {
-		return outcome{err: &failure{"outcome", "success", fmt.Sprint("a read of the damaged record returns ", records)}}
+	c := w.here.client(model.Admin)
+	if leader, err := c.leader(topic, index)(); err == nil { // a consumer lets the broker find the damage
+		p := &model.PartitionView{Leader: int(leader), Start: offset, Fetched: map[int64]model.Response{}}
+		if records, err := (&observer{site: w.here, client: c}).read(topic, index, p, 0); err == nil && l.Has("commit") {
+			return outcome{err: &failure{"outcome", "success", fmt.Sprint("a read of the damaged record returns ", records)}}
+		}
 	}
 	w.wait(5 * time.Second)
 	if l.Has("commit") && w.execute(ctx, model.Line{Actor: model.Admin, Verb: "end", Args: []string{l.Value("commit"), "commit"}}, false).err == nil {
@@ -49,25 +51,6 @@ func (w *world) damage(ctx context.Context, l model.Line) outcome {
 		o.err = &failure{"outcome", "output", "it does not name the lost offset:\n" + o.output}
 	}
 	return o
-}
-
-// readAtLeader lets the broker find damage, as a consumer does. Partitions still move after a restart,
-// and a broker that has just given one away refuses the read without looking at the record.
-func (w *world) readAtLeader(topic string, index int32, offset int64) (records []model.Record, err error) {
-	const attempts = 5
-	c := w.here.client(model.Admin)
-	for range attempts {
-		var leader int32
-		if leader, err = c.leader(topic, index)(); err == nil {
-			p := &model.PartitionView{Leader: int(leader), Start: offset, Fetched: map[int64]model.Response{}}
-			records, err = (&observer{site: w.here, client: c}).read(topic, index, p, 0)
-		}
-		if !errors.Is(err, kerr.NotLeaderForPartition) && !errors.Is(err, kerr.LeaderNotAvailable) {
-			break
-		}
-		w.wait(100 * time.Millisecond)
-	}
-	return records, err
 }
 
 // reportsLoss accepts a range, which includes the gaps that compaction has left beside the record.

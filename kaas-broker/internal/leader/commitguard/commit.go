@@ -1,44 +1,157 @@
 package commitguard
 
+// A commit is decided only after one round of questions in which the leader of every partition of
+// the transaction has said that it knows of no damage. Silence is no such answer, and neither is that
+// of a broker which has given the partition away or is still taking it over.
+//
+// Until then the request is held, because KafkaJS does not repeat an EndTxn after an error. The
+// transaction's timeout ends the wait.
+
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/placement"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-// checkTimeout is what a frozen broker adds to a commit. Without its answer, no damage is known.
-const checkTimeout = time.Second
+const (
+	// A round ends early at first, so that a frozen leader does not hide its successor. Later rounds
+	// give a slow leader more time.
+	firstRoundTimeout = time.Second
+	maxRoundTimeout   = 5 * time.Second
+
+	firstRoundBackoff = 10 * time.Millisecond
+	maxRoundBackoff   = 200 * time.Millisecond
+)
+
+// verdict is what a broker knows of a transaction's records in some partitions.
+type verdict string
+
+const (
+	unknown verdict = ""
+	intact  verdict = "intact"
+	damaged verdict = "damaged"
+)
+
+// combine returns the verdict on the partitions of both.
+func (v verdict) combine(other verdict) verdict {
+	switch {
+	case v == damaged || other == damaged:
+		return damaged
+	case v == intact && other == intact:
+		return intact
+	}
+	return unknown
+}
 
 // errDamaged is retriable, because the repair may find that the transaction has lost nothing.
 var errDamaged = fmt.Errorf("%w: a partition of the transaction is damaged", coordinator.ErrConcurrentTransactions)
 
-// CheckCommit fails while the producer's open transaction may have records with known damage.
+// CheckCommit returns nil when the producer's open transaction may commit, or if it has none. It
+// fails if the transaction may have records with known damage, if this broker is not its
+// coordinator, and when ctx ends.
 func (g Guard) CheckCommit(ctx context.Context, id string, p coordinator.Producer) error {
-	t, open := g.Local.Groups.OpenTransaction(id)
-	if !open || t.Producer != p {
-		return nil
-	}
-	asking, cancel := context.WithTimeout(ctx, checkTimeout)
-	defer cancel()
-	for _, damaged := range ask(asking, g, checkPath, request[int64]{participants(t, g.Slots), p.ID}, answerCheck) {
-		if damaged.Value {
+	timeout := retry.Backoff{Initial: firstRoundTimeout, Max: maxRoundTimeout}
+	backoff := retry.Backoff{Initial: firstRoundBackoff, Max: maxRoundBackoff}
+	for {
+		t, open, err := g.Local.Groups.OpenTransaction(id)
+		if err != nil || !open || t.Producer != p {
+			return err
+		}
+		switch g.askLeaders(ctx, timeout.Next(), request[int64]{participants(t, g.Slots), p.ID}) {
+		case intact:
+			return nil
+		case damaged:
 			return errDamaged
+		case unknown:
+		}
+		if err := retry.Sleep(ctx, backoff.Next()); err != nil {
+			return err
 		}
 	}
-	return context.Cause(ctx)
 }
 
-// answerCheck takes a producer id.
-func answerCheck(_ context.Context, local *dataplane.Plane, r request[int64]) (damaged bool) {
-	return slices.ContainsFunc(r.Keys, func(k assignment.Key) bool {
-		if k.IsSlot() {
-			return isDamagedSlot(local, k)
+// askLeaders makes one round. The query is a producer id.
+func (g Guard) askLeaders(ctx context.Context, timeout time.Duration, r request[int64]) verdict {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	if slices.ContainsFunc(r.Keys, g.lacksTopic) {
+		// A deleted topic has no leader to ask, but this broker may only be behind.
+		if g.Refresh(ctx) != nil {
+			return unknown
 		}
-		return local.Partitions.TransactionDamaged(k, r.Query)
+		r.Keys = slices.DeleteFunc(r.Keys, g.lacksTopic)
+	}
+	all := intact
+	for _, a := range ask(ctx, g, verdictPath, r, answerVerdict) {
+		if errors.Is(a.Err, peerjson.ErrNotServed) {
+			a.Value = g.askLastRelease(ctx, a.address, request[int64]{a.keys, r.Query})
+		}
+		all = all.combine(a.Value)
+	}
+	return all
+}
+
+func (g Guard) lacksTopic(k assignment.Key) bool {
+	_, known := g.Catalog.Snapshot().ByID(k.Topic)
+	return !known && !k.IsSlot()
+}
+
+// answerVerdict takes a producer id. It visits every partition, so that their takeovers all get
+// priority at once.
+func answerVerdict(ctx context.Context, local *dataplane.Plane, r request[int64]) verdict {
+	all := intact
+	for _, k := range r.Keys {
+		replayed := !k.IsSlot() || slices.Contains(local.Groups.ServedSlots(), int(k.Partition))
+		switch {
+		case replayed && local.Partitions.TransactionIntact(ctx, k, r.Query):
+		case isDamaged(local, k, r.Query):
+			return damaged
+		default:
+			all = unknown
+		}
+	}
+	return all
+}
+
+func isDamaged(local *dataplane.Plane, k assignment.Key, producerID int64) bool {
+	if k.IsSlot() {
+		return isDamagedSlot(local, k)
+	}
+	return local.Partitions.TransactionDamaged(k, producerID)
+}
+
+// askLastRelease asks a broker of v0.0.10, which denies damage also in partitions that it does not
+// lead. So the assignment must show it as their leader before and after its answer.
+func (g Guard) askLastRelease(ctx context.Context, address string, r request[int64]) verdict {
+	led := g.leadsAll(address, r.Keys)
+	found, err := peerjson.Call[bool](ctx, g.Peers.PeerClient(), address, checkPath, r)
+	switch {
+	case err == nil && found:
+		return damaged
+	case err == nil && led && g.leadsAll(address, r.Keys):
+		return intact
+	}
+	return unknown
+}
+
+func (g Guard) leadsAll(address string, keys []assignment.Key) bool {
+	a := g.Peers.Assignment()
+	return !slices.ContainsFunc(keys, func(k assignment.Key) bool {
+		leader, _, found := placement.Leader(a, k)
+		return !found || leader.Peer != address || g.peerOf(k) != address
 	})
+}
+
+// answerCheck answers a coordinator of v0.0.10, which cannot wait for a leader. It takes a producer id.
+func answerCheck(ctx context.Context, local *dataplane.Plane, r request[int64]) (found bool) {
+	return answerVerdict(ctx, local, r) == damaged
 }

@@ -1,5 +1,5 @@
 // Package commitguard keeps a transaction from committing without its damaged records. Before a
-// commit, the coordinator's broker asks the brokers of the partitions for known damage. Before a
+// commit, the coordinator's broker asks the leaders of the partitions for known damage. Before a
 // repair, the partition's broker has all coordinators abort the transactions that may lose records.
 //
 // It stores nothing. Brokers of v0.0.7 serve neither call, and kaas repair-partition fences their
@@ -16,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/placement"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
@@ -25,7 +26,8 @@ import (
 
 const (
 	servicePath = "/kaas.peer.v1/commit-guard/"
-	checkPath   = servicePath + "check"
+	verdictPath = servicePath + "verdict"
+	checkPath   = servicePath + "check" // of v0.0.10
 	fencePath   = servicePath + "fence"
 )
 
@@ -41,11 +43,16 @@ type Guard struct {
 	Slots int // of the cluster
 	Local dataplane.Plane
 	Peers Peers // nil for a single broker
+
+	Catalog *catalog.Catalog
+	// Refresh returns when Catalog has all that the active controller had decided before the call.
+	Refresh func(context.Context) error
 }
 
 // Handler serves the calls of other brokers.
 func Handler(local *dataplane.Ref) (path string, _ http.Handler) {
 	mux := http.NewServeMux()
+	mux.Handle(verdictPath, serve(local, answerVerdict))
 	mux.Handle(checkPath, serve(local, answerCheck))
 	mux.Handle(fencePath, serve(local, answerFence))
 	return servicePath, mux
@@ -70,18 +77,27 @@ func serve[Q, R any](local *dataplane.Ref, answer answerer[Q, R]) http.HandlerFu
 	}
 }
 
+// reply is the answer of the broker at an address, which is empty for this one.
+type reply[R any] struct {
+	peerjson.Answer[R]
+	address string
+	keys    []assignment.Key
+}
+
 // ask calls the brokers to which the keys are assigned, in parallel. An offline partition has no
 // leader to ask. This broker answers for the keys that no other live broker has.
-func ask[Q, R any](ctx context.Context, g Guard, path string, all request[Q], answer answerer[Q, R]) []peerjson.Answer[R] {
+func ask[Q, R any](ctx context.Context, g Guard, path string, all request[Q], answer answerer[Q, R]) []reply[R] {
 	byAddress := map[string][]assignment.Key{}
 	for _, k := range all.Keys {
 		address := g.peerOf(k)
 		byAddress[address] = append(byAddress[address], k)
 	}
-	answers, next := make([]peerjson.Answer[R], len(byAddress)), 0
+	answers, next := make([]reply[R], len(byAddress)), 0
 	var calls sync.WaitGroup
 	for address, keys := range byAddress {
 		a, part := &answers[next], request[Q]{keys, all.Query}
+		a.address = address
+		a.keys = keys
 		next++
 		if address == "" {
 			a.Value = answer(ctx, &g.Local, part)
@@ -108,7 +124,9 @@ func (g Guard) peerOf(k assignment.Key) (address string) {
 // participants are a transaction's partitions, and the slots with its groups' offsets.
 func participants(t txn.Transaction, slots int) (keys []assignment.Key) {
 	for _, p := range t.Partitions {
-		keys = append(keys, assignment.Key{Topic: p.TopicID, Partition: p.Partition})
+		if k := (assignment.Key{Topic: p.TopicID, Partition: p.Partition}); !k.IsSlot() { // no topic has the id of the slots
+			keys = append(keys, k)
+		}
 	}
 	for _, group := range t.Groups {
 		keys = append(keys, assignment.SlotKey(int32(slot.Of(group, slots))))

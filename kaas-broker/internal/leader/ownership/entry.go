@@ -59,6 +59,8 @@ type leadership struct {
 	swept   bool            // a sweep of the partition's former directories has been scheduled
 	lossEnd int64           // the offset after the last one that a planned repair would lose, or 0
 
+	inherited inheritedRecords // has its own mutex
+
 	epoch   atomic.Int32 // 0 until the partition is open
 	yielded atomic.Bool  // it was fenced, and is not taken back; see Manager.yields
 }

@@ -1,11 +1,46 @@
 package ownership
 
 import (
+	"context"
 	"errors"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
+
+// TransactionIntact reports whether this broker leads a partition, and knows of no damage in a
+// producer's open transaction. It first reads the records that earlier leaders have written. A
+// partition that is waiting for its takeover gets priority.
+func (m *Manager) TransactionIntact(ctx context.Context, k assignment.Key, producerID int64) bool {
+	p, led := m.currentLeadership(k)
+	if p == nil {
+		return false
+	}
+	state, found := p.Producer(producerID)
+	if found && state.TransactionStart >= 0 && led.inherited.read(ctx, p, state.TransactionStart) != nil {
+		return false
+	}
+	if m.TransactionDamaged(k, producerID) {
+		return false
+	}
+	still, _ := m.currentLeadership(k)
+	return still == p
+}
+
+// currentLeadership returns nil unless this broker leads the partition, and should go on leading it.
+func (m *Manager) currentLeadership(k assignment.Key) (*storage.Partition, *leadership) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	e := m.entries[k]
+	if e == nil || !e.wanted {
+		return nil, nil
+	}
+	m.noteReadLocked(e)
+	if !e.led() || e.partition.Err() != nil {
+		return nil, nil
+	}
+	return e.partition, e.leadership
+}
 
 // TransactionDamaged reports whether a partition of this broker has known damage that may include
 // records of a producer's open transaction, which must then not commit. For a led partition, that
