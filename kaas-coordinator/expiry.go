@@ -1,6 +1,8 @@
 package coordinator
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -19,51 +21,121 @@ func (c *Coordinator) sweep() {
 		if c.options.SoftDeleted != nil {
 			softDeleted = c.options.SoftDeleted()
 		}
-		expired, err := led.sweep(now, c.options.Offsets.Retention, softDeleted)
+		err := led.sweep(now, c.options.Offsets.Retention, softDeleted)
 		if err != nil && !isGone(err) {
 			c.log.Warn().Err(err).Msg("expired offsets could not be removed")
-		}
-		if expired > 0 {
-			c.log.Info().Int("offsets", expired).Msg("removed expired offsets")
 		}
 	}
 }
 
+// confirmationTime is for how long offsets must look unused before their age counts against them. An
+// idle partition's offset can be far older than the retention, so one look at a bad moment would
+// remove it from a running application.
+func confirmationTime(retention time.Duration) time.Duration { return min(retention/10, time.Hour) }
+
 // sweep removes what is over. It does not wait for durability: an offset that comes back by a crash
 // expires again.
-func (l *leadership) sweep(now time.Time, retention time.Duration, softDeleted map[uuid.UUID]bool) (int, error) {
+func (l *leadership) sweep(now time.Time, retention time.Duration, softDeleted map[uuid.UUID]bool) error {
 	if l.enter() != nil {
-		return 0, nil // its new leader checks it
+		return nil // its new leader checks it
 	}
-	removed, now := 0, l.uptime.discount(now, retention)
+	now = l.uptime.discount(now, retention)
 	l.Unlock()
+	// A replay lacks the members of an unfinished rebalance, and those that a repair has dropped.
+	membersAreBack := time.Since(l.began) >= confirmationTime(retention)
 	for id, e := range l.lockedGroups() {
 		if l.shareGroup(id) != nil {
 			continue // never expires, as in Kafka
 		}
 		if len(softDeleted) > 0 {
 			if err := l.renewOffsets(id, e, now.Add(-retention/2), softDeleted); err != nil {
-				return removed, err
+				return err
 			}
 		}
-		expired := e.offsets.Expired(now, retention, e.use())
-		var err error
-		switch {
-		case len(expired) == 0 && !e.offsets.IsEmpty():
-		case e.isVacant() && e.offsets.AreWithin(expired):
-			err = l.removeAll(id, e)
-		default:
-			err = l.removeOffsets(id, e, offset.Targets(expired, uuid.Nil))
+		use := e.confirmedUse(confirmationTime(retention))
+		use.Keeps = use.Keeps || !membersAreBack
+		if err := l.expire(id, e, e.offsets.Expired(now, retention, use), use); err != nil {
+			return err
 		}
-		if err != nil {
-			return removed, err
-		}
-		removed += len(expired)
 	}
 	l.Lock()
 	defer l.Unlock()
 	l.groups = shrunk(l.groups)
-	return removed, nil
+	return nil
+}
+
+// confirmedUse is the use for one sweep. A topic counts as subscribed until the sweeps have found
+// no subscriber for some time: its only consumer may be restarting, or a pattern may miss it while
+// metadata or ACLs are behind.
+func (e *entry) confirmedUse(confirmation time.Duration) offset.Use {
+	use := e.use()
+	before := e.unsubscribed
+	e.unsubscribed = nil
+	subscribed := use.Subscribed
+	if subscribed == nil {
+		return use
+	}
+	now := time.Now()
+	use.Subscribed = func(topic string) bool {
+		if subscribed(topic) {
+			return true
+		}
+		if e.unsubscribed == nil {
+			e.unsubscribed = map[string]time.Time{}
+		}
+		e.unsubscribed[topic] = cmp.Or(before[topic], now)
+		return now.Sub(e.unsubscribed[topic]) < confirmation
+	}
+	return use
+}
+
+// expire removes offsets, and the group if nothing is left of it. The caller holds the lock.
+func (l *leadership) expire(id string, e *entry, expired []offset.Partition, use offset.Use) error {
+	if len(expired) == 0 && !e.offsets.IsEmpty() {
+		return nil
+	}
+	positions, rules := describeExpiry(e.offsets, expired, use)
+	whole := e.isVacant() && e.offsets.AreWithin(expired)
+	var err error
+	if whole {
+		err = l.removeAll(id, e)
+	} else {
+		err = l.removeOffsets(id, e, offset.Targets(expired, uuid.Nil))
+	}
+	if err == nil && len(expired) > 0 {
+		l.log.Info().Str("group", id).Int("offsets", len(expired)).Strs("positions", positions).Strs("rules", rules).
+			Bool("group_removed", whole).Msg("offsets have expired")
+	}
+	return err
+}
+
+// maxLoggedPositions keeps the line of a large group readable.
+const maxLoggedPositions = 100
+
+// describeExpiry returns the first offsets as TOPIC-PARTITION@OFFSET, and the rules by which all expire.
+func describeExpiry(offsets *offset.Offsets, expired []offset.Partition, use offset.Use) (positions, rules []string) {
+	for _, at := range expired {
+		c, _ := offsets.Get(at, uuid.Nil)
+		if len(positions) < maxLoggedPositions {
+			positions = append(positions, fmt.Sprintf("%s-%d@%d", at.Topic, at.Partition, c.Offset))
+		}
+		if rule := expiryRule(c, use); !slices.Contains(rules, rule) {
+			rules = append(rules, rule)
+		}
+	}
+	return positions, rules
+}
+
+func expiryRule(c offset.Committed, use offset.Use) string {
+	switch {
+	case c.ExpireTime != offset.Never:
+		return "the retention time of the OffsetCommit request"
+	case use.Subscribed != nil:
+		return "no member subscribes to the topic, and no commit for offsets.retention.minutes"
+	case !use.EmptySince.IsZero() && use.EmptySince.UnixMilli() >= c.CommitTime:
+		return "no member for offsets.retention.minutes"
+	}
+	return "no commit for offsets.retention.minutes"
 }
 
 // renewOffsets stores the current time with the keys that have an old offset of a soft-deleted
