@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/saturate"
 )
 
 // builder makes the typed Config from values that are valid one by one, and checks them against
@@ -240,7 +241,7 @@ func (b *builder) groups() Groups {
 		MaxSessionTimeout:     b.milliseconds("group.max.session.timeout.ms"),
 		InitialRebalanceDelay: max(b.milliseconds("group.initial.rebalance.delay.ms"), 0),
 		MaxSize:               b.integer("group.max.size"),
-		OffsetRetention:       time.Duration(b.integer("offsets.retention.minutes")) * time.Minute,
+		OffsetRetention:       saturate.Duration(b.values.value("offsets.retention.minutes").Int64(), time.Minute),
 		OffsetCheckInterval:   b.milliseconds("offsets.retention.check.interval.ms"),
 		OffsetCommitTimeout:   b.milliseconds("offsets.commit.timeout.ms"),
 		OffsetsTopic:          b.values.value(keyOffsetsTopic).Bool(),

@@ -10,6 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth/oauth"
 	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/saturate"
 )
 
 // maxTokenBytes is the limit for a file with a bearer token.
@@ -64,7 +65,7 @@ func (b *builder) commonIssuer(listener string) oauth.Issuer {
 		FallbackPrefix: b.ofTokens(listener, keyFallbackPrefix).Text(),
 		GroupsClaim:    b.ofTokens(listener, "sasl.oauthbearer.scope.claim.name").Text(),
 		// For an Issuer, zero is the default.
-		Skew: max(time.Duration(b.ofTokens(listener, "sasl.oauthbearer.clock.skew.seconds").Int64())*time.Second, 1),
+		Skew: max(saturate.Duration(b.ofTokens(listener, "sasl.oauthbearer.clock.skew.seconds").Int64(), time.Second), 1),
 	}
 	expectedKey, anyKey := b.mechanismKey(listener, MechanismOAuth, keyAudience), b.mechanismKey(listener, MechanismOAuth, keyAnyAudience)
 	unverifiedKey, unverified := b.mechanismKey(listener, MechanismOAuth, keyUnverifiedAudience), b.ofTokens(listener, keyUnverifiedAudience).Bool()

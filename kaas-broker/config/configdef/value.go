@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/saturate"
 )
 
 // Value is a parsed value of any type. The zero Value is an empty string.
@@ -28,8 +30,7 @@ func (v Value) Int64() int64 { return v.number }
 // Milliseconds returns the value of a key in milliseconds as a duration. What is too long for one
 // becomes the longest, 292 years.
 func (v Value) Milliseconds() time.Duration {
-	const most = math.MaxInt64 / int64(time.Millisecond)
-	return time.Duration(min(max(v.number, -most), most)) * time.Millisecond
+	return saturate.Duration(v.number, time.Millisecond)
 }
 
 // Float64 returns the value of a DOUBLE key.

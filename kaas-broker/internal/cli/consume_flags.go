@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/saturate"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/console"
 )
@@ -69,7 +70,7 @@ func (f *consumeFlags) add(flags *pflag.FlagSet, p *Process) {
 
 // check validates the command line, and fills in the fields that follow from it.
 func (f *consumeFlags) check(flags *pflag.FlagSet, args []string) error {
-	f.Idle = time.Duration(f.idleMillis) * time.Millisecond
+	f.Idle = saturate.Duration(f.idleMillis, time.Millisecond)
 	f.UntilEnd = f.UntilEnd || flags.Changed("until")
 	for _, encoded := range f.base64Keys {
 		key, err := base64.StdEncoding.DecodeString(encoded)

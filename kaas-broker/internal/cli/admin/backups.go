@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strconv"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/saturate"
 )
 
 var errEarlierController = errors.New("the active controller runs an earlier release of kaas; finish the upgrade first")
@@ -101,5 +101,5 @@ func (c *Client) RemoteDeleteDelay(ctx context.Context) (delay time.Duration, ti
 	if err != nil {
 		return 0, true, fmt.Errorf("read %s: %w", RemoteDeleteDelayKey, err)
 	}
-	return time.Duration(min(millis, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond, true, nil
+	return saturate.Duration(millis, time.Millisecond), true, nil
 }

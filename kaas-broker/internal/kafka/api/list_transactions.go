@@ -15,12 +15,12 @@ package api
 import (
 	"cmp"
 	"context"
-	"math"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/saturate"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
@@ -57,8 +57,7 @@ func transactionFilter(request *kmsg.ListTransactionsRequest) coordinator.Transa
 		States: once(request.StateFilters), ProducerIDs: request.ProducerIDFilters, IDPattern: textOf(request.TransactionalIDPattern),
 	}
 	if request.Version >= 1 && request.DurationFilterMillis >= 0 {
-		const longest = math.MaxInt64 / int64(time.Millisecond)
-		filter.LongerThan = new(time.Duration(min(request.DurationFilterMillis, longest)) * time.Millisecond)
+		filter.LongerThan = new(saturate.Duration(request.DurationFilterMillis, time.Millisecond))
 	}
 	return filter
 }

@@ -32,6 +32,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/saturate"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
@@ -150,6 +151,5 @@ func abandoned(ctx context.Context, r *protocol.Request) func() bool {
 // overflows becomes the longest duration. 0 becomes the shortest, because the coordinator's 0 means
 // none.
 func retention(milliseconds int64) time.Duration {
-	const longest = int64(1<<63-1) / int64(time.Millisecond)
-	return cmp.Or(time.Duration(max(min(milliseconds, longest), -1))*time.Millisecond, time.Nanosecond)
+	return cmp.Or(saturate.Duration(max(milliseconds, -1), time.Millisecond), time.Nanosecond)
 }
