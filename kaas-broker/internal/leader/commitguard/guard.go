@@ -2,8 +2,7 @@
 // commit, the coordinator's broker asks the leaders of the partitions for known damage. Before a
 // repair, the partition's broker has all coordinators abort the transactions that may lose records.
 //
-// It stores nothing. Brokers of v0.0.7 serve neither call, and kaas repair-partition fences their
-// producers after the repair.
+// It stores nothing.
 package commitguard
 
 import (
