@@ -2,8 +2,11 @@ package broker_test
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -13,8 +16,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/commitguard"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -170,5 +178,68 @@ func TestDeletedTopicDoesNotDelayACommit(t *testing.T) {
 		must.Succeed(p.t, err)
 		must.Succeed(p.t, kerr.ErrorForCode(response.Topics[0].ErrorCode))
 		must.Succeed(p.t, p.commit())
+	})
+}
+
+// checkCommit runs a guard of the coordinator's broker for some seconds.
+func (p payment) checkCommit(g commitguard.Guard) error {
+	p.t.Helper()
+	id, epoch, err := p.producer.ProducerID(p.t.Context())
+	must.Succeed(p.t, err)
+	g.Local = dataplane.Plane{Partitions: p.coordinator.parts.Partitions, Groups: p.coordinator.parts.Groups}
+	g.Slots = p.coordinator.parts.Stores.Slots.Count()
+	ctx, cancel := context.WithTimeout(p.t.Context(), 5*time.Second)
+	defer cancel()
+	return g.CheckCommit(ctx, "payments", coordinator.Producer{ID: id, Epoch: epoch})
+}
+
+func TestUnknownTopicCountsAsDeletedOnlyIfTheControllerConfirms(t *testing.T) {
+	playPayment(t, func(p payment) {
+		g := commitguard.Guard{Catalog: catalog.New(), Refresh: func(context.Context) error { return errUnreachable }}
+		if err := p.checkCommit(g); !errors.Is(err, context.DeadlineExceeded) {
+			p.t.Errorf("without a controller: %v", err)
+		}
+		g.Refresh = func(context.Context) error { return nil }
+		must.Succeed(p.t, p.checkCommit(g))
+	})
+}
+
+// lastRelease stands for peers of v0.0.10, which give the same answer for every partition.
+type lastRelease struct {
+	assignment *assignment.Assignment
+	damaged    bool
+}
+
+func (r lastRelease) Assignment() *assignment.Assignment { return r.assignment }
+func (r lastRelease) PeerClient() *http.Client           { return &http.Client{Transport: r} }
+
+func (r lastRelease) RoundTrip(request *http.Request) (*http.Response, error) {
+	recorder := httptest.NewRecorder()
+	if strings.HasSuffix(request.URL.Path, "/check") {
+		peerjson.Write(recorder, r.damaged)
+	} else {
+		recorder.WriteHeader(http.StatusNotFound)
+	}
+	return recorder.Result(), nil
+}
+
+func TestBrokerOfTheLastReleaseCountsOnlyAsALeader(t *testing.T) {
+	playPayment(t, func(p payment) {
+		settled := p.coordinator.parts.Cluster.Assignment()
+		leaderChanges()["a slow takeover"](p)
+		moving := p.coordinator.parts.Cluster.Assignment()
+		for name, c := range map[string]struct {
+			peers lastRelease
+			want  error
+		}{
+			"a leader":        {lastRelease{settled, false}, nil},
+			"a damaged one":   {lastRelease{settled, true}, coordinator.ErrConcurrentTransactions},
+			"during takeover": {lastRelease{moving, false}, context.DeadlineExceeded},
+		} {
+			g := commitguard.Guard{Node: maxNode, Peers: c.peers, Catalog: p.coordinator.parts.Catalog}
+			if err := p.checkCommit(g); !errors.Is(err, c.want) {
+				p.t.Errorf("%s: %v, want %v", name, err, c.want)
+			}
+		}
 	})
 }
