@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/groupconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -19,6 +20,7 @@ import (
 // A larger value never gives a shorter duration or a smaller limit. Every numeric setting is tried
 // with the powers of two up to its largest value, because an overflow can also have a positive result.
 func TestNoSettingOverflows(t *testing.T) {
+	testtier.Change(t)
 	defaults := load(t, nil, nil, "").Values
 	for _, key := range config.EveryKey() {
 		if !key.Served {
