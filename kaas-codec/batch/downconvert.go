@@ -18,7 +18,9 @@ func DownConvert(batches []byte, magic int8, t *Tripwires) ([]byte, error) {
 
 // DownConvertFrom is [DownConvert] for a fetch at an offset: of uncompressed batches it leaves out
 // the records below. Old formats do not batch those, so a client expects none of them (some
-// versions of librdkafka rely on it); wrappers stay whole.
+// versions of librdkafka rely on it). A wrapper stays whole, but is left out if all its records are
+// below, as when compaction has removed the last ones. It could not tell the client of that gap, so
+// the client would fetch it forever.
 func DownConvertFrom(batches []byte, magic int8, from int64, t *Tripwires) ([]byte, error) {
 	return Levels{}.DownConvertFrom(batches, magic, from, t)
 }
@@ -59,7 +61,7 @@ func (l Levels) appendDownConverted(dst []byte, batch Batch, magic int8, from in
 	if codec == None {
 		return appendPlainMessages(dst, batch, &walker, magic, from)
 	}
-	return l.appendWrapper(dst, batch, &walker, magic)
+	return l.appendWrapper(dst, batch, &walker, magic, from)
 }
 
 func appendPlainMessages(dst []byte, batch Batch, walker *recordWalker, magic int8, from int64) ([]byte, error) {
@@ -74,7 +76,7 @@ func appendPlainMessages(dst []byte, batch Batch, walker *recordWalker, magic in
 
 // appendWrapper appends one compressed message. Inner offsets are absolute in magic 0 and relative
 // to the first record in magic 1; the wrapper has the last record's offset.
-func (l Levels) appendWrapper(dst []byte, batch Batch, walker *recordWalker, magic int8) ([]byte, error) {
+func (l Levels) appendWrapper(dst []byte, batch Batch, walker *recordWalker, magic int8, from int64) ([]byte, error) {
 	wrapper := message{magic: magic, timestamp: NoTimestamp, attributes: int8(batch.Compression())}
 	inner := make([]byte, 0, len(walker.all)+int(min(walker.left, 1<<16))*minMessageSize)
 	base := NoTimestamp
@@ -93,6 +95,9 @@ func (l Levels) appendWrapper(dst []byte, batch Batch, walker *recordWalker, mag
 	}
 	if walker.err != nil {
 		return nil, walker.err
+	}
+	if wrapper.offset < from {
+		return dst, nil
 	}
 	value, err := appendCompressed(nil, inner, batch.Compression(), l)
 	if err != nil {

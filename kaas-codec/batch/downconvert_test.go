@@ -2,6 +2,7 @@ package batch
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"os"
@@ -133,6 +134,23 @@ func TestDownConvertFromOffset(t *testing.T) {
 	// Offsets 3 and 4, then the wrapper at its last offset with five relative ones.
 	if got := fmt.Sprint(offsets); got != "[3 4 9 0 1 2 3 4]" {
 		t.Errorf("offsets %s", got)
+	}
+}
+
+func TestDownConvertLeavesOutWrappersBelowTheOffset(t *testing.T) {
+	for _, codec := range []Compression{None, Gzip, Snappy, Lz4} {
+		for magic := range int8(2) {
+			// Compaction has removed the offsets 3 and 4.
+			compacted := testBatch(t, codec, 3)
+			binary.BigEndian.PutUint32(compacted[lastOffsetDeltaAt:], 4)
+			compacted.seal()
+			for from, kept := range map[int64]bool{2: true, 3: false, 4: false} {
+				set, err := DownConvertFrom(compacted, magic, from, nil)
+				if err != nil || (len(set) > 0) != kept {
+					t.Errorf("%v, magic %d, from offset %d: %d bytes, %v", codec, magic, from, len(set), err)
+				}
+			}
+		}
 	}
 }
 

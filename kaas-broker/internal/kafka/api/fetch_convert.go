@@ -13,16 +13,19 @@ import (
 )
 
 // readConverted reads for a client that knows only message sets: magic 0 in v0 and v1, magic 1 in
-// v2 and v3. Those formats have no control batches. A section with only control batches is skipped,
-// or the client would get nothing and fetch it again forever.
+// v2 and v3. Those formats have no control batches, and cannot show that compaction has removed the
+// end of a batch. So a section without a record from the wanted offset on is skipped, or the client
+// would fetch it again forever.
 func (c *fetchCall) readConverted(ctx context.Context, row *fetchRow, wanted *fetchsession.Wanted, o storage.ReadOptions) error {
 	magic := int8(0)
 	if c.request.Version >= fetchWithMagic1 {
 		magic = 1
 	}
 	for offset := wanted.Offset; ; {
-		data, err := []byte(nil), error(nil)
-		if stalled := c.asked.Guard(ctx, func() { data, err = readBytes(row.partition, offset, o) }); stalled != nil || err != nil {
+		var data []byte
+		var more bool
+		var err error
+		if stalled := c.asked.Guard(ctx, func() { data, more, err = readBytes(row.partition, offset, o) }); stalled != nil || err != nil {
 			return cmp.Or(stalled, err)
 		}
 		if data == nil {
@@ -34,7 +37,7 @@ func (c *fetchCall) readConverted(ctx context.Context, row *fetchRow, wanted *fe
 		}
 		if len(converted) > 0 {
 			row.section, row.size = memorySection(converted), len(converted)
-			row.full = len(data) >= int(wanted.MaxBytes)
+			row.full = more || len(data) >= int(wanted.MaxBytes)
 			return nil
 		}
 		offset, o.Loads = next, nil // a later pass would begin at the first section again
@@ -74,17 +77,18 @@ func (c *fetchCall) convertDown(ctx context.Context, levels batch.Levels, data [
 	return converted, next, err
 }
 
-func readBytes(p *storage.Partition, offset int64, o storage.ReadOptions) ([]byte, error) {
+// readBytes returns a section's bytes, and whether more records follow them.
+func readBytes(p *storage.Partition, offset int64, o storage.ReadOptions) (data []byte, more bool, err error) {
 	section, err := p.Read(offset, o)
 	if section == nil {
-		return nil, err
+		return nil, false, err
 	}
 	defer section.Release()
-	data := make([]byte, section.Size())
-	if _, err := section.ReadAt(data, 0); err != nil && !errors.Is(err, io.EOF) {
-		return nil, &storage.StorageError{Op: "read log", Path: "section", Err: err}
+	data = make([]byte, section.Size())
+	if n, err := section.ReadAt(data, 0); n < len(data) {
+		return nil, false, &storage.StorageError{Op: "read log", Path: "section", Err: err}
 	}
-	return data, nil
+	return data, section.More(), nil
 }
 
 // memorySection is a section in memory.
