@@ -95,7 +95,7 @@ type manifestSummary struct {
 func summarize(m *manifest.Manifest, bytes int) manifestSummary {
 	summary := manifestSummary{bytes: int64(bytes), producers: len(m.Producers)}
 	for _, row := range m.Segments {
-		if row.Timestamp == nil {
+		if row.TimeSum == nil {
 			summary.untimed++
 		}
 	}
@@ -120,12 +120,12 @@ func (c *checkpointer) outweighsTailLocked() bool {
 // tail. It stores the answer for startIfIdle. There are two such cases:
 //
 //   - More than half of the manifest's producers have expired.
-//   - The largest timestamps of at least learnedTimestamps segments have been read from their time
-//     indexes, and the manifest lacks them.
+//   - The largest timestamps of at least learnedTimestamps segments have been confirmed by their
+//     batches, and the manifest lacks them.
 func (c *checkpointer) noteOutdated() bool {
 	untimed := 0
 	for _, s := range *c.p.segments.Load() {
-		if !s.Index.KnowsNewest() {
+		if !s.Index.ConfirmsNewest() {
 			untimed++
 		}
 	}

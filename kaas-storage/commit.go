@@ -161,9 +161,6 @@ func (c *committer) publishLocked(done *commit) {
 		c.unsynced.bytes += g.bytes
 		c.unsynced.records += g.records
 		c.unsynced.unjournaled = true
-		// Reads verify unsynced bytes so that a takeover can replay lost ones from the journal. No
-		// journal has these bytes, so they need no such check.
-		g.segment.SkipChecksBelow(g.position + g.bytes)
 		c.scheduleSyncLocked()
 		return
 	case ownClaim, journalClaim:

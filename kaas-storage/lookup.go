@@ -13,7 +13,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
-	"github.com/kaas-rs/kaas/kaas-storage/internal/readahead"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -102,7 +101,7 @@ func (p *Partition) firstSince(ctx context.Context, ms, limit int64) (TimestampO
 		// The exception is an index whose answer is already in memory.
 		skipIndex := i == len(segments)-1 && s.Small() && !s.Index.KnowsNewest()
 		if !skipIndex {
-			older, err := s.EndsBefore(ms)
+			older, err := s.SurelyEndsBefore(ms)
 			if err != nil {
 				return noRecord, err
 			}
@@ -136,22 +135,19 @@ func (p *Partition) searchSegment(ctx context.Context, s *segment.Segment, ms, l
 		}
 		// That search has met damage. One that begins where the index suggests may avoid it.
 	}
-	if entry, found, err := s.Index.Before(ms, &s.Times); err != nil {
-		return noRecord, s.WrapError("read time index", err)
-	} else if found {
-		from, err := s.SeekTimestamp(file, entry)
-		if err != nil {
-			return noRecord, err
-		}
-		start = max(start, from)
+	from, err := s.SeekTime(ctx, file, ms)
+	if err != nil {
+		return noRecord, err
 	}
+	start = max(start, from)
 	return p.searchFrom(ctx, s, file, start, ms, limit)
 }
 
-// searchFrom scans the batch headers from the offset start, and decodes each batch whose largest
-// timestamp is late enough until one yields a record.
+// searchFrom goes through the batches from the offset start, and decodes each one whose largest
+// timestamp is late enough until one yields a record. It also verifies the batches that it passes,
+// because a wrong timestamp would hide their records.
 func (p *Partition) searchFrom(ctx context.Context, s *segment.Segment, file vfs.File, start, ms, limit int64) (TimestampOffset, error) {
-	position, _, err := s.Locate(file, start)
+	from, _, err := s.Locate(file, start)
 	if errors.Is(err, io.EOF) {
 		return noRecord, nil
 	}
@@ -160,27 +156,23 @@ func (p *Partition) searchFrom(ctx context.Context, s *segment.Segment, file vfs
 	}
 	found := noRecord
 	var failed error
-	err = s.Scan(file, position, func(header batch.Batch, position, size int64) bool {
+	err = s.ScanChecked(file, from, p.loader.epochAt, func(header batch.Batch, at segment.Place) bool {
 		failed = context.Cause(ctx)
 		if failed != nil || header.BaseOffset() >= limit {
 			return false
 		}
 		if header.MaxTimestamp() >= ms && header.Count() > 0 {
-			found, failed = p.searchBatch(ctx, s, file, position, size, ms, limit)
+			found, failed = p.searchBatch(ctx, s, file, at.Position, segment.BatchSize(header), ms, limit)
 		}
-		return failed == nil && found.Offset < 0
+		return failed == nil && found.Offset < 0 && header.LastOffset()+1 < limit
 	})
 	return found, errors.Join(err, failed)
 }
 
 // searchBatch reads the batch of size bytes at a byte position of the file, and searches its
-// records.
+// records. Its check has brought it into the page cache, so a search does not occupy one of the few
+// places for decoding while it waits for the file server.
 func (p *Partition) searchBatch(ctx context.Context, s *segment.Segment, file vfs.File, position, size, ms, limit int64) (TimestampOffset, error) {
-	// The batch is fetched first, so that a search does not occupy one of the few places for
-	// decoding while it waits for the file server.
-	if !p.volume.Local && !s.Small() {
-		s.Log.Prefetch(position, min(size, readahead.ChunkBytes))
-	}
 	leave, err := p.volume.EnterDecode(ctx)
 	if err != nil {
 		return noRecord, err
@@ -234,19 +226,13 @@ func (p *Partition) searchRecords(b batch.Batch, ms, limit int64) (TimestampOffs
 }
 
 // newestBelow returns the largest timestamp of the local batches from the log start to below the
-// offset limit. It trusts the index of a closed segment that lies wholly in that range. It scans
-// the other segments, whose indexes may include records outside of the range, and those whose
-// largest timestamp is unknown.
+// offset limit.
 func (p *Partition) newestBelow(ctx context.Context, limit int64) (int64, error) {
 	start := p.logStart.Load()
 	newest := batch.NoTimestamp
 	for _, s := range *p.segments.Load() {
-		whole := s.Base >= start && s.End.Load() <= limit && s != p.writing()
-		timestamp, err := s.NewestTimestamp()
-		if err == nil && (!whole || (!s.Index.KnowsNewest() && s.Committed.Load() > 0)) {
-			timestamp, err = s.ScanNewest(ctx, start, limit)
-			p.doneWith(s)
-		}
+		timestamp, err := s.NewestWithin(ctx, start, limit)
+		p.doneWith(s)
 		if err != nil {
 			return 0, err
 		}

@@ -5,7 +5,7 @@ package storage
 // files. A local read passes through these functions, each with one concern:
 //
 //   - readFiles deals with files that retention or compaction removes during the read.
-//   - readWithoutFillers leaves out a mirror's fillers.
+//   - readChecked verifies the batches, and leaves out a mirror's fillers; see readcheck.go.
 //   - read checks the bounds of the log, and finds the segment.
 //   - readSegment finds the bytes in that segment.
 
@@ -22,7 +22,8 @@ import (
 
 // ReadOptions bound one read.
 type ReadOptions struct {
-	// MaxBytes limits the section. As in Kafka, it may end inside a batch.
+	// MaxBytes limits the section. As in Kafka, it may end inside a batch, but it may also end
+	// before that batch.
 	MaxBytes int
 	// AtLeastOneBatch returns the first batch whole, even if it is larger (KIP-74).
 	AtLeastOneBatch bool
@@ -72,6 +73,9 @@ func (o ReadOptions) cut(readable, first int64) int64 {
 //
 // The section is also nil if the options allow nothing of the first batch.
 //
+// Each batch is verified, also one that MaxBytes cuts. The section ends before a damaged batch, which
+// Damage then reports, and a read that begins with that batch fails.
+//
 // Read never waits for the remote store; see ReadWait. For a file server, see Loads.
 //
 // Errors: ErrOffsetOutOfRange, ErrClosed, ErrFenced (another leader took over while the idle files
@@ -90,7 +94,7 @@ func (p *Partition) Read(offset int64, o ReadOptions) (*Section, error) {
 		if s := p.loader.coldSegment(offset, o); s != nil {
 			return p.loader.read(&p.loader.files, s, offset, o)
 		}
-		section, err := p.readFiles(offset, o)
+		section, err := p.readFiles(offset, o, p.read)
 		if errors.Is(err, ErrNotCached) {
 			continue // local retention has just removed the file, so offset is now remote
 		}
@@ -101,9 +105,9 @@ func (p *Partition) Read(offset int64, o ReadOptions) (*Section, error) {
 // readFiles is the blocking read of the local files. It repeats the read if a file is gone because
 // its segment was replaced meanwhile. ErrNotCached means that local retention, which removes the
 // local files of uploaded segments, has passed the offset.
-func (p *Partition) readFiles(offset int64, o ReadOptions) (*Section, error) {
+func (p *Partition) readFiles(offset int64, o ReadOptions, locate locateFunc) (*Section, error) {
 	for {
-		section, segments, err := p.readWithoutFillers(offset, o)
+		section, segments, err := p.readChecked(offset, o, locate)
 		// If local retention has removed the file of offset during the read, the section may be from
 		// a later file, and would skip records.
 		if p.isRemote(offset) {
@@ -132,9 +136,12 @@ func (p *Partition) readFiles(offset int64, o ReadOptions) (*Section, error) {
 // isRemote reports whether offset must be read from the remote store instead of the local files.
 func (p *Partition) isRemote(offset int64) bool { return offset < p.tier.view.Load().RemoteEnd() }
 
-// read returns the first local section at or after offset, or nil. It also returns the list of
-// segments that it used, so that the caller can tell whether a missing file has been replaced
-// since.
+// locateFunc is Partition.read, or a function that wraps it.
+type locateFunc func(offset int64, o ReadOptions) (*Section, *[]*segment.Segment, error)
+
+// read returns the first local section at or after offset, unverified, or nil. It also returns the
+// list of segments that it used, so that the caller can tell whether a missing file has been
+// replaced since.
 func (p *Partition) read(offset int64, o ReadOptions) (*Section, *[]*segment.Segment, error) {
 	bounds := p.Offsets()
 	limit := o.limit(bounds)
@@ -226,7 +233,7 @@ func readSegment(s *segment.Segment, offset, limit int64, o ReadOptions) (*Secti
 	if section := readCached(s, file, offset, limit, o); section != nil {
 		return section, nil
 	}
-	position, first, err := s.Locate(file, offset)
+	at, first, err := s.Locate(file, offset)
 	if err != nil {
 		s.Log.Release()
 		if errors.Is(err, io.EOF) {
@@ -239,7 +246,7 @@ func readSegment(s *segment.Segment, offset, limit int64, o ReadOptions) (*Secti
 		s.Log.Release()
 		return nil, err
 	}
-	left -= position // Readable counts from the start of the file
+	left -= at.Position // Readable counts from the start of the file
 	if left <= 0 {
 		s.Log.Release()
 		return nil, nil // compaction has removed every batch from offset to limit
@@ -249,39 +256,7 @@ func readSegment(s *segment.Segment, offset, limit int64, o ReadOptions) (*Secti
 		s.Log.Release()
 		return nil, errNothingFits
 	}
-	if err := s.CheckSection(file, position, size, first); err != nil {
-		s.Log.Release()
-		return nil, err
-	}
-	return &Section{segment: s, file: file, offset: position, size: size, first: first, more: size < left}, nil
-}
-
-// readWithoutFillers is read, but it leaves out fillers, because some consumers fail on them. A
-// filler is an empty batch with which a mirror covers offsets that its source lacks.
-func (p *Partition) readWithoutFillers(offset int64, o ReadOptions) (*Section, *[]*segment.Segment, error) {
-	for {
-		// Fillers exist only from cleaned, below which compaction has dropped them, to fillersEnd.
-		// Compaction raises the lower bound, so it is loaded before the read. Appends raise the
-		// upper one, so it is loaded afterwards. Then the range has every filler of the section.
-		cleaned := p.cleaned.Load()
-		section, segments, err := p.read(offset, o)
-		if section == nil {
-			return nil, segments, err
-		}
-		mayHaveFillers := offset < p.mirror.fillersEnd.Load() && section.segment.End.Load() > cleaned
-		if !mayHaveFillers {
-			return section, segments, err
-		}
-		// A section that begins with a filler becomes empty, and the loop reads again after it.
-		offset, err = section.omitFillers()
-		if section.size > 0 {
-			return section, segments, nil // the next read reports an error after these batches
-		}
-		section.Release()
-		if err != nil {
-			return nil, segments, err
-		}
-	}
+	return &Section{segment: s, file: file, offset: at.Position, size: size, first: first, end: at.Next, more: size < left}, nil
 }
 
 func belowLogStart(offset, start int64) error {

@@ -52,7 +52,7 @@ func (p *Partition) noteRead(section *Section) {
 	}
 	switch {
 	case section == nil:
-	case section.cached():
+	case section.cached:
 		e.metrics.cacheReads.Add(e.ctx, 1, cacheHit...)
 	default:
 		e.metrics.cacheReads.Add(e.ctx, 1, cacheMiss...)
@@ -72,7 +72,7 @@ func readCached(s *segment.Segment, file vfs.File, offset, limit int64, o ReadOp
 	if !found {
 		return nil
 	}
-	return &Section{segment: s, file: file, offset: r.position, size: r.size, first: r.firstBatchSize, more: r.more, cachedEnd: r.endOffset}
+	return &Section{segment: s, file: file, offset: r.position, size: r.size, first: r.firstBatchSize, more: r.more, end: r.endOffset, cached: true}
 }
 
 // cachedRange describes a section that is in the tail cache.

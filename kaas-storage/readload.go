@@ -15,7 +15,8 @@ import (
 // Loads lets one request read many partitions of a file server concurrently. With
 // ReadOptions.Loads, a Read that would wait for the server starts a load and returns ErrNotCached.
 // The load opens the segment, finds the batch, brings the bytes of the Section into the page cache,
-// and reads ahead of a sequential consumer. Read again after Wait, or when Partition.Watch signals.
+// verifies them, and reads ahead of a sequential consumer.
+// Read again after Wait, or when Partition.Watch signals.
 //
 // Records that were just written, and those on a local disk, need no load. A Loads is for one
 // goroutine, and holds nothing that must be released.
@@ -31,6 +32,9 @@ type Loads struct {
 	// taken keeps each partition's last result, because a long poll, which is a request that waits
 	// for more records, reads the same offset repeatedly.
 	taken map[*Partition]*load
+	// checked keeps each partition's last section for the same reason, so that a long poll verifies
+	// only the batches that are new. The sections are released, and only describe the bytes.
+	checked map[*Partition]*Section
 }
 
 // Started reports whether a load has started since the last Wait.
@@ -89,6 +93,7 @@ type loader struct {
 	p             *Partition
 	files, remote source
 	streams       readahead.Streams // brings bytes into the page cache, and reads ahead
+	epochAt       segment.EpochAt   // for the checks of all reads
 	fresh         atomic.Int64      // the high watermark of freshSeconds ago
 
 	mu         sync.Mutex
@@ -130,6 +135,7 @@ type load struct {
 
 func (l *loader) init(p *Partition) {
 	l.p = p
+	l.epochAt = p.leaderEpochs()
 	l.files = source{l.loadFile, maxFileLoads}
 	l.remote = source{p.tier.reader.load, maxRemoteLoads}
 	l.streams = readahead.Streams{Bandwidth: p.volume.Bandwidth, Budget: &p.engine.readAhead, Go: p.engine.start}
@@ -317,12 +323,11 @@ func (l *loader) loadFile(d *load) (section *Section, err error) {
 		// first header then needs no read of its own.
 		l.streams.Load(d.segment, 0, int64(d.options.MaxBytes))
 	}
-	l.p.volume.Bandwidth.Read(bandwidth.Demanded, 0, func() { section, err = l.p.readFiles(d.offset, d.options) })
+	section, err = l.p.readFiles(d.offset, d.options, l.locate)
 	if section == nil {
 		return nil, err
 	}
 	defer section.Release()
-	l.streams.Load(section.segment, section.offset, section.fileEnd())
 	if d.committed {
 		aborted, err := section.Aborted()
 		if err != nil {
@@ -332,6 +337,16 @@ func (l *loader) loadFile(d *load) (section *Section, err error) {
 	}
 	section.segment.Log.Touch() // after a slow load, the file would count as idle
 	return section, nil
+}
+
+// locate is Partition.read for a load. It waits until the section is in the page cache, so that its
+// check and its send need no further call to the server.
+func (l *loader) locate(offset int64, o ReadOptions) (section *Section, segments *[]*segment.Segment, err error) {
+	l.p.volume.Bandwidth.Read(bandwidth.Demanded, 0, func() { section, segments, err = l.p.read(offset, o) })
+	if section != nil {
+		l.streams.Load(section.segment, section.offset, section.fileEnd())
+	}
+	return section, segments, err
 }
 
 // result answers a Read from a load that has ended. The two may differ in their options, and in
@@ -363,7 +378,7 @@ func (d *load) result(o ReadOptions, limit int64) (section *Section, valid bool)
 	}
 	return &Section{
 		partition: s.partition, from: s.from, segment: s.segment, file: file, offset: s.offset, size: size, first: s.first,
-		more: s.more || size < s.size || limit > d.limit, skipped: s.skipped, aborted: s.aborted, loaded: true,
+		end: s.end, more: s.more || size < s.size || limit > d.limit, skipped: s.skipped, aborted: s.aborted, loaded: true,
 	}, true
 }
 

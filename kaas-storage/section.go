@@ -33,11 +33,12 @@ type Section struct {
 	offset   int64 // a byte position, not a log offset: where the section begins in its file or block
 	size     int64 // in bytes, without fillers
 	first    int64 // size of the first batch, in bytes
+	end      int64 // see End; before the check, the segment.Place.Next of the first batch
 	more     bool  // see More
+	cached   bool  // it is served from the tail cache
 	loaded   bool  // a background load has read it (see Loads), so Release starts a read-ahead
 	released atomic.Bool
 
-	cachedEnd int64 // End, if the section was found in the tail cache; otherwise 0
 	// skipped has the positions of the omitted fillers; see the method fillers. It is a pointer
 	// because a slice would make Section incomparable, which would change the public API.
 	skipped *[]int64
@@ -52,29 +53,13 @@ func (s *Section) Size() int64 { return s.size }
 // or in a later one: waiting will not make it larger.
 func (s *Section) More() bool { return s.more }
 
-// End returns an offset above all batches of the section. Because the index is sparse, it may also
-// be above some later batches. The error is a *StorageError.
+// End returns an offset above all batches of the section. It may also be above some later batches.
+// The error is always nil.
 func (s *Section) End() (int64, error) {
 	if s.remote != nil {
 		return s.remote.end(), nil
 	}
-	if s.cached() {
-		return s.cachedEnd, nil
-	}
-	if s.fileEnd() >= s.segment.Committed.Load() {
-		return s.segment.ReadableEnd(), nil
-	}
-	// Otherwise the index gives the last offset of a batch after the section. An entry counts only
-	// if the log agrees with it. The segment's end is always a valid answer.
-	next, found, err := s.segment.Index.After(s.fileEnd(), &s.segment.Offsets)
-	switch {
-	case logdir.IsGone(err): // replaced or removed meanwhile; the section's own file is kept
-	case err != nil:
-		return 0, s.segment.WrapError("read index", err)
-	case found && s.segment.Agrees(segment.NewHeaderReader(s.file, s.segment.Committed.Load()), next):
-		return s.segment.Base + int64(next.Relative), nil
-	}
-	return s.segment.ReadableEnd(), nil
+	return s.end, nil
 }
 
 // fileEnd is the position in the file after the section.
@@ -95,7 +80,7 @@ func (s *Section) ReadAt(p []byte, offset int64) (int, error) {
 		s.remote.copyTo(p, s.offset+offset)
 	} else if len(s.fillers()) > 0 {
 		n, err = s.readAroundFillers(p, offset)
-	} else if !s.cached() || !s.segment.Cached.Load().Copy(p, s.offset+offset) {
+	} else if !s.cached || !s.segment.Cached.Load().Copy(p, s.offset+offset) {
 		n, err = s.file.ReadAt(p, s.offset+offset)
 	}
 	if err == nil && short {
@@ -108,7 +93,7 @@ func (s *Section) ReadAt(p []byte, offset int64) (int, error) {
 // when it leaves out fillers or reaches into a write buffer, or when ReadAt is cheaper because it
 // is in the tail cache.
 func (s *Section) File() (file *os.File, offset int64, ok bool) {
-	if s.remote == nil && !s.cached() && len(s.fillers()) == 0 {
+	if s.remote == nil && !s.cached && len(s.fillers()) == 0 {
 		file = segment.Descriptor(s.file, s.fileEnd())
 	}
 	return file, s.offset, file != nil
@@ -150,11 +135,7 @@ func (s *Section) Aborted() ([]AbortedTransaction, error) {
 		return *s.aborted, nil
 	}
 	p := s.partition
-	end, err := s.End()
-	if err != nil {
-		return nil, err
-	}
-	found, err := p.AbortedIn(s.from, min(end, p.Offsets().LastStable))
+	found, err := p.AbortedIn(s.from, min(s.end, p.Offsets().LastStable))
 	// AbortedIn searches only from the log start on. If that has passed the section's first offset
 	// meanwhile, the list may be incomplete, and aborted records would look committed.
 	if start := p.tier.current().LogStart; s.from < start {
@@ -167,34 +148,9 @@ func (s *Section) Aborted() ([]AbortedTransaction, error) {
 	return found, err
 }
 
-// cached reports whether the section is served from the tail cache.
-func (s *Section) cached() bool { return s.cachedEnd > 0 }
-
 // fillerSize is the size in bytes of a filler: an empty batch with which a mirror covers offsets
 // that its source lacks. Fillers are in the file, but a section leaves them out.
 const fillerSize = batch.HeaderSize
-
-// omitFillers takes the fillers out of a section that has just been read. If the section begins
-// with a filler, it becomes empty, and the caller reads again at next, the offset after that
-// filler. Otherwise next is 0. After an error, the section keeps the batches before it.
-func (s *Section) omitFillers() (next int64, err error) {
-	end := s.offset + s.size
-	s.size = 0
-	err = s.segment.Scan(s.file, s.offset, func(header batch.Batch, position, size int64) bool {
-		switch {
-		case !header.Filler():
-			s.size += min(size, end-position)
-		case s.size == 0:
-			next = header.LastOffset() + 1
-			return false
-		default:
-			s.skipped = new(append(s.fillers(), s.size))
-			s.cachedEnd = 0 // a section with fillers is read from the file
-		}
-		return position+size < end
-	})
-	return next, err
-}
 
 // readAroundFillers fills p, which lies within the section, with one file call.
 func (s *Section) readAroundFillers(p []byte, offset int64) (n int, err error) {
@@ -226,26 +182,21 @@ func (s *Section) fillers() []int64 {
 // position and size in the section. buffer is scratch space of at least batch.HeaderSize bytes, and
 // sets the size of the reads.
 //
-// A caller may skip what the headers show to have no records: an unexplained gap between batches is
-// reported as damage, and so is a wrong checksum of a control batch or an empty one. The errors are
-// those of Read.
+// Read has verified these batches, so a caller may skip what the headers show to have no records.
+// The errors are those of Read.
 func (p *Partition) ScanHeaders(s *Section, buffer []byte, visit func(header batch.Batch, position, size int64) bool) error {
 	if len(buffer) < batch.HeaderSize {
 		return io.ErrShortBuffer
 	}
 	headers := segment.HeaderReaderWith(s, s.Size(), buffer)
-	for position, next := int64(0), int64(0); ; {
+	for position := int64(0); ; {
 		header, size, err := headers.Header(position)
 		if errors.Is(err, io.EOF) || errors.Is(err, batch.ErrMalformed) {
-			return nil // the section ends here, or else a Read from here reports the damage
-		}
-		if err == nil && s.remote == nil { // remote blocks have a checksum
-			err = s.checkHeader(&headers, header, position, next)
+			return nil // the section ends here, or within this batch
 		}
 		if err != nil {
 			return p.failedScan(s, position, err)
 		}
-		next = header.LastOffset() + 1
 		if !visit(header, position, size) {
 			if s.remote != nil {
 				s.remote.whole = false // the cache must keep the blocks for the next read
@@ -254,36 +205,6 @@ func (p *Partition) ScanHeaders(s *Section, buffer []byte, visit func(header bat
 		}
 		position += size
 	}
-}
-
-// checkHeader checks the header at a byte position of the section. next is the offset after the
-// previous batch. The batch must begin at next, or later where a gap is possible: at the start of
-// the section, after a filler, and in a compacted segment. A control batch or an empty one must
-// also have a valid checksum, because the caller may skip it unread.
-func (s *Section) checkHeader(r *segment.HeaderReader, header batch.Batch, position, next int64) error {
-	_, afterFiller := slices.BinarySearch(s.fillers(), position)
-	contiguous := position > 0 && !afterFiller && !s.segment.Compacted()
-	end := s.segment.ReadableEnd()
-	base := header.BaseOffset()
-	misplaced := base < next || (base > next && contiguous)
-	if misplaced || base >= end || header.LastOffset() >= end {
-		return batch.ErrMalformed
-	}
-	if !header.Control() && header.Count() > 0 {
-		return nil
-	}
-	whole := r.Buffered(position)
-	size := segment.BatchSize(header)
-	if int64(len(whole)) < size {
-		whole = make([]byte, size)
-		if n, err := s.ReadAt(whole, position); n < len(whole) {
-			return logdir.OrUnexpectedEOF(err)
-		}
-	}
-	if !batch.Batch(whole[:size]).ValidCRC() {
-		return batch.ErrMalformed
-	}
-	return nil
 }
 
 // failedScan is only for local sections: reading a remote one cannot fail.

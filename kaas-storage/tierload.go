@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -252,7 +251,10 @@ func (r *remoteReader) download(ctx context.Context, key string, loads []blockLo
 		if _, err := io.ReadFull(body, data); err != nil {
 			return loads[i:], err
 		}
-		if err := cmp.Or(l.Verify(data), checkFraming(data)); err != nil {
+		if err := l.Verify(data); err != nil {
+			return loads[i:], err
+		}
+		if err := r.checkBatches(data); err != nil {
 			return loads[i:], err
 		}
 		r.clearFailure(l.Block)
@@ -261,12 +263,25 @@ func (r *remoteReader) download(ctx context.Context, key string, loads []blockLo
 	return nil, nil
 }
 
-// checkFraming lets the readers of a block trust the lengths of its batches.
-func checkFraming(data []byte) (err error) {
-	for len(data) > 0 && err == nil {
-		_, data, err = batch.Next(data)
+// checkBatches lets the readers of a block trust its batches. An upload verifies them, and the
+// block's checksum covers them from then on. But uploads of v0.0.10 and earlier could include a
+// wrong leader epoch. No repair changes an object, so that field is corrected here.
+func (r *remoteReader) checkBatches(data []byte) error {
+	for len(data) > 0 {
+		b, rest, err := batch.Next(data)
+		if err != nil {
+			return err
+		}
+		if !b.ValidCRC() {
+			return fmt.Errorf("%w: the batch at offset %d has a wrong checksum", object.ErrDamaged, b.BaseOffset())
+		}
+		if known := r.p.loader.epochAt(b.LastOffset()); known != NoEpoch && known != Epoch(b.LeaderEpoch()) {
+			r.p.logger().Warn().Int64("offset", b.BaseOffset()).Msg("remote batch has a wrong leader epoch, and is served with the right one")
+			b.SetLeaderEpoch(int32(known))
+		}
+		data = rest
 	}
-	return err
+	return nil
 }
 
 const (

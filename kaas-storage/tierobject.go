@@ -108,7 +108,7 @@ func (up *uploader) build(ctx context.Context, limit int64) (*upload, error) {
 // addFile adds the batches of s that are below end, until the upload is full.
 func (up *uploader) addFile(ctx context.Context, u *upload, s *segment.Segment, end int64) error {
 	defer up.p.doneWith(s)
-	part, err := up.partFrom(s, u.key.End)
+	part, at, err := up.partFrom(s, u.key.End)
 	if err != nil {
 		return err
 	}
@@ -121,38 +121,31 @@ func (up *uploader) addFile(ctx context.Context, u *upload, s *segment.Segment, 
 	defer func() { u.parts = append(u.parts, part) }()
 	for u.key.End < end {
 		b, err := reader.next()
-		switch next := u.key.End; {
+		if err == nil && b != nil {
+			err = s.CheckBatch(b, reader.unread, at, up.p.loader.epochAt)
+		}
+		switch {
 		case err != nil:
 			return err
-		case s.Compacted() && (b == nil || (b.BaseOffset() >= end && end < s.End.Load())):
+		case s.Compacted() && (b == nil || b.BaseOffset() >= end):
 			// Compaction has removed the remaining batches below end.
 			u.key.End = end
 			return nil
-		case b == nil, !u.continuedBy(b, s, end):
-			return s.Corrupt(part.to, fmt.Sprintf("no batch holds offset %d", next))
-		case !b.ValidCRC():
-			return s.WrongChecksum(part.to, b)
+		case b == nil, !u.continuedBy(b, end):
+			return s.Corrupt(part.to, fmt.Sprintf("no batch holds offset %d", u.key.End))
 		case !u.add(b, s): // the upload is full
 			return nil
 		}
-		part.to += int64(len(b))
+		at = at.After(b)
+		part.to = at.Position
 	}
 	return nil
 }
 
-// continuedBy reports whether the offsets of b, a batch of s, continue the upload and stay below
-// end.
-func (u *upload) continuedBy(b batch.Batch, s *segment.Segment, end int64) bool {
-	next := u.key.End
-	switch {
-	case b.LastOffset() < next, b.LastOffset() >= end:
-		return false
-	case b.BaseOffset() > next:
-		return s.Compacted() // only compaction leaves gaps
-	case b.BaseOffset() < next:
-		return next <= u.key.Base // the log start can be inside the first batch
-	}
-	return true
+// continuedBy reports whether the offsets of an intact batch follow the upload and stay below end.
+// Only the first batch may begin earlier, because the log start can be inside it.
+func (u *upload) continuedBy(b batch.Batch, end int64) bool {
+	return b.LastOffset() < end && (b.BaseOffset() >= u.key.End || u.key.End == u.key.Base)
 }
 
 // add appends a batch of s to the upload. It reports false, and adds nothing, if the upload is
@@ -182,26 +175,27 @@ func (u *upload) add(b batch.Batch, s *segment.Segment) bool {
 	return true
 }
 
-// partFrom returns the readable batches of s that end above offset.
-func (up *uploader) partFrom(s *segment.Segment, offset int64) (part uploadPart, err error) {
+// partFrom returns the readable batches of s that end above offset, and the place of the first.
+func (up *uploader) partFrom(s *segment.Segment, offset int64) (part uploadPart, at segment.Place, err error) {
 	part = (uploadPart{segment: s, to: s.Committed.Load()})
 	if offset <= s.Base {
-		return part, nil
+		return part, s.Start(), nil
 	}
 	if err := up.p.enterVolume(); err != nil {
-		return part, err
+		return part, at, err
 	}
 	defer up.p.volume.Leave()
 	file, err := s.Log.Acquire()
 	if err != nil {
-		return part, s.WrapError("open segment", err)
+		return part, at, s.WrapError("open segment", err)
 	}
 	defer s.Log.Release()
-	part.from, _, err = s.Locate(file, offset)
+	at, _, err = s.Locate(file, offset)
 	if errors.Is(err, io.EOF) {
-		return uploadPart{segment: s}, nil
+		return uploadPart{segment: s}, at, nil
 	}
-	return part, err
+	part.from = at.Position
+	return part, at, err
 }
 
 // uploadReader reads the batches of parts. It holds a permit of the volume only during a file call,
@@ -219,21 +213,23 @@ type uploadReader struct {
 }
 
 // next returns the next batch, or nil after the last one. The batch is valid until the next call.
+// Unless it ends its part, unread then has the header that follows it.
 func (r *uploadReader) next() (batch.Batch, error) {
 	for {
 		b, rest, err := batch.Next(r.unread)
 		left := r.part.to - r.part.from
 		// missing is how many bytes the next batch lacks. Without its header, that is at least one.
+		// It is negative if only a part of the following header is missing.
 		missing := int64(1)
 		if len(r.unread) >= batch.HeaderSize {
 			missing = segment.BatchSize(r.unread) - int64(len(r.unread))
 		}
 		switch {
-		case err == nil:
+		case err == nil && (len(rest) >= batch.HeaderSize || left == 0):
 			r.unread = rest
 			return b, nil
-		case errors.Is(err, batch.ErrTruncated) && missing <= left:
-			wanted := max(missing, segment.ReadChunk-int64(len(r.unread)))
+		case err == nil, errors.Is(err, batch.ErrTruncated) && missing <= left:
+			wanted := max(missing+batch.HeaderSize, segment.ReadChunk-int64(len(r.unread)))
 			if err := r.fill(min(wanted, left)); err != nil {
 				return nil, err
 			}

@@ -23,7 +23,7 @@ func readAcrossTheBuffer(t *testing.T) {
 	f := newFleet(t, unknownMount{disk}, storage.VolumeOptions{}, 1, 1)
 	f.restartWithBuffers()
 	p := f.logs[0].Partition
-	stored, buffered := records(t, strings.Repeat("s", 64<<10), 1, 1), records(t, strings.Repeat("b", 2*bufferPage), 1, 1)
+	stored, buffered := records(t, strings.Repeat("s", 64<<10), 1, 1), records(t, strings.Repeat("b", bufferPage/2), 1, 1)
 	appendDurable(t, p, stored)
 	appendDurable(t, p, buffered)
 	want := bytes.Join([][]byte{stored, buffered}, nil)

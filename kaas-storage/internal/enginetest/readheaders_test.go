@@ -40,7 +40,7 @@ func TestScanHeaders(t *testing.T) {
 }
 
 // Each of these would make a share group skip records.
-func TestScanHeadersReportsDamage(t *testing.T) {
+func TestScanHeadersEndsBeforeDamage(t *testing.T) {
 	for name, c := range map[string]struct {
 		at    int64
 		value byte
@@ -58,8 +58,8 @@ func TestScanHeadersReportsDamage(t *testing.T) {
 			_, err = file.WriteAt([]byte{c.value}, p.Size()/3+c.at)
 			must.Succeed(t, errors.Join(err, file.Close()))
 			got, err := scanOffsets(t, p, 1<<20)
-			if _, is := errors.AsType[*storage.CorruptionError](err); !is || !slices.Equal(got, []int64{0}) {
-				t.Errorf("offsets %v, %v", got, err)
+			if err != nil || !isCorruption(p.Damage()) || !slices.Equal(got, []int64{0}) {
+				t.Errorf("offsets %v, %v; damage: %v", got, err, p.Damage())
 			}
 		})
 	}

@@ -127,9 +127,9 @@ func TestCallsOfASmallColdPartition(t *testing.T) {
 			}
 		}), "1 open, 1 open parent, 1 read, 1 size, 1 close")
 		time.Sleep(time.Minute)
-		expectCalls(t, "fetch, whose second read is from the page cache", b.tally(func() {
+		expectCalls(t, "fetch, whose second and third reads are from the page cache", b.tally(func() {
 			readLoaded(t, p, 0, storage.ReadOptions{MaxBytes: 1 << 20, Committed: true}).Release()
-		}), "1 open, 1 open parent, 2 read")
+		}), "1 open, 1 open parent, 3 read")
 	})
 }
 
@@ -146,7 +146,7 @@ func TestAbandonedLoadClosesItsFile(t *testing.T) {
 			expectCalls(t, "load", b.tally(func() {
 				_, _ = p.Read(0, storage.ReadOptions{MaxBytes: 1000, Loads: &storage.Loads{}})
 				synctest.Wait()
-			}), "1 open, 1 open parent, 2 read"+lengthCheck)
+			}), "1 open, 1 open parent, 3 read"+lengthCheck)
 		}
 	})
 }

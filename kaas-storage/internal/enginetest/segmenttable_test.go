@@ -161,7 +161,7 @@ func truncateSegment(t *testing.T, filesystem vfs.FS, index int, quarters int64)
 	if left > 0 {
 		section, err := p.Read(row.Base, storage.ReadOptions{MaxBytes: 1 << 20})
 		must.Succeed(t, err)
-		if section.Size() != left {
+		if section.Size() != row.Bytes/2 { // the batch that is whole
 			t.Errorf("a section of %d bytes from a file of %d", section.Size(), left)
 		}
 		section.Release()

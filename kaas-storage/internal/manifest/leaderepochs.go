@@ -2,6 +2,7 @@ package manifest
 
 import (
 	"slices"
+	"sort"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 )
@@ -75,12 +76,11 @@ func (l LeaderEpochs) Trim(logStart int64) LeaderEpochs {
 
 // At is the epoch of the record at offset, NoEpoch when the list does not reach back so far.
 func (l LeaderEpochs) At(offset int64) logdir.Epoch {
-	for i := len(l) - 1; i >= 0; i-- {
-		if l[i].First <= offset {
-			return l[i].Epoch
-		}
+	later := sort.Search(len(l), func(i int) bool { return l[i].First > offset })
+	if later == 0 {
+		return logdir.NoEpoch
 	}
-	return logdir.NoEpoch
+	return l[later-1].Epoch
 }
 
 // End answers OffsetForLeaderEpoch (KIP-101, KIP-279). It returns the largest known epoch that is

@@ -162,6 +162,10 @@ func readRow(s *scanner, r *segment.Row) {
 	if s.skip(`,"r":`) {
 		readNumber(s, "", &r.Relative)
 	}
+	if s.skip(`,"c":`) {
+		r.TimeSum = new(uint32)
+		readNumber(s, "", r.TimeSum)
+	}
 }
 
 func readChainEntry(s *scanner, c *ChainEntry) {

@@ -121,14 +121,14 @@ func (v *view) readSegment(s *segment.Segment, from, end int64, yield func(*Run,
 		return s.WrapError("open segment", err)
 	}
 	defer file.Close()
-	c := cursor{segment: s, file: file, next: located, end: min(end, s.End.Load())}
-	c.position, c.size, err = s.Locate(file, from)
+	c := cursor{segment: s, file: file, epochAt: v.manifest.LeaderEpochs.At, end: min(end, s.End.Load())}
+	c.at, c.size, err = s.Locate(file, from)
 	if errors.Is(err, io.EOF) {
 		return nil // compaction has removed the rest
 	} else if err != nil {
 		return err
 	}
-	for c.position < s.Size && c.next < c.end {
+	for c.at.Position < s.Size && c.at.Next < c.end {
 		run, transactional, err := c.read(v.readSize)
 		if err != nil {
 			return err
@@ -149,8 +149,8 @@ func (v *view) readSegment(s *segment.Segment, from, end int64, yield func(*Run,
 			return errBreak
 		}
 	}
-	if c.next < c.end && !s.Compacted() {
-		return s.EndsEarly(c.position, c.next, c.end)
+	if c.at.Next < c.end && !s.Compacted() {
+		return s.EndsEarly(c.at.Position, c.at.Next, c.end)
 	}
 	return nil
 }
@@ -159,16 +159,14 @@ func (v *view) readSegment(s *segment.Segment, from, end int64, yield func(*Run,
 // sizes, unless the next batch is large.
 const minRunBytes, maxRunBytes = 16 << 10, 256 << 10
 
-// located is cursor.next for a batch whose offsets Segment.Locate has checked.
-const located = -1
-
 // cursor reads a segment's batches below the offset end.
 type cursor struct {
-	segment   *segment.Segment
-	file      vfs.File
-	position  int64
-	size      int64 // of the batch at position, or 0 if that is unknown
-	next, end int64
+	segment *segment.Segment
+	file    vfs.File
+	epochAt segment.EpochAt
+	at      segment.Place // of the next batch
+	size    int64         // of that batch, or 0 if that is unknown
+	end     int64
 }
 
 // read returns the intact batches that one read brings, or nil if the next one is beyond the end.
@@ -178,47 +176,49 @@ func (c *cursor) read(want int64) (run *Run, transactional bool, err error) {
 	if c.size >= want/4 { // most of a second batch would be read twice
 		want = c.size + batch.HeaderSize
 	}
-	data := make([]byte, min(want, s.Size-c.position))
-	n, readErr := c.file.ReadAt(data, c.position)
-	rest, taken := data[:n], int64(0)
-	for c.next < c.end {
+	position := c.at.Position
+	data := make([]byte, min(want, s.Size-position))
+	n, readErr := c.file.ReadAt(data, position)
+	rest := data[:n]
+	for c.at.Next < c.end {
 		var b batch.Batch
-		b, err = c.check(rest, c.position+taken)
+		b, err = c.check(rest)
 		if err != nil || b.BaseOffset() >= c.end {
 			break
 		}
-		rest, taken, c.next, transactional = rest[len(b):], taken+int64(len(b)), b.LastOffset()+1, transactional || b.Transactional()
+		rest = rest[len(b):]
+		c.at = c.at.After(b)
+		transactional = transactional || b.Transactional()
 	}
 	c.size = 0
 	if len(rest) >= batch.HeaderSize {
 		c.size = segment.BatchSize(rest)
 	}
-	switch {
+	switch taken := c.at.Position - position; {
 	case taken > 0:
-		run = &Run{Segment: s, position: c.position, data: data[:taken], end: c.next, visited: -1}
-		c.position += taken
-		return run, transactional, nil
+		return &Run{Segment: s, position: position, data: data[:taken], end: c.at.Next, visited: -1}, transactional, nil
 	case !errors.Is(err, batch.ErrTruncated):
 		return nil, false, err
 	case n < len(data):
-		return nil, false, s.ReadFailed(c.position, logdir.OrUnexpectedEOF(readErr))
-	case c.size == 0 || c.position+c.size > s.Size:
-		return nil, false, s.Corrupt(c.position, segment.BrokenBatch)
+		return nil, false, s.ReadFailed(position, logdir.OrUnexpectedEOF(readErr))
+	case c.size == 0 || position+c.size > s.Size:
+		return nil, false, s.Corrupt(position, segment.BrokenBatch)
 	}
 	return c.read(want) // with the size of the first batch
 }
 
-// check returns the first batch of data, which is at a position of the file. batch.ErrTruncated means
-// that data ends before it does.
-func (c *cursor) check(data []byte, position int64) (batch.Batch, error) {
-	b, _, err := batch.Next(data)
+// check returns the first batch of data, which begins at the cursor. batch.ErrTruncated means that
+// data ends too early to check it.
+func (c *cursor) check(data []byte) (batch.Batch, error) {
+	s := c.segment
+	b, following, err := batch.Next(data)
 	if errors.Is(err, batch.ErrTruncated) {
 		return nil, err
 	} else if err != nil {
-		return nil, c.segment.ReadFailed(position, err)
+		return nil, s.ReadFailed(c.at.Position, err)
 	}
-	if c.next == located {
-		c.next = b.BaseOffset()
+	if s.Compacted() && len(following) < batch.HeaderSize && c.at.Position+int64(len(data)) < s.Size {
+		return nil, batch.ErrTruncated
 	}
-	return b, c.segment.CheckBatch(b, position, c.next)
+	return b, s.CheckBatch(b, following, c.at, c.epochAt)
 }

@@ -32,6 +32,7 @@ type File struct {
 	counted      int64        // the bytes that belong to the log, if the takeover knows them
 	lacking      atomic.Int64 // how many of them the last open did not find
 	assumed      atomic.Bool  // no file call has confirmed counted
+	direct       atomic.Bool  // the last open has returned a handle that bypasses the page cache
 	cacheDropped bool         // only OpenHandle uses it
 }
 
@@ -68,13 +69,14 @@ func (h *File) open() (vfs.File, error) {
 	}
 }
 
-// openInherited opens a file that another machine may have written. Fetches, moves and uploads pass
-// its bytes on unchecked, so they use the page cache only after it has been emptied once.
+// openInherited opens a file that another machine may have written. A stale page would look like
+// damage, and a move would copy it. So the page cache is used only after it has been emptied once.
 func (h *File) openInherited(name string) (vfs.File, error) {
 	file, err := h.dir.Open(name)
 	if err != nil {
 		return nil, err
 	}
+	h.direct.Store(false)
 	cache := vfs.CacheOf(file)
 	if (cache == nil || h.cacheDropped) && !h.assumed.Load() {
 		return file, nil
@@ -96,6 +98,7 @@ func (h *File) openInherited(name string) (vfs.File, error) {
 	if h.cacheDropped {
 		return file, nil
 	}
+	h.direct.Store(cache != nil)
 	return direct, nil
 }
 

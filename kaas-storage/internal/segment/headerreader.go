@@ -31,6 +31,7 @@ func BatchSize(header []byte) int64 {
 type HeaderReader struct {
 	file  io.ReaderAt
 	limit int64 // bytes of the file that count
+	until int64 // a read ends at this position, unless the caller needs more
 	buf   []byte
 	at    int64
 }
@@ -42,18 +43,15 @@ func NewHeaderReader(file io.ReaderAt, limit int64) *HeaderReader {
 
 // HeaderReaderWith returns a reader that uses the caller's buffer.
 func HeaderReaderWith(file io.ReaderAt, limit int64, buffer []byte) HeaderReader {
-	return HeaderReader{file: file, limit: limit, buf: buffer[:0:len(buffer)]}
+	return HeaderReader{file: file, limit: limit, until: limit, buf: buffer[:0:len(buffer)]}
 }
-
-// Buffered returns what has been read from the position of the last header on.
-func (r *HeaderReader) Buffered(pos int64) []byte { return r.buf[pos-r.at:] }
 
 // reset makes a reader of another file out of a used one.
 func (r *HeaderReader) reset(file io.ReaderAt, limit int64) *HeaderReader {
 	if r.buf == nil {
 		r.buf = make([]byte, 0, headerChunk)
 	}
-	*r = HeaderReader{file: file, limit: limit, buf: r.buf[:0]}
+	*r = HeaderReader{file: file, limit: limit, until: limit, buf: r.buf[:0]}
 	return r
 }
 
@@ -81,12 +79,11 @@ func (r *HeaderReader) Header(pos int64) (batch.Batch, int64, error) {
 	if pos+batch.HeaderSize > r.limit {
 		return nil, 0, batch.ErrMalformed
 	}
-	if pos < r.at || pos+batch.HeaderSize > r.at+int64(len(r.buf)) {
-		if err := r.fill(pos); err != nil {
-			return nil, 0, err
-		}
+	data, err := r.atLeast(pos, batch.HeaderSize)
+	if err != nil {
+		return nil, 0, err
 	}
-	view := batch.Batch(r.buf[pos-r.at:][:batch.HeaderSize])
+	view := batch.Batch(data[:batch.HeaderSize])
 	size := BatchSize(view)
 	if size < batch.HeaderSize || pos+size > r.limit || view.LastOffsetDelta() < 0 || view.BaseOffset() < 0 || view[MagicAt] != Magic {
 		return nil, 0, batch.ErrMalformed
@@ -94,13 +91,20 @@ func (r *HeaderReader) Header(pos int64) (batch.Batch, int64, error) {
 	return view, size, nil
 }
 
-// hasWrongChecksum checks the batch of the last header, if all of it has been read.
-func (r *HeaderReader) hasWrongChecksum(pos, size int64) bool {
-	return pos+size <= r.at+int64(len(r.buf)) && !batch.Batch(r.buf[pos-r.at:][:size]).ValidCRC()
+// atLeast returns size bytes from pos on, and any that have been read after them. They must lie
+// below the limit.
+func (r *HeaderReader) atLeast(pos, size int64) ([]byte, error) {
+	if pos < r.at || pos+size > r.at+int64(len(r.buf)) {
+		if err := r.fill(pos, max(r.until-pos, size)); err != nil {
+			return nil, err
+		}
+	}
+	return r.buf[pos-r.at:], nil
 }
 
-func (r *HeaderReader) fill(pos int64) error {
-	want := min(int64(cap(r.buf)), r.limit-pos)
+func (r *HeaderReader) fill(pos, size int64) error {
+	want := min(int64(cap(r.buf)), r.limit-pos, size)
+	r.buf = r.buf[:0] // a failed read leaves other bytes in it
 	n, err := r.file.ReadAt(r.buf[:want], pos)
 	if int64(n) < want {
 		if err == nil || errors.Is(err, io.EOF) {

@@ -60,6 +60,7 @@ type SparseIndex struct {
 	lastTime  int64 // timestamp of the newest entry that was added
 	anyAdded  bool
 	confirmed bool // newest was read from the log
+	timeCheck timeCheck
 }
 
 // add notes a batch before it is written at position. interval is the distance in bytes between
@@ -67,6 +68,7 @@ type SparseIndex struct {
 func (x *SparseIndex) add(entry OffsetEntry, timestamp, size int64, interval int) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	x.timeCheck.verified = true
 	if !x.anyTime || timestamp > x.newest.Timestamp {
 		x.newest = TimeEntry{timestamp, entry.Relative}
 		x.anyTime = true
@@ -86,6 +88,7 @@ func (x *SparseIndex) addTimeLocked() {
 		return
 	}
 	x.times = append(x.times, x.newest)
+	x.timeCheck.add(x.newest)
 	x.lastTime = x.newest.Timestamp
 	x.anyAdded = true
 }
@@ -187,34 +190,9 @@ func (x *SparseIndex) atOrBefore(relative uint32, file *File) (OffsetEntry, bool
 	return searchFile(stored, OffsetEntrySize, file, DecodeOffsetEntry, func(e OffsetEntry) bool { return e.Relative <= relative })
 }
 
-// After returns the first entry for a batch at position or behind it.
-func (x *SparseIndex) After(position int64, file *File) (entry OffsetEntry, found bool, err error) {
-	x.mu.Lock()
-	i := sort.Search(len(x.offsets), func(i int) bool { return int64(x.offsets[i].Position) >= position })
-	if i < len(x.offsets) {
-		entry, found = x.offsets[i], true
-	}
-	x.mu.Unlock()
-	if i > 0 {
-		return entry, found, nil
-	}
-	stored, err := x.storedOffsets(file)
-	if err != nil {
-		return entry, false, err
-	}
-	_, _, err = searchFile(stored, OffsetEntrySize, file, DecodeOffsetEntry, func(e OffsetEntry) bool {
-		if int64(e.Position) < position {
-			return true
-		}
-		entry, found = e, true // the search narrows down, so the last of these is the lowest
-		return false
-	})
-	return entry, found, err
-}
-
-// Before returns the last entry whose timestamp is below ms: no record up to its offset can match a
+// before returns the last entry whose timestamp is below ms: no record up to its offset can match a
 // search for ms.
-func (x *SparseIndex) Before(ms int64, file *File) (TimeEntry, bool, error) {
+func (x *SparseIndex) before(ms int64, file *File) (TimeEntry, bool, error) {
 	x.mu.Lock()
 	i := sort.Search(len(x.times), func(i int) bool { return x.times[i].Timestamp >= ms })
 	if i > 0 {

@@ -46,7 +46,8 @@ func (s *Segment) Inherit(from Inheritance, counts IndexState, end int64) error 
 	return s.InheritAborted(s.Log.dir, from.Names, counts.AbortedEntries)
 }
 
-// adoptRow leaves the timestamp unconfirmed: it may have come from a damaged time index.
+// adoptRow leaves a timestamp without a checksum unconfirmed: it may have come from a damaged time
+// index.
 func (s *Segment) adoptRow(row *Row) {
 	s.Size = row.Bytes
 	s.Log.assumeLength(row.Bytes)
@@ -54,6 +55,10 @@ func (s *Segment) adoptRow(row *Row) {
 	if row.Timestamp != nil {
 		s.Index.newest = TimeEntry{*row.Timestamp, row.Relative}
 		s.Index.anyTime = true
+	}
+	if row.Timestamp != nil && row.TimeSum != nil {
+		s.Index.confirmed = true
+		s.Index.timeCheck.sum = *row.TimeSum
 	}
 }
 

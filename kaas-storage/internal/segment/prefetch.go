@@ -17,6 +17,9 @@ func (h *File) Prefetch(position, size int64) {
 		return
 	}
 	defer h.Release()
+	if h.direct.Load() {
+		return // nothing would keep the bytes
+	}
 	if descriptor := file.OSFile(); descriptor == nil || !populate(descriptor, position, size) {
 		_, _ = file.ReadAt(make([]byte, size), position)
 	}

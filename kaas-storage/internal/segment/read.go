@@ -6,87 +6,93 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"sync/atomic"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Locate returns the position and the size of the first batch that ends at or after offset, or
-// io.EOF if readers may see none. A segment that ends after offset has such a batch, unless it is
-// compacted. So a walk that finds none has met damage.
-func (s *Segment) Locate(file vfs.File, offset int64) (position, size int64, err error) {
+// Start is the place of the segment's first batch.
+func (s *Segment) Start() Place { return Place{Next: s.Base} }
+
+// Locate returns the place and the size of the first batch that ends at or after offset, or io.EOF
+// if readers may see none. A segment that ends after offset has such a batch, unless it is
+// compacted. So a walk that finds none has met damage. The caller must still verify the batch.
+func (s *Segment) Locate(file vfs.File, offset int64) (at Place, size int64, err error) {
 	end := s.End.Load()
 	if end <= offset {
-		return 0, 0, io.EOF
+		return Place{}, 0, io.EOF
 	}
 	headers := pooledHeaderReader(file, s.present())
 	defer headers.release()
-	if position, err = s.seek(headers, offset); err != nil {
-		return 0, 0, err
+	if at, err = s.seekPlace(headers, offset); err != nil {
+		return Place{}, 0, err
 	}
-	next := s.Base
-	known := position == 0 // next is exact only then, because an index entry has no base offset
+	passed := at
 	for {
-		header, size, err := headers.Header(position)
+		header, size, err := headers.Header(at.Position)
 		switch {
 		case errors.Is(err, io.EOF) && s.Compacted():
-			return 0, 0, cmp.Or(s.Log.truncation(), io.EOF)
+			return Place{}, 0, cmp.Or(s.Log.truncation(), s.checkPassed(file, passed, at), io.EOF)
 		case errors.Is(err, io.EOF):
-			return 0, 0, s.EndsEarly(position, next, end)
+			return Place{}, 0, s.EndsEarly(at.Position, at.Next, end)
 		case err != nil:
-			return 0, 0, s.ReadFailed(position, err)
-		case header.BaseOffset() < next:
-			return 0, 0, s.Corrupt(position, fmt.Sprintf("batch at offset %d comes behind offset %d", header.BaseOffset(), next))
-		case header.LastOffset() >= offset && header.BaseOffset() > max(offset, s.Base) && !s.Compacted():
-			return 0, 0, s.Corrupt(position, fmt.Sprintf("no batch holds offset %d", offset))
-		case header.LastOffset() >= offset && header.BaseOffset() > next && known && !s.Compacted():
-			return 0, 0, s.misplaced(position, header, next)
-		case header.LastOffset() >= offset && headers.hasWrongChecksum(position, size):
-			return 0, 0, s.WrongChecksum(position, header)
+			return Place{}, 0, s.ReadFailed(at.Position, err)
+		case header.BaseOffset() < at.Next, header.BaseOffset() > at.Next && !s.Compacted():
+			return Place{}, 0, cmp.Or(s.checkPassed(file, passed, at), s.misplaced(at.Position, header, at.Next))
+		case header.BaseOffset() > offset:
+			return at, size, s.checkPassed(file, passed, at)
 		case header.LastOffset() >= offset:
-			return position, size, nil
+			return at, size, nil
 		}
-		position += size
-		next = header.LastOffset() + 1
-		known = true
+		passed = at
+		at = at.After(header)
 	}
 }
 
-// The sparse indexes have no checksum. So an entry counts only if the log agrees with it, and a
-// wrong one costs a longer scan.
+// checkPassed verifies the batch between two places, if there is one, before Locate concludes from
+// its header that no batch has an offset. A wrong length or last offset would look like a gap.
+func (s *Segment) checkPassed(file vfs.File, passed, next Place) error {
+	if passed == next {
+		return nil
+	}
+	return s.ScanChecked(file, passed, UnknownEpochs, func(batch.Batch, Place) bool { return false })
+}
 
-// seek returns the position of a batch that ends at or before offset, or 0.
-func (s *Segment) seek(headers *HeaderReader, offset int64) (int64, error) {
+// The offset index has no checksum. So an entry counts only if the log agrees with it, and a wrong
+// one costs a longer scan.
+
+// seekPlace returns the place of a batch that ends at or before offset, or the segment's start.
+func (s *Segment) seekPlace(headers *HeaderReader, offset int64) (Place, error) {
 	for relative := min(max(offset-s.Base, 0), math.MaxUint32); relative > 0; {
 		entry, found, err := s.Index.atOrBefore(uint32(relative), &s.Offsets)
 		if err != nil {
-			return 0, s.WrapError("read index", err)
+			return Place{}, s.WrapError("read index", err)
 		}
 		if !found || entry.Position == 0 {
 			break
 		}
 		// The header of a batch that is not committed yet cannot be read, and nor can a damaged one.
-		if s.Agrees(headers, entry) {
-			return int64(entry.Position), nil
+		header, _, err := headers.Header(int64(entry.Position))
+		if err == nil && header.LastOffset() == s.Base+int64(entry.Relative) {
+			return Place{Position: int64(entry.Position), Next: header.BaseOffset()}, nil
 		}
 		relative = int64(entry.Relative) - 1
 	}
-	return 0, nil
+	return s.Start(), nil
 }
 
-// Agrees reports whether the log has the batch that an index entry describes.
-func (s *Segment) Agrees(headers *HeaderReader, entry OffsetEntry) bool {
-	header, _, err := headers.Header(int64(entry.Position))
-	return err == nil && header.LastOffset() == s.Base+int64(entry.Relative)
+// seek is seekPlace for a caller that needs only the position.
+func (s *Segment) seek(headers *HeaderReader, offset int64) (int64, error) {
+	at, err := s.seekPlace(headers, offset)
+	return at.Position, err
 }
 
 // SeekTimestamp returns the offset of the batch that a time index entry speaks of, or the segment's
 // base if the log disagrees.
 func (s *Segment) SeekTimestamp(file vfs.File, entry TimeEntry) (offset int64, err error) {
 	offset = s.Base + int64(entry.Relative)
-	position, _, err := s.Locate(file, offset)
+	at, _, err := s.Locate(file, offset)
 	if err != nil {
 		if failed := (*logdir.StorageError)(nil); errors.As(err, &failed) {
 			return 0, err
@@ -94,7 +100,7 @@ func (s *Segment) SeekTimestamp(file vfs.File, entry TimeEntry) (offset int64, e
 		return s.Base, nil
 	}
 	agrees := false
-	err = s.Scan(file, position, func(header batch.Batch, _, _ int64) bool {
+	err = s.Scan(file, at.Position, func(header batch.Batch, _, _ int64) bool {
 		agrees = header.LastOffset() == offset && RecordTimestamp(header) == entry.Timestamp
 		return false
 	})
@@ -162,69 +168,6 @@ func (s *Segment) FirstHeader(look func(header batch.Batch)) error {
 // OpReadLog is the StorageError.Op of a failed read of batches.
 const OpReadLog = "read log"
 
-// A section is sent without being read, so its checksums are left to the client. There are two
-// exceptions, besides a first batch that the search for it has read anyway:
-const (
-	// Unsynced bytes, from one page on, are checked once: the journal can still replace them.
-	checkedUnsynced = 4 << 10
-	// So is a batch that is asked for so often in a row, as by a client that cannot parse it.
-	checkedRepeats = 8
-)
-
-// sectionChecks is what a segment remembers to choose those checks. Races only change the choice.
-type sectionChecks struct {
-	until    atomic.Int64 // position up to which unsynced bytes were checked
-	position atomic.Int64 // of the last section
-	repeats  atomic.Int32
-}
-
-// SkipChecksBelow exempts the unsynced bytes below a position from CheckSection.
-func (s *Segment) SkipChecksBelow(position int64) { s.checks.until.Store(position) }
-
-// CheckSection is given a section's position and size, and the size of its first batch.
-func (s *Segment) CheckSection(file vfs.File, position, size, first int64) error {
-	c := &s.checks
-	previous := c.position.Swap(position)
-	if previous != position {
-		c.repeats.Store(0)
-	}
-	repeats := c.repeats.Add(1)
-	if repeats == checkedRepeats {
-		if _, err := s.checkBatches(file, position, first); err != nil {
-			c.repeats.Store(checkedRepeats - 1)
-			return err
-		}
-	}
-	from := max(position, s.Synced.Load(), c.until.Load())
-	if s.Log.mode.Load() != fileOwn || position+size-from < checkedUnsynced {
-		return nil
-	}
-	until, err := s.checkBatches(file, from, position+size-from)
-	c.until.Store(until)
-	return err
-}
-
-// checkBatches checks the whole batches among size bytes, and returns the position after them.
-func (s *Segment) checkBatches(file vfs.File, position, size int64) (int64, error) {
-	data := make([]byte, size)
-	if n, err := file.ReadAt(data, position); n < len(data) {
-		return position, s.ReadFailed(position+int64(n), logdir.OrUnexpectedEOF(err))
-	}
-	for {
-		b, rest, err := batch.Next(data)
-		switch {
-		case errors.Is(err, batch.ErrTruncated):
-			return position, nil
-		case err != nil:
-			return position, s.ReadFailed(position, err)
-		case !b.ValidCRC():
-			return position, s.WrongChecksum(position, b)
-		}
-		position += int64(len(b))
-		data = rest
-	}
-}
-
 // ReadableEnd returns an offset above every batch that readers may see.
 //
 // Committed is the segment's readable bytes, and Reaching and End are both the offset after them. A
@@ -234,16 +177,20 @@ func (s *Segment) ReadableEnd() int64 {
 	return max(s.Reaching.Load(), s.End.Load())
 }
 
-// CheckBatch verifies the batch at position before its records are decoded. The checksum does not
-// cover its offsets, so it must begin at next, or later in a compacted file, and end in the segment.
-func (s *Segment) CheckBatch(b batch.Batch, position, next int64) error {
-	switch base, end := b.BaseOffset(), s.ReadableEnd(); {
-	case !b.ValidCRC():
-		return s.WrongChecksum(position, b)
-	case base < next, base > next && !s.Compacted(), base >= end, b.LastOffset() >= end:
-		return s.misplaced(position, b, next)
+// noHeader describes the error of HeaderReader.Header at a place. It is io.EOF if the segment may end
+// there.
+func (s *Segment) noHeader(at Place, err error) error {
+	if !errors.Is(err, io.EOF) {
+		return s.ReadFailed(at.Position, err)
 	}
-	return nil
+	return cmp.Or(s.Log.truncation(), io.EOF)
+}
+
+func nilIfEOF(err error) error {
+	if err == io.EOF { //nolint:errorlint // a wrapped one is the error of a failed read
+		return nil
+	}
+	return err
 }
 
 func (s *Segment) misplaced(position int64, b batch.Batch, next int64) error {

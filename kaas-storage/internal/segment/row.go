@@ -18,6 +18,9 @@ type Row struct {
 	// Timestamp and Relative are the newest TimeEntry. Timestamp is nil if no leader has read it.
 	Timestamp *int64 `json:"t,omitempty"`
 	Relative  uint32 `json:"r,omitempty"`
+	// TimeSum is the CRC-32C of the time index's entries that are known to be right, which may be
+	// none. It is nil unless Timestamp is known from the batches.
+	TimeSum *uint32 `json:"c,omitempty"`
 }
 
 // Name is that of the log file.
@@ -33,6 +36,9 @@ func (s *Segment) Row() Row {
 	if s.Index.anyTime {
 		row.Timestamp = new(s.Index.newest.Timestamp)
 		row.Relative = s.Index.newest.Relative
+		if s.Index.confirmed {
+			row.TimeSum = new(s.Index.timeCheck.sum)
+		}
 	}
 	return row
 }

@@ -35,7 +35,6 @@ type Segment struct {
 	End       atomic.Int64   // offset after the last batch that readers may see
 	Synced    atomic.Int64   // bytes of an own segment that are durable without a journal
 
-	checks sectionChecks
 	Cached atomic.Pointer[tailcache.File] // nil until a write is copied to the tail cache
 
 	// Only the committer uses these.

@@ -90,7 +90,8 @@ func TestColdPartitionsAreFetchedConcurrently(t *testing.T) {
 			request := coldTopic(b, 20)
 			request.IsolationLevel = isolation
 			server.cool(delayReads)
-			b.fetchesWithin(2*coldRead, request, slices.Repeat([]string{"a"}, 20)...)
+			// This server has no page cache, so the search, the load and the check each wait for it.
+			b.fetchesWithin(3*coldRead, request, slices.Repeat([]string{"a"}, 20)...)
 		})
 	}
 }
