@@ -74,13 +74,12 @@ type unjudged struct{}
 
 func (unjudged) Errorf(string, ...any) {}
 
-// expectProblemIfFailed wants a listed problem if the broker has failed a request. Only the client
-// sees a wrong checksum in records that are sent without being read.
+// expectProblemIfFailed wants a listed problem if the broker has failed a request.
 func (r *running) expectProblemIfFailed(t *testing.T, seen facts) {
 	for name, f := range seen {
 		// A transaction is unknown once an operator has accepted the loss of its coordinator.
 		answered := f.err == nil || errors.Is(f.err, kerr.TransactionalIDNotFound) || errors.Is(f.err, kerr.InvalidProducerIDMapping)
-		if !answered && !errors.Is(f.err, errChecksum) && r.broker.Report().Status == "ok" {
+		if !answered && r.broker.Report().Status == "ok" {
 			t.Errorf("no problem is listed, although a client fails: %s: %v", name, f.err)
 			return
 		}

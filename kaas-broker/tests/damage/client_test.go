@@ -151,18 +151,18 @@ func (c *client) listOffset(topic string, timestamp int64, isolation int8) (int6
 	return response.Topics[0].Partitions[0].Offset, nil
 }
 
-// errChecksum is a batch that a consumer refuses. Its error names the partition.
-var errChecksum = errors.New("the consumer cannot decode a batch")
+// errServed means that a response has no error code, but the consumer cannot use its records.
+var errServed = errors.New("the broker has served damage")
 
-// consume reads a whole partition. With a limit of one byte, each batch takes
-// a Fetch of its own, and so a lookup in the index.
+// consume reads a whole partition, and checks no CRC, like librdkafka by default. With a limit of one
+// byte, each batch takes a Fetch of its own, and so a lookup in the index.
 func (c *client) consume(topic string, isolation int8, limit int32) (records []*kgo.Record, err error) {
 	start, startErr := c.listOffset(topic, earliest, isolation)
 	if startErr != nil {
 		return nil, startErr
 	}
 	end, err := c.listOffset(topic, latest, isolation)
-	options := kgo.ProcessFetchPartitionOpts{Offset: start}
+	options := kgo.ProcessFetchPartitionOpts{Offset: start, DisableCRCValidation: true}
 	if isolation == readCommitted {
 		options.IsolationLevel = kgo.ReadCommitted()
 	}
@@ -177,10 +177,10 @@ func (c *client) consume(topic string, isolation int8, limit int32) (records []*
 		}
 		fetched, next := kgo.ProcessFetchPartition(options, &response.Topics[0].Partitions[0], kgo.DefaultDecompressor(), nil)
 		if fetched.Err != nil {
-			return nil, fmt.Errorf("%w: %w", errChecksum, fetched.Err)
+			return nil, fmt.Errorf("%w: %w", errServed, fetched.Err)
 		}
 		if next <= options.Offset {
-			return nil, fmt.Errorf("the consumer is stuck at offset %d of %d", next, end)
+			return nil, fmt.Errorf("%w: the consumer is stuck at offset %d of %d", errServed, next, end)
 		}
 		records, options.Offset = append(records, fetched.Records...), next
 	}

@@ -119,13 +119,15 @@ func (m *matrix) play(t *testing.T, c cell) {
 	wrong, failed := compare(seen, m.sound[c.stop])
 	what := fmt.Sprintf("%s at byte %d", c.path, c.position)
 	switch loss := undetectable(c, wrong); {
+	case errors.Is(errors.Join(failed...), errServed):
+		t.Errorf("%s:\n%v\nthe broker says:\n%.3000s", what, errors.Join(failed...), log)
 	case len(wrong) > 0 && loss != "":
 		t.Logf("undetectable: %s: %s", loss, what)
 	case len(wrong) > 0:
 		t.Errorf("%s: wrong without an error:\n%s\nthe broker says:\n%.3000s", what, strings.Join(wrong, "\n"), log)
 	case len(failed) == 0:
 		t.Logf("whole: %s", what)
-	case c.kind.blames(log, c.path) || errors.Is(errors.Join(failed...), errChecksum):
+	case c.kind.blames(log, c.path):
 		t.Logf("named error: %s: %v", what, failed[0])
 	default:
 		t.Errorf("%s: no warning names it:\n%v\nthe broker says:\n%.3000s", what, errors.Join(failed...), log)

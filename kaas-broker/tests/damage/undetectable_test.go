@@ -34,12 +34,8 @@ var losses = []loss{
 		return c.is(journalFile) && c.stop == powerCut &&
 			(c.damage == cutShort || (c.damage == zeroedPage || c.damage == wrongBit) && end >= written(c.before[c.path]))
 	}},
-	{"batch header", func(c cell, _ []string) bool {
-		return c.is(sealedSegment, lastSegment, compactedSegment) && c.damage == wrongBit && outsideChecksum(c.before[c.path], c.position)
-	}},
-	{"time index", func(c cell, wrong []string) bool {
-		other := func(fact string) bool { return !strings.HasPrefix(fact, "searches by time") }
-		return strings.HasSuffix(c.path, ".timeindex") && c.damage != deleted && c.damage != emptied && !slices.ContainsFunc(wrong, other)
+	{"offset in a compacted segment", func(c cell, _ []string) bool {
+		return c.is(compactedSegment) && c.damage == wrongBit && inBaseOffset(c.before[c.path], c.position)
 	}},
 	{name: "pointer of a move"},
 	{name: "files of earlier releases"},
@@ -62,13 +58,13 @@ func (c cell) is(kinds ...string) bool {
 	return slices.Contains(kinds, strings.TrimPrefix(c.kind.name, coordinator))
 }
 
-// outsideChecksum reports whether a position in a segment is in a batch's offset or leader epoch.
-func outsideChecksum(segment []byte, position int) bool {
-	const lengthAt, epochAt, magicAt = 8, 12, 16
+// inBaseOffset reports whether a position in a segment is in the base offset of a batch.
+func inBaseOffset(segment []byte, position int) bool {
+	const lengthAt, epochAt = 8, 12
 	for {
 		size := epochAt + int(binary.BigEndian.Uint32(segment[lengthAt:]))
 		if position < size {
-			return position < lengthAt || epochAt <= position && position < magicAt
+			return position < lengthAt
 		}
 		segment, position = segment[size:], position-size
 	}

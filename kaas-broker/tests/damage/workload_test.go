@@ -145,11 +145,13 @@ func (w *workload) producer(transactionalID *string) *producer {
 	return p
 }
 
-// write produces records with a new idempotent producer, and returns it and the last offset.
+// write produces records with a new idempotent producer, and returns it and the last offset. It
+// alternates between acks=all and acks=1, which make the same promise.
 func (w *workload) write(topic string, count, size int) (_ producer, last int64) {
 	p := w.producer(nil)
 	for i := range count {
 		var err error
+		p.acks = []int16{-1, 1}[i%2]
 		last, err = w.produce(topic, p, fmt.Sprint("key ", i), size)
 		must.Succeed(w.t, err)
 		time.Sleep(2 * time.Millisecond) // each record has a timestamp of its own
