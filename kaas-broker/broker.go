@@ -136,6 +136,7 @@ func Open(ctx context.Context, o Options) (*Broker, error) {
 		b.openNetwork,
 		b.bindListeners,
 		b.openHealth,
+		b.admitSettings,
 		b.openAccess,
 		b.openStorage,
 		b.openCluster,

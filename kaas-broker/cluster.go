@@ -2,6 +2,7 @@ package broker
 
 import (
 	"context"
+	"net/http"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
@@ -18,6 +19,7 @@ func (b *Broker) openCluster(ctx context.Context) (err error) {
 	b.catalog = catalog.New()
 	b.follower = catalog.NewFollower(b.catalog, b.settings.Resolve)
 	b.statusPage.Settings = observe.ServeSettings(b.settings.Values)
+	b.statusPage.Protections = http.HandlerFunc(b.serveProtections)
 	b.cluster, err = cluster.Open(ctx, cluster.Options{
 		Options: control.Options{
 			Config: b.config, Stores: b.stores, Catalog: b.catalog, Policies: b.policies, Settings: b.settings, Format: b.format,

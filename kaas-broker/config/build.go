@@ -43,6 +43,7 @@ func (b *builder) build() *Config {
 		Storage:             b.storage(),
 		Shutdown:            b.shutdown(),
 	}
+	c.RemoveProtections = b.values.value(keyUnprotect).List()
 	c.SameRackReplicas = b.values.value(keySameRack).Bool()
 	c.ProducerIDExpiration = c.Transactions.ProducerExpiration
 	if c.DataDir != "" {

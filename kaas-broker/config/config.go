@@ -56,6 +56,8 @@ type Config struct {
 	Storage       Storage
 	RemoteStorage RemoteStorage
 	Shutdown      Shutdown
+	// RemoveProtections names what the cluster gives up on purpose: tls, authentication or acls.
+	RemoveProtections []string
 	// SameRackReplicas shows clients only brokers of the leader's rack as a partition's replicas.
 	SameRackReplicas bool
 	// MirrorNetworks are the addresses that mirrors may connect to.

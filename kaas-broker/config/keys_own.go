@@ -63,6 +63,7 @@ const (
 	keyOffsetsTopic    = "kaas.offsets.topic.enable"
 	keyValidation      = "kaas.record.validation"
 	keyMirrorNetworks  = "kaas.mirror.allowed.networks"
+	keyUnprotect       = "kaas.remove.protections"
 	keyMemoryBytes     = "kaas.memory.max.bytes"
 	keyCertificateFile = "kaas.ssl.certificate.file"
 	keyPrivateKeyFile  = "kaas.ssl.key.file"
@@ -177,6 +178,8 @@ var ownKeys = append([]Key{
 		"Which compressed batches are decompressed to check their records. With auto, it is the first of a connection, all after one was refused or corrected, and those whose timestamp is over a minute from the broker's clock. With all, it is every batch, as in Kafka, which costs CPU. Uncompressed records are always checked."),
 	served(keyMirrorNetworks, configdef.TypeList, null, static, nil,
 		"Networks that mirrors may connect to, such as 10.0.0.0/8, separated by commas, or none. The default is loopback for a broker that listens only on loopback. For other brokers it is none without an authorizer, and all but loopback and link-local addresses with one."),
+	served(keyUnprotect, configdef.TypeList, "", static, configdef.EachOf("tls", "authentication", "acls"),
+		"Protections that the cluster gives up on purpose, separated by commas: tls, authentication, acls. Without it, a broker whose settings lack one that the cluster has does not start, unless it listens only on loopback."),
 	served(keyCertificateFile, configdef.TypeString, null, static, nil,
 		"PEM file with the certificate chain of TLS listeners, instead of ssl.keystore.location."),
 	served(keyPrivateKeyFile, configdef.TypeString, null, static, nil,

@@ -29,7 +29,7 @@ func (b *builder) mirrorNetworks(c *Config) Networks {
 	switch {
 	case b.values.Set(keyMirrorNetworks):
 		return b.networks(keyMirrorNetworks)
-	case slices.ContainsFunc(c.Listeners, Listener.exposed):
+	case slices.ContainsFunc(c.Listeners, Listener.Exposed):
 		return Networks{routable: c.Authorization.Enabled}
 	default:
 		return Networks{prefixes: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("::1/128")}}
@@ -53,8 +53,8 @@ func (b *builder) networks(key string) (n Networks) {
 	return n
 }
 
-// exposed reports whether the listener binds more than loopback.
-func (l Listener) exposed() bool {
+// Exposed reports whether the listener binds more than loopback.
+func (l Listener) Exposed() bool {
 	address, _ := netip.ParseAddr(l.Host)
 	return !address.IsLoopback() && !strings.EqualFold(l.Host, "localhost")
 }

@@ -93,6 +93,11 @@ const (
 	RecordsExpiring ProblemKind = "RecordsExpiring"
 	// RecordsMissing means that a KafkaTopic was restored or copied without the records of its topic.
 	RecordsMissing ProblemKind = "RecordsMissing"
+	// RetentionKept means that the brokers' settings omit a retention, and the cluster keeps its last
+	// value.
+	RetentionKept ProblemKind = "RetentionKept"
+	// ACLsNotEnforced means that KafkaUsers declare ACLs, and the brokers have no authorizer.
+	ACLsNotEnforced ProblemKind = "ACLsNotEnforced"
 	// FileRemoved means that another program has removed a segment, which its leader could restore.
 	FileRemoved ProblemKind = "FileRemoved"
 	// ConnectionsRefused means that an address exceeds its connection limit or quota.
@@ -205,6 +210,8 @@ var problemClasses = [...]ProblemClass{
 	{CleanupPaused, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{RecordsExpiring, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{RecordsMissing, SeverityWarning, ScopeCluster, "KaasProblem"},
+	{RetentionKept, SeverityWarning, ScopeCluster, "KaasProblem"},
+	{ACLsNotEnforced, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{FileRemoved, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{ConnectionsRefused, SeverityWarning, ScopeBroker, "KaasProblem"},
 	{CertificateExpiring, SeverityWarning, ScopeBroker, "KaasCertificateExpiring"},

@@ -35,6 +35,8 @@ type Policy struct {
 	// Declared are the last applied declarations of users, groups and the wildcard principal, by
 	// the name of the declaring object.
 	Declared map[string]Declaration `json:"declared,omitempty"`
+	// Protections are what a starting broker must not lack.
+	Protections Protections `json:"protections,omitzero"`
 	// FormatEpoch is the epoch of the format level in cluster.json (clusterdir.Format). A broker reads
 	// that file again when the value changes.
 	FormatEpoch int64 `json:"formatEpoch,omitzero"`
@@ -52,8 +54,8 @@ func newSalt() []byte {
 	return salt
 }
 
-// Clone returns a copy that may be changed. Verifiers, the limits of quotas and declarations must be
-// replaced as a whole.
+// Clone returns a copy that may be changed. Verifiers, the limits of quotas, declarations and
+// protections must be replaced as a whole.
 func (p *Policy) Clone() *Policy {
 	clone := *p
 	clone.Users = cloneNested(p.Users)

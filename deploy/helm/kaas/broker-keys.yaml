@@ -157,6 +157,7 @@ keys:
   - kaas.remote.copy.max.age.ms
   - kaas.remote.delete.delay.ms
   - kaas.remote.storage.url
+  - kaas.remove.protections
   - kaas.replicas.same.rack
   - kaas.sasl.jaas.file
   - kaas.sasl.oauthbearer.any.audience

@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/clusterview"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/protection"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
@@ -44,6 +45,11 @@ func (t DeclaredTopics) Declare(ctx context.Context, name string, d assignment.D
 		t.logChange(d.Name, operation, name, topicChanges(before, topic), err)
 	}
 	return topic, classify(err)
+}
+
+// keptSettings is metastore.Options.KeptSettings.
+func (t *Term) keptSettings(before, after map[string]string) map[string]string {
+	return protection.KeptTopicSettings(t.Settings.Values(), before, after)
 }
 
 // Undeclare forgets the declaration of a topic, and keeps the topic.

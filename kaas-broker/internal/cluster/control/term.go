@@ -42,6 +42,7 @@ func (c *Controller) Begin(ctx context.Context, epoch storage.Epoch, brokers Bro
 	if err := t.openLedgers(ctx, epoch); err != nil {
 		return nil, t.Stores.ClusterDirError(err)
 	}
+	t.storeProtectionsAlone(ctx)
 	t.usage = t.newUsageTable()
 	c.usage.Store(t.usage)
 	brokers.Open(t.assignments, t.policies, t.arrivals.offer)
@@ -96,6 +97,7 @@ func (t *Term) storeOptions() metastore.Options {
 		Volumes:       t.Stores.Volumes,
 		VolumeKnown:   t.Stores.Cluster.VolumeKnown,
 		Resolve:       t.resolveTopic,
+		KeptSettings:  t.keptSettings,
 		CheckCapacity: t.Files.Check,
 		TopicLimit:    t.TopicLimit,
 		Abandon:       t.DataPlane.CloseTopic,
@@ -143,6 +145,7 @@ func (t *Term) Run(ctx context.Context) error {
 	})
 	work.Go(func() { t.arrivals.record(ctx, t.store, t.Logger) })
 	work.Go(func() { t.protectFiles(ctx) })
+	work.Go(func() { t.awaitProtections(ctx) })
 	work.Go(func() { t.sweepLeftovers(ctx) })
 	work.Go(func() { t.controlFormat(ctx) })
 	work.Go(func() { t.runMirrors(ctx) })

@@ -66,6 +66,9 @@ type Options struct {
 	PurgeDelay PurgeDelay
 	// Requests is the directory with the files of RequestDeletion. nil if there are none.
 	Requests vfs.Dir
+	// KeptSettings returns the overrides of before that a declaration does not remove by omitting them.
+	// nil: there are none.
+	KeptSettings func(before, after map[string]string) map[string]string
 	// SoftDelete is how long a topic can be restored after DeleteTopics.
 	SoftDelete time.Duration
 	// EnforceGuards enables the guards of topics. Without a declarer they could never be lifted.

@@ -39,6 +39,8 @@ type Page struct {
 	Problems *problems.Board
 	// Settings is served like Problems, at observe.SettingsPath. It may be nil.
 	Settings http.Handler
+	// Protections is served like Problems, at protection.Path. It may be nil.
+	Protections http.Handler
 
 	running atomic.Pointer[caches]
 }

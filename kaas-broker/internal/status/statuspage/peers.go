@@ -8,6 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/protection"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
@@ -36,6 +37,9 @@ func (p *Page) PeerHandler() (path string, handler http.Handler) {
 	}
 	if p.Settings != nil {
 		mux.Handle(observe.SettingsPath, p.Settings)
+	}
+	if p.Protections != nil {
+		mux.Handle(protection.Path, p.Protections)
 	}
 	return servicePath, mux
 }

@@ -1,0 +1,47 @@
+package stores
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"syscall"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
+)
+
+// ReadProtections returns those that the cluster has stored, and none for a new cluster. Unlike Open,
+// it neither writes nor claims anything.
+func (o Options) ReadProtections() (policy.Protections, error) {
+	c := o.Config
+	if c.Mode == config.ModeDev && o.Memory == nil {
+		return policy.Protections{}, nil
+	}
+	defer o.warnOfSlowStart().Stop()
+	root, err := o.OpenBare(config.Volume{Name: volumes.ClusterDir, Path: c.ClusterDir}, false)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
+		return policy.Protections{}, nil // Open creates the directory, or says why it cannot
+	}
+	if err != nil {
+		return policy.Protections{}, err
+	}
+	defer root.Close()
+	stored, err := policy.Read(root)
+	if errors.Is(err, fs.ErrNotExist) {
+		return policy.Protections{}, nil // a lost file is refused later, when the assignment names it
+	}
+	if err != nil {
+		return policy.Protections{}, explainAccess(fmt.Errorf("cluster directory %s: %w", c.ClusterDir, err), c)
+	}
+	return stored.Protections, nil
+}
+
+// warnOfSlowStart logs that the broker waits for the file system, unless the timer is stopped in time.
+func (o Options) warnOfSlowStart() *time.Timer {
+	return time.AfterFunc(slowStart, func() {
+		o.Logger.Warn().Str("data_dir", o.Config.DataDir).Str("cluster_dir", o.Config.ClusterDir).
+			Msg("the file system has not answered yet, and clients are served when it has; check its file server")
+	})
+}
