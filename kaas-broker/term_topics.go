@@ -14,7 +14,8 @@ import (
 // Declare makes a topic what its declaration says, and returns the topic as it is now. One that is
 // not there is made. Of a topic that has followed a declaration before, only what differs between
 // the two declarations is changed: what clients have changed since stays, and shows in the returned
-// topic.
+// topic. A key of declare.RetentionKeys that the declaration omits stays if its default would delete
+// records sooner, and is then in the topic's Inherited.
 //
 // A declaration without a UID announces an object that is about to be written for a topic: the
 // topic stays as it is, and is remembered to have been declared so.

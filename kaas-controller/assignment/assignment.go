@@ -119,9 +119,10 @@ type Topic struct {
 	Guard Guard `json:"guard,omitzero"`
 	// Mirror is set on a topic that a mirror has created, until that mirror is deleted.
 	Mirror Mirror `json:"mirror,omitzero"`
-	// Inherited are the settings that a mirror has copied from the broker defaults of its source. They
-	// outlast the mirror, and are not sent to brokers. The map is replaced, never modified. Earlier
-	// releases drop it.
+	// Inherited are the settings that a declaration does not remove by omitting them: those that a
+	// mirror has copied from the broker defaults of its source, and a retention that the default would
+	// shorten. They outlast the mirror, and are not sent to brokers. The map is replaced, never
+	// modified.
 	Inherited map[string]string `json:"inherited,omitempty"`
 	// EpochFloor is above the leader epochs of a mirror's source. New partitions of this topic start
 	// above both it and the cluster's floor. It is not sent to brokers, and earlier releases drop it.
@@ -138,6 +139,8 @@ type Guard struct {
 	Protected bool `json:"protected,omitempty"`
 	// Detached: the object has no effect on the topic, and need not exist.
 	Detached bool `json:"detached,omitempty"`
+	// KeepFor is the least time for which the topic can be restored after a client has deleted it.
+	KeepFor time.Duration `json:"keepFor,omitzero"` // in nanoseconds
 	// Readers is the declarer's record of who may read the topic. The controller only stores it. It is
 	// a string because guards are compared. v0.0.5 drops it.
 	Readers string `json:"readers,omitempty"`

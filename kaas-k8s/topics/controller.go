@@ -60,8 +60,9 @@ type Options struct {
 	Cluster string
 	// Teams declare the topics with their prefixes in their own namespaces. nil: there are none.
 	Teams *teams.Teams
-	// KeepDeleted is how long the data of a topic stays after its resource was deleted, counted
-	// while the cluster has a controller; 0 deletes it at once.
+	// KeepDeleted is how long the data of a topic stays after its resource was deleted, or after a
+	// client has deleted a topic whose resource comes from a manifest. It is counted while the cluster
+	// has a controller; 0 deletes the data at once.
 	KeepDeleted time.Duration
 	// GitWins keeps clients from altering and deleting topics whose resources come from manifests.
 	GitWins bool

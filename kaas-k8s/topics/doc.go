@@ -14,6 +14,9 @@
 // the namespace outlived it (deletion.go). A resource that vanishes in any other way counts as
 // lost, and is written again.
 //
+// A resource takes effect whole, or not at all. A key that it omits never shortens a retention: the
+// cluster keeps the value, and the status names it (retention.go).
+//
 // Annotations and Options.GitWins limit both sides (guard.go). Their restrictions are stored with
 // the topic, and the cluster enforces them on clients.
 //

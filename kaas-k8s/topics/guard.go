@@ -36,11 +36,14 @@ func isAuthored(o *v1alpha1.KafkaTopic) bool {
 }
 
 // guardOf is the guard that the resources of a topic ask for. The first one has the topic, but any
-// of them can protect it.
-func guardOf(all []*v1alpha1.KafkaTopic, gitWins bool) assignment.Guard {
+// of them can protect it, or make it a declared topic, whose records outlast a client's deletion.
+func (s *situation) guardOf(all []*v1alpha1.KafkaTopic) assignment.Guard {
 	owner := all[0]
 	guard := assignment.Guard{Detached: isSuspended(owner), Readers: readers.Encode(owner.Namespace, owner.Spec.Readers)}
-	guard.Locked = gitWins && isAuthored(owner) && !guard.Detached
+	guard.Locked = s.gitWins && isAuthored(owner) && !guard.Detached
+	if slices.ContainsFunc(all, func(o *v1alpha1.KafkaTopic) bool { return isAuthored(o) && !v1alpha1.IsUnmanaged(o) }) {
+		guard.KeepFor = s.keepDeleted
+	}
 	if i := slices.IndexFunc(all, func(o *v1alpha1.KafkaTopic) bool { return v1alpha1.IsProtected(o) }); i >= 0 {
 		guard.Protected, owner = true, all[i]
 	}
@@ -66,7 +69,7 @@ func inheritGuard(o *v1alpha1.KafkaTopic, guard assignment.Guard) {
 	if guard.Detached && !isSuspended(o) {
 		metav1.SetMetaDataAnnotation(&o.ObjectMeta, v1alpha1.AnnotationManaged, "false")
 	}
-	if guard.Locked {
+	if guard.Locked || guard.KeepFor > 0 {
 		delete(o.Labels, resources.OriginLabel)
 	}
 }

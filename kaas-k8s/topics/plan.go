@@ -3,6 +3,7 @@ package topics
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -35,9 +36,10 @@ type situation struct {
 	offline bool
 	// damage is that of all topics.
 	damage damageReport
-	// gitWins and teams are those of Options.
-	gitWins bool
-	teams   *teams.Teams
+	// gitWins, keepDeleted and teams are those of Options.
+	gitWins     bool
+	keepDeleted time.Duration
+	teams       *teams.Teams
 	// foreign: another namespace declares the topic, so nothing of it is known here.
 	foreign bool
 	// objectName is what a resource for the topic would be called.
@@ -116,7 +118,7 @@ func planDeleted(s *situation, o *v1alpha1.KafkaTopic) step {
 	if !v1alpha1.IsProtected(o) && !isSuspended(o) {
 		return step{do: keep, row: s.live}
 	}
-	if wanted := guardOf([]*v1alpha1.KafkaTopic{o}, s.gitWins); wanted != s.live.Guard {
+	if wanted := s.guardOf([]*v1alpha1.KafkaTopic{o}); wanted != s.live.Guard {
 		return step{do: guard, row: s.live, guard: wanted}
 	}
 	if v1alpha1.IsProtected(o) {
@@ -140,7 +142,7 @@ func hasHeir(s *situation) bool {
 
 // planDeclared decides for a topic that has a resource.
 func planDeclared(s *situation, o *v1alpha1.KafkaTopic) step {
-	wanted := guardOf(s.resources, s.gitWins)
+	wanted := s.guardOf(s.resources)
 	if s.live != nil && s.lost.Has("readers") {
 		wanted.Readers = s.live.Guard.Readers
 	}

@@ -124,6 +124,7 @@ func refusal(do verb, err error) (outcome step, permanent bool) {
 func (r *reconciler) situation(topic string) *situation {
 	now := r.term.Assignment()
 	s := &situation{topic: topic, byID: r.ownByID(now), pool: r.term.Volumes(), gitWins: r.options.GitWins, teams: r.options.Teams}
+	s.keepDeleted = r.options.KeepDeleted
 	if s.foreign = !r.owns(topic); s.foreign {
 		r.view.describe(s)
 		return s

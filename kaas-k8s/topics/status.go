@@ -65,13 +65,14 @@ func (r *reconciler) show(ctx context.Context, s *situation, outcome step) error
 			if followed(s.live) == o.UID {
 				changed.Status = describedStatus(o, s)
 			}
-			setReady(&changed.Status, o, readiness(outcome.reason), outcome.reason, outcome.message)
+			setReady(&changed.Status, o, readiness(outcome.reason), outcome.reason, outcome.message+notApplied(o, s))
 		default:
 			changed.Status = servedStatus(o, s)
 		}
 		if i == 0 && s.live != nil {
 			warnOfSpace(&changed.Status, o, s.damage.byTopic[s.live.ID])
 		}
+		warnOfKeptRetention(&changed.Status, o, s)
 		warnOfExpiry(&changed.Status, o, s)
 		warnOfMissingRecords(&changed.Status, o, s)
 		if reflect.DeepEqual(o.Status, changed.Status) {
@@ -82,6 +83,7 @@ func (r *reconciler) show(ctx context.Context, s *situation, outcome step) error
 			return fmt.Errorf("write status: %w", err)
 		}
 		_ = r.view.Update(changed)
+		r.announceCondition(ctx, o, changed, conditionRetentionKept)
 		r.announceCondition(ctx, o, changed, conditionExpiring)
 		r.announceCondition(ctx, o, changed, conditionRecordsMissing)
 		if i == 0 && outcome.do == refuse {
@@ -91,6 +93,14 @@ func (r *reconciler) show(ctx context.Context, s *situation, outcome step) error
 		}
 	}
 	return nil
+}
+
+// notApplied ends the refusal of a resource whose topic a client or another resource has created.
+func notApplied(o *v1alpha1.KafkaTopic, s *situation) string {
+	if s.live == nil || followed(s.live) == o.UID {
+		return ""
+	}
+	return ". The topic exists without the partitions and the configuration of this KafkaTopic"
 }
 
 func readiness(why reason) metav1.ConditionStatus {

@@ -40,7 +40,7 @@ func (f *applyFlags) check(args []string) error {
 
 const applyHelp = `kaas apply makes topics and users what their manifests say, on any Kafka from version 2.4 on (users: 2.7).
 
-- spec.config is the whole configuration: a key that the topic has and its manifest lacks returns to the broker's default.
+- spec.config is the whole configuration: a key that the topic has and its manifest lacks returns to the broker's default. A retention or cleanup policy stays, with a note, if the default would delete records sooner.
 - Partitions can only grow. The replicas of an existing topic stay as they are.
 - A user's ACLs and quotas are what the manifest says: others that the user has are removed.
 - Nothing else is deleted: a topic without a manifest stays (kaas topics delete deletes), and so does a user.

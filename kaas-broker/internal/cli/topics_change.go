@@ -64,7 +64,8 @@ func deleteTopics(c *connection) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "delete TOPIC...", Short: "Delete topics and their records", SuggestFor: []string{"remove", "rm", "drop"},
 		Long: `kaas topics delete deletes topics and their records. That is final, unless the brokers set
-kaas.topic.soft.delete.ms: for that time, kaas topics restore brings a topic back.`,
+kaas.topic.soft.delete.ms: for that time, kaas topics restore brings a topic back. On Kubernetes,
+a topic that a manifest declares can be restored for a day.`,
 	}
 	cmd.Flags().BoolVar(&ifExists, "if-exists", false, "succeed if a topic does not exist")
 	addDryRun(cmd.Flags(), &dryRun)

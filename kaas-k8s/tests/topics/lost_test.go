@@ -37,20 +37,20 @@ func TestLostFieldRemovesNoSetting(t *testing.T) {
 				c.t.Errorf("%s: retention.ms is %q, and the problem %q", when, got, detector.Problem())
 			}
 		}
-		c.apply("orders", v1alpha1.KafkaTopicSpec{Config: v1alpha1.TopicConfig{"retention.ms": v1alpha1.TextValue("-1")}})
-		expect("applied", "-1", false)
+		c.apply("orders", v1alpha1.KafkaTopicSpec{Config: v1alpha1.TopicConfig{"retention.ms": v1alpha1.TextValue("1000")}})
+		expect("applied", "1000", false)
 		written := api.Writes()
 		api.Edit("orders", func(o *v1alpha1.KafkaTopic) {
 			o.Spec.Config, o.ManagedFields = nil, managing("config")
 			o.Status.ObservedGeneration++ // Edit starts a new generation, and pruning does not
 		})
-		expect("lost", "-1", true)
+		expect("lost", "1000", true)
 		c.restart()
-		if expect("in the next term", "-1", true); api.Writes() != written {
+		if expect("in the next term", "1000", true); api.Writes() != written {
 			c.t.Error("a write has erased the lost field")
 		}
 		api.Edit("orders", func(*v1alpha1.KafkaTopic) {})
-		expect("changed by its author", "-1", true)
+		expect("changed by its author", "1000", true)
 		c.expectReady("changed by its author", "orders", "False FieldsLost: an older CRD has dropped spec.config")
 		api.Edit("orders", func(o *v1alpha1.KafkaTopic) { o.ManagedFields = nil })
 		expect("removed by its author", "", false)

@@ -35,7 +35,8 @@ func TestResourceEnablesTiering(t *testing.T) {
 		on := v1alpha1.TextValue("true")
 		configure(v1alpha1.TopicConfig{"remote.storage.enable": on, "local.retention.ms": v1alpha1.TextValue("1")}, "True Served", 1)
 		configure(nil, "invalid to disable remote storage", 1)
-		configure(v1alpha1.TopicConfig{"remote.log.delete.on.disable": on}, "True Served", 0)
+		configure(v1alpha1.TopicConfig{"remote.log.delete.on.disable": on}, "True Served", 1)
+		configure(v1alpha1.TopicConfig{"remote.log.delete.on.disable": on, "remote.storage.enable": v1alpha1.TextValue("false")}, "True Served", 0)
 	}, "--data-dir", t.TempDir(), "--remote-storage", "file://"+store)
 }
 

@@ -16,7 +16,7 @@ import (
 // cleanupKeys are the topic settings that decide which records retention and compaction remove.
 var cleanupKeys = []string{
 	"cleanup.policy", "retention.ms", "retention.bytes", "delete.retention.ms", "min.compaction.lag.ms", "message.timestamp.type",
-	topicconfig.CleanupPaused, topicconfig.RemoteStorageEnable,
+	topicconfig.CleanupPaused, topicconfig.RemoteStorageEnable, topicconfig.LocalRetentionMs, topicconfig.LocalRetentionBytes,
 }
 
 // brokerCleanupKeys returns the broker settings that are the defaults of these topic settings.
@@ -104,6 +104,16 @@ func (d brokerDefaults) after(r Resource, edit ConfigEdit) brokerDefaults {
 		d.own = edit.applyTo(d.own)
 	}
 	return d
+}
+
+// CleanupDefaults returns one broker's defaults for the retention and compaction of topics.
+func (c *Client) CleanupDefaults(ctx context.Context) (config.Values, error) {
+	broker, err := c.FirstBroker(ctx)
+	if err != nil {
+		return config.Values{}, err
+	}
+	d, err := c.describeDefaults(ctx, broker)
+	return d.values(), err
 }
 
 var errDefaultsDenied = errors.New("the brokers' defaults need DescribeConfigs on the cluster")

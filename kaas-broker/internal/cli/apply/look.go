@@ -17,7 +17,7 @@ import (
 
 // look compares topics with their manifests and changes nothing. What is impossible is among the
 // Errors of its row; the error is that of the connection.
-func look(ctx context.Context, cluster kmsg.Requestor, topics []manifest.Topic) ([]Change, error) {
+func look(ctx context.Context, cluster kmsg.Requestor, topics []manifest.Topic, defaults brokerDefaults) ([]Change, error) {
 	states, err := describe(ctx, cluster, topics)
 	if err != nil {
 		return nil, err
@@ -38,6 +38,9 @@ func look(ctx context.Context, cluster kmsg.Requestor, topics []manifest.Topic) 
 			maps.Copy(settings, t.Config)
 			t.Config = settings
 			changes[i] = compare(t, states[t.Name])
+		}
+		if removesSettings(changes[i]) {
+			changes[i] = compareKeepingRetention(t, states[t.Name], defaults)
 		}
 	}
 	return changes, nil

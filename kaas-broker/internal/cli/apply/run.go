@@ -3,9 +3,11 @@ package apply
 import (
 	"context"
 	"io"
+	"sync"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-auth/userfile"
+	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/users"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
@@ -59,7 +61,8 @@ func (r *Result) run(ctx context.Context, o Options, objects manifest.Objects) e
 	defer client.Close()
 	asking := admin.New(client, time.Minute)
 	if len(objects.Topics) > 0 {
-		if r.Topics, err = look(ctx, client, objects.Topics); err != nil {
+		defaults := sync.OnceValues(func() (config.Values, error) { return asking.CleanupDefaults(ctx) })
+		if r.Topics, err = look(ctx, client, objects.Topics, defaults); err != nil {
 			return asking.Explain(ctx, err)
 		}
 	}

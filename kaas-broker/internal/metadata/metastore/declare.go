@@ -20,7 +20,8 @@ import (
 // followed last, and only what differs between that one and the new one is changed. What clients
 // have changed since stays, and the caller finds it by comparing the row with the declaration. An
 // undeclared topic becomes what the declaration says, as a whole. No declaration removes a setting
-// that a mirror has copied from the defaults of its source.
+// that a mirror has copied from the defaults of its source, or one that Options.KeptSettings keeps.
+// Both are in the row's Inherited.
 //
 // A declaration without a UID is that of an object which is about to be written for a topic of
 // clients. It says what the topic is at the moment of the change, whatever it said when it was
@@ -31,8 +32,9 @@ import (
 // Other errors are those of CreateTopics, CreatePartitions and AlterConfigs. After an error the
 // remembered declaration is the former one, so that the call can be repeated.
 //
-// New partitions are created first. The configuration and the remembered declaration then change in
-// one write, to the topic with the id that the name had.
+// The configuration is checked first, so that a refused declaration adds no partitions. Those are
+// created next. The configuration and the remembered declaration then change in one write, to the
+// topic with the id that the name had.
 func (s *Store) Declare(ctx context.Context, topic string, d *assignment.Declaration, defaultPartitions int32) (*assignment.Topic, error) {
 	row, found := s.options.Ledger.Current().Named(topic)
 	switch {
@@ -48,22 +50,49 @@ func (s *Store) Declare(ctx context.Context, topic string, d *assignment.Declara
 			return nil
 		})
 	}
+	if err := s.declareSettings(row.Clone(), d); err != nil {
+		return nil, err
+	}
 	if err := s.declarePartitions(ctx, row, d); err != nil {
 		return nil, err
 	}
-	return s.changeDeclared(ctx, row.ID, d.UID, func(next *assignment.Topic) error {
-		config := next.WithInherited(merge(next.Config, next.Declared, d))
-		_, invalid := s.options.Resolve(config)
-		if err := topicconfig.CheckTransition(next.Config, config, invalid); err != nil {
-			return fmt.Errorf("%w: %w", ErrInvalidConfig, err)
+	return s.changeDeclared(ctx, row.ID, d.UID, func(next *assignment.Topic) error { return s.declareSettings(next, d) })
+}
+
+// declareSettings applies all of a declaration but its partitions to a copy of a topic's row.
+func (s *Store) declareSettings(next *assignment.Topic, d *assignment.Declaration) error {
+	config := next.WithInherited(merge(next.Config, next.Declared, d))
+	copiedErr := checkCopiedSettings(next, config)
+	var kept map[string]string
+	if s.options.KeptSettings != nil {
+		kept = s.options.KeptSettings(next.Config, config)
+	}
+	config = withSettings(config, kept)
+	_, invalid := s.options.Resolve(config)
+	if err := topicconfig.CheckTransition(next.Config, config, invalid); err != nil {
+		return fmt.Errorf("%w: %w", ErrInvalidConfig, err)
+	}
+	if err := cmp.Or(copiedErr, s.checkAffinity(next, config)); err != nil {
+		return err
+	}
+	next.Config, next.Declared = config, d
+	next.Inherited = withSettings(next.Inherited, kept)
+	next.ReplicationFactor = cmp.Or(d.ReplicationFactor, next.ReplicationFactor)
+	return nil
+}
+
+// withSettings changes neither map, because rows share them.
+func withSettings(settings, more map[string]string) map[string]string {
+	if len(more) == 0 {
+		return settings
+	}
+	all := maps.Clone(more)
+	for key, value := range settings {
+		if _, replaced := more[key]; !replaced {
+			all[key] = value
 		}
-		if err := cmp.Or(checkCopiedSettings(next, config), s.checkAffinity(next, config)); err != nil {
-			return err
-		}
-		next.Config, next.Declared = config, d
-		next.ReplicationFactor = cmp.Or(d.ReplicationFactor, next.ReplicationFactor)
-		return nil
-	})
+	}
+	return all
 }
 
 func (s *Store) declareNew(ctx context.Context, topic string, d *assignment.Declaration, defaultPartitions int32) (*assignment.Topic, error) {
@@ -167,7 +196,7 @@ func (s *Store) changeDeclared(ctx context.Context, id uuid.UUID, uid string, ch
 }
 
 func sameRow(a, b *assignment.Topic) bool {
-	return maps.Equal(a.Config, b.Config) && a.Declared != nil && b.Declared != nil &&
+	return maps.Equal(a.Config, b.Config) && maps.Equal(a.Inherited, b.Inherited) && a.Declared != nil && b.Declared != nil &&
 		a.Declared.Name == b.Declared.Name && a.Declared.UID == b.Declared.UID && a.Declared.Partitions == b.Declared.Partitions &&
 		a.Declared.ReplicationFactor == b.Declared.ReplicationFactor && maps.Equal(a.Declared.Config, b.Declared.Config)
 }

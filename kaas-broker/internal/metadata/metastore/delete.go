@@ -12,13 +12,14 @@ import (
 
 // DeleteTopics deletes the topics of one request, by id: a namesake that was made since is not
 // meant. Those without an error are out of the catalog when it returns, and their names are free;
-// Run removes their directories. With Options.SoftDelete they are soft-deleted first, as by Keep.
-// Errors are ErrUnknownTopic, ErrGuarded, or one of the ledger's.
+// Run removes their directories. They are soft-deleted first, as by Keep, for the longer of
+// Options.SoftDelete and their guard's KeepFor. Errors are ErrUnknownTopic, ErrGuarded, or one of the
+// ledger's.
 //
 // All deletions are one write of the assignment. The topic records the request, so any controller
 // finishes the deletion, and an id in the state "deleting" never comes back.
 func (s *Store) DeleteTopics(ctx context.Context, ids []uuid.UUID) []error {
-	return s.deleteTopics(ctx, ids, s.options.SoftDelete)
+	return s.deleteTopics(ctx, ids, func(row *assignment.Topic) time.Duration { return max(s.options.SoftDelete, row.Guard.KeepFor) })
 }
 
 // CheckDeletion returns the error that DeleteTopics would have for a topic.
@@ -39,12 +40,12 @@ func (a *Access) CheckDeletion(ctx context.Context, id uuid.UUID) error {
 	return s.CheckDeletion(ctx, id)
 }
 
-// DeletePermanently is DeleteTopics without Options.SoftDelete, for a live or soft-deleted topic.
+// DeletePermanently is DeleteTopics without a soft deletion, for a live or soft-deleted topic.
 func (s *Store) DeletePermanently(ctx context.Context, id uuid.UUID) error {
-	return s.deleteTopics(ctx, []uuid.UUID{id}, 0)[0]
+	return s.deleteTopics(ctx, []uuid.UUID{id}, func(*assignment.Topic) time.Duration { return 0 })[0]
 }
 
-func (s *Store) deleteTopics(ctx context.Context, ids []uuid.UUID, keepFor time.Duration) []error {
+func (s *Store) deleteTopics(ctx context.Context, ids []uuid.UUID, keepFor func(*assignment.Topic) time.Duration) []error {
 	errs := make([]error, len(ids))
 	err := s.change(ctx, func(draft *assignment.Draft) error {
 		for i, id := range ids {
@@ -60,18 +61,18 @@ func (s *Store) deleteTopics(ctx context.Context, ids []uuid.UUID, keepFor time.
 	return errs
 }
 
-func (s *Store) deleteRow(draft *assignment.Draft, id uuid.UUID, request string, keepFor time.Duration) error {
+func (s *Store) deleteRow(draft *assignment.Draft, id uuid.UUID, request string, keepFor func(*assignment.Topic) time.Duration) error {
 	row, found := draft.Topic(id)
 	if found && isDeleted(row) && request != "" && row.Request == request {
 		return nil // by an earlier attempt, which may still be under way
 	}
-	if !found || row.State != assignment.Live && (row.State != assignment.Kept || keepFor > 0) {
+	if !found || row.State != assignment.Live && (row.State != assignment.Kept || keepFor(row) > 0) {
 		return ErrUnknownTopic
 	}
 	if err := s.mayDelete(row); err != nil {
 		return err
 	}
-	next := softDeleted(row, keepFor)
+	next := softDeleted(row, keepFor(row))
 	// The declaration stays until its resource is deleted too, which would otherwise restore the topic.
 	next.Request, next.Maker, next.Declared = request, row.Request, row.Declared
 	draft.Put(next)
