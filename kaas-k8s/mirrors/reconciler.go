@@ -86,6 +86,9 @@ func (r *reconciler) apply(ctx context.Context, o *v1alpha1.KafkaMirror) error {
 		r.declared, r.declareErr = d, r.term.DeclareMirror(ctx, d)
 		r.retryAt = time.Now().Add(retryBackoff)
 	}
+	if unreadable != nil && r.declareErr == nil {
+		return fmt.Errorf("%w. The mirror keeps its stored client properties, and the other fields are applied", unreadable)
+	}
 	return errors.Join(r.declareErr, unreadable)
 }
 

@@ -30,13 +30,25 @@ func (g *Manager) Declare(ctx context.Context, d declare.DeclaredMirror) error {
 	err := g.declareOptions(ctx, d)
 	// A failover must not depend on new client properties, which only the source can confirm.
 	if m, missing := g.find(d.Name); missing == nil && (err == nil || d.Force) {
-		err = cmp.Or(m.exclusively(ctx, func() error { return m.declarePromotion(ctx, d) }), err)
+		err = partlyApplied(err, m.exclusively(ctx, func() error { return m.declarePromotion(ctx, d) }))
 	}
 	_, temporary := errors.AsType[temporaryError](err)
 	if errors.Is(err, kerr.InvalidConfig) && !temporary || errors.Is(err, policy.ErrTooLarge) {
 		return declare.Refuse(err)
 	}
 	return err
+}
+
+// partlyApplied tells the author which half of a declaration is in force. They cannot be one step:
+// a promotion is checked against the topics that the options select.
+func partlyApplied(options, promotion error) error {
+	switch {
+	case options == nil && promotion != nil:
+		return fmt.Errorf("%w. The promotion is not applied, and the other fields are", promotion)
+	case options != nil && promotion == nil:
+		return fmt.Errorf("%w. The forced promotion is applied, and changes of the other fields are not", options)
+	}
+	return promotion
 }
 
 func (g *Manager) declareOptions(ctx context.Context, d declare.DeclaredMirror) error {
