@@ -44,6 +44,8 @@ func (r *reconciler) declare(ctx context.Context, o *v1alpha1.KafkaUser) error {
 		became := refused(declare.ReasonOf(err))
 		revokePassword := isRevoked(o) || !o.Spec.Authentication.HasPassword()
 		return errors.Join(r.keepFormer(ctx, o, password, revokePassword), r.show(ctx, o, became))
+	case err == nil && r.lacksEnforcement(o):
+		return r.show(ctx, o, r.unenforced(o, principal))
 	case err == nil && dropped != "":
 		became := forbidden(dropped)
 		became.principal = principal

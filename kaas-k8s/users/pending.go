@@ -63,7 +63,7 @@ func (r *reconciler) announce(ctx context.Context, findings []finding, former ma
 	if more := len(findings) - len(named); more > 0 {
 		all = append(all, fmt.Sprintf("revocations are pending for %d more KafkaUser resources", more))
 	}
-	r.report(all, r.checkLockout(ctx))
+	r.report(all, append(r.checkLockout(ctx), r.checkEnforcement()...))
 	ctx, cancel := context.WithTimeout(ctx, auditInterval)
 	defer cancel()
 	for _, f := range named {

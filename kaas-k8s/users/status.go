@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,7 +19,8 @@ import (
 const conditionWarning = "Warning"
 
 // operatorTimeout is how long a new user gets no status while it waits for the operator. That saves
-// a write for each user when many are applied at once.
+// a write for each user when many are applied at once. For a user with ACLs, the operator waits for the
+// brokers instead.
 const operatorTimeout = 30 * time.Second
 
 // Machine-readable reasons of conditions and events.
@@ -78,7 +80,7 @@ func (r *reconciler) showApplied(ctx context.Context, o *v1alpha1.KafkaUser, pri
 	remaining := operatorTimeout - time.Since(o.CreationTimestamp.Time)
 	switch {
 	case !r.options.Operator || !o.Spec.Authentication.NeedsOperator():
-	case len(o.Status.Conditions) == 0 && remaining > 0:
+	case len(o.Status.Conditions) == 0 && remaining > 0 && o.Spec.Authorization == nil:
 		r.queue.AddAfter(o.Name, remaining)
 		return nil
 	case operator == nil || operator.ObservedGeneration != o.Generation:
@@ -107,6 +109,9 @@ func (r *reconciler) show(ctx context.Context, o *v1alpha1.KafkaUser, became out
 	if became.principal != "" || became.nameless {
 		status.Username = strings.TrimPrefix(became.principal, "User:")
 	}
+	if r.lacksEnforcement(o) && r.awaitsCredentials(o) {
+		status.Username = "" // without it, the operator gives a user with ACLs no Secret
+	}
 	meta.SetStatusCondition(&status.Conditions, metav1.Condition{
 		Type: v1alpha1.ConditionReady, Status: became.ready, Reason: became.reason, Message: became.message, ObservedGeneration: o.Generation,
 	})
@@ -124,7 +129,8 @@ func (r *reconciler) show(ctx context.Context, o *v1alpha1.KafkaUser, became out
 	if err := r.source.Call(ctx, func(ctx context.Context) error { return r.options.Client.Status().Patch(ctx, changed, patch) }); err != nil {
 		return fmt.Errorf("write status: %w", err)
 	}
-	if became.reason == reasonRefused || became.reason == reasonForbidden { // the operator writes the events for its own reasons
+	// The operator writes the events for its own reasons.
+	if slices.Contains([]string{reasonRefused, reasonForbidden, v1alpha1.ReasonACLsNotEnforced}, became.reason) {
 		r.source.Tell(ctx, o, corev1.EventTypeWarning, became.reason, became.message)
 	}
 	before := meta.FindStatusCondition(o.Status.Conditions, conditionWarning)
@@ -143,10 +149,6 @@ func (r *reconciler) warning(o *v1alpha1.KafkaUser) string {
 			instead = fmt.Sprintf("set the password with `kaas users add %s`", o.Name)
 		}
 		texts = append(texts, "spec.authentication has no effect: set operator.enabled in the chart, or "+instead+".")
-	}
-	if o.Spec.Authorization != nil && !r.term.HasRules() {
-		texts = append(texts, "spec.authorization has no effect: the brokers have no authorizer, so every client may do everything. "+
-			"Set authorization.type=simple in the chart.")
 	}
 	if v1alpha1.IsUnmanaged(o) {
 		texts = append(texts, "The annotation managed has no effect on a KafkaUser: use "+v1alpha1.AnnotationPause+".")

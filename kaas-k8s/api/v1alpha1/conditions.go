@@ -16,6 +16,9 @@ const (
 	// ReasonForbidden comes with the status False: the resource's author may not ask for it, or for
 	// the parts that the message names.
 	ReasonForbidden = "Forbidden"
+	// ReasonACLsNotEnforced comes with the status False: a KafkaUser has spec.authorization, and the
+	// brokers have no authorizer. The user gets no new credentials, and keeps those that it has.
+	ReasonACLsNotEnforced = "ACLsNotEnforced"
 	// ReasonOwnedByTeam comes with the status False: the resource is in the brokers' namespace, and
 	// has no effect because its name belongs to a team.
 	ReasonOwnedByTeam = "OwnedByTeam"

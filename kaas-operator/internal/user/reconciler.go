@@ -108,6 +108,9 @@ func (r *Reconciler) reconcileUser(ctx context.Context, request reconcile.Reques
 	if owned.IsStale(err) {
 		return requeueAt(time.Time{}, err)
 	}
+	if errors.Is(err, errWithheld) {
+		return reconcile.Result{}, nil // the brokers' approval changes the status
+	}
 	if errors.Is(err, errFieldsLost) {
 		return requeueAt(time.Now().Add(pruning.Recheck), r.keepCredentials(ctx, user))
 	}
@@ -155,9 +158,15 @@ func (r *Reconciler) provide(ctx context.Context, declared *v1alpha1.KafkaUser) 
 	if err := r.checkFields(ctx, declared, "authorization", "quotas", "secretNamespaces"); err != nil {
 		return outcome{}, err
 	}
+	withheld, err := r.awaitsEnforcement(ctx, user)
+	if err != nil {
+		return outcome{}, err
+	}
 	switch a := user.Spec.Authentication; {
 	case !a.NeedsOperator():
 		return outcome{}, r.deleteSecret(ctx, user)
+	case withheld:
+		return withhold(user)
 	case a.HasPassword() && r.verifiers != nil && !r.verifiers.admit(user.Name):
 		return outcome{}, problemf(reasonLimitExceeded, "the team has reached its limit of users with passwords; delete some, or use certificates")
 	case a.HasPassword():

@@ -12,7 +12,11 @@ const reasonWaitingForBrokers = "WaitingForBrokers"
 // the brokers' consent and cannot be revoked, and only the brokers know whether its subject is a
 // super user. They approve a spec by giving it a username.
 func (r *Reconciler) awaitsApproval(user *v1alpha1.KafkaUser) bool {
-	return r.Restricted && (user.Status.ObservedGeneration != user.Generation || user.Status.Username == "")
+	return r.Restricted && !isApproved(user)
+}
+
+func isApproved(user *v1alpha1.KafkaUser) bool {
+	return user.Status.ObservedGeneration == user.Generation && user.Status.Username != ""
 }
 
 func approvalPending(user *v1alpha1.KafkaUser) outcome {

@@ -1,0 +1,41 @@
+package user
+
+import (
+	"context"
+	"errors"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+)
+
+// errWithheld means that a user waits for the brokers, and that there is nothing to report.
+var errWithheld = errors.New("the credentials are withheld")
+
+// awaitsEnforcement reports whether a user with ACLs must not get a Secret yet. Credentials without
+// their ACLs would allow everything, and only the brokers know whether they enforce ACLs. A user that
+// has its Secret keeps it, because clients may depend on it.
+func (r *Reconciler) awaitsEnforcement(ctx context.Context, user *v1alpha1.KafkaUser) (bool, error) {
+	a := user.Spec.Authentication
+	if user.Spec.Authorization == nil || !a.NeedsOperator() || a.CertificateRef != nil || isApproved(user) {
+		return false, nil
+	}
+	secret := r.emptySecret(r.secretName(user.Name))
+	if err := r.Uncached.Get(ctx, client.ObjectKeyFromObject(secret), secret); err != nil {
+		return true, client.IgnoreNotFound(err)
+	}
+	return !r.Owns(user, secret) || isOfPredecessor(secret, user), nil
+}
+
+// withhold leaves the status to the brokers, which give the reason. Only the password of a deleted
+// Secret needs an outcome, whose empty revision revokes it.
+func withhold(user *v1alpha1.KafkaUser) (outcome, error) {
+	if user.Status.PasswordRevision == "" && user.Status.AppliedPasswordRevision == "" {
+		return outcome{}, errWithheld
+	}
+	return outcome{
+		status: metav1.ConditionFalse, reason: reasonWaitingForBrokers,
+		message: "credentials are issued when the brokers have accepted this user, and enforce its ACLs",
+	}, nil
+}
