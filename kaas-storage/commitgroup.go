@@ -71,7 +71,7 @@ func (g *commitGroup) finish(err error) {
 	g.durable.reach(err)
 }
 
-// milestone is something that happens once, or fails.
+// milestone is something that happens once, or fails. For its waiters, a nil one has happened.
 type milestone struct {
 	reached atomic.Bool // err is set
 
@@ -97,6 +97,9 @@ func (m *milestone) reach(err error) {
 // pending returns a channel that is closed when the milestone is reached, or nil if that has
 // already happened.
 func (m *milestone) pending() <-chan struct{} {
+	if m == nil {
+		return nil
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.reached.Load() {
@@ -111,6 +114,9 @@ func (m *milestone) pending() <-chan struct{} {
 // wait blocks until the milestone is reached, and returns its error. If ctx has ended too, the
 // milestone's result takes precedence.
 func (m *milestone) wait(ctx context.Context) error {
+	if m == nil {
+		return nil
+	}
 	if pending := m.pending(); pending != nil {
 		select {
 		case <-pending:

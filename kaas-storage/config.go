@@ -42,7 +42,7 @@ type Config struct {
 	// AppendTime gives batches the broker's time [message.timestamp.type=LogAppendTime].
 	AppendTime bool
 	// ProducerExpiry is how long the state of an idle producer without an open transaction is kept
-	// [producer.id.expiration.ms].
+	// [producer.id.expiration.ms]. A negative one keeps it.
 	ProducerExpiry time.Duration
 
 	// MinCleanableDirtyRatio is the share of uncompacted bytes at which a compaction starts

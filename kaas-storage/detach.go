@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
@@ -115,10 +116,10 @@ func (p *Partition) forgetOriginal(keepRemote bool) error {
 	case local > tiers.LogStart && !keepRemote:
 		return fmt.Errorf("%w: records below offset %d are only in remote storage", errors.ErrUnsupported, local)
 	}
-	// Trim(0) spares only producers with an open transaction, and there are none. It returns the
+	// This Trim spares only producers with an open transaction, and there are none. It returns the
 	// offset of the last transaction marker of those that it drops. Forget records that offset, as
 	// for expired producers, so that a verification of a transaction that began before the marker
 	// is void.
-	p.transactions.Forget(p.producers.Trim(0))
+	p.transactions.Forget(p.producers.Trim(0, math.MaxInt64))
 	return nil
 }

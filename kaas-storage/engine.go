@@ -37,7 +37,8 @@ type Options struct {
 	// Clock is nil, the engine creates one.
 	Clock *clock.Clock
 	// MaxProducers limits the producer states of all partitions together, at 400 bytes each. Zero
-	// means 1,000,000. One partition keeps at most 250,000.
+	// means 1,000,000. One partition keeps at most 250,000. Producers of the last five minutes are
+	// never forgotten, so at the limit new ones get ErrTooManyProducers.
 	MaxProducers int
 
 	// CheckpointAfter is how long a partition with under 1 MiB after its recovery point is idle

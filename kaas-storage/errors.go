@@ -38,9 +38,16 @@ var (
 	// ErrRemote: the remote store has failed, or an object is missing or damaged. The leadership goes
 	// on, and a later call may succeed. From a Reader: only the remote store has the records.
 	ErrRemote = logdir.ErrRemote
-	// ErrOutOfOrderSequence: an idempotent producer's batch does not follow its last one (Kafka's
-	// OUT_OF_ORDER_SEQUENCE_NUMBER).
+	// ErrOutOfOrderSequence: an idempotent producer's batch does not follow its last one, or has the
+	// sequence numbers of other records (Kafka's OUT_OF_ORDER_SEQUENCE_NUMBER).
 	ErrOutOfOrderSequence = logdir.ErrOutOfOrderSequence
+	// ErrFirstSequence: the partition does not know the producer, and the batch may have overtaken an
+	// earlier one. The producer must retry its unacknowledged batches in order; see
+	// AppendOptions.Pipelined.
+	ErrFirstSequence = errors.New("the partition does not know the producer, which must retry its oldest unacknowledged batch")
+	// ErrTooManyProducers: the partition has its share of Options.MaxProducers, and none of them has
+	// been idle for five minutes. A new producer must retry later.
+	ErrTooManyProducers = errors.New("too many idempotent producers have written in the last five minutes")
 	// ErrProducerEpoch: the producer's epoch is below the one seen last (Kafka's
 	// INVALID_PRODUCER_EPOCH).
 	ErrProducerEpoch = logdir.ErrProducerEpoch

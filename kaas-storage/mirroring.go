@@ -183,9 +183,7 @@ func (m *mirroring) seal() (aborts []ProducerState, err error) {
 	return aborts, nil
 }
 
-// endProducers queues the abort markers and forgets all producers, which are the source's. It keeps
-// Partition.unverified, because that is about local producers, whose batches were refused before
-// the promotion.
+// endProducers queues the abort markers and forgets all producers, which are the source's.
 func (m *mirroring) endProducers(aborts []ProducerState) error {
 	config := m.p.config.Load()
 	now := time.Now()

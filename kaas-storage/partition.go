@@ -66,7 +66,7 @@ type Partition struct {
 	active       *segment.Segment // nil: the next append begins a segment
 	producers    producers.Table
 	transactions *producers.Transactions
-	unverified   map[int64]unverified // by producer id; see NotVerified
+	admission    producerAdmission
 	epochs       manifest.LeaderEpochs
 	committer    *committer // takes appends to the disk
 	lastOwn      ownEnd
@@ -75,7 +75,6 @@ type Partition struct {
 	tidying      bool                         // idle files are being closed
 	generation   uint32                       // numbers compactions, for the names of their files
 	unreadable   int64                        // batches that the last compaction could not read; only compaction uses it
-	forgetful    bool                         // the eviction of producers has been logged
 
 	cleaned   atomic.Int64 // the offset below which compaction has seen every key; written with maintenance
 	lingering atomic.Int64 // files that compaction has replaced and a reader's Section keeps open
@@ -127,7 +126,7 @@ func newPartition(e *Engine, dir *claim.Dir, o TakeOptions, t *recovery.Takeover
 		producers:    t.Tail.Producers,
 		transactions: t.Tail.Transactions,
 		epochs:       t.Tail.Epochs,
-		unverified:   make(map[int64]unverified),
+		admission:    producerAdmission{since: time.Now()},
 		watchers:     make(map[chan<- struct{}]struct{}),
 		repaired:     t.Repaired,
 	}

@@ -85,6 +85,8 @@ const (
 	CommitsSlow ProblemKind = "CommitsSlow"
 	// CompactionFailing means that a partition's last compaction failed or skipped batches.
 	CompactionFailing ProblemKind = "CompactionFailing"
+	// ProducersRefused means that a partition has too many idempotent producers, and new ones must wait.
+	ProducersRefused ProblemKind = "ProducersRefused"
 	// MoveFailing means that a partition cannot be moved to another volume.
 	MoveFailing ProblemKind = "MoveFailing"
 	// CleanupPaused means that a topic's retention and compaction are off until its settings are confirmed.
@@ -206,6 +208,7 @@ var problemClasses = [...]ProblemClass{
 	{GroupMetricsOmitted, SeverityWarning, ScopeBroker, "KaasGroupMetricsOmitted"},
 	{StreamsGroupNotReady, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{CompactionFailing, SeverityWarning, ScopeCluster, "KaasProblem"},
+	{ProducersRefused, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{MoveFailing, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{CleanupPaused, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{RecordsExpiring, SeverityWarning, ScopeCluster, "KaasProblem"},

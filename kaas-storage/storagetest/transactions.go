@@ -186,7 +186,7 @@ func transactionScripts() map[string][]transactionStep {
 		"not verified and out of order":                {plain(1, 0, 1), refused(invalid, transactional(1, 0, 5))},
 		"not verified at the raised epoch":             {data(1, 0, 0, 1), refused(invalid, transactional(1, 1, 0)), stable(0)},
 		"open here needs no verification":              {data(1, 0, 0, 1), func(s *scene, p *storage.Partition) { must.Succeed(s.T, tryAppend(p, Transactional(s, 1, 0, 1, 1))) }, stable(0)},
-		"a retry of a batch of a decided one":          {data(1, 0, 0, 1), ends(1, 0, true), func(s *scene, p *storage.Partition) { must.Succeed(s.T, tryAppend(p, Transactional(s, 1, 0, 0, 1))) }, stable(2)},
+		"a retry of a batch of a decided one":          {data(1, 0, 0, 1), ends(1, 0, true), refused(invalid, transactional(1, 0, 0)), stable(2)},
 		"a marker again":                               {data(1, 0, 0, 1), decided(1, 0, false, 10, false), decided(1, 0, false, 10, true), decided(1, 0, true, 4, true), stable(2)},
 		"a marker again after the next one began":      {data(1, 0, 0, 1), decided(1, 0, true, 10, false), data(1, 0, 1, 1), decided(1, 0, true, 10, true), stable(2), decided(1, 0, false, 11, false), stable(4)},
 		"an administrator's abort does not count":      {data(1, 0, 0, 1), ends(1, 0, false), decided(1, 0, false, 0, false), decided(1, 0, false, 0, true), ends(1, 0, false), stable(4)},

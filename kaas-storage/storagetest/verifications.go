@@ -44,38 +44,6 @@ func verificationTests() []test {
 			p = s.handedOver(p)
 			s.want(s.tryVerified(p, verified, 1, 0, 0), storage.ErrInvalidTransaction)
 		}},
-		{name: "a batch that could not be verified comes first", run: func(s *scene) {
-			p := s.take()
-			verified, _ := p.Verify(1, 0)
-			p.NotVerified(Transactional(s, 1, 0, 4, 2))
-			p.NotVerified(Transactional(s, 1, 0, 6, 1))
-			s.want(s.tryVerified(p, verified, 1, 0, 6), storage.ErrOutOfOrderSequence)
-			s.want(s.tryVerified(p, storage.Verification{}, 1, 0, 4), storage.ErrInvalidTransaction)
-			other, _ := p.Verify(2, 0)
-			must.Succeed(s.T, s.tryVerified(p, other, 2, 0, 7))
-		}},
-		{name: "a batch that could not be verified comes again", run: func(s *scene) {
-			p := s.take()
-			verified, _ := p.Verify(1, 0)
-			p.NotVerified(Transactional(s, 1, 0, 5, 1))
-			p.NotVerified(Transactional(s, 1, 0, 4, 1))
-			s.want(s.tryVerified(p, verified, 1, 0, 5), storage.ErrOutOfOrderSequence)
-			must.Succeed(s.T, s.tryVerified(p, verified, 1, 0, 4))
-			must.Succeed(s.T, s.tryVerified(p, verified, 1, 0, 5))
-		}},
-		{name: "a batch that could not be verified, and then another epoch", run: func(s *scene) {
-			p := s.take()
-			p.NotVerified(Transactional(s, 1, 0, 4, 1))
-			verified, _ := p.Verify(1, 1)
-			must.Succeed(s.T, s.tryVerified(p, verified, 1, 1, 8))
-			p.NotVerified(Transactional(s, 2, 1, 4, 1))
-			p.NotVerified(Transactional(s, 2, 0, 1, 1))
-			verified, _ = p.Verify(2, 1)
-			s.want(s.tryVerified(p, verified, 2, 1, 5), storage.ErrOutOfOrderSequence)
-			ends(2, 1, false)(s, p)
-			verified, _ = p.Verify(2, 1)
-			must.Succeed(s.T, s.tryVerified(p, verified, 2, 1, 0))
-		}},
 		{name: "an add stands after an earlier marker only", run: func(s *scene) {
 			s.config.VerifyTransactions = false
 			p := s.take()

@@ -46,7 +46,7 @@ func TestCloneMistakesAreFound(t *testing.T) {
 	finds(t, []string{"clones", "transactions", "mirror", "tiering"}, map[string]bubble.Change{
 		"a clone keeps the producers of its source": {
 			File: "../../../kaas-storage/detach.go",
-			Old:  "	p.transactions.Forget(p.producers.Trim(0))\n",
+			Old:  "	p.transactions.Forget(p.producers.Trim(0, math.MaxInt64))\n",
 		},
 		"a clone commits open transactions": {
 			File: internal + "cluster/snapshot/clonebuilder.go",

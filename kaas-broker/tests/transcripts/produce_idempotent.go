@@ -57,11 +57,11 @@ func produceIdempotentScript(t *Talk) {
 		t.Ask(step.name, 9, produceTo(name, idempotent(id, step.epoch, step.sequence, step.count)))
 	}
 	stranger := newProducer(t)
-	t.Ask("a first sequence above 0 of an unknown producer", 9, produceTo(name, idempotent(stranger, 0, 50, 2)))
+	askAndRetry(t, "a first sequence above 0 of an unknown producer", produceTo(name, idempotent(stranger, 0, 50, 2)))
 	t.Ask("the next batch of that producer", 9, produceTo(name, idempotent(stranger, 0, 52, 1)))
 	t.Ask("an epoch above 0 of an unknown producer", 9, produceTo(name, idempotent(newProducer(t), 3, 0, 1)))
 	wrapping := newProducer(t)
-	t.Ask("a sequence at its largest", 9, produceTo(name, idempotent(wrapping, 0, 2147483646, 3)))
+	askAndRetry(t, "a sequence at its largest", produceTo(name, idempotent(wrapping, 0, 2147483646, 3)))
 	t.Ask("a sequence that has wrapped", 9, produceTo(name, idempotent(wrapping, 0, 1, 1)))
 	t.Ask("with acks of the leader", 9, produce(1, name, 1, idempotent(id, 0, 0, 1)))
 	t.Ask("a negative epoch", 9, produceTo(name, idempotent(id, -1, 0, 1)))
@@ -71,4 +71,13 @@ func produceIdempotentScript(t *Talk) {
 	t.Ask("the next batch after everything was deleted", 9, produceTo(name, idempotent(stranger, 0, 53, 1)))
 	t.Ask("a duplicate at an old version", 3, produceTo(name, idempotent(stranger, 0, 53, 1)))
 	t.Ask("what was stored", 11, fetchFrom(name, 17))
+}
+
+// askAndRetry records the first answer to a Produce, and repeats it as a client would after
+// NOT_ENOUGH_REPLICAS.
+func askAndRetry(t *Talk, name string, request *kmsg.ProduceRequest) {
+	response, answered := t.Ask(name, 9, request).(*kmsg.ProduceResponse)
+	if answered && response.Topics[0].Partitions[0].ErrorCode == kerr.NotEnoughReplicas.Code {
+		t.Prepare(9, request)
+	}
 }

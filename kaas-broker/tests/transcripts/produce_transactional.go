@@ -18,7 +18,7 @@ func produceTransactionalScript(t *Talk) {
 	t.Ask("the next batch", 9, produceIn(p, topic, 0, p.part(1, "b")))
 	t.Ask("the next batch again", 9, produceIn(p, topic, 0, p.part(1, "b")))
 	t.Ask("a gap", 9, produceIn(p, topic, 0, p.part(7, "b")))
-	t.Ask("a first batch that begins behind 0", 9, produceIn(p, topic, 1, p.part(5, "b")))
+	askAndRetry(t, "a first batch that begins behind 0", produceIn(p, topic, 1, p.part(5, "b")))
 	t.Ask("a plain batch of the same producer", 9, produceTo(topic, idempotent(p.id, p.epoch, 2, 1)))
 	t.Ask("a batch of no producer beside it", 9, produceTo(topic, values("x")))
 	t.Ask("without acks of all", 9, func() *kmsg.ProduceRequest {

@@ -1,15 +1,16 @@
 package enginetest_test
 
 import (
-	"strings"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// The producer has written sequences 0 to 2 to the original, and begins again in the clone.
+// The producer has written sequences 0 to 2 to the original, and begins again in the clone, with
+// records that differ only in their time.
 func TestRepairOfACloneRevivesNoProducer(t *testing.T) {
 	for name, c := range map[string]struct {
 		own         int32 // batches in the clone before the damage
@@ -25,13 +26,18 @@ func TestRepairOfACloneRevivesNoProducer(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t, vfs.NewMem(16<<20), storage.Options{RetentionInterval: -1})
+			timestamp := int64(1000)
 			isAppended := func(p *storage.Partition, sequence int32) bool {
 				t.Helper()
 				end := p.Offsets().LogEnd
-				ticket, err := p.Append(sequenced(t, 7, 0, sequence, 1), storage.AppendOptions{})
+				builder := batch.NewBuilder()
+				builder.ProducerID = 7
+				builder.ProducerEpoch = 0
+				builder.BaseSequence = sequence
+				builder.Add(timestamp, nil, []byte("v"))
+				built, err := builder.Build()
 				must.Succeed(t, err)
-				must.Succeed(t, ticket.WaitDurable(t.Context()))
-				return ticket.Result().BaseOffset == end
+				return appendDurable(t, p, built).BaseOffset == end
 			}
 			lead := func(batches int32) {
 				p := b.take()
@@ -44,15 +50,10 @@ func TestRepairOfACloneRevivesNoProducer(t *testing.T) {
 			clone := b.take()
 			must.Succeed(t, clone.Detach(t.Context()))
 			must.Succeed(t, clone.Handover(t.Context()))
+			timestamp++
 			lead(c.own)
 
-			var manifest string
-			for _, name := range b.names() {
-				if strings.HasPrefix(name, "manifest.") {
-					manifest = max(manifest, name)
-				}
-			}
-			c.damage(b, manifest)
+			c.damage(b, b.newestManifest())
 			p, err := b.engine.Take(t.Context(), b.dir(), storage.TakeOptions{Config: b.config, Repair: true})
 			must.Succeed(t, err)
 			if c.knowsItsOwn && isAppended(p, c.own-1) {

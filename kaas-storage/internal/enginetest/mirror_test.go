@@ -186,11 +186,10 @@ func TestPromotionKeepsAProducerInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFollower(t)
 		first, second := storagetest.Sequenced(t, 1, 0, 5, 1), storagetest.Sequenced(t, 1, 0, 6, 1)
-		f.NotVerified(first)
 		must.Succeed(t, f.mirror(storagetest.Sequenced(t, 1, 0, 4, 1)))
 		must.Succeed(t, f.Promote(t.Context()))
-		_, err := f.Append(second, storage.AppendOptions{})
-		f.refuses(err, storage.ErrOutOfOrderSequence)
+		_, err := f.Append(second, storage.AppendOptions{Pipelined: true})
+		f.refuses(err, storage.ErrFirstSequence)
 		storagetest.Append(t, f.Partition, first)
 		storagetest.Append(t, f.Partition, second)
 	})

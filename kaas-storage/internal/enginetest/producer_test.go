@@ -57,7 +57,8 @@ func TestDuplicateWaitsForItsOriginal(t *testing.T) {
 }
 
 // A client can make up any number of producer ids. Those heard of longest ago are
-// forgotten, where there are most of them; those of transactions last.
+// forgotten, where there are most of them; those of transactions last. None is forgotten while it
+// may still retry, and new ones wait until then.
 func TestProducersAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFaulty(16 << 20)
@@ -79,7 +80,16 @@ func TestProducersAreBounded(t *testing.T) {
 			appendDurable(t, p, sequenced(t, id, 0, 0, 1))
 			time.Sleep(time.Millisecond)
 		}
-		time.Sleep(2 * time.Second)
+		time.Sleep(4 * time.Minute)
+		if retry := appendDurable(t, p, sequenced(t, 0, 0, 0, 1)); !retry.Duplicate {
+			t.Errorf("a retry of the oldest is stored again")
+		}
+		if _, err := p.Append(sequenced(t, 600, 0, 0, 1), storage.AppendOptions{}); !errors.Is(err, storage.ErrTooManyProducers) || p.ProducerLimitError() == nil {
+			t.Errorf("a new producer gets %v, and the partition reports %v", err, p.ProducerLimitError())
+		}
+		appendDurable(t, p, records(t, "without a producer id", 1, 1000))
+		must.Succeed(t, quiet.ProducerLimitError())
+		time.Sleep(2 * time.Minute)
 		synctest.Wait()
 		if kept := len(quiet.Producers()); kept != 20 {
 			t.Errorf("a partition below its share remembers %d of 20", kept)
@@ -88,6 +98,8 @@ func TestProducersAreBounded(t *testing.T) {
 		if len(kept) != 80 || kept[0].ID != 422 || kept[77].ID != 499 || kept[78].ID != 1000 || kept[79].ID != 1001 {
 			t.Errorf("%d are left, from %d on", len(kept), kept[0].ID)
 		}
+		must.Succeed(t, p.ProducerLimitError())
+		appendDurable(t, p, sequenced(t, 600, 0, 0, 1))
 		appendDurable(t, p, sequenced(t, 499, 0, 1, 1))
 		appendDurable(t, p, sequenced(t, 7, 0, 1, 1)) // forgotten, goes on
 		if again, err := p.Append(sequenced(t, 499, 0, 1, 1), storage.AppendOptions{}); err != nil || !again.Result().Duplicate {

@@ -17,8 +17,9 @@ import (
 )
 
 const (
-	producersField = `,"producers":`
-	producerBytes  = 128 // the approximate size of an encoded producer with one batch
+	producersField   = `,"producers":`
+	unconfirmedField = `,"unconfirmed":true`
+	producerBytes    = 128 // the approximate size of an encoded producer with one batch
 )
 
 // marshal returns the same bytes as json.Marshal. It lets encoding/json encode the manifest with an
@@ -52,7 +53,7 @@ func appendList[T any](b []byte, prefix string, list []T, appendItem func([]byte
 	return append(b, ']')
 }
 
-func appendNumber[T int16 | int32 | int64](b []byte, prefix string, n T) []byte {
+func appendNumber[T int16 | int32 | uint32 | int64](b []byte, prefix string, n T) []byte {
 	return strconv.AppendInt(append(b, prefix...), int64(n), 10)
 }
 
@@ -67,6 +68,9 @@ func appendProducer(b []byte, p *producers.Producer) []byte {
 		b = appendNumber(b, `,"identity":`, t.Identity)
 		b = append(appendNumber(b, `,"marker":`, t.Marker), '}')
 	}
+	if p.Unconfirmed {
+		b = append(b, unconfirmedField...)
+	}
 	return b
 }
 
@@ -75,7 +79,11 @@ func appendBatch(b []byte, m *producers.BatchMark) []byte {
 	b = appendNumber(b, `,"e":`, m.LastSequence)
 	b = appendNumber(b, `,"b":`, m.BaseOffset)
 	b = appendNumber(b, `,"o":`, m.LastOffset)
-	return appendNumber(b, `,"t":`, m.Timestamp)
+	b = appendNumber(b, `,"t":`, m.Timestamp)
+	if m.CRC != 0 {
+		b = appendNumber(b, `,"c":`, m.CRC)
+	}
+	return b
 }
 
 // unmarshal has the same result as json.Unmarshal. It cuts the long lists out of the body and
@@ -137,6 +145,7 @@ func readProducer(s *scanner, p *producers.Producer) {
 		readNumber(s, `,"marker":`, &p.Transaction.Marker)
 		s.expect("}")
 	}
+	p.Unconfirmed = s.skip(unconfirmedField)
 }
 
 func readBatch(s *scanner, m *producers.BatchMark) {
@@ -145,6 +154,9 @@ func readBatch(s *scanner, m *producers.BatchMark) {
 	readNumber(s, `,"b":`, &m.BaseOffset)
 	readNumber(s, `,"o":`, &m.LastOffset)
 	readNumber(s, `,"t":`, &m.Timestamp)
+	if s.skip(`,"c":`) {
+		readNumber(s, "", &m.CRC)
+	}
 }
 
 func readRow(s *scanner, r *segment.Row) {

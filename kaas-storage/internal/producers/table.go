@@ -4,21 +4,15 @@ package producers
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
-	"math"
 	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
-	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 )
 
 // producerWindow is how many batches of a producer are remembered: the most that an idempotent
 // client has in flight.
 const producerWindow = 5
-
-// lostSequence is the first sequence of no valid batch.
-const lostSequence = -1
 
 // ProducerState is what a partition knows of one idempotent producer (Kafka's ProducerStateEntry).
 type ProducerState struct {
@@ -33,16 +27,6 @@ type ProducerState struct {
 	MarkerIdentity   int64 // largest identity of a transaction marker, -1 when there was none
 }
 
-// BatchMark identifies one appended batch, so that a retry of it can be distinguished from a new
-// one.
-type BatchMark struct {
-	FirstSequence int32 `json:"s"` // lostSequence if a repair has given up the batch
-	LastSequence  int32 `json:"e"`
-	BaseOffset    int64 `json:"b"`
-	LastOffset    int64 `json:"o"`
-	Timestamp     int64 `json:"t"`
-}
-
 // Producer is also the form in which the manifest stores it.
 type Producer struct {
 	ID       int64       `json:"id"`
@@ -51,6 +35,11 @@ type Producer struct {
 	Batches  []BatchMark `json:"batches"` // oldest first, at most producerWindow
 
 	Transaction *TransactionState `json:"transaction,omitempty"` // nil for a producer that never took part in one
+
+	// Unconfirmed means that a repair has found the batches in the log, but cannot tell whether the
+	// producer continues their sequence; see Table.DoubtBelow. They serve to recognize retries, and
+	// the producer may otherwise begin like an unknown one. Earlier releases ignore it.
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
 }
 
 // Last returns the newest batch, if one is remembered.
@@ -83,14 +72,6 @@ func (p *Producer) Clone() *Producer {
 		c.Transaction = &state
 	}
 	return &c
-}
-
-// nextSequence counts on from s; after the largest int32 comes 0.
-func nextSequence(s int32) int32 {
-	if s == math.MaxInt32 {
-		return 0
-	}
-	return s + 1
 }
 
 // State describes the producer for administrators.
@@ -149,54 +130,20 @@ func (t Table) Expire(now, age int64) (marker int64) {
 	return marker
 }
 
-// Classify decides whether an idempotent batch is new (nil, nil), a retry of a remembered batch, or
-// out of order. It follows Kafka's ProducerAppendInfo: a producer without state may begin with any
-// sequence, a raised epoch begins at 0.
-func (t Table) Classify(b batch.Batch) (*BatchMark, error) {
-	p, known := t[b.ProducerID()]
-	if b.ProducerID() < 0 || !known {
-		return nil, nil
-	}
-	first, last := b.BaseSequence(), b.LastSequence()
-	switch {
-	case b.ProducerEpoch() < p.Epoch:
-		return nil, logdir.ErrProducerEpoch
-	case b.Control():
-		return nil, nil // has no sequence
-	case b.ProducerEpoch() > p.Epoch:
-		if first != 0 {
-			return nil, fmt.Errorf("producer %d begins epoch %d at sequence %d, and not at 0: %w",
-				b.ProducerID(), b.ProducerEpoch(), first, logdir.ErrOutOfOrderSequence)
-		}
-		return nil, nil
-	}
-	for i := range p.Batches {
-		if m := &p.Batches[i]; m.FirstSequence == first && m.LastSequence == last {
-			return m, nil
-		}
-	}
-	next := int32(0) // only a marker is known of this epoch
-	if newest, known := p.Last(); known {
-		next = nextSequence(newest.LastSequence)
-	}
-	if first != next {
-		return nil, fmt.Errorf("producer %d has sent sequence %d, but the partition expects %d: %w",
-			b.ProducerID(), first, next, logdir.ErrOutOfOrderSequence)
-	}
-	return nil, nil
-}
-
 // at returns the state of a batch's producer, made when there is none. Another epoch begins without
-// batches; a transaction that is open stays.
+// batches, as does an unconfirmed producer that does not continue them; a transaction that is open
+// stays.
 func (t Table) at(b batch.Batch) *Producer {
 	p := t[b.ProducerID()]
 	if p == nil {
 		p = &Producer{ID: b.ProducerID(), Epoch: b.ProducerEpoch(), Batches: make([]BatchMark, 0, 1)}
 		t[p.ID] = p
 	}
-	if p.Epoch != b.ProducerEpoch() {
-		p.Epoch, p.Batches = b.ProducerEpoch(), p.Batches[:0]
+	if p.Epoch != b.ProducerEpoch() || (p.Unconfirmed && !p.continuesWith(b)) {
+		p.Epoch = b.ProducerEpoch()
+		p.Batches = p.Batches[:0]
 	}
+	p.Unconfirmed = false
 	return p
 }
 
@@ -221,6 +168,7 @@ func (t Table) record(b batch.Batch, seen int64) (begins bool) {
 		BaseOffset:    b.BaseOffset(),
 		LastOffset:    b.LastOffset(),
 		Timestamp:     b.MaxTimestamp(),
+		CRC:           b.CRC(),
 	})
 	if !b.Transactional() || p.TransactionState().Start >= 0 {
 		return false
@@ -241,18 +189,23 @@ func (t Table) States() []ProducerState {
 	return states
 }
 
-// Trim forgets the producers that were heard of longest ago until there are no more than keep,
-// those that never took part in a transaction first: a late marker is distinguished from others by
-// what is known of its producer. None with an open transaction goes. It returns what Expire does.
-func (t Table) Trim(keep int) (marker int64) {
+// Trim forgets the producers that have been silent longest until there are no more than keep. None
+// goes that has an open transaction, or was seen after silentSince, in ms since 1970. It returns
+// what Expire does.
+//
+// A late marker is recognized by what is known of its producer. So those that have used
+// transactions go last, and only while they fill more than half of keep.
+func (t Table) Trim(keep int, silentSince int64) (marker int64) {
 	marker = -1
 	surplus := len(t) - keep
 	if surplus <= 0 {
 		return marker
 	}
-	idle := make([]*Producer, 0, len(t))
+	var idle []*Producer
+	transactional := 0
 	for _, p := range t {
-		if p.TransactionState().Start < 0 {
+		transactional += worth(p)
+		if p.TransactionState().Start < 0 && p.LastSeen <= silentSince {
 			idle = append(idle, p)
 		}
 	}
@@ -260,17 +213,29 @@ func (t Table) Trim(keep int) (marker int64) {
 		return cmp.Or(cmp.Compare(worth(a), worth(b)), cmp.Compare(a.LastSeen, b.LastSeen), cmp.Compare(a.ID, b.ID))
 	})
 	for _, p := range idle[:min(surplus, len(idle))] {
+		if p.Transaction != nil && transactional <= keep/2 {
+			break
+		}
+		transactional -= worth(p)
 		marker = max(marker, p.TransactionState().Marker)
 		delete(t, p.ID)
 	}
 	return marker
 }
 
-// ForgetBelow forgets the batches before an offset, and the producers that have none left. Open
-// transactions stay, with their batches.
-func (t Table) ForgetBelow(offset int64) {
+// DoubtBelow is for a table that was built from a log, whose batches below offset may not show how
+// their producers continue. A producer without a later batch becomes Producer.Unconfirmed. One that
+// has used transactions forgets those batches instead, unless their transaction is open: no other
+// is retried, and the markers of another log must not fence it here.
+func (t Table) DoubtBelow(offset int64) {
 	for id, p := range t {
-		state, from := p.TransactionState(), offset
+		if p.Transaction == nil {
+			newest, _ := p.Last()
+			p.Unconfirmed = newest.BaseOffset < offset
+			continue
+		}
+		state := p.TransactionState()
+		from := offset
 		if state.Start >= 0 {
 			from = min(from, state.Start)
 		}
@@ -279,6 +244,13 @@ func (t Table) ForgetBelow(offset int64) {
 		if len(p.Batches) == 0 && state.Start < 0 && !onlyMarker {
 			delete(t, id)
 		}
+	}
+}
+
+// Unconfirm makes every producer without transactions Producer.Unconfirmed.
+func (t Table) Unconfirm() {
+	for _, p := range t {
+		p.Unconfirmed = p.Transaction == nil
 	}
 }
 
@@ -300,7 +272,7 @@ func (t Table) InTransaction(producerID int64, epoch int16) bool {
 	return p != nil && p.Epoch == epoch && p.TransactionState().Start >= 0
 }
 
-// worth is larger for a producer that is forgotten later.
+// worth is 1 for a producer that has used transactions, and otherwise 0.
 func worth(p *Producer) int {
 	if p.Transaction != nil {
 		return 1

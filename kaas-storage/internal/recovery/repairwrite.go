@@ -179,11 +179,8 @@ func rereadPart(ctx context.Context, s *segment.Segment, part repairPart, visit 
 // firstOwnOffset is for a repair that rebuilds a lost manifest. It returns the offset at which the
 // batches of that manifest's epoch begin, or the log end if there are none.
 //
-// The repair forgets the producers' sequence numbers of the batches below that offset. If the log
-// is a clone of another log, those batches may come from the original, whose producers use the same
-// sequence numbers again in the clone. Only the lost manifest knew whether that is so. With the
-// numbers forgotten, a late retry can be stored twice. With the numbers kept, a new record could be
-// dropped as a duplicate, which is worse.
+// If the log is a clone or a promoted mirror, the batches below that offset may come from another
+// log, and their producers may begin anew in this one. Only the lost manifest knew whether that is so.
 func (r *repairPlan) firstOwnOffset() int64 {
 	for _, e := range r.epochs {
 		if e.Epoch >= r.old.Epoch {
@@ -202,13 +199,16 @@ func (t *Takeover) closeRepaired(dir vfs.Dir, r *repairPlan) error {
 	m := t.Manifest
 	scanned := &r.scanned
 	if r.rebuilt { // the old manifest was lost or damaged
-		scanned.producers.ForgetBelow(r.firstOwnOffset())
+		scanned.producers.DoubtBelow(r.firstOwnOffset())
+	}
+	if r.rebuilt && r.config.Compact { // compaction may have removed a producer's last batches
+		scanned.producers.Unconfirm()
 	}
 	// A retry of a lost batch must be refused, and not acknowledged as a duplicate.
 	for _, lost := range r.report.Lost {
 		scanned.producers.MarkLost(lost.First, lost.Last)
 	}
-	t.Tail = newTail(&manifest.Manifest{RecoveryPoint: r.next, LeaderEpochs: r.epochs, Producers: scanned.producers.Snapshot()}, m.Epoch, r.config)
+	t.Tail = newTail(&manifest.Manifest{RecoveryPoint: r.next, LeaderEpochs: r.epochs, Producers: scanned.producers.Snapshot()}, m.Epoch, r.config, scanned.seen)
 	r.mirror.Seal() // the batches below take offsets of the log that a mirror copies
 	m.Mirror = r.mirror
 	t.Tail.Mirror = r.mirror

@@ -33,7 +33,7 @@ type Tail struct {
 	turn         pace.Turn // waits for bandwidth before each sync
 }
 
-func newTail(old *manifest.Manifest, epoch logdir.Epoch, config SegmentConfig) Tail {
+func newTail(old *manifest.Manifest, epoch logdir.Epoch, config SegmentConfig, seen int64) Tail {
 	table := producers.NewTable(old.Producers)
 	return Tail{
 		epoch:        epoch,
@@ -42,7 +42,7 @@ func newTail(old *manifest.Manifest, epoch logdir.Epoch, config SegmentConfig) T
 		Producers:    table,
 		Transactions: producers.NewTransactions(table),
 		Mirror:       old.Mirror,
-		seen:         time.Now().UnixMilli(),
+		seen:         seen,
 		config:       config,
 	}
 }

@@ -215,7 +215,7 @@ func (t *Takeover) copyTail(
 	if err := t.admitCopy(ctx, dir, o.Volume, old, names, len(journaled.Batches)); err != nil {
 		return nil, err
 	}
-	t.Tail = newTail(old, t.Claim.Epoch, o.Config)
+	t.Tail = newTail(old, t.Claim.Epoch, o.Config, o.Volume.Later(time.Now()).UnixMilli())
 	walk := newTailWalk(dir, old, names, func(run []byte) error {
 		defer t.progress.Step()
 		return t.Tail.append(dir, run)

@@ -113,6 +113,8 @@ var codes = [...]struct {
 	{batch.ErrUnsupportedCompression, kerr.UnsupportedCompressionType},
 	{batch.ErrInvalidRecord, kerr.InvalidRecord},
 	{storage.ErrOutOfOrderSequence, kerr.OutOfOrderSequenceNumber},
+	{storage.ErrFirstSequence, kerr.NotEnoughReplicas}, // every client retries it at the same broker
+	{storage.ErrTooManyProducers, kerr.NotEnoughReplicas},
 	{storage.ErrProducerEpoch, kerr.InvalidProducerEpoch},
 	{storage.ErrInvalidTransaction, kerr.InvalidTxnState},
 	{storage.ErrCoordinatorEpoch, kerr.TransactionCoordinatorFenced},

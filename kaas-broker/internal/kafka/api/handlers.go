@@ -198,10 +198,9 @@ type Handlers struct {
 	surveys  surveys
 	latest   atomic.Pointer[policyValues]
 
-	earlyBatches earlyBatches
-	failovers    failoverNotices
-	senders      senders
-	producers    producerstats.Table
+	failovers failoverNotices
+	senders   senders
+	producers producerstats.Table
 
 	offsetsTopicHint sync.Once
 	streamsEnabled   bool // by the settings

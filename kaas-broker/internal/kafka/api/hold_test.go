@@ -155,7 +155,7 @@ func (b *bench) expectOrderAfterRefusals(refusal int16, open func()) {
 	expect(0, refusal, -1)
 	expect(1, refusal, -1)
 	open()
-	expect(2, kerr.NotLeaderForPartition.Code, -1)
+	expect(2, kerr.NotEnoughReplicas.Code, -1)
 	for sequence := range int32(3) {
 		expect(sequence, 0, int64(sequence))
 	}

@@ -21,6 +21,10 @@ package api
 //   - A request waits up to maxHold for a partition that this broker is taking over.
 //   - A mirror topic gets POLICY_VIOLATION, and NOT_ENOUGH_REPLICAS during its promotion.
 //   - The topics of a team that has reached its byte limit get KAFKA_STORAGE_ERROR.
+//   - A batch with the sequence numbers of other records, or of an ended transaction, gets
+//     OUT_OF_ORDER_SEQUENCE_NUMBER (Kafka acknowledges it as a duplicate).
+//   - A sequence above 0 from a producer that the partition does not know gets NOT_ENOUGH_REPLICAS,
+//     and is stored when it is retried (Kafka stores it at once, even ahead of an earlier batch).
 //   - Null records, an unknown codec or undecodable records get INVALID_RECORD or CORRUPT_MESSAGE
 //     (Kafka 3.7: UNKNOWN_SERVER_ERROR).
 //   - A timeout of 0 or less counts as one second, because Kafka with one replica completes such
@@ -253,7 +257,7 @@ func (c *produceCall) appendOne(ctx context.Context, pending *pendingAppend) (st
 	if err != nil {
 		return storage.Ticket{}, err
 	}
-	var options storage.AppendOptions
+	options := storage.AppendOptions{Pipelined: !c.isFromKafkaJS(pending.sent.Records)}
 	if pending.verification != nil {
 		options.Verified = *pending.verification
 	}

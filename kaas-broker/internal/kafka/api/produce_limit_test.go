@@ -40,7 +40,7 @@ func TestFullTeamKeepsTheOrderOfBatches(t *testing.T) {
 	expectCode(t, "second batch", produce(1), kerr.KafkaStorageError)
 	expectCode(t, "truncated batch", b.produce("shop.t", 0, []byte{1, 2, 3}).ErrorCode, kerr.KafkaStorageError)
 	use(999)
-	expectCode(t, "overtaking batch", produce(2), kerr.OutOfOrderSequenceNumber)
+	expectCode(t, "overtaking batch", produce(2), kerr.NotEnoughReplicas)
 	expectCode(t, "retry", produce(0), nil)
 
 	use(1000)

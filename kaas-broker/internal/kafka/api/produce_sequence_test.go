@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
@@ -37,6 +38,54 @@ func TestSequenceErrorsNameTheirCause(t *testing.T) {
 				if !strings.Contains(*row.ErrorMessage, test.want) {
 					t.Errorf("the message is %q, want %q", *row.ErrorMessage, test.want)
 				}
+			})
+		})
+	}
+}
+
+func TestReusedSequenceIsRefused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBench(t)
+		b.topic("t", 1)
+		send := func(value string, compression batch.Compression) int16 {
+			return b.produce("t", 0, build(t, func(b *batch.Builder) {
+				b.ProducerID = 9
+				b.ProducerEpoch = 0
+				b.BaseSequence = 0
+				b.Compression = compression
+			}, value)).ErrorCode
+		}
+		expectCode(t, "original", send("a", batch.None), nil)
+		expectCode(t, "other records", send("b", batch.None), kerr.OutOfOrderSequenceNumber)
+		expectCode(t, "the same records, compressed", send("a", batch.Gzip), nil)
+	})
+}
+
+func TestOnlyKafkaJSNeedNotRetryItsFirstBatch(t *testing.T) {
+	for name, test := range map[string]struct {
+		version     int16
+		leaderEpoch int32
+		want        *kerr.Error
+	}{
+		"KafkaJS":         {7, 0, nil},
+		"Java 2.3":        {7, -1, kerr.NotEnoughReplicas},
+		"a later version": {9, 0, kerr.NotEnoughReplicas},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				b := newBench(t)
+				b.topic("t", 1)
+				send := func() int16 {
+					data := build(t, func(b *batch.Builder) {
+						b.ProducerID = 9
+						b.ProducerEpoch = 0
+						b.BaseSequence = 5
+						b.LeaderEpoch = test.leaderEpoch
+					}, "a")
+					return ask[*kmsg.ProduceResponse](b, produceRequest(test.version, -1, "t", 0, data)).Topics[0].Partitions[0].ErrorCode
+				}
+				expectCode(t, "first attempt", send(), test.want)
+				expectCode(t, "retry", send(), nil)
 			})
 		})
 	}

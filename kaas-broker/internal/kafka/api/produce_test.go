@@ -182,7 +182,8 @@ func TestProduceIdempotence(t *testing.T) {
 		code     int16
 		offset   int64
 	}{
-		{"first", 1, 10, 0, 0},
+		{"first", 1, 10, 19, -1},
+		{"first again", 1, 10, 0, 0},
 		{"next", 1, 12, 0, 2},
 		{"retry", 1, 10, 0, 0},
 		{"gap", 1, 20, 45, -1},
@@ -194,7 +195,7 @@ func TestProduceIdempotence(t *testing.T) {
 	for _, s := range steps {
 		if row := send(s.epoch, s.sequence); row.ErrorCode != s.code || row.BaseOffset != s.offset {
 			t.Errorf("%s: error %d at %d, want %d at %d", s.name, row.ErrorCode, row.BaseOffset, s.code, s.offset)
-		} else if s.code != 0 && row.LogStartOffset != 0 {
+		} else if s.code != 0 && s.code != 19 && row.LogStartOffset != 0 {
 			t.Errorf("%s: log start %d", s.name, row.LogStartOffset)
 		}
 	}

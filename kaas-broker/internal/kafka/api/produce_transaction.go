@@ -150,7 +150,6 @@ func (c *produceCall) noteVerification(ctx context.Context, pending *pendingAppe
 		result = "granted"
 	case errors.Is(pending.err, kerr.NotEnoughReplicas), errors.Is(pending.err, coordinator.ErrConcurrentTransactions):
 		result = "later"
-		pending.partition.NotVerified(batch.Batch(pending.sent.Records))
 	}
 	c.handlers.Verifications.Add(ctx, 1, metric.WithAttributes(attribute.String("result", result)))
 }

@@ -4,7 +4,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
-	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
@@ -18,11 +17,7 @@ func readOnly(topic *catalog.Topic, retriable *kerr.Error) error {
 		topic.Name, topic.Mirror.Name)
 }
 
-// refuseFollowing refuses a batch for a partition that follows a source. A batch that will be
-// retried is remembered, or the producer's next one could overtake it after the promotion.
+// refuseFollowing refuses a batch for a partition that follows a source.
 func (p *pendingAppend) refuseFollowing() {
 	p.err = readOnly(p.topic, kerr.NotEnoughReplicas)
-	if b, _, err := batch.Next(p.sent.Records); err == nil && b.ProducerID() >= 0 && kerr.IsRetriable(p.err) {
-		p.partition.NotVerified(b)
-	}
 }

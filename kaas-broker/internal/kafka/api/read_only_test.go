@@ -44,7 +44,8 @@ func TestMirrorTopicIsReadOnlyUntilPromoted(t *testing.T) {
 	expectCode(t, "produce before the leader has promoted", produce(6), kerr.NotEnoughReplicas)
 
 	must.Succeed(t, p.Promote(t.Context()))
-	expectCode(t, "overtaking batch", produce(7), kerr.OutOfOrderSequenceNumber)
+	expectCode(t, "overtaking batch", produce(7), kerr.NotEnoughReplicas)
+	expectCode(t, "first retry", produce(5), kerr.NotEnoughReplicas)
 	expectCode(t, "retry", produce(5), nil)
 	expectCode(t, "add after the promotion", w.add(3, "t", 0)[0], nil)
 }

@@ -221,7 +221,7 @@ func TestProduceAsksTheCoordinator(t *testing.T) {
 		expectCode(t, "the first", w.produce("t", "x"), kerr.NotEnoughReplicas)
 		verdict = nil
 		w.sequence = 1
-		expectCode(t, "the second", w.produce("t", "y"), kerr.OutOfOrderSequenceNumber)
+		expectCode(t, "the second", w.produce("t", "y"), kerr.NotEnoughReplicas)
 		w.sequence = 0
 		expectCode(t, "the first again", w.produce("t", "x"), nil)
 		expectCode(t, "the second again", w.produce("t", "y"), nil)

@@ -25,6 +25,7 @@ func (b *Broker) FindProblems() []declare.Problem {
 		b.mountProblems(),
 		b.partitionProblems(&partitions),
 		b.takeoverProblems(&partitions),
+		b.producerProblems(),
 		b.maintenanceProblems(),
 		b.repairProblems(),
 		b.expiryProblems(),

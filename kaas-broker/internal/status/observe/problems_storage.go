@@ -130,6 +130,15 @@ func damagedPartition(d ownership.Damage) declare.Problem {
 	return p
 }
 
+// producerProblems lists the partitions that refuse new idempotent producers.
+func (b *Broker) producerProblems() (f findings) {
+	for _, led := range b.Partitions.Failing((*storage.Partition).ProducerLimitError) {
+		f.topicf(declare.ProducersRefused, led.Topic, "partition %s-%d makes new producers wait: %v. Reuse producers instead of creating new ones.",
+			led.Topic, led.Index, storage.ErrTooManyProducers)
+	}
+	return f.abridged()
+}
+
 // maintenanceProblems lists background work that fails while its partition is served.
 func (b *Broker) maintenanceProblems() (f findings) {
 	for _, led := range b.Partitions.Failing((*storage.Partition).CompactionError) {

@@ -1,4 +1,4 @@
-// kafkajs: client.js produce|stream|transact|steps|consume|group|member|admin bootstrap=… topic=… [count=…] [group=…] [compression=…] [idempotent=true] [ca=FILE mechanism=… user=… password=… token=…]
+// kafkajs: client.js produce|stream|transact|steps|commands|consume|group|member|admin bootstrap=… topic=… [count=…] [group=…] [compression=…] [idempotent=true] [ca=FILE mechanism=… user=… password=… token=…]
 'use strict'
 
 const assert = require('node:assert')
@@ -75,6 +75,32 @@ async function steps(kafka, { topic }) {
       await transaction.abort()
     }
     console.log('done')
+  }
+  await producer.disconnect()
+}
+
+// Runs one command of the form ["send", messages], ["begin"], ["commit"], ["abort"] or ["renew"] a
+// line, and prints "ok" or the type of its error. It carries on with the same producer until "renew".
+async function commands(kafka, { topic, transactional }) {
+  const options = { idempotent: true, allowAutoTopicCreation: false, transactionalId: transactional === 'true' ? topic : undefined }
+  let producer = kafka.producer(options)
+  await producer.connect()
+  let transaction
+  const run = {
+    send: messages => (transaction ?? producer).send({ topic, messages }),
+    begin: async () => { transaction = await producer.transaction() },
+    commit: () => transaction.commit(),
+    abort: () => transaction.abort(),
+    renew: async () => {
+      await producer.disconnect()
+      producer = kafka.producer(options)
+      await producer.connect()
+    },
+  }
+  for await (const line of readline.createInterface({ input: process.stdin })) {
+    const [verb, argument] = JSON.parse(line)
+    const outcome = await run[verb](argument).then(() => 'ok', error => error.type ?? error.cause?.type ?? error.message)
+    console.log(`outcome ${outcome}`)
   }
   await producer.disconnect()
 }
@@ -195,7 +221,7 @@ function login({ ca, mechanism, user: username, password, token }) {
 async function main([verb, ...words]) {
   const settings = Object.fromEntries(words.map(word => word.split(/=(.*)/s).slice(0, 2)))
   const kafka = new Kafka({ brokers: settings.bootstrap.split(','), clientId: 'kaas-test', logLevel: logLevel.ERROR, retry: { retries: 8 }, ...login(settings) })
-  await { produce, stream, transact, steps, consume, group: consumeInGroup, member: stayInGroup, admin: administer }[verb](kafka, settings)
+  await { produce, stream, transact, steps, commands, consume, group: consumeInGroup, member: stayInGroup, admin: administer }[verb](kafka, settings)
 }
 
 main(process.argv.slice(2)).then(() => process.exit(0), error => {

@@ -27,7 +27,7 @@ var mirrors = []mutation{
 	one("mirror: a promotion is not in the manifest", "TestMirror/promotion",
 		engine+"mirroring.go", "next.Mirror.Phase = manifest.PhasePromoted", "").in(interleaving),
 	one("mirror: a batch overtakes one that waits for the promotion", "TestPromotionKeepsAProducerInOrder",
-		engine+"producers.go", "p.skipsLocked(b)", "b.Transactional() && p.skipsLocked(b)").in(enginetest),
+		engine+"producers.go", "!p.admission.first.MayBegin(b, pipelined, now)", "false").in(enginetest),
 	one("mirror: tombstones are missed", "TestMirrorThatMayMissTombstones",
 		engine+"mirrorappend.go", "config.Compact && (", "false && (").in(enginetest),
 }
