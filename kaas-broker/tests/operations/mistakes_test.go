@@ -47,6 +47,7 @@ func TestCloneMistakesAreFound(t *testing.T) {
 		"a clone keeps the producers of its source": {
 			File: "../../../kaas-storage/detach.go",
 			Old:  "	p.transactions.Forget(p.producers.Trim(0, math.MaxInt64))\n",
+			New:  "	p.producers.Trim(math.MaxInt, 0)\n",
 		},
 		"a clone commits open transactions": {
 			File: internal + "cluster/snapshot/clonebuilder.go",
