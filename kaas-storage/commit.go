@@ -171,6 +171,7 @@ func (c *committer) publishLocked(done *commit) {
 		// synced stays: only the journal has the group durably. Checkpoints, removal, compaction,
 		// moves and the trimming of the journal need the segment itself to be durable.
 	}
+	c.noteDurableLocked()
 	p.checkpointer.startIfDueLocked()
 }
 

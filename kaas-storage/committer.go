@@ -61,6 +61,7 @@ const maxGroup = 4 << 20
 type committer struct {
 	p          *Partition
 	work       func()                          // calls run; made once, because every burst of appends starts it
+	onDurable  func(LogEnd)                    // see TakeOptions.Durable
 	confirming sync.WaitGroup                  // the commits in the second stage
 	spareWatch atomic.Pointer[logdir.Watchdog] // kept for reuse by the next claim check
 	// needsEvidence turns the write buffer off until this leader's first sync, if an older manifest
@@ -76,7 +77,8 @@ type committer struct {
 	inFlight  []*commit      // the commits of the first groups, or one that only syncs
 	writing   bool           // there is a writer
 	unsynced  unsynced
-	synced    int64 // the offset after the last synced and checked record
+	synced    int64  // the offset after the last synced and checked record
+	durable   LogEnd // like synced, but records in the journal count too
 	syncWaits []syncWait
 
 	// Only the writer uses these.

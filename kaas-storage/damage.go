@@ -136,27 +136,18 @@ func (c *checkpointer) lacksDamage() bool {
 	return slices.ContainsFunc(c.p.knownDamage(), func(d manifest.Damage) bool { return !slices.Contains(c.manifest.Damaged, d) })
 }
 
-// storeDamage adds the known damage to the manifest. The recovery point stays, so that the next
-// leader still verifies the tail. The caller holds maintenance.
+// storeDamage adds the known damage to the manifest. The caller holds maintenance.
 //
-// Manifest.Write explains why even a fenced leader may write. Unlike in a checkpoint, a failed
-// write need not end the leadership: either manifest may be on the volume, but both describe the
-// same log. The next checkpoint stores the damage too.
+// Unlike in a checkpoint, a failed write need not end the leadership: either manifest may be on the
+// volume, but both describe the same log. The next checkpoint stores the damage too.
 func (c *checkpointer) storeDamage() error {
 	if ended := c.p.Err(); ended != nil || !c.lacksDamage() {
 		return ended
 	}
-	m := *c.manifest
-	m.Damaged = c.p.knownDamage()
-	err := c.withDeadline(func(watch *logdir.Watchdog) error {
+	return c.withDeadline(func(watch *logdir.Watchdog) error {
 		watch.Begin()
-		_, err := m.Write(c.p.dir)
-		return err
+		return c.recordSyncedEnd()
 	})
-	if err == nil {
-		c.manifest = &m
-	}
-	return err
 }
 
 // damagedFiles is not a complete list of a partition's damage. It keeps enough to tell whether any

@@ -163,7 +163,7 @@ func (c *checkpointer) checkActiveIfDueLocked(idle bool) {
 			return
 		}
 		defer c.p.volume.Leave()
-		if log.IsRemoved() {
+		if log.IsRemoved() || c.isDisplaced(log.Name.String()) {
 			c.p.mu.Lock()
 			defer c.p.mu.Unlock()
 			c.startLocked()

@@ -33,10 +33,18 @@ type TakeOptions struct {
 	// Plan is what PlanRepair has returned, or nil. It has the journal's copies of damaged batches.
 	// After a handover before the repair, the journal would no longer provide them.
 	Plan *Repair
-	// HighWatermark tells PlanRepair the high watermark of the running leader, as read before the
-	// call. The plan then reports a tail that was cut after the last checkpoint, which the files alone
-	// do not tell from a crash. Take ignores it.
-	HighWatermark int64
+	// Reached is the latest value that Durable has reported for this log, under any leader, or zero.
+	// A log that ends before it is damaged, and its repair skips the lost offsets. The new epoch is
+	// above that of Reached. It has no effect on a log that a later leader has taken over.
+	Reached LogEnd
+	// ReachedIsExact says that Reached has the high watermark of the last leader: one that still runs
+	// for PlanRepair, and one that has ended for a repair. Neither then skips more than the lost offsets.
+	ReachedIsExact bool
+	// Durable is called after the takeover, and whenever records or a new log start have become durable.
+	// A caller that stores the value outside of the partition's directory can pass it as Reached. It
+	// runs under the partition's lock: it must not block, or use the partition. May be nil. With Durable
+	// and Path, the leadership also ends if another directory takes the place of the partition's.
+	Durable func(LogEnd)
 	// Lazy lets Take return before the new leader's manifest is written, if the previous leader was
 	// killed after a checkpoint of its last record. That saves a third of the file calls before the
 	// partition is served. The manifest follows before the first change, or in the background. If
@@ -78,6 +86,7 @@ func (o TakeOptions) withDefaults(e *Engine) TakeOptions {
 func (o *TakeOptions) recoveryOptions(journals *journalSet) recovery.Options {
 	r := recovery.Options{
 		Volume: o.Volume.core, Path: o.Path, MinEpoch: o.MinEpoch, StillAssigned: o.Entitled,
+		Reached: o.Reached, ReachedIsExact: o.ReachedIsExact,
 		Repair: o.Repair, Plan: o.Plan, Following: o.Following, Lazy: o.Lazy, DropsRemote: o.Config.Remote.dropsRecords(),
 		Config: recovery.SegmentConfig{SegmentAge: o.Config.SegmentAge, IndexInterval: o.Config.IndexInterval, Compact: o.Config.Compact},
 	}
@@ -155,6 +164,7 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	}
 	defer endTakeover()
 	p := newPartition(e, dir, o, t, journals, bound)
+	p.followDurable(&o)
 	if err := e.adopt(p, t.Garbage, t.Dead); err != nil {
 		return nil, err
 	}
@@ -247,6 +257,10 @@ type Repair = recovery.Repair
 // Its fields are listed at [recovery.OffsetRange].
 type OffsetRange = recovery.OffsetRange
 
+// LogEnd is how far a leader had made a log durable; see TakeOptions.Reached.
+// Its fields are listed at [recovery.LogEnd].
+type LogEnd = recovery.LogEnd
+
 // Repaired returns what the takeover has repaired, or nil if it was made without
 // TakeOptions.Repair.
 func (p *Partition) Repaired() *Repair { return p.repaired }
@@ -259,7 +273,6 @@ func (e *Engine) PlanRepair(ctx context.Context, directory vfs.Dir, o TakeOption
 	v := o.Volume.core
 	dir := v.Guard(directory)
 	r := o.recoveryOptions(e.journalsAt(v, o.JournalRoot))
-	r.HighWatermark = o.HighWatermark
 	if err := e.findStoredLog(ctx, dir, o, &r); err != nil {
 		return nil, fmt.Errorf("plan repair of %s: %w", o.Label, err)
 	}

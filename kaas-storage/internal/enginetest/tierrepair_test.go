@@ -56,7 +56,7 @@ func TestLostManifestOfARestoredLog(t *testing.T) {
 			f.add(storagetest.Stamped(t, 30))
 
 			f.repairWithout(append(c.evicted, f.manifest())...)
-			f.is("4 []", f.Offsets().LogEnd, f.Repaired().Lost)
+			f.is("1000000004 []", f.Offsets().LogEnd, f.Repaired().Lost) // a log without a manifest jumps
 			for _, object := range abandoned {
 				f.is("true", slices.Contains(f.objects(), object))
 			}

@@ -104,7 +104,8 @@ type repairPlan struct {
 	journal journal.Records // the partition's batches in a journal
 	saved   []FilePart      // damaged bytes that are to be preserved
 
-	highWatermark int64 // see Options.HighWatermark
+	reached int64 // the end that is known from outside of the directory, or 0; see LogEnd
+	exact   bool  // no offset from reached on needs to be skipped; see Options.ReachedIsExact
 
 	// The scan advances these with each batch that it accepts for the repaired log.
 	next    int64 // offset after the last batch or gap
@@ -113,7 +114,6 @@ type repairPlan struct {
 	scanned transactionScan
 	trails  map[int64]producerTrail // by producer id; see noteCommit
 
-	hasRecords bool // an accepted batch is not empty
 	// unfinished are the producers with an aborted transaction that begins in the remote store,
 	// and whose marker was in a lost file.
 	unfinished []producers.Producer
@@ -127,10 +127,20 @@ type repairPlan struct {
 // c is nil for a dry run. Otherwise it is the repair's claim, which has fenced all lower epochs,
 // and planRepair fences the journal too.
 func planRepair(ctx context.Context, dir vfs.Dir, o Options, c *claim.Claim) (*repairPlan, error) {
-	r := &repairPlan{dir: dir, config: o.Config, highWatermark: o.HighWatermark}
+	r := &repairPlan{dir: dir, config: o.Config, reached: o.Reached.Offset}
 	if err := r.readManifest(); err != nil {
 		return nil, err
 	}
+	if !r.rebuilt {
+		bound := o.Reached.boundFor(r.old)
+		r.reached = bound.Offset
+		// Those records stay, because the copy may have been put back for their sake.
+		if cause := bound.undoneDeletion(r.old); cause != "" {
+			r.damagedf(logdir.ManifestName(r.old.Epoch), -1, "%s", cause)
+		}
+	}
+	// A leader between that of o.Reached and this repair could have used further offsets.
+	r.exact = o.ReachedIsExact && (c == nil || c.Epoch == o.Reached.Epoch+1)
 	if err := r.readJournals(o.Journals, o.Path, c != nil); err != nil {
 		return nil, err
 	}
@@ -270,7 +280,7 @@ func (r *repairPlan) readManifest() error {
 
 func rebuildNote(names *logdir.Listing) string {
 	if slices.ContainsFunc(names.Segments, func(s logdir.SegmentName) bool { return s.Suffix == logdir.LogSuffix }) {
-		return "it is rebuilt from the segments"
+		return "it is rebuilt from the segments, and records outside of them cannot be counted as lost"
 	}
 	return "no segment is left in the directory"
 }

@@ -93,9 +93,6 @@ func (r *repairPlan) scan(ctx context.Context) error {
 		}
 	}
 	r.decideTransactions()
-	if r.rebuilt && !r.hasRecords && r.next >= resumeWithoutFiles {
-		r.report.EndUnknown = true // an interrupted repair has made the jump, and may not have reported it
-	}
 	r.report.NextOffset = r.next
 	if len(r.report.Findings) > 0 {
 		// closeRepaired appends an empty batch and these abort markers.
@@ -190,9 +187,9 @@ func (s *sourceScan) endSource(position, size int64) error {
 // The log also jumps if an earlier step has set EndUnknown, or if the file ends before the recovery
 // point while records below that point are needed.
 //
-// In a dry run, the running leader's high watermark counts as Synced, so a cut file is found. The
-// handover before the repair makes that offset the recovery point, and the repair then jumps only
-// for a cut file. So a dry run can predict a jump that turns out to be needless.
+// An end that is known from outside of the directory counts as Synced. If it is exact, the log never
+// jumps. A dry run beside a leader therefore predicts the end that the repair finds after that
+// leader's handover, although the handover moves the recovery point.
 func (s *sourceScan) endLog(position, size int64) error {
 	name := s.source.name.String()
 	dead := s.old.RecoveryPoint <= s.old.FirstLocal() // no record below the recovery point is needed
@@ -212,7 +209,7 @@ func (s *sourceScan) endLog(position, size int64) error {
 		position += int64(len(b))
 		rest = rest[min(len(b), len(rest)):]
 	}
-	synced := max(s.old.Synced, s.highWatermark)
+	synced := max(s.old.Synced, s.reached)
 	end := max(s.next, s.journal.End, synced) // the log is known to have reached this offset
 	used := int64(len(torn.TrimZeros(rest)))  // bytes after the last intact batch
 	// cause is empty unless rest begins with a whole batch that is damaged and not torn.
@@ -232,6 +229,9 @@ func (s *sourceScan) endLog(position, size int64) error {
 		// The file ends below an offset that was synced in it, so it has been cut short. Synced is
 		// only a lower bound, and later commits may be missing too.
 		s.report.EndUnknown = true
+	}
+	if s.exact {
+		s.report.EndUnknown = false
 	}
 	if s.report.EndUnknown {
 		end += resumeAbove
@@ -413,7 +413,6 @@ func (s *sourceScan) accept(b batch.Batch, position int64) {
 	s.next = b.LastOffset() + 1
 	s.mirror.Note(b)
 	s.noteCommit(b)
-	s.hasRecords = s.hasRecords || b.Count() > 0
 	// The parts say where the rewritten file gets its bytes: from a batch in memory, or from a
 	// range of the old file, which grows while batches are adjacent.
 	parts := s.source.parts

@@ -192,14 +192,7 @@ func (r *repairPlan) guessSources() {
 	// Compaction never takes the last segment, and a repair ends the log with a new one. So a log
 	// ends in a compacted file only if the rest is lost, or a repair of that loss was interrupted.
 	if last == nil || last.name.Generation > 0 {
-		// Nothing says how far the log had come. If it used an offset again, consumers that are
-		// past that offset would skip the new records. So it continues above resumeWithoutFiles,
-		// which no ordinary log reaches.
-		//
-		// The time in microseconds is added as a number that keeps rising. If the files are lost
-		// again, the next repair then continues above the offsets that were used in between, as
-		// long as the log has grown by less than a million offsets a second.
-		base := resumeWithoutFiles + max(time.Now().UnixMicro(), 0)
+		base := r.baseWithoutFiles()
 		if last != nil {
 			// The last file's batches can reach this far, since relative offsets have 32 bits.
 			base = max(base, last.base+math.MaxInt32)
@@ -207,8 +200,10 @@ func (r *repairPlan) guessSources() {
 		}
 		last = &repairSource{name: logdir.SegmentName{Base: base, Suffix: logdir.LogSuffix}, base: base, end: segment.OpenEnd, size: unbounded}
 		r.sources = append(r.sources, last)
-		r.report.EndUnknown = true
+		r.exact = false
 	}
+	// Only the manifest knew the last segment, so later ones may be lost with it.
+	r.report.EndUnknown = true
 	last.tail = true
 	r.old.LogStart = r.sources[0].base
 	for _, name := range r.names.Segments {
@@ -216,9 +211,22 @@ func (r *repairPlan) guessSources() {
 			// The log has reached at least this offset. The scan continues it resumeAbove offsets
 			// higher, which is more than a tail can have, so that no offset is used twice.
 			r.old.Synced = name.Base
-			r.report.EndUnknown = true
 		}
 	}
+}
+
+// baseWithoutFiles returns the offset from which a log continues if no file shows how far it had
+// come. If it used an offset again, consumers that are past that offset would skip the new records.
+// So it continues above resumeWithoutFiles, which no ordinary log reaches.
+//
+// An earlier repair may have done the same. Without a known end, the time in microseconds is
+// therefore added as a number that keeps rising. It stays ahead of a log that grows by less than a
+// million offsets a second.
+func (r *repairPlan) baseWithoutFiles() int64 {
+	if r.reached > 0 {
+		return max(resumeWithoutFiles, r.reached)
+	}
+	return resumeWithoutFiles + max(time.Now().UnixMicro(), 0)
 }
 
 // compareLogFiles orders files by base offset. Among those with one base, the preferred one is

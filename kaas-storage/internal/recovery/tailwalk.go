@@ -44,6 +44,8 @@ type tailWalk struct {
 	bases []int64                // of the last epoch's segments, from that of the recovery point on
 	visit func(run []byte) error // a run is the bytes of consecutive whole batches
 	turn  pace.Turn              // waits for bandwidth before each read
+	// reached is what is known of the log from outside of its directory, or zero.
+	reached LogEnd
 
 	end int64 // offset after the last batch
 	// base is the base offset of the current segment, and position is the byte in it at which the
@@ -230,7 +232,13 @@ func (w *tailWalk) finish(journaled journal.Records) error {
 		// The walk has ended below the journal's last entry, or below the offset up to which the
 		// manifest says that the tail was synced.
 		return w.corrupt(w.position, fmt.Sprintf("no valid batch holds offset %d, but the log was durable up to offset %d",
-			w.end, max(journaled.End, w.old.Synced)-1))
+			w.end, max(journaled.End, w.old.Synced, w.reached.Offset)-1))
+	case w.reached.Offset > w.end:
+		return w.corrupt(w.position, fmt.Sprintf("the offsets %d to %d were durable and are missing: "+
+			"the log has lost its end, or an older copy has replaced its files", w.end, w.reached.Offset-1))
+	}
+	if cause := w.reached.undoneDeletion(w.old); cause != "" {
+		return &logdir.CorruptionError{Dir: w.dir.Path(), File: logdir.ManifestName(w.old.Epoch), Offset: -1, Cause: cause}
 	}
 	return nil
 }

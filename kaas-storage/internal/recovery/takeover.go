@@ -33,9 +33,10 @@ type Options struct {
 	Progress *Progress
 	// CopyQueue is how long the copies of all takeovers may occupy a file server; 0 is no limit.
 	CopyQueue time.Duration
-	// HighWatermark is that of the running leader before a DryRun began, or 0. It proves that the log
-	// has reached this offset.
-	HighWatermark int64
+	// Reached is how far the log is known to have come.
+	Reached LogEnd
+	// ReachedIsExact says that the leader of Reached has shown no later offset, except in intact batches.
+	ReachedIsExact bool
 
 	Lazy        bool       // the manifest may be written later; see mayPostpone
 	Repair      bool       // damage is repaired instead of failing the takeover
@@ -100,7 +101,8 @@ type Takeover struct {
 // its manifest is in place.
 func Take(ctx context.Context, dir vfs.Dir, o Options) (*Takeover, error) {
 	began := time.Now()
-	c, err := claim.Make(dir, o.MinEpoch, o.Repair)
+	// An older copy of the directory lacks the later epochs, which must not be led again.
+	c, err := claim.Make(dir, max(o.MinEpoch, o.Reached.Epoch+1), o.Repair)
 	if err != nil {
 		return nil, err
 	}
@@ -220,6 +222,7 @@ func (t *Takeover) copyTail(
 		defer t.progress.Step()
 		return t.Tail.append(dir, run)
 	})
+	walk.reached = o.Reached.boundFor(old)
 	walk.turn = t.copyTurn(ctx, &o)
 	t.Tail.turn = t.copyTurn(ctx, &o)
 	if err := walk.segments(); err != nil {

@@ -1,0 +1,42 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
+)
+
+// LogEnd says that the leader of Epoch had made a log durable below Offset. Kept outside of the
+// log's directory, it shows a loss that the files cannot: they look the same after a crash, after a
+// cut, and when an older copy has replaced them. The zero value says nothing.
+type LogEnd struct {
+	Epoch  logdir.Epoch
+	Offset int64
+	Start  int64 // the durable log start offset; an older copy can differ in nothing else
+}
+
+// After reports whether e is from a later leader than other, or from the same one and higher.
+func (e LogEnd) After(other LogEnd) bool {
+	return cmp.Or(cmp.Compare(e.Epoch, other.Epoch), cmp.Compare(e.Offset, other.Offset), cmp.Compare(e.Start, other.Start)) > 0
+}
+
+// boundFor returns what the log of the highest manifest m must have reached.
+//
+// A manifest of a later epoch overrules e. Its leader has either found the whole log, and the
+// manifest then proves that end itself, or has accepted a shorter one, as the restore of a backup does.
+func (e LogEnd) boundFor(m *manifest.Manifest) LogEnd {
+	if m.Epoch > e.Epoch {
+		return LogEnd{}
+	}
+	return e
+}
+
+// undoneDeletion describes the deleted records that the log of m has again. It is empty if there are none.
+func (e LogEnd) undoneDeletion(m *manifest.Manifest) string {
+	if m.LogStart >= e.Start {
+		return ""
+	}
+	return fmt.Sprintf("the offsets %d to %d were deleted and are back: an older copy has replaced the file", m.LogStart, e.Start-1)
+}
