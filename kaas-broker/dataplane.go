@@ -33,7 +33,7 @@ func (b *Broker) openDataPlane(context.Context) error {
 func (b *Broker) ownershipOptions() ownership.Options {
 	slots := b.stores.Slots
 	o := ownership.Options{
-		Engine: b.engine, Volumes: b.stores.Volumes, Catalog: b.catalog, ClusterID: b.ClusterID(),
+		Engine: b.engine, Volumes: b.stores.Volumes, Catalog: b.catalog, ClusterID: b.ClusterID(), LogEnds: b.stores.LogEnds,
 		Slots: &ownership.Slots{
 			Count: slots.Count(), Config: slot.Config(), Volume: slots.Volume, JournalRoot: slots.JournalRoot,
 			Path: stores.SlotPath, Open: slots.OpenSlot, Replace: slots.ReplaceSlot,
@@ -45,6 +45,11 @@ func (b *Broker) ownershipOptions() ownership.Options {
 	}
 	b.cluster.ConfigureOwnership(&o)
 	return o
+}
+
+func (b *Broker) storeLogEnds(ctx context.Context) error {
+	b.stores.LogEnds.Run(ctx, b.follower.Assignment)
+	return nil
 }
 
 func (b *Broker) coordinatorOptions() coordinator.Options {

@@ -36,6 +36,7 @@ type head struct {
 	Policy     Version     `json:"policy,omitzero"`
 	Brokers    []Broker    `json:"brokers,omitempty"`
 	Slots      []Partition `json:"slots,omitempty"`
+	LogEnds    bool        `json:"logEnds"` // see IgnoresLogEnds
 }
 
 type content struct {
@@ -51,6 +52,15 @@ func Read(dir vfs.Dir) (*Assignment, error) {
 		return nil, err
 	}
 	return parse(dir.Path(), name, data)
+}
+
+// IgnoresLogEnds reports whether the newest assignment is from a release that ignores the brokers'
+// stored log ends. Such a release may have shortened logs, as in a restore, and left those ends behind.
+// It reports false if the file cannot be read.
+func IgnoresLogEnds(dir vfs.Dir) bool {
+	_, data, err := files.ReadNewest(dir, fileLimit)
+	var h head
+	return cmp.Or(err, jsonsum.Check(data), json.Unmarshal(data, &h)) == nil && h.Format > 0 && !h.LogEnds
 }
 
 // checkNewest fails if the newest assignment file is lost. An older one may still be there, without
@@ -110,7 +120,7 @@ func (e *encoder) encode(a *Assignment) ([]byte, error) {
 	if slices.ContainsFunc(a.sorted, func(t *Topic) bool { return t.Mirror != Mirror{} }) {
 		version = mirrorsVersion
 	}
-	start, err := json.Marshal(head{version, a.Version, a.Controller, a.Policy, a.Brokers, a.Slots})
+	start, err := json.Marshal(head{version, a.Version, a.Controller, a.Policy, a.Brokers, a.Slots, true})
 	if err != nil {
 		return nil, err
 	}

@@ -68,6 +68,8 @@ var kinds = append(append([]kind{
 	{name: "counter marker", pattern: cluster + `\w+(?:` + counter + `\.used|/intact)`},
 	{name: "heartbeats", pattern: cluster + `signs`},
 	{name: "heartbeat", pattern: cluster + `signs/[^/]+`},
+	{name: "log ends", pattern: cluster + `log_ends`},
+	{name: "log ends of a broker", pattern: cluster + `log_ends/v1\.\d+\.[A-Z2-7]+`},
 	{name: "known volumes", pattern: cluster + `volumes`},
 	{name: "known volume", pattern: cluster + `volumes/\w+`},
 	{name: "coordinator directory", pattern: cluster + `__coordinator`},

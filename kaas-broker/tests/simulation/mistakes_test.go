@@ -78,6 +78,10 @@ func TestFalseDamageIsFound(t *testing.T) {
 		File: "../../../kaas-storage/internal/recovery/tailwalk.go",
 		Old:  `w.old.Epoch); cause != "" {`,
 		New:  "w.old.Epoch); true {",
+	}, "a stored end is beyond the durable records": {
+		File: "../../../kaas-storage/durableend.go",
+		Old:  "c.durable.Offset = c.p.watermark.Load()",
+		New:  "c.durable.Offset = c.p.watermark.Load() + 1",
 	}}, playPowerOff)
 }
 

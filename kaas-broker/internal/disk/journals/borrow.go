@@ -35,7 +35,7 @@ func (u *Unbinder) Borrow(ctx context.Context, t *assignment.Topic, index int32,
 			used = true
 			return use(ctx, taken)
 		}
-		err := u.unbind(ctx, p, func(_ partition, dir vfs.Dir) (bool, error) { return true, awaitUnbound(ctx, dir) })
+		err := u.unbind(ctx, p, time.Now(), func(_ partition, dir vfs.Dir) (bool, error) { return true, awaitUnbound(ctx, dir) })
 		_, damaged := errors.AsType[*storage.CorruptionError](err)
 		switch {
 		case used:
@@ -57,7 +57,7 @@ func (u *Unbinder) StoreMarker(ctx context.Context, t *assignment.Topic, index i
 	}
 	return bounded(ctx, func(ctx context.Context) error {
 		p := partition{key: assignment.Key{Topic: t.ID, Partition: index}, topic: t, row: t.Partitions[index]}
-		err := u.unbind(ctx, p, func(_ partition, dir vfs.Dir) (bool, error) { return false, latemarkers.Store(dir, m) })
+		err := u.unbind(ctx, p, time.Now(), func(_ partition, dir vfs.Dir) (bool, error) { return false, latemarkers.Store(dir, m) })
 		return errors.Join(err, u.Check(), u.unchanged(p))
 	})
 }

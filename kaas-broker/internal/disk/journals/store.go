@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/logends"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -26,6 +27,7 @@ type Store struct {
 	Engine  *storage.Engine
 	Volumes *volumes.Pool
 	Cluster *clusterdir.Dir
+	LogEnds *logends.Store // may be nil
 	// Slots is the cluster directory, and SlotPath a coordinator slot's directory in it.
 	Slots    Root
 	SlotPath func(slot int) string

@@ -148,6 +148,7 @@ func (u *Unbinder) each(ctx context.Context, all []partition, needsTakeover take
 	errs := make([]error, len(all))
 	var running errgroup.Group
 	running.SetLimit(parallelUnbinds)
+	began := time.Now()
 	for i, p := range all {
 		if _, finished := u.finished.Load(p.key); finished {
 			continue
@@ -155,7 +156,7 @@ func (u *Unbinder) each(ctx context.Context, all []partition, needsTakeover take
 		running.Go(func() error {
 			errs[i] = ctx.Err()
 			if errs[i] == nil {
-				errs[i] = bounded(ctx, func(ctx context.Context) error { return u.unbind(ctx, p, needsTakeover) })
+				errs[i] = bounded(ctx, func(ctx context.Context) error { return u.unbind(ctx, p, began, needsTakeover) })
 			}
 			if errs[i] == nil {
 				u.finished.Store(p.key, true)
@@ -173,9 +174,9 @@ func (u *Unbinder) each(ctx context.Context, all []partition, needsTakeover take
 }
 
 // unbind follows the partition to its present directory: a move may not be recorded yet.
-func (u *Unbinder) unbind(ctx context.Context, p partition, needsTakeover takeoverTest) error {
+func (u *Unbinder) unbind(ctx context.Context, p partition, began time.Time, needsTakeover takeoverTest) error {
 	for home := p.row.Home(); ; {
-		err := u.unbindIn(ctx, p, home, needsTakeover)
+		err := u.unbindIn(ctx, p, home, began, needsTakeover)
 		moved, hasMoved := errors.AsType[*storage.MovedError](err)
 		if !hasMoved || int32(moved.Epoch) <= home.Copy {
 			return err
@@ -184,7 +185,7 @@ func (u *Unbinder) unbind(ctx context.Context, p partition, needsTakeover takeov
 	}
 }
 
-func (u *Unbinder) unbindIn(ctx context.Context, p partition, home assignment.Home, needsTakeover takeoverTest) error {
+func (u *Unbinder) unbindIn(ctx context.Context, p partition, home assignment.Home, began time.Time, needsTakeover takeoverTest) error {
 	o, err := u.takeOptions(p, home)
 	if err != nil {
 		if known, unread := u.Store.Cluster.VolumeKnown(home.Volume); unread == nil && !known && home.Volume != assignment.DefaultVolume {
@@ -192,6 +193,12 @@ func (u *Unbinder) unbindIn(ctx context.Context, p partition, home assignment.Ho
 		}
 		return err
 	}
+	// A takeover without the stored end would accept an older copy for all later leaders.
+	o.Reached, err = u.Store.LogEnds.Lookup(ctx, p.key, began)
+	if err != nil {
+		return err
+	}
+	o.Durable = func(end storage.LogEnd) { u.Store.LogEnds.Note(p.key, end) }
 	location := path.Join(o.JournalRoot, o.Path)
 	dir, err := o.Volume.OpenDir(location)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/dirlock"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/journals"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/logends"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/mountpoints"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -54,6 +55,8 @@ type Stores struct {
 	Cluster *clusterdir.Dir
 	Claim   *Claim // on Cluster
 	Slots   *Slots // in Cluster
+	// LogEnds are in Cluster too. They are nil in dev mode, where nothing outlasts the process.
+	LogEnds *logends.Store
 
 	options     Options
 	lock        *dirlock.Lock // of a broker; nil in dev mode
@@ -118,6 +121,9 @@ func (s *Stores) open(ctx context.Context) error {
 	if c.Mode == config.ModeDev {
 		s.Volumes = volumes.New(pool)
 		return nil
+	}
+	if err := s.openLogEnds(); err != nil {
+		return s.ClusterDirError(err)
 	}
 	pool.ProbeFile = fmt.Sprint(dirlock.ProbePrefix, c.BrokerID)
 	s.Volumes = volumes.New(pool)
@@ -188,7 +194,7 @@ func (s *Stores) EnsureSlots() error {
 // Journals returns the journals of all volumes and of the cluster directory.
 func (s *Stores) Journals(engine *storage.Engine) *journals.Store {
 	return &journals.Store{
-		Engine: engine, Volumes: s.Volumes, Cluster: s.Cluster,
+		Engine: engine, Volumes: s.Volumes, Cluster: s.Cluster, LogEnds: s.LogEnds,
 		Slots: journals.Root{Volume: s.Slots.Volume, Path: s.Slots.JournalRoot}, SlotPath: SlotPath,
 	}
 }

@@ -34,6 +34,7 @@ type entry struct {
 
 	// Its takeover.
 	state     queueState  // whether a takeover is queued, and how urgently
+	queued    time.Time   // when the last one was queued; see storedEndsSinceLocked
 	read      bool        // it is in queue.reads, because a request other than Produce waits for it
 	load      int64       // from Plan.Load or MarkBusy, for the queue; 0 once a takeover has begun
 	taking    *taking     // the running takeover, or nil

@@ -13,6 +13,7 @@ import (
 	"go.opentelemetry.io/otel/trace/noop"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/logends"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -46,6 +47,8 @@ type Options struct {
 	Engine  *storage.Engine
 	Volumes *volumes.Pool
 	Catalog *catalog.Catalog
+	// LogEnds keeps how far each log has come, so that a takeover notices a shorter one. May be nil.
+	LogEnds *logends.Store
 	// ClusterID begins the keys of the partitions' remote segments.
 	ClusterID string
 	// MaxSegmentBytes caps the topics' segment.bytes, so that memory can be given back in small

@@ -165,12 +165,19 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 	defer context.AfterFunc(m.ctx, cancel)()
 	m.mu.Lock()
 	at, home := e.place, e.home
-	var highWatermark int64 // 0 unless the partition is led
+	since := m.storedEndsSinceLocked(e)
+	var leader *storage.Partition
 	if e.led() {
-		highWatermark = e.partition.Offsets().HighWatermark
+		leader = e.partition
 	}
 	m.mu.Unlock()
+	reached, err := m.options.LogEnds.Lookup(ctx, e.key, since)
+	if err != nil {
+		return adminapi.RepairReport{}, err
+	}
 	dir, o, err := openToTake(ctx, e, at, home)
+	o.Reached = reached
+	setExactEnd(&o, leader)
 	lost := false
 	if errors.Is(err, errNoDirectory) {
 		// The directory is not at its home. It counts as lost only if no other volume can have it.
@@ -188,7 +195,6 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 		return adminapi.RepairReport{}, err
 	}
 	report := adminapi.RepairReport{Volume: home.Volume, Directory: dir.Path()}
-	o.HighWatermark = highWatermark
 	plan, err := m.options.Engine.PlanRepair(ctx, dir, o)
 	if err != nil {
 		return adminapi.RepairReport{}, err
@@ -198,6 +204,26 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 	}
 	report.Repair = *plan
 	return report, nil
+}
+
+// setExactEnd tells a repair, or its dry run, where this broker's leadership has the end of the log.
+// leader is nil if the partition is offline.
+func setExactEnd(o *storage.TakeOptions, leader *storage.Partition) {
+	if leader == nil {
+		return
+	}
+	offsets := leader.Offsets()
+	end := storage.LogEnd{Epoch: leader.Epoch(), Offset: offsets.HighWatermark, Start: offsets.LogStart}
+	if o.Reached.Epoch <= end.Epoch { // otherwise another broker has led the partition since
+		o.Reached = end
+		o.ReachedIsExact = true
+	}
+}
+
+// repairOrder makes a takeover a repair.
+type repairOrder struct {
+	plan   *storage.Repair
+	leader *storage.Partition // which is closed before the takeover; nil if the partition is offline
 }
 
 // takeToRepair runs the takeover of a repair. That is recorded as the entry's running takeover, so
@@ -215,7 +241,7 @@ func (m *Manager) takeToRepair(ctx context.Context, e *entry, plan *storage.Repa
 	}
 	e.state = queuedNowhere
 	taking, cancel := context.WithCancel(m.ctx)
-	take := m.beginTakeoverLocked(e, cancel, plan)
+	take := m.beginTakeoverLocked(e, cancel, &repairOrder{plan: plan, leader: serving})
 	m.mu.Unlock()
 	m.tell()
 	m.options.Logger.Info().Ctx(ctx).Str("partition", e.label).Msg("partition is offline for a repair")

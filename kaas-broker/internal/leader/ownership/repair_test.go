@@ -1,6 +1,7 @@
 package ownership_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"slices"
@@ -156,9 +157,9 @@ func TestRepairSparesADirectoryOnAnotherVolume(t *testing.T) {
 	})
 }
 
-// writeAndCut commits one more batch, and then cuts it from the file. The cut is above the last
-// checkpoint, so the files alone look like those of a crash.
-func (b *bench) writeAndCut(topic *catalog.Topic) {
+// writeAndLose commits one more batch, which begins at position, and then lets lose destroy it. That is
+// above the last checkpoint, so the files alone look like those of a crash.
+func (b *bench) writeAndLose(topic *catalog.Topic, lose func(file vfs.File, position int64) error) {
 	dir, err := topicdir.OpenPartition(b.volume, dirs(topic), 0, 0)
 	must.Succeed(b.t, err)
 	defer dir.Close()
@@ -169,10 +170,19 @@ func (b *bench) writeAndCut(topic *catalog.Topic) {
 	size, err := file.Size()
 	must.Succeed(b.t, err)
 	must.Succeed(b.t, write(b.t, b.led(topic, 0)))
-	must.Succeed(b.t, file.(vfs.Extender).Truncate(size))
+	must.Succeed(b.t, lose(file, size))
 }
 
-func TestDryRunPredictsTheRepairOfACutTail(t *testing.T) {
+func cut(file vfs.File, position int64) error { return file.(vfs.Extender).Truncate(position) }
+
+func overwrite(with []byte) func(vfs.File, int64) error {
+	return func(file vfs.File, position int64) error {
+		_, err := file.WriteAt(with, position)
+		return err
+	}
+}
+
+func TestDryRunPredictsTheRepairOfALostTail(t *testing.T) {
 	sound := func(b *bench) (*catalog.Topic, assignment.Key) {
 		topic := b.publish("t", 1)
 		for range 3 {
@@ -183,10 +193,13 @@ func TestDryRunPredictsTheRepairOfACutTail(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		prepare func(*bench) (*catalog.Topic, assignment.Key)
+		lose    func(vfs.File, int64) error
 		lost    []storage.OffsetRange
 	}{
-		{"alone", sound, []storage.OffsetRange{{First: 3, Last: 3}}},
-		{"behind other damage", (*bench).damaged, []storage.OffsetRange{{First: 0, Last: 0}, {First: 3, Last: 3}}},
+		{"alone", sound, cut, []storage.OffsetRange{{First: 3, Last: 3}}},
+		{"zeros", sound, overwrite(make([]byte, 76)), []storage.OffsetRange{{First: 3, Last: 3}}},
+		{"garbage", sound, overwrite(bytes.Repeat([]byte("!"), 40)), []storage.OffsetRange{{First: 3, Last: 3}}},
+		{"behind other damage", (*bench).damaged, cut, []storage.OffsetRange{{First: 0, Last: 0}, {First: 3, Last: 3}}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var fenced storage.Repair
@@ -196,7 +209,7 @@ func TestDryRunPredictsTheRepairOfACutTail(t *testing.T) {
 			}
 			bubble(t, ownership.Options{FenceTransactions: fence}, func(b *bench) {
 				topic, key := c.prepare(b)
-				b.writeAndCut(topic)
+				b.writeAndLose(topic, c.lose)
 
 				planned, err := b.Repair(b.t.Context(), key, true)
 				if err != nil || !slices.Equal(planned.Lost, c.lost) {
@@ -206,8 +219,8 @@ func TestDryRunPredictsTheRepairOfACutTail(t *testing.T) {
 				if err != nil || done.NextOffset != planned.NextOffset || !slices.Equal(done.Lost, c.lost) {
 					t.Errorf("the repair: %+v, %v; the dry run: %+v", done, err, planned)
 				}
-				if !fenced.EndUnknown || fenced.IncompleteKnown {
-					t.Errorf("not every open transaction is aborted for the plan %+v", fenced)
+				if done.NextOffset != 5 || fenced.EndUnknown || !fenced.IncompleteKnown {
+					t.Errorf("the leader knows the end, but the repair continues at %d after the plan %+v", done.NextOffset, fenced)
 				}
 			})
 		})

@@ -47,6 +47,9 @@ func (m *Manager) enqueueLocked(e *entry, urgent bool) {
 	if e.retry != nil {
 		e.retry.Stop()
 	}
+	if e.state == queuedNowhere {
+		e.queued = time.Now()
+	}
 	q := m.queueLocked(e)
 	q.push(e, urgent)
 	m.startWorkerLocked(q, e.state == queuedUrgent)
@@ -121,20 +124,20 @@ func (m *Manager) takeUnlocking(q *queue, e *entry) {
 
 // beginTakeoverLocked marks a takeover as under way. The caller runs the returned function without
 // the mutex, with a context that cancel ends. repair is nil for an ordinary takeover.
-func (m *Manager) beginTakeoverLocked(e *entry, cancel context.CancelFunc, repair *storage.Repair) func(context.Context) (*storage.Partition, error) {
+func (m *Manager) beginTakeoverLocked(e *entry, cancel context.CancelFunc, repair *repairOrder) func(context.Context) (*storage.Partition, error) {
 	done := make(chan struct{})
 	e.taking = &taking{cancel: cancel, done: done, progress: Progress{Key: e.key, Since: time.Now()}}
-	at := e.place
-	asked := e.followed
+	order := takeOrder{place: e.place, asked: e.followed, endsSince: m.storedEndsSinceLocked(e), repair: repair}
 	t := &leadership{home: e.home}
 	return func(ctx context.Context) (*storage.Partition, error) {
 		defer close(done)
 		ctx, span := m.options.Tracer.Start(ctx, "takeover", trace.WithAttributes(attribute.String("kafka.partition", e.label)))
-		p, err := m.take(ctx, e, at, t, asked, repair)
+		p, err := m.take(ctx, e, t, order)
 		// If the partition is not in its home, locate looks for it on the other volumes. It reports
-		// a find as a MovedError, which taken follows.
-		if isLost(err) {
-			err = m.locate(ctx, at, t.home, err)
+		// a find as a MovedError, which taken follows. A home that has lost the pointer of a move looks
+		// damaged, because its log ends too early.
+		if isLost(err) || damageOf(err) != nil {
+			err = m.locate(ctx, order.place, t.home, err)
 		}
 		cancel()
 		m.reportUnsafe(e.key, t.home, err)
@@ -153,9 +156,29 @@ func endSpan(span trace.Span, p *storage.Partition, err error) {
 	span.End()
 }
 
-// take opens a partition in its last known home. asked means that an earlier attempt, which was
-// redirected to this home, has already asked the former leader for a handover.
-func (m *Manager) take(ctx context.Context, e *entry, at place, t *leadership, asked bool, repair *storage.Repair) (*storage.Partition, error) {
+// takeOrder is what a takeover needs of its entry, which it cannot read without the mutex.
+type takeOrder struct {
+	place place
+	// asked means that an earlier attempt, which was redirected to this home, has already asked the
+	// former leader for a handover.
+	asked     bool
+	endsSince time.Time    // see storedEndsSinceLocked
+	repair    *repairOrder // nil for an ordinary takeover
+}
+
+// storedEndsSinceLocked returns the time before which a reading of the stored log ends is too old for
+// a partition. A failover queues all of its takeovers at once, so they share one reading. Any reading
+// will do if no other broker has led the partition.
+func (m *Manager) storedEndsSinceLocked(e *entry) time.Time {
+	if m.options.Plan == nil || m.options.Plan.Epoch(e.key) == 0 {
+		return time.Time{}
+	}
+	return e.queued
+}
+
+// take opens a partition in its last known home.
+func (m *Manager) take(ctx context.Context, e *entry, t *leadership, order takeOrder) (*storage.Partition, error) {
+	at := order.place
 	if err := m.refusal(e.key, t.home); err != nil {
 		return nil, err // before vacate, so that a leader with a sound mount keeps the partition
 	}
@@ -163,15 +186,25 @@ func (m *Manager) take(ctx context.Context, e *entry, at place, t *leadership, a
 	if err := m.awaitGivenUp(ctx, e.key.Topic); err != nil {
 		return nil, err
 	}
-	if m.options.Plan != nil && !asked {
+	// This precedes the handover, during which clients wait.
+	reached, err := m.options.LogEnds.Lookup(ctx, e.key, order.endsSince)
+	if err != nil {
+		return nil, err
+	}
+	if m.options.Plan != nil && !order.asked {
 		m.vacate(ctx, e)
 	}
 	dir, o, err := openToTake(ctx, e, at, t.home)
 	if err != nil {
 		return nil, err
 	}
-	o.Repair = repair != nil
-	o.Plan = repair
+	o.Reached = reached
+	o.Durable = func(end storage.LogEnd) { m.options.LogEnds.Note(e.key, end) }
+	if order.repair != nil {
+		o.Repair = true
+		o.Plan = order.repair.plan
+		setExactEnd(&o, order.repair.leader)
+	}
 	if o.Repair && m.options.Plan != nil {
 		// The files that showed the last epoch may be among the lost ones, and the controller
 		// ignores a leader whose epoch is below the one that it knows.

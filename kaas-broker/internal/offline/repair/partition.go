@@ -23,6 +23,7 @@ func (r *repair) repairPartition(ctx context.Context, t *topic, index int32, sta
 	if err != nil {
 		return err
 	}
+	r.reportShortfall(assignment.Key{Topic: t.row.ID, Partition: index}, p)
 	if err := r.endTransactions(ctx, p, t, index, state); err != nil {
 		p.Abandon()
 		return err
@@ -33,6 +34,13 @@ func (r *repair) repairPartition(ctx context.Context, t *topic, index int32, sta
 	return p.Handover(ctx)
 }
 
+// reportShortfall names the records that a partition had before its volume was restored.
+func (r *repair) reportShortfall(k assignment.Key, p *storage.Partition) {
+	if end, reached := p.Offsets().LogEnd, r.reached[k].Offset; end < reached {
+		r.reportLossf("partition %s: offsets %d to %d are LOST, and will be used again", p.Label(), end, reached-1)
+	}
+}
+
 // take records a partition's directory in its row, and leads it above every earlier epoch.
 func (r *repair) take(ctx context.Context, t *topic, index int32) (*storage.Partition, error) {
 	row, label := &t.row.Partitions[index], t.label(index)
@@ -41,6 +49,7 @@ func (r *repair) take(ctx context.Context, t *topic, index int32) (*storage.Part
 		return nil, err
 	}
 	highest := max(r.Floor, storage.Epoch(max(t.row.EpochFloor, row.Epoch, row.Copy)), r.loadedBy[partitionID{t.row.ID, index}])
+	highest = max(highest, r.reached[assignment.Key{Topic: t.row.ID, Partition: index}].Epoch)
 	for _, d := range t.dirs[index] {
 		highest = max(highest, d.Highest)
 	}

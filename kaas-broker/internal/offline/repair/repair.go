@@ -13,6 +13,7 @@
 //	a mirror topic is promoted only in part          all of it is promoted
 //	remote storage has later records or other topics a recovery rebuilds them, without retention
 //	remote segments have expired                     the log start moves past them
+//	a log ends before its stored end                 the loss is reported, and the stored ends are removed
 //	an offset is beyond the end of its log           it moves to the end
 //	partitions know later producers than the         all producers get new ids
 //	cluster directory
@@ -86,6 +87,9 @@ type repair struct {
 	before   metadata                      // zero if the caller has opened the ledger
 	downtime downtime                      // zero if the caller has opened the ledger, and in a restore
 	loadedBy map[partitionID]storage.Epoch // the highest leader epochs that share groups know
+
+	// reached are the stored log ends. They are nil if the caller has opened the ledger.
+	reached map[assignment.Key]storage.LogEnd
 
 	mutex    sync.Mutex
 	ends     map[partitionID]int64 // log end offsets

@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/logends"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
@@ -178,6 +179,10 @@ func (r *repair) runClaimed(ctx context.Context, s *stores.Stores, log zerolog.L
 	if err != nil {
 		return err
 	}
+	r.reached, err = logends.Read(s.Cluster.Root())
+	if err != nil {
+		return s.ClusterDirError(err)
+	}
 	err = r.openLedger(ctx, s, assignment.Options{Epoch: int32(s.Claim.Epoch()), Controller: assignment.NoBroker, Check: s.Claim.Check, Logger: log})
 	if err != nil {
 		return err
@@ -199,7 +204,13 @@ func (r *repair) runClaimed(ctx context.Context, s *stores.Stores, log zerolog.L
 	for _, p := range r.Slots {
 		err = errors.Join(err, p.Handover(ctx))
 	}
-	return err
+	if err != nil {
+		return err // the stored ends still protect the partitions that were not taken over
+	}
+	if err := logends.Remove(s.Cluster.Root()); err != nil {
+		return s.ClusterDirError(err)
+	}
+	return nil
 }
 
 // takeSlots takes over all of the coordinator's partitions. The engine closes them.
@@ -213,6 +224,8 @@ func (r *repair) takeSlots(ctx context.Context, s *stores.Stores) ([]*storage.Pa
 		if rows := r.Ledger.Current().Slots; number < len(rows) {
 			known = storage.Epoch(rows[number].Epoch)
 		}
+		k := assignment.SlotKey(int32(number))
+		known = max(known, r.reached[k].Epoch)
 		dir, err := s.Slots.OpenSlot(number)
 		if err == nil {
 			slots[number], err = r.Engine.Take(ctx, dir, storage.TakeOptions{
@@ -223,6 +236,7 @@ func (r *repair) takeSlots(ctx context.Context, s *stores.Stores) ([]*storage.Pa
 		if err != nil {
 			return nil, fmt.Errorf("coordinator partition %d: %w", number, adviseRepair(err, declare.CoordinatorTopic, number))
 		}
+		r.reportShortfall(k, slots[number])
 	}
 	return slots, nil
 }
