@@ -57,7 +57,7 @@ var build = func() func(root string) (string, error) {
 	return func(root string) (string, error) {
 		once.Do(func() {
 			binary = filepath.Join(root, "bin", "kaas")
-			command := exec.Command("go", "build", "-ldflags=-w", "-o", binary, "./"+programDir)
+			command := exec.CommandContext(context.Background(), "go", "build", "-ldflags=-w", "-o", binary, "./"+programDir)
 			command.Dir = root
 			command.Env = append(os.Environ(), "GOWORK=auto")
 			text, failure := command.CombinedOutput()

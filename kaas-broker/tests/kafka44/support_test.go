@@ -2,7 +2,6 @@ package kafka44
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -13,7 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/must"
 )
 
@@ -91,15 +89,4 @@ func (s *site) expectLetters(want ...string) {
 	if !slices.Equal(got, want) {
 		s.t.Fatalf("the letters are %q, want %q", got, want)
 	}
-}
-
-func (s *site) expectCommitted(want int64) {
-	s.t.Helper()
-	harness.Eventually(s.t, time.Minute, func() error {
-		offsets, err := s.admin.FetchOffsets(s.t.Context(), "billing")
-		if got, _ := offsets.Lookup("output", 0); err == nil && got.At != want {
-			err = fmt.Errorf("offset %d is committed, want %d", got.At, want)
-		}
-		return err
-	})
 }
