@@ -2,6 +2,8 @@ package office
 
 import (
 	"context"
+	"fmt"
+	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
@@ -26,6 +28,38 @@ func (o *Office) Applied(ctx context.Context, version assignment.Version) error 
 			return context.Cause(ctx)
 		}
 	}
+}
+
+// AllApplied returns nil if every registered broker has applied that version of the assignment, or
+// has no process, as its refusal of connections shows. Unlike Applied and Propagated, it never takes a
+// silent broker for a stopped one. It waits five seconds at most, and only for live brokers.
+func (o *Office) AllApplied(ctx context.Context, version assignment.Version) error {
+	waiting, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	_ = o.Applied(waiting, version) // the brokers that are still late are named below
+	var late []int32
+	for _, b := range o.behind(version) {
+		if b.leads() || !o.hasStopped(ctx, b.Peer) {
+			late = append(late, b.ID)
+		}
+	}
+	if len(late) > 0 {
+		slices.Sort(late)
+		return fmt.Errorf("brokers %v have not confirmed the change", late)
+	}
+	return nil
+}
+
+// behind returns copies of the brokers that have not reported that they have applied version.
+func (o *Office) behind(version assignment.Version) (late []broker) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, b := range o.brokers {
+		if b.said.Applied.Compare(version) < 0 {
+			late = append(late, *b)
+		}
+	}
+	return late
 }
 
 // isUnapplied reports whether a broker that is not fenced (broker.leads) and has a session has last

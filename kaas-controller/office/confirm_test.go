@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -103,5 +104,25 @@ func TestApplied(t *testing.T) {
 		w.broker(2).set(frozen, true)
 		time.AfterFunc(500*time.Millisecond, w.broker(2).kill)
 		wait(nil)
+	})
+}
+
+func TestAllAppliedCountsAFrozenBrokerForEver(t *testing.T) {
+	play(t, 1, 3, func(t *testing.T, w *world) {
+		expect := func(want string) {
+			t.Helper()
+			w.addTopic(fmt.Sprint("new at ", time.Now()), 1)
+			err := w.present().AllApplied(t.Context(), w.ledger.Current().Version)
+			if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+				t.Errorf("got %v, want %q", err, want)
+			}
+			time.Sleep(5 * time.Minute)
+		}
+		expect("")
+		w.broker(1).set(frozen, true)
+		expect("brokers [1]")
+		expect("brokers [1]") // it has long been fenced
+		w.broker(1).kill()
+		expect("")
 	})
 }

@@ -138,6 +138,7 @@ func (b *clusterBrokers) heartbeats() []office.Sign {
 
 func (b *clusterBrokers) ConfigureStore(o *metastore.Options) {
 	o.Place, o.Applied, o.Abandon = leaveUnassigned, b.office.Applied, b.closeTopic
+	o.AllApplied = b.office.AllApplied
 }
 
 // leaveUnassigned leaves the choice of leaders for new partitions to office.Office. They keep their

@@ -1,7 +1,6 @@
 package metastore
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -176,25 +175,32 @@ func (s *Store) makeLive(ctx context.Context, rows []*assignment.Topic) map[uuid
 	return failed
 }
 
+// makeDirectories builds only the topics whose deleted namesakes are fenced.
 func (s *Store) makeDirectories(ctx context.Context, rows []*assignment.Topic) map[uuid.UUID]error {
-	failed := map[uuid.UUID]error{}
-	all := make([]building, len(rows))
 	dirs := make([]topicdir.Topic, len(rows))
 	for i, row := range rows {
 		dirs[i] = dirsOf(row)
-		all[i] = building{Topic: dirs[i], volumes: make([]string, len(row.Partitions)), following: row.Mirror.Follows(), floor: row.EpochFloor}
-		for n := range row.Partitions {
-			all[i].volumes[n] = row.Partitions[n].Home().Volume
-		}
 	}
-	unfenced := s.fenceDeleted(ctx, dirs...)
+	failed := map[uuid.UUID]error{}
+	var all []building
+	for i, err := range s.fenceDeleted(ctx, dirs...) {
+		row := rows[i]
+		if err != nil {
+			failed[row.ID] = err
+			continue
+		}
+		b := building{Topic: dirs[i], following: row.Mirror.Follows(), floor: row.EpochFloor}
+		for _, p := range row.Partitions {
+			b.volumes = append(b.volumes, p.Home().Volume)
+		}
+		all = append(all, b)
+	}
 	for i, err := range s.build(ctx, all) {
-		err = cmp.Or(err, unfenced[i])
 		if errors.Is(err, vfs.ErrName) {
-			err = fmt.Errorf("%w: the volume ignores case, and has %s in another spelling", ErrCollision, rows[i].Name)
+			err = fmt.Errorf("%w: the volume ignores case, and has %s in another spelling", ErrCollision, all[i].Name)
 		}
 		if err != nil {
-			failed[rows[i].ID] = err
+			failed[all[i].ID] = err
 		}
 	}
 	return failed

@@ -77,20 +77,21 @@ func (s *Store) destroy(ctx context.Context, t *assignment.Topic) (names []strin
 }
 
 // clearDirectories is destroy for a topic that has just been deleted. It waits for an unusable
-// volume only if the topic has partitions there: forgetRows checks all volumes again.
+// volume only if the topic may have partitions there: forgetRows checks all volumes again.
 func (s *Store) clearDirectories(ctx context.Context, t *assignment.Topic) error {
 	names, errs := s.destroy(ctx, t)
+	used := homesAndTargets(t)
 	var left []string
 	var failed error
 	for i, err := range errs {
-		if errors.Is(err, volumes.ErrOffline) && !slices.Contains(volumesOf(t), names[i]) {
+		if errors.Is(err, volumes.ErrOffline) && !slices.Contains(used, names[i]) {
 			continue
 		}
 		if err != nil {
 			left, failed = append(left, names[i]), errors.Join(failed, err)
 		}
 	}
-	for _, name := range volumesOf(t) {
+	for _, name := range used {
 		if slices.Contains(names, name) {
 			continue
 		}

@@ -12,7 +12,8 @@
 //     until its directories and the offsets of all groups are gone, and an hour longer, so that a
 //     late broker or a repeated request learns what became of it.
 //   - Before the name of a deleted topic is reused, its leaders are fenced, and the floor of leader
-//     epochs is raised above theirs.
+//     epochs is raised above theirs. If a volume of the topic is offline, every registered broker must
+//     have applied the deletion instead.
 //   - A mirror topic gets its partition count and most settings from its source, and leader epochs
 //     far above the source's, from a floor in its own row. Its row names the mirror for as long as
 //     one of its manifests may follow, so the rows show whether the format level can be lowered.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
@@ -44,7 +45,8 @@ func (s *Store) fenceDeleted(ctx context.Context, successors ...topicdir.Topic) 
 	inTurns(len(deleted), func(i int) { _ = s.abandon(unbinding, deleted[i].ID) })
 
 	failures := make([]error, len(deleted))
-	inTurns(len(deleted), func(i int) { failures[i] = s.fence(ctx, deleted[i]) })
+	allApplied := sync.OnceValue(func() error { return s.allApplied(ctx) })
+	inTurns(len(deleted), func(i int) { failures[i] = s.fence(ctx, deleted[i], allApplied) })
 	errs := make([]error, len(successors))
 	for n, t := range deleted {
 		i := successorOf[t.Name]
@@ -53,18 +55,43 @@ func (s *Store) fenceDeleted(ctx context.Context, successors ...topicdir.Topic) 
 	return errs
 }
 
-// fence looks on all volumes, because the row may not show a partition's last move. It leaves out
-// an offline volume, whose loss must not block the names of its topics.
-func (s *Store) fence(ctx context.Context, t *assignment.Topic) error {
-	errs := s.onEach(ctx, s.memberNames(), func(_ string, v *storage.Volume) error {
+// fence looks on all volumes, because the row may not show a partition's last move. A leader on a volume
+// that this broker cannot use cannot be fenced, so every broker must then have applied the deletion.
+func (s *Store) fence(ctx context.Context, t *assignment.Topic, allApplied func() error) error {
+	names := s.memberNames()
+	errs := s.onEach(ctx, names, func(_ string, v *storage.Volume) error {
 		return topicdir.Fence(ctx, v, dirsOf(t))
 	})
-	if cmp.Or(errs...) == nil {
-		s.fenced.Store(t.ID, true)
+	for _, err := range errs {
+		if err != nil && !errors.Is(err, volumes.ErrOffline) {
+			return fmt.Errorf("stop the leaders of a deleted topic of that name: %w", err)
+		}
 	}
-	errs = slices.DeleteFunc(errs, func(err error) bool { return errors.Is(err, volumes.ErrOffline) })
-	if err := cmp.Or(errs...); err != nil {
-		return fmt.Errorf("stop the leaders of a deleted topic of that name: %w", err)
+	var unfenced error
+	for _, name := range homesAndTargets(t) {
+		if i := slices.Index(names, name); i >= 0 {
+			unfenced = cmp.Or(unfenced, errs[i])
+		} else {
+			unfenced = cmp.Or(unfenced, s.missing(name))
+		}
 	}
+	if unfenced == nil && cmp.Or(errs...) != nil {
+		return nil // the next use of the name tries the offline volumes again
+	}
+	if unfenced != nil {
+		if err := allApplied(); err != nil {
+			// The brokers' error is only text, because it must not choose the error code.
+			return fmt.Errorf("a deleted topic of that name may still have a leader, because %s. Mount its volume, "+
+				"or give that up with kaas repair-volumes --lost-volume: %w", err.Error(), unfenced)
+		}
+	}
+	s.fenced.Store(t.ID, true)
 	return nil
+}
+
+func (s *Store) allApplied(ctx context.Context) error {
+	if s.options.AllApplied == nil {
+		return nil
+	}
+	return s.options.AllApplied(ctx, s.options.Ledger.Current().Version)
 }

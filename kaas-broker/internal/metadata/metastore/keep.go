@@ -73,9 +73,20 @@ func isPurgeable(t *assignment.Topic) bool { return expires(t) && !topicconfig.T
 // firstToGo returns the soft-deleted topic with the least time left on a volume that is full, so
 // that deleting topics does free space. Topics are purged one at a time, because one may free
 // enough space. It returns nil when none has to go.
-func (s *Store) firstToGo(ctx context.Context, a *assignment.Assignment) *assignment.Topic {
+//
+// The volume must have been full for fullInterval, and again after each purge. It may be full only
+// briefly, as before a retention check, and a file server may report freed space late.
+func (s *Store) firstToGo(ctx context.Context, a *assignment.Assignment, now time.Time) *assignment.Topic {
 	for _, name := range s.memberNames() {
-		if first := s.firstOn(a, name); first != nil && s.isFull(ctx, name) {
+		first := s.firstOn(a, name)
+		since, wasFull := s.fullSince[name]
+		switch {
+		case first == nil || !s.isFull(ctx, name):
+			delete(s.fullSince, name)
+		case !wasFull:
+			s.fullSince[name] = now
+		case now.Sub(since) >= fullInterval:
+			clear(s.fullSince)
 			return first
 		}
 	}
@@ -161,7 +172,7 @@ func (s *Store) expireSoftDeleted(ctx context.Context, a *assignment.Assignment,
 	next = min(next, s.observeLimits(a, now))
 	early, why := s.firstOverLimit(a, now), "a team is at its limit"
 	if early == nil {
-		early, why = s.firstToGo(ctx, a), "a volume is full"
+		early, why = s.firstToGo(ctx, a, now), "a volume is full"
 	}
 	if early != nil {
 		s.options.Logger.Warn().Str("topic", early.Name).Stringer("id", early.ID).Dur("left", early.KeepFor).

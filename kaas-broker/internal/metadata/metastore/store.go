@@ -48,6 +48,9 @@ type Options struct {
 	// Applied waits until every live broker has applied a version of the assignment, so that a
 	// client sees an acknowledged change on every broker. nil: this is the only broker.
 	Applied func(ctx context.Context, version assignment.Version) error
+	// AllApplied returns nil if no registered broker, live or not, can work by an older version of the
+	// assignment. It waits only briefly. nil: this is the only broker.
+	AllApplied func(ctx context.Context, version assignment.Version) error
 	// Abandon is called before the directories of a deleted topic are touched: it returns when this
 	// process has closed the topic's files. nil if it never has any open.
 	Abandon func(ctx context.Context, id uuid.UUID) error
@@ -105,6 +108,8 @@ type Store struct {
 	// countdowns are those of the soft-deleted topics; only Run replaces the map.
 	countdowns atomic.Pointer[map[uuid.UUID]countdown]
 	began      time.Time
+	// fullSince is since when each volume with soft-deleted topics has been full; only Run uses it.
+	fullSince map[string]time.Time
 	// byteLimits are the last seen limits, by prefix; only Run uses it.
 	byteLimits map[string]seenLimit
 	// floored are the deleted topics whose epochs are below the floor.
@@ -127,7 +132,7 @@ func New(o Options) *Store {
 	return &Store{
 		options: o, wake: make(chan struct{}, 1), interrupted: interrupted{wake: make(chan struct{}, 1)},
 		retryAt: map[chore]attempt{}, troubles: map[chore]Problem{}, files: map[uuid.UUID]shown{},
-		began: time.Now(), purges: purges{wake: make(chan struct{}, 1)},
+		fullSince: map[string]time.Time{}, began: time.Now(), purges: purges{wake: make(chan struct{}, 1)},
 	}
 }
 

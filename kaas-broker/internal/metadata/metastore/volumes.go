@@ -126,3 +126,15 @@ func volumesOf(t *assignment.Topic) []string {
 	slices.Sort(names)
 	return slices.Compact(names)
 }
+
+// homesAndTargets adds to volumesOf the volumes that partitions are moving to. A leader records its
+// move only afterwards, so a partition may be there already.
+func homesAndTargets(t *assignment.Topic) []string {
+	names := volumesOf(t)
+	for _, p := range t.Partitions {
+		if p.Target != "" && !slices.Contains(names, p.Target) {
+			names = append(names, p.Target)
+		}
+	}
+	return names
+}
