@@ -199,6 +199,37 @@ func TestSnapshotIsCreatedAgainAfterAKill(t *testing.T) {
 	}
 }
 
+// The broker is killed before each rename of the replacement, and no client asks for it again.
+func TestKillDuringAReplacementLeavesOneSnapshot(t *testing.T) {
+	testtier.Change(t)
+	for _, from := range []string{"nightly", ".attempt."} {
+		playSnapshots(t, 1, nil, func(s *snapshotting) {
+			first := s.mustCreate("nightly", adminapi.CreateSnapshot{})
+			ctx, cancel := context.WithCancel(s.t.Context())
+			defer cancel()
+			s.disturb(func(op vfs.Op) error {
+				if op.Kind != vfs.OpRename || op.After || !strings.HasSuffix(op.Path, snapshots.DirName) || !strings.HasPrefix(op.Name, from) {
+					return nil
+				}
+				cancel()
+				s.blocked.Go(func() { s.at.process.Kill() })
+				time.Sleep(time.Second)
+				return syscall.EIO
+			}, s.at)
+			if _, err := s.admin.CreateSnapshot(ctx, "nightly", adminapi.CreateSnapshot{Keep: time.Hour, Replace: true}, func(string) {}); err == nil {
+				s.t.Fatal("the broker was not killed")
+			}
+			time.Sleep(2 * time.Second)
+			s.Revive()
+			list, err := s.admin.Snapshots(s.t.Context(), adminapi.SnapshotQuery{})
+			if err != nil || len(list.Snapshots) != 1 || (list.Snapshots[0].ID == first.ID) != (from == "nightly") {
+				s.t.Fatalf("killed at the rename of %s: listed %+v, error %v", from, list.Snapshots, err)
+			}
+			s.expectStored("nightly")
+		})
+	}
+}
+
 func TestSnapshotKeepsATopicThatIsDeletedBeforeItsLinks(t *testing.T) {
 	playSnapshots(t, 1, func(f *fixture) { f.options.Single = true }, func(s *snapshotting) {
 		must.Succeed(s.t, s.at.CreateTopic(s.t.Context(), "wide", 40, nil)) // so that most links have not begun

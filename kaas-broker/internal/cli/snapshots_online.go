@@ -55,7 +55,7 @@ The command waits until the snapshot is complete: --timeout limits each request.
 	var o adminapi.CreateSnapshot
 	var dryRun bool
 	cmd.Flags().DurationVar(&o.Keep, "keep", defaultKeep, "delete the snapshot after `TIME`, such as 12h or 7d")
-	cmd.Flags().BoolVar(&o.Replace, "replace", false, "replace a snapshot of this name, once the new one is complete; a crash at that moment can lose both")
+	cmd.Flags().BoolVar(&o.Replace, "replace", false, "replace a snapshot of this name, once the new one is complete")
 	cmd.Flags().BoolVar(&o.AllowIncomplete, "allow-incomplete", false, "leave out offline partitions, even if that tears transactions")
 	addDryRun(cmd.Flags(), &dryRun)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

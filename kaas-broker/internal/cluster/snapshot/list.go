@@ -13,6 +13,7 @@ import (
 
 // List reads the snapshots from the volume of the cluster directory.
 func (m *Manager) List(ctx context.Context, query adminapi.SnapshotQuery) (adminapi.SnapshotList, error) {
+	m.finishReplacement(ctx)
 	// The creations are read first, so that the snapshot of a finished one is in the list.
 	creations := m.describeCreations()
 	list, err := m.read(ctx)
@@ -26,6 +27,26 @@ func (m *Manager) List(ctx context.Context, query adminapi.SnapshotQuery) (admin
 	exclusive, err := m.awaitSizes(ctx)
 	list.Snapshots, list.Measuring = withSizes(list.Snapshots, exclusive), exclusive == nil
 	return list, err
+}
+
+// finishReplacement keeps the first lists of a term from lacking both snapshots of a replacement that
+// the last controller has begun. After a failure, a sweep finishes it.
+func (m *Manager) finishReplacement(ctx context.Context) {
+	if m.replacementsChecked.Load() {
+		return
+	}
+	var pending bool
+	err := m.onFirstRoot(ctx, func(root snapshots.Root) (err error) {
+		pending, err = root.HasReplacement(m.currentAttemptID())
+		return err
+	})
+	if err == nil && pending {
+		m.Stores.Volumes.AwaitOpening(ctx)
+		err = m.change(ctx, func(roots snapshots.Roots) error { return roots.FinishReplacements(m.currentAttemptID()) })
+	}
+	if err == nil {
+		m.replacementsChecked.Store(true)
+	}
 }
 
 // read also updates Known. It needs no other volume, so a hanging one does not delay it.

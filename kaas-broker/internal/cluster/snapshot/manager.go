@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
@@ -64,6 +65,8 @@ type Manager struct {
 	watches   sync.WaitGroup // of new snapshots
 
 	backupLease backupLease
+	// replacementsChecked is set once no replacement of an earlier term is unfinished.
+	replacementsChecked atomic.Bool
 
 	mu          sync.Mutex // never held across a file call
 	creations   []*creation

@@ -161,6 +161,7 @@ func (m *Manager) maintain(ctx context.Context) {
 	defer ticker.Stop()
 	var swept []*storage.Volume
 	began := time.Now()
+	m.finishReplacement(ctx)
 	for failing := false; ctx.Err() == nil; {
 		err := errors.Join(m.expire(ctx, time.Since(began)), m.expireBackup(ctx), m.checkDamage(ctx))
 		if online := m.volumes(); !slices.Equal(online, swept) {

@@ -52,6 +52,8 @@ type Inventory struct {
 	// Import marks a snapshot without partitions, which holds a part of a backup. Earlier releases
 	// ignore it.
 	Import bool `json:"import,omitempty"`
+	// Replaces means that another snapshot had the name at the publication. Earlier releases ignore it.
+	Replaces bool `json:"replaces,omitempty"`
 	// Volume names the volume of this copy.
 	Volume string `json:"volume"`
 }
@@ -113,8 +115,13 @@ func ReadInventory(dir vfs.Dir) (Inventory, error) {
 	if err != nil {
 		return Inventory{}, err
 	}
+	return parseInventory(data)
+}
+
+func parseInventory(data []byte) (Inventory, error) {
 	var stored storedInventory
-	if err = decode(data, &stored); err == nil {
+	err := decode(data, &stored)
+	if err == nil {
 		err = stored.validate()
 	}
 	if err != nil {

@@ -44,11 +44,21 @@ func (r Roots) Remove(ctx context.Context, name string) error {
 // Fence ensures that each attempt but keepID is either published already, or never will be.
 //
 // It renames each attempt. A publication renames the same directory, so one of the two fails.
-func (r Roots) Fence(keepID string) error { return r[0].fence(keepID) }
+func (r Roots) Fence(keepID string) error {
+	if err := r[:1].FinishReplacements(keepID); err != nil {
+		return err
+	}
+	return r[0].fence(keepID)
+}
 
-// Sweep removes all attempts but keepID, and what interrupted publications and removals have left.
+// Sweep removes all attempts but keepID, and what interrupted publications and removals have left. It
+// finishes a replacement whose old snapshot is gone.
 // Only the active controller may call it, and not at the same time as Publish.
 func (r Roots) Sweep(ctx context.Context, keepID string) error {
+	unfinished := r.finishReplacements(keepID)
+	if unfinished[0] != nil {
+		return errors.Join(unfinished[0], r.FinishRemovals(ctx)) // which may free the space that it lacks
+	}
 	// The first root is listed last, so a replaced controller that is slow here never takes a later
 	// attempt for the remains of a publication.
 	found, errs := make([][]string, len(r)), make([]error, len(r))
@@ -64,9 +74,31 @@ func (r Roots) Sweep(ctx context.Context, keepID string) error {
 		return err
 	}
 	for i := 1; i < len(r); i++ {
-		errs[i] = errors.Join(errs[i], r[i].retireAll(found[i], keepID, published))
+		errs[i] = errors.Join(errs[i], unfinished[i])
+		if errs[i] == nil {
+			errs[i] = r[i].retireRemains(found[i], keepID, published, r[0].Volume)
+		}
 	}
 	return errors.Join(errors.Join(errs...), r.FinishRemovals(ctx))
+}
+
+// retireRemains is retireAll for another root than the first. It spares a snapshot that the first root
+// never had, such as the one from which a cluster directory was restored onto its own volume.
+func (r Root) retireRemains(names []string, keepID string, published []string, firstVolume string) error {
+	published = slices.Clone(published)
+	for _, name := range names {
+		if CheckName(name) != nil || slices.Contains(published, name) {
+			continue
+		}
+		inventory, err := r.inventoryOf(name)
+		if err != nil {
+			return err
+		}
+		if len(inventory.Volumes) > 0 && inventory.Volumes[0].Name != firstVolume {
+			published = append(published, name)
+		}
+	}
+	return r.retireAll(names, keepID, published)
 }
 
 // FinishRemovals unlinks the files of snapshots and attempts whose removal has begun. Any process may

@@ -91,12 +91,16 @@ func closeBin(all vfs.Dir, bin, retired string) error {
 // attempts but keepID.
 func (r Root) fence(keepID string) error {
 	names, err := r.directories()
+	return errors.Join(err, r.closeBins(names), r.retireAll(names, keepID, names))
+}
+
+func (r Root) closeBins(names []string) (err error) {
 	for _, name := range names {
 		if id, isBin := strings.CutPrefix(name, binPrefix); isBin {
 			err = errors.Join(err, r.do(func(all vfs.Dir) error { return closeBin(all, name, removedPrefix+id) }))
 		}
 	}
-	return errors.Join(err, r.retireAll(names, keepID, names))
+	return err
 }
 
 // renameUnfenced serves a file system that has no space for a bin, and so none for a new snapshot.

@@ -47,13 +47,14 @@ func (r Roots) Prepare(id string) error {
 }
 
 // Publish turns the attempt inventory.ID into a snapshot. If the name is taken, it returns ErrExists
-// or, with replace, retires that snapshot. Call Sweep afterwards, also after an error.
+// or, with replace, retires that snapshot. Call Sweep afterwards, also after an error: it finishes a
+// replacement whose old snapshot is gone.
 //
 // The rename on the first root decides. A successor renames the attempt on that root before it
 // touches its files, so this rename either fails or publishes a whole snapshot. A name can be used
 // again, so readers compare ids.
 func (r Roots) Publish(inventory Inventory, replace bool) error {
-	if err := r.writeInventories(inventory); err != nil {
+	if err := r.FinishReplacements(inventory.ID); err != nil {
 		return err
 	}
 	taken, err := r[0].has(inventory.Name)
@@ -62,6 +63,10 @@ func (r Roots) Publish(inventory Inventory, replace bool) error {
 	}
 	if taken && !replace {
 		return fmt.Errorf("%w: %s", ErrExists, inventory.Name)
+	}
+	inventory.Replaces = taken
+	if err := r.writeInventories(inventory); err != nil {
+		return err
 	}
 	if err := r[0].checkClaim(); err != nil {
 		return err
@@ -86,7 +91,7 @@ func (r Roots) writeInventories(inventory Inventory) error {
 	if !slices.EqualFunc(r, inventory.Volumes, func(root Root, v Volume) bool { return root.Volume == v.Name }) {
 		return errors.New("the inventory does not list the cluster's volumes")
 	}
-	for _, root := range r {
+	for _, root := range slices.Backward(r) {
 		inventory.Volume = root.Volume
 		data, err := encode(storedInventory{version, inventory})
 		if err := errors.Join(err, inventory.validate()); err != nil {
