@@ -161,6 +161,32 @@ func TestMirrorPromotionWaits(t *testing.T) {
 	}
 }
 
+// Producers may only be waiting for a source that does not answer.
+func TestMirrorTakesNoOutageForAQuietSource(t *testing.T) {
+	for name, outage := range map[string]func(r *kmsg.ListGroupsResponse, end time.Time){
+		"errors":  func(r *kmsg.ListGroupsResponse, _ time.Time) { r.ErrorCode = kerr.UnknownServerError.Code },
+		"silence": func(_ *kmsg.ListGroupsResponse, end time.Time) { time.Sleep(time.Until(end)) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			playMirrored(t, 1, func(m *mirrored) {
+				m.create()
+				must.Succeed(m.t, m.change(adminapi.KeyPromote, "out"))
+				time.Sleep(2 * time.Second)
+				end := time.Now().Add(12 * time.Second)
+				m.edit(func(r kmsg.Response) {
+					if list, is := r.(*kmsg.ListGroupsResponse); is && time.Now().Before(end) {
+						outage(list, end)
+					}
+				})
+				m.awaitTopic("out", adminapi.StatePromoted, "")
+				if took := time.Since(end); took < 5*time.Second { // in virtual time
+					m.t.Errorf("promoted %v after the outage", took)
+				}
+			})
+		})
+	}
+}
+
 // A group that the source does not list would be promoted without its offsets.
 func TestMirrorPromotionWaitsForAllCoordinators(t *testing.T) {
 	testtier.Change(t)

@@ -21,9 +21,14 @@ import (
 // cannot fence the source's clients, so it can only observe that they have stopped.
 const quietTime = 10 * time.Second
 
+// maxQuietGap is the most that the time between two snapshots counts. A source that does not answer
+// takes no records either, although its producers may only be waiting for it.
+const maxQuietGap = 2 * pollInterval
+
 // quietPeriod is the time in which the snapshots of a topic have been equal.
 type quietPeriod struct {
-	since     time.Time
+	observed  time.Duration
+	lastSeen  time.Time
 	positions map[position]int64
 	// note says what has changed at its beginning.
 	note string
@@ -63,6 +68,7 @@ func (s *session) advancePromotions(ctx context.Context) error {
 	rows := s.among(setOf(planned...))
 	snap, err := s.takeSnapshot(ctx, rows, true)
 	if err != nil {
+		s.quiet = nil // see maxQuietGap
 		return err
 	}
 	excludes := matcher(d.Excluded.Groups)
@@ -82,7 +88,7 @@ func (s *session) advancePromotions(ctx context.Context) error {
 func (s *session) noteActivity(snap *snapshot, rows []*assignment.Topic) {
 	next := make(map[uuid.UUID]quietPeriod, len(rows))
 	for _, row := range rows {
-		next[row.ID] = quietPeriod{time.Now(), map[position]int64{}, checkingQuiet}
+		next[row.ID] = quietPeriod{lastSeen: time.Now(), positions: map[position]int64{}, note: checkingQuiet}
 		for key := range partitionsOf(row) {
 			if end, known := snap.watermarks[key]; known {
 				next[row.ID].positions[position{partition: key.Partition}] = end
@@ -96,6 +102,8 @@ func (s *session) noteActivity(snap *snapshot, rows []*assignment.Topic) {
 	}
 	for id, now := range next {
 		if last, known := s.quiet[id]; known && maps.Equal(last.positions, now.positions) {
+			last.observed += min(snap.at.Sub(last.lastSeen), maxQuietGap)
+			last.lastSeen = snap.at
 			next[id] = last
 		} else if known {
 			now.note = activity(last.positions, now.positions)
@@ -167,7 +175,7 @@ func (c *cutover) waitForAll(rows []*assignment.Topic, note string) bool {
 
 // recordsObstacle is empty if a topic is quiet on the source, and has the same records here.
 func (c *cutover) recordsObstacle(row *assignment.Topic) string {
-	if quiet, known := c.quiet[row.ID]; !known || c.snap.at.Sub(quiet.since) < quietTime {
+	if quiet, known := c.quiet[row.ID]; !known || quiet.observed < quietTime {
 		return cmp.Or(quiet.note, checkingQuiet)
 	}
 	for key := range partitionsOf(row) {
