@@ -13,7 +13,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/backupstate"
 )
 
-var errRepositoryDamaged = errors.New("restic check has found errors in the repository")
+var (
+	errRepositoryDamaged = errors.New("restic check has found errors in the repository")
+	errUnchecked         = errors.New("restic could not check the repository, so its state is unknown")
+)
 
 // verdict is the result of a repository's last check. The cluster stores it, because the next
 // sample would probably miss the damage, and restic would use the damaged data again.
@@ -21,7 +24,7 @@ type verdict string
 
 const (
 	sound verdict = "sound"
-	// unknown means that a finding may be lost.
+	// unknown means that a check has not finished, or that a finding may be lost.
 	unknown verdict = "unknown"
 	// damaged lasts until a check of all data passes.
 	damaged verdict = backupstate.Damaged
@@ -67,15 +70,30 @@ func (r *run) checkRestorable(ctx context.Context) error {
 		}
 	}
 	// Damage of old backups must not prevent new ones.
-	if last != sound || r.damage != nil {
-		if err := r.Restic.Run(ctx, nil, "dump", "--quiet", "--no-lock", "--no-cache", r.unverified.ID, "/"); err != nil {
-			return fmt.Errorf("the new backup cannot be restored, and %w", cmp.Or(r.noteDamage(ctx, err), r.damage))
+	if last != sound || r.unsound() != nil {
+		if err := r.readNewBackup(ctx); err != nil {
+			return err
 		}
 	}
-	if last == damaged || r.damage != nil {
+	if last == damaged || r.unsound() != nil {
 		return nil
 	}
 	return r.storeVerdict(ctx, sound)
+}
+
+// unsound says why no backup may be removed from the repository, or is nil.
+func (r *run) unsound() error { return cmp.Or(r.damage, r.unchecked) }
+
+func (r *run) readNewBackup(ctx context.Context) error {
+	err := r.examine(ctx, "dump", "--quiet", "--no-cache", r.unverified.ID, "/")
+	if err == nil {
+		return nil
+	}
+	err = cmp.Or(r.noteFailure(ctx, err), r.unsound())
+	if errors.Is(err, errRepositoryDamaged) {
+		return fmt.Errorf("the new backup cannot be restored, and %w", err)
+	}
+	return fmt.Errorf("the new backup could not be read: %w", err)
 }
 
 func (r *run) checkSample(ctx context.Context) error {
@@ -95,28 +113,40 @@ func (r *run) recheck(ctx context.Context) error {
 		return nil
 	}
 	defer r.Progress(r.activity)()
-	if err := r.check(ctx, "--read-data"); err != nil || r.damage != nil {
+	if err := r.check(ctx, "--read-data"); err != nil || r.unsound() != nil {
 		return err
 	}
 	return r.storeVerdict(ctx, sound)
 }
 
-// check runs restic check. A finding is no error, but sets r.damage.
+// check runs restic check. If that reports errors, the result is in r.damage or r.unchecked.
 func (r *run) check(ctx context.Context, flags ...string) error {
-	args := append([]string{"check", "--quiet", "--no-lock"}, flags...) // its lock would exclude all other hosts
-	err := r.Restic.Run(ctx, nil, args...)
-	if resticSays(err, "does not exist", "not found", "no such file") { // another host may be pruning
-		err = r.runLocking(ctx, nil, slices.Delete(args, 2, 3)...)
-	}
-	return r.noteDamage(ctx, err)
+	return r.noteFailure(ctx, r.examine(ctx, append([]string{"check", "--quiet"}, flags...)...))
 }
 
-// noteDamage stores a finding of restic, and returns any other error.
-func (r *run) noteDamage(ctx context.Context, err error) error {
+// examine first runs a command without a lock, which for a check would exclude all other hosts.
+func (r *run) examine(ctx context.Context, args ...string) error {
+	err := r.Restic.Run(ctx, nil, slices.Insert(slices.Clone(args), 2, "--no-lock")...)
+	exit, is := errors.AsType[*restic.ExitError](err)
+	if is && (exit.Finding == restic.Missing || exit.Finding == restic.NoFinding && resticSays(err, "does not exist", "no such file")) {
+		return r.runLocking(ctx, nil, args...) // another host may be pruning
+	}
+	return err
+}
+
+// noteFailure takes note of the errors that restic has reported about the repository, and returns any
+// other error. Only a finding makes the verdict damaged: its advice is to remove packs.
+func (r *run) noteFailure(ctx context.Context, err error) error {
 	// The dump of restic 0.14 panics on damage, with exit code 2.
 	exit, is := errors.AsType[*restic.ExitError](err)
 	if !is || exit.Locked() || exit.Code != 1 && (exit.Code != 2 || exit.Command != "dump") {
 		return err
+	}
+	if exit.Finding == restic.NoFinding {
+		// The end of restic's messages would advise a repair.
+		r.unchecked = fmt.Errorf("%w. Check the credentials and the network, and back up again. restic %s has reported: %s",
+			errUnchecked, exit.Command, exit.First)
+		return nil
 	}
 	r.damage = cmp.Or(r.damage, fmt.Errorf(`%w. Move away the packs that "restic check --read-data" calls damaged, run "restic repair index" `+
 		"(before 0.16: rebuild-index), back up again, and forget the backups that stay damaged; or use a new repository: %w", errRepositoryDamaged, err))

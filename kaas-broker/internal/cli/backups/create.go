@@ -73,6 +73,7 @@ type run struct {
 
 	unverified restic.Backup
 	damage     error // of the repository, if the new backup can be restored in spite of it
+	unchecked  error // why restic could not tell whether there is damage
 	warnings   []string
 }
 
@@ -169,7 +170,7 @@ func (r *run) takeSteps(ctx, leased context.Context) (summary string, _ error) {
 }
 
 func summarize(err error) string {
-	for _, known := range []error{errTimeLimit, errLeaseLost, errSnapshotChanged, errRepositoryDamaged} {
+	for _, known := range []error{errTimeLimit, errLeaseLost, errSnapshotChanged, errRepositoryDamaged, errUnchecked} {
 		if errors.Is(err, known) {
 			return known.Error()
 		}

@@ -328,6 +328,29 @@ func TestADamagedRepositoryIsNotPrunedAndGetsOnlyRestorableBackups(t *testing.T)
 	})
 }
 
+func TestAFailedCheckWithoutAFindingHasNoVerdict(t *testing.T) {
+	play(t, single, func(s *site) {
+		s.succeed()
+		s.says = "download error: The provided token has expired.\nThe repository is damaged and must be repaired."
+		for _, code := range []int{1, -1, 10, 12, 130} {
+			s.during = func(_ context.Context, command string) int {
+				return map[string]int{"check": code, "dump": code}[command]
+			}
+			_, err := s.create(s.t.Context())
+			if err == nil || strings.Contains(err.Error(), "Move away") || code == 1 && strings.Contains(err.Error(), "damaged") {
+				s.t.Errorf("exit code %d: error %v", code, err)
+			}
+			time.Sleep(time.Second)
+		}
+		s.failIn("check") // the new backup is readable, so it is kept, and none is removed
+		s.fail("its state is unknown", "1", "7")
+		s.failIn("dump")
+		s.fail("its state is unknown", "1", "7")
+		s.failIn("check all") // only the verdict damaged would read all data
+		s.succeed()
+	})
+}
+
 func TestAFindingLastsUntilAllDataIsRead(t *testing.T) {
 	const found = "restic check has found errors"
 	for name, between := range map[string]func(*site){

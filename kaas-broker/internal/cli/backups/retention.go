@@ -19,8 +19,8 @@ var errNotListed = errors.New("the repository does not list the new backup")
 func (r *run) removeOld(ctx context.Context) error {
 	defer r.Progress(r.activity)()
 	r.forgetUnverified(ctx)
-	if r.damage != nil {
-		return r.damage
+	if err := r.unsound(); err != nil {
+		return err
 	}
 	before, err := r.Restic.Backups(ctx, r.Host)
 	if err != nil {

@@ -27,7 +27,7 @@ func (r *run) save(ctx context.Context) error {
 	defer r.Progress(r.activity)()
 	err := r.backUp(ctx, r.unverifiedHost(), r.parent)
 	if resticSays(err, "not found in the repository index", "repository could be damaged") {
-		r.warn("the previous backup was damaged, so all files were read again: " + err.Error())
+		r.warn("the previous backup could not be read, so all files were read again: " + err.Error())
 		err = r.backUp(ctx, r.unverifiedHost(), restic.Backup{})
 	}
 	if err != nil {

@@ -1,6 +1,7 @@
 package backups_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -26,6 +27,8 @@ type repository struct {
 	id string
 	// during runs within each command, and may give it an exit code.
 	during func(ctx context.Context, command string) (exitCode int)
+	// says is the first message of a command that fails. The default is evidence of damage.
+	says string
 
 	mu         sync.Mutex
 	all        []restic.Backup
@@ -42,6 +45,7 @@ func (r *repository) run(ctx context.Context, run restic.Invocation) (code int, 
 		code = r.during(ctx, command)
 	}
 	if code != 0 && code != 3 {
+		fmt.Fprintln(run.Stderr, cmp.Or(r.says, "Pack ID does not match"))
 		fmt.Fprintln(run.Stderr, "Fatal: private detail")
 		return code, nil
 	}

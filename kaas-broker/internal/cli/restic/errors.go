@@ -18,6 +18,10 @@ type ExitError struct {
 	Code int
 	// Message is the end of restic's standard error, in one line.
 	Message string
+	// First is the first line of its standard error, which usually has the cause.
+	First string
+	// Finding is what all of its standard error proves.
+	Finding Finding
 }
 
 func (e *ExitError) Error() string {

@@ -47,8 +47,13 @@ func (c Client) Run(ctx context.Context, stdout io.Writer, args ...string) error
 		stdout = io.Discard
 	}
 	var stderr tail
-	code, err := program(ctx, Invocation{Args: args, Environ: environOf(c.Environ), Stdout: stdout, Stderr: &stderr})
+	var found findings
+	code, err := program(ctx, Invocation{Args: args, Environ: environOf(c.Environ), Stdout: stdout, Stderr: io.MultiWriter(&stderr, &found)})
+	found.endLine()
 	switch {
+	case err == nil && code == 0 && args[0] == "snapshots" && found.unlisted:
+		// The backup that is left out may be the newest, which decides who owns the others.
+		return fmt.Errorf("restic snapshots could not list all backups: %s", stderr.message())
 	case err == nil && code == 0:
 		if message := stderr.message(); message != "" && c.Warn != nil {
 			c.Warn("restic " + args[0] + ": " + message)
@@ -59,7 +64,7 @@ func (c Client) Run(ctx context.Context, stdout io.Writer, args ...string) error
 	case err != nil:
 		return err
 	default:
-		return &ExitError{Command: args[0], Code: code, Message: stderr.message()}
+		return &ExitError{Command: args[0], Code: code, Message: stderr.message(), First: found.first, Finding: found.result()}
 	}
 }
 
