@@ -13,6 +13,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/mountpoints"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -35,7 +36,7 @@ func Main(args, environ []string, stdin io.Reader, stdout, stderr io.Writer, pla
 	if cli.Handles(args) {
 		return cli.Run(args, cli.Process{
 			Environ: environ, Stdin: stdin, Stdout: stdout, Stderr: stderr, Version: version(), Commit: stampedCommit,
-			OpenRemoteStore: platform.remoteOpener(),
+			OpenRemoteStore: platform.remoteOpener(), Mounts: mountpoints.OfMachine(""),
 			ActAsBroker: func(c *config.Config) (zerolog.Logger, error) {
 				if c.Storage.GroupAccess {
 					unmaskGroup()

@@ -9,7 +9,6 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/mountpoints"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 )
 
@@ -38,7 +37,7 @@ func initCommand(p *Process) *cobra.Command {
 			case c.DataDir == "":
 				return usagef("name the data directory with --data-dir")
 			}
-			marked, err := stores.Init(stores.Options{Config: c, OpenFS: p.OpenFS, Mounts: mountpoints.OfMachine("")})
+			marked, err := stores.Init(stores.Options{Config: c, OpenFS: p.OpenFS, Mounts: p.Mounts})
 			if err != nil {
 				return err
 			}

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/mountpoints"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
@@ -30,7 +29,7 @@ After an interruption, run it again to finish, or exchange FROM and TO to go bac
 			if len(args) != 2 {
 				return usagef("name two directories")
 			}
-			if err := (stores.Options{Mounts: mountpoints.OfMachine("")}).RefuseUnmounted(args[1]); err != nil {
+			if err := (stores.Options{Mounts: p.Mounts}).RefuseUnmounted(args[1]); err != nil {
 				return err
 			}
 			ctx, stop := p.interruptible()

@@ -60,6 +60,9 @@ func repairVolumesCommand(p *Process) *cobra.Command {
 			case err != nil:
 				return usageError{err}
 			}
+			if err := p.refuseUnmountedReplacements(c, choices); err != nil {
+				return err
+			}
 			ctx, stop := p.interruptible()
 			defer stop()
 			var losses []string
@@ -121,6 +124,22 @@ func (p *Process) loadBroker(args []string) (*config.Config, zerolog.Logger, err
 	}
 	log, err := p.ActAsBroker(c)
 	return c, log.Level(max(log.GetLevel(), zerolog.WarnLevel)), err
+}
+
+// refuseUnmountedReplacements keeps a repair from giving up a volume or a cluster directory that is
+// only not mounted, and from putting its replacement into the bare mount point.
+func (p *Process) refuseUnmountedReplacements(c *config.Config, choices repair.Choices) error {
+	o := stores.Options{Mounts: p.Mounts}
+	var errs []error
+	if choices.RebuildClusterDir {
+		errs = append(errs, o.RefuseUnmounted(c.ClusterDir))
+	}
+	for _, v := range c.Volumes {
+		if slices.Contains(choices.LostVolumes, v.Name) {
+			errs = append(errs, o.RefuseUnmounted(v.Path))
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // describeRemoteRepair adds the flags of cutRemoteRepair to a command's help.

@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restic"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/mountpoints"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remotestore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
@@ -41,6 +42,8 @@ type Process struct {
 	Dial clientconfig.Dialer
 	// OpenFS replaces the directories of the operating system, for volumes in memory. It may be nil.
 	OpenFS stores.Opener
+	// Mounts tells commands that fill a directory whether its mount is missing. The zero value knows none.
+	Mounts mountpoints.Table
 	// Restic replaces the program restic. It may be nil.
 	Restic restic.Program
 

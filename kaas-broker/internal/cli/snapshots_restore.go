@@ -12,7 +12,6 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/mountpoints"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/repair"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/offline/restore"
@@ -60,7 +59,7 @@ func snapshotsRestoreCommand(p *Process) *cobra.Command {
 			case c.DataDir == "":
 				return usagef("name the new data directory with --data-dir")
 			}
-			o.Stores = stores.Options{Config: c, Logger: log, OpenFS: p.OpenFS, Mounts: mountpoints.OfMachine("")}
+			o.Stores = stores.Options{Config: c, Logger: log, OpenFS: p.OpenFS, Mounts: p.Mounts}
 			o.Report = func(line string) { fmt.Fprintln(p.Stdout, printable.Text(line)) }
 			var losses []string
 			o.Loss = func(line string) { losses = append(losses, line) }
