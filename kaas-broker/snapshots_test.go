@@ -220,6 +220,7 @@ func TestKillDuringAReplacementLeavesOneSnapshot(t *testing.T) {
 				s.t.Fatal("the broker was not killed")
 			}
 			time.Sleep(2 * time.Second)
+			s.disturb(sound, s.at)
 			s.Revive()
 			list, err := s.admin.Snapshots(s.t.Context(), adminapi.SnapshotQuery{})
 			if err != nil || len(list.Snapshots) != 1 || (list.Snapshots[0].ID == first.ID) != (from == "nightly") {
