@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -83,6 +84,24 @@ func TestSweeperRemovesTheJournalsOfADeadBroker(t *testing.T) {
 		}
 		f.restore(controller)
 		f.expectRecords(controller, 1)
+	})
+}
+
+func TestSweeperKeepsTheJournalOfADirectoryThatIsMissing(t *testing.T) {
+	playCluster(t, 1, asSingleBroker, func(f *fixture) {
+		n := f.nodes[0]
+		f.produce(n)
+		topic, _ := n.parts.Catalog.Snapshot().ByName("orders")
+		n.process.Kill()
+		dir, err := f.Volume(testcluster.Data).Direct.OpenDir("orders")
+		must.Succeed(f.t, err)
+		defer dir.Close()
+		must.Succeed(f.t, dir.Rename(topic.ID.String(), "aside"))
+		n = f.startAgain(n)
+		time.Sleep(2 * time.Minute)
+		n.process.Kill()
+		must.Succeed(f.t, dir.Rename("aside", topic.ID.String()))
+		f.expectRecords(f.startAgain(n), 1)
 	})
 }
 

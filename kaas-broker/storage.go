@@ -67,7 +67,7 @@ func (b *Broker) openEngine() error {
 		MaxProducers:      rememberedProducers(limits.Memory()),
 		Cluster:           &b.enginePeers,
 		CommitInterval:    b.config.Storage.CommitInterval,
-		Journal:           storage.JournalOptions{BufferBytes: caches.JournalBuffer},
+		Journal:           storage.JournalOptions{BufferBytes: caches.JournalBuffer, Expected: b.enginePeers.expects},
 		TailCacheBytes:    caches.Tail,
 		CheckpointAfter:   checkpointAfter,
 		CheckpointEarly:   true,

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/journals"
 )
 
 // limitStorage gives the log engine its dynamic settings.
@@ -44,6 +45,12 @@ func (c *engineCluster) Brokers() int {
 		return len(b.cluster.Assignment().Brokers)
 	}
 	return 1
+}
+
+// expects is storage.JournalOptions.Expected.
+func (c *engineCluster) expects(volume, partition string) bool {
+	b := c.joined.Load()
+	return b == nil || journals.IsExpected(b.follower.Assignment(), volume, partition)
 }
 
 func (c *engineCluster) FailingOver() bool {

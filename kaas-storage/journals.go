@@ -42,6 +42,10 @@ type JournalOptions struct {
 	// even on a full volume. A VolumeOptions.Reserve of 4 MiB or more therefore grows by this size
 	// for each broker of Options.Cluster, and no more is buffered than the reserve covers.
 	BufferBytes int64
+	// Expected reports whether the directory of a partition should exist, by its volume's id and its
+	// path below TakeOptions.JournalRoot. While such a directory is missing, a sweep keeps the journals
+	// with its records. nil: a missing directory was deleted.
+	Expected func(volume, partition string) bool
 }
 
 // These are the defaults of JournalOptions, and the limit of its FileBytes.

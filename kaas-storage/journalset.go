@@ -74,6 +74,7 @@ type ownJournal struct {
 func newJournalSet(e *Engine, place recovery.JournalPlace) *journalSet {
 	h := &journalSet{JournalPlace: place, engine: e, unretired: map[*ownJournal]struct{}{}, quarantined: map[string]time.Time{}}
 	h.foreign = recovery.NewForeignJournals(place, e.options.Logger)
+	h.foreign.Expected = e.options.Journal.Expected
 	return h
 }
 

@@ -45,6 +45,8 @@ const IndexLinger = 3 * time.Second
 // new one. ForeignJournals is safe for concurrent use.
 type ForeignJournals struct {
 	JournalPlace
+	// Expected is storage.JournalOptions.Expected, and may be nil.
+	Expected func(volume, partition string) bool
 
 	log zerolog.Logger
 

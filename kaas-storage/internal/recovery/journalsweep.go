@@ -126,7 +126,8 @@ func (f *ForeignJournals) neededBy(partition, name string) (bool, error) {
 	at := path.Join(f.Root, partition)
 	dir, err := f.Volume.OpenDir(at)
 	if err != nil {
-		return false, f.Volume.UnlessMissing(at, err)
+		// A directory that was only moved aside needs its journal when it is back.
+		return f.Expected != nil && f.Expected(f.Volume.ID, partition), f.Volume.UnlessMissing(at, err)
 	}
 	defer dir.Close()
 	needed, err := partitionNeeds(dir, name)
