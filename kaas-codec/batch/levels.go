@@ -39,5 +39,6 @@ func (l Levels) zstd() zstd.EncoderLevel {
 	if l.Zstd == 0 {
 		return zstd.SpeedDefault
 	}
-	return zstd.EncoderLevelFromZstd(l.Zstd)
+	// The library's ultra level is 5 to 40 times slower still, which a broker cannot afford.
+	return min(zstd.EncoderLevelFromZstd(l.Zstd), zstd.SpeedBestCompression)
 }
