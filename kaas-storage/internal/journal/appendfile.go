@@ -8,6 +8,9 @@ import "github.com/kaas-rs/kaas/kaas-storage/vfs"
 const (
 	smallWrite = 32 << 10  // the largest write that is followed by zeros
 	zerosAhead = 256 << 10 // how many zeros are written at once
+	// Large writes overwrite the zeros at once, which then only double the bytes written. So after a
+	// large write, this many small ones go without.
+	smallWithoutZeros = 8
 )
 
 // appendFile is the file that a Writer appends to.
@@ -16,6 +19,7 @@ type appendFile struct {
 
 	size    int64 // of the entries
 	zeros   int64 // where the zeros after them end
+	pause   int   // small writes that are still to go without zeros
 	noZeros bool  // the file system gains nothing from them, or has refused them
 }
 
@@ -24,9 +28,16 @@ func (f *appendFile) append(data []byte) error {
 		return err
 	}
 	f.size += int64(len(data))
+	if len(data) > smallWrite {
+		f.pause = smallWithoutZeros
+		return nil
+	}
+	if f.pause > 0 {
+		f.pause--
+		return nil
+	}
 	extender, canExtend := f.File.(vfs.Extender)
-	needsZeros := len(data) <= smallWrite && f.size > f.zeros
-	if canExtend && !f.noZeros && needsZeros {
+	if canExtend && !f.noZeros && f.size > f.zeros {
 		// The zeros only save time, so an error does not fail the append. It ends their use in this
 		// file.
 		err := extender.Extend(f.size, zerosAhead)
