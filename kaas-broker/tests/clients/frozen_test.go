@@ -86,7 +86,7 @@ func attend(t *testing.T, broker *harness.Broker, topic string, partitions int, 
 // send is a producer whose records may fail: their broker is going to be deposed.
 func (a *attendants) send(ctx context.Context, s ledger.Stamp, options ...kgo.Opt) {
 	w := a.load.add("producer")
-	producer := newFranz(a.load.t, a.load.address, shortTimeouts(a.load.topic, append(options, kgo.RecordRetries(1))...)...)
+	producer := newFranz(a.load.t, a.load.address, shortTimeouts(a.load.topic, append(options, kgo.RecordRetries(1), withBothAcks())...)...)
 	a.done.Go(func() {
 		defer producer.Close()
 		for ; ctx.Err() == nil; s.Number++ {

@@ -2,6 +2,7 @@ package clients
 
 import (
 	"context"
+	"net"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/bothacks"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
@@ -70,6 +72,10 @@ func shortTimeouts(topic string, more ...kgo.Opt) []kgo.Opt {
 	}, more...)
 }
 
+func withBothAcks() kgo.Opt {
+	return kgo.Dialer(bothacks.Dialer((&net.Dialer{Timeout: time.Second}).DialContext))
+}
+
 // produce sends numbered records to all partitions in turn until ctx ends, then waits for the
 // answers. The sender is the index of the worker.
 func (l *load) produce(ctx context.Context, name string, idempotent bool) *worker {
@@ -79,7 +85,7 @@ func (l *load) produce(ctx context.Context, name string, idempotent bool) *worke
 	if !idempotent {
 		options = append(options, kgo.DisableIdempotentWrite(), kgo.MaxProduceRequestsInflightPerBroker(3))
 	}
-	producer := newFranz(l.t, l.address, shortTimeouts(l.topic, options...)...)
+	producer := newFranz(l.t, l.address, shortTimeouts(l.topic, append(options, withBothAcks())...)...)
 	l.clients.Go(func() {
 		for ctx.Err() == nil {
 			s := ledger.Stamp{Producer: sender, Number: w.sent}
@@ -109,6 +115,7 @@ func (l *load) produceSarama(ctx context.Context) {
 	w := l.add("sarama")
 	sender := len(l.workers) - 1
 	config := saramaConfig(sarama.DefaultVersion)
+	config.Producer.RequiredAcks = sarama.WaitForLocal // its default
 	// Sarama leaves a partition alone for ten seconds when it has three times in a row not found
 	// its leader. So it asks for as long as a start takes.
 	config.Metadata.Retry.Backoff, config.Metadata.Retry.Max, config.Producer.Retry.Max = 20*time.Millisecond, 100, 0

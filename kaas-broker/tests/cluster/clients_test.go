@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"strings"
 	"testing"
@@ -14,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/bothacks"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
@@ -53,6 +55,9 @@ func connect(t *testing.T, bootstrap string, more ...kgo.Opt) *kgo.Client {
 // answers. An idempotent producer never sees an error.
 func (l *faultRun) produce(ctx context.Context, name, topic string, history *timedLedger, pace time.Duration, more ...kgo.Opt) *worker {
 	w := l.add(name)
+	if !l.onlyAcksAll {
+		more = append(more, kgo.Dialer(bothacks.Dialer((&net.Dialer{Timeout: answer}).DialContext)))
+	}
 	producer := connect(l.t, l.cluster.Bootstrap(), append([]kgo.Opt{kgo.DefaultProduceTopic(topic), kgo.ProducerBatchMaxBytes(1 << 10), kgo.MaxBufferedRecords(500)}, more...)...)
 	l.producers.Go(func() {
 		defer producer.Close()

@@ -3,9 +3,9 @@
 //
 // One run (run_test.go) has these clients all the time:
 //
-//   - Producers with acks=all, idempotent and not, and a reader of everything. What any of them was
-//     told stays true (package ledger): no acknowledged record is lost or moves. Records of
-//     idempotent producers are there once and in the order of sending.
+//   - Producers with acks=1 and acks=all, idempotent and not, and a reader of everything. What any
+//     of them was told stays true (package ledger): no acknowledged record is lost or moves. Records
+//     of idempotent producers are there once and in the order of sending.
 //   - A group that reads and commits (group_test.go). It reads everything; what is committed never
 //     goes back.
 //   - Programs that copy a topic in transactions, exactly once (copy_test.go).

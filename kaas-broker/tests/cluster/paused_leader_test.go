@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/bothacks"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
@@ -176,7 +177,7 @@ func (p *pausedLeader) send(conn *rawconn.Conn, partition int32) (receive func()
 		p.t.Fatal(err)
 	}
 	request := &kmsg.ProduceRequest{
-		Version: 8, Acks: -1, TimeoutMillis: int32(waitTimeout.Milliseconds()),
+		Version: 8, Acks: bothacks.Of(int(partition)), TimeoutMillis: int32(waitTimeout.Milliseconds()),
 		Topics: []kmsg.ProduceRequestTopic{{
 			Topic: pausedTopic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: partition, Records: records}},
 		}},

@@ -48,6 +48,8 @@ type faultRun struct {
 	moves   int
 	// schedule replaces the usual faults, if it is set.
 	schedule []fault
+	// onlyAcksAll is for clusters with the last release, which answers acks=1 before the sync.
+	onlyAcksAll bool
 }
 
 // worker is one client, or several that do one work.

@@ -19,7 +19,7 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	c := harness.StartCluster(t, 3, harness.Options{Binary: released, Overrides: map[string]string{
 		"group.initial.rebalance.delay.ms": "0", "log.segment.bytes": "1000000",
 	}})
-	l := &faultRun{t: t, cluster: c, settle: func() { c.Settle(t) }}
+	l := &faultRun{t: t, cluster: c, settle: func() { c.Settle(t) }, onlyAcksAll: true}
 	l.schedule = []fault{
 		{name: "rolling upgrade", planned: true, happen: func() { c.RollTo(t, current, l.goOn) }},
 		{name: "rolling rollback", planned: true, happen: func() { c.RollTo(t, released, l.goOn) }},

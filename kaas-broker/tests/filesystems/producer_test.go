@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/bothacks"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
@@ -17,10 +18,11 @@ type rawProducer struct {
 	address   string
 	partition int32
 	conn      *rawconn.Conn
+	sent      int
 }
 
-// produce sends one record with acks=all, without a retry. It returns the record's offset, or -1
-// if the broker answered with an error code.
+// produce sends one record without a retry, with acks=1 and acks=all in turn. It returns the
+// record's offset, or -1 if the broker answered with an error code.
 func (p *rawProducer) produce(ctx context.Context, value string) (offset int64, err error) {
 	if p.conn == nil {
 		conn, err := new(net.Dialer).DialContext(ctx, "tcp", p.address)
@@ -44,7 +46,9 @@ func (p *rawProducer) exchange(value string) (int64, error) {
 	if err != nil {
 		return -1, err
 	}
-	request := &kmsg.ProduceRequest{Version: 8, Acks: -1, TimeoutMillis: int32(timeout.Milliseconds()), Topics: []kmsg.ProduceRequestTopic{{
+	acks := bothacks.Of(p.sent)
+	p.sent++
+	request := &kmsg.ProduceRequest{Version: 8, Acks: acks, TimeoutMillis: int32(timeout.Milliseconds()), Topics: []kmsg.ProduceRequestTopic{{
 		Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: p.partition, Records: records}},
 	}}}
 	response, err := p.conn.Call(request, time.Hour) // only the context may end the wait for a frozen broker

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/bothacks"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/operations/model"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
@@ -70,6 +71,9 @@ func (r *request) write(p *producer, topic string, partition int32, key, text st
 	produce := &kmsg.ProduceRequest{
 		Version: 9, TransactionID: p.transactionalID, Acks: -1, TimeoutMillis: 30_000,
 		Topics: []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: partition, Records: records}}}},
+	}
+	if p.transactionalID == nil {
+		produce.Acks = bothacks.Of(int(p.sequences[at]))
 	}
 	if r.usesSecondProtocol(p) {
 		produce.Version = 12

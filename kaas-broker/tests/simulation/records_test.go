@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/bothacks"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
@@ -18,7 +19,8 @@ const waitTimeout = 60 * time.Second
 // options suit a client that meets trouble all the time.
 func (r *run) options(machine int, more ...kgo.Opt) []kgo.Opt {
 	return append([]kgo.Opt{
-		kgo.SeedBrokers(r.cluster.Bootstrap()...), kgo.Dialer(r.cluster.Client(machine)), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.SeedBrokers(r.cluster.Bootstrap()...), kgo.Dialer(bothacks.Dialer(r.cluster.Client(machine))),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }), kgo.MetadataMinAge(50 * time.Millisecond), kgo.MetadataMaxAge(5 * time.Second),
 		kgo.UnknownTopicRetries(-1), kgo.ProduceRequestTimeout(5 * time.Second), kgo.RequestTimeoutOverhead(5 * time.Second), kgo.RequestRetries(1000),
 		kgo.FetchMaxWait(500 * time.Millisecond),

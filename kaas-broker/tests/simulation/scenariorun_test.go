@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/bothacks"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
@@ -204,7 +205,7 @@ func (r *scenarioRun) produceTo(working context.Context, partition int32) {
 	client := r.client(firstProducer, kgo.MetadataMaxAge(time.Minute), kgo.MetadataMinAge(time.Second), kgo.ProducerLinger(0),
 		kgo.ProduceRequestTimeout(4*time.Second), kgo.RequestTimeoutOverhead(time.Second), kgo.DisableClientMetrics(),
 		kgo.RetryBackoffFn(func(int) time.Duration { return time.Second / 2 }),
-		kgo.Dialer(withDialTimeout(r.cluster.Client(firstProducer), time.Second/2)))
+		kgo.Dialer(bothacks.Dialer(withDialTimeout(r.cluster.Client(firstProducer), time.Second/2))))
 	defer client.Close()
 	name := fmt.Sprint("the producer of partition ", partition)
 	for stamp := (ledger.Stamp{Producer: firstProducer}); working.Err() == nil; stamp.Number++ {
