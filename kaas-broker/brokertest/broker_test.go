@@ -78,12 +78,10 @@ func TestNothingIsDecodedOnTheWay(t *testing.T) {
 	if counts := broker.Tripwires(); len(counts) > 0 {
 		t.Errorf("counted %v", counts)
 	}
-	broker.CreateTopic("latest", 1, map[string]string{"cleanup.policy": "compact"})
-	if err := client.ProduceSync(within(t), &kgo.Record{Topic: "latest", Key: []byte("k"), Value: []byte("v")}).FirstErr(); err != nil {
-		t.Fatal(err)
-	}
+	broker.CreateTopic("zipped", 1, map[string]string{"compression.type": "gzip"})
+	produce(t, client, "zipped", "v")
 	if counts := broker.Tripwires(); len(counts) != 1 {
-		t.Errorf("after looking for keys: counted %v", counts)
+		t.Errorf("after a change of the codec: counted %v", counts)
 	}
 }
 

@@ -18,8 +18,8 @@ var newerKeys = []Key{
 	served(keyCordoned, configdef.TypeList, "", dynamic, notCordoned,
 		"Only the empty list is valid, and a dynamic value is dropped: brokers share their volumes, so one broker cannot cordon them. Use :cordoned in kaas.log.dirs."),
 	served(keyMaxDecompressed, configdef.TypeInt, "2147483639", dynamic,
-		configdef.Only("2147483639", "kaas stores most batches without decompressing them, so it cannot limit the size of a decompressed record"),
-		"Only the default, which means no limit, is valid: kaas stores most batches without decompressing them."),
+		configdef.Only("2147483639", "kaas limits the decompressed size of a batch, and not that of a record"),
+		"Only the default, which means no limit, is valid: kaas limits the decompressed size of a batch, and not that of a record."),
 	served("max.request.partition.size.limit", configdef.TypeInt, "2000", static, configdef.AtLeast(1),
 		"Maximum number of partitions in one DescribeTopicPartitions response. Clients request the rest with a cursor."),
 

@@ -93,7 +93,7 @@ func TestValuesThatCannotApplyStopTheStart(t *testing.T) {
 	const listener = "listeners=SASL_SSL://h:1\nsasl.enabled.mechanisms=OAUTHBEARER\n" + tlsFiles + issuer
 	for setting, reason := range map[string]string{
 		"log.retention.minutes=0":                          "-1 (no limit) or at least 1",
-		"max.decompressed.message.bytes=1000":              "without decompressing",
+		"max.decompressed.message.bytes=1000":              "not that of a record",
 		"sasl.oauthbearer.allow.unverified.audience=false": "needs sasl.oauthbearer.expected.audience",
 		"sasl.oauthbearer.allow.unverified.issuer=true":    "always verifies",
 		"sasl.oauthbearer.jwks.endpoint.refresh.ms=0":      "at least 1",

@@ -41,25 +41,6 @@ func events(b *testing.B, random *rand.Rand, count int64) batch.Batch {
 	return plain
 }
 
-// BenchmarkValidateEvents checks 1 MB of JSON events. A small batch that is repeated would teach
-// the processor a decoder's branches.
-func BenchmarkValidateEvents(b *testing.B) {
-	plain := events(b, rand.New(rand.NewPCG(1, 1)), 4700)
-	for _, codec := range codecs {
-		b.Run(codec.String(), func(b *testing.B) {
-			sent, rules := compressed(b, codec, plain), batch.DefaultRules()
-			rules.AlwaysDecompress = true
-			b.SetBytes(int64(len(plain)))
-			b.ReportAllocs()
-			for b.Loop() {
-				if _, err := batch.Validate(sent, rules, nil); err != nil {
-					b.Fatal(err)
-				}
-			}
-		})
-	}
-}
-
 func BenchmarkValidateCompacted(b *testing.B) {
 	for _, codec := range codecs {
 		b.Run(codec.String(), func(b *testing.B) {

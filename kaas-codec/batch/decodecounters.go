@@ -6,16 +6,10 @@ import "sync/atomic"
 // dashboard can show each of them.
 type Site string
 
-// The sites of kaas. On the produce and fetch path the first seven are the only ones.
+// The sites of kaas. On the produce and fetch path the first five are the only ones.
 const (
-	// SiteValidation checks the records of a compressed batch that no other site needs.
+	// SiteValidation checks the records of a compressed batch.
 	SiteValidation Site = "validation"
-	// SiteCompactKeys looks for keys in records that go to a compacted topic.
-	SiteCompactKeys Site = "compact-keys"
-	// SiteMaxTimestamp finds the maximum timestamp that a producer left unset.
-	SiteMaxTimestamp Site = "max-timestamp"
-	// SiteTimestampBounds compares record timestamps with a topic's bounds.
-	SiteTimestampBounds Site = "timestamp-bounds"
 	// SiteUpConvert turns message sets v0 and v1 into a v2 batch.
 	SiteUpConvert Site = "up-convert"
 	// SiteDownConvert turns v2 batches into message sets v0 and v1.
@@ -46,8 +40,8 @@ type Counts struct {
 
 // siteOrder gives each site its counters' index.
 var siteOrder = [...]Site{
-	SiteValidation, SiteCompactKeys, SiteMaxTimestamp, SiteTimestampBounds, SiteUpConvert, SiteDownConvert,
-	SiteRecompress, SiteTimestampLookup, SiteCompaction, SiteControlRecord, SiteCoordinator, SiteDeadLetter, SiteTool,
+	SiteValidation, SiteUpConvert, SiteDownConvert, SiteRecompress, SiteTimestampLookup,
+	SiteCompaction, SiteControlRecord, SiteCoordinator, SiteDeadLetter, SiteTool,
 }
 
 // Tripwires counts decodes and re-encodes by [Site]. The zero value is ready; a nil *Tripwires

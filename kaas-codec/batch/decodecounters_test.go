@@ -27,7 +27,7 @@ func TestTripwires(t *testing.T) {
 	if counts[batch.SiteTool].Decoded != 1 || counts[batch.SiteUpConvert] != (batch.Counts{}) {
 		t.Errorf("unknown site: %+v", counts)
 	}
-	if len(counts) != 13 {
+	if len(counts) != 10 {
 		t.Errorf("%d sites", len(counts))
 	}
 }

@@ -6,18 +6,13 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/s2"
 	"github.com/klauspost/compress/snappy"
-	"github.com/klauspost/compress/zstd"
 )
 
-const (
-	// minBuffer is the smallest buffer for decompressed bytes.
-	minBuffer = 512
-	// usualWindow is the largest window of zstd levels below the ultra ones. Kafka's producers use
-	// 2 MiB by default.
-	usualWindow = 8 << 20
-)
+// minBuffer is the smallest buffer for decompressed bytes.
+const minBuffer = 512
 
 // decompress returns src uncompressed, in dst's memory if that is large enough, or src itself for
 // [None]. It stops with [ErrDecompressedSize] as soon as more than the limit comes out, so that
@@ -28,11 +23,11 @@ func decompress(dst, src []byte, codec Compression, limit Limit) ([]byte, error)
 	case None:
 		return src, nil
 	case Gzip:
-		return decompressGzip(dst, src, limit.bytes())
+		return decompressGzip(dst, src, limit.bytes(), true)
 	case Snappy:
 		return decompressSnappy(dst, src, limit.bytes(), s2.Decode)
 	case Lz4:
-		return decompressLz4(dst, src, limit.bytes(), true)
+		return decompressLz4(dst, src, limit.bytes())
 	case Zstd:
 		return decompressZstd(dst, src, limit.bytes())
 	default:
@@ -40,48 +35,48 @@ func decompress(dst, src []byte, codec Compression, limit Limit) ([]byte, error)
 	}
 }
 
-// decompressProduced is decompress with Kafka's checks. It refuses the extensions of S2, which only
-// Go clients can read, and leaves the content of an lz4 frame to the batch's CRC.
-func decompressProduced(dst, src []byte, codec Compression, limit Limit) ([]byte, error) {
+// decompressPortable is decompress for what a producer sends. Go's decoders read more than those of
+// other consumers, so it also refuses each stream that Kafka's Java client or librdkafka cannot read,
+// or reads differently. Stored batches go to decompress, because they must stay readable.
+func decompressPortable(dst, src []byte, codec Compression, limit Limit) ([]byte, error) {
 	switch codec {
+	case Gzip:
+		// librdkafka reads only the first member, and skips the records of the others in silence.
+		return decompressGzip(dst, src, limit.bytes(), false)
 	case Snappy:
+		// Only Go clients can read the extensions of S2.
 		return decompressSnappy(dst, src, limit.bytes(), snappy.DecodeStrict)
 	case Lz4:
-		return decompressLz4(dst, src, limit.bytes(), false)
+		return decompressPortableLz4(dst, src, limit.bytes())
+	case Zstd:
+		return decompressPortableZstd(dst, src, limit.bytes())
 	default:
 		return decompress(dst, src, codec, limit)
 	}
 }
 
-func decompressGzip(dst, src []byte, limit int) ([]byte, error) {
-	reader := take(&pools.gzipReaders, newGzipReader)
-	defer pools.gzipReaders.Put(reader)
-	if err := reader.Reset(bytes.NewReader(src)); err != nil {
-		return nil, decodeError(Gzip, err)
-	}
-	out, err := readLimited(reader, dst, len(src), limit)
-	return out, decodeError(Gzip, err)
+// gzipReader is a decoder with its input. It decodes a bytes.Buffer in place, and would copy from a
+// bytes.Reader.
+type gzipReader struct {
+	gzip.Reader
+
+	input bytes.Buffer
 }
 
-// decompressZstd decodes into one growing buffer, which serves as the window as well: a streaming
-// decoder would allocate the window that the frame announces, up to 128 MiB for a byte. A frame
-// that states its content size gets a buffer of that size, within the limit, at once.
-func decompressZstd(dst, src []byte, limit int) ([]byte, error) {
-	decoder := take(&pools.zstdReaders, newZstdReader)
-	defer pools.zstdReaders.Put(decoder)
-	// The library refuses windows above its limit, so that a low one must still allow the usual
-	// window size.
-	if err := decoder.ResetWithOptions(nil, zstd.WithDecoderMaxMemory(uint64(max(limit, usualWindow)))); err != nil {
-		return nil, decodeError(Zstd, err)
+func decompressGzip(dst, src []byte, limit int, severalMembers bool) ([]byte, error) {
+	reader := take(&pools.gzipReaders, newGzipReader)
+	defer pools.gzipReaders.Put(reader)
+	reader.input = *bytes.NewBuffer(src)
+	defer func() { reader.input = bytes.Buffer{} }() // the pool must not keep the caller's bytes alive
+	if err := reader.Reset(&reader.input); err != nil {
+		return nil, decodeError(Gzip, err)
 	}
-	out, err := decoder.DecodeAll(src, dst[:0])
-	if len(out) > limit || errors.Is(err, zstd.ErrDecoderSizeExceeded) || errors.Is(err, zstd.ErrWindowSizeExceeded) {
-		return nil, decodeError(Zstd, ErrDecompressedSize)
+	reader.Multistream(severalMembers)
+	out, err := readLimited(reader, dst, len(src), limit)
+	if err == nil && reader.input.Len() > 0 {
+		return nil, malformedStream(Gzip, "bytes follow its first member")
 	}
-	if err == nil && len(src) == 0 {
-		err = io.ErrUnexpectedEOF
-	}
-	return out, decodeError(Zstd, err)
+	return out, decodeError(Gzip, err)
 }
 
 // readLimited reads all of r. A new buffer starts at four times the compressed size, a common
@@ -125,4 +120,8 @@ func decodeError(codec Compression, err error) error {
 		return fmt.Errorf("decompress %v: %w", codec, err)
 	}
 	return fmt.Errorf("decompress %v: %w (%w)", codec, ErrMalformed, err)
+}
+
+func malformedStream(codec Compression, reason string) error {
+	return fmt.Errorf("decompress %v: %s: %w", codec, reason, ErrMalformed)
 }

@@ -38,8 +38,10 @@ func walkLz4(b []byte, visit func(lz4Block) bool) (checksum []byte, ok bool) {
 	for rest, blocks := b[at+1:], 0; len(rest) >= sizeSize; blocks++ {
 		word := binary.LittleEndian.Uint32(rest)
 		size := int(word &^ uncompressedBit)
-		if rest = rest[sizeSize:]; size == 0 {
-			return rest, blocks > 0 && len(rest) == checksumSize(contentChecksum)
+		rest = rest[sizeSize:]
+		if size == 0 {
+			// Java takes an empty uncompressed block for the end mark, and liblz4 does not.
+			return rest, word == 0 && blocks > 0 && len(rest) == checksumSize(contentChecksum)
 		}
 		end := size + checksumSize(blockChecksums)
 		if size > lz4LargestBlock(b) || end > len(rest) || !visit(lz4Block{rest[:size], word&uncompressedBit == 0, rest[size:end]}) {
@@ -55,42 +57,65 @@ func framedAsLz4(b []byte) bool {
 	return ok
 }
 
-// decompressLz4 decodes the usual frames block by block. The library's reader would take two
-// buffers of the frame's largest block, 8 MiB for Go's producers, and copy through both.
-func decompressLz4(dst, src []byte, limit int, hashContent bool) (out []byte, err error) {
-	if !framedAsLz4(src) {
-		reader := take(&pools.lz4Readers, newLz4Reader)
-		defer pools.lz4Readers.Put(reader)
-		reader.Reset(bytes.NewReader(src))
-		defer reader.Reset(nil)
-		out, err = readLimited(reader, dst, len(src), limit)
-		return out, decodeError(Lz4, err)
+// decompressLz4 leaves only unusual frames to the library's reader, which takes two buffers of the
+// frame's largest block, 8 MiB for Go's producers, and copies through both.
+func decompressLz4(dst, src []byte, limit int) ([]byte, error) {
+	if framedAsLz4(src) {
+		return decompressLz4Frame(dst, src, limit, appendLz4Block)
 	}
-	out = dst[:0]
+	reader := take(&pools.lz4Readers, newLz4Reader)
+	defer pools.lz4Readers.Put(reader)
+	reader.Reset(bytes.NewReader(src))
+	defer reader.Reset(nil)
+	out, err := readLimited(reader, dst, len(src), limit)
+	return out, decodeError(Lz4, err)
+}
+
+// decompressPortableLz4 refuses a frame that Java or liblz4 cannot read. Only liblz4 checks the size
+// and the checksum of the content, so Kafka stores frames in which they are wrong.
+func decompressPortableLz4(dst, src []byte, limit int) ([]byte, error) {
+	if !framedAsLz4(src) {
+		return nil, malformedStream(Lz4, "it is not one whole frame of independent blocks")
+	}
+	return decompressLz4Frame(dst, src, limit, appendPortableLz4Block)
+}
+
+// decompressLz4Frame decodes a frame that framedAsLz4 accepts.
+func decompressLz4Frame(dst, src []byte, limit int, appendBlock func(out, block []byte, largest int) ([]byte, error)) ([]byte, error) {
+	out := dst[:0]
+	var err error
 	checksum, _ := walkLz4(src, func(block lz4Block) bool {
-		if out, err = appendLz4Block(out, block, lz4LargestBlock(src)); err == nil && len(out) > limit {
+		switch {
+		case !matchesXXHash32(block.checksum, block.data):
+			err = fmt.Errorf("checksum of a block: %w", ErrMalformed)
+		case block.compressed:
+			out, err = appendBlock(out, block.data, lz4LargestBlock(src))
+		default:
+			out = append(out, block.data...)
+		}
+		if err == nil && len(out) > limit {
 			err = ErrDecompressedSize
 		}
 		return err == nil
 	})
-	if size, stated := lz4ContentSize(src); err == nil && (stated && size != uint64(len(out)) || hashContent && !matchesXXHash32(checksum, out)) {
-		err = fmt.Errorf("size or checksum of the content: %w", ErrMalformed)
+	if err != nil {
+		return nil, decodeError(Lz4, err)
 	}
-	return out, decodeError(Lz4, err)
+	if size, stated := lz4ContentSize(src); stated && size != uint64(len(out)) {
+		return nil, malformedStream(Lz4, "the size of its content is wrong")
+	}
+	if !matchesXXHash32(checksum, out) {
+		return nil, malformedStream(Lz4, "the checksum of its content is wrong")
+	}
+	return out, nil
 }
 
-func appendLz4Block(out []byte, block lz4Block, largest int) ([]byte, error) {
-	if !matchesXXHash32(block.checksum, block.data) {
-		return nil, fmt.Errorf("checksum of a block: %w", ErrMalformed)
-	}
-	if !block.compressed {
-		return append(out, block.data...), nil
-	}
+func appendLz4Block(out, block []byte, largest int) ([]byte, error) {
 	// A block does not state its size, and too little room looks like any other error.
-	for room := 4 * len(block.data); ; room *= 4 {
+	for room := 4 * len(block); ; room *= 4 {
 		out = slices.Grow(out, min(room, largest))
 		room = min(cap(out)-len(out), largest)
-		n, err := lz4.UncompressBlock(block.data, out[len(out):len(out)+room])
+		n, err := lz4.UncompressBlock(block, out[len(out):len(out)+room])
 		if err == nil || room == largest {
 			return out[:len(out)+n], err
 		}

@@ -36,23 +36,22 @@ var deviations = map[string]int16{
 	"cut in header":       0, // of a message set; in the case of a batch both answer alike
 	"other codec":         -1,
 
-	"as many records as a batch may become": 87, // it takes decompression to tell
-	"a length without end":                  -1,
-	"nothing, gzip":                         -1,
-	"nothing, snappy":                       -1,
-	"nothing, lz4":                          -1,
-	"no gzip":                               -1,
-	"no snappy":                             -1,
-	"no lz4":                                -1,
-	"no zstd":                               -1,
-	"plain records, gzip":                   -1,
-	"plain records, snappy":                 -1,
-	"plain records, lz4":                    -1,
-	"plain records, zstd":                   -1,
-	"cut in the header, gzip":               -1,
-	"cut in the header, snappy":             -1,
-	"cut in the header, lz4":                -1,
-	"cut in the header, zstd":               -1,
+	"a length without end":      -1,
+	"nothing, gzip":             -1,
+	"nothing, snappy":           -1,
+	"nothing, lz4":              -1,
+	"no gzip":                   -1,
+	"no snappy":                 -1,
+	"no lz4":                    -1,
+	"no zstd":                   -1,
+	"plain records, gzip":       -1,
+	"plain records, snappy":     -1,
+	"plain records, lz4":        -1,
+	"plain records, zstd":       -1,
+	"cut in the header, gzip":   -1,
+	"cut in the header, snappy": -1,
+	"cut in the header, lz4":    -1,
+	"cut in the header, zstd":   -1,
 
 	// Kafka stores these, although some consumers cannot read them. A name without a codec is for all.
 	"key length of -2":             0,
@@ -63,13 +62,12 @@ var deviations = map[string]int16{
 	"bytes after the stream, gzip": 0,
 	"wrong content size":           0,
 	"bytes after the stream, lz4":  0,
-
-	"bytes after the stream, snappy": -1,
-	"bytes after the stream, zstd":   -1,
-	"extensions of S2":               -1,
-	"stream cut short":               -1,
-	"wrong block checksum":           -1,
-	"wrong checksum":                 -1,
+	"a reserved flag, gzip":        0,
+	"two members, gzip":            0,
+	"two streams, snappy":          0,
+	"wrong content checksum":       0,
+	"a flagged end mark":           0,
+	"a skippable frame cut short":  0,
 }
 
 func TestKafkaGivesTheSameAnswers(t *testing.T) {
@@ -120,6 +118,9 @@ func (o *oracle) compare(t *testing.T, c validation) {
 		if deviation, ok := deviations[name]; ok && answer.ErrorCode == deviation {
 			return
 		}
+	}
+	if c.want != nil && answer.ErrorCode == -1 && strings.Contains(t.Name(), "/streams/") {
+		return // Kafka has no code for the exception of a codec
 	}
 	if answer.ErrorCode != want {
 		t.Fatalf("Kafka answers %d, we %d", answer.ErrorCode, want)

@@ -18,8 +18,8 @@ const maxWindow = 128 << 20
 //
 // It is the package's only variable state. A pool per owner is not possible here: decoding is a
 // method of a byte slice and validation a function, so that no caller has to carry a codec object
-// along the produce path that almost never needs one. What a pool holds has no identity, and is
-// overwritten before it is read; the garbage collector empties it.
+// along. What a pool holds has no identity, and is overwritten before it is read; the garbage
+// collector empties it.
 var pools struct {
 	gzipReaders, lz4Readers, zstdReaders sync.Pool
 	// buffers hold a *[]byte for the records that Validate decompresses.
@@ -53,7 +53,7 @@ func putBuffer(buffer *[]byte) {
 	}
 }
 
-func newGzipReader() *gzip.Reader { return new(gzip.Reader) }
+func newGzipReader() *gzipReader { return new(gzipReader) }
 
 // newGzipWriter takes a result of Levels.gzip.
 func newGzipWriter(level int) *gzip.Writer {
@@ -74,10 +74,10 @@ func newLz4Writer(level int) *lz4.Writer {
 }
 
 // newZstdReader returns a decoder that works in the caller's goroutine.
-func newZstdReader() *zstd.Decoder {
+func newZstdReader() *zstdReader {
 	decoder, _ := zstd.NewReader(nil, // fails for invalid options only
 		zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(maxWindow))
-	return decoder
+	return &zstdReader{Decoder: decoder}
 }
 
 func newZstdWriter(level zstd.EncoderLevel) *zstd.Encoder {

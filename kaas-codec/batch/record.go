@@ -65,24 +65,6 @@ func (p *parsedRecord) parse(b []byte) (size int, malformed string) {
 	return len(b), ""
 }
 
-// skimRecord is a faster parse for validation. It keeps only the deltas, and knows only records
-// whose varints are short. The size is 0 for any other record, valid or not.
-func skimRecord(b []byte) (size, timestampDelta, offsetDelta int) {
-	length, at := shortVarintAt(b, 0)
-	if size = at + length; length <= 0 || size > len(b) {
-		return 0, 0, 0
-	}
-	timestampDelta, at = shortVarintAt(b, at+1)
-	offsetDelta, at = shortVarintAt(b, at)
-	keyLength, at := shortVarintAt(b, at)
-	valueLength, at := shortVarintAt(b, at+max(keyLength, 0))
-	count, at := shortVarintAt(b, at+max(valueLength, 0))
-	if at < 0 || at > size || min(keyLength, valueLength) < -1 || (count != 0 || at != size) && !validHeaders(b[at:size], int64(count)) {
-		return 0, 0, 0
-	}
-	return size, timestampDelta, offsetDelta
-}
-
 // validHeaders reports whether b holds exactly that many headers.
 func validHeaders(b []byte, count int64) bool {
 	at := 0

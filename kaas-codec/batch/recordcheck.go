@@ -32,8 +32,8 @@ func (c *recordChecker) check(index int32, key []byte, timestamp int64, appendTi
 }
 
 func (c *recordChecker) timestampMessage(timestamp int64) string {
-	return fmt.Sprintf("timestamp %d is not between %d and %d", timestamp,
-		subtractSaturating(c.rules.Now, c.rules.MaxBefore), addSaturating(c.rules.Now, c.rules.MaxAfter))
+	earliest, latest := c.rules.window()
+	return fmt.Sprintf("timestamp %d is not between %d and %d", timestamp, earliest, latest)
 }
 
 func (c *recordChecker) add(e RecordError) {

@@ -69,7 +69,11 @@ func TestValidateReturnsUsualBatchUnchanged(t *testing.T) {
 				t.Fatalf("got %x, %v", got, err)
 			}
 			for site, counts := range wires.Snapshot() {
-				if counts != (batch.Counts{}) {
+				var want batch.Counts
+				if site == batch.SiteValidation && codec != batch.None {
+					want.Decoded = 1
+				}
+				if counts != want {
 					t.Errorf("site %s: %+v", site, counts)
 				}
 			}

@@ -20,8 +20,7 @@ type Rules struct {
 	Compression Compression
 	// Levels are those with which records are compressed if they must be encoded again.
 	Levels Levels
-	// Now is the wall clock in milliseconds since the Unix epoch. With 0, no batch is decompressed
-	// for the age of its maximum timestamp.
+	// Now is the wall clock in milliseconds since the Unix epoch.
 	Now int64
 	// MaxBefore and MaxAfter are `message.timestamp.before.max.ms` and `….after.max.ms`:
 	// how far in milliseconds a timestamp may lie before or after Now. math.MaxInt64 is no bound.
@@ -29,7 +28,9 @@ type Rules struct {
 	MaxBefore, MaxAfter int64
 	// MaxDecompressed bounds the bytes that compressed records may become; 0 is [DefaultLimit].
 	MaxDecompressed int
-	// AlwaysDecompress has the records of every compressed batch checked, as Kafka does.
+	// AlwaysDecompress has no effect.
+	//
+	// Deprecated: [Validate] decompresses every batch.
 	AlwaysDecompress bool
 }
 
@@ -60,14 +61,12 @@ func (r Rules) bounded() bool {
 	return !r.AppendTime && (r.MaxBefore != math.MaxInt64 || r.MaxAfter != math.MaxInt64)
 }
 
-// recentMs is how far from the broker's clock a maximum timestamp is accepted without proof.
-// Retention goes by that timestamp: one that is too old deletes fresh records, and one that is too
-// new keeps its segment and all later ones.
-const recentMs = 60_000
-
-// recent reports whether a timestamp in milliseconds is close to Now.
-func (r Rules) recent(timestamp int64) bool {
-	return r.Now == 0 || subtractSaturating(r.Now, timestamp) <= recentMs && subtractSaturating(timestamp, r.Now) <= recentMs
+// window returns timestamps in milliseconds between which all are within the bounds.
+func (r Rules) window() (earliest, latest int64) {
+	if !r.bounded() {
+		return math.MinInt64, math.MaxInt64
+	}
+	return subtractSaturating(r.Now, r.MaxBefore), addSaturating(r.Now, r.MaxAfter)
 }
 
 // inBounds reports whether a timestamp in milliseconds lies within the bounds; NoTimestamp always

@@ -20,7 +20,7 @@ const (
 	snappyMaxRatio = 22
 )
 
-// decompressSnappy takes the decoder of one block: s2.Decode, or snappy.DecodeStrict.
+// decompressSnappy takes the decoder of one block.
 func decompressSnappy(dst, src []byte, limit int, decode func(dst, block []byte) ([]byte, error)) ([]byte, error) {
 	size, ok := snappySize(src)
 	if !ok {

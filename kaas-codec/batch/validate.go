@@ -12,18 +12,15 @@ const definedBits = compressionMask | appendTimeBit | transactionalBit | control
 // Validate checks the records of one partition of a Produce request as Kafka's ProduceRequest and
 // LogValidator do, and returns the one v2 batch to append. Any error is a [*RejectedError].
 //
-// Uncompressed records are always checked in full. A compressed batch is decompressed and checked
-// if [Rules.AlwaysDecompress] is set, if its maximum timestamp is more than a minute from
-// [Rules.Now], or if the topic needs its records: for compaction, for timestamp bounds or for
-// another codec. The formats v0 and v1 are always decoded. Of any other compressed batch, only the
-// header, the CRC and the codec's framing are checked.
+// Every record is checked. A compressed stream must be one that both Kafka's Java client and
+// librdkafka can read.
 //
 // A wrong maximum timestamp is corrected as in Kafka, and offsets that do not count up are numbered
-// anew. The result aliases the argument unless the records had to be encoded again. Each decode is
-// counted in t at its site, except the plain check of uncompressed records, which allocates nothing.
+// anew. The result aliases the argument unless the records had to be encoded again. t counts each batch
+// that is decompressed, converted or encoded again.
 //
-// Validate may change attributes, maximum timestamp and CRC of the argument in place. It does not
-// stamp the append time: the log does when it knows it.
+// Validate may change attributes, maximum timestamp and CRC of the argument in place, and other
+// bytes until it returns. It does not stamp the append time: the log does when it knows it.
 func Validate(records []byte, r Rules, t *Tripwires) (Batch, error) {
 	batch, err := validateAny(records, r, t)
 	if err == nil && r.SegmentBytes > 0 && len(batch) > r.SegmentBytes {
@@ -67,20 +64,7 @@ func validateBatch(records []byte, r Rules, t *Tripwires) (Batch, error) {
 		return nil, err
 	}
 	clearForeignBits(batch, r)
-	valid := batch
-	if site, decode := decodeSite(batch, r); decode {
-		if site != SiteValidation || batch.Compression() != None {
-			t.Decoded(site)
-		}
-		if valid, err = validateRecords(batch, r, t, site); err != nil {
-			return nil, err
-		}
-	}
-	// Our decoders read more than those of some consumers, so the framing counts after a decode too.
-	if err := checkFraming(batch); err != nil {
-		return nil, err
-	}
-	return valid, nil
+	return validateRecords(batch, r, t)
 }
 
 // checkHeader makes the checks of Kafka that need no record, in Kafka's order.
@@ -138,24 +122,6 @@ func clearForeignBits(batch Batch, r Rules) {
 	}
 }
 
-// decodeSite reports whether the records must be decoded, and at which site. They are decoded at
-// most once.
-func decodeSite(batch Batch, r Rules) (Site, bool) {
-	switch {
-	case r.Compression >= None && r.Compression != batch.Compression():
-		return SiteRecompress, true
-	case r.Compacted:
-		return SiteCompactKeys, true
-	case r.bounded():
-		return SiteTimestampBounds, true
-	case !r.AppendTime && (batch.MaxTimestamp() == NoTimestamp || batch.MaxTimestamp() < batch.BaseTimestamp()):
-		return SiteMaxTimestamp, true
-	case batch.Compression() == None || r.AlwaysDecompress || !r.recent(batch.MaxTimestamp()):
-		return SiteValidation, true
-	}
-	return "", false
-}
-
 // Decompresses reports whether [Validate] would decompress these records, which is where memory and
 // time are out of proportion to what a client has sent. It looks at a few header fields only, and
 // may be asked of any bytes.
@@ -168,11 +134,7 @@ func (r Rules) Decompresses(records []byte) bool {
 	case 0, 1:
 		return r.Version < 3 && records[legacyAttributesAt]&compressionMask != 0
 	case magicV2:
-		if len(records) < HeaderSize || Batch(records).Compression() == None {
-			return false
-		}
-		_, decode := decodeSite(Batch(records), r)
-		return decode
+		return len(records) >= HeaderSize && Batch(records).Compression() != None
 	}
 	return false
 }

@@ -4,49 +4,64 @@ import "errors"
 
 // validateRecords decodes the records once, checks what the rules ask of them and corrects the
 // batch where Kafka would.
-func validateRecords(batch Batch, r Rules, t *Tripwires, site Site) (Batch, error) {
+func validateRecords(batch Batch, r Rules, t *Tripwires) (Batch, error) {
+	site := SiteValidation
+	if r.codec(batch.Compression()) != batch.Compression() {
+		site = SiteRecompress
+	}
+	if site == SiteRecompress || batch.Compression() != None {
+		t.Decoded(site)
+	}
 	records := batch.records()
 	if batch.Compression() != None {
 		buffer := take(&pools.buffers, newBuffer)
 		defer putBuffer(buffer)
 		var err error
-		if records, err = decompressProduced(*buffer, records, batch.Compression(), Limit(r.MaxDecompressed)); err != nil {
+		records, err = decompressPortable(*buffer, records, batch.Compression(), Limit(r.MaxDecompressed))
+		if err != nil {
 			return nil, rejectUnreadable(err)
 		}
 		*buffer = records
 	}
+	found, err := checkRecords(batch, records, r)
+	if err != nil {
+		return nil, err
+	}
+	found.site = site
+	if found.recounted {
+		records = recount(batch, records)
+	}
+	return correct(batch, records, r, t, found)
+}
+
+// checkRecords walks the uncompressed records of a batch. It skims the usual ones that break no rule,
+// and leaves all others to the full parser, which can say what is wrong.
+func checkRecords(batch Batch, records []byte, r Rules) (correction, error) {
 	walker := recordWalker{rest: records, left: batch.Count()}
 	checker := recordChecker{rules: r}
-	base, largest, counting := batch.BaseTimestamp(), NoTimestamp, true
-	checked := r.Compacted || r.bounded()
-	for index := int32(0); ; index++ {
-		if !checked && walker.left > 0 {
-			if size, timestampDelta, offsetDelta := skimRecord(walker.rest); size > 0 && offsetDelta == int(index) {
-				walker.rest, walker.left = walker.rest[size:], walker.left-1
-				largest = max(largest, base+int64(timestampDelta))
-				continue
-			}
+	found := correction{maxTimestamp: NoTimestamp}
+	base := batch.BaseTimestamp()
+	skimmer := newSkimmer(r, base)
+	for {
+		rest, skimmed, largest := skimmer.skim(walker.rest, int(batch.Count()-walker.left), int(walker.left))
+		if skimmed > 0 {
+			walker.rest = rest
+			walker.left -= int32(skimmed)
+			found.maxTimestamp = max(found.maxTimestamp, base+largest)
 		}
+		index := batch.Count() - walker.left
 		if !walker.next() {
 			break
 		}
 		timestamp := base + walker.record.TimestampDelta
 		checker.check(index, walker.record.Key, timestamp, false)
-		largest = max(largest, timestamp)
-		counting = counting && walker.record.OffsetDelta == index
+		found.maxTimestamp = max(found.maxTimestamp, timestamp)
+		found.recounted = found.recounted || walker.record.OffsetDelta != index
 	}
 	if walker.err != nil {
-		return nil, rejectUnreadable(walker.err)
+		return correction{}, rejectUnreadable(walker.err)
 	}
-	if err := checker.err(); err != nil {
-		return nil, err
-	}
-	if !counting {
-		records = recount(batch, records)
-	}
-	return correct(batch, records, r, t, correction{
-		site: site, maxTimestamp: largest, recounted: !counting,
-	})
+	return found, checker.err()
 }
 
 // correction is what a decode has found out about a batch.

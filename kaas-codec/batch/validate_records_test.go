@@ -6,19 +6,15 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"testing"
 
-	"github.com/klauspost/compress/s2"
 	"github.com/klauspost/compress/snappy/xerial"
 	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
-
-func always(r *batch.Rules) { r.AlwaysDecompress = true }
 
 // compress takes any bytes, which a Builder does not.
 func compress(t testing.TB, codec batch.Compression, content []byte) []byte {
@@ -85,103 +81,15 @@ func recordCases(t testing.TB) (cases []validation) {
 	} {
 		for _, codec := range codecs {
 			sent := compressed(t, codec, withPayload(t, batch.None, 2, []byte(good+flawed)))
-			cases = append(cases, validation{fmt.Sprintf("%s, %v", name, codec), sent, always, batch.ErrInvalidRecord, 0})
+			cases = append(cases, validation{fmt.Sprintf("%s, %v", name, codec), sent, nil, batch.ErrInvalidRecord, 0})
 		}
 	}
-	return cases
-}
-
-// streamCases have good records in a compressed stream that some consumer cannot read.
-func streamCases(t testing.TB) (cases []validation) {
-	t.Helper()
-	const count = 400
-	records := build(t, batch.None, count)[batch.HeaderSize:]
-	add := func(name string, codec batch.Compression, payload ...[]byte) {
-		sent := withPayload(t, codec, count, slices.Concat(payload...))
-		cases = append(cases, validation{fmt.Sprintf("%s, %v", name, codec), sent, always, batch.ErrInvalidRecord, 0})
-	}
-	for _, codec := range codecs[1:] {
-		stream := compress(t, codec, records)
-		add("compressed twice", codec, compress(t, codec, stream))
-		add("stream cut short", codec, stream[:len(stream)-9])
-		add("bytes after the stream", codec, stream, []byte("these bytes are not compressed"))
-	}
-	wrongSum := compress(t, batch.Gzip, records)
-	wrongSum[len(wrongSum)-5]++
-	add("wrong checksum", batch.Gzip, wrongSum)
-	for name, option := range map[string]lz4.Option{"block": lz4.BlockChecksumOption(true), "content": lz4.ChecksumOption(true)} {
-		var out bytes.Buffer
-		w := lz4.NewWriter(&out)
-		if err := errors.Join(w.Apply(lz4.ChecksumOption(false), option), second(w.Write(records)), w.Close()); err != nil {
-			t.Fatal(err)
-		}
-		out.Bytes()[out.Len()-map[string]int{"block": 5, "content": 1}[name]]++ // the end mark is between them
-		add("wrong "+name+" checksum", batch.Lz4, out.Bytes())
-		if last := &cases[len(cases)-1]; name == "content" {
-			if _, err := firstError(last.records, 0); !errors.Is(err, batch.ErrMalformed) {
-				t.Errorf("reading a wrong content checksum: %v", err)
-			}
-			last.want = nil // as in Kafka, only consumers check it
-		}
-	}
-	const sized = "\x04\x22\x4d\x18\x68\x40\x01\x00\x00\x00\x00\x00\x00\x00\x2c" // states one byte
-	add("wrong content size", batch.Lz4, []byte(sized), compress(t, batch.Lz4, records)[7:])
-	add("two frames", batch.Lz4, compress(t, batch.Lz4, records[:500]), compress(t, batch.Lz4, records[500:]))
-	// The extensions come later than the check of the framing looks.
-	block := binary.AppendUvarint(nil, uint64(len(records)))
-	for _, c := range records[:100] {
-		block = append(block, 0, c) // a literal of one byte
-	}
-	extended := s2.Encode(nil, records[100:])
-	_, sizeBytes := binary.Uvarint(extended)
-	add("extensions of S2", batch.Snappy, block, extended[sizeBytes:])
 	return cases
 }
 
 func TestValidateRefusesMalformedRecords(t *testing.T) {
-	for _, c := range slices.Concat(recordCases(t), streamCases(t)) {
+	for _, c := range recordCases(t) {
 		t.Run(c.name, c.run)
-	}
-}
-
-func TestValidateDecompressesWhereTheHeaderCouldDoHarm(t *testing.T) {
-	const minute, month = 60_000, 30 * 24 * 3600_000
-	for _, c := range []struct {
-		name    string
-		claimed int64
-		rules   func(*batch.Rules)
-		checked bool
-	}{
-		{"now", now, nil, false},
-		{"a minute old", now - minute, nil, false},
-		{"older", now - minute - 1, nil, true},
-		{"a month old", now - month, nil, true},
-		{"a minute ahead", now + minute, nil, false},
-		{"further ahead", now + minute + 1, nil, true},
-		{"the largest timestamp", math.MaxInt64, nil, true},
-		{"always", now, always, true},
-		{"no clock", now - month, func(r *batch.Rules) { r.Now = 0 }, false},
-	} {
-		for _, codec := range codecs[1:] {
-			t.Run(fmt.Sprintf("%s, %v", c.name, codec), func(t *testing.T) {
-				sent := edited(compressed(t, codec, timed(t, now-month, now+7)), set64(35, c.claimed))
-				var wires batch.Tripwires
-				got, err := validation{records: sent, rules: c.rules}.validate(&wires)
-				if err != nil {
-					t.Fatal(err)
-				}
-				want, counts := c.claimed, batch.Counts{}
-				if c.checked {
-					want, counts = now+7, batch.Counts{Decoded: 1}
-				}
-				if onlyBatch(t, got); got.MaxTimestamp() != want || wires.Snapshot()[batch.SiteValidation] != counts {
-					t.Errorf("maximum timestamp %d, want %d; counted %v", got.MaxTimestamp(), want, wires.Snapshot())
-				}
-				if !bytes.Equal(got[batch.HeaderSize:], sent[batch.HeaderSize:]) {
-					t.Error("the records were encoded again")
-				}
-			})
-		}
 	}
 }
 
@@ -196,12 +104,12 @@ func TestCorrectionKeepsTheProducer(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := validation{records: edited(sent, set32(23, 1), set64(35, now-5)), rules: always}.validate(nil)
+		got, err := validation{records: edited(sent, set32(23, 1), set64(35, now-5))}.validate(nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		// A later batch takes the pooled buffer, which the result must not share.
-		validation{records: build(t, codec, 3), rules: always}.run(t)
+		validation{records: build(t, codec, 3)}.run(t)
 		if !got.Transactional() || got.ProducerID() != 5 || got.ProducerEpoch() != 2 || got.LastSequence() != 41 || got.MaxTimestamp() != now {
 			t.Errorf("%v: header %x", codec, []byte(got[:batch.HeaderSize]))
 		}
@@ -218,6 +126,7 @@ func TestValidateAgreesWithRecordsOnEveryWrongByte(t *testing.T) {
 	builder.Add(now+100, []byte("k"), make([]byte, 70), batch.Header{Key: "h"})
 	builder.Add(now-3, []byte("k"), nil)
 	builder.Add(now, nil, nil)
+	builder.Add(now, nil, make([]byte, 16)) // the shortcut leaves the last bytes to the full parser
 	good, err := builder.Build()
 	if err != nil {
 		t.Fatal(err)

@@ -176,38 +176,36 @@ func TestValidateClearsForeignAttributes(t *testing.T) {
 }
 
 func TestValidateCorrectsMaxTimestamp(t *testing.T) {
-	b := timed(t, now+5, now+90, now+7)
-	cases := []struct {
+	for _, c := range []struct {
 		name    string
 		claimed int64
 		rules   func(*batch.Rules)
 		want    int64
-		site    batch.Site
 	}{
-		{"unset", -1, nil, now + 90, batch.SiteMaxTimestamp},
-		{"below the base", now + 4, nil, now + 90, batch.SiteMaxTimestamp},
-		{"too low", now + 6, nil, now + 90, ""},
-		{"too high", now + 1000, nil, now + 90, ""},
-		{"wrong and decoded anyway", now + 6, compacted, now + 90, batch.SiteCompactKeys},
-		{"too high and decoded anyway", now + 1000, bounded, now + 90, batch.SiteTimestampBounds},
-		{"append time will replace it", -1, appendTime, -1, ""},
-	}
-	for _, c := range cases {
-		t.Run(c.name, func(t *testing.T) {
-			var wires batch.Tripwires
-			got, err := validation{records: edited(b, set64(35, c.claimed)), rules: c.rules}.validate(&wires)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if onlyBatch(t, got); got.MaxTimestamp() != c.want {
-				t.Errorf("max timestamp %d, want %d", got.MaxTimestamp(), c.want)
-			}
-			for site, counts := range wires.Snapshot() {
-				if want := (batch.Counts{}); site != c.site && counts != want || site == c.site && counts.Decoded != 1 {
-					t.Errorf("site %s counted %+v", site, counts)
+		{"unset", -1, nil, now + 90},
+		{"below the base", now + 4, nil, now + 90},
+		{"too low", now + 6, nil, now + 90},
+		{"too high", now + 1000, nil, now + 90},
+		{"on a compacted topic", now + 6, compacted, now + 90},
+		{"with bounds", now + 1000, bounded, now + 90},
+		{"append time will replace it", -1, appendTime, -1},
+	} {
+		for _, codec := range codecs {
+			t.Run(fmt.Sprintf("%s, %v", c.name, codec), func(t *testing.T) {
+				sent := edited(compressed(t, codec, timed(t, now+5, now+90, now+7)), set64(35, c.claimed))
+				got, err := validation{records: sent, rules: c.rules}.validate(nil)
+				if err != nil {
+					t.Fatal(err)
 				}
-			}
-		})
+				onlyBatch(t, got)
+				if got.MaxTimestamp() != c.want {
+					t.Errorf("max timestamp %d, want %d", got.MaxTimestamp(), c.want)
+				}
+				if !bytes.Equal(got[batch.HeaderSize:], sent[batch.HeaderSize:]) {
+					t.Error("the records were encoded again")
+				}
+			})
+		}
 	}
 }
 
@@ -243,7 +241,6 @@ func TestValidateRecompressionAboveMaxBytes(t *testing.T) {
 	validation{records: sent, rules: func(r *batch.Rules) { r.Compression, r.MaxDecompressed = batch.None, 2000 }, want: batch.ErrTooLarge}.run(t)
 }
 
-// What only the records can tell is noticed when they are decoded for another reason.
 func TestValidateDecodedRecords(t *testing.T) {
 	for _, codec := range codecs {
 		b := build(t, codec, 3)

@@ -24,21 +24,6 @@ const (
 // parser needs to check only its last position.
 const malformedAt = -1
 
-// shortVarintAt is varintAt for one or two bytes, without the loop.
-func shortVarintAt(b []byte, at int) (value, next int) {
-	if at < 0 || at+1 >= len(b) {
-		return 0, malformedAt
-	}
-	zigzag := int(b[at])
-	if zigzag >= 0x80 {
-		at++
-		if zigzag = zigzag&0x7f | int(b[at])<<7; zigzag >= 1<<14 {
-			return 0, malformedAt
-		}
-	}
-	return zigzag>>1 ^ -(zigzag & 1), at + 1
-}
-
 // varintAt reads a varint of at most maxSize bytes, and returns the position after it. It is small
 // enough to be inlined.
 func varintAt(b []byte, at, maxSize int) (value int64, next int) {

@@ -16,7 +16,7 @@ func TestZeroRulesKeepOrRejectRecords(t *testing.T) {
 		r := batch.Rules{
 			Version: 9, MaxBytes: 1 << 10, SegmentBytes: 1 << 20, Compacted: true, Compression: batch.Gzip,
 			Levels: batch.Levels{Gzip: 1, Lz4: 1, Zstd: 1}, Now: now, MaxBefore: 10, MaxAfter: 10,
-			MaxDecompressed: 1 << 10, AlwaysDecompress: true,
+			MaxDecompressed: 1 << 10,
 		}
 		leaveOut(&r)
 		builder := batch.NewBuilder()

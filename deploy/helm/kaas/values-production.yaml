@@ -30,8 +30,6 @@ broker:
     kaas.topic.soft.delete.ms: 1d
     # With remoteStorage, deleted objects must stay a week longer than the oldest backup of backup.keep.
     kaas.remote.delete.delay.ms: 37d
-    # No malformed batch is stored. This costs CPU time for compressed batches.
-    kaas.record.validation: all
   resources:
     requests: {cpu: 500m, memory: 2Gi}
     limits: {memory: 2Gi}

@@ -53,11 +53,10 @@ type Checkup struct {
 	AnonymousSuperUser bool   `json:"anonymousSuperUser"`
 	LogLevel           string `json:"logLevel"` // at the start
 
-	AutoCreate  bool          `json:"autoCreate"`
-	SoftDelete  time.Duration `json:"softDelete"`
-	Unsynced    TopicSet      `json:"unsynced"`    // flush.messages is above 1
-	Unvalidated TopicSet      `json:"unvalidated"` // kaas.record.validation is not all
-	Producers   []Producer    `json:"producers"`
+	AutoCreate bool          `json:"autoCreate"`
+	SoftDelete time.Duration `json:"softDelete"`
+	Unsynced   TopicSet      `json:"unsynced"` // flush.messages is above 1
+	Producers  []Producer    `json:"producers"`
 
 	Tiered            bool          `json:"tiered"`
 	RemoteDeleteDelay time.Duration `json:"remoteDeleteDelay"`

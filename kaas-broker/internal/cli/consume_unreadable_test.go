@@ -4,46 +4,44 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
-	"github.com/twmb/franz-go/pkg/kversion"
-
-	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster/unchecked"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
-// storeBatches sends each text as the records of a compressed batch that counts three. The broker
-// checks only the first.
-func storeBatches(t *testing.T, b *brokertest.Broker, topic string, batches ...string) {
+// serveBatches starts a broker whose topics have each text as the records of a compressed batch
+// that counts three.
+func serveBatches(t *testing.T, topics map[string][]string) *clitest.Shell {
 	t.Helper()
-	client, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()), kgo.MaxVersions(kversion.V3_7_0()))
-	if err != nil {
-		t.Fatal(err)
+	dir := t.TempDir()
+	input := config.Input{Args: []string{"--data-dir", dir, "--override", "group.initial.rebalance.delay.ms=0"}}
+	b, stop := serve(t, nil, input)
+	for topic := range topics {
+		clitest.NewShell(t, b.Addr("PLAINTEXT").String()).Await("topics create --if-not-exists "+topic, 0)
 	}
-	defer client.Close()
-	now, builder := time.Now().UnixMilli(), batch.NewBuilder()
+	stop()
+	now := time.Now().UnixMilli()
+	builder := batch.NewBuilder()
 	builder.Compression = batch.Gzip
 	for range 3 {
 		builder.Add(now, nil, nil)
 	}
 	header, err := builder.Build()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, records := range batches {
-		sent, err := header.WithRemainder(nil, batch.Remainder{Records: []byte(records), Count: 3, BaseTimestamp: now, MaxTimestamp: now}, nil, batch.SiteTool)
-		if err != nil {
-			t.Fatal(err)
+	must.Succeed(t, err)
+	for topic, texts := range topics {
+		var batches []batch.Batch
+		for _, records := range texts {
+			remainder := batch.Remainder{Records: []byte(records), Count: 3, BaseTimestamp: now, MaxTimestamp: now}
+			malformed, err := header.WithRemainder(nil, remainder, nil, batch.SiteTool)
+			must.Succeed(t, err)
+			batches = append(batches, malformed)
 		}
-		request := &kmsg.ProduceRequest{Acks: -1, TimeoutMillis: 60_000, Topics: []kmsg.ProduceRequestTopic{
-			{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: sent}}},
-		}}
-		response, err := request.RequestWith(t.Context(), client.SeedBrokers()[0])
-		if err != nil || response.Topics[0].Partitions[0].ErrorCode != 0 {
-			t.Fatalf("produce: %+v, %v", response, err)
-		}
+		unchecked.Append(t, dir, topic, batches...)
 	}
+	b, _ = serve(t, nil, input)
+	return clitest.NewShell(t, b.Addr("PLAINTEXT").String())
 }
 
 // letters encodes a record for each letter, with offset deltas from 0.
@@ -65,9 +63,7 @@ func expectPrinted(t *testing.T, result clitest.Result, want string) {
 
 func TestConsumeNamesAnUnreadableOffset(t *testing.T) {
 	t.Parallel()
-	b := brokertest.Start(t)
-	sh := clitest.NewShell(t, b.Addr())
-	for topic, c := range map[string]struct {
+	cases := map[string]struct {
 		later           []string
 		offset, printed string
 	}{
@@ -78,9 +74,13 @@ func TestConsumeNamesAnUnreadableOffset(t *testing.T) {
 		"same-offsets":   {[]string{letters("d") + letters("e") + letters("f")}, "4", "d\n"},
 		"header-count":   {[]string{"\x0e\x00\x00\x00\x01\x02d\x01"}, "3", ""},
 		"nothing-inside": {[]string{"", letters("ghi")}, "3", ""},
-	} {
-		b.CreateTopic(topic, 1, nil)
-		storeBatches(t, b, topic, append([]string{letters("abc")}, c.later...)...)
+	}
+	topics := map[string][]string{}
+	for topic, c := range cases {
+		topics[topic] = append([]string{letters("abc")}, c.later...)
+	}
+	sh := serveBatches(t, topics)
+	for topic, c := range cases {
 		result := sh.Expect("consume --from-beginning --timeout-ms 60000 -t "+topic, 1,
 			"the record at offset "+c.offset+" is unreadable", "--partition 0 --offset 6", "!repair-partition")
 		expectPrinted(t, result, "a\nb\nc\n"+c.printed)
@@ -91,10 +91,7 @@ func TestConsumeNamesAnUnreadableOffset(t *testing.T) {
 
 func TestGroupsGetPastAnUnreadableRecord(t *testing.T) {
 	t.Parallel()
-	b := brokertest.Start(t)
-	b.CreateTopic("orders", 1, nil)
-	storeBatches(t, b, "orders", letters("abc"), letters("d")+valueBeyondItsRecord+letters("x"), letters("ghi"))
-	sh := clitest.NewShell(t, b.Addr())
+	sh := serveBatches(t, map[string][]string{"orders": {letters("abc"), letters("d") + valueBeyondItsRecord + letters("x"), letters("ghi")}})
 	const consume, named = "consume -t orders --timeout-ms 60000 ", "the record at offset 4 is unreadable"
 
 	expectPrinted(t, sh.Expect(consume+"-g g --from-beginning", 1, named, "reset-offsets GROUP --topic orders:0 --to 6"), "a\nb\nc\nd\n")

@@ -30,7 +30,7 @@ archive has no records or credentials, but it has the names of hosts, topics, gr
 Exit codes: 0 no findings; 1 a finding, or something could not be checked; 2 wrong usage.
 A check that is pending, for the first scrape or for a producer, neither passes nor fails.
 With --report: 0 the archive was written; 1 it was not, or no broker has contributed to it.`,
-		Example: `  kaas doctor --accept quotas,record-validation
+		Example: `  kaas doctor --accept quotas,audit-log
   kaas doctor --report report.tar.gz`,
 		Args: noArguments, ValidArgsFunction: cobra.NoFileCompletions,
 	}
@@ -60,10 +60,13 @@ With --report: 0 the archive was written; 1 it was not, or no broker has contrib
 	return cmd
 }
 
+// retiredCheck is no check, because every batch is validated, but scripts may still accept it.
+const retiredCheck = "record-validation"
+
 func checkAccepted(accepted []string) error {
 	names := doctor.Names()
 	for _, name := range accepted {
-		if slices.Contains(names, name) {
+		if slices.Contains(names, name) || name == retiredCheck {
 			continue
 		}
 		if nearest := configdef.Nearest(name, names); nearest != "" {

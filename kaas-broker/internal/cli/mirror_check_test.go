@@ -25,7 +25,7 @@ func TestMirrorCheckAndManifests(t *testing.T) {
 
 	sh.Expect("mirror create old"+sourceConfig(t, source.Addr()), 0, retention, "(__offsets)")
 	sh.Expect("mirror alter old --exclude-topics ''", 0)
-	sh.Await("mirror check old", 0, retention+" (__offsets, metrics, orders)", "!begin with __", "!could not be checked", "!kaas.record.validation",
+	sh.Await("mirror check old", 0, retention+" (__offsets, metrics, orders)", "!begin with __", "!could not be checked",
 		"allow.everyone.if.no.acl.found is true on the source", "(User:shop)", "(shop)", "(user=shop)", "share.auto.offset.reset=earliest is not copied")
 	sh.Expect("mirror pause old", 0)
 	sh.Expect("mirror check old -o json", 1, `"kind": "SourceNotRead", "severity": "error"`)
@@ -37,17 +37,6 @@ func TestMirrorCheckAndManifests(t *testing.T) {
 	manifest := write(t, "apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata: {name: orders}\nspec: {partitions: 1}\n")
 	sh.Expect("apply -f '"+manifest+"'", 0, "segment.ms", "!retention.ms")
 	sh.Expect("config -t orders", 0, "2592000000")
-}
-
-func TestMirrorCheckNamesRecordValidation(t *testing.T) {
-	testtier.Change(t)
-	t.Parallel()
-	source := brokertest.Start(t, brokertest.Config("kaas.record.validation", "all"))
-	sh := clitest.NewShell(t, brokertest.Start(t).Addr())
-	sh.Expect("mirror create old"+sourceConfig(t, source.Addr()), 0)
-	sh.Await("mirror check old", 0, "kaas.record.validation is auto here", "set kaas.record.validation=all")
-	sh.Expect("config set kaas.record.validation=all", 0)
-	sh.Await("mirror check old", 0, "!kaas.record.validation", "!could not be checked")
 }
 
 func TestMirrorCreateDoesNotWarnOfSettingsThatItCopies(t *testing.T) {

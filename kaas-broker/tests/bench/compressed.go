@@ -15,10 +15,9 @@ import (
 )
 
 const (
-	nameCompressed = "compressed JSON events"
-	topicEvents    = "events"
-	eventSize      = 200
-	// eventConnections each have their first batch decompressed, so they are few.
+	nameCompressed   = "compressed JSON events"
+	topicEvents      = "events"
+	eventSize        = 200
 	eventConnections = 2
 	// eventCycleBytes of different events keep the processor from learning a decoder's branches.
 	eventCycleBytes = 4 << 20
@@ -45,42 +44,29 @@ func eventLoads() (loads []eventLoad) {
 
 func (e eventLoad) title() string { return e.name + ", " + e.size }
 
-// metrics are per byte of events before compression. validation is kaas.record.validation.
-func (e eventLoad) metrics(validation string) (rate, cpu metric) {
-	prefix := metric(strings.ToLower(strings.ReplaceAll("events "+e.name+" "+e.size+" "+validation, " ", "_")))
+// metrics are per byte of events before compression.
+func (e eventLoad) metrics() (rate, cpu metric) {
+	prefix := metric(strings.ToLower(strings.ReplaceAll("events "+e.name+" "+e.size, " ", "_")))
 	return prefix + "_mb_per_s", prefix + "_broker_cpu_s_per_gb"
 }
 
 func eventRows() (rows []row) {
 	for _, load := range eventLoads() {
-		for _, validation := range []string{"auto", "all"} {
-			rate, cpu := load.metrics(validation)
-			var aim *target
-			if validation == "all" {
-				aim = timesKafka(cpu, "≤ Kafka's page cache", func(factor float64) bool { return factor <= 1 })
-			}
-			rows = append(rows, row{rate, "JSON events, " + load.title() + ", validation " + validation, "MB/s", "", nil},
-				row{cpu, "the same, broker's CPU per GB", "s", "", aim})
-		}
+		rate, cpu := load.metrics()
+		aim := timesKafka(cpu, "≤ Kafka's page cache", func(factor float64) bool { return factor <= 1 })
+		rows = append(rows, row{rate, "JSON events, " + load.title(), "MB/s", "", nil}, row{cpu, "the same, broker's CPU per GB", "s", "", aim})
 	}
 	return rows
 }
 
 func eventBytes(s settings) int64 { return s.OneBytes / 4 }
 
-// eventMemory is for the files of two brokers: events shrink to about a quarter.
-func eventMemory(s settings) int64 { return int64(len(eventLoads())) * eventBytes(s) }
+// eventMemory is for the files of the warm-up and of the measurement. Events shrink to a third or less.
+func eventMemory(s settings) int64 { return int64(len(eventLoads())) * eventBytes(s) / 2 }
 
 // runCompressed sends prepared requests, because compressing them would take the broker's cores.
-func runCompressed(ctx context.Context, l *benchRun) error {
-	if l.contestant.name != nameKaas {
-		return l.measureEvents(ctx, "all") // Kafka checks every batch
-	}
-	return errors.Join(l.measureEvents(ctx, "auto", "kaas.record.validation=auto"), l.measureEvents(ctx, "all", "kaas.record.validation=all"))
-}
-
-func (l *benchRun) measureEvents(ctx context.Context, validation string, settings ...string) (err error) {
-	s, err := l.freshWith(ctx, "events-"+validation, settings...)
+func runCompressed(ctx context.Context, l *benchRun) (err error) {
+	s, err := l.freshWith(ctx, topicEvents)
 	if err != nil {
 		return err
 	}
@@ -98,7 +84,7 @@ func (l *benchRun) measureEvents(ctx context.Context, validation string, setting
 		}
 	}
 	for _, load := range eventLoads() {
-		rate, cpu := load.metrics(validation)
+		rate, cpu := load.metrics()
 		send, sent, err := load.prepare(s, eventBytes(l.settings))
 		if err == nil {
 			err = l.measureSent(ctx, s, sent, rate, cpu, send)
@@ -110,8 +96,7 @@ func (l *benchRun) measureEvents(ctx context.Context, validation string, setting
 	return nil
 }
 
-// prepare returns a function that sends about so many bytes of events, and how many exactly. Call it
-// at once: kaas decompresses batches that are over a minute old.
+// prepare returns a function that sends about so many bytes of events, and how many exactly.
 func (e eventLoad) prepare(s *server, wanted int64) (send func() (time.Duration, error), sent int64, err error) {
 	requests, size, err := e.requests()
 	if err != nil {

@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"math"
-	"slices"
 	"testing"
 )
 
@@ -20,14 +19,12 @@ func compressedTable(t *testing.T) string {
 	t.Helper()
 	var run report
 	readRun(t, "compressed.json", &run)
-	page := newTable("batches", "CPU s/GB: `auto`", "`all`", "Kafka", "MB/s: `auto`", "`all`", "Kafka")
+	page := newTable("batches", "CPU s/GB: kaas", "Kafka", "MB/s: kaas", "Kafka")
 	for _, load := range eventLoads() {
-		var cpus, rates []string
-		for _, column := range [][2]string{{nameKaas, "auto"}, {nameKaas, "all"}, {nameKafkaCache, "all"}} {
-			rate, cpu := load.metrics(column[1])
-			cpus, rates = append(cpus, medianText(run.Results, column[0], cpu)), append(rates, medianText(run.Results, column[0], rate))
-		}
-		page.add(slices.Concat([]string{load.title()}, cpus, rates)...)
+		rate, cpu := load.metrics()
+		page.add(load.title(),
+			medianText(run.Results, nameKaas, cpu), medianText(run.Results, nameKafkaCache, cpu),
+			medianText(run.Results, nameKaas, rate), medianText(run.Results, nameKafkaCache, rate))
 	}
 	return page.String()
 }

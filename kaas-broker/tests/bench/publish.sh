@@ -31,7 +31,7 @@ measure() {
 for part; do
   case $part in
   backlog) measure bench 3 -backlog ;;
-  compressed) measure bench 1 "-contestants kaas,kafka-cache -works compressed" ;;
+  compressed) measure bench 3 "-contestants kaas,kafka-cache -works compressed" ;;
   failover) measure bench-filer 1 "-contestants kaas -works crash-idle,crash-controller-idle,crash-frozen" ;;
   failover-busy) measure bench-filer 3 "-busy -half-kafka -contestants kaas,kafka-cache -works $events" ;;
   failover-clients)

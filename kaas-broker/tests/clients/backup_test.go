@@ -19,7 +19,7 @@ import (
 func TestStreamsResumesAfterARestore(t *testing.T) {
 	testtier.Soak(t)
 	repository, data := restic.Init(t, t.TempDir()), t.TempDir()
-	cluster := harness.StartCluster(t, 3, harness.Options{Dir: data, Overrides: inTransactions, Decodes: []string{"compact-keys"}})
+	cluster := harness.StartCluster(t, 3, harness.Options{Dir: data, Overrides: inTransactions, Decodes: []string{"compaction"}})
 	w := newWordCount(t, cluster, exactlyOnceV2()...)
 	w.start()
 	stop := w.feed(w)

@@ -21,7 +21,7 @@ const compactedSegment = 4096
 var eager = map[string]string{"log.cleaner.backoff.ms": "100", "group.initial.rebalance.delay.ms": "0"}
 
 // compacting are the sites at which compaction looks into records.
-var compacting = []string{"compact-keys", "compaction", "control-record"}
+var compacting = []string{"compaction", "control-record"}
 
 // compacted are the settings of a topic that is compacted as soon as anything of it is closed. It
 // keeps deletions for a second.

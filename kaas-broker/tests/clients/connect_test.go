@@ -179,13 +179,13 @@ func firstAppearances(lines []string) []string {
 func TestConnectCopiesAFile(t *testing.T) {
 	testtier.Nightly(t)
 	t.Parallel()
-	connectCopies(t, harness.Start(t, harness.Options{Overrides: inChurn, Decodes: []string{"compact-keys"}}))
+	connectCopies(t, harness.Start(t, harness.Options{Overrides: inChurn, Decodes: []string{"compaction"}}))
 }
 
 // The same on a cluster, whose controller is killed.
 func TestConnectCopiesAFileOnACluster(t *testing.T) {
 	testtier.Soak(t)
-	connectCopies(t, harness.StartCluster(t, 3, harness.Options{Overrides: inChurn, Decodes: []string{"compact-keys"}}))
+	connectCopies(t, harness.StartCluster(t, 3, harness.Options{Overrides: inChurn, Decodes: []string{"compaction"}}))
 }
 
 func connectCopies(t *testing.T, broker mortal) {
@@ -236,13 +236,13 @@ func connectCopies(t *testing.T, broker mortal) {
 // once.
 func TestConnectSourceExactlyOnce(t *testing.T) {
 	testtier.Soak(t)
-	connectExactlyOnce(t, harness.Start(t, harness.Options{Overrides: inTransactions, Decodes: []string{"compact-keys"}}))
+	connectExactlyOnce(t, harness.Start(t, harness.Options{Overrides: inTransactions, Decodes: []string{"compaction"}}))
 }
 
 // The same on a cluster, whose controller is killed.
 func TestConnectSourceExactlyOnceOnACluster(t *testing.T) {
 	testtier.Soak(t)
-	connectExactlyOnce(t, harness.StartCluster(t, 3, harness.Options{Overrides: inTransactions, Decodes: []string{"compact-keys"}}))
+	connectExactlyOnce(t, harness.StartCluster(t, 3, harness.Options{Overrides: inTransactions, Decodes: []string{"compaction"}}))
 }
 
 func connectExactlyOnce(t *testing.T, broker mortal) {
@@ -287,7 +287,7 @@ func connectExactlyOnce(t *testing.T, broker mortal) {
 // all of them, and gives some back when it returns.
 func TestConnectWorkersShareConnectors(t *testing.T) {
 	testtier.Soak(t)
-	broker := harness.Start(t, harness.Options{Overrides: inChurn, Decodes: []string{"compact-keys"}})
+	broker := harness.Start(t, harness.Options{Overrides: inChurn, Decodes: []string{"compaction"}})
 	folder, topic := t.TempDir(), uniqueName(t)
 	workers := []*connectWorker{newConnectWorker(t, broker.Bootstrap()), newConnectWorker(t, broker.Bootstrap())}
 	for _, w := range workers {

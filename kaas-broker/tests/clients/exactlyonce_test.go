@@ -26,13 +26,13 @@ type exactlyOnce interface {
 func TestStreamsExactlyOnce(t *testing.T) {
 	testtier.Nightly(t)
 	t.Parallel()
-	streamsExactlyOnce(t, harness.Start(t, harness.Options{Overrides: inTransactions, Decodes: []string{"compact-keys"}}))
+	streamsExactlyOnce(t, harness.Start(t, harness.Options{Overrides: inTransactions, Decodes: []string{"compaction"}}))
 }
 
 // The same on a cluster, whose controller is killed.
 func TestStreamsExactlyOnceOnACluster(t *testing.T) {
 	testtier.Soak(t)
-	streamsExactlyOnce(t, harness.StartCluster(t, 3, harness.Options{Overrides: inTransactions, Decodes: []string{"compact-keys"}}))
+	streamsExactlyOnce(t, harness.StartCluster(t, 3, harness.Options{Overrides: inTransactions, Decodes: []string{"compaction"}}))
 }
 
 func streamsExactlyOnce(t *testing.T, broker mortal) {
@@ -52,7 +52,7 @@ func streamsExactlyOnce(t *testing.T, broker mortal) {
 // transaction in its hands: nothing of it may count.
 func TestStreamsZombie(t *testing.T) {
 	testtier.Soak(t)
-	broker := harness.Start(t, harness.Options{Overrides: inTransactions, Decodes: []string{"compact-keys"}})
+	broker := harness.Start(t, harness.Options{Overrides: inTransactions, Decodes: []string{"compaction"}})
 	w := newWordCount(t, broker, exactlyOnceV2()...)
 	instances := []*streams{w.streams, w.twin()}
 	for _, instance := range instances {

@@ -30,7 +30,7 @@ func newMigration(t *testing.T) migration {
 		t:      t,
 		source: harness.StartApache(t, harness.Options{KafkaVersion: java43, Overrides: inTransactions}),
 		// Kafka 4 limits timestamps by default. The promoted topics keep that limit.
-		target: harness.Start(t, harness.Options{Overrides: inTransactions, Decodes: []string{"compact-keys", "timestamp-bounds"}}),
+		target: harness.Start(t, harness.Options{Overrides: inTransactions, Decodes: []string{"compaction"}}),
 	}
 }
 

@@ -111,7 +111,7 @@ func (m *mirrored) awaitOffsets(other *mirrored) {
 func TestMirrorMaker(t *testing.T) {
 	testtier.Soak(t)
 	apache := &mirrored{t: t, alias: "apache", broker: harness.StartApache(t, harness.Options{Overrides: inChurn})}
-	kaas := &mirrored{t: t, alias: "kaas", broker: harness.Start(t, harness.Options{Overrides: inChurn, Decodes: []string{"compact-keys"}})}
+	kaas := &mirrored{t: t, alias: "kaas", broker: harness.Start(t, harness.Options{Overrides: inChurn, Decodes: []string{"compaction"}})}
 	apache.fill()
 	kaas.fill()
 	file := filepath.Join(t.TempDir(), "mirror.properties")

@@ -22,7 +22,7 @@ func TestMirrorPushOfStreams(t *testing.T) {
 	for _, version := range []string{java43, java37} {
 		t.Run(version, func(t *testing.T) {
 			kafka := harness.StartApache(t, harness.Options{KafkaVersion: version, Overrides: inTransactions})
-			kaas := harness.Start(t, harness.Options{Overrides: inTransactions, Decodes: []string{"compact-keys", "timestamp-bounds", "timestamp-lookup"}})
+			kaas := harness.Start(t, harness.Options{Overrides: inTransactions, Decodes: []string{"compaction", "timestamp-lookup"}})
 			w := newWordCount(t, kafka, "processing.guarantee=exactly_once_v2", "repartition.purge.interval.ms=200",
 				"num.stream.threads=1", "producer.transaction.timeout.ms=60000")
 			w.startPatiently()
@@ -86,7 +86,7 @@ func TestMirrorPushOfConnect(t *testing.T) {
 	testtier.Nightly(t)
 	harness.NeedKaas(t)
 	kafka := harness.StartApache(t, harness.Options{KafkaVersion: java43, Overrides: inTransactions}).Bootstrap()
-	kaas := harness.Start(t, harness.Options{Overrides: inTransactions, Decodes: []string{"compact-keys", "timestamp-bounds", "timestamp-lookup"}})
+	kaas := harness.Start(t, harness.Options{Overrides: inTransactions, Decodes: []string{"compaction", "timestamp-lookup"}})
 	in, out := &textFile{t: t, path: filepath.Join(t.TempDir(), "in"), prefix: "line"}, filepath.Join(t.TempDir(), "out")
 	work := func(address string, connectors map[string]map[string]string) {
 		in.grow(100) // while no worker runs

@@ -166,7 +166,7 @@ func (w *wordCount) judge() {
 // the default, nothing is lost or repeated as long as the application itself is not killed.
 func TestStreamsCountsWords(t *testing.T) {
 	testtier.Nightly(t)
-	broker := harness.Start(t, harness.Options{Overrides: inChurn, Decodes: []string{"compact-keys"}})
+	broker := harness.Start(t, harness.Options{Overrides: inChurn, Decodes: []string{"compaction"}})
 	w := newWordCount(t, broker, steady...)
 	w.start()
 	w.write(200)
@@ -185,7 +185,7 @@ func TestStreamsCountsWords(t *testing.T) {
 // that again, and forgets nothing.
 func TestStreamsKilledCountsAtLeastOnce(t *testing.T) {
 	testtier.Soak(t)
-	broker := harness.Start(t, harness.Options{Overrides: inChurn, Decodes: []string{"compact-keys"}})
+	broker := harness.Start(t, harness.Options{Overrides: inChurn, Decodes: []string{"compaction"}})
 	w := newWordCount(t, broker, killable...)
 	w.start()
 	for range harness.Rounds(3, 20) {
@@ -300,7 +300,7 @@ func (w *windowedJoin) judge() {
 // A join of two topics over windows of time, with the same blows as the word count.
 func TestStreamsJoinsWindows(t *testing.T) {
 	testtier.Nightly(t)
-	broker := harness.Start(t, harness.Options{Overrides: inChurn, Decodes: []string{"compact-keys"}})
+	broker := harness.Start(t, harness.Options{Overrides: inChurn, Decodes: []string{"compaction"}})
 	w := newWindowedJoin(t, broker, steady...)
 	w.start()
 	w.write(200)

@@ -102,7 +102,7 @@ func withStreamsProtocol(version string) harness.Options {
 		"group.streams.min.session.timeout.ms": "15000", "group.streams.session.timeout.ms": "15000",
 	}
 	maps.Copy(settings, inTransactions)
-	return harness.Options{KafkaVersion: version, Overrides: settings, Decodes: []string{"compact-keys", "timestamp-bounds", "timestamp-lookup"}}
+	return harness.Options{KafkaVersion: version, Overrides: settings, Decodes: []string{"compaction", "timestamp-lookup"}}
 }
 
 // joinedCount is a word count that joins each count with a table of all words. It has two

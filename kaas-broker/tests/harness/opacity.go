@@ -11,7 +11,7 @@ import (
 // ForcedSites are the sites in Produce, Fetch and ListOffsets where Kafka's contract forces the
 // broker to decode records. It is for Options.Decodes of a test that uses all features.
 func ForcedSites() []string {
-	return []string{"compact-keys", "max-timestamp", "timestamp-bounds", "up-convert", "down-convert", "recompress", "timestamp-lookup", "dead-letter"}
+	return []string{"compaction", "up-convert", "down-convert", "recompress", "timestamp-lookup", "dead-letter"}
 }
 
 // checkOpacity fails a test if its broker has decoded or re-encoded records at a site where the
@@ -44,14 +44,15 @@ type opacity struct {
 
 // broken lists the counters that are not zero although they should be.
 func (o opacity) broken(allowed []string) []string {
+	// Produce validates every batch. The last release counts that at four sites.
+	validating := []string{"validation", "compact-keys", "max-timestamp", "timestamp-bounds"}
 	var list []string
 	for what, counts := range map[string]map[string]int64{"decoded": o.Decodes, "encoded anew": o.Reencodes} {
 		for site, count := range counts {
-			// The coordinator's records are the broker's own. Records with keys are compacted in
-			// the background, along with transaction markers. Every connection has one batch
-			// validated.
-			own := site == "coordinator" || site == "validation" ||
-				slices.Contains(allowed, "compact-keys") && (site == "compaction" || site == "control-record")
+			// The coordinator's records are the broker's own. Compaction also reads transaction
+			// markers.
+			own := site == "coordinator" || slices.Contains(validating, site) ||
+				site == "control-record" && slices.Contains(allowed, "compaction")
 			if !own && count != 0 && !slices.Contains(allowed, site) {
 				list = append(list, fmt.Sprintf("records of %d batches were %s at %s", count, what, site))
 			}

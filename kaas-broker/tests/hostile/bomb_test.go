@@ -85,13 +85,13 @@ func TestCompressionBombs(t *testing.T) {
 		codec    batch.Compression
 		records  int
 	}{
-		{name: "compacted topic gzip", settings: []string{"cleanup.policy", "compact"}, version: 8, codec: batch.Gzip, records: 1},
+		{name: "gzip", version: 8, codec: batch.Gzip, records: 1},
 		{name: "compacted topic zstd", settings: []string{"cleanup.policy", "compact"}, version: 8, codec: batch.Zstd, records: 1},
 		{name: "recompression", settings: []string{"compression.type", "lz4"}, version: 8, codec: batch.Gzip, records: 1},
 		{name: "recompression to none", settings: []string{"compression.type", "uncompressed"}, version: 8, codec: batch.Zstd, records: 1},
 	} {
 		t.Run(tested.name, func(t *testing.T) {
-			broker := start(t, harness.Options{Mode: harness.Dev, Decodes: []string{"compact-keys", "recompress"}})
+			broker := start(t, harness.Options{Mode: harness.Dev, Decodes: []string{"compaction", "recompress"}})
 			watch(t, broker, bombBound)
 			runBeside(t, broker.Bootstrap())
 			createTopic(t, broker.Bootstrap(), "bombed", 1, tested.settings...)
@@ -109,17 +109,15 @@ func TestCompressionBombs(t *testing.T) {
 // once.
 const bombBound = 1536 * mib
 
-// A bomb that follows a valid batch is stored unread. The broker must decompress it to convert it
-// for an old client, and to look up a time.
+// A mirror stores a bomb unread. The broker must decompress it to convert it for an old client, and
+// to look up a time.
 func TestStoredCompressionBombs(t *testing.T) {
 	testtier.Nightly(t)
 	clients := pick(12, 100)
-	broker := start(t, harness.Options{Mode: harness.Dev, Decodes: []string{"down-convert", "timestamp-lookup"}})
+	broker := start(t, harness.Options{Decodes: []string{"down-convert", "timestamp-lookup"}})
 	createTopic(t, broker.Bootstrap(), "bombed", 1, "max.message.bytes", "10000000")
-	connection := dialTrusted(t, broker)
-	for _, made := range [][]byte{bomb(t, batch.Gzip, 1000*mib, 1), bomb(t, batch.Gzip, bombBytes-40*mib, 1), bomb(t, batch.Gzip, bombBytes-40*mib, 1_000_000)} {
-		store(t, connection, "bombed", recent(made))
-	}
+	plant(t, broker, "bombed",
+		recent(bomb(t, batch.Gzip, 1000*mib, 1)), recent(bomb(t, batch.Gzip, bombBytes-40*mib, 1)), recent(bomb(t, batch.Gzip, bombBytes-40*mib, 1_000_000)))
 	for name, request := range map[string]func() kmsg.Request{
 		"converted down":   func() kmsg.Request { return fetchRequest(2, "bombed", 0) },
 		"asked for a time": func() kmsg.Request { return listOffsetsRequest("bombed", 1) },

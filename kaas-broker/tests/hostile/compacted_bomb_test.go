@@ -15,22 +15,21 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
-// The broker does not decode most batches that are stored while a topic is not compacted, so that a
-// later compaction meets bombs of any size. It begins with those that can be read, whose keys it
-// replaces, and goes on over those that are above its limit.
+// A mirror stores batches unread, so that a later compaction meets bombs of any size. It begins with
+// those that can be read, whose keys it replaces, and goes on over those that are above its limit.
 func TestCompactedBombs(t *testing.T) {
 	testtier.Nightly(t)
 	const size, rounds = bombBytes, 3
 	for _, codec := range []batch.Compression{batch.Gzip, batch.Zstd} {
 		t.Run(codec.String(), func(t *testing.T) {
 			broker := start(t, harness.Options{
-				Mode: harness.Dev, Overrides: map[string]string{"log.cleaner.backoff.ms": "100"}, Decodes: []string{"compaction"},
+				Overrides: map[string]string{"log.cleaner.backoff.ms": "100"}, Decodes: []string{"compaction"},
 			})
+			createTopic(t, broker.Bootstrap(), "bombed", 1, "segment.ms", "1", "min.cleanable.dirty.ratio", "0", "max.message.bytes", "10000000")
+			plant(t, broker, "bombed", keyedBomb(t, codec, 1000*mib, "above the limit"))
 			watch(t, broker, compactedBombBound)
 			runBeside(t, broker.Bootstrap())
-			createTopic(t, broker.Bootstrap(), "bombed", 1, "segment.ms", "1", "min.cleanable.dirty.ratio", "0", "max.message.bytes", "10000000")
-			connection := dialTrusted(t, broker)
-			store(t, connection, "bombed", keyedBomb(t, codec, 1000*mib, "above the limit"))
+			connection := dial(t, broker.Bootstrap())
 			for round := range rounds {
 				store(t, connection, "bombed", keyedBomb(t, codec, size, "again", fmt.Sprint("once ", round)))
 			}
@@ -69,7 +68,7 @@ func keyedBomb(t *testing.T, codec batch.Compression, size int, keys ...string) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	return recent(bytes.Clone(made))
+	return bytes.Clone(made)
 }
 
 // alterTopic sets one configuration of a topic.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster/unchecked"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
@@ -38,14 +40,12 @@ func store(t *testing.T, r *rawconn.Conn, topic string, records []byte) {
 	}
 }
 
-// dialTrusted returns a connection whose first compressed batch was valid. The broker stores its
-// later ones unread if they are recent.
-func dialTrusted(t *testing.T, broker *harness.Broker) *rawconn.Conn {
+// plant restarts the broker with batches that Produce would refuse or correct.
+func plant(t *testing.T, broker *harness.Broker, topic string, batches ...batch.Batch) {
 	t.Helper()
-	createTopic(t, broker.Bootstrap(), "valid", 1)
-	connection := dial(t, broker.Bootstrap())
-	store(t, connection, "valid", bomb(t, batch.Gzip, 1, 1))
-	return connection
+	broker.Stop(t)
+	unchecked.Append(t, broker.Dir(), topic, batches...)
+	broker.Resume(t)
 }
 
 // recent sets a batch's maximum timestamp to a second from now, whatever its records have.
@@ -72,10 +72,8 @@ func TestPromisedTimestamps(t *testing.T) {
 	createTopic(t, broker.Bootstrap(), "bombed", 1)
 	made := bomb(t, batch.Gzip, bombBytes, 1)
 	promised := batch.Batch(made).MaxTimestamp() + 1
-	connection := dialTrusted(t, broker)
-	for range pick(50, 500) {
-		store(t, connection, "bombed", recent(made))
-	}
+	plant(t, broker, "bombed", slices.Repeat([]batch.Batch{recent(made)}, pick(50, 500))...)
+	connection := dial(t, broker.Bootstrap())
 	watch(t, broker, bombBound)
 	runBeside(t, broker.Bootstrap())
 	for range pick(100, 1000) {

@@ -146,6 +146,6 @@ func BenchmarkCommitting(b *testing.B) {
 			return float64(commits.Load()) / time.Since(began).Seconds()
 		}
 	}
-	echoing := harness.Options{Overrides: map[string]string{"kaas.offsets.topic.enable": "true"}, Decodes: []string{"compact-keys"}}
+	echoing := harness.Options{Overrides: map[string]string{"kaas.offsets.topic.enable": "true"}, Decodes: []string{"compaction"}}
 	compare(b, 1, 11, rate(echoing), rate(harness.Options{Binary: harness.LastRelease(b).Binary(b)}))
 }

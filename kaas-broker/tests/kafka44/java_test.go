@@ -23,7 +23,7 @@ func TestJavaShareConsumerCausesLetters(t *testing.T) {
 func TestKafkasFormatterDecodesTheOffsetsTopic(t *testing.T) {
 	testtier.Nightly(t)
 	harness.NeedKaas(t)
-	s := connect(t, harness.Start(t, harness.Options{Overrides: map[string]string{"kaas.offsets.topic.enable": "true"}, Decodes: []string{"compact-keys"}}).Bootstrap())
+	s := connect(t, harness.Start(t, harness.Options{Overrides: map[string]string{"kaas.offsets.topic.enable": "true"}, Decodes: []string{"compaction"}}).Bootstrap())
 	s.create("output", 1, nil)
 	committer := harness.JavaSource(t, harness.Java44, "testdata/Committer.java", s.address)
 	committer.Input = "7\n"

@@ -18,7 +18,7 @@ import (
 func TestMirrorOfKafka4(t *testing.T) {
 	t.Parallel()
 	// Kafka 4 limits timestamps by default. The promoted topics keep that limit.
-	migrate(t, startKafka(t, harness.Java43, nil), "timestamp-bounds")
+	migrate(t, startKafka(t, harness.Java43, nil))
 }
 
 func TestMirrorOfKafka3(t *testing.T) {
@@ -44,10 +44,8 @@ func startKafka(t *testing.T, version string, settings map[string]string) *site 
 }
 
 // migrate mirrors a source under load, promotes all topics, and compares the two clusters.
-func migrate(t *testing.T, source *site, decodes ...string) {
-	options := targetOptions()
-	options.Decodes = append(options.Decodes, decodes...)
-	target, _ := startKaas(t, options)
+func migrate(t *testing.T, source *site) {
+	target, _ := startKaas(t, targetOptions())
 	loads := []*load{
 		startLoad(source, "orders"),
 		startLoad(source, "stamped", "message.timestamp.type=LogAppendTime"),

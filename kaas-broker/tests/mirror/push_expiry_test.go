@@ -59,7 +59,7 @@ func TestPushAfterExpiry(t *testing.T) {
 	})
 	kafka := startKafka(t, harness.Java44, settings)
 	maps.Copy(options.Overrides, shortTimers)
-	options.Decodes = append(options.Decodes, "timestamp-lookup", "timestamp-bounds")
+	options.Decodes = append(options.Decodes, "timestamp-lookup")
 	kaas, _ := startKaas(t, options)
 	for name, topic := range topics {
 		kafka.createTopic(name, 1, topic.settings...)

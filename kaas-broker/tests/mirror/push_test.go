@@ -37,7 +37,7 @@ type wayBack struct {
 // moveIn fills a Kafka, and migrates it to a new kaas.
 func moveIn(t *testing.T, kafka *site) *wayBack {
 	options := sourceOptions()
-	options.Decodes = append(options.Decodes, "timestamp-lookup", "timestamp-bounds") // the topics keep the limit of Kafka 4
+	options.Decodes = append(options.Decodes, "timestamp-lookup")
 	kaas, _ := startKaas(t, options)
 	w := &wayBack{t, kafka, kaas, newHistory(t), mirrorcli.Properties(t, "bootstrap.servers="+kafka.address)}
 	w.history.create(kafka, plainTopic, tableTopic, transactionalTopic)

@@ -26,7 +26,7 @@ func sourceOptions() harness.Options {
 
 // targetOptions let a broker decode only markers and the keys of compacted topics.
 func targetOptions() harness.Options {
-	return harness.Options{Overrides: map[string]string{"group.initial.rebalance.delay.ms": "0"}, Decodes: []string{"compact-keys"}}
+	return harness.Options{Overrides: map[string]string{"group.initial.rebalance.delay.ms": "0"}, Decodes: []string{"compaction"}}
 }
 
 // site is a client's view of the source or the target cluster.

@@ -185,7 +185,7 @@ func startSecuredKaas(t *testing.T, settings map[string]string) securedKaas {
 	t.Helper()
 	sasl := harness.FreeAddress(t)
 	broker := harness.Start(t, harness.Options{
-		Overrides: settings, Listeners: []string{"SASL_PLAINTEXT://" + sasl}, Decodes: []string{"compact-keys", "timestamp-lookup"},
+		Overrides: settings, Listeners: []string{"SASL_PLAINTEXT://" + sasl}, Decodes: []string{"compaction", "timestamp-lookup"},
 	})
 	harness.Command{Program: harness.Binary(t), Input: "admin-secret\n", Arguments: []string{
 		"users", "add", "admin", "--password-file", "-", "--bootstrap-server", broker.Bootstrap(),

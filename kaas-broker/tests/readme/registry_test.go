@@ -27,7 +27,7 @@ func TestRecipeSchemaRegistry(t *testing.T) {
 		harness.Find(t, program)
 	}
 	kafka := harness.StartApache(t, harness.Options{KafkaVersion: harness.Java43})
-	kaas := harness.StartCluster(t, 2, harness.Options{Decodes: []string{"timestamp-bounds"}}) // a default of Kafka 4
+	kaas := harness.StartCluster(t, 2, harness.Options{})
 	address, management := harness.FreeAddress(t), harness.FreeAddress(t)
 	port := func(address string) string { return address[strings.LastIndex(address, ":")+1:] }
 	r := openPage(t, "migrate/connect.md#Schema registry", "localhost:9092", kaas.Bootstrap(), "8081", port(address), "8082", port(management))

@@ -67,11 +67,6 @@ func topicChecks() []check {
 		risk:   "A topic that a client deletes by mistake is gone at once.",
 		remedy: "Set kaas.topic.soft.delete.ms, for example to 1d, and restart the brokers.",
 		run:    when(func(b *adminapi.Checkup) bool { return b.SoftDelete == 0 }, "kaas.topic.soft.delete.ms is 0"),
-	}, {
-		name: "record-validation", goal: "Every batch is checked.", page: "operate/configuration.md#record-validation",
-		risk:   "A malformed compressed batch can be stored, and then stops its consumers.",
-		remedy: "Set kaas.record.validation=all, which costs CPU time. If you control all producers, accept this finding.",
-		run:    topics(func(b *adminapi.Checkup) adminapi.TopicSet { return b.Unvalidated }, "kaas.record.validation is not all"),
 	}}
 }
 

@@ -63,7 +63,7 @@ func TestEachCheckFindsOnlyItsFault(t *testing.T) {
 		{"flush", "in topic logs", func(b *checkup) { b.Unsynced.Topics = []string{"logs"} }},
 		{"auto-create", "true", func(b *checkup) { b.AutoCreate = true }},
 		{"soft-delete", "is 0", func(b *checkup) { b.SoftDelete = 0 }},
-		{"record-validation", "may not describe", func(b *checkup) { b.Unvalidated.Topics = []string{""} }},
+		{"flush", "may not describe", func(b *checkup) { b.Unsynced.Topics = []string{""} }},
 		{"acks", `"a\nb"`, producer(adminapi.NoAcks)},
 		{"idempotence", "topic t", producer(adminapi.NotIdempotent)},
 		{"batch-size", "batch.size=262144", producer(adminapi.SmallBatches)},

@@ -71,18 +71,8 @@ func (c *checker) checkBrokerSettings(ctx context.Context) error {
 				"replace it with ACLs, quotas or principal mapping rules")
 		}
 	}
-	c.checkValidation(theirs)
 	c.checkAuthorizer(theirs)
 	return nil
-}
-
-// checkValidation takes a source without the setting for Kafka, which checks every record.
-func (c *checker) checkValidation(theirs brokerSettings) {
-	const key, all = topicconfig.RecordValidation, topicconfig.ValidateAll
-	if ours := c.setting(key); ours != all && cmp.Or(theirs.text(key), all) == all {
-		c.warn(adminapi.BrokerSetting, fmt.Sprintf("%s is %s here, so unlike Kafka, kaas stores most compressed batches without checking their records", key, ours),
-			fmt.Sprintf("if a producer may send malformed records, set %s=%s with kaas config set, which costs CPU", key, all))
-	}
 }
 
 // readBrokerSettings asks the source's broker with the lowest id.

@@ -7,9 +7,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
-// Compressed records that have to be looked into take memory that their client decides on: a few
-// kilobytes become 128 MiB. So only so many are looked into at the same time. Those of a usual size
-// have permits of their own, so that they do not wait behind the others.
+// The client decides how much memory its compressed records take: a few kilobytes can become
+// 128 MiB. So only so many batches are decompressed at the same time. Those of a usual size have
+// permits of their own, so that they do not wait behind the others.
 const (
 	smallDecodes = 16
 	largeDecodes = 2

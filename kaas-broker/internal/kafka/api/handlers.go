@@ -199,7 +199,7 @@ type Handlers struct {
 	latest   atomic.Pointer[policyValues]
 
 	failovers failoverNotices
-	senders   senders
+	meters    meters
 	producers producerstats.Table
 
 	offsetsTopicHint sync.Once

@@ -44,11 +44,9 @@ func (h *Handlers) answerCheckup(ctx context.Context, r *protocol.Request, reque
 			p.Principal, p.ClientID, p.Topic = "", "", ""
 		}
 	}
-	for _, topics := range [][]string{c.Unsynced.Topics, c.Unvalidated.Topics} {
-		for i, name := range topics {
-			if !h.seesTopic(r.Conn, name) {
-				topics[i] = ""
-			}
+	for i, name := range c.Unsynced.Topics {
+		if !h.seesTopic(r.Conn, name) {
+			c.Unsynced.Topics[i] = ""
 		}
 	}
 	if d := c.Diagnostics; d != nil {
@@ -63,6 +61,9 @@ func (h *Handlers) answerCheckup(ctx context.Context, r *protocol.Request, reque
 // noteBatch keeps the largest batch of the request. It precedes validation, which may change the
 // batch's size and timestamps.
 func (c *produceCall) noteBatch(pending *pendingAppend) {
+	if c.meter == nil {
+		c.meter = c.handlers.meters.of(c.conn)
+	}
 	records := pending.sent.Records
 	if len(records) <= c.stats.Largest.Bytes {
 		return
@@ -78,11 +79,11 @@ func (c *produceCall) noteBatch(pending *pendingAppend) {
 
 // measure counts a request whose appends have all succeeded. It runs on the connection's writer.
 func (c *produceCall) measure() {
-	if c.failed || c.sender == nil {
+	if c.failed || c.meter == nil {
 		return
 	}
 	c.stats.Principal, c.stats.ClientID = c.conn.Principal(), c.conn.ClientID()
 	c.stats.Acknowledged = c.request.Acks != acksNone
 	c.stats.Answered = time.Now()
-	c.sender.meter.Add(&c.handlers.producers, &c.stats)
+	c.meter.Add(&c.handlers.producers, &c.stats)
 }

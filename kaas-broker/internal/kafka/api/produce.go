@@ -34,9 +34,9 @@ package api
 //   - Below v12, a transactional batch is dropped if its connection has closed.
 //   - Below format level 3, a transactional v11 request is always verified, and adds its partition
 //     if the producer still follows the second transaction protocol.
-//   - A compressed batch has at most 19 million records (INVALID_RECORD).
-//   - Only some compressed batches have their records checked, unless kaas.record.validation is
-//     all: see produce_validate.go.
+//   - A compressed batch has at most 19 million records (INVALID_RECORD), and at most 128 MiB of
+//     them (MESSAGE_TOO_LARGE).
+//   - A compressed stream that librdkafka cannot read gets INVALID_RECORD, even if Java can.
 
 import (
 	"context"
@@ -78,7 +78,7 @@ type produceCall struct {
 	request  *kmsg.ProduceRequest
 	appends  []pendingAppend // one for each row of the answer
 	deadline time.Time
-	sender   *sender // nil until a batch is validated
+	meter    *producerstats.Meter // nil until a batch is noted
 	stats    producerstats.Request
 
 	transactional bool // a batch claims to belong to a transaction
@@ -253,7 +253,8 @@ func (c *produceCall) appendAll(ctx context.Context) {
 // appendOne validates one batch and begins its append.
 func (c *produceCall) appendOne(ctx context.Context, pending *pendingAppend) (storage.Ticket, error) {
 	c.noteBatch(pending)
-	valid, err := c.validate(ctx, pending)
+	rules := pending.topic.Effective.Rules(c.request.Version, c.handlers.Now())
+	valid, err := c.handlers.decodes.validate(ctx, pending.sent.Records, rules, c.handlers.DecodeCounters)
 	if err != nil {
 		return storage.Ticket{}, err
 	}

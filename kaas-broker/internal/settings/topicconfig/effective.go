@@ -40,7 +40,6 @@ type Effective struct {
 	AppendTime           bool
 	TimestampBeforeMaxMs int64 // math.MaxInt64 is no bound
 	TimestampAfterMaxMs  int64 // math.MaxInt64 is no bound
-	ValidateAll          bool  // every compressed batch is decompressed and checked
 	DownConversion       bool
 	DeadLetters          bool                 // share groups may write their dead letters to it
 	Remote               storage.RemoteConfig // without its Description
@@ -155,7 +154,6 @@ func (r resolver) effective() Effective {
 		AppendTime:           r.value("message.timestamp.type").Text() == "LogAppendTime",
 		TimestampBeforeMaxMs: r.timestampBound("message.timestamp.before.max.ms"),
 		TimestampAfterMaxMs:  r.timestampBound("message.timestamp.after.max.ms"),
-		ValidateAll:          r.value(RecordValidation).Text() == ValidateAll,
 		DownConversion:       r.value("message.downconversion.enable").Bool(),
 		DeadLetters:          r.value(DeadLetters).Bool(),
 		Remote:               r.remote(),

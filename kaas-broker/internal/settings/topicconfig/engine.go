@@ -46,7 +46,5 @@ func (e Effective) Rules(version int16, now time.Time) batch.Rules {
 		Now:          now.UnixMilli(),
 		MaxBefore:    e.TimestampBeforeMaxMs,
 		MaxAfter:     e.TimestampAfterMaxMs,
-
-		AlwaysDecompress: e.ValidateAll,
 	}
 }

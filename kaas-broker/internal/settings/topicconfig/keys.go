@@ -29,13 +29,6 @@ const (
 	VolumeSelector = "kaas.volume.selector"
 )
 
-// RecordValidation is the key, of a topic and of a broker, that says which compressed batches have
-// their records checked.
-const RecordValidation = "kaas.record.validation"
-
-// ValidateAll is the value of RecordValidation with which every batch is checked, as in Kafka.
-const ValidateAll = "all"
-
 const (
 	forever         = "9223372036854775807"
 	minSegmentBytes = 14
@@ -61,8 +54,7 @@ var keys = []Key{
 		"Bytes of log between two entries of the offset index."),
 	key(CleanupPaused, configdef.TypeBoolean, "false", "", nil,
 		"Turns retention and compaction off. kaas repair-volumes sets it where the other settings may be outdated; delete it to confirm them."),
-	likeBrokers(RecordValidation,
-		"Which compressed batches are decompressed to check their records: auto for those that are most likely to be wrong, or all, as in Kafka, which costs CPU. Uncompressed records are always checked."),
+	likeBrokers("kaas.record.validation", "No effect: kaas checks the records of every batch."),
 	key(VolumeSelector, configdef.TypeList, "", "", selector,
 		"Labels, each as label=value, that a volume must have to get new partitions of the topic. It excludes kaas.volumes."),
 	key(Volumes, configdef.TypeList, "", "", names,

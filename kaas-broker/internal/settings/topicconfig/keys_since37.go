@@ -39,7 +39,7 @@ var newerKeys = []Key{
 	key(DeadLetters, configdef.TypeBoolean, "false", "", nil,
 		"Allows share groups to use the topic as their dead-letter topic. The brokers write to it without ACLs."),
 	likeBrokers("max.decompressed.message.bytes",
-		"Only the default, which means no limit, is valid: kaas stores most batches without decompressing them."),
+		"Only the default, which means no limit, is valid: kaas limits the decompressed size of a batch, and not that of a record."),
 	key("remote.copy.lag.bytes", configdef.TypeLong, "-1", "log.remote.copy.lag.bytes", configdef.AtLeast(-1),
 		"No effect: kaas does not delay uploads to the remote store."),
 	key("remote.copy.lag.ms", configdef.TypeLong, "0", "log.remote.copy.lag.ms", configdef.AtLeast(-1),

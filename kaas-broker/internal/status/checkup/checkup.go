@@ -58,9 +58,8 @@ func (c *Collector) Collect(ctx context.Context, query adminapi.CheckupQuery) ad
 		OpenACLs:   openACLs(c.Cluster.Policies().Current().Rules),
 		LogLevel:   c.Config.Log.Level,
 		AutoCreate: c.Config.Topics.AutoCreate, SoftDelete: c.Config.Topics.SoftDelete,
-		Unsynced:    c.topicsWith(func(e *topicconfig.Effective) bool { return e.FlushMessages > 1 }),
-		Unvalidated: c.topicsWith(func(e *topicconfig.Effective) bool { return !e.ValidateAll }),
-		Tiered:      c.Config.RemoteStorage.URL != "", RemoteDeleteDelay: c.Values().RemoteStorage().DeleteDelay,
+		Unsynced: c.topicsWith(func(e *topicconfig.Effective) bool { return e.FlushMessages > 1 }),
+		Tiered:   c.Config.RemoteStorage.URL != "", RemoteDeleteDelay: c.Values().RemoteStorage().DeleteDelay,
 		HealthOnNetwork: err == nil && !isLoopback(healthHost),
 	}
 	r.Machine.FileLimit, r.Machine.FilesNeeded = c.Files()

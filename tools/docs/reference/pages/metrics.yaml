@@ -360,8 +360,6 @@
         Nearly as much as was read: raise `min.cleanable.dirty.ratio`.
     - name: kaas.codec.batches.decoded
       attributes: [site]
-      advice: >-
-        With `kaas.record.validation=auto`, a steady rise of `validation` means short connections, old timestamps, a wrong clock or a faulty producer.
     - name: kaas.codec.batches.reencoded
       attributes: [site]
 - title: Kubernetes and OTLP

@@ -89,34 +89,34 @@ func encodings(t *testing.T) map[string]encoding {
 	}
 }
 
-func validateFramed(t *testing.T, codec batch.Compression, count int32, payload []byte) error {
+func validateStream(t *testing.T, codec batch.Compression, count int32, payload []byte) error {
 	t.Helper()
 	_, err := validation{records: withPayload(t, codec, count, payload)}.validate(nil)
 	return err
 }
 
-func TestFramingAcceptsWhatCompressorsWrite(t *testing.T) {
+func TestValidateAcceptsWhatCompressorsWrite(t *testing.T) {
 	testtier.Change(t)
 	for name, e := range encodings(t) {
 		random := rand.New(rand.NewPCG(1, 1))
 		for range 200 {
 			records, count := randomRecords(random)
 			sent := withPayload(t, e.codec, count, e.encode(records))
-			if _, err := (validation{records: sent, rules: always}).validate(nil); err != nil {
+			if _, err := (validation{records: sent}).validate(nil); err != nil {
 				t.Fatalf("%s, %d bytes: %v", name, len(records), err)
 			}
 		}
 	}
 }
 
-func TestFramingRefusesOtherBytes(t *testing.T) {
+func TestValidateRefusesOtherBytes(t *testing.T) {
 	all := encodings(t)
 	xerialHeader := all["snappy, xerial"].encode([]byte("x"))[:16]
 	random := rand.New(rand.NewPCG(2, 2))
 	for range 50 {
 		records, count := randomRecords(random)
 		refuse := func(what string, codec batch.Compression, payload []byte) {
-			if err := validateFramed(t, codec, count, payload); !errors.Is(err, batch.ErrInvalidRecord) {
+			if err := validateStream(t, codec, count, payload); !errors.Is(err, batch.ErrInvalidRecord) {
 				t.Fatalf("%s with the flag of %v, %d bytes: %v", what, codec, len(payload), err)
 			}
 		}
@@ -131,39 +131,55 @@ func TestFramingRefusesOtherBytes(t *testing.T) {
 					refuse(name, codec, payload)
 				}
 			}
-			if e.codec == batch.Lz4 || e.codec == batch.Zstd || name == "snappy, xerial" {
-				refuse(name+" without its last byte", e.codec, payload[:len(payload)-1])
+			refuse(name+" without its last byte", e.codec, payload[:len(payload)-1])
+		}
+	}
+}
+
+func TestValidateTakesOnlyPortableStreams(t *testing.T) {
+	for _, c := range streamCases(t) {
+		t.Run(c.name, c.run)
+	}
+}
+
+// Validate finds the end of an lz4 block without walking its sequences. The blocks here have every
+// short end, after literals and a match that take one to three bytes for their lengths.
+func TestValidateKnowsTheEndOfEachLz4Block(t *testing.T) {
+	for _, before := range []int{0, 1, 14, 15, 16, 270} {
+		for _, match := range []int{4, 5, 18, 19, 20, 274} {
+			for after := -1; after < 20; after++ {
+				err := validateStream(t, batch.Lz4, 1, lz4Ending(400+before+match+max(after, 0), before, match, after))
+				if (err == nil) != (after >= 5) {
+					t.Errorf("%d literals, a match of %d and %d literals: %v", before, match, after, err)
+				}
+			}
+		}
+	}
+	for unused := range 5 {
+		for match := 4; match < 9; match++ {
+			for after := 5; after < 10; after++ {
+				err := validateStream(t, batch.Lz4, 1, lz4Ending(64<<10-unused, 3, match, after))
+				if (err == nil) != (match+after+unused >= 12) {
+					t.Errorf("a match of %d and %d literals, %d bytes before the largest size: %v", match, after, unused, err)
+				}
 			}
 		}
 	}
 }
 
-func TestFramingRefusesBadHeaders(t *testing.T) {
-	const gzipHeader, trailer = "\x1f\x8b\x08\x00\x00\x00\x00\x00\x00\x03", "\x00\x00\x00\x00\x00\x00\x00\x00"
-	const record = "\x0c\x00\x00\x00\x01\x01\x00"
-	const lz4Blocks = "\x07\x00\x00\x80" + record + "\x00\x00\x00\x00"
-	for name, test := range map[string]struct {
-		codec   batch.Compression
-		payload string
-		good    bool
-	}{
-		"gzip, a stored block":          {batch.Gzip, gzipHeader + "\x01\x07\x00\xf8\xff" + record + trailer, true},
-		"gzip, a header before records": {batch.Gzip, gzipHeader + "\x10" + record + trailer, false},
-		"gzip, a reserved block type":   {batch.Gzip, gzipHeader + "\x07" + record + trailer, false},
-		"gzip, a name without an end":   {batch.Gzip, "\x1f\x8b\x08\x08 and a name that does not end", false},
-		"snappy, a literal":             {batch.Snappy, "\x07\x18" + record, true},
-		"snappy, a wrong length":        {batch.Snappy, "\x08\x18" + record, false},
-		"snappy, a copy from before":    {batch.Snappy, "\x0b\x18" + record + "\x01\x08", false},
-		"snappy, no record":             {batch.Snappy, "\x07\x18\x00" + record[1:], false},
-		"lz4, independent blocks":       {batch.Lz4, "\x04\x22\x4d\x18\x60\x40\x82" + lz4Blocks, true},
-		"lz4, linked blocks":            {batch.Lz4, "\x04\x22\x4d\x18\x40\x40\xc0" + lz4Blocks, false},
-		"lz4, no block":                 {batch.Lz4, "\x04\x22\x4d\x18\x60\x40\x82\x00\x00\x00\x00", false},
-		"zstd, a raw block":             {batch.Zstd, "\x28\xb5\x2f\xfd\x20\x07\x39\x00\x00" + record, true},
-		"zstd, a dictionary":            {batch.Zstd, "\x28\xb5\x2f\xfd\x21\x05\x07\x39\x00\x00" + record, false},
-		"zstd, only a skippable frame":  {batch.Zstd, "\x5a\x2a\x4d\x18\x07\x00\x00\x00" + record, false},
-	} {
-		if err := validateFramed(t, test.codec, 1, []byte(test.payload)); (err == nil) != test.good {
-			t.Errorf("%s: %v", name, err)
+// Releases that did not check every batch have stored such streams.
+func TestRecordsReadsStreamsThatValidateRefuses(t *testing.T) {
+	readable := []string{
+		"two members, gzip", "extensions of S2, snappy", "two frames, lz4", "linked blocks, lz4",
+		"a match at the end, lz4", "a late match in a full block, lz4", "four literals in four streams, zstd",
+		"a block larger than its single segment, zstd",
+	}
+	for _, c := range streamCases(t) {
+		if !slices.Contains(readable, c.name) {
+			continue
+		}
+		if _, err := firstError(c.records, 0); err != nil {
+			t.Errorf("%s: %v", c.name, err)
 		}
 	}
 }
