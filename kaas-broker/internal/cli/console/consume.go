@@ -306,6 +306,12 @@ func (r *reader) poll(ctx context.Context, wait time.Duration) (came bool, err e
 	waiting, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	fetches := r.PollFetches(waiting)
+	if failure := fetches.Err(); c.ShareGroup != "" && fetches.NumRecords() == 0 && failure != nil && isDamage(failure) {
+		// franz-go hands this error over ahead of the records that came in the same response.
+		briefly, cancel := context.WithTimeout(ctx, fetchWait)
+		defer cancel()
+		fetches = append(fetches, r.PollFetches(briefly)...)
+	}
 	shown, passed := r.choose(fetches)
 	if len(shown) > 0 {
 		if err := c.Print(shown); err != nil {

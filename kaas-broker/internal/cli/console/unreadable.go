@@ -1,6 +1,7 @@
 package console
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -55,31 +56,33 @@ func (g *recordGuard) inspect(response kmsg.Response) (changed bool) {
 }
 
 // withoutUnreadable returns the first unreadable offsets that are wanted, or nil. If there are some,
-// it also returns the records before them, with keepLater the readable ones after them, and at the
-// end a batch with a wrong checksum.
+// it also returns the records before them, and with keepLater the readable ones after them. A batch
+// with a wrong checksum takes the place of each range of unreadable offsets.
 func withoutUnreadable(records []byte, keepLater bool, wanted func(unreadable) bool) (readable []byte, first *unreadable) {
 	var reader batch.RecordReader
 	var batches [][]byte
-	var stop batch.Batch
 	for first == nil || keepLater {
 		b, rest, err := batch.Next(records)
 		if err != nil || !b.ValidCRC() { // the end, or damage that franz-go reports
 			break
 		}
 		records = rest
-		if count, bad := countReadable(&reader, b); bad != nil {
-			if first == nil && wanted(*bad) {
-				first, stop = bad, b.Emptied(nil)
-			}
-			b = firstRecords(&reader, b, count)
+		count, bad := countReadable(&reader, b)
+		if bad == nil {
+			batches = append(batches, b)
+			continue
 		}
-		batches = append(batches, b)
+		if first == nil && wanted(*bad) {
+			first = bad
+		}
+		stop := b.Emptied(nil)
+		stop[len(stop)-1] ^= 1
+		batches = append(batches, firstRecords(&reader, b, count, bad.first), stop)
 	}
 	if first == nil {
 		return nil, nil
 	}
-	stop[len(stop)-1] ^= 1
-	return slices.Concat(append(batches, stop)...), first
+	return slices.Concat(batches...), first
 }
 
 // countReadable counts the records of a batch up to the first malformed one.
@@ -108,8 +111,10 @@ func countReadable(reader *batch.RecordReader, b batch.Batch) (count int32, bad 
 	return count, &unreadable{first: b.BaseOffset() + next, last: b.LastOffset(), cause: err}
 }
 
-// firstRecords returns a batch with the first records of the one in the reader, or nil.
-func firstRecords(reader *batch.RecordReader, b batch.Batch, count int32) batch.Batch {
+// firstRecords returns a batch with the first records of the one in the reader, or nil. It ends
+// before the offset end, or a share consumer would acknowledge the missing offsets as gaps.
+func firstRecords(reader *batch.RecordReader, b batch.Batch, count int32, end int64) batch.Batch {
+	const lastOffsetDeltaAt = 23
 	if count == 0 {
 		return nil
 	}
@@ -117,7 +122,9 @@ func firstRecords(reader *batch.RecordReader, b batch.Batch, count int32) batch.
 	for reader.Rewind(); count > 0 && reader.Next(); count-- {
 		kept.Records = reader.AppendRecord(kept.Records, reader.Record().TimestampDelta)
 	}
-	shortened, _ := b.WithRemainder(nil, kept, nil, batch.SiteTool) // the codec and the size were readable
+	header := slices.Clone(b[:batch.HeaderSize])
+	binary.BigEndian.PutUint32(header[lastOffsetDeltaAt:], uint32(end-1-b.BaseOffset()))
+	shortened, _ := header.WithRemainder(nil, kept, nil, batch.SiteTool) // the codec and the size were readable
 	return shortened
 }
 
