@@ -16,9 +16,10 @@ const (
 	// maxUnacquiredBytes is the longest run of batches without an acquired record in a response.
 	// Unfinished records can be far apart.
 	maxUnacquiredBytes = 64 << 10
-	// minSectionBytes is the least that is asked of the log, if the fetch allows it. Asking for all of
-	// MaxBytes would pin remote blocks, and search for fillers, far beyond MaxRecords.
-	minSectionBytes = 1 << 20
+	// The log verifies all of a section, so a read asks for little more than MaxRecords needs.
+	// minSectionBytes is the least, and firstSectionBytes is for records of unknown size.
+	minSectionBytes   = 64 << 10
+	firstSectionBytes = 1 << 20
 )
 
 // Records are the whole batches that contain acquired records. They are a protocol.Section, and must
@@ -52,6 +53,9 @@ func (r *Records) Release() { r.section.Release() }
 // taken, if any, even with an error.
 func (p *Partition) read(chosen *selection, f *Fetch, committed bool) (records *Records, err error) {
 	size := min(f.MaxBytes, max(minSectionBytes, 2*p.recordBytes*chosen.records))
+	if p.recordBytes == 0 {
+		size = min(f.MaxBytes, firstSectionBytes)
+	}
 	section, err := p.source.Log.Read(chosen.next(), storage.ReadOptions{
 		MaxBytes: int(size), AtLeastOneBatch: !f.acquired, NoPartialFirstBatch: true, Committed: committed, Pinned: f.pinned,
 		Loads: f.Loads,
