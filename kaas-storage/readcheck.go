@@ -73,7 +73,7 @@ func (p *Partition) check(s *Section, offset int64, request *Loads, omitFillers 
 	err := s.takeBatches(checker, until, omitFillers)
 	s.end = checker.At.Next
 	s.more = s.more || checker.At.Position < until
-	if !s.more && len(s.fillers()) == 0 {
+	if !s.more && s.size > 0 && len(s.fillers()) == 0 {
 		request.noteChecked(p, s)
 	}
 	return err

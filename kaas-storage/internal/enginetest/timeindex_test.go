@@ -74,9 +74,15 @@ func expectSearches(t *testing.T, p *storage.Partition, what string, mayFail boo
 			t.Fatalf("%s: the search for %d finds %+v, want offset %d: %v", what, ms, found, want, err)
 		}
 	}
-	newest, err := p.MaxTimestampOffset(t.Context(), 6)
-	if !(mayFail && isCorruption(err)) && (err != nil || newest.Offset != 5) {
-		t.Fatalf("%s: the largest timestamp is at %+v: %v", what, newest, err)
+	for limit := len(unordered); limit > 0; limit-- {
+		want := slices.Index(unordered, slices.Max(unordered[:limit]))
+		newest, err := p.MaxTimestampOffset(t.Context(), int64(limit))
+		if mayFail && isCorruption(err) {
+			continue
+		}
+		if err != nil || newest.Offset != int64(want) {
+			t.Fatalf("%s: the largest timestamp below offset %d is at %+v: %v", what, limit, newest, err)
+		}
 	}
 	if !mayFail && p.Damage() != nil {
 		t.Fatalf("%s: %v", what, p.Damage())

@@ -6,8 +6,10 @@ package segment
 // The batches remain the truth, so no outcome of this is damage.
 
 import (
+	"cmp"
 	"context"
 	"hash/crc32"
+	"math"
 	"slices"
 	"sort"
 
@@ -195,5 +197,49 @@ func (s *Segment) NewestWithin(ctx context.Context, start, limit int64) (int64, 
 	if offset := s.Base + int64(newest.Relative); known && start <= offset && offset < limit {
 		return max(newest.Timestamp, batch.NoTimestamp), nil
 	}
-	return s.ScanNewest(ctx, start, limit)
+	file, err := s.Log.Acquire()
+	if err != nil {
+		return 0, s.WrapError("open segment", err)
+	}
+	defer s.Log.Release()
+	from, err := s.seekNewestBelow(ctx, file, limit)
+	if err != nil {
+		return 0, err
+	}
+	return s.scanNewestChecked(ctx, file, max(from, start), limit)
+}
+
+// seekNewestBelow returns the offset of a batch below limit that no earlier one is newer than.
+func (s *Segment) seekNewestBelow(ctx context.Context, file vfs.File, limit int64) (int64, error) {
+	if err := s.verifyTimes(ctx, file); err != nil {
+		return 0, err
+	}
+	for ms := int64(math.MaxInt64); ; {
+		entry, found, err := s.timeEntryBefore(ms)
+		switch {
+		case err != nil:
+			return 0, s.WrapError("read time index", err)
+		case !found:
+			return s.Base, nil
+		case s.Base+int64(entry.Relative) < limit:
+			return s.SeekTimestamp(file, entry)
+		}
+		ms = entry.Timestamp
+	}
+}
+
+func (s *Segment) scanNewestChecked(ctx context.Context, file vfs.File, start, limit int64) (int64, error) {
+	newest := batch.NoTimestamp
+	from, _, err := s.Locate(file, start)
+	if err != nil {
+		return newest, nilIfEOF(err)
+	}
+	err = s.ScanChecked(file, from, UnknownEpochs, func(header batch.Batch, _ Place) bool {
+		if header.BaseOffset() >= limit {
+			return false
+		}
+		newest = max(newest, RecordTimestamp(header))
+		return header.LastOffset()+1 < limit && ctx.Err() == nil
+	})
+	return newest, cmp.Or(err, context.Cause(ctx))
 }
