@@ -92,10 +92,10 @@ func tryCreateTopic(t *testing.T, address, topic string, partitions int32, confi
 }
 
 // newFranz is a franz-go client that is closed with the test. The addresses of several brokers have
-// commas between them.
+// commas between them. It checks no CRC, like librdkafka, so that only the broker can keep damage away.
 func newFranz(t *testing.T, address string, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
-	made, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(strings.Split(address, ",")...)}, options...)...)
+	made, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(strings.Split(address, ",")...), kgo.DisableFetchCRCValidation()}, options...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
