@@ -14,6 +14,10 @@ import (
 // is left to the next read, because it would be verified and sent twice.
 const maxCutBatch = 4 << 10
 
+// minRemembered is the size in bytes below which a long poll verifies a section again. That is
+// cheaper than remembering it for each of the many requests that never wait.
+const minRemembered = 16 << 10
+
 // readChecked returns the intact batches at the start of the section that locate finds. It leaves
 // out fillers, because some consumers fail on them. A filler is an empty batch with which a mirror
 // covers offsets that its source lacks.
@@ -32,7 +36,7 @@ func (p *Partition) readChecked(offset int64, o ReadOptions, locate locateFunc) 
 			return section, segments, nil
 		}
 		err = p.check(section, offset, o.Loads, mayHaveFillers)
-		if section.size > 0 && logdir.AsDamage(err) != nil {
+		if err != nil && section.size > 0 && logdir.AsDamage(err) != nil {
 			// The consumer may never ask for the next batch, and unsynced bytes must be replayed
 			// before their next sync. So damage is reported at once, which may end the leadership.
 			_ = p.failedRead(err)
@@ -73,7 +77,7 @@ func (p *Partition) check(s *Section, offset int64, request *Loads, omitFillers 
 	err := s.takeBatches(checker, until, omitFillers)
 	s.end = checker.At.Next
 	s.more = s.more || checker.At.Position < until
-	if !s.more && s.size > 0 && len(s.fillers()) == 0 {
+	if !s.more && s.size >= minRemembered && len(s.fillers()) == 0 {
 		request.noteChecked(p, s)
 	}
 	return err
