@@ -38,6 +38,7 @@ func options(bootstrap string, more ...kgo.Opt) []kgo.Opt {
 		kgo.RequestRetries(1000), kgo.RequestTimeoutOverhead(answer), kgo.ProduceRequestTimeout(answer), kgo.UnknownTopicRetries(-1),
 		kgo.AlwaysRetryEOF(), // a broker that is killed may have accepted a connection and nothing more
 		kgo.FetchMaxWait(answer / 5), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
+		kgo.DisableFetchCRCValidation(), // like librdkafka, so that only the broker can keep damage away
 	}, more...)
 }
 

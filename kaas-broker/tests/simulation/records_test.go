@@ -24,6 +24,7 @@ func (r *run) options(machine int, more ...kgo.Opt) []kgo.Opt {
 		kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }), kgo.MetadataMinAge(50 * time.Millisecond), kgo.MetadataMaxAge(5 * time.Second),
 		kgo.UnknownTopicRetries(-1), kgo.ProduceRequestTimeout(5 * time.Second), kgo.RequestTimeoutOverhead(5 * time.Second), kgo.RequestRetries(1000),
 		kgo.FetchMaxWait(500 * time.Millisecond),
+		kgo.DisableFetchCRCValidation(), // like librdkafka, so that only the broker can keep damage away
 	}, more...)
 }
 
