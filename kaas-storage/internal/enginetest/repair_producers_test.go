@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -133,26 +134,29 @@ func TestRetryAfterARepairOfTheManifest(t *testing.T) {
 
 // Compaction has removed the records of the producer's last batch, so the repair sees an older one.
 func TestProducerContinuesAfterARepairOfACompactedLog(t *testing.T) {
-	b := newBench(t, vfs.NewMem(16<<20), storage.Options{RetentionInterval: -1, CompactionMemory: 1 << 10})
-	b.config.Compact = true
-	b.config.SegmentBytes = 14
-	p := b.take()
-	send := func(producer int64, sequence int32, key string) error {
-		builder := batch.NewBuilder()
-		builder.ProducerID = producer
-		builder.ProducerEpoch = 0
-		builder.BaseSequence = sequence
-		builder.Add(time.Now().UnixMilli(), []byte(key), []byte("v"))
-		built, err := builder.Build()
+	synctest.Test(t, func(t *testing.T) {
+		b := newBench(t, vfs.NewMem(16<<20), storage.Options{RetentionInterval: -1, CompactionMemory: 1 << 10})
+		b.config.Compact = true
+		b.config.SegmentBytes = 14
+		p := b.take()
+		send := func(producer int64, sequence int32, key string) error {
+			builder := batch.NewBuilder()
+			builder.ProducerID = producer
+			builder.ProducerEpoch = 0
+			builder.BaseSequence = sequence
+			builder.Add(time.Now().UnixMilli(), []byte(key), []byte("v"))
+			built, err := builder.Build()
+			must.Succeed(t, err)
+			_, err = sendAndWait(t, p, built)
+			return err
+		}
+		must.Succeed(t, errors.Join(send(7, 0, "a"), send(7, 1, "b"), send(8, 0, "b"), send(8, 1, "c")))
+		must.Succeed(t, p.Compact(t.Context()))
+		synctest.Wait() // until the replaced files are removed
+		must.Succeed(t, p.Handover(t.Context()))
+		b.flip(b.newestManifest(), 20)
+		p, err := b.engine.Take(t.Context(), b.dir(), storage.TakeOptions{Config: b.config, Repair: true})
 		must.Succeed(t, err)
-		_, err = sendAndWait(t, p, built)
-		return err
-	}
-	must.Succeed(t, errors.Join(send(7, 0, "a"), send(7, 1, "b"), send(8, 0, "b"), send(8, 1, "c")))
-	must.Succeed(t, p.Compact(t.Context()))
-	must.Succeed(t, p.Handover(t.Context()))
-	b.flip(b.newestManifest(), 20)
-	p, err := b.engine.Take(t.Context(), b.dir(), storage.TakeOptions{Config: b.config, Repair: true})
-	must.Succeed(t, err)
-	must.Succeed(t, send(7, 2, "d"))
+		must.Succeed(t, send(7, 2, "d"))
+	})
 }
