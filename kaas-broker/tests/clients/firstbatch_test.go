@@ -43,11 +43,10 @@ func idempotentWriters(t *testing.T) []pair {
 // The first request is refused before it reaches the partition, as by the leader before a move. Java
 // and librdkafka send their second batch without waiting for that answer.
 func TestFirstBatchIsNotOvertaken(t *testing.T) {
-	testtier.Change(t)
+	testtier.Nightly(t)
 	harness.NeedKaas(t)
 	for _, p := range idempotentWriters(t) {
 		t.Run(p.name, func(t *testing.T) {
-			tierOfClient(t, p.name)
 			const topic = "orders"
 			pipelines := strings.HasPrefix(p.name, "java") || p.name == "librdkafka"
 			var requests atomic.Int64
