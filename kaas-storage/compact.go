@@ -21,7 +21,7 @@ import (
 )
 
 // errInputsGone means that retention, DeleteRecords or an upload has taken a file that was being
-// compacted.
+// compacted, or that the settings by which it was chosen have changed.
 var errInputsGone = errors.New("a file that was being compacted is gone")
 
 // Compact compacts all eligible segments now, regardless of the dirty ratio, and returns when the
@@ -130,6 +130,7 @@ func (p *Partition) compact(ctx context.Context, c compactionCandidate) error {
 // compactionRun is one compaction of one partition.
 type compactionRun struct {
 	p          *Partition
+	config     Config // see compactionCandidate
 	generation uint32 // in the names of the outputs
 	inputs     []*segment.Segment
 	plan       *compaction.Plan
@@ -143,7 +144,9 @@ type compactionRun struct {
 }
 
 func newCompactionRun(p *Partition, c compactionCandidate, generation uint32) *compactionRun {
-	return &compactionRun{p: p, generation: generation, inputs: c.inputs, firstDirty: c.firstDirty, plan: compaction.NewPlan(compaction.Scope{})}
+	return &compactionRun{
+		p: p, config: c.config, generation: generation, inputs: c.inputs, firstDirty: c.firstDirty, plan: compaction.NewPlan(compaction.Scope{}),
+	}
 }
 
 // execute writes the outputs and commits them, in the steps that Partition.compact lists. After an
@@ -207,6 +210,10 @@ func (r *compactionRun) commit(ctx context.Context) error {
 	// An upload to the remote store may have begun meanwhile. A tiered log is never compacted,
 	// because that could drop a tombstone whose key still has a value in the store.
 	if !r.inputsLive() || !p.tier.mayCompact() {
+		return errInputsGone
+	}
+	// A compaction can take hours, in which an operator may have corrected the settings.
+	if !p.Config().cleansLike(r.config) {
 		return errInputsGone
 	}
 	err := p.checkpointer.checkpoint(ctx, func(m *manifest.Manifest) {

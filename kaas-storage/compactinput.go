@@ -19,6 +19,7 @@ import (
 // compactionCandidate is the prefix of a log that may be compacted. A record is clean if an earlier
 // compaction has seen its key, and dirty otherwise.
 type compactionCandidate struct {
+	config     Config // the settings by which the inputs were chosen
 	inputs     []*segment.Segment
 	firstDirty int64 // the offset of the first dirty record
 	cleanBytes int64 // of the inputs that have only clean records
@@ -56,7 +57,7 @@ func (p *Partition) compactable(now time.Time) (compactionCandidate, error) {
 func (p *Partition) findCompactable(now time.Time) (compactionCandidate, error) {
 	synced, lastAppended := p.committer.progress()
 	cleaned := p.cleaned.Load() // the records below this offset are clean
-	c := compactionCandidate{firstDirty: max(cleaned, p.logStart.Load())}
+	c := compactionCandidate{config: p.Config(), firstDirty: max(cleaned, p.logStart.Load())}
 	syncedStableEnd := min(synced, p.Offsets().LastStable)
 	segments := *p.segments.Load()
 	for i, s := range segments {
@@ -72,7 +73,7 @@ func (p *Partition) findCompactable(now time.Time) (compactionCandidate, error) 
 		if end <= cleaned {
 			c.cleanBytes += s.Committed.Load()
 		} else {
-			young, err := s.TooYoung(p.Config().MinCompactionLag, now)
+			young, err := s.TooYoung(c.config.MinCompactionLag, now)
 			if err != nil {
 				return compactionCandidate{}, err
 			}
@@ -133,9 +134,13 @@ func (r *compactionRun) prepare() error {
 	if err != nil {
 		return err
 	}
+	// A tombstone expires by the earlier of the machine's and the volume's time, and its horizon is
+	// counted from the later one. So one wrong clock cannot shorten Config.DeleteRetention.
+	now := p.now()
 	scope := compaction.Scope{
-		FirstDirty: r.firstDirty, End: end, Now: p.now().UnixMilli(), DeleteRetention: p.Config().DeleteRetention,
-		MapBytes: int(p.engine.compaction.memory.Load()), Limit: batch.DefaultLimit, Tripwires: p.engine.options.Tripwires,
+		FirstDirty: r.firstDirty, End: end, Now: now.UnixMilli(), DeleteRetention: r.config.DeleteRetention,
+		ClockSkew: p.volume.Later(p.engine.options.Clock.Now()).Sub(now),
+		MapBytes:  int(p.engine.compaction.memory.Load()), Limit: batch.DefaultLimit, Tripwires: p.engine.options.Tripwires,
 		Producers: p.compactionProducers(), Levels: p.Config().CompressionLevels,
 	}
 	for _, a := range overlapping {

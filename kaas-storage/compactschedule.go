@@ -117,8 +117,8 @@ func (e *Engine) compactDue(c *compactions, partitions []*Partition) {
 	c.forgetFailures(partitions)
 }
 
-// compactOne compacts a partition if it is still worth it. It chooses the inputs again, because the
-// earlier compactions of the pass may have taken long.
+// compactOne compacts a partition if its settings still ask for that, and it is still worth it. It
+// chooses the inputs again, because the earlier compactions of the pass may have taken long.
 func (e *Engine) compactOne(p *Partition) {
 	select {
 	case p.upkeep.compactions.token <- struct{}{}:
@@ -129,6 +129,9 @@ func (e *Engine) compactOne(p *Partition) {
 	candidate, worth, err := p.worthCompacting(p.now())
 	if err == nil && !worth {
 		return // The next pass ends the report of an earlier failure.
+	}
+	if err == nil && (!candidate.config.Compact || !p.confirmCleanup(candidate.config)) {
+		return
 	}
 	if err == nil {
 		err = p.compact(e.ctx, candidate)

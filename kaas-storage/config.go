@@ -22,8 +22,8 @@ type Config struct {
 	SegmentAge time.Duration
 	// IndexInterval is the number of log bytes between index entries [index.interval.bytes].
 	IndexInterval int
-	// RetentionAge deletes closed segments whose newest record is older. Negative means no limit
-	// [retention.ms].
+	// RetentionAge deletes segments whose newest record and newest transaction marker are older.
+	// Negative means no limit [retention.ms].
 	RetentionAge time.Duration
 	// RetentionBytes deletes closed segments while the log is larger. Negative means no limit
 	// [retention.bytes].

@@ -147,7 +147,7 @@ func NewEngine(o Options) (*Engine, error) {
 		return nil, fmt.Errorf("storage metrics: %w", err)
 	}
 	e := &Engine{options: o, metrics: m, partitions: make(map[*Partition]struct{})}
-	e.unnamed = &Volume{volume.New(nil, "", 0), newVolumeUpkeep(false)}
+	e.unnamed = &Volume{volume.New(nil, "", 0), newVolumeUpkeep()}
 	e.journals.places = map[recovery.JournalPlace]*journalSet{}
 	e.journals.takeovers = map[chan struct{}]struct{}{}
 	e.buffers.Limit = max(o.Journal.BufferBytes, 0)

@@ -4,8 +4,7 @@ package storage
 //
 //   - For each partition, tendPartitions starts a checkpoint if it is idle, closes unused files,
 //     checks that the active segment still exists, and starts retention and tiering.
-//   - For each volume, refresh measures the free space and acts on it. A volume in memory can also
-//     be relieved, which drops old segments before their retention time.
+//   - For each volume, refresh measures the free space and acts on it.
 
 import (
 	"cmp"
@@ -207,7 +206,6 @@ func (r recency) sort() {
 type volumeUpkeep struct {
 	compactions *compactions
 	garbage     chan struct{} // holds a token while the garbage of a takeover is removed
-	relieve     bool          // see VolumeOptions.Relieve
 
 	takeovers     atomic.Int32 // under way
 	refreshing    atomic.Bool  // Engine.refresh is running
@@ -216,17 +214,16 @@ type volumeUpkeep struct {
 	loggedFailure time.Time    // when a failed refresh was logged last; guarded by refreshing
 }
 
-func newVolumeUpkeep(relieve bool) *volumeUpkeep {
-	return &volumeUpkeep{compactions: newCompactions(), garbage: make(chan struct{}, 1), relieve: relieve}
+func newVolumeUpkeep() *volumeUpkeep {
+	return &volumeUpkeep{compactions: newCompactions(), garbage: make(chan struct{}, 1)}
 }
 
 // logInterval is the least time between two lines of the log about a volume that fails.
 const logInterval = time.Minute
 
-// refresh measures a volume's free space and time, and acts on the result. It relieves a volume in
-// memory, and starts checkpoints for tails that a takeover might lack the space to copy. It also
-// ends the leaderships that only serve reads since a commit found no space, once their takeover
-// fits.
+// refresh measures a volume's free space and time, and acts on the result. It starts checkpoints
+// for tails that a takeover might lack the space to copy. It also ends the leaderships that only
+// serve reads since a commit found no space, once their takeover fits.
 func (e *Engine) refresh(v *volume.Volume, u *volumeUpkeep, partitions []*Partition) {
 	countTails(&v.Space, partitions)
 	if err := errors.Join(v.Refresh(), v.RefreshClock()); err != nil && time.Since(u.loggedFailure) >= logInterval {
@@ -234,9 +231,6 @@ func (e *Engine) refresh(v *volume.Volume, u *volumeUpkeep, partitions []*Partit
 		e.options.Logger.Warn().Err(err).Str("volume", v.ID).Msg("free space or time of volume's file system is unknown")
 	}
 	e.logWhetherFull(v, u)
-	if u.relieve {
-		e.relieve(v, partitions)
-	}
 	for _, p := range partitions {
 		p.checkpointer.shortenTail()
 	}
@@ -271,75 +265,4 @@ func (e *Engine) logWhetherFull(v *volume.Volume, u *volumeUpkeep) {
 		return
 	}
 	e.options.Logger.Info().Str("volume", v.ID).Msg("volume has free space again: writes resume")
-}
-
-// trimAbove is the used share of a memory volume, in quarters, above which closed segments are
-// dropped early.
-const trimAbove = 3
-
-// relieve drops the oldest closed segments of a memory volume while more than three quarters of it
-// are used, and logs each one. It touches only logs with Config.Delete. A volume on disk is never
-// relieved: when it is full, it refuses writes.
-func (e *Engine) relieve(v *volume.Volume, partitions []*Partition) {
-	usage, err := v.FS.Usage()
-	if err != nil {
-		e.options.Logger.Warn().Err(err).Msg("free memory is unknown")
-		return
-	}
-	excess := (usage.Total - usage.Free) - usage.Total/4*trimAbove
-	if excess <= 0 {
-		return
-	}
-	for _, c := range oldestClosed(v, partitions) {
-		if excess <= 0 {
-			return
-		}
-		if p := c.partition; p.Config().Remote.Enabled || p.tier.current().InUse {
-			// A tiered log loses no record. tier.pressure asks its next pass to upload the file,
-			// and then to remove it.
-			p.tier.pressure.Store(max(p.tier.pressure.Load(), c.end))
-			// The file counts as freed only if that upload can be expected to happen.
-			if p.config.Load().uploads() && p.tier.ownsStore() && e.RemoteError() == nil {
-				excess -= c.size
-			}
-			continue
-		}
-		if _, err := c.partition.remover.moveLogStart(e.ctx, c.end); err != nil {
-			if !errors.Is(err, ErrClosed) && e.ctx.Err() == nil {
-				e.options.Logger.Warn().Err(err).Str("partition", c.partition.label).Msg("memory could not be relieved")
-			}
-			continue
-		}
-		e.options.Logger.Warn().Str("partition", c.partition.label).Int64("log_start", c.end).Int64("bytes", c.size).
-			Msg("memory is short: oldest closed segment dropped before its retention time")
-		excess -= c.size
-	}
-}
-
-// closedSegment is a candidate to be dropped.
-type closedSegment struct {
-	partition *Partition
-	modified  int64 // ms since 1970
-	end       int64 // the offset after its last record
-	size      int64 // in bytes
-}
-
-// oldestClosed lists the closed segments on the volume by age. Those of one log stay in offset
-// order, because a segment is written after those before it.
-func oldestClosed(v *volume.Volume, partitions []*Partition) []closedSegment {
-	var closed []closedSegment
-	for _, p := range partitions {
-		if p.volume != v || !p.Config().Delete {
-			continue
-		}
-		active := p.writing()
-		for _, s := range *p.segments.Load() {
-			if s == active {
-				break
-			}
-			closed = append(closed, closedSegment{partition: p, modified: s.Modified.Load(), end: s.End.Load(), size: s.Committed.Load()})
-		}
-	}
-	slices.SortStableFunc(closed, func(a, b closedSegment) int { return cmp.Compare(a.modified, b.modified) })
-	return closed
 }

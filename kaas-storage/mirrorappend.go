@@ -253,7 +253,7 @@ func (p *Partition) FollowLogStart(ctx context.Context, offset int64) error {
 		if end := p.logEnd.Load(); offset > end {
 			return fmt.Errorf("offset %d is above the log end %d: %w", offset, end, ErrOffsetOutOfRange)
 		}
-		_, err := p.remover.advanceLogStart(ctx, offset)
+		_, err := p.remover.advanceLogStart(ctx, offset, byMirror)
 		return err
 	})
 }
@@ -278,7 +278,7 @@ func (p *Partition) ResetMirror(ctx context.Context, emptyAt int64) error {
 		if err := p.mirror.fill(emptyAt); err != nil {
 			return err
 		}
-		_, err := p.remover.advanceLogStart(ctx, emptyAt)
+		_, err := p.remover.advanceLogStart(ctx, emptyAt, byMirror)
 		return err
 	})
 }
@@ -336,6 +336,7 @@ func (m *mirroring) deleteAll(ctx context.Context) error {
 	}
 	// The log start rises first. Forgetting the open transactions raises the last stable offset, and
 	// their records must not be readable by then.
+	m.p.logDeletion(m.p.logStart.Load(), end, byMirror)
 	m.p.remover.showLogStart(end)
 	m.p.mu.Lock()
 	defer m.p.mu.Unlock()

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"context"
 	"iter"
 	"sync"
 	"sync/atomic"
@@ -33,6 +34,8 @@ type Partition struct {
 	claim  *claim.Claim
 	checks checkGate   // lets concurrent callers share one claim check
 	onEnd  func(error) // see TakeOptions.Ended
+
+	confirmConfig func(context.Context) (Config, error) // see TakeOptions.ConfirmConfig
 
 	essential bool  // see TakeOptions.Essential
 	previous  Epoch // see PreviousEpoch
@@ -131,6 +134,7 @@ func newPartition(e *Engine, dir *claim.Dir, o TakeOptions, t *recovery.Takeover
 		repaired:     t.Repaired,
 	}
 	p.checkpointer = checkpointer{p: p, maintenance: make(chan struct{}, 1), manifest: t.Manifest, stored: summarize(t.Manifest, t.ManifestBytes)}
+	p.confirmConfig = o.ConfirmConfig
 	p.remover.p = p
 	p.journaling.p = p
 	p.mirror.p = p

@@ -18,8 +18,8 @@ import (
 // remover applies retention, moves the log start, and unlinks the files that have left the log.
 // Records leave in three steps:
 //
-//   - A retention pass (retain) or DeleteRecords chooses a new log start.
-//   - moveLogStart stores it in the manifest, and then takes the segments below it off the log.
+//   - A retention pass (retain, in retention.go) or DeleteRecords chooses a new log start.
+//   - advanceLogStart stores it in the manifest, and then takes the segments below it off the log.
 //   - discard waits until no reader has their files open, and queues those for removeDiscarded.
 //
 // The remover also removes the files that earlier leaders have left; see removeInheritedGarbage.
@@ -49,7 +49,15 @@ func (p *Partition) DeleteRecords(ctx context.Context, offset int64) (int64, err
 	if offset < 0 || offset > high {
 		return 0, fmt.Errorf("offset %d is not in [0, %d]: %w", offset, high, ErrOffsetOutOfRange)
 	}
-	return p.remover.moveLogStart(ctx, offset)
+	start := int64(0)
+	err := p.checkpointer.maintain(ctx, func() (err error) {
+		start, err = p.remover.advanceLogStart(ctx, offset, byRequest)
+		return err
+	})
+	if err != nil {
+		return 0, fmt.Errorf("move log start of %s: %w", p.label, err)
+	}
+	return start, nil
 }
 
 // startRetentionLocked starts a retention pass in the background. It reports false, and does
@@ -86,27 +94,6 @@ func (r *remover) wait(ctx context.Context, retain bool) {
 	}
 }
 
-// retain is one retention pass: it expires producers, and moves the log start past the expired
-// segments. It corresponds to UnifiedLog.deleteOldSegments in Kafka.
-func (r *remover) retain() {
-	r.p.expireProducers()
-	r.p.checkpointer.noteOutdated() // many expired producers make a checkpoint due
-	start, err := r.lookForExpired(r.p.now())
-	if err == nil && start > r.p.logStart.Load() {
-		freed := r.p.bytesBelow(start)
-		if _, err = r.moveLogStart(r.p.engine.ctx, start); err == nil {
-			r.p.engine.metrics.freed.Add(r.p.engine.ctx, freed, volumeAttribute(r.p.volume))
-		}
-	}
-	if err != nil && r.p.Err() == nil && !errors.Is(err, context.Canceled) {
-		r.p.logger().Error().Err(err).Msg("retention pass failed")
-	}
-	r.p.mu.Lock()
-	defer r.p.mu.Unlock()
-	close(r.retaining)
-	r.retaining = nil
-}
-
 // bytesBelow is the size of the segments that end at or below offset.
 func (p *Partition) bytesBelow(offset int64) (size int64) {
 	for _, s := range *p.segments.Load() {
@@ -117,89 +104,20 @@ func (p *Partition) bytesBelow(offset int64) (size int64) {
 	return size
 }
 
-// lookForExpired calls retentionStart with the permits that it needs, because finding the age of a
-// segment can take file calls.
-func (r *remover) lookForExpired(now time.Time) (start int64, err error) {
-	err = r.p.withManyFiles(func() (err error) {
-		start, err = r.retentionStart(r.p.Config(), now)
-		return err
-	})
-	return start, err
-}
-
-// retentionStart returns the log start that retention asks for. Retention goes oldest first, so it
-// removes no file while there are earlier records that only the remote store has.
-func (r *remover) retentionStart(c Config, now time.Time) (int64, error) {
-	// The segments are loaded before tier.current, which says what only the store has. The removal
-	// of uploaded files changes the two in the opposite order. So a list that lacks those files is
-	// never taken for the whole log, which could move the log start past the records in the store.
-	start, segments := r.p.logStart.Load(), *r.p.segments.Load()
-	if !c.Delete || r.p.Following() || r.p.tier.current().NeedsStore() {
-		return start, nil
-	}
-	end, err := expiredEnd(segments, c.RetentionAge, c.RetentionBytes, r.p.watermark.Load(), now)
-	return max(start, end), err
-}
-
-// expiredEnd returns the end offset of the segments that retention may delete, or 0. It takes whole
-// segments, oldest first, while each is older than age or the log still has at least bytes without
-// it. A negative age or bytes sets no limit. As in Kafka, the newest segment can expire too. Only
-// segments that end at or below the offset limit count.
-func expiredEnd(segments []*segment.Segment, age time.Duration, bytes, limit int64, now time.Time) (int64, error) {
-	return removableEnd(segments, bytes, limit, func(s *segment.Segment) (bool, error) { return s.Expired(age, now) })
-}
-
-// removableEnd is expiredEnd with the caller's rule for a segment's age.
-func removableEnd(segments []*segment.Segment, bytes, limit int64, tooOld func(*segment.Segment) (bool, error)) (int64, error) {
-	var start, size int64
-	for _, s := range segments {
-		size += s.Committed.Load()
-	}
-	for _, s := range segments {
-		end := s.End.Load()
-		empty := end <= s.Base
-		if empty || end > limit {
-			break
-		}
-		size -= s.Committed.Load()
-		tooLarge := bytes >= 0 && size >= bytes
-		if !tooLarge {
-			if expired, err := tooOld(s); err != nil || !expired {
-				return start, err
-			}
-		}
-		start = end
-	}
-	return start, nil
-}
-
-// moveLogStart records the new log start in the manifest, synced and checked, and only then
+// advanceLogStart records the new log start in the manifest, synced and checked, and only then
 // publishes it and removes files. Even a fenced leader thus removes only files that no later leader
 // needs, because every later leader reads this manifest or one that follows it. It returns the log
-// start.
-func (r *remover) moveLogStart(ctx context.Context, offset int64) (int64, error) {
-	start := int64(0)
-	err := r.p.checkpointer.maintain(ctx, func() error {
-		var err error
-		start, err = r.advanceLogStart(ctx, offset)
-		return err
-	})
-	if err != nil {
-		return 0, fmt.Errorf("move log start of %s: %w", r.p.label, err)
-	}
-	return start, nil
-}
-
-// advanceLogStart is moveLogStart for a caller that holds checkpointer.maintenance.
+// start. The caller holds checkpointer.maintenance.
 //
 // A partition that a full volume has suspended (see suspension) moves its log start at most to the
 // recovery point. If offset is higher, it goes that far, and returns the error of the suspension.
-func (r *remover) advanceLogStart(ctx context.Context, offset int64) (int64, error) {
+func (r *remover) advanceLogStart(ctx context.Context, offset int64, rule deletionRule) (int64, error) {
 	if err := r.p.leading(); err != nil {
 		return 0, err
 	}
-	if start := r.p.logStart.Load(); offset <= start {
-		return start, nil
+	before := r.p.logStart.Load()
+	if offset <= before {
+		return before, nil
 	}
 	start := offset
 	change := func(m *manifest.Manifest) { m.LogStart = start }
@@ -210,13 +128,14 @@ func (r *remover) advanceLogStart(ctx context.Context, offset int64) (int64, err
 	} else {
 		// The recovery point of a suspended partition cannot move, so the log start stops there.
 		start = min(offset, state.end)
-		if start > r.p.logStart.Load() {
+		if start > before {
 			err = r.p.checkpointer.persistOrFail(state, change)
 		}
 	}
 	if err != nil {
 		return 0, err
 	}
+	r.p.logDeletion(before, start, rule)
 	r.showLogStart(start)
 	if start < offset {
 		return 0, suspended

@@ -95,28 +95,6 @@ func DescribeRemote(ctx context.Context, store remote.Store, prefix string) (Rem
 	return recovery.DescribeRemote(ctx, store, prefix)
 }
 
-// HasUnexpiredFiles reports whether the partition's local files may have a record within
-// Config.RetentionAge. It reports true if they cannot be read.
-//
-// Deprecated: PlanRemoteRestore no longer needs it.
-func (p *Partition) HasUnexpiredFiles() bool {
-	end := p.logEnd.Load()
-	expired := int64(0)                 // the offset below which all records are too old
-	now := p.engine.options.Clock.Now() // the clock of a restored volume resumes at its backup
-	err := p.withFiles(func() (err error) {
-		if c := p.Config(); c.Delete {
-			const noSizeLimit = -1
-			expired, err = expiredEnd(*p.segments.Load(), c.RetentionAge, noSizeLimit, end, now)
-		}
-		return err
-	})
-	if err != nil {
-		return true
-	}
-	firstUnexpiredLocal := max(expired, p.tier.current().FirstLocal())
-	return firstUnexpiredLocal < end
-}
-
 // SettleTransactions ends the open transactions of a restored partition, which no coordinator will
 // end. commitDecided reports whether the coordinator had decided to commit one. The others are
 // aborted. report is called for each abort that is in doubt, because nothing shows how the

@@ -58,6 +58,11 @@ type TakeOptions struct {
 	// in place. A process that has been replaced must return an error, or it would fence its
 	// successor. It may be nil.
 	Entitled func() error
+	// ConfirmConfig returns the settings that are in force for all possible leaders. It is called
+	// before retention, a background compaction or the disabling of tiering deletes records. They wait
+	// for a later pass after an error, or if the result would delete other records than
+	// Partition.Config. The context ends with the leadership. If it is nil, Partition.Config is trusted.
+	ConfirmConfig func(context.Context) (Config, error)
 	// Ended is called once when the leadership ends by a fence or an error, not by Abandon or
 	// Handover. It must not block. May be nil.
 	Ended func(error)

@@ -41,7 +41,6 @@ type tiering struct {
 	boundary  atomic.Pointer[logPosition]   // where the next upload begins; nil before a pass
 	oldest    atomic.Pointer[oldestSegment] // nil until a pass has listed it
 	uploading atomic.Bool                   // stops compaction; see uploader.prepare
-	pressure  atomic.Int64                  // a volume in memory needs the space of the files below this offset
 	passError atomic.Pointer[error]         // set while passes keep failing; see RemoteError
 	reader    remoteReader
 	backlog   backlog // since when records have waited for their upload
@@ -122,8 +121,8 @@ func (t *tiering) startIfDueLocked() {
 		return
 	}
 	tiers := t.p.Tiers()
-	// Work is urgent if a whole upload waits, a memory volume needs space, or a record is overdue.
-	urgent := t.failures == 0 && (tiers.CopyLagBytes >= c.uploadBytes() || t.pressure.Load() > tiers.LocalStart || t.overdue())
+	// Work is urgent if a whole upload waits, or a record is overdue.
+	urgent := t.failures == 0 && (tiers.CopyLagBytes >= c.uploadBytes() || t.overdue())
 	if !urgent && time.Now().Before(t.nextPass) {
 		<-t.pass
 		return
@@ -235,7 +234,7 @@ func (t *tiering) withManifest(ctx context.Context, f func() error) error {
 
 // changeTiers passes a copy of the current view to change. If change returns true, changeTiers
 // writes the changed view to the manifest, and then removes the files that are no longer needed.
-// Manifest.Write and moveLogStart explain why that is safe. If change returns false, nothing is
+// Manifest.Write and advanceLogStart explain why that is safe. If change returns false, nothing is
 // written and the error is nil.
 func (t *tiering) changeTiers(ctx context.Context, change func(*manifest.TierView) bool) error {
 	return t.withManifest(ctx, func() error {
@@ -261,6 +260,29 @@ func (t *tiering) changeTiers(ctx context.Context, change func(*manifest.TierVie
 	})
 }
 
+// deleteRecords is changeTiers for a change that moves the log start because of the settings in
+// judged. It changes nothing unless those are confirmed, and are still the same with the maintenance
+// lock: a listing of the store, or the wait for that lock, can take long.
+func (t *tiering) deleteRecords(ctx context.Context, judged Config, rule deletionRule, change func(*manifest.TierView)) error {
+	if !t.p.confirmCleanup(judged) {
+		return nil
+	}
+	var before, after int64
+	err := t.changeTiers(ctx, func(v *manifest.TierView) bool {
+		if !t.p.Config().cleansLike(judged) || !t.ownsStore() {
+			return false
+		}
+		before = v.LogStart
+		change(v)
+		after = v.LogStart
+		return true
+	})
+	if err == nil {
+		t.p.logDeletion(before, after, rule)
+	}
+	return err
+}
+
 // dropsRecords reports whether the settings ask for the deletion of the remote records.
 func (c RemoteConfig) dropsRecords() bool { return !c.Enabled && c.DeleteOnDisable }
 
@@ -268,18 +290,17 @@ func (c RemoteConfig) dropsRecords() bool { return !c.Enabled && c.DeleteOnDisab
 // RemoteConfig.DeleteOnDisable is set. Disabling alone is not enough, because after a restore the
 // settings can be older than the log.
 func (t *tiering) applyDisabling(ctx context.Context) (more bool, err error) {
-	c := t.p.Config().Remote
+	config := t.p.Config()
+	c := config.Remote
 	switch {
 	case len(t.current().Runs) == 0, c.Enabled && t.store != nil:
 		t.warned = false
 	case c.dropsRecords() && t.store != nil:
 		t.uploader.abandonRun()
-		err = t.changeTiers(ctx, func(v *manifest.TierView) bool {
+		err = t.deleteRecords(ctx, config, byDisabling, func(v *manifest.TierView) {
 			v.LogStart = v.FirstLocal()
 			v.Runs = nil
 			v.Repaired = 0
-			// The settings may have changed during the wait for the maintenance lock.
-			return t.p.Config().Remote.dropsRecords() && t.ownsStore()
 		})
 	case !t.warned:
 		t.warned = true

@@ -171,7 +171,7 @@ func (u *upload) add(b batch.Batch, s *segment.Segment) bool {
 	if timestamp < 0 && !b.Control() && b.Count() > 0 {
 		timestamp = s.Modified.Load()
 	}
-	u.key.Timestamp = max(u.key.Timestamp, timestamp)
+	u.key.Timestamp = max(u.key.Timestamp, timestamp, segment.MarkerTimestamp(b))
 	return true
 }
 

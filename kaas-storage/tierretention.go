@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -46,6 +47,8 @@ type oldestSegment struct {
 	// endPosition is the byte position in its run at which the segment ends. It is too high if the
 	// next segment is missing from the store.
 	endPosition int64
+	// marker is the result of lastMarkerTime, if that was needed.
+	marker int64
 }
 
 // remoteRetention judges the remote segments of one view.
@@ -56,23 +59,28 @@ type remoteRetention struct {
 	untiered int64 // bytes of the batches that are not uploaded yet
 }
 
-// expired reports whether retention deletes the bytes of runs[0] below a byte position. timestamp
-// is the largest one of those records. They expire if the rest of the log still has
+// judge returns the rule that deletes the bytes of runs[0] below a byte position, or kept. timestamp
+// is the largest one of those batches. They expire if the rest of the log still has
 // Config.RetentionBytes, or if they are older than Config.RetentionAge.
 //
 // A run's positions and its Bytes include the segments that have already expired. For example, the
 // only run has three segments of 100 bytes, and 50 bytes are not uploaded. The second segment ends
 // at position 200, so the rest is 300 - 200 + 50 bytes, whether or not the first one has expired.
-func (r remoteRetention) expired(runs []RemoteRun, position, timestamp int64) bool {
+func (r remoteRetention) judge(runs []RemoteRun, position, timestamp int64) deletionRule {
 	rest := r.untiered - min(position, runs[0].Bytes)
 	for _, run := range runs {
 		rest += run.Bytes
 	}
-	age := r.config.RetentionAge
 	size := r.config.RetentionBytes
-	tooLarge := size >= 0 && rest >= size
-	tooOld := age >= 0 && r.now.UnixMilli()-timestamp > age.Milliseconds()
-	return r.config.Delete && (tooLarge || tooOld)
+	switch {
+	case !r.config.Delete:
+		return kept
+	case size >= 0 && rest >= size:
+		return bySize
+	case segment.OlderThan(timestamp, r.config.RetentionAge, r.now):
+		return byAge
+	}
+	return kept
 }
 
 // expireRemote moves the log start past the remote segments that have expired. It does so only
@@ -80,73 +88,128 @@ func (r remoteRetention) expired(runs []RemoteRun, position, timestamp int64) bo
 // remover.retain applies retention instead.
 func (t *tiering) expireRemote(ctx context.Context) (more bool, err error) {
 	v := t.current()
-	config := t.p.Config()
 	if len(v.Runs) == 0 {
 		return false, nil
 	}
+	judged := t.p.Config()
 	// Only the owner of the store expires segments. A restored volume may have outdated settings,
 	// and whatever those had expired would be deleted once the volume adopts the store.
 	//
-	// If nothing may expire, firstRetained still runs, and so notices a missing oldest segment.
+	// If nothing may expire, expiredSegments still runs, and so notices a missing oldest segment.
+	config := judged
 	config.Delete = config.Delete && v.NeedsStore() && !t.p.Following() && t.ownsStore()
 	r := remoteRetention{view: v, config: &config, now: t.p.now()}
 	r.untiered, err = t.untieredBytes(v) // 0 after an error, which keeps more
-	start := v.LogStart
-	// Whole runs are judged first, because that needs no listing. If none has expired,
-	// firstRetained judges single segments.
-	for runs := v.Runs; len(runs) > 0 && r.expired(runs, runs[0].Bytes, runs[0].MaxTimestamp); runs = runs[1:] {
-		start = runs[0].End
-	}
-	if start == v.LogStart && t.store != nil {
+	// Whole runs are judged first, because that needs no listing.
+	expired := r.expiredRuns()
+	if expired.end == v.LogStart && t.store != nil {
 		var failed error
-		start, failed = t.firstRetained(ctx, r)
+		expired, failed = t.expiredSegments(ctx, r)
 		err = cmp.Or(failed, err)
 	}
-	if start == v.LogStart {
+	if expired.end == v.LogStart {
 		return false, err
 	}
-	return true, t.changeTiers(ctx, func(v *manifest.TierView) bool {
-		v.LogStart = max(v.LogStart, start)
-		// A listing can take long, so the result counts only if the settings are still the same.
-		now := t.p.Config()
-		return now.Delete && now.RetentionAge == config.RetentionAge && now.RetentionBytes == config.RetentionBytes
-	})
+	err = t.deleteRecords(ctx, judged, expired.rule, func(v *manifest.TierView) { v.LogStart = max(v.LogStart, expired.end) })
+	return t.current().LogStart > v.LogStart, err
 }
 
-// firstRetained returns the first offset that retention keeps. It judges the oldest remote segments
-// by their keys, and at most one page of a listing in each call. The offset is valid even with an
-// error.
-func (t *tiering) firstRetained(ctx context.Context, r remoteRetention) (int64, error) {
-	v := r.view
-	start := r.view.LogStart
-	keeps := func(s *oldestSegment) bool { return !r.expired(v.RunsFrom(start), s.endPosition, s.Timestamp) }
-	if s := t.oldest.Load(); s != nil && v.Serves(s.RemoteKey, start) && keeps(s) {
-		return start, nil
+// expiredRuns returns the whole runs that have expired.
+func (r remoteRetention) expiredRuns() expiry {
+	expired := expiry{end: r.view.LogStart}
+	for runs := r.view.Runs; len(runs) > 0; runs = runs[1:] {
+		rule := r.judge(runs, runs[0].Bytes, runs[0].MaxTimestamp)
+		if rule == kept || (rule == byAge && !runs[0].MarkerTimes) {
+			break
+		}
+		expired.extend(runs[0].End, rule)
 	}
-	served, err := t.listServed(ctx, v, start, remote.PageSize)
+	return expired
+}
+
+// expiredSegments judges the oldest remote segments by their keys, and at most one page of a listing
+// in each call. The result is valid even with an error.
+func (t *tiering) expiredSegments(ctx context.Context, r remoteRetention) (expiry, error) {
+	v := r.view
+	expired := expiry{end: v.LogStart}
+	judge := func(s *oldestSegment) deletionRule {
+		return r.judge(v.RunsFrom(expired.end), s.endPosition, max(s.Timestamp, s.marker))
+	}
+	if s := t.oldest.Load(); s != nil && v.Serves(s.RemoteKey, v.LogStart) && judge(s) == kept {
+		return expired, nil
+	}
+	served, err := t.listServed(ctx, v, v.LogStart, remote.PageSize)
 	// A missing segment can be uploaded again if the local files still have all records.
 	if errors.Is(err, errMissingSegment) && !v.NeedsStore() {
-		return start, t.uploadAgain(ctx, start, err)
+		return expired, t.uploadAgain(ctx, v.LogStart, err)
 	}
 	if errors.Is(err, errMissingSegment) {
 		return t.pastMissing(ctx, r, err)
 	}
 	if err != nil {
-		return start, err
+		return expired, err
 	}
 	for i, listed := range served {
-		endPosition, known, err := t.endPositionOf(ctx, v, served, i, start)
+		endPosition, known, err := t.endPositionOf(ctx, v, served, i, expired.end)
 		if !known {
-			return start, err
+			return expired, err
 		}
 		s := &oldestSegment{RemoteKey: listed.RemoteKey, endPosition: endPosition}
-		if keeps(s) {
+		if judge(s) == byAge && !v.RunsFrom(expired.end)[0].MarkerTimes {
+			s.marker, err = t.reader.lastMarkerTime(ctx, listed)
+			if err != nil {
+				return expired, err
+			}
+		}
+		rule := judge(s)
+		if rule == kept {
 			t.oldest.Store(s)
 			break
 		}
-		start = v.EndOf(s.RemoteKey)
+		expired.extend(v.EndOf(s.RemoteKey), rule)
 	}
-	return start, nil
+	return expired, nil
+}
+
+// lastMarkerTime returns the timestamp of the last transaction marker of a segment whose key may
+// omit it; see RemoteRun.MarkerTimes. It reads backward while the blocks have transactional records,
+// so a log without transactions costs one block for each segment. A damaged segment is judged by its
+// key, or it would stop retention for good.
+func (r *remoteReader) lastMarkerTime(ctx context.Context, s RemoteSegment) (int64, error) {
+	newest := batch.NoTimestamp
+	index, err := r.indexOf(ctx, s)
+	if err != nil {
+		return newest, unlessDamagedObject(err)
+	}
+	read := recovery.ObjectReader(ctx, r.tier.store, r.tier.prefix+s.String())
+	for _, block := range slices.Backward(index.Blocks) {
+		if block.Size == 0 {
+			continue
+		}
+		data := make([]byte, block.Size)
+		if err := read(data, block.Position); err != nil {
+			return newest, unlessDamagedObject(err)
+		}
+		if err := cmp.Or(block.Verify(data), checkFraming(data)); err != nil {
+			return newest, unlessDamagedObject(err)
+		}
+		transactional := false
+		for ; len(data) > 0; data = data[segment.BatchSize(data):] {
+			transactional = transactional || batch.Batch(data).Transactional()
+			newest = max(newest, segment.MarkerTimestamp(data))
+		}
+		if newest >= 0 || !transactional {
+			break
+		}
+	}
+	return newest, nil
+}
+
+func unlessDamagedObject(err error) error {
+	if isDamagedObject(err) {
+		return nil
+	}
+	return err
 }
 
 // endPositionOf returns the byte position in its run at which served[i], the segment of offset,
@@ -173,7 +236,7 @@ func (t *tiering) endPositionOf(ctx context.Context, v manifest.TierView, served
 	return next.Position, true, nil
 }
 
-// pastMissing returns the new log start when the store lacks the segments at the current one. An
+// pastMissing is expiredSegments for a store that lacks the segments at the log start. An
 // operator may still restore those objects, so they must not expire early. Their keys are unknown,
 // so they are judged together, by upper bounds of their size and their timestamps. Until those
 // expire, pastMissing returns the error missing.
@@ -181,25 +244,26 @@ func (t *tiering) endPositionOf(ctx context.Context, v manifest.TierView, served
 // The position of the next listed segment bounds their size. The largest timestamp of the run
 // bounds their timestamps. The manifest inside the next object has a closer bound: the run's
 // largest timestamp at the time of that upload.
-func (t *tiering) pastMissing(ctx context.Context, r remoteRetention, missing error) (int64, error) {
+func (t *tiering) pastMissing(ctx context.Context, r remoteRetention, missing error) (expiry, error) {
 	start := r.view.LogStart
 	runs := r.view.RunsFrom(start)
 	next, err := t.nextInRun(ctx, runs[0], start)
 	if err != nil {
-		return start, err
+		return expiry{end: start}, err
 	}
 	newest := runs[0].MaxTimestamp
 	// The closer bound is at least next.Timestamp, so the read is of no use unless that has
 	// expired. A size of 0 means that the run has no next object.
-	if next.Size > 0 && r.expired(runs, next.Position, next.Timestamp) {
+	if next.Size > 0 && r.judge(runs, next.Position, next.Timestamp) != kept {
 		if _, m, err := recovery.ReadObjectData(ctx, t.store, t.prefix, next); err == nil {
 			newest = m.Tiers().LastRun().MaxTimestamp
 		}
 	}
-	if !r.expired(runs, next.Position, newest) {
-		return start, missing
+	rule := r.judge(runs, next.Position, newest)
+	if rule == kept {
+		return expiry{end: start}, missing
 	}
-	return next.Base, nil
+	return expiry{end: next.Base, rule: rule}, nil
 }
 
 // localRetentionAge returns how long a local file is kept after its last append. It is negative for
@@ -240,9 +304,9 @@ func (t *tiering) sealIfOld() {
 	t.p.sealIfOlder(t.localRetentionAge())
 }
 
-// localRetentionStart returns the end offset of the last file that should leave the volume, or 0.
-// Only files that end at or below the offset limit count.
-func (t *tiering) localRetentionStart(limit int64) (start int64, err error) {
+// expiredLocally returns the files that should leave the volume. Only files that end at or below the
+// offset limit count.
+func (t *tiering) expiredLocally(limit int64) (removable expiry, err error) {
 	c := t.p.Config().Remote
 	now := t.p.now()
 	if c.LocalRetentionBytes == 0 {
@@ -253,24 +317,16 @@ func (t *tiering) localRetentionStart(limit int64) (start int64, err error) {
 	// all later files (KAFKA-20609). The age that localRetentionAge borrows from ordinary retention
 	// applies only to that time, and not to the timestamps of the records.
 	expired := func(s *segment.Segment) (bool, error) {
-		if age >= 0 && now.UnixMilli()-s.Modified.Load() > age.Milliseconds() {
+		if s.IdleFor(age, now) {
 			return true, nil
 		}
 		return s.Expired(c.LocalRetentionAge, now)
 	}
 	err = t.p.withManyFiles(func() (err error) {
-		segments := *t.p.segments.Load()
-		start, err = removableEnd(segments, c.LocalRetentionBytes, limit, expired)
-		// A memory volume that is short of space sets pressure to an offset. The files below that
-		// offset go, whatever their age and size.
-		for _, s := range segments {
-			if end := s.End.Load(); end <= min(limit, t.pressure.Load()) {
-				start = max(start, end)
-			}
-		}
+		removable, err = removableEnd(*t.p.segments.Load(), c.LocalRetentionBytes, limit, expired)
 		return err
 	})
-	return start, err
+	return removable, err
 }
 
 // evictLocal applies local retention: it removes local files whose records are uploaded. It first
@@ -283,7 +339,8 @@ func (t *tiering) evictLocal(ctx context.Context) (more bool, err error) {
 	if !allowed() || v.NextUpload() == v.FirstLocal() {
 		return false, nil
 	}
-	start, err := t.localRetentionStart(v.NextUpload())
+	expired, err := t.expiredLocally(v.NextUpload())
+	start := expired.end
 	if err != nil || start <= v.FirstLocal() {
 		return false, err
 	}
@@ -313,6 +370,10 @@ func (t *tiering) evictLocal(ctx context.Context) (more bool, err error) {
 		return allowed()
 	})
 	t.p.engine.metrics.freed.Add(ctx, freed-t.p.bytesBelow(start), volumeAttribute(t.p.volume))
+	if t.current().LocalStart == start {
+		t.p.logger().Info().Int64("first_offset", v.FirstLocal()).Int64("last_offset", start-1).Str("rule", expired.rule.local()).
+			Msg("removed local files, whose records stay in the remote store")
+	}
 	return false, err
 }
 

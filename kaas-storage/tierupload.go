@@ -198,8 +198,8 @@ func (up *uploader) due(ctx context.Context, bounds Offsets) (bool, error) {
 	if age := up.tier.localRetentionAge(); age >= 0 && up.p.CopyAge() > age {
 		return true, nil
 	}
-	wanted, err := up.tier.localRetentionStart(bounds.LastStable)
-	return wanted > v.NextUpload(), err
+	wanted, err := up.tier.expiredLocally(bounds.LastStable)
+	return wanted.end > v.NextUpload(), err
 }
 
 // markStoreInUse gives the manifest its RemoteState, unless uploads were disabled meanwhile. That

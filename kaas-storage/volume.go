@@ -29,7 +29,6 @@ type VolumeOptions struct {
 	ID        string // likewise
 	Reserve   int64  // bytes set aside for when the volume is full; 0 means none
 	Slots     int    // permits: the limit of concurrent blocking file calls; 0 means 64
-	Relieve   bool   // delete closed segments early when space is low; for volumes in memory
 	// Known requires an existing identity file. Without one the volume is probably not mounted, and
 	// OpenVolume fails with ErrUnstamped.
 	Known bool
@@ -75,7 +74,7 @@ func OpenVolume(filesystem vfs.FS, o VolumeOptions) (*Volume, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Volume{core, newVolumeUpkeep(o.Relieve)}, nil
+	return &Volume{core, newVolumeUpkeep()}, nil
 }
 
 // CheckStamp checks the identity file as OpenVolume does, and changes nothing. It returns

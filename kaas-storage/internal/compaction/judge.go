@@ -83,7 +83,8 @@ func (p *Plan) rebuild(b batch.Batch, dst []byte, v verdict) Result {
 	if horizon, has := b.DeleteHorizon(); has {
 		remainder.BaseTimestamp, remainder.DeleteHorizon = horizon, true
 	} else if v.undated {
-		remainder.BaseTimestamp, remainder.DeleteHorizon = p.scope.Now+p.scope.DeleteRetention.Milliseconds(), true
+		remainder.BaseTimestamp = p.scope.Now + p.scope.ClockSkew.Milliseconds() + p.scope.DeleteRetention.Milliseconds()
+		remainder.DeleteHorizon = true
 	}
 	if b.AppendTime() {
 		remainder.MaxTimestamp = b.MaxTimestamp()

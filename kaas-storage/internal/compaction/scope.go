@@ -23,6 +23,8 @@ type Scope struct {
 	// DeleteRetention is how long a deletion or a marker without data stays readable from the first
 	// compaction that sees it [delete.retention.ms].
 	DeleteRetention time.Duration
+	// ClockSkew is how far another clock is ahead of Now. It postpones new delete horizons.
+	ClockSkew time.Duration
 	// Levels are the compression levels of rebuilt batches.
 	Levels batch.Levels
 	// Aborted lists the aborted transactions that overlap the log from its start to End, in any

@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/must"
@@ -26,6 +28,7 @@ type tiered struct {
 	disowned             atomic.Bool
 	cacheBytes           int64
 	deleteDelay          time.Duration
+	logger               zerolog.Logger
 	machines             int
 	log                  []batch.Batch
 }
@@ -51,7 +54,7 @@ func newTiered(t *testing.T) *tiered {
 func (f *tiered) restart() {
 	f.machines++
 	f.broker = newJournalBroker(f.t, f.server, fmt.Sprint("m", f.machines), storage.Options{
-		CompactionMemory: 1 << 10, Remote: storage.RemoteOptions{
+		Logger: f.logger, CompactionMemory: 1 << 10, Remote: storage.RemoteOptions{
 			Store: f.store, TaskInterval: -1, CacheBytes: f.cacheBytes, Owner: func() bool { return !f.disowned.Load() },
 			DeleteDelay: f.deleteDelay,
 		},

@@ -170,20 +170,6 @@ func TestTiered(t *testing.T) {
 		f.has("0 8 10 1")
 		f.serves(before)
 	})
-	run("short of memory", func(t *testing.T, f *tiered) {
-		fs := vfs.NewMem(16 << 20)
-		volume, err := storage.OpenVolume(fs, storage.VolumeOptions{ClusterID: "c", ID: "m", Relieve: true})
-		must.Succeed(t, err)
-		f.broker.fs, f.broker.volume, f.options.Volume, f.options.Config.Remote.LocalRetentionBytes = fs, volume, volume, -1
-		f.create("q", storage.InitPartition)
-		for range 25 {
-			f.add(sourceBatch(0, 0, func(b *batch.Builder) { b.Add(1, nil, make([]byte, 500<<10)) }))
-			synctest.Wait() // for the checkpoint, or the tail may outgrow the free space
-		}
-		time.Sleep(3 * time.Second)
-		f.tier()
-		f.is("0 true", f.Offsets().LogStart, f.Tiers().LocalStart > 0)
-	})
 	run("read-ahead", func(t *testing.T, f *tiered) {
 		f.upload(make([]int64, 30)...)
 		misses := 0

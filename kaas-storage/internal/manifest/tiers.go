@@ -69,6 +69,9 @@ type RemoteRun struct {
 	End          int64  `json:"end"`          // exclusive
 	Bytes        int64  `json:"bytes"`        // of its batches, including those that have expired
 	MaxTimestamp int64  `json:"maxTimestamp"` // the largest RemoteKey.Timestamp
+	// MarkerTimes says that the keys' timestamps include those of transaction markers. v0.0.10 and
+	// earlier leave those out, and drop this field.
+	MarkerTimes bool `json:"markerTimes,omitempty"`
 }
 
 // TierView is the part of one manifest that says which tier has an offset. Its methods that change
@@ -193,7 +196,7 @@ func (v TierView) ContinuedBy(k RemoteKey) bool {
 func (v *TierView) Add(k RemoteKey, size int64) {
 	v.Runs = slices.Clone(v.Runs)
 	if v.LastRun().ID != k.Run {
-		v.Runs = append(v.Runs, RemoteRun{ID: k.Run, First: k.Base})
+		v.Runs = append(v.Runs, RemoteRun{ID: k.Run, First: k.Base, MarkerTimes: true})
 	}
 	run := &v.Runs[len(v.Runs)-1]
 	run.End = k.End

@@ -80,10 +80,6 @@ type RemoteRestoreOptions struct {
 	LogEnd int64
 	// LastHeader is the header of the batch that ends there, if the volume has it.
 	LastHeader string
-	// Unexpired is the result of Partition.HasUnexpiredFiles in that leadership.
-	//
-	// Deprecated: It is ignored. A rebuild saves the files that the store may lack.
-	Unexpired bool
 	// Rebuild permits replacing a log that ends below the newest segment.
 	Rebuild bool
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"sync/atomic"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -84,8 +85,9 @@ func (s *Segment) ScanNewest(ctx context.Context, start, limit int64) (int64, er
 	return max(newest, batch.NoTimestamp), errors.Join(err, context.Cause(ctx))
 }
 
-// Expired reports whether the newest record is older than age. A segment without timestamps is as
-// old as the last append to it.
+// Expired reports whether the newest record and the newest transaction marker are older than age, as
+// in Kafka. A marker has the time of its commit, so it keeps results with old event times. A segment
+// without record timestamps is as old as the last append to it.
 func (s *Segment) Expired(age time.Duration, now time.Time) (bool, error) {
 	if age < 0 {
 		return false, nil
@@ -94,21 +96,38 @@ func (s *Segment) Expired(age time.Duration, now time.Time) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if newest == batch.NoTimestamp {
+	if newest < 0 {
 		newest = s.Modified.Load()
 	}
-	old := now.UnixMilli()-newest > age.Milliseconds()
-	if claimed, unconfirmed := s.Index.unconfirmed(); old && unconfirmed {
+	if !OlderThan(newest, age, now) {
+		return false, nil
+	}
+	if claimed, unconfirmed := s.Index.unconfirmed(); unconfirmed {
 		if err := s.confirmNewest(claimed); err != nil {
 			return false, err
 		}
 		return s.Expired(age, now)
 	}
-	return old, nil
+	// No marker is newer than the last append, which spares most segments the search for one.
+	if s.IdleFor(age, now) {
+		return true, nil
+	}
+	marker, err := s.newestMarker()
+	return err == nil && OlderThan(marker, age, now), err
 }
 
-// TooYoung reports whether the compaction lag exempts the segment. As in Kafka, the newest record
-// counts, or without timestamps the file's age.
+// OlderThan reports whether a timestamp in ms since 1970 is more than age before now. A negative age
+// sets no limit.
+func OlderThan(timestamp int64, age time.Duration, now time.Time) bool {
+	return age >= 0 && timestamp < now.UnixMilli()-age.Milliseconds()
+}
+
+// IdleFor reports whether the last append to the segment is older than age.
+func (s *Segment) IdleFor(age time.Duration, now time.Time) bool {
+	return OlderThan(s.Modified.Load(), age, now)
+}
+
+// TooYoung reports whether the compaction lag exempts the segment. Its age is that of Expired.
 func (s *Segment) TooYoung(lag time.Duration, now time.Time) (bool, error) {
 	if lag <= 0 {
 		return false, nil
@@ -152,4 +171,53 @@ func (s *Segment) confirmNewest(claimed TimeEntry) error {
 		s.Index.confirm(newest)
 	}
 	return err
+}
+
+// MarkerTimestamp is the timestamp of a transaction marker, and batch.NoTimestamp for other batches.
+func MarkerTimestamp(b batch.Batch) int64 {
+	if !b.Control() {
+		return batch.NoTimestamp
+	}
+	return b.MaxTimestamp()
+}
+
+// markerTime is the largest timestamp of a segment's transaction markers. No index has it, because
+// a lookup by time finds only records. So only the writer of a segment knows it without a scan.
+type markerTime struct {
+	newest atomic.Int64 // ms since 1970, or 0 without a marker
+	known  atomic.Bool
+}
+
+func (m *markerTime) note(timestamp int64) {
+	if timestamp > m.newest.Load() {
+		m.newest.Store(timestamp)
+	}
+	if !m.known.Load() {
+		m.known.Store(true)
+	}
+}
+
+// newestMarker reads the batch headers of an inherited segment once.
+func (s *Segment) newestMarker() (int64, error) {
+	if s.markers.known.Load() {
+		return s.markers.newest.Load(), nil
+	}
+	defer s.Log.CloseUnused()
+	file, err := s.Log.Acquire()
+	if err != nil {
+		return 0, s.WrapError("open segment", err)
+	}
+	defer s.Log.Release()
+	newest := batch.NoTimestamp
+	err = s.Scan(file, 0, func(header batch.Batch, _, _ int64) bool {
+		newest = max(newest, MarkerTimestamp(header))
+		return true
+	})
+	if logdir.AsDamage(err) != nil {
+		newest = s.Modified.Load() // the rest cannot be read, and may have a marker of that time
+	} else if err != nil {
+		return 0, err
+	}
+	s.markers.note(newest)
+	return newest, nil
 }

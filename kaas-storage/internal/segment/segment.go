@@ -48,6 +48,7 @@ type Segment struct {
 	buffered atomic.Int64 // see Buffered
 	cutEarly atomic.Bool  // see CutEarly
 	Modified atomic.Int64 // ms since 1970 when it was last appended to; compaction does not count
+	markers  markerTime
 
 	// The rest belongs to the appender, under the partition's mutex.
 	Size    int64     // bytes, queued ones included
@@ -104,16 +105,23 @@ func (s *Segment) Fits(size, lastOffset, limit int64) bool {
 	return s.Size == 0 || (!s.Sealed && s.Size+size <= min(limit, math.MaxInt32) && lastOffset-s.Base <= math.MaxInt32)
 }
 
+// farFuture is how far ahead Kafka accepts a timestamp by default.
+const farFuture = time.Hour
+
 // TooOldFor reports whether a batch is too new to follow in this segment. As in Kafka
 // (LogSegment.timeWaitedForRoll), the time between the largest timestamps of the first batch and of
 // this one counts, so that old records that are written now need not wait for new ones to expire.
-// Where the first batch has no timestamp, the time since it was appended counts.
+// The time since the first append counts where timestamps cannot decide: the first batch has none,
+// or it is in the far future. It also counts for a transaction marker, which should stay with the
+// records that it commits, because its time keeps them.
 func (s *Segment) TooOldFor(b batch.Batch, age time.Duration, now time.Time) bool {
 	switch {
 	case s.Size == 0:
 		return false
-	case s.first < 0:
+	case s.first < 0, b.Control():
 		return now.Sub(s.Created) > age
+	case s.first > now.Add(farFuture).UnixMilli() && now.Sub(s.Created) > age:
+		return true
 	}
 	return max(b.MaxTimestamp(), batch.NoTimestamp)-s.first > age.Milliseconds()
 }
@@ -125,6 +133,7 @@ func (s *Segment) Add(b batch.Batch, indexInterval int) {
 	}
 	size := int64(len(b))
 	s.Index.add(OffsetEntry{uint32(b.LastOffset() - s.Base), uint32(s.Size)}, RecordTimestamp(b), size, indexInterval)
+	s.markers.note(MarkerTimestamp(b))
 	s.Size += size
 }
 

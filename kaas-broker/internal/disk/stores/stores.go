@@ -148,9 +148,7 @@ func (s *Stores) admitClusterDir(ctx context.Context) error {
 
 func volumeOptions(c *config.Config, clusterID string) storage.VolumeOptions {
 	o := storage.VolumeOptions{ClusterID: clusterID, ID: assignment.DefaultVolume, AllowUnsafe: c.Storage.AllowUnsafe}
-	if c.Mode == config.ModeDev {
-		o.Relieve = true // a reserve would only take memory
-	} else {
+	if c.Mode != config.ModeDev { // there, a reserve would only take memory
 		o.Reserve, o.MinFree, o.MinFreePercent = c.Storage.ReserveBytes, c.Storage.MinFreeBytes, c.Storage.MinFreePercent
 	}
 	return o
