@@ -9,6 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/producerids"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/cleanupguard"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/offsetecho"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
@@ -43,6 +44,10 @@ func (b *Broker) ownershipOptions() ownership.Options {
 		Abandoning: b.linkForSnapshot, FenceTransactions: b.fenceForRepair, OnLeaderChange: b.options.OnLeaderChange,
 		Unsafe: b.cluster.Trials().Fail, Tracer: observe.Tracer(b.options.TracerProvider), Logger: b.log,
 	}
+	guard := cleanupguard.New(cleanupguard.Options{
+		Node: b.config.BrokerID, Cluster: b.cluster, Catalog: b.catalog, Values: b.settings.Values, Logger: b.log,
+	})
+	o.ConfirmConfig = guard.Confirm
 	b.cluster.ConfigureOwnership(&o)
 	return o
 }

@@ -47,7 +47,7 @@ var logKeys = []Key{
 	served("log.message.downconversion.enable", configdef.TypeBoolean, "true", dynamic, nil,
 		"Whether records are converted for consumers that know only old record formats. If not, these consumers get an error."),
 	ignored("log.message.format.version", configdef.TypeString, "3.0-IV1", static),
-	served("log.message.timestamp.after.max.ms", configdef.TypeLong, "9223372036854775807", dynamic, configdef.AtLeast(0),
+	served("log.message.timestamp.after.max.ms", configdef.TypeLong, "3600000", dynamic, configdef.AtLeast(0),
 		"How far a record's timestamp may be ahead of the broker's clock before the record is refused."),
 	served("log.message.timestamp.before.max.ms", configdef.TypeLong, "9223372036854775807", dynamic, configdef.AtLeast(0),
 		"How far a record's timestamp may be behind the broker's clock before the record is refused."),

@@ -14,6 +14,7 @@ import (
 // deviations are the defaults that kaas chooses otherwise; nil is null.
 var deviations = map[string]*string{
 	"log.flush.interval.messages":           text("1"),
+	"log.message.timestamp.after.max.ms":    text("3600000"),
 	"log.cleaner.dedupe.buffer.size":        text("16777216"),
 	"listeners":                             text("PLAINTEXT://127.0.0.1:9092"),
 	"log.dir":                               nil,

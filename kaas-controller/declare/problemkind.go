@@ -87,6 +87,8 @@ const (
 	CompactionFailing ProblemKind = "CompactionFailing"
 	// ProducersRefused means that a partition has too many idempotent producers, and new ones must wait.
 	ProducersRefused ProblemKind = "ProducersRefused"
+	// FutureTimestamp means that a record's timestamp is so far ahead that cleanup by time cannot pass it.
+	FutureTimestamp ProblemKind = "FutureTimestamp"
 	// MoveFailing means that a partition cannot be moved to another volume.
 	MoveFailing ProblemKind = "MoveFailing"
 	// CleanupPaused means that a topic's retention and compaction are off until its settings are confirmed.
@@ -209,6 +211,7 @@ var problemClasses = [...]ProblemClass{
 	{StreamsGroupNotReady, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{CompactionFailing, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{ProducersRefused, SeverityWarning, ScopeCluster, "KaasProblem"},
+	{FutureTimestamp, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{MoveFailing, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{CleanupPaused, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{RecordsExpiring, SeverityWarning, ScopeCluster, "KaasProblem"},

@@ -144,6 +144,7 @@ func (r *reconciler) restore(ctx context.Context, s *situation, row *assignment.
 	if _, err := r.term.Restore(ctx, row.ID); err != nil {
 		return err
 	}
-	r.tell(ctx, s.resources[0], corev1.EventTypeNormal, reasonRestored, fmt.Sprintf("topic %s is served again, with its records", row.Name))
+	r.tell(ctx, s.resources[0], corev1.EventTypeNormal, reasonRestored, fmt.Sprintf(
+		"topic %s is served again, with its records; its retention and compaction are off until you remove its setting %s", row.Name, cleanupPaused))
 	return nil
 }

@@ -20,7 +20,8 @@ import (
 )
 
 const topicsRestoreHelp = `kaas topics restore brings back topics, with their records and settings. A topic that has taken the name
-is replaced if it never had a record.
+is replaced if it never had a record. Retention and compaction of a restored topic are paused until you
+remove its setting kaas.cleanup.paused.
 
 Without --backup and --from, it undeletes one soft-deleted topic. kaas soft-deletes a topic when its
 KafkaTopic resource is deleted. A deletion through Kafka's API, as by kaas topics delete, is final unless
@@ -33,7 +34,7 @@ which reads its own variables, such as RESTIC_REPOSITORY. The client needs the A
 --snapshot. --timeout limits each request.
 
 Only the named topics are fetched, and every batch in them is verified. They show the same instant, and appear
-one by one, with retention and compaction paused. A dry run fetches no records, and lists no groups.`
+one by one. A dry run fetches no records, and lists no groups.`
 
 type restoreFlags struct {
 	id, backup, host, remoteStorage string

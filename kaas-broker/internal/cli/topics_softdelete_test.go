@@ -20,7 +20,7 @@ func TestUndoOfAClientsDeletion(t *testing.T) {
 	sh.Expect("topics delete orders", 1)
 	sh.Expect("topics list --deleted", 0, "orders")
 
-	sh.Expect("topics restore orders", 0)
+	sh.Expect("topics restore orders", 0, "are OFF", "--delete-config kaas.cleanup.paused orders")
 	sh.Expect("topics describe orders", 0, "123456")
 	sh.Expect("consume -t orders --group shop --from-beginning --max-messages 1", 0, "second")
 }

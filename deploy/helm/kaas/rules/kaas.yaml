@@ -169,7 +169,7 @@ groups:
           summary: 'A broker does not accept new connections'
           runbook_url: docs/runbook.md#kaasconnectionswaiting
       - alert: KaasProblem
-        expr: max by (job, namespace, kind) (kaas_problems{kind=~"Other|APIServerUnavailable|BrokerUnreachable|RequestsSlow|StreamsGroupNotReady|CompactionFailing|ProducersRefused|MoveFailing|CleanupPaused|RecordsExpiring|RecordsMissing|RetentionKept|ACLsNotEnforced|FileRemoved|ConnectionsRefused|ListenerPending|FieldsLost|MirrorEpochsLow|DeadLettersWaiting|OffsetsTopicBehind|SettingsDiffer|TeamsOvercommitted"}) > 0
+        expr: max by (job, namespace, kind) (kaas_problems{kind=~"Other|APIServerUnavailable|BrokerUnreachable|RequestsSlow|StreamsGroupNotReady|CompactionFailing|ProducersRefused|FutureTimestamp|MoveFailing|CleanupPaused|RecordsExpiring|RecordsMissing|RetentionKept|ACLsNotEnforced|FileRemoved|ConnectionsRefused|ListenerPending|FieldsLost|MirrorEpochsLow|DeadLettersWaiting|OffsetsTopicBehind|SettingsDiffer|TeamsOvercommitted"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:

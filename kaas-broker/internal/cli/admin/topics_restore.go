@@ -95,6 +95,7 @@ func (c *Client) RestoreTopic(ctx context.Context, name string, id uuid.UUID, dr
 		o := &outcomes[i]
 		if o.Action = Restored; o.Error == "" {
 			o.Warnings = append(o.Warnings, warnings...)
+			o.Warnings = append(o.Warnings, pausedWarning(name, "restored"))
 		}
 		o.Changes = slices.DeleteFunc(o.Changes, func(c Change) bool { return c.Key == adminapi.RestoreTopicKey })
 	}

@@ -97,6 +97,8 @@ type Options struct {
 	// FenceTransactions aborts the open transactions that a planned repair may break, and returns
 	// them. With dryRun it only lists them. An error prevents the repair. May be nil.
 	FenceTransactions func(ctx context.Context, k assignment.Key, plan storage.Repair, dryRun bool) ([]adminapi.UnfinishedTransaction, error)
+	// ConfirmConfig is storage.TakeOptions.ConfirmConfig for the partitions of a topic. May be nil.
+	ConfirmConfig func(ctx context.Context, topic uuid.UUID) (storage.Config, error)
 	// Abandoning is called before a partition of a deleted topic is abandoned. May be nil.
 	Abandoning func(context.Context, *storage.Partition)
 	Logger     zerolog.Logger

@@ -2,6 +2,7 @@ package ownership
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -67,6 +68,16 @@ func (p topicPlace) config() storage.Config {
 		c.SegmentBytes = min(c.SegmentBytes, limit)
 	}
 	return c
+}
+
+// confirmer returns the topic's storage.TakeOptions.ConfirmConfig.
+func (p topicPlace) confirmer() func(context.Context) (storage.Config, error) {
+	confirm := p.options.ConfirmConfig
+	if confirm == nil {
+		return nil
+	}
+	id := p.topic.ID
+	return func(ctx context.Context) (storage.Config, error) { return confirm(ctx, id) }
 }
 
 func (p topicPlace) remotePrefix() string {

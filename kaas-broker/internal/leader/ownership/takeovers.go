@@ -231,6 +231,7 @@ func openToTake(ctx context.Context, e *entry, at place, home assignment.Home) (
 	if place, is := at.(topicPlace); is {
 		o.Following = place.topic.Mirror.Follows()
 		o.RemotePrefix = place.remotePrefix()
+		o.ConfirmConfig = place.confirmer()
 	}
 	o.JournalRoot, o.Path = at.journal(home)
 	dir, err := openDir(ctx, func() (vfs.Dir, error) { return at.open(volume, home) })

@@ -58,13 +58,7 @@ type CloneRefusedError struct{ Reason error }
 func (e *CloneRefusedError) Error() string { return e.Reason.Error() }
 func (e *CloneRefusedError) Unwrap() error { return e.Reason }
 
-// config pauses the cleanup, which could delete the records that the clone is meant to recover.
-func (n NewClone) config() map[string]string {
-	config := make(map[string]string, len(n.Source.Config)+1)
-	maps.Copy(config, n.Source.Config)
-	config[topicconfig.CleanupPaused] = "true"
-	return config
-}
+func (n NewClone) config() map[string]string { return topicconfig.WithCleanupPaused(n.Source.Config) }
 
 // CheckClone returns a *CloneRefusedError if AddClone would do so now, or if the clone's prefix has
 // reached its byte limit.

@@ -11,6 +11,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
@@ -24,9 +25,9 @@ const (
 )
 
 // Restore brings a soft-deleted topic back into service for its declarer, and can be repeated. It
-// replaces a namesake that never had a record. Errors are ErrUnknownTopic when there is no data of
-// that id any more, ErrTopicExists and ErrCollision when another topic keeps its name,
-// ErrPartitionLimit, or one of the ledger's.
+// pauses the topic's cleanup, and replaces a namesake that never had a record. Errors are
+// ErrUnknownTopic when there is no data of that id any more, ErrTopicExists and ErrCollision when
+// another topic keeps its name, ErrPartitionLimit, or one of the ledger's.
 func (s *Store) Restore(ctx context.Context, id uuid.UUID) (*assignment.Topic, error) {
 	defer s.builders.enter(id)()
 	row, err := s.row(id)
@@ -55,7 +56,7 @@ func (s *Store) RestoreTopic(ctx context.Context, name string, id uuid.UUID, val
 	case row.State == assignment.Live: // by an earlier attempt of this request
 	case validateOnly:
 		if _, err = s.planRestore(ctx, row); err == nil {
-			return Outcome{Topic: s.preview(row.Name, int32(len(row.Partitions)), row.Config)}
+			return Outcome{Topic: s.preview(row.Name, int32(len(row.Partitions)), topicconfig.WithCleanupPaused(row.Config))}
 		}
 	default:
 		err = s.restore(ctx, row, false)
@@ -164,6 +165,7 @@ func (s *Store) restored(draft *assignment.Draft, id uuid.UUID, request string) 
 	// The resource of a former declaration may be about to go, and must not take the topic with it.
 	next.State, next.KeepFor, next.Declared = assignment.Live, 0, nil
 	next.PausedBeforeDeletion, next.Request = false, request
+	next.Config = topicconfig.WithCleanupPaused(row.Config)
 	s.place(draft, next, 0)
 	return next, nil
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/affinity"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
@@ -237,6 +238,9 @@ func (r *repair) reviseSoftDeletion(t *topic, topics []*topic) {
 	case rebuilt:
 		row.State, row.KeepFor = assignment.Live, 0
 		r.reportf("topic %s: was soft-deleted, and is restored, because remote storage has later records", row.Name)
+		if !topicconfig.IsCleanupPaused(row.Config) {
+			r.pauseCleanup(t)
+		}
 		return
 	}
 	row.KeepFor = max(row.KeepFor, keepUnlisted) // it may have been restored after the snapshot

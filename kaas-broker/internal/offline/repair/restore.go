@@ -3,7 +3,6 @@ package repair
 import (
 	"context"
 	"errors"
-	"maps"
 	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
@@ -75,9 +74,7 @@ func (r *repair) prepareRestored(draft *assignment.Draft) {
 			r.reportLossf("topic %s: was soft-deleted, and is not in the snapshot", row.Name)
 		case assignment.Live:
 			paused := row.Clone()
-			paused.Config = make(map[string]string)
-			maps.Copy(paused.Config, row.Config)
-			paused.Config[topicconfig.CleanupPaused] = "true"
+			paused.Config = topicconfig.WithCleanupPaused(row.Config)
 			draft.Put(paused)
 			r.advisef("retention and compaction of all topics are OFF, or they could delete the restored records; "+
 				"when the brokers run, turn them on with: %s", topicconfig.ResumeCommand("TOPIC..."))

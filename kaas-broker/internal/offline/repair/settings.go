@@ -104,8 +104,6 @@ func (r *repair) pauseCleanup(t *topic) {
 }
 
 func (t *topic) pause() {
-	config := make(map[string]string)
-	maps.Copy(config, t.row.Config)
-	config[topicconfig.CleanupPaused] = "true"
-	t.row.Config, t.row.PausedBeforeDeletion = config, false
+	t.row.Config = topicconfig.WithCleanupPaused(t.row.Config)
+	t.row.PausedBeforeDeletion = false
 }

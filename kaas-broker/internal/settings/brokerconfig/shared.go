@@ -3,6 +3,7 @@ package brokerconfig
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,7 +24,10 @@ type SharedValue struct {
 	Given string `json:"given,omitempty"`
 }
 
-const protocolsKey = "group.coordinator.rebalance.protocols"
+const (
+	protocolsKey      = "group.coordinator.rebalance.protocols"
+	timestampAfterKey = "log.message.timestamp.after.max.ms"
+)
 
 // sharedKeys decide what a partition's leader, a coordinator or the active controller does. These
 // roles move between brokers. Topic defaults and group settings are added to them.
@@ -71,6 +75,10 @@ func Shared(values config.Values) map[string]SharedValue {
 	if !values.Set(protocolsKey) {
 		// The default of v0.0.7, or each rolling upgrade would report a difference.
 		shared[protocolsKey] = SharedValue{Effective: "classic,consumer", Given: shared[protocolsKey].Given}
+	}
+	if !values.Set(timestampAfterKey) && shared[timestampAfterKey].Effective == "3600000" {
+		// Likewise the default of v0.0.10.
+		shared[timestampAfterKey] = SharedValue{Effective: strconv.FormatInt(math.MaxInt64, 10), Given: shared[timestampAfterKey].Given}
 	}
 	return shared
 }

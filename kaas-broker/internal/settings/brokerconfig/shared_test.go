@@ -34,6 +34,7 @@ func TestSharedComparesEffectiveValues(t *testing.T) {
 		"order of users":      {"super.users=User:a;User:b", "super.users=User:b;User:a", ""},
 		"default assignor":    {"group.consumer.assignors=range,uniform", "", "group.consumer.assignors"},
 		"timestamp bounds":    {"log.message.timestamp.difference.max.ms=9", "log.message.timestamp.before.max.ms=9 log.message.timestamp.after.max.ms=9", ""},
+		"default of v0.0.10":  {"log.message.timestamp.after.max.ms=9223372036854775807", "", ""},
 		"coordinators":        {"offsets.retention.minutes=1 group.max.size=5", "", "group.max.size offsets.retention.minutes"},
 		"of one broker":       {"broker.rack=a max.connections=9 kaas.log.level=warn kaas.tail.cache.bytes=0", "", ""},
 		"without effect":      {"log.preallocate=true", "", ""},

@@ -53,11 +53,13 @@ type Effective struct {
 }
 
 // Resolve computes a topic's effective configuration from its overrides. Invalid values are left
-// out, so the result is usable even with an error, which joins one error for each of them.
+// out, so the result is usable even with an error, which joins one error for each of them. If one of
+// them is a limit of retention or compaction, the cleanup is paused.
 func Resolve(broker config.Values, overrides map[string]string) (Effective, error) {
 	own, err := parseAll(overrides)
 	r := resolver{broker: broker, own: own}
 	e := r.effective()
+	e.CleanupPaused = e.CleanupPaused || r.hasInvalidCleanup(overrides)
 	if e.MinCompactionLag > e.MaxCompactionLag {
 		conflict := &configdef.ValueError{
 			Name: "min.compaction.lag.ms", Value: r.value("min.compaction.lag.ms").Text(),
@@ -224,13 +226,21 @@ func inMilliseconds(count, unit int64) string {
 	return strconv.FormatInt(count*unit, 10)
 }
 
-// timestampBound follows Kafka: the older common limit counts where the newer one is at its
-// default.
+// timestampBound follows Kafka: the older common limit counts where the newer one is not set, or is
+// no limit.
 func (r resolver) timestampBound(name string) int64 {
-	if bound := r.value(name).Int64(); bound != math.MaxInt64 {
-		return bound
+	const older = "message.timestamp.difference.max.ms"
+	bound := r.value(name).Int64()
+	if r.isSet(older) && (bound == math.MaxInt64 || !r.isSet(name)) {
+		return r.value(older).Int64()
 	}
-	return r.value("message.timestamp.difference.max.ms").Int64()
+	return bound
+}
+
+// isSet reports whether the topic or the broker sets a key.
+func (r resolver) isSet(name string) bool {
+	key, _ := Lookup(name)
+	return r.entry(key).Source != configdef.SourceDefault
 }
 
 func (r resolver) duration(name string) time.Duration {

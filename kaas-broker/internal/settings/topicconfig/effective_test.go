@@ -160,6 +160,23 @@ func TestTopicOverBrokerOverDefault(t *testing.T) {
 			func(e topicconfig.Effective) bool { return e.TimestampBeforeMaxMs == 9 && e.TimestampAfterMaxMs == 3 },
 		},
 		{
+			"timestamps may be an hour ahead", nil, nil,
+			func(e topicconfig.Effective) bool {
+				return e.TimestampAfterMaxMs == 3_600_000 && e.TimestampBeforeMaxMs == math.MaxInt64
+			},
+		},
+		{
+			"the older bound replaces that hour",
+			[]string{"log.message.timestamp.difference.max.ms=86400000"},
+			nil,
+			func(e topicconfig.Effective) bool { return e.TimestampAfterMaxMs == 86_400_000 },
+		},
+		{
+			"no bound on request", nil,
+			map[string]string{"message.timestamp.after.max.ms": "9223372036854775807"},
+			func(e topicconfig.Effective) bool { return e.TimestampAfterMaxMs == math.MaxInt64 },
+		},
+		{
 			"codec and clock",
 			[]string{"compression.type=zstd"},
 			map[string]string{"message.timestamp.type": "LogAppendTime"},

@@ -73,7 +73,7 @@ var keys = []Key{
 		"Whether records are converted for consumers that know only old record formats. If not, these consumers get an error."),
 	key("message.format.version", configdef.TypeString, "3.0-IV1", "log.message.format.version", formatVersion,
 		"No effect: kaas always stores record format 2."),
-	key("message.timestamp.after.max.ms", configdef.TypeLong, forever, "log.message.timestamp.after.max.ms", configdef.AtLeast(0),
+	key("message.timestamp.after.max.ms", configdef.TypeLong, "3600000", "log.message.timestamp.after.max.ms", configdef.AtLeast(0),
 		"How far a record's timestamp may be ahead of the broker's clock before the record is refused."),
 	key("message.timestamp.before.max.ms", configdef.TypeLong, forever, "log.message.timestamp.before.max.ms", configdef.AtLeast(0),
 		"How far a record's timestamp may be behind the broker's clock before the record is refused."),

@@ -26,7 +26,7 @@ func recorded(t *testing.T, name string, into any) {
 }
 
 // deviations are the defaults that kaas chooses otherwise.
-var deviations = map[string]string{"flush.messages": "1"}
+var deviations = map[string]string{"flush.messages": "1", "message.timestamp.after.max.ms": "3600000"}
 
 // isOwn reports whether Kafka 3.7 does not have a key.
 func isOwn(name string) bool {

@@ -27,6 +27,7 @@ func (b *Broker) FindProblems() []declare.Problem {
 		b.takeoverProblems(&partitions),
 		b.producerProblems(),
 		b.maintenanceProblems(),
+		b.timestampProblems(),
 		b.repairProblems(),
 		b.expiryProblems(),
 		b.leadershipProblems(&partitions),

@@ -9,7 +9,10 @@ import (
 func (b *Broker) repairProblems() (f findings) {
 	topics := b.Catalog.Snapshot()
 	for _, t := range topics.Topics() {
-		if t.Effective.CleanupPaused {
+		if t.Effective.CleanupPaused && !topicconfig.IsCleanupPaused(t.Overrides) {
+			f.topicf(declare.CleanupPaused, t.Name, `retention and compaction of topic %s are off, because one of their settings is invalid. `+
+				`Set it again with "kaas topics alter".`, t.Name)
+		} else if t.Effective.CleanupPaused {
 			f.topicf(declare.CleanupPaused, t.Name, `retention and compaction of topic %s are off. Check its settings, and confirm them with "%s".`,
 				t.Name, topicconfig.ResumeCommand(t.Name))
 		}

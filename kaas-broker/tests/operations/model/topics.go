@@ -193,6 +193,7 @@ func (s *step) restoreTopic() error {
 	s.mayFailIf(t.deletion.optional)
 	s.purge(t)
 	s.Topics[t.Name], t.deletion = t, nil
+	t.Config[cleanupPaused] = "true"
 	if t.follows && s.Mirror == nil { // the deletion of its mirror has promoted it
 		t.mirrored, t.orphaned = false, true
 		s.detach(t)
