@@ -35,7 +35,7 @@ func (f *fixture) alterTopic(at *node, topic string, change kadm.AlterConfig) {
 
 // produceAt writes one record with a timestamp to each partition of a topic.
 func (f *fixture) produceAt(at *node, topic string, timestamp time.Time) error {
-	client := f.client(at, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	client := f.client(at, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DisableIdempotentWrite())
 	defer client.Close()
 	var records []*kgo.Record
 	for partition := range int32(testPartitions) {

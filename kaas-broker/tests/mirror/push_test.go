@@ -263,7 +263,8 @@ func TestPushWithACLsAndARival(t *testing.T) {
 
 // checkOddities finishes the copy with what only one version of Kafka accepts.
 func (w *wayBack) checkOddities(version string) {
-	w.kaas.createTopic("odd", 1, "message.downconversion.enable=false", "segment.bytes=100000", "compression.zstd.level=5")
+	w.kaas.createTopic("odd", 1, "message.downconversion.enable=false", "segment.bytes=100000", "compression.zstd.level=5",
+		"message.timestamp.after.max.ms=172800000")
 	future := &kgo.Record{Topic: "odd", Value: []byte("tomorrow"), Timestamp: time.Now().Add(24 * time.Hour)}
 	must.Succeed(w.t, w.kaas.client.ProduceSync(w.t.Context(), future).FirstErr())
 	w.kaas.kaas("groups", "reset-offsets", "workers", "--share", "-t", plainTopic, "--to", "2")

@@ -63,7 +63,7 @@ func TestEngineDefaults(t *testing.T) {
 	rules := effective.Rules(9, time.UnixMilli(77))
 	wantRules := batch.Rules{
 		Version: 9, MaxBytes: 1048588, SegmentBytes: 1 << 30, Compression: batch.KeepCompression, Now: 77,
-		MaxBefore: math.MaxInt64, MaxAfter: math.MaxInt64,
+		MaxBefore: math.MaxInt64, MaxAfter: 3_600_000,
 	}
 	if rules != wantRules {
 		t.Errorf("rules %+v, want %+v", rules, wantRules)
