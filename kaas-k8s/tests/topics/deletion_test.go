@@ -55,6 +55,9 @@ func TestDeletedResourceKeepsData(t *testing.T) {
 		if got := c.ready("orders"); !strings.HasPrefix(got, "True") || c.api.Find("orders").Status.TopicID != first.String() {
 			t.Errorf("%s, topic id %s", got, c.api.Find("orders").Status.TopicID)
 		}
+		if config := c.topic("orders").Config; config["kaas.cleanup.paused"] != "true" {
+			t.Errorf("the cleanup of the restored topic is not paused: %v", config)
+		}
 		time.Sleep(25 * time.Hour)
 		if state := c.state(second.ID); state == assignment.Kept {
 			t.Error("the data is kept for longer than a day")
