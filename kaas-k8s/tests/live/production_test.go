@@ -76,6 +76,7 @@ func TestProductionValues(t *testing.T) {
 	admin("quotas set --default user producer_byte_rate=50MB consumer_byte_rate=100MB")
 	admin("topics delete shop")
 	admin("topics restore shop")
+	admin("topics alter --delete-config kaas.cleanup.paused shop")
 	n.ready("shop")
 
 	if archive := admin("doctor --report -"); !strings.Contains(archive, "\x1f\x8b") {
