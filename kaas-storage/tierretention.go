@@ -190,7 +190,7 @@ func (r *remoteReader) lastMarkerTime(ctx context.Context, s RemoteSegment) (int
 		if err := read(data, block.Position); err != nil {
 			return newest, unlessDamagedObject(err)
 		}
-		if err := cmp.Or(block.Verify(data), checkFraming(data)); err != nil {
+		if err := cmp.Or(block.Verify(data), r.checkBatches(data)); err != nil {
 			return newest, unlessDamagedObject(err)
 		}
 		transactional := false
