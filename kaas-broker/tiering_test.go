@@ -7,12 +7,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
@@ -167,6 +169,7 @@ func TestTieringAndTheFormatLevel(t *testing.T) {
 		c.keep(at)
 		expectRefused("tiered topics are soft-deleted (")
 		c.restore(at)
+		c.alterTopic(at, "orders", kadm.AlterConfig{Op: kadm.DeleteConfig, Name: topicconfig.CleanupPaused})
 
 		c.store.Set(storeDown)
 		must.Succeed(c.t, c.declare(disableTiering))

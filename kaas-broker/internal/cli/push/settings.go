@@ -29,8 +29,6 @@ const (
 	timestampAfter       = "message.timestamp.after.max.ms"
 	timestampBefore      = "message.timestamp.before.max.ms"
 	timestampDifference  = "message.timestamp.difference.max.ms"
-
-	defaultTimestampAfter = "3600000"
 )
 
 // allowances are the settings with which a lower value makes the target delete or refuse more.
@@ -83,11 +81,6 @@ func (p *Push) chooseSettings(topic string, source settings, target map[string]s
 	if wanted[topicconfig.CleanupPaused] == "true" {
 		wanted[retentionMs], wanted[retentionBytes] = "-1", "-1"
 		p.warnf("%s gets unlimited retention on the target, because it has %s on kaas", topic, topicconfig.CleanupPaused)
-	}
-	// The default limit says nothing about the stored records, which a mirror or an earlier release
-	// may have written.
-	if !source.own[timestampAfter] && wanted[timestampAfter] == defaultTimestampAfter {
-		wanted[timestampAfter] = strconv.FormatInt(math.MaxInt64, 10)
 	}
 	for _, key := range slices.Sorted(maps.Keys(wanted)) {
 		value, allowance := wanted[key], slices.Contains(allowances, key)

@@ -11,7 +11,7 @@ import (
 )
 
 const disableTieringAdvice = "copy the records that you need elsewhere; then delete the topics, or set " +
-	"remote.storage.enable=false and remote.log.delete.on.disable=true, which deletes their remote records"
+	"remote.storage.enable=false and remote.log.delete.on.disable=true, which deletes their remote records unless kaas.cleanup.paused is set"
 
 // CheckTiering is CheckMirrors for tiered topics.
 func (b *Broker) CheckTiering() error { return b.checkMirrorLevel("tiered topics") }
