@@ -50,12 +50,23 @@ func TestAVanishedKeyNeverShortensARetention(t *testing.T) {
 				c.delete("orders")
 				c.settle()
 				c.apply("orders", v1alpha1.KafkaTopicSpec{}, topics.TopicIDAnnotation, id.String())
-				c.expectKept("orders", forever, both)
+				// The restore pauses the cleanup. Unless git wins, the manifest then gets all of the topic's settings.
+				const paused = "kaas.cleanup.paused"
+				restored := map[string]string{"cleanup.policy": "compact", "retention.ms": "-1", paused: "true"}
+				shorter := map[string]string{"cleanup.policy": "compact", "retention.ms": "1000"}
+				deleting := map[string]string{"cleanup.policy": "delete"}
+				kept := ""
+				if gitWins {
+					kept = both
+					shorter[paused] = "true"
+					deleting[paused] = "true"
+				}
+				c.expectKept("orders", restored, kept)
 
 				declare(map[string]string{"retention.ms": "1000"})
-				c.expectKept("orders", map[string]string{"cleanup.policy": "compact", "retention.ms": "1000"}, "cleanup.policy=compact")
+				c.expectKept("orders", shorter, "cleanup.policy=compact")
 				declare(map[string]string{"cleanup.policy": "delete"})
-				c.expectKept("orders", map[string]string{"cleanup.policy": "delete"}, "")
+				c.expectKept("orders", deleting, "")
 			})
 		})
 	}
