@@ -23,6 +23,8 @@ const stampVersion = 1
 type stamp struct {
 	Version int `json:"version"`
 	Slots   int `json:"slots"`
+	// Checksum is only read: package jsonsum adds it.
+	Checksum string `json:"crc32c,omitempty"`
 }
 
 // DirName is the name of a slot's directory.
@@ -47,11 +49,7 @@ func EnsureSlots(dir vfs.Dir, count int, floor storage.Epoch) (int, error) {
 		return 0, fmt.Errorf("list %s: %w", dir.Path(), err)
 	}
 	if slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name == stampName }) {
-		stamped, err := readStamp(dir)
-		if err != nil {
-			return 0, fmt.Errorf("check %s: %w", dir.Path(), err)
-		}
-		return stamped, checkSlots(dir, stamped)
+		return checkStamped(dir)
 	}
 	for i := range count {
 		if err := ensureSlot(dir, DirName(i), floor); err != nil {
@@ -65,6 +63,22 @@ func EnsureSlots(dir vfs.Dir, count int, floor storage.Epoch) (int, error) {
 	return count, writeStamp(dir, count)
 }
 
+// checkStamped returns the number of slots in the stamp. It adds the checksum that v0.0.3 and earlier
+// left out, because a wrong number would send groups to slots without their offsets.
+func checkStamped(dir vfs.Dir) (int, error) {
+	read, err := readStamp(dir)
+	if err != nil {
+		return 0, fmt.Errorf("check %s: %w", dir.Path(), err)
+	}
+	if err := checkSlots(dir, read.Slots); err != nil {
+		return read.Slots, err
+	}
+	if read.Checksum == "" {
+		_ = writeStamp(dir, read.Slots) // every writer has the same bytes, and the next start tries again
+	}
+	return read.Slots, nil
+}
+
 func writeStamp(dir vfs.Dir, count int) error {
 	text, err := json.Marshal(stamp{Version: stampVersion, Slots: count})
 	if err != nil {
@@ -76,23 +90,23 @@ func writeStamp(dir vfs.Dir, count int) error {
 	return nil
 }
 
-// readStamp returns the number of slots, and fs.ErrNotExist when there is no stamp.
-func readStamp(dir vfs.Dir) (int, error) {
+// readStamp returns fs.ErrNotExist when there is no stamp.
+func readStamp(dir vfs.Dir) (stamp, error) {
 	text, err := vfs.ReadFile(dir, stampName, 1<<12)
 	if err != nil {
-		return 0, err
+		return stamp{}, err
 	}
 	var read stamp
 	if err := cmp.Or(jsonsum.Check(text), json.Unmarshal(text, &read)); err != nil {
-		return 0, fmt.Errorf("%s: %w: %w; restore the file from a backup, or remove it: it is then written again", stampName, ErrCorrupt, err)
+		return stamp{}, fmt.Errorf("%s: %w: %w; restore the file from a backup, or remove it: it is then written again", stampName, ErrCorrupt, err)
 	}
 	if read.Version != stampVersion {
-		return 0, &VersionError{What: stampName, Version: read.Version}
+		return stamp{}, &VersionError{What: stampName, Version: read.Version}
 	}
 	if read.Slots < 1 || read.Slots > MaxCount {
-		return 0, fmt.Errorf("%s with %d coordinator partitions: %w", stampName, read.Slots, ErrCorrupt)
+		return stamp{}, fmt.Errorf("%s with %d coordinator partitions: %w", stampName, read.Slots, ErrCorrupt)
 	}
-	return read.Slots, nil
+	return read, nil
 }
 
 func checkSlots(dir vfs.Dir, count int) error {
