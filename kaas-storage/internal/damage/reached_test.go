@@ -118,6 +118,27 @@ func TestLaterLeaderOverrulesAStoredEnd(t *testing.T) {
 	})
 }
 
+func TestLongerCopyFromBeforeARestoreIsDamage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var stored storedEnd
+		b := newBroker(t, newDisk(), false)
+		p := stored.lead(b, 1)
+		backup := b.stop(vfs.SurviveAll)
+		for range 5 {
+			b.produce(p, -1, 100)
+		}
+		must.Succeed(t, p.Handover(t.Context()))
+		original := b.stop(vfs.SurviveAll)
+		b = newBroker(t, backup, false)
+		must.Succeed(t, b.mustTake("p").Handover(t.Context()))
+		stored.lead(b, 2)
+
+		if _, err := stored.take(newBroker(t, original, false)); !isDamage(err) || !strings.Contains(err.Error(), "before a restore") {
+			t.Errorf("takeover: %v", err)
+		}
+	})
+}
+
 func TestUnsyncedRecordsAreNotReportedAsDurable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var stored storedEnd

@@ -33,10 +33,16 @@ func (e LogEnd) boundFor(m *manifest.Manifest) LogEnd {
 	return e
 }
 
-// undoneDeletion describes the deleted records that the log of m has again. It is empty if there are none.
-func (e LogEnd) undoneDeletion(m *manifest.Manifest) string {
-	if m.LogStart >= e.Start {
-		return ""
+// contradiction says why the manifest m must be an older copy, however far its log reaches. It is empty
+// if nothing shows that. e is a result of boundFor.
+func (e LogEnd) contradiction(m *manifest.Manifest) string {
+	switch {
+	case m.LogStart < e.Start:
+		return fmt.Sprintf("the offsets %d to %d were deleted and are back: an older copy has replaced the file", m.LogStart, e.Start-1)
+	case m.Epoch < e.Epoch && m.RecoveryPoint > e.Offset:
+		// A later leader finds all that an earlier one has checkpointed, unless a restore lies between them.
+		return fmt.Sprintf("the log ended at offset %d under leader epoch %d: an older copy, from before a restore, has replaced its records",
+			e.Offset, e.Epoch)
 	}
-	return fmt.Sprintf("the offsets %d to %d were deleted and are back: an older copy has replaced the file", m.LogStart, e.Start-1)
+	return ""
 }

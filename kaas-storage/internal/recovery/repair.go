@@ -134,8 +134,8 @@ func planRepair(ctx context.Context, dir vfs.Dir, o Options, c *claim.Claim) (*r
 	if !r.rebuilt {
 		bound := o.Reached.boundFor(r.old)
 		r.reached = bound.Offset
-		// Those records stay, because the copy may have been put back for their sake.
-		if cause := bound.undoneDeletion(r.old); cause != "" {
+		// The copy's records stay, because it may have been put back for their sake.
+		if cause := bound.contradiction(r.old); cause != "" {
 			r.damagedf(logdir.ManifestName(r.old.Epoch), -1, "%s", cause)
 		}
 	}
@@ -177,6 +177,7 @@ func planRepair(ctx context.Context, dir vfs.Dir, o Options, c *claim.Claim) (*r
 	if err := r.scan(ctx); err != nil {
 		return nil, err
 	}
+	r.decideNextOffset(o.Plan)
 	r.useRemoteCopies(o)
 	r.findIncomplete()
 	return r, nil

@@ -93,12 +93,21 @@ func (r *repairPlan) scan(ctx context.Context) error {
 		}
 	}
 	r.decideTransactions()
+	return nil
+}
+
+// decideNextOffset follows the scan. dryRun is the report that has led to this repair, or nil.
+func (r *repairPlan) decideNextOffset(dryRun *Repair) {
+	// The leader's handover can heal what the dry run has found, as by writing a lost manifest. The
+	// repair still ends the log as predicted, unless that would seal a mirror for nothing.
+	if len(r.report.Findings) == 0 && dryRun != nil && !r.mirror.Following() {
+		r.report.Findings = dryRun.Findings
+	}
 	r.report.NextOffset = r.next
 	if len(r.report.Findings) > 0 {
 		// closeRepaired appends an empty batch and these abort markers.
 		r.report.NextOffset += 1 + int64(len(r.finalAborts))
 	}
-	return nil
 }
 
 // run accepts each intact batch of the source, and bridges the damage between them.

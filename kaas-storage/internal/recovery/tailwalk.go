@@ -235,9 +235,9 @@ func (w *tailWalk) finish(journaled journal.Records) error {
 			w.end, max(journaled.End, w.old.Synced, w.reached.Offset)-1))
 	case w.reached.Offset > w.end:
 		return w.corrupt(w.position, fmt.Sprintf("the offsets %d to %d were durable and are missing: "+
-			"the log has lost its end, or an older copy has replaced its files", w.end, w.reached.Offset-1))
+			"the log has lost its end, or an older copy has replaced its files or its journal", w.end, w.reached.Offset-1))
 	}
-	if cause := w.reached.undoneDeletion(w.old); cause != "" {
+	if cause := w.reached.contradiction(w.old); cause != "" {
 		return &logdir.CorruptionError{Dir: w.dir.Path(), File: logdir.ManifestName(w.old.Epoch), Offset: -1, Cause: cause}
 	}
 	return nil

@@ -184,6 +184,26 @@ func TestLookupsShareAReading(t *testing.T) {
 	})
 }
 
+func TestUnreadableFileFailsTheLookup(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.start(2).store(live, at(1, 10))
+		b := c.start(1)
+		b.onCall(func(op vfs.Op) error {
+			if op.Kind == vfs.OpOpen {
+				return syscall.EIO
+			}
+			return nil
+		})
+		if got, err := b.Lookup(t.Context(), live, time.Time{}); !errors.Is(err, syscall.EIO) {
+			t.Errorf("got %v, %v", got, err)
+		}
+		b.hook.Store(nil)
+		if got, err := b.Lookup(t.Context(), live, time.Time{}); got != at(1, 10) {
+			t.Errorf("got %v, %v", got, err)
+		}
+	})
+}
+
 func TestFilesStayBounded(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		removed := c.start(3)

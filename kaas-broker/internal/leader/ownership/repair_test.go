@@ -226,3 +226,27 @@ func TestDryRunPredictsTheRepairOfALostTail(t *testing.T) {
 		})
 	}
 }
+
+func TestDryRunPredictsTheRepairOfALostManifest(t *testing.T) {
+	for name, idle := range map[string]time.Duration{"which the handover writes again": 0, "which stays lost": 5 * time.Minute} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, ownership.Options{}, func(b *bench) {
+				topic := b.publish("t", 1)
+				must.Succeed(b.t, write(b.t, b.led(topic, 0)))
+				time.Sleep(time.Second + idle)
+				dir, err := topicdir.OpenPartition(b.volume, dirs(topic), 0, 0)
+				must.Succeed(b.t, err)
+				defer dir.Close()
+				must.Succeed(b.t, dir.Remove("manifest.00000001"))
+
+				key := assignment.Key{Topic: topic.ID}
+				planned, err := b.Repair(b.t.Context(), key, true)
+				must.Succeed(b.t, err)
+				done, err := b.Repair(b.t.Context(), key, false)
+				if err != nil || !done.Done || done.NextOffset != planned.NextOffset || b.led(topic, 0).Offsets().LogEnd != done.NextOffset {
+					b.t.Errorf("the repair: %+v, %v; the dry run: %+v", done, err, planned)
+				}
+			})
+		})
+	}
+}
