@@ -60,7 +60,7 @@ func (c *client) resume(h *history) facts {
 	f.add("offset of a retried record", func() (any, error) {
 		sender := h.sender
 		sender.sequence--
-		offset, err := c.produce(clicks, &sender, "retried", recordSize)
+		offset, err := c.produce(clicks, &sender, "key 9", recordSize)
 		return offset - h.lastClick, err
 	})
 	f.add("a new producer id is unused", func() (any, error) {

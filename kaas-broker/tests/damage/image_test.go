@@ -87,7 +87,33 @@ const (
 	wrongBit   = "wrong bit"
 )
 
-var damages = []string{deleted, emptied, cutShort, zeroedPage, wrongBit}
+// The ways to replace a file or directory by an older version.
+const (
+	olderCopy         = "older copy"
+	copyBeforeRestart = "copy from before a restart"
+)
+
+var damages = []string{deleted, emptied, cutShort, zeroedPage, wrongBit, olderCopy, copyBeforeRestart}
+
+// subtree returns a file, or a directory with all that it contains.
+func (i image) subtree(name string) image {
+	found := maps.Clone(i)
+	maps.DeleteFunc(found, func(other string, _ []byte) bool { return other != name && !strings.HasPrefix(other, name+"/") })
+	return found
+}
+
+// differsIn reports whether older has another version of a file or directory.
+func (i image) differsIn(older image, name string) bool {
+	_, existed := older[name]
+	return existed && !maps.EqualFunc(i.subtree(name), older.subtree(name), bytes.Equal)
+}
+
+// withOlder returns a copy in which a file or directory is that of older.
+func (i image) withOlder(older image, name string) image {
+	next, _ := i.damaged(deleted, name, nil)
+	maps.Copy(next, older.subtree(name))
+	return next
+}
 
 const pageSize = 4096
 

@@ -84,7 +84,7 @@ func (m *matrix) cells(t *testing.T) (all []cell) {
 		var cells []cell
 		for _, damage := range damages {
 			for _, stop := range stops {
-				paths := slices.DeleteFunc(slices.Clone(found[stop][k.name]), func(name string) bool { return !m.images[stop].allows(damage, name) })
+				paths := slices.DeleteFunc(slices.Clone(found[stop][k.name]), func(name string) bool { return !m.allows(damage, stop, name) })
 				if len(paths) > 0 {
 					cells = append(cells, cell{kind: k, damage: damage, stop: stop, paths: paths})
 				}
@@ -103,6 +103,13 @@ func (m *matrix) cells(t *testing.T) (all []cell) {
 	return all
 }
 
+func (m *matrix) allows(damage, stop, name string) bool {
+	if older, replaces := m.earlier[damage]; replaces {
+		return m.images[stop].differsIn(older, name)
+	}
+	return m.images[stop].allows(damage, name)
+}
+
 // random depends on nothing but the seed and its purpose, so that a cell can be played alone.
 func (m *matrix) random(purpose string) *rand.Rand {
 	h := fnv.New64a()
@@ -114,7 +121,11 @@ func (m *matrix) play(t *testing.T, c cell) {
 	random := m.random(c.String())
 	c.before, c.path = m.images[c.stop], c.paths[random.IntN(len(c.paths))]
 	var after image
-	after, c.position = c.before.damaged(c.damage, c.path, random)
+	if older, replaces := m.earlier[c.damage]; replaces {
+		after = c.before.withOlder(older, c.path)
+	} else {
+		after, c.position = c.before.damaged(c.damage, c.path, random)
+	}
 	seen, log := m.observe(t, after)
 	wrong, failed := compare(seen, m.sound[c.stop])
 	what := fmt.Sprintf("%s at byte %d", c.path, c.position)
@@ -129,6 +140,7 @@ func (m *matrix) play(t *testing.T, c cell) {
 		t.Logf("whole: %s", what)
 	case c.kind.blames(log, c.path):
 		t.Logf("named error: %s: %v", what, failed[0])
+		synctest.Test(t, func(t *testing.T) { m.repairAfterAKill(t, c, after) })
 	default:
 		t.Errorf("%s: no warning names it:\n%v\nthe broker says:\n%.3000s", what, errors.Join(failed...), log)
 	}

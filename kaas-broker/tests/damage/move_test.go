@@ -37,7 +37,10 @@ func TestCopyWithoutThePointerOfAMove(t *testing.T) {
 		if got, err := read(copied); err == nil || !strings.Contains(err.Error(), "kaas repair-volumes") {
 			t.Errorf("the copy has %q of %q; error: %v", got, want, err)
 		}
-		for name, i := range map[string]image{"original": killed, "repaired copy": repairVolumes(t, copied, broker.RepairTieredVolumes)} {
+		withoutPointer, _ := killed.damaged(deleted, killed.matching(partition + `/moved\.[^/]+`)[0], nil)
+		for name, i := range map[string]image{
+			"original": killed, "original without the pointer": withoutPointer, "repaired copy": repairVolumes(t, copied, broker.RepairTieredVolumes),
+		} {
 			if got, err := read(i); err != nil || !slices.Equal(got, want) {
 				t.Errorf("the %s has %q of %q; error: %v", name, got, want, err)
 			}
@@ -70,6 +73,7 @@ func killDuringAMove(t *testing.T) (killed image, acknowledged []string) {
 		t.Fatal("the partition has not moved")
 	}
 	w.write(uploads, 1, recordSize)
+	time.Sleep(lastSecond)
 	acknowledged, err = r.records(uploads, readUncommitted, 1<<20)
 	must.Succeed(t, err)
 	return survivors(t, disks, vfs.SurviveAll), acknowledged

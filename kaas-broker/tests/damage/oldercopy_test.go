@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -69,7 +70,7 @@ func (s *site) playOlderCopy(pattern, way string) {
 	older := s.image()
 	must.Succeed(s.t, s.work())
 	if way != cleanStop {
-		time.Sleep(1100 * time.Millisecond) // what the last second before a crash loses is undetectable
+		time.Sleep(lastSecond)
 	}
 	s.replace(s.image().grownSince(older, pattern), older, way)
 	s.Revive()
@@ -184,7 +185,7 @@ func (s *site) replace(name string, older image, way string) {
 	if now := s.image(); way == renamedInService {
 		inParent(name, func(dir vfs.Dir, name string) error { return dir.Rename(name, "aside") })
 	} else {
-		for _, below := range slices.Backward(now.matching(regexp.QuoteMeta(name))) {
+		for _, below := range slices.Backward(now.subtree(name).paths()) {
 			if now[below] == nil {
 				inParent(below, vfs.Dir.Rmdir)
 			} else {
@@ -192,11 +193,7 @@ func (s *site) replace(name string, older image, way string) {
 			}
 		}
 	}
-	copied := image{}
-	for _, below := range older.matching(regexp.QuoteMeta(name)) {
-		copied[below] = older[below]
-	}
-	copied.copyTo(s.t, files)
+	older.subtree(name).copyTo(s.t, files)
 }
 
 func (s *site) damaged() (*testcluster.Process, []health.DamagedPartition) {
@@ -258,6 +255,19 @@ func TestAdviceOnAnOlderCopy(t *testing.T) {
 			o.now[name] = late[name]
 		}
 		o.run(func(r *running) { o.expectRecords(r, map[string]int{orders: 0, clicks: 20}) })
+	})
+	play("a failed repair of the volumes forgets nothing", func(o *operator) {
+		o.restore(`data/orders`)
+		o.hook = func(op vfs.Op) error {
+			if op.Kind == vfs.OpMkdir && strings.Contains(op.Path, orders) {
+				return syscall.EIO
+			}
+			return nil
+		}
+		if _, err := o.repair("run kaas repair-volumes", bothVolumes); err == nil {
+			o.Fatal("the repair has not failed")
+		}
+		o.advice(o.run(func(*running) {}), `orders-0.*offsets 0 to 19 .* older copy`)
 	})
 	play("a release that ignores the stored ends has accepted it", func(o *operator) {
 		o.restore(`data/orders`)

@@ -21,26 +21,13 @@ type loss struct {
 }
 
 var losses = []loss{
-	{"end of a log", func(c cell, _ []string) bool {
-		// The journal has the whole tail of clicks.
-		return c.is(lastSegment) && c.stop != cleanStop && c.damage != wrongBit && !strings.Contains(c.path, "/"+clicks+"/")
-	}},
-	{"end of a journal", func(c cell, _ []string) bool {
-		const lastCommit = recordSize + 256
-		end := c.position + lastCommit
-		if c.damage == zeroedPage {
-			end += pageSize
-		}
-		return c.is(journalFile) && c.stop == powerCut &&
-			(c.damage == cutShort || (c.damage == zeroedPage || c.damage == wrongBit) && end >= written(c.before[c.path]))
+	{name: "last second"},
+	{"older cluster directory", func(c cell, _ []string) bool {
+		return (c.damage == olderCopy || c.damage == copyBeforeRestart) && c.is("cluster directory", "users and ACLs", "producer ids")
 	}},
 	{"offset in a compacted segment", func(c cell, _ []string) bool {
 		return c.is(compactedSegment) && c.damage == wrongBit && inBaseOffset(c.before[c.path], c.position)
 	}},
-	{name: "pointer of a move"},
-	{name: "files of earlier releases"},
-	{name: "manifest and segments"},
-	{name: "older copy"},
 }
 
 // undetectable returns the name of the loss that explains a cell, or "".

@@ -35,11 +35,15 @@ const (
 	powerCut  = "power cut"
 )
 
+// lastSecond is enough for a broker to store its log ends. A loss of later records is undetectable.
+const lastSecond = 1100 * time.Millisecond
+
 var stops = []string{cleanStop, kill, powerCut}
 
 // history is what one run of the workload leaves.
 type history struct {
 	images       map[string]image // by stop
+	earlier      map[string]image // by the damages that put a part of them back
 	acknowledged facts
 	ended        time.Time
 
@@ -57,7 +61,7 @@ type workload struct {
 
 // populate runs two brokers in turn, so that logs have state both in their manifests and behind them.
 func populate(t *testing.T, seed uint64) *history {
-	w := &workload{t: t, history: &history{images: map[string]image{}}}
+	w := &workload{t: t, history: &history{images: map[string]image{}, earlier: map[string]image{}}}
 	disks := map[string]*vfs.Crash{dataVolume: vfs.NewCrash(0), bulkVolume: vfs.NewCrash(0)}
 	log := &warnings{}
 	run := func(work func(), overrides ...string) {
@@ -68,8 +72,13 @@ func populate(t *testing.T, seed uint64) *history {
 		work()
 	}
 	run(w.first, "log.cleaner.backoff.ms=500")
+	w.earlier[copyBeforeRestart] = survivors(t, disks, vfs.SurviveAll)
 	run(func() {
+		w.write(orders, 1, recordSize)
+		w.write(uploads, 1, directSize)
+		w.earlier[olderCopy] = survivors(t, disks, vfs.SurviveAll)
 		w.second()
+		time.Sleep(lastSecond)
 		w.acknowledged = w.read()
 		w.images[kill] = survivors(t, disks, vfs.SurviveAll)
 		w.images[powerCut] = survivors(t, disks, vfs.SurviveNone)
@@ -112,8 +121,8 @@ func (w *workload) first() {
 }
 
 func (w *workload) second() {
-	w.write(orders, 3, recordSize)
-	w.write(uploads, 2, directSize)
+	w.write(orders, 2, recordSize)
+	w.write(uploads, 1, directSize)
 	w.endedTransaction(8)
 	w.endedTransaction(9)
 	open := w.producer(new("open"))
