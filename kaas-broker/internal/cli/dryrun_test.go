@@ -85,7 +85,7 @@ func TestDisablingTieringNamesTheRemoteRecords(t *testing.T) {
 		sh.Expect("topics alter "+topic+" -c remote.storage.enable=false", 1, "!warning")
 		for _, flag := range []string{" --dry-run", ""} {
 			sh.Await("topics describe "+topic, 0, "COPY-LAG 0 2 1 0 B")
-			sh.Stdin = "apiVersion: kaas.rs/v1alpha1\nkind: KafkaTopic\nmetadata: {name: applied}\nspec: {config: {remote.log.delete.on.disable: true}}\n"
+			sh.Stdin = "apiVersion: kaas.rs/v1alpha1\nkind: KafkaTopic\nmetadata: {name: applied}\nspec: {config: {remote.storage.enable: false, remote.log.delete.on.disable: true}}\n"
 			sh.Expect(line+flag, 0, "warning", "only in remote storage", "offsets 0 to 1 of partition 0")
 		}
 	}

@@ -83,7 +83,10 @@ func TestTopicChangesWarnAlike(t *testing.T) {
 			sh.Stdin = fmt.Sprintf("apiVersion: kaas.rs/v1alpha1\nkind: KafkaTopic\nmetadata: {name: %s}\nspec: {partitions: %d, config: {%s}}\n",
 				name, test.partitions, overrides)
 			lines := []string{"apply -f - --dry-run", "apply -f - --dry-run -o json", alter + " --dry-run"}
-			if test.partitions == 1 && !strings.Contains(alter, "--delete-config") {
+			if strings.Contains(alter, "--delete-config") { // a manifest that omits the key does not remove it
+				sh.Expect("apply -f -", 0, "unchanged", "keeps", "!warning")
+				lines = lines[2:]
+			} else if test.partitions == 1 {
 				lines = append(lines, "config set --dry-run -t "+name+" "+test.after)
 			}
 			for _, line := range append(lines, alter) {
