@@ -117,6 +117,7 @@ func (s *step) apply() error {
 		if _, declared := config[cleanupPaused]; !declared && t.Config[cleanupPaused] == "true" {
 			config[cleanupPaused] = "true" // or retention would delete restored records
 		}
+		t.keepRetention(config)
 		return s.alter(t, s.Number(1), config)
 	}
 	t := &Topic{Config: config}
@@ -125,6 +126,20 @@ func (s *step) apply() error {
 	}
 	s.grow(s.add(s.Cluster, s.Args[0], t), s.Number(1))
 	return nil
+}
+
+// keepRetention adds to a manifest the settings that it omits, and whose defaults would delete records
+// sooner. The brokers of a script have no default limit on age or size.
+func (t *Topic) keepRetention(config map[string]string) {
+	for key, keepsLonger := range map[string]bool{
+		"cleanup.policy":        t.Config["cleanup.policy"] == "compact",
+		"min.compaction.lag.ms": t.Config["min.compaction.lag.ms"] != "",
+		tiered:                  t.is(tiered) && config[deleteOnDisable] == "true",
+	} {
+		if _, declared := config[key]; keepsLonger && !declared {
+			config[key] = t.Config[key]
+		}
+	}
 }
 
 // replaceConfig is the request AlterConfigs: replace-config TOPIC KEY=VALUE...
