@@ -72,11 +72,7 @@ const slowStart = 10 * time.Second
 // volume, so that an earlier process is fenced as a whole before it loses single partitions.
 func Open(ctx context.Context, o Options) (*Stores, error) {
 	s := &Stores{options: o, fileSystems: fileSystems{options: o}}
-	late := time.AfterFunc(slowStart, func() {
-		o.Logger.Warn().Str("data_dir", o.Config.DataDir).Str("cluster_dir", o.Config.ClusterDir).
-			Msg("the file system has not answered yet, and clients are served when it has; check its file server")
-	})
-	defer late.Stop()
+	defer o.warnOfSlowStart().Stop()
 	if err := s.open(ctx); err != nil {
 		return nil, errors.Join(explainAccess(err, o.Config), s.Close())
 	}
