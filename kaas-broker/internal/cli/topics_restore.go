@@ -24,7 +24,8 @@ is replaced if it never had a record. Retention and compaction of a restored top
 remove its setting kaas.cleanup.paused.
 
 Without --backup and --from, it undeletes one soft-deleted topic. kaas soft-deletes a topic when its
-KafkaTopic resource is deleted. A deletion through Kafka's API, as by kaas topics delete, is final unless
+KafkaTopic resource is deleted, or when a client deletes a topic that a manifest declares.
+Any other deletion through Kafka's API, as by kaas topics delete, is final unless
 the brokers set kaas.topic.soft.delete.ms. The client needs Create on the topic, and Alter and
 DescribeConfigs on the cluster.
 
