@@ -90,7 +90,7 @@ func (s *streams) addSnappy() {
 	s.refuse("two streams", batch.Snappy, head, tail)
 	s.accept("an empty block", batch.Snappy, head, []byte("\x00\x00\x00\x01\x00"), tail[headerSize:])
 	s.refuse("a block of no bytes", batch.Snappy, head, []byte("\x00\x00\x00\x00"), tail[headerSize:])
-	s.refuse("extensions of S2", batch.Snappy, s2.Encode(nil, s.records))
+	s.refuse("extensions of S2", batch.Snappy, s2.Encode(nil, s.records)) //nolint:staticcheck // The test needs this format.
 	var framed bytes.Buffer
 	w := s2.NewWriter(&framed, s2.WriterSnappyCompat(), s2.WriterConcurrency(1))
 	if err := errors.Join(second(w.Write(s.records)), w.Close()); err != nil {

@@ -41,7 +41,7 @@ type TopicConfig struct {
 	ErrorsDeadletterqueueGroupEnable any `json:"errors.deadletterqueue.group.enable,omitempty"`
 	// No effect: kaas deletes an expired file when its last reader is done.
 	FileDeleteDelayMs duration `json:"file.delete.delay.ms,omitempty"`
-	// Number of records that may wait for an fsync. With 1, the default in kaas, acks=all is acknowledged only after the fsync. With more, acknowledged records can be lost.
+	// Number of records that may wait for an fsync. With 1, the default in kaas, a record is acknowledged only after the fsync. With more, acknowledged records can be lost.
 	FlushMessages oneOrMore `json:"flush.messages,omitempty"`
 	// Alias of flush.messages.
 	FlushMessagesField oneOrMore `json:"flushMessages,omitempty"`
@@ -52,8 +52,8 @@ type TopicConfig struct {
 	FollowerReplicationThrottledReplicas string `json:"follower.replication.throttled.replicas,omitempty"`
 	// Bytes of log between two entries of the offset index.
 	IndexIntervalBytes size `json:"index.interval.bytes,omitempty"`
-	// Which compressed batches are decompressed to check their records: auto for those that are most likely to be wrong, or all, as in Kafka, which costs CPU. Uncompressed records are always checked.
-	// +kubebuilder:validation:Enum=auto;all
+	// No effect: kaas checks the records of every batch.
+	// +kubebuilder:validation:MaxLength=262144
 	KaasRecordValidation string `json:"kaas.record.validation,omitempty"`
 	// No effect: kaas does not replicate.
 	// +kubebuilder:validation:MaxLength=262144

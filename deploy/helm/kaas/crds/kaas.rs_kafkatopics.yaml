@@ -223,7 +223,7 @@ spec:
                     - type: integer
                     - type: string
                     description: Number of records that may wait for an fsync. With
-                      1, the default in kaas, acks=all is acknowledged only after
+                      1, the default in kaas, a record is acknowledged only after
                       the fsync. With more, acknowledged records can be lost.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
@@ -274,13 +274,8 @@ spec:
                         *$'') || self.matches(''^ *([0-9]+[.]?[0-9]*|[.][0-9]+) ?(?i:b|[kmgt](b|ib?))
                         *$'')'
                   kaas.record.validation:
-                    description: 'Which compressed batches are decompressed to check
-                      their records: auto for those that are most likely to be wrong,
-                      or all, as in Kafka, which costs CPU. Uncompressed records are
-                      always checked.'
-                    enum:
-                    - auto
-                    - all
+                    description: 'No effect: kaas checks the records of every batch.'
+                    maxLength: 262144
                     type: string
                   leader.replication.throttled.replicas:
                     description: 'No effect: kaas does not replicate.'
