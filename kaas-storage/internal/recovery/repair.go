@@ -107,6 +107,8 @@ type repairPlan struct {
 	reached int64 // the end that is known from outside of the directory, or 0; see LogEnd
 	exact   bool  // no offset from reached on needs to be skipped; see Options.ReachedIsExact
 
+	jumpIsPrecaution bool // the log jumps only because it has no manifest; see sourceScan.endLog
+
 	// The scan advances these with each batch that it accepts for the repaired log.
 	next    int64 // offset after the last batch or gap
 	epochs  manifest.LeaderEpochs

@@ -239,6 +239,13 @@ func (s *sourceScan) endLog(position, size int64) error {
 		// only a lower bound, and later commits may be missing too.
 		s.report.EndUnknown = true
 	}
+	if s.rebuilt {
+		// Only the manifest knew the last segment, so later ones may be lost with it. But in a log that
+		// reaches its stored end, nothing suggests a lost marker. Aborting its open transactions would
+		// undo those whose commit is decided already.
+		s.jumpIsPrecaution = !s.report.EndUnknown && s.reached > 0 && end == s.next
+		s.report.EndUnknown = true
+	}
 	if s.exact {
 		s.report.EndUnknown = false
 	}
@@ -301,7 +308,7 @@ func (s *sourceScan) bridge(from, to, end int64) error {
 	if mended != nil && s.next == first && !s.file.compacted {
 		s.accept(mended, notInFile)
 	}
-	s.skipTo(end, !markerless)
+	s.skipTo(end, !markerless && !s.jumpIsPrecaution)
 	switch {
 	case s.file.file == nil && (!s.source.tail || s.source.from > 0):
 		// The file should have had batches below the recovery point. The absence of a file that is

@@ -201,9 +201,8 @@ func (r *repairPlan) guessSources() {
 		last = &repairSource{name: logdir.SegmentName{Base: base, Suffix: logdir.LogSuffix}, base: base, end: segment.OpenEnd, size: unbounded}
 		r.sources = append(r.sources, last)
 		r.exact = false
+		r.report.EndUnknown = true
 	}
-	// Only the manifest knew the last segment, so later ones may be lost with it.
-	r.report.EndUnknown = true
 	last.tail = true
 	r.old.LogStart = r.sources[0].base
 	for _, name := range r.names.Segments {
@@ -211,6 +210,7 @@ func (r *repairPlan) guessSources() {
 			// The log has reached at least this offset. The scan continues it resumeAbove offsets
 			// higher, which is more than a tail can have, so that no offset is used twice.
 			r.old.Synced = name.Base
+			r.report.EndUnknown = true
 		}
 	}
 }
