@@ -140,8 +140,9 @@ func TestTree(t *testing.T) {
 				t.Errorf("%s: -%s is not --%s", cmd.CommandPath(), short, long)
 			}
 		}
-		// A restore writes only to empty directories.
-		if !cmd.HasSubCommands() && cmd.CommandPath() != "kaas snapshots restore" && !strings.Contains(readOnly+offline, " "+cmd.Name()+" ") && cmd.Flag("dry-run") == nil {
+		// These two write only to empty directories.
+		changesNoData := cmd.CommandPath() == "kaas snapshots restore" || cmd.CommandPath() == "kaas init"
+		if !cmd.HasSubCommands() && !changesNoData && !strings.Contains(readOnly+offline, " "+cmd.Name()+" ") && cmd.Flag("dry-run") == nil {
 			t.Errorf("%s has no --dry-run", cmd.CommandPath())
 		}
 		for _, verb := range cmd.Commands() {

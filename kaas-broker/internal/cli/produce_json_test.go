@@ -42,7 +42,7 @@ func TestProduceJSONWithFlags(t *testing.T) {
 	t.Parallel()
 	sh := clitest.NewShell(t, brokertest.Start(t).Addr())
 	sh.Expect("topics create t -p 2", 0)
-	const header = `{"key":"\ufffd","keyBase64":"/w==","value":null}`
+	const header = `{"key":"�","keyBase64":"/w==","value":null}`
 	sh.Expect(`produce -t t -p 1 -H try=2 --input json {"partition":9,"timestamp":0,"value":"","headers":[`+header+`]}`, 0)
 	sh.Expect("consume -t t -e -o json", 0, `"partition":1,"offset":0,"timestamp":0,"key":null,"value":"","headers":[`+header+`,{"key":"try","value":"2"}]`)
 }

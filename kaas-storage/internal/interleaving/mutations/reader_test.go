@@ -30,7 +30,7 @@ var readers = []mutation{
 	readerRule("there is one listing", "TestWriterRollsAfterEachListing", "view.go",
 		"v.names, err = logdir.List(v.dir)", "_, err = logdir.List(v.dir)").in(reader),
 	readerRule("missing files are left out", "TestReaderPrograms/compaction", "run.go",
-		"if c.next < c.end && !s.Compacted() {", "if false {").and(reader+"view.go", "v.segments, err = manifest.Place", "v.segments, _ = manifest.Place"),
+		"if c.at.Next < c.end && !s.Compacted() {", "if false {").and(reader+"view.go", "v.segments, err = manifest.Place", "v.segments, _ = manifest.Place"),
 	readerRule("a removed file is damage", "TestReaderPrograms/compaction", "reader.go", "v.equals(failed)", "v.equals(failed) || true"),
 	readerRule("a new view begins at the first offset", "TestReaderPrograms/surviving_record", "reader.go", "from, progressed = run.end, true", "progressed = true"),
 	readerRule("a replaced manifest is the same view", "TestManifestIsReplacedAgainAndAgain", "view.go", "!v.replaced && ", "").in(reader),
