@@ -35,7 +35,7 @@ empty cluster nor a restored copy can replace the backups of the original.`,
 		}
 		return backups.Series{Restic: p.restic(), Host: *host}, nil
 	}
-	cmd.AddCommand(backupsCreateCommand(c, series), backupsAdoptCommand(c, series))
+	cmd.AddCommand(backupsCreateCommand(c, series), backupsAdoptCommand(c, series), backupsResticCommand(p))
 	return cmd
 }
 
@@ -69,6 +69,14 @@ beside the original, whose backups would be refused from then on.`,
 		return printResult(cmd, c, "results", writeOutcomes, []admin.Outcome{outcome})
 	}
 	return cmd
+}
+
+// backupsResticCommand is for the chart's Job of a restore. restic itself can print the password of its URL.
+func backupsResticCommand(p *Process) *cobra.Command {
+	return &cobra.Command{
+		Use: "restic -- ARGUMENT...", Short: "Run restic, and keep passwords out of its messages", Hidden: true, Args: cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error { return p.restic().Run(cmd.Context(), p.Stdout, args...) },
+	}
 }
 
 // restic returns a client for the repository that the environment names.

@@ -53,9 +53,9 @@ func (c Client) Run(ctx context.Context, stdout io.Writer, args ...string) error
 	switch {
 	case err == nil && code == 0 && args[0] == "snapshots" && found.unlisted:
 		// The backup that is left out may be the newest, which decides who owns the others.
-		return fmt.Errorf("restic snapshots could not list all backups: %s", stderr.message())
+		return fmt.Errorf("restic snapshots could not list all backups: %s", c.redact(stderr.message()))
 	case err == nil && code == 0:
-		if message := stderr.message(); message != "" && c.Warn != nil {
+		if message := c.redact(stderr.message()); message != "" && c.Warn != nil {
 			c.Warn("restic " + args[0] + ": " + message)
 		}
 		return nil
@@ -64,7 +64,7 @@ func (c Client) Run(ctx context.Context, stdout io.Writer, args ...string) error
 	case err != nil:
 		return err
 	default:
-		return &ExitError{Command: args[0], Code: code, Message: stderr.message(), First: found.first, Finding: found.result()}
+		return &ExitError{Command: args[0], Code: code, Message: c.redact(stderr.message()), First: c.redact(found.first), Finding: found.result()}
 	}
 }
 
