@@ -22,6 +22,7 @@ func (b *Broker) openHealth(ctx context.Context) error {
 	b.health, err = health.Listen(ctx, health.Options{
 		Address: b.config.Health.Address, MayMove: b.config.Health.MayMove, Source: b, Logger: b.log, Profiles: b.config.Health.Profiles,
 		Metrics: b.options.MetricsHandler, DelayReady: b.options.DelayReady, StatusPage: b.statusPageHandler(),
+		LocalDetails: b.config.Health.LocalDetails, LocalMetrics: b.config.Health.LocalMetrics,
 	})
 	return err
 }

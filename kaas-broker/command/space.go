@@ -46,6 +46,7 @@ func (w waitingBroker) awaitSpace(ctx context.Context) error {
 	if c.Health.Address != "" {
 		server, err := health.Listen(ctx, health.Options{
 			Address: c.Health.Address, MayMove: c.Health.MayMove, Source: w, Logger: log, Metrics: w.options.MetricsHandler,
+			LocalDetails: c.Health.LocalDetails, LocalMetrics: c.Health.LocalMetrics,
 		})
 		if err != nil {
 			return err

@@ -57,6 +57,8 @@ func (b *builder) build() *Config {
 	c.Health.Profiles = b.values.value(keyDebugProfiles).Bool()
 	c.Fetch.NoFailoverNotices = !b.values.value(keyNotices).Bool()
 	c.Health.StatusPage = c.Health.Address != "" && b.values.value(keyStatusPage).Bool()
+	c.Health.LocalDetails = b.values.value(keyHealthRemote).Text() != "all"
+	c.Health.LocalMetrics = b.values.value(keyHealthRemote).Text() == "probes"
 	c.Health.MayMove = (c.Mode != ModeSingle || b.image.active) && !b.values.Set(keyHealthAddr)
 	c.Listeners = b.listeners()
 	c.Peers = b.peers(c)

@@ -98,6 +98,10 @@ type Health struct {
 	Profiles bool
 	// StatusPage serves the status page there, and this broker's part of it to other brokers.
 	StatusPage bool
+	// LocalDetails serves the status page, the profiles and the bodies of the probes only over loopback.
+	LocalDetails bool
+	// LocalMetrics serves /metrics only over loopback.
+	LocalMetrics bool
 }
 
 // Log says what is logged and how.

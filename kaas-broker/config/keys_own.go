@@ -34,6 +34,7 @@ const (
 	keyFaultHistory    = "kaas.fault.history.action"
 	keyNotices         = "kaas.failover.notices"
 	keyHealthAddr      = "kaas.health.addr"
+	keyHealthRemote    = "kaas.health.remote.access"
 	keyStatusPage      = "kaas.status.page.enable"
 	keyMaxOffsetSeries = "kaas.metrics.max.group.offsets"
 	keyDebugProfiles   = "kaas.debug.pprof"
@@ -106,6 +107,8 @@ var ownKeys = append([]Key{
 		"After another broker has failed, sends consumers of Java, librdkafka and franz-go one retriable error, so that they find the new leaders without waiting for a timeout."),
 	served(keyHealthAddr, configdef.TypeString, "127.0.0.1:8080", static, nil,
 		"Address of /healthz, /readyz, /metrics and the status page, as HOST:PORT or PORT. The value off disables them."),
+	served(keyHealthRemote, configdef.TypeString, "all", static, configdef.OneOf("all", "metrics", "probes"),
+		"What the health address serves to clients that do not connect over loopback. With probes, they get only the status codes of /healthz and /readyz. With metrics, they also get /metrics. The Helm chart sets one of these two."),
 	served(keyStatusPage, configdef.TypeBoolean, "true", static, nil,
 		"Serves a read-only status page at / on the health address. Without authentication, it shows the names of topics and groups, the settings of topics and the members of groups."),
 	served(keyMaxOffsetSeries, configdef.TypeInt, "20000", static, configdef.AtLeast(0),

@@ -43,6 +43,10 @@ type Options struct {
 	StatusPage http.Handler
 	// DelayReady, if set, is asked for /readyz when Source is ready.
 	DelayReady func() error
+	// LocalDetails leaves other machines only /metrics and the status codes of the probes.
+	LocalDetails bool
+	// LocalMetrics, with LocalDetails, also withholds /metrics from them.
+	LocalMetrics bool
 }
 
 // Server is a bound health server.
@@ -69,7 +73,7 @@ func Listen(ctx context.Context, o Options) (*Server, error) {
 	}
 	s := &Server{listener: listener, moved: moved}
 	s.http = http.Server{
-		Handler:           handler(o),
+		Handler:           restrict(o, handler(o)),
 		ReadHeaderTimeout: 5 * time.Second,
 		ReadTimeout:       10 * time.Second,
 		WriteTimeout:      10 * time.Second,
