@@ -75,10 +75,11 @@ END
       {\"apiGroup\": \"snapshot.storage.k8s.io\", \"kind\": \"VolumeSnapshot\", \"name\": \"$name-restore\"}}"
 }
 
-# team prints a team's users and topics, after the operator's Secrets and those that the users name.
-team() {
-  local user='.items[*].spec.authentication' names secret secrets=()
-  names=$(kubectl --namespace "$1" get kafkausers.kaas.rs \
+# secrets NAMESPACE NAMES prints the operator's Secrets, those that users name, and those of NAMES. The
+# others belong to other applications.
+secrets() {
+  local user='.items[*].spec.authentication' names="$2 " secret secrets=()
+  names+=$(kubectl --namespace "$1" get kafkausers.kaas.rs \
     -o "jsonpath={$user.password.name} {$user.password.valueFrom.secretKeyRef.name} {$user.certificateRef.name} ")
   names+=" $(kubectl --namespace "$1" get secrets --selector app.kubernetes.io/managed-by=kaas-operator -o 'jsonpath={.items[*].metadata.name}')"
   # A team chooses these names, so only valid ones become arguments.
@@ -86,6 +87,11 @@ team() {
     secrets+=("$secret")
   done < <(tr ' ' '\n' <<<"$names" | LC_ALL=C grep -Ex '[a-z0-9][-a-z0-9.]*' | sort -u)
   ((${#secrets[@]} == 0)) || kubectl --namespace "$1" get secrets "${secrets[@]}" --ignore-not-found -o json
+}
+
+# team prints a team's users and topics, after their Secrets.
+team() {
+  secrets "$1" ""
   kubectl --namespace "$1" get kafkausers.kaas.rs,kafkatopics.kaas.rs --ignore-not-found -o json
 }
 
@@ -110,6 +116,12 @@ END
   exit 1
 fi
 
+named=$(kube get statefulset --selector "app.kubernetes.io/instance=$release" -o 'jsonpath={.items[*].metadata.annotations.kaas\.rs/secrets}')
+if [[ -z $named ]]; then
+  echo "The chart of the release $release does not list its Secrets. Use the script of that chart's version." >&2
+  exit 1
+fi
+
 umask 077 # the folder gets passwords and private keys
 mkdir -- "$folder"
 helm get values "$release" --namespace "$namespace" --output yaml >"$folder/values.yaml" ||
@@ -125,7 +137,7 @@ teams=$(kube get statefulset --selector "app.kubernetes.io/instance=$release" \
   teams=$(kube get configmap "$teams" -o 'jsonpath={.data.teams\.json}' | tr , '\n' | sed -n 's/.*"namespace":"\([^"]*\)".*/\1/p')
 # The resources come last, so that they have every revocation that the volumes have.
 {
-  kube get secrets --field-selector type!=helm.sh/release.v1,type!=kubernetes.io/service-account-token --ignore-not-found -o json
+  secrets "$namespace" "$named"
   kube get "$kinds" --ignore-not-found -o json
   for name in $teams; do team "$name"; done
 } >"$folder/resources.unfinished"

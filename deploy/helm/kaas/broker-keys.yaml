@@ -139,6 +139,7 @@ keys:
   - kaas.format.level
   - kaas.fsync.max.latency.ms
   - kaas.health.addr
+  - kaas.health.remote.access
   - kaas.journal.buffer.bytes
   - kaas.journal.enable
   - kaas.leader.racks

@@ -46,7 +46,7 @@ authorization:
 
 networkPolicy:
   enabled: true
-  # The health port has no authentication. Name the namespace of your Prometheus.
+  # Metrics have no authentication. Name the namespace of your Prometheus.
   metricsPeers:
     - namespaceSelector:
         matchLabels: {kubernetes.io/metadata.name: monitoring}

@@ -4,6 +4,9 @@
 # Most installs set only the first sections: image, storage.className and storage.size,
 # broker.replicaCount, listeners, authorization and backup.schedule. The one-time switches for a
 # recovery come last in storage, backup and remoteStorage.
+#
+# A default of null lets Helm tell a missing value from one that you have set. It refuses an upgrade
+# that merely lacks a value that protects data or access: see docs/kubernetes/upgrade.md.
 
 # The container image of the brokers and the operator.
 image:
@@ -111,7 +114,8 @@ broker:
       memory: 256Mi
     limits:
       memory: 1Gi
-  # Any property of a Kafka broker, by Kafka's name. An unknown key is refused.
+  # Any property of a Kafka broker, by Kafka's name. An unknown key is refused. Passwords and keys go into
+  # the Secret RELEASE-config. Quote numbers of 16 digits or more.
   #   config:
   #     log.retention.hours: 24
   #     compression.type: zstd
@@ -137,8 +141,8 @@ broker:
   # Number of records that may wait for an fsync. With more than 1, acknowledged records can be
   # lost.
   flushIntervalMessages: 1
-  # Interval between checks for expired segments. 0 disables retention.
-  retentionCheckIntervalSeconds: 300
+  # Interval between checks for expired segments. 0 disables retention. Not set: 300.
+  retentionCheckIntervalSeconds: null
   # Timeout of a file operation. 0 disables it.
   fsyncMaxLatencyMs: 30000
   # The format level that the cluster is raised or lowered to (docs/operate/upgrade.md). 1 allows a rollback,
@@ -206,7 +210,7 @@ broker:
 # Where clients connect, in Strimzi's form. docs/kubernetes/listeners.md has all fields. Helm replaces a list as
 # a whole, so copy the listeners that you want into your own values.
 listeners:
-  # Without authentication, every client that reaches the port is accepted.
+  # Without authentication, every client that reaches the port is accepted. networkPolicy limits who does.
   - name: plain
     port: 9092
     # internal, cluster-ip, nodeport, loadbalancer, tlsroute or route
@@ -261,7 +265,7 @@ authorization:
 # Scheduled backups with restic, on any file system. See docs/operate/backup.md.
 backup:
   # When a CronJob backs up, in cron's form, such as "0 2 * * *". Empty: no backups.
-  schedule: ""
+  schedule: null
   # Time zone of the schedule, such as Europe/Paris. Empty: that of Kubernetes' control plane.
   timeZone: ""
   # A Secret with restic's variables: RESTIC_REPOSITORY, RESTIC_PASSWORD, and the credentials of the
@@ -269,9 +273,10 @@ backup:
   existingSecret: ""
   # Name of this cluster's backups in the repository, which restic calls a host. Empty: RELEASE.NAMESPACE.
   host: ""
-  # Whether a backup has the namespace's Secrets, which the CronJob may then list. Without them, a
-  # restored cluster generates new passwords and CAs.
-  exportSecrets: true
+  # Whether a backup has the operator's Secrets, and those that users and these values name. The CronJob
+  # may then list all Secrets of the namespace. Without them, a restored cluster generates new passwords and CAs.
+  # Not set: true.
+  exportSecrets: null
   # Each backup first reads a part of the records, to find damage.
   scrub:
     # Percentage of the records. Successive backups read different ones. 0 checks only the files' sizes.
@@ -283,20 +288,20 @@ backup:
   # How many backups restic keeps. If all numbers are 0, it keeps every backup.
   keep:
     # Age up to which every backup stays, such as 7d or 0h. Empty: 48h.
-    within: ""
-    # Number of the latest backups.
-    last: 0
-    # Number of hours whose last backup stays.
-    hourly: 0
-    # Number of days whose last backup stays.
-    daily: 7
-    # Number of weeks whose last backup stays.
-    weekly: 4
-    # Number of months whose last backup stays.
-    monthly: 0
+    within: null
+    # Number of the latest backups. Not set: 0.
+    last: null
+    # Number of hours whose last backup stays. Not set: 0.
+    hourly: null
+    # Number of days whose last backup stays. Not set: 7.
+    daily: null
+    # Number of weeks whose last backup stays. Not set: 4.
+    weekly: null
+    # Number of months whose last backup stays. Not set: 0.
+    monthly: null
   # A backup that takes longer fails, and its snapshot expires.
   timeoutSeconds: 86400
-  # The image of restic 0.17 or later. Its entrypoint must be restic, which must also be in its PATH.
+  # The image of restic 0.17 or later. restic must be in its PATH.
   image:
     # Registry and name of the image.
     repository: docker.io/restic/restic
@@ -369,7 +374,7 @@ observability:
     enabled: false
     # Labels by which Grafana's sidecar finds it.
     labels: {grafana_dashboard: "1"}
-  # Metrics are always on /metrics of port 8080, with pod annotations for Prometheus. OTLP also
+  # Metrics are on /metrics of port 8080, for the peers that networkPolicy names. OTLP also
   # pushes them, and traces. docs/operate/monitoring.md has examples.
   otlp:
     metrics:
@@ -384,37 +389,41 @@ observability:
       samplingRatio: 0.1
   # A PodMonitor for the Prometheus operator, which does not read annotations.
   podMonitor:
-    # Whether the chart creates it.
+    # Whether the chart creates it. It needs networkPolicy.metricsPeers or trustedNamespaces.
     enabled: false
     # Labels by which your Prometheus selects monitors, such as {release: kube-prometheus-stack}.
     labels: {}
 
-# NetworkPolicies for incoming connections. A listener admits its networkPolicyPeers, or all peers if it
-# has none. Only brokers reach the brokers' own port. Policies add up: these also open what a
-# default-deny policy of yours has closed.
+# NetworkPolicies for incoming connections. A listener admits its networkPolicyPeers. Without those, one of
+# the type internal or cluster-ip that has no authentication admits only the release's namespace and
+# trustedNamespaces, and any other admits all peers. Only brokers reach the brokers' own port. Policies add
+# up: these also open what a default-deny policy of yours has closed.
 networkPolicy:
-  # Whether the chart creates them. networkPolicyPeers on any listener, or metricsPeers, enable them
-  # too.
-  enabled: false
-  # Who may reach port 8080 of brokers and operator, like `from` of a NetworkPolicy. Empty: all peers, or
-  # with teams the pods of all other namespaces.
+  # Whether the chart creates them. Not set: if a listener without authentication needs them. Named peers or
+  # namespaces always enable them.
+  enabled: null
+  # Namespaces that may use the listeners without authentication, and read /metrics, such as [shop, monitoring].
+  # ["*"] stands for all, and needs no policies. Metrics have the names of topics and groups.
+  trustedNamespaces: null
+  # Who may read /metrics of brokers and operator instead of trustedNamespaces, like `from` of a NetworkPolicy.
+  # If both are empty, port 8080 serves other pods only probes, whatever your network plugin enforces.
   metricsPeers: []
 
 topics:
-  # How long the records of a topic are kept after its KafkaTopic resource was deleted, in hours (h), minutes
-  # (m) or seconds (s). 0 deletes them at once.
-  keepDeleted: 24h
+  # How long the records of a topic are kept after its KafkaTopic was deleted, or a client has deleted a
+  # declared topic, in hours (h), minutes (m) or seconds (s). 0 deletes them at once. Not set: 24h.
+  keepDeleted: null
   # true: clients cannot alter or delete topics that a manifest declares, and get POLICY_VIOLATION.
-  # false: their changes are written into the KafkaTopic, with an event.
-  gitWins: false
+  # false or not set: their changes are written into the KafkaTopic, with an event.
+  gitWins: null
   # A topic with the annotation kaas.rs/deletion-protection always survives `kubectl delete`. true makes the
   # command fail, too. It adds a ValidatingAdmissionPolicy, which is cluster-wide and needs Kubernetes 1.30.
   admissionPolicy: false
 
 users:
   # false: a KafkaUser gets no ACLs that allow operations on the cluster, and cannot be a super user. It can
-  # still grant access to every topic and group. See docs/kubernetes/users.md.
-  allowClusterAccess: true
+  # still grant access to every topic and group. See docs/kubernetes/users.md. Not set: true.
+  allowClusterAccess: null
   # Namespaces that a KafkaUser may name in spec.secretNamespaces, to get a copy of its Secret there.
   # The operator may read and write all Secrets in them. See docs/kubernetes/users.md.
   secretNamespaces: []
@@ -487,7 +496,7 @@ mirrors:
   secrets: []
   # IP addresses and networks of the sources, such as 10.20.0.0/16. Empty: none without authorization.type,
   # and with it all but loopback and link-local addresses.
-  allowedNetworks: []
+  allowedNetworks: null
 
 # The operator creates the Secrets of KafkaUsers, certificates, and the Services of listeners.
 # Brokers and topics work while it is down. It may read and write all Secrets of the namespace.
@@ -504,10 +513,10 @@ operator:
   # ca.key, or with tls.crt and tls.key. See docs/kubernetes/security.md.
   clusterCa:
     # The Secret of the CA for the brokers' certificates. Empty: the operator generates a CA.
-    existingSecret: ""
+    existingSecret: null
   clientsCa:
     # The Secret of the CA for the users' certificates. Empty: the operator generates a CA.
-    existingSecret: ""
+    existingSecret: null
   # The brokers' image contains the operator. Keys set here override those of image.
   image: {}
   # Resources of the operator.

@@ -14,6 +14,8 @@ const ConditionPromoted = "Promoted"
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
+// +kubebuilder:metadata:annotations="argocd.argoproj.io/sync-options=Prune=false,Delete=false"
+// +kubebuilder:metadata:annotations="kustomize.toolkit.fluxcd.io/prune=disabled"
 // +kubebuilder:resource:shortName=kkm,categories=kaas
 // +kubebuilder:printcolumn:name="Topics",type=integer,JSONPath=`.status.topicCount`,description="Topics of the mirror"
 // +kubebuilder:printcolumn:name="Promoted",type=integer,JSONPath=`.status.promotedTopicCount`,description="Topics that accept writes"

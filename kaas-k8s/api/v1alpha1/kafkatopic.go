@@ -14,6 +14,8 @@ import (
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
+// +kubebuilder:metadata:annotations="argocd.argoproj.io/sync-options=Prune=false,Delete=false"
+// +kubebuilder:metadata:annotations="kustomize.toolkit.fluxcd.io/prune=disabled"
 // +kubebuilder:resource:shortName=kkt,categories=kaas
 // +kubebuilder:printcolumn:name="Topic",type=string,JSONPath=`.status.topicName`,description="Name of the topic for Kafka clients"
 // +kubebuilder:printcolumn:name="Partitions",type=integer,JSONPath=`.status.partitionCount`,description="Partitions that exist"

@@ -44,6 +44,7 @@ func TestBackupScriptRefusesSnapshotsThatAreNotAtomic(t *testing.T) {
 const kubectlWithTeams = `#!/bin/sh
 case "$*" in
 *"get statefulset"*kaas-teams*) printf %s "$TEAMS" ;;
+*"get statefulset"*rs/secrets*) echo restic ;;
 *"get statefulset"*) echo data kaas-data ;;
 *"get configmap"*) [ -n "$TEAMS" ] && printf %s '{"teams":[{"namespace":"shop","prefix":"shop."},{"namespace":"idle","prefix":"i."}]}' ;;
 *"shop get kafkausers.kaas.rs -o jsonpath"*) printf %s 'own --all-namespaces * ada' ;;
@@ -59,11 +60,13 @@ func TestBackupScriptSavesTeams(t *testing.T) {
 	}
 	folder, output, err := runBackupScript(t, kubectlWithTeams, "TEAMS=kaas-teams")
 	resources, _ := os.ReadFile(filepath.Join(folder, "resources.json"))
-	want := `--namespace shop get secrets ada bob own --ignore-not-found -o json
+	want := `--namespace kafka get secrets restic --ignore-not-found -o json
+--namespace kafka get kafkausers.kaas.rs,kafkatopics.kaas.rs --ignore-not-found -o json
+--namespace shop get secrets ada bob own --ignore-not-found -o json
 --namespace shop get kafkausers.kaas.rs,kafkatopics.kaas.rs --ignore-not-found -o json
 --namespace idle get kafkausers.kaas.rs,kafkatopics.kaas.rs --ignore-not-found -o json
 `
-	if err != nil || !strings.HasSuffix(string(resources), want) {
+	if err != nil || string(resources) != want {
 		t.Errorf("the script ended with %v, and saved:\n%s\n%s", err, resources, output)
 	}
 }

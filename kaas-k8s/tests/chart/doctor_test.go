@@ -129,9 +129,13 @@ func startPods(t *testing.T, container corev1.Container, count int32, dir string
 		if err != nil {
 			t.Fatal(err)
 		}
-		b, err := broker.Open(t.Context(), broker.Options{Config: c, Listen: func(ctx context.Context, _ string) (net.Listener, error) {
-			return new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
-		}})
+		b, err := broker.Open(t.Context(), broker.Options{
+			Config: c,
+			Listen: func(ctx context.Context, _ string) (net.Listener, error) {
+				return new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+			},
+			MayCreateCluster: func(context.Context) error { return nil }, // as in the first pod of a StatefulSet
+		})
 		if err != nil {
 			t.Fatal(err)
 		}

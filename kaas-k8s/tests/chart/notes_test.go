@@ -37,6 +37,7 @@ func TestNotes(t *testing.T) {
 				"kaas 0.1.0 starts with 1 broker.",
 				"kubectl exec -n kafka kaas-0 -- /kaas produce --bootstrap-server kaas-bootstrap:9092 --topic greetings hello\n",
 				"\nkubectl port-forward -n kafka pod/kaas-0 19092\n",
+				"admits only kafka to the listener plain", "--set 'networkPolicy.trustedNamespaces={NAMESPACE}'",
 				"leaves the records in the volume claim kaas-data",
 				"WARNING: with a single broker", "WARNING: this release takes no backups",
 			},
@@ -64,7 +65,7 @@ func TestNotes(t *testing.T) {
 		},
 		"alerts without an operator": {[]string{"observability.alerts.enabled=true"}, []string{"There are no alerts: this cluster has no Prometheus operator."}, nil},
 		"no operator": {
-			[]string{"observability.podMonitor.enabled=true"},
+			[]string{"observability.podMonitor.enabled=true", "networkPolicy.trustedNamespaces={monitoring}"},
 			[]string{"There is no PodMonitor: this cluster has no Prometheus operator."},
 			nil,
 		},
@@ -114,7 +115,7 @@ func TestNotes(t *testing.T) {
 			nil,
 		},
 		"teams without NetworkPolicies, and a size without a unit": {
-			[]string{"teams[0].namespace=shop", "teams[0].maxBytes=10", "authorization.type=simple"},
+			[]string{"teams[0].namespace=shop", "teams[0].maxBytes=10", "authorization.type=simple", "networkPolicy.trustedNamespaces={*}"},
 			[]string{"WARNING: port 8080 of the brokers shows each team", "WARNING: maxBytes of the team shop is only 10 bytes."},
 			nil,
 		},

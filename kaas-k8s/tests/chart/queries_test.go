@@ -79,7 +79,7 @@ func TestQueriesAreLimitedToTheirRelease(t *testing.T) {
 	const recorded = `kaas_release="shop/kaas"`
 	byJob := []string{`job="shop/kaas"`, `job="shop/kaas-operator"`, recorded}
 	for name, test := range map[string]struct{ values, matchers []string }{
-		"PodMonitor":  {[]string{"--set", "observability.podMonitor.enabled=true"}, byJob},
+		"PodMonitor":  {[]string{"--set", "observability.podMonitor.enabled=true,networkPolicy.trustedNamespaces={monitoring}"}, byJob},
 		"OTLP":        {[]string{"--set", "observability.otlp.metrics.endpoint=http://collector/v1/metrics"}, byJob},
 		"annotations": {nil, []string{`namespace="shop", pod=~"kaas-[0-9]+"`, `namespace="shop", pod=~"kaas-operator-`, recorded}},
 		"own labels": {

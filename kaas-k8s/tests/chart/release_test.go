@@ -37,6 +37,7 @@ func TestOnCluster(t *testing.T) {
 	t.Run("the claim outlives its release", c.keepsClaim)
 	t.Run("a claim that cannot be what is wanted", c.refusesOtherClaim)
 	t.Run("an upgrade that replaces a claim", c.refusesClaimChange)
+	t.Run("an upgrade that lacks values", c.refusesMissingValues)
 	t.Run("a refused upgrade that is repeated", c.keepsRefusing)
 	t.Run("an upgrade after a restore", c.upgradesRestoredClaims)
 	t.Run("a claim that was enlarged with kubectl", c.keepsEnlargedClaims)

@@ -74,6 +74,7 @@ func typed(t *testing.T, kind string) any {
 		"PodMonitor":              &map[string]any{}, // a strict type of it would bring the whole operator
 		"Role":                    &rbacv1.Role{},
 		"RoleBinding":             &rbacv1.RoleBinding{},
+		"Secret":                  &corev1.Secret{},
 		"Service":                 &corev1.Service{},
 		"ServiceAccount":          &corev1.ServiceAccount{},
 		"StatefulSet":             &appsv1.StatefulSet{},

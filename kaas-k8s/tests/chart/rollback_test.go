@@ -31,7 +31,7 @@ func TestRollbacks(t *testing.T) {
 		"v004-upgraded":      {"v0.0.4", "v0.0.4", "current", "rollback 2"},
 		"v004-reinstalled":   {"v0.0.4", "v0.0.4", "uninstall", "v0.0.4", "current", "rollback 1"},
 		"v004-second-try":    {"v0.0.4", "current", "rollback 1", "annotate", "current", "rollback"},
-		"v004-as-upgrade":    {"v0.0.4", "current", "v0.0.4", "current", "rollback"},
+		"v004-as-upgrade":    {"v0.0.4", "current", "v0.0.4 broker.replicaCount=1", "current", "rollback"},
 	} {
 		t.Run(namespace, func(t *testing.T) {
 			c.namespace(t, namespace)
@@ -50,7 +50,7 @@ func (c cluster) play(t *testing.T, namespace string, steps ...string) {
 		var ok bool
 		switch words := strings.Fields(step); words[0] {
 		case "current":
-			message, ok = c.install(t, "kaas", namespace, words[1:]...)
+			message, ok = c.install(t, "kaas", namespace, append(words[1:], trustAll)...)
 		case "v0.0.4":
 			message, ok = c.installChart(t, releasedChart(t, v004), "kaas", namespace, words[1:]...)
 		case "annotate": // the changelog asks for this with Helm 3

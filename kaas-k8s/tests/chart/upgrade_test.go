@@ -49,7 +49,7 @@ func (c cluster) refusesClaimChange(t *testing.T) {
 			}
 			c.mustRefuse(t, "claim saved with kaas-data", "kaas", namespace, volumes...)
 			c.mustRefuse(t, "storage.replaceClaims={kaas-cluster,kaas-vol-bulk}", "kaas", namespace, with("fullnameOverride=other")...)
-			c.mustInstall(t, "kaas", namespace, installed...)
+			c.mustInstall(t, "kaas", namespace, with(trustAll)...)
 		})
 	}
 

@@ -230,7 +230,7 @@ type reconnecting struct {
 
 func (n *namespace) startReconnecting(user, authentication string) *reconnecting {
 	n.t.Helper()
-	n.apply(userManifest(user, "type: "+authentication) + resource("KafkaTopic", user, "", "{partitions: 6}"))
+	n.apply(userWithoutACLs(user, "type: "+authentication) + resource("KafkaTopic", user, "", "{partitions: 6}"))
 	n.ready(user)
 	n.awaitReason("kafkauser/"+user, "Applied")
 	r, secret := &reconnecting{t: n.t}, n.credentialsOf(user)

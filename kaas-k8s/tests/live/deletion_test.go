@@ -25,6 +25,7 @@ func TestDeletions(t *testing.T) {
 		n.grow("orders", 7)
 		n.eventually("the resource follows the client", func() bool { return n.get("kafkatopic/orders", "{.spec.partitions}") == "7" })
 		n.drop("orders")
+		n.eventually("the topic can be restored", func() bool { return strings.Contains(n.get("kkc/kaas", "{.status.deletedTopics}"), id) })
 		n.eventually("the resource is gone, too", func() bool { return n.get("kafkatopic/orders", "{.metadata.name}") == "" })
 		n.apply(orders)
 		if again := n.ready("orders"); again == id {

@@ -36,10 +36,10 @@ func TestForeignObjects(t *testing.T) {
 		n.createForeign(fmt.Sprint("opaque-", i), map[string]any{"kind": "Secret", "data": data})
 		n.createForeign(fmt.Sprint("dashboard-", i), map[string]any{"kind": "ConfigMap", "binaryData": data})
 	}
-	n.submit("operator.resources.limits.memory=160Mi")
+	n.submit("operator.resources.limits.memory=160Mi," + trustAll)
 
 	t.Log("the operator still follows a foreign Secret that a user names")
-	n.apply(userManifest("bob", "type: scram-sha-512, password: {name: mine, key: password}"))
+	n.apply(userWithoutACLs("bob", "type: scram-sha-512, password: {name: mine, key: password}"))
 	for _, password := range []string{"first-password", "second-password"} {
 		n.apply("---\n{apiVersion: v1, kind: Secret, metadata: {name: mine}, stringData: {password: " + password + "}}")
 		n.eventually("bob has the "+password, func() bool {

@@ -64,7 +64,7 @@ func TestGateway(t *testing.T) {
 
 	certificate, key := n.selfSign("*.ended.gateway.test")
 	n.kubectl("create", "secret", "tls", "gateway", "--cert", certificate, "--key", key)
-	n.apply(gatewayManifest + "---" + orders + userManifest("ada", "type: scram-sha-512"))
+	n.apply(gatewayManifest + "---" + orders + userWithoutACLs("ada", "type: scram-sha-512"))
 	n.startTraefik(traefik, "--providers.kubernetesgateway.namespaces="+n.name)
 	n.clusterSays("all listeners are set up")
 	n.ready("orders")

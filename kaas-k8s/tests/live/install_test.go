@@ -33,6 +33,7 @@ func TestFirstInstall(t *testing.T) {
 	if _, err := n.run("", "helm", "test", "kaas", "--namespace", n.name, "--timeout", waitTimeout.String()); err != nil {
 		t.Error(err)
 	}
+	t.Run("the health port", func(t *testing.T) { n.in(t).expectOnlyProbes("greetings") })
 	t.Run("uninstalled and installed again", func(t *testing.T) {
 		id := n.get("kafkatopic/orders", "{.status.topicId}")
 		if _, err := n.run("", "helm", "uninstall", "kaas", "--namespace", n.name, "--wait", "--timeout", waitTimeout.String()); err != nil {

@@ -20,7 +20,7 @@ func TestIPv6Only(t *testing.T) {
 	if strings.Contains(addresses, ".") || !strings.Contains(addresses, "::") {
 		t.Fatalf("the cluster has the addresses %s", addresses)
 	}
-	n.apply(orders + userManifest("shop", "type: scram-sha-512"))
+	n.apply(orders + userWithoutACLs("shop", "type: scram-sha-512"))
 	n.ready("orders")
 	l := n.startLoad(t, "orders")
 	n.servesEveryPartition(l)

@@ -6,7 +6,7 @@ import "testing"
 func TestMirror(t *testing.T) {
 	inParallel(t)
 	source, n := newNamespace(t, "mirror-source"), newNamespace(t, "mirror")
-	source.install("operator.enabled=false")
+	source.install("operator.enabled=false", "networkPolicy.trustedNamespaces={"+n.name+"}")
 	source.create("orders", 1)
 	source.write("orders", "one")
 	n.apply(`

@@ -18,6 +18,7 @@ import (
 const policyValues = `
 broker: {replicaCount: 2, minReadySeconds: 1, config: {kaas.address.settle.ms: 0}}
 authorization: {type: simple, superUsers: ["User:ANONYMOUS"]}
+networkPolicy: {trustedNamespaces: ["*"]}
 teams: [{namespace: admitted}, {namespace: refused}]
 listeners:
   - name: plain
@@ -75,11 +76,17 @@ func TestNetworkPolicies(t *testing.T) {
 	}
 	page.followThrough("kubectl delete")
 	n.awaitBackupAfter("")
-	standby.install("operator.enabled=false", "networkPolicy.enabled=true", "mirrors.secrets={old}", "mirrors.allowedNetworks={"+rigNetwork+"}")
+	standby.install("operator.enabled=false", "mirrors.secrets={old}", "mirrors.allowedNetworks={"+rigNetwork+"}")
 	standby.kubectl("create", "secret", "generic", "old", "--from-literal=client.properties=bootstrap.servers="+n.bootstrap())
 	standby.apply(resource("KafkaMirror", "old", "", "{sourceSecret: old}"))
 	standby.awaitReason("kafkamirror/old", "Mirroring")
 	standby.eventually("the standby has the team's record", func() bool { return slices.Contains(standby.read("admitted.orders")[0], "hello") })
+
+	t.Log("by default, a listener without authentication admits only its own namespace")
+	anonymous := map[string]string{"plain": standby.get("pod/kaas-0", "{.status.podIP}") + "/9092"}
+	n.eventually("only the standby's namespace reaches it", func() bool {
+		return len(reachable(probes[standby], anonymous)) == 1 && len(reachable(probes[monitoring], anonymous)) == 0
+	})
 
 	t.Log("a broker with a new address is admitted")
 	n.kubectl("delete", "pod", n.controller())

@@ -32,8 +32,8 @@ func TestOwnCAsAndSecretCopies(t *testing.T) {
 		values = append(values, fmt.Sprintf("listeners[%d].name=%s,listeners[%[1]d].port=%[3]d,listeners[%[1]d].tls=true", i, name, 9095+i))
 	}
 	n.install(values...)
-	n.apply(userManifest("cy", "type: tls") + "  secretNamespaces: [own-ca-shop]\n" +
-		userManifest("ada", "type: scram-sha-512") + "  secretNamespaces: [absent, own-ca-shop]\n")
+	n.apply(userWithoutACLs("cy", "type: tls") + "  secretNamespaces: [own-ca-shop]\n" +
+		userWithoutACLs("ada", "type: scram-sha-512") + "  secretNamespaces: [absent, own-ca-shop]\n")
 	n.awaitReason("kafkauser/cy", "Applied")
 	n.awaitReason("kafkauser/ada", "NamespaceUnavailable")
 

@@ -56,5 +56,8 @@ func inParallelLast(t *testing.T) (awaitOthers func()) {
 // smallRequests are chart values that make the brokers of all parallel tests fit on two cores.
 const smallRequests = "broker.resources.requests.cpu=20m,broker.resources.requests.memory=64Mi,operator.resources.requests.cpu=10m"
 
+// trustAll admits the clients of all namespaces, and lets them read metrics.
+const trustAll = "networkPolicy.trustedNamespaces={*}"
+
 // noSettling spares each replaced pod 35 s of being unready. Most suites have no DNS cache.
 const noSettling = `broker.config.kaas\.address\.settle\.ms=0`

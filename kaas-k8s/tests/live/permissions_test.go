@@ -18,7 +18,7 @@ func TestEveryRightIsUsed(t *testing.T) {
 	schemas := n.countRequests(n.brokerRole())
 	n.install(sharedStorage(), "broker.replicaCount=2", "broker.minReadySeconds=1")
 
-	n.apply(orders + userManifest("ada", "type: scram-sha-512"))
+	n.apply(orders + userWithoutACLs("ada", "type: scram-sha-512"))
 	n.ready("orders")
 	n.eventually("the brokers have seen the user", func() bool {
 		return n.get("kafkauser/ada", `{.status.conditions[?(@.type=="Ready")].status}`) == "True"

@@ -93,7 +93,7 @@ type monitored struct {
 
 func (n *namespace) installMonitored(values ...string) (m monitored) {
 	n.t.Helper()
-	values = append(values, "observability.alerts.enabled=true", "observability.dashboard.enabled=true",
+	values = append(values, trustAll, "observability.alerts.enabled=true", "observability.dashboard.enabled=true",
 		"observability.alerts.rules.KaasNotMeasured.for=4s", "observability.alerts.rules.KaasOperatorDown.for=4s")
 	n.install(values...)
 	manifests, err := n.run("", "helm", "template", "kaas", os.Getenv("KAAS_LIVE_CHART"), "--namespace", n.name,

@@ -49,6 +49,10 @@ func TestUpgradeAndRollback(t *testing.T) {
 		}
 	}
 	n.applyCRDs(chart)
+	if err := n.installFrom(chart, image, values...); err == nil || !strings.Contains(err.Error(), "networkPolicy.trustedNamespaces") {
+		t.Fatalf("an upgrade that cuts off other namespaces ends with %v", err)
+	}
+	values = append(values, trustAll)
 	n.install(values...)
 	works("upgraded", image)
 	n.apply(strings.NewReplacer("orders", "units", "86400000", "3d").Replace(orders))

@@ -23,7 +23,7 @@ func TestReplacedCRDs(t *testing.T) {
 		"listeners[1].name=passwords,listeners[1].port=9095,listeners[1].tls=true,listeners[1].authentication.type=scram-sha-512",
 	}
 	n.install(values...)
-	n.apply(orders + userManifest("ada", "type: scram-sha-512") + "  secretNamespaces: [replaced-shop]\n")
+	n.apply(orders + userWithoutACLs("ada", "type: scram-sha-512") + "  secretNamespaces: [replaced-shop]\n")
 	n.ready("orders")
 	n.awaitReason("kafkauser/ada", "Applied")
 	shop.credentialsOf("ada")

@@ -29,6 +29,7 @@ func TestScheduledBackup(t *testing.T) {
 	n.kubectl("wait", "--for=condition=Ready", "kafkauser/shop", "--timeout", waitTimeout.String())
 	shop := n.credentialsOf("shop")
 
+	n.kubectl("create", "secret", "generic", "of-another-application")
 	page.followThrough("kubectl delete")
 	first := n.awaitBackupAfter("")
 	n.write("letters", "c")
@@ -80,6 +81,9 @@ func TestScheduledBackup(t *testing.T) {
 	n.kubectl("create", "job", "adopted", "--from", "cronjob/kaas-backup")
 	n.awaitBackupAfter("")
 	n.eventually("the condition ends", func() bool { return n.get("kafkacluster/kaas", failure) == "" })
+	if n.get("secret/of-another-application", "{.metadata.name}") != "" {
+		t.Error("the backup holds the Secret of another application")
+	}
 }
 
 func (n *namespace) awaitBackupAfter(earlier string) (stamp string) {

@@ -24,6 +24,12 @@ spec:
 `, name, authentication)
 }
 
+// userWithoutACLs is for brokers without an authorizer, on which a user with ACLs is not ready.
+func userWithoutACLs(name, authentication string) string {
+	manifest, _, _ := strings.Cut(userManifest(name, authentication), "  authorization:")
+	return manifest
+}
+
 // installWithAuthentication installs three brokers and two operators. Clients of the first listener
 // are administrators.
 func (n *namespace) installWithAuthentication() {

@@ -45,6 +45,8 @@ and the users, their Secrets and the topics of each team, to a file that kubectl
 
   kaas-operator export FILE [--skip-secrets]
 
+It exports the operator's Secrets, those that users name, and those in KAAS_SECRETS, separated by spaces.
+
 This copies kaas and kaas-operator to a directory, for a container with restic's image:
 
   kaas-operator copy-programs DIRECTORY

@@ -73,7 +73,7 @@ func (r exportRequest) run() error {
 		return err
 	}
 	defer os.Remove(file.Name())
-	count, err := backup.Export(context.Background(), reader, namespace, r.secrets, file)
+	count, err := backup.Export(context.Background(), reader, namespace, r.secrets, strings.Fields(os.Getenv("KAAS_SECRETS")), file)
 	if err == nil {
 		var more int
 		more, err = backup.ExportTeams(context.Background(), reader, all, r.secrets, file, os.Stderr)

@@ -17,13 +17,15 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/objectcache"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/owned"
 )
 
-// Export writes the users, topics and mirrors of a namespace, and optionally its Secrets, as JSON
-// objects that `kubectl create -f` accepts in another cluster. It returns their number.
-func Export(ctx context.Context, from client.Reader, namespace string, secrets bool, to io.Writer) (count int, err error) {
+// Export writes the users, topics and mirrors of a namespace, and optionally kaas's Secrets, as JSON
+// objects that `kubectl create -f` accepts in another cluster. It returns their number. ofRelease names
+// the Secrets that the chart's values refer to.
+func Export(ctx context.Context, from client.Reader, namespace string, secrets bool, ofRelease []string, to io.Writer) (count int, err error) {
 	kinds := append(kindsOf(secrets), v1alpha1.GroupVersion().WithKind(v1alpha1.KindKafkaMirror))
-	return export(ctx, from, namespace, kinds, to, func(*unstructured.Unstructured) bool { return true })
+	return export(ctx, from, namespace, kinds, ofRelease, to)
 }
 
 // kindsOf lists the kinds that teams have too.
@@ -34,15 +36,24 @@ func kindsOf(secrets bool) (kinds []schema.GroupVersionKind) {
 	return append(kinds, v1alpha1.GroupVersion().WithKind(v1alpha1.KindKafkaUser), v1alpha1.GroupVersion().WithKind(v1alpha1.KindKafkaTopic))
 }
 
+// export writes only the Secrets of the operator, of the release, and those that users name. The others
+// belong to other applications.
 func export(
-	ctx context.Context, from client.Reader, namespace string, kinds []schema.GroupVersionKind, to io.Writer,
-	selects func(*unstructured.Unstructured) bool,
+	ctx context.Context, from client.Reader, namespace string, kinds []schema.GroupVersionKind, ofRelease []string, to io.Writer,
 ) (count int, _ error) {
+	named, err := secretsOfUsers(ctx, from, namespace)
+	if err != nil {
+		return 0, fmt.Errorf("export each KafkaUser of %s: %w", namespace, err)
+	}
+	for _, name := range ofRelease {
+		named[name] = true
+	}
 	encoder := json.NewEncoder(to)
 	encoder.SetIndent("", "  ")
 	for _, kind := range kinds {
 		err := each(ctx, from, namespace, kind, func(o *unstructured.Unstructured) error {
-			if !isNeeded(o) || !selects(o) {
+			foreign := o.GetKind() == "Secret" && !owned.IsManaged(o) && !named[o.GetName()]
+			if foreign || !isNeeded(o) {
 				return nil
 			}
 			count++
@@ -55,6 +66,19 @@ func export(
 		}
 	}
 	return count, nil
+}
+
+func secretsOfUsers(ctx context.Context, from client.Reader, namespace string) (map[string]bool, error) {
+	named := map[string]bool{}
+	err := each(ctx, from, namespace, v1alpha1.GroupVersion().WithKind(v1alpha1.KindKafkaUser), func(o *unstructured.Unstructured) error {
+		authentication, _, _ := unstructured.NestedMap(o.Object, "spec", "authentication")
+		for _, path := range [][]string{{"password", "name"}, {"password", "valueFrom", "secretKeyRef", "name"}, {"certificateRef", "name"}} {
+			name, _, _ := unstructured.NestedString(authentication, path...)
+			named[name] = true
+		}
+		return nil
+	})
+	return named, err
 }
 
 // each reads untyped objects, which keeps the fields of a CRD that is newer than this program.

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,6 +23,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/backup"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/owned"
 )
 
 // newAPI lists one object in each page, and fails the list of one kind.
@@ -36,9 +38,12 @@ func newAPI(t *testing.T, failing string, failure error) client.Reader {
 	}
 	api, revoked := operatortest.New(t).Admin, &v1alpha1.KafkaUser{ObjectMeta: named("revoked")}
 	topic := &v1alpha1.KafkaTopic{ObjectMeta: named("orders")}
+	managed := named("ada")
+	maps.Copy(managed.Labels, owned.Writer{Cluster: "kaas"}.Labels())
 	var err error
 	for _, o := range []client.Object{
-		&corev1.Secret{ObjectMeta: named("ada"), Data: map[string][]byte{"password": []byte("pass")}},
+		&corev1.Secret{ObjectMeta: named("database")},
+		&corev1.Secret{ObjectMeta: managed, Data: map[string][]byte{"password": []byte("pass")}},
 		&corev1.Secret{ObjectMeta: named("helm"), Type: "helm.sh/release.v1"},
 		&corev1.Secret{ObjectMeta: named("s3")},
 		&corev1.Secret{ObjectMeta: named("token"), Type: corev1.SecretTypeServiceAccountToken},
@@ -86,7 +91,7 @@ func TestExport(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var output bytes.Buffer
-			count, err := backup.Export(t.Context(), newAPI(t, c.failing, c.failure), "kafka", c.secrets, &output)
+			count, err := backup.Export(t.Context(), newAPI(t, c.failing, c.failure), "kafka", c.secrets, []string{"helm", "s3", "token"}, &output)
 			if (err != nil) != (c.want == nil) {
 				t.Fatalf("the error is %v", err)
 			}

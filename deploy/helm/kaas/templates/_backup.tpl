@@ -6,7 +6,11 @@ backup gives those values, with the name of the account and the host in restic's
 {{- $defaults := dict "exportSecrets" true "timeoutSeconds" 86400 "serviceAccount" (dict "create" true)
   "scrub" (dict "percent" 10 "rate" "50MB") "keep" (dict "daily" 7 "weekly" 4)
   "image" (dict "repository" "docker.io/restic/restic" "tag" "0.19.1") -}}
-{{- $backup := mergeOverwrite $defaults (deepCopy (default dict .Values.backup)) -}}
+{{- $given := deepCopy (default dict .Values.backup) -}}
+{{- range $values := list $given (default dict $given.keep) -}}
+{{- range $key, $value := $values }}{{ if kindIs "invalid" $value }}{{ $_ := unset $values $key }}{{ end }}{{ end -}}
+{{- end -}}
+{{- $backup := mergeOverwrite $defaults $given -}}
 {{- $_ := set $backup "resources" (default .Values.broker.resources $backup.resources) -}}
 {{- $_ = set $backup "account" (default (printf "%s-backup" (include "kaas.fullname" .)) $backup.serviceAccount.name) -}}
 {{- set $backup "host" (default (printf "%s.%s" (include "kaas.fullname" .) .Release.Namespace) $backup.host) | toYaml -}}

@@ -52,14 +52,7 @@ spec:
   {{- end }}
   affinity: {{ toJson $affinity }}
   initContainers:
-    - name: programs
-      image: {{ include "kaas.image" $root }}
-      imagePullPolicy: {{ include "kaas.pullPolicy" $values.image }}
-      command: [/kaas-operator, copy-programs, /tmp/programs]
-      terminationMessagePolicy: FallbackToLogsOnError
-      securityContext: {{ toJson $values.broker.containerSecurityContext }}
-      resources: {{ toJson $backup.resources }}
-      volumeMounts: [{name: restic-tmp, mountPath: /tmp}]
+    {{- include "kaas.copyPrograms" $root | nindent 4 }}
   containers:
     {{- list $main | toYaml | nindent 4 }}
   volumes:
@@ -80,4 +73,16 @@ spec:
   backoffLimit: 0
   template:
     {{- include "kaas.backupPod" . | nindent 4 }}
+{{- end -}}
+
+{{/* copyPrograms is the init container that brings kaas into restic's image. */}}
+{{- define "kaas.copyPrograms" -}}
+- name: programs
+  image: {{ include "kaas.image" . }}
+  imagePullPolicy: {{ include "kaas.pullPolicy" .Values.image }}
+  command: [/kaas-operator, copy-programs, /tmp/programs]
+  terminationMessagePolicy: FallbackToLogsOnError
+  securityContext: {{ toJson .Values.broker.containerSecurityContext }}
+  resources: {{ toJson (include "kaas.backup" . | fromYaml).resources }}
+  volumeMounts: [{name: restic-tmp, mountPath: /tmp}]
 {{- end -}}

@@ -1,7 +1,7 @@
 {{/* problems lists all that is wrong with the values, each with what to do, as {problems: [text]}. */}}
 {{- define "kaas.problems" -}}
 {{- $problems := list -}}
-{{- range $check := list "Refusals" "Names" "Storage" "ClaimChange" "Claims" "Selector" "IPFamily" "MountPaths" "ControlPlane" "Pool" "Autoscaling" "Listeners" "InternalServices" "Authorization" "Broker" "ConfigKeys" "ClaimAnnotations" "Alerts" "Operator" "Teams" "Mirrors" "RemoteStorage" "RemoteChange" "Backup" "ArgoCD" "Telemetry" "Neighbor" -}}
+{{- range $check := list "Refusals" "Numbers" "Protections" "Retention" "MissingValues" "Peers" "Names" "Storage" "ClaimChange" "Claims" "Selector" "IPFamily" "MountPaths" "ControlPlane" "Pool" "Autoscaling" "Listeners" "InternalServices" "Authorization" "Broker" "ConfigKeys" "ClaimAnnotations" "Alerts" "Operator" "Teams" "Mirrors" "RemoteStorage" "RemoteChange" "Backup" "ArgoCD" "Telemetry" "Neighbor" -}}
 {{- range splitList "\n\n" (include (printf "kaas.check%s" $check) $ | trim) -}}
 {{- with trim . }}{{ $problems = append $problems . }}{{ end -}}
 {{- end -}}
@@ -22,6 +22,27 @@ enabled=false has no effect here. Give this dependency `condition: {{ .Chart.Nam
 {{- end -}}
 {{- if not (or (kindIs "invalid" $at) (eq (toString $at) "")) }}
 {{ $path }}: {{ $advice }}.
+{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Helm reads the numbers of a file as floats, which have lost digits from 2^53 on. */}}
+{{- define "kaas.checkNumbers" -}}
+{{- range $key, $value := omit .Values.AsMap "global" }}{{ include "kaas.checkNumber" (list $key $value) }}{{ end -}}
+{{- end -}}
+
+{{/* checkNumber takes (list PATH VALUE). Only broker.config keeps a whole number of --set exactly. */}}
+{{- define "kaas.checkNumber" -}}
+{{- $at := index . 0 -}}
+{{- $value := index . 1 -}}
+{{- $isConfig := hasPrefix "broker.config." $at -}}
+{{- if kindIs "map" $value -}}
+{{- range $key, $inner := $value }}{{ include "kaas.checkNumber" (list (printf "%s.%s" $at $key) $inner) }}{{ end -}}
+{{- else if kindIs "slice" $value -}}
+{{- range $i, $inner := $value }}{{ include "kaas.checkNumber" (list (printf "%s[%d]" $at $i) $inner) }}{{ end -}}
+{{- else if or (kindIs "float64" $value) (and (kindIs "int64" $value) (not $isConfig)) -}}
+{{- if or (ge (float64 $value) 9007199254740992.0) (le (float64 $value) -9007199254740992.0) }}
+{{ $at }}: Helm cannot keep a number this large exactly. {{ if $isConfig }}Put it in quotes, as in "9223372036854775807"{{ else }}Use a smaller one{{ end }}.
 {{ end -}}
 {{- end -}}
 {{- end -}}
@@ -115,7 +136,7 @@ No listener is on, so no client could connect. Leave one in listeners without en
 {{- end -}}
 
 {{- define "kaas.checkBroker" -}}
-{{- $keep := toString .Values.topics.keepDeleted -}}
+{{- $keep := include "kaas.keepDeleted" . -}}
 {{- if not (regexMatch "^(0|([0-9]+(h|m|s))+)$" $keep) }}
 topics.keepDeleted: {{ quote $keep }} is no time. Write hours, minutes or seconds, such as 24h, or 0.
 {{ end -}}

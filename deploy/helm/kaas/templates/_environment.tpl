@@ -6,15 +6,20 @@
   "num.partitions" .autoCreateTopics.numPartitions
   "message.max.bytes" .maxMessageBytes
   "log.flush.interval.messages" .flushIntervalMessages
-  "log.retention.check.interval.ms" (mul 1000 .retentionCheckIntervalSeconds)
   "kaas.address.settle.ms" 35000
   "kaas.shutdown.timeout.ms" (mul 1000 (sub .terminationGracePeriodSeconds 5))
   "kaas.fsync.max.latency.ms" .fsyncMaxLatencyMs -}}
+{{- /* A default of the chart would hide from the brokers that the value has vanished. */ -}}
+{{- if not (kindIs "invalid" .retentionCheckIntervalSeconds) -}}
+{{- $_ := set $named "log.retention.check.interval.ms" (mul 1000 .retentionCheckIntervalSeconds) -}}
+{{- end -}}
 {{- with .clusterID }}{{ $_ := set $named "kaas.cluster.id" . }}{{ end -}}
 {{- with .formatLevel }}{{ $_ := set $named "kaas.format.level" . }}{{ end -}}
 {{- with $.Values.auth.sslPrincipalMappingRules }}{{ $_ := set $named "ssl.principal.mapping.rules" . }}{{ end -}}
 {{- with ($.Values.mirrors).allowedNetworks }}{{ $_ := set $named "kaas.mirror.allowed.networks" (join "," .) }}{{ end -}}
-{{- mergeOverwrite $named .config | toYaml -}}
+{{- /* As text, because fromYaml makes a float of each number. */ -}}
+{{- range $key, $value := mergeOverwrite $named .config }}{{ $_ := set $named $key (include "kaas.text" $value) }}{{ end -}}
+{{- toYaml $named -}}
 {{- end -}}
 {{- end -}}
 
@@ -94,8 +99,12 @@
 {{- end }}
 - name: KAAS_HEALTH_ADDR
   value: ":8080"
+{{- if not (hasKey .Values.broker.config "kaas.health.remote.access") }}
+- name: KAAS_HEALTH_REMOTE_ACCESS
+  value: {{ include "kaas.metricsPeers" . | empty | ternary "probes" "metrics" }}
+{{- end }}
 - name: KAAS_KEEP_DELETED
-  value: {{ .Values.topics.keepDeleted | quote }}
+  value: {{ include "kaas.keepDeleted" . | quote }}
 {{- with .Values.storage.takeOverFrom }}
 - name: KAAS_TAKE_OVER_FROM
   value: {{ quote . }}
@@ -135,12 +144,26 @@
 - name: KAAS_LOG_FORMAT
   value: {{ .Values.observability.logs.format }}
 {{- include "kaas.telemetryVariables" . }}
+{{- $secrets := include "kaas.secretConfig" . | fromYaml }}
 {{- range $key, $value := include "kaas.properties" . | fromYaml }}
-{{- if not (hasPrefix "listener.name." $key) }}
-- name: KAAS_{{ $key | trimPrefix "kaas." | upper | replace "." "_" | replace "-" "_" }}
-  value: {{ include "kaas.text" $value | quote }}
+{{- if hasKey $secrets $key }}
+- name: {{ include "kaas.variable" $key }}
+  valueFrom:
+    secretKeyRef: {name: {{ include "kaas.fullname" $ }}-config, key: {{ quote $key }}}
+{{- else if not (hasPrefix "listener.name." $key) }}
+- name: {{ include "kaas.variable" $key }}
+  value: {{ quote $value }}
 {{- end }}
 {{- end }}
+{{- end -}}
+
+{{/* variable is that of a key. A listener's key is an argument, which can refer to its variable. */}}
+{{- define "kaas.variable" -}}
+{{ if not (hasPrefix "listener.name." .) }}KAAS_{{ end }}{{ trimPrefix "kaas." . | upper | replace "." "_" | replace "-" "_" }}
+{{- end -}}
+
+{{- define "kaas.keepDeleted" -}}
+{{- kindIs "invalid" .Values.topics.keepDeleted | ternary "24h" .Values.topics.keepDeleted -}}
 {{- end -}}
 
 {{/* Without an endpoint there is nothing to say, and OTEL_… of broker.extraEnv can say it. */}}
@@ -163,7 +186,7 @@
 
 {{/* The values of an earlier release, as with --reuse-values, have no users. */}}
 {{- define "kaas.restrictsUsers" -}}
-{{- if not (dig "allowClusterAccess" true (default dict .Values.users)) -}}
+{{- if eq (toString (.Values.users).allowClusterAccess) "false" -}}
 {{- if not .Values.authorization.type -}}
 {{- fail "users.allowClusterAccess=false has no effect without authorization. Set authorization.type=simple." -}}
 {{- end -}}

@@ -59,7 +59,7 @@ trusted: {{ or $own $config.issuerRef | empty | ternary "ca.crt" $certificate | 
 {{- end -}}
 {{- with .authentication -}}
 {{- with .maxSecondsWithoutReauthentication -}}
-{{- $_ := set $settings "connections.max.reauth.ms" (mul 1000 .) -}}
+{{- $_ := set $settings "connections.max.reauth.ms" (mul 1000 . | toString) -}}
 {{- end -}}
 {{- end -}}
 {{- toYaml $settings -}}
@@ -90,7 +90,7 @@ sasl.oauthbearer.scope.claim.name: {{ trimPrefix "$." . | quote }}
 kaas.sasl.oauthbearer.principal.prefixes: {{ . | quote }}
 {{- end }}
 {{- with .jwksRefreshSeconds }}
-sasl.oauthbearer.jwks.endpoint.refresh.ms: {{ mul 1000 . }}
+sasl.oauthbearer.jwks.endpoint.refresh.ms: {{ mul 1000 . | quote }}
 {{- end }}
 {{- with .serverBearerTokenLocation }}
 kaas.sasl.oauthbearer.jwks.token.files: {{ . | quote }}
@@ -128,9 +128,10 @@ kaas.sasl.oauthbearer.jwks.ca.files: {{ join ";" $files | quote }}
 {{- if and .Values.portForward.enabled (eq (include "kaas.loginRequired" .) "true") -}}
 {{- $_ := set $settings "listener.name.port_forward.sasl.enabled.mechanisms" "SCRAM-SHA-512,SCRAM-SHA-256" -}}
 {{- end -}}
+{{- $secrets := include "kaas.secretConfig" . | fromYaml -}}
 {{- range $key, $value := .Values.broker.config -}}
 {{- if hasPrefix "listener.name." $key -}}
-{{- $_ := set $settings $key $value -}}
+{{- $_ := set $settings $key (hasKey $secrets $key | ternary (printf "$(%s)" (include "kaas.variable" $key)) $value) -}}
 {{- end -}}
 {{- end -}}
 {{- range $key, $value := $settings }}

@@ -1,5 +1,110 @@
-{{/* hasNetworkPolicies is not empty if the chart creates NetworkPolicies. */}}
+{{/* trustedNamespaces is that value as a JSON list. --set 'KEY={}' gives a list of one empty name. */}}
+{{- define "kaas.trustedNamespaces" -}}
+{{- default list .Values.networkPolicy.trustedNamespaces | compact | toJson -}}
+{{- end -}}
+
+{{/* trustedPeer is the element of `from` for the trusted namespaces, and empty if there are none. */}}
+{{- define "kaas.trustedPeer" -}}
+{{- with include "kaas.trustedNamespaces" . | fromJsonArray -}}
+{{- $named := dict "matchExpressions" (list (dict "key" "kubernetes.io/metadata.name" "operator" "In" "values" .)) -}}
+{{- dict "namespaceSelector" (has "*" . | ternary dict $named) | toJson -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "kaas.trustsAll" -}}
+{{- if has "*" (include "kaas.trustedNamespaces" . | fromJsonArray) }}true{{ end -}}
+{{- end -}}
+
+{{/* metricsPeers is the `from` of port 8080. It is empty if no pod may read metrics, and [] if all may. */}}
+{{- define "kaas.metricsPeers" -}}
+{{- if .Values.networkPolicy.metricsPeers -}}
+{{- toJson .Values.networkPolicy.metricsPeers -}}
+{{- else if and (include "kaas.trustsAll" .) .Values.teams -}}
+{{- /* Metrics name the topics and groups of every team. */ -}}
+{{- $teams := list -}}
+{{- range .Values.teams }}{{ $teams = append $teams .namespace }}{{ end -}}
+{{- $others := dict "key" "kubernetes.io/metadata.name" "operator" "NotIn" "values" $teams -}}
+{{- list (dict "namespaceSelector" (dict "matchExpressions" (list $others))) | toJson -}}
+{{- else if include "kaas.trustsAll" . -}}
+[]
+{{- else -}}
+{{- with include "kaas.trustedPeer" . }}[{{ . }}]{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* isConfined takes (list $ LISTENER), one of kaas.listeners, and is "true" if policies admit only trusted namespaces to it. */}}
+{{- define "kaas.isConfined" -}}
+{{- $listener := index . 1 -}}
+{{- $exposed := or $listener.login $listener.networkPolicyPeers (not (has $listener.type (list "internal" "cluster-ip"))) -}}
+{{- if not (or $exposed (include "kaas.trustsAll" (index . 0))) }}true{{ end -}}
+{{- end -}}
+
+{{/*
+hasNetworkPolicies is not empty if the chart creates NetworkPolicies. By default it creates none that restrict nothing,
+because they would open what the namespace's own policies have closed.
+*/}}
 {{- define "kaas.hasNetworkPolicies" -}}
-{{- if or .Values.networkPolicy.enabled .Values.networkPolicy.metricsPeers }}true{{ end -}}
-{{- range .Values.listeners }}{{ if and (ne .enabled false) .networkPolicyPeers }}true{{ end }}{{ end -}}
+{{- $policy := .Values.networkPolicy -}}
+{{- if or $policy.enabled $policy.metricsPeers (and (include "kaas.trustedPeer" .) (not (include "kaas.trustsAll" .))) }}true{{ end -}}
+{{- range (include "kaas.listeners" . | fromYaml).listeners -}}
+{{- if or .networkPolicyPeers (and (kindIs "invalid" $policy.enabled) (include "kaas.isConfined" (list $ .))) }}true{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* confinedListeners names the listeners that admit only trusted namespaces. */}}
+{{- define "kaas.confinedListeners" -}}
+{{- $names := list -}}
+{{- if include "kaas.hasNetworkPolicies" . -}}
+{{- range (include "kaas.listeners" . | fromYaml).listeners -}}
+{{- if include "kaas.isConfined" (list $ .) }}{{ $names = append $names .name }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- join ", " $names -}}
+{{- end -}}
+
+{{/* admittedNamespaces are those beside its own whose clients a release admits without authentication. */}}
+{{- define "kaas.admittedNamespaces" -}}
+{{- $unguarded := and (eq (toString .Values.networkPolicy.enabled) "false") (not (include "kaas.hasNetworkPolicies" .)) -}}
+{{- include "kaas.trustedNamespaces" . | fromJsonArray | join "," | default (ternary "*" "" $unguarded) -}}
+{{- end -}}
+
+{{/* An upgrade neither cuts off clients or Prometheus nor admits new peers, unless a value says so. */}}
+{{- define "kaas.checkPeers" -}}
+{{- $policy := .Values.networkPolicy -}}
+{{- $metrics := include "kaas.metricsPeers" . -}}
+{{- $lost := list -}}
+{{- range (include "kaas.installedBrokers" . | fromYaml).sets -}}
+{{- /* A release without this record admits all namespaces. */ -}}
+{{- $trusted := dig "metadata" "annotations" "kaas.rs/trusted-namespaces" "*" . -}}
+{{- $access := (include "kaas.variablesOf" (first .spec.template.spec.containers).env | fromYaml).KAAS_HEALTH_REMOTE_ACCESS -}}
+{{- $confined := include "kaas.confinedListeners" $ -}}
+{{- if and $trusted $confined }}{{ $lost = append $lost (printf "clients in other namespaces from the listener %s" $confined) }}{{ end -}}
+{{- if and (ne (toString $access) "probes") (not $metrics) }}{{ $lost = append $lost "Prometheus from the metrics" }}{{ end -}}
+{{- if and $lost (kindIs "invalid" $policy.trustedNamespaces) }}
+This upgrade would cut off {{ join ", and " $lost }}. Name the namespaces that need them in networkPolicy.trustedNamespaces, and keep that value:
+  --set 'networkPolicy.trustedNamespaces={shop,monitoring}'   only these
+  --set 'networkPolicy.trustedNamespaces={}'                  none
+  --set 'networkPolicy.trustedNamespaces={ {{- default "*" $trusted -}} }'{{ if has $trusted (list "" "*") }}                 all{{ else }}   as before{{ end }}
+{{ else }}{{ $lost = list }}{{ end -}}
+{{- include "kaas.checkListenerPeers" (list $ .metadata.name) -}}
+{{- end -}}
+{{- if and .Values.observability.podMonitor.enabled (not $metrics) (not $lost) }}
+observability.podMonitor: no pod may read the metrics. Name the namespace of Prometheus:
+  --set 'networkPolicy.trustedNamespaces={monitoring}'
+{{ end -}}
+{{- end -}}
+
+{{/* checkListenerPeers takes (list $ INSTALLED-NAME). Only the rule for networkPolicyPeers ends with the labels of the release's pods. */}}
+{{- define "kaas.checkListenerPeers" -}}
+{{- $root := index . 0 -}}
+{{- $installed := lookup "networking.k8s.io/v1" "NetworkPolicy" $root.Release.Namespace (printf "%s-brokers" (index . 1)) -}}
+{{- range $rule := ($installed.spec).ingress -}}
+{{- $labels := dig "podSelector" "matchLabels" dict (last (default (list dict) .from)) -}}
+{{- $named := and (hasKey $labels "app.kubernetes.io/instance") (not (hasKey $labels "app.kubernetes.io/component")) -}}
+{{- range (include "kaas.listeners" $root | fromYaml).listeners -}}
+{{- if and $named (eq (int .port) (int (first $rule.ports).port)) (not (kindIs "slice" .networkPolicyPeers)) }}
+The listener {{ .name }} has networkPolicyPeers, and these values lack them. Pass your values again. To remove them, give it networkPolicyPeers: [].
+{{ end -}}
+{{- end -}}
+{{- end -}}
 {{- end -}}

@@ -112,10 +112,11 @@ true
 {{- end -}}
 {{- end -}}
 
-{{/* Neither tool may delete a claim: not with the release, and not when it leaves the values. */}}
+{{/* Neither Helm, Argo CD nor Flux may delete a claim: not with the release, and not when it leaves the values. */}}
 {{- define "kaas.keepClaim" -}}
 helm.sh/resource-policy: keep
 argocd.argoproj.io/sync-options: Prune=false,Delete=false
+kustomize.toolkit.fluxcd.io/prune: disabled
 {{- end -}}
 
 {{- define "kaas.checkClaimAnnotations" -}}

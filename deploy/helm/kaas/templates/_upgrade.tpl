@@ -8,7 +8,7 @@ because fullnameOverride may have changed their name.
 {{- $labels := default dict .spec.selector.matchLabels -}}
 {{- $brokers := and (eq (get $labels "app.kubernetes.io/component") "broker") (eq (first .spec.template.spec.containers).name "kaas") -}}
 {{- if and $brokers (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (not .metadata.deletionTimestamp) -}}
-{{- $sets = append $sets (pick . "spec" "status") -}}
+{{- $sets = append $sets (set (pick . "spec" "status") "metadata" (pick .metadata "name" "annotations")) -}}
 {{- end -}}
 {{- end -}}
 {{- dict "sets" $sets | toYaml -}}

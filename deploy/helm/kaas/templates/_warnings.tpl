@@ -29,7 +29,13 @@ WARNING: maxBytes of the team {{ $team.namespace }} is only {{ . }} bytes. Add a
 
 {{ end }}{{ end -}}
 {{- end -}}
-{{- if and .Values.teams (not (include "kaas.hasNetworkPolicies" .)) -}}
+{{- $logins := false -}}
+{{- range (include "kaas.listeners" . | fromYaml).listeners }}{{ $logins = or $logins .login }}{{ end -}}
+{{- if and $logins (not .Values.authorization.type) -}}
+WARNING: every authenticated client may do everything, and a KafkaUser with ACLs is not ready. Set authorization.type=simple.
+
+{{ end -}}
+{{- if and .Values.teams (include "kaas.metricsPeers" .) (not (include "kaas.hasNetworkPolicies" .)) -}}
 WARNING: port 8080 of the brokers shows each team the topics and groups of all others. Set networkPolicy.enabled=true, or close that port with a policy of your own.
 
 {{ end -}}

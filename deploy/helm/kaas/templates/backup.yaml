@@ -17,7 +17,7 @@
 {{- $resources := "/kubernetes/resources.json" }}
 {{- $create = concat $create (list "--include" $resources "--" "/tmp/programs/kaas-operator" "export" $resources) }}
 {{- if not $backup.exportSecrets }}{{ $create = append $create "--skip-secrets" }}{{ end }}
-{{- $env := list (dict "name" "POD_NAMESPACE" "value" .Release.Namespace) }}
+{{- $env := list (dict "name" "POD_NAMESPACE" "value" .Release.Namespace) (dict "name" "KAAS_SECRETS" "value" (include "kaas.namedSecrets" .)) }}
 {{- if .Values.teams }}{{ $env = append $env (dict "name" "KAAS_TEAMS" "value" (include "kaas.teams" .)) }}{{ end }}
 {{- $token := list (dict "serviceAccountToken" (dict "path" "token")) (dict "configMap" (dict "name" "kube-root-ca.crt")) }}
 {{- $pod := dict "name" "backup" "args" $create "env" $env

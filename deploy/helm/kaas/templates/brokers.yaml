@@ -8,7 +8,10 @@ kind: StatefulSet
 metadata:
   {{- /* A new broker reads this, and delays its readiness while others wait to be replaced. */}}
   {{- $pace := dict "kaas.rs/min-ready-seconds" (toString (int $broker.minReadySeconds)) }}
-  {{- include "kaas.metadata" (list . $name (set $pace "kaas.rs/declared-replicas" $scale.declared)) | nindent 2 }}
+  {{- /* deploy/backup.sh reads the Secrets, and the next upgrade the namespaces. */}}
+  {{- $records := dict "kaas.rs/declared-replicas" $scale.declared "kaas.rs/secrets" (include "kaas.namedSecrets" .)
+    "kaas.rs/trusted-namespaces" (include "kaas.admittedNamespaces" .) }}
+  {{- include "kaas.metadata" (list . $name (merge $records $pace)) | nindent 2 }}
 spec:
   {{- with $scale.replicas }}
   replicas: {{ . }}
@@ -31,6 +34,9 @@ spec:
         {{- merge (include "kaas.selectorLabels" . | fromYaml) $broker.podLabels .Values.commonLabels | toYaml | nindent 8 }}
       annotations:
         {{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" "8080" "prometheus.io/path" "/metrics" }}
+        {{- with include "kaas.secretChecksum" . }}
+        kaas.rs/config-checksum: {{ quote . }}
+        {{- end }}
         {{- merge (deepCopy $broker.podAnnotations) .Values.commonAnnotations $scrape | toYaml | nindent 8 }}
     spec:
       serviceAccountName: {{ include "kaas.serviceAccountName" . }}

@@ -1,15 +1,9 @@
-{{- $metricsPeers := .Values.networkPolicy.metricsPeers -}}
-{{- if and .Values.teams (not $metricsPeers) -}}
-{{- /* Port 8080 shows the topics and groups of every team. */ -}}
-{{- $teams := list -}}
-{{- range .Values.teams }}{{ $teams = append $teams .namespace }}{{ end -}}
-{{- $others := dict "key" "kubernetes.io/metadata.name" "operator" "NotIn" "values" $teams -}}
-{{- $metricsPeers = list (dict "namespaceSelector" (dict "matchExpressions" (list $others))) -}}
+{{- $metrics := dict -}}
+{{- with include "kaas.metricsPeers" . -}}
+{{- $_ := set $metrics "ports" (list (dict "port" 8080 "protocol" "TCP")) -}}
+{{- with fromJsonArray . }}{{ $_ := set $metrics "from" . }}{{ end -}}
 {{- end -}}
-{{- $listeners := list -}}
-{{- range .Values.listeners -}}
-{{- if ne .enabled false }}{{ $listeners = append $listeners . }}{{ end -}}
-{{- end -}}
+{{- $listeners := (include "kaas.listeners" . | fromYaml).listeners -}}
 {{- if include "kaas.hasNetworkPolicies" . }}
 {{- $brokers := include "kaas.selectorLabels" . | fromYaml }}
 apiVersion: networking.k8s.io/v1
@@ -32,6 +26,13 @@ spec:
             matchLabels:
               {{- omit $brokers "app.kubernetes.io/component" | toYaml | nindent 14 }}
       {{- end }}
+      {{- if include "kaas.isConfined" (list $ .) }}
+      from:
+        - podSelector: {}
+        {{- with include "kaas.trustedPeer" $ }}
+        - {{ . }}
+        {{- end }}
+      {{- end }}
     {{- end }}
     # While broker.peerPort changes, the name stands for the old port in pods that are not replaced yet.
     - ports: [{port: {{ include "kaas.peerPort" . }}, protocol: TCP}, {port: peers, protocol: TCP}]
@@ -39,11 +40,9 @@ spec:
         - podSelector:
             matchLabels:
               {{- toYaml $brokers | nindent 14 }}
-    - ports: [{port: 8080, protocol: TCP}]
-      {{- with $metricsPeers }}
-      from:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+    {{- with $metrics }}
+    - {{ toJson . }}
+    {{- end }}
 {{- if .Values.operator.enabled }}
 ---
 apiVersion: networking.k8s.io/v1
@@ -56,11 +55,9 @@ spec:
       {{- include "kaas.operatorSelectorLabels" . | nindent 6 }}
   policyTypes: [Ingress]
   # Probes need no rule: a node always reaches its own pods.
+  {{- with $metrics }}
   ingress:
-    - ports: [{port: 8080, protocol: TCP}]
-      {{- with $metricsPeers }}
-      from:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+    - {{ toJson . }}
+  {{- end }}
 {{- end }}
 {{- end }}

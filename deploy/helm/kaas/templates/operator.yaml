@@ -76,6 +76,10 @@ spec:
             - name: KAAS_CLIENTS_CA_SECRET
               value: {{ quote . }}
             {{- end }}
+            {{- if not (or (include "kaas.metricsPeers" .) (hasKey (include "kaas.variablesOf" $operator.extraEnv | fromYaml) "KAAS_METRICS_ADDR")) }}
+            - name: KAAS_METRICS_ADDR
+              value: localhost:8080
+            {{- end }}
             - name: KAAS_LOG_LEVEL
               value: {{ .Values.observability.logs.level }}
             - name: KAAS_LOG_FORMAT

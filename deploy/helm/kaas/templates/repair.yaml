@@ -29,7 +29,8 @@
 {{- /* With the target /, restic would fail to set the owners of the mount points. */}}
 {{- $download := list "restore" (printf "%s:%s" $backup.restore $dir) "--target" $dir "--host" $backup.host }}
 {{- $mounts := list (dict "name" .name "mountPath" .path) }}
-{{- $downloads = append $downloads (include "kaas.restic" (list $ (printf "download-%s" .name) $download $mounts) | fromYaml) }}
+{{- $container := include "kaas.restic" (list $ (printf "download-%s" .name) $download $mounts) | fromYaml }}
+{{- $downloads = append $downloads (set $container "command" (list "/tmp/programs/kaas" "backups" "restic" "--")) }}
 {{- end }}
 {{- $args = concat $args (default list $backup.restoreFlags) }}
 {{- end }}
@@ -86,6 +87,7 @@ spec:
       {{- with $downloads }}
       initContainers:
         {{- include "kaas.releaseCheck" (list $ $own $.Values.broker.resources) | nindent 8 }}
+        {{- include "kaas.copyPrograms" $ | nindent 8 }}
         {{- toYaml . | nindent 8 }}
       {{- end }}
       containers:

@@ -7,6 +7,6 @@
 # expect no PodMonitor/kaas-operator
 # expect no NetworkPolicy/kaas-operator
 # expect NetworkPolicy/kaas-brokers {{ .spec.policyTypes }} = [Ingress]
-networkPolicy: {enabled: true}
+networkPolicy: {trustedNamespaces: [monitoring]}
 operator: {enabled: false}
 observability: {podMonitor: {enabled: true}}

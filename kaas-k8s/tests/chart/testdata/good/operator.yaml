@@ -17,3 +17,4 @@ operator:
   serviceAccount: {create: false, name: secrets}
   nodeSelector: {pool: system}
 observability: {podMonitor: {enabled: true}}
+networkPolicy: {trustedNamespaces: [monitoring]}

@@ -3,7 +3,7 @@
 # expect NetworkPolicy/kaas-operator {{ range (index .spec.ingress 0).from }}{{ (index .namespaceSelector.matchExpressions 0).values }}{{ end }} = [shop billing]
 # expect ConfigMap/kaas-teams {{ index .data "teams.json" }} = {"teams":[{"maxBytes":10737418240,"namespace":"shop","prefix":"shop."},{"namespace":"billing","prefix":"billing."}]}
 teams: [{namespace: shop, maxBytes: 10Gi}, {namespace: billing, maxBytes: null}]
-networkPolicy: {enabled: true}
+networkPolicy: {enabled: true, trustedNamespaces: ["*"]}
 authorization: {type: simple}
 listeners: [{name: apps, port: 9093, authentication: {type: scram-sha-512}}]
 rbac: {create: false}

@@ -1,4 +1,4 @@
-# expect CronJob/kaas-backup {{ with .spec.jobTemplate.spec.template.spec }}{{ (index (index .containers 0).env 2).name }}{{ end }} = KAAS_TEAMS
+# expect CronJob/kaas-backup {{ with .spec.jobTemplate.spec.template.spec }}{{ (index (index .containers 0).env 3).name }}{{ end }} = KAAS_TEAMS
 # expect ConfigMap/kaas-teams {{ index .data "teams.json" }} = {"principalMappingRules":true,"teams":[{"maxPartitions":2000000,"namespace":"shop","prefix":"shop.","quotas":{"producerByteRate":10485760}}]}
 # expect Deployment/kaas-operator {{ range (index .spec.template.spec.containers 0).env }}{{ if eq .name "KAAS_TEAMS" }}{{ slice .value 0 29 }}{{ end }}{{ end }} = {"principalMappingRules":true
 # expect StatefulSet/kaas {{ range (index .spec.template.spec.containers 0).volumeMounts }}{{ if eq .name "kaas-teams" }}{{ .mountPath }}{{ end }}{{ end }} = /var/run/kaas-teams

@@ -13,3 +13,4 @@ observability:
     metrics: {endpoint: "http://prometheus.monitoring:9090/api/v1/otlp/v1/metrics", exportInterval: 1m}
     traces: {endpoint: "http://tempo.monitoring:4317", samplingRatio: 1}
   podMonitor: {enabled: true, labels: {release: monitoring}}
+networkPolicy: {trustedNamespaces: [monitoring]}

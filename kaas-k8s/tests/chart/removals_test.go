@@ -1,0 +1,136 @@
+package chart
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
+)
+
+const (
+	v0010 = "a57a5c45"
+	// trustAll lets an upgrade from a release that admitted all namespaces pass.
+	trustAll = "networkPolicy.trustedNamespaces={*}"
+	secured  = "listeners[0].name=apps,listeners[0].port=9093,listeners[0].tls=true,listeners[0].authentication.type=scram-sha-512"
+)
+
+// setting is the value for one key of broker.config.
+func setting(key, value string) string {
+	return "broker.config." + strings.ReplaceAll(key, ".", `\.`) + "=" + value
+}
+
+// refusalOf returns the message with which Helm must refuse an upgrade.
+func (c cluster) refusalOf(t *testing.T, namespace string, values ...string) string {
+	t.Helper()
+	message, ok := c.install(t, "kaas", namespace, values...)
+	if ok {
+		t.Fatalf("%v is accepted", values)
+	}
+	return message
+}
+
+// refusesMissingValues upgrades the last release, whose brokers store no protections, without its values.
+func (c cluster) refusesMissingValues(t *testing.T) {
+	const namespace = "forgotten"
+	guarded := []struct{ installed, refusal, explicit string }{
+		{secured, "protections from the cluster: tls, authentication, acls", setting("kaas.remove.protections", `tls\,authentication\,acls`)},
+		{"authorization.type=simple", `kaas\.remove\.protections=tls\,authentication\,acls'`, "authorization.type="},
+		{setting("log.retention.ms", "-1"), "have log.retention.ms=-1,", setting("log.retention.hours", "1")},
+		{setting("log.cleanup.policy", "compact"), "have log.cleanup.policy=compact,", setting("log.cleanup.policy", "delete")},
+		{setting("offsets.retention.minutes", "20160"), "have offsets.retention.minutes=20160,", setting("offsets.retention.minutes", "60")},
+		{setting("kaas.topic.soft.delete.ms", "1d"), "have kaas.topic.soft.delete.ms=1d,", setting("kaas.topic.soft.delete.ms", "0")},
+		{"broker.retentionCheckIntervalSeconds=0", "have log.retention.check.interval.ms=0,", "broker.retentionCheckIntervalSeconds=300"},
+		{"topics.keepDeleted=168h", "has topics.keepDeleted: 168h,", "topics.keepDeleted=0"},
+		{"topics.gitWins=true", "has topics.gitWins: true,", "topics.gitWins=false"},
+		{"users.allowClusterAccess=false", "has users.allowClusterAccess: false,", "users.allowClusterAccess=true"},
+		{"mirrors.allowedNetworks={192.0.2.0/24}", "has mirrors.allowedNetworks: 192.0.2.0/24,", "mirrors.allowedNetworks={192.0.2.1}"},
+		{"operator.clientsCa.existingSecret=people", "has operator.clientsCa.existingSecret: people,", "operator.clientsCa.existingSecret="},
+		{"backup.schedule=@daily,backup.existingSecret=restic,backup.keep.monthly=12,backup.exportSecrets=false", `has backup.schedule: "@daily",`, "backup.schedule="},
+		{"networkPolicy.enabled=false", "from the listener plain, and Prometheus", "networkPolicy.trustedNamespaces={}"},
+	}
+	var installed, explicit []string
+	for _, value := range guarded {
+		installed = append(installed, value.installed)
+		explicit = append(explicit, value.explicit)
+	}
+	c.namespace(t, namespace)
+	if message, ok := c.installChart(t, releasedChart(t, v0010), "kaas", namespace, installed...); !ok {
+		t.Fatal(message)
+	}
+	message := c.refusalOf(t, namespace, "broker.replicaCount=1")
+	for _, value := range guarded {
+		if !strings.Contains(message, value.refusal) {
+			t.Errorf("without %s, Helm does not say %q:\n%s", value.installed, value.refusal, message)
+		}
+	}
+	c.mustInstall(t, "kaas", namespace, append(installed, trustAll)...)
+	for _, refusal := range []string{"has backup.keep.monthly: 12,", "has backup.exportSecrets: false,"} {
+		c.mustRefuse(t, refusal, "kaas", namespace, "backup.schedule=@daily,backup.existingSecret=restic")
+	}
+	c.mustInstall(t, "kaas", namespace, explicit...)
+}
+
+// Each case installs values, and upgrades to others. Helm must accept those without a refusal.
+func TestRemovals(t *testing.T) {
+	testtier.Nightly(t)
+	c := startCluster(t)
+	const (
+		none  = "broker.replicaCount=1"
+		open  = ",listeners[1].name=plain,listeners[1].port=9092"
+		peers = ",listeners[0].networkPolicyPeers[0].podSelector.matchLabels.app=shop"
+		team  = "authorization.type=simple,teams[0].namespace=shop"
+	)
+	certificates := strings.Replace(secured, "scram-sha-512", "tls", 1)
+	for namespace, test := range map[string]struct{ from, to, refusal string }{
+		"open-listener-added":   {secured, secured + open, "cluster: tls, authentication."},
+		"open-listener-removed": {secured + open, secured, ""},
+		"tls-lost":              {secured, secured + ",listeners[0].tls=false", "cluster: tls."},
+		"certificates-lost":     {certificates, certificates + ",auth.enabled=false", "cluster: authentication."},
+		"other-protection":      {"authorization.type=simple", setting("kaas.remove.protections", "tls"), "cluster: acls."},
+		"longer-retention":      {setting("log.retention.hours", "24"), none, ""},
+		"weaker-key-remains":    {setting("log.retention.ms", "-1") + "," + setting("log.retention.hours", "24"), setting("log.retention.hours", "24"), "log.retention.ms=-1"},
+		"peers-lost":            {secured + peers, secured, "The listener apps has networkPolicyPeers"},
+		"peers-kept":            {secured + peers, secured + peers, ""},
+		"namespaces-lost":       {"networkPolicy.trustedNamespaces={shop}", none, "trustedNamespaces={shop}'"},
+		"policies-added":        {"networkPolicy.enabled=false", none, "cut off clients in other namespaces"},
+		"teams-lost":            {team, "authorization.type=simple", "has teams: [shop]"},
+	} {
+		t.Run(namespace, func(t *testing.T) {
+			c.namespace(t, namespace)
+			c.mustInstall(t, "kaas", namespace, test.from)
+			if test.refusal == "" {
+				c.mustInstall(t, "kaas", namespace, test.to)
+			} else {
+				c.mustRefuse(t, test.refusal, "kaas", namespace, test.to)
+			}
+		})
+	}
+	t.Run("production values of the last release", func(t *testing.T) {
+		const namespace = "production"
+		c.namespace(t, namespace)
+		previous := releasedChart(t, v0010)
+		for _, chart := range []string{previous, chartDir} {
+			if _, message, ok := runHelmOn(t, c.kubeconfig, "upgrade", "--install", "kaas", chart, "--namespace", namespace, "--skip-crds",
+				"--values", previous+"/values-production.yaml", "--set", "storage.className=nfs,backup.existingSecret=restic"); !ok {
+				t.Fatal(message)
+			}
+		}
+		c.play(t, namespace, "rollback 1")
+	})
+	t.Run("reused values of the last release", func(t *testing.T) {
+		const namespace = "reused"
+		c.namespace(t, namespace)
+		if message, ok := c.installChart(t, releasedChart(t, v0010), "kaas", namespace); !ok {
+			t.Fatal(message)
+		}
+		upgrade := []string{"upgrade", "kaas", chartDir, "--namespace", namespace, "--disable-openapi-validation", "--reuse-values"}
+		if _, message, _ := runHelmOn(t, c.kubeconfig, upgrade...); !strings.Contains(message, "would cut off Prometheus") {
+			t.Errorf("Helm says: %s", message)
+		}
+		if _, message, ok := runHelmOn(t, c.kubeconfig, slices.Concat(upgrade, []string{"--set", trustAll})...); !ok {
+			t.Fatal(message)
+		}
+		c.play(t, namespace, "rollback 1")
+	})
+}

@@ -1,0 +1,2 @@
+# refused: observability.podMonitor: no pod may read the metrics.
+observability: {podMonitor: {enabled: true}}
