@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -29,7 +30,8 @@ func takeOffsetsOver(t *testing.T, first, second time.Duration) {
 	t.Helper()
 	ahead := func(by time.Duration) func() time.Time { return func() time.Time { return time.Now().Add(by) } }
 	options := broker.Options{
-		Config: load(t, "--health-addr", "off", "--override", "offsets.retention.check.interval.ms=10"),
+		// A new coordinator expires nothing for a tenth of the retention.
+		Config: load(t, "--health-addr", "off", "--override", "offsets.retention.check.interval.ms=10", "--override", "offsets.retention.minutes=1"),
 		Memory: vfs.NewMem(256 << 20),
 	}
 	const topic, stays, goes = "orders", 0, 1
@@ -79,9 +81,7 @@ func takeOffsetsOver(t *testing.T, first, second time.Duration) {
 	serve(t, b)
 	client := newClient(t, b, old)
 	commit(client, goes, time.Now().Add(-30*24*time.Hour))
-	for committed(client, goes) != -1 { // until one look for expired offsets has seen the whole group
-		time.Sleep(time.Millisecond)
-	}
+	testwait.Until(t, waitTimeout, "one look for expired offsets has seen the whole group", func() bool { return committed(client, goes) == -1 })
 	if offset := committed(client, stays); offset != 7 {
 		t.Errorf("the offset that was committed seconds ago is %d", offset)
 	}
