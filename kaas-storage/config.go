@@ -22,7 +22,7 @@ type Config struct {
 	SegmentAge time.Duration
 	// IndexInterval is the number of log bytes between index entries [index.interval.bytes].
 	IndexInterval int
-	// RetentionAge deletes segments whose newest record and newest transaction marker are older.
+	// RetentionAge deletes segments whose newest record is older, and with transactions also their last append.
 	// Negative means no limit [retention.ms].
 	RetentionAge time.Duration
 	// RetentionBytes deletes closed segments while the log is larger. Negative means no limit

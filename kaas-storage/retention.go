@@ -102,15 +102,8 @@ func (r *remover) findExpired(c Config, now time.Time) (expiry, error) {
 	if !c.Delete || r.p.Following() || r.p.tier.current().NeedsStore() {
 		return expiry{}, nil
 	}
-	bounds := r.p.Offsets()
-	tooOld := func(s *segment.Segment) (bool, error) {
-		// An open transaction has no marker yet to keep its records, so the last append stands in.
-		if s.End.Load() > bounds.LastStable && !s.IdleFor(c.RetentionAge, now) {
-			return false, nil
-		}
-		return s.Expired(c.RetentionAge, now)
-	}
-	return removableEnd(segments, c.RetentionBytes, bounds.HighWatermark, tooOld)
+	tooOld := func(s *segment.Segment) (bool, error) { return s.Expired(c.RetentionAge, now) }
+	return removableEnd(segments, c.RetentionBytes, r.p.Offsets().HighWatermark, tooOld)
 }
 
 // removableEnd takes whole segments, oldest first, while each is too old or the log still has at

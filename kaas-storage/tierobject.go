@@ -171,7 +171,10 @@ func (u *upload) add(b batch.Batch, s *segment.Segment) bool {
 	if timestamp < 0 && !b.Control() && b.Count() > 0 {
 		timestamp = s.Modified.Load()
 	}
-	u.key.Timestamp = max(u.key.Timestamp, timestamp, segment.MarkerTimestamp(b))
+	if b.Transactional() || b.Control() {
+		timestamp = max(timestamp, s.Modified.Load()) // see segment.Segment.Expired
+	}
+	u.key.Timestamp = max(u.key.Timestamp, timestamp)
 	return true
 }
 

@@ -89,6 +89,38 @@ func TestCommittedRecordsAreAsOldAsTheirMarker(t *testing.T) {
 	}
 }
 
+// A new leader begins a new segment, so the marker is not in that of the records.
+func TestCommittedRecordsStayIfTheirMarkerIsInALaterSegment(t *testing.T) {
+	for name, change := range leaderChanges {
+		inBubble(t, name, func(t *testing.T) {
+			b := newRetained(t, storage.Options{})
+			b.config.SegmentBytes = 14
+			p := b.take()
+			appendDurable(t, p, result(t, 0, lastMonth()))
+			p = change(t, b, p)
+			commitResults(t, p)
+			time.Sleep(55 * time.Minute)
+			expectStart(t, p, 0)
+			time.Sleep(15 * time.Minute)
+			expectStart(t, p, 2)
+		})
+	}
+}
+
+func TestRemoteRecordsStayIfTheirMarkerIsInALaterSegment(t *testing.T) {
+	inBubble(t, "uploaded while open", func(t *testing.T) {
+		f := newTieredHistory(t, func(t *testing.T, p *storage.Partition) {
+			for sequence := range int32(20) {
+				appendDurable(t, p, result(t, sequence, lastMonth()))
+			}
+			commitResults(t, p)
+		})
+		time.Sleep(55 * time.Minute)
+		f.tier()
+		expectStart(t, f.Partition, 0)
+	})
+}
+
 func TestPlainRecordsAreAsOldAsTheirTimestamps(t *testing.T) {
 	for name, change := range leaderChanges {
 		inBubble(t, name, func(t *testing.T) {

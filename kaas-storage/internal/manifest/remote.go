@@ -22,7 +22,7 @@ type RemoteKey struct {
 	End       int64 // exclusive
 	Base      int64
 	Position  int64        // bytes of the batches before it in its run
-	Timestamp int64        // the largest of records and markers, or the last append if records have none; ms since 1970
+	Timestamp int64        // the largest, or the last append for transactions and records without one; ms since 1970
 	Epoch     logdir.Epoch // of the leader that has uploaded it
 	Run       uint64       // the RemoteRun.ID of the series that it belongs to
 }

@@ -85,9 +85,10 @@ func (s *Segment) ScanNewest(ctx context.Context, start, limit int64) (int64, er
 	return max(newest, batch.NoTimestamp), errors.Join(err, context.Cause(ctx))
 }
 
-// Expired reports whether the newest record and the newest transaction marker are older than age, as
-// in Kafka. A marker has the time of its commit, so it keeps results with old event times. A segment
-// without record timestamps is as old as the last append to it.
+// Expired reports whether the newest record is older than age. A segment without record timestamps is
+// as old as the last append to it, and so is one with transactions. In Kafka, the time of a commit
+// marker keeps results with old event times. Here the marker can be in a later segment, because each
+// leader begins a new one.
 func (s *Segment) Expired(age time.Duration, now time.Time) (bool, error) {
 	if age < 0 {
 		return false, nil
@@ -108,12 +109,12 @@ func (s *Segment) Expired(age time.Duration, now time.Time) (bool, error) {
 		}
 		return s.Expired(age, now)
 	}
-	// No marker is newer than the last append, which spares most segments the search for one.
+	// This spares most segments the search for a transaction.
 	if s.IdleFor(age, now) {
 		return true, nil
 	}
-	marker, err := s.newestMarker()
-	return err == nil && OlderThan(marker, age, now), err
+	transactional, err := s.hasTransactions()
+	return err == nil && !transactional, err
 }
 
 // OlderThan reports whether a timestamp in ms since 1970 is more than age before now. A negative age
@@ -181,43 +182,43 @@ func MarkerTimestamp(b batch.Batch) int64 {
 	return b.MaxTimestamp()
 }
 
-// markerTime is the largest timestamp of a segment's transaction markers. No index has it, because
-// a lookup by time finds only records. So only the writer of a segment knows it without a scan.
-type markerTime struct {
-	newest atomic.Int64 // ms since 1970, or 0 without a marker
-	known  atomic.Bool
+// transactionUse says whether a segment has transactional batches. No index has that, so only the
+// writer of a segment knows it without a scan.
+type transactionUse struct {
+	found atomic.Bool
+	known atomic.Bool
 }
 
-func (m *markerTime) note(timestamp int64) {
-	if timestamp > m.newest.Load() {
-		m.newest.Store(timestamp)
+func (u *transactionUse) note(transactional bool) {
+	if transactional && !u.found.Load() {
+		u.found.Store(true)
 	}
-	if !m.known.Load() {
-		m.known.Store(true)
+	if !u.known.Load() {
+		u.known.Store(true)
 	}
 }
 
-// newestMarker reads the batch headers of an inherited segment once.
-func (s *Segment) newestMarker() (int64, error) {
-	if s.markers.known.Load() {
-		return s.markers.newest.Load(), nil
+// hasTransactions reads the batch headers of an inherited segment once.
+func (s *Segment) hasTransactions() (bool, error) {
+	if s.transactions.known.Load() {
+		return s.transactions.found.Load(), nil
 	}
 	defer s.Log.CloseUnused()
 	file, err := s.Log.Acquire()
 	if err != nil {
-		return 0, s.WrapError("open segment", err)
+		return false, s.WrapError("open segment", err)
 	}
 	defer s.Log.Release()
-	newest := batch.NoTimestamp
+	found := false
 	err = s.Scan(file, 0, func(header batch.Batch, _, _ int64) bool {
-		newest = max(newest, MarkerTimestamp(header))
-		return true
+		found = header.Transactional() || header.Control()
+		return !found
 	})
 	if logdir.AsDamage(err) != nil {
-		newest = s.Modified.Load() // the rest cannot be read, and may have a marker of that time
+		found = true // the rest cannot be read, and may have one
 	} else if err != nil {
-		return 0, err
+		return false, err
 	}
-	s.markers.note(newest)
-	return newest, nil
+	s.transactions.note(found)
+	return found, nil
 }

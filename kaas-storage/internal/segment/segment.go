@@ -48,7 +48,8 @@ type Segment struct {
 	buffered atomic.Int64 // see Buffered
 	cutEarly atomic.Bool  // see CutEarly
 	Modified atomic.Int64 // ms since 1970 when it was last appended to; compaction does not count
-	markers  markerTime
+
+	transactions transactionUse
 
 	// The rest belongs to the appender, under the partition's mutex.
 	Size    int64     // bytes, queued ones included
@@ -112,8 +113,8 @@ const farFuture = time.Hour
 // (LogSegment.timeWaitedForRoll), the time between the largest timestamps of the first batch and of
 // this one counts, so that old records that are written now need not wait for new ones to expire.
 // The time since the first append counts where timestamps cannot decide: the first batch has none,
-// or it is in the far future. It also counts for a transaction marker, which should stay with the
-// records that it commits, because its time keeps them.
+// or it is in the far future. It also counts for a transaction marker, or each commit of results
+// with old event times would begin a segment.
 func (s *Segment) TooOldFor(b batch.Batch, age time.Duration, now time.Time) bool {
 	switch {
 	case s.Size == 0:
@@ -133,7 +134,7 @@ func (s *Segment) Add(b batch.Batch, indexInterval int) {
 	}
 	size := int64(len(b))
 	s.Index.add(OffsetEntry{uint32(b.LastOffset() - s.Base), uint32(s.Size)}, RecordTimestamp(b), size, indexInterval)
-	s.markers.note(MarkerTimestamp(b))
+	s.transactions.note(b.Transactional() || b.Control())
 	s.Size += size
 }
 
