@@ -113,8 +113,8 @@ func (w *world) stored() map[string]string {
 var (
 	legalName = regexp.MustCompile(`^[a-zA-Z0-9._][a-zA-Z0-9._-]{0,248}$`)
 	// growing matches what a cluster in use replaces or adds to, and what the manual lists as lasting.
-	growing = regexp.MustCompile(`(__cluster\.journal|__coordinator/\d+|signs|incarnations|epoch_floor|producer_ids|remote_owner|\.kaas-trials|\.kaas-locks)/.*`)
-	lasting = regexp.MustCompile(`/(\.kaas-(snapshots|restore|clock|trials|locks|latency\.\d+)|\.scrub\.json|backup\.json|remote_owner|__cluster\.journal)$|\.saved$`)
+	growing = regexp.MustCompile(`(__cluster\.journal|__coordinator/\d+|signs|incarnations|epoch_floor|producer_ids|log_ends|remote_owner|\.kaas-trials|\.kaas-locks)/.*`)
+	lasting = regexp.MustCompile(`/(\.kaas-(snapshots|restore|clock|trials|locks|latency\.\d+)|\.scrub\.json|backup\.json|log_ends|remote_owner|__cluster\.journal)$|\.saved$`)
 	digits  = regexp.MustCompile(`\b[0-9a-f]+\b`)
 )
 
