@@ -22,8 +22,13 @@ func lastMonth() int64 { return time.Now().Add(-30 * day).UnixMilli() }
 // result is a record of the open transaction of producer 1. All results have the same key.
 func result(t *testing.T, sequence int32, timestamp int64) batch.Batch {
 	t.Helper()
+	return resultOf(t, 1, sequence, timestamp)
+}
+
+func resultOf(t *testing.T, producer int64, sequence int32, timestamp int64) batch.Batch {
+	t.Helper()
 	builder := batch.NewBuilder()
-	builder.ProducerID = 1
+	builder.ProducerID = producer
 	builder.ProducerEpoch = 0
 	builder.BaseSequence = sequence
 	builder.Transactional = true
@@ -108,12 +113,20 @@ func TestCommittedRecordsStayIfTheirMarkerIsInALaterSegment(t *testing.T) {
 }
 
 func TestRemoteRecordsStayIfTheirMarkerIsInALaterSegment(t *testing.T) {
-	inBubble(t, "uploaded while open", func(t *testing.T) {
-		f := newTieredHistory(t, func(t *testing.T, p *storage.Partition) {
-			for sequence := range int32(20) {
-				appendDurable(t, p, result(t, sequence, lastMonth()))
-			}
-			commitResults(t, p)
+	inBubble(t, "another open transaction ends the upload", func(t *testing.T) {
+		f := newTiered(t)
+		f.set(func(c *storage.Config) {
+			c.SegmentBytes = 14
+			c.VerifyTransactions = false
+		})
+		appendDurable(t, f.Partition, result(t, 0, lastMonth()))
+		appendDurable(t, f.Partition, resultOf(t, 2, 0, lastMonth()))
+		commitResults(t, f.Partition)
+		f.tier()
+		f.has("0 1 1 1")
+		f.set(func(c *storage.Config) {
+			c.Delete = true
+			c.RetentionAge = time.Hour
 		})
 		time.Sleep(55 * time.Minute)
 		f.tier()
