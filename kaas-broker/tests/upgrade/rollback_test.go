@@ -14,7 +14,8 @@ func TestLastReleaseOpensTheDataOfThisBuild(t *testing.T) {
 	dir := t.TempDir()
 	cluster, source := f.fill(t, harness.Binary(t), dir)
 	loseUnsyncedPages(t, dir)
-	source.Resume(t)
+	// A mirror copies each default in which its source differs, so the source goes back too.
+	source.ResumeAs(t, released)
 	for _, b := range cluster.Brokers {
 		b.SetBinary(released)
 	}
