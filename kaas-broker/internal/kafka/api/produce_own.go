@@ -27,7 +27,12 @@ func (h *Handlers) Append(ctx context.Context, to peer.Key, records batch.Batch)
 	if pending.err != nil {
 		return pending.err
 	}
-	valid, err := h.decodes.validate(ctx, records, topic.Effective.Rules(math.MaxInt16, h.Now()), h.DecodeCounters)
+	// The timestamps are from another broker's clock. A refusal for them would drop dead letters
+	// whenever two clocks differ.
+	rules := topic.Effective.Rules(math.MaxInt16, h.Now())
+	rules.MaxBefore = math.MaxInt64
+	rules.MaxAfter = math.MaxInt64
+	valid, err := h.decodes.validate(ctx, records, rules, h.DecodeCounters)
 	if _, rejected := errors.AsType[*batch.RejectedError](err); rejected {
 		return fmt.Errorf("%w: %w", peer.ErrInvalidRecords, err)
 	} else if err != nil {
