@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"golang.org/x/mod/modfile"
 )
 
 func withoutDist(context.Context, *repository, io.Writer) error { return nil }
@@ -76,4 +78,17 @@ func TestStorageIsReleasedAndUpgradedAlone(t *testing.T) {
 	if contains(t, identity, `"level":`); strings.Contains(identity, `"level":99`) {
 		t.Errorf("the broker has taken the library's format level: %s", identity)
 	}
+}
+
+// ownModules returns the versions that a module's go.mod selects of this repository, by folder.
+func ownModules(t *testing.T, s shell) map[string]string {
+	file, err := modfile.Parse("go.mod", []byte(s.read(t, "go.mod")), nil)
+	must(t, err)
+	versions := map[string]string{}
+	for _, required := range file.Require {
+		if dir, own := strings.CutPrefix(required.Mod.Path, pathPrefix); own {
+			versions[dir] = required.Mod.Version
+		}
+	}
+	return versions
 }
