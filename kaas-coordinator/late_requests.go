@@ -107,16 +107,37 @@ func (l *leadership) checkStaging(ctx context.Context, r StageRequest) error {
 	if !r.AddGroup && from.isClosed() {
 		return errClosedOffsets
 	}
-	set := l.stagingSets[r.Producer.ID]
-	if set == nil || set.epoch != r.Producer.Epoch {
-		set = l.newStagingSet(r)
-		l.stagingSets[r.Producer.ID] = set
-	}
+	set := l.stagingSetOf(r)
 	if !set.admit(from) {
 		return errLateOffsets
 	}
 	set.reset(from)
 	return nil
+}
+
+// noteAddForStaging records the connection of a granted AddOffsetsToTxn request in the group's slot, if
+// this process leads that too. A client with one connection then needs no retry after an abort.
+func (c *Coordinator) noteAddForStaging(ctx context.Context, groupID string, p Producer) {
+	from, known := connectionOf(ctx)
+	if !known {
+		return
+	}
+	led, err := c.enter(groupID)
+	if err != nil {
+		return
+	}
+	defer led.Unlock()
+	led.stagingSetOf(StageRequest{Producer: p}).add(from)
+}
+
+// stagingSetOf returns the set of the request's epoch. The caller holds the lock.
+func (l *leadership) stagingSetOf(r StageRequest) *stagingSet {
+	set := l.stagingSets[r.Producer.ID]
+	if set == nil || set.epoch != r.Producer.Epoch {
+		set = l.newStagingSet(r)
+		l.stagingSets[r.Producer.ID] = set
+	}
+	return set
 }
 
 // newStagingSet looks in the log for earlier requests of the epoch. A marker of the second protocol

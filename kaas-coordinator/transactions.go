@@ -104,9 +104,13 @@ func (c *Coordinator) AddPartitions(ctx context.Context, id string, p Producer, 
 // transaction. The rest is as for AddPartitions.
 func (c *Coordinator) AddOffsets(ctx context.Context, id string, p Producer, groupID string) error {
 	groups := []string{normal(groupID)}
-	return c.change(ctx, id, func(t txn.Transaction, at moment) txn.Step {
+	err := c.change(ctx, id, func(t txn.Transaction, at moment) txn.Step {
 		return at.connections.noteAdd(ctx, t, t.Add(p, nil, groups, at.Moment))
 	})
+	if err == nil {
+		c.noteAddForStaging(ctx, groups[0], p)
+	}
+	return err
 }
 
 // EndTransaction is an EndTxn request. It returns when the decision is durable and this process
