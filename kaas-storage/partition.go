@@ -277,13 +277,6 @@ func (p *Partition) sealIfOlder(age time.Duration) {
 	}
 }
 
-// writing returns the active segment, or nil.
-func (p *Partition) writing() *segment.Segment {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.active
-}
-
 // doneWith is called after work on a segment. It closes the segment's unused files, so that open
 // files do not pile up, unless the segment is active or has unsynced records.
 func (p *Partition) doneWith(s *segment.Segment) {

@@ -7,7 +7,7 @@ import (
 )
 
 var (
-	// schemes precede the user in a repository's location. They may be misspelt or incomplete.
+	// schemes precede the user in a repository's location. They may be misspelled or incomplete.
 	schemes = regexp.MustCompile(`^((\w+:)?\w+:/+|(rest|s3|sftp):)`)
 	// credentials finds the password after them, even if it has a slash or an at sign.
 	credentials = regexp.MustCompile(`(?s)^[^:]*:(.+)@`)

@@ -225,7 +225,7 @@ func (o Options) initCommand() string {
 
 // sharedTypes are the file systems, besides those of FUSE, that several machines can mount.
 var sharedTypes = []string{
-	"9p", "beegfs", "ceph", "cifs", "fuse", "gfs2", "gpfs", "lustre", "nfs", "nfs4", "ocfs2", "panfs", "smb3", "virtiofs", "wekafs",
+	"9p", "beegfs", "ceph", "cifs", "fuse", "gfs2", "gpfs", "lustre", "nfs", "nfs4", "ocfs2", "panfs", "smb3", "virtiofs", "wekafs", //nolint:misspell // Lustre is a name.
 }
 
 // isShared is false for the root file system: a missing mount leaves a directory on that, whatever its type.

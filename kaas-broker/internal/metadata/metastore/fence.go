@@ -76,7 +76,7 @@ func (s *Store) fence(ctx context.Context, t *assignment.Topic, allApplied func(
 		}
 	}
 	if unfenced == nil && cmp.Or(errs...) != nil {
-		return nil // the next use of the name tries the offline volumes again
+		return nil //nolint:nilerr // The next use of the name tries the offline volumes again.
 	}
 	if unfenced != nil {
 		if err := allApplied(); err != nil {

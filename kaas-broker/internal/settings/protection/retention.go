@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
@@ -40,9 +41,9 @@ func defaultOf(name string) configdef.Value {
 	text := key.Default
 	switch name {
 	case "log.retention.minutes":
-		text = fmt.Sprint(hours.Int64() * 60)
+		text = strconv.FormatInt(hours.Int64()*60, 10)
 	case "log.retention.ms":
-		text = fmt.Sprint(hours.Int64() * 3_600_000)
+		text = strconv.FormatInt(hours.Int64()*3_600_000, 10)
 	}
 	value, _ := key.Parse(text)
 	return value
