@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-codec/internal/testtier"
 )
 
 // now is the clock of all rules in these tests, in milliseconds.
@@ -282,6 +283,9 @@ func TestValidateRenumbersDecodedRecords(t *testing.T) {
 }
 
 func TestValidateAllocatesNothing(t *testing.T) {
+	if testtier.Race() {
+		t.Skip("the race detector makes pools drop their buffers")
+	}
 	for _, codec := range codecs {
 		t.Run(codec.String(), func(t *testing.T) {
 			b := build(t, codec, 100)
