@@ -4,6 +4,8 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -37,7 +39,10 @@ func requireOneOf(t *testing.T, disk vfs.FS, ids ...string) string {
 // cutAtEachCall runs work, and returns what a power cut after each of its changes may leave.
 func cutAtEachCall(t *testing.T, crash *vfs.Crash, work func(snapshots.Roots) error) (cuts []vfs.FS) {
 	t.Helper()
+	var mutex sync.Mutex // directories are removed in parallel
 	must.Succeed(t, work(rootsOn(t, vfs.NewFault(crash, func(op vfs.Op) error {
+		mutex.Lock()
+		defer mutex.Unlock()
 		if op.After && (op.Kind.Mutating() || op.Kind == vfs.OpSyncDir) {
 			cuts = append(cuts, crash.PowerCut(vfs.SurviveNone), crash.PowerCut(vfs.SurviveAll), crash.PowerCut(vfs.SurviveSeeded(uint64(len(cuts)))))
 		}
@@ -86,23 +91,22 @@ func TestASecondCrashLeavesTheReplacement(t *testing.T) {
 }
 
 func TestAFailedCallOfASweepLeavesTheReplacement(t *testing.T) {
-	for failing := 1; ; failing++ {
+	for failing := int64(1); ; failing++ {
 		disk := vfs.NewMem(0)
 		second := interrupted(t, disk)
-		calls := 0
+		var calls atomic.Int64
 		roots := rootsOn(t, vfs.NewFault(disk, func(op vfs.Op) error {
 			if op.After || !strings.Contains(op.Path, snapshots.DirName) || strings.Contains(op.Path, ".removed.") {
 				return nil
 			}
-			calls++
-			if calls == failing {
+			if calls.Add(1) == failing {
 				return syscall.EIO
 			}
 			return nil
 		}))
 		_ = roots.Sweep(t.Context(), "")
 		requireOneOf(t, disk, second.ID)
-		if calls < failing {
+		if calls.Load() < failing {
 			return
 		}
 	}
@@ -112,29 +116,28 @@ func TestAFailedCallOfASweepLeavesTheReplacement(t *testing.T) {
 func TestAFrozenReplacementLeavesOneSnapshot(t *testing.T) {
 	for name, next := range successors {
 		t.Run(name, func(t *testing.T) {
-			for frozenAt := 1; ; frozenAt++ {
+			for frozenAt := int64(1); ; frozenAt++ {
 				disk := vfs.NewMem(0)
 				roots := rootsOn(t, disk)
 				first, second := create(t, roots, "nightly"), attempt(t, roots, "nightly")
-				calls := 0
+				var calls atomic.Int64
 				old := claimed(rootsOn(t, vfs.NewFault(disk, func(op vfs.Op) error {
 					if op.After || !strings.Contains(op.Path, snapshots.DirName) {
 						return nil
 					}
-					calls++
-					if calls == frozenAt {
+					if calls.Add(1) == frozenAt {
 						must.Succeed(t, next(t, roots))
 					}
 					return nil
 				})), func() error {
-					if calls >= frozenAt {
+					if calls.Load() >= frozenAt {
 						return storage.ErrFenced
 					}
 					return nil
 				})
 				_ = old.Publish(second, true)
 				requireOneOf(t, disk, first.ID, second.ID)
-				if calls < frozenAt {
+				if calls.Load() < frozenAt {
 					return
 				}
 			}
