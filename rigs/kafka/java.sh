@@ -16,7 +16,7 @@ print_older_java() {
   local home
   for home in "${JAVA_HOME:-}" "$(dirname "$(readlink -f "$program")")/.." /usr/lib/jvm/* /Library/Java/JavaVirtualMachines/*/Contents/Home; do
     if has_get_subject "$home" && [[ -x $home/bin/javac ]]; then
-      (cd "$home/bin" && pwd -P)
+      (cd "$home/bin" && pwd -P) || exit
       return 0
     fi
   done
