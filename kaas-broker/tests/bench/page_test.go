@@ -28,8 +28,9 @@ func TestPerformancePage(t *testing.T) {
 		"benchmarks/share.json":        shareTable(t),
 	})
 	checkTables(t, "performance.md", map[string]string{
-		"benchmarks":                "All timed tables but those of failovers were measured at " + strings.Join(origins(t, false), ", or at ") + ".\n",
-		"benchmarks/failover*.json": "All timed tables of this section were measured at " + strings.Join(origins(t, true), ", or at ") + ".\n",
+		"benchmarks":                  "All timed tables but those of failovers and compressed batches were measured at " + strings.Join(origins(t, ""), ", or at ") + ".\n",
+		"benchmarks/failover*.json":   "All timed tables of this section were measured at " + strings.Join(origins(t, "failover"), ", or at ") + ".\n",
+		"benchmarks/compressed*.json": "All timed tables of this section were measured at " + strings.Join(origins(t, "compressed"), ", or at ") + ".\n",
 	})
 	checkTables(t, "../README.md", map[string]string{"docs/benchmarks": readmeTable(t)})
 }
@@ -46,11 +47,14 @@ func TestPerformancePageOfFailovers(t *testing.T) {
 	}
 }
 
-// The failover tables share one commit and one processor, and so do all others. Tables that a reader
-// may compare with one another thus have one origin.
+// ownOrigins begin the file names of the sections that state their own commit and processor.
+var ownOrigins = []string{"failover", "compressed"}
+
+// The tables of such a section share one commit and one processor, and so do all others. Tables that a
+// reader may compare with one another thus have one origin.
 func TestPublishedRunsHaveOneOrigin(t *testing.T) {
-	for _, failovers := range []bool{false, true} {
-		if found := origins(t, failovers); len(found) != 1 {
+	for _, section := range append([]string{""}, ownOrigins...) {
+		if found := origins(t, section); len(found) != 1 {
 			t.Errorf("docs/benchmarks has runs of %q; publish.sh without arguments measures them all", found)
 		}
 	}
@@ -65,15 +69,21 @@ func checkResults(t *testing.T, tables map[string]string) {
 	checkTables(t, "performance.md", tables)
 }
 
-// origins lists the commits and processors of the published failovers, or of all other runs.
-func origins(t *testing.T, failovers bool) (found []string) {
+// origins lists the commits and processors of one of ownOrigins, or for "" of all other runs.
+func origins(t *testing.T, section string) (found []string) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(docsDir, "benchmarks", "*.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, file := range files {
-		if strings.HasPrefix(filepath.Base(file), "failover") != failovers {
+		own := ""
+		for _, prefix := range ownOrigins {
+			if strings.HasPrefix(filepath.Base(file), prefix) {
+				own = prefix
+			}
+		}
+		if own != section {
 			continue
 		}
 		var run struct{ Machine machine }
