@@ -2,6 +2,7 @@ package cli_test
 
 import (
 	"net"
+	"slices"
 	"strings"
 	"testing"
 
@@ -140,9 +141,9 @@ func TestTree(t *testing.T) {
 				t.Errorf("%s: -%s is not --%s", cmd.CommandPath(), short, long)
 			}
 		}
-		// These two write only to empty directories.
-		changesNoData := cmd.CommandPath() == "kaas snapshots restore" || cmd.CommandPath() == "kaas init"
-		if !cmd.HasSubCommands() && !changesNoData && !strings.Contains(readOnly+offline, " "+cmd.Name()+" ") && cmd.Flag("dry-run") == nil {
+		// The first two write only to empty directories, and the third passes its flags to restic.
+		exempt := slices.Contains([]string{"kaas snapshots restore", "kaas init", "kaas backups restic"}, cmd.CommandPath())
+		if !cmd.HasSubCommands() && !exempt && !strings.Contains(readOnly+offline, " "+cmd.Name()+" ") && cmd.Flag("dry-run") == nil {
 			t.Errorf("%s has no --dry-run", cmd.CommandPath())
 		}
 		for _, verb := range cmd.Commands() {
