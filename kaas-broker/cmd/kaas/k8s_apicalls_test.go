@@ -17,7 +17,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/identity"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/identity"
 )
 
 func TestCallsAreMeasured(t *testing.T) {

@@ -23,7 +23,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
-	"github.com/kaas-rs/kaas/kaas-k8s/identity"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/identity"
 )
 
 func TestPodReportsAnUnavailableAPIServer(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	_ "golang.org/x/crypto/x509roots/fallback" // the image has no CA certificates, and token issuers use HTTPS
 
 	"github.com/kaas-rs/kaas/kaas-broker/command"
-	"github.com/kaas-rs/kaas/kaas-k8s/identity"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/identity"
 )
 
 // entrypoint is the path of this program in the image.

@@ -21,9 +21,9 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
-	"github.com/kaas-rs/kaas/kaas-k8s/identity"
-	"github.com/kaas-rs/kaas/kaas-k8s/lease"
-	"github.com/kaas-rs/kaas/kaas-k8s/readiness"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/identity"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/lease"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/readiness"
 )
 
 const waitTimeout = 30 * time.Second

@@ -22,7 +22,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/identity"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/identity"
 )
 
 // A controller starts without the API server, and then finds no operator.

@@ -30,7 +30,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/clusterstatus"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/clusterstatus"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-telemetry"
 )

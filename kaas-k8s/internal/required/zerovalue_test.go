@@ -27,14 +27,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/clusterstatus"
-	"github.com/kaas-rs/kaas/kaas-k8s/endpoints"
-	"github.com/kaas-rs/kaas/kaas-k8s/lease"
-	"github.com/kaas-rs/kaas/kaas-k8s/mirrors"
-	"github.com/kaas-rs/kaas/kaas-k8s/readiness"
-	"github.com/kaas-rs/kaas/kaas-k8s/resources"
-	"github.com/kaas-rs/kaas/kaas-k8s/topics"
-	"github.com/kaas-rs/kaas/kaas-k8s/users"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/clusterstatus"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/endpoints"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/lease"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/mirrors"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/readiness"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/resources"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/topics"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/users"
 )
 
 // world is an API server and an empty cluster. A call that would change a topic or a user panics.

@@ -22,7 +22,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/command"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-k8s/identity"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/identity"
 )
 
 // ofThisMachine are the checks that brokers in one process, on loopback and in temporary folders, cannot

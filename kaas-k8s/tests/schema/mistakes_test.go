@@ -22,10 +22,10 @@ import (
 	decl "github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/topics"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/users"
 	"github.com/kaas-rs/kaas/kaas-k8s/tests/apiserver"
 	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/must"
-	"github.com/kaas-rs/kaas/kaas-k8s/topics"
-	"github.com/kaas-rs/kaas/kaas-k8s/users"
 )
 
 // declared is a broker without an authorizer that follows the resources of a real API server.

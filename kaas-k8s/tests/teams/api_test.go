@@ -16,7 +16,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/resources/fakeapi"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/resources/fakeapi"
 )
 
 // statusDelay is what each write of a status takes, so that a flood keeps its workers busy.

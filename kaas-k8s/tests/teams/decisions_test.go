@@ -28,7 +28,7 @@ func TestEverythingHasADecision(t *testing.T) {
 	}
 	names := slices.Concat(
 		inSource(t, "kaas-k8s/api/v1alpha1", `Annotation\w+ += Group \+ "/([^"]+)"`),
-		inSource(t, "kaas-k8s/topics", `"kaas\.rs/([^"]+)"`),
+		inSource(t, "kaas-k8s/internal/topics", `"kaas\.rs/([^"]+)"`),
 		inSource(t, "kaas-broker/internal/settings/topicconfig", `"(kaas\.[a-z.]+)"`),
 		fieldsOf(reflect.TypeFor[v1alpha1.KafkaTopicSpec]()), fieldsOf(reflect.TypeFor[v1alpha1.KafkaUserSpec]()),
 	)

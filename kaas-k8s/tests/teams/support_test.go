@@ -29,9 +29,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/teams"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/topics"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/users"
 	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/must"
-	"github.com/kaas-rs/kaas/kaas-k8s/topics"
-	"github.com/kaas-rs/kaas/kaas-k8s/users"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )

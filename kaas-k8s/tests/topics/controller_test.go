@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/resources"
-	"github.com/kaas-rs/kaas/kaas-k8s/topics"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/resources"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/topics"
 )
 
 func TestResourceMakesTopic(t *testing.T) {

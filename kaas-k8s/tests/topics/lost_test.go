@@ -10,7 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/topics"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/topics"
 )
 
 // detectorOf reads the resources of a test.

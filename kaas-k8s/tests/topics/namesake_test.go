@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-k8s/topics"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/topics"
 )
 
 func (c *cluster) produce(topic string) {

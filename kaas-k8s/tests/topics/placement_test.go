@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/topics"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/topics"
 )
 
 // withVolumes are flags for a broker with the volumes default, bulk and old, which is cordoned.

@@ -22,8 +22,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/resources/fakeapi"
-	"github.com/kaas-rs/kaas/kaas-k8s/topics"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/resources/fakeapi"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/topics"
 )
 
 const namespace = "kafka"

@@ -13,7 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/topics"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/topics"
 )
 
 func TestResourceEnablesTiering(t *testing.T) {

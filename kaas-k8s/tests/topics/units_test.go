@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/topics"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/topics"
 )
 
 func configOf(values map[string]string) v1alpha1.KafkaTopicSpec {

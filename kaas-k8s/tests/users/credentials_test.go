@@ -17,8 +17,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/users"
 	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/must"
-	"github.com/kaas-rs/kaas/kaas-k8s/users"
 )
 
 // withSecrets adds Secrets to an API server.

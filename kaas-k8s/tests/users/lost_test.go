@@ -11,7 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/users"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/users"
 )
 
 // detectorOf reads the resources of a test.

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/users"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/users"
 )
 
 func restricted(o *users.Options) { o.Restricted = true }

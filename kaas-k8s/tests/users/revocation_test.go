@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/resources"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/resources"
 )
 
 func (c *cluster) annotate(name string, annotations map[string]string) {

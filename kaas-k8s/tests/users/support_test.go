@@ -25,9 +25,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/resources/fakeapi"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/resources/fakeapi"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/users"
 	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/must"
-	"github.com/kaas-rs/kaas/kaas-k8s/users"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
