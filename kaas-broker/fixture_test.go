@@ -13,6 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -139,7 +140,7 @@ func (f *fixture) configure(p *testcluster.Process, o *broker.Options) {
 		return
 	}
 	n := f.starting
-	o.Elected = func(_ context.Context, term *broker.Term) { n.term.Store(term) }
+	o.Elected = func(_ context.Context, term declare.Term) { n.term.Store(term.(*broker.Term)) }
 	o.WrapAPI = func(api protocol.API) protocol.API {
 		n.served[api.Key] = api.Start
 		return api

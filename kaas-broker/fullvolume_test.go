@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
@@ -37,7 +36,7 @@ func withACLs(f *fixture) {
 func (f *fixture) declareReader(name string) {
 	f.t.Helper()
 	spec := `{"authorization":{"type":"simple","acls":[{"resource":{"type":"topic","name":"` + name + `"},"operations":["Read"]}]}}`
-	_, err := f.activeController().term.Load().DeclareUser(f.t.Context(), broker.DeclaredUser{Name: name, UID: name, Spec: json.RawMessage(spec)})
+	_, err := f.activeController().term.Load().DeclareUser(f.t.Context(), declare.DeclaredUser{Name: name, UID: name, Spec: json.RawMessage(spec)})
 	must.Succeed(f.t, err)
 }
 

@@ -12,7 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
@@ -176,7 +175,7 @@ func TestMirrorNeedsClusterACLs(t *testing.T) {
 	playMirrored(t, 2, func(m *mirrored) {
 		controller, _ := m.roles()
 		allow := func(operations string) {
-			_, err := controller.term.Load().DeclareUser(m.t.Context(), broker.DeclaredUser{Name: "ada", UID: "1", Spec: fmt.Appendf(nil,
+			_, err := controller.term.Load().DeclareUser(m.t.Context(), declare.DeclaredUser{Name: "ada", UID: "1", Spec: fmt.Appendf(nil,
 				`{"authorization":{"type":"simple","acls":[{"resource":{"type":"cluster"},"operations":[%s]}]}}`, operations)})
 			must.Succeed(m.t, err)
 		}
@@ -239,7 +238,7 @@ func TestDeclaredMirror(t *testing.T) {
 	playMirrored(t, 1, func(m *mirrored) {
 		term, ctx := m.at.term.Load(), m.t.Context()
 		d := declare.DeclaredMirror{Name: mirrorName, Source: []byte(sourceProperties), Topics: "("}
-		if err := term.DeclareMirror(ctx, d); !errors.Is(err, broker.ErrRefused) {
+		if err := term.DeclareMirror(ctx, d); !errors.Is(err, declare.ErrRefused) {
 			m.t.Errorf("a bad pattern: %v", err)
 		}
 		apply := func(want adminapi.MirrorState) {
@@ -262,7 +261,7 @@ func TestDeclaredMirror(t *testing.T) {
 
 		m.source.process.Kill()
 		d.Source, d.Promote, d.Force = []byte(sourceProperties+"# rotated"), []string{"*"}, true
-		if err := term.DeclareMirror(ctx, d); err == nil || errors.Is(err, broker.ErrRefused) {
+		if err := term.DeclareMirror(ctx, d); err == nil || errors.Is(err, declare.ErrRefused) {
 			m.t.Errorf("new client properties while the source is down: %v", err)
 		}
 		if status, _ := term.MirrorStatus(mirrorName); status.State != "promoted" || len(term.DeclaredMirrors()) != 1 {

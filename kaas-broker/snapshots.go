@@ -2,20 +2,10 @@ package broker
 
 import (
 	"context"
-	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/snapshotpart"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
-
-// LastBackup is the time of the newest snapshot that `kaas snapshots delete --backed-up` has deleted.
-// It is zero if there is none, and in the first moments of the term. It never blocks.
-func (t *Term) LastBackup() time.Time {
-	if known := t.term.Snapshots().Known(); known != nil {
-		return known.LastBackup
-	}
-	return time.Time{}
-}
 
 func (b *Broker) openSnapshots() {
 	b.snapshots = snapshotpart.New(snapshotpart.Options{

@@ -9,6 +9,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/control"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // newTerm returns a Term of the present controller that has declared nothing yet.
@@ -24,7 +25,7 @@ func (f *fixture) newTerm() *broker.Term {
 
 func TestDeclaredUserWaitsForSlowBrokers(t *testing.T) {
 	testtier.Change(t)
-	ada := broker.DeclaredUser{Name: "ada", UID: "1", Spec: json.RawMessage(`{}`)}
+	ada := declare.DeclaredUser{Name: "ada", UID: "1", Spec: json.RawMessage(`{}`)}
 	for name, storedBefore := range map[string]bool{"a new user": false, "stored by an earlier term": true} {
 		t.Run(name, func(t *testing.T) {
 			withThreeBrokers(t, func(t *testing.T, f *fixture) {
@@ -54,7 +55,7 @@ func TestLostBrokerDelaysDeclaredUsersOnce(t *testing.T) {
 		f.cutOff(f.nodes[2])
 		term, began := f.newTerm(), time.Now()
 		for _, name := range []string{"ada", "bob", "cy"} {
-			if _, err := term.DeclareUser(t.Context(), broker.DeclaredUser{Name: name, UID: name, Spec: json.RawMessage(`{}`)}); err != nil {
+			if _, err := term.DeclareUser(t.Context(), declare.DeclaredUser{Name: name, UID: name, Spec: json.RawMessage(`{}`)}); err != nil {
 				t.Fatal(err)
 			}
 		}

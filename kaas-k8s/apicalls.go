@@ -1,6 +1,4 @@
-//go:build kubernetes
-
-package main
+package k8s
 
 import (
 	"errors"
@@ -23,7 +21,8 @@ type apiMeters struct {
 	duration metric.Float64Histogram
 }
 
-func (c *apiCalls) measure(provider metric.MeterProvider) error {
+// Measure starts the metrics of the calls to the API server.
+func (p *Pod) Measure(provider metric.MeterProvider) error {
 	meter := provider.Meter("github.com/kaas-rs/kaas/kaas-k8s")
 	requests, noRequests := meter.Int64Counter("kaas.kubernetes.requests", metric.WithUnit("{request}"),
 		metric.WithDescription("Calls to the Kubernetes API server, by verb, resource and HTTP status."))
@@ -32,7 +31,7 @@ func (c *apiCalls) measure(provider metric.MeterProvider) error {
 	if err := errors.Join(noRequests, noDuration); err != nil {
 		return err
 	}
-	c.meters.Store(&apiMeters{requests, duration})
+	p.calls.meters.Store(&apiMeters{requests, duration})
 	return nil
 }
 

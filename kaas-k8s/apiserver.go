@@ -1,6 +1,4 @@
-//go:build kubernetes
-
-package main
+package k8s
 
 import (
 	"context"
@@ -25,14 +23,14 @@ const (
 
 var errNoToken = errors.New("the pod has no service account token")
 
-// checkAPIServer is broker.Options.CheckPlatform. It reads the Lease, as a new controller does first.
-func (p *pod) checkAPIServer(ctx context.Context) error {
-	return client.IgnoreNotFound(p.api.Get(ctx, client.ObjectKey{Namespace: p.Namespace, Name: lease.Name}, &coordinationv1.Lease{}))
+// checkAPIServer is declare.Platform.CheckPlatform. It reads the Lease, as a new controller does first.
+func (p *Pod) checkAPIServer(ctx context.Context) error {
+	return client.IgnoreNotFound(p.api.Get(ctx, client.ObjectKey{Namespace: p.self.Namespace, Name: lease.Name}, &coordinationv1.Lease{}))
 }
 
 // watchAPIServer lists a problem while this broker cannot use the API server, until ctx ends. Such a
 // broker serves, and passes its probes, so nothing else shows that its pod gets no clients.
-func (p *pod) watchAPIServer(ctx context.Context) {
+func (p *Pod) watchAPIServer(ctx context.Context) {
 	failures := 0
 	for {
 		err := p.tryAPIServer(ctx)
@@ -53,20 +51,20 @@ func (p *pod) watchAPIServer(ctx context.Context) {
 }
 
 // tryAPIServer includes the readiness gate, which needs another permission than the Lease.
-func (p *pod) tryAPIServer(ctx context.Context) error {
+func (p *Pod) tryAPIServer(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, apiCheckInterval)
 	defer cancel()
 	if err := p.checkAPIServer(ctx); err != nil {
 		return err
 	}
-	if err := p.gateErr.Load(); err != nil && !p.NoReadinessGate {
+	if err := p.gateErr.Load(); err != nil && !p.self.NoReadinessGate {
 		return *err
 	}
 	return nil
 }
 
 // reportAPIServer removes the problem if err is nil.
-func (p *pod) reportAPIServer(err error) {
+func (p *Pod) reportAPIServer(err error) {
 	const source = "API server"
 	if err == nil {
 		p.setProblems(source, nil)

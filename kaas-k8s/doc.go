@@ -1,7 +1,6 @@
-// Package k8s is the root of the module that connects a broker to Kubernetes: it reconciles
-// KafkaTopic, KafkaUser and KafkaMirror resources, and reports readiness and status. It has no code
-// of its own.
+// Package k8s connects a broker to Kubernetes. It reconciles KafkaTopic, KafkaUser and KafkaMirror
+// resources, and reports readiness and status. [NewPod] is its only constructor.
 //
-// Its packages serve the kaas program. To read or write the custom resources, import
-// [github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1], whose module needs no Kubernetes client.
+// To read or write the custom resources, import [github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1], whose
+// module needs no Kubernetes client.
 package k8s

@@ -1,6 +1,4 @@
-//go:build kubernetes
-
-package main
+package k8s
 
 import (
 	"context"
@@ -13,8 +11,7 @@ import (
 	"github.com/rs/zerolog"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	broker "github.com/kaas-rs/kaas/kaas-broker"
-	"github.com/kaas-rs/kaas/kaas-broker/command"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/addresses"
@@ -24,19 +21,18 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/lease"
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/readiness"
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/topics"
-	"github.com/kaas-rs/kaas/kaas-telemetry"
 )
 
-// pod is the pod that this process is the broker of. Its methods are those of a command.Platform,
-// in the order in which they are called; elected comes at any time after prepare.
-type pod struct {
-	*identity.Pod
-	log zerolog.Logger
-	api client.WithWatch // nil when Kubernetes gives this pod no access
+// Pod is the pod of a StatefulSet in which a broker runs. Open the broker with the result of
+// Platform, and then call Run.
+type Pod struct {
+	self *identity.Pod
+	log  zerolog.Logger
+	api  client.WithWatch // nil when Kubernetes gives this pod no access
 
 	calls   apiCalls
 	gateErr atomic.Pointer[error]             // of the last update of the readiness gate
-	broker  atomic.Pointer[broker.Broker]     // nil before beside
+	broker  atomic.Pointer[Broker]            // nil before Run
 	topics  atomic.Pointer[topics.Controller] // of the latest term
 
 	addresses *addresses.File // nil when all listeners advertise the pod's own name
@@ -51,13 +47,32 @@ type pod struct {
 	lease *lease.Lease // use leaseOf
 }
 
-func (p *pod) identify(environ []string) (completed []string, err error) {
-	p.Pod, completed, err = identity.Read(environ)
-	if err == nil && p.RackLabel != "" {
-		completed, p.rackErr = p.withRack(completed)
+// IsPod reports whether the variables, in the form of os.Environ, are those of a broker's pod.
+func IsPod(environ []string) bool { return identity.IsPod(environ) }
+
+// NewPod reads a pod from its variables, in the form of os.Environ. settings are the variables for the
+// broker's configuration: with its node id, ports and rack, and without those that only the pod reads.
+// For a rack, it waits up to 10 s for the API server. The error says which variable to change.
+func NewPod(environ []string) (p *Pod, settings []string, err error) {
+	self, settings, err := identity.Read(environ)
+	if err != nil {
+		return nil, nil, err
 	}
-	return withGroupAccess(completed), err
+	p = &Pod{self: self, teams: teamsFile{path: teamsPath}}
+	if self.RackLabel != "" {
+		settings, p.rackErr = p.withRack(settings)
+	}
+	return p, withGroupAccess(settings), nil
 }
+
+// Name is the pod's name.
+func (p *Pod) Name() string { return p.self.Name }
+
+// Namespace is the pod's namespace.
+func (p *Pod) Namespace() string { return p.self.Namespace }
+
+// Cluster is the name of the Helm release, or else of the StatefulSet.
+func (p *Pod) Cluster() string { return p.self.Cluster }
 
 // withGroupAccess makes kaas.storage.group.access true unless it is set: on Kubernetes a pod's
 // group is stable, and its user may change.
@@ -69,77 +84,70 @@ func withGroupAccess(environ []string) []string {
 	return append(environ, assignment+"true")
 }
 
-// prepare does not call the API server, because an existing cluster must serve even if that is
-// unavailable for hours.
-func (p *pod) prepare(_ context.Context, o *broker.Options) error {
+// Platform returns the broker's option of that name. Call it once. It does not call the API server,
+// because an existing cluster must serve even if that is unavailable for hours. It fails if the
+// cluster has teams, and o.Authorization cannot keep them apart.
+func (p *Pod) Platform(o Options) (declare.Platform, error) {
 	p.log, p.version = o.Logger, o.Version
-	o.Deployment, o.TakeOverFrom = p.Namespace+"/"+p.Cluster, p.TakeOverFrom
-	o.MayCreateCluster = p.mayCreateCluster
 	if p.rackErr != nil {
 		p.log.Warn().Err(p.rackErr).Msg("the broker has no rack until it restarts")
 	}
-	if p.AddressesFile != "" {
-		p.addresses = &addresses.File{Path: p.AddressesFile, Logger: p.log}
-		o.Advertised, o.OutsideListeners = p.addresses.Read(), map[string]func() string{}
-		for name := range strings.FieldsSeq(strings.ReplaceAll(p.OutsideListeners, ",", " ")) {
-			o.OutsideListeners[name] = func() string { return p.addresses.Pending(name) }
+	if err := p.teams.open(p.self.Namespace, o.Authorization); err != nil {
+		return declare.Platform{}, err
+	}
+	platform := declare.Platform{
+		Deployment: p.self.Namespace + "/" + p.self.Cluster, TakeOverFrom: p.self.TakeOverFrom, MayCreateCluster: p.mayCreateCluster,
+		TopicLimit: p.topicLimit, TopicPrefixes: p.teams.prefixes, QuotaGroup: p.teams.quotaGroup,
+	}
+	if p.self.AddressesFile != "" {
+		p.addresses = &addresses.File{Path: p.self.AddressesFile, Logger: p.log}
+		platform.Advertised, platform.OutsideListeners = p.addresses.Read(), map[string]func() string{}
+		for name := range strings.FieldsSeq(strings.ReplaceAll(p.self.OutsideListeners, ",", " ")) {
+			platform.OutsideListeners[name] = func() string { return p.addresses.Pending(name) }
 		}
 	}
-	if err := p.teams.open(p.Namespace, o.Config); err != nil {
-		return err
+	p.api = o.Client
+	if p.api == nil {
+		var err error
+		if p.api, err = connect(p.log, &p.calls); err != nil {
+			p.log.Warn().Err(err).Msg("Kubernetes gives this pod no access, so that KafkaTopic resources have no effect and the pod does not become ready; " +
+				"set automountServiceAccountToken")
+			return platform, nil
+		}
 	}
-	o.TopicLimit, o.TopicPrefixes, o.QuotaGroup = p.topicLimit, p.teams.prefixes, p.teams.quotaGroup
-	api, err := connect(p.log, &p.calls)
-	if err != nil {
-		p.log.Warn().Err(err).Msg("Kubernetes gives this pod no access, so that KafkaTopic resources have no effect and the pod does not become ready; " +
-			"set automountServiceAccountToken")
-		return nil
-	}
-	p.api, o.Elected, o.MissingData, o.CheckPlatform = api, p.elected, p.missingData, p.checkAPIServer
+	platform.Elected, platform.MissingData, platform.CheckPlatform = p.elected, p.missingData, p.checkAPIServer
 	successors := &endpoints.Successors{
-		Client: api, Set: client.ObjectKey{Namespace: p.Namespace, Name: p.Set}, Service: p.Service, Self: p.Name,
+		Client: p.api, Set: client.ObjectKey{Namespace: p.self.Namespace, Name: p.self.Set}, Service: p.self.Service, Self: p.self.Name,
 	}
-	o.SuccessorPending, p.pacer.NoneReady = successors.Pending, successors.NoneReady
+	platform.SuccessorPending, p.pacer.NoneReady = successors.Pending, successors.NoneReady
 	p.pruning = pruning.New(p.readStored)
-	if p.NoReadinessGate {
-		o.DelayReady = p.pacer.Err
+	if p.self.NoReadinessGate {
+		platform.DelayReady = p.pacer.Err
 	}
-	return nil
+	return platform, nil
 }
 
-// mayCreateCluster is broker.Options.MayCreateCluster. The kubelet starts no container without its
+// mayCreateCluster is declare.Platform.MayCreateCluster. The kubelet starts no container without its
 // volumes, but a local or hostPath volume may be a directory whose share is missing on this node.
-func (p *pod) mayCreateCluster(ctx context.Context) error {
+func (p *Pod) mayCreateCluster(ctx context.Context) error {
 	if p.api == nil {
 		return nil // this pod never becomes ready
 	}
-	return lease.RefuseRunning(ctx, lease.Options{Client: p.api, Namespace: p.Namespace, StatefulSet: p.Set, Logger: p.log})
+	return lease.RefuseRunning(ctx, lease.Options{Client: p.api, Namespace: p.self.Namespace, StatefulSet: p.self.Set, Logger: p.log})
 }
 
-// export starts the exporters with the names of this pod, and measures its calls to the API server.
-func (p *pod) export(ctx context.Context, o *broker.Options) (command.Telemetry, error) {
-	t, err := exportAs(ctx, o, telemetry.Process{Cluster: p.Cluster, Pod: p.Name, Namespace: p.Namespace})
-	if err != nil {
-		return nil, err
-	}
-	if err := p.calls.measure(t.MeterProvider()); err != nil {
-		return nil, errors.Join(err, t.Close())
-	}
-	return t, nil
-}
-
-// waiting reports in the pod's status why the broker cannot start. The operator copies that to the
-// KafkaCluster.
-func (p *pod) waiting(ctx context.Context, reason func() error) {
+// ReportWaiting shows in the pod's status why the broker cannot start, until ctx ends. The operator
+// copies that to the KafkaCluster.
+func (p *Pod) ReportWaiting(ctx context.Context, reason func() error) {
 	if p.api != nil {
-		readiness.Run(ctx, readiness.Options{Client: p.api, Namespace: p.Namespace, Pod: p.Name, Logger: p.log, Ready: reason})
+		readiness.Run(ctx, readiness.Options{Client: p.api, Namespace: p.self.Namespace, Pod: p.self.Name, Logger: p.log, Ready: reason})
 	}
 }
 
-// beside reports in the pod's status whether the broker is ready, and logs whether a CRD is too
-// old. It also follows the broker's addresses and the teams.
-func (p *pod) beside(ctx context.Context, b *broker.Broker) {
-	p.broker.Store(b)
+// Run reports in the pod's status whether the broker is ready, and logs whether a CRD is too
+// old. It also follows the broker's addresses and the teams. It returns when ctx ends.
+func (p *Pod) Run(ctx context.Context, b Broker) {
+	p.broker.Store(&b)
 	var work sync.WaitGroup
 	defer work.Wait()
 	if p.addresses != nil {
@@ -153,13 +161,13 @@ func (p *pod) beside(ctx context.Context, b *broker.Broker) {
 	work.Go(func() { p.watchAPIServer(ctx) })
 	namespace := p.leaseOf(b.ClusterID())
 	work.Go(func() { _ = namespace.Await(ctx) }) // Refusal tells the result
-	work.Go(func() { crdcheck.Run[v1alpha1.KafkaTopic](ctx, p.api, p.Namespace, p.log) })
-	work.Go(func() { crdcheck.Run[v1alpha1.KafkaUser](ctx, p.api, p.Namespace, p.log) })
+	work.Go(func() { crdcheck.Run[v1alpha1.KafkaTopic](ctx, p.api, p.self.Namespace, p.log) })
+	work.Go(func() { crdcheck.Run[v1alpha1.KafkaUser](ctx, p.api, p.self.Namespace, p.log) })
 	p.pacer.Client, p.pacer.Logger = p.api, p.log
-	p.pacer.Set = client.ObjectKey{Namespace: p.Namespace, Name: p.Set}
+	p.pacer.Set = client.ObjectKey{Namespace: p.self.Namespace, Name: p.self.Set}
 	served := false
 	readiness.Run(ctx, readiness.Options{
-		Client: p.api, Namespace: p.Namespace, Pod: p.Name, Logger: p.log,
+		Client: p.api, Namespace: p.self.Namespace, Pod: p.self.Name, Logger: p.log,
 		Updated: func(err error) { p.gateErr.Store(&err) },
 		Ready: func() error {
 			err := p.paced(ctx, b.Ready())
@@ -173,17 +181,17 @@ func (p *pod) beside(ctx context.Context, b *broker.Broker) {
 }
 
 // leaseOf returns the Lease of this pod's cluster.
-func (p *pod) leaseOf(clusterID string) *lease.Lease {
+func (p *Pod) leaseOf(clusterID string) *lease.Lease {
 	p.once.Do(func() {
-		p.lease = lease.New(lease.Options{Client: p.api, Namespace: p.Namespace, ClusterID: clusterID, StatefulSet: p.Set, Logger: p.log})
+		p.lease = lease.New(lease.Options{Client: p.api, Namespace: p.self.Namespace, ClusterID: clusterID, StatefulSet: p.self.Set, Logger: p.log})
 	})
 	return p.lease
 }
 
 // paced lets the delay of a rolling update pass while the broker waits for DNS caches, so that the
 // two do not add up.
-func (p *pod) paced(ctx context.Context, ready error) error {
-	if errors.Is(ready, broker.ErrSettling) {
+func (p *Pod) paced(ctx context.Context, ready error) error {
+	if errors.Is(ready, declare.ErrSettling) {
 		_ = p.pacer.Check(ctx, nil)
 		return ready
 	}

@@ -1,6 +1,4 @@
-//go:build kubernetes
-
-package main
+package k8s
 
 import (
 	"context"
@@ -9,7 +7,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
@@ -19,7 +16,7 @@ import (
 const lostFieldsInterval = 5 * time.Second
 
 // reportLostFields lists the resources whose CRD was replaced with an older one.
-func (p *pod) reportLostFields(ctx context.Context, _ *broker.Term) {
+func (p *Pod) reportLostFields(ctx context.Context, _ declare.Term) {
 	const source = "pruning"
 	defer p.setProblems(source, nil)
 	for resources.Sleep(ctx, lostFieldsInterval) {
@@ -32,7 +29,7 @@ func (p *pod) reportLostFields(ctx context.Context, _ *broker.Term) {
 }
 
 // readStored reads a resource with the one verb that the chart's Role has for its kind.
-func (p *pod) readStored(ctx context.Context, kind, namespace, name string) (*unstructured.Unstructured, error) {
+func (p *Pod) readStored(ctx context.Context, kind, namespace, name string) (*unstructured.Unstructured, error) {
 	if kind == "KafkaCluster" {
 		o := &unstructured.Unstructured{}
 		o.SetGroupVersionKind(v1alpha1.GroupVersion().WithKind(kind))

@@ -1,6 +1,4 @@
-//go:build kubernetes
-
-package main
+package k8s
 
 import (
 	"context"
@@ -11,7 +9,6 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/resources"
 )
 
@@ -20,7 +17,7 @@ import (
 const rackTimeout = 10 * time.Second
 
 // withRack adds broker.rack to the variables. After an error they are as they were.
-func (p *pod) withRack(environ []string) ([]string, error) {
+func (p *Pod) withRack(environ []string) ([]string, error) {
 	access, err := rest.InClusterConfig()
 	if err != nil {
 		return environ, fmt.Errorf("find the API server: %w", err)
@@ -29,7 +26,7 @@ func (p *pod) withRack(environ []string) ([]string, error) {
 	if err != nil {
 		return environ, err
 	}
-	variable, err := rackVariable(context.Background(), api, p.NodeName, p.RackLabel)
+	variable, err := rackVariable(context.Background(), api, p.self.NodeName, p.self.RackLabel)
 	if err != nil {
 		return environ, err
 	}
@@ -55,5 +52,5 @@ func rackVariable(ctx context.Context, api client.Reader, nodeName, label string
 	if node.Labels[label] == "" {
 		return "", fmt.Errorf("node %s has no label %s", nodeName, label)
 	}
-	return config.Variable("broker.rack") + "=" + node.Labels[label], nil
+	return "KAAS_BROKER_RACK=" + node.Labels[label], nil
 }

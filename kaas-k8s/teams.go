@@ -1,6 +1,4 @@
-//go:build kubernetes
-
-package main
+package k8s
 
 import (
 	"bytes"
@@ -8,23 +6,19 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"reflect"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
-	"github.com/kaas-rs/kaas/kaas-auth/names"
 	"github.com/kaas-rs/kaas/kaas-auth/userfile"
-	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/teams"
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/resources"
 )
 
 const (
-	// teamsPath is where the chart mounts the teams. No variable names it, because earlier releases
-	// would take that for a setting.
+	// teamsPath is where the chart mounts the teams.
 	teamsPath     = "/var/run/kaas-teams/teams.json"
 	maxTeamsBytes = 1 << 20
 )
@@ -33,10 +27,10 @@ var errUnsafeTeams = errors.New("the broker's settings cannot keep teams apart")
 
 // teamsFile is the file with the cluster's teams. The zero value has none.
 type teamsFile struct {
-	path   string
-	home   string
-	config *config.Config
-	latest atomic.Pointer[teamsVersion]
+	path          string
+	home          string
+	authorization Authorization
+	latest        atomic.Pointer[teamsVersion]
 }
 
 // teamsVersion is one valid content of the file.
@@ -57,8 +51,8 @@ func (f *teamsFile) current() *teamsVersion {
 }
 
 // open reads the file for the first time. Its error stops the start; follow reports all others.
-func (f *teamsFile) open(home string, c *config.Config) error {
-	f.home, f.config = home, c
+func (f *teamsFile) open(home string, a Authorization) error {
+	f.home, f.authorization = home, a
 	f.latest.Store(&teamsVersion{unknown: true, replaced: make(chan struct{})})
 	if err := f.read(); errors.Is(err, errUnsafeTeams) {
 		return err
@@ -80,7 +74,7 @@ func (f *teamsFile) read() error {
 	if next.Teams, err = teams.Parse(data, f.home); err != nil {
 		return err
 	}
-	if why := unsafeSetting(f.config, next.Teams); why != "" {
+	if why := unsafeSetting(f.authorization, next.Teams); why != "" {
 		return fmt.Errorf("%w: %s", errUnsafeTeams, why)
 	}
 	f.latest.Store(next)
@@ -89,26 +83,22 @@ func (f *teamsFile) read() error {
 }
 
 // unsafeSetting repeats the chart's checks, which cannot see every source of settings.
-func unsafeSetting(c *config.Config, all *teams.Teams) string {
+func unsafeSetting(a Authorization, all *teams.Teams) string {
 	switch {
 	case all == nil:
 		return ""
-	case !c.Authorization.Enabled:
+	case !a.Enabled:
 		return "set authorization.type=simple"
-	case c.Authorization.AllowUnruled:
+	case a.AllowEveryone:
 		return "remove allow.everyone.if.no.acl.found"
 	}
-	for _, principal := range c.Authorization.SuperUsers {
+	for _, principal := range a.SuperUsers {
 		if team := all.PrincipalOwner(principal); team != nil {
 			return fmt.Sprintf("the super user %s begins with the prefix of the team %s", principal, team.Namespace)
 		}
 	}
-	whole, _ := names.Parse("DEFAULT")
-	for _, l := range c.Listeners {
-		maps := l.Names != nil && !reflect.DeepEqual(l.Names, whole) && !reflect.DeepEqual(l.Names, &names.Rules{})
-		if maps && !all.HasMappingRules() {
-			return "set the principal mapping rules in auth.sslPrincipalMappingRules or broker.config, so that the operator knows of them"
-		}
+	if a.MapsPrincipals && !all.HasMappingRules() {
+		return "set the principal mapping rules in auth.sslPrincipalMappingRules or broker.config, so that the operator knows of them"
 	}
 	return ""
 }
@@ -149,8 +139,8 @@ func (f *teamsFile) run(ctx context.Context, duty func(context.Context, *teams.T
 	}
 }
 
-// topicLimit is broker.Options.TopicLimit.
-func (p *pod) topicLimit(topic string) declare.TopicLimit {
+// topicLimit is declare.Platform.TopicLimit.
+func (p *Pod) topicLimit(topic string) declare.TopicLimit {
 	all := p.teams.current()
 	team := all.Owner(topic)
 	if team == nil {
@@ -163,7 +153,7 @@ func (p *pod) topicLimit(topic string) declare.TopicLimit {
 	}
 }
 
-// prefixes is broker.Options.TopicPrefixes.
+// prefixes is declare.Platform.TopicPrefixes.
 func (f *teamsFile) prefixes() (all []string) {
 	for _, team := range f.current().All() {
 		all = append(all, team.Prefix)
@@ -171,7 +161,7 @@ func (f *teamsFile) prefixes() (all []string) {
 	return all
 }
 
-// quotaGroup is broker.Options.QuotaGroup. The group's name is the prefix, which no user outside of
+// quotaGroup is declare.Platform.QuotaGroup. The group's name is the prefix, which no user outside of
 // the team can have. A quota that the team lacks, such as an administrator's default, is not shared.
 func (f *teamsFile) quotaGroup(user, quota string) string {
 	team := f.current().Owner(strings.TrimPrefix(user, "CN="))

@@ -1,6 +1,4 @@
-//go:build kubernetes
-
-package main
+package k8s
 
 import (
 	"context"
@@ -9,25 +7,10 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/kaas-rs/kaas/kaas-auth/names"
-	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/teams"
 )
 
 const shopTeam = `{"teams": [{"namespace": "shop"}]}`
-
-func safeConfig(t *testing.T, settings ...string) *config.Config {
-	t.Helper()
-	arguments := []string{"--override", "authorizer.class.name=" + config.StandardAuthorizer}
-	for _, setting := range settings {
-		arguments = append(arguments, "--override", setting)
-	}
-	loaded, err := config.Load(config.Input{Args: arguments})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return loaded
-}
 
 func (f *teamsFile) write(t *testing.T, text string) {
 	t.Helper()
@@ -37,12 +20,12 @@ func (f *teamsFile) write(t *testing.T, text string) {
 }
 
 func TestUnsafeSettingsStopTheStartWithTeams(t *testing.T) {
-	mapping := safeConfig(t)
-	mapping.Listeners[0].Names, _ = names.Parse("RULE:^CN=[^.]*[.](.*)$/$1/")
-	for name, c := range map[string]*config.Config{
-		"no authorizer": {}, "allow everyone": safeConfig(t, "allow.everyone.if.no.acl.found=true"),
-		"super user": safeConfig(t, "super.users=User:shop.admin"), "its certificate": safeConfig(t, "super.users=User:CN=shop.admin"),
-		"mapping rules": mapping,
+	for name, c := range map[string]Authorization{
+		"no authorizer":   {},
+		"allow everyone":  {Enabled: true, AllowEveryone: true},
+		"super user":      {Enabled: true, SuperUsers: []string{"User:shop.admin"}},
+		"its certificate": {Enabled: true, SuperUsers: []string{"User:CN=shop.admin"}},
+		"mapping rules":   {Enabled: true, MapsPrincipals: true},
 	} {
 		f := &teamsFile{path: filepath.Join(t.TempDir(), "teams.json")}
 		if err := f.open("kafka", c); err != nil || f.current().unknown {
@@ -59,10 +42,10 @@ func TestUnsafeSettingsStopTheStartWithTeams(t *testing.T) {
 }
 
 func TestTeamsLimitsReachTheBroker(t *testing.T) {
-	p := &pod{}
+	p := &Pod{}
 	p.teams.path = filepath.Join(t.TempDir(), "teams.json")
 	p.teams.write(t, `{"teams": [{"namespace": "shop", "maxBytes": 1024, "quotas": {"producerByteRate": 1}}, {"namespace": "billing"}]}`)
-	if err := p.teams.open("kafka", safeConfig(t)); err != nil {
+	if err := p.teams.open("kafka", Authorization{Enabled: true}); err != nil {
 		t.Fatal(err)
 	}
 	if limit := p.topicLimit("shop."); limit.Team != "shop" || limit.MaxBytes != 1024 || len(p.teams.prefixes()) != 2 {
@@ -81,7 +64,7 @@ func TestTeamsLimitsReachTheBroker(t *testing.T) {
 func TestInvalidTeamsChangeNothing(t *testing.T) {
 	f := &teamsFile{path: filepath.Join(t.TempDir(), "teams.json")}
 	f.write(t, "{")
-	if err := f.open("kafka", safeConfig(t)); err != nil {
+	if err := f.open("kafka", Authorization{Enabled: true}); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())

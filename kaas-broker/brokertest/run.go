@@ -15,6 +15,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testhook"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -120,7 +121,7 @@ func (b *Broker) logger(p *process) zerolog.Logger {
 	}))
 }
 
-func (r *run) elected(ctx context.Context, _ *broker.Term) {
+func (r *run) elected(ctx context.Context, _ declare.Term) {
 	r.terms.Add(1)
 	defer r.terms.Add(-1)
 	<-ctx.Done()

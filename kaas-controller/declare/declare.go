@@ -1,6 +1,7 @@
 // Package declare holds the types and errors that a broker shares with a platform that declares its
 // topics, users and addresses, such as kaas-k8s. Both import this package, so the platform does not
-// depend on the broker. kaas-broker has aliases for these names.
+// depend on the broker. A Platform is what the broker asks of it, and a Term what it
+// may ask of the active controller.
 package declare
 
 import (
@@ -15,6 +16,11 @@ var (
 	// ErrRefused means that a declaration must change before it can be applied, so a retry is
 	// useless. ReasonOf gives the reason.
 	ErrRefused = errors.New("refused")
+	// ErrNoTopic means that there is no topic with this id, or that its data is gone.
+	ErrNoTopic = errors.New("no such topic")
+	// ErrSettling means that a healthy broker is not ready yet, because DNS caches may still have its
+	// former address.
+	ErrSettling = errors.New("the broker waits until DNS caches have its new address (kaas.address.settle.ms)")
 	// ErrInvalidConfig means that the name or the value of a topic setting is not valid.
 	ErrInvalidConfig = errors.New("invalid configuration")
 	// ErrInvalidVolumeBinding is an ErrInvalidConfig: a topic names a volume that does not exist, or

@@ -12,7 +12,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/rs/zerolog"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -23,7 +22,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
-	"github.com/kaas-rs/kaas/kaas-k8s/internal/identity"
 )
 
 func TestPodReportsAnUnavailableAPIServer(t *testing.T) {
@@ -55,7 +53,7 @@ func TestPodReportsAMissingToken(t *testing.T) {
 // runPod starts a broker in a pod. The result checks its problem of the kind APIServerUnavailable after
 // some virtual time; empty words mean that it has none.
 func runPod(t *testing.T, api client.WithWatch) (expectAfter func(time.Duration, string)) {
-	p := &pod{Pod: &identity.Pod{Name: "kaas-0", Namespace: "data", Cluster: "kaas", Set: "kaas"}, api: api, log: zerolog.Nop()}
+	p, _ := newPod(t, api)
 	c, err := config.Load(config.Input{Args: []string{"--listeners", "PLAINTEXT://10.0.0.1:9092", "--health-addr", "off"}})
 	must.Succeed(t, err)
 	b, err := broker.Open(t.Context(), broker.Options{Config: c, Listen: memnet.New().Host("10.0.0.1").Listen})
@@ -67,7 +65,7 @@ func runPod(t *testing.T, api client.WithWatch) (expectAfter func(time.Duration,
 			t.Error(err)
 		}
 	})
-	work.Go(func() { p.beside(t.Context(), b) })
+	work.Go(func() { p.Run(t.Context(), podBroker{b}) })
 	return func(delay time.Duration, words string) {
 		t.Helper()
 		time.Sleep(delay)

@@ -20,15 +20,15 @@ func TestASecondReleaseStaysRefused(t *testing.T) {
 	dir := t.TempDir()
 	takeOverFrom := ""
 	open := func(namespace, name string) (*broker.Broker, error) {
-		p, o := new(pod), broker.Options{}
-		environ, err := p.identify([]string{
+		p, o := platform([]string{"POD_NAME=" + name}), broker.Options{}
+		environ, err := p.Environ([]string{
 			"POD_NAME=" + name, "POD_NAMESPACE=" + namespace, "KAAS_DATA_DIR=" + dir, "KAAS_TAKE_OVER_FROM=" + takeOverFrom,
 			"KAAS_LISTENERS=PLAINTEXT://127.0.0.1:0", "KAAS_PEER_LISTENER=127.0.0.1:0", "KAAS_HEALTH_ADDR=off",
 		})
 		must.Succeed(t, err)
 		o.Config, err = config.Load(config.Input{Environ: environ})
 		must.Succeed(t, err)
-		must.Succeed(t, p.prepare(t.Context(), &o))
+		must.Succeed(t, p.Prepare(t.Context(), &o))
 		b, err := broker.Open(t.Context(), o)
 		if err == nil {
 			t.Cleanup(func() { b.Close() })

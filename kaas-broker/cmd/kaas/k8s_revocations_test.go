@@ -7,11 +7,11 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/rs/zerolog"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
@@ -22,17 +22,17 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/internal/identity"
 )
 
 // A controller starts without the API server, and then finds no operator.
 func TestPodReportsWhatHoldsUpRevocations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		back := make(chan struct{})
-		p := &pod{Pod: &identity.Pod{Name: "kaas-0", Namespace: "data", Cluster: "kaas", Operator: true}, api: kubernetes(t, back), log: zerolog.Nop()}
+		api := kubernetes(t, back)
+		p, platform := newPod(t, api, "KAAS_OPERATOR=true")
 		spec := v1alpha1.KafkaUserSpec{Authentication: &v1alpha1.UserAuthentication{Type: v1alpha1.AuthenticationScramSHA512}}
-		must.Succeed(t, p.api.Create(t.Context(), &v1alpha1.KafkaUser{ObjectMeta: metav1.ObjectMeta{Namespace: "data", Name: "ada"}, Spec: spec}))
-		must.Succeed(t, p.api.Create(t.Context(), &v1alpha1.KafkaCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "data", Name: "kaas"}}))
+		must.Succeed(t, api.Create(t.Context(), &v1alpha1.KafkaUser{ObjectMeta: metav1.ObjectMeta{Namespace: "data", Name: "ada"}, Spec: spec}))
+		must.Succeed(t, api.Create(t.Context(), &v1alpha1.KafkaCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "data", Name: "kaas"}}))
 		encoded, err := json.Marshal(spec)
 		must.Succeed(t, err)
 		verifier, err := scram.NewVerifier(auth.ScramSHA512, "pencil", 0)
@@ -43,19 +43,24 @@ func TestPodReportsWhatHoldsUpRevocations(t *testing.T) {
 		must.Succeed(t, err)
 		b, err := broker.Open(t.Context(), broker.Options{
 			Config: c, Listen: memnet.New().Host("10.0.0.1").Listen,
-			Elected: func(ctx context.Context, term *broker.Term) {
+			Elected: func(ctx context.Context, term declare.Term) {
 				if _, err := term.DeclareUser(ctx, ada); err != nil {
 					t.Error(err)
 				}
-				p.elected(ctx, term)
+				platform.Elected(ctx, term)
 			},
 		})
 		must.Succeed(t, err)
-		p.broker.Store(b)
-		ended := make(chan error)
+		var work sync.WaitGroup
+		defer work.Wait()
 		ctx, stop := context.WithCancel(t.Context())
-		go func() { ended <- b.Run(ctx) }()
-		defer func() { stop(); must.Succeed(t, <-ended) }()
+		defer stop()
+		work.Go(func() {
+			if err := b.Run(ctx); err != nil {
+				t.Error(err)
+			}
+		})
+		work.Go(func() { p.Run(ctx, podBroker{b}) })
 
 		expect := func(text string, want bool) {
 			t.Helper()

@@ -4,7 +4,7 @@
 // Command kaas is the broker: `kaas` keeps everything in memory, `kaas --data-dir DIR` on disk. See
 // `kaas --help`.
 //
-// The container image builds it with the tag kubernetes, which adds the files k8s_*.go: the work of
+// The container image builds it with the tag kubernetes, which adds k8s_platform.go: the work of
 // a broker in a pod of a StatefulSet, and the variables of Kafka's images. Without the tag, no
 // Kubernetes package is compiled in.
 package main

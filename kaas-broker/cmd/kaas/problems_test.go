@@ -3,7 +3,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -14,23 +13,13 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
-
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/command"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
-	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
-	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/internal/clusterstatus"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-telemetry"
 )
@@ -71,7 +60,7 @@ func TestEveryKindOfProblemShowsEverywhere(t *testing.T) {
 			t.Run("metric", s.inMetric)
 			t.Run("manual", s.inManual)
 			t.Run("alert", s.inAlert)
-			t.Run("condition and event", s.inKubernetes)
+			t.Run("ClusterProblems", s.inClusterProblems)
 		})
 	}
 }
@@ -202,37 +191,13 @@ tests:
 	}
 }
 
-func (s shownProblem) inKubernetes(t *testing.T) {
+// inClusterProblems checks what kaas-k8s turns into conditions and events.
+func (s shownProblem) inClusterProblems(t *testing.T) {
 	listed, complete := s.broker.ClusterProblems(t.Context())
-	options, err := clientOptions()
-	must.Succeed(t, err)
-	synctest.Test(t, func(t *testing.T) {
-		cluster, events := &v1alpha1.KafkaCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "data", Name: "kaas"}}, &corev1.EventList{}
-		api := fake.NewClientBuilder().WithScheme(options.Scheme).WithObjects(cluster).WithStatusSubresource(cluster).Build()
-		runForAMinute := func() *metav1.Condition {
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			defer cancel()
-			clusterstatus.Run(ctx, clusterstatus.Options{
-				Client: api, Cluster: client.ObjectKeyFromObject(cluster), Pod: "kaas-0",
-				Problems: func(context.Context) ([]declare.Problem, bool) { return listed, complete },
-			}, emptyTerm{})
-			must.Succeed(t, errors.Join(api.Get(t.Context(), client.ObjectKeyFromObject(cluster), cluster), api.List(t.Context(), events)))
-			return meta.FindStatusCondition(cluster.Status.Conditions, s.Condition())
-		}
-		expectParts(t, runForAMinute().String(), "True", problemText)
-		listed = nil
-		if left := runForAMinute(); left != nil || len(events.Items) != 1 {
-			t.Fatalf("after the problem: condition %v, events %v", left, events.Items)
-		}
-		expectParts(t, events.Items[0].String(), corev1.EventTypeWarning, s.Condition(), problemText)
-	})
+	if !complete || len(listed) != 1 || listed[0].Kind != s.Kind || listed[0].Message != problemText {
+		t.Errorf("got %+v, complete: %t", listed, complete)
+	}
 }
-
-type emptyTerm struct{ clusterstatus.Term }
-
-func (emptyTerm) Assignment() *assignment.Assignment { return assignment.Empty() }
-
-func (emptyTerm) Partitions() (all, leaderless int) { return 0, 0 }
 
 func inRepository(t *testing.T, name string) string {
 	path, err := filepath.Abs(filepath.Join(repository, name))

@@ -19,9 +19,9 @@ import (
 )
 
 // serve runs a broker until the test ends or stop is called. It sends its controller terms to terms.
-func serve(t *testing.T, terms chan<- *broker.Term, in config.Input) (b *broker.Broker, stop func()) {
+func serve(t *testing.T, terms chan<- declare.Term, in config.Input) (b *broker.Broker, stop func()) {
 	t.Helper()
-	return serveWith(t, broker.Options{Elected: func(ctx context.Context, term *broker.Term) {
+	return serveWith(t, broker.Options{Elected: func(ctx context.Context, term declare.Term) {
 		select {
 		case terms <- term:
 		case <-ctx.Done():
@@ -59,7 +59,7 @@ func serveWith(t *testing.T, o broker.Options, in config.Input) (b *broker.Broke
 	return b, stop
 }
 
-func softDelete(t *testing.T, term *broker.Term, name string) uuid.UUID {
+func softDelete(t *testing.T, term declare.Term, name string) uuid.UUID {
 	t.Helper()
 	topic, found := term.Assignment().Named(name)
 	if !found {
@@ -73,7 +73,7 @@ func softDelete(t *testing.T, term *broker.Term, name string) uuid.UUID {
 
 func TestRestore(t *testing.T) {
 	t.Parallel()
-	terms := make(chan *broker.Term)
+	terms := make(chan declare.Term)
 	b, _ := serve(t, terms, config.Input{})
 	term, sh := <-terms, clitest.NewShell(t, b.Addr("PLAINTEXT").String())
 	sh.Expect("topics create orders -c retention.ms=60000000", 0)
@@ -106,7 +106,7 @@ func TestRestore(t *testing.T) {
 
 func TestCredentialsFromTheEnvironment(t *testing.T) {
 	t.Parallel()
-	terms := make(chan *broker.Term)
+	terms := make(chan declare.Term)
 	b, _ := serve(t, terms, config.Input{
 		Args: []string{"--override", "authorizer.class.name=" + config.StandardAuthorizer, "--override", "super.users=User:ANONYMOUS"},
 		// A broker that is started from a client's shell ignores these.

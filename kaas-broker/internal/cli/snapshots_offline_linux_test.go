@@ -14,11 +14,11 @@ import (
 	"testing"
 	"time"
 
-	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // layout is the directories of a single broker with two volumes.
@@ -44,7 +44,7 @@ func (s layout) args() []string {
 	return append(strings.Fields(s.flags()+" --override kaas.storage.reserve.bytes=0"), s.extra...)
 }
 
-func (s layout) serve(t *testing.T, terms chan<- *broker.Term) (sh *clitest.Shell, stop func()) {
+func (s layout) serve(t *testing.T, terms chan<- declare.Term) (sh *clitest.Shell, stop func()) {
 	t.Helper()
 	must.Succeed(t, os.MkdirAll(s.bulk, 0o700))
 	b, stop := serve(t, terms, config.Input{Args: s.args()})
@@ -112,7 +112,7 @@ func TestRestoreASnapshot(t *testing.T) {
 	for name, separate := range map[string]bool{"from a separate cluster directory": true, "to a separate cluster directory": false} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			terms, live, target := make(chan *broker.Term), newLayout(t, separate), newLayout(t, !separate)
+			terms, live, target := make(chan declare.Term), newLayout(t, separate), newLayout(t, !separate)
 			sh, _ := live.serve(t, terms)
 			fill(sh)
 			sh.Expect("topics create gone", 0)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -39,7 +40,7 @@ func restartedInPlace(previous assignment.Broker, peerAddress string) bool {
 
 // ErrSettling keeps a broker from being ready, so that a disruption budget protects the others
 // until it can take their partitions.
-var ErrSettling = errors.New("the broker waits until DNS caches have its new address (kaas.address.settle.ms)")
+var ErrSettling = declare.ErrSettling
 
 // Settling implements State. A graver standby reason may hide assignment.Settling.
 func (m *membership) Settling(ctx context.Context) bool {

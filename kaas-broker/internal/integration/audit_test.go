@@ -19,6 +19,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	cli "github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // auditLines receives the audit log, each line as its values in a fixed order.
@@ -166,8 +167,8 @@ func TestAuditLogTellsToolsFromApplications(t *testing.T) {
 }
 
 func TestAuditLogNamesCustomResources(t *testing.T) {
-	lines, terms, ctx := make(auditLines, 100), make(chan *broker.Term, 1), t.Context()
-	serve(t, open(t, broker.Options{Logger: zerolog.New(lines), Elected: func(ctx context.Context, term *broker.Term) {
+	lines, terms, ctx := make(auditLines, 100), make(chan declare.Term, 1), t.Context()
+	serve(t, open(t, broker.Options{Logger: zerolog.New(lines), Elected: func(ctx context.Context, term declare.Term) {
 		terms <- term
 		<-ctx.Done()
 	}}))
@@ -175,7 +176,7 @@ func TestAuditLogNamesCustomResources(t *testing.T) {
 	var topic *assignment.Topic
 	for _, partitions := range []int32{2, 2, 3} { // a repetition logs nothing
 		topic, _ = term.Declare(ctx, "Orders", assignment.Declaration{Name: "orders", UID: "1", Partitions: partitions})
-		term.DeclareUser(ctx, broker.DeclaredUser{Name: "ada", UID: "1", Spec: json.RawMessage(`{}`)})
+		term.DeclareUser(ctx, declare.DeclaredUser{Name: "ada", UID: "1", Spec: json.RawMessage(`{}`)})
 	}
 	lines.expect(t, "KafkaTopic/orders CreateTopic TOPIC:Orders OK partitions=2")
 	lines.expect(t, "KafkaUser/ada ApplyUser USER:ada OK")

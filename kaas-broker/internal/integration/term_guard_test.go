@@ -10,17 +10,18 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // A guard outlives a restart, but not its declarer: nothing could lift it then.
 func TestGuardHoldsWhileThereIsADeclarer(t *testing.T) {
 	dir := t.TempDir()
-	start := func(elected func(context.Context, *broker.Term)) (*broker.Broker, func() error) {
+	start := func(elected func(context.Context, declare.Term)) (*broker.Broker, func() error) {
 		b := open(t, broker.Options{Config: load(t, "--health-addr", "off", "--data-dir", dir), Elected: elected})
 		return b, serve(t, b)
 	}
-	terms := make(chan *broker.Term, 1)
-	_, stop := start(func(_ context.Context, term *broker.Term) { terms <- term })
+	terms := make(chan declare.Term, 1)
+	_, stop := start(func(_ context.Context, term declare.Term) { terms <- term })
 	term := <-terms
 	row, err := term.Declare(within(t), "orders", assignment.Declaration{Name: "orders", UID: "1"})
 	if err != nil {
@@ -30,9 +31,9 @@ func TestGuardHoldsWhileThereIsADeclarer(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, step := range []struct {
-		elected func(context.Context, *broker.Term)
+		elected func(context.Context, declare.Term)
 		want    error
-	}{{func(context.Context, *broker.Term) {}, kerr.PolicyViolation}, {nil, nil}} {
+	}{{func(context.Context, declare.Term) {}, kerr.PolicyViolation}, {nil, nil}} {
 		b, stop := start(step.elected)
 		client := newClient(t, b)
 		request := kmsg.NewPtrDeleteTopicsRequest()

@@ -14,12 +14,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/users"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 func TestControllerMakesWhatIsDeclared(t *testing.T) {
 	check := leakCheck(t)
-	terms := make(chan *broker.Term, 1)
-	b := open(t, broker.Options{Elected: func(ctx context.Context, term *broker.Term) {
+	terms := make(chan declare.Term, 1)
+	b := open(t, broker.Options{Elected: func(ctx context.Context, term declare.Term) {
 		terms <- term
 		<-ctx.Done()
 	}})
@@ -35,7 +36,7 @@ func TestControllerMakesWhatIsDeclared(t *testing.T) {
 		t.Fatal(err)
 	}
 	declared.Partitions = 1
-	if _, err := term.Declare(within(t), "Orders", declared); !errors.Is(err, broker.ErrRefused) {
+	if _, err := term.Declare(within(t), "Orders", declared); !errors.Is(err, declare.ErrRefused) {
 		t.Errorf("fewer partitions: %v", err)
 	}
 	if err := term.Keep(within(t), made.ID, time.Hour); err != nil {
@@ -58,10 +59,10 @@ func TestControllerMakesWhatIsDeclared(t *testing.T) {
 
 func TestControllerGivesWhatIsDeclaredForUsers(t *testing.T) {
 	check := leakCheck(t)
-	terms := make(chan *broker.Term, 1)
+	terms := make(chan declare.Term, 1)
 	b := open(t, broker.Options{
 		Config: load(t, "--health-addr", "off", "--override", "authorizer.class.name="+config.StandardAuthorizer, "--override", "super.users=User:ANONYMOUS"),
-		Elected: func(ctx context.Context, term *broker.Term) {
+		Elected: func(ctx context.Context, term declare.Term) {
 			terms <- term
 			<-ctx.Done()
 		},
@@ -81,22 +82,22 @@ func TestControllerGivesWhatIsDeclaredForUsers(t *testing.T) {
 		}
 		return strings.Join(names, " ")
 	}
-	declare := func(spec string) error {
-		principal, err := term.DeclareUser(within(t), broker.DeclaredUser{Name: "ada", UID: "1", Spec: json.RawMessage(spec)})
+	apply := func(spec string) error {
+		principal, err := term.DeclareUser(within(t), declare.DeclaredUser{Name: "ada", UID: "1", Spec: json.RawMessage(spec)})
 		if err == nil && principal != "User:ada" {
 			t.Errorf("declared %s", principal)
 		}
 		return err
 	}
 	const good = `{"authorization":{"type":"simple","acls":[{"resource":{"type":"topic","name":"orders"},"operations":["Read"]}]},"quotas":{"producerByteRate":1024}}`
-	if err := declare(good); err != nil || acls() != "orders" {
+	if err := apply(good); err != nil || acls() != "orders" {
 		t.Fatalf("%v; rules for %q", err, acls())
 	}
 	if limits, err := users.Quotas(within(t), client, users.Entity{"user": new("ada")}); err != nil || limits["producer_byte_rate"] != 1024 {
 		t.Errorf("quotas %v, %v", limits, err)
 	}
 	for _, spec := range []string{`{"quotas":{"producerByteRate":0}}`, `{"authorization":{"type":"opa"}}`, `{"principal":"User:<default>"}`} {
-		if err := declare(spec); !errors.Is(err, broker.ErrRefused) || acls() != "orders" {
+		if err := apply(spec); !errors.Is(err, declare.ErrRefused) || acls() != "orders" {
 			t.Errorf("%s: %v; rules for %q", spec, err, acls())
 		}
 	}

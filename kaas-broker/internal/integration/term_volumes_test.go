@@ -8,12 +8,13 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 func TestControllerRefusesMoves(t *testing.T) {
 	check := leakCheck(t)
-	terms := make(chan *broker.Term, 1)
-	b := open(t, broker.Options{Elected: func(ctx context.Context, term *broker.Term) {
+	terms := make(chan declare.Term, 1)
+	b := open(t, broker.Options{Elected: func(ctx context.Context, term declare.Term) {
 		terms <- term
 		<-ctx.Done()
 	}})
@@ -26,7 +27,7 @@ func TestControllerRefusesMoves(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := term.MoveTopic(within(t), made, "nowhere"); !errors.Is(err, broker.ErrRefused) {
+	if err := term.MoveTopic(within(t), made, "nowhere"); !errors.Is(err, declare.ErrRefused) {
 		t.Errorf("to a volume that is not there: %v", err)
 	}
 	if err := term.MoveTopic(within(t), made, assignment.DefaultVolume); err != nil {
@@ -35,7 +36,7 @@ func TestControllerRefusesMoves(t *testing.T) {
 	if err := term.Keep(within(t), made.ID, time.Hour); err != nil {
 		t.Fatal(err)
 	}
-	if err := term.MoveTopic(within(t), made, "nowhere"); !errors.Is(err, broker.ErrNoTopic) {
+	if err := term.MoveTopic(within(t), made, "nowhere"); !errors.Is(err, declare.ErrNoTopic) {
 		t.Errorf("a topic that is gone: %v", err)
 	}
 	if err := stop(); err != nil {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -34,7 +35,7 @@ func TestZeroOptions(t *testing.T) {
 				return new(net.ListenConfig).Listen(ctx, "tcp", address)
 			},
 			Dial:          new(net.Dialer).DialContext,
-			Elected:       func(context.Context, *broker.Term) {},
+			Elected:       func(context.Context, declare.Term) {},
 			CheckPlatform: func(context.Context) error { return nil },
 			MissingData:   func() ([]string, bool) { return nil, true },
 			DelayReady:    func() error { return nil },

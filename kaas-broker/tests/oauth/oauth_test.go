@@ -92,8 +92,8 @@ func TestDeclaredMirror(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	terms := make(chan *broker.Term, 1)
-	target, err := broker.Open(t.Context(), broker.Options{Config: c, Elected: func(ctx context.Context, term *broker.Term) {
+	terms := make(chan declare.Term, 1)
+	target, err := broker.Open(t.Context(), broker.Options{Config: c, Elected: func(ctx context.Context, term declare.Term) {
 		terms <- term
 		<-ctx.Done()
 	}})

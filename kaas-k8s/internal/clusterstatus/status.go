@@ -32,7 +32,7 @@ const (
 	oldCRDBackoff = time.Minute
 )
 
-// Term is what Run uses of the cluster. *broker.Term is one.
+// Term is what Run uses of the cluster. declare.Term is one.
 type Term interface {
 	Assignment() *assignment.Assignment
 	Partitions() (all, leaderless int)
@@ -51,7 +51,7 @@ type Options struct {
 	Problems    func(context.Context) (problems []declare.Problem, complete bool)
 	// FormatLevel returns the cluster's format level, or 0 while it is unknown.
 	FormatLevel func() int
-	// LastBackup is broker.Term.LastBackup. Zero leaves the status as it is.
+	// LastBackup is declare.Term.LastBackup. Zero leaves the status as it is.
 	LastBackup func() time.Time
 	// OperatorDown is called every 5 s with whether no operator has renewed its Lease for 30 s.
 	OperatorDown func(bool)

@@ -70,7 +70,7 @@ func TestProbeHasTheFieldsOfTheCRD(t *testing.T) {
 		"kafkatopics": crdcheck.Run[v1alpha1.KafkaTopic],
 		"kafkausers":  crdcheck.Run[v1alpha1.KafkaUser],
 	} {
-		text, err := os.ReadFile("../../deploy/crds/kaas.rs_" + plural + ".yaml")
+		text, err := os.ReadFile("../../../deploy/crds/kaas.rs_" + plural + ".yaml")
 		if err != nil {
 			t.Fatal(err)
 		}

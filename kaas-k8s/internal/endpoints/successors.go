@@ -31,7 +31,7 @@ func (s *Successors) NoneReady(ctx context.Context) bool {
 	return err == nil && !s.hasReady(pods)
 }
 
-// Pending is broker.Options.SuccessorPending, for one goroutine. While the API server does not
+// Pending is declare.Platform.SuccessorPending, for one goroutine. While the API server does not
 // answer, it repeats its last result, which is false at first.
 //
 // A terminating pod keeps its name in DNS. While it is ready, it also gets the connections to the

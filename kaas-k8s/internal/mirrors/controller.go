@@ -21,7 +21,7 @@ import (
 
 const pollInterval = 2 * time.Second
 
-// Term is what Run uses of the cluster. *broker.Term of kaas-broker is one.
+// Term is what Run uses of the cluster. declare.Term is one.
 type Term interface {
 	DeclaredMirrors() []string
 	DeclareMirror(ctx context.Context, d declare.DeclaredMirror) error

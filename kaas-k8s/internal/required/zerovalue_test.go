@@ -59,14 +59,14 @@ func (*world) DeclareMirror(context.Context, declare.DeclaredMirror) error {
 }
 func (*world) MirrorStatus(string) (s declare.MirrorStatus, known bool) { return s, false }
 func (userTerm) DeclaredUsers() []string                                { return nil }
-func (userTerm) HasRules() bool                                         { return true }
+func (userTerm) EnforcesACLs() bool                                     { return true }
 
 func noProblems(context.Context) ([]declare.Problem, bool) { return nil, true }
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
 	scheme := runtime.NewScheme()
-	if err := errors.Join(topics.AddToScheme(scheme), coordinationv1.AddToScheme(scheme), discoveryv1.AddToScheme(scheme)); err != nil {
+	if err := errors.Join(corev1.AddToScheme(scheme), v1alpha1.AddToScheme(scheme), coordinationv1.AddToScheme(scheme), discoveryv1.AddToScheme(scheme)); err != nil {
 		t.Fatal(err)
 	}
 	w := &world{}

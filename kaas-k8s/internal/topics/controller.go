@@ -8,8 +8,6 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/rs/zerolog"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -35,12 +33,13 @@ const (
 	maxBackoff     = time.Minute
 )
 
-// Term is what a Controller uses of the cluster. *broker.Term of kaas-broker is one.
+// Term is what a Controller uses of the cluster. declare.Term is one.
 type Term interface {
 	Assignment() *assignment.Assignment
 	Watch(ch chan<- struct{}) (stop func())
 	Declare(ctx context.Context, topic string, d assignment.Declaration) (*assignment.Topic, error)
 	Undeclare(ctx context.Context, id uuid.UUID) error
+	SetGuard(ctx context.Context, id uuid.UUID, guard assignment.Guard) error
 	Keep(ctx context.Context, id uuid.UUID, keepFor time.Duration) error
 	Size(ctx context.Context, topic *assignment.Topic) (int64, error)
 	Restore(ctx context.Context, id uuid.UUID) (*assignment.Topic, error)
@@ -51,7 +50,7 @@ type Term interface {
 
 // Options describe a Controller. Client, Namespace and Cluster are required.
 type Options struct {
-	// Client reads and writes without a cache. Its scheme needs AddToScheme. Its limit of requests
+	// Client reads and writes without a cache. It knows events and v1alpha1. Its limit of requests
 	// should be off (QPS -1 in rest.Config): the default of 5 a second makes 2,000 new topics take
 	// minutes, and the Controller limits itself.
 	Client    client.WithWatch
@@ -85,14 +84,6 @@ type Controller struct {
 
 // New returns a Controller. It does nothing before Run.
 func New(o Options) *Controller { return &Controller{options: o} }
-
-// AddToScheme makes the types known that a Controller's client needs.
-func AddToScheme(scheme *runtime.Scheme) error {
-	if err := corev1.AddToScheme(scheme); err != nil {
-		return err
-	}
-	return v1alpha1.AddToScheme(scheme)
-}
 
 // Run reconciles until ctx ends. While the API server is unavailable, topics keep working, and
 // their resources are updated later.

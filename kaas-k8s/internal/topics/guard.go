@@ -2,11 +2,9 @@ package topics
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
-	"github.com/google/uuid"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -15,12 +13,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/readers"
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/resources"
 )
-
-// guardingTerm is what annotations and Options.GitWins need of a Term. The guard is stored with the
-// topic, so it also holds while the API server is unavailable and under the next controller.
-type guardingTerm interface {
-	SetGuard(ctx context.Context, id uuid.UUID, guard assignment.Guard) error
-}
 
 // isSuspended reports whether a resource is to have no effect on its topic for now.
 func isSuspended(o *v1alpha1.KafkaTopic) bool { return v1alpha1.IsUnmanaged(o) || v1alpha1.IsPaused(o) }
@@ -37,6 +29,7 @@ func isAuthored(o *v1alpha1.KafkaTopic) bool {
 
 // guardOf is the guard that the resources of a topic ask for. The first one has the topic, but any
 // of them can protect it, or make it a declared topic, whose records outlast a client's deletion.
+// The guard is stored with the topic, so it also holds while the API server is unavailable.
 func (s *situation) guardOf(all []*v1alpha1.KafkaTopic) assignment.Guard {
 	owner := all[0]
 	guard := assignment.Guard{Detached: isSuspended(owner), Readers: readers.Encode(owner.Namespace, owner.Spec.Readers)}
@@ -51,14 +44,6 @@ func (s *situation) guardOf(all []*v1alpha1.KafkaTopic) assignment.Guard {
 		guard.Owner = fmt.Sprintf("%s %s/%s", v1alpha1.KindKafkaTopic, owner.Namespace, owner.Name)
 	}
 	return guard
-}
-
-func (r *reconciler) setGuard(ctx context.Context, row *assignment.Topic, guard assignment.Guard) error {
-	term, can := r.term.(guardingTerm)
-	if !can {
-		return errors.New("the cluster cannot guard topics")
-	}
-	return term.SetGuard(ctx, row.ID, guard)
 }
 
 // inheritGuard makes a resource that is written again ask for the guard that its topic has.

@@ -12,7 +12,7 @@ import (
 
 // MissingData returns, sorted, the topics whose resources have an id in their status that the volume
 // lacks. known is false outside of Run, and until the resources beside the brokers have been
-// listed. It does not wait for the API server, and fits broker.Options.MissingData.
+// listed. It does not wait for the API server, and fits declare.Platform.MissingData.
 func (c *Controller) MissingData() (topics []string, known bool) {
 	all := c.running.Load()
 	if all == nil {

@@ -212,7 +212,7 @@ func (r *reconciler) take(ctx context.Context, s *situation, next step) error {
 	case keep:
 		return r.keep(ctx, s, next.row)
 	case guard:
-		return r.setGuard(ctx, next.row, next.guard)
+		return r.term.SetGuard(ctx, next.row.ID, next.guard)
 	case spare:
 		r.spare(ctx, s)
 		return nil

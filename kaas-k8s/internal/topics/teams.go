@@ -16,7 +16,7 @@ import (
 )
 
 // HasRead reports whether the resources of a namespace have been listed since Run began. It takes no
-// lock, and fits broker.Options.TopicLimit.
+// lock, and fits declare.Platform.TopicLimit.
 func (c *Controller) HasRead(namespace string) bool {
 	all := c.running.Load()
 	return all != nil && (*all)[namespace] != nil && (*all)[namespace].view.answered.Load()

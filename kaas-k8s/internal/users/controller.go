@@ -28,15 +28,8 @@ const (
 	maxBackoff     = time.Minute
 )
 
-// Term is what a Controller uses of the cluster. *broker.Term of kaas-broker is one.
-type Term interface {
-	DeclaredUsers() []string
-	DeclaredUser(name string) (d declare.DeclaredUser, known bool)
-	DeclareUser(ctx context.Context, d declare.DeclaredUser) (principal string, err error)
-	UndeclareUser(ctx context.Context, name string) error
-	PasswordRevision(name string) string
-	HasRules() bool
-}
+// Term is what a Controller uses of the cluster.
+type Term = declare.Users
 
 // Options describe a Controller. Client, Namespace and Cluster are required.
 type Options struct {

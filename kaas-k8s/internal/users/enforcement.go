@@ -14,7 +14,7 @@ const enforcementAdvice = "Set authorization.type=simple in the chart, or remove
 // lacksEnforcement reports whether a user could do more than it declares. Its ACLs are stored all the
 // same, so that they hold on the first broker that restarts with an authorizer.
 func (r *reconciler) lacksEnforcement(o *v1alpha1.KafkaUser) bool {
-	return o.Spec.Authorization != nil && !r.term.HasRules()
+	return o.Spec.Authorization != nil && !r.term.EnforcesACLs()
 }
 
 // awaitsCredentials reports whether the operator has yet to issue a user's first credentials. Only

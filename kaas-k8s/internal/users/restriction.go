@@ -8,12 +8,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 )
 
-// privileges is what Options.Restricted needs of a Term.
-type privileges interface {
-	IsPrivileged(name, principal string) bool
-	CertificatePrincipals(subject string) []string
-}
-
 const restrictedBy = "users.allowClusterAccess is false in the chart"
 
 // forbiddenPrincipal says why a user may not have the principal that it asks for; empty if it may.
@@ -21,10 +15,7 @@ func (r *reconciler) forbiddenPrincipal(name string, spec *v1alpha1.KafkaUserSpe
 	if !r.options.Restricted {
 		return ""
 	}
-	term, can := r.term.cluster.(privileges)
-	if !can {
-		return "the cluster cannot tell who is a super user, and " + restrictedBy
-	}
+	term := r.term.cluster
 	byDefault := "User:" + name
 	if spec.Authentication != nil && !spec.Authentication.HasPassword() {
 		byDefault = "User:CN=" + name

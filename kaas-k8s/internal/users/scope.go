@@ -54,7 +54,7 @@ func (s *scope) confine(o *v1alpha1.KafkaUser) (*v1alpha1.KafkaUser, teams.Verdi
 	return s.teams.ConfineUser(o, *s.shared.Load())
 }
 
-func (s *scope) HasRules() bool { return s.cluster.HasRules() }
+func (s *scope) EnforcesACLs() bool { return s.cluster.EnforcesACLs() }
 
 func (s *scope) DeclaredUsers() []string {
 	return slices.DeleteFunc(slices.Clone(s.cluster.DeclaredUsers()), func(name string) bool { return !s.owns(name) })

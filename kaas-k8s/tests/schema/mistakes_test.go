@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -33,7 +34,7 @@ type declared struct {
 	server *apiserver.Server
 	api    client.WithWatch
 	broker *broker.Broker
-	term   *broker.Term
+	term   decl.Term
 	kafka  *kgo.Client
 }
 
@@ -144,11 +145,12 @@ func startDeclared(t *testing.T) *declared {
 	d.server.MustKubectl(t, "", "apply", "--server-side", "-f", definitions)
 	d.server.MustKubectl(t, "", "wait", "--for=condition=Established", "--timeout=60s", "-f", definitions)
 	scheme := runtime.NewScheme()
-	must.Succeed(t, topics.AddToScheme(scheme))
+	must.Succeed(t, corev1.AddToScheme(scheme))
+	must.Succeed(t, v1alpha1.AddToScheme(scheme))
 	d.api = d.server.WatchClient(t, scheme)
 	settings, err := config.Load(config.Input{Args: []string{"--listeners", "PLAINTEXT://10.0.0.1:9092", "--health-addr", "off"}})
 	must.Succeed(t, err)
-	network, elected := memnet.New(), make(chan *broker.Term, 1)
+	network, elected := memnet.New(), make(chan decl.Term, 1)
 	followTopics := topics.New(topics.Options{Client: d.api, Namespace: "default", Cluster: "kaas", KeepDeleted: topics.DefaultKeepDeleted})
 	followUsers := users.New(users.Options{
 		Client: d.api, Namespace: "default", Cluster: "kaas", Operator: true,
@@ -156,7 +158,7 @@ func startDeclared(t *testing.T) *declared {
 	})
 	d.broker, err = broker.Open(t.Context(), broker.Options{
 		Config: settings, Listen: network.Host("10.0.0.1").Listen, MissingData: followTopics.MissingData,
-		Elected: func(ctx context.Context, term *broker.Term) {
+		Elected: func(ctx context.Context, term decl.Term) {
 			elected <- term
 			var work sync.WaitGroup
 			work.Go(func() { followTopics.Run(ctx, term) })

@@ -48,7 +48,7 @@ type cluster struct {
 	t        *testing.T
 	broker   *broker.Broker
 	volume   *fileserver.Server // the default one
-	term     *broker.Term
+	term     declare.Term
 	client   *kgo.Client
 	pruning  *pruning.Detector
 	teams    atomic.Pointer[teams.Teams]
@@ -79,11 +79,11 @@ func inCluster(t *testing.T, list string, test func(c *cluster)) {
 			"--override", "kaas.storage.reserve.bytes=0",
 		}})
 		must.Succeed(c.t, err)
-		elected := make(chan *broker.Term, 1)
+		elected := make(chan declare.Term, 1)
 		b, err := broker.Open(t.Context(), broker.Options{
 			Config: loaded, Listen: network.Host("10.0.0.1").Listen, Memory: c.volume.Client("broker").Process("broker"),
 			OpenVolume:  func(config.Volume) (vfs.FS, error) { return premium.Process("broker"), nil },
-			Elected:     func(_ context.Context, term *broker.Term) { elected <- term },
+			Elected:     func(_ context.Context, term declare.Term) { elected <- term },
 			MissingData: func() ([]string, bool) { return c.topics.Load().MissingData() }, TopicLimit: c.topicLimit,
 		})
 		must.Succeed(c.t, err)

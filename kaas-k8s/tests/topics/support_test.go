@@ -20,6 +20,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/resources/fakeapi"
@@ -37,7 +38,7 @@ type cluster struct {
 	t      *testing.T
 	api    *apiServer
 	broker *broker.Broker
-	term   *broker.Term
+	term   declare.Term
 	client *kgo.Client
 	// restart ends the Controller, and begins another one as a new term does.
 	restart func()
@@ -53,7 +54,7 @@ type cluster struct {
 
 // observed is a term as a Controller sees it.
 type observed struct {
-	*broker.Term
+	declare.Term
 	cluster *cluster
 }
 
@@ -82,12 +83,12 @@ func inCluster(t *testing.T, api *apiServer, o topics.Options, test func(c *clus
 		if err != nil {
 			t.Fatal(err)
 		}
-		elected, restarts := make(chan *broker.Term, 1), make(chan struct{})
+		elected, restarts := make(chan declare.Term, 1), make(chan struct{})
 		c.restart = func() { restarts <- struct{}{} }
 		controller := topics.New(o)
 		b, err := broker.Open(t.Context(), broker.Options{
 			Config: loaded, Listen: network.Host("10.0.0.1").Listen, MissingData: controller.MissingData,
-			Elected: func(ctx context.Context, term *broker.Term) {
+			Elected: func(ctx context.Context, term declare.Term) {
 				elected <- term
 				for ctx.Err() == nil {
 					turn, end := context.WithCancel(ctx)

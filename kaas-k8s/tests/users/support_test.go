@@ -78,7 +78,7 @@ func inCluster(t *testing.T, test func(c *cluster), with ...func(*users.Options)
 		}
 		b, err := broker.Open(t.Context(), broker.Options{
 			Config: loaded, Listen: network.Host("10.0.0.1").Listen,
-			Elected: func(ctx context.Context, term *broker.Term) { followInTurns(ctx, &o, term, pauses, resumes) },
+			Elected: func(ctx context.Context, term declare.Term) { followInTurns(ctx, &o, term, pauses, resumes) },
 			WrapFS: func(inner vfs.FS) vfs.FS {
 				return vfs.NewFault(inner, func(op vfs.Op) error {
 					if c.readOnly.Load() && op.Kind.Mutating() && strings.Contains(op.Name, "users.") {
@@ -112,7 +112,7 @@ func inCluster(t *testing.T, test func(c *cluster), with ...func(*users.Options)
 	})
 }
 
-func followInTurns(ctx context.Context, o *users.Options, term *broker.Term, pauses, resumes <-chan struct{}) {
+func followInTurns(ctx context.Context, o *users.Options, term declare.Term, pauses, resumes <-chan struct{}) {
 	for ctx.Err() == nil {
 		turn, end := context.WithCancel(ctx)
 		ended := make(chan struct{})

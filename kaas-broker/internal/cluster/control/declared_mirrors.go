@@ -9,7 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
-// DeclaredMirrors manages mirrors for a platform during one term. broker.Term documents the methods.
+// DeclaredMirrors manages mirrors for a platform during one term. declare.Term documents the methods.
 type DeclaredMirrors struct {
 	term  *Term
 	audit *audit.Log

@@ -20,11 +20,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
-// ErrNoTopic means that there is no topic with an id, or that its data is gone.
-var ErrNoTopic = errors.New("no such topic")
-
-// DeclaredTopics manages topics for a platform during one term. broker.Term documents the methods.
-// Errors that a retry cannot cure wrap declare.ErrRefused or ErrNoTopic.
+// DeclaredTopics manages topics for a platform during one term. declare.Term documents the methods.
+// Errors that a retry cannot cure wrap declare.ErrRefused or declare.ErrNoTopic.
 type DeclaredTopics struct {
 	term  *Term
 	audit *audit.Log
@@ -76,18 +73,13 @@ func (t DeclaredTopics) Restore(ctx context.Context, id uuid.UUID) (topic *assig
 	return topic, err
 }
 
-// Delete deletes a topic with its data.
-func (t DeclaredTopics) Delete(ctx context.Context, id uuid.UUID) error {
-	return t.audited("DeleteTopic", id, func() error { return t.term.store.DeletePermanently(ctx, id) })
-}
+// Outside counts the partitions of a topic on volumes that its configuration does not allow.
+func (t DeclaredTopics) Outside(topic *assignment.Topic) int { return t.term.store.Outside(topic) }
 
 // Size is how many bytes a topic takes on its volumes.
 func (t DeclaredTopics) Size(ctx context.Context, topic *assignment.Topic) (int64, error) {
 	return t.term.store.Size(ctx, topic)
 }
-
-// Outside counts the partitions of a topic on volumes that its configuration does not allow.
-func (t DeclaredTopics) Outside(topic *assignment.Topic) int { return t.term.store.Outside(topic) }
 
 // Move makes a volume the target of all partitions of a topic.
 func (t DeclaredTopics) Move(ctx context.Context, topic *assignment.Topic, volume string) error {
@@ -123,7 +115,7 @@ var refusals = []error{
 func classify(err error) error {
 	switch {
 	case errors.Is(err, metastore.ErrUnknownTopic):
-		return fmt.Errorf("%w: %w", ErrNoTopic, err)
+		return fmt.Errorf("%w: %w", declare.ErrNoTopic, err)
 	case slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) }):
 		return declare.Refuse(err)
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
-// DeclaredUsers manages users for a platform during one term. broker.Term documents the methods. It
+// DeclaredUsers manages users for a platform during one term. declare.Term documents the methods. It
 // is safe for concurrent use.
 type DeclaredUsers struct {
 	term          *Term
