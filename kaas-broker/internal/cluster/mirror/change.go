@@ -16,7 +16,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -165,9 +164,6 @@ func (g *Manager) create(ctx context.Context, name string, keys map[string]strin
 	if exists, err := checkNew(o.Policy(), name, d); exists || err != nil {
 		return err
 	}
-	if err := (vfs.BoundedCall{}).Run(ctx, o.CheckLevel); err != nil {
-		return explainLevel(err)
-	}
 	d.ClusterID, err = o.identify(ctx, d)
 	if err != nil || validateOnly {
 		return err
@@ -192,13 +188,6 @@ func (g *Manager) create(ctx context.Context, name string, keys map[string]strin
 	})
 	if err == nil {
 		o.Logger.Info().Str("mirror", name).Str("source_cluster_id", d.ClusterID).Msg("mirror created")
-	}
-	return explainLevel(err)
-}
-
-func explainLevel(err error) error {
-	if errors.Is(err, formatlevel.ErrTooLow) {
-		return refuseForNow(err)
 	}
 	return err
 }
