@@ -14,6 +14,7 @@ import (
 // Policies holds the newest policy that this broker knows. It is safe for concurrent use.
 type Policies struct {
 	current atomic.Pointer[policy.Policy]
+	latest  atomic.Pointer[policy.Policy] // current, or the one that the followers are applying
 
 	applying  sync.Mutex // held while a policy is applied
 	followers []func(*policy.Policy)
@@ -23,6 +24,7 @@ type Policies struct {
 func NewPolicies() *Policies {
 	p := &Policies{}
 	p.current.Store(policy.New())
+	p.latest.Store(p.Current())
 	return p
 }
 
@@ -48,6 +50,7 @@ func (p *Policies) Apply(next *policy.Policy) {
 	if next.Compare(p.Current().Version) <= 0 {
 		return
 	}
+	p.latest.Store(next)
 	for _, apply := range p.followers {
 		apply(next)
 	}
