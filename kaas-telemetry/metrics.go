@@ -29,6 +29,11 @@ const (
 	defaultInterval = 30 * time.Second
 	// maxScrapes bounds how many answers wait when a gauge does.
 	maxScrapes = 4
+
+	batchVariable = "OTEL_METRIC_EXPORT_MAX_BATCH_SIZE"
+	// defaultBatch is the number of data points in a request. Each may then take 2 KiB of the 4 MiB
+	// that a gRPC server accepts by default.
+	defaultBatch = 2000
 )
 
 // newMeterProvider makes the provider, which pushes when it may and there is an endpoint, and what
@@ -59,6 +64,9 @@ func newMeterProvider(
 		}
 	}
 	served, pushing := prometheus.Gatherer(registry), []metric.PeriodicReaderOption{metric.WithInterval(interval)}
+	if size, _ := strconv.Atoi(os.Getenv(batchVariable)); size <= 0 { // otherwise the SDK reads it
+		pushing = append(pushing, metric.WithMaxExportBatchSize(defaultBatch))
+	}
 	if o.Runtime {
 		pushed := prometheus.NewRegistry() // merging two registries at each scrape would check every series twice
 		for _, into := range []*prometheus.Registry{registry, pushed} {
