@@ -45,6 +45,10 @@ func ClaimedUser(e Exchange) string {
 type Login struct {
 	Subject Subject
 	Expires time.Time // when the credentials end; zero: never
+	// Revoked reports whether the credentials have been removed since the exchange looked them up. It
+	// may be nil, and never blocks. A server asks after it has listed the connection under its
+	// ClaimedUser, so a concurrent removal of the user either finds the connection or fails the login.
+	Revoked func() bool
 }
 
 // ErrRefused means that authentication failed: the credentials are wrong, or a message is

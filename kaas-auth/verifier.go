@@ -1,5 +1,7 @@
 package auth
 
+import "bytes"
+
 // The names of the mechanisms that a Verifier is made for.
 const (
 	ScramSHA256 = "SCRAM-SHA-256"
@@ -36,4 +38,16 @@ type Credential struct {
 // blocks.
 type Verifiers interface {
 	Verifier(user, mechanism string) (Verifier, bool)
+}
+
+// PasswordLogin is the login of a user who has proven the password with this stored key. It is
+// revoked once the user's verifier for the mechanism no longer has that key.
+func PasswordLogin(client Client, verifiers Verifiers, user, mechanism string, storedKey []byte) *Login {
+	return &Login{
+		Subject: Subject{Principal: "User:" + user, Addr: client.Addr},
+		Revoked: func() bool {
+			now, known := verifiers.Verifier(user, mechanism)
+			return !known || !bytes.Equal(now.StoredKey, storedKey) && !bytes.Equal(now.Previous.StoredKey, storedKey)
+		},
+	}
 }

@@ -15,6 +15,7 @@ func (b *Broker) openAccess(context.Context) error {
 	b.throttle.Share(b.options.QuotaGroup)
 	b.limits = usage.NewLimits(b.options.TopicLimit)
 	b.acls, b.settings = access.NewACLs(b.config.Authorization), access.NewSettings(b.config)
+	b.policies.Follow(access.CloseRevoked(b.openedServer)) // before the ACLs
 	b.policies.Follow(b.acls.Apply)
 	b.policies.Follow(b.settings.Apply)
 	b.policies.Follow(b.throttle.Apply)

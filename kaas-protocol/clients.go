@@ -21,7 +21,7 @@ type Client struct {
 	// Principal is empty before authentication.
 	Principal string
 	// ClaimedUser is the unverified name in the client's first SASL exchange, while that is
-	// unfinished. The exchange can still succeed with a password that has been changed since.
+	// unfinished. To end a user's access, remove its credentials, and then disconnect these clients too.
 	ClaimedUser                             string
 	ClientID, SoftwareName, SoftwareVersion string
 

@@ -78,6 +78,9 @@ func (l *saslSession) step(ctx context.Context, token []byte) (answer []byte, li
 	if err != nil || done == nil {
 		return answer, 0, err
 	}
+	if done.Revoked != nil && done.Revoked() {
+		return nil, 0, fmt.Errorf("%w: invalid user or password", auth.ErrRefused)
+	}
 	l.exchange = nil
 	lifetime, err = l.succeed(done, time.Now())
 	return answer, lifetime, err

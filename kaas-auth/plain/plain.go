@@ -68,10 +68,11 @@ func (e *exchange) Step(ctx context.Context, token []byte) ([]byte, *auth.Login,
 			return nil, nil, fmt.Errorf("wait to check a password: %w", context.Cause(ctx))
 		}
 	}
-	if !e.isPassword(user, password) {
+	login := e.login(user, password)
+	if login == nil {
 		return nil, nil, fmt.Errorf("%w: invalid user or password", auth.ErrRefused)
 	}
-	return nil, &auth.Login{Subject: auth.Subject{Principal: "User:" + user, Addr: e.client.Addr}}, nil
+	return nil, login, nil
 }
 
 // parse reads an authorization id, which may be missing, the user's name and the password, with
@@ -89,20 +90,20 @@ func parse(message string) (user string, password auth.Secret, err error) {
 	return parts[1], auth.Secret(parts[2]), nil
 }
 
-// isPassword tries the verifiers of both mechanisms. Before it refuses, it hashes the password once
-// for each, even if the user lacks one or does not exist. The timing thus reveals nothing, as long
-// as users have scram.DefaultIterations.
-func (m *mechanism) isPassword(user string, password auth.Secret) bool {
-	if m.verifiers == nil {
-		return false
+// login tries the verifiers of both mechanisms, and returns nil for a wrong password. Before that it
+// hashes the password once for each, even if the user lacks one or does not exist. The timing thus
+// reveals nothing, as long as users have scram.DefaultIterations.
+func (e *exchange) login(user string, password auth.Secret) *auth.Login {
+	if e.verifiers == nil {
+		return nil
 	}
 	var missing []string
 	for _, name := range []string{auth.ScramSHA512, auth.ScramSHA256} {
-		verifier, known := m.verifiers.Verifier(user, name)
+		verifier, known := e.verifiers.Verifier(user, name)
 		if !known {
 			missing = append(missing, name)
 		} else if scram.Matches(name, verifier, password) {
-			return true
+			return auth.PasswordLogin(e.client, e.verifiers, user, name, verifier.StoredKey)
 		}
 	}
 	// With GODEBUG=fips140=only, a salt below 16 bytes would be refused at once.
@@ -110,5 +111,5 @@ func (m *mechanism) isPassword(user string, password auth.Secret) bool {
 	for _, name := range missing {
 		scram.Matches(name, unknownUser, password)
 	}
-	return false
+	return nil
 }

@@ -58,24 +58,24 @@ func (e *exchange) finish(message string) ([]byte, *auth.Login, error) {
 		return nil, nil, fmt.Errorf("%w: %w", auth.ErrRefused, err)
 	}
 	signed := []byte(e.first.bare + "," + e.answer + "," + final.unproven)
-	serverKey, proven := e.checkProof(final.proof, signed)
+	keys, proven := e.checkProof(final.proof, signed)
 	// librdkafka before 2.6.1 puts its own nonce before ours once more.
 	if !proven || !e.known || !strings.HasSuffix(final.nonce, e.nonce) {
 		return nil, nil, fmt.Errorf("%w: invalid user or password", auth.ErrRefused)
 	}
-	signature := e.mac(serverKey, signed)
-	authenticated := &auth.Login{Subject: auth.Subject{Principal: "User:" + e.first.user, Addr: e.client.Addr}}
+	signature := e.mac(keys.ServerKey, signed)
+	authenticated := auth.PasswordLogin(e.client, e.verifiers, e.first.user, e.name, keys.StoredKey)
 	return []byte("v=" + base64.StdEncoding.EncodeToString(signature)), authenticated, nil
 }
 
-// checkProof returns the server key of the password that the client has proven. It always tries
+// checkProof returns the keys of the password that the client has proven. It always tries
 // both passwords, so the time does not tell whether a rotation is under way.
-func (e *exchange) checkProof(proof, signed []byte) (serverKey []byte, proven bool) {
+func (e *exchange) checkProof(proof, signed []byte) (keys auth.Keys, proven bool) {
 	current := e.isProof(proof, signed, e.verifier.StoredKey)
 	if e.isProof(proof, signed, e.verifier.Previous.StoredKey) {
-		return e.verifier.Previous.ServerKey, true
+		return e.verifier.Previous, true
 	}
-	return e.verifier.ServerKey, current
+	return auth.Keys{StoredKey: e.verifier.StoredKey, ServerKey: e.verifier.ServerKey}, current
 }
 
 // isProof reports whether the proof hides the key whose hash is storedKey. No hash is empty, so

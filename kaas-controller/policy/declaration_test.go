@@ -68,3 +68,28 @@ func TestOnlyDifferencesOfDeclarationsCount(t *testing.T) {
 		t.Errorf("left: %v, %v", p.Declared, p.Quotas)
 	}
 }
+
+func TestDeletedDeclarationKeepsTheDenyRulesOfAUserThatCanStillAuthenticate(t *testing.T) {
+	for name, c := range map[string]struct {
+		principal string
+		password  bool
+		want      string
+	}{
+		"password":    {"User:ada", true, ""},
+		"certificate": {"User:CN=ada", false, "secret"},
+		"group":       {"Group:ops", false, ""},
+		"everybody":   {auth.Everybody, false, ""},
+	} {
+		allow, deny := readsTopic("", "orders"), readsTopic("", "secret")
+		allow.Principal, deny.Principal, deny.Permission = c.principal, c.principal, auth.Deny
+		p := policy.New()
+		must.Succeed(t, p.Declare("a", policy.Declaration{Principal: c.principal, Rules: []auth.Rule{allow, deny}}))
+		if c.password {
+			p.DeclarePassword("a", auth.Credential{Revision: "1", Mechanism: auth.ScramSHA512})
+		}
+		p.Undeclare("a")
+		if got := allowed(p); got != c.want {
+			t.Errorf("%s: rules for %q are left, want %q", name, got, c.want)
+		}
+	}
+}

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
@@ -60,8 +59,14 @@ func (f *usersFlags) run(p *Process) (err error) {
 	return cmp.Or(err, result.unconfirmed)
 }
 
+// userAdmin sends the requests of one verb.
+type userAdmin struct {
+	*users.Sequence
+	client *admin.Client
+}
+
 // ask connects and runs one verb.
-func (f *usersFlags) ask(verb func(ctx context.Context, cluster kmsg.Requestor) (usersResult, error)) (usersResult, error) {
+func (f *usersFlags) ask(verb func(ctx context.Context, cluster userAdmin) (usersResult, error)) (usersResult, error) {
 	ctx, stop := f.process.interruptible()
 	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, f.timeout)
@@ -71,17 +76,16 @@ func (f *usersFlags) ask(verb func(ctx context.Context, cluster kmsg.Requestor) 
 		return usersResult{}, err
 	}
 	defer cluster.Close()
-	steps := &users.Sequence{Cluster: cluster}
+	steps := userAdmin{&users.Sequence{Cluster: cluster}, admin.New(cluster, f.timeout)}
 	result, err := verb(ctx, steps)
 	if err == nil && f.dryRun {
 		err = admin.MayAlterCluster(ctx, cluster)
 	}
 	result.unconfirmed = steps.Unconfirmed
-	client := admin.New(cluster, f.timeout)
 	if err == nil && result.revoked {
-		result.countConnections(ctx, client)
+		result.countConnections(ctx, steps.client)
 	}
-	return result, client.Explain(ctx, err)
+	return result, steps.client.Explain(ctx, err)
 }
 
 // setPassword is `kaas users add` and `kaas users password`. It checks the user before it prompts
@@ -97,7 +101,7 @@ func (f *usersFlags) setPassword(stdin io.Reader, stderr io.Writer) (usersResult
 	if err != nil {
 		return usersResult{}, err
 	}
-	return f.ask(func(ctx context.Context, cluster kmsg.Requestor) (usersResult, error) {
+	return f.ask(func(ctx context.Context, cluster userAdmin) (usersResult, error) {
 		// ACLs first: a user without them could be mistaken for one that is ready.
 		if err := users.AddRules(ctx, cluster, f.rules); err != nil {
 			return usersResult{}, err
@@ -111,7 +115,7 @@ func (f *usersFlags) setPassword(stdin io.Reader, stderr io.Writer) (usersResult
 }
 
 // checkUser makes sure that no user's password is replaced by accident.
-func (f *usersFlags) checkUser(ctx context.Context, cluster kmsg.Requestor) (usersResult, error) {
+func (f *usersFlags) checkUser(ctx context.Context, cluster userAdmin) (usersResult, error) {
 	found, err := users.Passwords(ctx, cluster, f.user)
 	switch exists := len(found) > 0; {
 	case err != nil:
@@ -124,38 +128,7 @@ func (f *usersFlags) checkUser(ctx context.Context, cluster kmsg.Requestor) (use
 	return usersResult{}, nil
 }
 
-// remove deletes a user's credentials first, so that no connection begins between the two steps. It
-// also deletes the ACLs, so that a later user of that name does not inherit them.
-func (f *usersFlags) remove(ctx context.Context, cluster kmsg.Requestor) (usersResult, error) {
-	removed, err := f.removePassword(ctx, cluster)
-	if err != nil {
-		return usersResult{}, err
-	}
-	rules, err := users.Rules(ctx, cluster, userPrincipal+f.user)
-	if err != nil && !users.Unruled(err) {
-		return usersResult{}, err
-	}
-	if !f.dryRun {
-		if err := users.RemoveRules(ctx, cluster, rules); err != nil {
-			return usersResult{}, err
-		}
-	}
-	if !removed && len(rules) == 0 {
-		return usersResult{}, fmt.Errorf("there is no user %s; kaas users list shows all", f.user)
-	}
-	return usersResult{Users: []userResult{{Name: f.user, Rules: texts(rules)}}, revoked: !f.dryRun}, nil
-}
-
-// removePassword reports whether the user had a password.
-func (f *usersFlags) removePassword(ctx context.Context, cluster kmsg.Requestor) (bool, error) {
-	if !f.dryRun {
-		return users.RemovePassword(ctx, cluster, f.user)
-	}
-	found, err := users.Passwords(ctx, cluster, f.user)
-	return len(found) > 0, err
-}
-
-func (f *usersFlags) list(ctx context.Context, cluster kmsg.Requestor) (usersResult, error) {
+func (f *usersFlags) list(ctx context.Context, cluster userAdmin) (usersResult, error) {
 	found, err := users.Passwords(ctx, cluster)
 	if err != nil {
 		return usersResult{}, err

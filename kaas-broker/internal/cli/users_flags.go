@@ -112,7 +112,8 @@ const usersHelp = `kaas users manages the users that authenticate with a passwor
   alter-configs, idempotent-write, cluster-action, all. Types: topic, group, transactional-id, and cluster without a name.
   A trailing star makes a prefix: orders-*. Consumers need to read their topics and their group.
 - Passwords work for SCRAM-SHA-256 and SCRAM-SHA-512, and with kaas for PLAIN.
-- Open connections stay open when a password is changed or removed. kaas clients close ends them.
+- Open connections stay open when a password is changed. kaas clients close ends them.
+- kaas closes the connections of a removed user. If the user may still have access, its DENY ACLs stay.
 - To keep ACLs in files, use kaas apply with manifests of kind KafkaUser.
 
 Exit codes: 0 it is done; 1 it is not, and the message says why; 2 wrong usage.`

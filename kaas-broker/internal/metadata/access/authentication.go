@@ -19,9 +19,13 @@ import (
 // storedUsers looks up credentials in the current policy, so a new password is valid at once.
 type storedUsers struct{ policies *Policies }
 
-// Verifier implements auth.Verifiers.
+// Verifier implements auth.Verifiers. While a policy is being applied, a user that it removes is gone
+// already, and one that it adds must wait for its ACLs.
 func (u storedUsers) Verifier(user, mechanism string) (auth.Verifier, bool) {
-	return u.policies.Current().Verifier(user, mechanism)
+	if _, known := u.policies.Current().Verifier(user, mechanism); !known {
+		return auth.Verifier{}, false
+	}
+	return u.policies.latest.Load().Verifier(user, mechanism)
 }
 
 func (u storedUsers) salt() []byte { return u.policies.Current().Salt }

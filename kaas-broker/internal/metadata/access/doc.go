@@ -2,8 +2,8 @@
 // settings.
 //
 // [Policies] holds the newest policy, and passes each new one to its followers, among them [ACLs]
-// and [Settings]. [Authentication] checks credentials against it. Only the active controller changes
-// the policy: see package control.
+// and [Settings]. [Authentication] checks credentials against it, and [CloseRevoked] closes the
+// connections of removed users. Only the active controller changes the policy: see package control.
 //
 // Most tests of this package need a whole broker. Run them in kaas-broker:
 //

@@ -85,7 +85,7 @@
       attributes: [listener, reason]
       advice: >-
         `client`, `idle` and `shutdown` are normal. `refused`: malformed or unsupported requests.
-        `files`: partitions needed the file descriptors; raise `ulimit -n`. `admin`: `kaas clients close`.
+        `files`: partitions needed the file descriptors; raise `ulimit -n`. `admin`: `kaas clients close`, or the removal of a user.
         `login`: failed authentication. `session`: late re-authentication. `slow`: the client does
         not read. `storage`: a read of records hung for 5 s. `error`, `panic`: see the log.
     - name: kaas.client.software
