@@ -125,17 +125,14 @@ func TestVolumeThatIsBeingOpenedIsNoProblem(t *testing.T) {
 	})
 }
 
-// The command of v0.0.4 would fail for a warning.
-func TestReleasedKeyOfProblemsHasNoWarnings(t *testing.T) {
+func TestSettingListsProblemsAndWarnings(t *testing.T) {
 	playCluster(t, 1, nil, func(f *fixture) {
 		f.nodes[0].SetProblems("test", []declare.Problem{{Kind: declare.MirrorBehind}, {Kind: declare.MirrorStalled}})
-		for key, want := range map[string]int{"kaas.problems": 1, "kaas.problems.all": 2} {
-			response := f.request(f.nodes[0], &kmsg.DescribeConfigsRequest{Version: 4, Resources: []kmsg.DescribeConfigsRequestResource{
-				{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "1", ConfigNames: []string{key}},
-			}}).(*kmsg.DescribeConfigsResponse)
-			if got := *response.Resources[0].Configs[0].Value; strings.Count(got, "Mirror") != want {
-				f.t.Errorf("%s is %s", key, got)
-			}
+		response := f.request(f.nodes[0], &kmsg.DescribeConfigsRequest{Version: 4, Resources: []kmsg.DescribeConfigsRequestResource{
+			{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "1", ConfigNames: []string{"kaas.problems.all"}},
+		}}).(*kmsg.DescribeConfigsResponse)
+		if got := *response.Resources[0].Configs[0].Value; strings.Count(got, "Mirror") != 2 {
+			f.t.Errorf("the problems are %s", got)
 		}
 	})
 }

@@ -18,14 +18,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
-// These broker settings are described only to a client that asks for nothing else, with
-// DescribeConfigs v4 or later. Each value is a JSON array of that broker's declare.Problem.
-const (
-	// KeyWithWarnings lists all of them.
-	KeyWithWarnings = "kaas.problems.all"
-	// Key leaves out the warnings, for which `kaas status` of v0.0.4 would fail.
-	Key = "kaas.problems"
-)
+// Key is the broker setting that lists a broker's problems, as a JSON array of declare.Problem. It is
+// described only to a client that asks for nothing else, with DescribeConfigs v4 or later.
+const Key = "kaas.problems.all"
 
 // logInterval is how often Log looks for changes. That also starts the grace periods of the finder.
 const logInterval = time.Second

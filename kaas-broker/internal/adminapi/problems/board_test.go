@@ -2,6 +2,7 @@ package problems_test
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -44,10 +45,10 @@ func TestGatherIsCompleteOnlyIfAllBrokersAnswer(t *testing.T) {
 		state    assignment.BrokerState
 		complete bool
 	}{
-		"older release": {http.NotFoundHandler(), assignment.Alive, true},
-		"starting":      {problems.NewBoard(1), assignment.Alive, false},
-		"fenced":        {problems.NewBoard(1), assignment.Fenced, true},
-		"empty answer":  {http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), assignment.Alive, false},
+		"no problems":  {http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "[]") }), assignment.Alive, true},
+		"starting":     {problems.NewBoard(1), assignment.Alive, false},
+		"fenced":       {problems.NewBoard(1), assignment.Fenced, true},
+		"empty answer": {http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), assignment.Alive, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server := httptest.NewTLSServer(c.peer)

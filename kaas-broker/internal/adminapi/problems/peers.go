@@ -2,7 +2,6 @@ package problems
 
 import (
 	"context"
-	"errors"
 	"net/http"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
@@ -32,7 +31,7 @@ func (b *Board) Gather(ctx context.Context, client *http.Client, brokers []assig
 	lists := [][]declare.Problem{b.List()}
 	for _, a := range peerjson.GetAll[[]declare.Problem](ctx, client, b.node, brokers, Path) {
 		lists = append(lists, a.Value)
-		if a.Err != nil && !errors.Is(a.Err, peerjson.ErrNotServed) { // an older release reports none
+		if a.Err != nil {
 			complete = false
 		}
 	}

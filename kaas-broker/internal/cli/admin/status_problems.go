@@ -32,23 +32,17 @@ func (c *Client) reportedProblems(ctx context.Context, brokers []int32) (all []d
 	return problems.OfCluster(lists...), errs
 }
 
-// problemsOf returns none for Apache Kafka and for releases that know neither key.
+// problemsOf returns none for Apache Kafka.
 func (c *Client) problemsOf(ctx context.Context, broker int32) (list []declare.Problem, err error) {
-	for _, key := range []string{problems.KeyWithWarnings, problems.Key} {
-		settings, err := c.settings(ctx, BrokerResource(strconv.Itoa(int(broker))), key)
-		if err != nil {
-			return nil, err
-		}
-		if len(settings) == 1 && settings[0].Key == key && settings[0].Value != nil {
-			err = json.Unmarshal([]byte(*settings[0].Value), &list)
-			return list, err
-		}
+	settings, err := c.settings(ctx, BrokerResource(strconv.Itoa(int(broker))), problems.Key)
+	if err == nil && len(settings) == 1 && settings[0].Key == problems.Key && settings[0].Value != nil {
+		err = json.Unmarshal([]byte(*settings[0].Value), &list)
 	}
-	return nil, nil
+	return list, err
 }
 
 // reports says whether a broker has listed such a problem. The command then skips its own check,
-// which is for Apache Kafka, older releases, and users who may not read the list.
+// which is for Apache Kafka, and for users who may not read the list.
 func (s *Status) reports(kind declare.ProblemKind, volume string) bool {
 	return slices.ContainsFunc(s.Reported, func(p declare.Problem) bool { return p.Kind == kind && p.Volume == volume })
 }

@@ -16,7 +16,7 @@ package api
 //   - If a request repeats a resource very often, the further repetitions are refused.
 //   - kaas's own broker keys are returned if they are named, or all of them for the name "kaas.*".
 // A request for only the broker setting kaas.deleted.topics lists the soft-deleted topics, one for
-// kaas.partition.volumes the volume of each partition, and one for kaas.problems the problems of
+// kaas.partition.volumes the volume of each partition, and one for kaas.problems.all the problems of
 // this broker. Resource type 100 is a mirror.
 
 import (
@@ -73,8 +73,8 @@ func (h *Handlers) describeConfigs(ctx context.Context, r *protocol.Request, req
 			entries, err = h.softDeletedEntry(r.Conn)
 		case asksOnlyFor(request, adminapi.PlacementsKey):
 			entries, err = h.placementsEntry(r.Conn)
-		case asksOnlyFor(request, problems.Key), asksOnlyFor(request, problems.KeyWithWarnings):
-			entries, err = h.problemsEntry(r.Conn, wanted.ConfigNames[0])
+		case asksOnlyFor(request, problems.Key):
+			entries, err = h.problemsEntry(r.Conn)
 		}
 		if repeats > maxRepeats {
 			entries, err = nil, refuse(kerr.InvalidRequest, "the request repeats too many resources")

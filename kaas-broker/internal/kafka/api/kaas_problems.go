@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"encoding/json"
-	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
@@ -13,11 +12,8 @@ import (
 
 // problemsEntry lists this broker's problems. A client that may not describe a topic learns only that
 // there is a problem.
-func (h *Handlers) problemsEntry(conn *protocol.Conn, key string) ([]configdef.Entry, error) {
+func (h *Handlers) problemsEntry(conn *protocol.Conn) ([]configdef.Entry, error) {
 	all := h.Problems.List()
-	if key != problems.KeyWithWarnings {
-		all = slices.DeleteFunc(all, func(p declare.Problem) bool { return p.Warning })
-	}
 	for i, p := range all {
 		if name := cmp.Or(p.Topic, p.Prefix); name != "" && name != declare.CoordinatorTopic && !h.seesTopic(conn, name) {
 			all[i] = declare.Problem{
@@ -31,6 +27,6 @@ func (h *Handlers) problemsEntry(conn *protocol.Conn, key string) ([]configdef.E
 		return nil, err
 	}
 	return []configdef.Entry{{
-		Name: key, Value: new(string(list)), Type: configdef.TypeString, ReadOnly: true, Source: configdef.SourceDefault,
+		Name: problems.Key, Value: new(string(list)), Type: configdef.TypeString, ReadOnly: true, Source: configdef.SourceDefault,
 	}}, nil
 }
