@@ -18,7 +18,9 @@ type Census struct {
 	// OldestTransaction is for how long the oldest of them has been open; 0 without one.
 	OldestTransaction time.Duration
 	Offsets           []GroupOffset
-	// OmittedOffsets is how many there are beyond the bound on Offsets.
+	// Uncommitted are the partitions without an offset of the topics that the groups read.
+	Uncommitted []GroupPartition
+	// OmittedOffsets is how many of both there are beyond their bounds.
 	OmittedOffsets int
 	// Members counts those of all groups, and SharePartitions the states of all share groups.
 	Members, SharePartitions int
@@ -27,7 +29,7 @@ type Census struct {
 	// LocalPartitions and RemotePartitions count the assigned partitions of the consumer groups whose
 	// assignor considers racks, by whether their leader is in their member's rack.
 	LocalPartitions, RemotePartitions int
-	// ActiveGroups are the ids of the groups in Offsets that are active (see OmittedActiveGroups).
+	// ActiveGroups are the ids of the groups in both lists that are active (see OmittedActiveGroups).
 	ActiveGroups []string
 }
 
@@ -40,8 +42,9 @@ type GroupOffset struct {
 }
 
 // Census looks at every slot that is served here, without waiting for storage. It lists so many
-// offsets at most: those of whole groups, first the active ones (see OmittedActiveGroups), then the
-// most recently used. It reads no other offsets, and lets requests run between two groups.
+// offsets at most, and as many uncommitted partitions: those of whole groups, first the active ones
+// (see OmittedActiveGroups), then the most recently used. It reads no other offsets, and lets requests
+// run between two groups.
 func (c *Coordinator) Census(maxOffsets int) Census {
 	census := Census{
 		Groups: map[group.State]int{
@@ -96,18 +99,33 @@ func (c *Coordinator) addGroup(census *Census, g *rankedGroup, maxOffsets int) {
 	}
 	census.Members += g.members
 	census.SharePartitions += g.sharePartitions
+	c.addOffsets(census, g, maxOffsets)
+}
+
+func (c *Coordinator) addOffsets(census *Census, g *rankedGroup, maxOffsets int) {
 	var offsets []GroupOffset
-	room := maxOffsets - len(census.Offsets)
+	var uncommitted []GroupPartition
+	room, uncommittedRoom := maxOffsets-len(census.Offsets), maxOffsets-len(census.Uncommitted)
 	if g.offsets <= room {
-		g.visit(func(*entry) { offsets = c.groupOffsets(g.led, g.id) })
+		g.visit(func(*entry) {
+			offsets = c.groupOffsets(g.led, g.id)
+			if g.uncommitted <= uncommittedRoom {
+				uncommitted = c.uncommitted(g.led, g.id)
+			}
+		})
 	}
 	if count := max(g.offsets, len(offsets)); count > room {
+		census.OmittedOffsets += count + g.uncommitted
+		return
+	}
+	if count := max(g.uncommitted, len(uncommitted)); count > uncommittedRoom {
 		census.OmittedOffsets += count
-	} else {
-		census.Offsets = append(census.Offsets, offsets...)
-		if g.rank < rankIdle && len(offsets) > 0 {
-			census.ActiveGroups = append(census.ActiveGroups, g.id)
-		}
+		uncommitted = nil
+	}
+	census.Offsets = append(census.Offsets, offsets...)
+	census.Uncommitted = append(census.Uncommitted, uncommitted...)
+	if g.rank < rankIdle && len(offsets)+len(uncommitted) > 0 {
+		census.ActiveGroups = append(census.ActiveGroups, g.id)
 	}
 }
 

@@ -1,6 +1,7 @@
 package coordinator_test
 
 import (
+	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -71,6 +72,31 @@ func TestCensusVisitsOnlyTheOffsetsThatItLists(t *testing.T) {
 		p.commitPartitions("small", standalone(), 10, 1)
 		if census := p.Census(100); len(census.Offsets) != 10 || census.OmittedOffsets != 1000 || lookups.count > 20 {
 			t.Errorf("%d lookups for %+v", lookups.count, census)
+		}
+	})
+}
+
+func TestCensusListsPartitionsWithoutAnOffset(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		options, _ := withConsumers(partitionCounts{"t": 3, "unread": 2})
+		options.Slots = 1
+		p := start(t, prepared(t), options, "a")
+		(&reader{group: "failing", id: "x"}).expect(t, p, 2, 3)
+		must.Succeed(t, p.commit("stopped", commitOf("t", 0, 5)))
+		must.Succeed(t, p.commit("stopped", commitOf("t", 1, -1)))
+		for bound, want := range map[int]string{
+			9: "[{failing {t 0}} {failing {t 1}} {failing {t 2}} {stopped {t 1}} {stopped {t 2}}] [failing] 2 offsets, omitted: 0 0",
+			4: "[{failing {t 0}} {failing {t 1}} {failing {t 2}}] [failing] 2 offsets, omitted: 2 0",
+			2: "[{stopped {t 1}} {stopped {t 2}}] [] 2 offsets, omitted: 3 1",
+		} {
+			c := p.Census(bound)
+			got := fmt.Sprintf("%v %v %d offsets, omitted: %d %d", c.Uncommitted, c.ActiveGroups, len(c.Offsets), c.OmittedOffsets, p.OmittedActiveGroups(bound))
+			if got != want {
+				t.Errorf("at most %d:\n got %s\nwant %s", bound, got, want)
+			}
+		}
+		if groups, _ := p.Summaries(9, 0); len(groups) != 1 || fmt.Sprint(groups[0].Topics) != "[t]" {
+			t.Errorf("without room for members: %+v", groups)
 		}
 	})
 }

@@ -32,6 +32,7 @@ type rankedGroup struct {
 	groupType       group.Type
 	members         int
 	offsets         int // of existing topic names
+	uncommitted     int // partitions that it reads without an offset
 	sharePartitions int
 	lastCommit      int64 // 0 for an active group, so that the order of those is stable
 }
@@ -47,6 +48,7 @@ func (c *Coordinator) rankGroups() (groups []rankedGroup) {
 	for _, led := range c.all() {
 		for id, e := range led.lockedGroups() {
 			g := rankedGroup{led: led, id: id, state: e.state(), groupType: e.groupType(), members: e.size(), offsets: e.offsets.Count(exists)}
+			g.uncommitted = led.countUncommitted(e, g.offsets)
 			if shares, is := e.membership.(*shareGroup); is {
 				g.offsets, g.sharePartitions = len(shares.states), len(shares.states)
 			}
@@ -80,13 +82,20 @@ func (g *rankedGroup) visit(read func(*entry)) {
 	}
 }
 
-// OmittedActiveGroups returns how many active groups Census leaves out with this limit. A group is
-// active if it has members, or if a standalone consumer has replaced an offset within ten minutes.
+// OmittedActiveGroups returns how many active groups Census leaves out with this limit, in whole or
+// in part. A group is active if it has members, or if a standalone consumer has replaced an offset
+// within ten minutes.
 func (c *Coordinator) OmittedActiveGroups(maxOffsets int) (omitted int) {
+	maxUncommitted := maxOffsets
 	for _, g := range c.rankGroups() {
 		if g.offsets <= maxOffsets {
 			maxOffsets -= g.offsets
-		} else if g.rank < rankIdle {
+			if g.uncommitted <= maxUncommitted {
+				maxUncommitted -= g.uncommitted
+				continue
+			}
+		}
+		if g.rank < rankIdle {
 			omitted++
 		}
 	}

@@ -17,6 +17,8 @@ type GroupSummary struct {
 	State   group.State
 	Members int
 	Offsets []GroupOffset
+	// Topics are those with an offset or a subscribed member, sorted. A share group has none.
+	Topics []string
 	// DeadLetters is the sum over the partitions of a share group.
 	DeadLetters share.DeadLetters
 	// Consumer is nil for a classic group, and for one whose members did not fit. The members of a
@@ -49,6 +51,7 @@ func (c *Coordinator) Summaries(maxGroups, maxOffsets int) (groups []GroupSummar
 				omitted++
 				return
 			}
+			summary.Topics = led.readTopics(e)
 			for _, o := range c.shareOffsets(led, id) {
 				summary.DeadLetters.Add(o.State.DeadLetters)
 			}

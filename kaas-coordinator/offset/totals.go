@@ -50,5 +50,13 @@ func (o *Offsets) Count(selected func(topic string) bool) (count int) {
 	return count
 }
 
+// Topics returns those with a committed offset, sorted.
+func (o *Offsets) Topics() (topics []string) {
+	for _, topic := range o.committed {
+		topics = append(topics, topic.name)
+	}
+	return topics
+}
+
 // LastCommit returns the highest CommitTime that has been stored, or 0.
 func (o *Offsets) LastCommit() int64 { return o.lastCommit }

@@ -82,6 +82,8 @@ func TestStateIsMeasured(t *testing.T) {
 		{"kaas.partition.log_start", "partition=0,topic=orders", 0},
 		{"kaas.topic.records", "topic=orders", 4},
 		{"kaas.group.offset", "group=elsewhere,partition=0,topic=orders", 2},
+		{"kaas.group.uncommitted", "group=elsewhere,partition=1,topic=orders", 1},
+		{"kaas.group.uncommitted", "group=billing,partition=0,topic=orders", 1},
 		{"kaas.group.offsets.omitted", "", 0},
 		{"kaas.group.members", "", 1},
 		{"kaas.transactional.ids", "", 1},
@@ -125,7 +127,7 @@ func TestDeletedTopicIsNotMeasured(t *testing.T) {
 	// The partitions close after the topic has left the metadata.
 	harness.Eventually(t, time.Minute, func() error {
 		found := m.collect()
-		for _, name := range []string{"kaas.partition.high_watermark", "kaas.topic.records", "kaas.group.offset"} {
+		for _, name := range []string{"kaas.partition.high_watermark", "kaas.topic.records", "kaas.group.offset", "kaas.group.uncommitted"} {
 			if len(found[name]) > 0 {
 				return fmt.Errorf("%s has %v", name, found[name])
 			}

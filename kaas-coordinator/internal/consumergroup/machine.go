@@ -1,6 +1,8 @@
 package consumergroup
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
@@ -124,6 +126,9 @@ func (m *Machine) EmptySince() time.Time { return time.UnixMilli(m.header.EmptyS
 
 // Subscribes reports whether a member subscribes to the topic, by name or by regular expression.
 func (m *Machine) Subscribes(topic string) bool { return m.subscribed[topic] > 0 }
+
+// Subscribed returns the topics for which Subscribes is true, in no order.
+func (m *Machine) Subscribed() []string { return slices.Collect(maps.Keys(m.subscribed)) }
 
 // State returns the group's state. It visits every member.
 func (m *Machine) State() group.State {

@@ -51,3 +51,11 @@ func (m *Machine) UsesEpochs(memberID string) bool { return m.members.Rows[valid
 func (m *Machine) Subscribes(topic string) bool {
 	return m.Size() > 0 && len(m.layout.readers[topic]) > 0
 }
+
+// Subscribed returns the topics for which Subscribes is true. The caller must not change them.
+func (m *Machine) Subscribed() []string {
+	if m.Size() == 0 {
+		return nil
+	}
+	return m.layout.inputs
+}

@@ -9,13 +9,19 @@ groups:
     rules:
       - record: kaas:group_offset:max
         expr: max by (job, namespace, group, topic, partition) (kaas_group_offset)
+      - record: kaas:group_uncommitted:max
+        expr: max by (job, namespace, group, topic, partition) (kaas_group_uncommitted)
       - record: kaas:group_lag:records
         expr: |-
           clamp_min(
             max by (job, namespace, topic, partition) (kaas_partition_high_watermark)
             - on (job, namespace, topic, partition) group_right ()
-            kaas:group_offset:max,
+            (kaas:group_offset:max >= 0),
           0)
+          or
+          max by (job, namespace, topic, partition) (kaas_partition_high_watermark - kaas_partition_log_start)
+            * on (job, namespace, topic, partition) group_right ()
+            kaas:group_uncommitted:max
   - name: kaas.alerts
     rules:
       - alert: KaasNotMeasured
@@ -210,6 +216,9 @@ groups:
       - alert: KaasGroupStuck
         # The lag must be half an hour old: records may just have arrived in a quiet topic. Many clients
         # do not commit past the transaction markers and aborted records at the end of a partition.
+        # The second part is for partitions without an offset, whose series come and go with consumers that
+        # crash. A healthy group that began at the end commits nothing in a quiet partition, so there
+        # records must have arrived since, unless the group has no offset at all.
         expr: |-
           (
             kaas:group_lag:records offset 30m
@@ -217,6 +226,18 @@ groups:
             and kaas:group_offset:max != kaas:group_offset:max offset 6h
             unless kaas:group_offset:max >= on (job, namespace, topic, partition) group_left ()
               min by (job, namespace, topic, partition) (min_over_time(kaas_partition_record_end[30m]))
+            or (
+              (
+                max_over_time(kaas:group_lag:records[10m] offset 30m) > min_over_time(kaas:group_lag:records[6h] offset 30m)
+                or max_over_time(kaas:group_lag:records[10m] offset 30m) unless on (job, namespace, group) (kaas:group_offset:max >= 0)
+              )
+              and max_over_time(kaas:group_uncommitted:max[10m] offset 30m)
+              and max_over_time(kaas:group_uncommitted:max[10m])
+              and max_over_time(kaas:group_lag:records[10m]) > 0
+              and on (job, namespace, group) max_over_time(kaas_group_active[6h])
+              unless kaas:group_offset:max >= 0
+              unless on (job, namespace, topic, partition) min_over_time(kaas_partition_record_end[30m]) <= kaas_partition_log_start
+            )
           ) > 0
         for: 5m
         labels: {severity: warning}

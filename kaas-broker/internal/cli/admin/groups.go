@@ -175,12 +175,16 @@ func (c *Client) describeGroup(ctx context.Context, g *Group, topic string) erro
 		g.DeadLetters, err = c.deadLetters(ctx, g.Name)
 		return err
 	}
+	addTopics(committed, described.JoinTopics())
+	if described.consumer != nil {
+		addTopics(committed, described.consumer.SubscribedTopics())
+	}
 	c.addLag(ctx, g, described.DescribedGroup, committed, topic)
 	return nil
 }
 
-// addLag lists the partitions that are assigned or have a committed offset, and sums up their lag
-// for the group and its members.
+// addLag lists all partitions of the topics that the group reads, and sums up their lag for the
+// group and its members.
 func (c *Client) addLag(ctx context.Context, g *Group, described kadm.DescribedGroup, committed kadm.OffsetResponses, topic string) {
 	owners := ownersOf(g.Members)
 	// kadm finds only the partitions of classic members by itself.
@@ -189,9 +193,8 @@ func (c *Client) addLag(ctx context.Context, g *Group, described kadm.DescribedG
 			committed.Add(kadm.OffsetResponse{Offset: kadm.Offset{Topic: at.topic, Partition: at.partition, At: -1}})
 		}
 	}
-	topics := committed.Partitions()
 	starts, ends, unknown := kadm.ListedOffsets{}, kadm.ListedOffsets{}, map[string]error{}
-	for name := range topics {
+	for name := range committed {
 		if topic == "" || name == topic {
 			first, _ := c.listOffsets(ctx, name, c.adm.ListStartOffsets) // without it the lag counts from 0
 			last, err := c.listOffsets(ctx, name, c.adm.ListEndOffsets)

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -20,7 +21,7 @@ type ListedGroup struct {
 // ListGroupsWithLag is ListGroups with each group's lag. It asks for all groups at once, and a
 // failure only leaves their lag unknown.
 //
-// With a topic, it lists the groups that have an offset or an assigned partition in it, with their
+// With a topic, it lists the groups that have an offset or a subscribed member in it, with their
 // lag there. It also keeps the groups whose offsets cannot be read, because they may have one.
 func (c *Client) ListGroupsWithLag(ctx context.Context, topic string) ([]ListedGroup, error) {
 	if err := c.checkTopic(ctx, topic); err != nil {
@@ -33,8 +34,8 @@ func (c *Client) ListGroupsWithLag(ctx context.Context, topic string) ([]ListedG
 	unrelated := map[string]bool{}
 	if topic != "" {
 		for name, committed := range positions {
-			committed.KeepFunc(func(o kadm.OffsetResponse) bool { return o.Topic == topic })
-			unrelated[name] = len(committed[topic]) == 0
+			maps.DeleteFunc(committed, func(other string, _ map[int32]kadm.OffsetResponse) bool { return other != topic })
+			unrelated[name] = len(committed) == 0
 		}
 	}
 	lags, missed := c.consumerLags(ctx, positions)
@@ -92,8 +93,18 @@ func plusKnown(sum, part int64, known bool) int64 {
 	return sum + part
 }
 
-// positions returns the committed offsets of consumer groups, with -1 for an assigned partition that
-// has none. It leaves out the groups that cannot be read.
+// addTopics makes kadm count every partition of these topics, from its log start unless it has an
+// offset. The status page and the metrics define lag in the same way.
+func addTopics(committed kadm.OffsetResponses, topics []string) {
+	for _, topic := range topics {
+		if committed[topic] == nil {
+			committed[topic] = map[int32]kadm.OffsetResponse{}
+		}
+	}
+}
+
+// positions returns the committed offsets of consumer groups, with an entry for each topic that the
+// group reads. It leaves out the groups that cannot be read.
 func (c *Client) positions(ctx context.Context, groups []GroupSummary) map[string]kadm.OffsetResponses {
 	var names []string
 	active := map[string][]string{} // by type
@@ -105,18 +116,21 @@ func (c *Client) positions(ctx context.Context, groups []GroupSummary) map[strin
 			active[g.Type] = append(active[g.Type], g.Name)
 		}
 	}
-	assigned := c.streamsAssignments(ctx, active[typeStreams])
+	read := map[string][]string{} // the topics of each group's members
+	for name, assigned := range c.streamsAssignments(ctx, active[typeStreams]) {
+		read[name] = assigned.Topics()
+	}
 	// Without names, kadm would describe all groups.
 	if names := active[typeClassic]; len(names) > 0 {
 		described, _ := c.adm.DescribeGroups(ctx, names...)
 		for name, g := range described {
-			assigned[name] = g.AssignedPartitions()
+			read[name] = append(g.AssignedPartitions().Topics(), g.JoinTopics()...)
 		}
 	}
 	if names := active[typeConsumer]; len(names) > 0 {
 		described, _ := c.adm.DescribeConsumerGroups(ctx, names...)
 		for name, g := range described {
-			assigned[name] = g.AssignedPartitions()
+			read[name] = append(g.AssignedPartitions().Topics(), g.SubscribedTopics()...)
 		}
 	}
 	positions := map[string]kadm.OffsetResponses{}
@@ -124,11 +138,7 @@ func (c *Client) positions(ctx context.Context, groups []GroupSummary) map[strin
 		if g.Err != nil {
 			continue
 		}
-		assigned[name].Each(func(topic string, partition int32) {
-			if _, found := g.Fetched.Lookup(topic, partition); !found {
-				g.Fetched.Add(kadm.OffsetResponse{Offset: kadm.Offset{Topic: topic, Partition: partition, At: -1}})
-			}
-		})
+		addTopics(g.Fetched, read[name])
 		positions[name] = g.Fetched
 	}
 	return positions
@@ -137,7 +147,7 @@ func (c *Client) positions(ctx context.Context, groups []GroupSummary) map[strin
 func (c *Client) consumerLags(ctx context.Context, positions map[string]kadm.OffsetResponses) (lags, missed map[string]int64) {
 	var topics []string
 	for _, committed := range positions {
-		topics = append(topics, committed.Partitions().Topics()...)
+		topics = slices.AppendSeq(topics, maps.Keys(committed))
 	}
 	var starts, ends kadm.ListedOffsets
 	if topics = unique(topics); len(topics) > 0 {

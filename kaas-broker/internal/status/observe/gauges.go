@@ -28,6 +28,7 @@ type Gauges struct {
 	logStart, highWatermark, recordEnd, size             metric.Int64Observable
 	records, received, sent, decoded, reencoded          metric.Int64Observable
 	activeGroup                                          metric.Int64Observable
+	uncommitted                                          metric.Int64Observable
 	groups, groupOffset, omittedOffsets, transactions    metric.Int64Observable
 	storedOffsets, members, sharePartitions              metric.Int64Observable
 	transactionalIDs, coordinatorMemory, users, acls     metric.Int64Observable

@@ -5,6 +5,8 @@ import (
 
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/metric"
+
+	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 )
 
 func (g *Gauges) createCoordinator(meter metric.Meter) ([]metric.Observable, error) {
@@ -19,8 +21,9 @@ func (g *Gauges) createCoordinator(meter metric.Meter) ([]metric.Observable, err
 		{&g.rackPartitions, "kaas.consumer.rack.partitions", "{partition}", "Assigned partitions of the rack-aware groups of the consumer protocol that this broker coordinates, by whether their leader is in their member's rack."},
 		{&g.streamsGroups, "kaas.streams.groups", "{group}", "Streams groups (KIP-1071) that this broker coordinates, by state."},
 		{&g.groupOffset, "kaas.group.offset", "{offset}", "Committed offset, by group, topic and partition. For a share group: the first undelivered offset minus the unfinished records."},
-		{&g.activeGroup, "kaas.group.active", "{group}", "1 for each group of kaas.group.offset that has members, or a standalone consumer that has committed within ten minutes."},
-		{&g.omittedOffsets, "kaas.group.offsets.omitted", "{offset}", "Committed offsets that kaas.group.offset leaves out because there are too many."},
+		{&g.uncommitted, "kaas.group.uncommitted", "{partition}", "1 for each partition without a committed offset in the topics that a group reads. All of its records are lag."},
+		{&g.activeGroup, "kaas.group.active", "{group}", "1 for each group of kaas.group.offset or kaas.group.uncommitted that has members, or a standalone consumer that has committed within ten minutes."},
+		{&g.omittedOffsets, "kaas.group.offsets.omitted", "{offset}", "Series that kaas.group.offset and kaas.group.uncommitted leave out because there are too many."},
 		{&g.transactions, "kaas.transactions.open", "{transaction}", "Transactions that have not completed, by state: Ongoing, PrepareCommit or PrepareAbort."},
 		{&g.storedOffsets, "kaas.group.offsets.stored", "{offset}", "Committed offsets that this broker coordinates, including those of soft-deleted topics."},
 		{&g.members, "kaas.group.members", "{member}", "Members of the groups that this broker coordinates."},
@@ -52,9 +55,10 @@ func (g *Gauges) observeCoordinator(o metric.Observer) {
 	o.ObserveInt64(g.rackPartitions, int64(census.RemotePartitions), attributes(attribute.String("local", "false")))
 	o.ObserveFloat64(g.oldestTransaction, census.OldestTransaction.Seconds())
 	for _, at := range census.Offsets {
-		o.ObserveInt64(g.groupOffset, at.Offset, attributes(
-			attribute.String("group", at.Group), attribute.String("topic", at.Topic), attribute.Int("partition", int(at.Partition.Partition)),
-		))
+		o.ObserveInt64(g.groupOffset, at.Offset, groupPartition(at.Group, at.Partition))
+	}
+	for _, at := range census.Uncommitted {
+		o.ObserveInt64(g.uncommitted, 1, groupPartition(at.Group, at.Partition))
 	}
 	for _, id := range census.ActiveGroups {
 		o.ObserveInt64(g.activeGroup, 1, attributes(attribute.String("group", id)))
@@ -66,4 +70,8 @@ func (g *Gauges) observeCoordinator(o metric.Observer) {
 	o.ObserveInt64(g.storedOffsets, usage.Offsets)
 	o.ObserveInt64(g.transactionalIDs, usage.TransactionalIDs)
 	o.ObserveInt64(g.coordinatorMemory, usage.MemoryBytes)
+}
+
+func groupPartition(group string, at offset.Partition) metric.ObserveOption {
+	return attributes(attribute.String("group", group), attribute.String("topic", at.Topic), attribute.Int("partition", int(at.Partition)))
 }

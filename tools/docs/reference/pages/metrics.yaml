@@ -204,6 +204,10 @@
       attributes: [group, topic, partition]
       advice: >-
         See [Consumer lag](#consumer-lag).
+    - name: kaas.group.uncommitted
+      attributes: [group, topic, partition]
+      advice: >-
+        See [Consumer lag](#consumer-lag).
     - name: kaas.group.active
       attributes: [group]
       advice: >-

@@ -40,3 +40,48 @@ tests:
           - {labels: '{alertname="KaasGroupStuck", group="four"}', value: 1}
           - {labels: '{alertname="KaasGroupStuck", group="two"}', value: 1}
           - {labels: '{alertname="KaasGroupStuck", group="one"}', value: 1}
+
+  # Partitions without a committed offset. Each log starts at 100.
+  - interval: 1m
+    input_series:
+      - {series: 'kaas_controller', values: '1x120'}
+      # It has read partition 0 and stopped. Then records go to partition 1.
+      - {series: 'kaas_partition_high_watermark{topic="stopped", partition="1"}', values: '100x20 40100x100'}
+      - {series: 'kaas_partition_log_start{topic="stopped", partition="1"}', values: '100x120'}
+      - {series: 'kaas_group_uncommitted{group="stopped", topic="stopped", partition="1"}', values: '1x120'}
+      - {series: 'kaas_group_active{group="stopped"}', values: '1x10'}
+      - {series: 'kaas_group_offset{group="stopped", topic="stopped", partition="0"}', values: '7x120'}
+      # It fails on its first record, and is gone between its restarts.
+      - {series: 'kaas_partition_high_watermark{topic="crashing", partition="1"}', values: '105x120'}
+      - {series: 'kaas_partition_log_start{topic="crashing", partition="1"}', values: '100x120'}
+      - {series: 'kaas_group_uncommitted{group="crashing", topic="crashing", partition="1"}', values: '1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1'}
+      - {series: 'kaas_group_active{group="crashing"}', values: '1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1 stale _x3 1'}
+      # It began at the end, and no record has come to partition 1 since.
+      - {series: 'kaas_partition_high_watermark{topic="latest", partition="1"}', values: '600x120'}
+      - {series: 'kaas_partition_log_start{topic="latest", partition="1"}', values: '100x120'}
+      - {series: 'kaas_group_uncommitted{group="latest", topic="latest", partition="1"}', values: '1x120'}
+      - {series: 'kaas_group_active{group="latest"}', values: '1x120'}
+      - {series: 'kaas_group_offset{group="latest", topic="latest", partition="0"}', values: '7x120'}
+      # Nobody has used it for days.
+      - {series: 'kaas_partition_high_watermark{topic="forgotten", partition="1"}', values: '100+1x120'}
+      - {series: 'kaas_partition_log_start{topic="forgotten", partition="1"}', values: '100x120'}
+      - {series: 'kaas_group_uncommitted{group="forgotten", topic="forgotten", partition="1"}', values: '1x120'}
+      - {series: 'kaas_group_offset{group="forgotten", topic="forgotten", partition="0"}', values: '7x120'}
+      # All records of partition 1 are aborted.
+      - {series: 'kaas_partition_high_watermark{topic="aborted", partition="1"}', values: '100x20 110x100'}
+      - {series: 'kaas_partition_log_start{topic="aborted", partition="1"}', values: '100x120'}
+      - {series: 'kaas_group_uncommitted{group="aborted", topic="aborted", partition="1"}', values: '1x120'}
+      - {series: 'kaas_group_active{group="aborted"}', values: '1x120'}
+      - {series: 'kaas_group_offset{group="aborted", topic="aborted", partition="0"}', values: '7x120'}
+      - {series: 'kaas_partition_record_end{topic="aborted", partition="1"}', values: '_x21 100x100'}
+    promql_expr_test:
+      - expr: sum by (group) (kaas:group_lag:records{group=~"stopped|crashing"})
+        eval_time: 120m
+        exp_samples:
+          - {labels: '{group="stopped"}', value: 40000}
+          - {labels: '{group="crashing"}', value: 5}
+      - expr: max by (alertname, group) (max_over_time(ALERTS{alertstate="firing"}[2h]))
+        eval_time: 120m
+        exp_samples:
+          - {labels: '{alertname="KaasGroupStuck", group="stopped"}', value: 1}
+          - {labels: '{alertname="KaasGroupStuck", group="crashing"}', value: 1}
