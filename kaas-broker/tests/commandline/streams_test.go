@@ -142,7 +142,7 @@ func TestStreamsGroupOnTheStatusPageAndInMetrics(t *testing.T) {
 	f.Expect("topics create tips -p 1", 0)
 	f.add("bob")
 	f.await(2, 2)
-	await("status/group?group=fares", `"lag":2,"partial":false,"streams":{"tasks":2,"processes":2}`)
+	await("status/group?group=fares", `"lag":3,"partial":false,"streams":{"tasks":2,"processes":2}`)
 	await("status/members?group=fares", `"assignment":"rides:0;tips:0","lag":2,"partial":false,"tasks":{"process":"pod-`)
 	await("status/members?group=fares", `"active":"0:0","standby":"0:1"`)
 	await("metrics", `kaas_group_offset{group="fares"`)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/health"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/groupconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
@@ -81,11 +82,13 @@ func (b Broker) Metadata() Metadata {
 // Part implements Source.
 func (b Broker) Part() *Part {
 	report, listed := b.Report(), b.Problems.List()
+	// The slots come first, so that one which loads meanwhile counts as missing.
+	slots := &adminapi.Coverage{Served: b.Groups.ServedSlots(), Total: b.Stores.Slots.Count()}
 	groups, omitted := b.Groups.Summaries(maxGroups, maxOffsets)
 	p := &Part{
 		Node: report.BrokerID, Version: report.Version, UptimeMs: report.UptimeMs, Controller: report.IsController,
-		ProblemList: listed, Problems: forOlderPages(listed), Load: new(b.Traffic.Load.Total()),
-		Volumes: b.volumes(&report), Logs: map[string][]Log{}, OmittedGroups: omitted,
+		ProblemList: listed, Load: b.Traffic.Load.Total(),
+		Volumes: b.volumes(&report), Logs: map[string][]Log{}, OmittedGroups: omitted, Slots: slots,
 	}
 	if report.HeartbeatAgeMs != nil {
 		p.HeartbeatAgeMs = *report.HeartbeatAgeMs
@@ -103,7 +106,7 @@ func (b Broker) Part() *Part {
 			offsets[o.Topic] = append(offsets[o.Topic], Offset{o.Partition.Partition, o.Offset})
 		}
 		p.Groups = append(p.Groups, b.withStreams(Group{
-			Name: displayName(g.ID), State: g.State.String(), Members: g.Members, Offsets: offsets,
+			Name: displayName(g.ID), State: g.State.String(), Members: g.Members, Offsets: offsets, Topics: g.Topics,
 			Type: g.Type.String(), Consumers: append(consumersOf(g.Consumer), classicConsumersOf(&g, b.topicExists)...),
 			DeadLetters: b.deadLettersOf(&g),
 		}, &g))

@@ -11,21 +11,14 @@ const (
 	samplesKept    = 60
 )
 
-// Series has one value for each sample, the newest last. Series are aligned at their ends, so the
-// brokers' clocks need not agree.
+// Series has one value for each sample, the newest last.
 type Series []float64
 
-// plus returns the sum of two series, and changes neither.
+// plus returns the sum of two series, and changes neither. They have the same length, or s is empty.
 func (s Series) plus(other Series) Series {
-	if len(s) < len(other) {
-		s, other = other, s
-	}
-	if len(other) == 0 {
-		return s
-	}
-	sum := slices.Clone(s)
-	for i, value := range other {
-		sum[len(s)-len(other)+i] += value
+	sum := slices.Clone(other)
+	for i, value := range s {
+		sum[i] += value
 	}
 	return sum
 }
@@ -37,29 +30,29 @@ func (s Series) last() float64 {
 	return s[len(s)-1]
 }
 
-// History is the recent activity of one broker, or of several. Traffic is per second.
+// History is the recent activity of the cluster. Traffic is per second.
 type History struct {
-	Records  Series                 `json:"records"`
-	BytesIn  Series                 `json:"bytes_in"`
-	BytesOut Series                 `json:"bytes_out"`
-	Topics   map[string]TopicRates  `json:"topics"` // without idle topics
-	Volumes  map[string]SyncHistory `json:"volumes"`
-	Calls    map[string]float64     `json:"calls"` // by volume, in the last sample
+	Records  Series
+	BytesIn  Series
+	BytesOut Series
+	Topics   map[string]TopicRates // without idle topics
+	Volumes  map[string]SyncHistory
+	Calls    map[string]float64 // by volume, in the last sample
 
 	brokers map[int32]TopicRates // each broker's total
 }
 
-// TopicRates has a series for only one rate, which keeps the parts of busy brokers small.
+// TopicRates has a series for only one rate, because the page draws no other.
 type TopicRates struct {
-	Records  float64 `json:"records"`
-	BytesOut float64 `json:"bytes_out"`
-	BytesIn  Series  `json:"bytes_in"`
+	Records  float64
+	BytesOut float64
+	BytesIn  Series
 }
 
 // SyncHistory has the number of syncs in each sample, and their total duration.
 type SyncHistory struct {
-	Count Series `json:"count"`
-	Ms    Series `json:"ms"`
+	Count Series
+	Ms    Series
 }
 
 func (h SyncHistory) plus(other SyncHistory) SyncHistory {
@@ -68,7 +61,7 @@ func (h SyncHistory) plus(other SyncHistory) SyncHistory {
 
 // meanMs is the mean sync latency of each sample, and 0 for a sample without syncs.
 func (h SyncHistory) meanMs() Series {
-	mean := make(Series, min(len(h.Count), len(h.Ms)))
+	mean := make(Series, len(h.Count))
 	for i := range mean {
 		if h.Count[i] > 0 {
 			mean[i] = h.Ms[i] / h.Count[i]

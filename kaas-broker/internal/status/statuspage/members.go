@@ -83,7 +83,7 @@ type topicPartition struct {
 
 // assignedOffsetRows lists a group's offsets, each with the member that reads the partition.
 func (s *snapshot) assignedOffsetRows(g Group) []offsetRow {
-	rows, byPartition := s.offsetRows(g.Offsets), map[topicPartition]*offsetRow{}
+	rows, byPartition := s.offsetRows(g), map[topicPartition]*offsetRow{}
 	for i, row := range rows {
 		byPartition[topicPartition{row.Topic, row.Partition}] = &rows[i]
 	}
@@ -99,8 +99,7 @@ func (s *snapshot) assignedOffsetRows(g Group) []offsetRow {
 	return rows
 }
 
-// memberRows divides a group's lag among its members. As for the group, a partition
-// without a committed offset does not count. A shared partition counts for each of its members.
+// memberRows divides a group's lag among its members. A shared partition counts for each of them.
 func (s *snapshot) memberRows(g Group) []memberRow {
 	rows, owners := make([]memberRow, len(g.Consumers)), map[topicPartition][]*memberRow{}
 	for i, c := range g.Consumers {
@@ -116,7 +115,7 @@ func (s *snapshot) memberRows(g Group) []memberRow {
 			}
 		}
 	}
-	for _, o := range s.offsetRows(g.Offsets) {
+	for _, o := range s.offsetRows(g) {
 		for _, owner := range owners[topicPartition{o.Topic, o.Partition}] {
 			owner.Lag += o.Lag
 			owner.Partial = owner.Partial || !o.Reported

@@ -45,7 +45,7 @@ func TestGroupsThatReadATopic(t *testing.T) {
 		c.brokers[1].part.Groups[0].Offsets["other"] = []Offset{{0, 1}}
 		c.brokers[2].part.Groups = []Group{
 			{Name: "assigned", Type: "share", Consumers: []Consumer{{Assignment: map[string][]int32{"orders": {0}}}}},
-			{Name: "elsewhere", Offsets: map[string][]Offset{"other": {{0, 1}}, "orders": {{0, -1}}}},
+			{Name: "elsewhere", Offsets: map[string][]Offset{"other": {{0, 1}}}},
 		}
 		c.start(t)
 		equal(t, "groups", get[tablePage[groupRow]](t, c.brokers[0], "readers?topic=orders").Rows, []groupRow{
@@ -59,7 +59,7 @@ func TestGroupIsFoundByItsIDAndByItsDisplayName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, ids := ordersCluster(), []string{"", "a&b=c#d/../%2F +", "two\nlines", strings.Repeat("ä", 1000)}
 		for i, id := range ids {
-			c.brokers[2].part.Groups = append(c.brokers[2].part.Groups, Group{Name: displayName(id), Members: i})
+			c.brokers[2].part.Groups = append(c.brokers[2].part.Groups, Group{Name: displayName(id), Type: "classic", Members: i})
 		}
 		c.start(t)
 		for i, id := range ids {
@@ -120,5 +120,34 @@ func TestMembersOfAShareGroupHaveTheLagOfACommonPartition(t *testing.T) {
 			{ID: "a", Partitions: 1, Assignment: "orders:2", Lag: 30}, {ID: "b", Partitions: 1, Assignment: "orders:2", Lag: 30},
 		})
 		equal(t, "readers", get[tablePage[offsetRow]](t, c.brokers[0], "offsets?group=billing&sort=-lag").Rows[0].Members, 2)
+	})
+}
+
+func TestPartitionsWithoutAnOffsetLagFromTheLogStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := ordersCluster()
+		c.brokers[1].part.Logs["orders"][0].Start = 40
+		c.brokers[2].part.Groups = []Group{
+			{Name: "stopped", Offsets: map[string][]Offset{"orders": {{0, 100}, {2, -1}}}},
+			{Name: "rebalancing", Topics: []string{"orders"}},
+			{Name: "assigned", Consumers: []Consumer{{Assignment: map[string][]int32{"orders": {1}}}}},
+			{Name: "share", Type: "share", Offsets: map[string][]Offset{"orders": {{0, 93}}}},
+		}
+		c.start(t)
+		b := c.brokers[0]
+		for name, want := range map[string][]int64{"stopped": {0, 60, 100}, "rebalancing": {100, 60, 100}, "assigned": {100, 60, 100}, "share": {7}} {
+			var lags []int64
+			var total int64
+			for _, row := range get[tablePage[offsetRow]](t, b, "offsets?group="+name).Rows {
+				lags = append(lags, row.Lag)
+				total += row.Lag
+			}
+			equal(t, name, lags, want)
+			for _, query := range []string{"groups?filter=", "readers?topic=orders&filter="} {
+				row := get[tablePage[groupRow]](t, b, query+name).Rows[0]
+				equal(t, query+name, []int64{row.Lag, row.Missed, int64(row.Partitions)}, []int64{total, 0, int64(len(want))})
+			}
+		}
+		equal(t, "member", get[tablePage[memberRow]](t, b, "members?group=assigned").Rows[0].Lag, 60)
 	})
 }

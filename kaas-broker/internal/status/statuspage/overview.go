@@ -2,7 +2,6 @@ package statuspage
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"net"
 	"slices"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/traffic"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
@@ -39,10 +37,11 @@ type overview struct {
 	BytesOut Series `json:"bytes_out"`
 	SyncMs   Series `json:"sync_ms"`
 
-	Brokers  []brokerRow  `json:"brokers"`
-	Volumes  []volumeRow  `json:"volumes"`
-	Problems []problemRow `json:"problems"`
-	Gaps     []string     `json:"gaps"` // what the figures leave out, and why
+	Brokers  []brokerRow   `json:"brokers"`
+	Volumes  []volumeRow   `json:"volumes"`
+	Problems []problemRow  `json:"problems"`
+	Gaps     []string      `json:"gaps"` // what the figures leave out, and why
+	Partial  partialTotals `json:"partial"`
 }
 
 type brokerRow struct {
@@ -76,20 +75,7 @@ type cluster struct {
 	self    int32
 	parts   map[int32]*Part // that of self included
 	missing map[int32]error
-	// histories add up to the history of the cluster.
-	histories []History
-}
-
-// addHistories completes the sampled history with those of v0.0.5 and earlier, whose counters cannot
-// be sampled.
-func (c *cluster) addHistories(sampled History) {
-	c.histories = []History{sampled}
-	for _, p := range c.orderedParts() {
-		if h := p.History; !p.Sampled {
-			h.brokers = map[int32]TopicRates{p.Node: {BytesIn: h.BytesIn, BytesOut: h.BytesOut.last()}}
-			c.histories = append(c.histories, h)
-		}
-	}
+	history History
 }
 
 // orderedParts makes merging deterministic.
@@ -118,7 +104,7 @@ func (c *cluster) controller() int32 {
 func (c *cluster) overview() *overview {
 	o := &overview{
 		ClusterID: c.ClusterID, ServedBy: c.self, Time: time.Now(), SampleSeconds: sampleInterval.Seconds(),
-		Topics: len(c.Topics), Gaps: c.gaps(),
+		Topics: len(c.Topics), Records: c.history.Records, BytesIn: c.history.BytesIn, BytesOut: c.history.BytesOut,
 	}
 	leads, stored := map[int32]int{}, map[string]int{}
 	for _, t := range c.Topics {
@@ -130,11 +116,8 @@ func (c *cluster) overview() *overview {
 	}
 	o.Leaderless = leads[assignment.NoBroker]
 	var syncs SyncHistory
-	for _, h := range c.histories {
-		o.Records, o.BytesIn, o.BytesOut = o.Records.plus(h.Records), o.BytesIn.plus(h.BytesIn), o.BytesOut.plus(h.BytesOut)
-		for _, volume := range h.Volumes {
-			syncs = syncs.plus(volume)
-		}
+	for _, volume := range c.history.Volumes {
+		syncs = syncs.plus(volume)
 	}
 	o.SyncMs, o.Brokers, o.Volumes = syncs.meanMs(), c.brokers(leads), c.volumes(stored)
 	o.Problems = c.problems()
@@ -153,11 +136,9 @@ func (c *cluster) brokers(leads map[int32]int) []brokerRow {
 			row.Address = net.JoinHostPort(b.Listeners[0].Host, strconv.Itoa(int(b.Listeners[0].Port)))
 		}
 		if p := c.parts[b.ID]; p != nil {
-			row.Reported, row.Version, row.UptimeMs, row.Load = true, p.Version, p.UptimeMs, p.Load
+			row.Reported, row.Version, row.UptimeMs, row.Load = true, p.Version, p.UptimeMs, &p.Load
 		}
-		for _, h := range c.histories {
-			row.BytesIn, row.BytesOut = row.BytesIn.plus(h.brokers[b.ID].BytesIn), row.BytesOut+h.brokers[b.ID].BytesOut
-		}
+		row.BytesIn, row.BytesOut = c.history.brokers[b.ID].BytesIn, c.history.brokers[b.ID].BytesOut
 		rows[i] = row
 	}
 	return rows
@@ -178,34 +159,11 @@ func (c *cluster) volumes(partitions map[string]int) []volumeRow {
 	}
 	var rows []volumeRow
 	for _, name := range slices.Sorted(maps.Keys(merged)) {
-		v, syncs, calls := merged[name], SyncHistory{}, 0.0
-		for _, h := range c.histories {
-			syncs, calls = syncs.plus(h.Volumes[name]), calls+h.Calls[name]
-		}
+		v := merged[name]
 		rows = append(rows, volumeRow{
-			Volume: v, Partitions: partitions[name], SyncMs: syncs.meanMs(), Calls: calls,
+			Volume: v, Partitions: partitions[name], SyncMs: c.history.Volumes[name].meanMs(), Calls: c.history.Calls[name],
 			UsedPercent: display.UsedPercent(v.FreeBytes, v.TotalBytes), AlmostFull: display.AlmostFull(v.FreeBytes, v.TotalBytes),
 		})
 	}
 	return rows
-}
-
-func (c *cluster) gaps() []string {
-	var gaps []string
-	for _, id := range slices.Sorted(maps.Keys(c.missing)) {
-		lost := "Its traffic, sizes, groups and problems are missing."
-		if id == c.Controller {
-			lost = "Its traffic, sizes, groups and problems are missing, and so are the leader moves, mirrors and snapshots."
-		}
-		gaps = append(gaps, fmt.Sprintf("Broker %d %v. %s", id, c.missing[id], lost))
-	}
-	for _, p := range c.orderedParts() {
-		if p.OmittedGroups > 0 {
-			gaps = append(gaps, fmt.Sprintf("Broker %d has too many groups or offsets to list. Groups left out: %d.", p.Node, p.OmittedGroups))
-		}
-		if _, overflows := p.History.Topics[traffic.Others]; overflows {
-			gaps = append(gaps, fmt.Sprintf("Broker %d measures the rates of %d topics. Its other topics count only in the totals.", p.Node, traffic.MaxTopics))
-		}
-	}
-	return gaps
 }

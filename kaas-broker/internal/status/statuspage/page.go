@@ -59,7 +59,7 @@ func (p *Page) Run(ctx context.Context, source Source, peers func() *http.Client
 	samples := &recorder{source: source, peers: peers, started: time.Now()}
 	local := newCache(func() *Part {
 		part := source.Part()
-		part.History, part.Sampled = samples.own.history(), true
+		part.Sampled = true
 		samples.partitions.fill(part.Logs)
 		return part
 	})
@@ -69,7 +69,7 @@ func (p *Page) Run(ctx context.Context, source Source, peers func() *http.Client
 		c := &cluster{Metadata: source.Metadata(), self: own.Node}
 		c.parts, c.missing = gather(ctx, peers(), c.self, c.Brokers)
 		c.parts[c.self] = own
-		c.addHistories(samples.history(ctx))
+		c.history = samples.history(ctx)
 		return newSnapshot(c)
 	})
 	p.running.Store(&caches{recorder: samples, part: local, snapshot: merged, querying: make(chan struct{}, 1)})

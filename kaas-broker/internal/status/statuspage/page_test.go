@@ -5,13 +5,13 @@ import (
 	"io"
 	"net/http"
 	"reflect"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
@@ -31,7 +31,7 @@ func ordersCluster() *fakeCluster {
 		b.part.Volumes = []Volume{{Name: "default", TotalBytes: 100, FreeBytes: 50}}
 	}
 	offsets := map[string][]Offset{"orders": {{0, 90}, {1, 105}, {2, 70}}}
-	c.brokers[1].part.Groups = []Group{{Name: "billing", State: "Stable", Members: 2, Offsets: offsets}}
+	c.brokers[1].part.Groups = []Group{{Name: "billing", Type: "classic", State: "Stable", Members: 2, Offsets: offsets}}
 	c.brokers[0].part.Moves = []Move{{From: 1, Reason: "a reason"}}
 	return c
 }
@@ -75,7 +75,6 @@ func TestMissingPartIsExplained(t *testing.T) {
 	_, off := (&Page{Off: true}).PeerHandler()
 	_, starting := new(Page).PeerHandler()
 	for want, breakIt := range map[string]func(*fakeCluster){
-		"runs an older release":     answer(http.NotFound),
 		"status page turned off":    answer(off.ServeHTTP),
 		"is starting":               answer(starting.ServeHTTP),
 		"did not answer in time":    answer(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }),
@@ -91,6 +90,7 @@ func TestMissingPartIsExplained(t *testing.T) {
 			if len(o.Gaps) != 1 || !strings.HasPrefix(o.Gaps[0], "Broker 2 ") || !strings.Contains(o.Gaps[0], want) || o.Brokers[2].Reported {
 				t.Errorf("want %q, got %q", want, o.Gaps)
 			}
+			equal(t, "partial totals", o.Partial, partialTotals{Groups: true, Bytes: true, Traffic: true})
 			group := get[tablePage[groupRow]](t, c.brokers[0], "groups").Rows[0]
 			orders := get[tablePage[topicRow]](t, c.brokers[0], "topics").Rows[0]
 			if !group.Partial || group.Lag != 10 || !orders.Partial || orders.Bytes != 2000 {
@@ -100,7 +100,24 @@ func TestMissingPartIsExplained(t *testing.T) {
 	}
 }
 
-func TestProblemsOfAllReleasesAreMerged(t *testing.T) {
+func TestWhatIsNotLoadedYetIsAGap(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := ordersCluster()
+		for i, b := range c.brokers {
+			b.part.Slots = &adminapi.Coverage{Served: []int{i, 3}, Total: 6}
+		}
+		c.brokers[2].part.Logs = nil
+		c.start(t)
+		o := get[overview](t, c.brokers[0], "overview")
+		equal(t, "partial totals", o.Partial, partialTotals{Groups: true, Bytes: true})
+		equal(t, "gaps", o.Gaps, []string{
+			"Groups may be missing. Coordinator partitions that are not loaded: 2.",
+			"Sizes and lag may be too low. Partitions that no broker serves: 1.",
+		})
+	})
+}
+
+func TestProblemsOfAllBrokersAreMerged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := ordersCluster()
 		for id, b := range c.brokers[:2] {
@@ -108,19 +125,13 @@ func TestProblemsOfAllReleasesAreMerged(t *testing.T) {
 				{Kind: declare.VolumeFull, Volume: "default", Message: fmt.Sprint("full at /mnt/", id)},
 				{Kind: "FromALaterRelease", Broker: int32(id), Message: "odd"},
 			}
-			b.part.Problems = forOlderPages(b.part.ProblemList)
 		}
-		equal(t, "for v0.0.4", c.brokers[1].part.Problems, []Problem{{"KaasProblem", "Broker 1: odd"}})
-		c.brokers[2].part.Problems = []Problem{{"", "Broker 2: old"}, {"KaasStorageStalled", "Broker 2: stalled"}}
 		c.start(t)
 		var got []string
 		for _, p := range get[overview](t, c.brokers[1], "overview").Problems {
-			got = append(got, fmt.Sprint(p.Severity, " ", p.Problem))
+			got = append(got, fmt.Sprint(p.Severity, " ", p.Alert, " ", p.Text))
 		}
-		equal(t, "problems", got, []string{
-			"critical {KaasStorageStalled Broker 2: stalled}", "critical {KaasVolumeFull Full at /mnt/0}",
-			"error {KaasProblem Broker 2: old}", "error {KaasProblem Brokers 0, 1: odd}",
-		})
+		equal(t, "problems", got, []string{"critical KaasVolumeFull Full at /mnt/0", "error KaasProblem Brokers 0, 1: odd"})
 	})
 }
 
@@ -147,8 +158,11 @@ func TestProblemsAreBounded(t *testing.T) {
 	for i := range int32(1000) {
 		damaged.ProblemList = append(damaged.ProblemList, declare.Problem{Kind: declare.PartitionDamaged, Partition: i, Message: "damaged"})
 	}
-	older := &Part{Node: 1, Problems: slices.Repeat([]Problem{{Text: "other"}}, 2*maxProblems)}
-	rows := (&cluster{parts: map[int32]*Part{0: damaged, 1: older}}).problems()
+	later := &Part{Node: 1}
+	for i := range 2 * maxProblems {
+		later.ProblemList = append(later.ProblemList, declare.Problem{Kind: declare.ProblemKind(fmt.Sprint("Unknown", i)), Message: "other"})
+	}
+	rows := (&cluster{parts: map[int32]*Part{0: damaged, 1: later}}).problems()
 	equal(t, "rows", len(rows), maxProblems)
 	equal(t, "last of its kind", rows[problemsPerKind-1].Text, "Damaged (and 995 more)")
 }

@@ -39,12 +39,6 @@ func TestCallsAreThoseOfTheLastSample(t *testing.T) {
 	equal(t, "calls a second", s.history().Calls, map[string]float64{"busy": 10, "idle": 0})
 }
 
-func TestSeriesAreAlignedAtTheirEnds(t *testing.T) {
-	long := Series{1, 2, 3}
-	equal(t, "sum", Series{10}.plus(long), Series{1, 2, 13})
-	equal(t, "operand", long, Series{1, 2, 3})
-}
-
 func TestMovesAreGroupedByCause(t *testing.T) {
 	at := func(seconds int) time.Time { return time.Unix(int64(seconds), 0) }
 	moved := slices.Repeat([]assignment.Partition{{Moved: &assignment.Move{}}}, 5)

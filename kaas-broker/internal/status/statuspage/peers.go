@@ -21,10 +21,10 @@ const (
 )
 
 // errNoPage follows "Broker N" on the page, as the errors of peerjson do.
-var errNoPage = errors.New("runs an older release, or has its status page turned off")
+var errNoPage = errors.New("has its status page turned off")
 
 // PeerHandler serves this broker's figures and problems to other brokers, which the caller must
-// authenticate. A page that is off answers 404 for its figures, as a release without a page does.
+// authenticate. A page that is off answers 404 for its figures.
 func (p *Page) PeerHandler() (path string, handler http.Handler) {
 	mux := http.NewServeMux()
 	if !p.Off {

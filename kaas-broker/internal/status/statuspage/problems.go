@@ -16,14 +16,9 @@ const (
 	problemsPerKind = 5
 )
 
-// Problem is a problem as the page shows it, and as v0.0.4 exchanges it.
-type Problem struct {
-	Alert string `json:"alert"`
-	Text  string `json:"text"`
-}
-
 type problemRow struct {
-	Problem
+	Alert    string           `json:"alert"`
+	Text     string           `json:"text"`
 	Severity declare.Severity `json:"severity"`
 	Critical bool             `json:"critical"`
 	Runbook  string           `json:"runbook"`
@@ -36,7 +31,7 @@ func rowOf(class declare.ProblemClass, text string) problemRow {
 	if firstWord.MatchString(text) && !strings.HasPrefix(text, "kaas ") {
 		text = strings.ToUpper(text[:1]) + text[1:]
 	}
-	return problemRow{Problem{class.Alert, text}, class.Severity, class.Severity == declare.SeverityCritical, manual.Link(class.Runbook())}
+	return problemRow{class.Alert, text, class.Severity, class.Severity == declare.SeverityCritical, manual.Link(class.Runbook())}
 }
 
 // problems merges the brokers' lists.
@@ -44,11 +39,7 @@ func (c *cluster) problems() []problemRow {
 	var listed []declare.Problem
 	var all []problemRow
 	for _, part := range c.orderedParts() {
-		if listed = append(listed, part.ProblemList...); len(part.ProblemList) == 0 {
-			for _, p := range part.Problems {
-				all = append(all, rowOf(classOfAlert(p.Alert), p.Text))
-			}
-		}
+		listed = append(listed, part.ProblemList...)
 	}
 	for _, p := range problems.Abridge(problems.Lines(problems.Merge(listed)), problemsPerKind) {
 		all = append(all, rowOf(p.Kind.Class(), p.Message))
@@ -62,25 +53,4 @@ func (c *cluster) problems() []problemRow {
 		}
 	}
 	return rows
-}
-
-func classOfAlert(alert string) declare.ProblemClass {
-	for _, class := range declare.ProblemClasses() {
-		if class.Alert == alert {
-			return class
-		}
-	}
-	return declare.OtherProblem.Class()
-}
-
-// forOlderPages renders a list for the page of v0.0.4, without the kinds that it finds by itself.
-func forOlderPages(all []declare.Problem) (rendered []Problem) {
-	for _, p := range problems.Abridge(all, problemsPerKind) {
-		switch p.Kind {
-		case declare.NoController, declare.PartitionsOffline, declare.BrokerFenced, declare.VolumeFull, declare.VolumeAlmostFull, declare.CommitsSlow:
-		default:
-			rendered = append(rendered, rowOf(p.Kind.Class(), p.Line()).Problem)
-		}
-	}
-	return rendered
 }

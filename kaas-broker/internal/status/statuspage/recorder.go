@@ -21,9 +21,7 @@ type recorder struct {
 	peers   func() *http.Client
 	started time.Time
 
-	cluster sampler
-	own     sampler // for the pages of v0.0.5 and earlier, which add up the brokers' own histories
-
+	cluster    sampler
 	partitions partitionRates
 }
 
@@ -35,7 +33,6 @@ func (r *recorder) reading() reading {
 // sample takes a sample. A broker that has just started then adopts the longest history of another.
 func (r *recorder) sample(ctx context.Context) {
 	now, own := time.Now(), r.reading()
-	r.own.record(now, own)
 	r.partitions.record(now, r.source.Ends())
 	client := r.peers()
 	_, brokers := r.source.Brokers()

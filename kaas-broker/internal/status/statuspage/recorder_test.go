@@ -8,7 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
@@ -86,24 +85,6 @@ func TestOnlyWhatANewProcessHasCountedIsNew(t *testing.T) {
 	record(10, time.Hour, 5050)
 	record(15, 2*time.Second, 6000) // a new process has already counted more than the old one
 	equal(t, "rates", s.history().BytesIn, Series{0, 10, 1200})
-}
-
-func TestHistoriesOfOlderReleasesAreAdded(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c, own := ordersCluster(), Series{100, 100}
-		older := http.NewServeMux()
-		older.HandleFunc(partPath, func(w http.ResponseWriter, _ *http.Request) {
-			peerjson.Write(w, Part{Node: 2, History: History{BytesIn: own, Topics: map[string]TopicRates{"orders": {BytesIn: own}}}})
-		})
-		c.brokers[2].peer = older
-		c.start(t)
-		c.produce(2, 100, 100, 100)
-		expectLevel(t, c.brokers[0], 2, own)
-
-		// An older page adds up the parts, so each must have only its own broker's traffic.
-		parts, _ := gather(t.Context(), &http.Client{Transport: c}, 2, c.Brokers)
-		equal(t, "part", parts[0].History.BytesIn, own)
-	})
 }
 
 func TestPageThatIsOffWithholdsItsCounters(t *testing.T) {

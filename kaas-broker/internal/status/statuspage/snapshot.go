@@ -2,7 +2,6 @@ package statuspage
 
 import (
 	"cmp"
-	"maps"
 	"net/url"
 	"slices"
 
@@ -18,6 +17,7 @@ type snapshot struct {
 	mirrors  *table[MirrorTopic]
 
 	partitions map[string][]partitionRow // by topic and index
+	unread     map[string]lagSum         // see unreadLag
 	byGroup    map[string]Group
 	metadata   Metadata
 }
@@ -63,35 +63,24 @@ type groupRow struct {
 	Missed      int64       `json:"missed"`
 }
 
-type offsetRow struct {
-	Topic     string `json:"topic"`
-	Partition int32  `json:"partition"`
-	Committed int64  `json:"committed"`
-	Reported  bool   `json:"reported"` // false: the fields below are unknown
-	End       int64  `json:"end"`
-	Lag       int64  `json:"lag"`
-	Missed    int64  `json:"missed"` // the part of the lag that was deleted
-	// Members counts the members that the partition is assigned to. The others describe the first.
-	Members int    `json:"members,omitempty"`
-	Member  string `json:"member,omitempty"`
-	Client  string `json:"client,omitempty"`
-}
-
 func newSnapshot(c *cluster) *snapshot {
-	s := &snapshot{overview: c.overview(), partitions: c.partitions(), byGroup: map[string]Group{}, metadata: c.Metadata}
-	topics := make([]topicRow, len(c.Topics))
+	s := &snapshot{overview: c.overview(), partitions: c.partitions(), unread: map[string]lagSum{}, byGroup: map[string]Group{}, metadata: c.Metadata}
+	topics, unreported := make([]topicRow, len(c.Topics)), 0
 	for i, t := range c.Topics {
-		topics[i] = s.topicRow(t.Name, c.histories)
+		topics[i] = s.topicRow(t.Name, c.history.Topics[t.Name])
 		s.overview.Bytes += topics[i].Bytes
 		s.overview.add(topics[i].Remote)
+		s.unread[t.Name] = s.unreadLag(t.Name)
+		unreported += s.unread[t.Name].unreported
 	}
+	s.overview.Gaps, s.overview.Partial = c.gaps(unreported)
 	var groups []groupRow
 	for _, p := range c.orderedParts() {
 		for _, g := range p.Groups {
 			// While a slot moves, two brokers may report its groups.
 			if _, seen := s.byGroup[g.Name]; !seen {
 				s.byGroup[g.Name] = g
-				groups = append(groups, s.groupRow(g, p.Node))
+				groups = append(groups, groupRowOf(g, p.Node, s.lagOf(g, g.topics())))
 			}
 		}
 		s.overview.Groups += p.OmittedGroups
@@ -153,8 +142,8 @@ func partitionAt(rows []partitionRow, index int32) *partitionRow {
 	return &rows[index]
 }
 
-func (s *snapshot) topicRow(name string, histories []History) topicRow {
-	row := topicRow{Name: name, Partitions: len(s.partitions[name])}
+func (s *snapshot) topicRow(name string, rates TopicRates) topicRow {
+	row := topicRow{Name: name, Partitions: len(s.partitions[name]), Records: rates.Records, BytesIn: rates.BytesIn, BytesOut: rates.BytesOut}
 	for _, p := range s.partitions[name] {
 		row.Bytes += p.Bytes
 		row.add(p.Remote)
@@ -163,24 +152,14 @@ func (s *snapshot) topicRow(name string, histories []History) topicRow {
 			row.Leaderless++
 		}
 	}
-	for _, h := range histories {
-		rates := h.Topics[name]
-		row.Records += rates.Records
-		row.BytesOut += rates.BytesOut
-		row.BytesIn = row.BytesIn.plus(rates.BytesIn)
-	}
 	return row
 }
 
-func (s *snapshot) groupRow(g Group, coordinator int32) groupRow {
-	row := groupRow{Name: g.Name, Type: cmp.Or(g.Type, "classic"), State: g.State, Members: g.Members, Coordinator: coordinator, DeadLetters: g.DeadLetters, Streams: g.Streams}
-	for _, o := range s.offsetRows(g.Offsets) {
-		row.Partitions++
-		row.Lag += o.Lag
-		row.Missed += o.Missed
-		row.Partial = row.Partial || !o.Reported
+func groupRowOf(g Group, coordinator int32, sum lagSum) groupRow {
+	return groupRow{
+		Name: g.Name, Type: g.Type, State: g.State, Members: g.Members, Coordinator: coordinator, DeadLetters: g.DeadLetters, Streams: g.Streams,
+		Partitions: sum.partitions, Lag: sum.lag, Missed: sum.missed, Partial: sum.unreported > 0,
 	}
-	return row
 }
 
 // group finds the group of a query by its id, or by the name that the page shows for it. One that
@@ -195,36 +174,12 @@ func (s *snapshot) group(q url.Values) Group {
 	return Group{Name: name}
 }
 
-// readerRows lists the groups that have offsets or assigned partitions in a topic, with their lag
-// in that topic.
+// readerRows lists the groups that read a topic, with their lag in that topic.
 func (s *snapshot) readerRows(topic string) []groupRow {
 	var rows []groupRow
 	for _, whole := range s.groups.rows {
-		g := s.byGroup[whole.Name]
-		g.Offsets = map[string][]Offset{topic: g.Offsets[topic]}
-		assigned := slices.ContainsFunc(g.Consumers, func(c Consumer) bool { return len(c.Assignment[topic]) > 0 })
-		if row := s.groupRow(g, whole.Coordinator); assigned || row.Partitions > 0 {
-			rows = append(rows, row)
-		}
-	}
-	return rows
-}
-
-// offsetRows computes lag as Kafka's tools do: the high watermark minus the committed offset. The
-// two are read at different moments, so the difference may be negative.
-func (s *snapshot) offsetRows(byTopic map[string][]Offset) []offsetRow {
-	var rows []offsetRow
-	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
-		for _, o := range byTopic[topic] {
-			if o.Offset < 0 {
-				continue // Kafka's way to commit "no offset"
-			}
-			row := offsetRow{Topic: topic, Partition: o.Partition, Committed: o.Offset}
-			if p := partitionAt(s.partitions[topic], o.Partition); p != nil && p.Reported {
-				row.Reported, row.End, row.Lag = true, p.End, max(p.End-o.Offset, 0)
-				row.Missed = max(p.Start-o.Offset, 0)
-			}
-			rows = append(rows, row)
+		if g := s.byGroup[whole.Name]; slices.Contains(g.topics(), topic) {
+			rows = append(rows, groupRowOf(g, whole.Coordinator, s.lagOf(g, []string{topic})))
 		}
 	}
 	return rows

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
@@ -71,22 +72,22 @@ type Part struct {
 	UptimeMs       int64  `json:"uptime_ms"`
 	Controller     bool   `json:"controller"` // it is the active controller
 	HeartbeatAgeMs int64  `json:"heartbeat_age_ms"`
-	Load           *int64 `json:"load"` // in weighted bytes a second; nil from v0.0.4
+	Load           int64  `json:"load"` // in weighted bytes a second
 
 	ProblemList []declare.Problem `json:"problem_list"`
-	Problems    []Problem         `json:"problems"` // from and for v0.0.4, which has no ProblemList
 
 	Volumes       []Volume         `json:"volumes"`
 	Logs          map[string][]Log `json:"logs"` // the partitions that it leads, by topic
 	Groups        []Group          `json:"groups"`
 	OmittedGroups int              `json:"omitted_groups"`
-	Moves         []Move           `json:"moves"`                   // only from the active controller
-	MirrorTopics  []MirrorTopic    `json:"mirror_topics,omitempty"` // only from the active controller
+	// Slots are the coordinator partitions whose groups are listed. It is nil from v0.0.10.
+	Slots        *adminapi.Coverage `json:"slots"`
+	Moves        []Move             `json:"moves"`                   // only from the active controller
+	MirrorTopics []MirrorTopic      `json:"mirror_topics,omitempty"` // only from the active controller
 
 	Backups Backups `json:"backups,omitzero"` // only from the active controller
 
-	History History `json:"history"`
-	// Sampled says that other brokers sample its counters, and so do not need History.
+	// Sampled is always true. Without it, the page of v0.0.10 expects a history in the part.
 	Sampled bool `json:"sampled"`
 }
 
@@ -108,7 +109,7 @@ type Log struct {
 	End       int64 `json:"end,omitzero"`   // the high watermark
 	Bytes     int64 `json:"bytes,omitzero"` // on the volume
 	Remote
-	// Records is the rate a second. It is nil from a new leader, and from an older release.
+	// Records is the rate a second. It is nil from a new leader.
 	Records *float64 `json:"records,omitempty"`
 }
 
@@ -129,9 +130,10 @@ type Group struct {
 	State   string              `json:"state"`
 	Members int                 `json:"members"`
 	Offsets map[string][]Offset `json:"offsets"` // by topic
-	// Type is the group protocol. Releases that have only classic groups leave it empty.
-	Type string `json:"type,omitempty"`
-	// Consumers are the members, if they fit into the part. v0.0.5 omits those of a classic group.
+	Type    string              `json:"type"`    // the group protocol
+	// Topics are those that it reads, even without an offset or an assignment.
+	Topics []string `json:"topics,omitempty"`
+	// Consumers are the members, if they fit into the part.
 	Consumers []Consumer `json:"consumers,omitempty"`
 	// DeadLetters is set for a share group that has a dead-letter topic, or has had one.
 	DeadLetters DeadLetters `json:"dead_letters,omitzero"`

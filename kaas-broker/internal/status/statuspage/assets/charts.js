@@ -1,5 +1,5 @@
 import { html, svg } from "./dom.js";
-import { UNKNOWN } from "./format.js";
+import { lowerBound, UNKNOWN } from "./format.js";
 
 /** @import { Series } from "./types.js" */
 
@@ -46,8 +46,9 @@ export function sparkline(series, format, samples) {
  * @param {Series} series
  * @param {(value: number) => string} format
  * @param {number} samples
+ * @param {boolean} partial
  */
-export function tile(title, series, format, samples) {
+export function tile(title, series, format, samples, partial) {
   const peak = Math.max(0, ...(series ?? []));
   return html(
     "figure",
@@ -56,7 +57,7 @@ export function tile(title, series, format, samples) {
     html(
       "p",
       {},
-      html("strong", {}, series?.length ? format(latest(series)) : UNKNOWN),
+      html("strong", {}, series?.length ? lowerBound(partial, format(latest(series))) : UNKNOWN),
       html("span", { class: "muted" }, peak > 0 ? `peak ${format(peak)}` : ""),
     ),
     sparkline(series, format, samples),

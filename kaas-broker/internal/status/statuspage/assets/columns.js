@@ -2,7 +2,7 @@
 
 import { bar, latest, sparkline } from "./charts.js";
 import { html } from "./dom.js";
-import { byteRate, bytes, count, counted, decimal, duration, latency, percent, UNKNOWN } from "./format.js";
+import { byteRate, bytes, count, counted, decimal, duration, latency, lowerBound, percent, UNKNOWN } from "./format.js";
 
 /** @import { Broker, Column, Group, Member, MirrorTopic, Move, Offset, Partition, Remote, Setting, Snapshot, Topic, Volume } from "./types.js" */
 
@@ -18,6 +18,7 @@ import { byteRate, bytes, count, counted, decimal, duration, latency, percent, U
 /** @type {Record<string, string>} */
 const TONES = {
   up: "good",
+  silent: "warning",
   draining: "warning",
   fenced: "critical",
   Stable: "good",
@@ -49,15 +50,17 @@ const detail = (...parts) => {
 };
 
 /** @param {"topic" | "group"} kind @param {string} name */
-const link = (kind, name) =>
-  html("a", { class: "link", title: name, href: `#${kind}=${encodeURIComponent(name)}` }, name || '""');
+const link = (kind, name) => html("a", { class: "link", href: `#${kind}=${encodeURIComponent(name)}` }, name || '""');
 
 /** @param {boolean} partial @param {string} text */
 const atLeast = (partial, text) =>
-  partial ? html("span", { title: "No broker has reported some of the partitions" }, `≥ ${text}`) : text;
+  partial ? html("span", { title: "No broker has reported some of the partitions" }, lowerBound(true, text)) : text;
 
 /** @param {number} value @param {(value: number) => string} format */
 const quietZero = (value, format) => (value === 0 ? html("span", { class: "muted" }, format(0)) : format(value));
+
+/** @param {Topic} topic @param {number} value @param {(value: number) => string} format */
+const rate = (topic, value, format) => (topic.partial ? atLeast(true, format(value)) : quietZero(value, format));
 
 /** @param {Remote} of @returns {string[]} Nothing without tiered storage. */
 export const remoteSizes = ({ remote_bytes = 0, copy_lag_bytes = 0 }) =>
@@ -65,6 +68,12 @@ export const remoteSizes = ({ remote_bytes = 0, copy_lag_bytes = 0 }) =>
 
 /** @param {Node | string} local @param {Remote} of */
 const sizes = (local, of) => [local, ...remoteSizes(of).map((text) => detail(text))];
+
+/** @param {Broker} b */
+function brokerState(b) {
+  if (b.standby) return [tag("standby", "warning"), detail(b.standby)];
+  return state(b.state === "up" && !b.reported ? "silent" : b.state);
+}
 
 /** @param {Context} context @returns {Column<Broker>[]} */
 export const brokerColumns = (context) => [
@@ -77,7 +86,7 @@ export const brokerColumns = (context) => [
       detail(b.address, b.rack, b.version),
     ],
   },
-  { title: "State", cell: (b) => (b.standby ? [tag("standby", "warning"), detail(b.standby)] : state(b.state)) },
+  { title: "State", cell: brokerState },
   { title: "Uptime", style: "number optional", cell: (b) => (b.reported ? duration(b.uptime_ms) : UNKNOWN) },
   { title: "Leads", style: "number", cell: (b) => count(b.leads) },
   {
@@ -126,6 +135,7 @@ export const topicColumns = (context) => [
     title: "Topic",
     sort: "name",
     style: "name",
+    key: (t) => t.name,
     cell: (t) => [
       link("topic", t.name),
       t.leaderless > 0 ? tag(`${count(t.leaderless)} without a leader`, "critical") : "",
@@ -133,15 +143,15 @@ export const topicColumns = (context) => [
   },
   { title: "Partitions", sort: "partitions", style: "number optional", cell: (t) => count(t.partitions) },
   { title: "Size", sort: "bytes", style: "number", cell: (t) => sizes(atLeast(t.partial, bytes(t.bytes)), t) },
-  { title: "Records/s", sort: "records", style: "number optional", cell: (t) => quietZero(t.records, decimal) },
-  { title: "Out", sort: "bytes_out", style: "number optional", cell: (t) => quietZero(t.bytes_out, byteRate) },
-  { title: "In", sort: "bytes_in", style: "number", cell: (t) => quietZero(latest(t.bytes_in), byteRate) },
+  { title: "Records/s", sort: "records", style: "number optional", cell: (t) => rate(t, t.records, decimal) },
+  { title: "Out", sort: "bytes_out", style: "number optional", cell: (t) => rate(t, t.bytes_out, byteRate) },
+  { title: "In", sort: "bytes_in", style: "number", cell: (t) => rate(t, latest(t.bytes_in), byteRate) },
   { title: "Trend", style: "chart optional", cell: (t) => sparkline(t.bytes_in, byteRate, context.samples) },
 ];
 
 /** @type {Column<Group>[]} */
 export const readerColumns = [
-  { title: "Group", sort: "name", style: "name", cell: (g) => link("group", g.name) },
+  { title: "Group", sort: "name", style: "name", key: (g) => g.name, cell: (g) => link("group", g.name) },
   { title: "Group type", sort: "type", style: "optional", cell: (g) => g.type },
   { title: "State", sort: "state", cell: (g) => [state(g.state), missed(g)] },
   { title: "Members", sort: "members", style: "number optional", cell: (g) => quietZero(g.members, count) },
@@ -267,7 +277,7 @@ export const memberColumns = [
     title: "Member",
     sort: "id",
     style: "name",
-    cell: (m) => [html("span", { title: m.id }, m.id), detail(m.instance, m.client, m.tasks?.process ?? "")],
+    cell: (m) => [html("span", { class: "id" }, m.id), detail(m.instance, m.client, m.tasks?.process ?? "")],
   },
   { title: "State", style: "optional", cell: (m) => state(m.reconciling ? "Reconciling" : "Stable") },
   { title: "Epoch", sort: "epoch", style: "number optional", cell: (m) => (m.epoch === 0 ? UNKNOWN : String(m.epoch)) },
@@ -292,9 +302,15 @@ export const offsetColumns = [
     title: "Partition",
     sort: "partition",
     style: "text",
+    key: (o) => `${o.topic}-${o.partition}`,
     cell: (o) => [link("topic", o.topic), `-${o.partition}`, missed(o), reader(o)],
   },
-  { title: "Committed", sort: "committed", style: "number", cell: (o) => count(o.committed) },
+  {
+    title: "Committed",
+    sort: "committed",
+    style: "number",
+    cell: (o) => (o.committed < 0 ? UNKNOWN : count(o.committed)),
+  },
   { title: "End", sort: "end", style: "number optional", cell: (o) => (o.reported ? count(o.end) : UNKNOWN) },
   { title: "Lag", sort: "lag", style: "number", cell: (o) => (o.reported ? count(o.lag) : UNKNOWN) },
 ];

@@ -4,7 +4,7 @@
 import { latest } from "./charts.js";
 import { memberColumns, offsetColumns, partitionColumns, readerColumns, settingColumns } from "./columns.js";
 import { byId, html, update } from "./dom.js";
-import { byteRate, bytes, counted, decimal } from "./format.js";
+import { byteRate, bytes, count, counted, decimal, lowerBound } from "./format.js";
 import { load, PagedTable } from "./table.js";
 
 /** @import { Column, Group, Topic } from "./types.js" */
@@ -41,7 +41,7 @@ class View {
           ]
         : [
             this.table("members", "Members", "members", memberColumns, "-lag", ""),
-            this.table("table", "Offsets", "offsets", offsetColumns, "-lag", "The group has no committed offsets."),
+            this.table("table", "Offsets", "offsets", offsetColumns, "-lag", "The group reads no topic."),
           ];
     update(byId("details-name"), this.title);
     update(byId("details-summary"), "Loading");
@@ -64,21 +64,14 @@ class View {
   }
 
   async refresh() {
-    try {
-      const found = /** @type {Topic | Group | null} */ (await load(this.kind, { [this.kind]: this.name }));
-      if (found && "members" in found && this.tables[0]) {
-        this.tables[0].options.empty =
-          found.members > 0
-            ? `Broker ${found.coordinator} does not list them: it runs an older release, or has too many.`
-            : "The group has no members.";
-      }
-      if (found) await Promise.all(this.tables.map((table) => table.refresh()));
-      this.sections.hidden = !found;
-      this.summarize(found ? facts(found).join(" · ") : MISSING[this.kind]);
-    } catch (error) {
-      this.summarize("The broker does not answer."); // the dialog covers the page's header
-      throw error;
+    const found = /** @type {Topic | Group | null} */ (await load(this.kind, { [this.kind]: this.name }));
+    if (found && "members" in found && this.tables[0]) {
+      const omitted = `Broker ${found.coordinator} does not list them: it has too many.`;
+      this.tables[0].options.empty = found.members > 0 ? omitted : "The group has no members.";
     }
+    if (found) await Promise.all(this.tables.map((table) => table.refresh()));
+    this.sections.hidden = !found;
+    this.summarize(found ? facts(found).join(" · ") : MISSING[this.kind]);
   }
 
   /** @param {string} text */
@@ -107,6 +100,7 @@ function facts(of) {
     ? [
         `${of.type} group`,
         of.state,
+        ...(of.partitions > 0 ? [`total lag ${lowerBound(of.partial, count(of.lag))}`] : []),
         ...(of.missed > 0 ? [`${counted(of.missed, "record")} deleted unread`] : []),
         counted(of.members, "member"),
         `coordinated by broker ${of.coordinator}`,
@@ -115,11 +109,11 @@ function facts(of) {
       ]
     : [
         counted(of.partitions, "partition"),
-        `${of.partial ? "≥ " : ""}${bytes(of.bytes)}`,
+        lowerBound(of.partial, bytes(of.bytes)),
         of.retention,
-        `${decimal(of.records)} records/s`,
-        `${byteRate(latest(of.bytes_in))} in`,
-        `${byteRate(of.bytes_out)} out`,
+        lowerBound(of.partial, `${decimal(of.records)} records/s`),
+        lowerBound(of.partial, `${byteRate(latest(of.bytes_in))} in`),
+        lowerBound(of.partial, `${byteRate(of.bytes_out)} out`),
       ];
 }
 

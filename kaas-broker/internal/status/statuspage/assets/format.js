@@ -18,6 +18,15 @@ export function counted(n, noun) {
 }
 
 /**
+ * Marks a figure that lacks the share of some brokers or partitions.
+ * @param {boolean} partial
+ * @param {string} text
+ */
+export function lowerBound(partial, text) {
+  return partial ? `≥ ${text}` : text;
+}
+
+/**
  * Keeps the decimals of small numbers, so that a slow rate does not read as zero.
  * @param {number} n
  */

@@ -11,7 +11,8 @@ import {
 } from "./columns.js";
 import { followLinks } from "./details.js";
 import { byId, html, update } from "./dom.js";
-import { byteRate, bytes, counted, decimal, duration, latency } from "./format.js";
+import { byteRate, bytes, counted, decimal, duration, latency, lowerBound } from "./format.js";
+import { Freshness } from "./freshness.js";
 import { load, PagedTable, Table } from "./table.js";
 
 /** @import { Context } from "./columns.js" */
@@ -24,7 +25,7 @@ const SEVERITIES = { critical: "Critical", error: "Error", warning: "Warning" };
 /** @type {Context} */
 const context = { samples: 0, now: 0, load: 0, lags: new Map() };
 let lagsSampledAt = 0;
-let paused = false;
+const freshness = new Freshness(showTitle);
 
 const brokers = new Table(byId("brokers"), "Brokers", brokerColumns(context));
 const volumes = new Table(byId("volumes"), "Volumes", volumeColumns(context));
@@ -82,25 +83,13 @@ function sampleLags(groups) {
   context.lags = new Map(groups.map((g) => [g.name, [...(context.lags.get(g.name) ?? []), g.lag].slice(-LAG_SAMPLES)]));
 }
 
-/**
- * @param {string} text
- * @param {string} tone
- */
-function showHealth(text, tone) {
-  update(byId("health"), text);
-  byId("health").className = `pill ${tone}`;
-  showTitle();
-}
-
 function showTitle() {
   document.title = [view?.title, byId("health").textContent, "kaas"].filter(Boolean).join(" · ");
 }
 
 /** @param {unknown} error */
 function showFailure(error) {
-  showHealth("Broker not answering", "critical");
-  byId("health").title = String(error);
-  document.body.classList.add("stale");
+  freshness.failed(error);
 }
 
 /**
@@ -116,16 +105,17 @@ function runbook(p) {
 }
 
 /** @param {Overview} o */
+function verdictOf(o) {
+  const [worst] = o.problems ?? [];
+  if (worst) return { text: counted(o.problems?.length ?? 0, "problem"), tone: worst.severity };
+  const incomplete = o.gaps || o.brokers.some((b) => !b.reported);
+  return incomplete ? { text: "Incomplete", tone: "warning" } : { text: "Healthy", tone: "good" };
+}
+
+/** @param {Overview} o */
 function showProblems(o) {
   const problems = o.problems ?? [];
   const gaps = o.gaps ?? [];
-  if (problems.length > 0) {
-    showHealth(counted(problems.length, "problem"), problems[0]?.severity ?? "");
-  } else if (o.brokers.some((b) => !b.reported)) {
-    showHealth("Incomplete", "warning");
-  } else {
-    showHealth("Healthy", "good");
-  }
   update(
     byId("problems"),
     ...problems.map((p) =>
@@ -148,9 +138,14 @@ function showOverview(o) {
   context.now = Date.parse(o.time);
   context.load = o.brokers.reduce((sum, b) => sum + (b.load ?? 0), 0);
   showProblems(o);
-  const totals = [counted(o.topics, "topic"), counted(o.partitions, "partition"), counted(o.groups, "group")];
+  const totals = [
+    counted(o.topics, "topic"),
+    counted(o.partitions, "partition"),
+    lowerBound(o.partial.groups, counted(o.groups, "group")),
+    ...[bytes(o.bytes), ...remoteSizes(o)].map((size) => lowerBound(o.partial.bytes, size)),
+  ];
   const backup = o.last_backup ? [`last backup ${duration(context.now - Date.parse(o.last_backup))} ago`] : [];
-  update(byId("summary"), [...totals, bytes(o.bytes), ...remoteSizes(o), ...backup].join(" · "));
+  update(byId("summary"), [...totals, ...backup].join(" · "));
   update(byId("updated"), `Updated ${new Date(o.time).toLocaleTimeString([], { hour12: false })}`);
   update(
     byId("origin"),
@@ -159,10 +154,10 @@ function showOverview(o) {
   );
   update(
     byId("charts"),
-    tile("Records in", o.records, (n) => `${decimal(n)}/s`, samples),
-    tile("Bytes in", o.bytes_in, byteRate, samples),
-    tile("Bytes out", o.bytes_out, byteRate, samples),
-    tile("Mean sync latency", o.sync_ms, latency, samples),
+    tile("Records in", o.records, (n) => `${decimal(n)}/s`, samples, o.partial.traffic),
+    tile("Bytes in", o.bytes_in, byteRate, samples, o.partial.traffic),
+    tile("Bytes out", o.bytes_out, byteRate, samples, o.partial.traffic),
+    tile("Mean sync latency", o.sync_ms, latency, samples, false),
   );
   brokers.show(o.brokers, "No broker has joined yet.");
   volumes.show(o.volumes ?? [], "No volume is open.");
@@ -173,12 +168,11 @@ function showOverview(o) {
 
 async function refresh() {
   try {
-    const [overview] = await Promise.all([load("overview"), view?.refresh()]);
-    showOverview(/** @type {Overview} */ (overview));
+    const [overview] = await Promise.all([/** @type {Promise<Overview>} */ (load("overview")), view?.refresh()]);
+    showOverview(overview);
     const optional = byId("mirrors").hidden ? [] : [mirrors];
     await Promise.all([...tables, ...optional].map((table) => table.refresh()));
-    byId("health").title = "";
-    document.body.classList.remove("stale");
+    freshness.updated(verdictOf(overview));
   } catch (error) {
     showFailure(error);
   }
@@ -188,14 +182,11 @@ followLinks((opened) => {
   view = opened;
   showTitle();
 }, showFailure);
-byId("pause").addEventListener("click", () => {
-  paused = !paused;
-  update(byId("pause"), paused ? "Resume" : "Pause");
-});
+byId("pause").addEventListener("click", () => freshness.togglePause());
 
 // Each refresh waits for the previous one, and a hidden tab asks for nothing.
 async function poll() {
-  if (!paused && !document.hidden) await refresh();
+  if (!freshness.paused && !document.hidden) await refresh();
   setTimeout(poll, REFRESH_MS);
 }
 refresh().then(() => setTimeout(poll, REFRESH_MS));

@@ -24,6 +24,9 @@ export async function load(name, parameters = {}) {
  * @template Row
  */
 export class Table {
+  /** @type {Map<string | number, Element>} The visible rows, by their keys. */
+  shown = new Map();
+
   /**
    * @param {Element} section Its content is replaced.
    * @param {string} title
@@ -34,16 +37,16 @@ export class Table {
     this.header = html("header", {}, html("h2", {}, title));
     this.headings = columns.map((column) => html("th", { scope: "col", class: column.style ?? "" }, column.title));
     this.body = html("tbody");
-    const table = html(
+    this.table = html(
       "table",
-      { "aria-label": title },
+      { "aria-label": title, tabindex: -1 },
       html("thead", {}, html("tr", {}, ...this.headings)),
       this.body,
     );
     const notes = columns
       .filter((column) => column.note)
       .map((column) => html("p", { class: `note ${column.style}` }, html("b", {}, column.title), ` ${column.note}`));
-    section.replaceChildren(this.header, html("div", { class: "scroll" }, table), ...notes);
+    section.replaceChildren(this.header, html("div", { class: "scroll" }, this.table), ...notes);
   }
 
   /**
@@ -51,11 +54,30 @@ export class Table {
    * @param {string} empty Shown in place of no rows.
    */
   show(rows, empty) {
-    const cells = rows.map((row) =>
-      this.columns.map((column) => html("td", { class: column.style ?? "" }, ...[column.cell(row)].flat())),
-    );
-    if (rows.length === 0) cells.push([html("td", { class: "empty", colspan: this.columns.length }, empty)]);
-    update(this.body, ...cells.map((row) => html("tr", {}, ...row)));
+    const identify = this.columns.find((column) => column.key)?.key;
+    const before = this.shown;
+    this.shown = new Map();
+    rows.forEach((row, i) => {
+      const key = identify?.(row) ?? i;
+      const element = before.get(key) ?? html("tr");
+      const cells = this.columns.map((c) => html("td", { class: c.style ?? "" }, ...[c.cell(row)].flat()));
+      update(element, ...cells);
+      this.shown.set(key, element);
+    });
+    if (rows.length > 0) this.arrange([...this.shown.values()]);
+    else this.arrange([html("tr", {}, html("td", { class: "empty", colspan: this.columns.length }, empty))]);
+  }
+
+  /**
+   * The keyboard focus follows its row. If that row has left, it stays in the table.
+   * @param {Element[]} elements
+   */
+  arrange(elements) {
+    const current = this.body.children;
+    if (current.length === elements.length && elements.every((element, i) => element === current[i])) return;
+    const focused = this.body.contains(document.activeElement) && document.activeElement;
+    this.body.replaceChildren(...elements);
+    if (focused instanceof HTMLElement) (focused.isConnected ? focused : this.table).focus({ preventScroll: true });
   }
 }
 

@@ -30,6 +30,8 @@ export interface Overview extends Remote {
   volumes: Volume[] | null;
   problems: Problem[] | null;
   gaps: string[] | null;
+  /** Which totals are lower bounds. */
+  partial: { groups: boolean; bytes: boolean; traffic: boolean };
 }
 
 export interface Broker {
@@ -183,6 +185,8 @@ export type Content = Node | string;
 export interface Column<Row> {
   title: string;
   cell: (row: Row) => Content | Content[];
+  /** Identifies a row, which then keeps its elements when it moves. A column with links needs one. */
+  key?: (row: Row) => string;
   /** The broker's name for this order. Without one, the column is not sortable. */
   sort?: string;
   /** Classes of style.css: number, name, chart, text, optional. */
