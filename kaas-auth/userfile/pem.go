@@ -72,6 +72,8 @@ func pemText(data []byte) string {
 	return string(text)
 }
 
+func lineAt(text string, offset int) int { return 1 + strings.Count(text[:offset], "\n") }
+
 // nextBoundary finds a BEGIN or END marker from an offset on. kind is empty if there is none.
 func nextBoundary(text string, from int) (begin bool, kind string, start, end int) {
 	text = text[from:]

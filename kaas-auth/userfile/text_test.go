@@ -3,6 +3,7 @@ package userfile_test
 import (
 	"encoding/binary"
 	"errors"
+	"regexp"
 	"strings"
 	"testing"
 	"unicode/utf16"
@@ -31,16 +32,12 @@ func inUTF32(text string, order binary.AppendByteOrder) string {
 func saved(text string) map[string]string {
 	windows := "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n")
 	return map[string]string{
-		"clean":                 text,
-		"CRLF and mark":         windows,
-		"CR":                    strings.ReplaceAll(text, "\n", "\r"),
-		"two marks":             "\ufeff\ufeff" + text,
-		"UTF-16LE":              inUTF16(windows, binary.LittleEndian),
-		"UTF-16BE":              inUTF16(windows, binary.BigEndian),
-		"UTF-16LE without mark": inUTF16(text, binary.LittleEndian),
-		"UTF-16BE without mark": inUTF16(text, binary.BigEndian),
-		"UTF-32LE":              inUTF32(windows, binary.LittleEndian),
-		"UTF-32BE":              inUTF32(windows, binary.BigEndian),
+		"clean":         text,
+		"CRLF and mark": windows,
+		"CR":            strings.ReplaceAll(text, "\n", "\r"),
+		"two marks":     "\ufeff\ufeff" + text,
+		"UTF-16LE":      inUTF16(windows, binary.LittleEndian),
+		"UTF-16BE":      inUTF16(windows, binary.BigEndian),
 	}
 }
 
@@ -53,13 +50,31 @@ func TestText(t *testing.T) {
 			t.Errorf("%s: got %q, %v", name, got, err)
 		}
 	}
-	if got, err := userfile.Text([]byte("a=\xe9\nb=é\n")); got != "a=é\nb=é\n" || err != nil {
-		t.Errorf("Latin-1 beside UTF-8: got %q, %v", got, err)
+}
+
+func TestOnlyCommentsMayBeLatin1(t *testing.T) {
+	comment := regexp.MustCompile(`#`)
+	if got, err := userfile.TextWithComments([]byte("a=é # \xe9\nb=é\n"), comment); got != "a=é # \ufffd\nb=é\n" || err != nil {
+		t.Errorf("a comment: got %q, %v", got, err)
+	}
+	if _, err := userfile.TextWithComments([]byte("#\xe9\na=\xe9 # b\n"), comment); err == nil || !strings.Contains(err.Error(), "line 2") {
+		t.Errorf("a value: got %v", err)
+	}
+}
+
+func TestOtherEncodingsAreRefused(t *testing.T) {
+	for _, order := range []binary.AppendByteOrder{binary.LittleEndian, binary.BigEndian} {
+		for _, data := range []string{inUTF16("a=1\n", order), inUTF32("a=1\n", order), inUTF32("\ufeffa=1\n", order)} {
+			if _, err := userfile.Text([]byte(data)); !errors.Is(err, userfile.ErrNotText) {
+				t.Errorf("%q: got %v", data, err)
+			}
+		}
 	}
 }
 
 func TestTextRefuses(t *testing.T) {
 	for name, data := range map[string]string{
+		"Latin-1":         "one\ntw\xf6",
 		"zero byte":       "one\ntwo\x00",
 		"cut UTF-16":      inUTF16("\ufeffone\ntwo", binary.LittleEndian) + "x",
 		"half a pair":     inUTF16("\ufeffone\n", binary.LittleEndian) + "\x3d\xd8a\x00",
@@ -73,7 +88,7 @@ func TestTextRefuses(t *testing.T) {
 
 func TestPassword(t *testing.T) {
 	files := saved("pä ss\n")
-	files["no line end"], files["empty lines"], files["Latin-1"] = "pä ss", "\npä ss \t\n \n\n", "p\xe4 ss\n"
+	files["no line end"], files["empty lines"] = "pä ss", "\npä ss \t\n \n\n"
 	for name, data := range files {
 		if got, err := userfile.Password([]byte(data)); got != "pä ss" || err != nil {
 			t.Errorf("%s: got %q, %v", name, string(got), err)

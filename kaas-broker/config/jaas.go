@@ -78,7 +78,7 @@ func (b *builder) jaasSection(path, listener string) ([]jaas.Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := userfile.Text(data)
+	text, err := userfile.TextWithComments(data, jaas.Comment)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}

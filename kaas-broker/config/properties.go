@@ -19,7 +19,7 @@ var ErrProperties = properties.ErrSyntax
 
 // ParseProperties reads the syntax of Java's property files (java.util.Properties): comments with #
 // or !, a backslash that continues a line or escapes a character, and =, : or blanks between key
-// and value. The text may be UTF-8, UTF-16 or, as in Java, Latin-1, and have up to 10,000 entries.
+// and value. The text may be UTF-8, or UTF-16 with a byte order mark, and have up to 10,000 entries.
 // Entries come in the order of the file, repeated keys included. The error joins one *LineError,
 // which wraps ErrProperties, for each malformed line; the other lines are still returned.
 func ParseProperties(text string) ([]Property, error) {

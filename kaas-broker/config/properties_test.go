@@ -23,7 +23,7 @@ func TestParseProperties(t *testing.T) {
 		{"trailing blanks stay", "a=1 ", "1:a=1 "},
 		{"repeated", "a=1\na=2", "1:a=1 2:a=2"},
 		{"byte order mark", "\ufeffa=1", "1:a=1"},
-		{"Latin 1", "a=\xe9", "1:a=é"},
+		{"Latin-1 in a comment", "# \xe9\na=é", "2:a=é"},
 		{"UTF-8", "a=é", "1:a=é"},
 		{"empty key", "=1", "1:=1"},
 	}

@@ -172,7 +172,7 @@ func (p lineProperties) separator() string {
 const produceHelp = `kaas produce writes each argument, file or line of standard input as a record, on any Kafka.
 
 Each record is written once, with acks=all. An empty argument, file or line is an empty value, not a tombstone.
-Lines end with LF, CRLF or CR, lose their byte order mark, and are converted from UTF-16 and UTF-32.
+Lines end with LF, CRLF or CR, lose their byte order mark, and are converted from UTF-16 if they begin with its mark.
 A tombstone deletes a key only in its own partition, which kaas consume --key finds, and --partition chooses.
 
 With --input json, each line is an object with value or valueBase64, and optionally key or keyBase64, headers and

@@ -2,9 +2,13 @@ package jaas
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 )
+
+// Comment matches a line of a JAAS file that is a comment, or ends in one after an entry.
+var Comment = regexp.MustCompile(`^\s*[/*]|[;{]\s*/[/*]`)
 
 // scanner splits a text as Java's StreamTokenizer does.
 type scanner struct {

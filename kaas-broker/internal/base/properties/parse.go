@@ -3,6 +3,7 @@ package properties
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-auth/userfile"
@@ -17,6 +18,8 @@ const (
 
 // ErrSyntax means that a file is not in the syntax of Java's properties files.
 var ErrSyntax = errors.New("malformed properties")
+
+var comment = regexp.MustCompile(`^[ \t\f]*[#!]`)
 
 // Entry is one key of a file and its value, or the reason why it cannot be read.
 type Entry struct {
@@ -33,7 +36,7 @@ func ReadFile(path string) ([]byte, error) { return userfile.Read(path, MaxBytes
 // Parse reads the syntax of java.util.Properties in any encoding that userfile.Text reads. Entries
 // come in the order of the file, repeated keys included. The error is about the file as a whole.
 func Parse(data []byte) ([]Entry, error) {
-	text, err := userfile.Text(data)
+	text, err := userfile.TextWithComments(data, comment)
 	if err != nil {
 		return nil, err
 	}

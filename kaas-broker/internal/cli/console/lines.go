@@ -8,10 +8,17 @@ import (
 	"io"
 	"iter"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // dosEndOfFile is Ctrl-Z, which the copy command of Windows appends.
 const dosEndOfFile = "\x1a"
+
+const byteOrderMark = "\ufeff"
+
+var errEncoding = errors.New("it begins as UTF-16 text, but is not valid; save text as UTF-8, and send binary data with --file")
 
 const fileAdvice = "--file - sends standard input unchanged, as one record"
 
@@ -20,14 +27,26 @@ const fileAdvice = "--file - sends standard input unchanged, as one record"
 func Lines(text io.Reader) Input {
 	return func(limit int, warn func(string)) iter.Seq2[[]byte, error] {
 		return func(yield func([]byte, error) bool) {
-			converted := asUTF8(bufio.NewReaderSize(text, 64<<10))
-			if wide, is := converted.(*wideReader); is {
-				warn(fmt.Sprintf("the input is converted from UTF-%d to UTF-8; %s", 8*wide.width, fileAdvice))
+			in := bufio.NewReaderSize(text, 64<<10)
+			start, err := in.Peek(1)
+			if err != nil {
+				if !errors.Is(err, io.EOF) {
+					yield(nil, err)
+				}
+				return
 			}
-			r := lineReader{in: bufio.NewReader(converted), limit: limit}
+			r := lineReader{in: in, limit: limit}
+			// The decoder waits for three bytes, which would hold back a short first line that is typed.
+			if r.wide = start[0] >= 0xfe && startsAsUTF16(in); r.wide {
+				warn("the input is converted from UTF-16 to UTF-8; " + fileAdvice)
+				r.in = bufio.NewReader(transform.NewReader(in, unicode.BOMOverride(transform.Nop)))
+			}
 			for warned := false; ; {
 				line, err := r.next()
 				last := errors.Is(err, io.EOF)
+				if r.wide && bytes.ContainsAny(line, "\x00\ufffd") {
+					last, err = false, errEncoding
+				}
 				if err != nil && !last {
 					yield(nil, err)
 					return
@@ -52,10 +71,16 @@ func Lines(text io.Reader) Input {
 	}
 }
 
+func startsAsUTF16(in *bufio.Reader) bool {
+	mark, _ := in.Peek(2)
+	return string(mark) == "\xff\xfe" || string(mark) == "\xfe\xff"
+}
+
 // lineReader splits a text into lines, and remembers how they have ended.
 type lineReader struct {
 	in    *bufio.Reader
 	limit int
+	wide  bool // the input is UTF-16
 
 	number        int // of the current line, from 1
 	afterCR       bool

@@ -32,16 +32,10 @@ func TestLines(t *testing.T) {
 		"a\x00b\n":                                     "a\x00b",
 		"abcd\x00\nefgh\x00\n":                         "abcd\x00|efgh\x00", // padded to a fixed width
 		"\x00\x01\x00\x00\x00\n":                       "\x00\x01\x00\x00\x00",
-		"\x36\x04\r\x00\n\x00b\x00":                    "ж|b", // without a byte order mark
-		"\x00a\x00\n\x00b":                             "a|b",
-		"a\x00b\x00":                                   "ab",
-		"\xff\xfe\x00\x00\x80\xf6\x01\x00\n\x00\x00\x00b\x00\x00\x00": "🚀|b",
-		"\x00\x00\x04\x36\x00\x00\x00\n\x00\x00\x00b":                 "ж|b",
-		"a\x00\x00\x00\r\x00\x00\x00\n\x00\x00\x00":                   "a",
-		"\x00\x00\x00a\x00\x00\x00b":                                  "\x00\x00\x00a\x00\x00\x00b", // two numbers
-		"\x00\x00\xfe\xff\x00\x00\x00a":                               "a",
-		"\xfe\xff\x00a\x00\n\x00b":                                    "a|b",
-		"\xff\xfea\x00\n\x00b":                                        "a|it begins as UTF-16 or UTF-32 text, but is not valid; save text as UTF-8, and send binary data with --file",
+		"a\x00b\x00":                                   "a\x00b\x00", // UTF-16 without a byte order mark is binary data
+		"\xff\xfe\x00\x00a\x00\x00\x00":                "it begins as UTF-16 text, but is not valid; save text as UTF-8, and send binary data with --file",
+		"\xfe\xff\x00a\x00\n\x00b":                     "a|b",
+		"\xff\xfea\x00\n\x00b":                         "a|it begins as UTF-16 text, but is not valid; save text as UTF-8, and send binary data with --file",
 	} {
 		if got := join(strings.NewReader(input)); got != want {
 			t.Errorf("%q: got %q, want %q", input, got, want)
@@ -78,8 +72,8 @@ func TestLinesWarnOfInputThatIsNotText(t *testing.T) {
 		"Latin-1":              {"caf\xe9\n", "line 1 is not UTF-8"},
 		"CR within a line":     {"a\rb\n", "a CR without an LF"},
 		"CR at the end":        {"a\nb\r", "a CR without an LF"},
-		"16-bit numbers":       {"a\x00b\x00", "converted from UTF-16"},
-		"UTF-32":               {"\x00\x00\xfe\xff\x00\x00\x00a", "converted from UTF-32"},
+		"16-bit numbers":       {"a\x00b\x00", "line 1 is not text"},
+		"UTF-16":               {"\xfe\xff\x00a", "converted from UTF-16"},
 	} {
 		var warnings []string
 		for _, err := range console.Lines(strings.NewReader(tc.input))(100, func(text string) { warnings = append(warnings, text) }) {

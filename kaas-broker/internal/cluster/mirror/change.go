@@ -16,7 +16,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -99,7 +98,7 @@ func setOptions(d *policy.Mirror, keys map[string]string) error {
 		switch value := keys[key]; key {
 		case adminapi.KeyCreate:
 		case adminapi.KeySource: // checked by identify
-			d.Source = clientconfig.ForStorage(value)
+			d.Source = value
 		case adminapi.KeyTopics, adminapi.KeyExcludeTopics, adminapi.KeyGroups:
 			if err := checkPattern(key, value); err != nil {
 				return err

@@ -13,7 +13,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
@@ -54,7 +53,7 @@ func partlyApplied(options, promotion error) error {
 func (g *Manager) declareOptions(ctx context.Context, d declare.DeclaredMirror) error {
 	present := g.options.Policy().Mirrors[d.Name]
 	keys := map[string]string{
-		adminapi.KeySource:            clientconfig.ForStorage(string(d.Source)),
+		adminapi.KeySource:            string(d.Source),
 		adminapi.KeyTopics:            cmp.Or(d.Topics, adminapi.DefaultTopics),
 		adminapi.KeyExcludeTopics:     cmp.Or(d.ExcludeTopics, adminapi.DefaultExcludeTopics),
 		adminapi.KeyGroups:            cmp.Or(d.Groups, adminapi.DefaultGroups),

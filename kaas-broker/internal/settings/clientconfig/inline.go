@@ -32,7 +32,7 @@ const (
 )
 
 var (
-	// inlineKeys are the keys about security that take effect without a file, in every release.
+	// inlineKeys are the keys about security that take effect without a file.
 	inlineKeys = []string{
 		keyProtocol, keyMechanism, keyJAAS, keyTrusted, keyChain, keyPrivate, keyHostnameCheck, keyTLSProtocol, keyTLSVersions,
 		"ssl.key.password", "ssl.keystore.type", "ssl.truststore.type",

@@ -67,7 +67,7 @@ func TestOAuthPropertiesOfJava(t *testing.T) {
 	} {
 		file := clientconfig.File{Path: write(t, oauthHead+server.URL+oauthCredentials+test.more), Environ: []string{"S=a${b}"}}
 		text, fileErr := file.Inline(t.Context())
-		in, err := clientconfig.ParseInline(clientconfig.ForStorage(text))
+		in, err := clientconfig.ParseInline(text)
 		if err != nil {
 			t.Fatalf("%s: %v, %v", name, fileErr, err)
 		}

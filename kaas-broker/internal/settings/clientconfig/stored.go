@@ -1,33 +1,12 @@
 package clientconfig
 
 import (
-	"maps"
 	"slices"
 	"strings"
-
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/properties"
 )
 
-// keyStoredCipherSuites replaces ssl.cipher.suites in stored properties. v0.0.4 refuses an unknown
-// ssl.* key, but ignores this one, and keeps it when it rewrites the policy.
+// keyStoredCipherSuites is the name of ssl.cipher.suites in some stored mirrors.
 const keyStoredCipherSuites = "kaas." + keyCipherSuites
-
-// ForStorage returns equivalent properties that v0.0.4 accepts too, unless they use OAuth. It is
-// idempotent. A text that needs no change, or that ParseInline refuses, is returned as it is.
-func ForStorage(text string) string {
-	if _, err := parseInline(text, nil); err != nil {
-		return text
-	}
-	written, _ := properties.Map([]byte(text)) // parsed above
-	stored := settings(maps.Clone(written))
-	_ = stored.translateStrimzi() // checked above
-	maps.DeleteFunc(stored, stored.isInert)
-	stored.rename(keyCipherSuites, keyStoredCipherSuites)
-	if maps.Equal(stored, written) {
-		return text
-	}
-	return Format(stored)
-}
 
 func (s settings) rename(from, to string) {
 	if value, set := s[from]; set {

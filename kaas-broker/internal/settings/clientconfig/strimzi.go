@@ -34,7 +34,7 @@ const (
 )
 
 // translateStrimzi rewrites the options of Strimzi's OAuth client to Kafka's names, so that all
-// later checks, and older releases, see only those. Other settings stay unchanged.
+// later checks see only those. Other settings stay unchanged.
 func (s settings) translateStrimzi() error {
 	if strings.TrimSpace(s[keyMechanism]) != mechanismOAuth || strings.TrimSpace(s[keyTokenURL]) != "" {
 		return nil

@@ -74,14 +74,6 @@ func TestOAuthOptionsOfStrimzi(t *testing.T) {
 	}
 }
 
-// An older release must be able to run the mirror after a rollback.
-func TestStrimziOptionsAreStoredUnderKafkasNames(t *testing.T) {
-	stored := clientconfig.ForStorage(strimziHead + strimziEndpoint + strimziClient + ";")
-	if _, err := clientconfig.ParseInline(stored); err != nil || strings.Contains(stored, "oauth.") || clientconfig.ForStorage(stored) != stored {
-		t.Errorf("%q, %v", stored, err)
-	}
-}
-
 func TestOAuthErrorsNameTheCause(t *testing.T) {
 	java := oauthHead + "https://id.test/token" + oauthCredentials
 	for text, want := range map[string]string{
@@ -141,7 +133,7 @@ func TestTokenRequestOfAStrimziFile(t *testing.T) {
 			if got := commandMessage(t, head+test.rest); !strings.Contains(got, test.want) {
 				t.Errorf("a command sends %q, want %q", got, test.want)
 			}
-			in, err := clientconfig.ParseInline(clientconfig.ForStorage(head + test.rest))
+			in, err := clientconfig.ParseInline(head + test.rest)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -47,19 +47,22 @@ func TestEncodingsReadTheSame(t *testing.T) {
 	const inJSON = "{\n\t\"apiVersion\": \"kaas.rs\\/v1alpha1\", \"kind\": \"KafkaUser\", \"spec\": {\"principal\": \"User:zo\\u00eb\", \"quotas\": null},\n" +
 		"\t\"metadata\": {\"name\": \"ada\", \"annotations\": {\"a\": \"\\ud83d\\ude80 \x7f\"}}\n}\n"
 	latin1 := strings.ReplaceAll(clean, "ë", "\xeb")
-	var wide []byte
+	wide := []byte("\xff\xfe")
 	for _, b := range []byte(latin1) {
 		wide = append(wide, b, 0)
 	}
 	want, _ := manifest.Read("f.yaml", strings.NewReader(clean))
 	for name, text := range map[string]string{
-		"Windows": "\ufeff" + strings.ReplaceAll(clean, "\n", " \r\n"), "Latin-1": latin1, "UTF-16 without a mark": string(wide),
-		"JSON": inJSON, "JSON with a mark": "\ufeff" + inJSON,
+		"Windows": "\ufeff" + strings.ReplaceAll(clean, "\n", " \r\n"), "UTF-16": string(wide),
+		"Latin-1 comments": strings.Replace(clean, "User:zoë", "'User:zoë' # \xeb", 1) + "# \xeb\n",
+		"JSON":             inJSON, "JSON with a mark": "\ufeff" + inJSON,
 	} {
 		if got, problems := manifest.Read("f.yaml", strings.NewReader(text)); len(problems) > 0 || len(got.Users) != 1 || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: read %+v, problems %v", name, got, problems)
 		}
 	}
+	wantProblem(t, strings.NewReader(latin1), "line 5 is not UTF-8")
+	wantProblem(t, strings.NewReader(userHead+"spec: {principal: 'User:a #\xeb'}"), "line 4 is not UTF-8")
 	got, _ := manifest.Read("f.json", strings.NewReader(strings.Replace(inJSON, `\u00eb`, `\ud83d\ude80`, 1)))
 	if got.Users[0].Principal != "User:zo🚀" {
 		t.Errorf("read %q", got.Users[0].Principal)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -43,20 +44,23 @@ func Read(file string, from io.Reader) (objects Objects, problems []Problem) {
 	return objects, r.problems
 }
 
+// comment matches a line of YAML up to a # that is outside of quotes.
+var comment = regexp.MustCompile(`^(?:(?:[^"']|"[^"]*"|'[^']*')*\s)?#`)
+
 // parser returns a function that parses the next document, and gives io.EOF after the last.
 func parser(from io.Reader) (next func() (*yaml.Node, error), err error) {
 	data, err := userfile.ReadAll(from, maxBytes)
 	if err != nil {
 		return nil, fmt.Errorf("read manifests: %w", err)
 	}
-	text, err := userfile.Text(data)
+	text, err := userfile.TextWithComments(data, comment)
 	if err != nil {
 		return nil, err
 	}
 	if isJSON(text) {
 		return newJSONParser(text).document, nil
 	}
-	decoder := yaml.NewDecoder(strings.NewReader(joinSurrogates(text)))
+	decoder := yaml.NewDecoder(strings.NewReader(text))
 	return func() (*yaml.Node, error) {
 		var root yaml.Node
 		switch err := decoder.Decode(&root); {
