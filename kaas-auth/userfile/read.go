@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -32,7 +33,7 @@ func ReadAll(from io.Reader, limit int) ([]byte, error) {
 // Read is ReadAll for a file; its errors name the path. It waits for a pipe without a timeout, so a
 // program that catches signals calls it through Await.
 func Read(path string, limit int) ([]byte, error) {
-	file, err := os.Open(path)
+	file, err := open(path, os.O_RDONLY)
 	if err != nil {
 		return nil, err
 	}
@@ -43,13 +44,21 @@ func Read(path string, limit int) ([]byte, error) {
 // ReadPromptly is Read for a file that a running program reloads. A pipe without a writer reads as
 // empty, and a silent pipe fails after two seconds.
 func ReadPromptly(path string, limit int) ([]byte, error) {
-	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	file, err := open(path, os.O_RDONLY|syscall.O_NONBLOCK)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
 	_ = file.SetReadDeadline(time.Now().Add(pipeTimeout)) // regular files have no deadlines
 	return readFile(file, limit)
+}
+
+// open does not quote a path that is the content of a file, because that may be a private key.
+func open(path string, flag int) (*os.File, error) {
+	if strings.Contains(path, "\n") || strings.Contains(path, "-----BEGIN ") {
+		return nil, errors.New("want the path of a file, and not its content")
+	}
+	return os.OpenFile(path, flag, 0)
 }
 
 func readFile(file *os.File, limit int) ([]byte, error) {

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/properties"
 )
 
@@ -18,6 +19,15 @@ var shellSyntax = regexp.MustCompile(`^["'~]|^\$\w|\s#`)
 // isPathKey reports whether a key names directories, which kaas creates under any name.
 func isPathKey(key string) bool {
 	return strings.HasSuffix(key, ".dir") || strings.HasSuffix(key, ".dirs")
+}
+
+var errStrayLine = fmt.Errorf("%w: the line begins with no known setting, and is not shown because it may be part of a secret; "+
+	"if it continues a value, end the line before it with a backslash", configdef.ErrUnknownKey)
+
+// isStray reports whether an entry is neither a setting nor a recognizable attempt at one.
+func isStray(entry properties.Entry) bool {
+	_, known := lookup(entry.Key)
+	return !known && !foreign(entry.Key) && !properties.IsProperty(entry.Key, entry.Value) && nearestKey(entry.Key) == ""
 }
 
 // readFile reads the properties file into a layer. Repeated keys are warned of; the last one wins,
@@ -45,6 +55,9 @@ func (s *settings) readFile(path string, named Origin, read func(string) ([]byte
 			return
 		case entry.Err != nil:
 			s.reject(origin, entry.Err)
+			continue
+		case isStray(entry):
+			s.reject(origin, errStrayLine)
 			continue
 		case previous[entry.Key] > 0:
 			s.warn(origin, entry.Key, fmt.Sprintf("replaces the value of line %d", previous[entry.Key]))

@@ -39,7 +39,7 @@ func TestFileIsRefused(t *testing.T) {
 		"long key":              {strings.Repeat("a.", 1000), "the key is longer"},
 		"binary":                {"PK\x03\x04\x00", "not a text file"},
 		"blank after backslash": {"a=1\nlisteners=A://:1,\\ \nB://:2", ":2: malformed properties: a blank follows the backslash"},
-		"escape code":           {"a\\u001b[2J\\nb=1", `a\x1b[2J\nb`},
+		"escape code":           {"num.partitions=a\\u001b[2J\\nb", `a\x1b[2J\nb`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "server.properties")
@@ -87,5 +87,33 @@ func TestStorePasswordCannotChange(t *testing.T) {
 	}
 	if _, _, err := values.CheckChange(key, "new", true); !errors.Is(err, config.ErrNotRunning) {
 		t.Errorf("another password: %v", err)
+	}
+}
+
+func TestProblemsQuoteNoSecret(t *testing.T) {
+	const begin, body, end = "-----BEGIN PRIVATE KEY-----", "MIGHhunter2\nhunter2+/A==", "-----END PRIVATE KEY-----"
+	const key = begin + "\n" + body + "\n" + end + "\n"
+	for name, test := range map[string]struct{ file, want string }{
+		"pasted key":            {"num.partitions=1\nssl.keystore.key=" + key, "1 problem in the configuration:\n  server.properties:2: malformed properties: the PEM block"},
+		"key below its name":    {"ssl.keystore.key=\n" + key + "num.partition=1", "properties:6: Unknown broker config name: num.partition"},
+		"only one backslash":    {"ssl.keystore.key=\\\n" + key, "properties:1: malformed"},
+		"key without an end":    {"ssl.keystore.key=" + begin + "\n" + body, "properties:1: malformed"},
+		"first line commented":  {"#ssl.keystore.key=" + key, "properties:2: unknown configuration key"},
+		"password on next line": {"ssl.key.password=\nhunter2\nhunter2", "properties:3: unknown"},
+		"passphrase":            {"ssl.key.password=\nhunter2.horse.staple", "properties:2: unknown"},
+		"JAAS on two lines":     {"sasl.jaas.config=m required password=\n\"hunter2\";", "properties:2: unknown"},
+		"joined lines":          {"num.partitions=3\\\nssl.key.password=hunter2", "properties:1: Invalid value 3ssl.key.password=[hidden]"},
+		"default of a variable": {"config.providers=env\nssl.key.password=${env:P:-hunter2}", "${env:P:...}"},
+		"URL":                   {"listeners=SSL://ada:hunter2@host", "[hidden]@host"},
+	} {
+		_, err := config.Load(input([]string{"--config=server.properties"}, nil, test.file))
+		if err == nil || !strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+	for _, line := range []string{"--override ssl.key.password hunter2", "--override ssl.key.password:hunter2", "ssl.key.password=hunter2"} {
+		if _, err := config.Load(input(strings.Fields(line), nil, "")); err == nil || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("%s: got %v", line, err)
+		}
 	}
 }

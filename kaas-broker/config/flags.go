@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/secrets"
 )
 
 // ErrArgument means that a command line argument cannot be understood.
@@ -54,6 +55,10 @@ func parseArguments(args []string) (arguments, error) {
 		return out, ErrVersion
 	}
 	for _, extra := range flags.Args() {
+		if at := slices.Index(args, extra); at > 0 && secrets.Named(strings.Join(args[:at], " ")) {
+			out.rejectf("", "an unexpected argument follows the name of a secret; write --override 'KEY=VALUE'")
+			break
+		}
 		out.rejectf("", "unexpected argument %q", extra)
 	}
 	out.file, _ = flags.GetString("config")

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/secrets"
 )
 
 // Problem is one reason why a configuration cannot be used.
@@ -15,7 +16,9 @@ type Problem struct {
 }
 
 // String returns the problem as one line that begins with its origin.
-func (p Problem) String() string { return printable.Text(p.Origin.String() + ": " + p.Err.Error()) }
+func (p Problem) String() string {
+	return printable.Text(secrets.Hide(p.Origin.String()) + ": " + secrets.Hide(p.Err.Error()))
+}
 
 // ProblemsError is every reason why a configuration cannot be used, in the order of the sources.
 type ProblemsError struct{ Problems []Problem }

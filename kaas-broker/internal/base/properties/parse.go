@@ -24,6 +24,8 @@ var comment = regexp.MustCompile(`^[ \t\f]*[#!]`)
 // Entry is one key of a file and its value, or the reason why it cannot be read.
 type Entry struct {
 	Key, Value string
+	// Literal is the value with its escapes as they are written.
+	Literal string
 	// Line is where the entry starts, from 1.
 	Line int
 	// Err wraps ErrSyntax.
@@ -60,10 +62,16 @@ func Parse(data []byte) ([]Entry, error) {
 		if len(entries) == maxEntries {
 			return nil, fmt.Errorf("%w of %d entries", userfile.ErrTooLarge, maxEntries)
 		}
-		entry := Entry{Line: number}
-		entry.Key, entry.Value, entry.Err = parseEntry(joined.String())
+		entry := parseEntry(joined.String())
+		entry.Line = number
+		if isLoosePEM(joined.String()) {
+			entry = Entry{Line: number, Err: errLoosePEM}
+		}
 		if i+1 < len(natural) && brokenContinuation(line, natural[i+1]) {
-			entry.Line, entry.Err = i+1, fmt.Errorf("%w: a blank follows the backslash that continues the line; remove the blank", ErrSyntax)
+			entry = Entry{Line: i + 1, Err: fmt.Errorf("%w: a blank follows the backslash that continues the line; remove the blank", ErrSyntax)}
+		}
+		if hasOpenPEM(joined.String()) {
+			i += restOfPEM(natural[min(i+1, len(natural)):])
 		}
 		entries = append(entries, entry)
 	}
@@ -95,20 +103,21 @@ func continued(line string) bool {
 
 func trimBlank(line string) string { return strings.TrimLeft(line, " \t\f") }
 
-func parseEntry(line string) (key, value string, err error) {
+func parseEntry(line string) (entry Entry) {
 	end := keyEnd(line)
-	value = trimBlank(line[end:])
-	if value != "" && (value[0] == '=' || value[0] == ':') {
-		value = trimBlank(value[1:])
-	}
-	if key, err = unescape(line[:end]); err != nil {
-		return "", "", err
+	key, err := unescape(line[:end])
+	if err != nil {
+		return Entry{Err: err}
 	}
 	if len(key) > maxKeyBytes {
-		return "", "", fmt.Errorf("%w: the key is longer than %d bytes", ErrSyntax, maxKeyBytes)
+		return Entry{Err: fmt.Errorf("%w: the key is longer than %d bytes", ErrSyntax, maxKeyBytes)}
 	}
-	value, err = unescape(value)
-	return key, value, err
+	entry.Key, entry.Literal = key, trimBlank(line[end:])
+	if strings.HasPrefix(entry.Literal, "=") || strings.HasPrefix(entry.Literal, ":") {
+		entry.Literal = trimBlank(entry.Literal[1:])
+	}
+	entry.Value, entry.Err = unescape(entry.Literal)
+	return entry
 }
 
 // brokenContinuation reports whether blanks follow a backslash that was meant to continue the line.

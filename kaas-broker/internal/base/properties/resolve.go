@@ -82,6 +82,9 @@ func (r *Resolver) replace(key, text string) (string, error) {
 	case p != nil && hasAlias:
 		value, err := r.lookup(p, rest)
 		if err != nil {
+			if name, _, hasDefault := strings.Cut(rest, ":"); hasDefault && p.class == classEnv { // which may be a password
+				text = "${" + alias + ":" + name + ":...}"
+			}
 			return "", fmt.Errorf("%s: %w %.300s: %w", key, ErrUnresolved, text, err)
 		}
 		return value, nil

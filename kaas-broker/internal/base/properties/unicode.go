@@ -26,7 +26,7 @@ func unicodeEscape(text string) (char rune, length int, err error) {
 	}
 	char = utf16.DecodeRune(first, second)
 	if char == '\uFFFD' {
-		return 0, 0, fmt.Errorf("%w: \\u%s is half a character", ErrSyntax, text[:4])
+		return 0, 0, fmt.Errorf("%w: a \\u escape is half a character", ErrSyntax)
 	}
 	return char, 10, nil
 }

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/secrets"
 )
 
 var (
@@ -51,7 +53,7 @@ func (all groups) readCSV(text, group string) error {
 		}
 		if columns == nil {
 			if title == nil {
-				title = fmt.Errorf("line %d: unexpected %.80q; %s", line, strings.Join(cells, string(reader.Comma)), formats)
+				title = fmt.Errorf("line %d: unexpected %.80q; %s", line, secrets.Hide(strings.Join(cells, string(reader.Comma))), formats)
 			}
 		} else if err := all.addRow(columns, cells, group, reader.Comma); err != nil || title != nil {
 			return cmp.Or(title, fmt.Errorf("line %d: %w", line, err))

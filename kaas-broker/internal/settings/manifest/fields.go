@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/secrets"
 )
 
 // reader reads the fields of one file and collects what is wrong with them.
@@ -31,7 +32,8 @@ func (r *reader) reportf(node *yaml.Node, field, format string, arguments ...any
 	if r.exhausted() {
 		return
 	}
-	r.problems = append(r.problems, Problem{Place: r.at(node), Field: shorten(field), Message: shorten(fmt.Sprintf(format, arguments...))})
+	message := secrets.Hide(fmt.Sprintf(format, arguments...))
+	r.problems = append(r.problems, Problem{Place: r.at(node), Field: shorten(field), Message: shorten(message)})
 	if r.exhausted() {
 		r.problems = append(r.problems, Problem{Place: r.at(node), Message: "too many problems; the rest of the file is not checked"})
 	}

@@ -94,3 +94,15 @@ func TestLimits(t *testing.T) {
 		t.Errorf("%d problems", len(problems))
 	}
 }
+
+func TestProblemsQuoteNoSecret(t *testing.T) {
+	const authentication = userHead + "spec:\n  authentication: {type: scram-sha-512, "
+	for _, text := range []string{
+		"hunter2", "-----BEGIN PRIVATE KEY-----\nhunter2\n", "a=b\nsasl.password=hunter2\n",
+		authentication + "password: a,hunter2}", authentication + "password:hunter2}", authentication + "password: *hunter2}",
+	} {
+		if _, problems := manifest.Read("f.yaml", strings.NewReader(text)); len(problems) == 0 || strings.Contains(fmt.Sprint(problems), "hunter2") {
+			t.Errorf("%q: %v", text, problems)
+		}
+	}
+}

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/secrets"
 )
 
 // This file refuses valid YAML that does not say what its author meant.
@@ -38,6 +40,8 @@ func (r *reader) reportCut(path string, mapping *yaml.Node, i int) (last int) {
 	field := strings.TrimPrefix(path+"."+key.Value, ".")
 	const cause = "between braces YAML ends a value at the first comma; "
 	switch whole := strings.Join(pieces, ","); {
+	case secrets.Named(key.Value):
+		r.reportf(key, field, cause+"put it in quotes")
 	case commaThousands.MatchString(whole):
 		r.reportf(key, field, cause+"write the number without commas: %.40s", strings.Join(pieces, ""))
 	case commaDecimal.MatchString(whole):

@@ -38,6 +38,10 @@ func Read(file string, from io.Reader) (objects Objects, problems []Problem) {
 			r.reportf(alias, "", "%v", errAliases)
 			break
 		}
+		if root.Kind == yaml.ScalarNode && root.ShortTag() != "!!null" { // not quoted: it may be a whole file of keys or passwords
+			r.reportf(root, "", "want a manifest and not plain text; it begins with apiVersion: %s", APIVersion)
+			continue
+		}
 		objects.add(r.document(target(root)))
 	}
 	objects.Skipped = r.skipped
@@ -76,6 +80,9 @@ func parser(from io.Reader) (next func() (*yaml.Node, error), err error) {
 // near is what the parser says. It counts lines from 0 in some of its messages.
 func near(err error) string {
 	text := strings.TrimPrefix(err.Error(), "yaml: ")
+	if before, _, is := strings.Cut(text, "unknown anchor"); is { // it quotes the value, which may be a password
+		text = before + "a value begins with * and names no anchor; put it in quotes"
+	}
 	if strings.HasPrefix(text, "line ") {
 		return "near " + text
 	}

@@ -65,7 +65,7 @@ func TestReadTopic(t *testing.T) {
 func TestReadWrongManifests(t *testing.T) {
 	for name, test := range map[string]struct{ text, want string }{
 		"not YAML":                {head + "spec: ]", "f.yaml, document 1: it is not YAML, near line 3"},
-		"a text":                  {"orders", `f.yaml:1, document 1: want a manifest and not "orders"; it begins with apiVersion: kaas.rs/v1alpha1`},
+		"a text":                  {"orders", `f.yaml:1, document 1: want a manifest and not plain text; it begins with apiVersion: kaas.rs/v1alpha1`},
 		"no kind":                 {"metadata: {name: a}", "f.yaml:1, document 1, kind: it is missing; write kind: KafkaTopic or kind: KafkaUser"},
 		"Strimzi's user":          {"apiVersion: kafka.strimzi.io/v1beta1\nkind: KafkaUser", "document 1, apiVersion: \"kafka.strimzi.io/v1beta1\" is another kind of KafkaUser; write apiVersion: kaas.rs/v1alpha1"},
 		"another kind":            {"kind: Deployment", `document 1, kind: "Deployment" is unknown here; write kind: KafkaTopic or kind: KafkaUser, or leave the document out`},

@@ -1,0 +1,33 @@
+// Package secrets keeps credentials out of messages that quote what a user has written.
+//
+// A message about a value that is known to be secret must not quote it at all. This package is for the
+// secrets that end up elsewhere: in a URL, in the wrong setting, or on a line that a backslash has
+// joined to the one before.
+package secrets
+
+import "regexp"
+
+const (
+	hidden = "[hidden]"
+	names  = `(?i)(?:password|passwd|passphrase|secret|token|user\.info)`
+)
+
+var (
+	name       = regexp.MustCompile(names)
+	privateKey = regexp.MustCompile(`(?s)-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----.*?(?:-----END [A-Z0-9 ]*-----|$)`)
+	// A password may have an @ or a slash, so the user information ends at the last @ of the word.
+	userInfo = regexp.MustCompile(`://\S*@`)
+	// The users of a JAAS entry are options with the prefix user_.
+	assignment = regexp.MustCompile(`((?:` + names + `|\buser_)\w*(?:\s*=\s*|:))(?:\\?"[^"]*"|'[^']*'|[^\s"]+)`)
+)
+
+// Hide returns a text without its private keys, the credentials in its URLs, and the values that it
+// assigns to names such as password.
+func Hide(text string) string {
+	text = privateKey.ReplaceAllString(text, hidden)
+	text = userInfo.ReplaceAllString(text, "://"+hidden+"@")
+	return assignment.ReplaceAllString(text, "${1}"+hidden)
+}
+
+// Named reports whether a text has the name of a secret, so that what follows it must not be quoted.
+func Named(text string) bool { return name.MatchString(text) }
