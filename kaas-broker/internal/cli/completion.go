@@ -56,9 +56,14 @@ type lister func(client *admin.Client, ctx context.Context) ([]string, error)
 // answer. cluster is called after the flags have been parsed.
 func completeNames(cluster func() clientconfig.Cluster, list lister) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		ctx, cancel := context.WithTimeout(cmd.Context(), completionTimeout)
+		defer cancel()
+		if choice := choiceOf(cmd); choice.file.Path == "-" || choice.resolve(ctx, cmd) != nil {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
 		running := cluster()
 		running.StartTimeout = nil
-		names, _ := within(cmd.Context(), &connection{cluster: running, timeout: completionTimeout}, func(ctx context.Context, client *admin.Client) ([]string, error) {
+		names, _ := within(ctx, &connection{cluster: running, timeout: completionTimeout}, func(ctx context.Context, client *admin.Client) ([]string, error) {
 			return list(client, ctx)
 		})
 		return slices.DeleteFunc(names, func(name string) bool {

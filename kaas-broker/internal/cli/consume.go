@@ -26,7 +26,7 @@ func consumeCommand(p *Process) *cobra.Command {
 		Use: "consume --topic NAME", Short: "Print the records of a topic", Long: consumeHelp, Example: consumeExamples,
 		SuggestFor: []string{"read", "tail"}, ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := f.check(cmd.Flags(), args); err != nil {
+			if err := f.check(cmd.Flags(), args, isTerminal(p.Stdout)); err != nil {
 				return usageError{err}
 			}
 			f.Notice = p.notice(cmd)

@@ -51,7 +51,7 @@ func (f *consumeFlags) add(flags *pflag.FlagSet, p *Process) {
 	flags.StringVar(&f.since, "since", "", "begin at `TIME`: an age such as 15m, 2030-01-31 [12:00] [+01:00] (default: UTC), or milliseconds since 1970")
 	flags.StringVar(&f.until, "until", "", "end each partition before its first record at or after `TIME`, written as for --since; implies --until-end")
 	flags.BoolVarP(&f.UntilEnd, "until-end", "e", false, "end where the partitions end now; begins with the first record unless a flag says otherwise")
-	flags.StringVar(&f.isolation, "isolation-level", "", "read at `LEVEL`: read_committed leaves out aborted records (default: isolation.level of --command-config, or read_uncommitted)")
+	flags.StringVar(&f.isolation, "isolation-level", "", "read at `LEVEL`: read_uncommitted also prints the records of aborted and open transactions (default: isolation.level of --command-config, or read_committed)")
 	flags.IntVarP(&f.MaxMessages, "max-messages", "n", 0, "end after `N` records of all partitions together; 0 is no limit")
 	flags.Int64Var(&f.idleMillis, "timeout-ms", 0, "end when no record has come for `N` milliseconds")
 	flags.IntVar(&f.minMessages, "min-messages", 0, "end with exit code 1 if fewer than `N` records have come, for tests")
@@ -69,7 +69,7 @@ func (f *consumeFlags) add(flags *pflag.FlagSet, p *Process) {
 }
 
 // check validates the command line, and fills in the fields that follow from it.
-func (f *consumeFlags) check(flags *pflag.FlagSet, args []string) error {
+func (f *consumeFlags) check(flags *pflag.FlagSet, args []string, terminal bool) error {
 	f.Idle = saturate.Duration(f.idleMillis, time.Millisecond)
 	f.UntilEnd = f.UntilEnd || flags.Changed("until")
 	for _, encoded := range f.base64Keys {
@@ -106,7 +106,7 @@ func (f *consumeFlags) check(flags *pflag.FlagSet, args []string) error {
 	case f.MaxMessages < 0 || f.minMessages < 0 || f.idleMillis < 0:
 		return errors.New("--max-messages, --min-messages and --timeout-ms cannot be negative")
 	}
-	if err := errors.Join(f.start(flags), f.printer()); err != nil {
+	if err := errors.Join(f.start(flags), f.printer(terminal)); err != nil {
 		return err
 	}
 	return cmp.Or(checkTopic(f.Topic), checkTimeout(f.Timeout), checkPartition(flags, f.Partition))
@@ -158,23 +158,23 @@ func (f *consumeFlags) fromNowOn() bool {
 // isolate takes the isolation level from the flag, or else from the client properties.
 func (f *consumeFlags) isolate(ctx context.Context) (err error) {
 	if f.isolation == "" && f.ShareGroup == "" {
-		f.isolation, err = f.ClientConfig.Choice(ctx, keyIsolation, readUncommitted, readCommitted)
+		f.isolation, err = f.ClientConfig.Choice(ctx, keyIsolation, readCommitted, readUncommitted)
 	}
 	f.ReadCommitted = f.isolation == readCommitted
 	return err
 }
 
-// printer parses the output format.
-func (f *consumeFlags) printer() error {
+// printer parses the output format. Records are escaped for a terminal, and otherwise unchanged.
+func (f *consumeFlags) printer(terminal bool) error {
 	if f.format == formatJSON {
-		f.print = console.PrintJSON
+		f.print = console.JSON{Escape: terminal}.Print
 		if len(f.properties) > 0 {
 			return errors.New("--property has no effect with -o json, which prints everything")
 		}
 		return nil
 	}
 	if f.format == formatRaw {
-		f.print = console.PrintRaw
+		f.print = console.Raw{Escape: terminal}.Print
 		if len(f.properties) > 0 {
 			return errors.New("--property has no effect with -o raw, which prints only values")
 		}
@@ -187,7 +187,7 @@ func (f *consumeFlags) printer() error {
 		}
 		return fmt.Errorf("--output %s: want text, json or raw; %s", f.format, advice)
 	}
-	var text console.Text
+	text := console.Text{Escape: terminal}
 	switches := map[string]*bool{
 		"print.key": &text.Key, "print.timestamp": &text.Timestamp, "print.partition": &text.Partition,
 		"print.offset": &text.Offset, "print.headers": &text.Headers,
@@ -209,7 +209,9 @@ func (f *consumeFlags) printer() error {
 const consumeHelp = `kaas consume prints the records of a topic, on any Kafka.
 
 In a group, --from-beginning, --last and --since apply only to partitions without a committed offset, and --until-end
-to those of this member. With read_committed, a partition ends before its first open transaction.
+to those of this member. A partition that is added later is read from its first record.
+Only committed records are printed. A partition ends before a transaction that stays open, with a warning.
+On a terminal, line breaks and control characters in records are escaped. In a pipe or a file, they are not.
 --since and --until choose a range of offsets, so a record whose timestamp is out of order goes with its neighbors.
 A group commits its starting offsets even if it prints nothing.
 In JSON, bytes that are not UTF-8 are in keyBase64 and valueBase64.

@@ -125,9 +125,13 @@ func TestConsumeTransactions(t *testing.T) {
 	end(first, kgo.TryCommit, 3)
 	begin(first, "x")
 	end(first, kgo.TryAbort, 5)
-	expectValues(t, sh, "-e", "a b x")
-	expectValues(t, sh, "-e --last 2", "b x")
-	expectValues(t, sh, committed+"-e", "a b")
+	expectValues(t, sh, "-e --isolation-level read_uncommitted", "a b x")
+	expectValues(t, sh, "-e --last 2 --command-config '"+write(t, "isolation.level=read_uncommitted")+"'", "b x")
+	expectValues(t, sh, "-e", "a b")
+	expectValues(t, sh, "--from-beginning -n 2", "a b")
+	sh.Expect("consume -t t -e", 0, "!warning")
+	sh.Expect("groups reset-offsets workers --share -t t --to earliest", 0)
+	sh.Expect("consume -t t --share-group workers -n 2", 0, "a share group gets aborted records too")
 	expectValues(t, sh, committed+"-e --last 1", "b")
 	expectValues(t, sh, committed+"-e -g g", "a b")
 	sh.Expect("groups describe g", 0, "Lag: 0")
@@ -140,6 +144,9 @@ func TestConsumeTransactions(t *testing.T) {
 	file := "--command-config '" + write(t, "isolation.level = read_committed \n") + "' "
 	expectValues(t, sh, file+"-e --last 2", "a b")
 	expectValues(t, sh, file+"-e -g g", "")
+	const hidden = "warning: partition 0: offsets 6 to 8 are not read, because a transaction is open"
+	sh.Expect("consume -t t -e", 0, hidden, "2 records read")
+	sh.Expect("consume -t t --from-beginning --timeout-ms 1", 0, hidden)
 	expectValues(t, sh, file+"-e --last 3 --isolation-level read_uncommitted", "open y z")
 	sh.Expect("consume -t t -p 0 --offset 99 -e "+committed, 0, "beginning at 6")
 	// As in Kafka, a new group begins before the open transaction.
@@ -170,11 +177,11 @@ func TestLastRecordsOfACompactedTopic(t *testing.T) {
 func TestClientPropertiesWithoutEffect(t *testing.T) {
 	t.Parallel()
 	_, sh := startForGroups(t)
-	file := " --command-config '" + write(t, "group.id=g\nacks=0\nisolation.level=read_committed\nbootstrap.servers=b:1\nMIIsecret\n") + "'"
+	file := " --command-config '" + write(t, "group.id=g\nacks=0\nisolation.level=read_committed\nbootstrap.servers="+sh.Address+"\nMIIsecret\nsecret.word\n") + "'"
 	sh.Expect("produce -t t a"+file, 0, "no effect: acks, group.id 1 record", "!secret")
 	sh.Expect("consume -t t -e"+file, 0, "no effect: acks, group.id (use --group) 1 record")
 	sh.Expect("consume -t t -e --command-config '"+write(t, "security.protocol=PLAINTEXT")+"'", 0, "!warning")
-	sh.Expect("consume -t t -e --command-config '"+write(t, "isolation.level=committed")+"'", 1, "want read_uncommitted or read_committed")
+	sh.Expect("consume -t t -e --command-config '"+write(t, "isolation.level=committed")+"'", 1, "want read_committed or read_uncommitted")
 }
 
 func TestWrongUsageOfRecords(t *testing.T) {
@@ -206,6 +213,7 @@ func TestWrongUsageOfRecords(t *testing.T) {
 		"consume --share-group g --isolation-level read_committed": "share.isolation.level",
 		"consume --since 01/02/2030":                               "write the year first",
 		"consume -o raw --property print.key=true":                 "prints only values",
+		"produce - a -":                                            "read only once",
 		"produce --file - a":                                       "repeat --file",
 		"produce --file - --file -":                                "standard input is one record",
 		"produce --file missing":                                   "--file: stat missing",

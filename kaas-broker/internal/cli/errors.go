@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/secrets"
 )
 
 // Exit codes.
@@ -27,6 +28,9 @@ func (e exitError) Error() string { return "exit code " + strconv.Itoa(int(e)) }
 
 // usageError means that the command line is wrong, and that nothing was done.
 type usageError struct{ error }
+
+// Error hides secrets, because these errors quote arguments.
+func (e usageError) Error() string { return secrets.Hide(e.error.Error()) }
 
 func usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
 
@@ -81,6 +85,9 @@ func flagError(cmd *cobra.Command, err error) error {
 	}
 	var unknown *pflag.NotExistError
 	if errors.As(err, &unknown) {
+		if unknown.GetSpecifiedShortnames() != "" { // pflag quotes the rest of the word, which may be a password
+			err = fmt.Errorf("unknown shorthand flag: -%s", unknown.GetSpecifiedName())
+		}
 		if ours := foreignFlags[unknown.GetSpecifiedName()]; cmd.Flag(ours) != nil {
 			return usagef("%w (did you mean --%s?)", err, ours)
 		}

@@ -2,12 +2,14 @@ package cli
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/secrets"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
 )
 
@@ -29,6 +31,9 @@ const (
 	// A wrong address takes that long to fail.
 	startTimeout = 5 * time.Second
 
+	flagServer     = "bootstrap-server"
+	flagClientFile = "command-config"
+
 	serverVariable = "KAAS_BOOTSTRAP_SERVER"
 	fileVariable   = "KAAS_COMMAND_CONFIG"
 )
@@ -37,11 +42,12 @@ const (
 // --command-config.
 func addCluster(flags *pflag.FlagSet, p *Process, servers *[]string) *clientconfig.File {
 	server := cmp.Or(p.variable(serverVariable), defaultServer)
-	flags.StringSliceVarP(servers, "bootstrap-server", "b", strings.Split(server, ","), "connect to the Kafka broker at `HOST:PORT`; also "+serverVariable)
-	flags.Lookup("bootstrap-server").DefValue = server // without the brackets of a list
-	file := &clientconfig.File{Environ: p.Environ, Dial: p.Dial}
-	flags.StringVar(&file.Path, "command-config", p.variable(fileVariable),
-		"read Kafka's client properties (security.protocol, ssl.*, sasl.*) from `FILE`; also "+fileVariable)
+	flags.StringSliceVarP(servers, flagServer, "b", strings.Split(server, ","),
+		"connect to the Kafka broker at `HOST:PORT`; also "+serverVariable+", or bootstrap.servers in --command-config")
+	flags.Lookup(flagServer).DefValue = server // without the brackets of a list
+	file := &clientconfig.File{Path: p.variable(fileVariable), Stdin: p.Stdin, Environ: p.Environ, Dial: p.Dial}
+	flags.Var(&clusterChoice{process: p, servers: servers, file: file}, flagClientFile,
+		"read the client properties of Java or librdkafka (bootstrap.servers, security.protocol, ssl.*, sasl.*) from `FILE`, or - for standard input; also "+fileVariable)
 	flags.StringVar(&file.DataDir, "data-dir", "", "authenticate to kaas as an administrator, by access to its data in `DIR`, or to its --cluster-dir if it has one")
 	return file
 }
@@ -49,6 +55,7 @@ func addCluster(flags *pflag.FlagSet, p *Process, servers *[]string) *clientconf
 // addAdministered is addCluster for the commands of administrators.
 func addAdministered(flags *pflag.FlagSet, p *Process, cluster *clientconfig.Cluster) {
 	cluster.ClientConfig = addCluster(flags, p, &cluster.Servers)
+	flags.Lookup(flagClientFile).Value.(*clusterChoice).administered = cluster
 	cluster.Notice = func(text string) { p.notice(p.command)(text) }
 	cluster.StartTimeout = func() time.Duration {
 		if timeout, err := flags.GetDuration("timeout"); err == nil && flags.Changed("timeout") {
@@ -80,12 +87,36 @@ func checkTimeout(timeout time.Duration) error {
 	return nil
 }
 
+// fileFlags take - for standard input.
+var fileFlags = []string{flagClientFile, flagSourceConfig, flagTargetConfig, "password-file", "from-file", "filename", "file"}
+
+// checkStandardInput refuses two flags that read standard input, because the second would find it empty.
+func checkStandardInput(cmd *cobra.Command) error {
+	readers := slices.DeleteFunc(slices.Clone(fileFlags), func(name string) bool {
+		flag := cmd.Flag(name)
+		if flag == nil {
+			return true
+		}
+		if list, is := flag.Value.(pflag.SliceValue); is {
+			return !slices.Contains(list.GetSlice(), "-")
+		}
+		return flag.Value.String() != "-"
+	})
+	if len(readers) > 1 {
+		return usagef("--%s and --%s cannot both read standard input", readers[0], readers[1])
+	}
+	return nil
+}
+
 // parsePairs reads arguments of the form KEY=VALUE.
 func parsePairs(texts []string) (map[string]string, error) {
 	pairs := make(map[string]string, len(texts))
-	for _, text := range texts {
+	for i, text := range texts {
 		key, value, is := strings.Cut(text, "=")
 		if !is || key == "" {
+			if slices.ContainsFunc(texts[:i], secrets.Named) { // this may be its value
+				return nil, usagef("setting %d: want KEY=VALUE, in quotes if it has spaces", i+1)
+			}
 			return nil, usagef("%q: want KEY=VALUE", text)
 		}
 		if _, twice := pairs[key]; twice {

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/push"
@@ -120,6 +121,7 @@ func runPush(cmd *cobra.Command, c *connection, o push.Options, properties strin
 	defer target.Close()
 
 	stderr := &sharedLine{process: c.process}
+	stderr.notice(cmd, workingOn(target.OptValue(kgo.SeedBrokers).([]string)))
 	o.Notice = func(text string) { stderr.notice(cmd, text) }
 	copier := push.New(o)
 	stopProgress := stderr.showProgress(copier.Progress)

@@ -20,7 +20,7 @@ const remoteMetadataAge = 100 * time.Millisecond
 
 // readRemoteConfig returns the other cluster's client properties, without references to files.
 func readRemoteConfig(cmd *cobra.Command, c *connection, role string) (string, error) {
-	file := clientconfig.File{Path: cmd.Flag(role + "-config").Value.String(), Environ: c.process.Environ}
+	file := clientconfig.File{Path: cmd.Flag(role + "-config").Value.String(), Stdin: c.process.Stdin, Environ: c.process.Environ}
 	if file.Path == "" {
 		return "", usagef("--%s-config is missing: name a file of Kafka client properties, with the %[1]s's bootstrap.servers", role)
 	}

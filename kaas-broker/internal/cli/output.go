@@ -106,3 +106,17 @@ func isTerminal(stream any) bool {
 	file, is := stream.(*os.File)
 	return is && term.IsTerminal(int(file.Fd()))
 }
+
+// makePrivate restricts a file that everybody can read to its owner, before it gets a secret. A shell
+// creates such a file for a redirection. Other modes are the user's choice, and stay.
+func makePrivate(out io.Writer) error {
+	file, is := out.(*os.File)
+	if !is {
+		return nil
+	}
+	info, err := file.Stat()
+	if err != nil || !info.Mode().IsRegular() || info.Mode()&0o004 == 0 {
+		return err
+	}
+	return file.Chmod(info.Mode() &^ 0o077)
+}

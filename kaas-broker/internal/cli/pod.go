@@ -15,30 +15,28 @@ import (
 // sets it in the brokers' pods.
 const connectionVariable = "KAAS_DEFAULT_CONNECTION"
 
-// useDefaultConnection applies connectionVariable, unless the user names a broker or credentials:
+// usePodConnection applies connectionVariable, unless the user names a broker or credentials:
 // such a command must neither run as the cluster owner, nor authenticate as it to another cluster.
-func (p *Process) useDefaultConnection(cmd *cobra.Command) {
-	if cmd.Flag("command-config") == nil {
-		return
+func (p *Process) usePodConnection(cmd *cobra.Command) error {
+	if cmd.Flag(flagServer).Changed || cmd.Flag(flagClientFile).Changed || clientconfig.InEnvironment(p.Environ) {
+		return nil
 	}
-	next := cmd.PreRunE
-	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
-		if cmd.Flag("bootstrap-server").Changed || cmd.Flag("command-config").Changed ||
-			p.variable(serverVariable)+p.variable(fileVariable) != "" || clientconfig.InEnvironment(p.Environ) {
-			return next(cmd, args)
+	for _, name := range append([]string{serverVariable, fileVariable}, misspelledVariables...) {
+		if p.variable(name) != "" {
+			return nil
 		}
-		for pair := range slices.Chunk(strings.Fields(p.variable(connectionVariable)), 2) {
-			if len(pair) < 2 || !slices.Contains([]string{"--bootstrap-server", "--command-config", "--data-dir"}, pair[0]) {
-				return usagef("%s: want --bootstrap-server, --command-config or --data-dir, each with a space and its value", connectionVariable)
-			}
-			if flag := cmd.Flag(pair[0][2:]); !flag.Changed {
-				if err := flag.Value.Set(pair[1]); err != nil {
-					return usagef("%s: %s: %w", connectionVariable, pair[0], err)
-				}
+	}
+	for pair := range slices.Chunk(strings.Fields(p.variable(connectionVariable)), 2) {
+		if len(pair) < 2 || !slices.Contains([]string{"--bootstrap-server", "--command-config", "--data-dir"}, pair[0]) {
+			return usagef("%s: want --bootstrap-server, --command-config or --data-dir, each with a space and its value", connectionVariable)
+		}
+		if name := pair[0][2:]; !cmd.Flag(name).Changed {
+			if err := cmd.Flags().Set(name, pair[1]); err != nil {
+				return usagef("%s: %w", connectionVariable, err)
 			}
 		}
-		return next(cmd, args)
 	}
+	return nil
 }
 
 // clusterVariable is set in the brokers' pods, and not in the chart's Jobs.

@@ -45,12 +45,9 @@ func completeConsole(c *console.Cluster, list lister) cobra.CompletionFunc {
 
 // warnOfIgnored names the client properties that have no effect, and the flags that replace them.
 func (p *Process) warnOfIgnored(ctx context.Context, flags *pflag.FlagSet, c *console.Cluster, used ...string) error {
-	if flags.Changed("bootstrap-server") || p.variable(serverVariable) != "" {
-		used = append(used, "bootstrap.servers") // overridden, as in Kafka's tools
-	}
 	keys, err := c.ClientConfig.Ignored(ctx)
 	keys = slices.DeleteFunc(keys, func(key string) bool { return slices.Contains(used, key) })
-	instead := map[string]string{"bootstrap.servers": "bootstrap-server", "group.id": "group", "auto.offset.reset": "from-beginning", "partitioner": "partitioner"}
+	instead := map[string]string{"group.id": "group", "auto.offset.reset": "from-beginning", "partitioner": "partitioner"}
 	for i, key := range keys {
 		if flags.Lookup(instead[key]) != nil {
 			keys[i] += " (use --" + instead[key] + ")"
@@ -64,18 +61,20 @@ func (p *Process) warnOfIgnored(ctx context.Context, flags *pflag.FlagSet, c *co
 
 func (f *produceFlags) run(p *Process, flags *pflag.FlagSet, values []string) error {
 	stderr := printable.Lines(p.Stderr)
-	fromStdin := false
+	fromStdin := f.readsLines(values)
+	lines := f.KeyLines(console.Lines(p.Stdin))
+	if f.JSON {
+		lines = console.JSONLines(p.Stdin)
+	}
 	switch {
 	case len(f.files) > 0:
 		f.Input = console.Files(f.files, p.Stdin)
 	case len(values) > 0:
-		f.Input = console.Texts(values)
-	case f.JSON:
-		f.Input, fromStdin = console.JSONLines(p.Stdin), true
-	case f.Key != nil && f.Tombstones:
-		f.Input = console.Texts([]string{""})
+		f.Input = console.Texts(values, lines)
+	case fromStdin:
+		f.Input = lines
 	default:
-		f.Input, fromStdin = f.KeyLines(console.Lines(p.Stdin)), true
+		f.Input = console.Texts([]string{""}, nil)
 	}
 	typed := fromStdin && isTerminal(p.Stdin)
 	if typed {

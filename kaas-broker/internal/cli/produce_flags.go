@@ -74,6 +74,10 @@ func (f *produceFlags) check(flags *pflag.FlagSet, values []string) error {
 		return errors.New("--key and --property parse.key=true exclude each other")
 	case f.Key != nil && f.Tombstones && (strings.Join(values, "") != "" || len(f.files) > 0):
 		return errors.New("--key with --tombstone takes no value")
+	case slices.Contains(values[slices.Index(values, "-")+1:], "-"):
+		return errors.New("- is repeated, but standard input can be read only once")
+	case f.ClientConfig.Path == "-" && f.readsLines(values):
+		return errors.New("--command-config and the records cannot both come from standard input")
 	case len(f.files) > 0 && keys:
 		return errors.New("--file is not split by --property parse.key=true: name the key with --key")
 	case len(f.files) > 0 && len(values) > 0:
@@ -84,6 +88,14 @@ func (f *produceFlags) check(flags *pflag.FlagSet, values []string) error {
 		return errors.New("--property key.separator has no effect without --property parse.key=true")
 	}
 	return checkFiles(f.files)
+}
+
+// readsLines reports whether records come from the lines of standard input.
+func (f *produceFlags) readsLines(values []string) bool {
+	if len(values) > 0 {
+		return slices.Contains(values, "-")
+	}
+	return len(f.files) == 0 && (f.Key == nil || !f.Tombstones)
 }
 
 func (f *produceFlags) checkInput(flags *pflag.FlagSet) error {
@@ -171,6 +183,7 @@ func (p lineProperties) separator() string {
 
 const produceHelp = `kaas produce writes each argument, file or line of standard input as a record, on any Kafka.
 
+The argument - stands for the lines of standard input.
 Each record is written once, with acks=all. An empty argument, file or line is an empty value, not a tombstone.
 Lines end with LF, CRLF or CR, lose their byte order mark, and are converted from UTF-16 if they begin with its mark.
 A tombstone deletes a key only in its own partition, which kaas consume --key finds, and --partition chooses.

@@ -37,6 +37,11 @@ type userResult struct {
 func shortName(principal string) string { return strings.TrimPrefix(principal, userPrincipal) }
 
 func (r *usersResult) show(f *usersFlags, out io.Writer) error {
+	if f.output == formatProperties || len(r.Users) == 1 && r.Users[0].Password != "" {
+		if err := makePrivate(out); err != nil { // the password is set already, so it is printed anyway
+			f.cluster.Notice("warning: others can read the file that gets the password: " + err.Error())
+		}
+	}
 	switch {
 	case f.output == formatJSON:
 		if r.Users == nil {
@@ -44,7 +49,7 @@ func (r *usersResult) show(f *usersFlags, out io.Writer) error {
 		}
 		return printJSON(out, r)
 	case f.output == formatProperties:
-		text, err := f.cluster.ClientConfig.ForUser(context.Background(), f.user, string(r.password))
+		text, err := f.cluster.ForUser(context.Background(), f.user, string(r.password))
 		if err == nil {
 			_, err = io.WriteString(out, text)
 		}

@@ -124,7 +124,7 @@ var clientSteps = []step{
 		return line("admin: kaas produce --topic=%s --partition=%s --key=%s", topic, partition, strings.Replace(g.record(), " "+model.Tombstone, " --tombstone", 1))
 	}},
 	{"", 1, "kaas consume --topic --until-end --isolation-level", once, func(g *generator) string {
-		return line("admin: kaas consume --topic=%s --until-end%s", g.topic(), g.maybe(2, " --isolation-level=read_committed"))
+		return line("admin: kaas consume --topic=%s --until-end%s", g.topic(), g.maybe(2, " --isolation-level=read_uncommitted"))
 	}},
 	{"", 1, "inspect", once, func(g *generator) string { return "admin: inspect " + g.partition() }},
 	{"transactions", 9, "send --second-protocol", repeatable, func(g *generator) string {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -130,11 +129,12 @@ func (r *reader) read(ctx context.Context, spans map[int32]span) (count int, err
 	c, scout := r.consumption, r.scout
 	joining, joined := context.WithCancel(ctx)
 	defer joined()
-	options := c.options(spans)
+	partitions := int32(len(scout.metadata.Partitions))
+	options := c.options(spans, partitions)
 	var leave func(context.Context, *kgo.Client)
 	switch {
 	case c.Group != "":
-		group := &member{consumption: c, scout: scout, topicID: r.id, spans: spans, ends: r.ends, ready: joined}
+		group := &member{consumption: c, scout: scout, topicID: r.id, partitions: partitions, spans: spans, ends: r.ends, ready: joined}
 		options, leave = append(options, group.options()...), group.leave
 	case c.ShareGroup != "":
 		group := &shareMember{consumption: c, ready: joined}
@@ -146,6 +146,14 @@ func (r *reader) read(ctx context.Context, spans map[int32]span) (count int, err
 		return 0, err
 	}
 	defer r.Close()
+	if c.Partition == AllPartitions && c.ShareGroup == "" && !c.UntilEnd {
+		r.growth = &growth{consumption: c, client: r.Client, topicID: r.id, partitions: partitions}
+		var watcher sync.WaitGroup
+		defer watcher.Wait()
+		watching, stop := context.WithCancel(ctx)
+		defer stop()
+		watcher.Go(func() { r.growth.watch(watching) })
+	}
 	if leave != nil {
 		defer leave(ctx, r.Client)
 		if err := r.join(joining); err != nil {
@@ -186,7 +194,7 @@ func unlessInterrupted(err error) error {
 	return err
 }
 
-func (c *Consumption) options(spans map[int32]span) []kgo.Opt {
+func (c *Consumption) options(spans map[int32]span, partitions int32) []kgo.Opt {
 	// A group has to commit beyond transaction markers, or its lag would never reach 0.
 	// The client would retry storage errors and damage in silence.
 	options := []kgo.Opt{kgo.KeepControlRecords(), kgo.KeepRetryableFetchErrors(), kgo.FetchMaxWait(fetchWait)}
@@ -197,171 +205,25 @@ func (c *Consumption) options(spans map[int32]span) []kgo.Opt {
 		// An offset outside of the log becomes the nearer bound. The default is always the start.
 		options = append(options, kgo.ConsumeResetOffset(c.Start))
 	}
-	if spans != nil && c.Group == "" {
-		starts := map[int32]kgo.Offset{}
+	if c.Group != "" {
+		return append(options, kgo.ConsumeTopics(c.Topic), kgo.ConsumeStartOffset(c.Start))
+	}
+	starts := map[int32]kgo.Offset{}
+	switch {
+	case spans != nil:
 		for partition, s := range spans {
 			starts[partition] = kgo.NewOffset().At(s.start)
 		}
-		return append(options, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{c.Topic: starts}))
+	case c.Partition != AllPartitions:
+		starts[c.Partition] = c.Start
+	default:
+		for partition := range partitions {
+			starts[partition] = c.Start
+		}
 	}
-	if c.Partition != AllPartitions {
-		return append(options, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{c.Topic: {c.Partition: c.Start}}))
-	}
-	return append(options, kgo.ConsumeTopics(c.Topic), kgo.ConsumeStartOffset(c.Start))
+	return append(options, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{c.Topic: starts}))
 }
 
 func (c *Consumption) selects(record *kgo.Record) bool {
 	return len(c.Keys) == 0 || record.Key != nil && slices.Contains(c.Keys, string(record.Key))
-}
-
-// reader has its own client, because a client starts to consume as soon as it is created.
-type reader struct {
-	*connection
-
-	consumption *Consumption
-	scout       *connection
-	id          [16]byte // of the topic
-	deleted     *deletions
-	guard       recordGuard
-	ends        *ends     // nil without UntilEnd
-	scanned     time.Time // when skipGaps last looked
-	count       int
-	unavailable map[int32]bool // partitions whose storage error has been shown
-}
-
-// join polls until joining ends. A rebalance takes seconds, which must not count as idle time.
-func (r *reader) join(joining context.Context) error {
-	c := r.consumption
-	for deadline := time.Now().Add(c.Timeout); joining.Err() == nil && !r.finished(); {
-		if !time.Now().Before(deadline) {
-			c.Notice(fmt.Sprintf("group %s has not finished its rebalance after %v", cmp.Or(c.Group, c.ShareGroup), c.Timeout))
-			break
-		}
-		if _, err := r.poll(joining, time.Until(deadline)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (r *reader) run(ctx context.Context) (count int, err error) {
-	c := r.consumption
-	for last := time.Now(); !r.finished(); {
-		wait := c.Timeout
-		if c.Idle > 0 {
-			wait = min(wait, time.Until(last.Add(c.Idle)))
-		}
-		if c.UntilEnd {
-			wait = min(wait, fetchWait)
-		}
-		came, err := r.poll(ctx, wait)
-		switch {
-		case err != nil:
-			return r.count, err
-		case ctx.Err() != nil:
-			return r.count, nil //nolint:nilerr // an interrupt is a normal end
-		case came:
-			last = time.Now()
-		case c.Idle > 0 && time.Since(last) >= c.Idle:
-			return r.count, nil
-		case c.UntilEnd:
-			err = r.skipGaps(ctx)
-		default:
-			err = r.awaitTopic(ctx)
-		}
-		if differ(r.id, r.scout.metadata.TopicID) {
-			return r.count, fmt.Errorf("topic %s %w", c.Topic, errRecreated)
-		}
-		if err != nil {
-			return r.count, unlessInterrupted(err)
-		}
-	}
-	return r.count, nil
-}
-
-// skipGaps finishes the partitions that have no record left before their end. The client is silent
-// about aborted, compacted and deleted records.
-func (r *reader) skipGaps(ctx context.Context) error {
-	if time.Since(r.scanned) < fetchWait { // records beyond the ends keep coming
-		return nil
-	}
-	r.scanned = time.Now()
-	for partition, rest := range r.ends.remaining() {
-		if found, err := r.consumption.scan(ctx, r.scout, partition, rest, 1); err != nil || len(found) > 0 {
-			return err
-		}
-		r.deleted.check(partition, rest.start)
-		r.ends.advance(partition, rest.end)
-	}
-	return nil
-}
-
-func (r *reader) finished() bool {
-	return r.ends.reached() || r.consumption.MaxMessages > 0 && r.count >= r.consumption.MaxMessages
-}
-
-// poll waits for records and prints them.
-func (r *reader) poll(ctx context.Context, wait time.Duration) (came bool, err error) {
-	c := r.consumption
-	waiting, cancel := context.WithTimeout(ctx, wait)
-	defer cancel()
-	fetches := r.PollFetches(waiting)
-	if failure := fetches.Err(); c.ShareGroup != "" && fetches.NumRecords() == 0 && failure != nil && isDamage(failure) {
-		// franz-go hands this error over ahead of the records that came in the same response.
-		briefly, cancel := context.WithTimeout(ctx, fetchWait)
-		defer cancel()
-		fetches = append(fetches, r.PollFetches(briefly)...)
-	}
-	shown, passed := r.choose(fetches)
-	if len(shown) > 0 {
-		if err := c.Print(shown); err != nil {
-			return true, fmt.Errorf("print records: %w", err)
-		}
-		r.count += len(shown)
-		r.MarkAcks(kgo.AckAccept, shown...)
-	}
-	r.MarkCommitRecords(passed...)
-	for _, failure := range fetches.Errors() {
-		var loss *kgo.ErrDataLoss
-		switch {
-		case errors.As(failure.Err, &loss):
-			c.Notice(failure.Err.Error())
-		case errors.Is(failure.Err, kerr.KafkaStorageError):
-			if !r.unavailable[failure.Partition] {
-				r.unavailable[failure.Partition] = true
-				c.Notice(fmt.Sprintf("waiting: partition %d: KAFKA_STORAGE_ERROR: it is offline or damaged, "+
-					"or remote storage fails (kaas status says why)", failure.Partition))
-			}
-		case isDamage(failure.Err) && r.finished(): // it comes after the last record that was asked for
-		case isDamage(failure.Err):
-			if err := r.guard.explain(c, failure.Partition); err != nil {
-				return true, err
-			}
-			return true, r.damaged(ctx, failure)
-		case errors.Is(failure.Err, kerr.GroupAuthorizationFailed):
-			return true, fmt.Errorf("this user may not read as group %s: %s (GROUP_AUTHORIZATION_FAILED)", cmp.Or(c.Group, c.ShareGroup), allowing)
-		case kerr.IsRetriable(failure.Err):
-		case !errors.Is(failure.Err, context.Canceled) && !errors.Is(failure.Err, context.DeadlineExceeded):
-			return true, fmt.Errorf("read partition %d of topic %s: %w", failure.Partition, c.Topic, failure.Err)
-		}
-	}
-	return len(passed) > 0, nil
-}
-
-// choose returns the records to print, within MaxMessages and the ends, and those that may be committed
-// afterwards: the same, and the transaction markers before each partition's first record that is not printed.
-func (r *reader) choose(fetches kgo.Fetches) (shown, passed []*kgo.Record) {
-	limit, cut := r.consumption.MaxMessages, map[int32]bool{}
-	fetches.EachRecord(func(record *kgo.Record) {
-		switch {
-		case cut[record.Partition], !r.ends.advance(record.Partition, record.Offset):
-		case record.Attrs.IsControl(), !r.consumption.selects(record):
-			passed = append(passed, record)
-		case limit > 0 && r.count+len(shown) >= limit:
-			cut[record.Partition] = true
-		default:
-			shown, passed = append(shown, record), append(passed, record)
-		}
-	})
-	return shown, passed
 }

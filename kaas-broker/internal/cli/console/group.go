@@ -17,6 +17,7 @@ type member struct {
 	consumption *Consumption
 	scout       *connection
 	topicID     [16]byte
+	partitions  int32          // of the topic, when the consumer began
 	spans       map[int32]span // nil unless Last, Since or UntilEnd is set
 	ends        *ends
 	// ready is called once the member knows its partitions and where to begin them.
@@ -63,12 +64,16 @@ func (m *member) assigned(_ context.Context, client *kgo.Client, partitions map[
 }
 
 // begin commits the start of each partition that the group has not read yet. Otherwise a run without
-// records would leave no offset, and the next one would skip what was written between the two.
+// records would leave no offset, and the next one would skip what was written between the two. A
+// partition that was added since the group began to read the topic starts at its first record.
 func (m *member) begin(ctx context.Context, offsets map[string]map[int32]kgo.Offset) (map[string]map[int32]kgo.Offset, error) {
 	defer m.ready()
 	c := m.consumption
-	list := c.endLister()
-	if c.Start == kgo.NewOffset().AtStart() {
+	list, resumes := c.endLister(), false
+	for _, offset := range offsets[c.Topic] {
+		resumes = resumes || offset.EpochOffset().Offset >= 0
+	}
+	if resumes || c.Start == kgo.NewOffset().AtStart() {
 		list = (*kadm.Client).ListStartOffsets
 	}
 	listed := sync.OnceValue(func() kadm.ListedOffsets {
@@ -84,6 +89,8 @@ func (m *member) begin(ctx context.Context, offsets map[string]map[int32]kgo.Off
 		}
 		if s, found := m.spans[partition]; found {
 			starts[partition] = kgo.EpochOffset{Epoch: -1, Offset: s.start}
+		} else if partition >= m.partitions {
+			starts[partition] = kgo.EpochOffset{Epoch: -1, Offset: 0}
 		} else if start, found := listed().Lookup(c.Topic, partition); found && start.Err == nil {
 			starts[partition] = kgo.EpochOffset{Epoch: -1, Offset: start.Offset}
 		}

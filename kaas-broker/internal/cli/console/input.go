@@ -16,12 +16,18 @@ import (
 // element. It calls warn where the records may differ from the bytes that the user meant to send.
 type Input func(limit int, warn func(text string)) iter.Seq2[[]byte, error]
 
-// Texts yields each text unchanged.
-func Texts(texts []string) Input {
-	return func(int, func(string)) iter.Seq2[[]byte, error] {
+// Texts yields each text unchanged, and the records of stdin in place of "-".
+func Texts(texts []string, stdin Input) Input {
+	return func(limit int, warn func(string)) iter.Seq2[[]byte, error] {
 		return func(yield func([]byte, error) bool) {
 			for _, text := range texts {
-				if !yield([]byte(text), nil) {
+				if text == "-" {
+					for line, err := range stdin(limit, warn) {
+						if !yield(line, err) || err != nil {
+							return
+						}
+					}
+				} else if !yield([]byte(text), nil) {
 					return
 				}
 			}

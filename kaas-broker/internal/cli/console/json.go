@@ -7,6 +7,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
 )
 
 // message is a record as JSON. Of a field and its Base64 one is there: the latter for bytes that
@@ -31,8 +33,17 @@ type header struct {
 	ValueBase64 []byte `json:"valueBase64,omitempty"`
 }
 
-// PrintJSON writes an object for each record, in a line of its own.
-func PrintJSON(out io.Writer, records []*kgo.Record) error {
+// JSON prints an object for each record, in a line of its own.
+type JSON struct {
+	// Escape also escapes the characters that JSON allows and a terminal would obey.
+	Escape bool
+}
+
+// Print writes all records at once.
+func (j JSON) Print(out io.Writer, records []*kgo.Record) error {
+	if j.Escape {
+		out = printable.JSON(out)
+	}
 	var text bytes.Buffer
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)

@@ -36,7 +36,7 @@ type pair struct {
 	ValueBase64 *string         `json:"valueBase64"`
 }
 
-// parseJSON reverses PrintJSON, except for the record's topic and offset. Its partition is only a
+// parseJSON reverses JSON.Print, except for the record's topic and offset. Its partition is only a
 // hint, and AllPartitions unless the line has a number.
 func parseJSON(line []byte) (*kgo.Record, error) {
 	var m struct {
@@ -62,7 +62,7 @@ func parseJSON(line []byte) (*kgo.Record, error) {
 	}
 	for i, h := range m.Headers {
 		if h.KeyBase64 != nil {
-			h.Key = nil // PrintJSON writes both
+			h.Key = nil // JSON.Print writes both
 		}
 		key, value, err := h.decode()
 		if err != nil || key == nil {

@@ -27,7 +27,7 @@ type Production struct {
 	Partitioner kgo.Partitioner
 	// Input has the records. An error ends the production.
 	Input Input
-	// JSON reads each line as PrintJSON writes it. Of the fields below, only Headers applies.
+	// JSON reads each line as JSON.Print writes it. Of the fields below, only Headers applies.
 	JSON bool
 	// KeySeparator is what stands in each line between key and value. Empty: records have Key.
 	KeySeparator string

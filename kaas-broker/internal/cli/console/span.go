@@ -47,7 +47,7 @@ func (c *Consumption) spans(ctx context.Context, scout *connection) (map[int32]s
 	} else if c.Start == kgo.NewOffset().AtEnd() {
 		list = (*kadm.Client).ListEndOffsets
 	}
-	ends, err := scout.offsets(ctx, c.endLister())
+	ends, err := c.ends(ctx, scout)
 	if err != nil {
 		return nil, err
 	}
@@ -55,17 +55,8 @@ func (c *Consumption) spans(ctx context.Context, scout *connection) (map[int32]s
 	if err != nil {
 		return nil, err
 	}
-	var limits map[int32]int64
-	if !c.Until.IsZero() {
-		if limits, err = scout.offsets(ctx, timeLister(c.Until)); err != nil {
-			return nil, err
-		}
-	}
 	spans := map[int32]span{}
 	for partition, end := range ends {
-		if limit, found := limits[partition]; found && limit >= 0 {
-			end = min(end, limit)
-		}
 		s := span{max(starts[partition], c.Start.EpochOffset().Offset), end}
 		if c.Last > 0 {
 			if s.start, err = c.startOfLast(ctx, scout, partition, s); err != nil {
@@ -75,6 +66,40 @@ func (c *Consumption) spans(ctx context.Context, scout *connection) (map[int32]s
 		spans[partition] = s
 	}
 	return spans, nil
+}
+
+// ends returns where the partitions end now, or at Until.
+func (c *Consumption) ends(ctx context.Context, scout *connection) (map[int32]int64, error) {
+	if !c.UntilEnd {
+		return scout.offsets(ctx, c.endLister())
+	}
+	ends, err := scout.offsets(ctx, (*kadm.Client).ListEndOffsets)
+	if err != nil {
+		return nil, err
+	}
+	var limits map[int32]int64
+	if !c.Until.IsZero() {
+		if limits, err = scout.offsets(ctx, timeLister(c.Until)); err != nil {
+			return nil, err
+		}
+	}
+	limit := func(offsets map[int32]int64) map[int32]int64 {
+		for partition, limit := range limits {
+			if limit >= 0 {
+				offsets[partition] = min(offsets[partition], limit)
+			}
+		}
+		return offsets
+	}
+	if ends = limit(ends); !c.ReadCommitted {
+		return ends, nil
+	}
+	// These may be later than the ends, at which a transaction could be cut in two.
+	stable, err := c.stableEnds(ctx, scout, ends)
+	if err != nil {
+		return nil, err
+	}
+	return limit(stable), nil
 }
 
 // warnOfOffset says so if the consumer will not begin at the offset that was asked for. It leaves

@@ -6,6 +6,8 @@ import (
 	"io"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
 )
 
 // Text prints a line for each record, as Kafka's DefaultMessageFormatter does: its value, behind
@@ -14,6 +16,8 @@ type Text struct {
 	Timestamp, Partition, Offset, Headers, Key bool
 	// Separator stands between them.
 	Separator string
+	// Escape keeps keys, values and headers from controlling a terminal, or from forging a line.
+	Escape bool
 }
 
 // Print writes all records at once.
@@ -41,28 +45,18 @@ func (t *Text) line(text *bytes.Buffer, r *kgo.Record) {
 		fmt.Fprintf(text, "Offset:%d%s", r.Offset, t.Separator)
 	}
 	if t.Headers {
-		writeHeaders(text, r.Headers)
+		t.writeHeaders(text, r.Headers)
 		text.WriteString(t.Separator)
 	}
 	if t.Key {
-		text.Write(orNull(r.Key))
+		t.write(text, r.Key)
 		text.WriteString(t.Separator)
 	}
-	text.Write(orNull(r.Value))
+	t.write(text, r.Value)
 	text.WriteByte('\n')
 }
 
-// PrintRaw writes the bytes of each value, and nothing between them.
-func PrintRaw(out io.Writer, records []*kgo.Record) error {
-	var values bytes.Buffer
-	for _, r := range records {
-		values.Write(r.Value)
-	}
-	_, err := out.Write(values.Bytes())
-	return err
-}
-
-func writeHeaders(text *bytes.Buffer, headers []kgo.RecordHeader) {
+func (t *Text) writeHeaders(text *bytes.Buffer, headers []kgo.RecordHeader) {
 	if len(headers) == 0 {
 		text.WriteString("NO_HEADERS")
 	}
@@ -70,14 +64,38 @@ func writeHeaders(text *bytes.Buffer, headers []kgo.RecordHeader) {
 		if i > 0 {
 			text.WriteByte(',')
 		}
-		text.WriteString(h.Key + ":")
-		text.Write(orNull(h.Value))
+		t.write(text, []byte(h.Key+":"))
+		t.write(text, h.Value)
 	}
 }
 
-func orNull(value []byte) []byte {
-	if value == nil {
-		return []byte("null")
+func (t *Text) write(text *bytes.Buffer, field []byte) {
+	switch {
+	case field == nil:
+		text.WriteString("null")
+	case t.Escape:
+		text.WriteString(printable.Text(string(field)))
+	default:
+		text.Write(field)
 	}
-	return value
+}
+
+// Raw prints the bytes of each value, and nothing between them.
+type Raw struct {
+	// Escape keeps values from controlling a terminal.
+	Escape bool
+}
+
+// Print writes all records at once.
+func (r Raw) Print(out io.Writer, records []*kgo.Record) error {
+	var values bytes.Buffer
+	for _, record := range records {
+		values.Write(record.Value)
+	}
+	if r.Escape {
+		_, err := io.WriteString(out, printable.Text(values.String()))
+		return err
+	}
+	_, err := out.Write(values.Bytes())
+	return err
 }

@@ -22,7 +22,7 @@ func (s settings) checkMechanism() error {
 	case name == "":
 		return errors.New("sasl.mechanism is missing: want " + mechanisms)
 	case !slices.Contains([]string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", mechanismOAuth}, name):
-		return fmt.Errorf("sasl.mechanism=%.100s: want %s", name, mechanisms)
+		return fmt.Errorf("%s: want %s", shown(keyMechanism, name), mechanisms)
 	}
 	return nil
 }

@@ -27,6 +27,8 @@ type Cluster struct {
 	StartTimeout func() time.Duration
 	// Notice is called if that wait is noticeable, or in vain. It must be set with StartTimeout.
 	Notice func(text string)
+	// Connected is called when a broker has answered, each time. It may be nil.
+	Connected func()
 }
 
 // metadataAge is how long cached metadata is used. With the default, a retry would find the same
@@ -105,6 +107,9 @@ func (c Cluster) connect(ctx context.Context) (*kgo.Client, error) {
 		}
 		return nil, fmt.Errorf("cannot ask the Kafka at %s: %w (%s)", strings.Join(c.Servers, ", "), err, c.advice(err))
 	}
+	if c.Connected != nil {
+		c.Connected()
+	}
 	return client, nil
 }
 
@@ -112,6 +117,9 @@ func (c Cluster) connect(ctx context.Context) (*kgo.Client, error) {
 // entries and a listener's name, as in PLAINTEXT://host:9092: only security.protocol chooses TLS or SASL.
 func Addresses(servers []string) (addresses []string, err error) {
 	for _, server := range servers {
+		if strings.Contains(server, "@") {
+			return nil, errors.New("--bootstrap-server: want HOST:PORT without a user; --command-config supplies credentials")
+		}
 		if _, address, named := strings.Cut(server, "://"); named {
 			server = address
 		}

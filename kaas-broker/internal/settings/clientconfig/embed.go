@@ -33,7 +33,7 @@ func (f *File) inline() (string, error) {
 	if s, err = s.resolve(f.Environ, aboutConnection); err != nil {
 		return "", err
 	}
-	if err := cmp.Or(s.translateStrimzi(), s.embedStores()); err != nil {
+	if err := cmp.Or(s.joinCredentials(), s.readKeyFiles(), s.translateStrimzi(), s.embedStores()); err != nil {
 		return "", err
 	}
 	if err := s.embedJAAS(); err != nil {

@@ -47,6 +47,7 @@ func fromEnvironment(environ []string) (settings, error) {
 			found[key] = strings.TrimSpace(value)
 		}
 	}
+	found.useJavaNames()
 	if (username == "") != (password == "") {
 		return nil, fmt.Errorf("set both %s and %s, or neither", usernameVariable, passwordVariable)
 	}
@@ -68,6 +69,9 @@ func (c *content) complete(environ []string) error {
 	if protocol := variables.protocol(); protocol != "" &&
 		(variables.has("sasl.") && !strings.HasPrefix(protocol, "SASL") || variables.has("ssl.") && !strings.HasSuffix(protocol, "SSL")) {
 		return fmt.Errorf("%sSECURITY_PROTOCOL=%.100s would ignore the credentials or TLS settings of other variables", variablePrefix, protocol)
+	}
+	if c.resolved[keyUsername] != "" {
+		delete(variables, keyJAAS)
 	}
 	for key, value := range variables {
 		if _, set := c.resolved[key]; !set {

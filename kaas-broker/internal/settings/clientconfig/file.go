@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -16,6 +18,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/properties"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/secrets"
 )
 
 // ErrRefused means that a file of client properties cannot be followed.
@@ -23,9 +26,11 @@ var ErrRefused = errors.New("client properties")
 
 // File is a file of client properties. It is read once, because it may be a pipe. KAAS_CLIENT_ variables
 // fill in what it leaves out. Without either, and with a nil File, connections are plaintext.
-// Only the properties about security affect Options.
+// It may have Java's names or librdkafka's. Only the properties about security affect Options.
 type File struct {
-	Path string
+	// Path is "-" for Stdin.
+	Path  string
+	Stdin io.Reader
 	// Environ is for those variables and the env config provider, in the form of os.Environ.
 	Environ []string
 	// DataDir is the data directory of a kaas, to authenticate as the owner of the data instead of
@@ -84,7 +89,7 @@ func (f *File) Options(ctx context.Context) ([]kgo.Opt, error) {
 }
 
 func (f *File) refused(err error) error {
-	return fmt.Errorf("%w: %s: %w", ErrRefused, cmp.Or(f.Path, variablePrefix+"*"), err)
+	return fmt.Errorf("%w: %s: %w", ErrRefused, cmp.Or(secrets.Hide(f.Path), variablePrefix+"*"), err)
 }
 
 func (f *File) load(ctx context.Context) (*content, error) {
@@ -107,11 +112,22 @@ func (f *File) parse() (settings, error) {
 	if f.Path == "" {
 		return settings{}, nil
 	}
-	data, err := properties.ReadFile(f.Path)
+	data, err := f.bytes()
 	if err != nil {
 		return nil, err
 	}
-	return properties.Map(data)
+	return parseSettings(data)
+}
+
+func (f *File) bytes() ([]byte, error) {
+	if f.Path != "-" {
+		return properties.ReadFile(f.Path)
+	}
+	data, err := userfile.ReadAll(f.Stdin, properties.MaxBytes)
+	if err == nil && len(data) == 0 { // as after a failed command before the pipe
+		return nil, errors.New("standard input is empty")
+	}
+	return data, err
 }
 
 func (f *File) read() (*content, error) {
@@ -126,6 +142,9 @@ func (f *File) read() (*content, error) {
 	if err := c.complete(f.Environ); err != nil {
 		return nil, err
 	}
+	if err := cmp.Or(c.resolved.joinCredentials(), c.resolved.readKeyFiles()); err != nil {
+		return nil, err
+	}
 	switch protocol := c.resolved.protocol(); protocol {
 	case "", "PLAINTEXT", "SASL_PLAINTEXT":
 		return c, nil
@@ -134,7 +153,7 @@ func (f *File) read() (*content, error) {
 		c.transport = []kgo.Opt{kgo.DialTLSConfig(encryption)}
 		return c, err
 	default:
-		return nil, fmt.Errorf("security.protocol=%.100s: want PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", c.written["security.protocol"])
+		return nil, fmt.Errorf("%s: want PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", shown(keyProtocol, c.written[keyProtocol]))
 	}
 }
 
@@ -160,3 +179,15 @@ func (s settings) resolve(environ []string, wanted func(key string) bool) (setti
 }
 
 func (s settings) protocol() string { return strings.ToUpper(s["security.protocol"]) }
+
+// constant matches names such as TLS and GSSAPI.
+var constant = regexp.MustCompile(`^[A-Z][A-Z_-]{1,19}[0-9]{0,3}$`)
+
+// shown names a property whose value is wrong. A value that is no constant may hold the next line or
+// a misplaced secret, and is left out.
+func shown(key, value string) string {
+	if value = strings.TrimSpace(value); constant.MatchString(value) {
+		return key + "=" + value
+	}
+	return key
+}

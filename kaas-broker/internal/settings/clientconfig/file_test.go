@@ -59,7 +59,7 @@ func TestForUser(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			environ := []string{"P=trustpass"}
 			administrator := &clientconfig.File{Path: write(t, "security.protocol=SSL\nsasl.mechanism=PLAIN\n"+test.trust), Environ: environ}
-			text, err := administrator.ForUser(t.Context(), user, password)
+			text, err := clientconfig.Cluster{ClientConfig: administrator}.ForUser(t.Context(), user, password)
 			if err != nil || !strings.Contains(text, test.copied) || strings.ContainsFunc(text, func(c rune) bool { return c != '\n' && (c < ' ' || c > '~') }) {
 				t.Fatalf("wrote %q, %v", text, err)
 			}

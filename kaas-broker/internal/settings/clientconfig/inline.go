@@ -29,6 +29,7 @@ const (
 
 	maxInlineBytes = 512 << 10 // twice the size of the public CAs
 	maxServers     = 100
+	defaultPort    = "9092" // of librdkafka; Java requires a port
 )
 
 var (
@@ -86,7 +87,15 @@ func parseInline(text string, dial Dialer) (in Inline, err error) {
 		return in, fmt.Errorf("larger than %d KiB; keep only the cluster's CA in the trust store", maxInlineBytes>>10)
 	}
 	var s settings
-	if s, err = properties.Map([]byte(text)); err != nil {
+	if s, err = parseSettings([]byte(text)); err != nil {
+		return in, err
+	}
+	for _, key := range []string{keyUsername, keyPassword} {
+		if strings.Contains(s[key], "${") {
+			return in, s.checkInline(key, s[key])
+		}
+	}
+	if err := s.joinCredentials(); err != nil {
 		return in, err
 	}
 	maps.DeleteFunc(s, s.isInert)
@@ -127,7 +136,12 @@ func (s settings) checkInline(key, value string) error {
 }
 
 func (s settings) servers() ([]string, error) {
-	servers, err := Addresses(strings.Split(s[keyServers], ","))
+	servers, err := Addresses(strings.Fields(strings.ReplaceAll(s[keyServers], ",", " ")))
+	for i, server := range servers {
+		if !strings.Contains(server, ":") {
+			servers[i] = net.JoinHostPort(server, defaultPort)
+		}
+	}
 	if err != nil || len(servers) > maxServers || slices.ContainsFunc(servers, func(a string) bool { return !ValidAddress(a) }) {
 		return nil, fmt.Errorf("%s: want 1 to %d brokers as HOST:PORT, separated by commas", keyServers, maxServers)
 	}

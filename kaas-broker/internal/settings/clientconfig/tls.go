@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
-	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/keystore"
 )
 
@@ -74,7 +73,7 @@ func (s settings) store(prefix string, inline ...string) (data []byte, source st
 		if err := keystore.CheckType(s[prefix+".type"]); err != nil {
 			return nil, prefix + ".type", err
 		}
-		data, err = userfile.Read(location, userfile.MaxPEMBytes)
+		data, err = readStore(location)
 		return data, prefix + ".location", err
 	}
 	for _, name := range inline {

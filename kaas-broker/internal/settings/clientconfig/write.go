@@ -14,30 +14,33 @@ import (
 
 // ForUser returns the client properties with which a user authenticates to the cluster that the
 // file is for. They hold the password, and trust what the file trusts. References of config
-// providers are copied, not their values.
-func (f *File) ForUser(ctx context.Context, user, password string) (string, error) {
-	c, err := f.load(ctx)
+// providers are copied, not their values. They name the cluster if the file does.
+func (c Cluster) ForUser(ctx context.Context, user, password string) (string, error) {
+	file, err := c.ClientConfig.load(ctx)
 	if err != nil {
 		return "", err
 	}
 	var text strings.Builder
 	write := func(key, value string) { text.WriteString(line(key, value)) }
+	if _, named := file.written[keyServers]; named {
+		write(keyServers, strings.Join(c.Servers, ","))
+	}
 	protocol := "SASL_PLAINTEXT"
-	if strings.HasSuffix(c.resolved.protocol(), "SSL") {
+	if strings.HasSuffix(file.resolved.protocol(), "SSL") {
 		protocol = "SASL_SSL"
 	}
 	write("security.protocol", protocol)
 	for _, key := range []string{
 		"ssl.truststore.type", "ssl.truststore.location", "ssl.truststore.password", "ssl.truststore.certificates", keyHostnameCheck,
 	} {
-		if value, set := c.written[key]; set && (value != "" || key == keyHostnameCheck) {
+		if value, set := file.written[key]; set && (value != "" || key == keyHostnameCheck) {
 			write(key, strings.TrimSpace(value))
 		}
 	}
 	if strings.Contains(text.String(), "${") {
-		for _, key := range slices.Sorted(maps.Keys(c.written)) {
+		for _, key := range slices.Sorted(maps.Keys(file.written)) {
 			if properties.IsProviderKey(key) {
-				write(key, strings.TrimSpace(c.written[key]))
+				write(key, strings.TrimSpace(file.written[key]))
 			}
 		}
 	}

@@ -191,7 +191,7 @@ func (s *step) consume() error {
 	if err != nil {
 		return errNoEffect
 	}
-	committed := s.Value("isolation-level") == "read_committed"
+	committed := s.Value("isolation-level") != "read_uncommitted"
 	for _, p := range t.Partitions {
 		for _, r := range p.records {
 			hidden := committed && (r.aborted || len(s.Transactions)+len(s.Model.Source.Transactions) > 0)
