@@ -3,7 +3,6 @@ package batch
 import (
 	"bytes"
 	"encoding/binary"
-	"math/bits"
 )
 
 // Kafka's first lz4 frames, in messages of magic 0, carry a header checksum computed over the frame
@@ -64,37 +63,3 @@ func breakLz4Checksum(frame []byte) {
 
 // lz4HeaderChecksum is the second byte of the header's xxHash32.
 func lz4HeaderChecksum(header []byte) byte { return byte(xxHash32(header) >> 8) }
-
-// xxHash32 primes.
-const (
-	xxPrime1 uint32 = 0x9E3779B1
-	xxPrime2 uint32 = 0x85EBCA77
-	xxPrime3 uint32 = 0xC2B2AE3D
-	xxPrime4 uint32 = 0x27D4EB2F
-	xxPrime5 uint32 = 0x165667B1
-)
-
-// xxHash32 hashes with seed 0. The lz4 library does not export its own.
-func xxHash32(b []byte) uint32 {
-	const stripe = 16
-	hash, size := xxPrime5, uint32(len(b))
-	if len(b) >= stripe {
-		round := func(lane, word uint32) uint32 { return bits.RotateLeft32(lane+word*xxPrime2, 13) * xxPrime1 }
-		v1, v2, v3, v4 := xxPrime1, xxPrime2, uint32(0), uint32(0)
-		for v1, v4 = v1+xxPrime2, v4-xxPrime1; len(b) >= stripe; b = b[stripe:] {
-			v1, v2 = round(v1, binary.LittleEndian.Uint32(b)), round(v2, binary.LittleEndian.Uint32(b[4:]))
-			v3, v4 = round(v3, binary.LittleEndian.Uint32(b[8:])), round(v4, binary.LittleEndian.Uint32(b[12:]))
-		}
-		hash = bits.RotateLeft32(v1, 1) + bits.RotateLeft32(v2, 7) + bits.RotateLeft32(v3, 12) + bits.RotateLeft32(v4, 18)
-	}
-	hash += size
-	for ; len(b) >= 4; b = b[4:] {
-		hash = bits.RotateLeft32(hash+binary.LittleEndian.Uint32(b)*xxPrime3, 17) * xxPrime4
-	}
-	for _, c := range b {
-		hash = bits.RotateLeft32(hash+uint32(c)*xxPrime5, 11) * xxPrime1
-	}
-	hash = (hash ^ hash>>15) * xxPrime2
-	hash = (hash ^ hash>>13) * xxPrime3
-	return hash ^ hash>>16
-}
