@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/bandwidth"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
@@ -70,7 +71,7 @@ type committer struct {
 	needsEvidence atomic.Bool
 	// urgent is set while appends are refused until the queued ones are synced, as in a handover.
 	// The partition's commits then go first when they wait for bandwidth.
-	urgent atomic.Bool
+	urgent bandwidth.Urgency
 
 	// Guarded by Partition.mu.
 	groups    []*commitGroup // not yet published, oldest first

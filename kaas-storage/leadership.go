@@ -101,7 +101,7 @@ func (p *Partition) Abandon() {
 func (p *Partition) Handover(ctx context.Context) error {
 	p.mu.Lock()
 	p.handover = true
-	p.committer.urgent.Store(true) // the last commits go first when they wait for bandwidth
+	p.volume.Bandwidth.SetUrgent(&p.committer.urgent, true) // the last commits go first when they wait for bandwidth
 	p.mu.Unlock()
 	p.journaling.never.Store(true) // it must not bind to a journal again
 	err := p.handOver(ctx)
@@ -230,7 +230,7 @@ func (p *Partition) setPaused(paused bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.paused = paused
-	p.committer.urgent.Store(paused || p.handover)
+	p.volume.Bandwidth.SetUrgent(&p.committer.urgent, paused || p.handover)
 }
 
 // suspension is the state of a leadership whose commit has found no space. Its offsets, producers

@@ -76,6 +76,14 @@ func (a *Account) BeginCommit(canceled <-chan struct{}, c *Commit) bool {
 	return admitted == nil || a.await(canceled, admitted, Produce)
 }
 
+// Urgency marks the commits of one partition as urgent. Only Account.SetUrgent changes it.
+type Urgency struct {
+	urgent bool // guarded by the window's mutex
+}
+
+// SetUrgent changes the urgency of commits, also of one that is already waiting.
+func (a *Account) SetUrgent(u *Urgency, urgent bool) { a.commits.setUrgent(u, urgent) }
+
 // EndCommit ends a commit, or its wait. stored says that its bytes have reached the server.
 func (a *Account) EndCommit(c *Commit, stored bool) { a.commits.leave(c, stored) }
 

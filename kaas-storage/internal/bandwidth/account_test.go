@@ -42,6 +42,21 @@ func TestPauseEndsAlsoIfItsCallerHangs(t *testing.T) {
 	}
 }
 
+func TestCommitThatBecomesUrgentLeavesItsPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := NewAccount(false)
+		defer pause(a.commits)()
+		c := &Commit{Bytes: maxGate, Queue: commitQueue, Urgent: new(Urgency)}
+		time.AfterFunc(maxPause/3, func() { a.SetUrgent(c.Urgent, true) })
+		began := time.Now()
+		a.BeginCommit(t.Context().Done(), c)
+		defer a.EndCommit(c, true)
+		if waited := time.Since(began); waited != maxPause/3 {
+			t.Errorf("waited for %v, want %v", waited, maxPause/3)
+		}
+	})
+}
+
 func TestPausesOverlap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := NewAccount(false)

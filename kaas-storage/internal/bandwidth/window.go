@@ -57,7 +57,7 @@ type Commit struct {
 	// for the commits in flight. It sets the window's limit.
 	Queue time.Duration
 	// Urgent puts a waiting commit first, also during a pause. It may be nil.
-	Urgent *atomic.Bool
+	Urgent *Urgency
 	// Stalled reports a volume that hangs. It is called only for a commit that had to wait, once the
 	// window has completed no commit for Deadline. It may be nil.
 	Stalled  func()
@@ -72,7 +72,7 @@ type Commit struct {
 	watchdog *time.Timer
 }
 
-func (c *Commit) isUrgent() bool { return c.Urgent != nil && c.Urgent.Load() }
+func (c *Commit) isUrgent() bool { return c.Urgent != nil && c.Urgent.urgent }
 
 func newWindow() *window {
 	w := &window{bytes: assumedRate * assumedSeconds, seconds: assumedSeconds}
@@ -107,6 +107,13 @@ func (w *window) enter(c *Commit) (admitted <-chan struct{}) {
 		c.watchdog = time.AfterFunc(c.Deadline, func() { w.checkDeadline(c) })
 	}
 	return c.admitted
+}
+
+func (w *window) setUrgent(u *Urgency, urgent bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	u.urgent = urgent
+	w.admitLocked()
 }
 
 // leave ends a commit, or its wait. stored says that its bytes have reached the server.
