@@ -81,6 +81,9 @@ func TestCheckNoticesARemovalWhateverIsCached(t *testing.T) {
 			if written := c.client.written(t); written != c.setattr {
 				t.Errorf("setattr: %t, want %t", written, c.setattr)
 			}
+			if d, _ := Describe(c.client.claim); (d.Check == CheckSetattr) != c.setattr {
+				t.Errorf("the check is described as %v", d.Check)
+			}
 			c.client.requireFence(t)
 		})
 	}

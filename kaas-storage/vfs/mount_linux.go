@@ -63,7 +63,14 @@ func (m *osMount) check() ClaimCheck {
 	return m.Check
 }
 
-func (m *osMount) describe() Description { return Description{Mount: m.Mount, Check: m.check()} }
+// describe names the check that runs, which is stronger than the chosen one while listings prove nothing.
+func (m *osMount) describe() Description {
+	d := Description{Mount: m.Mount, Check: m.check()}
+	if m.trust != nil && m.trust.neededSetattr.Load() {
+		d.Check = max(d.Check, CheckSetattr)
+	}
+	return d
+}
 
 // mountKey makes no call to a file server.
 func (d *descriptor) mountKey(operation string) (mountKey, error) {

@@ -40,9 +40,11 @@ func (c *nfsClient) trust(key mountKey, mount Mount) *readTrust {
 	return t
 }
 
-// cacheEvidence is what DetectCaches has proven about one mount.
+// cacheEvidence is what is known about the caches of one mount.
 type cacheEvidence struct {
-	statxCached, listingCached atomic.Bool
+	statxCached, listingCached atomic.Bool // DetectCaches has proven these
+	// neededSetattr says that the last listing was inconclusive, so its check continued as CheckSetattr.
+	neededSetattr atomic.Bool
 }
 
 // readTrust says which reads reach the server of one NFS mount.

@@ -53,8 +53,12 @@ func (c *osClaim) checkByListing() error {
 		return err
 	}
 	err := c.listings.confirm(c.handle, earlier)
-	if errors.Is(err, errInconclusive) {
-		return CheckSetattr.run(c, c.handle.path)
+	inconclusive := errors.Is(err, errInconclusive)
+	if inconclusive {
+		err = CheckSetattr.run(c, c.handle.path)
+	}
+	if err == nil { // a claim that is gone or closed says nothing about the mount
+		c.handle.mount.trust.neededSetattr.Store(inconclusive)
 	}
 	return err
 }
