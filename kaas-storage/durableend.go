@@ -1,18 +1,10 @@
 package storage
 
-import (
-	"errors"
-	"path"
-
-	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
-)
+import "path"
 
 // This file serves TakeOptions.Durable, with which a caller keeps the end of a log outside of its
-// directory. Only a takeover compares the two. A leader whose directory was renamed would work on
-// through its handles, and acknowledge records that no later leader finds. So it checks now and then
-// that its path still leads to its files, and otherwise makes way for a takeover.
-
-var errDisplaced = errors.New("another program has renamed or replaced it")
+// directory. Only a takeover compares the two, so a leader whose directory was renamed makes way for
+// one; see location.go.
 
 // followDurable applies TakeOptions.Durable to a new partition.
 func (p *Partition) followDurable(o *TakeOptions) {
@@ -44,49 +36,4 @@ func (c *committer) noteStartLocked(start int64) {
 	if c.onDurable != nil {
 		c.onDurable(c.durable)
 	}
-}
-
-// checkLocation ends the leadership unless the partition's path leads to the manifest that a checkpoint
-// has just written. The caller holds maintenance.
-func (c *checkpointer) checkLocation() {
-	if c.location == "" {
-		return
-	}
-	err := c.withDeadline(func(watch *logdir.Watchdog) error {
-		watch.Begin()
-		if !c.isDisplaced(logdir.ManifestName(c.p.claim.Epoch)) {
-			return nil
-		}
-		// A deletion removes the directory too, but the claim before it.
-		if err := c.p.claim.Check(); err != nil {
-			return err
-		}
-		return &StorageError{Op: "check directory", Path: c.p.dir.Path(), Err: errDisplaced}
-	})
-	if err != nil {
-		c.p.fail(err)
-	}
-}
-
-// isDisplaced reports whether the partition's path leads to an older version of one of this leader's
-// files, or to none. The file only grows or is rewritten, so the same file, seen later, is never older.
-// A call that fails for another reason shows nothing.
-func (c *checkpointer) isDisplaced(name string) bool {
-	if c.location == "" {
-		return false
-	}
-	own, err := c.p.dir.Stat(name)
-	if err != nil {
-		return false
-	}
-	dir, err := c.p.volume.OpenDir(c.location)
-	if err != nil {
-		return logdir.IsGone(err)
-	}
-	defer dir.Close()
-	found, err := dir.Stat(name)
-	if err != nil {
-		return logdir.IsGone(err)
-	}
-	return found.ModTime.Before(own.ModTime) || found.Size < own.Size
 }

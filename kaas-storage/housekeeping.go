@@ -32,6 +32,7 @@ const (
 func (e *Engine) tendPartitions(partitions recency, retain bool) {
 	open := e.options.MaxOpenPartitions
 	checkpoints := lateCheckpoints
+	checkInterval := fileCheckInterval(partitions)
 	if (open > 0 && len(partitions) > open) || e.options.CheckpointEarly {
 		partitions.sort()
 	}
@@ -44,7 +45,7 @@ func (e *Engine) tendPartitions(partitions recency, retain bool) {
 			checkpoints--
 		}
 		p.loader.tick()
-		p.housekeep(i < open, retain)
+		p.housekeep(i < open, retain, checkInterval)
 	}
 }
 
@@ -87,7 +88,7 @@ func (c *checkpointer) startIfIdle(mayBeLate bool) (late bool) {
 
 // housekeep closes files that are not in use, and begins a retention pass if asked to. With
 // keepOpen, the files of the active segment stay open while the partition is idle.
-func (p *Partition) housekeep(keepOpen, retain bool) {
+func (p *Partition) housekeep(keepOpen, retain bool, checkInterval time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.err != nil || p.handover {
@@ -108,7 +109,7 @@ func (p *Partition) housekeep(keepOpen, retain bool) {
 		p.tidying = true
 		p.work.Go(func() { p.closeIdle(closable, closeDirectory) })
 	}
-	p.checkpointer.checkActiveIfDueLocked(idle)
+	p.checkpointer.checkActiveIfDueLocked(checkInterval)
 	p.tier.startIfDueLocked()
 	if retain {
 		p.remover.startRetentionLocked()
@@ -140,34 +141,6 @@ func (p *Partition) closeIdle(segments []*segment.Segment, directory bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.tidying = false
-}
-
-// checkActiveIfDueLocked checks, every removalCheckInterval, whether another program has removed
-// the active segment's file. Writes to a removed file succeed, so no commit would notice. If the
-// file is gone, it starts a checkpoint, whose checkFiles handles the loss.
-func (c *checkpointer) checkActiveIfDueLocked(idle bool) {
-	// The checkpoint of an idle partition checks its files anyway, so the interval keeps starting
-	// over while the partition is idle. The exception is a partition whose large manifest postpones
-	// that checkpoint.
-	if (idle && !c.outweighsTailLocked()) || c.dirty.verified.IsZero() {
-		c.dirty.verified = time.Now()
-	}
-	if time.Since(c.dirty.verified) < removalCheckInterval || c.p.active == nil {
-		return
-	}
-	c.dirty.verified = time.Now()
-	log := &c.p.active.Log
-	c.p.work.Go(func() {
-		if c.p.enterVolume() != nil {
-			return
-		}
-		defer c.p.volume.Leave()
-		if log.IsRemoved() || c.isDisplaced(log.Name.String()) {
-			c.p.mu.Lock()
-			defer c.p.mu.Unlock()
-			c.startLocked()
-		}
-	})
 }
 
 // recency is a list of partitions that can be sorted by the time of their last append.

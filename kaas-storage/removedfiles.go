@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
@@ -18,10 +17,6 @@ import (
 // still succeed, so commits would go on acknowledging records that the next leader cannot find.
 // Each checkpoint therefore looks for removed files (checkFiles). While this leader has such a file
 // open, its bytes are still readable, and restoreRemoved copies them back under the old name.
-
-// removalCheckInterval bounds how long a partition that is never idle, and so has few checkpoints,
-// appends to a removed file.
-const removalCheckInterval = time.Minute
 
 // segmentsPerOpen is about how many segments a listing covers in the time that opening a file
 // takes.

@@ -76,8 +76,8 @@ func TestStorageMistakesAreFound(t *testing.T) {
 func TestFalseDamageIsFound(t *testing.T) {
 	bubble.Finds(t, 20, map[string]bubble.Change{"a torn write is taken for damage": {
 		File: "../../../kaas-storage/internal/recovery/tailwalk.go",
-		Old:  `w.old.Epoch); cause != "" {`,
-		New:  "w.old.Epoch); true {",
+		Old:  `w.end, w.old); cause != "" {`,
+		New:  "w.end, w.old); true {",
 	}, "a stored end is beyond the durable records": {
 		File: "../../../kaas-storage/durableend.go",
 		Old:  "c.durable.Offset = c.p.watermark.Load()",

@@ -53,9 +53,6 @@ func TestEveryWrongBitInATailStopsTheTakeover(t *testing.T) {
 		for _, offset := range []int64{0, 5, 11} {
 			from, to := place(t, read(t, image, name), offset)
 			for bit := 8 * from; bit < 8*to; bit += stride() {
-				if bit == 8*(from+15) {
-					continue // turns the leader epoch into the one before
-				}
 				disk := image.PowerCut(vfs.SurviveAll)
 				flip := func(data []byte) []byte { data[bit/8] ^= 1 << (bit % 8); return data }
 				rewrite(t, disk, name, flip)

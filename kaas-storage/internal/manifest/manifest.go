@@ -74,6 +74,9 @@ type Manifest struct {
 	// Synced is an offset up to which the tail is known to be durable, such as the end of the
 	// takeover's copy. A log that ends before it is damaged, not torn. Earlier releases ignore it.
 	Synced int64 `json:"synced,omitempty"`
+	// TailEpochs has the leader epoch of every offset from the recovery point on, if those are known; see
+	// SetTailEpochs. Earlier releases ignore it, and drop it with their first manifest.
+	TailEpochs LeaderEpochs `json:"tailEpochs,omitempty"`
 	// Aborted has the length and checksum of each transaction index. Earlier releases ignore it.
 	Aborted segment.AbortedSums `json:"abortedSums,omitzero"`
 	// Modified has the time of the last append, in ms since 1970, by the name of a log file.
@@ -181,7 +184,7 @@ func (m *Manifest) Validate() error {
 	if !m.Tiers().possible(m.RecoveryPoint) {
 		return errors.New("impossible remote state")
 	}
-	if !m.LeaderEpochs.ascending() {
+	if !m.LeaderEpochs.ascending() || !m.TailEpochs.ascending() {
 		return errors.New("leader epochs are out of order")
 	}
 	if err := m.validateTransactions(); err != nil {
@@ -327,8 +330,8 @@ func ReadHighest(dir vfs.Dir) (*logdir.Listing, *Manifest, error) {
 
 // Successor returns the first manifest of a new leader. The old epoch ends at its recovery point,
 // and the new one begins there, with the takeover's copy of the tail. An old epoch without a batch
-// below that point gets no entry, so a crash loop does not grow the chain. Journal and Synced
-// describe only the old epoch, and are not inherited.
+// below that point gets no entry, so a crash loop does not grow the chain. Journal, Synced and
+// TailEpochs describe only the old epoch, and are not inherited.
 func Successor(old *Manifest, epoch logdir.Epoch) *Manifest {
 	m := &Manifest{
 		Epoch:           epoch,

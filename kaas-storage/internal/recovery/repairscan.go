@@ -222,7 +222,7 @@ func (s *sourceScan) endLog(position, size int64) error {
 	end := max(s.next, s.journal.End, synced) // the log is known to have reached this offset
 	used := int64(len(torn.TrimZeros(rest)))  // bytes after the last intact batch
 	// cause is empty unless rest begins with a whole batch that is damaged and not torn.
-	damagedSize, cause := damagedBatch(rest, position, s.next, s.old.Epoch)
+	damagedSize, cause := damagedBatch(rest, position, s.next, s.old)
 	b := batch.Batch(rest)
 	// The number of records is credible if two fields of the header agree on it.
 	oneBatch := cause != "" && used <= damagedSize && b.Count() > 0 && b.Count() == b.LastOffsetDelta()+1
@@ -445,14 +445,17 @@ func (s *sourceScan) accept(b batch.Batch, position int64) {
 }
 
 // epochOf returns the leader epoch that a batch must have. No checksum covers that field, so it can
-// be wrong in an intact batch. Below the recovery point, the manifest decides. Elsewhere the
+// be wrong in an intact batch. The manifest decides, as far as it knows. Elsewhere the
 // batch's own epoch counts, unless it is impossible or lower than that of the batches before it.
 func (s *sourceScan) epochOf(b batch.Batch) logdir.Epoch {
 	known := s.epochs.At(b.LastOffset())
 	if known != logdir.NoEpoch && b.LastOffset() < s.old.RecoveryPoint {
 		return known
 	}
-	if !segment.HasEpochUpTo(b, s.old.Epoch) {
+	if inTail := s.old.TailEpochs.At(b.BaseOffset()); inTail != logdir.NoEpoch {
+		return inTail
+	}
+	if !s.old.AllowsEpoch(b) {
 		return max(known, 0)
 	}
 	return max(known, logdir.Epoch(b.LeaderEpoch()))

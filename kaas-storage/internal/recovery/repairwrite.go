@@ -233,6 +233,7 @@ func (t *Takeover) closeRepaired(dir vfs.Dir, r *repairPlan) error {
 	m.Recovery.ValidBytes = s.Size
 	m.Recovery.AbortedEntries = s.Aborted.Count()
 	m.LeaderEpochs = t.Tail.Epochs.Trim(m.LogStart)
+	m.SetTailEpochs(t.Tail.Epochs, t.Tail.End)
 	m.Producers = t.Tail.Producers.Snapshot()
 	m.Aborted.Add(t.Tail.segments, t.Tail.End)
 	if err := m.Validate(); err != nil {

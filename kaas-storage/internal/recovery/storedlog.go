@@ -208,7 +208,7 @@ func (r *repairPlan) sharedTiers(ctx context.Context, stored *storedLog) (manife
 	equalEnd, differentEnd := first, first
 	err := r.eachIntactBatch(ctx, func(b batch.Batch) {
 		switch epoch, known := logdir.Epoch(b.LeaderEpoch()), m.LeaderEpochs.At(b.LastOffset()); {
-		case b.BaseOffset() >= v.NextUpload(), !segment.HasEpochUpTo(b, r.old.Epoch):
+		case b.BaseOffset() >= v.NextUpload(), !r.old.AllowsEpoch(b):
 			// The batch proves nothing: it is past the stored log, or its epoch is damaged.
 		case epoch > m.Epoch, known != logdir.NoEpoch && known != epoch:
 			differentEnd = max(differentEnd, b.LastOffset()+1)

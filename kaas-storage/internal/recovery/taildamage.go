@@ -8,6 +8,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/torn"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/volume"
@@ -36,7 +37,7 @@ const (
 const maxExamined = 128 << 20
 
 // damagedBatch examines rest, the bytes from the position at which a tailWalk has ended. The batch
-// with the given offset should begin there, with a leader epoch of at most epoch. If the bytes are
+// with the given offset should begin there, with a leader epoch that old allows. If the bytes are
 // a whole batch that no crash can have left, it returns the batch's size and what is wrong with it.
 // Otherwise cause is empty.
 //
@@ -52,7 +53,7 @@ const maxExamined = 128 << 20
 //	a length that is too small, or passes the end         torn
 //	a batch with zeros that a lost piece can explain      torn
 //	any other batch                                       damaged: wrong checksum
-func damagedBatch(rest []byte, position, offset int64, epoch logdir.Epoch) (size int64, cause string) {
+func damagedBatch(rest []byte, position, offset int64, old *manifest.Manifest) (size int64, cause string) {
 	if len(rest) < batch.HeaderSize {
 		return 0, ""
 	}
@@ -72,7 +73,7 @@ func damagedBatch(rest []byte, position, offset int64, epoch logdir.Epoch) (size
 	// placed says that the first and the last of these are as expected.
 	placed := b.BaseOffset() == offset && b[segment.MagicAt] == segment.Magic
 	if fits(claimed) && b[:claimed].ValidCRC() {
-		if placed && segment.HasEpochUpTo(b, epoch) {
+		if placed && old.AllowsEpoch(b) {
 			return 0, "" // the old leader has finished writing it meanwhile
 		}
 		return claimed, "has a damaged header"

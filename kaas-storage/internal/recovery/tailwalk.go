@@ -121,7 +121,7 @@ func (w *tailWalk) segment() error {
 	if size < durable {
 		return w.corrupt(size, fmt.Sprintf("the file is truncated: it has %d of %d bytes", size, durable))
 	}
-	reader := segment.BatchReader{File: file, Position: min(w.position, size), Size: size, Epoch: w.old.Epoch}
+	reader := segment.BatchReader{File: file, Position: min(w.position, size), Size: size, AllowsEpoch: w.old.AllowsEpoch}
 	for {
 		var run []byte
 		err := w.turn.Run(min(size-reader.Position, segment.ReadChunk), func() (err error) {
@@ -173,7 +173,7 @@ func (w *tailWalk) replay(batches []byte) error {
 			batches = rest
 		}
 		before := w.end
-		reader := segment.BatchReader{Unread: batches, Epoch: w.old.Epoch}
+		reader := segment.BatchReader{Unread: batches, AllowsEpoch: w.old.AllowsEpoch}
 		run, _ := reader.Run(w.end)
 		if len(run) == 0 {
 			return nil
@@ -217,7 +217,7 @@ func (w *tailWalk) finish(journaled journal.Records) error {
 		if err != nil {
 			return err
 		}
-		if _, cause := damagedBatch(rest, w.position, w.end, w.old.Epoch); cause != "" {
+		if _, cause := damagedBatch(rest, w.position, w.end, w.old); cause != "" {
 			return w.corrupt(w.position, fmt.Sprintf("the batch at offset %d %s", w.end, cause))
 		}
 	}

@@ -241,6 +241,7 @@ func (t *Takeover) copyTail(
 func (t *Takeover) nextManifest(old *manifest.Manifest, o Options) *manifest.Manifest {
 	m := manifest.Successor(old, t.Claim.Epoch)
 	m.Synced = t.Tail.End
+	m.SetTailEpochs(t.Tail.Epochs, t.Tail.End)
 	if o.Repair {
 		// The repair has read the whole log and found it sound, so the recorded damage is outdated.
 		// It did not check the segment table, so listSegments measures the files anew.

@@ -65,7 +65,7 @@ func (s *Segment) ConfirmedNewest(ctx context.Context) (int64, error) {
 	return s.NewestTimestamp()
 }
 
-// ScanNewest finds the largest timestamp of the offsets [start, limit) in the batch headers.
+// ScanNewest finds the largest timestamp of the offsets [start, limit) in the verified batches.
 func (s *Segment) ScanNewest(ctx context.Context, start, limit int64) (int64, error) {
 	file, err := s.Log.Acquire()
 	if err != nil {
@@ -73,7 +73,7 @@ func (s *Segment) ScanNewest(ctx context.Context, start, limit int64) (int64, er
 	}
 	defer s.Log.Release()
 	newest := int64(math.MinInt64)
-	err = s.Scan(file, 0, func(header batch.Batch, _, _ int64) bool {
+	err = s.ScanChecked(file, s.Start(), UnknownEpochs, func(header batch.Batch, _ Place) bool {
 		if header.BaseOffset() >= limit || ctx.Err() != nil {
 			return false
 		}
@@ -137,7 +137,7 @@ func (s *Segment) TooYoung(lag time.Duration, now time.Time) (bool, error) {
 	return !old, err
 }
 
-// confirmNewest corrects the largest timestamp of an inherited segment from its batch headers, before
+// confirmNewest corrects the largest timestamp of an inherited segment from its verified batches, before
 // retention deletes it for its age: a damaged or shortened time index makes a segment look older.
 // With timestamps that rise, it reads only the end of the file.
 func (s *Segment) confirmNewest(claimed TimeEntry) error {
@@ -152,12 +152,12 @@ func (s *Segment) confirmNewest(claimed TimeEntry) error {
 	if err != nil {
 		return err
 	}
-	position, err := s.seek(NewHeaderReader(file, s.Committed.Load()), from)
+	at, err := s.seekPlace(NewHeaderReader(file, s.Committed.Load()), from)
 	if err != nil {
 		return err
 	}
 	newest := TimeEntry{Timestamp: batch.NoTimestamp}
-	err = s.Scan(file, position, func(header batch.Batch, _, _ int64) bool {
+	err = s.ScanChecked(file, at, UnknownEpochs, func(header batch.Batch, _ Place) bool {
 		if timestamp := RecordTimestamp(header); timestamp > newest.Timestamp {
 			newest = TimeEntry{timestamp, uint32(header.LastOffset() - s.Base)}
 		}
@@ -198,7 +198,7 @@ func (u *transactionUse) note(transactional bool) {
 	}
 }
 
-// hasTransactions reads the batch headers of an inherited segment once.
+// hasTransactions reads the batches of an inherited segment once, up to the first transactional one.
 func (s *Segment) hasTransactions() (bool, error) {
 	if s.transactions.known.Load() {
 		return s.transactions.found.Load(), nil
@@ -210,7 +210,7 @@ func (s *Segment) hasTransactions() (bool, error) {
 	}
 	defer s.Log.Release()
 	found := false
-	err = s.Scan(file, 0, func(header batch.Batch, _, _ int64) bool {
+	err = s.ScanChecked(file, s.Start(), UnknownEpochs, func(header batch.Batch, _ Place) bool {
 		found = header.Transactional() || header.Control()
 		return !found
 	})

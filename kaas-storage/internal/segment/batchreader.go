@@ -21,7 +21,8 @@ type BatchReader struct {
 	Position int64
 	Size     int64
 	Unread   []byte
-	Epoch    logdir.Epoch // no batch has a higher one
+	// AllowsEpoch checks the leader epoch of a batch, which its checksum does not cover.
+	AllowsEpoch func(batch.Batch) bool
 }
 
 // ReadChunk is the size in bytes of a sequential read.
@@ -50,7 +51,7 @@ func (r *BatchReader) Run(offset int64) ([]byte, error) {
 	all := r.Unread
 	for {
 		b, rest, err := batch.Next(r.Unread)
-		if err == nil && (b.BaseOffset() != offset || !HasEpochUpTo(b, r.Epoch) || !b.ValidCRC()) {
+		if err == nil && (b.BaseOffset() != offset || !r.AllowsEpoch(b) || !b.ValidCRC()) {
 			err = ErrEndOfBatches
 		}
 		if err != nil {
@@ -82,12 +83,6 @@ func (r *BatchReader) fill() error {
 	r.Position += int64(n)
 	r.Unread = buf
 	return nil
-}
-
-// HasEpochUpTo checks a batch's leader epoch. Neither the checksum nor the batch's place in the log
-// confirms that field.
-func HasEpochUpTo(b batch.Batch, epoch logdir.Epoch) bool {
-	return b.LeaderEpoch() >= 0 && logdir.Epoch(b.LeaderEpoch()) <= epoch
 }
 
 // PlacedBatch is a batch and the position of its first byte in its file.
