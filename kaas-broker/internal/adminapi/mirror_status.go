@@ -116,6 +116,8 @@ type MirrorTopic struct {
 	NoSourceID bool `json:"noSourceId,omitzero"`
 	// Forced means that this controller has promoted the topic without comparing it.
 	Forced bool `json:"forced,omitzero"`
+	// CleanupPaused means that a promoted topic applies no retention or compaction yet.
+	CleanupPaused bool `json:"cleanupPaused,omitzero"`
 	// Excluded means that the promotion of AllTopics leaves the topic out.
 	Excluded bool `json:"excluded,omitzero"`
 	// Groups counts the source's groups with offsets in this topic.

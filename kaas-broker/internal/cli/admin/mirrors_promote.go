@@ -11,6 +11,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 )
 
 // Promotion selects topics of a mirror to promote.
@@ -170,6 +171,9 @@ func (p Promotion) results(before, after []adminapi.MirrorTopic) []PromotedTopic
 			r.warnf("%s lacks at least %s of the source", t.Name, Counted(r.LastKnown.LagRecords, "record"))
 		} else if r.LastKnown != nil {
 			r.warnf("%s lacks the records that the source has received since the last copy, if any", t.Name)
+		}
+		if t.CleanupPaused {
+			r.warnf("retention and compaction of %s are OFF; read the records that you need, and confirm with: %s", t.Name, topicconfig.ResumeCommand(t.Name))
 		}
 		if t.MissingPartitions > 0 {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("%s lacks %d of the source's partitions, with all their records", t.Name, t.MissingPartitions))

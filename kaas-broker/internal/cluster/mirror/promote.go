@@ -156,6 +156,11 @@ func (m *mirror) setState(ctx context.Context, rows []*assignment.Topic, state a
 // stays in the policy until the end, and the next controller checks it again.
 func (m *mirror) promote(ctx context.Context, topics []string, forced bool) error {
 	rows := m.among(topics)
+	if forced { // a planned promotion has just compared the topics with the source
+		if err := m.pauseStale(ctx, rows); err != nil {
+			return err
+		}
+	}
 	err := m.edit(ctx, func(d *policy.Mirror) {
 		d.Promoted, d.Final = setOf(d.Promoted, namesOf(rows)), d.Final || isAll(topics)
 	})

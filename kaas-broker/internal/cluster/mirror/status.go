@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
@@ -172,6 +173,7 @@ func (v *view) topic(row *assignment.Topic) adminapi.MirrorTopic {
 	default:
 		t.State, t.PromotedGroups, t.Forced = adminapi.StatePromoted, v.promotedGroups[row.ID], v.forced[row.ID]
 		t.RecordsLeftBehind, t.Note = v.leftBehind(row, sum)
+		t.CleanupPaused = topicconfig.IsCleanupPaused(row.Config)
 	}
 	if t.Note == "" && t.RecordsMissed > 0 {
 		t.Note = fmt.Sprintf("records that the source deleted before they were copied: %d", t.RecordsMissed)

@@ -16,9 +16,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// minDowntime covers the interval of a broker's probe, and the wait for a crashed broker's lock.
-const minDowntime = 30 * time.Second
-
 // downtime is how long no broker has served the volumes. The zero value pauses no topic.
 type downtime struct {
 	length time.Duration
@@ -63,11 +60,11 @@ func (r *repair) measureDowntime(s *stores.Stores, static config.Values) error {
 
 // reviewDowntime pauses the cleanup of a topic if a tenth of its retention has passed without brokers.
 func (r *repair) reviewDowntime(t *topic) {
-	if r.downtime.length < minDowntime || t.row.State != assignment.Live || t.row.Mirror.Follows() {
+	if r.downtime.length == 0 || t.row.State != assignment.Live || t.row.Mirror.Follows() {
 		return
 	}
 	e, _ := topicconfig.Resolve(r.downtime.defaults, t.row.Config) // the takeover reports invalid values
-	if e.Delete && !e.CleanupPaused && e.RetentionAge >= 0 && r.downtime.length >= e.RetentionAge/10 {
+	if e.NeedsPauseAfter(r.downtime.length) {
 		t.pause()
 		r.advisef("topic %s: retention and compaction are OFF, because its records have aged by %v without brokers, and its retention is %v; "+
 			"read the records that you need, and confirm with: %s",
