@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,6 +39,8 @@ type Options struct {
 	Epoch int32 // of the controller: the number of its claim on the cluster directory
 	// Known is the version that the newest assignment names; zero: there need not be a policy yet.
 	Known assignment.Version
+	// Stored is as for Policy.CheckNotOlder.
+	Stored assignment.Version
 	// Check fails if the controller has lost its claim. nil: no other process can write.
 	Check func() error
 	// Publish is called with each new policy, in order, before any response depends on it. It must
@@ -54,6 +57,7 @@ type Ledger struct {
 	options Options
 	dir     vfs.Dir
 	current atomic.Pointer[Policy]
+	stored  atomic.Pointer[assignment.Version]
 	turn    chan struct{} // has an element while a change is made
 	waiting chan *request // unbuffered: hands a request to the holder of the turn
 	removal sync.WaitGroup
@@ -79,7 +83,7 @@ func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 		p, err = New(), nil
 	}
 	if err == nil {
-		err = claimed.CheckEpoch(o.Epoch, p.Epoch)
+		err = cmp.Or(claimed.CheckEpoch(o.Epoch, p.Epoch), p.CheckNotOlder(o.Stored))
 	}
 	if err != nil {
 		return nil, err
@@ -158,6 +162,7 @@ func (l *Ledger) save(p *Policy, data []byte) error {
 		return err
 	}
 	l.unsaved.Store(false)
+	l.stored.Store(new(p.Version))
 	l.publish(p)
 	return nil
 }

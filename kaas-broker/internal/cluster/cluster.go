@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/wakeup"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/control"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/trial"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/listeners"
@@ -196,16 +197,18 @@ func Open(ctx context.Context, o Options) (Cluster, error) {
 func (o *Options) readMetadata() (*assignment.Assignment, error) {
 	root := o.Stores.Cluster.Root()
 	var a *assignment.Assignment
+	var recorded stores.Versions
 	var err error
 	if o.Policies.Known() { // a running broker ignores an assignment that is older than its own
 		a, err = assignment.Read(root)
 	} else {
-		a, err = assignment.ReadAtLeast(root, o.Stores.AssignmentVersion(context.Background()))
+		recorded = o.Stores.RecordedVersions(context.Background())
+		a, err = assignment.ReadAtLeast(root, recorded.Assignment)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if err := o.Policies.Read(root, a.Policy); err != nil {
+	if err := o.Policies.Read(root, a.Policy, recorded.Policy); err != nil {
 		return nil, err
 	}
 	return a, nil

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-controller/epochfile"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -15,7 +15,7 @@ import (
 // fileCheckInterval is how often the active controller checks that its files exist.
 const fileCheckInterval = 10 * time.Second
 
-// protectFiles records the version of each stored change, so that an older assignment is recognized,
+// protectFiles records the version of each stored change, so that an older file is recognized,
 // and rewrites the controller's files if another program removes them. It returns when ctx ends.
 func (t *Term) protectFiles(ctx context.Context) {
 	if t.Config.Mode == config.ModeDev {
@@ -24,9 +24,10 @@ func (t *Term) protectFiles(ctx context.Context) {
 	changed, ticker := make(chan struct{}, 1), time.NewTicker(fileCheckInterval)
 	defer ticker.Stop()
 	defer t.assignments.Watch(changed)()
-	var recorded assignment.Version
+	var recorded stores.Versions
 	for ctx.Err() == nil {
-		if stored := t.assignments.Stored(); stored != recorded && t.Stores.RecordAssignmentVersion(ctx, stored) == nil {
+		stored := stores.Versions{Assignment: t.assignments.Stored(), Policy: t.policies.Stored()}
+		if stored != recorded && t.Stores.RecordVersions(ctx, stored) == nil {
 			recorded = stored
 		}
 		select {

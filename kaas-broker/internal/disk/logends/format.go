@@ -18,6 +18,10 @@ import (
 // dirName is the directory of the files, in the cluster directory.
 const dirName = "log_ends"
 
+// ProducerIDs is the key of no log. Its offset is above the producer ids that have been allocated, so that
+// an older copy of their counter is noticed too.
+var ProducerIDs = assignment.Key{Topic: uuid.Nil, Partition: -1}
+
 // The version is in a file's name, so that no damaged byte costs more than one entry.
 var namePattern = regexp.MustCompile(`^v1\.(-?\d+)\.[A-Z2-7]+$`)
 

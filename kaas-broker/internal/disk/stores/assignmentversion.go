@@ -29,6 +29,9 @@ const (
 // and write only the version.
 type clusterRecord struct {
 	assignment.Version
+	// Policy is a version of the users and ACLs that was stored. The assignment cannot prove that,
+	// because it also names a revocation that a full volume has kept in memory.
+	Policy assignment.Version `json:"policy,omitzero"`
 	// ClusterDir is the path of a cluster directory outside of the data directory.
 	ClusterDir string `json:"clusterDir,omitempty"`
 	Slots      int    `json:"coordinatorPartitions,omitempty"`
@@ -43,15 +46,25 @@ func readClusterRecord(dataDir vfs.Dir) (r clusterRecord) {
 	return r
 }
 
-// AssignmentVersion returns a version that the assignment has reached, or zero if none can be read.
-func (s *Stores) AssignmentVersion(ctx context.Context) assignment.Version {
+// Versions are what the controller's files have reached. A file with a lower version is an older copy.
+type Versions struct {
+	Assignment, Policy assignment.Version
+}
+
+// RecordedVersions returns the last recorded versions, or zero if none can be read.
+func (s *Stores) RecordedVersions(ctx context.Context) Versions {
 	ctx, cancel := context.WithTimeout(ctx, assignmentVersionTimeout)
 	defer cancel()
 	var record clusterRecord
 	if err := s.inDataDir(ctx, func(root vfs.Dir) error { record = readClusterRecord(root); return nil }); err != nil {
-		return assignment.Version{}
+		return Versions{}
 	}
-	return record.Version
+	return Versions{Assignment: record.Version, Policy: record.Policy}
+}
+
+// AssignmentVersion is RecordedVersions for a caller that accepts older users and ACLs.
+func (s *Stores) AssignmentVersion(ctx context.Context) assignment.Version {
+	return s.RecordedVersions(ctx).Assignment
 }
 
 // ClaimForRepair claims the cluster directory with an epoch that no other copy of it has. Once the
@@ -66,12 +79,13 @@ func (s *Stores) ClaimForRepair(ctx context.Context) error {
 	return s.Claim.takeAbove(ctx, storage.Epoch(record.Epoch)+repairEpochs)
 }
 
-// RecordAssignmentVersion stores a result of assignment.Ledger.Stored.
+// RecordVersions stores the results of assignment.Ledger.Stored and policy.Ledger.Stored. A repair passes
+// no policy, and so accepts the present one.
 //
 // The file appears by a rename. A late write of a replaced controller does no harm, because its
-// lower version refuses no valid assignment.
-func (s *Stores) RecordAssignmentVersion(ctx context.Context, version assignment.Version) error {
-	record := clusterRecord{Version: version, Slots: int(s.Slots.recorded.Load())}
+// lower versions refuse no valid file.
+func (s *Stores) RecordVersions(ctx context.Context, v Versions) error {
+	record := clusterRecord{Version: v.Assignment, Policy: v.Policy, Slots: int(s.Slots.recorded.Load())}
 	if c := s.options.Config; isSeparate(c) {
 		record.ClusterDir, _ = filepath.Abs(c.ClusterDir) // only a hint
 	}

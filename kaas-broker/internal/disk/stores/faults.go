@@ -1,21 +1,10 @@
 package stores
 
 import (
-	"context"
-
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/trial"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
-
-// NextProducerBlock implements producerids.Source. It fails while the cluster directory is out of
-// service: producer ids are unique only where mkdir is exclusive.
-func (s *Stores) NextProducerBlock(ctx context.Context) (first, count int64, err error) {
-	if err := s.Volumes.Refusal(volumes.ClusterDir); err != nil {
-		return 0, 0, err
-	}
-	return s.Cluster.NextProducerBlock(ctx)
-}
 
 // NewProver returns the prover that tests whether the directories fence. peers is that of
 // trial.Options.

@@ -58,8 +58,9 @@ func (p *Policies) Apply(next *policy.Policy) {
 }
 
 // Read applies the newest policy file of the cluster directory, unless the version that the
-// assignment names is in force already. It is for brokers without a controller.
-func (p *Policies) Read(root vfs.Dir, named assignment.Version) error {
+// assignment names is in force already. It is for brokers without a controller. stored is as for
+// policy.Policy.CheckNotOlder.
+func (p *Policies) Read(root vfs.Dir, named, stored assignment.Version) error {
 	if p.Known() && named.Compare(p.Current().Version) <= 0 {
 		return nil
 	}
@@ -68,6 +69,9 @@ func (p *Policies) Read(root vfs.Dir, named assignment.Version) error {
 		return nil // no controller has written one yet
 	}
 	if err != nil {
+		return err
+	}
+	if err := next.CheckNotOlder(stored); err != nil {
 		return err
 	}
 	p.Apply(next)

@@ -41,7 +41,8 @@ type metadata struct {
 // readMetadata fails if no controller could start after the repair. It writes nothing.
 func readMetadata(ctx context.Context, s *stores.Stores, rebuild bool) (m metadata, err error) {
 	root := s.Cluster.Root()
-	m.assignment, err = assignment.ReadAtLeast(root, s.AssignmentVersion(ctx))
+	recorded := s.RecordedVersions(ctx)
+	m.assignment, err = assignment.ReadAtLeast(root, recorded.Assignment)
 	m.outdated = rebuild || errors.Is(err, assignment.ErrOutdated)
 	if m.outdated {
 		m.assignment, err = assignment.Read(root)
@@ -57,7 +58,7 @@ func readMetadata(ctx context.Context, s *stores.Stores, rebuild bool) (m metada
 	if err != nil {
 		return m, fmt.Errorf("read the list of topics: %w", err)
 	}
-	err = m.readPolicy(root)
+	err = m.readPolicy(root, recorded.Policy)
 	return m, err
 }
 
@@ -78,7 +79,7 @@ func (m *metadata) readDamaged(root vfs.Dir) (err error) {
 	return err
 }
 
-func (m *metadata) readPolicy(root vfs.Dir) error {
+func (m *metadata) readPolicy(root vfs.Dir, recorded assignment.Version) error {
 	head := *m.assignment
 	p, err := policy.ReadAtLeast(root, head.Policy)
 	switch {
@@ -89,7 +90,8 @@ func (m *metadata) readPolicy(root vfs.Dir) error {
 	case err != nil:
 		return err
 	}
-	m.mirrors, m.oldDefaults = p.Mirrors, p.Compare(head.Policy) < 0
+	m.mirrors = p.Mirrors
+	m.oldDefaults = p.Compare(head.Policy) < 0 || p.CheckNotOlder(recorded) != nil
 	m.users, m.defaults = slices.Sorted(maps.Keys(p.Users)), p.Settings[policy.AllBrokers]
 	head.Policy, m.assignment = p.Version, &head
 	return nil
@@ -161,7 +163,7 @@ func (r *repair) openLedger(ctx context.Context, s *stores.Stores, o assignment.
 	if err != nil {
 		return err
 	}
-	if err := s.RecordAssignmentVersion(ctx, r.Ledger.Stored()); err != nil {
+	if err := s.RecordVersions(ctx, stores.Versions{Assignment: r.Ledger.Stored()}); err != nil {
 		r.Ledger.Close()
 		return fmt.Errorf("record the assignment's version: %w", err)
 	}

@@ -65,11 +65,15 @@ func rotateKeys(ctx context.Context, o stores.Options, dryRun bool) (err error) 
 // readLatestPolicy refuses an outdated policy. Under a new epoch it would count as the latest, and
 // undo revocations.
 func readLatestPolicy(ctx context.Context, s *stores.Stores) (*policy.Policy, error) {
-	listed, err := assignment.ReadAtLeast(s.Cluster.Root(), s.AssignmentVersion(ctx))
+	recorded := s.RecordedVersions(ctx)
+	listed, err := assignment.ReadAtLeast(s.Cluster.Root(), recorded.Assignment)
 	if err != nil {
 		return nil, fmt.Errorf("read the list of topics: %w", err)
 	}
 	p, err := policy.ReadAtLeast(s.Cluster.Root(), listed.Policy)
+	if err == nil {
+		err = p.CheckNotOlder(recorded.Policy)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("read the users and ACLs: %w", err)
 	}
