@@ -25,7 +25,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/streamsapps"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/throttle"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/deadletter"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/mirror/fetcher"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/offsetecho"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
@@ -76,7 +75,6 @@ type Broker struct {
 	// Metadata and the control plane.
 	catalog  *catalog.Catalog
 	follower *catalog.Follower
-	format   *formatlevel.Broker
 	cluster  cluster.Cluster
 	changes  wakeup.Signal // see api.Deps.Changes
 

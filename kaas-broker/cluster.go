@@ -13,7 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
-// openCluster returns when the broker knows its place in the cluster, and follows the format level.
+// openCluster returns when the broker knows its place in the cluster, and has its journal.
 // Takeovers need both.
 func (b *Broker) openCluster(ctx context.Context) (err error) {
 	b.catalog = catalog.New()
@@ -22,7 +22,7 @@ func (b *Broker) openCluster(ctx context.Context) (err error) {
 	b.statusPage.Protections = http.HandlerFunc(b.serveProtections)
 	b.cluster, err = cluster.Open(ctx, cluster.Options{
 		Options: control.Options{
-			Config: b.config, Stores: b.stores, Catalog: b.catalog, Policies: b.policies, Settings: b.settings, Format: b.format,
+			Config: b.config, Stores: b.stores, Catalog: b.catalog, Policies: b.policies, Settings: b.settings,
 			DataPlane: dataplane.NewRef(), Files: b.fileBudget(), Elected: b.options.elected(b.audit), Logger: b.log,
 			MissingData: b.options.MissingData, SourceDialer: b.sourceDialer(), RemoteOwner: b.remote.owner, Now: b.options.now,
 			TopicLimit: b.options.TopicLimit, TopicPrefixes: b.options.TopicPrefixes, Limits: b.limits, Journals: b.stores.Journals(b.engine),
@@ -36,10 +36,7 @@ func (b *Broker) openCluster(ctx context.Context) (err error) {
 		return err
 	}
 	b.policies.Follow(b.settings.WarnOfIgnored(b.log))
-	b.policies.Follow(b.format.Announce)
-	if err := b.format.Start(ctx, b.cluster.JournalOwner()); err != nil {
-		return b.stores.ClusterDirError(err)
-	}
+	b.startJournal(ctx)
 	return nil
 }
 

@@ -79,7 +79,7 @@ func (b *Broker) coordinatorOptions() coordinator.Options {
 			MaxMetadata:   cmp.Or(max(c.MaxOffsetMetadata, 0), -1), // the coordinator's 0 is its default
 		},
 		Transactions: transactionOptions(initialTransactions(b.config)),
-		Features:     b.format.CoordinatorFeatures,
+		Features:     allFeatures,
 		ProducerIDs:  b.producerIDs,
 		SlotChanged:  b.changes.Notify,
 		Logger:       b.log,
@@ -110,4 +110,8 @@ func transactionOptions(c config.Transactions) coordinator.TransactionOptions {
 		ProducerExpiry:   c.ProducerExpiration,
 		SkipVerification: !c.Verify,
 	}
+}
+
+func allFeatures() coordinator.Features {
+	return coordinator.Features{ConsumerGroups: true, TransactionsV2: true, ShareGroups: true, StreamsGroups: true}
 }

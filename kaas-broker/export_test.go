@@ -6,7 +6,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/producerids"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/listeners"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/access"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
@@ -21,7 +20,6 @@ type Parts struct {
 	Catalog     *catalog.Catalog
 	Cluster     cluster.Cluster
 	Config      *config.Config
-	Format      *formatlevel.Broker
 	Groups      *coordinator.Coordinator
 	Observed    *observe.Broker
 	Partitions  *ownership.Manager
@@ -38,7 +36,6 @@ func PartsOf(b *Broker) Parts {
 		Catalog:     b.catalog,
 		Cluster:     b.cluster,
 		Config:      b.config,
-		Format:      b.format,
 		Groups:      b.groups,
 		Observed:    b.observed,
 		Partitions:  b.partitions,

@@ -133,7 +133,7 @@ func TestBrokersRecoverFromTheRemovalOfEmptyDirectories(t *testing.T) {
 
 // On a file server the handle is stale, so the next commit fails and nothing can be copied back.
 func TestSegmentRemovedByAnotherMachineIsDamage(t *testing.T) {
-	playCluster(t, 1, atBaseLevel, func(f *fixture) {
+	playCluster(t, 1, func(f *fixture) { f.overrides = []string{"kaas.journal.enable=false"} }, func(f *fixture) {
 		f.produce(f.nodes[0])
 		f.removePaths(`^orders/.*/0/.*\.log$`)
 		producer := f.client(f.nodes[0], kgo.RecordPartitioner(kgo.ManualPartitioner()))

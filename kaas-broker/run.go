@@ -73,7 +73,7 @@ func (b *Broker) tasks() map[string]func(context.Context) error {
 		"readiness":       b.readiness.Run,
 		"open files":      b.followOpenFiles,
 		"remote store":    b.monitorRemoteStore,
-		"format level":    b.format.Run,
+		"format level":    b.stores.WatchFormat,
 		"keys of issuers": b.authentication.Run,
 		"load":            b.traffic.Load.Run,
 		"team limits":     b.limits.Run,
@@ -110,7 +110,7 @@ func (b *Broker) drain(ctx context.Context, endGroups func()) error {
 	}
 	endGroups()
 	err := b.partitions.Shutdown(ctx)
-	if left := b.format.Stop(ctx); left != nil {
+	if left := b.engine.DisableJournal(ctx); left != nil {
 		b.log.Warn().Err(left).Msg("the journal could not be removed; the next active controller removes it")
 	}
 	return err

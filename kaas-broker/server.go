@@ -58,10 +58,10 @@ func (b *Broker) servedAPIs(table api.Table) []protocol.API {
 
 func (b *Broker) handlerDeps() api.Deps {
 	return api.Deps{
-		Broker:  api.Identity{ClusterID: cmp.Or(b.config.AdvertisedClusterID, b.ClusterID()), NodeID: b.config.BrokerID},
-		Config:  b.config,
-		Catalog: b.catalog,
-		Format:  b.format,
+		Broker:      api.Identity{ClusterID: cmp.Or(b.config.AdvertisedClusterID, b.ClusterID()), NodeID: b.config.BrokerID},
+		Config:      b.config,
+		Catalog:     b.catalog,
+		FormatEpoch: b.stores.Format.Epoch,
 
 		Cluster:  b.cluster.View(),
 		Topics:   b.throttle.Topics(b.cluster.Topics(), b.catalog),

@@ -13,7 +13,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -26,49 +25,6 @@ func (f *fixture) shareHeartbeat(epoch int32) {
 	})
 	must.Succeed(f.t, err)
 	must.Succeed(f.t, kerr.ErrorForCode(response.(*kmsg.ShareGroupHeartbeatResponse).ErrorCode))
-}
-
-func (f *fixture) expectShareGroupsOffered(want bool) {
-	f.t.Helper()
-	answer, err := f.ask(f.nodes[0], &kmsg.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1", NodeID: -1})
-	must.Succeed(f.t, err)
-	response := answer.(*kmsg.ApiVersionsResponse)
-	offered := slices.ContainsFunc(response.ApiKeys, func(api kmsg.ApiVersionsResponseApiKey) bool {
-		return api.ApiKey == kmsg.ShareGroupHeartbeat.Int16()
-	})
-	finalized := slices.ContainsFunc(response.FinalizedFeatures, func(feature kmsg.ApiVersionsResponseFinalizedFeature) bool {
-		return feature.Name == "share.version" && feature.MaxVersionLevel == 2
-	})
-	if offered != want || finalized != want {
-		f.t.Errorf("share groups are offered: %t, and finalized: %t; want %t", offered, finalized, want)
-	}
-}
-
-func TestLoweringLeavesNoRecordOfShareGroups(t *testing.T) {
-	testtier.Change(t)
-	for name, kind := range map[string]int8{"safe": downgrade, "unsafe": unsafeDowngrade} {
-		t.Run(name, func(t *testing.T) {
-			playCluster(t, 2, nil, func(f *fixture) {
-				at := f.nodes[0]
-				f.expectShareGroupsOffered(true)
-				f.shareHeartbeat(0)
-				f.alterSettings(at, kmsg.IncrementalAlterConfigOpSet)
-				if kind == downgrade {
-					f.shareHeartbeat(leaveEpoch)
-					f.expectError(f.updateLevel(at, downgrade, 3, false), kerr.InvalidUpdateVersion, `share groups exist ("billing")`)
-					f.route(at, &kmsg.DeleteGroupsRequest{Groups: []string{billing}})
-				}
-				must.Succeed(f.t, f.updateLevel(at, kind, 3, false))
-				f.expectShareGroupsOffered(false)
-				if keys := f.newRecords(f.coordinatorOf(billing)); len(keys) > 0 {
-					f.t.Errorf("at level 3 the slot has %q", keys)
-				}
-				if len(at.parts.Policies.Current().Groups) == 0 {
-					f.t.Error("the group settings of level 3 were deleted")
-				}
-			})
-		})
-	}
 }
 
 func TestShareStateAndLagCrossBrokers(t *testing.T) {

@@ -8,12 +8,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 )
 
 func TestRemoteFailuresUseNoDeliveryAttempt(t *testing.T) {
-	playTiered(t, 1, clusterdir.ShareLevel, func(c tiered) {
+	playTiered(t, 1, func(c tiered) {
 		c.fill()
 		_, err := c.ask(c.nodes[0], &kmsg.AlterShareGroupOffsetsRequest{GroupID: billing, Topics: []kmsg.AlterShareGroupOffsetsRequestTopic{
 			{Topic: "orders", Partitions: []kmsg.AlterShareGroupOffsetsRequestTopicPartition{{StartOffset: 0}}},

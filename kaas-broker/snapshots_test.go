@@ -306,21 +306,6 @@ func TestSizesOfSnapshotsMayTakeLongerThanARequest(t *testing.T) {
 	})
 }
 
-func TestSnapshotIsCreatedAgainAfterAChangeOfTheFormatLevel(t *testing.T) {
-	playSnapshots(t, 1, func(f *fixture) { f.options.Single = true }, func(s *snapshotting) {
-		attempts := s.duringLinks(func() {
-			format, err := s.at.parts.Stores.Cluster.Format()
-			format.Epoch++
-			if err := errors.Join(err, s.at.parts.Stores.Cluster.SetFormat(format, s.at.parts.Stores.Claim.Check)); err != nil {
-				s.t.Error(err)
-			}
-		})
-		if s.mustCreate("nightly", adminapi.CreateSnapshot{}); attempts() != 2 {
-			s.t.Errorf("%d attempts", attempts())
-		}
-	})
-}
-
 func TestDeleteCancelsASnapshot(t *testing.T) {
 	playSnapshots(t, 3, nil, func(s *snapshotting) {
 		s.duringLinks(func() {

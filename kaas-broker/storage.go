@@ -9,17 +9,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clock"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 // checkpointAfter is how long a partition with a short tail is idle before its checkpoint, at
 // most. It is 5 seconds while the volume's budget of file calls allows that.
 const checkpointAfter = 2 * time.Minute
 
-// openStorage opens the remote store, the directories, the log engine and the stored format level.
+// openStorage opens the remote store, the directories and the log engine.
 func (b *Broker) openStorage(ctx context.Context) (err error) {
 	if b.remote.store, err = b.options.openRemoteStore(ctx); err != nil {
 		return err
@@ -33,14 +31,6 @@ func (b *Broker) openStorage(ctx context.Context) (err error) {
 		return err
 	}
 	b.remote.owner = remoteowner.NewMonitor(remoteowner.Options{Store: b.engine.RemoteStore(), Unwrapped: b.remote.store, Dir: b.stores.Cluster, Logger: b.log})
-	c := b.config
-	b.format, err = formatlevel.Open(formatlevel.Options{
-		Node: c.BrokerID, Configured: clusterdir.Level(c.Storage.FormatLevel), Store: b.stores.Journals(b.engine), Logger: b.log,
-		Journal: !c.Storage.DisableJournal && c.Mode != config.ModeDev, // in memory it would save nothing
-	})
-	if err != nil {
-		return b.stores.ClusterDirError(err)
-	}
 	return nil
 }
 
@@ -78,6 +68,15 @@ func (b *Broker) openEngine() error {
 		b.limitStorage(b.settings.Values())
 	}
 	return err
+}
+
+// startJournal precedes the first takeover. In memory a journal would save nothing.
+func (b *Broker) startJournal(ctx context.Context) {
+	if !b.config.Storage.DisableJournal && b.config.Mode != config.ModeDev {
+		b.engine.EnableJournal(b.cluster.JournalOwner())
+	}
+	// So that the first takeovers on a new volume bind. The controller repeats this, and logs errors.
+	_ = b.stores.Journals(b.engine).Allow(ctx)
 }
 
 // cacheSizes are the configured ones, as far as the memory limit allows.

@@ -51,40 +51,6 @@ func (f *fixture) expectStreamsProblem(text string, want bool) {
 	}
 }
 
-func TestLevel5IsRaisedUsedAndLowered(t *testing.T) {
-	testtier.Change(t)
-	inBothModes(t, startingAt(4), func(f *fixture) {
-		at, advice := f.nodes[0], "kaas format-level set 5"
-		if r := f.joinStreams(billing); r.ErrorCode != kerr.UnsupportedVersion.Code || !strings.Contains(*r.ErrorMessage, advice) {
-			f.t.Errorf("a join at level 4 got %+v", r)
-		}
-		f.expectStreamsProblem(advice, true)
-		must.Succeed(f.t, f.updateLevel(at, upgrade, 5, false))
-		f.expectStreamsProblem(advice, false)
-		must.Succeed(f.t, kerr.ErrorForCode(f.joinStreams(billing).ErrorCode))
-
-		f.expectError(f.updateLevel(at, downgrade, 4, false), kerr.InvalidUpdateVersion, `streams groups have members ("billing")`)
-		f.expectError(f.updateLevel(at, unsafeDowngrade, 4, false), kerr.RequestTimedOut, `streams groups to expire ("billing")`)
-		f.expectShown(5, f.nodes...)
-		time.Sleep(sessionTimeout)
-		f.expectShown(4, f.nodes...)
-		if keys := f.newRecords(f.coordinatorOf(billing)); len(keys) > 0 {
-			f.t.Errorf("at level 4 the slot has %q", keys)
-		}
-	})
-}
-
-func TestLoweringToLevel4KeepsShareGroups(t *testing.T) {
-	playCluster(t, 1, asSingleBroker, func(f *fixture) {
-		for _, kind := range []int8{downgrade, unsafeDowngrade} {
-			f.shareHeartbeat(0)
-			must.Succeed(f.t, f.updateLevel(f.nodes[0], kind, 4, false))
-			f.shareHeartbeat(leaveEpoch)
-			must.Succeed(f.t, f.updateLevel(f.nodes[0], upgrade, 5, false))
-		}
-	})
-}
-
 func TestStreamsGroupsDisabledBySetting(t *testing.T) {
 	playCluster(t, 1, func(f *fixture) { f.overrides = []string{"group.coordinator.rebalance.protocols=classic,consumer"} }, func(f *fixture) {
 		f.expectError(kerr.ErrorForCode(f.joinStreams(billing).ErrorCode), kerr.UnsupportedVersion, "")

@@ -9,7 +9,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remotestore"
 	"github.com/kaas-rs/kaas/kaas-storage"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 )
 
@@ -47,11 +46,7 @@ func (b *Broker) remoteOptions(cacheBytes int64) storage.RemoteOptions {
 	}
 }
 
-// mayChangeRemoteStore also checks the format level, because an upload begins with a manifest that
-// earlier releases refuse.
-func (b *Broker) mayChangeRemoteStore() bool {
-	return b.remote.owner.OK() && b.format.Writable() >= clusterdir.MirrorLevel
-}
+func (b *Broker) mayChangeRemoteStore() bool { return b.remote.owner.OK() }
 
 func (b *Broker) monitorRemoteStore(ctx context.Context) error {
 	b.remote.owner.Run(ctx)

@@ -7,26 +7,21 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 const (
-	enableTiering  = "remote.storage.enable=true local.retention.ms=1"
-	disableTiering = "remote.storage.enable=false remote.log.delete.on.disable=true"
+	enableTiering = "remote.storage.enable=true local.retention.ms=1"
 )
 
 // tiered is a cluster with a remote store.
@@ -35,11 +30,10 @@ type tiered struct {
 	store *remotetest.Fault
 }
 
-func playTiered(t *testing.T, brokers int, level clusterdir.Level, play func(c tiered)) {
+func playTiered(t *testing.T, brokers int, play func(c tiered)) {
 	t.Helper()
 	var store *remotetest.Fault
 	playCluster(t, brokers, func(f *fixture) {
-		startingAt(level)(f)
 		store, f.options.Single = remotetest.NewFault(remote.NewFS(vfs.NewMem(0)), nil), brokers == 1
 		f.overrides = []string{"kaas.remote.storage.url=test://store", "remote.log.manager.task.interval.ms=1000", "log.retention.check.interval.ms=1000"}
 		f.adjust = func(_ *testcluster.Process, o *broker.Options) {
@@ -105,7 +99,7 @@ func (c tiered) fetch(maxWaitMs int32, offsets ...int64) ([]kmsg.FetchResponseTo
 func storeDown(context.Context, remotetest.Op) error { return errors.New("the store is down") }
 
 func TestFetchFromTheRemoteStore(t *testing.T) {
-	playTiered(t, 1, clusterdir.MirrorLevel, func(c tiered) {
+	playTiered(t, 1, func(c tiered) {
 		c.fill()
 		c.store.Set(storeDown)
 		if got, took := c.fetch(3000, 0); got[0].ErrorCode != kerr.KafkaStorageError.Code || took != 3*time.Second {
@@ -133,7 +127,7 @@ func TestFetchFromTheRemoteStore(t *testing.T) {
 }
 
 func TestRemoteSearchDoesNotFailOtherLookups(t *testing.T) {
-	playTiered(t, 1, clusterdir.MirrorLevel, func(c tiered) {
+	playTiered(t, 1, func(c tiered) {
 		c.fill()
 		c.store.Set(remotetest.Hang)
 		request := kmsg.NewPtrListOffsetsRequest()
@@ -152,40 +146,16 @@ func TestRemoteSearchDoesNotFailOtherLookups(t *testing.T) {
 	})
 }
 
-func TestTieringAndTheFormatLevel(t *testing.T) {
-	testtier.Change(t)
-	playTiered(t, 2, clusterdir.CoordinatorLevel, func(c tiered) {
-		at := c.activeController()
-		c.expectInvalid(enableTiering, "tiered topics need level 4")
-		must.Succeed(c.t, c.updateLevel(at, upgrade, 4, false))
+func TestSettingsOfATieredTopicAreChecked(t *testing.T) {
+	playTiered(t, 1, func(c tiered) {
 		c.fill()
 		c.expectInvalid("", "It is invalid to disable remote storage")
 		c.expectInvalid(enableTiering+" cleanup.policy=compact", "only supports topics with cleanup.policy=delete")
-		expectRefused := func(text string) {
-			c.t.Helper()
-			c.expectError(c.updateLevel(at, unsafeDowngrade, 3, false), kerr.InvalidUpdateVersion, text)
-		}
-		expectRefused("topics use tiered storage (")
-		c.keep(at)
-		expectRefused("tiered topics are soft-deleted (")
-		c.restore(at)
-		c.alterTopic(at, "orders", kadm.AlterConfig{Op: kadm.DeleteConfig, Name: topicconfig.CleanupPaused})
-
-		c.store.Set(storeDown)
-		must.Succeed(c.t, c.declare(disableTiering))
-		time.Sleep(5 * time.Second)
-		expectRefused("topics still have remote segments (")
-		c.store.Set(nil)
-		time.Sleep(time.Minute)
-		c.keep(at) // without a leader that confirms, the controller fences its partitions
-		must.Succeed(c.t, c.updateLevel(at, downgrade, 3, false))
-		c.restore(at)
-		c.expectRecords(at, 1)
 	})
 }
 
 func TestBrokerWithoutTheURLKeepsRemoteRecords(t *testing.T) {
-	playTiered(t, 1, clusterdir.MirrorLevel, func(c tiered) {
+	playTiered(t, 1, func(c tiered) {
 		c.fill()
 		restart := func(overrides []string) *node {
 			c.activeController().process.Terminate()

@@ -46,33 +46,6 @@ func (f *fixture) readCommitted() (values []string) {
 	return values
 }
 
-// franz-go keeps the second protocol after a lowering. It then takes a transaction for empty, sends
-// an abort in place of the commit, and returns the result of that abort.
-func TestConfirmedCommitIsCommittedAfterALowering(t *testing.T) {
-	testtier.Change(t)
-	for name, beforeCommit := range map[string]func(*fixture){
-		"at level 2":    func(*fixture) {},
-		"timed out":     func(*fixture) { time.Sleep(3 * time.Minute) },
-		"after a raise": func(f *fixture) { must.Succeed(f.t, f.updateLevel(f.nodes[0], upgrade, 3, false)) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			playCluster(t, 2, nil, func(f *fixture) {
-				producer := f.transactional("payments")
-				defer producer.Close()
-				f.begin(producer, "before")
-				must.Succeed(f.t, producer.EndTransaction(f.t.Context(), kgo.TryCommit))
-				must.Succeed(f.t, f.updateLevel(f.nodes[0], downgrade, 2, false))
-				f.begin(producer, "after")
-				beforeCommit(f)
-				err := producer.EndTransaction(f.t.Context(), kgo.TryCommit)
-				if values := f.readCommitted(); slices.Contains(values, "after") != (err == nil) {
-					f.t.Errorf("the commit returned %v, and consumers read %q", err, values)
-				}
-			})
-		})
-	}
-}
-
 func TestSlowSyncsOnlyDelay(t *testing.T) {
 	testtier.Change(t)
 	testtier.NightlyWithRace(t)
@@ -121,7 +94,6 @@ func TestSlowSyncsOnlyDelay(t *testing.T) {
 				})
 				f.startAgain(f.nodes[0])
 				commit("second")
-				eventually("lower the level", func() error { return f.updateLevel(f.nodes[1], downgrade, 1, false) })
 				if values := f.readCommitted(); !slices.Equal(values, []string{"first", "second"}) {
 					f.t.Errorf("consumers read %q", values)
 				}

@@ -2,9 +2,8 @@ package coordinator
 
 import "errors"
 
-// Features are the optional protocols. Earlier releases refuse their records or do not serve them,
-// so each is off unless the embedder enables it. Stored records are read in any case; see
-// [Coordinator.RetireDisabledFeatures].
+// Features are the optional protocols. Each is off unless the embedder enables it. Stored records
+// are read in any case.
 type Features struct {
 	// ConsumerGroups enables the consumer group protocol (KIP-848) [group.version=1].
 	ConsumerGroups bool

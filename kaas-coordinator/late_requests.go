@@ -75,8 +75,8 @@ func (l *leadership) inheritedConnections() connectionSet {
 }
 
 // keepConnections keeps nothing for most idle ids, because the request that begins the next
-// transaction resets the set. A producer of the second protocol sends no such request, and falls
-// back to the old EndTxn while that protocol is disabled.
+// transaction resets the set. A producer of the second protocol sends no such request, and may
+// fall back to the old EndTxn.
 func (t *transaction) keepConnections(s *connectionSet) {
 	if !t.State.IsIdle() || (t.V2 && s != nil && len(s.current) > 0) {
 		t.connections = s

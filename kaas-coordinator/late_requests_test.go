@@ -5,7 +5,6 @@ import (
 	"errors"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -24,7 +23,6 @@ type lateScene struct {
 	producer    coordinator.Producer
 	connections map[string]*coordinator.Connection
 	retries     bool
-	downgraded  atomic.Bool
 }
 
 // play makes one step, "VERB [CONNECTION]". A step that ends with "!" must be refused.
@@ -42,8 +40,6 @@ func (s *lateScene) play(step string) {
 		s.process = start(s.t, s.process.fs, s.options, "tx")
 	case "return":
 		s.returnSlot()
-	case "downgrade":
-		s.downgraded.Store(true)
 	case "init":
 		s.producer = s.process.register("tx")
 	case "stranger":
@@ -129,8 +125,6 @@ func TestLateRequests(t *testing.T) {
 		{name: "a move, and an add that may be late", script: "add a, move, add a, commit b!"},
 		{name: "a move, and a new connection", script: "group a, stage a, move, connect d, stage d, commit d"},
 		{name: "a move between transactions", script: "add a, commit a, move, add a, commit a"},
-		{name: "a downgraded producer", script: "write a, downgrade, commit a, write a, commit a, commit c, write c, commit a!, commit c"},
-		{name: "a downgraded producer after a move", script: "write a, downgrade, commit b, move, write b, commit a!"},
 		{name: "late offsets come first", script: "group b, stage b, commit b, group b, stage a!, stage b"},
 		{name: "late offsets come last", script: "group b, stage b, commit b, group b, stage b, stage a!"},
 		{name: "an older connection repeats offsets", script: "group b, stage b, stage a!, stage a"},
@@ -153,7 +147,7 @@ func TestLateRequests(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				options, _ := transactional()
 				s := &lateScene{t: t, options: options, connections: map[string]*coordinator.Connection{}, retries: !c.noRetries}
-				s.options.Features = func() coordinator.Features { return coordinator.Features{TransactionsV2: !s.downgraded.Load()} }
+				s.options.Features = func() coordinator.Features { return coordinator.Features{TransactionsV2: true} }
 				s.process = start(t, prepared(t), s.options, "tx")
 				for step := range strings.SplitSeq("init, connect a, connect b, connect c, "+c.script, ", ") {
 					s.play(step)

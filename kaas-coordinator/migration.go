@@ -1,9 +1,6 @@
 package coordinator
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/consumergroup"
@@ -88,32 +85,4 @@ func (g *groupDriver) joinEmpty(r group.JoinRequest) pending[group.JoinResult] {
 		return answerNow(g.led, group.JoinResult{Err: err, MemberID: r.MemberID, Generation: -1})
 	}
 	return g.led.groups[g.id].join(r)
-}
-
-// consumerGroupsInUse returns the ids of the groups with members of the consumer protocol, sorted.
-func (l *leadership) consumerGroupsInUse() []string {
-	var ids []string
-	for id := range l.groups {
-		if g := l.consumerGroup(id); g != nil && g.isInUse() {
-			ids = append(ids, id)
-		}
-	}
-	slices.Sort(ids)
-	return ids
-}
-
-func (g *consumerGroup) isInUse() bool { return g.size() > g.machine.ClassicSize() }
-
-// retireConsumerGroups turns every consumer group that is not in use into a classic one, whatever
-// the migration policy, and returns the others. Offsets stay. If it returns none, the slot has no
-// live key of a consumer group.
-func (l *leadership) retireConsumerGroups() (inUse []string, err error) {
-	for _, id := range slices.Sorted(maps.Keys(l.groups)) {
-		if g := l.consumerGroup(id); g != nil && !g.isInUse() {
-			if err := g.downgrade(l.env(id)); err != nil {
-				return nil, err
-			}
-		}
-	}
-	return l.consumerGroupsInUse(), nil
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
-	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
 
 func TestShareEpochRisesWithMembersTopicsAndTakeovers(t *testing.T) {
@@ -95,23 +94,15 @@ func TestShareGroupsAndOtherTypesExcludeEachOther(t *testing.T) {
 	})
 }
 
-func TestDisabledShareGroupsAreDeletedOnlyOnRequest(t *testing.T) {
+func TestDisabledShareGroupsAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o, disabled := withShares()
-		p, number := start(t, prepared(t), o, "g"), slot.Of("g", slot.DefaultCount)
+		p := start(t, prepared(t), o, "g")
 		p.joinShare("a")
 		loaded := p.loadJobs(1, 0)
-		must.Succeed(t, p.DeleteDisabledShareGroups(t.Context(), number))
 		disabled.Store(true)
 		wants(t, p.writeJobs(loaded, 1, 20), share.ErrFenced)
-		wants(t, p.RetireDisabledFeatures(t.Context(), number), coordinator.ErrFeatureInUse)
-		must.Succeed(t, p.DeleteDisabledShareGroups(t.Context(), number))
-		must.Succeed(t, p.RetireDisabledFeatures(t.Context(), number))
 		wants(t, failureOf(p.shareBeat("a", 0, "t")), coordinator.ErrFeatureDisabled)
 		wants(t, p.resetJobs(0), coordinator.ErrFeatureDisabled)
-		time.Sleep(time.Minute) // no timer of the group is left to append anything
-		if log := p.taken[number].Offsets(); log.LogStart != log.LogEnd {
-			t.Errorf("records are left: %+v", log)
-		}
 	})
 }

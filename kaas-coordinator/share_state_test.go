@@ -50,7 +50,7 @@ func TestLateShareWritesChangeNothing(t *testing.T) {
 	inShareGroup(t, func(t *testing.T, p *process) {
 		loaded := p.loadJobs(1, 0)
 		must.Succeed(t, failureOf(p.WriteShares(t.Context(), "g", []share.Write{writeOf(loaded, 2, 20), writeOf(loaded, 1, 10)})))
-		must.Succeed(t, p.RetireDisabledFeatures(t.Context(), slot.Of("g", slot.DefaultCount))) // trims the log
+		must.Succeed(t, p.Rewrite(t.Context(), slot.Of("g", slot.DefaultCount))) // trims the log
 		p = p.successor()
 		for sequence := range int64(3) {
 			must.Succeed(t, p.writeJobs(loaded, sequence, 10))

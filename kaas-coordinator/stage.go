@@ -21,8 +21,6 @@ type StageRequest struct {
 	// AddGroup adds the group to the transaction, as the second protocol of KIP-890 does (v5),
 	// whatever SkipVerification says.
 	AddGroup bool
-	// AlwaysVerify overrides SkipVerification for this request.
-	AlwaysVerify bool
 	// ExactErrors is set from v6 (KIP-1319): a member gets ErrGroupNotFound or consumer.ErrStaleEpoch
 	// where older producers get group.ErrIllegalGeneration.
 	ExactErrors bool
@@ -51,7 +49,7 @@ func (c *Coordinator) StageOffsets(ctx context.Context, id string, r StageReques
 	if err != nil {
 		return nil, err
 	}
-	asks := r.AddGroup || r.AlwaysVerify || !c.transactions.Load().SkipVerification
+	asks := r.AddGroup || !c.transactions.Load().SkipVerification
 	if asks && !led.isStaging(id, r.Producer) {
 		last := led.lastMarker(r.Producer.ID)
 		led.Unlock()

@@ -249,26 +249,17 @@ func TestStreamsGroupWithLostRecordsJoinsAgain(t *testing.T) {
 	})
 }
 
-func TestRetiringStreamsGroups(t *testing.T) {
+func TestDisabledStreamsGroupsKeepTheirOffsets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o, disabled := withStreams(partitionCounts{"t": 2})
-		p, x, number := start(t, prepared(t), o, "g"), &streamThread{id: "x"}, slot.Of("g", slot.DefaultCount)
+		p, x := start(t, prepared(t), o, "g"), &streamThread{id: "x"}
 		must.Succeed(t, x.beat(p))
 		must.Succeed(t, p.commitAs("g", x.identity(), commitOf("in", 0, 7)))
-		must.Succeed(t, p.RetireDisabledFeatures(t.Context(), number))
 		disabled.Store(true)
 		p = start(t, p.fs, o, "g")
-		if ids, err := p.StreamsGroupsInUse(t.Context(), number); !slices.Equal(ids, []string{"g"}) {
-			t.Fatalf("in use: %q, %v", ids, err)
-		}
 		wants(t, x.beat(p), coordinator.ErrFeatureDisabled)
-		wants(t, p.RetireDisabledFeatures(t.Context(), number), coordinator.ErrFeatureInUse)
-		time.Sleep(6 * time.Minute)
-		must.Succeed(t, p.RetireDisabledFeatures(t.Context(), number))
-		time.Sleep(time.Hour)
-		p = start(t, p.fs, o, "g")
-		if expectGroup(t, p, group.Classic, group.Empty, 0); p.streamsRecords() > 0 || p.stable() != 7 {
-			t.Errorf("%d records are left, and the offset is %d", p.streamsRecords(), p.stable())
+		if p.stable() != 7 {
+			t.Errorf("the offset is %d", p.stable())
 		}
 	})
 }

@@ -116,21 +116,14 @@ func (c *Coordinator) AddOffsets(ctx context.Context, id string, p Producer, gro
 // EndTransaction is an EndTxn request. It returns when the decision is durable and this process
 // still owned the slot then: from then on nothing but the decided outcome can come. The markers are
 // placed afterwards; until they are, the next transaction waits a moment and then meets
-// ErrConcurrentTransactions. For a producer that follows the second protocol while that is
-// disabled, see [txn.Transaction.EndDowngraded]. For delayed requests, see [WithConnection].
+// ErrConcurrentTransactions. For delayed requests, see [WithConnection].
 //
 // Errors: ErrInvalidTransactionRequest, ErrLoading, ErrNotCoordinator, ErrInvalidProducerIDMapping,
 // ErrProducerFenced, ErrConcurrentTransactions, ErrInvalidTransactionState, group.ErrNotAvailable
 // when there is no disk space, and ctx's.
 func (c *Coordinator) EndTransaction(ctx context.Context, id string, p Producer, commit bool) error {
-	_, err := c.end(ctx, id, func(t txn.Transaction, fresh int64, at moment) txn.Step {
-		var step txn.Step
-		if c.options.Features().TransactionsV2 {
-			step = t.End(p, commit, at.Moment)
-		} else {
-			step = c.fenceDowngraded(t, commit, t.EndDowngraded(p, commit, fresh, at.Moment))
-		}
-		return at.connections.checkEnd(ctx, t, step)
+	_, err := c.end(ctx, id, func(t txn.Transaction, _ int64, at moment) txn.Step {
+		return at.connections.checkEnd(ctx, t, t.End(p, commit, at.Moment))
 	})
 	return err
 }

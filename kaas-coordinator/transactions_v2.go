@@ -3,7 +3,6 @@ package coordinator
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 )
@@ -53,41 +52,21 @@ func (c *Coordinator) AddToTransaction(ctx context.Context, v Verification) (ope
 // Errors: those of EndTransaction, and ErrFeatureDisabled.
 func (c *Coordinator) EndTransactionV2(ctx context.Context, id string, p Producer, commit bool) (Producer, error) {
 	return c.end(ctx, id, func(t txn.Transaction, fresh int64, at moment) txn.Step {
-		step := t.EndV2(p, commit, fresh, at.Moment)
-		if !c.options.Features().TransactionsV2 && (!t.V2 || step.Changed && commitsV2(step.Next)) {
+		if !t.V2 && !c.options.Features().TransactionsV2 {
 			return txn.Step{Refusal: ErrFeatureDisabled}
 		}
-		return c.fenceDowngraded(t, commit, step)
+		return fenceDowngraded(t, commit, t.EndV2(p, commit, fresh, at.Moment))
 	})
 }
 
 // fenceDowngraded refuses an abort after carrying it out, if the producer follows the second
 // protocol and may have written with the first. franz-go does not count such writes: it aborts in
 // place of the application's commit, and would report the abort's success as that of the commit.
-func (c *Coordinator) fenceDowngraded(t txn.Transaction, commit bool, step txn.Step) txn.Step {
-	if !commit && step.Refusal == nil && t.V2 && (t.Downgraded || !c.options.Features().TransactionsV2) {
+func fenceDowngraded(t txn.Transaction, commit bool, step txn.Step) txn.Step {
+	if !commit && step.Refusal == nil && t.V2 && t.Downgraded {
 		step.Refusal = ErrProducerFenced
 	}
 	return step
-}
-
-// commitsV2 reports whether a commit with a raised epoch still owes its markers. Of all records of
-// the second protocol, earlier releases misread only this one: they complete it correctly, but
-// their repair of restored volumes does not match it with its records, and aborts them.
-func commitsV2(t txn.Transaction) bool { return t.Commits() && t.RaisedEpoch() }
-
-var errCommitPending = errors.New("a commit of the second transaction protocol still waits for its markers")
-
-// retireTransactionsV2 fails while the slot has a transaction that earlier releases would misread.
-// That passes with its markers, and none is added once the feature is disabled. The caller holds
-// the lock.
-func (l *leadership) retireTransactionsV2() error {
-	for id, t := range l.transactions {
-		if commitsV2(t.Transaction) {
-			return fmt.Errorf("transactional id %q: %w", id, errCommitPending)
-		}
-	}
-	return nil
 }
 
 // end runs the decision of an EndTxn request and returns the producer that results from it.

@@ -2,7 +2,6 @@ package coordinator_test
 
 import (
 	"context"
-	"errors"
 	"math"
 	"sync/atomic"
 	"testing"
@@ -173,38 +172,11 @@ func TestTransactionsV2AreDisabledUnderAProducer(t *testing.T) {
 		s.parts.setBefore(nil)
 		time.Sleep(10 * time.Second)
 		must.Succeed(t, p.addV2(producer, in))
-		_, err = p.EndTransactionV2(t.Context(), "tx", producer, true)
-		wants(t, err, coordinator.ErrFeatureDisabled)
-		must.Succeed(t, p.EndTransaction(t.Context(), "tx", producer, true))
-		must.Succeed(t, p.addV2(producer, in))
-		wants(t, p.EndTransaction(t.Context(), "tx", producer, false), coordinator.ErrProducerFenced)
-		wants(t, p.addV2(producer, in), coordinator.ErrProducerFenced)
+		p.endV2(producer, true)
+		time.Sleep(10 * time.Second)
 		wants(t, p.addV2(p.register("tx"), in), coordinator.ErrFeatureDisabled)
-		if s.parts.outcomes(in) != "CCA" {
+		if s.parts.outcomes(in) != "CC" {
 			t.Errorf("markers %s", s.parts.outcomes(in))
-		}
-	})
-}
-
-// A downgraded producer neither adds its writes nor gets a new epoch. Only the markers separate a
-// committed transaction from the next one.
-func TestAnAbortAfterADowngradedCommit(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var disabled atomic.Bool
-		s := newSeveralV2(t)
-		s.options.Features = func() coordinator.Features { return coordinator.Features{TransactionsV2: !disabled.Load()} }
-		transactions, groups := s.start("tx"), s.start("g")
-		s.lines.setBefore(func(context.Context) error { time.Sleep(10 * time.Millisecond); return nil })
-		producer := transactions.register("tx")
-		must.Succeed(t, groups.stageV2(producer, 1))
-		disabled.Store(true)
-		must.Succeed(t, transactions.EndTransaction(t.Context(), "tx", producer, true))
-
-		must.Succeed(t, groups.stageV2(producer, 2))
-		aborted := transactions.EndTransaction(t.Context(), "tx", producer, false)
-		time.Sleep(time.Second)
-		if got := groups.fetch("g", at("in", 0)).Offset; got != 1 || !errors.Is(aborted, coordinator.ErrProducerFenced) {
-			t.Errorf("offset %d is committed; the abort returned %v", got, aborted)
 		}
 	})
 }

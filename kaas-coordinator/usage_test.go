@@ -77,10 +77,12 @@ func TestMemoryOfAccumulatedState(t *testing.T) {
 					t.Errorf("want at most %d bytes each, an estimate near the heap, and %+v", c.maxBytes, written)
 				}
 				time.Sleep(3 * time.Hour)
-				shares, err := p.ShareGroups(t.Context(), 0)
+				listed, err := p.List(t.Context())
 				must.Succeed(t, err)
-				for _, id := range shares {
-					must.Succeed(t, p.Delete(t.Context(), id))
+				for _, g := range listed {
+					if g.Type == group.Share {
+						must.Succeed(t, p.Delete(t.Context(), g.ID))
+					}
 				}
 				synctest.Wait()
 				if left := p.Usage(); left.Offsets != 0 || left.TransactionalIDs != 0 || left.MemoryBytes > 1000 || left.MemoryBytes < 0 {

@@ -11,7 +11,7 @@ package protocol
 // A client that names another cluster id or node id than Metadata shows for this broker gets
 // REBOOTSTRAP_REQUIRED. It must name both or neither.
 //
-// The advertised versions follow the format level. A request at a version that is no longer offered
+// A request at a version that is not offered
 // closes its connection, and the client negotiates again.
 //
 // Deviations:
@@ -58,7 +58,7 @@ func (g *gate) startAPIVersions(ctx context.Context, r *Request) FinishFunc {
 		g.meters.introduced(ctx, request.ClientSoftwareName, request.ClientSoftwareVersion)
 	}
 	g.listFeatures(response)
-	r.Conn.featuresEpoch.Store(new(response.FinalizedFeaturesEpoch))
+	r.Conn.negotiated.Store(true)
 	for _, spec := range g.advertised() {
 		response.ApiKeys = append(response.ApiKeys, versionRow(spec.Key, spec.MinVersion, spec.MaxVersion))
 	}

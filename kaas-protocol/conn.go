@@ -41,12 +41,12 @@ type ConnInfo struct {
 
 // Conn is a connection as handlers see it. It is safe for concurrent use.
 type Conn struct {
-	info          transportInfo
-	saslSession   *saslSession // nil without SASL
-	subject       atomic.Pointer[auth.Subject]
-	clientID      atomic.Pointer[string]
-	featuresEpoch atomic.Pointer[int64]
-	accepted      time.Time
+	info        transportInfo
+	saslSession *saslSession // nil without SASL
+	subject     atomic.Pointer[auth.Subject]
+	clientID    atomic.Pointer[string]
+	negotiated  atomic.Bool
+	accepted    time.Time
 
 	mutex    sync.Mutex
 	expires  time.Time
@@ -196,12 +196,5 @@ func (c *Conn) SetClientSoftware(name, version string) {
 	c.software.name, c.software.version = name, version
 }
 
-// FeaturesEpoch is the epoch of the features when the client last negotiated its API versions on
-// this connection; see Config.CurrentFeatures. It returns false if the client has not sent
-// ApiVersions.
-func (c *Conn) FeaturesEpoch() (epoch int64, negotiated bool) {
-	if reported := c.featuresEpoch.Load(); reported != nil {
-		return *reported, true
-	}
-	return 0, false
-}
+// Negotiated reports whether the client has sent ApiVersions on this connection.
+func (c *Conn) Negotiated() bool { return c.negotiated.Load() }

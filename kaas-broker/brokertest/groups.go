@@ -62,7 +62,7 @@ type groupState struct {
 }
 
 // describeGroup tries each kind of group. It sends the requests of the newer kinds only for a group
-// that is listed, because a lower format level does not serve them.
+// that is listed, because settings can disable them.
 func (r *run) describeGroup(ctx context.Context, group string) (groupState, error) {
 	classic := &kmsg.DescribeGroupsResponse{}
 	if err := r.request(ctx, &kmsg.DescribeGroupsRequest{Version: 5, Groups: []string{group}}, classic); err != nil {

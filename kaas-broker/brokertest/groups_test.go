@@ -180,20 +180,3 @@ func TestARecreatedTopicHasNoOffsets(t *testing.T) {
 		return len(listed.Groups) == 0
 	})
 }
-
-func TestLevel2TakesCommitsByTopicName(t *testing.T) {
-	b := brokertest.Start(t, brokertest.Config("kaas.format.level", "2"))
-	b.CreateTopic("events", 1, nil)
-	client, err := kgo.NewClient(kgo.SeedBrokers(b.Bootstrap()...))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(client.Close)
-	commit := kmsg.NewPtrOffsetCommitRequest()
-	commit.Group = "standalone"
-	commit.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: "events", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: 7}}}}
-	committed, err := commit.RequestWith(t.Context(), client)
-	if err != nil || committed.Topics[0].Partitions[0].ErrorCode != 0 {
-		t.Fatal(err, committed)
-	}
-}

@@ -282,7 +282,6 @@ func (b *builder) storage() Storage {
 		AllowUnsafe:        b.values.value(keyAllowUnsafe).Bool(),
 		GroupAccess:        b.values.value(keyGroupAccess).Bool(),
 		MoveBytesPerSecond: b.values.value(keyMoveBytes).Int64(),
-		FormatLevel:        b.integer(keyFormatLevel),
 		DisableJournal:     !b.values.value(keyJournal).Bool(),
 		CommitInterval:     b.milliseconds(keyCommitInterval),
 		JournalBufferBytes: b.values.value(keyJournalBuffer).Int64(),

@@ -11,7 +11,7 @@ import (
 
 // ConsumerGroups is about groups that use the consumer group protocol (KIP-848).
 type ConsumerGroups struct {
-	// Enabled is false if the settings turn the protocol off. The format level is not considered.
+	// Enabled is false if the settings turn the protocol off.
 	Enabled bool
 	// SessionTimeout is the time without a heartbeat after which a member is removed.
 	SessionTimeout Bounded
@@ -48,9 +48,9 @@ func (b Bounded) Clamp(d time.Duration) time.Duration { return min(max(d, b.Min)
 // ConsumerGroups is what holds for the consumer group protocol under these values.
 func (v Values) ConsumerGroups() ConsumerGroups {
 	migration := strings.ToLower(v.value(keyMigration).Text())
-	assignors, err := assignorNames(v.value(keyAssignors))
+	assignors, _ := assignorNames(v.value(keyAssignors)) // Load refuses invalid ones
 	return ConsumerGroups{
-		Enabled:              err == nil && slices.Contains(v.value(keyProtocols).List(), "consumer"),
+		Enabled:              slices.Contains(v.value(keyProtocols).List(), "consumer"),
 		SessionTimeout:       sessionTimeoutKeys.bounded(v),
 		HeartbeatInterval:    heartbeatIntervalKeys.bounded(v),
 		AssignmentInterval:   assignmentIntervalKeys.bounded(v),
@@ -64,32 +64,29 @@ func (v Values) ConsumerGroups() ConsumerGroups {
 
 func (b *builder) consumerGroups() ConsumerGroups {
 	if _, err := assignorNames(b.values.value(keyAssignors)); err != nil {
-		b.tolerate(keyAssignors, err, "the consumer group protocol is disabled")
+		b.reject(b.origin(keyAssignors), err)
 	}
 	b.checkGroupBounds(sessionTimeoutKeys, heartbeatIntervalKeys, assignmentIntervalKeys)
 	return b.values.ConsumerGroups()
 }
 
-// checkGroupBounds checks the keys of a group protocol. Keys that contradict each other lose their
-// values together, because nothing says which of them is wrong.
+// checkGroupBounds checks the keys of a group protocol.
 func (b *builder) checkGroupBounds(session, heartbeat boundedKeys, others ...boundedKeys) {
 	for _, keys := range append([]boundedKeys{session, heartbeat}, others...) {
 		if err := keys.check(b.values); err != nil {
-			b.resetToDefaults(err, keys.names())
+			b.rejectFirstSet(err, keys.names())
+			return
 		}
 	}
 	if b.integer(heartbeat.value) >= b.integer(session.value) {
 		err := &configdef.ValueError{Name: heartbeat.value, Value: b.text(heartbeat.value), Reason: "Value must be less than " + session.value}
-		b.resetToDefaults(err, slices.Concat(heartbeat.names(), session.names()))
+		b.rejectFirstSet(err, slices.Concat(heartbeat.names(), session.names()))
 	}
 }
 
-func (b *builder) resetToDefaults(err error, keys []string) {
-	set := slices.DeleteFunc(keys, func(key string) bool { return !b.values.Set(key) })
-	b.tolerate(set[0], err, "the default applies to "+strings.Join(set, ", ")) // the defaults agree, so one is set
-	for _, key := range set {
-		delete(b.values.given, key)
-	}
+// rejectFirstSet blames one of the keys that contradict each other. The defaults agree, so one is set.
+func (b *builder) rejectFirstSet(err error, keys []string) {
+	b.reject(b.origin(keys[slices.IndexFunc(keys, b.values.Set)]), err)
 }
 
 // assignorNames replaces Kafka's class names with the assignors' names.

@@ -2,7 +2,6 @@ package config_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -35,38 +34,21 @@ group.consumer.regex.refresh.interval.ms=10000
 	}
 }
 
-// Earlier releases ignored these keys, so their values must not stop an upgraded broker.
 func TestInvalidConsumerSettings(t *testing.T) {
 	cases := []struct {
 		name, file, message string
-		disables            bool
 	}{
-		{"below the minimum", "group.consumer.session.timeout.ms=10000", "at least group.consumer.min.session.timeout.ms (45000)", false},
-		{"maximum below the default", "group.consumer.max.assignment.interval.ms=10", "no more than group.consumer.max.assignment.interval.ms", false},
-		{"heartbeat not below the session", "group.consumer.min.session.timeout.ms=1\ngroup.consumer.session.timeout.ms=5000", "less than", false},
-		{"no members", "group.consumer.max.size=0", "at least 1", false},
-		{"no number", "group.consumer.assignment.interval.ms=soon", "Not a number", false},
-		{"unknown policy", "group.consumer.migration.policy=sideways", "must be one of", false},
-		{"without classic", "group.coordinator.rebalance.protocols=consumer", "'classic'", false},
-		{"custom assignor", "group.consumer.assignors=com.example.Mine", "cannot load classes", true},
-		{"no assignor", "group.consumer.assignors=", "must not be empty", true},
+		{"below the minimum", "group.consumer.session.timeout.ms=10000", "at least group.consumer.min.session.timeout.ms (45000)"},
+		{"maximum below the default", "group.consumer.max.assignment.interval.ms=10", "no more than group.consumer.max.assignment.interval.ms"},
+		{"heartbeat not below the session", "group.consumer.min.session.timeout.ms=1\ngroup.consumer.session.timeout.ms=5000", "less than"},
+		{"no members", "group.consumer.max.size=0", "at least 1"},
+		{"no number", "group.consumer.assignment.interval.ms=soon", "Not a number"},
+		{"unknown policy", "group.consumer.migration.policy=sideways", "must be one of"},
+		{"without classic", "group.coordinator.rebalance.protocols=consumer", "'classic'"},
+		{"custom assignor", "group.consumer.assignors=com.example.Mine", "cannot load classes"},
+		{"no assignor", "group.consumer.assignors=", "must not be empty"},
 	}
 	for _, c := range cases {
-		t.Run(c.name, func(t *testing.T) {
-			loaded := load(t, nil, nil, c.file)
-			if len(loaded.Warnings) != 1 || !strings.Contains(loaded.Warnings[0].Message, c.message) {
-				t.Errorf("warnings %v", loaded.Warnings)
-			}
-			if got := loaded.Groups.Consumer; got.Enabled == c.disables || !c.disables && got != defaultConsumerGroups() {
-				t.Errorf("%+v", got)
-			}
-			_, err := config.Load(config.Input{
-				Args:     []string{"--config", "f"},
-				ReadFile: func(string) ([]byte, error) { return []byte(c.file + "\nkaas.format.level=3"), nil },
-			})
-			if err == nil || !strings.Contains(err.Error(), c.message) {
-				t.Errorf("with format level 3: %v", err)
-			}
-		})
+		t.Run(c.name, func(t *testing.T) { expectRefused(t, c.file, c.message) })
 	}
 }

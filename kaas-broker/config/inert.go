@@ -2,6 +2,7 @@ package config
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 )
@@ -26,10 +27,19 @@ func (v Values) mayBeInert(name, text string) bool {
 	return err == nil
 }
 
+// storedUnchecked reports whether earlier releases stored values of the key that are invalid today.
+func storedUnchecked(name string) bool {
+	return hasKey(consumerKeys, name) || hasKey(remoteKeys, name) || isNewer(name) && name != keyMaxDecompressed
+}
+
+func isTieringKey(name string) bool {
+	return strings.HasPrefix(name, "remote.") || strings.HasPrefix(name, "log.local.")
+}
+
 // inertNames lists the stored settings that earlier releases accepted and that are not parsed.
 func inertNames(stored map[string]string, parsed map[string]configdef.Value) (names []string) {
 	for name := range stored {
-		if _, applies := parsed[name]; !applies && formerlyUnchecked(name) {
+		if _, applies := parsed[name]; !applies && storedUnchecked(name) {
 			names = append(names, name)
 		}
 	}

@@ -76,7 +76,6 @@ func TestNewerKeysAreDescribedWhereSetOrNamed(t *testing.T) {
 	}
 }
 
-// At the start these values are only a warning, because earlier releases ignored them.
 func TestInvalidValuesOfNewerKeys(t *testing.T) {
 	for name, text := range map[string]string{
 		"compression.gzip.level": "0", "compression.lz4.level": "18", "compression.zstd.level": "23",
@@ -85,16 +84,12 @@ func TestInvalidValuesOfNewerKeys(t *testing.T) {
 		if _, _, err := (config.Values{}).CheckChange(name, text, true); !errors.Is(err, configdef.ErrInvalidValue) {
 			t.Errorf("changing %s to %s: %v", name, text, err)
 		}
-		if c := load(t, nil, nil, name+"="+text); len(c.Warnings) != 1 || c.Values.Set(name) {
-			t.Errorf("starting with %s=%s: warnings %v", name, text, c.Warnings)
-		}
+		expectRefused(t, name+"="+text, name)
 	}
 }
 
-func TestCordonedLogDirsWarnsAtTheStart(t *testing.T) {
-	if c := load(t, nil, nil, "cordoned.log.dirs=*"); len(c.Warnings) != 1 {
-		t.Errorf("warnings %v", c.Warnings)
-	}
+func TestCordonedLogDirsStopsTheStart(t *testing.T) {
+	expectRefused(t, "cordoned.log.dirs=*", "mark a volume with :cordoned")
 }
 
 // Earlier releases accepted every newer key as a dynamic setting, and stored it without its value.

@@ -33,7 +33,7 @@ var consumerKeys = []Key{
 	served("group.consumer.session.timeout.ms", configdef.TypeInt, "45000", static, configdef.AtLeast(1),
 		"Time without a heartbeat after which a member with group.protocol=consumer is removed, unless its group sets consumer.session.timeout.ms."),
 	served(keyProtocols, configdef.TypeList, "classic,consumer,streams", static, rebalanceProtocols,
-		"Group protocols that clients may use. It must contain classic. The consumer protocol also needs format level 3, and streams level 5. The value share has no effect."),
+		"Group protocols that clients may use. It must contain classic. The value share has no effect."),
 }
 
 // newerConsumerKeys are the keys of that protocol that came after Kafka 3.7.

@@ -1,6 +1,8 @@
 package config
 
 import (
+	"fmt"
+
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/formats"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -147,10 +149,10 @@ var ownKeys = append([]Key{
 		"Lets the files' group read and write the data and read the keys, so that another user in that group can run the broker. The Helm chart sets it."),
 	served(keyMoveBytes, configdef.TypeLong, "0", static, configdef.AtLeast(0),
 		"Copy rate limit for each partition that moves to another volume. 0 means no limit. Two partitions move to a volume at a time."),
-	served(keyFormatLevel, configdef.TypeInt, "0", static, configdef.Between(0, int64(formats.MaxLevel)),
-		"Format level to raise or lower the cluster to: 1 allows a rollback to releases without the journal, 2 allows the journal, 3 also the consumer group protocol, the second transaction protocol and group settings, 4 also mirrors, tiered storage and share groups, and 5 also streams groups. With 0, a new directory starts at the highest level, and kaas format-level changes it."),
+	served(keyFormatLevel, configdef.TypeInt, "0", static, onlyFormatLevel,
+		"Has no effect, because brokers run only at format level 5. Any value but 0 and 5 stops the start."),
 	served(keyJournal, configdef.TypeBoolean, "true", static, nil,
-		"Commits small appends to many partitions with one write to a journal. It needs format level 2 or higher."),
+		"Commits small appends to many partitions with one write to a journal."),
 	served(keyJournalBuffer, configdef.TypeLong, "33554432", static, configdef.AtLeast(0),
 		"Memory in which journaled records wait for up to a minute before they go to their segments on a file server. It shortens the failover after a broker is killed. 0 disables the buffer."),
 	served(keyCommitQueue, configdef.TypeInt, "250", dynamic, configdef.Between(0, 60000),
@@ -216,4 +218,11 @@ func checkClusterID(_ string, v configdef.Value) (offending, reason string) {
 		return "", ""
 	}
 	return v.Text(), "want up to 128 letters, digits, '-', '_' and '.'"
+}
+
+func onlyFormatLevel(_ string, v configdef.Value) (offending, reason string) {
+	if level := v.Int64(); level == 0 || level == int64(formats.Level) {
+		return "", ""
+	}
+	return v.Text(), fmt.Sprintf("This release runs only at format level %d; remove the setting, and see docs/operate/upgrade.md", formats.Level)
 }

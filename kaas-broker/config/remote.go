@@ -56,7 +56,7 @@ func (b *builder) remoteStorage(c *Config) RemoteStorage {
 	enabled := b.values.value(keyRemoteEnable).Bool()
 	switch {
 	case !b.values.Set(keyRemoteURL):
-		if enabled { // not an error, because earlier releases ignored the key
+		if enabled { // not an error, so that a configuration of Kafka's plugins still starts
 			b.warn(b.origin(keyRemoteEnable), keyRemoteEnable, "has no effect without "+keyRemoteURL+" (--remote-storage)")
 			b.tell(keyRemoteEnable, "false")
 		}

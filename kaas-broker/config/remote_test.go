@@ -26,7 +26,7 @@ func TestRemoteStorage(t *testing.T) {
 }
 
 func TestEnablingWithoutAStoreOnlyWarns(t *testing.T) {
-	c := load(t, nil, nil, "kaas.format.level=3\n"+systemEnable+"=true")
+	c := load(t, nil, nil, systemEnable+"=true")
 	if enabled, _ := c.Values.Lookup(systemEnable); len(c.Warnings) != 1 || enabled.Bool() {
 		t.Errorf("warnings %v, enabled %v", c.Warnings, enabled.Bool())
 	}

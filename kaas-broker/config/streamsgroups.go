@@ -7,7 +7,7 @@ import (
 
 // StreamsGroups is about groups that use the Streams rebalance protocol (KIP-1071).
 type StreamsGroups struct {
-	// Enabled is false if the settings turn the protocol off. The format level is not considered.
+	// Enabled is false if the settings turn the protocol off.
 	Enabled bool
 	// SessionTimeout is the time without a heartbeat after which a member is removed.
 	SessionTimeout Bounded

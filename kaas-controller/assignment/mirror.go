@@ -17,7 +17,7 @@ const (
 )
 
 // Mirror links a topic to the topic of the same name in another cluster. An ordinary topic has the
-// zero value. Any other value needs clusterdir.MirrorLevel.
+// zero value.
 type Mirror struct {
 	// Name is the mirror's key in the policy.
 	Name  string      `json:"name"`

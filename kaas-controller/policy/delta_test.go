@@ -51,7 +51,6 @@ func TestDeltasAgreeWithTheFile(t *testing.T) {
 			case 6:
 				next.Mirrors[name] = policy.Mirror{Source: fmt.Sprint(step)}
 			}
-			next.FormatEpoch++
 			next.Generation++
 			want, err = next.Encode()
 			return err

@@ -28,18 +28,15 @@ type Policy struct {
 	// Subscriptions are the client metrics subscriptions, by name (KIP-714).
 	Subscriptions map[string]map[string]string `json:"subscriptions,omitempty"`
 	// Groups are the settings of consumer groups, by group id and then by Kafka's names (KIP-848).
-	// They need clusterdir.CoordinatorLevel. A group without settings has no entry.
+	// A group without settings has no entry.
 	Groups map[string]map[string]string `json:"groups,omitempty"`
-	// Mirrors are the mirrors of other clusters, by name. They need clusterdir.MirrorLevel.
+	// Mirrors are the mirrors of other clusters, by name.
 	Mirrors map[string]Mirror `json:"mirrors,omitempty"`
 	// Declared are the last applied declarations of users, groups and the wildcard principal, by
 	// the name of the declaring object.
 	Declared map[string]Declaration `json:"declared,omitempty"`
 	// Protections are what a starting broker must not lack.
 	Protections Protections `json:"protections,omitzero"`
-	// FormatEpoch is the epoch of the format level in cluster.json (clusterdir.Format). A broker reads
-	// that file again when the value changes.
-	FormatEpoch int64 `json:"formatEpoch,omitzero"`
 }
 
 // saltSize is the length of Policy.Salt, in bytes.

@@ -89,24 +89,3 @@ func (t Transaction) endAgain(commit bool, fresh int64, at Moment) Step {
 	next.LastProducerID, next.LastEpoch = t.Producer.ID, lastEpoch
 	return change(next, at)
 }
-
-// EndDowngraded is End while the second protocol is disabled. A producer that still follows it can
-// then only send the old request, whose response has no epoch.
-//
-// So a commit keeps the epoch. The decision is refused with ErrConcurrentTransactions, and the
-// retry after Complete is granted: the producer adds nothing explicitly, so its next writes would
-// join the committed transaction wherever the marker is still missing.
-//
-// An abort raises the epoch and so fences the producer: otherwise a late batch could add itself to
-// the next transaction.
-func (t Transaction) EndDowngraded(p Producer, commit bool, fresh int64, at Moment) Step {
-	if t.endedEpochOf(p) || t.V2 && !commit && (t.State == Ongoing || t.State == CompleteAbort) {
-		return t.EndV2(p, commit, fresh, at)
-	}
-	step := t.End(p, commit, at)
-	if t.V2 && step.Changed {
-		step.Next.V2, step.Next.LastEpoch = true, -1
-		step.Refusal = ErrConcurrentTransactions
-	}
-	return step
-}

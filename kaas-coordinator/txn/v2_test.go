@@ -26,12 +26,6 @@ func endingV2(id int64, epoch int16, commit bool) request {
 	return func(t txn.Transaction) txn.Step { return t.EndV2(txn.Producer{ID: id, Epoch: epoch}, commit, -1, at()) }
 }
 
-func endingDowngraded(epoch int16, commit bool) request {
-	return func(t txn.Transaction) txn.Step {
-		return t.EndDowngraded(txn.Producer{ID: 7, Epoch: epoch}, commit, -1, at())
-	}
-}
-
 func TestEveryV2RequestInEveryState(t *testing.T) {
 	states := []txn.State{txn.Empty, txn.Ongoing, txn.PrepareCommit, txn.PrepareAbort, txn.CompleteCommit, txn.CompleteAbort}
 	all := func(answer string) [6]string { return [6]string{answer, answer, answer, answer, answer, answer} }
@@ -52,9 +46,6 @@ func TestEveryV2RequestInEveryState(t *testing.T) {
 		{"abort by another producer", endingV2(8, 5, false), all("49")},
 		{"register with the epoch before", registering(7, 4), [6]string{"Empty 5", "90", "51", "51", "Empty 5", "Empty 5"}},
 		{"old commit", ending(7, 5, true), [6]string{"48", "PrepareCommit 5", "51", "48", "ok", "48"}},
-		{"downgraded commit", endingDowngraded(5, true), [6]string{"48", "51 PrepareCommit 5", "51", "48", "ok", "48"}},
-		{"downgraded commit again", endingDowngraded(4, true), [6]string{"90", "90", "51", "48", "ok", "48"}},
-		{"downgraded abort", endingDowngraded(5, false), [6]string{"48", "PrepareAbort 6", "48", "51", "48", "CompleteAbort 6"}},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
@@ -75,10 +66,6 @@ func TestOnlyARaisedEpochIsARetry(t *testing.T) {
 			t.Errorf("in %v: %s", state, got)
 		}
 	}
-	downgraded := endingDowngraded(5, true)(inV2(txn.Ongoing)).Next.Complete(at()).Next
-	if got := describeStep(endingV2(7, 4, true)(downgraded)); got != "90" {
-		t.Errorf("after a downgraded commit: %s", got)
-	}
 }
 
 func TestTheProtocolFollowsTheLastRequest(t *testing.T) {
@@ -92,7 +79,6 @@ func TestTheProtocolFollowsTheLastRequest(t *testing.T) {
 		"an old timeout":        {in(txn.Ongoing).Fence(at()), false},
 		"an explicit group":     {adding(7, 5, nil, "g")(inV2(txn.CompleteCommit)), true},
 		"an explicit partition": {adding(7, 5, []txn.Partition{of("u", 0)})(inV2(txn.Ongoing)), false},
-		"a downgraded commit":   {endingDowngraded(5, true)(inV2(txn.Ongoing)), true},
 		"a return":              {registering(7, 5)(inV2(txn.CompleteCommit)), true},
 		"an old end":            {ending(7, 5, true)(inV2(txn.Ongoing)), false},
 		"a registration":        {registering(-1, -1)(inV2(txn.CompleteCommit)), false},

@@ -16,37 +16,18 @@ import (
 // level includes the lower ones. A release refuses a directory above the highest level it knows.
 type Level int16
 
-// The format levels.
-const (
-	// BaseLevel has the formats that every release with clusters reads.
-	BaseLevel Level = 1
-	// JournalLevel adds journals, and manifests that name them.
-	JournalLevel Level = 2
-	// CoordinatorLevel adds the coordinator records of the consumer group protocol (KIP-848), group
-	// settings, and the second transaction protocol (KIP-890).
-	CoordinatorLevel Level = 3
-	// MirrorLevel adds mirrors in the policy and the assignment, and the manifests of partitions that
-	// follow another cluster. Only the use of a mirror writes them.
-	MirrorLevel Level = 4
-	// ShareLevel adds the coordinator records of share groups (KIP-932).
-	ShareLevel Level = 4
-	// StreamsLevel adds the coordinator records of streams groups (KIP-1071).
-	StreamsLevel Level = 5
-	// HighestLevel is the highest level of release v0.0.3.
-	//
-	// Deprecated: Name the level that your program supports; see Options.MaxLevel.
-	HighestLevel = CoordinatorLevel
-)
+// BaseLevel is the level of a directory whose cluster.json names none.
+const BaseLevel Level = 1
 
 // latestLevel is the highest level that this package knows.
-const latestLevel = StreamsLevel
+const latestLevel = Level(5)
 
 // MaxLevel returns the default of Options.MaxLevel. It never rises: most formats of a level belong to
 // the broker, which does not learn them from an upgrade of this module.
-func MaxLevel() Level { return StreamsLevel }
+func MaxLevel() Level { return 5 }
 
 // Format is a cluster's format level, and the progress of a change to it. All three levels are
-// equal unless a change is under way. Level <= Target <= Ceiling always holds.
+// equal unless a release that changed the level online was interrupted. Level <= Target <= Ceiling always holds.
 type Format struct {
 	// Level is the highest level that brokers may write.
 	Level Level `json:"level"`
@@ -57,8 +38,6 @@ type Format struct {
 	Ceiling Level `json:"ceiling"`
 	// From is the level before a raise, until every broker has applied the new Level; otherwise 0.
 	From Level `json:"from,omitzero"`
-	// Unsafe allows the lowering that is under way to delete settings that Target cannot store.
-	Unsafe bool `json:"unsafe,omitzero"`
 	// Epoch counts the changes of this value.
 	Epoch int64 `json:"epoch"`
 }
@@ -76,7 +55,7 @@ func (f Format) valid() bool {
 
 func (f Format) checkSupported(highest Level) error {
 	if f.Ceiling > highest {
-		return fmt.Errorf("%s has format level %d, this software supports up to %d; lower it with the later release first: %w",
+		return fmt.Errorf("%s has format level %d, this software supports up to %d; start the later release again: %w",
 			IdentityName, f.Ceiling, highest, storage.ErrFutureVersion)
 	}
 	return nil
@@ -89,13 +68,18 @@ var ErrFormatChanged = errors.New("the format level was changed meanwhile")
 const formatTemporary = ".format."
 
 // Format reads the format level from cluster.json.
-func (d *Dir) Format() (Format, error) {
+func (d *Dir) Format() (Format, error) { return readFormat(d.root, d.restore, d.maxLevel) }
+
+// ReadFormat is Dir.Format for a cluster directory that is not open. It changes nothing.
+func ReadFormat(root vfs.Dir) (Format, error) { return readFormat(root, false, latestLevel) }
+
+func readFormat(root vfs.Dir, restore bool, highest Level) (Format, error) {
 	// A listing refreshes the name, which another machine may have replaced.
-	if _, err := d.root.List(); err != nil {
+	if _, err := root.List(); err != nil {
 		return Format{}, fmt.Errorf("list the cluster directory: %w", err)
 	}
-	content, err := usableIdentity(d.root, d.restore)
-	return content.format(), cmp.Or(err, content.format().checkSupported(d.maxLevel))
+	content, err := usableIdentity(root, restore)
+	return content.format(), cmp.Or(err, content.format().checkSupported(highest))
 }
 
 // SetFormat durably replaces the format whose epoch is one below that of next. check must return

@@ -46,7 +46,7 @@ func TestVersionFollowsTheCeiling(t *testing.T) {
 		{raising, "3"},
 		{clusterdir.Format{Level: 2, Target: 2, Ceiling: 2, Epoch: 2}, "3"},
 		{clusterdir.Format{Level: 3, Target: 3, Ceiling: 3, From: 2, Epoch: 3}, "3"},
-		{clusterdir.Format{Level: 1, Target: 1, Ceiling: 3, Unsafe: true, Epoch: 4}, "3"},
+		{clusterdir.Format{Level: 1, Target: 1, Ceiling: 3, Epoch: 4}, "3"},
 		{clusterdir.Format{Level: 1, Target: 1, Ceiling: 1, Epoch: 5}, "1"},
 	} {
 		must.Succeed(t, d.SetFormat(step.format, d.CheckClaim))

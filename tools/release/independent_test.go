@@ -59,7 +59,7 @@ func TestStorageIsReleasedAndUpgradedAlone(t *testing.T) {
 		}
 		clone.write(t, name, changed)
 	}
-	replace(storage+"/clusterdir/format.go", `(const latestLevel =|func MaxLevel\(\) Level \{ return) \w+`, "$1 Level(99)")
+	replace(storage+"/clusterdir/format.go", `(const latestLevel =|func MaxLevel\(\) Level \{ return) [\w()]+`, "$1 Level(99)")
 	replace("versions.yaml", storage+`: v.*`, storage+": "+fixed)
 	replace(storage+"/CHANGELOG.md", `\A.*\n`, "$0\n## "+fixed+"\n\n- A fix.\n")
 	clone.run(t, "git commit -qam fix")

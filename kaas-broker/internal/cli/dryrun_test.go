@@ -1,44 +1,12 @@
 package cli_test
 
 import (
-	"fmt"
 	"testing"
-
-	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 )
-
-func TestUnsafeLoweringNamesWhatItDeletes(t *testing.T) {
-	t.Parallel()
-	b := brokertest.Start(t)
-	sh := clitest.NewShell(t, b.Addr())
-	sh.Expect("topics create jobs -c compression.zstd.level=5 -c retention.ms=77777777", 0)
-	sh.Expect("config set -g billing consumer.session.timeout.ms=50000", 0)
-	client, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()))
-	must.Succeed(t, err)
-	defer client.Close()
-	var groups []string
-	for i := range 50 { // more than the coordinator partitions name
-		request := &kmsg.ShareGroupHeartbeatRequest{GroupID: fmt.Sprint("workers-", i), MemberID: "m", SubscribedTopicNames: []string{"jobs"}}
-		for _, request.MemberEpoch = range []int32{0, -1} {
-			_, err := request.RequestWith(t.Context(), client)
-			must.Succeed(t, err)
-		}
-		groups = append(groups, "share group: "+request.GroupID+", removed")
-	}
-	sh.Expect("format-level set 3 --unsafe --dry-run", 0, append(groups, "!billing", "!zstd", "warning: the downgrade deletes 50 share groups", "!more share", "!earlier release")...)
-	all := append(groups, "consumer.session.timeout.ms of group billing: 50000, removed",
-		"compression.zstd.level of topic jobs: 5, removed", "!retention.ms", "warning: the downgrade deletes settings of 1 topic", "!more share", "!earlier release")
-	sh.Expect("format-level set 2 --unsafe --dry-run", 0, all...)
-	sh.Expect("format-level set 2 --unsafe --dry-run -o json", 0, `"key": "share group", "from": "workers-7", "to": null`)
-	sh.Expect("format-level set 2 --unsafe", 0, all...)
-	sh.Expect("format-level set 1 --unsafe", 0, "!removed", "!warning")
-}
 
 func TestDryRunOfATopicsDeletion(t *testing.T) {
 	t.Parallel()

@@ -11,10 +11,10 @@ import (
 
 func formatLevelCommand(p *Process) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "format-level", Short: "Show, raise and lower the format level (kaas only)", SuggestFor: []string{"features"},
-		Example: `Enable all features after an upgrade, and see whether a rollback to level 3 could begin:
-  kaas format-level set 5
-  kaas format-level set 3 --dry-run`,
+		Use: "format-level", Short: "Show the format level, or raise it before an upgrade (kaas only)", SuggestFor: []string{"features"},
+		Example: `Show the level, and raise that of an earlier release before a rolling upgrade:
+  kaas format-level
+  kaas format-level set 5`,
 	}
 	c := newConnection(cmd, p)
 	defaultVerb(cmd, &cobra.Command{
@@ -36,13 +36,12 @@ func writeFormatLevel(p *page, f admin.FormatLevel) {
 }
 
 func setFormatLevel(c *connection) *cobra.Command {
-	var unsafe, dryRun bool
+	var dryRun bool
 	cmd := &cobra.Command{
-		Use: "set LEVEL", Short: "Raise or lower the level of a running cluster", SuggestFor: []string{"upgrade", "downgrade", "raise", "lower"},
-		Long: `kaas format-level set raises or lowers the format level, and waits until the change is complete.
+		Use: "set LEVEL", Short: "Raise the level of a cluster that runs an earlier release", SuggestFor: []string{"upgrade", "raise"},
+		Long: `kaas format-level set raises the format level, and waits until the change is complete.
 
-A change that outlasts the command continues; setting the former level cancels it. A lowering is refused
-while a feature of a higher level is in use. With --unsafe, the command and its dry run list what is deleted.
+This release runs only at level 5, so a rolling upgrade needs that level first. A level cannot be lowered.
 The command needs Alter on the cluster. See docs/operate/upgrade.md.`,
 		Args: oneName("level"), ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -51,11 +50,10 @@ The command needs Alter on the cluster. See docs/operate/upgrade.md.`,
 				return usagef("%q is not a format level; kaas format-level shows the supported ones", args[0])
 			}
 			return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
-				return client.SetFormatLevel(ctx, int16(level), unsafe, dryRun)
+				return client.RaiseFormatLevel(ctx, int16(level), dryRun)
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&unsafe, "unsafe", false, "delete the share groups and settings, and lock out the consumers, that need a higher level")
 	addDryRun(cmd.Flags(), &dryRun)
 	return cmd
 }

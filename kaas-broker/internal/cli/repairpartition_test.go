@@ -24,7 +24,7 @@ import (
 const (
 	segments      = "orders/*/0/*.log"
 	journalFiles  = "__cluster.journal/*/*.journal"
-	noJournal     = "kaas.format.level=1"
+	noJournal     = "kaas.journal.enable=false"
 	alwaysJournal = "kaas.commit.interval.ms=1"
 )
 

@@ -33,21 +33,17 @@ func (m *Member) JournalOwner() string {
 // ConfigureOwnership implements Lifecycle. The broker leads what the controller assigns to it.
 func (m *Member) ConfigureOwnership(o *ownership.Options) {
 	o.Plan, o.Changed = m.placement, m.reporter.notify
-	o.Admit = m.admitTakeover
+	o.Admit = m.options.Stores.CheckLock
 	o.Failed = m.options.Stores.Volumes.PartitionFailed
 	// After a failover, commits and urgent takeovers share the volume's slots and the file server's
 	// budget with the rest.
 	o.Background = o.Parallel / 2
 }
 
-func (m *Member) admitTakeover() error {
-	return cmp.Or(m.options.Stores.CheckLock(), m.options.Format.Admit())
-}
-
 // ConfigureCoordinator implements Lifecycle.
 func (m *Member) ConfigureCoordinator(o *coordinator.Options) {
 	node, leaders := m.options.Config.BrokerID, placement.Leaders{Placement: m.placement, Own: m.options.DataPlane.Own}
-	deleted := m.options.deletedMarkers(func(ctx context.Context) error { return cmp.Or(m.session.Confirm(ctx), m.admitTakeover()) })
+	deleted := m.options.deletedMarkers(func(ctx context.Context) error { return cmp.Or(m.session.Confirm(ctx), m.options.Stores.CheckLock()) })
 	o.Delivery = delivery.Markers{Self: node, Leaders: leaders, Local: m.options.localMarkers(), Remote: m.peers.at, Deleted: deleted}
 	o.Peers = delivery.Slots{Self: node, Count: o.Slots, Leaders: leaders, Remote: m.peers.at}
 	o.TopicGone, o.Outage = leaders.TopicGone, m.outages.ask

@@ -16,7 +16,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/journals"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/delivery"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/placement"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -157,7 +156,7 @@ func (b *clusterBrokers) closeTopic(ctx context.Context, id uuid.UUID) error {
 	if err != nil {
 		return err
 	}
-	o.Format.AwaitUnbound(ctx, b.self.peers.http.Load(), b.assignments.Current(), id)
+	b.self.awaitUnbound(ctx, b.assignments.Current(), id)
 	return plane.Partitions.Abandon(ctx, id)
 }
 
@@ -171,9 +170,8 @@ func (b *clusterBrokers) Mirrors() mirror.Brokers {
 
 func (b *clusterBrokers) PeerClient() *http.Client { return b.self.PeerClient() }
 
-func (b *clusterBrokers) ConfigureFormat(t *formatlevel.Term) {
-	t.Peers = b.self.peers.http.Load
-	t.Dead = func(owner string) bool { return journals.IsDead(b.assignments.Current(), owner) }
+func (b *clusterBrokers) IsDead(journalOwner string) bool {
+	return journals.IsDead(b.assignments.Current(), journalOwner)
 }
 
 // Run also ends when this broker resigns.

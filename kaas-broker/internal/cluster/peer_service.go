@@ -36,7 +36,8 @@ func (m *Member) servePeers(ctx context.Context) error {
 	mux.Handle(onlyBrokers(commitguard.Handler(m.options.DataPlane)))
 	mux.Handle(onlyBrokers(hintPath, peerjson.Serve(m.hint.answer)))
 	mux.Handle(onlyBrokers(m.trials.Handler()))
-	mux.Handle(onlyBrokers(m.options.Format.Handler(m.options.DataPlane, service.awaitTopicClosed)))
+	format := formatService{node: m.options.Config.BrokerID, epoch: m.options.Stores.Format.Epoch, awaitClosed: service.awaitTopicClosed}
+	mux.Handle(onlyBrokers(format.handler()))
 	mux.Handle(onlyBrokers(m.options.StatusService()))
 	mux.Handle(onlyBrokers(snapshotpart.Path, snapshotpart.Handler(m.options.DataPlane.Snapshots)))
 	mux.Handle(onlyBrokers(positions.Path, positions.Handler(m.options.DataPlane)))

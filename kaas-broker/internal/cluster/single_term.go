@@ -9,7 +9,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/control"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/mirror"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/delivery"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
@@ -104,9 +103,7 @@ func (b soleBroker) Mirrors() mirror.Brokers {
 	return delivery.Mirrors{Slots: b.options.Stores.Slots.Count(), Local: mirrorService{b.options}}
 }
 
-func (b soleBroker) ConfigureFormat(t *formatlevel.Term) {
-	t.Dead = func(owner string) bool { return owner != b.journalOwner }
-}
+func (b soleBroker) IsDead(journalOwner string) bool { return journalOwner != b.journalOwner }
 
 func (b soleBroker) Run(ctx context.Context) error {
 	select {

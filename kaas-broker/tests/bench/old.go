@@ -23,9 +23,6 @@ const (
 // oldCluster describes the cluster of a contestant's applications. A scale of 0 means a new one.
 func (f *flags) oldCluster(contestant string, topics []string, partitions int) oldcluster.Spec {
 	spec := oldcluster.Spec{Seed: 1, Scale: f.scale, Topics: topics, Partitions: min(partitions, partitionsEach(len(topics)))}
-	if f.baseline != "" {
-		spec.Level = 4 // the highest that v0.0.7 opens
-	}
 	switch contestant {
 	case nameKaasYoung:
 		spec.Scale = 0

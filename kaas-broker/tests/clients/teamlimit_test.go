@@ -36,7 +36,6 @@ func startLimited(t *testing.T, dir, node string, limit *atomic.Int64, wrap func
 	address := harness.FreeAddress(t)
 	loaded, err := config.Load(config.Input{Args: []string{
 		"--listeners", "PLAINTEXT://" + address, "--health-addr", "off", "--data-dir", dir, "--node-id", node, "--peer-listener", "0",
-		"--override", "kaas.format.level=4", // an earlier release may join
 	}})
 	if err != nil {
 		t.Fatal(err)

@@ -58,7 +58,6 @@ var kinds = append(append([]kind{
 	{name: "assignment", pattern: cluster + `assignment\.` + epoch + `\.json`, blame: `assignment\.(\*|` + epoch + `)\.json`},
 	{name: "users and ACLs", pattern: cluster + `users\.` + epoch + `\.json`, blame: `users\.(\*|` + epoch + `)\.json`},
 	{name: "peer key", pattern: cluster + `peer\.` + epoch + `\.key`},
-	{name: "guard against f1b8bb2", pattern: cluster + `topics`},
 	{name: "epoch floor", pattern: cluster + `epoch_floor`},
 	{name: "epoch floor number", pattern: cluster + `epoch_floor` + counter},
 	{name: "producer ids", pattern: cluster + `producer_ids`},

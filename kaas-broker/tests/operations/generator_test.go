@@ -72,7 +72,6 @@ func (g *generator) header() string {
 		{"moves", " volumes"},
 		{"tiering", " remote" + []string{" remote-delay=2d", " remote-delay=2d", ""}[g.seed%3]},
 		{"mirror", " source"},
-		{"level", g.pick("", " level=4", " level=3", " level=2", " level=1")},
 	} {
 		if g.features[option.feature] {
 			header += option.text

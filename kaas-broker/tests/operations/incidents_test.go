@@ -113,9 +113,6 @@ func (g *generator) cloneBack(topic string) {
 }
 
 func (g *generator) restoreFromBackup(topic string) {
-	if g.here().Level < 4 && g.IntN(4) > 0 {
-		g.playf("admin: kaas format-level set 4") // for share groups
-	}
 	g.use(topic)
 	backup := g.backUp(g.maybe(2, " ! commit slow"))
 	g.deleteByMistake(topic)
@@ -125,7 +122,6 @@ func (g *generator) restoreFromBackup(topic string) {
 
 // restoreTiered needs objects that only kaas.remote.delete.delay.ms has kept.
 func (g *generator) restoreTiered(topic string) {
-	g.playf("admin: kaas format-level set 4")
 	g.playf("admin: kaas apply %s %d remote.storage.enable=true local.retention.ms=1000 segment.bytes=130", topic, partitionCount(g.here(), topic))
 	g.use(topic)
 	g.playf("admin: end slow commit")

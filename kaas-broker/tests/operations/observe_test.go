@@ -70,18 +70,9 @@ func (o *observer) topics() error {
 		if err != nil {
 			return err
 		}
-		versions, err := call[*kmsg.ApiVersionsResponse](o.client, node, &kmsg.ApiVersionsRequest{Version: 3, ClientSoftwareName: "test", ClientSoftwareVersion: "1"})
-		if err != nil {
-			return err
-		}
-		for _, feature := range versions.FinalizedFeatures {
-			if feature.Name == "kaas.format.level" {
-				o.view.Level = int(feature.MaxVersionLevel)
-			}
-		}
 		o.controller, o.ids = metadata.ControllerID, map[string][16]byte{}
 		o.metadata = map[string]kmsg.MetadataResponseTopic{}
-		summary := fmt.Sprint("level ", o.view.Level, ", controller ", o.controller)
+		summary := fmt.Sprint("controller ", o.controller)
 		for _, t := range metadata.Topics {
 			topic := &model.TopicView{ID: admin.FormatTopicID(t.TopicID), Config: map[string]string{}}
 			for _, p := range t.Partitions {
@@ -112,10 +103,8 @@ func (o *observer) settings() error {
 	for name := range o.view.Topics {
 		request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name})
 	}
-	if o.view.Level >= 3 {
-		for _, name := range groupNames {
-			request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: name})
-		}
+	for _, name := range groupNames {
+		request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: name})
 	}
 	response, err := call[*kmsg.DescribeConfigsResponse](o.client, o.anyBroker, request)
 	if err != nil {
@@ -175,7 +164,7 @@ func (o *observer) lists() error {
 		}
 		for _, g := range groups.Groups {
 			seen := &model.GroupView{Share: g.ProtocolType == "share", HasMembers: g.GroupState != "Empty", Type: g.GroupType}
-			if o.view.Groups[g.Group] = seen; seen.Type == model.Streams && o.view.Level >= model.StreamsLevel && !o.downgrading {
+			if o.view.Groups[g.Group] = seen; seen.Type == model.Streams {
 				if seen.Streams, err = o.streamsGroup(node, g.Group); err != nil {
 					return err
 				}

@@ -102,11 +102,6 @@ func (w *world) checkUnspecified(l model.Line, p model.Prediction, o outcome, in
 		w.use(namesIn(l)...)
 	case l.Actor == model.Offline:
 		return errEnded
-	case l.Verb == "kaas format-level set" && changeContinues(o.output): // no refusal
-		w.here.downgrading = true
-		if strings.Contains(o.output, "format level: lowered") {
-			return &failure{"outcome", "output", "it calls an unfinished downgrade done:\n" + o.output}
-		}
 	case !interrupted && !p.Partial && !errors.Is(o.err, context.DeadlineExceeded):
 		return cmp.Or(w.settle("refusal", w.model), errEnded)
 	}
@@ -117,11 +112,6 @@ func (w *world) checkUnspecified(l model.Line, p model.Prediction, o outcome, in
 		}
 		return nil
 	}), errEnded)
-}
-
-// changeContinues recognizes an accepted change of the format level that has outlasted its request.
-func changeContinues(output string) bool {
-	return strings.Contains(output, "continues in the background") || strings.Contains(output, "the next active controller continues it")
 }
 
 // predictAgain allows for what may have expired while a line was played.
@@ -305,7 +295,6 @@ func (w *world) lastLines(yield func(string) bool) {
 	}
 	// The restore would hide what has leaked until now.
 	ok := (!here().HasGarbage() || linef("env: wait %v", 4*model.Grace)) &&
-		(!here().Remote || linef("admin: kaas format-level set 5")) &&
 		linef("admin: kaas snapshots create last --replace") && linef("offline: kaas snapshots restore snapshot:last%s", remoteFlag) &&
 		each("admin: kaas snapshots delete %s --if-exists", keys(here().Snapshots)) &&
 		(here().Mirror == nil || linef("admin: kaas mirror pause %s", mirrorName)) &&

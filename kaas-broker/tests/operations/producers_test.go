@@ -21,7 +21,6 @@ type producer struct {
 	epoch           int16
 	sequences       map[partitionID]int32
 	secondProtocol  bool
-	downgraded      bool // it has had to use the first protocol
 }
 
 type partitionID struct {
@@ -50,11 +49,6 @@ func (r *request) produce() (_ string, err error) {
 	return r.write(r.producers[r.Actor], r.Args[0], int32(r.Number(1)), r.Args[2], r.Args[3])
 }
 
-func (r *request) usesSecondProtocol(p *producer) bool {
-	p.downgraded = p.downgraded || p.secondProtocol && r.state.Level < 3
-	return p.secondProtocol && r.state.Level >= 3
-}
-
 func (r *request) write(p *producer, topic string, partition int32, key, text string) (string, error) {
 	at, value := partitionID{r.ids[topic], partition}, []byte(text)
 	if text == model.Tombstone {
@@ -75,7 +69,7 @@ func (r *request) write(p *producer, topic string, partition int32, key, text st
 	if p.transactionalID == nil {
 		produce.Acks = bothacks.Of(int(p.sequences[at]))
 	}
-	if r.usesSecondProtocol(p) {
+	if p.secondProtocol {
 		produce.Version = 12
 	}
 	response, err := ask[*kmsg.ProduceResponse](r.client, r.admin().leader(topic, partition), produce)
@@ -107,7 +101,7 @@ func (r *request) send() (output string, err error) {
 
 func (r *request) sendAs(p *producer) (string, error) {
 	id, topic, partition := r.Args[0], r.Args[1], int32(r.Number(2))
-	if !r.usesSecondProtocol(p) {
+	if !p.secondProtocol {
 		if err := tell(r.client, r.coordinator(transactionKey, id), &kmsg.AddPartitionsToTxnRequest{
 			Version: 3, TransactionalID: id, ProducerID: p.id, ProducerEpoch: p.epoch,
 			Topics: []kmsg.AddPartitionsToTxnRequestTopic{{Topic: topic, Partitions: []int32{partition}}},
@@ -127,7 +121,7 @@ func (r *request) stage() (string, error) {
 		}}},
 	}
 	var err error
-	if !r.usesSecondProtocol(p) {
+	if !p.secondProtocol {
 		commit.Version, err = 3, tell(r.client, r.coordinator(transactionKey, id),
 			&kmsg.AddOffsetsToTxnRequest{Version: 3, TransactionalID: id, ProducerID: p.id, ProducerEpoch: p.epoch, Group: group})
 	}
@@ -140,7 +134,7 @@ func (r *request) end() (string, error) {
 		return "", errors.New("the transactional id has no producer")
 	}
 	end := &kmsg.EndTxnRequest{Version: 3, TransactionalID: id, ProducerID: p.id, ProducerEpoch: p.epoch, Commit: r.Args[1] == "commit"}
-	if r.usesSecondProtocol(p) {
+	if p.secondProtocol {
 		end.Version = 5
 	}
 	response, err := ask[*kmsg.EndTxnResponse](r.client, r.coordinator(transactionKey, id), end)
@@ -148,18 +142,9 @@ func (r *request) end() (string, error) {
 	if end.Version == 3 && errors.Is(err, kerr.ConcurrentTransactions) {
 		response, err = ask[*kmsg.EndTxnResponse](r.client, r.coordinator(transactionKey, id), end)
 	}
-	// After a downgrade, a commit awaits its markers. Clients retry this error, unlike ask.
-	for began := time.Now(); p.downgraded && errors.Is(err, kerr.ConcurrentTransactions) && time.Since(began) < requestTimeout; {
-		time.Sleep(100 * time.Millisecond)
-		response, err = ask[*kmsg.EndTxnResponse](r.client, r.coordinator(transactionKey, id), end)
-	}
 	if err == nil && end.Version == 5 {
 		p.id, p.epoch = response.ProducerID, response.ProducerEpoch
 		clear(p.sequences)
-	}
-	if p.downgraded && !end.Commit && errors.Is(err, kerr.ProducerFenced) {
-		delete(r.producers, "id "+id)
-		return "", nil // the manual says that it is aborted all the same
 	}
 	return "", err
 }

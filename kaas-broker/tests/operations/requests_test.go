@@ -51,17 +51,11 @@ func (r *request) join() (string, error) {
 	group, topics := r.Args[0], r.Args[1:2]
 	switch r.Args[2] {
 	case "consumer":
-		if r.state.Level < 3 {
-			return "", r.offered(kmsg.ConsumerGroupHeartbeat)
-		}
 		return "", tell(member, r.toGroup(), &kmsg.ConsumerGroupHeartbeatRequest{
 			Version: 1, Group: group, MemberID: uuid.NewString(), RebalanceTimeoutMillis: 2e9, SubscribedTopicNames: topics,
 			Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{},
 		})
 	case "share":
-		if r.state.Level < 4 {
-			return "", r.offered(kmsg.ShareGroupHeartbeat)
-		}
 		return "", tell(member, r.toGroup(), &kmsg.ShareGroupHeartbeatRequest{Version: 1, GroupID: group, MemberID: uuid.NewString(), SubscribedTopicNames: topics})
 	}
 	_, err := r.joinClassic(member, "", nil)

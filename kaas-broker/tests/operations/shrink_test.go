@@ -45,7 +45,7 @@ var (
 	simplifications = []*regexp.Regexp{
 		regexp.MustCompile(`(?m) ! .*$`), // faults
 		regexp.MustCompile(` --(dry-run|config=\S+|partitions=\d+)`),
-		regexp.MustCompile(` (brokers=3|level=\d|volumes|cluster-dir|authorizer|auto-create|source|soft-deletion=\w+|offsets-retention=\w+)\b`),
+		regexp.MustCompile(` (brokers=3|volumes|cluster-dir|authorizer|auto-create|source|soft-deletion=\w+|offsets-retention=\w+)\b`),
 		unusualName,
 	}
 )

@@ -32,9 +32,6 @@ func (r *request) toStreamsGroup(request kmsg.Request) (kmsg.Response, error) {
 
 // streams sends heartbeats until the group has settled with the line's members.
 func (r *request) streams() (string, error) {
-	if r.state.Level < model.StreamsLevel {
-		return "", r.newStreamsMember(r.Args[2]).Heartbeat(r.toStreamsGroup)
-	}
 	members, err := r.keepStreamsMembers(r.Args[2:])
 	if err != nil {
 		return "", err

@@ -80,7 +80,6 @@ type site struct {
 	app       application
 
 	echoes         bool // it has the offsets topic
-	downgrading    bool // it still shows its format level, but has withdrawn that level's requests
 	offsetsTopicID string
 }
 
@@ -93,7 +92,7 @@ func newWorld(t *testing.T, header string) *world {
 	}
 	number := func(key, fallback string) int { n, _ := strconv.Atoi(cmp.Or(options[key], fallback)); return n }
 	setup := model.Setup{
-		Brokers: number("brokers", "1"), Level: number("level", "5"), Volumes: []string{testcluster.Data}, AutoCreate: options["auto-create"] != "",
+		Brokers: number("brokers", "1"), Volumes: []string{testcluster.Data}, AutoCreate: options["auto-create"] != "",
 		Authorizer: options["authorizer"] != "", Remote: options["remote"] != "", RemoteDelay: model.Duration(options["remote-delay"]),
 		SoftDeletion: model.Duration(options["soft-deletion"]), OffsetsRetention: model.Duration(cmp.Or(options["offsets-retention"], "7d")),
 	}
@@ -124,12 +123,6 @@ func newWorld(t *testing.T, header string) *world {
 		must.Succeed(t, os.WriteFile(w.sourceFile, []byte("bootstrap.servers="+w.source.Process(1).Address()), 0o600))
 	}
 	w.start()
-	if setup.Level != model.StreamsLevel { // the setting would keep the level from changing
-		w.wait(5 * time.Second)
-		if r := w.run(context.Background(), w.here, model.Admin, "", "format-level", "set", strconv.Itoa(setup.Level)); r.err != nil {
-			t.Fatal(r.err)
-		}
-	}
 	return w
 }
 

@@ -50,20 +50,14 @@ func (c *consumer) step() time.Duration {
 		return backoff
 	}
 	request, sent := c.heartbeat(), time.Now()
-	enabled, disabled := c.group.run.protocolIs(protocolEnabled), c.group.run.protocolIs(protocolDisabled)
 	response, err := exchange[*kmsg.ConsumerGroupHeartbeatResponse](c.conn, request, c.conn.timeout)
 	switch {
 	case err != nil || c.conn.moved(response.ErrorCode) || c.misbehaves(12): // the last loses the response
 		c.unanswered++
 		return backoff
-	case response.ErrorCode == kerr.UnsupportedVersion.Code && !(enabled && c.group.run.protocolIs(protocolEnabled)):
-		c.unanswered++
-		return backoff
 	case response.ErrorCode != 0:
 		c.refused(response)
 		return backoff
-	case disabled && c.group.run.protocolIs(protocolDisabled):
-		c.errorf("a heartbeat was accepted below format level 3")
 	}
 	c.accept(response, sent)
 	if !maps.Equal(c.owned, c.reported) {

@@ -119,15 +119,12 @@
 //
 // TestBusyBrokersListNothing has no fault, but bursts of requests and brokers without enough CPU time.
 //
-// TestFormatLevelChanges lowers the format level below 3 and raises it again, with the changing
-// groups and under the same faults.
-//
 // TestMirror copies a busy topic from a second cluster, which loses power once. Brokers are killed and
 // frozen during the mirror's creation, a resync, the copy, a planned or forced promotion, and the
-// mirror's deletion. Then the format level is lowered.
+// mirror's deletion.
 //
-// TestShareGroup kills and freezes the leaders and the coordinator of a share group, resets it, and
-// lowers the format level. No record is skipped, none returns more than a second after its acceptance
+// TestShareGroup kills and freezes the leaders and the coordinator of a share group, and resets it.
+// No record is skipped, none returns more than a second after its acceptance
 // was confirmed, and no leader delivers a locked one.
 //
 // TestSnapshots creates snapshots during transfers between accounts, an exactly-once pipeline,

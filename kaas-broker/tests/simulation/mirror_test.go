@@ -16,7 +16,6 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 // A mirror is created, copies a busy topic, and is promoted and deleted, each under faults. Every
@@ -78,7 +77,6 @@ func playMirror(t *testing.T, seed uint64) {
 	stopProducer = inBackground(func(ctx context.Context) { m.produce(ctx, secondProducer) })
 	m.underFaults(50*time.Millisecond, func() { m.change(map[string]string{adminapi.KeyDelete: "true"}) })
 	stopProducer()
-	m.changeLevel(m.random, clusterdir.CoordinatorLevel)
 	m.judge(m.records)
 	stopObserver()
 	t.Logf("seed %d: %d kills and freezes, %d of %d records copied, %d written after the promotion",

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -42,7 +41,6 @@ type run struct {
 	counts  counts
 
 	steadyID [16]byte
-	protocol atomic.Int32 // a protocolState
 }
 
 // counts are the results that clients saw.

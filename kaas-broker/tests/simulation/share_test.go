@@ -15,12 +15,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 // A share group consumes a busy topic while its leaders and its coordinator are killed and frozen,
-// at least ten times in each seed. Then it consumes everything again: after a reset, or after a
-// lower format level has deleted it. In every third seed a failover loses unsynced records.
+// at least ten times in each seed. Then it consumes everything again after a reset.
+// In every third seed a failover loses unsynced records.
 func TestShareGroup(t *testing.T) { bubble.Play(t, 3, playShareGroup) }
 
 const shareGroup = "workers"
@@ -61,11 +60,7 @@ func playShareGroup(t *testing.T, seed uint64) {
 	}
 	q.startAtEarliest()
 	first := q.consumeAll(4)
-	if seed%4 == 2 {
-		q.lowerAndRaise()
-	} else {
-		q.reset()
-	}
+	q.reset()
 	second := q.consumeAll(1)
 	t.Logf("seed %d: %d kills and freezes, %d deliveries, %d records confirmed",
 		seed, q.faults, first.deliveries+second.deliveries, len(first.confirmed)+len(second.confirmed))
@@ -244,15 +239,4 @@ func (q *workQueue) reset() {
 		}
 		return kerr.ErrorForCode(code)
 	})
-}
-
-// lowerAndRaise deletes the busy group with an unsafe downgrade.
-func (q *workQueue) lowerAndRaise() {
-	stopWorkers, stopProducer := q.startWorkers(newShareLedger(q.run)), inBackground(q.enqueue)
-	time.Sleep(2 * time.Second)
-	q.changeLevel(q.random, clusterdir.CoordinatorLevel)
-	stopProducer()
-	stopWorkers()
-	q.changeLevel(q.random, clusterdir.MaxLevel())
-	q.startAtEarliest()
 }

@@ -47,6 +47,9 @@ func restore(t *testing.T, release harness.Release) (f *fixture, dir string) {
 	if f.Release != release || len(f.Seen) == 0 {
 		t.Fatalf("the fixture for %s is of release %q and has %d sections", release, string(f.Release), len(f.Seen))
 	}
+	if !release.HasLevel5() { // the migration enables all features
+		f.Seen["features"] = lines{"group.version=1", "kaas.format.level=5", "share.version=1", "streams.version=1", "transaction.version=2"}
+	}
 	packed, err := os.ReadFile(f.path(".tar.gz"))
 	must.Succeed(t, err)
 	dir = filepath.Join(t.TempDir(), "another path")

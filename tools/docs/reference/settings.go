@@ -100,8 +100,7 @@ func splitByEffect(keys []setting) (effective []setting, others []string) {
 
 func writeTopicSettings(p *page, f facts) {
 	p.paragraph("## Topic settings")
-	p.paragraph("All of these can be changed on a running cluster. A topic without its own value follows the broker setting. " +
-		"To set a key that is newer than Kafka 3.7 on a topic, such as a compression level, the cluster needs format level 3.")
+	p.paragraph("All of these can be changed on a running cluster. A topic without its own value follows the broker setting.")
 	var rows [][]string
 	effective, others := splitByEffect(f.TopicKeys)
 	for _, s := range effective {
@@ -114,7 +113,7 @@ func writeTopicSettings(p *page, f facts) {
 
 func writeGroupSettings(p *page, f facts) {
 	p.paragraph("## Group settings")
-	p.paragraph("Set these with `kaas config set --group`. They need format level 3, and they stay when the group is deleted. " +
+	p.paragraph("Set these with `kaas config set --group`. They stay when the group is deleted. " +
 		"A group without its own value follows the broker setting.")
 	var rows [][]string
 	effective, others := splitByEffect(f.GroupKeys)

@@ -45,8 +45,6 @@ type Report struct {
 	FormatLevel int `json:"format_level"`
 	// Highest format level that this release supports.
 	FormatLevelSupported int `json:"format_level_supported"`
-	// How to raise the format level, or what a change of it is waiting for.
-	FormatLevelNote string `json:"format_level_note,omitempty"`
 
 	// State of the remote store, if one is configured: "ok", "waiting" for proof that this cluster owns
 	// it, "unreachable", "not_owner", or "empty" (no ownership token). Only "ok" uploads and deletes.

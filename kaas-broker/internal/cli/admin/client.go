@@ -49,7 +49,6 @@ const (
 	Unregistered Action = "unregistered"
 	Trimmed      Action = "trimmed"
 	Raised       Action = "raised"
-	Lowered      Action = "lowered"
 	Adopted      Action = "adopted"
 	Unchanged    Action = "unchanged"
 )

@@ -131,7 +131,7 @@ func (c *Client) checkMayBeShare(ctx context.Context, g *description) error {
 }
 
 // ErrNoShareGroups is an error of CheckShareGroups.
-var ErrNoShareGroups = errors.New("the cluster does not support share groups; kaas needs format level 4 for them")
+var ErrNoShareGroups = errors.New("the cluster does not support share groups")
 
 // CheckShareGroups fails unless the cluster offers this API of share groups.
 func (c *Client) CheckShareGroups(ctx context.Context, api kmsg.Key) error {

@@ -130,13 +130,6 @@ func TestShareGroups(t *testing.T) {
 	})
 }
 
-func TestATargetWithoutShareGroups(t *testing.T) {
-	play(t, setup{targetSettings: []string{"kaas.format.level=3"}}, func(w *world) {
-		w.kaas.do("topics create orders", "groups reset-offsets workers --share -t orders --to 0")
-		w.push("", 0, "share group workers is not copied")
-	})
-}
-
 func TestADryRunNamesTheOffsetsThatItCannotKeep(t *testing.T) {
 	// kaas has 0:old 1:a 2:b 7:c, and ends at 11.
 	for flags, moved := range map[string]string{"": "moved 1 1", "--new-offsets orders": "group moved keeps its offset 4"} {

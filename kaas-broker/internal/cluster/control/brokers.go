@@ -5,7 +5,6 @@ import (
 	"net/http"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/mirror"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
@@ -29,8 +28,8 @@ type Brokers interface {
 	ConfigureStore(*metastore.Options)
 	// Mirrors is how mirrors reach the leaders and the group coordinators.
 	Mirrors() mirror.Brokers
-	// ConfigureFormat adds what a change of the format level has to ask of the brokers.
-	ConfigureFormat(*formatlevel.Term)
+	// IsDead reports whether the owner of a journal has ended. It is called concurrently.
+	IsDead(journalOwner string) bool
 	// Run supervises the brokers until ctx ends. Returning earlier ends the term.
 	Run(context.Context) error
 	Close()

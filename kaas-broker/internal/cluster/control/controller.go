@@ -17,7 +17,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/mirror/source"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/access"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
@@ -40,7 +39,6 @@ type Options struct {
 	Catalog   *catalog.Catalog
 	Policies  *access.Policies
 	Settings  *access.Settings
-	Format    *formatlevel.Broker
 	DataPlane *dataplane.Ref
 	Files     limits.FileBudget
 	// RemoteOwner knows whether this cluster may write to remote storage. It may be nil.

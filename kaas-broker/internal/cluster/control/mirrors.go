@@ -11,9 +11,9 @@ import (
 func (t *Term) mirrorOptions() mirror.Options {
 	return mirror.Options{
 		ClusterID: cmp.Or(t.Config.AdvertisedClusterID, t.Stores.Cluster.ClusterID()), Assignments: t.assignments, Topics: t.store,
-		Policy: t.Policies.Current, ChangePolicy: t.changePolicy, Settings: t.Settings.Values, CheckLevel: t.Format.CheckMirrors,
+		Policy: t.Policies.Current, ChangePolicy: t.changePolicy, Settings: t.Settings.Values,
 		ProducerIDs: t.Stores.Cluster, Brokers: t.brokers.Mirrors(), Dialer: t.SourceDialer, Logger: t.Logger,
-		StreamsEnabled: func() bool { return t.Config.Groups.Streams.Enabled && t.Format.CoordinatorFeatures().StreamsGroups },
+		StreamsEnabled: func() bool { return t.Config.Groups.Streams.Enabled },
 	}
 }
 

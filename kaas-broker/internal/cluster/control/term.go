@@ -8,7 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/mirror"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/snapshot"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/journals"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
@@ -60,7 +60,7 @@ func (t *Term) openLedgers(ctx context.Context, epoch storage.Epoch) (err error)
 		Epoch: int32(epoch), Controller: t.Config.BrokerID,
 		Known:   t.Stores.AssignmentVersion(ctx),
 		Check:   t.brokers.CheckClaim,
-		Import:  func() ([]*assignment.Topic, error) { return metastore.Import(root, t.Stores.Data) },
+		Import:  t.importTopics,
 		Publish: t.brokers.Publish,
 		Logger:  t.Logger,
 	})
@@ -119,14 +119,14 @@ func (t *Term) storeOptions() metastore.Options {
 	return o
 }
 
-// resolveTopic also refuses keys that the format level does not allow. Every change of a topic's
-// configuration passes here, whether a client or a KafkaTopic makes it.
+// resolveTopic also checks the settings of tiered storage. Every change of a topic's configuration
+// passes here, whether a client or a KafkaTopic makes it.
 func (t *Term) resolveTopic(overrides map[string]string) (topicconfig.Effective, error) {
 	effective, err := t.Settings.Resolve(overrides)
 	if effective.Remote.Enabled {
-		err = cmp.Or(err, topicconfig.CheckTiering(t.Settings.Values(), overrides), t.Format.CheckTiering())
+		err = cmp.Or(err, topicconfig.CheckTiering(t.Settings.Values(), overrides))
 	}
-	return effective, cmp.Or(err, topicconfig.CheckLevel(overrides, t.Format.Writable()))
+	return effective, err
 }
 
 // Run does the controller's work until ctx ends, a ledger fails or the brokers end the term. It
@@ -147,7 +147,7 @@ func (t *Term) Run(ctx context.Context) error {
 	work.Go(func() { t.protectFiles(ctx) })
 	work.Go(func() { t.awaitProtections(ctx) })
 	work.Go(func() { t.sweepLeftovers(ctx) })
-	work.Go(func() { t.controlFormat(ctx) })
+	work.Go(func() { t.maintainJournals(ctx) })
 	work.Go(func() { t.runMirrors(ctx) })
 	work.Go(func() { t.runSnapshots(ctx) })
 	work.Go(func() { t.renewRemoteOwner(ctx) })
@@ -163,22 +163,23 @@ func (t *Term) Run(ctx context.Context) error {
 	return errors.Join(err, t.assignments.Err(), t.policies.Err())
 }
 
-// controlFormat changes the format level and sweeps journals until ctx ends.
-func (t *Term) controlFormat(ctx context.Context) {
+// maintainJournals allows journals on new volumes, and removes unused ones, until ctx ends.
+func (t *Term) maintainJournals(ctx context.Context) {
 	if _, err := t.DataPlane.Await(ctx); err != nil { // the slots are open from then on
 		return
 	}
-	term := formatlevel.Term{
-		Ledger: t.assignments, Policies: t.policies, Check: t.Stores.Claim.Check, Slots: t.Stores.Slots.Count(), Plane: t.DataPlane,
-	}
-	t.brokers.ConfigureFormat(&term)
-	t.Format.Control(ctx, term)
+	unbinder := &journals.Unbinder{Store: t.Journals, Current: t.assignments.Current, Check: t.Stores.Claim.Check}
+	sweeper := journals.Sweeper{Store: t.Journals, Dead: t.brokers.IsDead, UnbindSoftDeleted: unbinder.SoftDeleted, Logger: t.Logger}
+	var running sync.WaitGroup
+	defer running.Wait()
+	running.Go(func() { sweeper.Run(ctx) })
+	t.Journals.KeepAllowed(ctx, t.Logger)
 }
 
 // changePolicy makes an edit durable, and waits for the brokers to apply it. With
 // office.ErrUnconfirmed the edit is durable all the same. It may run more than once.
 func (t *Term) changePolicy(ctx context.Context, edit func(next *policy.Policy) error) (*policy.Policy, error) {
-	changed, err := t.policies.ChangeBatched(ctx, t.Format.GuardPolicy(edit))
+	changed, err := t.policies.ChangeBatched(ctx, edit)
 	if err != nil {
 		return changed, err
 	}

@@ -48,7 +48,7 @@ func (c *checker) checkGroups(ctx context.Context) error {
 				"to include them, change the pattern with kaas mirror alter "+c.name+" --groups", g.Group)
 		case kind == "streams" && !c.StreamsEnabled():
 			c.warn(adminapi.StreamsGroups, "groups use the Streams rebalance protocol, which is disabled here",
-				"it needs format level 5, and streams in group.coordinator.rebalance.protocols; or start these applications with group.protocol=classic", g.Group)
+				"it needs streams in group.coordinator.rebalance.protocols; or start these applications with group.protocol=classic", g.Group)
 		case kind == "consumer" || kind == "share" || kind == "streams":
 			configurable = append(configurable, g.Group)
 		}

@@ -35,8 +35,6 @@ type Options struct {
 	ChangePolicy func(context.Context, func(next *policy.Policy) error) (*policy.Policy, error)
 	// Settings are the broker settings in force, which give topics their defaults.
 	Settings func() config.Values
-	// CheckLevel fails if the format level does not allow mirrors.
-	CheckLevel func() error
 	// StreamsEnabled reports whether applications can use the Streams rebalance protocol here.
 	StreamsEnabled func() bool
 	ProducerIDs    ProducerIDs

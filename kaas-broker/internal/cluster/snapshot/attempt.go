@@ -16,7 +16,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 )
 
@@ -47,8 +46,7 @@ type attempt struct {
 	brokers []assignment.Broker     // that lead partitions
 	offline map[assignment.Key]bool // what an incomplete snapshot may lack
 
-	format clusterdir.Format // read by prepare
-	watch  spaceWatch        // set before the first link
+	watch spaceWatch // set before the first link
 
 	// Set by cut, as of the instant.
 	instant    time.Time
@@ -145,11 +143,7 @@ func (a *attempt) prepare(ctx context.Context) error {
 	for _, l := range a.chosen {
 		partitions[l.Home.Volume]++
 	}
-	return a.onRoots(ctx, func(roots snapshots.Roots) (err error) {
-		a.format, err = a.Stores.Cluster.Format()
-		if err != nil {
-			return err
-		}
+	return a.onRoots(ctx, func(roots snapshots.Roots) error {
 		for _, v := range a.online {
 			d, err := a.demandOn(ctx, v)
 			if err == nil {

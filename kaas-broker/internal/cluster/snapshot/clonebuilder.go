@@ -112,7 +112,7 @@ func (b *cloneBuilder) plan(ctx context.Context, first snapshots.Root) (id uuid.
 	imported := b.request.Import
 	if imported != nil {
 		level, err := b.source.snapshot.FormatLevel()
-		if err = cmp.Or(err, b.checkLevel(level)); err != nil {
+		if err = cmp.Or(err, checkLevel(level)); err != nil {
 			return id, err
 		}
 	}

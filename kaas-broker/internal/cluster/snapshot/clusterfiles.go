@@ -1,9 +1,7 @@
 package snapshot
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -21,10 +19,6 @@ func (a *attempt) writeClusterFiles(ctx context.Context, root vfs.Dir) (written 
 	files, err := a.clusterFiles(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read the cluster directory: %w", err)
-	}
-	// A level that was lowered since the instant would not cover the linked records.
-	if format, err := a.Stores.Cluster.Format(); err != nil || format != a.format {
-		return nil, cmp.Or(err, errors.New("the format level has changed meanwhile"))
 	}
 	directory, err := snapshots.OpenAttempt(root, a.id.ID)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/formats"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -96,7 +97,7 @@ func (m *Manager) checkImport(request adminapi.NewImport) error {
 	if err != nil {
 		return err
 	}
-	if err := m.checkLevel(clusterdir.Level(request.FormatLevel)); err != nil {
+	if err := checkLevel(clusterdir.Level(request.FormatLevel)); err != nil {
 		return err
 	}
 	for _, v := range volumes {
@@ -111,12 +112,11 @@ func (m *Manager) checkImport(request adminapi.NewImport) error {
 	return err
 }
 
-func (m *Manager) checkLevel(backup clusterdir.Level) error {
-	format, err := m.Stores.Cluster.Format()
-	if own := min(format.Level, format.Target); err == nil && backup > own {
-		return adminapi.Refuse(kerr.PolicyViolation, "the backup has format level %d, and this cluster has %d; raise it with kaas format-level set", backup, own)
+func checkLevel(backup clusterdir.Level) error {
+	if backup > formats.Level {
+		return adminapi.Refuse(kerr.PolicyViolation, "the backup has format level %d, and this cluster has %d; upgrade the brokers first", backup, formats.Level)
 	}
-	return err
+	return nil
 }
 
 // readContent runs work on a published snapshot, or on the copy of a backup in an import.

@@ -56,16 +56,29 @@ func Shared(ctx context.Context, holder string, dirs ...Directory) (*Lock, error
 // TakeOver is Shared, and also ends the refusal that the holder's deployment has got while the
 // deployment from was running. That one must have stopped.
 func TakeOver(ctx context.Context, holder, from string, dirs ...Directory) (*Lock, error) {
-	return acquire(ctx, name{mode: shared, holder: holder}, from, dirs)
+	return acquire(ctx, name{mode: shared, holder: holder}, attempt{takeOverFrom: from}, dirs)
 }
 
 // Exclusive takes the lock for an offline command, which must call Fence before its first change. The
 // error wraps clusterdir.ErrInUse while any other process has the lock.
 func Exclusive(ctx context.Context, command string, dirs ...Directory) (*Lock, error) {
-	return acquire(ctx, name{mode: exclusive, holder: command}, "", dirs)
+	return acquire(ctx, name{mode: exclusive, holder: command}, attempt{}, dirs)
 }
 
-func acquire(ctx context.Context, own name, takeOverFrom string, dirs []Directory) (_ *Lock, err error) {
+// ExclusiveIfIdle is Exclusive for processes that repeat their attempt. It creates its files only
+// after the other holders have been silent, so it writes nothing beside a live one, and does not
+// interrupt the wait of another caller. Of two that succeed together, at least one fails in Fence.
+func ExclusiveIfIdle(ctx context.Context, command string, dirs ...Directory) (*Lock, error) {
+	return acquire(ctx, name{mode: exclusive, holder: command}, attempt{waitFirst: true}, dirs)
+}
+
+// attempt says how a lock is taken.
+type attempt struct {
+	waitFirst    bool // for silence, before the holder has a file
+	takeOverFrom string
+}
+
+func acquire(ctx context.Context, own name, how attempt, dirs []Directory) (_ *Lock, err error) {
 	own.token = rand.Text()
 	l := new(Lock)
 	l.lost, l.lose = context.WithCancelCause(context.Background())
@@ -77,7 +90,9 @@ func acquire(ctx context.Context, own name, takeOverFrom string, dirs []Director
 	// The file of a broker that will be refused could make the running deployment refuse its own.
 	_, deployment := own.split()
 	if deployment != "" {
-		err = l.admit(ctx, takeOverFrom)
+		err = l.admit(ctx, how.takeOverFrom)
+	} else if how.waitFirst {
+		err = l.awaitSilence(ctx)
 	}
 	for _, e := range l.entries {
 		if err == nil {
@@ -87,7 +102,7 @@ func acquire(ctx context.Context, own name, takeOverFrom string, dirs []Director
 	for _, e := range l.entries {
 		l.work.Go(func() { l.keep(running, e) })
 	}
-	if err == nil && deployment == "" {
+	if err == nil && deployment == "" && !how.waitFirst {
 		err = l.awaitSilence(ctx)
 	}
 	if err == nil && own.mode == shared {

@@ -29,6 +29,27 @@ type inUseError struct {
 
 func (*inUseError) Unwrap() error { return clusterdir.ErrInUse }
 
+// HeldByBroker reports whether a broker is why a lock was refused.
+func HeldByBroker(err error) bool {
+	inUse, refused := errors.AsType[*inUseError](err)
+	return refused && strings.HasPrefix(inUse.holder(), "broker")
+}
+
+// HeldBy reports whether the named command is why a lock was refused.
+func HeldBy(err error, command string) bool {
+	inUse, refused := errors.AsType[*inUseError](err)
+	return refused && inUse.holder() == command
+}
+
+func (e *inUseError) holder() string {
+	n, isLock := parseName(path.Base(e.file))
+	if !isLock {
+		return "broker" // by its heartbeat
+	}
+	holder, _ := n.split()
+	return holder
+}
+
 // deployment is that of the holder, if it names one.
 func (e *inUseError) deployment() string {
 	n, _ := parseName(path.Base(e.file))

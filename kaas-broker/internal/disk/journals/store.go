@@ -6,8 +6,9 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
+
+	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/logends"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
@@ -28,9 +29,8 @@ type Store struct {
 	Volumes *volumes.Pool
 	Cluster *clusterdir.Dir
 	LogEnds *logends.Store // may be nil
-	// Slots is the cluster directory, and SlotPath a coordinator slot's directory in it.
-	Slots    Root
-	SlotPath func(slot int) string
+	// Slots is the cluster directory.
+	Slots Root
 }
 
 // Available returns the roots that can be used now.
@@ -47,54 +47,48 @@ func (s *Store) Available() []Root {
 	return roots
 }
 
-// All returns every root that may hold a journal, or an error that names an unavailable volume.
-func (s *Store) All() ([]Root, error) {
-	known, err := s.Cluster.KnownVolumes()
-	if err != nil {
-		return nil, err
-	}
-	roots := []Root{{Volume: s.Volumes.Default()}}
-	for _, name := range known {
-		v, err := s.Volumes.Volume(name)
-		if err != nil {
-			return nil, fmt.Errorf("%w; the active controller needs it, or if it is lost for good, remove %s/%s from the cluster directory",
-				err, clusterdir.VolumesName, name)
-		}
-		roots = append(roots, Root{Volume: v})
-	}
-	if !slices.Contains(roots, s.Slots) {
-		roots = append(roots, s.Slots)
-	}
-	return roots, nil
-}
-
-// Allow makes the stamps of the roots' volumes allow or forbid new journals. It writes only those
-// that differ.
-func (s *Store) Allow(ctx context.Context, roots []Root, allow bool) error {
-	var stamped []Root
-	for _, r := range roots {
-		if root := (Root{Volume: r.Volume}); !slices.Contains(stamped, root) {
-			stamped = append(stamped, root)
+// Allow makes the stamps of the available volumes allow journals. It writes only those that do not.
+func (s *Store) Allow(ctx context.Context) error {
+	var roots []Root
+	for _, r := range s.Available() {
+		if root := (Root{Volume: r.Volume}); !slices.Contains(roots, root) {
+			roots = append(roots, root)
 		}
 	}
-	return onEach(ctx, stamped, func(_ context.Context, r Root) error {
-		if allowed, err := r.Volume.JournalsAllowed(); err != nil || allowed == allow {
+	return onEach(ctx, roots, func(_ context.Context, r Root) error {
+		if allowed, err := r.Volume.JournalsAllowed(); err != nil || allowed {
 			return err
 		}
-		return r.Volume.AllowJournals(allow)
+		return r.Volume.AllowJournals(true)
 	})
 }
 
-// Sweep removes closed journals, and those of dead owners, that no partition needs. left counts the
-// journals that remain, live ones too. dead is called concurrently.
-func (s *Store) Sweep(ctx context.Context, roots []Root, dead func(owner string) bool) (left int, err error) {
-	var total atomic.Int64
-	err = onEach(ctx, roots, func(ctx context.Context, r Root) error {
-		left, err := s.Engine.SweepJournals(ctx, r.Volume, r.Path, dead)
-		total.Add(int64(left))
+// KeepAllowed calls Allow until ctx ends: after each change of the volumes, and after a failure.
+func (s *Store) KeepAllowed(ctx context.Context, log zerolog.Logger) {
+	changed := make(chan struct{}, 1)
+	defer s.Volumes.Watch(changed)()
+	for {
+		var again <-chan time.Time
+		if err := s.Allow(ctx); err != nil && ctx.Err() == nil {
+			log.Warn().Err(err).Msg("a volume could not be prepared for journals; this is retried")
+			again = time.After(sweepInterval)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-changed:
+		case <-again:
+		}
+	}
+}
+
+// Sweep removes closed journals, and those of dead owners, that no partition needs. dead is called
+// concurrently.
+func (s *Store) Sweep(ctx context.Context, dead func(owner string) bool) error {
+	return onEach(ctx, s.Available(), func(ctx context.Context, r Root) error {
+		_, err := s.Engine.SweepJournals(ctx, r.Volume, r.Path, dead)
 		return err
 	})
-	return int(total.Load()), err
 }
 
 // onEach works on all roots concurrently, so that one volume does not hold up the others.

@@ -27,8 +27,6 @@ const (
 // calls for each journal, and none for a partition.
 type Sweeper struct {
 	Store *Store
-	// Enabled reports whether the format level allows journals.
-	Enabled func() bool
 	// Dead reports whether the owner of a journal has ended. It is called concurrently.
 	Dead func(owner string) bool
 	// UnbindSoftDeleted is Unbinder.SoftDeleted.
@@ -42,14 +40,11 @@ type Sweeper struct {
 // server to themselves, except in a crash loop, whose processes may never outlive that wait.
 func (s *Sweeper) Run(ctx context.Context) {
 	delay := sweepInterval
-	if s.Enabled() && s.Store.countOwners(ctx, s.Dead) >= crashLoopOwners {
+	if s.Store.countOwners(ctx, s.Dead) >= crashLoopOwners {
 		delay = 0
 	}
 	for failures := 0; retry.Sleep(ctx, delay) == nil; {
 		delay = sweepInterval
-		if !s.Enabled() {
-			continue
-		}
 		grown, err := s.sweep(ctx, failures > 1)
 		if err != nil && failures > 0 && ctx.Err() == nil {
 			s.Logger.Warn().Err(err).Msg("unused journals could not be removed; this is retried")
@@ -71,7 +66,7 @@ func (s *Sweeper) sweep(ctx context.Context, unbindSoftDeleted bool) (grown bool
 		unbinding = s.UnbindSoftDeleted(ctx)
 	}
 	var found ownerSet
-	_, err = s.Store.Sweep(ctx, s.Store.Available(), func(owner string) bool { return found.addIf(s.Dead, owner) })
+	err = s.Store.Sweep(ctx, func(owner string) bool { return found.addIf(s.Dead, owner) })
 	met := found.all()
 	for owner := range met {
 		grown = grown || !s.met[owner]

@@ -6,15 +6,12 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
-	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/latemarkers"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -23,99 +20,26 @@ import (
 // parallelUnbinds is how many partitions are examined at a time.
 const parallelUnbinds = 16
 
-// Unbinder leaves partitions unbound, whether they have a leader or not. It remembers the ones that
-// it has finished, so that a repeated call costs only the rest.
+// Unbinder takes over partitions that have no leader, and leaves them unbound.
 type Unbinder struct {
 	Store *Store
 	// Current returns the newest assignment, and Check fails once this controller is replaced.
 	Current func() *assignment.Assignment
 	Check   func() error
-	// Single is set for the only broker. It leads every live partition, and must not be fenced.
-	Single bool
-	// Slots is the number of coordinator slots.
-	Slots int
 	// MinEpoch is the lowest leader epoch of a takeover.
 	MinEpoch storage.Epoch
-
-	finished sync.Map // of assignment.Key
 }
 
-// partition is a partition of a topic, or a coordinator slot, as one assignment shows it.
+// partition is a partition of a topic, as one assignment shows it.
 type partition struct {
 	key   assignment.Key
-	topic *assignment.Topic // nil for a slot
+	topic *assignment.Topic
 	row   assignment.Partition
 	use   func(context.Context, *storage.Partition) error // nil except in Borrow
 }
 
-func (p partition) softDeleted() bool { return p.topic != nil && p.topic.State == assignment.Kept }
-
 func (p partition) String() string {
-	if p.topic == nil {
-		return fmt.Sprintf("coordinator-%d", p.key.Partition)
-	}
 	return fmt.Sprintf("%s-%d", p.topic.Name, p.key.Partition)
-}
-
-// All returns nil when no partition or slot is bound, and no earlier takeover can bind one. disabled
-// reports whether a broker has confirmed that its journal is off. The caller must have made sure that
-// no broker begins a takeover with its journal on.
-//
-// A frozen broker can still write a manifest under a claim that it made earlier, and that manifest
-// would count unless there is a higher one. So a partition is taken over and handed back unless its
-// highest epoch is that of a leader that has confirmed.
-func (u *Unbinder) All(ctx context.Context, disabled func(node int32) bool) error {
-	a := u.Current()
-	all := u.slotsIn(a)
-	// The journals of a deleted topic remain until its directories are gone, so the sweep covers it.
-	all = append(all, partitionsIn(a, assignment.Live)...)
-	all = append(all, partitionsIn(a, assignment.Kept)...)
-	return u.each(ctx, all, func(p partition, dir vfs.Dir) (bool, error) {
-		journal, err := storage.BoundJournal(dir)
-		switch {
-		case err != nil:
-			return false, err
-		case p.softDeleted():
-			return true, nil
-		case u.Single && journal != "":
-			return false, errors.New("it is bound to a journal until it has been taken over")
-		case u.Single:
-			return false, nil
-		}
-		unconfirmed, err := hasUnconfirmedClaim(p, dir, disabled)
-		return journal != "" || unconfirmed, err
-	})
-}
-
-// FenceSlots returns nil when no takeover of a coordinator slot that is under way can succeed,
-// unless its broker has confirmed. A leader's own claim check cannot show that, because it does not
-// notice a higher claim whose broker froze before fencing it. Do not call All on the same Unbinder.
-func (u *Unbinder) FenceSlots(ctx context.Context, confirmed func(node int32) bool) error {
-	if u.Single {
-		return nil
-	}
-	return u.each(ctx, u.slotsIn(u.Current()), func(p partition, dir vfs.Dir) (bool, error) {
-		return hasUnconfirmedClaim(p, dir, confirmed)
-	})
-}
-
-// hasUnconfirmedClaim reports whether the highest epoch may not be that of a leader that has
-// confirmed.
-func hasUnconfirmedClaim(p partition, dir vfs.Dir, confirmed func(node int32) bool) (bool, error) {
-	highest, err := storage.HighestEpoch(dir)
-	return !confirmed(p.row.Leader) || int32(highest) > p.row.Epoch, err
-}
-
-func (u *Unbinder) slotsIn(a *assignment.Assignment) []partition {
-	var all []partition
-	for slot := range u.Slots {
-		p := partition{key: office.Slot(int32(slot)), row: assignment.Partition{Leader: assignment.NoBroker}}
-		if slot < len(a.Slots) {
-			p.row = a.Slots[slot]
-		}
-		all = append(all, p)
-	}
-	return all
 }
 
 // SoftDeleted unbinds the partitions of soft-deleted topics that a dead leader has left bound. They
@@ -150,16 +74,10 @@ func (u *Unbinder) each(ctx context.Context, all []partition, needsTakeover take
 	running.SetLimit(parallelUnbinds)
 	began := time.Now()
 	for i, p := range all {
-		if _, finished := u.finished.Load(p.key); finished {
-			continue
-		}
 		running.Go(func() error {
 			errs[i] = ctx.Err()
 			if errs[i] == nil {
 				errs[i] = bounded(ctx, func(ctx context.Context) error { return u.unbind(ctx, p, began, needsTakeover) })
-			}
-			if errs[i] == nil {
-				u.finished.Store(p.key, true)
 			}
 			return nil
 		})
@@ -211,7 +129,7 @@ func (u *Unbinder) unbindIn(ctx context.Context, p partition, home assignment.Ho
 	}
 	taken, err := latemarkers.Take(ctx, u.Store.Engine, dir, o, func() (vfs.Dir, error) { return o.Volume.OpenDir(location) })
 	if _, damaged := errors.AsType[*storage.CorruptionError](err); damaged && isUnbound(o.Volume, location) {
-		return nil // no release can take it, so it must not stand in the way of a rollback
+		return nil // it cannot be taken, and needs no journal
 	} else if err != nil {
 		return err
 	}
@@ -237,10 +155,6 @@ func (u *Unbinder) takeOptions(p partition, home assignment.Home) (o storage.Tak
 		// Asked after the claim: a topic that is restored later gets a higher epoch than this one.
 		Entitled: func() error { return errors.Join(u.Check(), u.unchanged(p)) },
 	}
-	if p.topic == nil {
-		o.Volume, o.JournalRoot, o.Path = u.Store.Slots.Volume, u.Store.Slots.Path, u.Store.SlotPath(int(p.key.Partition))
-		return o, u.Store.Volumes.Refusal(volumes.ClusterDir)
-	}
 	o.Path = topicdir.PartitionPath(topicdir.Topic{Name: p.topic.Name, ID: p.topic.ID}, p.key.Partition, storage.Epoch(home.Copy))
 	o.Volume, err = u.Store.Volumes.Volume(home.Volume)
 	return o, err
@@ -248,9 +162,6 @@ func (u *Unbinder) takeOptions(p partition, home assignment.Home) (o storage.Tak
 
 // unchanged fails if the topic's state or the partition's home is not what it was.
 func (u *Unbinder) unchanged(p partition) error {
-	if p.topic == nil {
-		return nil
-	}
 	now, found := u.Current().Topic(p.topic.ID)
 	if !found || now.State != p.topic.State || now.Partitions[p.key.Partition].Home() != p.row.Home() {
 		return errors.New("its topic was changed meanwhile")

@@ -1,7 +1,6 @@
 package stores
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -137,7 +136,7 @@ func openClusterDir(ctx context.Context, o Options, data, cluster vfs.FS, path s
 	}
 	dir, err := clusterdir.Open(ctx, cluster, clusterdir.Options{
 		Path: path, ClusterID: c.ClusterID, MustExist: stamped, Restore: o.Restore, AllowUnsafe: c.Storage.AllowUnsafe, Logger: o.Logger,
-		Level: cmp.Or(clusterdir.Level(c.Storage.FormatLevel), formats.MaxLevel), MaxLevel: formats.MaxLevel,
+		Level: formats.Level, MaxLevel: formats.Level,
 	})
 	switch {
 	case errors.Is(err, clusterdir.ErrMissing):

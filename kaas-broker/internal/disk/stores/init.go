@@ -9,7 +9,7 @@ import (
 )
 
 // InitName is the empty file with which Init marks a directory as new. The first broker creates the
-// cluster, so that its id and format level follow the brokers' settings.
+// cluster, so that its id follows the brokers' settings.
 const InitName = ".kaas-init"
 
 // Init marks the configured directories that no broker has used as new, and returns their paths. It

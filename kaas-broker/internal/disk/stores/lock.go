@@ -29,6 +29,9 @@ func (s *Stores) lockAsBroker(ctx context.Context, data, cluster vfs.FS, path st
 	if err != nil {
 		return s.ClusterDirError(err)
 	}
+	if err := refuseOldFormat(clusterRoot); err != nil {
+		return errors.Join(s.ClusterDirError(err), clusterRoot.Close())
+	}
 	dataRoot, err := data.OpenDir(".")
 	if err != nil {
 		return errors.Join(fmt.Errorf("data directory %s: %w", c.DataDir, err), clusterRoot.Close())
@@ -55,14 +58,21 @@ func asFenced(err error) error {
 
 // Exclusively runs an offline command while no broker and no other command uses the directories. work
 // gets the options with their Lock. A missing cluster directory is not created.
-func (o Options) Exclusively(ctx context.Context, command string, work func(context.Context, Options) error) (err error) {
+func (o Options) Exclusively(ctx context.Context, command string, work func(context.Context, Options) error) error {
+	return o.exclusively(ctx, dirlock.Exclusive, command, work)
+}
+
+// acquireFunc is dirlock.Exclusive or dirlock.ExclusiveIfIdle.
+type acquireFunc func(ctx context.Context, command string, dirs ...dirlock.Directory) (*dirlock.Lock, error)
+
+func (o Options) exclusively(ctx context.Context, acquire acquireFunc, command string, work func(context.Context, Options) error) (err error) {
 	if o.Lock != nil {
 		return work(ctx, o)
 	}
-	o.Lock, err = o.lockAsCommand(ctx, command)
+	o.Lock, err = o.lockAsCommand(ctx, acquire, command)
 	if IsFull(err) {
 		o.releaseReserves()
-		o.Lock, err = o.lockAsCommand(ctx, command)
+		o.Lock, err = o.lockAsCommand(ctx, acquire, command)
 	}
 	if err != nil {
 		return explainAccess(err, o.Config)
@@ -75,7 +85,15 @@ func (o Options) lockedDirectories() []config.Volume {
 	return []config.Volume{{Name: volumes.ClusterDir, Path: o.Config.ClusterDir}, {Name: assignment.DefaultVolume, Path: o.Config.DataDir}}
 }
 
-func (o Options) lockAsCommand(ctx context.Context, command string) (*dirlock.Lock, error) {
+func (o Options) lockAsCommand(ctx context.Context, acquire acquireFunc, command string) (*dirlock.Lock, error) {
+	dirs, err := o.openLockedDirectories()
+	if err != nil {
+		return nil, err
+	}
+	return acquire(ctx, command, dirs...)
+}
+
+func (o Options) openLockedDirectories() ([]dirlock.Directory, error) {
 	var dirs []dirlock.Directory
 	for _, v := range o.lockedDirectories() {
 		root, err := o.OpenBare(v, false)
@@ -89,7 +107,7 @@ func (o Options) lockAsCommand(ctx context.Context, command string) (*dirlock.Lo
 		}
 		dirs = append(dirs, dirlock.Directory{Path: v.Path, Root: root})
 	}
-	return dirlock.Exclusive(ctx, command, dirs...)
+	return dirs, nil
 }
 
 func (o Options) releaseReserves() {

@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/formats"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/dirlock"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/journals"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/logends"
@@ -46,6 +47,8 @@ type Options struct {
 	// Rebuild, if set, lets Open and EnsureSlots replace what the cluster directory has lost. It is
 	// called with a description of each loss.
 	Rebuild func(loss string)
+
+	unclaimed bool // Open takes no claim in single mode
 }
 
 // Stores are the open directories of one broker.
@@ -53,8 +56,9 @@ type Stores struct {
 	Volumes *volumes.Pool   // with the topics
 	Data    *storage.Volume // the default volume: the data directory
 	Cluster *clusterdir.Dir
-	Claim   *Claim // on Cluster
-	Slots   *Slots // in Cluster
+	Format  clusterdir.Format // of Cluster, when it was opened or migrated
+	Claim   *Claim            // on Cluster
+	Slots   *Slots            // in Cluster
 	// LogEnds are in Cluster too. They are nil in dev mode, where nothing outlasts the process.
 	LogEnds *logends.Store
 
@@ -70,9 +74,19 @@ const slowStart = 10 * time.Second
 
 // Open opens the directories. In single mode it claims the cluster directory before it touches a
 // volume, so that an earlier process is fenced as a whole before it loses single partitions.
+//
+// For a broker it migrates an older format level, and returns an ErrOldFormat if other brokers run at
+// that level. An offline command calls Migrate itself.
 func Open(ctx context.Context, o Options) (*Stores, error) {
-	s := &Stores{options: o, fileSystems: fileSystems{options: o}}
 	defer o.warnOfSlowStart().Stop()
+	if o.Lock != nil {
+		return openOnce(ctx, o)
+	}
+	return openMigrated(ctx, o)
+}
+
+func openOnce(ctx context.Context, o Options) (*Stores, error) {
+	s := &Stores{options: o, fileSystems: fileSystems{options: o}}
 	if err := s.open(ctx); err != nil {
 		return nil, errors.Join(explainAccess(err, o.Config), s.Close())
 	}
@@ -129,14 +143,21 @@ func (s *Stores) open(ctx context.Context) error {
 	return nil
 }
 
-func (s *Stores) admitClusterDir(ctx context.Context) error {
+func (s *Stores) admitClusterDir(ctx context.Context) (err error) {
+	s.Format, err = s.Cluster.Format()
+	if err != nil {
+		return err
+	}
+	if s.lock != nil && !formats.IsCurrent(s.Format) {
+		return oldFormatError(s.Format)
+	}
 	if err := refuseLostMove(s.Cluster); err != nil && !s.options.Repair {
 		return err
 	}
 	if err := checkFencing(s.options, s.Cluster.Root()); err != nil || s.options.Config.Mode != config.ModeSingle {
 		return err
 	}
-	if err := refuseCluster(s.Cluster.Root()); err != nil {
+	if err := refuseCluster(s.Cluster.Root()); err != nil || s.options.unclaimed {
 		return err
 	}
 	return s.Claim.Take(ctx)
@@ -189,7 +210,7 @@ func (s *Stores) EnsureSlots() error {
 func (s *Stores) Journals(engine *storage.Engine) *journals.Store {
 	return &journals.Store{
 		Engine: engine, Volumes: s.Volumes, Cluster: s.Cluster, LogEnds: s.LogEnds,
-		Slots: journals.Root{Volume: s.Slots.Volume, Path: s.Slots.JournalRoot}, SlotPath: SlotPath,
+		Slots: journals.Root{Volume: s.Slots.Volume, Path: s.Slots.JournalRoot},
 	}
 }
 

@@ -6,13 +6,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/groupconfig"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
-// alterGroup changes a group's settings in a policy. It runs inside the controller's policy change,
-// so a lowering of the format level either sees the settings or has already made this refuse them.
+// alterGroup changes a group's settings in a policy.
 func (h *Handlers) alterGroup(next *policy.Policy, a *alteration) (changed bool, err error) {
 	id := a.resource.name
 	settings, err := groupconfig.Apply(h.values(), a.before(next.Groups[id]), a.changes)
@@ -20,15 +17,14 @@ func (h *Handlers) alterGroup(next *policy.Policy, a *alteration) (changed bool,
 		return false, invalidConfig(err)
 	}
 	if storesMore(next.Groups[id], settings) {
-		if err := h.admitGroupSettings(next, id); err != nil {
+		if err := admitGroupSettings(next, id); err != nil {
 			return false, err
 		}
 	}
 	return replaced(next.Groups, id, settings), nil
 }
 
-// storesMore is false for a change that only deletes, which a lowering of the format level waits
-// for.
+// storesMore is false for a change that only deletes.
 func storesMore(current, next map[string]string) bool {
 	for name, text := range next {
 		if current[name] != text {
@@ -38,14 +34,8 @@ func storesMore(current, next map[string]string) bool {
 	return false
 }
 
-func (h *Handlers) admitGroupSettings(next *policy.Policy, id string) error {
-	level := clusterdir.BaseLevel
-	if h.Format != nil {
-		level = h.Format.Writable()
-	}
+func admitGroupSettings(next *policy.Policy, id string) error {
 	switch {
-	case level < clusterdir.CoordinatorLevel:
-		return refuse(kerr.InvalidConfig, "group settings need %s", topicconfig.LevelAdvice(level))
 	case !utf8.ValidString(id): // JSON would store another id
 		return refuse(kerr.InvalidRequest, "the group id is not valid UTF-8")
 	case len(id) > groupconfig.MaxIDBytes:

@@ -6,7 +6,7 @@ package api
 // or fails. The other brokers are only listed as replicas. A null list cancels a reassignment in
 // progress, and the partition stays where it is.
 //
-// v1 is offered from format level 3. If it forbids a change of the replication factor, a list with
+// If v1 forbids a change of the replication factor, a list with
 // another length than the one in Metadata gets INVALID_REPLICATION_FACTOR.
 //
 // Deviations:

@@ -2,7 +2,7 @@ package api
 
 // AlterShareGroupOffsets, key 91, v0 (KIP-932).
 //
-// Offered from format level 4. Sets the start offsets of a group without members, and creates the
+// Sets the start offsets of a group without members, and creates the
 // group if necessary. After a negative offset, share.auto.offset.reset applies again.
 //
 // Deviations:

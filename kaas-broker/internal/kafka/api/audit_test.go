@@ -9,7 +9,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/audit"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 type auditTrail struct {
@@ -36,7 +35,7 @@ func (a *auditTrail) expectDenial(t *testing.T, when string, want bool) {
 }
 
 func TestEveryAdministrativeAPIIsAudited(t *testing.T) {
-	for _, route := range tableAt(clusterdir.ShareLevel) {
+	for _, route := range newTable() {
 		name := kmsg.NameForKey(route.Key.Int16())
 		changes := (route.Grace > 0 || route.OnController != nil) && route.Key != kmsg.Metadata && !strings.HasPrefix(name, "Describe")
 		if changes && route.Audit == nil {

@@ -2,7 +2,7 @@ package api
 
 // ConsumerGroupDescribe, key 69, v0-v1 (KIP-848; KIP-1099: member types from v1).
 //
-// Offered from format level 3. A classic group gets GROUP_ID_NOT_FOUND, upon which clients use
+// A classic group gets GROUP_ID_NOT_FOUND, upon which clients use
 // DescribeGroups. The client needs Describe on every topic in the group's assignments.
 //
 // Deviations:

@@ -3,7 +3,7 @@ package api
 // ConsumerGroupHeartbeat, key 68, v0-v1 (KIP-848; v1: regular expressions, and member ids chosen by
 // the client, KIP-1082).
 //
-// Offered from format level 3. A response with an assignment is sent once that is durable and this
+// A response with an assignment is sent once that is durable and this
 // broker is confirmed as the group's coordinator. A member that joins a classic group converts it,
 // if group.consumer.migration.policy allows that.
 //

@@ -2,7 +2,7 @@ package api
 
 // DeleteShareGroupOffsets, key 92, v0 (KIP-932).
 //
-// Offered from format level 4. Deletes the state that a group without members has of topics, so that
+// Deletes the state that a group without members has of topics, so that
 // share.auto.offset.reset applies again. A topic without state gets UNKNOWN_TOPIC_OR_PARTITION.
 //
 // Deviations:

@@ -4,7 +4,7 @@ package api
 //
 // kaas has no metadata log. One active controller decides, and any broker can succeed it. So the
 // voters are the live brokers, the epoch is the controller epoch, and offsets are generations of
-// the partition assignment. v2 is offered from format level 3.
+// the partition assignment.
 //
 // Deviations:
 //   - A lagging broker has no last-caught-up time.

@@ -2,7 +2,7 @@ package api
 
 // DescribeShareGroupOffsets, key 90, v0-v1 (KIP-932; KIP-1226: lag from v1).
 //
-// Offered from format level 4. A partition without state gets start offset -1 and no error, even if
+// A partition without state gets start offset -1 and no error, even if
 // its topic or the group does not exist. A null topic list means all that the client may describe.
 //
 // Deviations:

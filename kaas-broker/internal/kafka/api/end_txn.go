@@ -1,6 +1,6 @@
 package api
 
-// EndTxn, key 26, v0-v5 (KIP-890: v5 raises the epoch, and is offered from format level 3).
+// EndTxn, key 26, v0-v5 (KIP-890: v5 raises the epoch).
 //
 // The response is sent once the decision is durable. The markers follow at once, and make committed
 // records visible to read_committed consumers. Until then, the producer's next transaction gets
@@ -19,8 +19,6 @@ package api
 //   - When the epochs are exhausted, the response with the new producer id follows the markers.
 //   - A v5 request with the previous epoch counts as a retry only if the second protocol raised
 //     that epoch, and otherwise gets PRODUCER_FENCED.
-//   - Below format level 3, an abort by a producer that still follows the second protocol takes
-//     effect and gets PRODUCER_FENCED. The response to its commit follows the markers.
 //   - Once a new instance of the producer has sent InitProducerId, a v5 request of its predecessor
 //     gets PRODUCER_FENCED (Kafka: only after that InitProducerId has succeeded).
 
@@ -48,6 +46,6 @@ func (h *Handlers) endTxn(ctx context.Context, r *protocol.Request, request *kms
 		err = h.Transactions.EndTransaction(withConnection(ctx, r), request.TransactionalID, producer, request.Commit)
 	}
 	response.ProducerID, response.ProducerEpoch = next.ID, next.Epoch
-	response.ErrorCode = codeOf(fencedFrom(knowsFenced, request.Version, retryIfDisabled(err)))
+	response.ErrorCode = codeOf(fencedFrom(knowsFenced, request.Version, err))
 	return response, ctx.Err()
 }

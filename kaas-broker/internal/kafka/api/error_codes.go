@@ -12,7 +12,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/fetchsession"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/sharesession"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/sharepartition"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
@@ -80,7 +79,6 @@ var codes = [...]struct {
 	{coordinator.ErrConcurrentTransactions, kerr.ConcurrentTransactions},
 	{coordinator.ErrTransactionalIDNotFound, kerr.TransactionalIDNotFound},
 	// metadata store and catalog
-	{formatlevel.ErrOutdated, kerr.NotController}, // admin clients retry
 	{metastore.ErrTopicExists, kerr.TopicAlreadyExists},
 	{metastore.ErrUnknownTopic, kerr.UnknownTopicOrPartition},
 	{metastore.ErrDeclarationsUnread, kerr.LeaderNotAvailable},

@@ -137,8 +137,8 @@ type Deps struct {
 	ShareSessions   *sharesession.Cache
 	// StreamsApps is required by StreamsGroupHeartbeat.
 	StreamsApps *streamsapps.Tracker
-	// Format is the cluster's format level; nil: clients are shown none.
-	Format Format
+	// FormatEpoch counts the changes of the cluster's format level.
+	FormatEpoch int64
 	// Authorizer authorizes requests; nil allows everything.
 	Authorizer auth.Authorizer
 	// Audit receives changes and denials; nil writes them to Logger.

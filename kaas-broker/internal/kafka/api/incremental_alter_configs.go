@@ -9,8 +9,6 @@ package api
 // stay when it is deleted.
 //
 // Deviations:
-//   - Group settings, and topic keys that came after Kafka 3.7, need format level 3. They can be
-//     deleted at any level.
 //   - At most 10,000 groups have settings, with ids of at most 512 bytes (POLICY_VIOLATION).
 //   - A few group keys, such as share.assignment.interval.ms, are stored and have no effect. The
 //     reference of the settings marks them.

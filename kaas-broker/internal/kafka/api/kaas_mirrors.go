@@ -15,7 +15,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-protocol"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 // Mirrors changes and describes mirrors, on the active controller. Package adminapi defines the
@@ -55,16 +54,6 @@ func asksForMirrors(request kmsg.Request) bool {
 	return is && r.Version >= 4 && len(r.Resources) == 1 && r.Resources[0].ResourceType == adminapi.MirrorResourceType
 }
 
-// needsMirrorStatus selects the requests to forward. Below the format level of mirrors, the
-// controller may run a release that accepts no forwarded DescribeConfigs.
-func (h *Handlers) needsMirrorStatus(request kmsg.Request) bool {
-	return asksForMirrors(request) && h.mayHaveMirrors()
-}
-
-func (h *Handlers) mayHaveMirrors() bool {
-	return len(h.Policies.Current().Mirrors) > 0 || h.Format != nil && h.Format.Writable() >= clusterdir.MirrorLevel
-}
-
 func (h *Handlers) mirrorsEntry(ctx context.Context, conn *protocol.Conn, name string, keys []string) (_ []configdef.Entry, err error) {
 	ctx, cancel := context.WithTimeout(ctx, alterTimeout)
 	defer cancel()
@@ -88,7 +77,7 @@ func (h *Handlers) mirrorsEntry(ctx context.Context, conn *protocol.Conn, name s
 	default:
 		key, value = adminapi.KeyStatus, []adminapi.MirrorStatus{}
 		err = h.mayReadMirror(conn, auth.Describe, name)
-		if err == nil && h.mayHaveMirrors() {
+		if err == nil {
 			value, err = h.Mirrors.Describe(ctx, name)
 		}
 	}
@@ -105,20 +94,14 @@ func (h *Handlers) mirrorsEntry(ctx context.Context, conn *protocol.Conn, name s
 }
 
 func (h *Handlers) mayReadMirror(conn *protocol.Conn, operation auth.Operation, name string) error {
-	switch {
-	case !h.mayCluster(conn, operation):
+	if !h.mayCluster(conn, operation) {
 		return refuse(kerr.ClusterAuthorizationFailed, "describing mirrors needs an ACL for Describe on the cluster, "+
 			"a check for DescribeConfigs or Alter, and a resync for Alter")
-	case !h.mayHaveMirrors() && name != "":
-		return refuse(kerr.ResourceNotFound, "this cluster has no mirrors; see kaas mirror create")
 	}
 	return nil
 }
 
 func (h *Handlers) inheritedSettings(ctx context.Context, conn *protocol.Conn) (map[string]map[string]string, error) {
-	if !h.mayHaveMirrors() {
-		return nil, nil
-	}
 	all, err := h.Mirrors.Inherited(ctx)
 	maps.DeleteFunc(all, func(topic string, _ map[string]string) bool {
 		return !h.hasACL(conn, auth.DescribeConfigs, auth.Topic, topic)

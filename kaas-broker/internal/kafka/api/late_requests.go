@@ -27,6 +27,5 @@ func retriesTransactionalRequests(r *protocol.Request) bool {
 	if software, _ := r.Conn.ClientSoftware(); software != "" {
 		return true
 	}
-	_, negotiated := r.Conn.FeaturesEpoch()
-	return !negotiated && r.Header.Version > lastKafkaJSVersion
+	return !r.Conn.Negotiated() && r.Header.Version > lastKafkaJSVersion
 }

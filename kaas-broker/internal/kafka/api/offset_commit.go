@@ -4,8 +4,7 @@ package api
 //
 // The response is sent once the commit is durable and this broker is confirmed as the group's
 // coordinator. An offset is stored with its topic id, so a recreated topic starts without offsets.
-// v0 means offsets in ZooKeeper and gets UNSUPPORTED_VERSION, as in Kafka with KRaft. v10 is
-// offered from format level 3.
+// v0 means offsets in ZooKeeper and gets UNSUPPORTED_VERSION, as in Kafka with KRaft.
 //
 // A member of the consumer protocol may commit with an older epoch for partitions that it has held
 // since then (KIP-1251).

@@ -12,7 +12,7 @@ package api
 // outdated producer state. The first batch of a transaction in a partition is accepted once the
 // coordinator confirms that the partition is part of it (KIP-890).
 //
-// v12 and v13 are offered from format level 3. They add the partition to the transaction
+// v12 and v13 add the partition to the transaction
 // themselves, whatever transaction.partition.verification.enable says. v13 names topics by ID
 // (KIP-516): an unknown ID, or that of a topic that was deleted and recreated, gets
 // UNKNOWN_TOPIC_ID.
@@ -32,8 +32,6 @@ package api
 //   - A batch with another epoch than the producer's open transaction is verified as well (Kafka
 //     accepts it).
 //   - Below v12, a transactional batch is dropped if its connection has closed.
-//   - Below format level 3, a transactional v11 request is always verified, and adds its partition
-//     if the producer still follows the second transaction protocol.
 //   - A compressed batch has at most 19 million records (INVALID_RECORD), and at most 128 MiB of
 //     them (MESSAGE_TOO_LARGE).
 //   - A compressed stream that librdkafka cannot read gets INVALID_RECORD, even if Java can.

@@ -42,7 +42,7 @@ func (c *produceCall) verify(ctx context.Context, r *protocol.Request) error {
 	if err := c.handlers.mayTransact(c.conn, auth.Write, *id); err != nil {
 		return err
 	}
-	how := c.handlers.admissionOf(c.request.Version, produceV2)
+	how := admissionOf(c.request.Version, produceV2)
 	producer, unknown, err := c.unverified(how)
 	if err != nil {
 		return err
@@ -104,11 +104,24 @@ func (p *pendingAppend) isFenced(producer coordinator.Producer) bool {
 // inTransaction returns the batch if its transaction has to be open. Without a producer id it
 // belongs to none, whatever it claims.
 func (p *pendingAppend) inTransaction(how admission) (batch.Batch, bool) {
-	if p.topic == nil || !isTransactional(p.sent.Records) || !p.topic.Effective.VerifyTransactions && !how.isMandatory() {
+	if p.topic == nil || !isTransactional(p.sent.Records) || !p.topic.Effective.VerifyTransactions && how != admitAdded {
 		return nil, false
 	}
 	b := batch.Batch(p.sent.Records)
 	return b, b.ProducerID() >= 0
+}
+
+func (c *produceCall) addPartitions(
+	ctx context.Context, id string, producer coordinator.Producer, names []coordinator.TransactionPartition, appends []*pendingAppend,
+) error {
+	openAt, err := c.handlers.Transactions.AddPartitionsV2(ctx, id, producer, names)
+	if err != nil {
+		return err
+	}
+	for _, pending := range appends {
+		*pending.verification = pending.verification.Added(openAt)
+	}
+	return nil
 }
 
 // admit has the transaction's coordinator verify or add all partitions at once, and leaves its
@@ -118,24 +131,13 @@ func (c *produceCall) admit(ctx context.Context, how admission, id string, produ
 	for i, pending := range unknown {
 		names[i] = coordinator.TransactionPartition{Topic: pending.topic.Name, TopicID: pending.topic.ID, Partition: pending.sent.Partition}
 	}
-	add := func() error {
-		openAt, err := c.handlers.Transactions.AddPartitionsV2(ctx, id, producer, names)
-		if err == nil {
-			for _, pending := range unknown {
-				*pending.verification = pending.verification.Added(openAt)
-			}
-		}
-		return err
-	}
 	var results []error
 	var err error
 	if how == admitAdded {
-		results, err = make([]error, len(names)), add()
+		results = make([]error, len(names))
+		err = c.addPartitions(ctx, id, producer, names, unknown)
 	} else {
 		results, err = c.handlers.Transactions.VerifyPartitions(ctx, id, producer, names)
-	}
-	if how == admitDowngraded && errors.Join(results...) != nil && add() == nil {
-		clear(results)
 	}
 	for i, pending := range unknown {
 		pending.err = verificationError(how, errorAt(results, i, err))

@@ -7,7 +7,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-protocol"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 // Route is one API: its handler, and which broker runs it.
@@ -17,8 +16,8 @@ type Route struct {
 	Pipelined bool
 	Grace     time.Duration
 	Start     protocol.StartFunc
-	// MaxVersion returns the highest version that is offered now; see upTo and fromLevel. nil: the
-	// versions of codec.Lookup.
+	// MaxVersion returns the highest version that is offered now; see upTo. nil: the versions of
+	// codec.Lookup.
 	MaxVersion func() int16
 
 	// OnController selects the requests that are forwarded to the active controller. nil: the broker
@@ -62,22 +61,8 @@ func (t Table) Find(key int16) Route {
 // notOffered is the highest version of an API that is not advertised.
 const notOffered = -1
 
-// upTo offers an API up to a version at every format level.
+// upTo offers an API up to a version.
 func upTo(version int16) func() int16 { return func() int16 { return version } }
-
-// fromLevel offers an API up to version from at a format level or above, and otherwise up to
-// version below. A broker without a format level counts as below.
-//
-// A route with OnController needs it for every new version: at clusterdir.BaseLevel the active
-// controller may run a release that decodes only the versions of codec.Lookup.
-func (h *Handlers) fromLevel(level clusterdir.Level, below, from int16) func() int16 {
-	return func() int16 {
-		if h.Format != nil && h.Format.Writable() >= level {
-			return from
-		}
-		return below
-	}
-}
 
 func always(kmsg.Request) bool { return true }
 

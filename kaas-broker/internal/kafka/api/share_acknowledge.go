@@ -2,7 +2,7 @@ package api
 
 // ShareAcknowledge, key 79, v1-v2 (KIP-932; v2: renewal, KIP-1222).
 //
-// Offered from format level 4. A partition's acknowledgements apply all or none, and are confirmed
+// A partition's acknowledgements apply all or none, and are confirmed
 // once the group's coordinator has stored them.
 //
 // Deviations:

@@ -2,7 +2,7 @@ package api
 
 // ShareFetch, key 78, v1-v2 (KIP-932; v2: acquire modes, KIP-1206, and renewal, KIP-1222).
 //
-// Offered from format level 4. Acknowledgements are handled first, as in ShareAcknowledge. Records
+// Acknowledgements are handled first, as in ShareAcknowledge. Records
 // are acquired once those are durable, and are sent as whole batches from the log's files. While the
 // group's coordinator is unavailable, a partition that is not loaded has no records and no error.
 //

@@ -2,7 +2,7 @@ package api
 
 // ShareGroupDescribe, key 77, v1 (KIP-932).
 //
-// Offered from format level 4. A group of another type gets GROUP_ID_NOT_FOUND. The client needs
+// A group of another type gets GROUP_ID_NOT_FOUND. The client needs
 // Describe on every topic in the group's assignments.
 //
 // Deviations:

@@ -2,7 +2,7 @@ package api
 
 // ShareGroupHeartbeat, key 76, v1 (KIP-932).
 //
-// Offered from format level 4. A member that joins creates the group. The id of a group of another
+// A member that joins creates the group. The id of a group of another
 // type gets GROUP_ID_NOT_FOUND, even if that group is empty.
 //
 // Deviations:

@@ -2,7 +2,7 @@ package api
 
 // StreamsGroupDescribe, key 89, v0-v1 (KIP-1071).
 //
-// Offered from format level 5. A group of another type gets GROUP_ID_NOT_FOUND. The client needs
+// A group of another type gets GROUP_ID_NOT_FOUND. The client needs
 // Describe on all topics of the topology. As in Kafka without a plugin, the status of a requested
 // topology description is NOT_STORED.
 //

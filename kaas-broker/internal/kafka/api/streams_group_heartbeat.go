@@ -2,7 +2,8 @@ package api
 
 // StreamsGroupHeartbeat, key 88, v0-v1 (KIP-1071).
 //
-// Below format level 5 the response is UNSUPPORTED_VERSION. A join needs Describe on all topics of
+// If the protocol is disabled, the response is UNSUPPORTED_VERSION.
+// A join needs Describe on all topics of
 // its topology. Missing internal topics are created in the background if the member has Create on
 // the cluster or on all of them, and a failure is appended to the status MISSING_INTERNAL_TOPICS.
 // As in Kafka without a plugin, members are never asked for a description of their topology.
@@ -21,7 +22,6 @@ package api
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -32,16 +32,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/streams"
 	"github.com/kaas-rs/kaas/kaas-protocol"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 // heartbeatWithTagStatus is the first version whose clients know MISSING_CLIENT_TAGS.
 const heartbeatWithTagStatus = 1
 
 const catalogRefreshTimeout = 2 * time.Second
-
-var errStreamsLevel = refuse(kerr.UnsupportedVersion,
-	"group.protocol=streams needs format level %[1]d; raise it with kaas format-level set %[1]d", clusterdir.StreamsLevel)
 
 func (h *Handlers) streamsGroupHeartbeat(
 	ctx context.Context, r *protocol.Request, request *kmsg.StreamsGroupHeartbeatRequest,
@@ -103,10 +99,6 @@ func (h *Handlers) coordinateStreams(
 	}
 	known := h.Catalog.Snapshot()
 	result, err = h.Groups.StreamsHeartbeat(ctx, request.Group, heartbeat)
-	if errors.Is(err, coordinator.ErrFeatureDisabled) {
-		h.StreamsApps.Refuse(request.Group)
-		return result, errStreamsLevel
-	}
 	if err == nil && heartbeat.Topology != nil && h.RefreshCatalog != nil && slices.ContainsFunc(result.Statuses, endsApplication) {
 		// A group without members has no stored topics by which it could tell a stale catalog.
 		if err := h.refreshCatalog(ctx); err != nil || h.Catalog.Snapshot() == known {

@@ -117,8 +117,7 @@ type setup struct {
 	policies func(api.Policies) api.Policies
 	// volumes are beside the default one, by their names; nil: it is offline.
 	volumes map[string]*storage.Volume
-	dataDir string     // the path of the default one
-	format  api.Format // nil: below every level
+	dataDir string // the path of the default one
 	moves   api.Moves
 	targets api.Targets // nil: those of the bench
 
@@ -211,7 +210,7 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 		RefreshCatalog: s.refreshCatalog,
 
 		Catalog: b.catalog, Partitions: partitions, Topics: b.topics, Groups: b.groups, Transactions: b.transactions, ProducerIDs: ids, Config: &s.config,
-		Authorizer: s.authorizer, Policies: decided, FetchQuota: s.fetchQuota, DecodeCounters: b.decodeCounters, Format: s.format,
+		Authorizer: s.authorizer, Policies: decided, FetchQuota: s.fetchQuota, DecodeCounters: b.decodeCounters,
 		Logger: s.logger, Audit: s.audit,
 		Broker:  api.Identity{ClusterID: cluster.ClusterID(), NodeID: nodeID},
 		Cluster: brokers, Office: s.office, Volumes: pool, Moves: s.moves, Targets: s.targets, Leaderless: s.leaderless,

@@ -10,7 +10,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-protocol"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 // The keys that code other than the table refers to.
@@ -29,14 +28,13 @@ func (h *Handlers) Table() Table {
 	table := slices.Concat(h.localRoutes(), h.groupRoutes(), h.transactionRoutes(), h.controllerRoutes(), h.membershipRoutes())
 	slices.SortFunc(table, func(a, b Route) int { return cmp.Compare(a.Key, b.Key) })
 	h.auditChanges(table)
-	h.renegotiateAfterRaise(table)
 	return table
 }
 
 // localRoutes are the APIs for records and metadata that each broker handles itself.
 func (h *Handlers) localRoutes() Table {
 	return Table{
-		{Key: kmsg.Produce, Pipelined: true, Start: atOnce(h.produce), MaxVersion: h.fromLevel(clusterdir.CoordinatorLevel, 11, 13)},
+		{Key: kmsg.Produce, Pipelined: true, Start: atOnce(h.produce), MaxVersion: upTo(13)},
 		{Key: kmsg.Fetch, Pipelined: true, Start: atOnce(h.fetch), MaxVersion: upTo(18)},
 		{Key: kmsg.ListOffsets, Start: inTurn(h.listOffsets), MaxVersion: upTo(11)},
 		{Key: kmsg.Metadata, Grace: changeGrace, Start: inTurn(h.metadata), MaxVersion: upTo(13)},
@@ -52,8 +50,8 @@ func (h *Handlers) localRoutes() Table {
 		{Key: kmsg.DescribeCluster, Start: inTurn(h.describeCluster)},
 		{Key: kmsg.ListConfigResources, MaxVersion: upTo(1), Start: inTurn(h.listConfigResources)},
 		{Key: kmsg.DescribeTopicPartitions, Start: inTurn(h.describeTopicPartitions)},
-		{Key: kmsg.ShareFetch, Pipelined: true, Start: atOnce(h.shareFetch), MaxVersion: h.withShareGroups(2)},
-		{Key: kmsg.ShareAcknowledge, Start: inTurn(h.shareAcknowledge), MaxVersion: h.withShareGroups(2)},
+		{Key: kmsg.ShareFetch, Pipelined: true, Start: atOnce(h.shareFetch), MaxVersion: upTo(2)},
+		{Key: kmsg.ShareAcknowledge, Start: inTurn(h.shareAcknowledge), MaxVersion: upTo(2)},
 	}
 }
 
@@ -80,7 +78,7 @@ func (h *Handlers) controllerRoutes() Table {
 		},
 		{
 			Key: kmsg.DescribeConfigs, Start: inTurn(h.describeConfigs),
-			OnController: h.needsMirrorStatus, Repeatable: true, Uncertain: uncertain(failDescribeConfigs),
+			OnController: asksForMirrors, Repeatable: true, Uncertain: uncertain(failDescribeConfigs),
 		},
 		{
 			Key: kmsg.AlterConfigs, Grace: changeGrace, Start: inTurn(h.alterConfigs),
@@ -102,7 +100,7 @@ func (h *Handlers) controllerRoutes() Table {
 		{
 			Key: kmsg.AlterPartitionAssignments, Grace: changeGrace, Start: inTurn(h.alterPartitionReassignments),
 			OnController: always, Uncertain: uncertain(failAlterReassignments),
-			MaxVersion: h.fromLevel(clusterdir.CoordinatorLevel, 0, 1),
+			MaxVersion: upTo(1),
 		},
 		{
 			Key: kmsg.AlterClientQuotas, Grace: changeGrace, Start: inTurn(h.alterClientQuotas),
@@ -121,10 +119,10 @@ func (h *Handlers) membershipRoutes() Table {
 		{
 			Key: kmsg.DescribeQuorum, Start: inTurn(h.describeQuorum),
 			OnController: always, Uncertain: uncertain(failDescribeQuorum),
-			MaxVersion: h.fromLevel(clusterdir.CoordinatorLevel, 1, 2),
+			MaxVersion: upTo(2),
 		},
 		{
-			Key: kmsg.UpdateFeatures, Start: inTurn(h.updateFeatures), MaxVersion: h.fromLevel(clusterdir.JournalLevel, 1, 2),
+			Key: kmsg.UpdateFeatures, Start: inTurn(h.updateFeatures), MaxVersion: upTo(2),
 			OnController: always, Uncertain: uncertain(failUpdateFeatures),
 		},
 		{

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -14,12 +13,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 )
 
-// transactionsV2 enables the second protocol in the coordinator until disabled is set. The handlers
-// of a bench have no format level, so they take Produce v11 as below level 3.
-func transactionsV2(disabled *atomic.Bool) func(*setup) {
-	return func(s *setup) {
-		s.groups.Features = func() coordinator.Features { return coordinator.Features{TransactionsV2: !disabled.Load()} }
-	}
+// transactionsV2 enables the second protocol in the coordinator.
+func transactionsV2(s *setup) {
+	s.groups.Features = func() coordinator.Features { return coordinator.Features{TransactionsV2: true} }
 }
 
 // verifications are the values of transaction.partition.verification.enable.
@@ -59,7 +55,7 @@ func (w *writer) endV2(commit bool) {
 func TestWritesAddThemselves(t *testing.T) {
 	for name, choose := range verifications(t) {
 		t.Run(name, func(t *testing.T) {
-			b := groupBench(t, transactionsV2(new(atomic.Bool)), choose)
+			b := groupBench(t, transactionsV2, choose)
 			topic := b.topic("t", 1)
 			w := b.writer("w")
 			expectCode(t, "produce", w.produceAt(12), nil)
@@ -97,7 +93,7 @@ func addingBench(t *testing.T) (*writer, *addsThen) {
 	t.Helper()
 	nothing := func() error { return nil }
 	adds := &addsThen{before: nothing, after: nothing}
-	b := groupBench(t, transactionsV2(new(atomic.Bool)), func(s *setup) {
+	b := groupBench(t, transactionsV2, func(s *setup) {
 		s.transactions = func(inner api.Transactions) api.Transactions {
 			adds.Transactions = inner
 			return adds
@@ -134,39 +130,6 @@ func TestErrorsOfAnAdd(t *testing.T) {
 	} {
 		adds.before = func() error { return err }
 		expectCode(t, err.Error(), w.produceAt(12), want)
-	}
-}
-
-// After the level is lowered, a producer of the second protocol sends old versions and adds
-// nothing.
-func TestDowngradedProducer(t *testing.T) {
-	for name, choose := range verifications(t) {
-		t.Run(name, func(t *testing.T) {
-			var disabled atomic.Bool
-			b := groupBench(t, transactionsV2(&disabled), choose)
-			topic := b.topic("t", 1)
-			w := b.writer("w")
-			w.endV2(false)
-			disabled.Store(true)
-			expectCode(t, "produce", w.produceAt(11), nil)
-			expectCode(t, "offsets", w.stage(4, "workers", "events", 5), nil)
-			expectCode(t, "commit", w.end(4, true), nil)
-			w.awaitMarkers()
-			if row := b.fetchCommitted(topic, 0); row.LastStableOffset != 2 {
-				t.Errorf("after the commit: %+v", row)
-			}
-			expectCode(t, "the group", w.addGroup(4, "workers"), nil)
-			expectCode(t, "the next transaction", w.produceAt(11), nil)
-			expectCode(t, "abort", w.end(4, false), kerr.ProducerFenced)
-			w.awaitMarkers()
-			expectCode(t, "after an abort", w.produceAt(11), kerr.InvalidProducerEpoch)
-
-			w = b.writer("w") // a new instance, which follows the first protocol
-			expectCode(t, "produce", w.produceAt(11), kerr.TransactionAbortable)
-			expectCode(t, "offsets", w.stage(4, "workers", "events", 6), kerr.TransactionAbortable)
-			expectCode(t, "new offsets", w.stage(5, "workers", "events", 6), kerr.CoordinatorNotAvailable)
-			expectCode(t, "new end", w.end(5, false), kerr.CoordinatorNotAvailable)
-		})
 	}
 }
 

@@ -4,7 +4,6 @@ package api
 // TRANSACTION_ABORTABLE from v4; v5 adds the group; KIP-1319: topic ids, GROUP_ID_NOT_FOUND and
 // STALE_MEMBER_EPOCH from v6).
 //
-// v5 and v6 are offered from format level 3.
 // The offsets take effect when the transaction commits. A producer's first offsets are accepted
 // only if the transaction coordinator confirms that the transaction is open and includes the group,
 // or in v5 once it has durably added the group. The response is sent once the offsets are durably
@@ -19,9 +18,6 @@ package api
 //     each time.
 //   - The group itself must be part of the transaction (Kafka: any group in the same partition of
 //     __consumer_offsets).
-//   - Below format level 3, v4 is verified even with
-//     transaction.partition.verification.enable=false, and adds the group for a producer that
-//     still follows the second protocol.
 
 import (
 	"context"
@@ -55,7 +51,7 @@ func (h *Handlers) txnOffsetCommit(ctx context.Context, r *protocol.Request, req
 	if len(offsets) == 0 {
 		return response, ctx.Err()
 	}
-	results, err := h.stage(withConnection(ctx, r), request.Group, h.admissionOf(request.Version, stageV2), coordinator.StageRequest{
+	results, err := h.stage(withConnection(ctx, r), request.Group, admissionOf(request.Version, stageV2), coordinator.StageRequest{
 		TransactionalID: request.TransactionalID,
 		Producer:        coordinator.Producer{ID: request.ProducerID, Epoch: request.ProducerEpoch},
 		Identity:        stagingMember(request),
@@ -78,15 +74,9 @@ func (h *Handlers) txnOffsetCommit(ctx context.Context, r *protocol.Request, req
 
 // stage stages offsets once their group is part of the transaction.
 func (h *Handlers) stage(ctx context.Context, groupID string, how admission, r coordinator.StageRequest) ([]error, error) {
-	r.AddGroup, r.AlwaysVerify = how == admitAdded, how.isMandatory()
+	r.AddGroup = how == admitAdded
 	results, err := h.Transactions.StageOffsets(ctx, groupID, r)
-	if how == admitDowngraded && errors.Is(err, coordinator.ErrInvalidTransactionState) {
-		r.AddGroup = true
-		if added, failed := h.Transactions.StageOffsets(ctx, groupID, r); failed == nil {
-			return added, nil
-		}
-	}
-	return results, how.abortable(retryIfDisabled(err))
+	return results, how.abortable(err)
 }
 
 func stagingMember(request *kmsg.TxnOffsetCommitRequest) group.Identity {

@@ -67,7 +67,7 @@ func serve(ctx context.Context, local *dataplane.Ref, r request) response {
 	case errors.Is(err, coordinator.ErrGroupNotFound):
 		return response{Skipped: "a group of another type has its name; delete that group first"}
 	case errors.Is(err, coordinator.ErrFeatureDisabled):
-		return response{Skipped: "the cluster does not support share groups; kaas needs format level 4 for them"}
+		return response{Skipped: "the cluster does not support share groups"}
 	case errors.Is(err, coordinator.ErrInvalidGroupID):
 		return response{Skipped: err.Error()}
 	}

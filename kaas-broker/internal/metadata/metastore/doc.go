@@ -16,7 +16,7 @@
 //     have applied the deletion instead.
 //   - A mirror topic gets its partition count and most settings from its source, and leader epochs
 //     far above the source's, from a floor in its own row. Its row names the mirror for as long as
-//     one of its manifests may follow, so the rows show whether the format level can be lowered.
+//     one of its manifests may follow.
 //
 // A change that has begun is finished, even if its caller stops waiting.
 //

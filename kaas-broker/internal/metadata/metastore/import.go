@@ -128,7 +128,7 @@ func eachState(cluster vfs.Dir, name string, do func(state) error) error {
 
 // RemoveImported removes what Import has read, once an assignment is written. What was imported
 // must not be found again when the assignment is lost: topics would come back as they were long
-// ago. The manifests are the operator's files, so SetAsideManifests keeps them.
+// ago. The manifests are the operator's files, so they stay.
 func RemoveImported(cluster vfs.Dir) error {
 	for _, name := range []string{statesName, deletionsName} {
 		if err := removeFolder(cluster, name); err != nil {

@@ -70,14 +70,6 @@ func (r Remote) prepare(ctx context.Context, dir *clusterdir.Dir, report func(st
 	if err := r.Check(true); err != nil || r.Mode == Release {
 		return nil, err
 	}
-	format, err := dir.Format()
-	if err != nil {
-		return nil, err
-	}
-	if format.Level < clusterdir.MirrorLevel || format.Changing() {
-		return nil, fmt.Errorf("--%s-remote needs format level %d: repair with --release-remote, start the brokers "+
-			"without clients, raise the level, stop them, and run this command again", r.Mode, clusterdir.MirrorLevel)
-	}
 	adoption, err := site.BeginAdoption(ctx)
 	if err != nil {
 		return nil, err

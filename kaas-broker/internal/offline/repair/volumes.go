@@ -81,6 +81,9 @@ func runLocked(ctx context.Context, o stores.Options, choices Choices, report fu
 	} else {
 		err = r.claim(ctx, s, choices)
 	}
+	if err == nil {
+		err = s.Migrate()
+	}
 	if err == nil && r.restore == nil { // a restore pauses all topics
 		err = r.measureDowntime(s, o.Config.Values)
 	}

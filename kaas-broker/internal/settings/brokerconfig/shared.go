@@ -35,7 +35,7 @@ var sharedKeys = []string{
 	"auto.create.topics.enable", "default.replication.factor", "delete.topic.enable", "num.partitions",
 	"log.cleaner.enable", "log.retention.check.interval.ms", "offset.metadata.max.bytes", "offsets.retention.minutes",
 	"producer.id.expiration.ms", "transaction.max.timeout.ms", "transaction.partition.verification.enable",
-	"transactional.id.expiration.ms", "kaas.balance.min.bytes.per.second", "kaas.format.level", "kaas.leader.racks",
+	"transactional.id.expiration.ms", "kaas.balance.min.bytes.per.second", "kaas.leader.racks",
 	"kaas.log.dirs", "kaas.remote.copy.max.age.ms", "kaas.replicas.same.rack", "kaas.storage.allow.unsafe",
 	"kaas.storage.group.access", "kaas.topic.soft.delete.ms", "kaas.advertised.cluster.id", "kaas.remote.delete.delay.ms",
 	"kaas.offsets.topic.enable", "errors.deadletterqueue.auto.create.topics.enable", "errors.deadletterqueue.topic.name.prefix",

@@ -91,7 +91,7 @@ var keys = []Key{
 	key("preallocate", configdef.TypeBoolean, "false", "log.preallocate", nil,
 		"No effect: kaas does not preallocate segments."),
 	key(RemoteStorageEnable, configdef.TypeBoolean, "false", "", nil,
-		"Copies records to the remote store (tiered storage). It needs kaas.remote.storage.url and format level 4, and excludes compaction."),
+		"Copies records to the remote store (tiered storage). It needs kaas.remote.storage.url, and excludes compaction."),
 	key("retention.bytes", configdef.TypeLong, "-1", "log.retention.bytes", nil,
 		"Size of a partition above which its oldest segments are deleted. -1 means no limit."),
 	key("retention.ms", configdef.TypeLong, "604800000", "log.retention.ms", configdef.AtLeast(-1),

@@ -1,13 +1,11 @@
 package topicconfig
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 const (
@@ -54,35 +52,6 @@ func likeBrokers(name, doc string) Key {
 
 func isNewer(name string) bool {
 	return slices.ContainsFunc(newerKeys, func(key Key) bool { return key.Name == name })
-}
-
-// CheckLevel refuses a topic's own values if the format level does not allow one of their keys.
-// Releases without clusterdir.CoordinatorLevel serve a topic with a key that is newer than Kafka
-// 3.7, but refuse every change of its configuration that keeps the key. The error is a
-// *configdef.ValueError.
-func CheckLevel(overrides map[string]string, level clusterdir.Level) error {
-	keys := NewerKeysOf(overrides)
-	if level >= clusterdir.CoordinatorLevel || len(keys) == 0 {
-		return nil
-	}
-	return &configdef.ValueError{Name: keys[0], Value: overrides[keys[0]], Reason: "This key needs " + LevelAdvice(level)}
-}
-
-// NewerKeysOf lists the keys among a topic's own values that need clusterdir.CoordinatorLevel.
-func NewerKeysOf(overrides map[string]string) (keys []string) {
-	for _, key := range newerKeys {
-		if _, set := overrides[key.Name]; set {
-			keys = append(keys, key.Name)
-		}
-	}
-	return keys
-}
-
-// LevelAdvice names the format level that newer settings need, and says how to raise this one to
-// it.
-func LevelAdvice(level clusterdir.Level) string {
-	return fmt.Sprintf("format level %[1]d, and the cluster has level %[2]d; when all brokers run this release, "+
-		"raise it with kaas format-level set %[1]d", clusterdir.CoordinatorLevel, level)
 }
 
 func (r resolver) segmentBytes() int64 {

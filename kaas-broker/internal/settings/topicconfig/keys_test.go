@@ -11,7 +11,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 func recorded(t *testing.T, name string, into any) {
@@ -30,7 +29,7 @@ var deviations = map[string]string{"flush.messages": "1", "message.timestamp.aft
 
 // isOwn reports whether Kafka 3.7 does not have a key.
 func isOwn(name string) bool {
-	return strings.HasPrefix(name, "kaas.") || topicconfig.CheckLevel(map[string]string{name: ""}, clusterdir.BaseLevel) != nil
+	return strings.HasPrefix(name, "kaas.") || topicconfig.IsNewer(name)
 }
 
 func TestKeysAreKafkas(t *testing.T) {

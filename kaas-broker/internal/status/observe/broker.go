@@ -13,7 +13,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/streamsapps"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/throttle"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/deadletter"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/offsetecho"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
@@ -37,7 +36,6 @@ type Broker struct {
 
 	Cluster        cluster.Cluster
 	Stores         *stores.Stores
-	Format         *formatlevel.Broker
 	Catalog        *catalog.Catalog
 	Partitions     *ownership.Manager
 	Groups         *coordinator.Coordinator

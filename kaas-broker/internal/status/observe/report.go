@@ -91,8 +91,8 @@ func reportSession(r *health.Report, s cluster.Session) {
 }
 
 func (b *Broker) reportFormat(r *health.Report) {
-	level, _ := b.Format.Finalized()
-	r.FormatLevel, r.FormatLevelSupported, r.FormatLevelNote = int(level), int(formats.MaxLevel), b.Format.Note()
+	r.FormatLevel = int(formats.Level)
+	r.FormatLevelSupported = int(formats.Level)
 }
 
 func (b *Broker) volumesUnsafe() []health.UnsafeVolume {

@@ -14,7 +14,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -92,7 +91,7 @@ func (w *writer) writeGroups(ctx context.Context, c *coordinator.Coordinator) er
 			})
 		}
 		name := fmt.Sprint("console-consumer-", group)
-		if group%streamsShare == streamsShare-1 && w.Level >= clusterdir.StreamsLevel {
+		if group%streamsShare == streamsShare-1 {
 			name = fmt.Sprint("streams-application-", group)
 			if err := runStreamsApplication(ctx, c, name, request.Offsets[0].Topic); err != nil {
 				return err

@@ -4,7 +4,6 @@
 package oldcluster
 
 import (
-	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -54,8 +53,6 @@ type Spec struct {
 	Partitions int
 	// Bulk are further topics, which Scale does not change.
 	Bulk []Bulk
-	// Level is the format level, at least 4; 0 means the highest. Streams groups need level 5.
-	Level clusterdir.Level
 }
 
 // Segments returns the number of segments in a partition of each topic.
@@ -98,10 +95,9 @@ func Write(ctx context.Context, dir string, s Spec) error {
 	defer disk.Close()
 	var seed [32]byte
 	binary.BigEndian.PutUint64(seed[:], s.Seed)
-	s.Level = cmp.Or(s.Level, clusterdir.MaxLevel())
 	w := &writer{Spec: s, dir: dir, bytes: rand.NewChaCha8(seed), copies: map[string]string{}}
 	w.random = rand.New(w.bytes)
-	if w.cluster, err = clusterdir.Open(ctx, disk, clusterdir.Options{Path: clusterPath, Level: s.Level}); err != nil {
+	if w.cluster, err = clusterdir.Open(ctx, disk, clusterdir.Options{Path: clusterPath, Level: clusterdir.MaxLevel()}); err != nil {
 		return err
 	}
 	defer w.cluster.Close()

@@ -67,9 +67,9 @@ func TestBrokerServesTheOldCluster(t *testing.T) {
 	}
 }
 
-func TestLastReleaseServesTheOldClusterAtLevel4(t *testing.T) {
+func TestLastReleaseServesTheOldCluster(t *testing.T) {
 	dir := t.TempDir()
-	if err := oldcluster.Write(t.Context(), dir, oldcluster.Spec{Scale: 0.002, Topics: []string{"a"}, Partitions: 1, Level: 4}); err != nil {
+	if err := oldcluster.Write(t.Context(), dir, oldcluster.Spec{Scale: 0.002, Topics: []string{"a"}, Partitions: 1}); err != nil {
 		t.Fatal(err)
 	}
 	cluster := harness.StartCluster(t, 1, harness.Options{Dir: dir, Binary: harness.LastRelease(t).Binary(t)})

@@ -87,8 +87,8 @@ func (s *step) importTopic() error {
 	name, target, _ := strings.Cut(s.Args[0], "=")
 	from := snapshot.content()
 	t := from.Topics[name]
-	if t == nil || from.Level > s.Level {
-		return errors.New("the backup lacks the topic, or has a higher format level")
+	if t == nil {
+		return errors.New("the backup lacks the topic")
 	}
 	lost := s.lostRemotely(snapshot, t)
 	for _, r := range lost {

@@ -106,7 +106,6 @@ func (c *checker) isGone(subject string, e *expiry, present bool) bool {
 }
 
 func (c *checker) checkCluster() {
-	c.expect("level", c.view.Level, c.Level)
 	for _, id := range sorted(c.Transactions) {
 		if c.isGone("transaction "+id, &c.Transactions[id].expiry, c.view.Transactions[id]) {
 			c.settle(c.Cluster, id, false)

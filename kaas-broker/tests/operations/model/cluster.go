@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 )
@@ -26,7 +25,7 @@ var clusterRules = map[string]rule{
 	"kaas volumes drain":         (*step).drainVolume,
 	"kaas volumes list":          func(s *step) error { s.prints(s.Volumes...); return nil },
 	"kaas format-level set":      (*step).setLevel,
-	"kaas format-level describe": func(s *step) error { s.prints(fmt.Sprint("Format level: ", s.Level)); return nil },
+	"kaas format-level describe": func(s *step) error { s.prints(fmt.Sprint("Format level: ", formatLevel)); return nil },
 	"kaas status":                func(s *step) error { s.mayFailIf(s.Mirror != nil || s.hasOldTransaction(s.Cluster)); return nil },
 	"kaas doctor":                changesNothing,
 	"kaas repair-partition":      func(s *step) error { _, _, err := s.partition(s.Args[0], s.Number(1)); return err },
@@ -128,63 +127,10 @@ func (s *step) drainVolume() error {
 	return noEffectIf(len(s.Volumes) == 1 || from == to)
 }
 
+const formatLevel = 5
+
 func (s *step) setLevel() error {
-	level := s.Number(0)
-	var err error
-	if level < StreamsLevel && s.Level == StreamsLevel {
-		err = s.leaveStreamsLevel()
-	}
-	if level < sharesLevel && s.Level >= sharesLevel {
-		err = cmp.Or(err, s.leaveSharesLevel())
-	}
-	if level < newerProtocolsLevel && s.Level >= newerProtocolsLevel {
-		err = cmp.Or(err, s.leaveNewerProtocols())
-	}
-	s.Level = level
-	return cmp.Or(s.needs("cluster", "", "alter"), err, s.touchAll())
-}
-
-func (s *step) leaveSharesLevel() error {
-	err := refuseIf(s.Mirror != nil, "a mirror exists")
-	for _, t := range s.stored() {
-		s.mayFailIf(t.orphaned)
-		if used := t.is(tiered) || t.mirrored; used && t.deletion == nil {
-			err = cmp.Or(err, fmt.Errorf("%s is tiered or mirrored", t.Name))
-		} else if used {
-			err = cmp.Or(err, s.refuseUnlessGone(t.deletion.expiry, "a soft-deleted topic is tiered or mirrored"))
-		}
-	}
-	s.mayFailIf(s.everTiered) // remote records may still be being deleted
-	for _, name := range sorted(s.Groups) {
-		if g := s.Groups[name]; g.Share {
-			err = cmp.Or(err, refuseIf(!s.Has("unsafe"), "share groups exist"))
-			s.dropGroup(name)
-		}
-	}
-	return err
-}
-
-func (s *step) leaveNewerProtocols() (err error) {
-	inUse := refuseIf(!s.Has("unsafe"), "a feature of level 3 is in use")
-	for _, g := range s.Groups {
-		if g.Protocol == "consumer" {
-			s.unspecifiedIf(true) // it waits for the session timeout
-			return inUse
-		}
-	}
-	for owner, settings := range s.Settings {
-		if strings.HasPrefix(owner, "group ") && len(settings) > 0 {
-			delete(s.Settings, owner)
-			err = inUse
-		}
-	}
-	for _, t := range s.Topics {
-		if slices.ContainsFunc(sorted(t.Config), isNewer) {
-			maps.DeleteFunc(t.Config, func(key, _ string) bool { return isNewer(key) })
-			err = inUse
-		}
-	}
-	return err
+	return cmp.Or(refuseIf(s.Number(0) != formatLevel, "the level is fixed"), s.needs("cluster", "", "alter"), s.touchAll())
 }
 
 // isPlain reports whether the volumes hold only live topics. For others, the outcome of a repair
@@ -220,7 +166,6 @@ func (s *step) repairVolumes() error {
 		clear(s.ACLs)
 		clear(s.Passwords)
 		clear(s.Settings)
-		s.Level = StreamsLevel
 		s.unspecifiedIf(len(s.Snapshots) > 0)
 	}
 	return nil

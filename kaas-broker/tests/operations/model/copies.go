@@ -117,8 +117,6 @@ func (s *step) copyGroup(t *Topic, name string, share bool) bool {
 	switch here := s.Groups[name]; {
 	case s.needs("group", name, "read") != nil:
 		s.leavesOut("ACL")
-	case share && s.Level < sharesLevel:
-		s.leavesOut(name)
 	case here != nil && here.Share != share:
 		s.leavesOut(name)
 		s.unspecifiedIf(!s.isListed(name))
@@ -206,7 +204,7 @@ func (s *step) restoreClusterDir(snapshot *Snapshot) {
 		t := s.Topics[was.Name]
 		s.unspecifiedIf(t == nil || t.Serial != was.Serial || !maps.Equal(t.Config, was.Config))
 	}
-	s.unspecifiedIf(!s.isPlain() || old.Mirror != nil || old.Level != s.Level || snapshot.restores != s.restores)
+	s.unspecifiedIf(!s.isPlain() || old.Mirror != nil || snapshot.restores != s.restores)
 	s.Groups, s.ACLs, s.Passwords, s.Settings = old.Groups, old.ACLs, old.Passwords, old.Settings
 	for _, t := range s.stored() {
 		t.mayPause = true
@@ -258,7 +256,6 @@ func (s *step) repair(c *Cluster) {
 		t.mayPause = t.mayPause || t.deletion == nil && t.setting("retention.ms") != "-1" // after a long stop
 		s.touch(t)
 	})
-	s.unspecifiedIf(s.everTiered && c.Level < sharesLevel) // the store cannot be adopted
 }
 
 func (t *Topic) label(partition int) string { return fmt.Sprintf("%s/%d", t.Name, partition) }

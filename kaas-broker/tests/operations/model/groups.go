@@ -50,7 +50,7 @@ func (s *step) groupOfType(name string, share bool) (*Group, error) {
 	}
 	g := s.group(name)
 	g.Share = share
-	return g, cmp.Or(refuseIf(share && s.Level < sharesLevel, "share groups need format level 4"), refuseIf(g.Protocol != "", "the group has members"))
+	return g, refuseIf(g.Protocol != "", "the group has members")
 }
 
 // hasStaged reports whether an open transaction has a group's offsets in a topic; nil means any.
@@ -105,7 +105,7 @@ func (s *step) join() error {
 	}
 	g.Protocol, g.Topic = protocol, s.Args[1]
 	g.assigned = protocol == "consumer" && s.Topics[g.Topic] != nil
-	return refuseIf(protocol == "consumer" && s.Level < newerProtocolsLevel, "the consumer protocol needs format level 3")
+	return nil
 }
 
 // poll is a turn of a consumer that stays in its group: poll GROUP TOPIC

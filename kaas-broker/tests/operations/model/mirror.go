@@ -51,7 +51,7 @@ func (s *step) createMirror() error {
 		return errNoEffect
 	}
 	s.Mirror = &Mirror{name: s.Args[0], topics: cmp.Or(s.Value("topics"), ".*"), promoted: map[string]bool{}}
-	return refuseIf(s.Level < sharesLevel, "mirrors need format level 4")
+	return nil
 }
 
 func (m *Mirror) selects(topic string) bool {

@@ -13,10 +13,6 @@ const (
 	tiered          = "remote.storage.enable"
 	deleteOnDisable = "remote.log.delete.on.disable"
 	defaultVolume   = "default"
-
-	// The format levels at which features begin.
-	newerProtocolsLevel = 3
-	sharesLevel         = 4 // also mirrors and tiered storage
 )
 
 // defaults are those of the scripts' brokers, which keep records for ever.
@@ -33,12 +29,6 @@ func (t *Topic) duration(key string) time.Duration {
 	return time.Duration(number(t.setting(key))) * time.Millisecond
 }
 
-// isNewer reports whether a topic setting is newer than Kafka 3.7.
-func isNewer(key string) bool {
-	return key != tiered && strings.HasPrefix(key, "remote.") || strings.HasSuffix(key, ".level") ||
-		strings.HasPrefix(key, "errors.") || strings.HasPrefix(key, "internal.")
-}
-
 // isMirrored reports whether a mirror copies a topic setting. The others describe this cluster.
 func isMirrored(key string) bool {
 	group, _, _ := strings.Cut(key, ".")
@@ -53,16 +43,13 @@ func (s *step) validate(t *Topic) error {
 	differs := func(key string) bool {
 		return t.setting("local."+key) != "-2" && t.setting("local."+key) != t.setting(key)
 	}
-	err := cmp.Or(
-		refuseIf(s.Level < newerProtocolsLevel && slices.ContainsFunc(sorted(t.Config), isNewer), "a setting needs format level 3"),
-		refuseIf(len(s.volumesFor(t)) == 0, "no volume fits"),
-	)
+	err := refuseIf(len(s.volumesFor(t)) == 0, "no volume fits")
 	if err != nil || !t.is(tiered) {
 		return err
 	}
 	s.everTiered = true
 	return cmp.Or(
-		refuseIf(!s.Remote || s.Level < sharesLevel, "tiered storage is not available"),
+		refuseIf(!s.Remote, "tiered storage is not available"),
 		refuseIf(strings.Contains(t.setting("cleanup.policy"), "compact"), "a compacted topic cannot be tiered"),
 		refuseIf(exceeds("retention.ms") || exceeds("retention.bytes"), "local retention exceeds retention"),
 		refuseIf(t.is("remote.log.copy.disable") && (differs("retention.ms") || differs("retention.bytes")), "local retention needs uploads"),
@@ -125,7 +112,6 @@ func (s *step) configure(pairs, removed []string) error {
 		owner = "group " + s.Value("group")
 		if err := cmp.Or(
 			noEffectIf(len(pairs) == 0 && len(s.Settings[owner]) == 0),
-			refuseIf(s.Level < newerProtocolsLevel, "group settings need format level 3"),
 			refuseIf(len(s.Value("group")) > 512, "the id is too long for a group with settings"),
 			refuseIf(strings.HasPrefix(edited(nil, pairs, nil)["errors.deadletterqueue.topic.name"], "__"), "the name of the dead-letter topic is reserved"),
 		); err != nil {

@@ -2,17 +2,15 @@ package model
 
 import (
 	"cmp"
-	"strings"
 	"time"
 )
 
 // Streams groups have one subtopology, which reads a topic. They share the name of their changelog,
 // which other lines treat like any topic.
 const (
-	Streams      = "streams" // the protocol, and the type of its groups
-	StreamsLevel = 5
-	Changelog    = "store-changelog"
-	Standbys     = "streams.num.standby.replicas"
+	Streams   = "streams" // the protocol, and the type of its groups
+	Changelog = "store-changelog"
+	Standbys  = "streams.num.standby.replicas"
 )
 
 // StreamsView is a streams group with members.
@@ -53,7 +51,7 @@ func (s *step) streams() error {
 			g.streams.Standby = tasks * min(number(s.Settings["group "+name][Standbys]), len(processes)-1)
 		}
 	}
-	return refuseIf(s.Level < StreamsLevel, "the Streams protocol needs format level 5")
+	return nil
 }
 
 // groupFor finds or creates the group that a first member joins. As in Kafka, an empty group
@@ -70,21 +68,9 @@ func (s *step) groupFor(name, protocol string) (*Group, error) {
 	return g, err
 }
 
-func (s *step) leaveStreamsLevel() (err error) {
-	for _, g := range s.Groups {
-		if g.Protocol == Streams {
-			s.unspecifiedIf(true) // it waits for the session timeout
-			err = refuseIf(!s.Has("unsafe"), "a streams group has members")
-		}
-	}
-	return err
-}
-
 // checkStreams requires that only heartbeats move tasks: no failover, restart or restore does.
 func (c *checker) checkStreams(name string, g *Group, seen *GroupView) {
-	if g.lastType = seen.Type; seen.Type == Streams && c.Level < StreamsLevel {
-		c.reportf(RuleState, "group "+name, "it is a streams group at format level %d", c.Level)
-	}
+	g.lastType = seen.Type
 	if g.Protocol == Streams {
 		g.streams.Assignment = cmp.Or(g.streams.Assignment, seen.Streams.Assignment)
 		c.expect("tasks of "+name, seen.Streams, g.streams)
@@ -95,7 +81,6 @@ const notReady, notReadyProblem = "NotReady", "StreamsGroupNotReady"
 
 // checkNotReady reports whether the problem may be listed, and requires it after its delay.
 func (c *checker) checkNotReady() (allowed bool) {
-	allowed = c.Level < StreamsLevel && strings.Contains(c.view.Problems[notReadyProblem], "was refused")
 	for _, g := range c.Groups {
 		if g.Protocol != Streams || g.streams.State != notReady {
 			continue

@@ -2,7 +2,6 @@ package model
 
 // View is everything that clients can list or read, and what the volumes hold.
 type View struct {
-	Level  int
 	Topics map[string]*TopicView
 	// Deleted has the names of the soft-deleted topics, by id.
 	Deleted map[string]string

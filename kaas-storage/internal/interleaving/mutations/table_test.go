@@ -185,15 +185,11 @@ func (m mutation) in(dir string) mutation {
 	return m
 }
 
-const formatLevel = "kaas-broker/internal/leader/formatlevel/"
-
 var formats = []mutation{
 	one("moving the cluster directory fences no journal", "TestMoveKeepsTheLevelAndFencesJournals",
 		engine+"clusterdir/move.go", "storage.FenceJournals(m.from)", "storage.FenceJournals(m.to)").in(engine + "clusterdir"),
 	one("older releases accept the directory while the level is lowered", "TestVersionFollowsTheCeiling",
 		engine+"clusterdir/identity.go", "case i.Format.Ceiling > BaseLevel:", "case i.Format.Target > BaseLevel:").in(engine + "clusterdir"),
-	one("raising the level does not ask the brokers", "TestRaisingNeedsEveryRegisteredBroker",
-		formatLevel+"survey.go", "func (s survey) support(level clusterdir.Level) error {", "func (s survey) support(level clusterdir.Level) error {\nreturn nil").in("kaas-broker"),
-	one("lowering the level leaves a dead broker's partitions bound", "TestLoweringUnbindsWhatADeadBrokerHasLeft",
-		formatLevel+"controller.go", "c.removeJournals(ctx, brokers)", "c.store.Allow(ctx, c.store.Available(), false)").in("kaas-broker"),
+	one("a broker starts beside others of a lower level", "TestStartBesideBrokersOfALowerLevelChangesNothing",
+		"kaas-broker/internal/disk/stores/lock.go", "refuseOldFormat(clusterRoot)", "error(nil)").in("kaas-broker"),
 }

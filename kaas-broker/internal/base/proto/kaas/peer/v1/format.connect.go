@@ -40,26 +40,15 @@ const (
 	// FormatServiceAwaitTopicClosedProcedure is the fully-qualified name of the FormatService's
 	// AwaitTopicClosed RPC.
 	FormatServiceAwaitTopicClosedProcedure = "/kaas.peer.v1.FormatService/AwaitTopicClosed"
-	// FormatServiceInspectSlotProcedure is the fully-qualified name of the FormatService's InspectSlot
-	// RPC.
-	FormatServiceInspectSlotProcedure = "/kaas.peer.v1.FormatService/InspectSlot"
-	// FormatServiceRetireSlotProcedure is the fully-qualified name of the FormatService's RetireSlot
-	// RPC.
-	FormatServiceRetireSlotProcedure = "/kaas.peer.v1.FormatService/RetireSlot"
 )
 
 // FormatServiceClient is a client for the kaas.peer.v1.FormatService service.
 type FormatServiceClient interface {
-	// DescribeFormat reports which levels the broker supports and uses. It changes nothing.
+	// DescribeFormat reports the broker's level. A controller of v0.0.10 asks before it lowers the level,
+	// and would take a broker without this method for one that needs no higher level.
 	DescribeFormat(context.Context, *DescribeFormatRequest) (*DescribeFormatResponse, error)
 	// AwaitTopicClosed returns when the broker has unbound and closed its partitions of a deleted topic.
 	AwaitTopicClosed(context.Context, *AwaitTopicClosedRequest) (*AwaitTopicClosedResponse, error)
-	// InspectSlot reports what keeps a coordinator slot at its format level. It changes nothing, and
-	// fails unless the broker leads the slot.
-	InspectSlot(context.Context, *InspectSlotRequest) (*InspectSlotResponse, error)
-	// RetireSlot removes the records of higher format levels from a coordinator slot, or fails. It may be
-	// repeated.
-	RetireSlot(context.Context, *RetireSlotRequest) (*RetireSlotResponse, error)
 }
 
 // NewFormatServiceClient constructs a client for the kaas.peer.v1.FormatService service. By
@@ -85,18 +74,6 @@ func NewFormatServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 			connect.WithSchema(formatServiceMethods.ByName("AwaitTopicClosed")),
 			connect.WithClientOptions(opts...),
 		),
-		inspectSlot: connect.NewClient[InspectSlotRequest, InspectSlotResponse](
-			httpClient,
-			baseURL+FormatServiceInspectSlotProcedure,
-			connect.WithSchema(formatServiceMethods.ByName("InspectSlot")),
-			connect.WithClientOptions(opts...),
-		),
-		retireSlot: connect.NewClient[RetireSlotRequest, RetireSlotResponse](
-			httpClient,
-			baseURL+FormatServiceRetireSlotProcedure,
-			connect.WithSchema(formatServiceMethods.ByName("RetireSlot")),
-			connect.WithClientOptions(opts...),
-		),
 	}
 }
 
@@ -104,8 +81,6 @@ func NewFormatServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 type formatServiceClient struct {
 	describeFormat   *connect.Client[DescribeFormatRequest, DescribeFormatResponse]
 	awaitTopicClosed *connect.Client[AwaitTopicClosedRequest, AwaitTopicClosedResponse]
-	inspectSlot      *connect.Client[InspectSlotRequest, InspectSlotResponse]
-	retireSlot       *connect.Client[RetireSlotRequest, RetireSlotResponse]
 }
 
 // DescribeFormat calls kaas.peer.v1.FormatService.DescribeFormat.
@@ -126,36 +101,13 @@ func (c *formatServiceClient) AwaitTopicClosed(ctx context.Context, req *AwaitTo
 	return nil, err
 }
 
-// InspectSlot calls kaas.peer.v1.FormatService.InspectSlot.
-func (c *formatServiceClient) InspectSlot(ctx context.Context, req *InspectSlotRequest) (*InspectSlotResponse, error) {
-	response, err := c.inspectSlot.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
-// RetireSlot calls kaas.peer.v1.FormatService.RetireSlot.
-func (c *formatServiceClient) RetireSlot(ctx context.Context, req *RetireSlotRequest) (*RetireSlotResponse, error) {
-	response, err := c.retireSlot.CallUnary(ctx, connect.NewRequest(req))
-	if response != nil {
-		return response.Msg, err
-	}
-	return nil, err
-}
-
 // FormatServiceHandler is an implementation of the kaas.peer.v1.FormatService service.
 type FormatServiceHandler interface {
-	// DescribeFormat reports which levels the broker supports and uses. It changes nothing.
+	// DescribeFormat reports the broker's level. A controller of v0.0.10 asks before it lowers the level,
+	// and would take a broker without this method for one that needs no higher level.
 	DescribeFormat(context.Context, *DescribeFormatRequest) (*DescribeFormatResponse, error)
 	// AwaitTopicClosed returns when the broker has unbound and closed its partitions of a deleted topic.
 	AwaitTopicClosed(context.Context, *AwaitTopicClosedRequest) (*AwaitTopicClosedResponse, error)
-	// InspectSlot reports what keeps a coordinator slot at its format level. It changes nothing, and
-	// fails unless the broker leads the slot.
-	InspectSlot(context.Context, *InspectSlotRequest) (*InspectSlotResponse, error)
-	// RetireSlot removes the records of higher format levels from a coordinator slot, or fails. It may be
-	// repeated.
-	RetireSlot(context.Context, *RetireSlotRequest) (*RetireSlotResponse, error)
 }
 
 // NewFormatServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -177,28 +129,12 @@ func NewFormatServiceHandler(svc FormatServiceHandler, opts ...connect.HandlerOp
 		connect.WithSchema(formatServiceMethods.ByName("AwaitTopicClosed")),
 		connect.WithHandlerOptions(opts...),
 	)
-	formatServiceInspectSlotHandler := connect.NewUnaryHandlerSimple(
-		FormatServiceInspectSlotProcedure,
-		svc.InspectSlot,
-		connect.WithSchema(formatServiceMethods.ByName("InspectSlot")),
-		connect.WithHandlerOptions(opts...),
-	)
-	formatServiceRetireSlotHandler := connect.NewUnaryHandlerSimple(
-		FormatServiceRetireSlotProcedure,
-		svc.RetireSlot,
-		connect.WithSchema(formatServiceMethods.ByName("RetireSlot")),
-		connect.WithHandlerOptions(opts...),
-	)
 	return "/kaas.peer.v1.FormatService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case FormatServiceDescribeFormatProcedure:
 			formatServiceDescribeFormatHandler.ServeHTTP(w, r)
 		case FormatServiceAwaitTopicClosedProcedure:
 			formatServiceAwaitTopicClosedHandler.ServeHTTP(w, r)
-		case FormatServiceInspectSlotProcedure:
-			formatServiceInspectSlotHandler.ServeHTTP(w, r)
-		case FormatServiceRetireSlotProcedure:
-			formatServiceRetireSlotHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -214,12 +150,4 @@ func (UnimplementedFormatServiceHandler) DescribeFormat(context.Context, *Descri
 
 func (UnimplementedFormatServiceHandler) AwaitTopicClosed(context.Context, *AwaitTopicClosedRequest) (*AwaitTopicClosedResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("kaas.peer.v1.FormatService.AwaitTopicClosed is not implemented"))
-}
-
-func (UnimplementedFormatServiceHandler) InspectSlot(context.Context, *InspectSlotRequest) (*InspectSlotResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("kaas.peer.v1.FormatService.InspectSlot is not implemented"))
-}
-
-func (UnimplementedFormatServiceHandler) RetireSlot(context.Context, *RetireSlotRequest) (*RetireSlotResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("kaas.peer.v1.FormatService.RetireSlot is not implemented"))
 }

@@ -69,8 +69,8 @@ func (x *DescribeFormatRequest) GetNode() int32 {
 type DescribeFormatResponse struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	HighestLevel    int32                  `protobuf:"varint,1,opt,name=highest_level,json=highestLevel,proto3" json:"highest_level,omitempty"`
-	ConfiguredLevel int32                  `protobuf:"varint,2,opt,name=configured_level,json=configuredLevel,proto3" json:"configured_level,omitempty"` // kaas.format.level; 0 if unset
-	AppliedEpoch    int64                  `protobuf:"varint,3,opt,name=applied_epoch,json=appliedEpoch,proto3" json:"applied_epoch,omitempty"`          // of the last format that the broker has fully applied; -1 before the first
+	ConfiguredLevel int32                  `protobuf:"varint,2,opt,name=configured_level,json=configuredLevel,proto3" json:"configured_level,omitempty"` // the controller refuses a change to any other level
+	AppliedEpoch    int64                  `protobuf:"varint,3,opt,name=applied_epoch,json=appliedEpoch,proto3" json:"applied_epoch,omitempty"`          // of the format at which the broker has started
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -206,222 +206,6 @@ func (*AwaitTopicClosedResponse) Descriptor() ([]byte, []int) {
 	return file_kaas_peer_v1_format_proto_rawDescGZIP(), []int{3}
 }
 
-type InspectSlotRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Slot          int32                  `protobuf:"varint,1,opt,name=slot,proto3" json:"slot,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *InspectSlotRequest) Reset() {
-	*x = InspectSlotRequest{}
-	mi := &file_kaas_peer_v1_format_proto_msgTypes[4]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *InspectSlotRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*InspectSlotRequest) ProtoMessage() {}
-
-func (x *InspectSlotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_format_proto_msgTypes[4]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use InspectSlotRequest.ProtoReflect.Descriptor instead.
-func (*InspectSlotRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_format_proto_rawDescGZIP(), []int{4}
-}
-
-func (x *InspectSlotRequest) GetSlot() int32 {
-	if x != nil {
-		return x.Slot
-	}
-	return 0
-}
-
-type InspectSlotResponse struct {
-	state             protoimpl.MessageState `protogen:"open.v1"`
-	GroupCount        int32                  `protobuf:"varint,1,opt,name=group_count,json=groupCount,proto3" json:"group_count,omitempty"` // groups with members of the consumer group protocol
-	Groups            []string               `protobuf:"bytes,2,rep,name=groups,proto3" json:"groups,omitempty"`                            // the ids of the first few, shortened
-	ShareGroupCount   int32                  `protobuf:"varint,3,opt,name=share_group_count,json=shareGroupCount,proto3" json:"share_group_count,omitempty"`
-	ShareGroups       []string               `protobuf:"bytes,4,rep,name=share_groups,json=shareGroups,proto3" json:"share_groups,omitempty"`                      // likewise
-	StreamsGroupCount int32                  `protobuf:"varint,5,opt,name=streams_group_count,json=streamsGroupCount,proto3" json:"streams_group_count,omitempty"` // streams groups with members
-	StreamsGroups     []string               `protobuf:"bytes,6,rep,name=streams_groups,json=streamsGroups,proto3" json:"streams_groups,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
-}
-
-func (x *InspectSlotResponse) Reset() {
-	*x = InspectSlotResponse{}
-	mi := &file_kaas_peer_v1_format_proto_msgTypes[5]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *InspectSlotResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*InspectSlotResponse) ProtoMessage() {}
-
-func (x *InspectSlotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_format_proto_msgTypes[5]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use InspectSlotResponse.ProtoReflect.Descriptor instead.
-func (*InspectSlotResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_format_proto_rawDescGZIP(), []int{5}
-}
-
-func (x *InspectSlotResponse) GetGroupCount() int32 {
-	if x != nil {
-		return x.GroupCount
-	}
-	return 0
-}
-
-func (x *InspectSlotResponse) GetGroups() []string {
-	if x != nil {
-		return x.Groups
-	}
-	return nil
-}
-
-func (x *InspectSlotResponse) GetShareGroupCount() int32 {
-	if x != nil {
-		return x.ShareGroupCount
-	}
-	return 0
-}
-
-func (x *InspectSlotResponse) GetShareGroups() []string {
-	if x != nil {
-		return x.ShareGroups
-	}
-	return nil
-}
-
-func (x *InspectSlotResponse) GetStreamsGroupCount() int32 {
-	if x != nil {
-		return x.StreamsGroupCount
-	}
-	return 0
-}
-
-func (x *InspectSlotResponse) GetStreamsGroups() []string {
-	if x != nil {
-		return x.StreamsGroups
-	}
-	return nil
-}
-
-type RetireSlotRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Slot          int32                  `protobuf:"varint,1,opt,name=slot,proto3" json:"slot,omitempty"`
-	Epoch         int64                  `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"` // of the lowered format, which the broker must have applied
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RetireSlotRequest) Reset() {
-	*x = RetireSlotRequest{}
-	mi := &file_kaas_peer_v1_format_proto_msgTypes[6]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RetireSlotRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RetireSlotRequest) ProtoMessage() {}
-
-func (x *RetireSlotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_format_proto_msgTypes[6]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RetireSlotRequest.ProtoReflect.Descriptor instead.
-func (*RetireSlotRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_format_proto_rawDescGZIP(), []int{6}
-}
-
-func (x *RetireSlotRequest) GetSlot() int32 {
-	if x != nil {
-		return x.Slot
-	}
-	return 0
-}
-
-func (x *RetireSlotRequest) GetEpoch() int64 {
-	if x != nil {
-		return x.Epoch
-	}
-	return 0
-}
-
-type RetireSlotResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RetireSlotResponse) Reset() {
-	*x = RetireSlotResponse{}
-	mi := &file_kaas_peer_v1_format_proto_msgTypes[7]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RetireSlotResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RetireSlotResponse) ProtoMessage() {}
-
-func (x *RetireSlotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_format_proto_msgTypes[7]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RetireSlotResponse.ProtoReflect.Descriptor instead.
-func (*RetireSlotResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_format_proto_rawDescGZIP(), []int{7}
-}
-
 var File_kaas_peer_v1_format_proto protoreflect.FileDescriptor
 
 const file_kaas_peer_v1_format_proto_rawDesc = "" +
@@ -435,27 +219,10 @@ const file_kaas_peer_v1_format_proto_rawDesc = "" +
 	"\rapplied_epoch\x18\x03 \x01(\x03R\fappliedEpoch\"4\n" +
 	"\x17AwaitTopicClosedRequest\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\tR\atopicId\"\x1a\n" +
-	"\x18AwaitTopicClosedResponse\"(\n" +
-	"\x12InspectSlotRequest\x12\x12\n" +
-	"\x04slot\x18\x01 \x01(\x05R\x04slot\"\xf4\x01\n" +
-	"\x13InspectSlotResponse\x12\x1f\n" +
-	"\vgroup_count\x18\x01 \x01(\x05R\n" +
-	"groupCount\x12\x16\n" +
-	"\x06groups\x18\x02 \x03(\tR\x06groups\x12*\n" +
-	"\x11share_group_count\x18\x03 \x01(\x05R\x0fshareGroupCount\x12!\n" +
-	"\fshare_groups\x18\x04 \x03(\tR\vshareGroups\x12.\n" +
-	"\x13streams_group_count\x18\x05 \x01(\x05R\x11streamsGroupCount\x12%\n" +
-	"\x0estreams_groups\x18\x06 \x03(\tR\rstreamsGroups\"=\n" +
-	"\x11RetireSlotRequest\x12\x12\n" +
-	"\x04slot\x18\x01 \x01(\x05R\x04slot\x12\x14\n" +
-	"\x05epoch\x18\x02 \x01(\x03R\x05epoch\"\x14\n" +
-	"\x12RetireSlotResponse2\xf4\x02\n" +
+	"\x18AwaitTopicClosedResponse2\xcf\x01\n" +
 	"\rFormatService\x12[\n" +
 	"\x0eDescribeFormat\x12#.kaas.peer.v1.DescribeFormatRequest\x1a$.kaas.peer.v1.DescribeFormatResponse\x12a\n" +
-	"\x10AwaitTopicClosed\x12%.kaas.peer.v1.AwaitTopicClosedRequest\x1a&.kaas.peer.v1.AwaitTopicClosedResponse\x12R\n" +
-	"\vInspectSlot\x12 .kaas.peer.v1.InspectSlotRequest\x1a!.kaas.peer.v1.InspectSlotResponse\x12O\n" +
-	"\n" +
-	"RetireSlot\x12\x1f.kaas.peer.v1.RetireSlotRequest\x1a .kaas.peer.v1.RetireSlotResponseBMZKgithub.com/kaas-rs/kaas/kaas-broker/internal/base/proto/kaas/peer/v1;peerv1b\x06proto3"
+	"\x10AwaitTopicClosed\x12%.kaas.peer.v1.AwaitTopicClosedRequest\x1a&.kaas.peer.v1.AwaitTopicClosedResponseBMZKgithub.com/kaas-rs/kaas/kaas-broker/internal/base/proto/kaas/peer/v1;peerv1b\x06proto3"
 
 var (
 	file_kaas_peer_v1_format_proto_rawDescOnce sync.Once
@@ -469,28 +236,20 @@ func file_kaas_peer_v1_format_proto_rawDescGZIP() []byte {
 	return file_kaas_peer_v1_format_proto_rawDescData
 }
 
-var file_kaas_peer_v1_format_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_kaas_peer_v1_format_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_kaas_peer_v1_format_proto_goTypes = []any{
 	(*DescribeFormatRequest)(nil),    // 0: kaas.peer.v1.DescribeFormatRequest
 	(*DescribeFormatResponse)(nil),   // 1: kaas.peer.v1.DescribeFormatResponse
 	(*AwaitTopicClosedRequest)(nil),  // 2: kaas.peer.v1.AwaitTopicClosedRequest
 	(*AwaitTopicClosedResponse)(nil), // 3: kaas.peer.v1.AwaitTopicClosedResponse
-	(*InspectSlotRequest)(nil),       // 4: kaas.peer.v1.InspectSlotRequest
-	(*InspectSlotResponse)(nil),      // 5: kaas.peer.v1.InspectSlotResponse
-	(*RetireSlotRequest)(nil),        // 6: kaas.peer.v1.RetireSlotRequest
-	(*RetireSlotResponse)(nil),       // 7: kaas.peer.v1.RetireSlotResponse
 }
 var file_kaas_peer_v1_format_proto_depIdxs = []int32{
 	0, // 0: kaas.peer.v1.FormatService.DescribeFormat:input_type -> kaas.peer.v1.DescribeFormatRequest
 	2, // 1: kaas.peer.v1.FormatService.AwaitTopicClosed:input_type -> kaas.peer.v1.AwaitTopicClosedRequest
-	4, // 2: kaas.peer.v1.FormatService.InspectSlot:input_type -> kaas.peer.v1.InspectSlotRequest
-	6, // 3: kaas.peer.v1.FormatService.RetireSlot:input_type -> kaas.peer.v1.RetireSlotRequest
-	1, // 4: kaas.peer.v1.FormatService.DescribeFormat:output_type -> kaas.peer.v1.DescribeFormatResponse
-	3, // 5: kaas.peer.v1.FormatService.AwaitTopicClosed:output_type -> kaas.peer.v1.AwaitTopicClosedResponse
-	5, // 6: kaas.peer.v1.FormatService.InspectSlot:output_type -> kaas.peer.v1.InspectSlotResponse
-	7, // 7: kaas.peer.v1.FormatService.RetireSlot:output_type -> kaas.peer.v1.RetireSlotResponse
-	4, // [4:8] is the sub-list for method output_type
-	0, // [0:4] is the sub-list for method input_type
+	1, // 2: kaas.peer.v1.FormatService.DescribeFormat:output_type -> kaas.peer.v1.DescribeFormatResponse
+	3, // 3: kaas.peer.v1.FormatService.AwaitTopicClosed:output_type -> kaas.peer.v1.AwaitTopicClosedResponse
+	2, // [2:4] is the sub-list for method output_type
+	0, // [0:2] is the sub-list for method input_type
 	0, // [0:0] is the sub-list for extension type_name
 	0, // [0:0] is the sub-list for extension extendee
 	0, // [0:0] is the sub-list for field type_name
@@ -507,7 +266,7 @@ func file_kaas_peer_v1_format_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_kaas_peer_v1_format_proto_rawDesc), len(file_kaas_peer_v1_format_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -22,21 +22,16 @@ import org.apache.kafka.common.utils.Utils;
 
 /** The kaas brokers of one test, on one data directory. */
 public final class Cluster {
-    /** Format levels, by the features that they allow. */
-    public static final int CLASSIC_PROTOCOLS = 2, NO_SHARE_GROUPS = 3, NO_STREAMS_GROUPS = 4, ALL_FEATURES = 5;
-
     private static final Set<Cluster> STARTED = ConcurrentHashMap.newKeySet();
     private static final AtomicInteger STARTS = new AtomicInteger();
 
     private final String id;
-    private final int formatLevel;
     private final Path directory = Path.of("kaas-" + UUID.randomUUID()).toAbsolutePath();
     private final List<Broker> brokers = new CopyOnWriteArrayList<>();
     private Consumer<Broker> bootstrap = broker -> {};
 
-    public Cluster(String id, int formatLevel) {
+    public Cluster(String id) {
         this.id = id;
-        this.formatLevel = formatLevel;
     }
 
     /** Returns the clusters that have started a broker and are not closed. */
@@ -51,10 +46,6 @@ public final class Cluster {
 
     public String id() {
         return id;
-    }
-
-    public int formatLevel() {
-        return formatLevel;
     }
 
     Path directory() {

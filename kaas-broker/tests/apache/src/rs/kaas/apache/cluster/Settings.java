@@ -187,7 +187,6 @@ public final class Settings {
         Map<String, String> all = new TreeMap<>(values);
         all.put("kaas.cluster.id", cluster.id());
         all.put("kaas.cluster.node.id", Integer.toString(nodeId));
-        all.put("kaas.format.level", Integer.toString(cluster.formatLevel()));
         all.put("kaas.health.addr", "127.0.0.1:" + healthPort);
         all.put("kaas.peer.listener", "127.0.0.1:" + peerPort);
         all.put("kaas.sasl.plaintext.mechanisms", "PLAIN,OAUTHBEARER");

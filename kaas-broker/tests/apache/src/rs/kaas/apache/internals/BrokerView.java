@@ -23,7 +23,6 @@ import org.apache.kafka.metadata.KRaftMetadataCache;
 import org.apache.kafka.server.BrokerLifecycleManager;
 import org.apache.kafka.server.authorizer.Authorizer;
 import rs.kaas.apache.cluster.Broker;
-import rs.kaas.apache.cluster.Cluster;
 import scala.Option;
 
 /** Stands in for BrokerServer, and for those of its parts that tests ask only a question or two. */
@@ -91,7 +90,7 @@ public final class BrokerView {
     }
 
     boolean isConsumerGroupProtocolEnabled() {
-        return broker.cluster().formatLevel() > Cluster.CLASSIC_PROTOCOLS;
+        return true;
     }
 
     Option<Plugin<Authorizer>> authorizerPlugin() {

@@ -9,7 +9,6 @@ import kafka.server.QuorumTestHarness;
 import kafka.utils.TestInfoUtils;
 import net.bytebuddy.implementation.bind.annotation.Argument;
 import net.bytebuddy.implementation.bind.annotation.This;
-import org.apache.kafka.clients.consumer.GroupProtocol;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.metrics.KafkaMetric;
@@ -39,11 +38,10 @@ public final class ClusterPatches {
 
     @Replaces("kafka.server.QuorumTestHarness#newKRaftQuorum")
     public static KRaftQuorumImplementation newQuorum(@This QuorumTestHarness test, @Argument(0) TestInfo info) {
-        boolean classicTransactions = !TestInfoUtils.isTransactionV2Enabled(info);
-        if (classicTransactions && TestInfoUtils.maybeGroupProtocolSpecified(info).contains(GroupProtocol.CONSUMER)) {
-            throw Invocation.skip("no format level has the consumer protocol without transaction version 2");
+        if (!TestInfoUtils.isTransactionV2Enabled(info)) {
+            throw Invocation.skip("transaction.version cannot be lowered");
         }
-        Cluster cluster = new Cluster(Uuid.randomUuid().toString(), classicTransactions ? Cluster.CLASSIC_PROTOCOLS : Cluster.ALL_FEATURES);
+        Cluster cluster = new Cluster(Uuid.randomUuid().toString());
         test.addFormatterSettings(new Formatter() {
             @Override
             public Formatter setScramArguments(List<String> users) {

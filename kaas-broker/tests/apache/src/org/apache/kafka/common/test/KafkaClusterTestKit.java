@@ -61,7 +61,9 @@ public final class KafkaClusterTestKit implements AutoCloseable {
 
     private KafkaClusterTestKit(TestKitNodes nodes, Map<String, Object> shared) {
         this.nodes = nodes;
-        int level = formatLevel(nodes.bootstrapMetadata());
+        if (disablesFeature(nodes.bootstrapMetadata())) {
+            throw Invocation.skip("the levels of features cannot be lowered");
+        }
         Map<Integer, Map<String, Object>> settings = new TreeMap<>();
         Map<String, Object> listener = listenerSettings();
         nodes.brokerNodes().forEach((id, node) -> {
@@ -72,20 +74,14 @@ public final class KafkaClusterTestKit implements AutoCloseable {
             own.putAll(node.propertyOverrides());
             settings.put(id, own);
         });
-        Invocation.skipIfRepeated(List.of(level, settings));
-        cluster = new Cluster(nodes.clusterId(), level);
+        Invocation.skipIfRepeated(settings);
+        cluster = new Cluster(nodes.clusterId());
         settings.forEach((id, own) -> brokers.put(id, BrokerView.of(cluster.add(id, own))));
     }
 
-    /** In kaas, Kafka's features follow the format level. */
-    private static int formatLevel(BootstrapMetadata features) {
-        if (features.featureLevel("transaction.version") < 2 || features.featureLevel("group.version") < 1) {
-            return Cluster.CLASSIC_PROTOCOLS;
-        }
-        if (features.featureLevel("share.version") < 1) {
-            return Cluster.NO_SHARE_GROUPS;
-        }
-        return features.featureLevel("streams.version") < 1 ? Cluster.NO_STREAMS_GROUPS : Cluster.ALL_FEATURES;
+    private static boolean disablesFeature(BootstrapMetadata features) {
+        return features.featureLevel("transaction.version") < 2 || features.featureLevel("group.version") < 1
+            || features.featureLevel("share.version") < 1 || features.featureLevel("streams.version") < 1;
     }
 
     private Map<String, Object> listenerSettings() {

@@ -27,25 +27,33 @@ func servedNumbers(t *testing.T, prefixes ...string) (keys []config.Key) {
 	return keys
 }
 
-// v0.0.3 ignored these keys, and started with any number.
-func TestFormerlyIgnoredKeysOnlyWarn(t *testing.T) {
+func expectRefused(t *testing.T, file, message string) {
+	t.Helper()
+	_, err := config.Load(config.Input{Args: []string{"--config", "f"}, ReadFile: func(string) ([]byte, error) { return []byte(file), nil }})
+	if err == nil || !strings.Contains(err.Error(), message) {
+		t.Errorf("%q: got %v, want an error with %q", file, err, message)
+	}
+}
+
+func TestInvalidValuesStopTheStart(t *testing.T) {
 	for _, key := range servedNumbers(t, "remote.", "log.local.", "group.share.") {
-		for _, name := range []string{key.Name, "listener.name.plaintext." + key.Name} {
-			for _, level := range []string{"0", "3", "4"} {
-				c, err := config.Load(config.Input{Args: []string{"--override", "kaas.format.level=" + level, "--override", name + "=" + outOfRange}})
-				if err != nil {
-					t.Errorf("level %s: %v", level, err)
-				} else if value, _ := c.Values.Lookup(key.Name); len(c.Warnings) != 1 || value.Text() != key.Default {
-					t.Errorf("%s at level %s is %s, with the warnings %v", name, level, value.Text(), c.Warnings)
-				}
-			}
-		}
+		expectRefused(t, key.Name+"="+outOfRange, key.Name)
+		expectRefused(t, "listener.name.plaintext."+key.Name+"="+outOfRange, key.Name)
+	}
+}
+
+func TestOnlyTheCurrentFormatLevelIsAccepted(t *testing.T) {
+	for _, level := range []string{"0", "5"} {
+		load(t, nil, nil, "kaas.format.level="+level)
+	}
+	for _, level := range []string{"-1", "1", "4", "6"} {
+		expectRefused(t, "kaas.format.level="+level, "only at format level 5")
 	}
 }
 
 func TestRemoteStoreMakesItsKeysStrict(t *testing.T) {
 	store := []string{"--data-dir", "/data", "--remote-storage", "file:///cold"}
-	tiered := load(t, store, nil, "group.share.max.size=0").Values
+	tiered := load(t, store, nil, "").Values
 	for _, key := range servedNumbers(t, "remote.", "log.local.") {
 		if _, err := config.Load(config.Input{Args: append(store, "--override", key.Name+"="+outOfRange)}); !errors.Is(err, configdef.ErrInvalidValue) {
 			t.Errorf("starting with %s: %v", key.Name, err)

@@ -1,11 +1,9 @@
 package broker_test
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"path"
 	"regexp"
@@ -19,19 +17,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/formats"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/must"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
-)
-
-// The upgrade types of UpdateFeatures.
-const (
-	upgrade         int8 = 1
-	downgrade       int8 = 2
-	unsafeDowngrade int8 = 3
 )
 
 // client talks to a broker from a machine that is never cut off.
@@ -50,26 +41,6 @@ func (f *fixture) ask(at *node, request kmsg.Request) (kmsg.Response, error) {
 	return client.SeedBrokers()[0].Request(f.t.Context(), request)
 }
 
-func (f *fixture) updateLevel(at *node, kind int8, level int16, dryRun bool) error {
-	request := kmsg.NewPtrUpdateFeaturesRequest()
-	request.ValidateOnly = dryRun
-	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: formatlevel.Feature, MaxVersionLevel: level, UpgradeType: kind}}
-	answer, err := f.ask(at, request)
-	if err != nil {
-		return err
-	}
-	response := answer.(*kmsg.UpdateFeaturesResponse)
-	if response.ErrorCode != 0 {
-		return fmt.Errorf("%w: %s", kerr.ErrorForCode(response.ErrorCode), *cmp.Or(response.ErrorMessage, new(string)))
-	}
-	for _, result := range response.Results { // v2 has none
-		if result.ErrorCode != 0 {
-			return fmt.Errorf("%w: %s", kerr.ErrorForCode(result.ErrorCode), *result.ErrorMessage)
-		}
-	}
-	return nil
-}
-
 func (f *fixture) expectError(err error, code *kerr.Error, text string) {
 	f.t.Helper()
 	if !errors.Is(err, code) || !strings.Contains(err.Error(), text) {
@@ -85,7 +56,7 @@ func (f *fixture) expectShown(level int16, nodes ...*node) {
 		must.Succeed(f.t, err)
 		features := answer.(*kmsg.ApiVersionsResponse).FinalizedFeatures
 		if !slices.ContainsFunc(features, func(feature kmsg.ApiVersionsResponseFinalizedFeature) bool {
-			return feature.Name == formatlevel.Feature && feature.MaxVersionLevel == level
+			return feature.Name == formats.Feature && feature.MaxVersionLevel == level
 		}) {
 			f.t.Errorf("broker %d shows %+v, want level %d", n.id(), features, level)
 		}
@@ -203,23 +174,8 @@ func versionOf(t *testing.T, dir vfs.Dir, name string) int {
 func (f *fixture) expectRaised() {
 	f.t.Helper()
 	if s := f.stored(); s.identity != 3 || s.stamp != 2 || s.bound != s.logs || s.logs == 0 {
-		f.t.Errorf("above level 1 the volume has %+v", s)
+		f.t.Errorf("the volume has %+v", s)
 	}
-}
-
-// expectLowered checks that nothing is left that an earlier release would refuse or overlook.
-func (f *fixture) expectLowered() {
-	f.t.Helper()
-	if s := f.stored(); s.identity != 1 || s.stamp != 1 || s.bound+len(s.journals) > 0 || s.logs == 0 {
-		f.t.Errorf("at level 1 the volume has %+v", s)
-	}
-}
-
-// atBaseLevel makes the cluster directory as an earlier release does.
-func atBaseLevel(f *fixture) { startingAt(clusterdir.BaseLevel)(f) }
-
-func startingAt(level clusterdir.Level) func(*fixture) {
-	return func(f *fixture) { f.level = level }
 }
 
 func asSingleBroker(f *fixture) { f.options.Single, f.overrides = true, []string{} }
