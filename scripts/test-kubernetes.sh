@@ -50,23 +50,14 @@ compile_tests() {
   go test -C kaas-k8s/tests -c -o "$made/live.test" ./live
 }
 
-# build SOURCE FOLDER compiles the programs of an image. An earlier version may have no operator,
-# and may keep the image's kaas in kaas-k8s.
+# build SOURCE FOLDER compiles the programs of an image.
 build() {
-  if [[ -e $1/kaas-k8s/cmd/kaas/main.go ]]; then
-    go build -C "$1/kaas-k8s" -ldflags '-s -w' -o "$2/" ./cmd/kaas
-  else
-    go build -C "$1" -tags kubernetes -ldflags '-s -w' -o "$2/" ./kaas-broker/cmd/kaas
-  fi
-  [[ ! -d $1/kaas-operator ]] || go build -C "$1/kaas-operator" -ldflags '-s -w' -o "$2/" ./cmd/kaas-operator
+  go build -C "$1" -tags kubernetes -ldflags '-s -w' -o "$2/" ./kaas-broker/cmd/kaas
+  go build -C "$1/kaas-operator" -ldflags '-s -w' -o "$2/" ./cmd/kaas-operator
 }
 
 # load IMAGE FOLDER hands them to the rig.
-load() {
-  local files=("$2/kaas")
-  [[ ! -f $2/kaas-operator ]] || files+=("$2/kaas-operator:/kaas-operator")
-  "$rig/image.sh" "$1" "${files[@]}"
-}
+load() { "$rig/image.sh" "$1" "$2/kaas" "$2/kaas-operator:/kaas-operator"; }
 
 # The test of scheduled backups needs the restic of conda-forge, which needs a loader but no library.
 load_restic() {

@@ -1,7 +1,5 @@
 package declare
 
-import "strings"
-
 // ReasonError is one of this package's sentinel errors with its reason. It matches both.
 type ReasonError struct {
 	Sentinel error
@@ -20,6 +18,5 @@ func ReasonOf(err error) string {
 	if e, is := err.(*ReasonError); is { //nolint:errorlint // the text of another wrapper must stay
 		return ReasonOf(e.Reason)
 	}
-	// Callers that were written for v0.0.4 wrap the sentinel with fmt.Errorf.
-	return strings.TrimPrefix(err.Error(), ErrRefused.Error()+": ")
+	return err.Error()
 }

@@ -153,7 +153,6 @@ func TestUpgradeSucceedsOrChangesNothing(t *testing.T) {
 			r.accepts(value)
 			r.accepts(value)
 			r.refuses(value+" jobs.podLabels.team=streams", "kubectl delete job --namespace others kaas-"+job)
-			r.kubectl("annotate", "job", "kaas-"+job, "kaas.rs/pod-checksum-") // as an earlier chart has left it
 			r.refuses(value+" image.tag=other", "The Job kaas-"+job+" has other values")
 			r.accepts(value)
 		}

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	v0010 = "a57a5c45"
+	lastRelease = "a57a5c45"
 	// trustAll lets an upgrade from a release that admitted all namespaces pass.
 	trustAll = "networkPolicy.trustedNamespaces={*}"
 	secured  = "listeners[0].name=apps,listeners[0].port=9093,listeners[0].tls=true,listeners[0].authentication.type=scram-sha-512"
@@ -55,7 +55,7 @@ func (c cluster) refusesMissingValues(t *testing.T) {
 		explicit = append(explicit, value.explicit)
 	}
 	c.namespace(t, namespace)
-	if message, ok := c.installChart(t, releasedChart(t, v0010), "kaas", namespace, installed...); !ok {
+	if message, ok := c.installChart(t, releasedChart(t, lastRelease), "kaas", namespace, installed...); !ok {
 		t.Fatal(message)
 	}
 	message := c.refusalOf(t, namespace, "broker.replicaCount=1")
@@ -109,7 +109,7 @@ func TestRemovals(t *testing.T) {
 	t.Run("production values of the last release", func(t *testing.T) {
 		const namespace = "production"
 		c.namespace(t, namespace)
-		previous := releasedChart(t, v0010)
+		previous := releasedChart(t, lastRelease)
 		for _, chart := range []string{previous, chartDir} {
 			if _, message, ok := runHelmOn(t, c.kubeconfig, "upgrade", "--install", "kaas", chart, "--namespace", namespace, "--skip-crds",
 				"--values", previous+"/values-production.yaml", "--set", "storage.className=nfs,backup.existingSecret=restic"); !ok {
@@ -121,7 +121,7 @@ func TestRemovals(t *testing.T) {
 	t.Run("reused values of the last release", func(t *testing.T) {
 		const namespace = "reused"
 		c.namespace(t, namespace)
-		if message, ok := c.installChart(t, releasedChart(t, v0010), "kaas", namespace); !ok {
+		if message, ok := c.installChart(t, releasedChart(t, lastRelease), "kaas", namespace); !ok {
 			t.Fatal(message)
 		}
 		upgrade := []string{"upgrade", "kaas", chartDir, "--namespace", namespace, "--disable-openapi-validation", "--reuse-values"}

@@ -8,7 +8,6 @@ import (
 )
 
 const (
-	v004         = "7ef385cb"
 	defaultClass = `{"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "provisioner": "none",
   "metadata": {"name": "standard", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}}`
 	allVolumes = " storage.controlPlane.enabled=true storage.pool[0].name=bulk storage.pool[0].size=1Gi"
@@ -26,12 +25,8 @@ func TestRollbacks(t *testing.T) {
 		"class-left-out":     {"current storage.className=nfs", "current", "rollback 1", "rollback 2"},
 		"volumes-added":      {"current", "current" + allVolumes, "current" + allVolumes, "rollback 2", "rollback 1"},
 		"reinstalled":        {"current", "uninstall", "current", "current", "rollback 1"},
-		"v004-default-class": {"v0.0.4" + allVolumes, "current" + allVolumes, "current" + allVolumes, "rollback 1", "current" + allVolumes},
-		"v004-named-class":   {"v0.0.4 storage.className=nfs", "current", "rollback 1"},
-		"v004-upgraded":      {"v0.0.4", "v0.0.4", "current", "rollback 2"},
-		"v004-reinstalled":   {"v0.0.4", "v0.0.4", "uninstall", "v0.0.4", "current", "rollback 1"},
-		"v004-second-try":    {"v0.0.4", "current", "rollback 1", "annotate", "current", "rollback"},
-		"v004-as-upgrade":    {"v0.0.4", "current", "v0.0.4 broker.replicaCount=1", "current", "rollback"},
+		"released-default-class": {"released" + allVolumes, "current" + allVolumes, "current" + allVolumes, "rollback 1", "current" + allVolumes},
+		"released-named-class":   {"released storage.className=nfs", "current", "rollback 1"},
 	} {
 		t.Run(namespace, func(t *testing.T) {
 			c.namespace(t, namespace)
@@ -51,13 +46,8 @@ func (c cluster) play(t *testing.T, namespace string, steps ...string) {
 		switch words := strings.Fields(step); words[0] {
 		case "current":
 			message, ok = c.install(t, "kaas", namespace, append(words[1:], trustAll)...)
-		case "v0.0.4":
-			message, ok = c.installChart(t, releasedChart(t, v004), "kaas", namespace, words[1:]...)
-		case "annotate": // the changelog asks for this with Helm 3
-			if isHelm3(t) {
-				c.MustKubectl(t, "", "annotate", "--namespace", namespace, "pvc", "kaas-data", "kaas.rs/class-omitted=true")
-			}
-			continue
+		case "released":
+			message, ok = c.installChart(t, releasedChart(t, lastRelease), "kaas", namespace, words[1:]...)
 		default:
 			_, message, ok = runHelmOn(t, c.kubeconfig, append([]string{words[0], "--namespace", namespace, "kaas"}, words[1:]...)...)
 		}
@@ -79,7 +69,7 @@ func (c cluster) guardsRemoteStore(t *testing.T) {
 		c.mustRefuse(t, words, "kaas", namespace, strings.Fields(values)...)
 	}
 	c.namespace(t, namespace)
-	c.play(t, namespace, "v0.0.4 remoteStorage.url="+url+secret)
+	c.play(t, namespace, "released remoteStorage.url="+url+secret)
 	refuses("--set 'remoteStorage.replaceUrl="+url+"'", "broker.replicaCount=1")
 	refuses("would change the remote store", "remoteStorage.url=s3://cold/other?region=eu&path_style=true"+secret)
 	refuses("would change the remote store", "remoteStorage.url="+url+"&endpoint=http://other"+secret)
@@ -111,7 +101,7 @@ func (c cluster) grantsSecretNamespaces(t *testing.T) {
 	}
 	c.namespace(t, namespace)
 	c.namespace(t, "shop")
-	c.play(t, namespace, "v0.0.4", upgrade)
+	c.play(t, namespace, "released", upgrade)
 	expectRoles("shop")
 	if notes, _, _ := runHelmOn(t, c.kubeconfig, "get", "notes", "kaas", "--namespace", namespace); !strings.Contains(notes, "WARNING: the namespace late ") {
 		t.Errorf("no warning in:\n%s", notes)

@@ -22,7 +22,7 @@ func TestScaledReleases(t *testing.T) {
 	}
 	for namespace, steps := range map[string][]struct{ action, replicas string }{
 		"by-hand":    {{three, "3"}, {two, "2"}, {"scale", "4"}, {two, "4"}, {two, "4"}, {"rollback 3", "4"}},
-		"released":   {{"v0.0.4 storage.className=nfs broker.replicaCount=3", "3"}, {"scale", "2"}, {three, "2"}, {"rollback 1" + force, "3"}},
+		"released":   {{"released storage.className=nfs broker.replicaCount=3", "3"}, {"scale", "2"}, {three, "2"}, {"rollback 1" + force, "3"}},
 		"autoscaled": {{auto, "1"}, {"scale", "5"}, {auto, "5"}, {"scale", "4"}, {"rollback 1", "4"}},
 		"autoscaled-later": {
 			{three, "3"}, {auto, "3"}, {auto + " storage.repair=true", "0"}, {auto, "2"}, {"rollback 1", "3"}, {"scale", "5"}, {auto, "5"},

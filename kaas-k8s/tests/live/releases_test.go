@@ -62,7 +62,6 @@ func TestUpgradeAndRollback(t *testing.T) {
 		t.Fatal(err)
 	}
 	works("rolled-back", previousImage)
-	// Releases up to v0.0.6 refuse the resource, but the volume has only the plain number.
 	n.write("units", "served")
 	if config := n.kubectl("exec", "kaas-0", "--", "/kaas", "config", "describe", "--topic", "units", "retention.ms"); !strings.Contains(config, "259200000") {
 		t.Errorf("the retention of 3d has become:\n%s", config)

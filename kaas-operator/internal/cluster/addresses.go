@@ -167,7 +167,7 @@ func (p *pass) publish(ctx context.Context, statuses []v1alpha1.ListenerStatus) 
 }
 
 // addPending adds the key POD.LISTENER.pending for each broker that waits for its load balancer or
-// route. Older brokers ignore these keys. A listener that has failed keeps its previous ones.
+// route. A listener that has failed keeps its previous ones.
 func (p *pass) addPending(files, previous map[string]string, listener string) {
 	suffix := "." + listener + ".pending"
 	all, current := p.exposed[listener]

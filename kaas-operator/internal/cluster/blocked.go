@@ -7,7 +7,7 @@ package cluster
 //     outlive their cause.
 //   - What also happens in a healthy install or rollout is listed only once it is overdue. That follows
 //     from the object's own times, so a new operator comes to the same result.
-//   - A failed read only makes the message shorter. The Role of an earlier chart allows fewer reads.
+//   - A failed read only makes the message shorter. A Role of your own may allow fewer reads.
 
 import (
 	"context"

@@ -230,7 +230,6 @@ func TestWarningsFollowTheConditions(t *testing.T) {
 	f.converge()
 	f.equal("warnings", f.status().Warnings, "Blocked,VolumeAlmostFull")
 
-	// The operator of an earlier release knows neither, so a rollback must find them removed.
 	stopped, stop := context.WithCancel(t.Context())
 	stop()
 	(&cluster.Reconciler{Writer: owned.Writer{Client: f.Client, Cluster: "kaas"}, Uncached: f.Client}).Resign(stopped, "ns")

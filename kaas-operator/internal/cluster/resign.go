@@ -19,7 +19,7 @@ const resignTimeout = 5 * time.Second
 // Resign waits until ctx ends, and then withdraws what only an operator keeps current. Ready changes
 // from True to Unknown, because it would stay True whatever happens to the brokers. For an operator
 // that is killed, the active controller does the same. Blocked and the warnings are removed, because
-// the operator of an earlier release would keep them forever after a rollback.
+// they would be outdated.
 func (r *Reconciler) Resign(ctx context.Context, namespace string) {
 	<-ctx.Done()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), resignTimeout)

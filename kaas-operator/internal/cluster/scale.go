@@ -19,8 +19,8 @@ import (
 // maxBrokers is the limit of spec.replicas. It also bounds the Services after a mistyped scale.
 const maxBrokers = 1000
 
-// readScale reads the brokers' pods and StatefulSet. A Role that was written for an older operator
-// does not cover the StatefulSet, and then the spec and the pods decide.
+// readScale reads the brokers' pods and StatefulSet. With rbac.create=false, the Role may not
+// cover the StatefulSet, and then the spec and the pods decide.
 func (p *pass) readScale(ctx context.Context) error {
 	pods := &corev1.PodList{}
 	if err := p.Client.List(ctx, pods, client.InNamespace(p.cluster.Namespace), client.MatchingLabels(p.cluster.Spec.PodSelector)); err != nil {

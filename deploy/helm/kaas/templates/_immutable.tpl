@@ -128,7 +128,7 @@ internalServices.ipFamilies must begin with {{ $present }}, because the first fa
 
 {{/*
 immutableJob takes (list $ MANIFEST), which may be empty, and adds the checksum of its pod, because a Job's pod cannot
-be changed. The Jobs of earlier charts have none, so only their images and arguments are compared.
+be changed.
 */}}
 {{- define "kaas.immutableJob" -}}
 {{- with $job := index . 1 | fromYaml -}}
@@ -136,9 +136,7 @@ be changed. The Jobs of earlier charts have none, so only their images and argum
 {{- $key := "kaas.rs/pod-checksum" -}}
 {{- $checksum := toJson .spec.template | sha256sum -}}
 {{- with lookup "batch/v1" "Job" .metadata.namespace .metadata.name -}}
-{{- $old := pick (first .spec.template.spec.containers) "image" "args" -}}
-{{- $new := pick (first $job.spec.template.spec.containers) "image" "args" -}}
-{{- if or (ne (dig "metadata" "annotations" $key $checksum .) $checksum) (ne (toJson $old) (toJson $new)) -}}
+{{- if ne (dig "metadata" "annotations" $key "" .) $checksum -}}
 {{- fail (printf "\n\nThe Job %s has other values, and a Job cannot be changed. When it has ended, delete it and repeat this command:\n  kubectl delete job --namespace %s %[1]s --cascade=foreground\n" .metadata.name .metadata.namespace) -}}
 {{- end -}}
 {{- end -}}

@@ -1,7 +1,7 @@
 {{/*
 A release that was refused on another release's directory must not touch it from any pod. A broker checks that itself.
 Every other container that mounts a volume needs kaas.releaseVariables and has to run kaas, or must follow
-kaas.releaseCheck. VOLUMES are those of kaas.volumes that the pod mounts. Older images ignore the variables.
+kaas.releaseCheck. VOLUMES are those of kaas.volumes that the pod mounts.
 */}}
 
 {{/* releaseVariables takes (list $ VOLUMES). With them, any command of kaas begins with the check. */}}

@@ -33,10 +33,6 @@ is stored in an annotation, and tells the next upgrade where the field came from
 {{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "kaas.fullname" .) -}}
 {{- $running := dig "spec" "replicas" 0 $set -}}
 {{- $before := dig "metadata" "annotations" "kaas.rs/declared-replicas" "" $set -}}
-{{- /* Charts up to v0.0.4 have the number only in the KafkaCluster. */ -}}
-{{- if and $set (not $before) .Values.operator.enabled (.Capabilities.APIVersions.Has "kaas.rs/v1alpha1/KafkaCluster") -}}
-{{- $before = lookup "kaas.rs/v1alpha1" "KafkaCluster" .Release.Namespace $set.metadata.name | dig "spec" "replicas" "" | toString -}}
-{{- end -}}
 {{- if eq $count "0" -}}
 {replicas: "0", declared: "0"}
 {{- else if not (include "kaas.autoscaling" .) -}}

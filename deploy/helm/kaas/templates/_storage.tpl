@@ -81,35 +81,11 @@ omitsClass is "true" if a claim's manifest must leave out storageClassName. It t
 
 Helm removes a field that one revision has and the next one lacks, also in a rollback, and Kubernetes refuses that for
 a claim's class. So each revision must do as the one before it did, which the claim records in an annotation.
-
-Earlier charts wrote no annotation. They omitted the class only when they created a claim without one. A server-side
-apply shows that in the managed fields. After a client-side one it is certain only if revision 1 created the claim and
-is the last one. Stating the class is the safe guess, because it never fails this upgrade.
 */}}
 {{- define "kaas.omitsClass" -}}
-{{- $release := (index . 0).Release -}}
 {{- $claim := index . 1 -}}
-{{- $present := (lookup "v1" "PersistentVolumeClaim" $release.Namespace $claim.name).metadata | default dict -}}
-{{- $recorded := dig "annotations" "kaas.rs/class-omitted" "" $present -}}
-{{- if or (not $claim.class) (eq $recorded "true") -}}
-true
-{{- else if and $present (not $recorded) -}}
-{{- $stated := false -}}
-{{- $certain := false -}}
-{{- range $present.managedFields -}}
-{{- $fields := dig "fieldsV1" "f:spec" dict . -}}
-{{- if hasKey $fields "f:accessModes" -}}
-{{- $stated = or $stated (hasKey $fields "f:storageClassName") -}}
-{{- $certain = or $certain (eq .operation "Apply") -}}
-{{- end -}}
-{{- end -}}
-{{- if and $present.managedFields (not $stated) (not $certain) (eq $release.Revision 2) -}}
-{{- with lookup "v1" "Secret" $release.Namespace (printf "sh.helm.release.v1.%s.v1" $release.Name) -}}
-{{- $certain = le .metadata.creationTimestamp $present.creationTimestamp -}}
-{{- end -}}
-{{- end -}}
-{{- if and $certain (not $stated) }}true{{ end -}}
-{{- end -}}
+{{- $present := lookup "v1" "PersistentVolumeClaim" (index . 0).Release.Namespace $claim.name -}}
+{{- if or (not $claim.class) (eq (dig "metadata" "annotations" "kaas.rs/class-omitted" "" $present) "true") }}true{{ end -}}
 {{- end -}}
 
 {{/* Neither Helm, Argo CD nor Flux may delete a claim: not with the release, and not when it leaves the values. */}}

@@ -6,7 +6,6 @@ names must not fall back to the brokers' namespace. The values of an earlier rel
 {{- $teams := list -}}
 {{- range .Values.teams -}}
 {{- $team := set (omit . "maxBytes") "prefix" (default (printf "%s." .namespace) .prefix) -}}
-{{- /* Only where it is set: earlier releases refuse a file with this key. */ -}}
 {{- with include "kaas.teamMaxBytes" . }}{{ $_ := set $team "maxBytes" (int64 .) }}{{ end -}}
 {{- $teams = append $teams $team -}}
 {{- end -}}
