@@ -77,7 +77,7 @@ func (p *Pod) formatLevel() int {
 func (p *Pod) followUsers(ctx context.Context, term declare.Term) {
 	o := users.Options{Client: p.api, Namespace: p.self.Namespace, Cluster: p.self.Cluster, Operator: p.self.Operator, Restricted: p.self.RestrictUsers, Logger: p.log}
 	o.Report = func(pending []declare.Problem) { p.setProblems("users", pending) }
-	o.Pruning = p.pruning
+	o.Pruning, o.AllowUnenforced = p.pruning, p.self.AllowUnenforcedACLs
 	p.teams.run(ctx, func(ctx context.Context, all *teams.Teams) {
 		o.Teams = all
 		users.New(o).Run(ctx, term)

@@ -1,5 +1,7 @@
 package declare
 
+import "strings"
+
 // ReasonError is one of this package's sentinel errors with its reason. It matches both.
 type ReasonError struct {
 	Sentinel error
@@ -18,5 +20,6 @@ func ReasonOf(err error) string {
 	if e, is := err.(*ReasonError); is { //nolint:errorlint // the text of another wrapper must stay
 		return ReasonOf(e.Reason)
 	}
-	return err.Error()
+	// A caller may have joined the error with others, or appended to it.
+	return strings.TrimPrefix(err.Error(), ErrRefused.Error()+": ")
 }

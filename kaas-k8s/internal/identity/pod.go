@@ -21,6 +21,7 @@ const (
 	variableOperator  = "KAAS_OPERATOR"
 	variableGitWins   = "KAAS_GIT_WINS"
 	variableRestrict  = "KAAS_RESTRICT_USERS"
+	variableAllow     = "KAAS_ALLOW_UNENFORCED_ACLS"
 	variableNode      = "KAAS_CLUSTER_NODE_ID"
 	variableGate      = "KAAS_READINESS_GATE"
 	variableRack      = "KAAS_RACK_LABEL"
@@ -60,6 +61,8 @@ type Pod struct {
 	GitWins bool
 	// RestrictUsers keeps KafkaUsers from gaining access to the cluster resource.
 	RestrictUsers bool
+	// AllowUnenforcedACLs gives KafkaUsers with ACLs credentials although the brokers enforce none.
+	AllowUnenforcedACLs bool
 	// NoReadinessGate says that only the readiness probe makes the pod ready.
 	NoReadinessGate bool
 	// RackLabel is the label of the Kubernetes node NodeName that gives broker.rack; empty: none.
@@ -112,7 +115,9 @@ func Read(environ []string) (*Pod, []string, error) {
 	if pod.Namespace == "" {
 		return nil, nil, fmt.Errorf("%s is not set: give the container the pod's metadata.namespace in it", variableNamespace)
 	}
-	for variable, value := range map[string]*bool{variableGitWins: &pod.GitWins, variableRestrict: &pod.RestrictUsers} {
+	for variable, value := range map[string]*bool{
+		variableGitWins: &pod.GitWins, variableRestrict: &pod.RestrictUsers, variableAllow: &pod.AllowUnenforcedACLs,
+	} {
 		text := cmp.Or(lookup(environ, variable), "false")
 		if *value, err = strconv.ParseBool(text); err != nil {
 			return nil, nil, fmt.Errorf("%s is %q: write true or false", variable, text)

@@ -11,7 +11,7 @@ import (
 // own are variables that a broker's configuration does not know.
 var own = []string{
 	variableCluster, variableService, variableKeep, variableOperator, variableAddresses, variableOutside,
-	variableArgoCD, variableCompare, variableSync, variableGitWins, variableRestrict,
+	variableArgoCD, variableCompare, variableSync, variableGitWins, variableRestrict, variableAllow,
 	variableGate, variableRack, variableMirrors, variableArgoLabel, variableArgoInstallation, variableTakeOver,
 }
 

@@ -179,7 +179,7 @@ func TestUnusableSecretDeclaresNothing(t *testing.T) {
 
 func TestFailedDeclarationBacksOffUntilItChanges(t *testing.T) {
 	run(t, spec{SourceSecret: "source"}, func(f *fixture) {
-		f.refusal = declare.Refuse(errors.New("wrong password"))
+		f.refusal = fmt.Errorf("%w: wrong password", declare.ErrRefused)
 		if f.expect("Ready", "False Refused: wrong password"); f.attempts != 1 {
 			f.t.Errorf("%d attempts", f.attempts)
 		}

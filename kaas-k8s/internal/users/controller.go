@@ -45,6 +45,8 @@ type Options struct {
 	// Restricted keeps resources from allowing operations on the cluster, and from being a principal
 	// that may do them, such as a super user.
 	Restricted bool
+	// AllowUnenforced gives users with ACLs credentials although the brokers enforce no ACLs.
+	AllowUnenforced bool
 	// Report is called every 10 s with the pending revocations, the teams that cannot be read and the
 	// ACLs that are not enforced, and with nil when Run ends. May be nil.
 	Report func([]declare.Problem)

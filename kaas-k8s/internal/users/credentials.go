@@ -27,7 +27,7 @@ var errNoCredential = errors.New("the operator has not handed over the password'
 // lacksPassword reports whether the operator has announced a verifier that the cluster does not use.
 func (r *reconciler) lacksPassword(o *v1alpha1.KafkaUser) bool {
 	announced := o.Status.PasswordRevision
-	return r.options.Operator && o.Spec.Authentication.HasPassword() &&
+	return r.options.Operator && o.Spec.Authentication.HasPassword() && !r.withholds(&o.Spec) &&
 		announced != "" && announced != r.term.PasswordRevision(o.Name)
 }
 
@@ -56,7 +56,7 @@ func (r *reconciler) newPassword(ctx context.Context, o *v1alpha1.KafkaUser) (*a
 // may be revoked, or belong to a deleted user of the same name.
 func (r *reconciler) isNewPassword(o *v1alpha1.KafkaUser, c *auth.Credential) bool {
 	applied := r.term.PasswordRevision(o.Name)
-	return c != nil && c.Revision != applied && o.Spec.Authentication.HasPassword() && !isRevoked(o) &&
+	return c != nil && c.Revision != applied && o.Spec.Authentication.HasPassword() && !isRevoked(o) && !r.withholds(&o.Spec) &&
 		(applied != "" || c.Revision == o.Status.PasswordRevision)
 }
 

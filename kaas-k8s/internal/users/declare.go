@@ -33,7 +33,7 @@ func (r *reconciler) declare(ctx context.Context, o *v1alpha1.KafkaUser) error {
 	// ACLs and quotas do not wait for the password.
 	password, passwordErr := r.newPassword(ctx, o)
 	principal, err := r.declareSpec(ctx, spec, declare.DeclaredUser{
-		Name: o.Name, UID: string(o.UID), Password: password, RevokePassword: isRevoked(o),
+		Name: o.Name, UID: string(o.UID), Password: password, RevokePassword: isRevoked(o) || r.withholds(spec),
 	})
 	if err == nil && r.lacksPassword(o) {
 		err = cmp.Or(passwordErr, errNoCredential)
@@ -83,7 +83,7 @@ func (r *reconciler) pause(ctx context.Context, o *v1alpha1.KafkaUser) error {
 
 // keepFormer maintains the declaration that stays in force while a resource is paused or refused. It
 // revokes that of a deleted resource of the same name, replaces or revokes the password, and applies
-// Options.Restricted, which may be newer than the declaration.
+// the options and the lack of an authorizer, which may be newer than the declaration.
 func (r *reconciler) keepFormer(ctx context.Context, o *v1alpha1.KafkaUser, password *auth.Credential, revokePassword bool) error {
 	former, known := r.term.DeclaredUser(o.Name)
 	if !known {
@@ -92,6 +92,9 @@ func (r *reconciler) keepFormer(ctx context.Context, o *v1alpha1.KafkaUser, pass
 	var spec v1alpha1.KafkaUserSpec
 	if err := json.Unmarshal(former.Spec, &spec); err != nil {
 		return fmt.Errorf("read the former spec: %w", err)
+	}
+	if r.withholds(&spec) {
+		password, revokePassword = nil, true
 	}
 	switch {
 	case former.UID != string(o.UID), r.forbiddenPrincipal(o.Name, &spec) != "":

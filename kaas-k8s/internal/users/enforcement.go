@@ -17,17 +17,23 @@ func (r *reconciler) lacksEnforcement(o *v1alpha1.KafkaUser) bool {
 	return o.Spec.Authorization != nil && !r.term.EnforcesACLs()
 }
 
-// awaitsCredentials reports whether the operator has yet to issue a user's first credentials. Only
-// those are withheld, so that neither an upgrade nor a new ACL cuts off a running client.
-func (r *reconciler) awaitsCredentials(o *v1alpha1.KafkaUser) bool {
-	a := o.Spec.Authentication
-	return r.options.Operator && a.NeedsOperator() && a.CertificateRef == nil && o.Status.Secret == ""
+// withholds reports whether the operator's credentials for a user must not work, because they would
+// allow everything. The cluster then has no password for it, and takes that of its Secret again once
+// ACLs are enforced.
+func (r *reconciler) withholds(spec *v1alpha1.KafkaUserSpec) bool {
+	issued := r.options.Operator && spec.Authentication.NeedsOperator() && spec.Authentication.CertificateRef == nil
+	return issued && spec.Authorization != nil && !r.term.EnforcesACLs() && !r.options.AllowUnenforced
 }
 
 func (r *reconciler) unenforced(o *v1alpha1.KafkaUser, principal string) outcome {
-	effect := "this user may do everything with the credentials that it has"
-	if r.awaitsCredentials(o) {
-		effect = "this user gets no credentials"
+	var effect string
+	switch {
+	case !r.withholds(&o.Spec):
+		effect = "this user may do everything with the credentials that it has"
+	case o.Spec.Authentication.HasPassword():
+		effect = "this user has no valid password"
+	default:
+		effect = "this user has no Secret. A certificate that was issued earlier allows everything until it expires"
 	}
 	return outcome{
 		ready: metav1.ConditionFalse, reason: v1alpha1.ReasonACLsNotEnforced, principal: principal,

@@ -109,7 +109,7 @@ func (r *reconciler) show(ctx context.Context, o *v1alpha1.KafkaUser, became out
 	if became.principal != "" || became.nameless {
 		status.Username = strings.TrimPrefix(became.principal, "User:")
 	}
-	if r.lacksEnforcement(o) && r.awaitsCredentials(o) {
+	if r.withholds(&o.Spec) {
 		status.Username = "" // without it, the operator gives a user with ACLs no Secret
 	}
 	meta.SetStatusCondition(&status.Conditions, metav1.Condition{

@@ -133,11 +133,6 @@ func (d *declared) unenforcedACLs(t *testing.T) {
 		all, _ := d.broker.ClusterProblems(t.Context())
 		return len(all) == 1 && all[0].Kind == decl.ACLsNotEnforced
 	})
-
-	d.server.MustKubectl(t, "", "patch", "kafkauser", "reader", "--subresource=status", "--type=merge", "-p", `{"status": {"secret": "reader"}}`)
-	eventually(t, "a user with a Secret stays approved", func() bool {
-		return d.awaitUser(t, "reader", v1alpha1.ReasonACLsNotEnforced).Username == "reader"
-	})
 }
 
 func startDeclared(t *testing.T) *declared {

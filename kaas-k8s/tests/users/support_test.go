@@ -44,6 +44,8 @@ type cluster struct {
 	broker *broker.Broker
 	// readOnly makes writes of the policy fail.
 	readOnly atomic.Bool
+	// unenforced tells the Controller that the broker has no authorizer.
+	unenforced atomic.Bool
 	// pause ends the Controller; another one begins, as a new term does, when resume is called.
 	pause func() (resume func())
 }
@@ -78,7 +80,9 @@ func inCluster(t *testing.T, test func(c *cluster), with ...func(*users.Options)
 		}
 		b, err := broker.Open(t.Context(), broker.Options{
 			Config: loaded, Listen: network.Host("10.0.0.1").Listen,
-			Elected: func(ctx context.Context, term declare.Term) { followInTurns(ctx, &o, term, pauses, resumes) },
+			Elected: func(ctx context.Context, term declare.Term) {
+				followInTurns(ctx, &o, switchableTerm{term, &c.unenforced}, pauses, resumes)
+			},
 			WrapFS: func(inner vfs.FS) vfs.FS {
 				return vfs.NewFault(inner, func(op vfs.Op) error {
 					if c.readOnly.Load() && op.Kind.Mutating() && strings.Contains(op.Name, "users.") {
@@ -111,6 +115,14 @@ func inCluster(t *testing.T, test func(c *cluster), with ...func(*users.Options)
 		test(c)
 	})
 }
+
+type switchableTerm struct {
+	declare.Term
+
+	unenforced *atomic.Bool
+}
+
+func (t switchableTerm) EnforcesACLs() bool { return !t.unenforced.Load() }
 
 func followInTurns(ctx context.Context, o *users.Options, term declare.Term, pauses, resumes <-chan struct{}) {
 	for ctx.Err() == nil {

@@ -11,7 +11,7 @@
 //  4. After the overlap, the operator stores a verifier without the old password.
 //
 // A user with ACLs gets its first Secret only when the brokers have approved it, which they do not
-// without an authorizer (enforcement.go).
+// without an authorizer. A Secret with a certificate is deleted then (enforcement.go).
 //
 // Each team has a Reconciler of its own (teams.go). A team can write its Secrets and statuses, so only
 // the name and the spec of a KafkaUser decide what is issued and shared.

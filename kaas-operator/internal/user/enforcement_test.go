@@ -4,6 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/must"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
@@ -50,5 +53,28 @@ func TestDeletedSecretRevokesThePasswordOfAUserThatIsNotApproved(t *testing.T) {
 	n.settle()
 	if n.ada().Status.PasswordRevision != "" || !strings.HasPrefix(n.condition(), "False") {
 		t.Errorf("the password is not revoked: %s", n.condition())
+	}
+}
+
+func TestCertificateIsWithdrawnWhileACLsAreNotEnforced(t *testing.T) {
+	for kind, keepsSecret := range map[v1alpha1.AuthenticationType]bool{sha512: true, v1alpha1.AuthenticationTLS: false} {
+		t.Run(string(kind), func(t *testing.T) {
+			n := newNamespace(t, operatortest.New(t))
+			n.create(authentication{Type: kind})
+			n.edit(func(ada *v1alpha1.KafkaUser) { ada.Spec.Authorization = &v1alpha1.UserAuthorization{Type: "simple"} })
+			ada := n.ada()
+			meta.SetStatusCondition(&ada.Status.Conditions, metav1.Condition{
+				Type: v1alpha1.ConditionReady, Status: metav1.ConditionFalse, Reason: v1alpha1.ReasonACLsNotEnforced, ObservedGeneration: ada.Generation,
+			})
+			must.Succeed(t, n.Admin.Status().Update(t.Context(), ada))
+			n.approve("")
+			if has := len(n.secret("ada").Data) > 0; has != keepsSecret || has != (n.ada().Status.Secret != "") {
+				t.Errorf("the user has a Secret: %t, and its status names %q", has, n.ada().Status.Secret)
+			}
+			n.approve("ada")
+			if len(n.secret("ada").Data) == 0 {
+				t.Errorf("the approved user has no Secret: %s", n.condition())
+			}
+		})
 	}
 }
