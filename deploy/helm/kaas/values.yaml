@@ -145,10 +145,7 @@ broker:
   retentionCheckIntervalSeconds: null
   # Timeout of a file operation. 0 disables it.
   fsyncMaxLatencyMs: 30000
-  # The format level that the cluster is raised or lowered to (docs/operate/upgrade.md). 1 allows a rollback,
-  # 2 the journal, 3 also Kafka 4's consumer group and transaction protocols, 4 also mirrors,
-  # tiered storage and share groups, and 5 also streams groups. With 0 a new cluster gets the highest,
-  # and an existing one keeps its own.
+  # 0 or 5, which mean the same: brokers run only at format level 5. See docs/kubernetes/upgrade.md.
   formatLevel: 0
 
   # How long a broker must serve before a rolling upgrade moves on to the next one. It includes the
@@ -272,7 +269,7 @@ backup:
   # repository. Initialize the repository yourself.
   existingSecret: ""
   # Name of this cluster's backups in the repository, which restic calls a host. Empty: RELEASE.NAMESPACE.
-  host: ""
+  host: null
   # Whether a backup has the operator's Secrets, and those that users and these values name. The CronJob
   # may then list all Secrets of the namespace. Without them, a restored cluster generates new passwords and CAs.
   # Not set: true.
@@ -404,6 +401,7 @@ networkPolicy:
   enabled: null
   # Namespaces that may use the listeners without authentication, and read /metrics, such as [shop, monitoring].
   # ["*"] stands for all, and needs no policies. Metrics have the names of topics and groups.
+  # Argo CD and `helm template` need this value, even if it is []: see docs/kubernetes/argocd.md.
   trustedNamespaces: null
   # Who may read /metrics of brokers and operator instead of trustedNamespaces, like `from` of a NetworkPolicy.
   # If both are empty, port 8080 serves other pods only probes, whatever your network plugin enforces.
@@ -424,6 +422,9 @@ users:
   # false: a KafkaUser gets no ACLs that allow operations on the cluster, and cannot be a super user. It can
   # still grant access to every topic and group. See docs/kubernetes/users.md. Not set: true.
   allowClusterAccess: null
+  # What a KafkaUser with ACLs gets while authorization.type is empty. true: credentials that allow everything.
+  # false or not set: no credentials.
+  allowUnenforcedACLs: null
   # Namespaces that a KafkaUser may name in spec.secretNamespaces, to get a copy of its Secret there.
   # The operator may read and write all Secrets in them. See docs/kubernetes/users.md.
   secretNamespaces: []

@@ -103,8 +103,8 @@ type KafkaClusterStatus struct {
 	Controller string `json:"controller,omitempty"`
 	// Version of kaas on the active controller, or on the last one.
 	Version string `json:"version,omitempty"`
-	// Format level of the cluster's files, which limits how far it can be rolled
-	// back. The chart's broker.formatLevel changes it.
+	// Format level of the cluster's files. The chart refuses an upgrade from a
+	// level below 5.
 	FormatLevel int32 `json:"formatLevel,omitempty"`
 	// Time of the snapshot that the last complete backup has saved. It is absent
 	// before the first backup.

@@ -39,9 +39,13 @@ func findHelm(t *testing.T) string {
 	return ""
 }
 
-// runHelm runs a command of helm that must not contact a cluster.
+// runHelm runs a command of helm that must not contact a cluster. `helm template` gets the values
+// that it needs below those of the test.
 func runHelm(t *testing.T, arguments ...string) (output, message string, ok bool) {
 	t.Helper()
+	if arguments[0] == "template" {
+		arguments = slices.Insert(arguments, 1, "--values", "testdata/template.yaml")
+	}
 	return runHelmOn(t, forbiddenCluster(t), arguments...)
 }
 

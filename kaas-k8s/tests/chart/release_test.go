@@ -38,6 +38,8 @@ func TestOnCluster(t *testing.T) {
 	t.Run("a claim that cannot be what is wanted", c.refusesOtherClaim)
 	t.Run("an upgrade that replaces a claim", c.refusesClaimChange)
 	t.Run("an upgrade that lacks values", c.refusesMissingValues)
+	t.Run("an upgrade that cuts off users", c.refusesCutOffUsers)
+	t.Run("an upgrade from a lower format level", c.refusesLowerFormatLevel)
 	t.Run("a refused upgrade that is repeated", c.keepsRefusing)
 	t.Run("an upgrade after a restore", c.upgradesRestoredClaims)
 	t.Run("a claim that was enlarged with kubectl", c.keepsEnlargedClaims)

@@ -71,6 +71,39 @@ func (c cluster) refusesMissingValues(t *testing.T) {
 	c.mustInstall(t, "kaas", namespace, explicit...)
 }
 
+// refusesCutOffUsers upgrades the last release, whose brokers accept the password of a user with unenforced ACLs.
+func (c cluster) refusesCutOffUsers(t *testing.T) {
+	const namespace = "unenforced"
+	c.namespace(t, namespace)
+	c.play(t, namespace, "released "+secured)
+	c.MustKubectl(t, `{"apiVersion": "kaas.rs/v1alpha1", "kind": "KafkaUser", "metadata": {"name": "ada"}, "spec": {
+  "authentication": {"type": "scram-sha-512"},
+  "authorization": {"type": "simple", "acls": [{"resource": {"type": "topic", "name": "news"}, "operations": ["Read"]}]}}}`,
+		"create", "--namespace", namespace, "-f", "-")
+	c.patchStatus(t, namespace, "kafkauser/ada", `{"secret": "ada", "username": "ada"}`)
+	c.mustRefuse(t, "such as ada, would be cut off", "kaas", namespace, secured, trustAll)
+	c.play(t, namespace, "current users.allowUnenforcedACLs=true "+secured)
+	c.patchStatus(t, namespace, "kafkauser/ada", `{"username": null}`) // as brokers that withhold its password write it
+	c.play(t, namespace, "current "+secured)
+}
+
+func (c cluster) refusesLowerFormatLevel(t *testing.T) {
+	const namespace = "level"
+	c.namespace(t, namespace)
+	c.play(t, namespace, "released")
+	c.patchStatus(t, namespace, "kafkacluster/kaas", `{"formatLevel": 4}`)
+	c.mustRefuse(t, "The cluster has format level 4", "kaas", namespace, trustAll)
+	c.MustKubectl(t, "", "scale", "--namespace", namespace, "statefulset/kaas", "--replicas", "0")
+	c.play(t, namespace, "current")
+	c.patchStatus(t, namespace, "kafkacluster/kaas", `{"formatLevel": 5}`)
+	c.play(t, namespace, "current")
+}
+
+func (c cluster) patchStatus(t *testing.T, namespace, object, status string) {
+	t.Helper()
+	c.MustKubectl(t, "", "patch", "--namespace", namespace, object, "--subresource=status", "--type=merge", "-p", `{"status": `+status+"}")
+}
+
 // Each case installs values, and upgrades to others. Helm must accept those without a refusal.
 func TestRemovals(t *testing.T) {
 	testtier.Nightly(t)
@@ -80,8 +113,16 @@ func TestRemovals(t *testing.T) {
 		open  = ",listeners[1].name=plain,listeners[1].port=9092"
 		peers = ",listeners[0].networkPolicyPeers[0].podSelector.matchLabels.app=shop"
 		team  = "authorization.type=simple,teams[0].namespace=shop"
+
+		ownCA  = ",listeners[0].authentication.clientCa.secretName=people"
+		rules  = ",auth.sslPrincipalMappingRules=RULE:^CN=(.*)$/$1/"
+		backup = "backup.schedule=@daily,backup.existingSecret=restic"
+		tokens = ",listeners[0].authentication.type=oauth,listeners[0].authentication.validIssuerUri=https://id.example.com," +
+			"listeners[0].authentication.jwksEndpointUri=https://id.example.com/keys,listeners[0].authentication.checkAudience=false"
+		claim = ",listeners[0].authentication.userNameClaim=email"
 	)
 	certificates := strings.Replace(secured, "scram-sha-512", "tls", 1)
+	ownRules := "," + setting("listener.name.apps.ssl.principal.mapping.rules", "RULE:^CN=(.*)$/$1/U")
 	for namespace, test := range map[string]struct{ from, to, refusal string }{
 		"open-listener-added":   {secured, secured + open, "cluster: tls, authentication."},
 		"open-listener-removed": {secured + open, secured, ""},
@@ -94,6 +135,18 @@ func TestRemovals(t *testing.T) {
 		"peers-kept":            {secured + peers, secured + peers, ""},
 		"namespaces-lost":       {"networkPolicy.trustedNamespaces={shop}", none, "trustedNamespaces={shop}'"},
 		"policies-added":        {"networkPolicy.enabled=false", none, "cut off clients in other namespaces"},
+		"ca-lost":               {certificates + ownCA, certificates, "trusts the CA in the Secret people"},
+		"both-cas-lost":         {certificates + ownCA + ",listeners[0].authentication.clientCa.trustOperatorCa=true", certificates, "the Secret people"},
+		"ca-given-up":           {certificates + ownCA, certificates + strings.Replace(ownCA, "people", "kaas-clients-ca-cert", 1), ""},
+		"operator-ca-kept":      {certificates, certificates, ""},
+		"rules-lost":            {certificates + rules, certificates, `'broker.config.ssl\.principal\.mapping\.rules=DEFAULT'`},
+		"rules-given-up":        {certificates + rules, certificates + "," + setting("ssl.principal.mapping.rules", "DEFAULT"), ""},
+		"own-rules-lost":        {certificates + rules + ownRules, certificates + rules, "has ssl.principal.mapping.rules=RULE:^CN=(.*)$/$1/U,"},
+		"rules-kept":            {certificates + rules + ownRules, certificates + ownRules, ""},
+		"claim-lost":            {secured + tokens + claim, secured + tokens, "has sasl.oauthbearer.sub.claim.name=email,"},
+		"host-lost":             {backup + ",backup.host=eu", backup, "has backup.host: eu,"},
+		"host-given-up":         {backup + ",backup.host=eu", backup + ",backup.host=", ""},
+		"default-host-kept":     {backup, backup, ""},
 		"teams-lost":            {team, "authorization.type=simple", "has teams: [shop]"},
 	} {
 		t.Run(namespace, func(t *testing.T) {

@@ -20,11 +20,11 @@ func TestRollbacks(t *testing.T) {
 	c := startCluster(t)
 	c.MustKubectl(t, defaultClass, "create", "-f", "-")
 	for namespace, steps := range map[string][]string{
-		"default-class":      {"current" + allVolumes, "current" + allVolumes, "rollback 1", "current" + allVolumes, "rollback 2"},
-		"class-named-later":  {"current", "current storage.className=standard storage.accessMode=ReadWriteOnce", "rollback 1"},
-		"class-left-out":     {"current storage.className=nfs", "current", "rollback 1", "rollback 2"},
-		"volumes-added":      {"current", "current" + allVolumes, "current" + allVolumes, "rollback 2", "rollback 1"},
-		"reinstalled":        {"current", "uninstall", "current", "current", "rollback 1"},
+		"default-class":          {"current" + allVolumes, "current" + allVolumes, "rollback 1", "current" + allVolumes, "rollback 2"},
+		"class-named-later":      {"current", "current storage.className=standard storage.accessMode=ReadWriteOnce", "rollback 1"},
+		"class-left-out":         {"current storage.className=nfs", "current", "rollback 1", "rollback 2"},
+		"volumes-added":          {"current", "current" + allVolumes, "current" + allVolumes, "rollback 2", "rollback 1"},
+		"reinstalled":            {"current", "uninstall", "current", "current", "rollback 1"},
 		"released-default-class": {"released" + allVolumes, "current" + allVolumes, "current" + allVolumes, "rollback 1", "current" + allVolumes},
 		"released-named-class":   {"released storage.className=nfs", "current", "rollback 1"},
 	} {

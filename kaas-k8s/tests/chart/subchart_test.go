@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"regexp"
+	"strings"
 	"testing"
 
 	"sigs.k8s.io/yaml"
@@ -16,6 +17,16 @@ func parentChart(t *testing.T, alias string, values []byte) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.CopyFS(filepath.Join(dir, "charts", "kaas"), os.DirFS(chartDir)); err != nil {
+		t.Fatal(err)
+	}
+	defaults := filepath.Join(dir, "charts", "kaas", "values.yaml")
+	text, err := os.ReadFile(defaults)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// testdata/template.yaml reaches only the parent.
+	decided := strings.NewReplacer("trustedNamespaces: null", "trustedNamespaces: []", "allowUnenforcedACLs: null", "allowUnenforcedACLs: false")
+	if err := os.WriteFile(defaults, []byte(decided.Replace(string(text))), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	nested, err := yaml.YAMLToJSON(values)

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
@@ -40,18 +41,11 @@ func (c cluster) refusesClaimChange(t *testing.T) {
 	volumes := []string{"storage.controlPlane.enabled=true", "storage.pool[0].name=bulk", "storage.pool[0].size=1Gi"}
 	installed := slices.Concat(volumes, []string{"storage.existingClaim=saved"})
 	with := func(values ...string) []string { return slices.Concat(installed, values) }
-	for _, commit := range []string{"d57227a", "73daf552"} {
-		t.Run(commit, func(t *testing.T) {
-			namespace := "from-" + commit
-			c.namespace(t, namespace)
-			if message, ok := c.installChart(t, releasedChart(t, commit), "kaas", namespace, installed...); !ok {
-				t.Fatal(message)
-			}
-			c.mustRefuse(t, "claim saved with kaas-data", "kaas", namespace, volumes...)
-			c.mustRefuse(t, "storage.replaceClaims={kaas-cluster,kaas-vol-bulk}", "kaas", namespace, with("fullnameOverride=other")...)
-			c.mustInstall(t, "kaas", namespace, with(trustAll)...)
-		})
-	}
+	c.namespace(t, "from-release")
+	c.play(t, "from-release", "released "+strings.Join(installed, " "))
+	c.mustRefuse(t, "claim saved with kaas-data", "kaas", "from-release", volumes...)
+	c.mustRefuse(t, "storage.replaceClaims={kaas-cluster,kaas-vol-bulk}", "kaas", "from-release", with("fullnameOverride=other")...)
+	c.mustInstall(t, "kaas", "from-release", with(trustAll)...)
 
 	const namespace = "replaced"
 	c.namespace(t, namespace)

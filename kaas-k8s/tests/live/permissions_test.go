@@ -50,7 +50,7 @@ func TestEveryRightIsUsed(t *testing.T) {
 // brokerRole returns the brokers' Role as the chart renders it.
 func (n *namespace) brokerRole() (role rbacv1.Role) {
 	n.t.Helper()
-	rendered, err := n.run("", "helm", "template", "kaas", os.Getenv("KAAS_LIVE_CHART"))
+	rendered, err := n.run("", "helm", "template", "kaas", os.Getenv("KAAS_LIVE_CHART"), "--set", trustAll)
 	if err != nil {
 		n.t.Fatal(err)
 	}

@@ -700,8 +700,8 @@ spec:
                 x-kubernetes-list-type: set
               formatLevel:
                 description: |-
-                  Format level of the cluster's files, which limits how far it can be rolled
-                  back. The chart's broker.formatLevel changes it.
+                  Format level of the cluster's files. The chart refuses an upgrade from a
+                  level below 5.
                 format: int32
                 type: integer
               lastBackupTime:

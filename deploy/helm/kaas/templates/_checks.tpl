@@ -1,7 +1,7 @@
 {{/* problems lists all that is wrong with the values, each with what to do, as {problems: [text]}. */}}
 {{- define "kaas.problems" -}}
 {{- $problems := list -}}
-{{- range $check := list "Refusals" "Numbers" "Protections" "Retention" "MissingValues" "Peers" "Names" "Storage" "ClaimChange" "Claims" "Selector" "IPFamily" "MountPaths" "ControlPlane" "Pool" "Autoscaling" "Listeners" "InternalServices" "Authorization" "Broker" "ConfigKeys" "ClaimAnnotations" "Alerts" "Operator" "Teams" "Mirrors" "RemoteStorage" "RemoteChange" "Backup" "ArgoCD" "Telemetry" "Neighbor" -}}
+{{- range $check := list "Refusals" "Numbers" "Protections" "Retention" "MissingValues" "Principals" "UnenforcedACLs" "FormatLevel" "Peers" "Names" "Storage" "ClaimChange" "Claims" "Selector" "IPFamily" "MountPaths" "ControlPlane" "Pool" "Autoscaling" "Listeners" "InternalServices" "Authorization" "Broker" "ConfigKeys" "ClaimAnnotations" "Alerts" "Operator" "Teams" "Mirrors" "RemoteStorage" "RemoteChange" "Backup" "ArgoCD" "Telemetry" "Neighbor" -}}
 {{- range splitList "\n\n" (include (printf "kaas.check%s" $check) $ | trim) -}}
 {{- with trim . }}{{ $problems = append $problems . }}{{ end -}}
 {{- end -}}

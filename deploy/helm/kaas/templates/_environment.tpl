@@ -117,6 +117,10 @@
 - name: KAAS_RESTRICT_USERS
   value: "true"
 {{- end }}
+{{- if (.Values.users).allowUnenforcedACLs }}
+- name: KAAS_ALLOW_UNENFORCED_ACLS
+  value: "true"
+{{- end }}
 {{- with (.Values.mirrors).secrets }}
 - name: KAAS_MIRROR_SECRETS
   value: {{ join "," . | quote }}

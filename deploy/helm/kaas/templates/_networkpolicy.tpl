@@ -70,27 +70,38 @@ because they would open what the namespace's own policies have closed.
 
 {{/* An upgrade neither cuts off clients or Prometheus nor admits new peers, unless a value says so. */}}
 {{- define "kaas.checkPeers" -}}
-{{- $policy := .Values.networkPolicy -}}
-{{- $metrics := include "kaas.metricsPeers" . -}}
-{{- $lost := list -}}
+{{- $refusal := "" -}}
 {{- range (include "kaas.installedBrokers" . | fromYaml).sets -}}
-{{- /* A release without this record admits all namespaces. */ -}}
+{{- /* The last release has no such record, and admits all namespaces. */ -}}
 {{- $trusted := dig "metadata" "annotations" "kaas.rs/trusted-namespaces" "*" . -}}
 {{- $access := (include "kaas.variablesOf" (first .spec.template.spec.containers).env | fromYaml).KAAS_HEALTH_REMOTE_ACCESS -}}
-{{- $confined := include "kaas.confinedListeners" $ -}}
+{{- $refusal = include "kaas.cutOffPeers" (list $ "This upgrade" $trusted (ne (toString $access) "probes")) -}}
+{{- include "kaas.checkListenerPeers" (list $ .metadata.name) -}}
+{{- end -}}
+{{- if include "kaas.isBlind" . -}}
+{{- $refusal = include "kaas.cutOffPeers" (list . "Argo CD and `helm template` cannot tell an install from an upgrade. An upgrade" "*" true) -}}
+{{- end -}}
+{{- if $refusal -}}
+{{- $refusal -}}
+{{- else if and .Values.observability.podMonitor.enabled (not (include "kaas.metricsPeers" .)) }}
+observability.podMonitor: no pod may read the metrics. Name the namespace of Prometheus:
+  --set 'networkPolicy.trustedNamespaces={monitoring}'
+{{ end -}}
+{{- end -}}
+
+{{/* cutOffPeers takes (list $ SUBJECT TRUSTED SCRAPED), of which the last two describe the installed release. */}}
+{{- define "kaas.cutOffPeers" -}}
+{{- $root := index . 0 -}}
+{{- $trusted := index . 2 -}}
+{{- $confined := include "kaas.confinedListeners" $root -}}
+{{- $lost := list -}}
 {{- if and $trusted $confined }}{{ $lost = append $lost (printf "clients in other namespaces from the listener %s" $confined) }}{{ end -}}
-{{- if and (ne (toString $access) "probes") (not $metrics) }}{{ $lost = append $lost "Prometheus from the metrics" }}{{ end -}}
-{{- if and $lost (kindIs "invalid" $policy.trustedNamespaces) }}
-This upgrade would cut off {{ join ", and " $lost }}. Name the namespaces that need them in networkPolicy.trustedNamespaces, and keep that value:
+{{- if and (index . 3) (not (include "kaas.metricsPeers" $root)) }}{{ $lost = append $lost "Prometheus from the metrics" }}{{ end -}}
+{{- if and $lost (kindIs "invalid" $root.Values.networkPolicy.trustedNamespaces) }}
+{{ index . 1 }} would cut off {{ join ", and " $lost }}. Name the namespaces that need them in networkPolicy.trustedNamespaces, and keep that value:
   --set 'networkPolicy.trustedNamespaces={shop,monitoring}'   only these
   --set 'networkPolicy.trustedNamespaces={}'                  none
   --set 'networkPolicy.trustedNamespaces={ {{- default "*" $trusted -}} }'{{ if has $trusted (list "" "*") }}                 all{{ else }}   as before{{ end }}
-{{ else }}{{ $lost = list }}{{ end -}}
-{{- include "kaas.checkListenerPeers" (list $ .metadata.name) -}}
-{{- end -}}
-{{- if and .Values.observability.podMonitor.enabled (not $metrics) (not $lost) }}
-observability.podMonitor: no pod may read the metrics. Name the namespace of Prometheus:
-  --set 'networkPolicy.trustedNamespaces={monitoring}'
 {{ end -}}
 {{- end -}}
 

@@ -149,6 +149,8 @@ The release has {{ index . 1 }}: {{ index . 2 }}, and these values lack it. Pass
 {{- if ($.Values.backup).schedule -}}
 {{- $arguments := (first .spec.jobTemplate.spec.template.spec.containers).args -}}
 {{- include "kaas.checkMissing" (list $ "backup.exportSecrets" (and (has "--skip-secrets" $arguments) "false") "true") -}}
+{{- $host := regexFind "--host [^ ]+" (join " " $arguments) | trimPrefix "--host " -}}
+{{- include "kaas.checkMissing" (list $ "backup.host" (and (ne $host (include "kaas.backup" $ | fromYaml).host) $host) `""`) -}}
 {{- include "kaas.checkKeptBackups" (list $ $arguments) -}}
 {{- end -}}
 {{- end -}}

@@ -1,4 +1,13 @@
 {{/*
+isBlind is "true" where the chart cannot read the cluster, as under Argo CD and `helm template`. Such a render may be an
+upgrade from the last release, so it must state each value without which an upgrade would cut somebody off. With
+backup.restoreTopics, only a Job is applied.
+*/}}
+{{- define "kaas.isBlind" -}}
+{{- if not (or (lookup "apps/v1" "StatefulSet" .Release.Namespace "") (.Values.backup).restoreTopics) }}true{{ end -}}
+{{- end -}}
+
+{{/*
 The brokers' StatefulSets that this release has in the cluster, as {sets: [object]}. They are found by their release,
 because fullnameOverride may have changed their name.
 */}}
@@ -81,5 +90,22 @@ If the change is intended, add
 {{- first $parts | trimSuffix "/" -}}
 {{- range rest $parts | sortAlpha -}}
 {{- if not (regexMatch "^(encryption|kms_key_id|storage_class)=" .) }} {{ . }}{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* A broker raises a lower level when it starts, but not beside running brokers. */}}
+{{- define "kaas.checkFormatLevel" -}}
+{{- $setting := get (include "kaas.properties" . | fromYaml) "kaas.format.level" | default "0" -}}
+{{- if not (has $setting (list "0" "5")) }}
+Brokers run only at format level 5, and the values ask for {{ $setting }}. Remove broker.formatLevel, and kaas.format.level from broker.config.
+{{ end -}}
+{{- if and (ne (include "kaas.declaredBrokers" .) "0") (.Capabilities.APIVersions.Has "kaas.rs/v1alpha1/KafkaCluster") -}}
+{{- range (include "kaas.installedBrokers" . | fromYaml).sets -}}
+{{- $level := lookup "kaas.rs/v1alpha1" "KafkaCluster" $.Release.Namespace .metadata.name | dig "status" "formatLevel" 5 | int -}}
+{{- if and (lt $level 5) (or .spec.replicas (.status).replicas) }}
+The cluster has format level {{ $level }}, and these brokers run only at level 5. First upgrade with the installed chart and image and --set broker.formatLevel=5, until `kubectl get kafkacluster -o wide` shows it. Or stop all brokers first, and the new ones raise the level:
+  kubectl scale --namespace {{ $.Release.Namespace }} statefulset/{{ .metadata.name }} --replicas 0
+{{ end -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
