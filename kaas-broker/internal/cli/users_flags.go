@@ -98,7 +98,7 @@ func (f *usersFlags) takeUser(cmd *cobra.Command, names []string) error {
 	case len(names) == 0 || names[0] == "":
 		return fmt.Errorf("which user? Write kaas users %s NAME", f.verb)
 	case len(names) > 1:
-		return fmt.Errorf("unexpected argument %q: a password is never an argument, which others could see; see --password-file", names[1])
+		return errors.New("unexpected second argument: a password is never an argument, which others could see; see --password-file")
 	case strings.HasPrefix(names[0], userPrincipal):
 		return fmt.Errorf("%q: write the name alone, %s", names[0], strings.TrimPrefix(names[0], userPrincipal))
 	}
