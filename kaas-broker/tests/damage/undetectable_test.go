@@ -22,12 +22,11 @@ type loss struct {
 
 var losses = []loss{
 	{name: "last second"},
-	{"older cluster directory", func(c cell, _ []string) bool {
-		return (c.damage == olderCopy || c.damage == copyBeforeRestart) && c.is("cluster directory", "users and ACLs", "producer ids")
-	}},
+	{name: "older cluster directory"}, // the matrix's copies are from before a change of the ACLs
 	{"offset in a compacted segment", func(c cell, _ []string) bool {
 		return c.is(compactedSegment) && c.damage == wrongBit && inBaseOffset(c.before[c.path], c.position)
 	}},
+	{name: "leader epoch in a mirror"},
 }
 
 // undetectable returns the name of the loss that explains a cell, or "".

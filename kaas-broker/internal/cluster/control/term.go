@@ -56,9 +56,10 @@ func (c *Controller) Begin(ctx context.Context, epoch storage.Epoch, brokers Bro
 
 func (t *Term) openLedgers(ctx context.Context, epoch storage.Epoch) (err error) {
 	root := t.Stores.Cluster.Root()
+	recorded := t.Stores.RecordedVersions(ctx)
 	t.assignments, err = assignment.Open(root, assignment.Options{
 		Epoch: int32(epoch), Controller: t.Config.BrokerID,
-		Known:   t.Stores.AssignmentVersion(ctx),
+		Known:   recorded.Assignment,
 		Check:   t.brokers.CheckClaim,
 		Import:  t.importTopics,
 		Publish: t.brokers.Publish,
@@ -77,7 +78,8 @@ func (t *Term) openLedgers(ctx context.Context, epoch storage.Epoch) (err error)
 	}
 	retireImported(root, t.Logger.With().Str("cluster_dir", t.Config.ClusterDir).Logger())
 	t.policies, err = policy.Open(root, policy.Options{
-		Epoch: int32(epoch), Known: t.assignments.Current().Policy, Check: t.brokers.CheckClaim, Publish: t.publishPolicy, Logger: t.Logger,
+		Epoch: int32(epoch), Known: t.assignments.Current().Policy, Stored: recorded.Policy,
+		Check: t.brokers.CheckClaim, Publish: t.publishPolicy, Logger: t.Logger,
 	})
 	return err
 }

@@ -62,11 +62,6 @@ func (s *Stores) RecordedVersions(ctx context.Context) Versions {
 	return Versions{Assignment: record.Version, Policy: record.Policy}
 }
 
-// AssignmentVersion is RecordedVersions for a caller that accepts older users and ACLs.
-func (s *Stores) AssignmentVersion(ctx context.Context) assignment.Version {
-	return s.RecordedVersions(ctx).Assignment
-}
-
 // ClaimForRepair claims the cluster directory with an epoch that no other copy of it has. Once the
 // repair has recorded its version, brokers of every release refuse those copies as outdated. Their
 // coordinators could otherwise commit the transactions that the repair aborts.

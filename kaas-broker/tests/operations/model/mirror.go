@@ -125,6 +125,7 @@ func (s *step) promote() error {
 	s.unspecifiedIf(len(topics) == 0) // the mirror may keep adding topics
 	for _, t := range topics {
 		s.Mirror.promoted[t.Name] = true
+		t.mayPause = t.mayPause || (s.Has("force") && t.setting("retention.ms") != "-1") // if the copy is stale
 		s.detach(t)
 	}
 	s.touch(topics...)
