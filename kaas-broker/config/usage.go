@@ -30,7 +30,9 @@ Usage: kaas [flags]
        kaas acls                               list, create and delete ACLs
        kaas quotas                             list, set and delete client quotas
        kaas mirror                             copy another cluster at the same offsets, and take over from it
-       kaas apply -f FILE                      make topics and users what manifests say
+       kaas apply -f FILE                      make topics, users and settings what manifests say
+       kaas export                             print topics, users, ACLs, quotas and settings as manifests
+       kaas diff -f FILE                       show how a cluster differs from manifests
        kaas volumes                            show volumes, and move topics between them
        kaas snapshots                          create, list, verify, restore and delete snapshots for backups
        kaas backups                            back up the cluster with restic

@@ -14,7 +14,7 @@ import (
 func applyCommand(p *Process) *cobra.Command {
 	var f applyFlags
 	cmd := &cobra.Command{
-		Use: "apply -f FILE", Short: "Make topics and users what their manifests say", Long: applyHelp, Example: applyExamples,
+		Use: "apply -f FILE", Short: "Make topics, users and settings what their manifests say", Long: applyHelp, Example: applyExamples,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if err := f.check(args); err != nil {
 				return usageError{err}

@@ -19,8 +19,10 @@ type applyFlags struct {
 	timeout time.Duration
 }
 
+const manifestsUsage = "read manifests from `FILE`, a folder, or - for standard input; may be repeated"
+
 func (f *applyFlags) add(flags *pflag.FlagSet, p *Process) {
-	flags.StringArrayVarP(&f.Paths, "filename", "f", nil, "read manifests from `FILE`, a folder, or - for standard input; may be repeated")
+	flags.StringArrayVarP(&f.Paths, "filename", "f", nil, manifestsUsage)
 	addAdministered(flags, p, &f.Cluster)
 	flags.BoolVar(&f.DryRun, "dry-run", false, "show what would change, validated by the broker, and change nothing")
 	addOutput(flags, &f.output)
@@ -38,16 +40,17 @@ func (f *applyFlags) check(args []string) error {
 	return cmp.Or(checkOutput(f.output), checkTimeout(f.timeout))
 }
 
-const applyHelp = `kaas apply makes topics and users what their manifests say, on any Kafka from version 2.4 on (users: 2.7).
+const applyHelp = `kaas apply makes topics, users and settings what their manifests say, on any Kafka from version 2.4 on (users: 2.7).
 
 - spec.config is the whole configuration: a key that the topic has and its manifest lacks returns to the broker's default. A retention or cleanup policy stays, with a note, if the default would delete records sooner.
 - Partitions can only grow. The replicas of an existing topic stay as they are.
 - A user's ACLs and quotas are what the manifest says: others that the user has are removed.
+- A ConfigMap, as kaas export prints it, has all dynamic settings of a broker or a group, or all quotas of an entity. Others are removed, except for secrets, min.insync.replicas and the brokers' defaults of retention.
 - Nothing else is deleted: a topic without a manifest stays (kaas topics delete deletes), and so does a user.
 - Strimzi's KafkaTopic and KafkaUser (kafka.strimzi.io/v1 and v1beta2) are read as they are.
 - Nothing is changed unless all manifests are valid and the broker accepts all changes.
 
-Exit codes: 0 all is as the manifests say, or could be (--dry-run); 1 something is wrong with a manifest, a topic, a user or
+Exit codes: 0 all is as the manifests say, or could be (--dry-run); 1 something is wrong with a manifest, a topic, a user, a setting or
 the connection; 2 wrong usage.`
 
 const applyExamples = `Write down a topic, in orders.yaml:

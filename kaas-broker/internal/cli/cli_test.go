@@ -129,7 +129,7 @@ func TestOfflineCommands(t *testing.T) {
 
 func TestTree(t *testing.T) {
 	shorthands := map[string]string{"b": "bootstrap-server", "t": "topic", "o": "output", "g": "group"}
-	readOnly := " list describe check produce consume status doctor version completion check-storage "
+	readOnly := " list describe check produce consume status doctor version completion check-storage export diff "
 	offline := " move-cluster-dir repair-volumes verify "
 	sh := clitest.NewShell(t, nowhere(t))
 	var visit func(*cobra.Command)

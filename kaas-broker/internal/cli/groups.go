@@ -69,15 +69,20 @@ MISSED counts the offsets that were deleted before the group read them, includin
 BEHIND is the age of the next record, by its timestamp. A dash means that a value is unknown.
 RACK is the member's client.rack. With the consumer protocol, Java sends it only from version 4.1.`,
 		Args: someNames("group"), ValidArgsFunction: c.complete((*admin.Client).GroupNames),
-		RunE: func(cmd *cobra.Command, names []string) error {
-			return run(cmd, c, "groups", writeGroups, func(ctx context.Context, client *admin.Client) ([]admin.Group, error) {
-				groups := client.DescribeGroups(ctx, names, topic)
-				if behind {
-					client.AddBehind(ctx, groups)
-				}
-				return groups, nil
-			})
-		},
+	}
+	matching := addPatterns(cmd, c, "group")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		names, err := matching.resolve(args, (*admin.Client).MatchableGroups)
+		if err != nil {
+			return err
+		}
+		return run(cmd, c, "groups", writeGroups, func(ctx context.Context, client *admin.Client) ([]admin.Group, error) {
+			groups := client.DescribeGroups(ctx, names, topic)
+			if behind {
+				client.AddBehind(ctx, groups)
+			}
+			return groups, nil
+		})
 	}
 	cmd.Flags().StringVarP(&topic, "topic", "t", "", "show only the partitions of `TOPIC`")
 	cmd.Flags().BoolVar(&behind, "behind", false, "add the column BEHIND, which fetches from each partition with lag and needs Read on its topic")
@@ -207,12 +212,17 @@ func deleteGroups(c *connection) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "delete GROUP...", Short: "Delete groups without members, and their offsets", SuggestFor: []string{"remove", "rm"},
 		Args: someNames("group"), ValidArgsFunction: c.complete((*admin.Client).GroupNames),
-		RunE: func(cmd *cobra.Command, names []string) error {
-			return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
-				return client.DeleteGroups(ctx, names, dryRun), nil
-			})
-		},
 	}
 	addDryRun(cmd.Flags(), &dryRun)
+	matching := addPatterns(cmd, c, "group").confirmed("Delete these groups and their offsets?")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		names, err := matching.resolve(args, (*admin.Client).MatchableGroups)
+		if err != nil {
+			return err
+		}
+		return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
+			return client.DeleteGroups(ctx, names, dryRun), nil
+		})
+	}
 	return cmd
 }

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -23,7 +22,10 @@ type resetFlags struct {
 }
 
 func resetOffsets(c *connection) *cobra.Command {
-	var f resetFlags
+	var (
+		f        resetFlags
+		matching *patterns
+	)
 	cmd := &cobra.Command{
 		Use: "reset-offsets GROUP (--to POSITION | --to-group GROUP | --from-file FILE)", Aliases: []string{"reset"}, SuggestFor: []string{"seek"},
 		Short: "Commit new offsets for a group without members",
@@ -50,11 +52,11 @@ Save the offsets, and return to them later:
   kaas groups reset-offsets billing --from-file billing.json`,
 		Args: oneName("group"), ValidArgsFunction: firstArgument(c.complete((*admin.Client).GroupNames)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			selected, err := parseSelection(f.topics)
-			if err != nil {
-				return usageError{err}
-			}
 			position, err := f.position(c.process, cmd.Flags(), args[0])
+			if err != nil {
+				return err
+			}
+			selected, err := selectTopics(matching, f.topics, (*admin.Client).MatchableTopics)
 			if err != nil {
 				return err
 			}
@@ -74,6 +76,7 @@ Save the offsets, and return to them later:
 	cmd.Flags().StringArrayVarP(&f.topics, "topic", "t", nil, "reset `TOPIC[:PARTITIONS]` instead of all partitions with a committed offset; may be repeated")
 	cmd.Flags().BoolVar(&f.share, "share", false, "create a share group if the group does not exist")
 	addDryRun(cmd.Flags(), &f.dryRun)
+	matching = addPatterns(cmd, c, "topic").confirmed("Reset the group's offsets in these topics?")
 	completeFlag(cmd, "to-group", c.complete((*admin.Client).GroupNames))
 	completeFlag(cmd, "to", words("earliest", "latest"))
 	completeFlag(cmd, "topic", c.complete((*admin.Client).TopicNames))
@@ -123,8 +126,9 @@ func (f *resetFlags) position(p *Process, flags *pflag.FlagSet, group string) (p
 
 func deleteOffsets(c *connection) *cobra.Command {
 	var (
-		topics []string
-		dryRun bool
+		topics   []string
+		dryRun   bool
+		matching *patterns
 	)
 	cmd := &cobra.Command{
 		Use: "delete-offsets GROUP --topic TOPIC", Short: "Delete a group's offsets in a topic that it no longer reads",
@@ -134,12 +138,14 @@ The group's consumers may keep running, unless they subscribe to one of these to
 With ACLs, the command needs Delete on the group and Read on the topics.`,
 		Args: oneName("group"), ValidArgsFunction: firstArgument(c.complete((*admin.Client).GroupNames)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			selected, err := parseSelection(topics)
 			if len(topics) == 0 {
-				err = errors.New("--topic is missing; kaas groups delete deletes all offsets of a group")
+				return usagef("--topic is missing; kaas groups delete deletes all offsets of a group")
 			}
+			selected, err := selectTopics(matching, topics, func(client *admin.Client, ctx context.Context) ([]string, error) {
+				return client.TopicsWithOffsets(ctx, args[0])
+			})
 			if err != nil {
-				return usageError{err}
+				return err
 			}
 			return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
 				return client.DeleteOffsets(ctx, args[0], selected, dryRun)
@@ -148,8 +154,22 @@ With ACLs, the command needs Delete on the group and Read on the topics.`,
 	}
 	cmd.Flags().StringArrayVarP(&topics, "topic", "t", nil, "delete the offsets of `TOPIC[:PARTITIONS]`; may be repeated")
 	addDryRun(cmd.Flags(), &dryRun)
+	matching = addPatterns(cmd, c, "topic").confirmed("Delete the group's offsets in these topics?")
 	completeFlag(cmd, "topic", c.complete((*admin.Client).TopicNames))
 	return cmd
+}
+
+// selectTopics reads the values of --topic. With --regex they select whole topics.
+func selectTopics(matching *patterns, values []string, list func(*admin.Client, context.Context) ([]string, error)) (admin.Selection, error) {
+	texts, err := matching.resolve(values, list)
+	if err != nil {
+		return nil, err
+	}
+	selected, err := parseSelection(texts)
+	if err != nil {
+		return nil, usageError{err}
+	}
+	return selected, nil
 }
 
 func parseSelection(texts []string) (admin.Selection, error) {

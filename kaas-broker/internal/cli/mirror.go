@@ -71,10 +71,12 @@ func mirrorAndTopics(flag string, set *bool) cobra.PositionalArgs {
 		if err := someNames("mirror")(cmd, args[:min(len(args), 1)]); err != nil {
 			return err
 		}
+		regex, _ := cmd.Flags().GetBool("regex")
+		isNoName := func(t string) bool { return t == "" || !regex && strings.ContainsAny(t, ",*") }
 		switch topics := args[1:]; {
 		case *set && len(topics) > 0:
 			return usagef("--%s and the names of topics exclude each other", flag)
-		case !*set && len(topics) == 0, slices.ContainsFunc(topics, func(t string) bool { return t == "" || strings.ContainsAny(t, ",*") }):
+		case !*set && len(topics) == 0, slices.ContainsFunc(topics, isNoName):
 			return usagef("which topics? Write their names after the mirror's, separated by spaces, or --%s", flag)
 		}
 		return nil

@@ -30,6 +30,7 @@ func promoteMirror(c *connection) *cobra.Command {
 	var (
 		promotion   admin.Promotion
 		all, cancel bool
+		matching    *patterns
 	)
 	cmd := &cobra.Command{
 		Use: "promote NAME [TOPIC...]", Short: "Make mirrored topics writable, for good", Long: promoteHelp,
@@ -42,7 +43,7 @@ func promoteMirror(c *connection) *cobra.Command {
 		},
 		ValidArgsFunction: c.completeMirror,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			switch promotion.Mirror, promotion.Topics = args[0], args[1:]; {
+			switch {
 			case cancel && promotion.Force:
 				return usagef("--cancel and --force exclude each other")
 			case cancel && promotion.ExcludeTopics+promotion.ExcludeGroups != "":
@@ -50,6 +51,14 @@ func promoteMirror(c *connection) *cobra.Command {
 			case !all && promotion.ExcludeTopics != "":
 				return usagef("--exclude-topics needs --all")
 			case cancel:
+				matching.question = "" // a cancellation loses nothing
+			}
+			topics, err := matchMirrorTopics(matching, args[0], args[1:])
+			if err != nil {
+				return err
+			}
+			promotion.Mirror, promotion.Topics = args[0], topics
+			if cancel {
 				return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
 					return client.CancelPromotion(ctx, promotion)
 				})
@@ -66,7 +75,14 @@ func promoteMirror(c *connection) *cobra.Command {
 	completeFlag(cmd, "exclude-topics", cobra.NoFileCompletions)
 	completeFlag(cmd, "exclude-groups", cobra.NoFileCompletions)
 	addDryRun(flags, &promotion.DryRun)
+	matching = addPatterns(cmd, c, "topic").confirmed("Promote these topics?")
 	return cmd
+}
+
+func matchMirrorTopics(matching *patterns, mirror string, args []string) ([]string, error) {
+	return matching.resolve(args, func(client *admin.Client, ctx context.Context) ([]string, error) {
+		return client.MirrorTopics(ctx, mirror)
+	})
 }
 
 func runPromotion(cmd *cobra.Command, c *connection, promotion admin.Promotion) error {

@@ -1,21 +1,22 @@
 package cli
 
 import (
-	"bufio"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 )
 
+const resyncQuestion = "Replace these topics with new copies of the source?"
+
 func resyncMirror(c *connection) *cobra.Command {
-	var empty, all, yes, dryRun bool
+	var (
+		empty, all, yes, dryRun bool
+		matching                *patterns
+	)
 	cmd := &cobra.Command{
 		Use: "resync NAME [TOPIC...]", Short: "Replace blocked or failed topics with a new copy",
 		Long: `kaas mirror resync soft-deletes topics here, and copies them again from the source.
@@ -36,6 +37,10 @@ terminal it needs --yes.`,
 		},
 		ValidArgsFunction: c.completeMirror,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			topics, err := matchMirrorTopics(matching, args[0], args[1:])
+			if err != nil {
+				return err
+			}
 			if all {
 				return resyncAll(cmd, c, args[0], yes, dryRun)
 			}
@@ -43,14 +48,15 @@ terminal it needs --yes.`,
 				if empty {
 					return client.ResyncEmpty(ctx, args[0], dryRun)
 				}
-				return client.ResyncTopics(ctx, args[0], args[1:], dryRun)
+				return client.ResyncTopics(ctx, args[0], topics, dryRun)
 			})
 		},
 	}
 	cmd.Flags().BoolVar(&empty, "empty", false, "replace all blocked topics without records")
 	cmd.Flags().BoolVar(&all, "all", false, "replace all blocked and failed topics, after a confirmation")
-	cmd.Flags().BoolVar(&yes, "yes", false, "with --all, do not ask for the confirmation")
+	cmd.Flags().BoolVar(&yes, "yes", false, "with --all or --regex, do not ask for the confirmation")
 	addDryRun(cmd.Flags(), &dryRun)
+	matching = addPatterns(cmd, c, "topic").confirmed(resyncQuestion)
 	return cmd
 }
 
@@ -66,7 +72,7 @@ func resyncAll(cmd *cobra.Command, c *connection, name string, yes, dryRun bool)
 				return err
 			}
 		}
-		if asks && !confirmResync(ctx, c) {
+		if asks && (c.output != formatText || !c.process.agrees(ctx, resyncQuestion)) {
 			return errors.New("nothing was changed: save the records that you need, and confirm with --yes")
 		}
 		client.ResyncPlanned(ctx, name, plan, dryRun)
@@ -76,15 +82,6 @@ func resyncAll(cmd *cobra.Command, c *connection, name string, yes, dryRun bool)
 			}
 		}, plan)
 	})
-}
-
-func confirmResync(ctx context.Context, c *connection) bool {
-	if c.output != formatText || !isTerminal(c.process.Stdin) {
-		return false
-	}
-	fmt.Fprint(c.process.Stderr, "Replace these topics with new copies of the source? Type yes: ")
-	answer, err := userfile.Await(ctx, func() (string, error) { return bufio.NewReader(c.process.Stdin).ReadString('\n') })
-	return err == nil && strings.TrimSpace(answer) == "yes"
 }
 
 func writeLocalRecords(p *page, plan []admin.Resync) {

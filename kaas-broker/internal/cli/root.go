@@ -74,7 +74,7 @@ func newRoot(p *Process) *cobra.Command {
 		CompletionOptions:  cobra.CompletionOptions{DisableDefaultCmd: true},
 	}
 	root.AddCommand(
-		produceCommand(p), consumeCommand(p), applyCommand(p), usersCommand(p), clientsCommand(p), volumesCommand(p),
+		produceCommand(p), consumeCommand(p), applyCommand(p), exportCommand(p), diffCommand(p), usersCommand(p), clientsCommand(p), volumesCommand(p),
 		explainFullVolume(p, statusCommand(p)), brokersCommand(p), topicsCommand(p), groupsCommand(p), transactionsCommand(p),
 		aclsCommand(p), quotasCommand(p), configCommand(p), mirrorCommand(p), snapshotsCommand(p), formatLevelCommand(p),
 		moveClusterDirCommand(p), repairVolumesCommand(p), repairPartitionCommand(p), freeSpaceCommand(p), checkStorageCommand(p),
@@ -147,7 +147,7 @@ func (p *Process) report(cmd *cobra.Command, err error) int {
 		return exitUsage
 	default:
 		p.notice(cmd)(err.Error())
-		return exitFailed
+		return failureCode(cmd)
 	}
 }
 

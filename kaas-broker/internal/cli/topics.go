@@ -102,12 +102,18 @@ With -o yaml it prints manifests for kaas apply, and without a TOPIC those of al
 	}
 	cmd.Flags().StringVarP(&c.output, "output", "o", formatText, "print `FORMAT`: text, json or yaml")
 	completeFlag(cmd, "output", words(formatText, formatJSON, formatYAML))
-	topicVerb(cmd, c.complete((*admin.Client).TopicNames), func(names []string) error {
-		if c.output == formatYAML {
-			return printManifests(cmd, c, names)
-		}
+	matching := addPatterns(cmd, c, "topic")
+	var asManifests bool
+	topicVerb(cmd, c.complete((*admin.Client).TopicNames), func(args []string) error {
 		if checkOutput(c.output) != nil {
 			return usagef("--output %s: want text, json or yaml", c.output)
+		}
+		names, err := matching.resolve(args, (*admin.Client).MatchableTopics)
+		if err != nil {
+			return err
+		}
+		if asManifests {
+			return printManifests(cmd, c, names)
 		}
 		return run(cmd, c, "topics", writeTopics, func(ctx context.Context, client *admin.Client) ([]admin.Topic, error) {
 			return client.DescribeTopics(ctx, names)
@@ -115,7 +121,10 @@ With -o yaml it prints manifests for kaas apply, and without a TOPIC those of al
 	})
 	describeNamed := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if c.output == formatYAML && len(args) == 0 && !cmd.Flags().Changed("topic") {
+		if c.output == formatYAML {
+			asManifests, c.output = true, formatText
+		}
+		if asManifests && len(args) == 0 && !cmd.Flags().Changed("topic") && !matching.enabled {
 			return printManifests(cmd, c, nil)
 		}
 		return describeNamed(cmd, args)

@@ -44,7 +44,8 @@ func alterTopics(c *connection) *cobra.Command {
 	flags.StringArrayVarP(&config, "config", "c", nil, "set `KEY=VALUE` on the topic, such as retention.ms=7d; may be repeated")
 	flags.StringArrayVar(&edit.Unset, "delete-config", nil, "return `KEY` to the broker's default; may be repeated")
 	addDryRun(flags, &dryRun)
-	return topicVerb(cmd, c.complete((*admin.Client).TopicNames), func(names []string) (err error) {
+	matching := addPatterns(cmd, c, "topic").confirmed("Alter these topics?")
+	return topicVerb(cmd, c.complete((*admin.Client).TopicNames), func(args []string) (err error) {
 		switch edit.Set, err = parseSettings(config, admin.TopicResource("").Definition); {
 		case err != nil:
 			return err
@@ -52,6 +53,10 @@ func alterTopics(c *connection) *cobra.Command {
 			return usagef("--partitions %d: want a number from 1 to %d", edit.Partitions, math.MaxInt32)
 		case edit.Partitions == 0 && len(edit.Set) == 0 && len(edit.Unset) == 0:
 			return usagef("nothing to change: write --partitions, --config or --delete-config")
+		}
+		names, err := matching.resolve(args, (*admin.Client).MatchableTopics)
+		if err != nil {
+			return err
 		}
 		return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
 			return client.AlterTopics(ctx, names, edit, dryRun)
@@ -69,7 +74,13 @@ a topic that a manifest declares can be restored for a day.`,
 	}
 	cmd.Flags().BoolVar(&ifExists, "if-exists", false, "succeed if a topic does not exist")
 	addDryRun(cmd.Flags(), &dryRun)
-	return topicVerb(cmd, c.complete((*admin.Client).TopicNames), func(names []string) error {
+	matching := addPatterns(cmd, c, "topic").confirmed("Delete these topics and their records?")
+	return topicVerb(cmd, c.complete((*admin.Client).TopicNames), func(args []string) error {
+		matching.mayMiss = ifExists
+		names, err := matching.resolve(args, (*admin.Client).MatchableTopics)
+		if err != nil {
+			return err
+		}
 		return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
 			return client.DeleteTopics(ctx, names, ifExists, dryRun)
 		})

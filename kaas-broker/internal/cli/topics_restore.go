@@ -41,10 +41,11 @@ type restoreFlags struct {
 	id, backup, host, remoteStorage string
 	from, volumes                   []string
 	options                         topicrestore.Options
+	matching                        *patterns
 }
 
 // backupOnlyFlags have no meaning for a soft-deleted topic.
-var backupOnlyFlags = []string{"host", "groups", "groups-only", "volume", "remote-storage", "allow-gaps"}
+var backupOnlyFlags = []string{"host", "groups", "groups-only", "volume", "remote-storage", "allow-gaps", "regex"}
 
 func restoreTopics(c *connection, p *Process) *cobra.Command {
 	cmd := &cobra.Command{
@@ -69,6 +70,7 @@ Restore two topics from the latest backup, one of them under a new name:
 	flags.StringVar(&f.remoteStorage, "remote-storage", "", "copy remote records within the brokers' store at `URL`")
 	flags.BoolVar(&f.options.AllowGaps, "allow-gaps", false, "start a partition after its missing remote records")
 	addDryRun(flags, &f.options.DryRun)
+	f.matching = addPatterns(cmd, c, "topic")
 	return topicVerb(cmd, firstArgument(c.complete((*admin.Client).DeletedTopicNames)), func(names []string) error {
 		if flags.Changed("backup") || flags.Changed("from") {
 			return f.restoreFromBackup(cmd, c, p, names)
@@ -112,6 +114,11 @@ func (f *restoreFlags) restoreFromBackup(cmd *cobra.Command, c *connection, p *P
 			return remotestore.Open(ctx, f.remoteStorage, shared, p.OpenRemoteStore)
 		}
 	}
+	if f.matching.enabled {
+		if o.Topics, err = f.matchTopics(p, o, choice); err != nil {
+			return p.explainTopicRestore(cmd, err)
+		}
+	}
 	var outcomes []admin.Outcome
 	err = c.session(func(ctx context.Context, client *admin.Client) error {
 		backup, closeBackup, err := f.open(ctx, p, o, choice)
@@ -129,6 +136,31 @@ func (f *restoreFlags) restoreFromBackup(cmd *cobra.Command, c *connection, p *P
 		unprinted = printResult(cmd, c, "results", writeOutcomes, outcomes)
 	}
 	return cmp.Or(p.explainTopicRestore(cmd, err), unprinted)
+}
+
+// matchTopics reads the topics of the options as patterns, and returns their matches in the backup.
+func (f *restoreFlags) matchTopics(p *Process, o topicrestore.Options, choice *topicrestore.Choice) ([]topicrestore.Topic, error) {
+	var args []string
+	for _, t := range o.Topics {
+		if t.Source != t.Target {
+			return nil, usagef("%s=%s: --regex cannot give topics new names", t.Source, t.Target)
+		}
+		args = append(args, t.Source)
+	}
+	o.Topics, o.Report = nil, func(string) {} // the restore itself names the backup
+	names, err := f.matching.resolveAmong(args, func(ctx context.Context) ([]string, error) {
+		backup, closeBackup, err := f.open(ctx, p, o, choice)
+		if err != nil {
+			return nil, err
+		}
+		defer closeBackup()
+		return topicrestore.TopicNames(backup)
+	})
+	topics := make([]topicrestore.Topic, len(names))
+	for i, name := range names {
+		topics[i] = topicrestore.Topic{Source: name, Target: name}
+	}
+	return topics, err
 }
 
 // parse completes the options. The choice is nil with --from.

@@ -72,7 +72,7 @@ func TestProduceDuringTheFailoverOfAFrozenController(t *testing.T) {
 var step = regexp.MustCompile("(?m)^\\$ kaas (.*)\n((?:[^$`\n].*\n|\n)*)")
 
 func TestManualPage(t *testing.T) {
-	for _, name := range []string{"command-line.md", "offsets.md", "topics.md"} {
+	for _, name := range []string{"command-line.md", "export.md", "offsets.md", "topics.md"} {
 		t.Run(name, func(t *testing.T) { runManualPage(t, name) })
 	}
 }

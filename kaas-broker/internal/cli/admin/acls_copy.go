@@ -14,9 +14,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/users"
 )
 
-// aclsPerRequest stays below the number of changes that a Kafka controller accepts at once.
-const aclsPerRequest = 5000
-
 // ACLCopy is what a source cluster has and this one lacks.
 type ACLCopy struct {
 	ACLs   []auth.Rule   `json:"acls"`
@@ -143,7 +140,7 @@ func (p *ACLCopy) addQuotas(source, here []users.Quota) {
 func (c *Client) CopyACLs(ctx context.Context, plan *ACLCopy) error {
 	for _, deny := range []bool{true, false} {
 		rules := slices.DeleteFunc(slices.Clone(plan.ACLs), func(r auth.Rule) bool { return (r.Permission == auth.Deny) != deny })
-		for chunk := range slices.Chunk(rules, aclsPerRequest) {
+		for chunk := range slices.Chunk(rules, changesPerRequest) {
 			if err := users.AddRules(ctx, c.raw, chunk); err != nil {
 				return err
 			}

@@ -29,6 +29,9 @@ func brokerCleanupKeys(topicKeys []string) (keys []string) {
 	return keys
 }
 
+// IsCleanupDefault reports whether a broker setting decides which records topics lose.
+func IsCleanupDefault(key string) bool { return slices.Contains(brokerCleanupKeys(cleanupKeys), key) }
+
 // touches reports whether the edit sets or removes one of the keys.
 func (e ConfigEdit) touches(keys []string) bool {
 	return slices.ContainsFunc(keys, func(key string) bool {
@@ -58,31 +61,15 @@ func resolve(broker config.Values, overrides map[string]string) topicconfig.Effe
 
 // describeCleanup asks for all topics in one request, and returns an entry for each.
 func (c *Client) describeCleanup(ctx context.Context, topics []string) map[string]cleanupSettings {
-	if len(topics) == 0 {
-		return nil
-	}
-	request := kmsg.NewPtrDescribeConfigsRequest()
-	for _, topic := range topics {
-		request.Resources = append(request.Resources,
-			kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic, ConfigNames: cleanupKeys})
-	}
-	response, err := request.RequestWith(ctx, c.raw)
 	all := make(map[string]cleanupSettings, len(topics))
-	for _, topic := range topics {
-		all[topic] = cleanupSettings{err: cmp.Or(err, ErrNoAnswer)}
-	}
-	if err != nil {
-		return all
-	}
-	for _, resource := range response.Resources {
-		settings, err := settingsOf(TopicResource(resource.ResourceName), resource)
+	for r, d := range c.describeConfigs(ctx, topicResources(topics), cleanupKeys) {
 		effective := map[string]string{}
-		for _, s := range settings {
+		for _, s := range d.settings {
 			if s.Value != nil {
 				effective[s.Key] = *s.Value
 			}
 		}
-		all[resource.ResourceName] = cleanupSettings{effective, overrides(settings), err}
+		all[r.name] = cleanupSettings{effective, overrides(d.settings), d.err}
 	}
 	return all
 }

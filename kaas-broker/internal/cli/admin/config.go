@@ -38,12 +38,18 @@ func BrokerResource(id string) Resource { return Resource{kmsg.ConfigResourceTyp
 // LoggerResource names the log levels of a broker's process.
 func LoggerResource(id string) Resource { return Resource{kmsg.ConfigResourceTypeBrokerLogger, id} }
 
+// broker returns the id of the broker that alone answers for the resource, if there is one.
+func (r Resource) broker() (id int32, found bool) {
+	ofBroker := r.kind == kmsg.ConfigResourceTypeBroker || r.kind == kmsg.ConfigResourceTypeBrokerLogger
+	number, err := strconv.ParseInt(r.name, 10, 32)
+	return int32(number), ofBroker && err == nil
+}
+
 // requestor returns a requestor for the broker that the resource belongs to, or else for any
 // broker.
 func (c *Client) requestor(ctx context.Context, r Resource) kmsg.Requestor {
-	ofBroker := r.kind == kmsg.ConfigResourceTypeBroker || r.kind == kmsg.ConfigResourceTypeBrokerLogger
-	if id, err := strconv.ParseInt(r.name, 10, 32); ofBroker && err == nil {
-		return route.To(ctx, c.raw, int32(id))
+	if id, found := r.broker(); found {
+		return route.To(ctx, c.raw, id)
 	}
 	return c.raw
 }
@@ -54,6 +60,8 @@ func (r Resource) String() string {
 		return "topic " + r.name
 	case r.kind == kmsg.ConfigResourceTypeGroupConfig:
 		return "group " + r.name
+	case r.kind == kmsg.ConfigResourceTypeClientMetrics:
+		return "client-metrics " + r.name
 	case r.kind == kmsg.ConfigResourceTypeBrokerLogger:
 		return "loggers of broker " + r.name
 	case r.name == "":
@@ -85,6 +93,8 @@ func (r Resource) source() kmsg.ConfigSource {
 		return kmsg.ConfigSourceDynamicTopicConfig
 	case r.kind == kmsg.ConfigResourceTypeGroupConfig:
 		return kmsg.ConfigSourceGroupConfig
+	case r.kind == kmsg.ConfigResourceTypeClientMetrics:
+		return kmsg.ConfigSourceClientMetricsConfig
 	case r.kind == kmsg.ConfigResourceTypeBrokerLogger:
 		return kmsg.ConfigSourceDynamicBrokerLoggerConfig
 	case r.name == "":
@@ -160,32 +170,16 @@ func (c *Client) DescribeConfig(ctx context.Context, r Resource, keys []string) 
 	return Config{r.String(), settings}, nil
 }
 
-// settingsWith returns all settings, and these keys if the resource has them. kaas describes the keys
-// that came after Kafka 3.7 only if they are set or named.
+// settingsWith is describeWith for one resource.
 func (c *Client) settingsWith(ctx context.Context, r Resource, keys []string) ([]Setting, error) {
-	settings, err := c.settings(ctx, r)
-	missing := slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
-		return slices.ContainsFunc(settings, func(s Setting) bool { return s.Key == key })
-	})
-	if err != nil || len(missing) == 0 {
-		return settings, err
-	}
-	named, err := c.settings(ctx, r, missing...)
-	settings = append(settings, named...)
-	slices.SortFunc(settings, func(a, b Setting) int { return cmp.Compare(a.Key, b.Key) })
-	return slices.CompactFunc(settings, func(a, b Setting) bool { return a.Key == b.Key }), err
+	d := c.describeWith(ctx, []Resource{r}, keys)[r]
+	return d.settings, d.err
 }
 
-// settings describes a resource, in the order of the keys. kadm can neither name keys nor tell
-// which are read-only.
+// settings is describeConfigs for one resource.
 func (c *Client) settings(ctx context.Context, r Resource, keys ...string) ([]Setting, error) {
-	request := kmsg.NewPtrDescribeConfigsRequest()
-	request.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: r.kind, ResourceName: r.name, ConfigNames: keys}}
-	response, err := request.RequestWith(ctx, c.requestor(ctx, r))
-	if err != nil || len(response.Resources) != 1 {
-		return nil, cmp.Or(err, ErrNoAnswer)
-	}
-	return settingsOf(r, response.Resources[0])
+	d := c.describeConfigs(ctx, []Resource{r}, keys)[r]
+	return d.settings, d.err
 }
 
 func settingsOf(r Resource, resource kmsg.DescribeConfigsResponseResource) ([]Setting, error) {
@@ -195,7 +189,9 @@ func settingsOf(r Resource, resource kmsg.DescribeConfigsResponseResource) ([]Se
 	settings := make([]Setting, len(resource.Configs))
 	for i, entry := range resource.Configs {
 		source := cmp.Or(sources[entry.Source], entry.Source.String())
-		settings[i] = Setting{entry.Name, entry.Value, source, entry.IsSensitive, entry.ReadOnly, entry.Source == r.source()}
+		// Kafka gives log.retention.hours the source of log.retention.ms, which is then its first synonym.
+		borrowed := len(entry.ConfigSynonyms) > 0 && entry.ConfigSynonyms[0].Name != entry.Name
+		settings[i] = Setting{entry.Name, entry.Value, source, entry.IsSensitive, entry.ReadOnly, entry.Source == r.source() && !borrowed}
 	}
 	slices.SortFunc(settings, func(a, b Setting) int { return cmp.Compare(a.Key, b.Key) })
 	return settings, nil
@@ -228,40 +224,57 @@ func (e ConfigEdit) applyTo(before map[string]string) map[string]string {
 
 // AlterConfig changes a resource in one request. In a dry run the broker only validates it.
 func (c *Client) AlterConfig(ctx context.Context, r Resource, edit ConfigEdit, dryRun bool) Outcome {
-	var warnings []string
-	switch r.kind {
-	case kmsg.ConfigResourceTypeTopic:
-		warnings = c.LossWarnings(ctx, map[string]TopicEdit{r.name: {ConfigEdit: edit}})[r.name]
-	case kmsg.ConfigResourceTypeBroker:
-		warnings = c.inheritedLossWarnings(ctx, r, edit)
-	default: // no setting of a group or a logger deletes records
-	}
-	o := c.editConfig(ctx, r, edit, dryRun)
+	warnings := c.ConfigWarnings(ctx, r, edit)
+	o := c.editConfigs(ctx, []Resource{r}, edit, dryRun)[r]
 	if o.Error == "" {
 		o.Warnings = warnings
 	}
 	return o
 }
 
-// editConfig is AlterConfig without the warnings.
-func (c *Client) editConfig(ctx context.Context, r Resource, edit ConfigEdit, dryRun bool) Outcome {
-	o := Outcome{Name: r.String(), Action: Unchanged}
+// ConfigWarnings says which records an edit deletes.
+func (c *Client) ConfigWarnings(ctx context.Context, r Resource, edit ConfigEdit) []string {
+	switch r.kind {
+	case kmsg.ConfigResourceTypeTopic:
+		return c.LossWarnings(ctx, map[string]TopicEdit{r.name: {ConfigEdit: edit}})[r.name]
+	case kmsg.ConfigResourceTypeBroker:
+		return c.inheritedLossWarnings(ctx, r, edit)
+	default: // no setting of a group or a logger deletes records
+		return nil
+	}
+}
+
+// editConfigs is AlterConfig for several resources, without the warnings.
+func (c *Client) editConfigs(ctx context.Context, resources []Resource, edit ConfigEdit, dryRun bool) map[Resource]Outcome {
+	outcomes := make(map[Resource]Outcome, len(resources))
+	for _, r := range resources {
+		outcomes[r] = Outcome{Name: r.String(), Action: Unchanged}
+	}
 	if len(edit.Set)+len(edit.Unset) == 0 {
-		return o
+		return outcomes
 	}
-	before, err := c.settingsWith(ctx, r, slices.AppendSeq(slices.Clone(edit.Unset), maps.Keys(edit.Set)))
-	if err == nil {
-		err = c.checkKnown(ctx, r, before, withoutTopicKeys(r, edit.Unset))
+	before := c.describeWith(ctx, resources, slices.AppendSeq(slices.Clone(edit.Unset), maps.Keys(edit.Set)))
+	edits, unknown := map[Resource]ConfigEdit{}, map[Resource]error{}
+	for r, d := range before {
+		if d.err != nil {
+			continue
+		}
+		unknown[r] = c.checkKnown(ctx, r, d.settings, withoutTopicKeys(r, edit.Unset))
+		if unknown[r] == nil {
+			edits[r] = edit // even if nothing seems to change: a broker's view may be behind
+		}
 	}
-	if err == nil {
-		// The request is sent even if nothing seems to change: a broker's view may be behind.
-		err = c.alterConfig(ctx, r, edit, dryRun)
+	refusals := c.AlterConfigs(ctx, edits, dryRun)
+	for r, o := range outcomes {
+		err := cmp.Or(before[r].err, unknown[r], refusals[r])
+		o.Changes = edit.changes(r, before[r].settings)
+		if len(o.Changes) > 0 || err != nil {
+			o.Action = Altered
+		}
+		o.finish(dryRun, err)
+		outcomes[r] = o
 	}
-	if o.Changes = edit.changes(r, before); len(o.Changes) > 0 || err != nil {
-		o.Action = Altered
-	}
-	o.finish(dryRun, err)
-	return o
+	return outcomes
 }
 
 // withoutTopicKeys leaves out the topic keys of this release. After a rollback, a topic can have one
@@ -299,24 +312,6 @@ func (c *Client) checkKnown(ctx context.Context, r Resource, settings []Setting,
 		}
 	}
 	return nil
-}
-
-// alterConfig does not use kadm, whose methods differ by the kind of resource.
-func (c *Client) alterConfig(ctx context.Context, r Resource, edit ConfigEdit, validateOnly bool) error {
-	resource := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: r.kind, ResourceName: r.name}
-	for key, value := range edit.Set {
-		resource.Configs = append(resource.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Op: kmsg.IncrementalAlterConfigOpSet, Value: &value})
-	}
-	for _, key := range unique(edit.Unset) {
-		resource.Configs = append(resource.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Op: kmsg.IncrementalAlterConfigOpDelete})
-	}
-	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	request.ValidateOnly, request.Resources = validateOnly, append(request.Resources, resource)
-	response, err := request.RequestWith(ctx, c.requestor(ctx, r))
-	if err != nil || len(response.Resources) != 1 {
-		return cmp.Or(err, ErrNoAnswer)
-	}
-	return errorOf(response.Resources[0].ErrorCode, response.Resources[0].ErrorMessage)
 }
 
 // changes compares the edit with the settings before it, without repeating a secret.

@@ -32,13 +32,20 @@ func (c *Client) LossWarnings(ctx context.Context, edits map[string]TopicEdit) m
 		}
 		return c.describeDefaults(ctx, broker)
 	})
-	warnings := map[string][]string{}
+	var transitions []transition
+	unknown := map[string]error{}
 	for _, topic := range topics {
 		t, err := described[topic].transition(topic, edits[topic], defaults)
 		if err == nil {
-			warnings[topic] = c.warnOf(ctx, t)
-		} else if !c.takeStock(ctx, topic).isEmpty() {
-			warnings[topic] = []string{unknownLoss(topic, err)}
+			transitions = append(transitions, t)
+		} else {
+			unknown[topic] = err
+		}
+	}
+	warnings := c.warnOf(ctx, transitions)
+	for topic, s := range c.takeStocks(ctx, slices.Collect(maps.Keys(unknown))) {
+		if !s.isEmpty() {
+			warnings[topic] = []string{unknownLoss(topic, unknown[topic])}
 		}
 	}
 	return warnings
@@ -81,15 +88,21 @@ func (c *Client) inheritedLossWarnings(ctx context.Context, r Resource, edit Con
 	}
 	described := c.describeCleanup(ctx, topics)
 	old, edited := before.values(), before.after(r, edit).values()
-	for i, topic := range topics {
-		switch s := described[topic]; {
-		case ctx.Err() != nil:
-			return append(warnings, unknownLoss(Counted(len(topics)-i, "more topic"), ctx.Err()))
-		case s.err != nil:
-			warnings = append(warnings, unknownLoss(topic, s.err))
-		default:
-			warnings = append(warnings, c.warnOf(ctx, transition{topic: topic, before: resolve(old, s.overrides), after: resolve(edited, s.overrides)})...)
+	if ctx.Err() != nil {
+		return []string{unknownLoss(all, ctx.Err())}
+	}
+	var transitions []transition
+	for _, topic := range topics {
+		if s := described[topic]; s.err == nil {
+			transitions = append(transitions, transition{topic: topic, before: resolve(old, s.overrides), after: resolve(edited, s.overrides)})
 		}
+	}
+	losses := c.warnOf(ctx, transitions)
+	for _, topic := range topics {
+		if err := described[topic].err; err != nil {
+			warnings = append(warnings, unknownLoss(topic, err))
+		}
+		warnings = append(warnings, losses[topic]...)
 	}
 	return warnings
 }

@@ -5,11 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
@@ -30,52 +29,94 @@ type transition struct {
 	partitions    int // the new total, or 0
 }
 
-// warnOf asks the cluster only if the transition can lose something.
-func (c *Client) warnOf(ctx context.Context, t transition) (warnings []string) {
-	if t.before.Remote.Enabled && !t.after.Remote.Enabled {
-		warnings = append(warnings, c.remoteDeletionWarning(ctx, t.topic))
+// risks are the ways in which a transition can lose records.
+type risks struct{ expires, shrinks, compacts, dropsTombstones, splits bool }
+
+func (t transition) risks() risks {
+	if t.after.CleanupPaused { // a pause only postpones the loss
+		t.before.CleanupPaused = false
+		t.after.CleanupPaused = false
 	}
-	if !t.after.CleanupPaused {
-		return append(warnings, c.warnOfCleanup(ctx, t)...)
+	before, after := t.before.Storage(), t.after.Storage() // these take a paused cleanup into account
+	return risks{
+		expires:         after.Delete && tightens(before.Delete, before.RetentionAge, after.RetentionAge),
+		shrinks:         after.Delete && tightens(before.Delete, before.RetentionBytes, after.RetentionBytes),
+		compacts:        after.Compact && (!before.Compact || after.MinCompactionLag < before.MinCompactionLag),
+		dropsTombstones: after.Compact && before.Compact && after.DeleteRetention < before.DeleteRetention,
+		splits:          t.after.Compact && t.partitions > 0,
 	}
-	// A pause only postpones the loss.
-	t.before.CleanupPaused = false
-	t.after.CleanupPaused = false
-	for _, warning := range c.warnOfCleanup(ctx, t) {
-		warnings = append(warnings, "once "+topicconfig.CleanupPaused+" is removed, "+warning)
+}
+
+// warnOf returns the warnings by topic. It asks the cluster only about the transitions that can lose
+// something, and about all of those at once.
+func (c *Client) warnOf(ctx context.Context, transitions []transition) map[string][]string {
+	warnings := map[string][]string{}
+	risky := map[string]transition{}
+	for _, t := range transitions {
+		if t.before.Remote.Enabled && !t.after.Remote.Enabled {
+			warnings[t.topic] = []string{c.remoteDeletionWarning(ctx, t.topic)}
+		}
+		if t.risks() != (risks{}) {
+			risky[t.topic] = t
+		}
+	}
+	stocks := c.takeStocks(ctx, slices.Collect(maps.Keys(risky)))
+	unexpired := c.measure(ctx, risky, stocks)
+	for topic, t := range risky {
+		for _, warning := range t.cleanupWarnings(stocks[topic], unexpired) {
+			if t.after.CleanupPaused {
+				warning = "once " + topicconfig.CleanupPaused + " is removed, " + warning
+			}
+			warnings[topic] = append(warnings[topic], warning)
+		}
 	}
 	return warnings
 }
 
-func (c *Client) warnOfCleanup(ctx context.Context, t transition) (warnings []string) {
-	before, after := t.before.Storage(), t.after.Storage() // these take a paused cleanup into account
-	expires := after.Delete && tightens(before.Delete, before.RetentionAge, after.RetentionAge)
-	shrinks := after.Delete && tightens(before.Delete, before.RetentionBytes, after.RetentionBytes)
-	compacts := after.Compact && (!before.Compact || after.MinCompactionLag < before.MinCompactionLag)
-	dropsTombstones := after.Compact && before.Compact && after.DeleteRetention < before.DeleteRetention
-	splits := t.after.Compact && t.partitions > 0
-	if !expires && !shrinks && !compacts && !dropsTombstones && !splits {
-		return nil
+// measure adds sizes to the stocks that shrink, and returns the first offsets that do not expire.
+func (c *Client) measure(ctx context.Context, transitions map[string]transition, stocks map[string]stock) listedOffsets {
+	var expiring, shrinking, tiered []*Topic
+	for topic, t := range transitions {
+		s, r := stocks[topic], t.risks()
+		if s.isEmpty() {
+			continue
+		}
+		if r.expires && s.err == nil && t.after.RetentionAge >= shortRetention {
+			expiring = append(expiring, &s.Topic)
+		}
+		if r.shrinks {
+			shrinking = append(shrinking, &s.Topic)
+		}
+		if r.shrinks && t.after.Remote.Enabled {
+			tiered = append(tiered, &s.Topic)
+		}
 	}
-	s := c.takeStock(ctx, t.topic)
-	s.sparse, s.tiered = t.before.Compact, t.after.Remote.Enabled
+	c.addSizes(ctx, shrinking)
+	c.addTiers(ctx, tiered)
+	now := time.Now()
+	return c.offsetsOfAll(ctx, expiring, func(topic string) int64 { return timestampOf(now.Add(-transitions[topic].after.RetentionAge)) })
+}
+
+func (t transition) cleanupWarnings(s stock, unexpired listedOffsets) (warnings []string) {
 	if s.isEmpty() {
 		return t.missingUnit()
 	}
-	if expires {
-		warnings = append(warnings, c.expiryWarning(ctx, t, s))
+	s.sparse = t.before.Compact
+	r := t.risks()
+	if r.expires {
+		warnings = append(warnings, t.expiryWarning(s, unexpired))
 	}
-	if shrinks {
-		warnings = append(warnings, c.sizeWarning(ctx, s, after.RetentionBytes))
+	if r.shrinks {
+		warnings = append(warnings, s.sizeWarning(t.after.RetentionBytes))
 	}
-	if compacts {
+	if r.compacts {
 		warnings = append(warnings, fmt.Sprintf("compaction will delete each record without a key, and all but the last of each key, among %s", s.all()))
 	}
-	if dropsTombstones {
+	if r.dropsTombstones {
 		warnings = append(warnings, fmt.Sprintf("compaction will delete the tombstones of %s after %s, so a consumer that is further behind misses deletions",
-			t.topic, AgeText(after.DeleteRetention)))
+			t.topic, AgeText(t.after.DeleteRetention)))
 	}
-	if splits && t.partitions > len(s.Partitions) {
+	if r.splits && t.partitions > len(s.Partitions) {
 		warnings = append(warnings, fmt.Sprintf("the keys of the compacted topic %s will be split: a key's new records and tombstones can go to "+
 			"another partition, where they neither replace nor delete its old values", t.topic))
 	}
@@ -111,13 +152,13 @@ func (t transition) missingUnit() (warnings []string) {
 }
 
 // expiryWarning is empty if the records only expire earlier than they would have, and none does now.
-func (c *Client) expiryWarning(ctx context.Context, t transition, s stock) string {
+func (t transition) expiryWarning(s stock, unexpired listedOffsets) string {
 	age := t.after.RetentionAge
 	reason := "will expire, because retention.ms is " + AgeText(age)
 	if age < shortRetention {
 		return s.all() + " " + reason
 	}
-	older, err := c.countOlder(ctx, s, time.Now().Add(-age))
+	older, err := s.countBefore(unexpired)
 	wereKept := !t.before.Delete || t.before.RetentionAge < 0
 	switch {
 	case err != nil:
@@ -135,40 +176,26 @@ func (c *Client) expiryWarning(ctx context.Context, t transition, s stock) strin
 	}
 }
 
-// countOlder counts the offsets before each partition's first record at or after a time.
-func (c *Client) countOlder(ctx context.Context, s stock, at time.Time) (count int64, _ error) {
+// countBefore counts the offsets before each partition's first record at or after a time.
+func (s stock) countBefore(atTime listedOffsets) (count int64, _ error) {
 	if s.err != nil {
 		return 0, s.err
 	}
-	listed, listErr := c.offsetsAt(ctx, s.Name, at)
 	for _, p := range s.Partitions {
-		first, err := offsetOf(listed, listErr, s.Name, p.Partition)
+		first, err := atTime.within(s.Name, p)
 		if err != nil {
 			return 0, err
 		}
-		if first < 0 {
-			first = p.EndOffset
-		}
-		count += max(min(first, p.EndOffset)-p.StartOffset, 0)
+		count += first - p.StartOffset
 	}
 	return count, nil
-}
-
-func (c *Client) offsetsAt(ctx context.Context, topic string, at time.Time) (kadm.ListedOffsets, error) {
-	return c.listOffsets(ctx, topic, func(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
-		return c.adm.ListOffsetsAfterMilli(ctx, max(at.UnixMilli(), 0), topics...) // negative times are commands
-	})
 }
 
 var errNoSizes = errors.New("a broker does not report its size, which needs Describe on the cluster")
 
 // sizeWarning assumes that the records of a partition have the same size. It is empty if all
 // partitions are within the limit.
-func (c *Client) sizeWarning(ctx context.Context, s stock, limit int64) string {
-	c.addSizes(ctx, []Topic{s.Topic})
-	if s.tiered {
-		c.addTiers(ctx, &s.Topic)
-	}
+func (s stock) sizeWarning(limit int64) string {
 	reason := "will be deleted, because retention.bytes is " + display.Bytes(limit)
 	var records, bytes int64
 	err := s.err
@@ -191,50 +218,5 @@ func (c *Client) sizeWarning(ctx context.Context, s stock, limit int64) string {
 		return ""
 	default:
 		return fmt.Sprintf("about %s of %s (%s) %s for each partition", Counted(records, "record"), s.Name, display.Bytes(bytes), reason)
-	}
-}
-
-// stock is what a topic holds. Records are counted by their offsets, which is too high after
-// compaction and with transaction markers.
-type stock struct {
-	Topic
-
-	records        int64
-	sparse, tiered bool
-	err            error // why records is unknown
-}
-
-func (c *Client) takeStock(ctx context.Context, topic string) stock {
-	t, err := c.topicWith(ctx, topic, nil)
-	if err != nil {
-		return stock{Topic: Topic{Name: topic}, err: err}
-	}
-	c.addOffsets(ctx, &t)
-	s := stock{Topic: t}
-	for _, p := range t.Partitions {
-		if p.Error != "" {
-			s.err = errors.New(p.Error)
-		}
-		s.records += p.EndOffset - p.StartOffset
-	}
-	return s
-}
-
-func (s stock) isEmpty() bool { return s.err == nil && s.records == 0 }
-
-func (s stock) all() string { return s.some(s.records) }
-
-// some names a number of the topic's records.
-func (s stock) some(count int64) string {
-	text := Counted(count, "record") + " of " + s.Name
-	switch {
-	case s.err != nil:
-		return "the records of " + s.Name
-	case s.sparse:
-		return "up to " + text
-	case count == s.records && count > 1:
-		return "all " + text
-	default:
-		return text
 	}
 }

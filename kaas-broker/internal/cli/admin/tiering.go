@@ -30,25 +30,32 @@ type TieredStatus struct {
 	Partitions int `json:"partitions"`
 }
 
-func (c *Client) addTiers(ctx context.Context, t *Topic) {
+func (c *Client) addTiers(ctx context.Context, topics []*Topic) {
+	if len(topics) == 0 {
+		return
+	}
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	starts, startErr := c.adm.ListLocalLogStartOffsets(ctx, t.Name)
-	lasts, lastErr := c.adm.ListLatestRemoteOffsets(ctx, t.Name)
-	asked, tiers := kmsg.DescribeLogDirsRequestTopic{Topic: t.Name}, map[int32]*PartitionTiers{}
+	starts, startErr := c.adm.ListLocalLogStartOffsets(ctx, namesOfTopics(topics)...)
+	lasts, lastErr := c.adm.ListLatestRemoteOffsets(ctx, namesOfTopics(topics)...)
+	asked, tiers := make([]kmsg.DescribeLogDirsRequestTopic, len(topics)), map[topicPartition]*PartitionTiers{}
 	var leaders []int32
-	for i := range t.Partitions {
-		p := &t.Partitions[i]
-		p.Tiers = &PartitionTiers{TierSizes: adminapi.TierSizes{LocalBytes: -1, RemoteBytes: -1, CopyLagBytes: -1}}
-		p.Tiers.LocalStartOffset, _ = offsetOf(starts, startErr, t.Name, p.Partition)
-		p.Tiers.LastTieredOffset, _ = offsetOf(lasts, lastErr, t.Name, p.Partition)
-		asked.Partitions, tiers[p.Partition] = append(asked.Partitions, p.Partition), p.Tiers
-		if p.Leader >= 0 && !slices.Contains(leaders, p.Leader) {
-			leaders = append(leaders, p.Leader)
+	for at, t := range topics {
+		asked[at].Topic = t.Name
+		for i := range t.Partitions {
+			p := &t.Partitions[i]
+			p.Tiers = &PartitionTiers{TierSizes: adminapi.TierSizes{LocalBytes: -1, RemoteBytes: -1, CopyLagBytes: -1}}
+			p.Tiers.LocalStartOffset, _ = offsetOf(starts, startErr, t.Name, p.Partition)
+			p.Tiers.LastTieredOffset, _ = offsetOf(lasts, lastErr, t.Name, p.Partition)
+			asked[at].Partitions = append(asked[at].Partitions, p.Partition)
+			tiers[topicPartition{t.Name, p.Partition}] = p.Tiers
+			if p.Leader >= 0 && !slices.Contains(leaders, p.Leader) {
+				leaders = append(leaders, p.Leader)
+			}
 		}
 	}
-	for _, reported := range c.tierSizes(ctx, leaders, asked) {
-		if p := tiers[reported.Partition]; p != nil {
+	for _, reported := range c.tierSizes(ctx, leaders, asked...) {
+		if p := tiers[topicPartition{reported.Topic, reported.Partition}]; p != nil {
 			p.TierSizes = reported.TierSizes
 		}
 	}

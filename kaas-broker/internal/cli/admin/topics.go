@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -82,11 +83,17 @@ func (c *Client) ListTopics(ctx context.Context, internal bool) ([]TopicSummary,
 // lookUp returns the metadata of topics, without offsets and settings, in the order of their names.
 // kadm would fail as a whole if the client may not describe one of them.
 func (c *Client) lookUp(ctx context.Context, names []string) ([]lookedUp, error) {
-	request := kmsg.NewPtrMetadataRequest()
-	request.Topics = []kmsg.MetadataRequestTopic{} // nil would mean all
+	wanted := []kmsg.MetadataRequestTopic{}
 	for _, name := range unique(names) {
-		request.Topics = append(request.Topics, kmsg.MetadataRequestTopic{Topic: &name})
+		wanted = append(wanted, kmsg.MetadataRequestTopic{Topic: &name})
 	}
+	return c.metadata(ctx, wanted)
+}
+
+// metadata is lookUp for the topics of a request, in which nil means all.
+func (c *Client) metadata(ctx context.Context, wanted []kmsg.MetadataRequestTopic) ([]lookedUp, error) {
+	request := kmsg.NewPtrMetadataRequest()
+	request.Topics = wanted
 	response, err := request.RequestWith(ctx, c.raw)
 	if err != nil {
 		return nil, fmt.Errorf("describe topics: %w", err)
@@ -108,18 +115,46 @@ type lookedUp struct {
 	err error
 }
 
+// foundTopics leaves out the topics that have an error.
+func foundTopics(found []lookedUp) []*Topic {
+	var topics []*Topic
+	for i := range found {
+		if found[i].err == nil {
+			topics = append(topics, &found[i].Topic)
+		}
+	}
+	return topics
+}
+
+func namesOfTopics(topics []*Topic) []string {
+	names := make([]string, len(topics))
+	for i, t := range topics {
+		names[i] = t.Name
+	}
+	return names
+}
+
 // updateLeaders asks again for the leaders if addOffsets may have waited for an election.
-func (c *Client) updateLeaders(ctx context.Context, t *Topic) {
-	if !slices.ContainsFunc(t.Partitions, func(p Partition) bool { return p.Leader < 0 && p.Error == "" }) {
+func (c *Client) updateLeaders(ctx context.Context, topics []*Topic) {
+	elected := map[string]*Topic{}
+	for _, t := range topics {
+		if slices.ContainsFunc(t.Partitions, func(p Partition) bool { return p.Leader < 0 && p.Error == "" }) {
+			elected[t.Name] = t
+		}
+	}
+	if len(elected) == 0 {
 		return
 	}
-	found, _ := c.lookUp(ctx, []string{t.Name})
-	if len(found) != 1 || found[0].ID != t.ID || len(found[0].Partitions) < len(t.Partitions) {
-		return
-	}
-	for i := range t.Partitions {
-		p, now := &t.Partitions[i], found[0].Partitions[i]
-		p.Leader, p.LeaderEpoch, p.Replicas, p.ISR = now.Leader, now.LeaderEpoch, now.Replicas, now.ISR
+	found, _ := c.lookUp(ctx, slices.Collect(maps.Keys(elected)))
+	for _, current := range found {
+		t := elected[current.Name]
+		if t == nil || current.ID != t.ID || len(current.Partitions) < len(t.Partitions) {
+			continue
+		}
+		for i := range t.Partitions {
+			p, now := &t.Partitions[i], current.Partitions[i]
+			p.Leader, p.LeaderEpoch, p.Replicas, p.ISR = now.Leader, now.LeaderEpoch, now.Replicas, now.ISR
+		}
 	}
 }
 
@@ -140,21 +175,21 @@ func topicOf(t kmsg.MetadataResponseTopic) Topic {
 
 // suggestTopics adds a similar name to the error of each topic that does not exist.
 func (c *Client) suggestTopics(ctx context.Context, topics []lookedUp) {
-	var existing []string
+	var known []string
 	for i := range topics {
 		t := &topics[i]
 		if !errors.Is(t.err, kerr.UnknownTopicOrPartition) {
 			continue
 		}
-		if existing == nil {
-			existing, _ = c.TopicNames(ctx) // the error is complete without a suggestion
+		if known == nil {
+			known, _ = c.TopicNames(ctx) // the error is complete without a suggestion
 		}
-		t.err = WithMessage(t.err, "no such topic"+didYouMean(t.Name, existing))
+		t.err = WithMessage(t.err, "no such topic"+didYouMean(t.Name, known))
 	}
 }
 
-func didYouMean(name string, existing []string) string {
-	if nearest := configdef.Nearest(name, existing); nearest != "" {
+func didYouMean(name string, known []string) string {
+	if nearest := configdef.Nearest(name, known); nearest != "" {
 		return " (did you mean " + nearest + "?)"
 	}
 	return ""
@@ -166,61 +201,72 @@ func (c *Client) DescribeTopics(ctx context.Context, names []string) ([]Topic, e
 	if err != nil {
 		return nil, err
 	}
-	topics := make([]Topic, len(found))
-	for i, t := range found {
-		if t.err == nil {
-			c.addOffsets(ctx, &t.Topic)
-			c.updateLeaders(ctx, &t.Topic)
-			var settings []Setting
-			if settings, t.err = c.settings(ctx, TopicResource(t.Name)); t.err == nil {
-				t.Config = overrides(settings)
-			} else if errors.Is(t.err, kerr.TopicAuthorizationFailed) {
-				t.err = nil
-			}
-		}
-		if topicconfig.Tiered(t.Config) {
-			c.addTiers(ctx, &t.Topic)
-		}
-		topics[i] = t.Topic
-		topics[i].Error = errorText(t.err)
+	present := foundTopics(found)
+	c.addOffsets(ctx, present...)
+	c.updateLeaders(ctx, present)
+	denied := c.addOverrides(ctx, found)
+	c.addSizes(ctx, present)
+	c.addTiers(ctx, slices.DeleteFunc(present, func(t *Topic) bool { return !topicconfig.Tiered(t.Config) }))
+	for _, t := range denied {
+		t.err = nil
 	}
-	c.addSizes(ctx, topics)
-	return topics, nil
+	return withErrors(found), nil
 }
 
 // DescribeSettings describes topics with their overrides, and without offsets and sizes. No names mean
 // all topics but the internal ones. A topic whose overrides the client may not read has an Error.
 func (c *Client) DescribeSettings(ctx context.Context, names []string) ([]Topic, error) {
-	if len(names) == 0 {
-		all, err := c.adm.ListTopics(ctx)
-		if err != nil {
-			return nil, fmt.Errorf("list topics: %w", err)
-		}
-		names = all.Names()
+	if len(names) > 0 {
+		found, err := c.lookUp(ctx, names)
+		c.addOverrides(ctx, found)
+		return withErrors(found), err
 	}
-	found, err := c.lookUp(ctx, names)
+	found, err := c.metadata(ctx, nil)
+	found = slices.DeleteFunc(found, func(t lookedUp) bool { return t.Internal })
+	c.addOverrides(ctx, found)
+	found = slices.DeleteFunc(found, func(t lookedUp) bool { return isDeleted(t.err) }) // since it was listed
+	return withErrors(found), err
+}
+
+// addOverrides records each failure in its topic, and returns the topics whose failure is a missing ACL.
+func (c *Client) addOverrides(ctx context.Context, found []lookedUp) (denied []*lookedUp) {
+	described := c.describeConfigs(ctx, topicResources(namesOfTopics(foundTopics(found))), nil)
+	for i := range found {
+		t := &found[i]
+		if t.err != nil {
+			continue
+		}
+		d := described[TopicResource(t.Name)]
+		t.err = d.err
+		if d.err == nil {
+			t.Config = overrides(d.settings)
+		} else if errors.Is(d.err, kerr.TopicAuthorizationFailed) {
+			denied = append(denied, t)
+		}
+	}
+	return denied
+}
+
+func withErrors(found []lookedUp) []Topic {
 	topics := make([]Topic, len(found))
 	for i, t := range found {
-		if t.err == nil {
-			var settings []Setting
-			settings, t.err = c.settings(ctx, TopicResource(t.Name))
-			t.Config = overrides(settings)
-		}
 		topics[i] = t.Topic
 		topics[i].Error = errorText(t.err)
 	}
-	return topics, err
+	return topics
 }
 
-func (c *Client) addOffsets(ctx context.Context, t *Topic) {
-	starts, startErr := c.listOffsets(ctx, t.Name, c.adm.ListStartOffsets)
-	ends, endErr := c.listOffsets(ctx, t.Name, c.adm.ListEndOffsets)
-	for i := range t.Partitions {
-		p := &t.Partitions[i]
-		var noStart, noEnd error
-		p.StartOffset, noStart = offsetOf(starts, startErr, t.Name, p.Partition)
-		p.EndOffset, noEnd = offsetOf(ends, endErr, t.Name, p.Partition)
-		p.Error = errorText(cmp.Or(noStart, noEnd))
+func (c *Client) addOffsets(ctx context.Context, topics ...*Topic) {
+	starts := c.offsetsOfAll(ctx, topics, func(string) int64 { return earliestTimestamp })
+	ends := c.offsetsOfAll(ctx, topics, func(string) int64 { return latestTimestamp })
+	for _, t := range topics {
+		for i := range t.Partitions {
+			p := &t.Partitions[i]
+			var noStart, noEnd error
+			p.StartOffset, noStart = starts.of(t.Name, p.Partition)
+			p.EndOffset, noEnd = ends.of(t.Name, p.Partition)
+			p.Error = errorText(cmp.Or(noStart, noEnd))
+		}
 	}
 }
 

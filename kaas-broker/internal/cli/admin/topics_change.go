@@ -35,13 +35,20 @@ func (c *Client) CreateTopics(ctx context.Context, names []string, spec NewTopic
 	if err != nil {
 		return nil, fmt.Errorf("create topics: %w", err)
 	}
+	var kept []string
+	for name, response := range responses {
+		if spec.IfNotExists && errors.Is(response.Err, kerr.TopicAlreadyExists) {
+			kept = append(kept, name)
+		}
+	}
+	unapplied := c.unappliedWarnings(ctx, kept, spec)
 	outcomes := make([]Outcome, len(names))
 	for i, name := range names {
 		o := Outcome{Name: name, Action: Created}
 		response, err := responses.On(name, nil)
 		err = cmp.Or(err, WithMessage(response.Err, response.ErrMessage))
 		if spec.IfNotExists && errors.Is(err, kerr.TopicAlreadyExists) {
-			o.Action, o.Warnings, err = Unchanged, c.unappliedWarnings(ctx, name, spec), nil
+			o.Action, o.Warnings, err = Unchanged, unapplied[name], nil
 		} else {
 			o.Warnings = NewTopicWarnings(name, spec.Config)
 			if partitions := max(response.NumPartitions, spec.Partitions); partitions > 0 {
@@ -62,26 +69,32 @@ func (c *Client) CreateTopics(ctx context.Context, names []string, spec NewTopic
 	return outcomes, nil
 }
 
-// unappliedWarnings names the parts of spec in which an existing topic differs.
-func (c *Client) unappliedWarnings(ctx context.Context, name string, spec NewTopic) []string {
-	var differing []string
-	if spec.Partitions > 0 {
-		if t, err := c.topicWith(ctx, name, nil); err == nil && len(t.Partitions) != int(spec.Partitions) {
-			differing = append(differing, keyPartitions)
-		}
-	}
-	if keys := slices.Sorted(maps.Keys(spec.Config)); len(keys) > 0 {
-		settings, _ := c.settings(ctx, TopicResource(name), keys...) // without the ACL, nothing is known to differ
-		for _, s := range settings {
-			if s.Value != nil && *s.Value != spec.Config[s.Key] {
-				differing = append(differing, s.Key)
+// unappliedWarnings names the parts of spec in which existing topics differ. Without the ACLs to
+// look, nothing is known to differ.
+func (c *Client) unappliedWarnings(ctx context.Context, names []string, spec NewTopic) map[string][]string {
+	differing := map[string][]string{}
+	if spec.Partitions > 0 && len(names) > 0 {
+		found, _ := c.lookUp(ctx, names)
+		for _, t := range foundTopics(found) {
+			if len(t.Partitions) != int(spec.Partitions) {
+				differing[t.Name] = []string{keyPartitions}
 			}
 		}
 	}
-	if len(differing) == 0 {
-		return nil
+	if len(spec.Config) > 0 {
+		for r, d := range c.describeConfigs(ctx, topicResources(names), slices.Collect(maps.Keys(spec.Config))) {
+			for _, s := range d.settings {
+				if s.Value != nil && *s.Value != spec.Config[s.Key] {
+					differing[r.name] = append(differing[r.name], s.Key)
+				}
+			}
+		}
 	}
-	return []string{fmt.Sprintf("%s exists, and keeps its other values of %s; kaas topics alter changes them", name, strings.Join(differing, ", "))}
+	warnings := make(map[string][]string, len(differing))
+	for name, keys := range differing {
+		warnings[name] = []string{fmt.Sprintf("%s exists, and keeps its other values of %s; kaas topics alter changes them", name, strings.Join(keys, ", "))}
+	}
+	return warnings
 }
 
 const keyPartitions, keyRecords = "partitions", "records"
@@ -102,58 +115,63 @@ func (c *Client) AlterTopics(ctx context.Context, names []string, edit TopicEdit
 		return nil, err
 	}
 	edits := map[string]TopicEdit{}
-	for _, t := range topics {
-		if t.err == nil {
-			edits[t.Name] = edit
+	var growing []string
+	for _, t := range foundTopics(topics) {
+		edits[t.Name] = edit
+		if edit.grows(t) {
+			growing = append(growing, t.Name)
 		}
 	}
 	warnings := c.LossWarnings(ctx, edits)
-	outcomes := make([]Outcome, len(topics))
+	refusals := c.setPartitions(ctx, growing, edit.Partitions, true)
 	for i := range topics {
-		o := c.alterTopic(ctx, &topics[i], edit, dryRun)
+		topics[i].err = cmp.Or(topics[i].err, refusals[topics[i].Name])
+	}
+	configured := c.editConfigs(ctx, topicResources(namesOfTopics(foundTopics(topics))), edit.ConfigEdit, dryRun)
+	if !dryRun { // last, because it cannot be undone
+		growing = slices.DeleteFunc(growing, func(name string) bool { return refusals[name] != nil || configured[TopicResource(name)].Error != "" })
+		refusals = c.setPartitions(ctx, growing, edit.Partitions, false)
+	}
+	outcomes := make([]Outcome, len(topics))
+	for i, t := range topics {
+		o := configured[TopicResource(t.Name)]
+		switch {
+		case t.err != nil:
+			o.Action, o.Error = Altered, t.err.Error()
+		case o.Error != "" || !edit.grows(&t.Topic):
+		case refusals[t.Name] != nil:
+			o.Action, o.Error = Altered, "add partitions: "+refusals[t.Name].Error()
+		default:
+			o.Action = Altered
+			o.Changes = append(o.Changes, Change{Key: keyPartitions, From: text(len(t.Partitions)), To: text(edit.Partitions)})
+			o.finish(dryRun, nil)
+		}
+		o.Name = t.Name
 		if o.Error == "" || o.Done {
-			o.Warnings = warnings[o.Name]
+			o.Warnings = warnings[t.Name]
 		}
 		outcomes[i] = o
 	}
 	return outcomes, nil
 }
 
-func (c *Client) alterTopic(ctx context.Context, t *lookedUp, edit TopicEdit, dryRun bool) Outcome {
-	err := t.err
-	grows := edit.Partitions != 0 && edit.Partitions != len(t.Partitions)
-	if err == nil && grows {
-		err = c.setPartitions(ctx, t.Name, edit.Partitions, true)
-	}
-	if err != nil {
-		return Outcome{Name: t.Name, Action: Altered, Error: err.Error()}
-	}
-	o := c.editConfig(ctx, TopicResource(t.Name), edit.ConfigEdit, dryRun)
-	o.Name = t.Name
-	if o.Error != "" || !grows {
-		return o
-	}
-	o.Action = Altered
-	if !dryRun { // last, because it cannot be undone
-		if err := c.setPartitions(ctx, t.Name, edit.Partitions, false); err != nil {
-			o.Error = "add partitions: " + err.Error()
-			return o
-		}
-	}
-	o.Changes = append(o.Changes, Change{Key: keyPartitions, From: text(len(t.Partitions)), To: text(edit.Partitions)})
-	o.finish(dryRun, nil)
-	return o
+func (e TopicEdit) grows(t *Topic) bool {
+	return e.Partitions != 0 && e.Partitions != len(t.Partitions)
 }
 
-func (c *Client) setPartitions(ctx context.Context, topic string, total int, validateOnly bool) error {
+// setPartitions returns the refusals by topic.
+func (c *Client) setPartitions(ctx context.Context, topics []string, total int, validateOnly bool) map[string]error {
 	update := c.adm.UpdatePartitions
 	if validateOnly {
 		update = c.adm.ValidateUpdatePartitions
 	}
-	responses, err := update(ctx, total, topic)
-	if err != nil {
-		return err
+	refusals := map[string]error{}
+	for _, batch := range Batches(topics, func(string) int { return total }) {
+		responses, failure := update(ctx, total, batch...)
+		for _, topic := range batch {
+			response, err := responses.On(topic, nil)
+			refusals[topic] = cmp.Or(failure, err, WithMessage(response.Err, response.ErrMessage))
+		}
 	}
-	response, err := responses.On(topic, nil)
-	return cmp.Or(err, WithMessage(response.Err, response.ErrMessage))
+	return refusals
 }

@@ -23,6 +23,9 @@ const countTimeout = 2 * time.Second
 // DeleteTopics deletes topics with their records, and warns of the records and offsets that go. A dry
 // run checks each deletion, and also lists them as changes.
 func (c *Client) DeleteTopics(ctx context.Context, names []string, ifExists, dryRun bool) ([]Outcome, error) {
+	if len(names) == 0 {
+		return []Outcome{}, nil
+	}
 	topics, err := c.lookUp(ctx, names)
 	if err != nil {
 		return nil, err
@@ -51,6 +54,7 @@ func (c *Client) planDeletions(ctx context.Context, topics []lookedUp, dryRun bo
 		defer cancel()
 	}
 	readers := sync.OnceValues(func() (map[string]groupOffsets, error) { return c.groupsByTopic(ctx) })
+	stocks := c.takeStocks(ctx, namesOfTopics(foundTopics(topics)))
 	outcomes := make([]Outcome, len(topics))
 	for i := range topics {
 		t, o := &topics[i], &outcomes[i]
@@ -61,7 +65,7 @@ func (c *Client) planDeletions(ctx context.Context, topics []lookedUp, dryRun bo
 		if t.err != nil {
 			continue
 		}
-		s := c.takeStock(ctx, t.Name)
+		s := stocks[t.Name]
 		if !s.isEmpty() {
 			o.warnf("the deletion removes %s", s.all())
 		}

@@ -59,7 +59,7 @@ func (c *Client) partitionSizes(ctx context.Context, leaders map[topicPartition]
 	return sizes
 }
 
-func (c *Client) addSizes(ctx context.Context, topics []Topic) {
+func (c *Client) addSizes(ctx context.Context, topics []*Topic) {
 	leaders := map[topicPartition]int32{}
 	for _, t := range topics {
 		for _, p := range t.Partitions {

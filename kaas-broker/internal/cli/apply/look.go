@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/manifest"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 )
@@ -99,39 +100,11 @@ func compare(t manifest.Topic, s *state) Change {
 // settings are the keys in which the topic differs from what is wanted. Keys that it has and a
 // manifest lacks are among them.
 func (s *state) settings(wanted map[string]string) []Setting {
-	keys := slices.Collect(maps.Keys(wanted))
+	own := map[string]string{}
 	for key, entry := range s.config {
-		if _, stays := wanted[key]; entry.own && !stays {
-			keys = append(keys, key)
-		}
-	}
-	slices.Sort(keys)
-	var changed []Setting
-	for _, key := range keys {
-		setting, entry := Setting{Key: key}, s.config[key]
 		if entry.own {
-			setting.From = &entry.value
-		}
-		if value, stays := wanted[key]; stays {
-			setting.To = &value
-		}
-		if !entry.own || setting.To == nil || !same(entry.kind, entry.value, *setting.To) {
-			changed = append(changed, setting)
+			own[key] = entry.value
 		}
 	}
-	return changed
-}
-
-// same compares values as Kafka reads them: "compact, delete" is "compact,delete".
-func same(kind configdef.Type, a, b string) bool {
-	if a == b {
-		return true
-	}
-	definition := configdef.Definition{Type: kind}
-	first, err := definition.Parse(a)
-	if err != nil {
-		return false
-	}
-	second, err := definition.Parse(b)
-	return err == nil && first.Text() == second.Text()
+	return admin.CompareValues(own, wanted, func(key string) configdef.Type { return s.config[key].kind })
 }

@@ -12,10 +12,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/manifest"
 )
 
-// Print tells people what is, or would be, changed in each topic and for each user. What is wrong
-// goes to problems.
+// Print tells people what is, or would be, changed in each object. What is wrong goes
+// to problems.
 func (r *Result) Print(out, problems io.Writer) error {
-	if err := printChanges(out, r.Topics, r.Users); err != nil {
+	if err := r.printChanges(out); err != nil {
 		return err
 	}
 	problems = printable.Lines(problems)
@@ -48,14 +48,17 @@ func (r *Result) end() string {
 	}
 }
 
-func printChanges(out io.Writer, topics []Change, users []UserChange) error {
+func (r *Result) printChanges(out io.Writer) error {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	for i := range topics {
-		topics[i].print(table)
+	for i := range r.Topics {
+		r.Topics[i].print(table)
 	}
-	for i := range users {
-		users[i].print(table)
+	for i := range r.Users {
+		r.Users[i].print(table)
+	}
+	for i := range r.Settings {
+		r.Settings[i].print(table)
 	}
 	if err := table.Flush(); err != nil {
 		return err
@@ -70,7 +73,7 @@ func (c *Change) print(table io.Writer) {
 		fmt.Fprintf(table, "  partitions\t%s\n", c.Partitions)
 	}
 	for _, s := range c.Config {
-		value := s.String()
+		value := transition(s)
 		if c.Action == Create {
 			value = orBrokers(s.To)
 		}
@@ -127,8 +130,8 @@ func (c Count) String() string {
 	}
 }
 
-// String is FROM → TO; "default" is that of the broker.
-func (s Setting) String() string { return orBrokers(s.From) + " → " + orBrokers(s.To) }
+// transition is FROM → TO; "default" is that of the broker.
+func transition(s Setting) string { return orBrokers(s.From) + " → " + orBrokers(s.To) }
 
 func orBrokers(value *string) string {
 	switch {

@@ -1,15 +1,18 @@
 package apply
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 )
 
-// request sends one request of each kind that is needed. With validateOnly the brokers carry
-// nothing out. What fails is among the Errors of its row.
+// request sends each kind of change in as few requests as a controller accepts. With validateOnly the
+// brokers carry nothing out. What fails is among the Errors of its row.
 func request(ctx context.Context, cluster kmsg.Requestor, changes []Change, validateOnly bool) {
 	var created, configured, grown []*Change
 	for i := range changes {
@@ -29,27 +32,42 @@ func request(ctx context.Context, cluster kmsg.Requestor, changes []Change, vali
 		changes []*Change
 		send    func(ctx context.Context, cluster kmsg.Requestor, changes []*Change, validateOnly bool) (answers, error)
 	}{{created, createTopics}, {configured, alterConfigs}, {grown, createPartitions}} {
-		if len(kind.changes) == 0 {
-			continue
-		}
-		refusals, err := kind.send(ctx, cluster, kind.changes, validateOnly)
-		for _, c := range kind.changes {
-			why, answered := refusals[c.Topic]
-			switch {
-			case err != nil:
-				why = err
-			case !answered:
-				why = errUnanswered
-			}
-			if why = explainStorage(why); why != nil {
-				c.Errors = append(c.Errors, why.Error())
-			}
+		for _, batch := range admin.Batches(kind.changes, (*Change).size) {
+			refusals, err := kind.send(ctx, cluster, batch, validateOnly)
+			refusals.record(batch, err)
 		}
 	}
 }
 
+// assumedPartitions stands for the broker's default, which is unknown before the validation.
+const assumedPartitions = 50
+
+// size counts what a controller has to write for the change.
+func (c *Change) size() int {
+	if c.Partitions == nil {
+		return len(c.Config)
+	}
+	return 1 + len(c.Config) + int(cmp.Or(c.Partitions.To, assumedPartitions)-c.Partitions.From)
+}
+
 // answers are the errors of a response's rows by topic, nil for those that went well.
 type answers map[string]error
+
+// record adds each refusal, or the error of the whole request, to its change.
+func (a answers) record(changes []*Change, err error) {
+	for _, c := range changes {
+		why, answered := a[c.Topic]
+		switch {
+		case err != nil:
+			why = err
+		case !answered:
+			why = errUnanswered
+		}
+		if why = explainStorage(why); why != nil {
+			c.Errors = append(c.Errors, why.Error())
+		}
+	}
+}
 
 func createTopics(ctx context.Context, cluster kmsg.Requestor, changes []*Change, validateOnly bool) (answers, error) {
 	request := kmsg.NewPtrCreateTopicsRequest()

@@ -3,6 +3,7 @@ package apply
 import (
 	"slices"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/manifest"
 )
 
@@ -13,6 +14,8 @@ type Result struct {
 	Topics []Change `json:"topics"`
 	// Users are in the order of their manifests.
 	Users []UserChange `json:"users,omitempty"`
+	// Settings are in the order of their manifests.
+	Settings []SettingsChange `json:"settings,omitempty"`
 	// Problems are those of manifests; with any of them nothing is changed.
 	Problems []manifest.Problem `json:"problems,omitempty"`
 	// Error is why the cluster could not be asked.
@@ -24,13 +27,14 @@ type Result struct {
 	begun bool
 }
 
-// OK reports whether all topics and users are as their manifests say, or could be.
+// OK reports whether all objects are as their manifests say, or could be.
 func (r *Result) OK() bool { return len(r.Problems) == 0 && r.Error == "" && !r.refused() }
 
-// refused reports whether a topic or user cannot be what its manifest says.
+// refused reports whether an object cannot be what its manifest says.
 func (r *Result) refused() bool {
 	return slices.ContainsFunc(r.Topics, func(c Change) bool { return len(c.Errors) > 0 }) ||
-		slices.ContainsFunc(r.Users, func(c UserChange) bool { return len(c.Errors) > 0 })
+		slices.ContainsFunc(r.Users, func(c UserChange) bool { return len(c.Errors) > 0 }) ||
+		slices.ContainsFunc(r.Settings, func(c SettingsChange) bool { return len(c.Errors) > 0 })
 }
 
 // Action is what a topic needs.
@@ -72,10 +76,6 @@ type Count struct {
 	To   int32 `json:"to"`
 }
 
-// Setting is a key of the topic's configuration. A value is nil where the topic has none of its
-// own, so that the broker's default applies.
-type Setting struct {
-	Key  string  `json:"key"`
-	From *string `json:"from"`
-	To   *string `json:"to"`
-}
+// Setting is a key that changes. A value is nil where the object has none of its own, so that the
+// default applies.
+type Setting = admin.Change

@@ -2,11 +2,12 @@ package apply
 
 import (
 	"context"
+	"errors"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/users"
@@ -31,23 +32,16 @@ type Options struct {
 // it as a whole.
 func Run(ctx context.Context, o Options) Result {
 	result := Result{DryRun: o.DryRun, Topics: []Change{}}
-	type loaded struct {
-		objects  manifest.Objects
-		problems []manifest.Problem
-	}
-	read, err := userfile.Await(ctx, func() (l loaded, _ error) {
-		l.objects, l.problems = manifest.Load(o.Paths, o.Input)
-		return l, nil
-	})
+	objects, problems, err := manifest.LoadWithin(ctx, o.Paths, o.Input)
 	if err != nil {
-		result.Error = "read manifests: " + err.Error()
+		result.Error = err.Error()
 		return result
 	}
-	if result.Problems = read.problems; len(read.problems) > 0 {
+	if result.Problems = problems; len(problems) > 0 {
 		return result
 	}
-	result.skipped = read.objects.Skipped
-	if err := result.run(ctx, o, read.objects); err != nil {
+	result.skipped = objects.Skipped
+	if err := result.run(ctx, o, objects); err != nil {
 		result.Error = err.Error()
 	}
 	return result
@@ -60,27 +54,58 @@ func (r *Result) run(ctx context.Context, o Options, objects manifest.Objects) e
 	}
 	defer client.Close()
 	asking := admin.New(client, time.Minute)
-	if len(objects.Topics) > 0 {
-		defaults := sync.OnceValues(func() (config.Values, error) { return asking.CleanupDefaults(ctx) })
-		if r.Topics, err = look(ctx, client, objects.Topics, defaults); err != nil {
-			return asking.Explain(ctx, err)
-		}
-	}
-	r.Users = lookAtUsers(ctx, client, objects.Users)
-	request(ctx, asking, r.Topics, true)
-	warnOfLosses(ctx, asking, r.Topics)
-	if r.refused() || o.DryRun {
-		return nil
+	if err := r.plan(ctx, asking, objects); err != nil || r.refused() || o.DryRun {
+		return err
 	}
 	r.begun = true
-	request(ctx, asking, r.Topics, false)
+	return r.execute(ctx, asking)
+}
+
+// plan compares the cluster with the manifests, and lets the brokers validate the changes.
+func (r *Result) plan(ctx context.Context, cluster *admin.Client, objects manifest.Objects) (err error) {
+	quotas := sync.OnceValues(func() (map[manifest.Subject]map[string]string, error) { return readQuotas(ctx, cluster) })
+	r.Settings = lookAtSettings(ctx, cluster, objects.Settings, quotas)
+	if len(objects.Topics) > 0 {
+		defaults := sync.OnceValues(func() (config.Values, error) {
+			if slices.ContainsFunc(r.Settings, func(c SettingsChange) bool { return c.changesCleanup() }) {
+				return config.Values{}, errors.New("the manifests change the brokers' defaults too")
+			}
+			return cluster.CleanupDefaults(ctx)
+		})
+		if r.Topics, err = look(ctx, cluster, objects.Topics, defaults); err != nil {
+			return err
+		}
+	}
+	r.Users = lookAtUsers(ctx, cluster, objects, quotas)
+	request(ctx, cluster, r.Topics, true)
+	alterSettings(ctx, cluster, r.Settings, true)
+	alterQuotas(ctx, cluster, r.quotaChanges(), true)
+	r.warnOfLosses(ctx, cluster)
+	return nil
+}
+
+// execute changes the brokers' defaults only after all topics have their own settings, because a
+// shorter default would delete the records that a topic's manifest keeps.
+func (r *Result) execute(ctx context.Context, cluster *admin.Client) error {
+	request(ctx, cluster, r.Topics, false)
+	topicsDone := !r.refused()
+	if topicsDone {
+		alterSettings(ctx, cluster, r.Settings, false)
+	}
+	steps := &users.Sequence{Cluster: cluster}
+	changeACLs(ctx, steps, r.Users)
+	alterQuotas(ctx, steps, r.quotaChanges(), false)
 	for i := range r.Topics {
 		c := &r.Topics[i]
 		c.Done = c.Action != None && len(c.Errors) == 0
 	}
-	steps := &users.Sequence{Cluster: client}
 	for i := range r.Users {
-		r.Users[i].execute(ctx, steps)
+		c := &r.Users[i]
+		c.Done = c.Action != None && len(c.Errors) == 0
+	}
+	for i := range r.Settings {
+		c := &r.Settings[i]
+		c.Done = c.Action != None && len(c.Errors) == 0 && (topicsDone || c.subject.IsQuota())
 	}
 	return steps.Unconfirmed
 }

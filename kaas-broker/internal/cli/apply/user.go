@@ -2,13 +2,9 @@ package apply
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
-	"strconv"
-	"strings"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -36,33 +32,50 @@ type UserChange struct {
 	// Errors are why the user cannot be what the manifest says.
 	Errors []string `json:"errors,omitempty"`
 
-	name        string // for quotas; empty for a principal that has none
+	subject     manifest.Subject // of its quotas; zero for a principal that has none
 	add, remove []auth.Rule
-	limits      []users.Limit
 }
 
-const userPrincipal = "User:"
-
 // lookAtUsers compares users with their manifests and changes nothing. What is impossible is among
-// the Errors of its row.
-func lookAtUsers(ctx context.Context, cluster kmsg.Requestor, manifests []manifest.User) []UserChange {
-	changes := make([]UserChange, 0, len(manifests))
-	for _, m := range manifests {
-		c := UserChange{Principal: m.Principal, Place: m.Place, Action: None, Warnings: users.Warnings(m.Rules)}
-		if name, is := strings.CutPrefix(m.Principal, userPrincipal); is && m.Principal != auth.Everybody {
-			c.name = name
+// the Errors of its row. It sends each request once, and only if a manifest needs it.
+func lookAtUsers(ctx context.Context, cluster kmsg.Requestor, objects manifest.Objects, quotas quotaTable) []UserChange {
+	rules := sync.OnceValues(func() (map[string][]auth.Rule, error) { return rulesByPrincipal(ctx, cluster, objects.Users) })
+	passwords := sync.OnceValues(func() (map[string][]string, error) { return users.Passwords(ctx, cluster) })
+	elsewhere := map[manifest.Subject]bool{} // the quotas that have a manifest of their own
+	for _, m := range objects.Settings {
+		elsewhere[m.Subject] = true
+	}
+	changes := make([]UserChange, 0, len(objects.Users))
+	for _, m := range objects.Users {
+		c := UserChange{Principal: m.Principal, Place: m.Place, Action: None, Warnings: users.Warnings(m.Rules), subject: m.QuotaSubject()}
+		c.note(c.compareRules(rules, m.Rules))
+		if c.subject.IsQuota() && !elsewhere[c.subject] {
+			var err error
+			c.Quotas, err = quotas.compare(c.subject, manifest.FormatLimits(m.Quotas))
+			c.note(err)
 		}
-		c.note(c.compareRules(ctx, cluster, m.Rules))
-		c.note(c.compareQuotas(ctx, cluster, m.Quotas))
-		if m.Password && c.name != "" {
-			c.note(c.lookForPassword(ctx, cluster))
+		if m.Password && c.subject.User != "" {
+			c.note(c.lookForPassword(passwords))
 		}
-		if len(c.add)+len(c.remove)+len(c.limits) > 0 {
+		if len(c.add)+len(c.remove)+len(c.Quotas) > 0 {
 			c.Action = Alter
 		}
 		changes = append(changes, c)
 	}
 	return changes
+}
+
+func rulesByPrincipal(ctx context.Context, cluster kmsg.Requestor, manifests []manifest.User) (map[string][]auth.Rule, error) {
+	var only string
+	if len(manifests) == 1 {
+		only = manifests[0].Principal
+	}
+	rules, err := users.Rules(ctx, cluster, only)
+	all := map[string][]auth.Rule{}
+	for _, rule := range rules {
+		all[rule.Principal] = append(all[rule.Principal], rule)
+	}
+	return all, err
 }
 
 func (c *UserChange) note(err error) {
@@ -71,26 +84,17 @@ func (c *UserChange) note(err error) {
 	}
 }
 
-func (c *UserChange) compareRules(ctx context.Context, cluster kmsg.Requestor, wanted []auth.Rule) error {
-	present, err := users.Rules(ctx, cluster, c.Principal)
+func (c *UserChange) compareRules(rules func() (map[string][]auth.Rule, error), wanted []auth.Rule) error {
+	all, err := rules()
 	if users.Unruled(err) && len(wanted) == 0 {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	c.add, c.remove = without(wanted, present), without(present, wanted)
+	c.add, c.remove = users.Without(wanted, all[c.Principal]), users.Without(all[c.Principal], wanted)
 	c.Added, c.Removed = texts(c.add), texts(c.remove)
 	return nil
-}
-
-// without are the rules that are not among others.
-func without(rules, others []auth.Rule) []auth.Rule {
-	known := make(map[auth.Rule]bool, len(others))
-	for _, rule := range others {
-		known[rule] = true
-	}
-	return slices.DeleteFunc(slices.Clone(rules), func(rule auth.Rule) bool { return known[rule] })
 }
 
 func texts(rules []auth.Rule) []string {
@@ -101,60 +105,13 @@ func texts(rules []auth.Rule) []string {
 	return all
 }
 
-func (c *UserChange) compareQuotas(ctx context.Context, cluster kmsg.Requestor, wanted map[string]float64) error {
-	if c.name == "" {
-		return nil
-	}
-	present, err := users.Quotas(ctx, cluster, users.Entity{"user": &c.name})
-	if errors.Is(err, users.ErrNoQuotas) && len(wanted) == 0 {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	all := maps.Clone(present)
-	maps.Copy(all, wanted)
-	for _, key := range slices.Sorted(maps.Keys(all)) {
-		from, has := present[key]
-		to, stays := wanted[key]
-		if has && stays && from == to {
-			continue
-		}
-		limit, setting := users.Limit{Key: key}, Setting{Key: key}
-		if has {
-			setting.From = number(from)
-		}
-		if stays {
-			limit.To, setting.To = &to, number(to)
-		}
-		c.limits, c.Quotas = append(c.limits, limit), append(c.Quotas, setting)
-	}
-	return users.AlterQuotas(ctx, cluster, users.Entity{"user": &c.name}, c.limits, true)
-}
-
-func number(value float64) *string {
-	text := strconv.FormatFloat(value, 'f', -1, 64)
-	return &text
-}
-
 // lookForPassword says how a user gets a password who has none.
-func (c *UserChange) lookForPassword(ctx context.Context, cluster kmsg.Requestor) error {
-	found, err := users.Passwords(ctx, cluster, c.name)
-	if err == nil && len(found) == 0 {
-		c.Notes = append(c.Notes, fmt.Sprintf("%s has no password yet, and manifests set none: kaas users add %s does", c.name, users.ShellWord(c.name)))
+func (c *UserChange) lookForPassword(passwords func() (map[string][]string, error)) error {
+	found, err := passwords()
+	if name := c.subject.User; err == nil && len(found[name]) == 0 {
+		c.Notes = append(c.Notes, fmt.Sprintf("%s has no password yet, and manifests set none: kaas users add %s does", name, users.ShellWord(name)))
 	}
 	return err
-}
-
-// execute makes rules before it deletes others, so that an active user never loses a permission
-// that stays.
-func (c *UserChange) execute(ctx context.Context, cluster kmsg.Requestor) {
-	c.note(users.AddRules(ctx, cluster, c.add))
-	if len(c.Errors) == 0 {
-		c.note(users.RemoveRules(ctx, cluster, c.remove))
-	}
-	c.note(users.AlterQuotas(ctx, cluster, users.Entity{"user": &c.name}, c.limits, false))
-	c.Done = c.Action != None && len(c.Errors) == 0
 }
 
 func (c *UserChange) print(table io.Writer) {
@@ -162,7 +119,7 @@ func (c *UserChange) print(table io.Writer) {
 	printEach(table, "new rule", c.Added)
 	printEach(table, "rule removed", c.Removed)
 	for _, s := range c.Quotas {
-		printRow(table, "  "+s.Key, s.String())
+		printRow(table, "  "+s.Key, transition(s))
 	}
 	printEach(table, "note", c.Notes)
 	printEach(table, "warning", c.Warnings)

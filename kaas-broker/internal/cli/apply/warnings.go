@@ -10,7 +10,16 @@ import (
 )
 
 // warnOfLosses names the records that the accepted changes delete or split.
-func warnOfLosses(ctx context.Context, cluster *admin.Client, changes []Change) {
+func (r *Result) warnOfLosses(ctx context.Context, cluster *admin.Client) {
+	warnOfTopics(ctx, cluster, r.Topics)
+	for i := range r.Settings {
+		if c := &r.Settings[i]; c.changesCleanup() && len(c.Errors) == 0 {
+			c.Warnings = cluster.ConfigWarnings(ctx, admin.ResourceOf(c.subject), c.edit)
+		}
+	}
+}
+
+func warnOfTopics(ctx context.Context, cluster *admin.Client, changes []Change) {
 	edits := map[string]admin.TopicEdit{}
 	for i := range changes {
 		if c := &changes[i]; c.Action == Alter && len(c.Errors) == 0 {
@@ -28,11 +37,16 @@ func warnOfLosses(ctx context.Context, cluster *admin.Client, changes []Change) 
 }
 
 func (c *Change) edit() admin.TopicEdit {
-	edit := admin.TopicEdit{ConfigEdit: admin.ConfigEdit{Set: map[string]string{}}}
+	edit := admin.TopicEdit{ConfigEdit: configEdit(c.Config)}
 	if c.Partitions != nil {
 		edit.Partitions = int(c.Partitions.To)
 	}
-	for _, s := range c.Config {
+	return edit
+}
+
+func configEdit(changes []Setting) admin.ConfigEdit {
+	edit := admin.ConfigEdit{Set: map[string]string{}}
+	for _, s := range changes {
 		if s.To == nil {
 			edit.Unset = append(edit.Unset, s.Key)
 		} else {
@@ -60,6 +74,9 @@ func (r *Result) Losses() []string {
 		if len(removed) > 0 && len(c.Errors) == 0 {
 			all = append(all, fmt.Sprintf("%s loses the ACLs and quotas that its manifest lacks: %s", c.Principal, strings.Join(removed, ", ")))
 		}
+	}
+	for i := range r.Settings {
+		all = append(all, r.Settings[i].Warnings...)
 	}
 	return all
 }

@@ -88,14 +88,8 @@ func (r *restore) findTopic(index *snapshots.Snapshot, stored *assignment.Assign
 	row, found := stored.Named(wanted.Source)
 	switch {
 	case !found || row.State != assignment.Live:
-		var names []string
-		for _, other := range stored.Topics() {
-			if other.State == assignment.Live {
-				names = append(names, other.Name)
-			}
-		}
 		advice := "; use an earlier backup"
-		if nearest := configdef.Nearest(wanted.Source, names); nearest != "" {
+		if nearest := configdef.Nearest(wanted.Source, liveNames(stored)); nearest != "" {
 			advice = fmt.Sprintf(" (did you mean %s?)", nearest)
 		}
 		return nil, fmt.Errorf("the %s has no topic %s%s", index.Inventory.Label(), wanted.Source, advice)

@@ -56,6 +56,16 @@ func TestRestoreUnderOldAndNewNames(t *testing.T) {
 	})
 }
 
+func TestRestoreByPattern(t *testing.T) {
+	play(t, single, func(s *site) {
+		s.do("topics create shop-1 shop-2 other", "produce -t shop-2 one", "snapshots create nightly", "topics delete shop-1 shop-2 other")
+		s.expect("topics restore --regex shop"+fromNightly, 1, "no topic matches")
+		s.expect("topics restore --regex shop-.*=new"+fromNightly, 2, "new names")
+		s.expect("topics restore --regex shop-.*"+fromNightly, 0, "shop-1: restored", "shop-2: restored", "!other")
+		s.expectValues("shop-2", "one")
+	})
+}
+
 func TestRestoreIntoAnotherClusterWithOtherVolumes(t *testing.T) {
 	play(t, testcluster.Options{Brokers: 1, Volumes: []string{"bulk", "idle"}, SeparateClusterDir: true}, func(old *site) {
 		old.do("topics create orders -c kaas.volumes=bulk", "topics create visits -c kaas.volumes=default",

@@ -1,19 +1,22 @@
 package manifest
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 )
 
 // Input is the path that stands for standard input.
 const Input = "-"
 
 // Load reads files, folders (their files *.yaml, *.yml and *.json, without folders below them) and
-// standard input. Each topic and user may be there once, and nothing at all is a problem.
+// standard input. Each topic, user and subject of settings may be there once, and nothing at all is a problem.
 func Load(paths []string, input io.Reader) (Objects, []Problem) {
 	var objects Objects
 	var problems []Problem
@@ -32,10 +35,26 @@ func Load(paths []string, input io.Reader) (Objects, []Problem) {
 			problems = append(problems, wrong...)
 		}
 	}
-	if len(objects.Topics)+len(objects.Users) == 0 && len(problems) == 0 {
+	if len(objects.Topics)+len(objects.Users)+len(objects.Settings) == 0 && len(problems) == 0 {
 		problems = append(problems, Problem{Place: Place{File: paths[0]}, Message: "there is no manifest; the first line of one is apiVersion: " + APIVersion})
 	}
 	return objects, append(problems, objects.repeated()...)
+}
+
+// LoadWithin is Load that ends with its context, also while a read blocks.
+func LoadWithin(ctx context.Context, paths []string, input io.Reader) (Objects, []Problem, error) {
+	type loaded struct {
+		objects  Objects
+		problems []Problem
+	}
+	read, err := userfile.Await(ctx, func() (l loaded, _ error) {
+		l.objects, l.problems = Load(paths, input)
+		return l, nil
+	})
+	if err != nil {
+		return Objects{}, nil, fmt.Errorf("read manifests: %w", err)
+	}
+	return read.objects, read.problems, nil
 }
 
 // filesOf is a path itself, or the manifests in the folder that it names. It also returns the folders
@@ -81,7 +100,7 @@ func load(path string, input io.Reader) (Objects, []Problem) {
 	return Read(path, file)
 }
 
-// repeated are the topics and users of which an earlier manifest speaks.
+// repeated are the objects of which another manifest speaks.
 func (o *Objects) repeated() []Problem {
 	var problems []Problem
 	first := make(map[string]Place)
@@ -101,6 +120,16 @@ func (o *Objects) repeated() []Problem {
 	for _, u := range o.Users {
 		if u.Principal != "" {
 			check(u.Place, "metadata.name", u.Principal)
+		}
+	}
+	for _, u := range o.Users {
+		if len(u.Quotas) > 0 {
+			first[u.QuotaSubject().String()] = u.Place
+		}
+	}
+	for _, s := range o.Settings {
+		if s.Subject != (Subject{}) {
+			check(s.Place, "metadata.annotations", s.Subject.String())
 		}
 	}
 	return problems

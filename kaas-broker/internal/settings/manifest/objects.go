@@ -4,14 +4,16 @@ import "go.yaml.in/yaml/v3"
 
 // Objects are what manifests declare.
 type Objects struct {
-	Topics []Topic
-	Users  []User
-	// Skipped says which parts of the input are in neither list, although a user may expect an effect.
+	Topics   []Topic
+	Users    []User
+	Settings []Settings
+	// Skipped says which parts of the input are in no list, although a user may expect an effect.
 	Skipped []string
 }
 
 func (o *Objects) add(more Objects) {
 	o.Topics, o.Users = append(o.Topics, more.Topics...), append(o.Users, more.Users...)
+	o.Settings = append(o.Settings, more.Settings...)
 	o.Skipped = append(o.Skipped, more.Skipped...)
 }
 
@@ -45,12 +47,17 @@ func (r *reader) document(node *yaml.Node) (objects Objects) {
 	return objects
 }
 
-// object reads a manifest of a topic or a user.
+// object reads a manifest of a topic, a user or settings.
 func (r *reader) object(node *yaml.Node) (objects Objects) {
 	version, kind := scalar(node, "apiVersion"), scalar(node, "kind")
 	switch {
 	case kind == "":
 		r.reportf(node, "kind", "it is missing; write kind: %s or kind: %s", KindTopic, KindUser)
+		return objects
+	case kind == kindSettings && version == settingsVersion:
+		return Objects{Settings: []Settings{r.settings(node)}}
+	case kind == kindSettings:
+		r.reportf(node, "apiVersion", "%s; write apiVersion: %s", found(version, kind), settingsVersion)
 		return objects
 	case kind != KindTopic && kind != KindUser:
 		r.reportf(node, "kind", "%q is unknown here; write kind: %s or kind: %s, or leave the document out", kind, KindTopic, KindUser)

@@ -17,6 +17,8 @@ type User struct {
 	Principal string
 	// Password reports that the user authenticates with a password. Manifests do not contain it.
 	Password bool
+	// Mechanism is the SCRAM mechanism of that password, such as SCRAM-SHA-512.
+	Mechanism string
 	// Rules are all ACLs of the principal.
 	Rules []auth.Rule
 	// Quotas are all quotas of the user, under Kafka's names.
@@ -24,6 +26,14 @@ type User struct {
 }
 
 const userPrincipal = "User:"
+
+// QuotaSubject is the entity of the user's quotas. It is the zero value for a principal that is not one user.
+func (u User) QuotaSubject() Subject {
+	if name, is := strings.CutPrefix(u.Principal, userPrincipal); is && u.Principal != auth.Everybody && name != DefaultEntity {
+		return Subject{User: name}
+	}
+	return Subject{}
+}
 
 // Authentication types, in spec.authentication.type.
 var (
@@ -40,11 +50,13 @@ func (r *reader) user(object *yaml.Node, fields map[string]*yaml.Node) User {
 	}
 	spec := r.fields("spec", fields["spec"], []string{"principal", "authentication", "authorization", "quotas", "template", "secretNamespaces"})
 	authType := r.authentication(spec["authentication"])
-	u.Password = slices.Contains(passwordTypes, authType)
+	if slices.Contains(passwordTypes, authType) {
+		u.Password, u.Mechanism = true, strings.ToUpper(authType)
+	}
 	u.Principal = r.principal(spec["principal"], name, authType)
 	u.Rules = r.rules(u.Principal, spec["authorization"])
 	u.Quotas = r.quotas(spec["quotas"])
-	if len(u.Quotas) > 0 && (!strings.HasPrefix(u.Principal, userPrincipal) || u.Principal == auth.Everybody) {
+	if len(u.Quotas) > 0 && !u.QuotaSubject().IsQuota() {
 		r.reportf(spec["quotas"], "spec.quotas", "%s has none: quotas are for one user; kaas quotas sets the default quotas", u.Principal)
 	}
 	return u

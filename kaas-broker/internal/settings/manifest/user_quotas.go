@@ -8,17 +8,29 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 )
 
-// quotaFields are those of spec.quotas and what Kafka calls them. Some have two names.
-var quotaFields = []struct {
+// quotaField is a field of spec.quotas, and the key that Kafka has for it.
+type quotaField struct {
 	field, key string
 	whole      bool
-}{
+}
+
+// quotaFields has two fields for some keys. The first of them is written.
+var quotaFields = []quotaField{
 	{"producerMaxByteRatePerBroker", auth.ProduceByteRate, true},
 	{"producerByteRate", auth.ProduceByteRate, true},
 	{"consumerMaxByteRatePerBroker", auth.FetchByteRate, true},
 	{"consumerByteRate", auth.FetchByteRate, true},
 	{"requestPercentage", auth.RequestPercentage, true},
 	{"controllerMutationRate", auth.ControllerMutationRate, false},
+}
+
+func quotaFieldOf(key string) (_ quotaField, found bool) {
+	for _, known := range quotaFields {
+		if known.key == key {
+			return known, true
+		}
+	}
+	return quotaField{}, false
 }
 
 // quotas reads spec.quotas, each limit under one of its names.

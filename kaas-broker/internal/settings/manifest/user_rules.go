@@ -125,13 +125,17 @@ func (r *reader) resource(path string, parent, node *yaml.Node, rule *auth.Rule)
 // host reads the addresses that a rule is for.
 func (r *reader) host(field string, node *yaml.Node) string {
 	host, _ := r.text(field, node)
-	if host == "" || host == auth.Wildcard {
+	if host == "" {
 		return auth.Wildcard
 	}
-	_, noAddress := netip.ParseAddr(host)
-	_, noNetwork := netip.ParsePrefix(host)
-	if noAddress != nil && noNetwork != nil {
+	if !isHost(host) {
 		r.reportf(node, field, "%.200q is no address; write one such as 10.0.0.1, or a network such as 10.0.0.0/8 (kaas only)", host)
 	}
 	return host
+}
+
+func isHost(host string) bool {
+	_, noAddress := netip.ParseAddr(host)
+	_, noNetwork := netip.ParsePrefix(host)
+	return host == auth.Wildcard || noAddress == nil || noNetwork == nil
 }

@@ -1,10 +1,13 @@
 package users
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -105,11 +108,63 @@ func AlterQuotas(ctx context.Context, cluster kmsg.Requestor, entity Entity, lim
 	if len(limits) == 0 {
 		return nil
 	}
+	return AlterEachQuota(ctx, cluster, []QuotaEdit{{entity, limits}}, validateOnly)[0]
+}
+
+// QuotaEdit is a change of the limits of one entity.
+type QuotaEdit struct {
+	Entity Entity
+	Limits []Limit
+}
+
+// AlterEachQuota is AlterQuotas for different entities in one request. It returns the error of each.
+func AlterEachQuota(ctx context.Context, cluster kmsg.Requestor, edits []QuotaEdit, validateOnly bool) []error {
+	request := &kmsg.AlterClientQuotasRequest{ValidateOnly: validateOnly}
+	for _, edit := range edits {
+		request.Entries = append(request.Entries, edit.entry())
+	}
+	response, failure := request.RequestWith(ctx, cluster)
+	answers := map[string]error{} // Kafka answers in any order
+	if failure == nil {
+		for _, entry := range response.Entries {
+			entity := Entity{}
+			for _, component := range entry.Entity {
+				entity[component.Type] = component.Name
+			}
+			answers[entity.key()] = refusal(entry.ErrorCode, entry.ErrorMessage)
+		}
+	}
+	refusals := make([]error, len(edits))
+	for i, edit := range edits {
+		err, answered := answers[edit.Entity.key()]
+		if !answered {
+			err = cmp.Or(failure, errUnanswered)
+		}
+		if err != nil {
+			refusals[i] = fmt.Errorf("change quotas: %w", err)
+		}
+	}
+	return refusals
+}
+
+// key differs for all entities, which String does not if a name has a comma.
+func (e Entity) key() string {
+	var text strings.Builder
+	for _, kind := range slices.Sorted(maps.Keys(e)) {
+		text.WriteString(strconv.Quote(kind))
+		if name := e[kind]; name != nil {
+			text.WriteString("=" + strconv.Quote(*name))
+		}
+	}
+	return text.String()
+}
+
+func (e QuotaEdit) entry() kmsg.AlterClientQuotasRequestEntry {
 	var entry kmsg.AlterClientQuotasRequestEntry
-	for kind, name := range entity {
+	for kind, name := range e.Entity {
 		entry.Entity = append(entry.Entity, kmsg.AlterClientQuotasRequestEntryEntity{Type: kind, Name: name})
 	}
-	for _, limit := range limits {
+	for _, limit := range e.Limits {
 		op := kmsg.NewAlterClientQuotasRequestEntryOp()
 		op.Key, op.Remove = limit.Key, limit.To == nil
 		if limit.To != nil {
@@ -117,16 +172,5 @@ func AlterQuotas(ctx context.Context, cluster kmsg.Requestor, entity Entity, lim
 		}
 		entry.Ops = append(entry.Ops, op)
 	}
-	request := &kmsg.AlterClientQuotasRequest{Entries: []kmsg.AlterClientQuotasRequestEntry{entry}, ValidateOnly: validateOnly}
-	response, err := request.RequestWith(ctx, cluster)
-	if err != nil {
-		return fmt.Errorf("change quotas: %w", err)
-	}
-	if len(response.Entries) != 1 {
-		return fmt.Errorf("change quotas: %w", errUnanswered)
-	}
-	if err := refusal(response.Entries[0].ErrorCode, response.Entries[0].ErrorMessage); err != nil {
-		return fmt.Errorf("change quotas: %w", err)
-	}
-	return nil
+	return entry
 }

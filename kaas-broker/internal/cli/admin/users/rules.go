@@ -1,8 +1,10 @@
 package users
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -31,6 +33,11 @@ func Rules(ctx context.Context, cluster kmsg.Requestor, principal string) ([]aut
 // AddRules makes rules. Those that exist stay as they are. The first error is returned; other rules
 // may have been made.
 func AddRules(ctx context.Context, cluster kmsg.Requestor, rules []auth.Rule) error {
+	return cmp.Or(AddEachRule(ctx, cluster, rules)...)
+}
+
+// AddEachRule is AddRules with the error of each rule.
+func AddEachRule(ctx context.Context, cluster kmsg.Requestor, rules []auth.Rule) []error {
 	if len(rules) == 0 {
 		return nil
 	}
@@ -42,22 +49,25 @@ func AddRules(ctx context.Context, cluster kmsg.Requestor, rules []auth.Rule) er
 		request.Creations = append(request.Creations, row)
 	}
 	response, err := request.RequestWith(ctx, cluster)
-	if err != nil {
-		return fmt.Errorf("create ACLs: %w", err)
+	if err != nil || len(response.Results) != len(rules) {
+		return slices.Repeat([]error{fmt.Errorf("create ACLs: %w", cmp.Or(err, errUnanswered))}, len(rules))
 	}
-	if len(response.Results) != len(rules) {
-		return fmt.Errorf("create ACLs: %w", errUnanswered)
-	}
+	refusals := make([]error, len(rules))
 	for i, row := range response.Results {
 		if err := refusal(row.ErrorCode, row.ErrorMessage); err != nil {
-			return fmt.Errorf("create the ACL %q: %w", Text(rules[i]), err)
+			refusals[i] = fmt.Errorf("create the ACL %q: %w", Text(rules[i]), err)
 		}
 	}
-	return nil
+	return refusals
 }
 
 // RemoveRules deletes exactly these rules. It is no error if one is not there.
 func RemoveRules(ctx context.Context, cluster kmsg.Requestor, rules []auth.Rule) error {
+	return cmp.Or(RemoveEachRule(ctx, cluster, rules)...)
+}
+
+// RemoveEachRule is RemoveRules with the error of each rule.
+func RemoveEachRule(ctx context.Context, cluster kmsg.Requestor, rules []auth.Rule) []error {
 	if len(rules) == 0 {
 		return nil
 	}
@@ -69,16 +79,23 @@ func RemoveRules(ctx context.Context, cluster kmsg.Requestor, rules []auth.Rule)
 		request.Filters = append(request.Filters, row)
 	}
 	response, err := request.RequestWith(ctx, cluster)
-	if err != nil {
-		return fmt.Errorf("delete ACLs: %w", err)
+	if err != nil || len(response.Results) != len(rules) {
+		return slices.Repeat([]error{fmt.Errorf("delete ACLs: %w", cmp.Or(err, errUnanswered))}, len(rules))
 	}
-	if len(response.Results) != len(rules) {
-		return fmt.Errorf("delete ACLs: %w", errUnanswered)
-	}
+	refusals := make([]error, len(rules))
 	for i, row := range response.Results {
 		if err := refusal(row.ErrorCode, row.ErrorMessage); err != nil {
-			return fmt.Errorf("delete the ACL %q: %w", Text(rules[i]), err)
+			refusals[i] = fmt.Errorf("delete the ACL %q: %w", Text(rules[i]), err)
 		}
 	}
-	return nil
+	return refusals
+}
+
+// Without returns the rules that are not among others.
+func Without(rules, others []auth.Rule) []auth.Rule {
+	known := make(map[auth.Rule]bool, len(others))
+	for _, rule := range others {
+		known[rule] = true
+	}
+	return slices.DeleteFunc(slices.Clone(rules), func(rule auth.Rule) bool { return known[rule] })
 }
