@@ -15,7 +15,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-protocol"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -34,7 +33,6 @@ type fixture struct {
 
 	// These take effect when the cluster is created.
 	options testcluster.Options
-	level   clusterdir.Level // of a cluster directory that exists already; 0: there is none
 
 	// These take effect whenever a broker starts.
 	overrides []string // settings, each as KEY=VALUE
@@ -85,11 +83,6 @@ func playStarted(t *testing.T, brokers int, prepare, play func(f *fixture)) {
 		f.Cluster = testcluster.New(t, f.options)
 		defer f.End()
 		defer f.blocked.Wait()
-		if f.level != 0 {
-			dir, err := clusterdir.Open(t.Context(), f.Volume(testcluster.Data).Direct, clusterdir.Options{Path: config.ClusterName, Level: f.level})
-			must.Succeed(t, err)
-			must.Succeed(t, dir.Close())
-		}
 		for range brokers {
 			f.start()
 		}

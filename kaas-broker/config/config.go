@@ -241,8 +241,6 @@ type Storage struct {
 	// MoveBytesPerSecond bounds the copying of each partition that moves to another volume; 0 sets
 	// no bound.
 	MoveBytesPerSecond int64
-	// FormatLevel is the format level that the cluster is brought to; 0 leaves it to administrators.
-	FormatLevel int
 	// DisableJournal makes this broker commit each partition on its own.
 	DisableJournal bool
 	// JournalBufferBytes bounds the write buffers of journaled records; 0 means no buffers.

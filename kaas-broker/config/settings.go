@@ -96,9 +96,6 @@ func lookup(name string) (Key, bool) {
 		if key, ok := find(suffix); ok {
 			key.Name = name
 			key.Served = key.Served && perListener(suffix)
-			if formerlyUnchecked(suffix) {
-				key.Check = nil // it still has no effect on a listener
-			}
 			return key, true
 		}
 		// SASL mechanisms stand between the listener and the key.
@@ -162,14 +159,11 @@ func (s *settings) parse() map[string]configdef.Value {
 		if err == nil {
 			value, err = key.Parse(text)
 		}
-		switch {
-		case err == nil:
-			given[name] = value
-		case formerlyUnchecked(name):
-			s.tolerate(name, err, "the default applies")
-		default:
+		if err != nil {
 			s.reject(winner.origin, err)
+			continue
 		}
+		given[name] = value
 	}
 	return given
 }

@@ -36,7 +36,7 @@ Usage: kaas [flags]
        kaas volumes                            show volumes, and move topics between them
        kaas snapshots                          create, list, verify, restore and delete snapshots for backups
        kaas backups                            back up the cluster with restic
-       kaas format-level                       show, raise and lower the format level
+       kaas format-level                       show the format level
        kaas init --data-dir DIR                mark directories as those of a new cluster
        kaas move-cluster-dir FROM TO           move the cluster directory
        kaas repair-partition TOPIC PARTITION   repair a damaged partition

@@ -46,17 +46,6 @@ func TestConsumerGroup(t *testing.T) {
 	clitest.RunConsumerGroup(t, brokertest.Start(t, brokertest.Config("group.consumer.assignment.interval.ms", "0")).Addr())
 }
 
-func TestGroupsAtFormatLevel1(t *testing.T) {
-	t.Parallel()
-	sh := clitest.NewShell(t, brokertest.Start(t, brokertest.Config("kaas.format.level", "1")).Addr())
-	sh.Expect("topics create orders", 0)
-	sh.Expect("groups describe billing", 1, "no such group")
-	sh.Expect("groups reset-offsets billing -t orders --to 0", 0, "billing: created")
-	sh.Await("groups list", 0, "billing Empty classic 0 0")
-	sh.Expect("groups describe billing", 0, "Group type: classic")
-	sh.Expect("groups delete billing", 0, "billing: deleted")
-}
-
 func TestWrongUsage(t *testing.T) {
 	sh := clitest.NewShell(t, nowhere(t))
 	for line, want := range map[string]string{

@@ -242,9 +242,6 @@ func TestRecordCommandsNameTheCause(t *testing.T) {
 	sh.Expect("consume -t missing -e", 1, "there is no topic missing", "!gave up")
 	sh.Expect("topics create people --config cleanup.policy=compact", 0)
 	sh.Expect("produce -t people ada", 1, "it has no key")
-	upgraded := clitest.NewShell(t, brokertest.Start(t, brokertest.Config("kaas.format.level", "3")).Addr())
-	upgraded.Expect("topics create jobs", 0)
-	upgraded.Expect("consume -t jobs --share-group workers", 1, "format level 4")
 }
 
 func TestRefusalsNameTheMissingACL(t *testing.T) {

@@ -36,14 +36,10 @@ func TestDeleteRecords(t *testing.T) {
 func TestFormatLevel(t *testing.T) {
 	t.Parallel()
 	sh := clitest.NewShell(t, brokertest.Start(t).Addr())
-	sh.Expect("format-level set 3 --dry-run", 0, "would be lowered", "5 -> 3")
-	sh.Expect("format-level", 0, "Format level: 5 Supported: 1 to 5")
-	sh.Expect("config set -g billing consumer.session.timeout.ms=50000", 0)
-	sh.Expect("format-level set 2", 1, "billing", "kaas config unset")
-	sh.Expect("format-level set 1 --unsafe", 0, "format level: lowered", "5 -> 1")
-	sh.Expect("format-level -o json", 0, `"level": 1`)
-	sh.Expect("format-level set 9", 1, "supports levels 1 to 5") // at level 1, in the results of v1
-	sh.Expect("format-level set 5", 0, "format level: raised", "1 -> 5")
+	sh.Expect("format-level", 0, "Format level: 5 Supported: 5 to 5")
+	sh.Expect("format-level -o json", 0, `"level": 5`)
+	sh.Expect("format-level set 3 --dry-run", 1, "cannot be lowered")
+	sh.Expect("format-level set 9", 1, "only at format level 5")
 	sh.Expect("format-level set 5", 0, "unchanged")
 	sh.Expect("format-level set latest", 2, "not a format level")
 }

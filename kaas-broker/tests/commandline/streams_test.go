@@ -155,12 +155,13 @@ func TestStreamsGroupInAPushAndAMirror(t *testing.T) {
 	f.leave()
 	push := "mirror push --dry-run --target-config " + mirrorcli.Properties(t, "bootstrap.servers="+target)
 	f.Expect(push, 0, "!group.protocol=classic", "!another topology")
-	there.Expect("format-level set 4", 0)
-	f.Await(push, 0, "start the application fares there with group.protocol=classic")
+	classicOnly := harness.Start(t, harness.Options{Overrides: map[string]string{"group.coordinator.rebalance.protocols": "classic,consumer"}}).Bootstrap()
+	f.Await("mirror push --dry-run --target-config "+mirrorcli.Properties(t, "bootstrap.servers="+classicOnly),
+		0, "start the application fares there with group.protocol=classic")
+	mirrorcli.Create(t, source, classicOnly).AwaitTopic("rides", "mirroring")
+	clitest.NewShell(t, classicOnly).Await("mirror check old", 0, "Streams rebalance protocol")
 
 	mirrorcli.Create(t, source, target).AwaitTopic("rides", "mirroring")
-	there.Await("mirror check old", 0, "Streams rebalance protocol")
-	there.Expect("format-level set 5", 0)
 	there.Await("mirror check old", 0, "!Streams rebalance protocol", "streams.num.standby.replicas=1 is not copied")
 	there.Expect("mirror promote old --all", 0)
 	there.Await("groups describe fares", 0, "rides 0 1 3 2")

@@ -283,8 +283,8 @@ var clusterSteps = []step{
 	{"brokers", 1, "kaas brokers drain --dry-run", once, func(g *generator) string { return line("admin: kaas brokers drain %d", g.node()) }},
 	{"brokers", 1, "kaas brokers undrain --dry-run", once, func(g *generator) string { return line("admin: kaas brokers undrain %d", g.node()) }},
 	{"brokers", 1, "kaas brokers unregister", once, func(g *generator) string { return line("admin: kaas brokers unregister %d", g.node()) }},
-	{"level", 5, "kaas format-level set --unsafe --dry-run", repeatable, func(g *generator) string {
-		return line("%s: kaas format-level set %s", g.user(), g.pick("5", "5", "4", "3", "2", "3 --unsafe", "2 --unsafe", "1 --unsafe"))
+	{"level", 5, "kaas format-level set --dry-run", repeatable, func(g *generator) string {
+		return line("%s: kaas format-level set %s", g.user(), g.pick("5", "5", "5", "4"))
 	}},
 	{"repairs", 1, "kaas repair-partition --dry-run", repeatable, func(g *generator) string { return "admin: kaas repair-partition " + g.partition() }},
 	{"repairs", 2, "damage", once, func(g *generator) string { return line("admin: damage %s %d", g.partition(), g.IntN(4)) }},

@@ -127,7 +127,7 @@ func TestRefusalsChangeNothing(t *testing.T) {
 	})
 }
 
-func TestRestoreNeedsTheFormatLevelAndSpace(t *testing.T) {
+func TestRestoreNeedsSpace(t *testing.T) {
 	play(t, single, func(old *site) {
 		old.do("topics create orders")
 		client := old.client(kgo.ProducerBatchCompression(kgo.NoCompression()))
@@ -138,9 +138,6 @@ func TestRestoreNeedsTheFormatLevelAndSpace(t *testing.T) {
 		s := start(old.t, testcluster.Options{Brokers: 1, Single: true, Beside: old.Cluster}, nil)
 		s.machine["/backup"] = old.Volume(testcluster.Data).Direct
 		const line = "topics restore orders --from /backup/.kaas-snapshots/nightly"
-		s.do("format-level set 3")
-		s.expect(line, 1, "the backup has format level 5, and this cluster has 3", "!fetching")
-		s.do("format-level set 5")
 		s.Volume(testcluster.Data).Server.SetLimits(vfs.Limits{Bytes: 3 << 20})
 		s.expect(line, 1, "and the restore needs", "!fetching")
 		s.Volume(testcluster.Data).Server.SetLimits(vfs.Limits{Bytes: 32 << 20})

@@ -52,7 +52,7 @@ func (s *Store) SetMirrorState(ctx context.Context, mirror string, ids []uuid.UU
 // follows, or a leader has not promoted its partition yet.
 //
 // Soft-deleted topics become promoted, so that they accept writes if they are restored. They keep the
-// mirror's name until then, because their manifests may need the format level.
+// mirror's name until then, because their manifests may still follow it.
 //
 // The change is one write of the assignment. A promoted manifest never follows again.
 func (s *Store) ForgetMirror(ctx context.Context, mirror string) error {

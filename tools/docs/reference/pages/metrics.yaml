@@ -295,8 +295,7 @@
     - name: kaas.storage.commits
       attributes: [path]
       advice: >-
-        Only `direct` with small batches on many partitions: the journal is off or full, or the
-        format level is too low.
+        Only `direct` with small batches on many partitions: the journal is off or full.
     - name: kaas.storage.tail.cache.reads
       attributes: [result]
       advice: >-
