@@ -100,6 +100,8 @@ func (c *clusterChoice) resolve(ctx context.Context, cmd *cobra.Command) (err er
 	case len(inFile) > 0:
 		*c.servers = inFile
 		return nil
+	case c.file.IsEmpty(): // as a failed command leaves it, after > or before a pipe
+		return usagef("--%s %s is empty, so it names no cluster", flagClientFile, c.file.Path)
 	}
 	for _, name := range misspelledVariables {
 		if c.process.variable(name) != "" {

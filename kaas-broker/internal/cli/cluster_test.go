@@ -64,7 +64,9 @@ func TestCommandsWorkOnTheNamedCluster(t *testing.T) {
 		"key of Spring":          {stdin, "spring.kafka.bootstrap-servers=" + named.Addr(), "", 1, "is not read"},
 		"misspelled variable":    {"", "", "KAAS_BOOTSTRAP_SERVERS=" + named.Addr(), 2, "is not read"},
 		"unset shell variable":   {"--command-config=", "", "", 2, "--command-config is empty"},
-		"failed command in pipe": {stdin, "", "", 1, "standard input is empty"},
+		"failed command in pipe": {stdin, "", "", 2, "names no cluster"},
+		"empty file":             {"--command-config " + write(t, ""), "", "", 2, "names no cluster"},
+		"quotes":                 {stdin, `security.protocol="SSL"`, "", 1, "quotes and comments are part"},
 	} {
 		if r := run("topics list "+test.flags, test.stdin, strings.Fields(test.environ)...); !r.Matches(test.code, []string{test.want, "!working on"}) {
 			t.Errorf("%s: %+v", name, r)

@@ -58,6 +58,7 @@ type settings map[string]string
 
 type content struct {
 	written  settings // with the references of config providers
+	empty    bool     // the file has no entry, whatever variables add
 	resolved settings // the keys about security
 	// transport has the options for TLS, if the file asks for it, and for File.Dial.
 	transport []kgo.Opt
@@ -123,11 +124,7 @@ func (f *File) bytes() ([]byte, error) {
 	if f.Path != "-" {
 		return properties.ReadFile(f.Path)
 	}
-	data, err := userfile.ReadAll(f.Stdin, properties.MaxBytes)
-	if err == nil && len(data) == 0 { // as after a failed command before the pipe
-		return nil, errors.New("standard input is empty")
-	}
-	return data, err
+	return userfile.ReadAll(f.Stdin, properties.MaxBytes)
 }
 
 func (f *File) read() (*content, error) {
@@ -135,7 +132,7 @@ func (f *File) read() (*content, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &content{written: written}
+	c := &content{written: written, empty: len(written) == 0}
 	if c.resolved, err = c.written.resolve(f.Environ, aboutSecurity); err != nil {
 		return nil, err
 	}
@@ -186,8 +183,12 @@ var constant = regexp.MustCompile(`^[A-Z][A-Z_-]{1,19}[0-9]{0,3}$`)
 // shown names a property whose value is wrong. A value that is no constant may hold the next line or
 // a misplaced secret, and is left out.
 func shown(key, value string) string {
-	if value = strings.TrimSpace(value); constant.MatchString(value) {
+	switch value = strings.TrimSpace(value); {
+	case constant.MatchString(value):
 		return key + "=" + value
+	case strings.ContainsAny(value, `"'#`):
+		return key + " (quotes and comments are part of a value)"
+	default:
+		return key
 	}
-	return key
 }

@@ -143,7 +143,7 @@ func (s settings) servers() ([]string, error) {
 		}
 	}
 	if err != nil || len(servers) > maxServers || slices.ContainsFunc(servers, func(a string) bool { return !ValidAddress(a) }) {
-		return nil, fmt.Errorf("%s: want 1 to %d brokers as HOST:PORT, separated by commas", keyServers, maxServers)
+		return nil, fmt.Errorf("%s: want 1 to %d brokers as HOST:PORT, separated by commas, without quotes or a comment", keyServers, maxServers)
 	}
 	return servers, nil
 }

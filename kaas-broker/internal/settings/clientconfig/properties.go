@@ -41,6 +41,9 @@ func (f *File) Servers(ctx context.Context) ([]string, error) {
 	return servers, nil
 }
 
+// IsEmpty reports whether the file has been read, and has no entry.
+func (f *File) IsEmpty() bool { return f.Path != "" && f.content != nil && f.content.empty }
+
 // Choice returns a property that must have one of the given values. The first is its default.
 func (f *File) Choice(ctx context.Context, key string, values ...string) (string, error) {
 	c, err := f.load(ctx)
