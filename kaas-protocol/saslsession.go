@@ -116,9 +116,6 @@ func (c *connection) admit(chosen *row, now time.Time) error {
 		if key != keySaslAuthenticate && key != keySaslHandshake && key != keyAPIVersions {
 			return fmt.Errorf("%s: %w", chosen.spec.Name, errOtherRequest)
 		}
-	case c.saslSession == nil && chosen.allowedBeforeAuth():
-		// The program's own SASL handlers keep the state of a re-authentication, so all of its
-		// requests are admitted.
 	case known && !live && key != keySaslHandshake:
 		return fmt.Errorf("%s: %w", chosen.spec.Name, errSessionEnded)
 	case !known && !chosen.allowedBeforeAuth():

@@ -62,10 +62,6 @@ type Config struct {
 	SameRackReplicas bool
 	// MirrorNetworks are the addresses that mirrors may connect to.
 	MirrorNetworks Networks
-	// ProducerIDExpiration is how long the state of an idle producer is kept.
-	//
-	// Deprecated: Use Transactions.ProducerExpiration.
-	ProducerIDExpiration time.Duration
 	// Values are all of Kafka's broker keys, for DescribeConfigs and as the defaults of topic
 	// configurations.
 	Values Values

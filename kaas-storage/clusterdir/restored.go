@@ -1,19 +1,9 @@
 package clusterdir
 
 import (
-	"context"
 	"fmt"
 	"time"
 )
-
-// CheckIdle watches the directory for a few seconds. The error wraps ErrInUse if a broker of a
-// cluster runs on it. A single broker goes unnoticed; Claim ends it.
-//
-// Deprecated: it keeps no broker from starting afterwards. The offline functions of kaas-broker lock the
-// directory instead.
-func (d *Dir) CheckIdle(ctx context.Context) error {
-	return unchangedDuring(d.root, func() error { return awaitQuietPeriod(ctx) })
-}
 
 // SkipProducerIDs makes sure that a restored directory gives no producer id that was given after
 // its snapshot. Partitions would take the new producer's batches for retries, and drop them. It also
