@@ -10,7 +10,6 @@ import (
 // other problems, which takes three seconds at most. The result is sorted, and lists each problem
 // once, or once for each broker that has it if its scope is declare.ScopeBroker. complete is false
 // if a broker did not answer, so a problem that is missing may still exist. It includes warnings.
-// Brokers of releases without this method report none.
 func (b *Broker) ClusterProblems(ctx context.Context) (problems []declare.Problem, complete bool) {
 	return b.observed.Problems.Gather(ctx, b.cluster.PeerClient(), b.cluster.Assignment().Brokers)
 }

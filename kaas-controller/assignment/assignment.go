@@ -55,13 +55,10 @@ type Broker struct {
 	Rack        string      `json:"rack,omitempty"`
 	Listeners   []Endpoint  `json:"listeners,omitempty"` // where clients reach it
 	Peer        string      `json:"peer,omitempty"`      // host:port for other brokers
-	// Standby is not a state, because older releases compare State with Alive. They drop this field.
-	Standby Standby `json:"standby,omitempty"`
+	Standby     Standby     `json:"standby,omitempty"`
 	// Failures counts how often the broker has recently lost its partitions. Each time doubles a
-	// backoff, which the next controller continues. It is not sent to brokers, and older releases drop
-	// it. Only v0.0.6 writes Quarantines, a separate count for bad storage.
-	Failures    int `json:"failures,omitempty"`
-	Quarantines int `json:"quarantines,omitempty"`
+	// backoff, which the next controller continues. It is not sent to brokers.
+	Failures int `json:"failures,omitempty"`
 }
 
 // Endpoint is the address of one listener, as it is advertised.
@@ -142,7 +139,7 @@ type Guard struct {
 	// KeepFor is the least time for which the topic can be restored after a client has deleted it.
 	KeepFor time.Duration `json:"keepFor,omitzero"` // in nanoseconds
 	// Readers is the declarer's record of who may read the topic. The controller only stores it. It is
-	// a string because guards are compared. v0.0.5 drops it.
+	// a string because guards are compared.
 	Readers string `json:"readers,omitempty"`
 }
 
@@ -174,7 +171,7 @@ type Partition struct {
 	// broker stops, dies, is drained or has unhealthy storage. It is not sent to brokers.
 	Pinned bool `json:"pinned,omitempty"`
 	// Load is the partition's last reported load during a failover, in weighted bytes a second, and
-	// otherwise 0. Assigned takes the busiest partitions over first. Older releases drop it.
+	// otherwise 0. Assigned takes the busiest partitions over first.
 	Load int64 `json:"load,omitzero"`
 }
 
@@ -197,10 +194,10 @@ type Move struct {
 	From   int32     `json:"from"`
 	Reason string    `json:"reason"`
 	// CountsFor is set after a move for load. The balancer counts the partition for this broker, so
-	// that evening out the counts does not undo the move. Older releases drop it.
+	// that evening out the counts does not undo the move.
 	CountsFor *int32 `json:"countsFor,omitempty"`
 	// Former is the broker that has lost the partition because it stopped, failed or became a standby.
-	// It gets the partition back if it returns soon after Time. Older releases drop it.
+	// It gets the partition back if it returns soon after Time.
 	Former *int32 `json:"former,omitempty"`
 }
 

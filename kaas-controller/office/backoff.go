@@ -44,15 +44,12 @@ type backoff struct {
 }
 
 // inheritBackoff continues the count of an earlier controller, and starts its wait again if there
-// was one. Quarantines is a second count that only an older release stores.
+// was one.
 func inheritBackoff(row assignment.Broker, now time.Time) backoff {
-	b := backoff{count: max(row.Failures, row.Quarantines), since: now}
+	b := backoff{count: row.Failures, since: now}
 	switch {
 	case isFault(row.Standby):
 		b.reason = row.Standby
-		if b.count == 0 { // an older release has dropped the count
-			b.count = repeatedFailures
-		}
 	case row.State == assignment.Fenced && b.count >= repeatedFailures:
 		b.reason = assignment.Unstable
 	}

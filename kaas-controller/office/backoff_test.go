@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // timeToReturn restarts a stopped broker, and measures the time until it leads a partition.
@@ -172,10 +173,10 @@ func TestCrashesAndFaultsShareOneBackoff(t *testing.T) {
 func TestOutagesThatABrokerReportsDoubleItsWait(t *testing.T) {
 	playFleet(t, "aaa", func(_ *testing.T, f *fleet) {
 		f.create(1, 12, "")
-		for i, reason := range []assignment.Standby{assignment.Unstable, assignment.Unreachable, assignment.Unstable, assignment.Unreachable} {
-			f.nodes[0].Standby = reason
+		for i := range 4 {
+			f.nodes[0].Evidence = &office.Evidence{Paused: time.Minute}
 			f.expectAfter(time.Minute, 0, 6, 6)
-			f.nodes[0].Standby = ""
+			f.nodes[0].Evidence = nil
 			f.expectAfter(5*time.Second<<i-time.Second, 0, 6, 6)
 			f.expectAfter(6*time.Second, 4, 4, 4)
 		}

@@ -54,8 +54,8 @@ type broker struct {
 	// These decide whether it is a standby; see Office.updateStandbys.
 	joined     time.Time             // when its process first joined this controller
 	writes     map[string]writeState // by volume
-	losses     map[subject]loss      // of its last report, for each volume and for its timers
-	peaks      map[subject]peak      // what is remembered of the losses in earlier reports
+	losses     map[string]loss       // of its last report, for each volume and for its timers
+	peaks      map[string]peak       // what is remembered of the losses in earlier reports
 	worseSince time.Time             // since when it has been a suspect; else zero
 	fault      assignment.Standby    // why it is a suspect, once that is confirmed
 	backoff    backoff

@@ -54,7 +54,6 @@ func (o *Office) difference(a *assignment.Assignment, all []table) change {
 		if _, known := a.Broker(id); known || b.leads() {
 			// The assignment stores the backoff's count, so that the next controller continues it.
 			b.Failures = b.backoff.count
-			b.Quarantines = 0 // inheritBackoff has merged this count of older releases into the backoff
 			brokers = append(brokers, b.entry())
 		}
 	}
@@ -66,7 +65,7 @@ func (o *Office) difference(a *assignment.Assignment, all []table) change {
 
 func sameBroker(a, b assignment.Broker) bool {
 	return a.ID == b.ID && a.Incarnation == b.Incarnation && a.State == b.State && a.Rack == b.Rack && a.Peer == b.Peer &&
-		a.Standby == b.Standby && a.Failures == b.Failures && a.Quarantines == b.Quarantines && slices.Equal(a.Listeners, b.Listeners)
+		a.Standby == b.Standby && a.Failures == b.Failures && slices.Equal(a.Listeners, b.Listeners)
 }
 
 // apply makes the change in a draft. It skips topics and partitions that the draft does not have.

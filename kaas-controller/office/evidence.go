@@ -4,9 +4,6 @@ package office
 // A broker reports a loss for each volume, and one for the pauses of its process, which it measures
 // with a timer. recordLosses stores them with each report, and evidenceOf collects them for a
 // comparison.
-//
-// Brokers of older releases send no Evidence, and measure no losses. So each volume also has an
-// estimated loss, which is computed from the fields of Probe that all releases report.
 
 import (
 	"cmp"
@@ -28,11 +25,6 @@ const (
 
 	// tolerated is the loss that makes no broker a suspect: 2 % of the window.
 	tolerated = EvidenceWindow / 50
-	// negligible is the loss below which the controller does not note that a loss has begun.
-	negligible = tolerated / 2
-	// latencyWeight converts Probe.Latency to an estimated loss, for brokers that measure no losses.
-	// A latency of 50 ms then reaches tolerated.
-	latencyWeight = 120
 	// peakTime is how long the controller remembers the highest value of a loss that has fallen.
 	// Brokers do not see the end of a common fault at the same moment, so the first to recover
 	// would otherwise make suspects of the others.
@@ -77,45 +69,34 @@ func (r *Report) failing() bool {
 	return slices.ContainsFunc(r.Probes, func(p Probe) bool { return p.Failing })
 }
 
-// subject is what brokers are compared by: a volume, or the pauses of their processes.
-type subject struct {
-	volume string // empty for the pauses
-	// estimated losses come from the fields that older releases report. They are compared only with
-	// each other.
-	estimated bool
-}
-
-// losses returns the broker's loss for each subject. Each has the standby reason that the broker
-// gets if that loss makes it a suspect. A volume can have a measured and an estimated entry, and
-// evidenceOf chooses between them. The measured one needs Report.Evidence.
+// losses returns the broker's loss for each volume, and for its pauses. Each has the standby reason
+// that the broker gets if that loss makes it a suspect. A report without Evidence has none.
 //
-//	the probe shows           reason       measured  estimated
-//	Failing                   WriteErrors  Lost      the weighted Latency, or Streak if higher
-//	else Latency or Lost      Slow         Lost      the weighted Latency
-//	else only a Streak        none         0         0
-//	nothing                   none         no entry  0
+//	the probe shows           reason       loss
+//	Failing                   WriteErrors  Lost
+//	else Latency or Lost      Slow         Lost
+//	else only a Streak        none         0
+//	nothing                   none         no entry
 //
 // The entries also decide whether this broker can be the better one, which makes a suspect of
 // another. Without a reason its speed is unknown, so it can only be better than a broker whose
-// writes fail. With an unsure entry, or without an entry, it is never better.
-func (r *Report) losses() map[subject]loss {
-	all := map[subject]loss{}
-	if r.Evidence != nil {
-		all[subject{}] = loss{time: r.Evidence.Paused, recent: r.Evidence.Recent[""], reason: assignment.Unstable}
+// writes fail. Without an entry it is never better.
+func (r *Report) losses() map[string]loss {
+	if r.Evidence == nil {
+		return nil
 	}
+	all := map[string]loss{pauses: {time: r.Evidence.Paused, recent: r.Evidence.Recent[pauses], reason: assignment.Unstable}}
 	for _, p := range r.Probes {
-		estimate := loss{time: latencyWeight * p.Latency, reason: assignment.Slow}
-		if p.Failing {
-			estimate = loss{time: max(p.Streak, estimate.time), reason: assignment.WriteErrors}
-		} else if p.Latency == 0 && p.Lost == 0 {
-			estimate.reason = "" // the speed of this volume is unknown
+		l := loss{time: p.Lost, recent: r.Evidence.Recent[p.Volume]}
+		switch {
+		case p.Failing:
+			l.reason = assignment.WriteErrors
+		case p.Latency > 0 || p.Lost > 0:
+			l.reason = assignment.Slow
+		case p.Streak == 0:
+			continue
 		}
-		if r.Evidence != nil && (estimate.reason != "" || p.Streak > 0) {
-			all[subject{volume: p.Volume}] = loss{time: p.Lost, recent: r.Evidence.Recent[p.Volume], reason: estimate.reason}
-		}
-		// A broker that reports neither failures nor a streak of successes may be in a hang.
-		estimate.unsure = !p.Failing && p.Streak == 0
-		all[subject{volume: p.Volume, estimated: true}] = estimate
+		all[p.Volume] = l
 	}
 	return all
 }
@@ -124,64 +105,41 @@ func (r *Report) losses() map[subject]loss {
 type peak struct {
 	time  time.Duration // the highest recent value
 	until time.Time     // when a lower value may replace it
-	// lossyAt is when the loss was last at least negligible. cleanAt is the last time at which it
-	// had been below that for a whole EvidenceWindow, as far as this controller knows.
-	cleanAt, lossyAt time.Time
 }
 
-// recordLosses stores the losses of a report, and adds what only earlier reports can tell:
-//
-//   - fallen is how far a loss is below its peak. It is added back when the broker is considered as
-//     the better one; see peakTime.
-//   - age is how long ago the loss began, which is the time since cleanAt. It stands in for
-//     Evidence.Recent where that is missing, to tell whether another broker was measuring then. A
-//     loss that is present in the first report has no cleanAt, and is as old as the whole window.
+// recordLosses stores the losses of a report, each with how far it has fallen below its peak. That is
+// added back when the broker is considered as the better one; see peakTime.
 func (b *broker) recordLosses(r *Report, now time.Time) {
 	b.losses = r.losses()
-	for s, l := range b.losses {
-		p := b.peaks[s]
+	for subject, l := range b.losses {
+		p := b.peaks[subject]
 		if now.After(p.until) || l.time >= p.time {
-			p.time = l.time
-			p.until = now.Add(peakTime)
-		}
-		if l.time >= negligible {
-			p.lossyAt = now
-		} else if now.Sub(p.lossyAt) >= EvidenceWindow {
-			p.cleanAt = now
+			p = peak{time: l.time, until: now.Add(peakTime)}
 		}
 		l.fallen = p.time - l.time
-		l.age = min(now.Sub(p.cleanAt), EvidenceWindow)
-		b.peaks[s] = p
-		b.losses[s] = l
+		b.peaks[subject] = p
+		b.losses[subject] = l
 	}
 }
 
 // evidenceOf returns the input of findSuspects. It leaves out the brokers that compareWrites has
 // blocked: one that cannot write now must not count as better than another, whatever its past.
 func (o *Office) evidenceOf(ids []int32, now time.Time) (all []brokerEvidence) {
-	// If one broker does not measure its losses, all volumes are compared by estimates.
-	estimated := slices.ContainsFunc(ids, func(id int32) bool { return o.brokers[id].said.Evidence == nil })
 	for _, id := range ids {
 		b := o.brokers[id]
 		if b.blocked() {
 			continue
 		}
 		w := brokerEvidence{
-			id:          id,
-			controller:  id == o.options.Node,
-			standby:     b.backoff.reason != "" || b.fault != "", // because of its faults
-			idle:        b.said.Standby != "",                    // a standby at its own request
-			incarnation: b.Incarnation,
-			observed:    now.Sub(b.joined),
-			losses:      map[string]loss{},
+			id:         id,
+			controller: id == o.options.Node,
+			standby:    b.backoff.reason != "" || b.fault != "", // because of its faults
+			idle:       b.said.Standby != "",                    // a standby at its own request
+			observed:   now.Sub(b.joined),
+			losses:     b.losses,
 			// This is the part of the window before the broker was last unblocked. It led nothing
 			// while it was blocked, so low losses in that part prove nothing.
 			unproven: max(0, EvidenceWindow-now.Sub(b.writes[assignment.DefaultVolume].unblockedAt)),
-		}
-		for s, l := range b.losses {
-			if s.volume == "" || s.estimated == estimated {
-				w.losses[s.volume] = l
-			}
 		}
 		if e := b.said.Evidence; e != nil {
 			w.links = e.Links

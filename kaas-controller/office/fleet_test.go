@@ -46,7 +46,7 @@ type leadership struct{ node, epoch int32 }
 type node struct {
 	office.Report
 	rack    string
-	older   bool // it reports neither probes nor load
+	mute    bool // it reports neither probes nor load
 	session office.Member
 	changed bool
 	sent    time.Time
@@ -192,11 +192,32 @@ func (f *fleet) report(id int32, n *node) {
 	}
 	r := n.Report
 	r.Applied, r.Led, r.Load = f.applied.Version, slices.Clone(n.Led), f.load(id)
-	if n.older {
+	if n.mute {
 		r.Probes, r.Load = nil, nil
+	}
+	if r.Evidence == nil {
+		r.Probes, r.Evidence = measured(r.Probes)
 	}
 	n.session.Report(r)
 	n.changed, n.sent = false, time.Now()
+}
+
+// measured adds the losses of a broker whose probes have been like this for the whole window. A
+// latency of 50 ms loses the tolerated time.
+func measured(probes []office.Probe) ([]office.Probe, *office.Evidence) {
+	probes = slices.Clone(probes)
+	for i, p := range probes {
+		probes[i].Lost = 120 * p.Latency
+		if p.Failing {
+			probes[i].Lost = max(probes[i].Lost, p.Streak)
+		}
+	}
+	return probes, &office.Evidence{Observed: time.Hour}
+}
+
+// longAgo is the evidence of a loss that is over four minutes old.
+func longAgo(subject string, lost time.Duration) map[string][]time.Duration {
+	return map[string][]time.Duration{subject: append(make([]time.Duration, 25), lost)}
 }
 
 func (f *fleet) load(id int32) *office.Load {

@@ -119,8 +119,7 @@ func (o *Office) sampleLoads(a *assignment.Assignment, now time.Time) bool {
 
 // collectLoads returns the reported weights of the partitions in each Load.Heaviest. It resets each
 // broker's total to the average of its remaining, unlisted load, to which sampleLoads then adds the
-// partitions. complete is false if an available broker reports no load, as those of older releases
-// do.
+// partitions. complete is false if an available broker reports no load.
 func (o *Office) collectLoads() (reported map[Key]int64, complete bool) {
 	reported = map[Key]int64{}
 	complete = true

@@ -50,7 +50,7 @@ func (o *Office) Join(h Hello) (Member, error) {
 	// without one.
 	if !b.reported {
 		b.joined = time.Now()
-		b.peaks = map[subject]peak{}
+		b.peaks = map[string]peak{}
 		b.writes = map[string]writeState{}
 	}
 	b.Incarnation = h.Incarnation

@@ -75,7 +75,7 @@ func TestLoadThatMovesNothing(t *testing.T) {
 	for name, change := range map[string]func(*fleet, []office.Key){
 		"below the minimum":   func(f *fleet, busy []office.Key) { f.setWeight(mib/2, busy...) },
 		"one giant partition": func(f *fleet, busy []office.Key) { clear(f.weights); f.setWeight(100*mib, busy[0]) },
-		"an older broker":     func(f *fleet, _ []office.Key) { f.nodes[2].older = true },
+		"a mute broker":       func(f *fleet, _ []office.Key) { f.nodes[2].mute = true },
 		"turned off":          func(f *fleet, _ []office.Key) { f.minLoad = -1; f.failOver() },
 		"pinned": func(f *fleet, busy []office.Key) {
 			for _, key := range busy {
@@ -88,7 +88,7 @@ func TestLoadThatMovesNothing(t *testing.T) {
 				f.expectNoMoves(90 * time.Second)
 				f.kill(3)
 			}
-			f.nodes[2].older = true
+			f.nodes[2].mute = true
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

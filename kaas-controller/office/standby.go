@@ -96,8 +96,8 @@ func (b *broker) available() bool {
 }
 
 // uses reports whether a broker has a volume. A volume that has gone offline still counts, because
-// compareWrites decides whether that is this broker's fault. If the broker runs an older release,
-// which reports no trial writes (Probes), only online volumes count.
+// compareWrites decides whether that is this broker's fault. Without Report.Probes, only online
+// volumes count.
 func (b *broker) uses(volume string) bool {
 	_, known := b.writes[volume]
 	return b.said.online(volume) || (known && len(b.said.Probes) > 0)
@@ -208,8 +208,6 @@ func (b *broker) confirm(reason assignment.Standby, known bool, now time.Time) {
 		b.fault = assignment.Slow
 	case reason != "" && (known || now.Sub(b.worseSince) >= confirmTime):
 		b.fault = reason
-	case isFault(b.said.Standby): // older releases judge their network themselves
-		b.fault = b.said.Standby
 	default:
 		b.fault = ""
 	}
@@ -220,8 +218,6 @@ func (b *broker) standby() assignment.Standby {
 	own := b.ownStandby()
 	imposed := b.backoff.reason
 	switch {
-	case isFault(own): // confirm has made it a fault, so it counts only through the backoff
-		return imposed
 	case imposed == "":
 		return own
 	case imposed == assignment.Unstable && own != "" && own != assignment.OutsideRacks:

@@ -80,7 +80,7 @@ func TestStorageTroubleThatMovesNothing(t *testing.T) {
 		"a noisy disk":       func(f *fleet) { f.setLatency(time.Second, 0); f.setLatency(time.Second/2, 1, 2) },
 		"below 50 ms":        func(f *fleet) { f.setLatency(49*time.Millisecond, 0) },
 		"four times as slow": func(f *fleet) { f.setLatency(4*time.Second, 0); f.setLatency(time.Second, 1, 2) },
-		"older peers":        func(f *fleet) { f.setLatency(time.Second, 0); f.nodes[1].older, f.nodes[2].older = true, true },
+		"mute peers":         func(f *fleet) { f.setLatency(time.Second, 0); f.nodes[1].mute, f.nodes[2].mute = true, true },
 		"brief errors":       func(f *fleet) { f.setFailing(3*time.Second, 0) },
 		"a new one fails":    func(f *fleet) { f.start(3, "a"); f.setFailing(3*time.Second, 3) },
 		"all fail":           func(f *fleet) { f.setFailing(time.Minute, 0); f.setFailing(55*time.Second, 1, 2) },
@@ -98,7 +98,8 @@ func TestStorageTroubleThatMovesNothing(t *testing.T) {
 func (f *fleet) setLost(lost time.Duration, ids ...int32) {
 	for _, id := range ids {
 		f.setLatency(time.Millisecond, id)
-		f.nodes[id].Probes[0].Lost, f.nodes[id].Evidence = lost, &office.Evidence{}
+		f.nodes[id].Probes[0].Lost = lost
+		f.nodes[id].Evidence = &office.Evidence{Observed: time.Hour, Recent: longAgo(assignment.DefaultVolume, lost)}
 	}
 }
 
@@ -109,6 +110,7 @@ func TestCommonFaultStartsNoBackoff(t *testing.T) {
 		f.expectNoMoves(time.Minute)
 		f.nodes[2].session, f.nodes[2].incarnation = nil, 1 // a new process has an empty window
 		f.setLost(0, 2)
+		f.nodes[2].Evidence.Observed = 0
 		f.expectNoMoves(time.Minute)
 		f.setLost(0, 1) // the brokers see the end one after the other
 		f.expectNoMoves(8 * time.Second)
@@ -119,18 +121,6 @@ func TestCommonFaultStartsNoBackoff(t *testing.T) {
 				t.Errorf("%+v", b)
 			}
 		}
-	})
-}
-
-func TestOlderBrokerIsComparedByWhatItReports(t *testing.T) {
-	playFleet(t, "aaa", func(_ *testing.T, f *fleet) {
-		f.create(1, 12, "")
-		f.setLost(10*time.Second, 0, 1)
-		f.nodes[0].Probes[0].Latency, f.nodes[1].Probes[0].Latency = 10*time.Second, 10*time.Second
-		f.setLatency(10*time.Second, 2)
-		f.expectNoMoves(time.Minute)
-		f.setLost(0, 0, 1)
-		f.expectAfter(20*time.Second, 6, 6, 0)
 	})
 }
 

@@ -43,8 +43,7 @@ type brokerEvidence struct {
 	standby    bool // it is a standby because of its faults
 	idle       bool // it is a standby at its own request
 
-	incarnation int64         // a broker with a higher one has started later
-	observed    time.Duration // it has been measuring for at least this long
+	observed time.Duration // it has been measuring for at least this long
 	// unproven is the part of EvidenceWindow before the broker's last recovery from failing writes.
 	// It had no partitions then, so that part says nothing about its speed under load.
 	unproven time.Duration
@@ -62,11 +61,9 @@ type brokerEvidence struct {
 type loss struct {
 	time   time.Duration
 	reason assignment.Standby // the kind of loss; empty if the broker only knows that its writes succeed
-	unsure bool               // the true loss may be far higher
 	fallen time.Duration      // how far the field time is below its peak of the last peakTime
 
-	recent []time.Duration // element i is the loss of the last i+1 steps; older releases report none
-	age    time.Duration   // how long ago the controller saw it begin; used if recent is empty
+	recent []time.Duration // element i is the loss of the last i+1 steps
 }
 
 // within returns the most that may have been lost in the last span.
@@ -158,7 +155,7 @@ func (w brokerEvidence) worseThanAny(all []brokerEvidence, span time.Duration) a
 // lost clearly less on it than a suspect, whose loss is theirs.
 func (w brokerEvidence) isBetterThan(suspect brokerEvidence, subject string, theirs loss, span time.Duration) bool {
 	own, measured := w.losses[subject]
-	if !measured || own.unsure || w.id == suspect.id {
+	if !measured || w.id == suspect.id {
 		return false
 	}
 	// Two brokers do not report at the same moment, so a fault that both have must not make one of
@@ -177,27 +174,20 @@ func (w brokerEvidence) isBetterThan(suspect brokerEvidence, subject string, the
 		// A lack of CPU looks like a slow volume on one broker, and like pauses on another.
 		lost = max(lost, w.losses[pauses].within(span+EvidenceStep))
 	}
-	return w.hasObserved(suspect, theirs, span) && betterFactor*lost < suspect.weigh(theirs.time)
+	return w.hasObserved(suspect, span) && betterFactor*lost < suspect.weigh(theirs.time)
 }
 
 // hasObserved reports whether this broker was measuring during a suspect's loss in the span. If it
 // was not, its own low loss proves nothing.
-func (w brokerEvidence) hasObserved(suspect brokerEvidence, l loss, span time.Duration) bool {
-	switch {
-	case len(l.recent) == 0:
-		// An older release does not report when it lost the time, so l.age stands in. For a standby any
-		// observer suffices, because its loss may be older than this controller.
-		startedNoLater := w.incarnation <= suspect.incarnation
-		return span >= l.age && (w.observed >= l.age || startedNoLater || suspect.standby)
-	case suspect.standby:
+func (w brokerEvidence) hasObserved(suspect brokerEvidence, span time.Duration) bool {
+	if suspect.standby {
 		// The observed time is rounded up to a whole step. Otherwise the standby's oldest loss would
 		// drop out and return with each step.
 		return w.observed > span-EvidenceStep
-	default:
-		// It must have observed the whole span, or about as long as the suspect itself. Brokers that
-		// start together differ by a moment, for which confirmTime allows.
-		return w.observed >= min(span, suspect.observed-confirmTime)
 	}
+	// It must have observed the whole span, or about as long as the suspect itself. Brokers that
+	// start together differ by a moment, for which confirmTime allows.
+	return w.observed >= min(span, suspect.observed-confirmTime)
 }
 
 // endsOfBadLinks chooses few brokers without which all links work. It repeatedly takes the broker

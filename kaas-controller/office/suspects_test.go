@@ -39,12 +39,9 @@ func TestFindSuspects(t *testing.T) {
 		idle    = func(w *brokerEvidence) { w.idle = true }
 		wasBad  = func(w *brokerEvidence) { w.losses["data"] = loss{reason: slow, fallen: time.Minute} }
 		paused  = lostBefore(2*time.Minute, "", 60, frozen)
-		young   = func(w *brokerEvidence) { w.observed, w.incarnation = time.Minute, 1 }
+		young   = func(w *brokerEvidence) { w.observed = time.Minute }
 		// Its pauses were so frequent that they count as one outage, which is over.
 		starved = func(w *brokerEvidence) { w.losses[""] = loss{reason: frozen, recent: []time.Duration{time.Minute}} }
-		older   = func(age time.Duration) trait {
-			return func(w *brokerEvidence) { w.losses[""] = loss{time: time.Minute, reason: frozen, age: age} }
-		}
 	)
 	type brokers = [][]trait // broker 0 is the controller
 	type want = map[int32]assignment.Standby
@@ -75,8 +72,6 @@ func TestFindSuspects(t *testing.T) {
 		"before the others started":     {brokers{{paused}, {young}, {young}}, nil},
 		"since the other started":       {brokers{{pauses}, {young}}, want{0: frozen}},
 		"a new broker pauses":           {brokers{{paused}, {young, pauses}}, want{1: frozen}},
-		"an older release, before":      {brokers{{older(2 * time.Minute)}, {young}}, nil},
-		"an older release, since":       {brokers{{older(time.Minute)}, {young}}, want{0: frozen}},
 		"no CPU, seen as pauses":        {brokers{{pauses}, {starved}}, nil},
 		"no CPU, seen as a slow volume": {brokers{{waits(60)}, {starved}}, nil},
 		"no CPU, seen as a bad link":    {brokers{{starved, cutFrom(1)}, {starved}}, nil},

@@ -16,7 +16,7 @@ type PartitionSize struct {
 	Epoch int32 // of the leader that reports it
 	Bytes int64
 	// Padding is the part of Bytes that is not stored: a small closed segment counts as if it had a
-	// minimum size. A broker of v0.0.7 reports none.
+	// minimum size.
 	Padding int64
 }
 

@@ -36,8 +36,7 @@ const (
 	longOutage = 2 * peakTime
 )
 
-// writeState says whether a broker can write to a volume now. It ignores earlier outages, and uses
-// only fields that older releases report too.
+// writeState says whether a broker can write to a volume now. It ignores earlier outages.
 type writeState struct {
 	reportedAt            time.Time
 	failedSince, failedAt time.Time // the first and the last report of its latest outage

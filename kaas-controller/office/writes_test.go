@@ -49,7 +49,10 @@ func TestRecoveredBrokerDoesNotOutrankOlderPauses(t *testing.T) {
 		f.create(1, 12, "")
 		f.setLost(0, 0, 0, 1, 2)
 		f.run(time.Minute)
-		f.nodes[1].Evidence.Paused, f.nodes[2].Evidence.Paused = 10*time.Second, 10*time.Second
+		for _, id := range []int32{1, 2} {
+			f.nodes[id].Evidence.Paused = 10 * time.Second
+			f.nodes[id].Evidence.Recent = longAgo("", 10*time.Second)
+		}
 		f.expectAfter(20*time.Second, 12, 0, 0)
 		f.failFor(15*time.Second, 0)
 		f.expectAfter(0, 0, 6, 6)
@@ -100,24 +103,5 @@ func TestReportOnlyEndsStandbysAndBackoffs(t *testing.T) {
 		}
 		f.reportOnly.Store(false)
 		f.expectAfter(10*time.Second, 0, 6, 6)
-	})
-}
-
-// The first brokers report as v0.0.7 does, without the times of their losses.
-func TestRollingUpgradeAfterSharedPausesMakesNoStandby(t *testing.T) {
-	playFleet(t, "aaa", func(_ *testing.T, f *fleet) {
-		f.create(1, 12, "")
-		for _, n := range f.nodes {
-			n.Evidence = &office.Evidence{Paused: 9 * time.Second}
-		}
-		for id := range int32(3) {
-			f.expectNoMoves(time.Minute)
-			n := f.nodes[id]
-			n.session, n.incarnation = nil, int64(id+1)
-			n.Evidence = &office.Evidence{Recent: map[string][]time.Duration{"": {0}}}
-			if id == 1 {
-				f.failOver()
-			}
-		}
 	})
 }

@@ -79,14 +79,10 @@ func (s service) forwardGetHeartbeats(ctx context.Context, r *controllerv1.GetHe
 		return answer, err
 	}
 	// A new error, because the controller's own carries the headers of its response.
-	switch failure.Code() {
-	case connect.CodeNotFound:
+	if failure.Code() == connect.CodeNotFound {
 		return nil, connect.NewError(connect.CodeNotFound, errors.New(failure.Message()))
-	case connect.CodeUnimplemented:
-		return nil, connect.NewError(connect.CodeUnimplemented, errors.New("the active controller runs an older release, which keeps no heartbeats"))
-	default:
-		return nil, controllerUnavailable(err)
 	}
+	return nil, controllerUnavailable(err)
 }
 
 func controllerUnavailable(cause error) error {

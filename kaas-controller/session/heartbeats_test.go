@@ -125,17 +125,6 @@ func TestEveryBrokerShowsHeartbeats(t *testing.T) {
 	})
 }
 
-func TestControllerWithoutHeartbeatService(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		network := memnet.New()
-		c, _ := serve(t, network, 1, 5)
-		c.edit(func(d *assignment.Draft) { d.SetBrokers([]assignment.Broker{{ID: node, State: assignment.Alive}}) })
-		_, follower := follow(t, network, c)
-		expectJSON(t, follower, listBrokers, `{}`, 200, `"state":"alive"`, `"answeredByController":false`, "!heartbeat")
-		expectJSON(t, follower, getHeartbeats, `{"node":7}`, 501, "older release")
-	})
-}
-
 // What grpcurl and buf curl do: list the services, then build a schema from the files alone.
 func TestReflection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -52,7 +52,7 @@ func (s service) Session(ctx context.Context, stream *stream) error {
 		cancel(err)
 		heard <- err
 	}()
-	policies := &sentPolicy{newest: d.policy, deltas: first.GetHello().GetPolicyDeltas()}
+	policies := &sentPolicy{newest: d.policy}
 	sendErr := tell(ctx, stream, c, member, &clock, policies, sentUsage{newest: s.options.Usage})
 	_ = c.stream.SetReadDeadline(time.Now().Add(-time.Second)) // ends listen, if it still runs
 	err = <-heard
@@ -138,7 +138,7 @@ func await(ctx context.Context, member office.Member, sent *assignment.Assignmen
 func encodeHello(h office.Hello) *controllerv1.Hello {
 	return &controllerv1.Hello{
 		Node: h.Node, Incarnation: h.Incarnation, Rack: h.Rack, Peer: h.Peer, Listeners: mapAll(h.Listeners, encodeEndpoint),
-		PolicyDeltas: true,
+		PolicyDeltas: true, // a controller of v0.0.10 sends the whole policy otherwise
 	}
 }
 

@@ -11,7 +11,6 @@ import (
 // sentPolicy is the policy that the broker of one session has.
 type sentPolicy struct {
 	newest func() *policy.Policy
-	deltas bool // the broker understands them; v0.0.7 does not
 	last   *policy.Policy
 }
 
@@ -44,7 +43,7 @@ func (s *sentPolicy) update(send func(*controllerv1.SessionResponse) error) erro
 }
 
 func (s *sentPolicy) encode(next *policy.Policy) (*controllerv1.SessionResponse, error) {
-	if s.deltas && s.last != nil {
+	if s.last != nil {
 		data, err := next.EncodeDelta(s.last)
 		return &controllerv1.SessionResponse{Content: &controllerv1.SessionResponse_PolicyDelta{PolicyDelta: data}}, err
 	}

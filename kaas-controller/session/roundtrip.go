@@ -14,7 +14,7 @@ type echo struct {
 	zero atomic.Pointer[time.Time] // when the broker's clock was 0; nil until it sends one
 }
 
-// set takes the clock of a request that has just arrived. Older brokers send none.
+// set takes the clock of a request that has just arrived.
 func (e *echo) set(request *controllerv1.SessionRequest) {
 	if request.Clock != nil {
 		e.zero.Store(new(time.Now().Add(-time.Duration(request.GetClock()))))
@@ -34,8 +34,7 @@ func (e *echo) now() *int64 {
 func (c *Client) clock() *int64 { return new(int64(time.Since(c.created))) }
 
 // RoundTrip returns how long the last messages took to the controller and back. It is 0 for a
-// controller in this process. measured is false without a session, and with a controller of a
-// version that does not echo clocks.
+// controller in this process. measured is false without a session.
 func (c *Client) RoundTrip() (took time.Duration, measured bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

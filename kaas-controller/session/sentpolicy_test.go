@@ -7,23 +7,21 @@ import (
 	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/proto/kaas/controller/v1"
 )
 
-func TestOnlyBrokersThatAskGetPolicyDeltas(t *testing.T) {
-	for _, asks := range []bool{false, true} {
-		newest := policy.New()
-		sent := sentPolicy{newest: func() *policy.Policy { return newest }, deltas: asks}
-		var received *policy.Policy
-		for i := range 3 {
-			newest = newest.Clone()
-			newest.Generation++
-			deltas := 0
-			err := sent.update(func(response *controllerv1.SessionResponse) (err error) {
-				deltas += min(len(response.GetPolicyDelta()), 1)
-				received, err = decodePolicy(received, response)
-				return err
-			})
-			if err != nil || received.Version != newest.Version || (deltas == 1) != (asks && i > 0) {
-				t.Errorf("asks %t, policy %d: %d deltas, received %+v: %v", asks, i, deltas, received, err)
-			}
+func TestOnlyTheFirstPolicyIsSentWhole(t *testing.T) {
+	newest := policy.New()
+	sent := sentPolicy{newest: func() *policy.Policy { return newest }}
+	var received *policy.Policy
+	for i := range 3 {
+		newest = newest.Clone()
+		newest.Generation++
+		deltas := 0
+		err := sent.update(func(response *controllerv1.SessionResponse) (err error) {
+			deltas += min(len(response.GetPolicyDelta()), 1)
+			received, err = decodePolicy(received, response)
+			return err
+		})
+		if err != nil || received.Version != newest.Version || (deltas == 1) != (i > 0) {
+			t.Errorf("policy %d: %d deltas, received %+v: %v", i, deltas, received, err)
 		}
 	}
 }

@@ -30,7 +30,7 @@ type Checkup struct {
 	InMemory    bool    `json:"inMemory"`
 	AllowUnsafe bool    `json:"allowUnsafe"`
 	Mounts      []Mount `json:"mounts"`
-	// Volumes are those for topics. v0.0.7 reports none.
+	// Volumes are those for topics.
 	Volumes []VolumeSpace `json:"volumes"`
 	// ClusterVolume is nil unless the cluster directory is outside of the data directory.
 	ClusterVolume *VolumeSpace `json:"clusterVolume,omitempty"`

@@ -11,7 +11,7 @@ import (
 // ClientsRequest is the tagged field of a DescribeConfigs request that names no resources. It lists
 // or closes connections of the addressed broker, but never the one on which it arrives.
 type ClientsRequest struct {
-	// Clients tells this request from a CheckupQuery, which v0.0.7 takes it for.
+	// Clients tells this request from a CheckupQuery.
 	Clients *ClientsQuery `json:"clients"`
 }
 
@@ -71,7 +71,7 @@ type ClientsResponse struct {
 	Outcome
 
 	Broker int32 `json:"broker"`
-	// ConnectionID identifies the request's connection. Older releases leave it out.
+	// ConnectionID identifies the request's connection.
 	ConnectionID string `json:"connectionId"`
 	// Count is the number of matching connections. Connections may have only the busiest of them.
 	Count       int                `json:"count"`

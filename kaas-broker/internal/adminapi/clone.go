@@ -38,9 +38,9 @@ type CloneState struct {
 	// Damaged are the clone's partitions that share a file with known damage.
 	Damaged []int32 `json:"damaged,omitempty"`
 	// Groups are the source's committed offsets at the instant of the clone, which the client commits.
-	// With SeedGroups, they are only those whose coordinator runs an earlier release.
+	// They are empty with SeedGroups.
 	Groups []GroupOffsets `json:"groups,omitempty"`
-	// Seeding means that the controller follows SeedGroups. An earlier release ignores that field.
+	// Seeding confirms SeedGroups. Only the command line of v0.0.10 reads it.
 	Seeding bool `json:"seeding,omitzero"`
 	// Seeded are the groups whose offsets the controller has written, or has skipped with an error.
 	Seeded []GroupOffsets `json:"seeded,omitempty"`

@@ -9,7 +9,7 @@ import (
 )
 
 // maxPartBytes is the longest string of Kafka's protocol. A longer value continues under the keys
-// KEY.1, KEY.2 and so on, which v0.0.4 refuses.
+// KEY.1, KEY.2 and so on.
 const maxPartBytes = math.MaxInt16
 
 func partKey(key string, part int) string {

@@ -178,7 +178,7 @@ func readResult[T any](response *kmsg.DescribeConfigsResponse, key string) (valu
 		return value, err
 	}
 	if len(resource.Configs) != 1 || resource.Configs[0].Name != key || resource.Configs[0].Value == nil {
-		return value, ErrUnknownKey // v0.0.4 answers each key with the status
+		return value, ErrUnknownKey
 	}
 	if err := json.Unmarshal([]byte(*resource.Configs[0].Value), &value); err != nil {
 		return value, fmt.Errorf("decode the key %s of a mirror: %w", key, err)

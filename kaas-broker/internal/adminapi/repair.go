@@ -35,7 +35,7 @@ type RepairReport struct {
 	Done      bool   `json:"done"`
 	Volume    string `json:"volume"`
 	Directory string `json:"directory"` // of the partition, as the broker sees it
-	// Unfinished are the transactions that coordinators have found affected. v0.0.7 reports none.
+	// Unfinished are the transactions that coordinators have found affected.
 	Unfinished []UnfinishedTransaction `json:"unfinished,omitempty"`
 }
 

@@ -66,15 +66,14 @@ type SnapshotList struct {
 	// Measuring means that the sizes are not known yet. The client repeats its query.
 	Measuring bool `json:"measuring,omitzero"`
 	// LastBackup is the time of the newest snapshot that was deleted as backed up.
-	LastBackup time.Time `json:"lastBackup,omitzero"`
-	// Backup is nil if the controller runs v0.0.6.
-	Backup *BackupState `json:"backup,omitempty"`
+	LastBackup time.Time    `json:"lastBackup,omitzero"`
+	Backup     *BackupState `json:"backup,omitempty"`
 }
 
 // Snapshot describes a complete snapshot.
 type Snapshot struct {
 	Name string `json:"name"`
-	// ID tells the snapshot from others that had its name. v0.0.6 does not report it.
+	// ID tells the snapshot from others that had its name.
 	ID string `json:"id,omitempty"`
 	// Request is that of CreateSnapshot.
 	Request    string    `json:"request,omitempty"`

@@ -167,7 +167,6 @@ func TestProduceWarnsOfRecordsWithoutEffect(t *testing.T) {
 		"-t orders -k ada --tombstone":                                "cleanup.policy of orders lacks compact",
 		`-t people --input json {"key":"ada","value":null}`:           "1 tombstone will delete nothing in other partitions",
 		`-t people --input json {"key":"a","value":"","partition":9}`: "1 record went to another partition",
-		"-t orders -k ada -k eve hello":                               `--key is repeated; only the last, "eve", is used`,
 	} {
 		expectWarning(t, sh.Run("produce "+line), want)
 	}

@@ -56,9 +56,9 @@ func (f *forwarder) sendTo(ctx context.Context, node int32, r *protocol.Request)
 	case err == nil:
 		return decodeResponse(r.Message, body)
 	case errors.Is(err, peer.ErrNotHere):
-		return nil, fmt.Errorf("broker %d is starting, or runs an older release", node)
+		return nil, fmt.Errorf("broker %d is starting", node)
 	default:
 		f.log.Info().Ctx(ctx).Err(err).Int32("broker", node).Int16("api_key", r.Header.Key).Msg("a forwarded request has failed")
-		return nil, fmt.Errorf("broker %d has not answered, or runs an older release; a change may still take effect", node)
+		return nil, fmt.Errorf("broker %d has not answered; a change may still take effect", node)
 	}
 }

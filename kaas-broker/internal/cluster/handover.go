@@ -16,12 +16,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-// candidatePath answers 204 if the broker could take over as active controller. Older releases
-// answer 404, so no controller resigns for them.
+// candidatePath says in rankHeader how well the broker could take over as active controller.
 const candidatePath = "/kaas.cluster.v1/candidate"
 
-// rankHeader has the fitness.Rank of a possible successor. v0.0.5 does not send it, and answers 204
-// below fitness.Impaired.
+// rankHeader has the fitness.Rank of a possible successor.
 const rankHeader = "Kaas-Rank"
 
 // withoutPlatform is the query of a broker that has no Options.CheckPlatform, and so does not
@@ -209,8 +207,6 @@ func (h *handover) rankOf(ctx context.Context, address string) fitness.Rank {
 func readRank(response *http.Response) fitness.Rank {
 	if rank, err := strconv.ParseInt(response.Header.Get(rankHeader), 10, 32); err == nil {
 		return fitness.Rank(rank)
-	} else if response.StatusCode == http.StatusNoContent {
-		return fitness.Degraded
 	}
 	return fitness.Barred
 }
@@ -226,9 +222,5 @@ func (h *handover) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func writeRank(w http.ResponseWriter, rank fitness.Rank) {
 	w.Header().Set(rankHeader, strconv.Itoa(int(rank)))
-	if rank < fitness.Impaired {
-		w.WriteHeader(http.StatusNoContent)
-	} else {
-		w.WriteHeader(http.StatusServiceUnavailable)
-	}
+	w.WriteHeader(http.StatusNoContent)
 }

@@ -106,25 +106,6 @@ func (m *membership) reached() bool {
 		!m.clients.needPeers() && !slices.ContainsFunc(m.options.Stores.Volumes.States(), unwritable))
 }
 
-// standbyForOlderController is the reason that a controller of v0.0.6 or earlier expects a broker to
-// find for itself, because it compares only volumes. It is empty under any other controller.
-func (m *membership) standbyForOlderController() assignment.Standby {
-	a := m.Assignment()
-	if !m.peers.links.IsOlder(a.Controller) {
-		return ""
-	}
-	if m.pauses.Read().Lost >= evidence.Tolerated {
-		return assignment.Unstable
-	}
-	for _, link := range m.peers.links.Losses() {
-		peer, _ := a.Broker(link.Node)
-		if link.Lost >= evidence.Tolerated && m.clients.needPeers() && (peer.Standby == "" || peer.Standby == assignment.Unreachable) {
-			return assignment.Unreachable
-		}
-	}
-	return ""
-}
-
 // watchReach has the controller connect back to this broker while no probe of a peer arrives, until
 // ctx ends. Its only result is a warning that names the likely mistake.
 func (m *membership) watchReach(ctx context.Context) {

@@ -42,7 +42,6 @@ func (r *reporter) report() office.Report {
 	report := office.Report{
 		Applied: m.Assignment().Version, Reached: m.reached(), Volumes: fit.Volumes,
 		HeartbeatAge: m.election.HeartbeatAge(), Standby: r.standby(), Probes: fit.Probes, Evidence: losses, Load: o.Load(),
-		// Controllers of every release move all partitions away from a draining broker.
 		Draining: leaving || fit.Fault != nil,
 	}
 	if plane, err := o.DataPlane.Get(); err == nil {

@@ -12,11 +12,9 @@ var errSingleBroker = errors.New("a single broker has no other broker to take it
 // standby returns the most severe reason for which this broker asks to lead nothing.
 func (r *reporter) standby() assignment.Standby {
 	o := r.membership.options
-	switch racks, network := o.Config.Balance.LeaderRacks, r.membership.standbyForOlderController(); {
+	switch racks := o.Config.Balance.LeaderRacks; {
 	case r.drained.Load():
 		return assignment.Drained
-	case network != "":
-		return network
 	case o.Outside.Pending():
 		return assignment.NoAddress
 	case r.settling.Load():

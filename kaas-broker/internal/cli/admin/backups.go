@@ -3,7 +3,6 @@ package admin
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -18,13 +17,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/saturate"
 )
 
-var errEarlierController = errors.New("the active controller runs an earlier release of kaas; finish the upgrade first")
-
 // Backups returns the backup state, and the time of the last backup.
 func (c *Client) Backups(ctx context.Context) (state adminapi.BackupState, last time.Time, _ error) {
 	list, err := c.Snapshots(ctx, adminapi.SnapshotQuery{})
 	if err != nil || list.Backup == nil {
-		return state, last, cmp.Or(err, errEarlierController)
+		return state, last, cmp.Or(err, errNoSnapshots)
 	}
 	return *list.Backup, list.LastBackup, nil
 }
@@ -69,15 +66,6 @@ func (c *Client) HasRecords(ctx context.Context, ids map[string]uuid.UUID) (foun
 		return cmp.Or(err, ends.Error())
 	})
 	return found, err
-}
-
-// requireSnapshotIDs refuses a controller that would ignore DeleteSnapshot.ID.
-func requireSnapshotIDs(ctx context.Context, broker kmsg.Requestor) error {
-	list, err := listSnapshots(ctx, broker, adminapi.SnapshotQuery{})
-	if err == nil && list.Backup == nil {
-		return errEarlierController
-	}
-	return err
 }
 
 // RemoteDeleteDelayKey is the broker setting for how long deleted remote objects stay.

@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	errCannotDrain = errors.New("the broker cannot be drained: it is Apache Kafka or an older release of kaas")
+	errCannotDrain = errors.New("the broker cannot be drained: it is not kaas")
 	errNoSuccessor = errors.New("no other broker can take its partitions, so all drained brokers lead until one can; kaas brokers undrain cancels the drain")
 	errUnfinished  = errors.New("the request stays in effect")
 )
@@ -154,7 +154,7 @@ func drainProgress(roles []adminapi.BrokerRole, id int32, drained bool) error {
 	case i < 0:
 		return fmt.Errorf("it is fenced, or its state needs Describe on the cluster; %w", errUnfinished)
 	case drained && outranksDrained(roles[i]), !drained && roles[i].Standby == string(assignment.Drained):
-		return fmt.Errorf("the active controller has not reacted, and may run an older release; %w", errUnfinished)
+		return fmt.Errorf("the active controller has not reacted; %w", errUnfinished)
 	case !drained || roles[i].Partitions == 0:
 		return nil
 	case !slices.ContainsFunc(roles, outranksDrained):

@@ -17,7 +17,7 @@ import (
 	backoff "github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-var errNoClones = WithMessage(kerr.UnsupportedVersion, "the active controller cannot clone topics: it is Apache Kafka or an earlier release of kaas")
+var errNoClones = WithMessage(kerr.UnsupportedVersion, "the active controller cannot clone topics: it is not kaas")
 
 // CloneTopic returns when the clone is complete: first its outcome, and then one for each group. It
 // starts again if the active controller changes. The client's timeout bounds each request, and progress
@@ -39,19 +39,12 @@ func (c *Client) CloneTopic(ctx context.Context, request adminapi.CloneTopic, pr
 			"kaas repair-partition --dry-run -- %s %d", partitionName(request.Target, p), request.Target, p))
 	}
 	outcomes := append([]Outcome{topic}, seededGroups(request.Target, state)...)
-	for i, g := range state.Groups {
-		progress(fmt.Sprintf("committing offsets, %d of %d groups left", len(state.Groups)-i, len(state.Groups)))
-		outcomes = append(outcomes, c.commitCloned(ctx, request.Target, g))
-	}
 	switch others := (Outcome{Name: "groups", Action: Altered}); {
 	case state.DeniedGroups > 0:
 		return append(outcomes, deniedGroups(state.DeniedGroups))
-	case state.GroupsUnknown && state.Seeding:
+	case state.GroupsUnknown:
 		others.Done, others.Warnings = true, []string{"the offsets are copied, but the active controller has changed, so it is unknown " +
 			"whether a group was skipped; check them with kaas groups describe"}
-		return append(outcomes, others)
-	case state.GroupsUnknown:
-		others.Error = "their offsets are not copied, because the active controller has changed; delete the clone, and repeat the command"
 		return append(outcomes, others)
 	}
 	return outcomes
@@ -96,13 +89,11 @@ func (c *Client) awaitClone(ctx context.Context, request adminapi.CloneTopic, pr
 	controller := &relay{client: c}
 	pause := backoff.Backoff{Initial: 10 * time.Millisecond, Max: maxSnapshotPoll}
 	for starts := 0; ; {
-		seeding := state.Seeding // a successor that finds the topic does not know that
 		err := controller.ask(ctx, func(ctx context.Context, broker kmsg.Requestor) (err error) {
 			state, err = c.requestClone(ctx, broker, request)
 			return err
 		})
 		if err = cmp.Or(err, state.Err()); err != nil || state.Ended {
-			state.Seeding = seeding
 			return state, err
 		}
 		if state.Started {
@@ -134,24 +125,6 @@ func (c *Client) requestClone(ctx context.Context, broker kmsg.Requestor, clone 
 		return state, state.Err()
 	}
 	return state, err
-}
-
-// commitCloned serves brokers of earlier releases. It skips a group with members, whose coordinator
-// would refuse the commit.
-func (c *Client) commitCloned(ctx context.Context, topic string, g adminapi.GroupOffsets) Outcome {
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(c.timeoutMillis)*time.Millisecond)
-	defer cancel()
-	o := Outcome{Name: "group " + g.Group, Action: Altered}
-	described, _, err := c.group(ctx, g.Group)
-	if active := checkInactive(&described); err == nil && active != nil {
-		o.Action, o.Warnings = Unchanged, []string{fmt.Sprintf("the offsets of group %s are not copied, because it has members", g.Group)}
-		return o
-	}
-	if err != nil {
-		o.finish(false, err)
-		return o
-	}
-	return c.commitOffsets(ctx, topic, g)
 }
 
 func (c *Client) commitOffsets(ctx context.Context, topic string, g adminapi.GroupOffsets) Outcome {

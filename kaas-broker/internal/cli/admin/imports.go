@@ -16,7 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 )
 
-var errNoImports = errors.New("the active controller cannot restore topics from a backup: it runs an earlier release of kaas")
+var errNoImports = errors.New("the active controller cannot restore topics from a backup: it is not kaas")
 
 // In this file, the client's timeout bounds each request, and a request outlasts a change of the
 // active controller.

@@ -20,7 +20,7 @@ import (
 // mirrorPollInterval is the time between two reads of a status that a command waits for.
 const mirrorPollInterval = 250 * time.Millisecond
 
-var errNoMirrors = errors.New("this cluster has no mirrors: it is Apache Kafka or an older kaas; --bootstrap-server must name the kaas that holds the copy")
+var errNoMirrors = errors.New("this cluster has no mirrors: it is not kaas; --bootstrap-server must name the kaas that holds the copy")
 
 // askController repeats a request through a controller failover, for at most the client's timeout.
 func (c *Client) askController(ctx context.Context, attempt func(context.Context) error) error {

@@ -63,7 +63,7 @@ func (all *Repairs) note(what string, err error) {
 // assignmentTimeout is how long a partition may be assigned to no broker that answers.
 const assignmentTimeout = 30 * time.Second
 
-var errCannotRepair = errors.New("the broker cannot repair partitions: it is Apache Kafka or an older release of kaas")
+var errCannotRepair = errors.New("the broker cannot repair partitions: it is not kaas")
 
 // RepairPartition repairs one partition, or only reports what that would do.
 func (c *Client) RepairPartition(ctx context.Context, topic string, partition int32, dryRun bool) Repairs {

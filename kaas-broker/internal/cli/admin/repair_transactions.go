@@ -66,8 +66,7 @@ func (r *Repair) addTransactions(report *adminapi.RepairReport) {
 }
 
 // repairFencing finds the transactional ids of the transactions that repairs have broken. It also
-// fences the producers that the broker has not: those of v0.0.7, or of a loss after the repair's
-// plan.
+// fences the producers that the broker has not: those of a loss after the repair's plan.
 type repairFencing struct {
 	client     *Client
 	all        *Repairs

@@ -27,7 +27,7 @@ const (
 	maxSnapshotPoll = 500 * time.Millisecond
 )
 
-var errNoSnapshots = errors.New("the active controller cannot make snapshots: it is Apache Kafka or an earlier release of kaas")
+var errNoSnapshots = errors.New("the active controller cannot make snapshots: it is not kaas")
 
 // Snapshots lists the snapshots. The client's timeout bounds each request, and sizes may take many.
 func (c *Client) Snapshots(ctx context.Context, query adminapi.SnapshotQuery) (adminapi.SnapshotList, error) {
@@ -153,7 +153,7 @@ func (r *relay) ask(ctx context.Context, request func(context.Context, kmsg.Requ
 		if err != nil {
 			r.broker = nil
 		}
-		if _, answered := errors.AsType[*kerr.Error](err); err == nil || answered || errors.Is(err, errNoSnapshots) || errors.Is(err, errEarlierController) {
+		if _, answered := errors.AsType[*kerr.Error](err); err == nil || answered || errors.Is(err, errNoSnapshots) {
 			return err
 		}
 		return fmt.Errorf("%w: %w", errConnectionLost, err)
@@ -169,11 +169,6 @@ func (r *relay) snapshots(ctx context.Context, query adminapi.SnapshotQuery) (li
 }
 
 func (c *Client) requestSnapshotChange(ctx context.Context, broker kmsg.Requestor, change adminapi.SnapshotChange) error {
-	if change.Delete != nil && change.Delete.ID != "" {
-		if err := requireSnapshotIDs(ctx, broker); err != nil {
-			return err
-		}
-	}
 	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	request.TimeoutMillis = c.timeoutMillis
 	adminapi.Put(&request.UnknownTags, change)

@@ -128,7 +128,6 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 			skipQuorum()
 		}
 	})
-	checks.Go(func() { awaitHandovers(ctx, live, cluster.Topics) })
 	checks.Wait()
 	s.Reported = c.withProblemsOf(ctx, settlingBrokers(roles, ids), s.Reported)
 	s.addBrokers(unreachable, fenced, roles)

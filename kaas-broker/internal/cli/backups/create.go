@@ -132,7 +132,7 @@ func cleanUp(ctx context.Context, request func(context.Context) error) error {
 
 func (r *run) begin(ctx context.Context) (err error) {
 	defer r.Progress("waiting for the lease, which another backup may hold")()
-	if _, _, err = r.cluster.Backups(ctx); err == nil { // it explains the refusal of an earlier release
+	if _, _, err = r.cluster.Backups(ctx); err == nil { // it explains the refusal of Apache Kafka
 		r.lease, err = takeLease(ctx, r.cluster)
 	}
 	return err

@@ -67,7 +67,8 @@ func topics(sh *Shell) {
 
 func groups(sh *Shell) {
 	sh.Expect("topics create invoices", 0)
-	sh.Expect("produce -t other -t invoices a b c d e", 0, "warning: --topic is repeated", "written to invoices")
+	sh.Expect("produce -t other -t invoices a", 2, "--topic is repeated")
+	sh.Expect("produce -t invoices a b c d e", 0, "written to invoices")
 	sh.Expect("consume -t invoices -g billing --from-beginning --max-messages 2", 0, "a b")
 	sh.Await("groups", 0, "billing Empty classic")
 	sh.Expect("groups list -o json", 0, `"protocolType": "consumer"`, `"type": "classic", "lag": 3`)

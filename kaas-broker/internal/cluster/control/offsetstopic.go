@@ -79,7 +79,7 @@ func (t *Term) confirmSwitchedOff(ctx context.Context, began time.Time) error {
 		}
 	}
 	for _, a := range peerjson.GetAll[map[string]brokerconfig.SharedValue](ctx, client, t.Config.BrokerID, brokers, brokerconfig.SharedPath) {
-		if a.Err != nil && !errors.Is(a.Err, peerjson.ErrNotServed) {
+		if a.Err != nil {
 			return fmt.Errorf("broker %d %w", a.Broker.ID, a.Err)
 		}
 		if a.Value[offsetsTopicKey].Effective == "true" {

@@ -2,7 +2,6 @@ package control
 
 import (
 	"context"
-	"errors"
 	"reflect"
 	"slices"
 	"time"
@@ -58,8 +57,7 @@ func (t *Term) hasLivePeers() bool {
 	})
 }
 
-// peerProtections takes a broker that does not answer for one without protections. It leaves out
-// releases that cannot tell, because those do not read the record either.
+// peerProtections takes a broker that does not answer for one without protections.
 func (t *Term) peerProtections(ctx context.Context) (all []policy.Protections) {
 	client := t.brokers.PeerClient()
 	switch {
@@ -69,9 +67,7 @@ func (t *Term) peerProtections(ctx context.Context) (all []policy.Protections) {
 		return []policy.Protections{{}}
 	}
 	for _, a := range peerjson.GetAll[policy.Protections](ctx, client, t.Config.BrokerID, t.Assignment().Brokers, protection.Path) {
-		if !errors.Is(a.Err, peerjson.ErrNotServed) {
-			all = append(all, a.Value)
-		}
+		all = append(all, a.Value)
 	}
 	return all
 }

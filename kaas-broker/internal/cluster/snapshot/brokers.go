@@ -53,7 +53,6 @@ func (m *Manager) askAll(ctx context.Context, brokers []assignment.Broker, r sna
 	return answered, failed
 }
 
-// ask returns an error that wraps peerjson.ErrNotServed for a broker of an earlier release.
 func (m *Manager) ask(ctx context.Context, b assignment.Broker, r snapshotpart.Request) (response snapshotpart.Response, err error) {
 	r.Node = b.ID
 	if b.ID != m.Config.BrokerID {

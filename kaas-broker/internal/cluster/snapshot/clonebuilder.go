@@ -203,7 +203,7 @@ func (b *cloneBuilder) replaySlots(ctx context.Context) (slotreplay.Commits, err
 		commits.Add(state)
 	}
 	if b.request.Groups {
-		// An earlier release's client of a plain clone would take share groups for consumer groups.
+		// Only an import and the controller's seeding can write the offsets of share groups.
 		b.result.Groups = b.source.groups(states, commits, b.request.Import != nil || b.request.SeedGroups)
 	}
 	return commits, nil

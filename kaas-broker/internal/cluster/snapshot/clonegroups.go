@@ -51,14 +51,15 @@ func (s *source) groups(slots map[int32]slotreplay.State, commits slotreplay.Com
 }
 
 // seedGroups writes the offsets of the result's groups under the clone's id, where no consumer sees
-// them before the topic has its row. It leaves the groups that the client must commit.
+// them before the topic has its row.
 func (a *attempt) seedGroups(ctx context.Context, clone *metastore.Clone) (err error) {
 	result := &a.creation.result
 	all := len(result.Groups)
 	permitted := slices.DeleteFunc(result.Groups, func(g adminapi.GroupOffsets) bool { return !a.creation.mayRead(g.Group) })
 	result.DeniedGroups, clone.HasGroups = all-len(permitted), len(permitted) > 0
 	a.reportf("writing the offsets of %d groups", len(permitted))
-	result.Seeded, result.Groups, err = a.Positions.Seed(ctx, clone.Name, clone.Dirs.ID, permitted)
+	result.Groups = nil
+	result.Seeded, err = a.Positions.Seed(ctx, clone.Name, clone.Dirs.ID, permitted)
 	if err != nil {
 		return adminapi.Refuse(kerr.CoordinatorNotAvailable, "the topic is not created, because its groups' offsets cannot be written: %v; see kaas status", err)
 	}

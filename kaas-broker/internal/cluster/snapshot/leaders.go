@@ -2,7 +2,6 @@ package snapshot
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -13,7 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/snapshotpart"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -59,9 +57,6 @@ func (a *attempt) awaitLeaders(ctx context.Context) error {
 		a.chosen, lacking = a.choose(current, surveys)
 		if len(lacking) == 0 {
 			return nil
-		}
-		if err := refuseEarlierRelease(lacking, failed); err != nil {
-			return err
 		}
 		if len(lacking) < fewest {
 			fewest, progressed = len(lacking), time.Now()
@@ -115,16 +110,6 @@ func (a *attempt) choose(current *assignment.Assignment, from reports) (chosen m
 
 func (a *attempt) isOnline(volume string) bool {
 	return slices.ContainsFunc(a.online, func(v *storage.Volume) bool { return v.ID() == volume })
-}
-
-func refuseEarlierRelease(lacking []partition, failed failures) error {
-	for _, p := range lacking {
-		if errors.Is(failed[p.row.Leader], peerjson.ErrNotServed) {
-			return adminapi.Refuse(kerr.UnsupportedVersion,
-				"broker %d leads partitions, and runs an earlier release without snapshots; finish the upgrade first", p.row.Leader)
-		}
-	}
-	return nil
 }
 
 // leaveOut accepts offline partitions if the request allows that, and otherwise names them.

@@ -23,7 +23,7 @@ const (
 	maxSeries = 16
 )
 
-// State is the content of the file. v0.0.6 reads only LastBackup, and drops the rest when it writes.
+// State is the content of the file.
 type State struct {
 	// LastBackup is the time of the newest snapshot that was deleted as backed up.
 	LastBackup time.Time `json:"lastBackup"`

@@ -64,8 +64,8 @@ func (n name) conflicts(other name) bool {
 	return n.token != other.token && (n.mode == exclusive || other.mode == exclusive || n.isForeign(other))
 }
 
-// isForeign reports whether the other holder belongs to another deployment. v0.0.7 names none, but
-// a deployment does not run two brokers with one node id.
+// isForeign reports whether the other holder belongs to another deployment. A broker outside of Kubernetes
+// names none, but a deployment does not run two brokers with one node id.
 func (n name) isForeign(other name) bool {
 	holder, ours := n.split()
 	otherHolder, theirs := other.split()

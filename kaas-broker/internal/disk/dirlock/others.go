@@ -11,7 +11,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Brokers of earlier releases take no lock. These are their heartbeats: a file that each overwrites in
+// Brokers of the first releases take no lock, and must not be migrated while they run. These are their
+// heartbeats: a file that each overwrites in
 // the data directory, and the names of the election in the cluster directory.
 const (
 	// ProbePrefix begins the name of a broker's latency probe.

@@ -17,9 +17,6 @@ const (
 	SlowSync = time.Second
 	// deadAfter outlasts the restart of a file server, which can fail calls with the same errors.
 	deadAfter = 4 * time.Second
-	// latencyWeight converts a loss into Probe.Latency, which older controllers compare. The tolerated
-	// loss equals their threshold of 50 ms.
-	latencyWeight = 120
 )
 
 var (
@@ -225,7 +222,7 @@ func (h *History) probeLocked(name string, waits, errs evidence.Reading) office.
 		p.Latency = h.waited
 	}
 	if latency > 0 {
-		p.Latency = max(p.Latency, latency+waits.Lost/latencyWeight)
+		p.Latency = max(p.Latency, latency)
 	}
 	switch {
 	case errs.Recurring >= evidence.Tolerated, errs.Lost >= evidence.Tolerated && !h.streak.failing():

@@ -2,7 +2,6 @@ package trial_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -10,8 +9,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"connectrpc.com/connect"
 
 	peerv1 "github.com/kaas-rs/kaas/kaas-broker/internal/base/proto/kaas/peer/v1"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/trial"
@@ -34,7 +31,6 @@ type cluster struct {
 
 type broker struct {
 	*trial.Prover
-	old     bool // of a release without trials
 	refused atomic.Pointer[error]
 }
 
@@ -60,7 +56,7 @@ func (c *cluster) start(first int, mounts ...vfs.FS) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for i, mount := range mounts {
-		node, b := int32(first+i), &broker{old: mount == nil}
+		node, b := int32(first+i), &broker{}
 		b.Prover = trial.New(trial.Options{
 			Node:    node,
 			Volumes: []trial.Volume{{Name: "v", Open: func() (vfs.Dir, error) { return mount.OpenDir(".") }}},
@@ -71,9 +67,7 @@ func (c *cluster) start(first int, mounts ...vfs.FS) {
 			c.brokers = append(c.brokers, nil)
 		}
 		c.brokers[node] = b
-		if !b.old {
-			c.work.Go(func() { b.Run(c.ctx, nil) })
-		}
+		c.work.Go(func() { b.Run(c.ctx, nil) })
 	}
 }
 
@@ -124,12 +118,7 @@ type link struct {
 	to   *broker
 }
 
-var errUnimplemented = connect.NewError(connect.CodeUnimplemented, errors.New("404"))
-
 func (l link) Step(ctx context.Context, r *peerv1.StepRequest) (*peerv1.StepResponse, error) {
-	if l.to.old {
-		return nil, errUnimplemented
-	}
 	if l.c.network == nil {
 		return l.to.Step(ctx, r)
 	}

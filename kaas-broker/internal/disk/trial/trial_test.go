@@ -122,17 +122,6 @@ func TestRollingRestartWithCorrectedMounts(t *testing.T) {
 	})
 }
 
-func TestBrokerWithoutTrials(t *testing.T) {
-	play(t, func(c *cluster) {
-		c.start(0, nil, &liar{FS: c.mount(), lie: cachedClaims})
-		time.Sleep(2 * interval)
-		c.expectRefused("[]", "")
-		c.start(2, &liar{FS: c.mount(), lie: cachedClaims})
-		time.Sleep(joining)
-		c.expectRefused("[1 2]", reasons[cachedClaims])
-	})
-}
-
 func TestLocalProbeIsRepeated(t *testing.T) {
 	play(t, func(c *cluster) {
 		mount := vfs.NewStale(c.mount(), vfs.CheckStatx)

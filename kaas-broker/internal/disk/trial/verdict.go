@@ -7,8 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"connectrpc.com/connect"
-
 	peerv1 "github.com/kaas-rs/kaas/kaas-broker/internal/base/proto/kaas/peer/v1"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
@@ -77,8 +75,6 @@ func (p *Prover) round(ctx context.Context, m *mount) error {
 		switch {
 		case errors.Is(err, ErrUnsafe):
 			inconclusive = errors.Join(inconclusive, p.assignBlame(ctx, m, peer, peerUnsafe, err))
-		case isUnsupported(err):
-			p.options.Logger.Debug().Int32("peer", peer.Node).Msg("broker runs a release without storage trials")
 		case err != nil:
 			inconclusive = errors.Join(inconclusive, err)
 		case !peerUnsafe && m.unsafe() == nil:
@@ -88,8 +84,6 @@ func (p *Prover) round(ctx context.Context, m *mount) error {
 	}
 	return inconclusive
 }
-
-func isUnsupported(err error) bool { return connect.CodeOf(err) == connect.CodeUnimplemented }
 
 // trial tests a volume with a peer. The error is ErrUnsafe for a definite failure.
 //
@@ -153,7 +147,7 @@ func (p *Prover) recheck(ctx context.Context, m *mount, failure error) {
 					passed.Store(true)
 					cancel()
 				}
-				if errors.Is(err, ErrUnsafe) || isUnsupported(err) || retry.Sleep(trying, time.Second) != nil {
+				if errors.Is(err, ErrUnsafe) || retry.Sleep(trying, time.Second) != nil {
 					return
 				}
 			}

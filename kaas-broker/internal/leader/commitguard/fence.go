@@ -3,13 +3,11 @@ package commitguard
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
@@ -64,7 +62,7 @@ func (g Guard) Fence(ctx context.Context, k assignment.Key, plan storage.Repair,
 	for {
 		var failure string
 		for _, a := range ask(ctx, g, fencePath, r, answerFence) {
-			if a.Err != nil && !errors.Is(a.Err, peerjson.ErrNotServed) {
+			if a.Err != nil {
 				failure = "a broker " + a.Err.Error()
 			}
 			found, failure = append(found, a.Value.Found...), cmp.Or(failure, a.Value.Error)

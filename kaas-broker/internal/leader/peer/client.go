@@ -2,7 +2,6 @@ package peer
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"slices"
 	"sync"
@@ -106,9 +105,6 @@ func (r remote) WriteMarkers(ctx context.Context, m coordinator.Marker, to []coo
 
 func (r remote) Append(ctx context.Context, to Key, records batch.Batch) error {
 	_, err := r.service.Append(ctx, &peerv1.AppendRequest{TopicId: idText(to.Topic), Partition: to.Partition, Batch: records})
-	if connect.CodeOf(err) == connect.CodeUnimplemented {
-		return fmt.Errorf("the leader at %s runs an older release, which cannot take these records", r.address)
-	}
 	return r.explain(ctx, err)
 }
 

@@ -38,8 +38,7 @@ type Service interface {
 // Appender writes the records that brokers produce themselves.
 type Appender interface {
 	// Append returns nil when a batch is durable in a partition. A repeat writes it again, and the
-	// caller must not reuse its memory. Every error but ErrInvalidRecords is worth a retry, including
-	// that of v0.0.6, which lacks the method.
+	// caller must not reuse its memory. Every error but ErrInvalidRecords is worth a retry.
 	Append(ctx context.Context, to Key, records batch.Batch) error
 }
 

@@ -17,7 +17,8 @@ import (
 // Path is where a broker answers probes.
 const Path = "/kaas.peer.v1/link"
 
-// comparesHeader is in the answers of a broker that, as the active controller, compares links.
+// comparesHeader tells a broker of v0.0.10 that this one compares links as the active controller.
+// Without it, that broker makes itself a standby for its pauses and bad links.
 const comparesHeader = "Kaas-Compares"
 
 // DialFunc connects to host:port, as net.Dialer.DialContext does.
@@ -59,8 +60,7 @@ type link struct {
 	Peer
 
 	meter    evidence.Meter
-	failures int  // of its last probes, in a row
-	older    bool // the peer has answered without comparesHeader
+	failures int // of its last probes, in a row
 
 	pinging  bool        // Links.sharePings is running
 	nextPing *sharedPing // has not begun; nil while no caller of Silent waits for it
@@ -164,7 +164,7 @@ func (l *Links) follow(peers []Peer) {
 
 func (l *Links) probe(ctx context.Context, k *link) {
 	began := time.Now()
-	header, answered := l.ping(ctx, k.Address)
+	answered := l.ping(ctx, k.Address)
 	if ctx.Err() != nil {
 		return
 	}
@@ -174,7 +174,6 @@ func (l *Links) probe(ctx context.Context, k *link) {
 	lostFrom := began.Add(3 * evidence.Late)
 	if answered {
 		k.failures = 0
-		k.older = header.Get(comparesHeader) == ""
 	} else {
 		k.failures++
 		if k.down() {
@@ -186,28 +185,24 @@ func (l *Links) probe(ctx context.Context, k *link) {
 	}
 }
 
-// ping takes any response for success, because older releases do not know the path.
-func (l *Links) ping(ctx context.Context, address string) (_ http.Header, answered bool) {
+// ping takes any response for success, because it tests only the link.
+func (l *Links) ping(ctx context.Context, address string) (answered bool) {
 	ctx, cancel := context.WithTimeout(ctx, evidence.Round)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodHead, "https://"+address+Path, nil)
 	if err != nil {
-		return nil, false
+		return false
 	}
 	response, err := l.client.Do(request)
 	if err != nil {
-		return nil, false
+		return false
 	}
 	_ = response.Body.Close()
-	return response.Header, true
+	return true
 }
 
 // ServeHTTP serves Path. Its caller must authenticate the other broker.
-func (l *Links) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.Method == http.MethodPost {
-		l.serveTunnel(w, r)
-		return
-	}
+func (l *Links) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set(comparesHeader, "1")
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -233,13 +228,6 @@ func (l *Links) Losses() (losses []Loss) {
 	}
 	slices.SortFunc(losses, func(a, b Loss) int { return cmp.Compare(a.Node, b.Node) })
 	return losses
-}
-
-// IsOlder reports whether a broker runs v0.0.6 or earlier, whose controller ignores Losses.
-func (l *Links) IsOlder(node int32) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return slices.ContainsFunc(l.links, func(k *link) bool { return k.Node == node && k.older })
 }
 
 // Address returns the peer address of a broker, unless it is fenced or its link is down.

@@ -5,11 +5,9 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -43,8 +41,7 @@ type mesh struct {
 	latency      atomic.Int64 // of the target's answers
 }
 
-// playMesh runs a test in which one node, if any, runs a release without this package.
-func playMesh(t *testing.T, older int, test func(t *testing.T, m *mesh)) {
+func playMesh(t *testing.T, test func(t *testing.T, m *mesh)) {
 	synctest.Test(t, func(t *testing.T) {
 		root, err := vfs.NewMem(1 << 20).OpenDir(".")
 		if err = errors.Join(err, trust.MakeKey(root, 1)); err != nil {
@@ -67,10 +64,8 @@ func playMesh(t *testing.T, older int, test func(t *testing.T, m *mesh)) {
 				o.DialTLS = m.countDials(o.DialTLS)
 			}
 			links, mux := peerlink.New(o), http.NewServeMux()
-			if node != older {
-				mux.Handle(peerlink.Path, m.countPings(node, links))
-				running.Go(func() { links.Run(ctx) })
-			}
+			mux.Handle(peerlink.Path, m.countPings(node, links))
+			running.Go(func() { links.Run(ctx) })
 			if node == caller {
 				m.links, m.client = links, session.NewHTTPClient(certificates.ClientTLS(trust.Anyone), links.Dial)
 			}
@@ -125,9 +120,9 @@ func optionsOf(node int, host *memnet.Host, config *tls.Config) peerlink.Options
 func (m *mesh) cut(on bool) { m.Block(m.Host(ip(caller)), m.Host(ip(target)), on) }
 
 func TestLinkLosesTheTimeOfItsOutages(t *testing.T) {
-	playMesh(t, third, func(t *testing.T, m *mesh) {
+	playMesh(t, func(t *testing.T, m *mesh) {
 		time.Sleep(10 * time.Second)
-		if losses := m.links.Losses(); len(losses) > 0 || m.links.IsOlder(target) || !m.links.IsOlder(third) {
+		if losses := m.links.Losses(); len(losses) > 0 {
 			t.Errorf("healthy links: %+v", losses)
 		}
 		for range 5 {
@@ -148,25 +143,21 @@ func TestLinkLosesTheTimeOfItsOutages(t *testing.T) {
 	})
 }
 
-func TestOlderBrokerGetsItsTunnel(t *testing.T) {
-	playMesh(t, -1, func(t *testing.T, m *mesh) {
-		// The target answers a request without TLS in plain text.
-		out, send := io.Pipe()
-		defer send.Close()
-		response, err := m.client.Post("https://"+address(third)+peerlink.Path+"?to="+address(target), "", out)
+func TestAnswerTellsTheLastReleaseThatLinksAreCompared(t *testing.T) {
+	playMesh(t, func(t *testing.T, m *mesh) {
+		response, err := m.client.Head("https://" + address(target) + peerlink.Path)
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer response.Body.Close()
-		fmt.Fprint(send, "GET / HTTP/1.0\r\n\r\n")
-		if back, _ := io.ReadAll(response.Body); !strings.Contains(string(back), "HTTPS server") {
-			t.Errorf("%q", back)
+		if response.Header.Get("Kaas-Compares") == "" {
+			t.Errorf("the headers are %v", response.Header)
 		}
 	})
 }
 
 func TestDeadBrokerStillRefuses(t *testing.T) {
-	playMesh(t, -1, func(t *testing.T, m *mesh) {
+	playMesh(t, func(t *testing.T, m *mesh) {
 		m.Host(ip(target)).Kill()
 		if _, err := m.links.Dial(t.Context(), "tcp", address(target)); !errors.Is(err, syscall.ECONNREFUSED) {
 			t.Error(err)
@@ -174,20 +165,8 @@ func TestDeadBrokerStillRefuses(t *testing.T) {
 	})
 }
 
-func TestTunnelConnectsOnlyToBrokers(t *testing.T) {
-	playMesh(t, -1, func(t *testing.T, m *mesh) {
-		for _, to := range []string{ip(target) + ":9092", address(7), address(third), ""} {
-			response, err := m.client.Post("https://"+address(third)+peerlink.Path+"?to="+to, "", strings.NewReader(""))
-			if err != nil || response.StatusCode != http.StatusForbidden {
-				t.Fatalf("%q: %+v, %v", to, response, err)
-			}
-			response.Body.Close()
-		}
-	})
-}
-
 func TestSilentNamesOnlyABrokerThatHasJustStoppedAnswering(t *testing.T) {
-	playMesh(t, -1, func(t *testing.T, m *mesh) {
+	playMesh(t, func(t *testing.T, m *mesh) {
 		expect := func(when string, want ...int32) {
 			t.Helper()
 			if got := m.links.Silent(t.Context(), []int32{caller, target, third}); !slices.Equal(got, want) {

@@ -75,7 +75,7 @@ func (l *Links) joinPings(nodes []int32) (pings []*sharedPing) {
 // sharePings pings a peer for as long as callers wait.
 func (l *Links) sharePings(ctx context.Context, k *link) {
 	for ping := l.beginPing(k); ping != nil; ping = l.beginPing(k) {
-		_, answered := l.ping(ctx, k.Address)
+		answered := l.ping(ctx, k.Address)
 		ping.silent = !answered && ctx.Err() == nil
 		close(ping.done)
 		if ping.silent {

@@ -21,7 +21,7 @@ func TestCallersOfSilentShareTheirPings(t *testing.T) {
 		"in turn, on a slow net": {100 * time.Microsecond, 50 * time.Millisecond, 4},
 	} {
 		t.Run(name, func(t *testing.T) {
-			playMesh(t, -1, func(t *testing.T, m *mesh) {
+			playMesh(t, func(t *testing.T, m *mesh) {
 				time.Sleep(10*evidence.Round + evidence.Round/8) // no probe is due during the calls
 				m.latency.Store(int64(c.latency))
 				m.pings.Store(0)
@@ -45,7 +45,7 @@ func TestCallersOfSilentShareTheirPings(t *testing.T) {
 }
 
 func TestSilentIgnoresTheAnswerToAnEarlierPing(t *testing.T) {
-	playMesh(t, -1, func(t *testing.T, m *mesh) {
+	playMesh(t, func(t *testing.T, m *mesh) {
 		time.Sleep(10*evidence.Round + evidence.Round/8)
 		m.latency.Store(int64(10 * time.Millisecond))
 		earlier := make(chan []int32, 1)
@@ -60,7 +60,7 @@ func TestSilentIgnoresTheAnswerToAnEarlierPing(t *testing.T) {
 }
 
 func TestSilentWaitsForOneTimeoutAndOutlivesACaller(t *testing.T) {
-	playMesh(t, -1, func(t *testing.T, m *mesh) {
+	playMesh(t, func(t *testing.T, m *mesh) {
 		time.Sleep(10 * time.Second)
 		m.cut(true)
 		defer m.cut(false)

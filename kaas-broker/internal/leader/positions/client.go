@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -41,34 +42,23 @@ type Client struct {
 	Peers func() *http.Client
 }
 
-// Seed durably gives groups the offsets that they lack for a topic id. In seeded, a group that
-// cannot have them has an Error. The coordinators of unsupported run an earlier release.
-func (c Client) Seed(ctx context.Context, topic string, id uuid.UUID, groups []adminapi.GroupOffsets) (seeded, unsupported []adminapi.GroupOffsets, _ error) {
-	responses := make([]*response, len(groups))
+// Seed durably gives groups the offsets that they lack for a topic id. In the result, a group that
+// cannot have them has an Error.
+func (c Client) Seed(ctx context.Context, topic string, id uuid.UUID, groups []adminapi.GroupOffsets) ([]adminapi.GroupOffsets, error) {
+	seeded := slices.Clone(groups)
 	work, ctx := errgroup.WithContext(ctx)
 	work.SetLimit(parallelSeeds)
 	for i, g := range groups {
 		work.Go(func() error {
 			answer, err := c.ask(ctx, seedTimeout, request{Slot: slot.Of(g.Group, c.Slots()), Topic: topic, ID: id, Seed: &g})
-			if errors.Is(err, peerjson.ErrNotServed) {
-				return nil
-			}
-			responses[i] = &answer
+			seeded[i].Error = answer.Skipped
 			return err
 		})
 	}
 	if err := work.Wait(); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	for i, g := range groups {
-		if responses[i] == nil {
-			unsupported = append(unsupported, g)
-		} else {
-			g.Error = responses[i].Skipped
-			seeded = append(seeded, g)
-		}
-	}
-	return seeded, unsupported, nil
+	return seeded, nil
 }
 
 // Evict calls Coordinator.EvictMembers for all coordinator partitions, also if one of them fails.
@@ -95,7 +85,7 @@ func (c Client) ask(ctx context.Context, timeout time.Duration, r request) (resp
 		if err == nil {
 			return answer, nil
 		}
-		if errors.Is(err, peerjson.ErrNotServed) || retry.Sleep(ctx, retryBackoff) != nil {
+		if retry.Sleep(ctx, retryBackoff) != nil {
 			return answer, fmt.Errorf("coordinator partition %d: %w", r.Slot, err)
 		}
 	}

@@ -27,7 +27,7 @@ type request struct {
 	ID    uuid.UUID              `json:"id"`
 	Seed  *adminapi.GroupOffsets `json:"seed,omitempty"`
 	Evict bool                   `json:"evict,omitzero"`
-	// BlockJoins comes with Evict, which is all that v0.0.8 does.
+	// BlockJoins comes with Evict, and keeps the evicted members out.
 	BlockJoins bool `json:"hold,omitzero"`
 }
 
@@ -66,8 +66,6 @@ func serve(ctx context.Context, local *dataplane.Ref, r request) response {
 		return response{}
 	case errors.Is(err, coordinator.ErrGroupNotFound):
 		return response{Skipped: "a group of another type has its name; delete that group first"}
-	case errors.Is(err, coordinator.ErrFeatureDisabled):
-		return response{Skipped: "the cluster does not support share groups"}
 	case errors.Is(err, coordinator.ErrInvalidGroupID):
 		return response{Skipped: err.Error()}
 	}

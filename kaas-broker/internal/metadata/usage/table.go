@@ -15,8 +15,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-// staleAfter is when a partition's files are measured although it has a leader, which then is of an
-// older release or cannot open it. A failed measurement is repeated after the same time.
+// staleAfter is when a partition's files are measured although it has a leader, which then reports
+// no sizes or cannot open it. A failed measurement is repeated after the same time.
 const staleAfter = 3 * office.SizeInterval
 
 // TableOptions configure a Table. All are required, except Prefixes.

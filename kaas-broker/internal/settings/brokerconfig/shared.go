@@ -73,7 +73,7 @@ func Shared(values config.Values) map[string]SharedValue {
 		}
 	}
 	if !values.Set(protocolsKey) {
-		// The default of v0.0.7, or each rolling upgrade would report a difference.
+		// v0.0.10 sends this for the default, so each rolling upgrade would report a difference otherwise.
 		shared[protocolsKey] = SharedValue{Effective: "classic,consumer", Given: shared[protocolsKey].Given}
 	}
 	if !values.Set(timestampAfterKey) && shared[timestampAfterKey].Effective == "3600000" {

@@ -36,7 +36,7 @@ func ServeSettings(values func() config.Values) http.Handler {
 }
 
 // CompareSettings lists the settings that differ between brokers, until ctx ends. Brokers that do
-// not answer are left out, and so are releases without SettingsPath.
+// not answer are left out.
 func (b *Broker) CompareSettings(ctx context.Context, values func() config.Values) {
 	var differing onsets[string]
 	for wait := settingsGrace; retry.Sleep(ctx, wait) == nil; {

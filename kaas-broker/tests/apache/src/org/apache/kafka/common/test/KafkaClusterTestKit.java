@@ -12,6 +12,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.apache.kafka.metadata.authorizer.StandardAuthorizer;
 import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
+import org.apache.kafka.server.common.MetadataVersion;
 import rs.kaas.apache.cluster.Cluster;
 import rs.kaas.apache.cluster.Invocation;
 import rs.kaas.apache.cluster.Settings;
@@ -79,7 +80,11 @@ public final class KafkaClusterTestKit implements AutoCloseable {
         settings.forEach((id, own) -> brokers.put(id, BrokerView.of(cluster.add(id, own))));
     }
 
+    /** An older metadata.version implies lower levels, on which most such tests do not depend. */
     private static boolean disablesFeature(BootstrapMetadata features) {
+        if (features.metadataVersion().isLessThan(MetadataVersion.latestProduction())) {
+            return false;
+        }
         return features.featureLevel("transaction.version") < 2 || features.featureLevel("group.version") < 1
             || features.featureLevel("share.version") < 1 || features.featureLevel("streams.version") < 1;
     }
